@@ -10,13 +10,13 @@ from bot.cluster.backups import findings
 from bot.cluster.backups.facts import Location
 from bot.cluster.backups.jobs import VzdumpJob
 from bot.cluster.backups.latest import Backup, listing_age_note, listing_age_s
-from bot.cluster.backups.status import BackupState, BackupStatusFacts, GuestBackups, followup_facts
+from bot.cluster.backups.status import BackupState, BackupStatusFacts, GuestBackups, StorageVerdict, followup_facts
 from bot.cluster.health.locks import check_backup_locks
 from bot.cluster.parsing.results import select_nodes
 from bot.cluster.pve.guest_index import GuestIndex
 from bot.cluster.pve.guest_selector import GuestSelector, resolve_guest
 from bot.core.action import Action, Cell, Finding, Json, NodeUnreachableError, Report, Severity, Subcommand, Table
-from bot.core.i18n import Text, UserError, join_texts
+from bot.core.i18n import Text, UserError, join_texts, verbatim
 from bot.core.names import NodeName, truncate
 
 MAX_ROWS, MIN_ROWS = 10, 4
@@ -96,8 +96,16 @@ def _headline(statuses: Sequence[GuestBackups], *, is_single: bool) -> Text:
 
 
 def _table(facts: BackupStatusFacts, statuses: Sequence[GuestBackups]) -> Table:
-    rows = ((truncate(findings.name_guests([one]), 22), STATES[one.state], _last(facts, one)) for one in statuses)
+    rows = ((truncate(findings.name_guests([one]), 22), STATES[one.state], _cause(facts, one)) for one in statuses)
     return Table((GUEST, STATE, LAST), tuple(rows))
+
+
+def _cause(facts: BackupStatusFacts, one: GuestBackups) -> Text:
+    """Return the age of the last good backup, on the storage that explains the state if another has a newer one."""
+    worst = next(iter(one.verdicts), None)
+    if worst is None or one.state is BackupState.OK or worst.latest.backup == one.latest.backup:
+        return _last(facts, one)
+    return _LAST_ON.format(last=findings.format_last_backup(facts, worst), storage=worst.storage)
 
 
 def _last(facts: BackupStatusFacts, one: GuestBackups) -> Text:
@@ -112,6 +120,12 @@ def _details(facts: BackupStatusFacts, one: GuestBackups) -> Iterator[tuple[Text
         yield STORAGE, str(Location(backup.storage, backup.node))
     if one.jobs:
         yield JOBS, ", ".join(f"{job.id} ({job.schedule})" for job in one.jobs)
+    for storage, verdict in one.by_storage.items() if len(one.by_storage) > 1 else ():
+        if storage:
+            yield (
+                verbatim(storage),
+                join_texts((STATES[verdict.state], findings.format_last_backup(facts, verdict)), " · "),
+            )
 
 
 def _notes(facts: BackupStatusFacts, statuses: Sequence[GuestBackups], *, is_single: bool) -> Iterator[Finding]:
@@ -158,6 +172,16 @@ def _guest_data(facts: BackupStatusFacts, one: GuestBackups) -> Json:
         "error": one.failure.error if one.failure else None,
         "excluded_disks": [*one.latest.excluded_disks],
         "unknown": unknown.render("en") if unknown else None,
+        "storages": [_verdict_data(facts, verdict) for verdict in one.by_storage.values()],
+    }
+
+
+def _verdict_data(facts: BackupStatusFacts, verdict: StorageVerdict) -> Json:
+    return {
+        "storage": verdict.storage or None,
+        "state": verdict.state.value,
+        "last_good": _backup_data(facts, verdict.latest.backup),
+        "error": verdict.failure.error if verdict.failure else None,
     }
 
 
@@ -189,6 +213,7 @@ ONE = Text("Backup of {guest}: {state}")
 NO_GUESTS = Text("There are no guests to back up")
 GUEST, STATE, LAST = Text("Guest"), Text("State"), Text("Last good backup")
 NODE, STORAGE, JOBS = Text("Node"), Text("Storage"), Text("Backup jobs")
+_LAST_ON = Text("{last} ({storage})")
 MORE = Text("{n} more {n:guest is|guests are} not shown. Name a guest, or add --node NODE or --json")
 EXCLUDED = Text("Backups leave out these disks: {disks}", code="backup.excluded-disks")
 LOCAL = Text("The newest backup is on the guest's own node, and would be lost with it: {guests}", code="backup.local")
@@ -214,7 +239,7 @@ ACTION = Action(
         ),
     ),
     help=Text(
-        "Read-only. Compares the enabled jobs under Datacenter → Backup with the backups on every storage. A backup "
+        "Read-only. Compares the enabled jobs under Datacenter → Backup with the backups on their storages. A backup "
         "is good if it is complete and has not failed verification. It is overdue 6 hours after the longest gap in "
         "its job's schedule. Listings are kept for 5 minutes; a storage that cannot be listed means unknown."
     ),

@@ -22,6 +22,17 @@ def job(id_="nightly", **keys):
     return f"vzdump: {id_}\n" + "".join(f"\t{key} {value}\n" for key, value in keys.items() if value != "") + "\n"
 
 
+def task(storage, age, *, failed=(), finished=(), node="pve01"):
+    """Return a finished task for `Site.tasks`."""
+    guests = [*failed, *finished]
+    log = [
+        f"INFO: starting new backup job: vzdump {' '.join(map(str, guests))} --storage {storage} --quiet 1",
+        *(f"ERROR: Backup of VM {vmid} failed - backup owner check failed" for vmid in failed),
+        *(f"INFO: Finished Backup of VM {vmid} (00:01:15)" for vmid in finished),
+    ]
+    return node, guests[0] if len(guests) == 1 else "", age, "job errors" if failed else "OK", log
+
+
 @dataclass
 class Site:
     """A `NodeReader`. Times are ages in seconds.
@@ -97,7 +108,8 @@ class Site:
                 lines = ((id_, line) for id_, guest in self.guests.items() for line in guest[2])
                 return "".join(f"{paths[id_]}:{line}\n" for id_, line in lines if re.search(pattern, line))
             case ("grep", "-aHE", *_):
-                return "".join(f"{DIRECTORY}/0/{upid}:{line}\n" for upid, *_, log in own_tasks for line in log)
+                asked = [(upid, log) for upid, *_, log in own_tasks if any(word.endswith(upid) for word in argv)]
+                return "".join(f"{DIRECTORY}/0/{upid}:{line}\n" for upid, log in asked for line in log)
         return answers.get(argv)
 
     def _upid(self, node, id_, age):

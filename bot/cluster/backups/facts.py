@@ -105,6 +105,11 @@ class BackupFacts(FactGroup):
             for location, nodes in self._locations(id_, storage)
         }
 
+    @cached_property
+    def storage_ids(self) -> frozenset[str]:
+        """The storages that may hold backups."""
+        return frozenset(location.storage for location in self.listers)
+
     def _locations(self, id_: str, storage: Storage) -> Iterator[tuple[Location, list[NodeName]]]:
         nodes = [node for node in sorted(self.views.ids or self.readers) if node in (storage.nodes or (node,))]
         if not storage.is_shared:

@@ -2,40 +2,41 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Callable, Iterator, Sequence
 
 from bot.cluster.backups.latest import Backup
-from bot.cluster.backups.status import BackupState, BackupStatusFacts, Failure, GuestBackups
+from bot.cluster.backups.status import BackupState, BackupStatusFacts, Failure, GuestBackups, StorageVerdict
 from bot.core.action import Finding, Severity, Subject
 from bot.core.ages import format_age
 from bot.core.i18n import Text, join_texts
 from bot.core.names import NodeName
 
+_Group = list[tuple[GuestBackups, StorageVerdict]]
 _MAX_NAMED = 5
 _SUDO_REFUSED = "ssh.sudo-refused"
 
 
 def check_backups(facts: BackupStatusFacts, statuses: Sequence[GuestBackups]) -> Iterator[Finding]:
-    """Yield one finding for each kind of trouble among `statuses`, with the details of the oldest backup."""
-    oldest_first = sorted(statuses, key=lambda one: one.latest.backup.at_s if one.latest.backup else 0)
-    failed = [one for one in oldest_first if one.state is BackupState.FAILED]
-    if errors := [(one, one.failure) for one in failed if one.failure]:
-        (first, failure), group = errors[0], [one for one, _ in errors]
-        text = FAILED.format(vmid=first.guest.id, error=failure.error)
-        yield _finding(facts, text, READ_LOG.format(node=failure.task.node), group)
-    covered = {one.guest.node for one in statuses if one.jobs and one.state is not BackupState.EXEMPT}
-    if tasks := [failure for node, failure in sorted(facts.failed_tasks.items()) if node in covered]:
-        yield _task_finding(facts, tasks)
-    if corrupt := [one for one in failed if not one.failure]:
-        yield _finding(facts, CORRUPT, BACK_UP_AGAIN, corrupt)
-    if overdue := [one for one in oldest_first if one.state is BackupState.OVERDUE]:
-        job = min(overdue[0].jobs, key=lambda job: job.max_interval_s or 1 << 40)
-        fix = CHECK_JOB.format(job=job.id, schedule=job.schedule, node=overdue[0].guest.node)
-        yield _finding(facts, OVERDUE, fix, overdue)
+    """Yield one finding for each storage and kind of trouble among `statuses`, with the details of the oldest backup."""
+    for group in _by_storage(statuses, lambda verdict: verdict.failure is not None):
+        failures = [verdict.failure for _, verdict in group if verdict.failure]
+        text = (_FAILED_ON if failures[0].storage else FAILED).with_code(FAILED.code)
+        task_nodes = tuple(sorted({failure.task.node for failure in failures}))  # for the health watch
+        text = text.format(vmid=group[0][0].guest.id, error=failures[0].error, task_nodes=task_nodes)
+        yield _finding(facts, text, READ_LOG.format(node=failures[0].task.node), group)
+    yield from _task_findings(facts, statuses)
+    for group in _by_storage(statuses, lambda verdict: verdict.state is BackupState.FAILED and not verdict.failure):
+        yield _finding(facts, _CORRUPT_ON.with_code(CORRUPT.code), BACK_UP_AGAIN, group)
+    for group in _by_storage(statuses, lambda verdict: verdict.state is BackupState.OVERDUE):
+        one, verdict = group[0]
+        job = verdict.job or one.jobs[0]
+        fix = CHECK_JOB.format(job=job.id, schedule=job.schedule, node=one.guest.node)
+        yield _finding(facts, (_OVERDUE_ON if job.storage else OVERDUE).with_code(OVERDUE.code), fix, group)
     if uncovered := [one for one in statuses if one.state is BackupState.UNCOVERED]:
         idle = dict.fromkeys(job for one in uncovered for job in one.idle_jobs)
         causes = [(TIED if job.is_enabled else DISABLED).format(job=job.id, node=job.node) for job in idle]
-        yield _finding(facts, UNCOVERED, join_texts((*causes[:2], ADD_JOB), ". "), uncovered)
+        text, fix = UNCOVERED.format(guests=name_guests(uncovered)), join_texts((*causes[:2], ADD_JOB), ". ")
+        yield Finding(Severity.WARNING, text, fix, subject=_subject(uncovered))
 
 
 def check_unknown(statuses: Sequence[GuestBackups]) -> Iterator[Finding]:
@@ -49,24 +50,45 @@ def check_unknown(statuses: Sequence[GuestBackups]) -> Iterator[Finding]:
         yield Finding(Severity.NOTE if is_refused else Severity.UNKNOWN, why, subject=_subject(group))
 
 
-def _finding(facts: BackupStatusFacts, text: Text, fix: Text, group: Sequence[GuestBackups]) -> Finding:
-    latest = group[0].latest
-    last = UNKNOWN if latest.unknown and not latest.backup else format_backup_age(facts, latest.backup)
-    text = text.format(n=len(group), guests=name_guests(group), last=last)
-    return Finding(Severity.WARNING, text, fix, subject=_subject(group))
+def _by_storage(statuses: Sequence[GuestBackups], is_wanted: Callable[[StorageVerdict], bool]) -> Iterator[_Group]:
+    """Group the guests whose worst verdict on a storage is wanted, each group with the oldest backup first."""
+    groups: dict[str, _Group] = {}
+    for one in statuses:
+        for storage, verdict in one.by_storage.items():
+            if is_wanted(verdict):
+                groups.setdefault(storage, []).append((one, verdict))
+    for _, group in sorted(groups.items()):
+        yield sorted(group, key=lambda each: backup.at_s if (backup := each[1].latest.backup) else 0)
 
 
-def _task_finding(facts: BackupStatusFacts, failures: Sequence[Failure]) -> Finding:
-    nodes, first = tuple(NodeName(failure.task.node) for failure in failures), failures[0]
-    text = TASK_FAILED.format(nodes=first_few(nodes), when=format_age(facts.now_s - first.task.started_s))
-    return Finding(
-        Severity.WARNING, text.format(error=first.error), READ_LOG.format(node=nodes[0]), subject=Subject(nodes)
-    )
+def _finding(facts: BackupStatusFacts, text: Text, fix: Text, group: _Group) -> Finding:
+    guests, verdict = [one for one, _ in group], group[0][1]
+    values = {"n": len(group), "guests": name_guests(guests), "storage": verdict.storage}
+    text = text.format(**values, last=format_last_backup(facts, verdict))
+    return Finding(Severity.WARNING, text, fix, subject=_subject(guests, verdict.storage))
 
 
-def _subject(group: Sequence[GuestBackups]) -> Subject:
+def _task_findings(facts: BackupStatusFacts, statuses: Sequence[GuestBackups]) -> Iterator[Finding]:
+    """Leave out the tasks of a node on which they had no guest to back up."""
+    used = {(one.guest.node, job.storage) for one in statuses if one.verdicts for job in one.jobs}
+    covered = {node for node, _ in used}
+    groups: dict[str, list[Failure]] = {}
+    for node in sorted(covered & facts.task_failures.keys()):
+        others = {job.storage for job in facts.jobs or () if job.is_enabled and (node, job.storage) not in used}
+        for failure in facts.task_failures[node]:
+            if failure.storage not in others - {""}:
+                groups.setdefault(failure.storage, []).append(failure)
+    for storage, failures in groups.items():
+        nodes, first = tuple(NodeName(failure.task.node) for failure in failures), failures[0]
+        text = (_TASK_FAILED_ON if storage else TASK_FAILED).with_code(TASK_FAILED.code)
+        when = format_age(facts.now_s - first.task.started_s)
+        text = text.format(nodes=first_few(nodes), storage=storage, when=when, error=first.error)
+        yield Finding(Severity.WARNING, text, READ_LOG.format(node=nodes[0]), subject=Subject(nodes, storage=storage))
+
+
+def _subject(group: Sequence[GuestBackups], storage: str = "") -> Subject:
     nodes = sorted({NodeName(one.guest.node) for one in group})
-    return Subject(tuple(nodes), tuple(sorted(one.guest.id for one in group)))
+    return Subject(tuple(nodes), tuple(sorted(one.guest.id for one in group)), storage)
 
 
 def name_guests(group: Sequence[GuestBackups]) -> str:
@@ -81,18 +103,35 @@ def format_backup_age(facts: BackupStatusFacts, backup: Backup | None) -> Text:
     return format_age(facts.now_s - backup.at_s) if backup else NONE
 
 
+def format_last_backup(facts: BackupStatusFacts, verdict: StorageVerdict) -> Text:
+    """Return the age of the last good backup on the verdict's storage."""
+    is_unknown = verdict.latest.backup is None and (verdict.latest.unknown or verdict.why)
+    return UNKNOWN if is_unknown else format_backup_age(facts, verdict.latest.backup)
+
+
 FAILED = Text(
     "The last backup failed for {guests}. Guest {vmid}: “{error}”. Its last good backup: {last}", code="backup.failed"
 )
 TASK_FAILED = Text("The last backup task on {nodes} failed {when}: “{error}”", code="backup.task-failed")
+_FAILED_ON = Text(
+    "The last backup to {storage} failed for {guests}. Guest {vmid}: “{error}”. Its last good backup there: {last}"
+)
+_TASK_FAILED_ON = Text("The last backup task to {storage} on {nodes} failed {when}: “{error}”")
 READ_LOG = Text("Read the log under {node} → Task History. Fix the cause, then use Datacenter → Backup → Run now")
 CORRUPT = Text(
     "The newest backup failed verification for {guests}. {n:Last good backup|Oldest last good backup}: {last}",
     code="backup.verification-failed",
 )
+_CORRUPT_ON = Text(
+    "The newest backup on {storage} failed verification for {guests}. "
+    "{n:Last good backup|Oldest last good backup} there: {last}"
+)
 BACK_UP_AGAIN = Text("Check the datastore's disks on Proxmox Backup Server, then make a new backup")
 OVERDUE = Text(
     "The backup is overdue for {guests}. {n:Last good backup|Oldest last good backup}: {last}", code="backup.overdue"
+)
+_OVERDUE_ON = Text(
+    "The backup to {storage} is overdue for {guests}. {n:Last good backup|Oldest last good backup} there: {last}"
 )
 CHECK_JOB = Text(
     "Job {job} runs at “{schedule}”. Check its storage and its tasks, and on {node}: systemctl status pvescheduler cron"

@@ -105,7 +105,7 @@ def _vmids(text: str) -> frozenset[int]:
 
 
 def _parse_cron_job(line: cron.CronLine) -> VzdumpJob:
-    keys = {**_cron_options(line.arguments or ()), "schedule": line.display_schedule}
+    keys = {**parse_arguments(line.arguments or ()), "schedule": line.display_schedule}
     job = _parse_job(ConfigSection("vzdump", f"vzdump.cron:{line.number}", line.number, keys), CRON_FILE)
     return replace(
         job,
@@ -115,7 +115,7 @@ def _parse_cron_job(line: cron.CronLine) -> VzdumpJob:
     )
 
 
-def _cron_options(words: Iterable[str]) -> dict[str, str]:
+def parse_arguments(words: Iterable[str]) -> dict[str, str]:
     """Parse vzdump's arguments. An option without a value is a flag, and other words are VMIDs."""
     options: dict[str, str] = {}
     waiting = ""

@@ -67,6 +67,11 @@ def latest_backup(
     return LatestBackup(good, next(missing, None), options.excluded_disks.get(vmid, ()) if options else (), corrupt)
 
 
+def latest_backup_on(facts: BackupFacts, vmid: int, storage: str) -> LatestBackup:
+    """Search one storage, on every node if it is local. Search them all if `storage` is ""."""
+    return latest_backup(facts, vmid, without=facts.storage_ids - {storage} if storage else ())
+
+
 def _newest(times: Iterator[tuple[Location, int]], since_s: int) -> Backup | None:
     backups = (Backup(at_s, location.storage, location.node) for location, at_s in times if at_s >= max(since_s, 1))
     return max(backups, key=lambda backup: (backup.at_s, not backup.node), default=None)

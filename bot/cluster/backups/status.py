@@ -2,20 +2,23 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Collection, Iterator, Sequence
 from dataclasses import dataclass
 from enum import StrEnum
 from functools import cached_property
+from itertools import chain
 from typing import Any, ClassVar
 
 from bot.cluster.backups import facts as base
-from bot.cluster.backups.facts import FIELD, NOT_LISTED, BackupFacts, Location
+from bot.cluster.backups.attempts import Attempt
+from bot.cluster.backups.facts import FIELD, INACTIVE, NOT_LISTED, BackupFacts, Location
 from bot.cluster.backups.guest_files import ChangeTimes
 from bot.cluster.backups.jobs import USERS_FILE, PoolMembers, VzdumpJob
-from bot.cluster.backups.latest import UNLISTED, LatestBackup, latest_backup
+from bot.cluster.backups.latest import UNLISTED, LatestBackup, latest_backup, latest_backup_on
 from bot.cluster.backups.listing import Listing
 from bot.cluster.pve.guest_index import GuestEntry
-from bot.cluster.pve.task_history import BACKUP, TaskEntry, TaskErrors, TaskHistory, TaskLogs
+from bot.cluster.pve.storages import Storage
+from bot.cluster.pve.task_history import BACKUP, TaskEntry, TaskHistory, TaskLogs
 from bot.core.action import NOT_QUERIED, FollowupReads, PerNode, followups_in
 from bot.core.i18n import Text
 from bot.core.names import NodeName
@@ -24,7 +27,9 @@ DAY_S = 86_400
 GRACE_S = 6 * 3600  # a backup is dated by its start, and a node backs up one guest after another
 _FORGET_FAILURES_S = 35 * DAY_S
 _IRREGULAR_S = 366 * DAY_S  # the interval assumed for a schedule such as a list of months or a single date
+_FIRST_BACKUP_S = 7 * DAY_S  # a first backup copies everything, perhaps over a slow link
 _MAX_LOGS = 10
+_NO_STORAGE = Storage("")
 _NO_TASKS: PerNode[BackupTasks] = PerNode({}, {})
 
 
@@ -54,6 +59,25 @@ class Failure:
 
     task: TaskEntry
     error: str
+    storage: str = ""
+
+
+@dataclass(frozen=True)
+class StorageVerdict:
+    """The state of a guest's backups on one storage, by one job or one failure.
+
+    Attributes:
+        storage: "" if neither names one.
+        latest: The guest's backups there.
+        why: Why the storage is not listed, or the job cannot be judged.
+    """
+
+    state: BackupState
+    storage: str
+    latest: LatestBackup
+    job: VzdumpJob | None = None
+    failure: Failure | None = None
+    why: Text | None = None
 
 
 @dataclass(frozen=True)
@@ -63,9 +87,10 @@ class GuestBackups:
     Attributes:
         jobs: The enabled jobs that cover it.
         idle_jobs: The jobs that name it, but are disabled or tied to another node.
-        failure: Its last failed backup, unless a later one succeeded.
+        failure: Its last failed backup, unless a later one to the same storage succeeded.
         why: The reason for `UNKNOWN`.
         is_listed: Whether the storages of all its jobs were listed.
+        verdicts: Worst first. The first gives `state`.
     """
 
     guest: GuestEntry
@@ -76,6 +101,15 @@ class GuestBackups:
     failure: Failure | None = None
     why: Text | None = None
     is_listed: bool = True
+    verdicts: tuple[StorageVerdict, ...] = ()
+
+    @cached_property
+    def by_storage(self) -> dict[str, StorageVerdict]:
+        """The worst verdict on each storage, worst first."""
+        found: dict[str, StorageVerdict] = {}
+        for verdict in self.verdicts:
+            found.setdefault(verdict.storage, verdict)
+        return found
 
 
 @dataclass(frozen=True)
@@ -117,30 +151,54 @@ class BackupStatusFacts(BackupFacts):
         return frozenset(node for node, own in self.tasks.by_node.items() if own.running)
 
     @cached_property
-    def failures(self) -> dict[int, Failure]:
-        """Each guest's last failure, unless a later task is known to have backed it up."""
-        found: dict[int, Failure] = {}
-        tasks = ((node, task) for node, own in self.finished_tasks.items() for task in own)
-        for node, task in sorted(tasks, key=lambda each: each[1].started_s):
-            if task.has_failed:
-                for vmid in self._log(node, task).finished_backups:
-                    found.pop(vmid, None)
-                found |= {vmid: Failure(task, error) for vmid, error in self._guest_errors(node, task).items()}
-            elif task.vmid:
-                found.pop(task.vmid, None)
+    def attempts(self) -> dict[str, list[Attempt]]:
+        """`finished_tasks`, with what their logs add."""
+        logs = {str(node): own.by_upid for node, own in self.logs.by_node.items()}
+        return {
+            node: [Attempt.of(task, logs.get(node, {}).get(task.upid)) for task in own]
+            for node, own in self.finished_tasks.items()
+        }
+
+    @cached_property
+    def attempts_by_guest(self) -> dict[int, list[Attempt]]:
+        """The tasks on any node that are known to concern each guest, newest first."""
+        found: dict[int, list[Attempt]] = {}
+        for one in sorted(chain(*self.attempts.values()), key=lambda one: -one.task.started_s):
+            for vmid in {*one.errors, *one.finished}:
+                found.setdefault(vmid, []).append(one)
         return found
 
     @cached_property
+    def failures(self) -> dict[int, Failure]:
+        """Each guest's last failure that no later backup has resolved."""
+        return {one.guest.id: one.failure for one in self.statuses if one.failure}
+
+    @cached_property
+    def task_failures(self) -> dict[str, list[Failure]]:
+        """By node, each storage's last task if it failed without naming a guest, as when the storage is unavailable."""
+        return {node: found for node in self.attempts if (found := [*_task_failures(self, node)])}
+
+    @cached_property
     def failed_tasks(self) -> dict[str, Failure]:
-        """By node, the last backup task if it failed without naming a guest, as when its storage is unavailable."""
-        last = ((node, own[0]) for node, own in self.finished_tasks.items() if own and own[0].has_failed)
-        return {node: Failure(task, task.status) for node, task in last if not self._guest_errors(node, task)}
+        """The newest of each node's `task_failures`."""
+        return {node: own[0] for node, own in self.task_failures.items()}
 
-    def _log(self, node: str, task: TaskEntry) -> TaskErrors:
-        return self.logs.by_node.get(NodeName(node), TaskLogs()).by_upid.get(task.upid, TaskErrors())
+    @cached_property
+    def last_written_s(self) -> dict[str, int]:
+        """When the newest backup of any guest started, by storage."""
+        found: dict[str, int] = {}
+        for location, listing in self.contents.items():
+            times = (one.good_s for one in listing.by_guest.values()) if isinstance(listing, Listing) else ()
+            found[location.storage] = max([found.get(location.storage, 0), *times])
+        return found
 
-    def _guest_errors(self, node: str, task: TaskEntry) -> dict[int, str]:
-        return dict(self._log(node, task).failed_backups) or ({task.vmid: task.status} if task.vmid else {})
+    def is_edited(self, guest: GuestEntry) -> bool:
+        """Return whether a guest's last change, such as a migration, is more than the lock that every backup takes."""
+        at_s, history = self.changed_s(guest.id), self.tasks.by_node.get(NodeName(guest.node), BackupTasks())
+        return not any(
+            task.vmid in {None, guest.id} and task.started_s <= at_s <= (task.ended_s or self.now_s)
+            for task in history.tasks
+        )
 
     def changed_s(self, vmid: int, *files: str) -> int:
         """Return when the guest's configuration or one of `files` last changed; now if that is unknown."""
@@ -150,13 +208,23 @@ class BackupStatusFacts(BackupFacts):
 
 def followup_facts(facts: BackupStatusFacts) -> FollowupReads:
     """Also request the logs of failed tasks: one task covers many guests, and only its log says which failed."""
-    failed = {node: [task for task in own if task.has_failed] for node, own in facts.finished_tasks.items()}
+    has_failures = any(task.has_failed for task in chain(*facts.finished_tasks.values()))
+    logs = {node: _wanted_logs(own, facts.now_s) if has_failures else [] for node, own in facts.finished_tasks.items()}
     reads = {
-        "logs": {NodeName(node): TaskLogs.argv(tasks[:_MAX_LOGS]) for node, tasks in failed.items() if tasks},
+        "logs": {NodeName(node): TaskLogs.argv(tasks) for node, tasks in logs.items() if tasks},
         "pools": dict.fromkeys(facts.readers[:1], PoolMembers.ARGV),
         "change_times": dict.fromkeys(facts.readers[:1], ChangeTimes.ARGV),
     }
     return {**base.followup_facts(facts), **followups_in(FIELD, reads)}
+
+
+def _wanted_logs(tasks: Sequence[TaskEntry], now_s: int) -> list[TaskEntry]:
+    """Add the last day's successes after a failure. Their logs name their storage, whose listing may be older."""
+    failed = [task for task in tasks if task.has_failed][:_MAX_LOGS]
+    since_s = failed[-1].started_s if failed else now_s
+    # A guest that failed on another node may have been retried here.
+    later = [task for task in tasks if not task.has_failed and (task.vmid or task.started_s > since_s)]
+    return [*failed, *[task for task in later if now_s - (task.ended_s or now_s) < DAY_S][:_MAX_LOGS]]
 
 
 def _judge(facts: BackupStatusFacts, guest: GuestEntry) -> GuestBackups:
@@ -176,15 +244,18 @@ def _judge(facts: BackupStatusFacts, guest: GuestEntry) -> GuestBackups:
         return GuestBackups(
             guest, BackupState.TEMPLATE if guest.is_template else BackupState.UNCOVERED, latest, (), idle
         )
-    verdicts = [_judge_age(facts, guest, latest, job) for job in jobs]
-    state, why = min(verdicts, key=lambda verdict: [*BackupState].index(verdict[0]))
-    is_listed = not any(reason for _, reason in verdicts)
-    failure = _open_failure(facts, guest, latest, is_listed=is_listed)
-    if failure or latest.corrupt:
-        return GuestBackups(guest, BackupState.FAILED, latest, jobs, idle, failure)
-    return GuestBackups(
-        guest, state, latest, jobs, idle, None, why if state is BackupState.UNKNOWN else None, is_listed
+    # A job whose storage belongs to other nodes can only fail here. That is reported if it happens.
+    able = [job for job in jobs if guest.node in (_storage(facts, job).nodes or (guest.node,))] or jobs
+    is_protected = latest.backup is not None and any(facts.now_s <= _due_s(job, latest.backup.at_s) for job in able)
+    ages = [_judge_age(facts, guest, job, is_protected=is_protected) for job in able]
+    failures = _open_failures(facts, guest, {job.storage for job in jobs}, ages)
+    verdicts = sorted(
+        (*failures, *_corrupt(facts, guest, latest, ages), *ages),
+        key=lambda verdict: [*BackupState].index(verdict.state),
     )
+    worst, is_listed = verdicts[0], not any(verdict.why for verdict in ages)
+    why = worst.why if worst.state is BackupState.UNKNOWN else None
+    return GuestBackups(guest, worst.state, latest, jobs, idle, worst.failure, why, is_listed, tuple(verdicts))
 
 
 def _is_exempt(facts: BackupFacts, guest: GuestEntry, pool: str) -> bool:
@@ -194,26 +265,61 @@ def _is_exempt(facts: BackupFacts, guest: GuestEntry, pool: str) -> bool:
     return exempt.all or guest.id in exempt.guests or has_tag or is_in_pool
 
 
-def _judge_age(
-    facts: BackupStatusFacts, guest: GuestEntry, latest: LatestBackup, job: VzdumpJob
-) -> tuple[BackupState, Text | None]:
-    """Return the state by one job's schedule, and why its storage is not listed. A cached listing is judged at its time."""
+def _storage(facts: BackupFacts, job: VzdumpJob) -> Storage:
+    config = facts.from_member(facts.storages)
+    return (config.by_id.get(job.storage) if config else None) or _NO_STORAGE
+
+
+def _due_s(job: VzdumpJob, since_s: int) -> int:
+    return since_s + (job.max_interval_s or _IRREGULAR_S) + GRACE_S
+
+
+def _judge_age(facts: BackupStatusFacts, guest: GuestEntry, job: VzdumpJob, *, is_protected: bool) -> StorageVerdict:
+    """Judge one job by its own storage, as of the listing. `is_protected` says that any storage has a recent backup."""
+    own = latest_backup_on(facts, guest.id, job.storage)
     if job.has_unknown_schedule:
-        return BackupState.UNKNOWN, _UNKNOWN_SCHEDULE.format(job=job.id)
+        return StorageVerdict(BackupState.UNKNOWN, job.storage, own, job, why=_UNKNOWN_SCHEDULE.format(job=job.id))
     targets = [*_targets(facts, guest, job)]
     why = next((target for target in targets if isinstance(target, Text)), None)
     listed_s = min((target.listed_s for target in targets if isinstance(target, Listing)), default=facts.now_s)
-    interval_s = job.max_interval_s or _IRREGULAR_S
-    # A guest without a backup is not due before a full interval since it, its job or its pool last changed.
-    files = (job.file, USERS_FILE) if job.pool else (job.file,)
-    since_s = latest.backup.at_s if latest.backup else facts.changed_s(guest.id, *files)
-    late_s = (facts.now_s if why else listed_s) - since_s - interval_s - GRACE_S
-    if latest.backup and late_s <= 0:
-        return BackupState.OK, why
-    if why:
-        return BackupState.UNKNOWN, why
+    if own.backup and (facts.now_s if why else listed_s) <= _due_s(job, own.backup.at_s):
+        return StorageVerdict(BackupState.OK, job.storage, own, job, why=why)
+    if why := why or _left_behind(facts, guest, job):
+        return StorageVerdict(BackupState.UNKNOWN, job.storage, own, job, why=why)
+    late_s = listed_s - _due_s(job, _awaited_since_s(facts, guest, job, own, is_protected=is_protected))
     is_overdue = late_s > (DAY_S if guest.node in facts.busy_nodes else 0)
-    return BackupState.OVERDUE if is_overdue else BackupState.PENDING, None
+    is_pending = not is_overdue or (own.backup is None and _may_be_running(facts, guest))
+    return StorageVerdict(BackupState.PENDING if is_pending else BackupState.OVERDUE, job.storage, own, job)
+
+
+def _awaited_since_s(
+    facts: BackupStatusFacts, guest: GuestEntry, job: VzdumpJob, own: LatestBackup, *, is_protected: bool
+) -> int:
+    """Return since when a job has owed the guest a backup. Edits are no excuse while all its backups are old."""
+    files = (job.file, USERS_FILE) if job.pool else (job.file,)
+    times = facts.change_times.any
+    if not (is_protected and times):
+        last = own.backup if is_protected else own.backup or latest_backup(facts, guest.id).backup
+        return last.at_s if last else facts.changed_s(guest.id, *files)
+    created_s = facts.options.any.created_s.get(guest.id, 0) if facts.options.any else 0
+    since_s = max(own.backup.at_s if own.backup else created_s, *(times.files_s.get(file, 0) for file in files))
+    may_be_new = job.node or _storage(facts, job).nodes or not (own.backup or job.pool or job.vmids)
+    # The other jobs' backups keep changing the guest's file, which must not excuse a job that backs up nothing.
+    is_working = facts.now_s <= _due_s(job, facts.last_written_s.get(job.storage, 0))
+    return max(since_s, facts.changed_s(guest.id)) if may_be_new and (is_working or facts.is_edited(guest)) else since_s
+
+
+def _left_behind(facts: BackupStatusFacts, guest: GuestEntry, job: VzdumpJob) -> Text | None:
+    """Return why another node's local storage is not listed, if the guest may have been there for the job's last run."""
+    unlisted = [(location, why) for location, why in facts.unlisted.items() if location.storage == job.storage]
+    if unlisted and facts.now_s <= _due_s(job, facts.changed_s(guest.id)) and facts.is_edited(guest):
+        return UNLISTED.format(storage=str(unlisted[0][0]), why=unlisted[0][1])
+    return None
+
+
+def _may_be_running(facts: BackupStatusFacts, guest: GuestEntry) -> bool:
+    running = facts.tasks.by_node.get(NodeName(guest.node), BackupTasks()).running
+    return any(task.vmid in {None, guest.id} and facts.now_s - task.started_s < _FIRST_BACKUP_S for task in running)
 
 
 def _targets(facts: BackupFacts, guest: GuestEntry, job: VzdumpJob) -> Iterator[Listing | Text]:
@@ -221,6 +327,8 @@ def _targets(facts: BackupFacts, guest: GuestEntry, job: VzdumpJob) -> Iterator[
     if job.has_dumpdir and not job.storage:
         yield DUMPDIR.format(job=job.id)
         return
+    if _storage(facts, job).is_disabled:  # a hook script may enable it for each run
+        yield UNLISTED.format(storage=job.storage, why=INACTIVE)
     own = (Location(job.storage), Location(job.storage, guest.node))
     for location in own if job.storage else (one for one in facts.contents if one.node in {"", guest.node}):
         content = facts.contents.get(location, NOT_LISTED)
@@ -230,19 +338,68 @@ def _targets(facts: BackupFacts, guest: GuestEntry, job: VzdumpJob) -> Iterator[
             yield UNLISTED.format(storage=str(location), why=content)
 
 
-def _open_failure(
-    facts: BackupStatusFacts, guest: GuestEntry, latest: LatestBackup, *, is_listed: bool
-) -> Failure | None:
-    failure = facts.failures.get(guest.id)
-    if failure is None:
-        return None
+def _corrupt(
+    facts: BackupFacts, guest: GuestEntry, latest: LatestBackup, ages: Sequence[StorageVerdict]
+) -> Iterator[StorageVerdict]:
+    """Yield each storage whose newest backup failed verification, if a job uses it or no other has a newer one."""
+    found = {one.corrupt.storage for one in (latest, *(age.latest for age in ages)) if one.corrupt}
+    return (StorageVerdict(BackupState.FAILED, id_, latest_backup_on(facts, guest.id, id_)) for id_ in sorted(found))
+
+
+def _open_failures(
+    facts: BackupStatusFacts, guest: GuestEntry, storages: Collection[str], ages: Sequence[StorageVerdict]
+) -> Iterator[StorageVerdict]:
+    """Yield each storage's last failure. On one of the jobs' `storages`, only a backup to that storage resolves it.
+
+    Any backup resolves a failure elsewhere, such as that of a manual backup, because nothing will repeat it.
+    """
     created_s = facts.options.any.created_s.get(guest.id, 0) if facts.options.any else 0
-    if max(created_s, latest.backup.at_s if latest.backup else 0) >= failure.task.started_s:
-        return None
-    # Without a listing, any later task on the guest's node may have succeeded.
-    tasks = facts.finished_tasks.get(guest.node, [])
-    is_last = bool(tasks) and tasks[0].started_s <= failure.task.started_s
-    return failure if is_listed or is_last else None
+    superseded: set[str | None] = set()
+    has_succeeded = False
+    for attempt in facts.attempts_by_guest.get(guest.id, ()):
+        storage, started_s = attempt.storage_among(storages), attempt.task.started_s
+        is_own = storage in storages
+        is_over = storage in superseded or (has_succeeded and not is_own) or created_s >= started_s
+        superseded.add(storage)
+        has_succeeded |= guest.id not in attempt.errors
+        if is_over or guest.id not in attempt.errors:
+            continue
+        there = latest_backup_on(facts, guest.id, storage or "")
+        last = (there if is_own else latest_backup(facts, guest.id)).backup
+        is_listed = not any(age.why for age in ages if age.storage == storage or not is_own)
+        if (last is None or last.at_s < started_s) and (is_listed or not _may_be_repeated(facts, guest, attempt)):
+            failure = Failure(attempt.task, attempt.errors[guest.id], storage or "")
+            yield StorageVerdict(BackupState.FAILED, failure.storage, there, failure=failure)
+
+
+def _may_be_repeated(facts: BackupStatusFacts, guest: GuestEntry, failed: Attempt) -> bool:
+    """Return whether a later task, of which too little is known, may have backed up the guest."""
+    return any(
+        one.storage is None and one.task.vmid in {None, guest.id} and one.task.started_s > failed.task.started_s
+        for node in (guest.node, failed.task.node)
+        for one in facts.attempts.get(node, ())
+    )
+
+
+def _task_failures(facts: BackupStatusFacts, node: str) -> Iterator[Failure]:
+    """Yield the node's last task, and the last one of each job's storage, if it failed without naming a guest."""
+    storages = {job.storage for job in facts.jobs or () if job.is_enabled and job.node in {"", node}}
+    later: set[str | None] = set()
+    for attempt in facts.attempts[node]:
+        task, storage = attempt.task, attempt.storage_among(storages)
+        is_last = not later or (storage in storages and storage not in later)
+        if is_last and task.has_failed and not attempt.errors:
+            verdicts = [
+                verdict
+                for one in facts.statuses
+                for verdict in one.verdicts
+                if one.guest.node == node and verdict.job and verdict.storage == storage
+            ]
+            times = (verdict.latest.backup.at_s for verdict in verdicts if verdict.latest.backup)
+            is_unknown = None in later and any(verdict.why for verdict in verdicts)
+            if not (is_unknown or max(times, default=0) > (task.ended_s or 0)):
+                yield Failure(task, task.status, storage or "")
+        later.add(storage)
 
 
 UNREADABLE = Text("Cannot tell which guests the backup jobs cover: {why}", code="backup.jobs-unreadable")

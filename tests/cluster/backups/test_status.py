@@ -62,7 +62,10 @@ CASES = {
     "edits excuse no old backup": ({"backups": aged(9 * DAY), "edited": {100: HOUR}}, "overdue"),
     "failed verification": ({"backups": aged(25 * HOUR, HOUR)}, "failed"),
     "older failed verification": ({"backups": aged(HOUR, 25 * HOUR)}, "ok"),
-    "newer on another storage": ({"storages": NAS, "backups": {**aged(9 * DAY), "nas": [(100, "qemu", HOUR)]}}, "ok"),
+    "newer on another storage": (
+        {"storages": NAS, "backups": {**aged(9 * DAY), "nas": [(100, "qemu", HOUR)]}},
+        "overdue",
+    ),
     "same VMID, other type": ({"guests": web(folder="lxc")}, "overdue"),
     "earlier VM with this VMID": ({"guests": web("meta: creation-qemu=9.0.2,ctime=99999999999")}, "overdue"),
     "template without a job": ({"guests": web("template: 1"), "jobs": job(vmid=101)}, "template"),
