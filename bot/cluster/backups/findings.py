@@ -21,7 +21,7 @@ def check_backups(facts: BackupStatusFacts, statuses: Sequence[GuestBackups]) ->
     for group in _by_storage(statuses, lambda verdict: verdict.failure is not None):
         failures = [verdict.failure for _, verdict in group if verdict.failure]
         text = (_FAILED_ON if failures[0].storage else FAILED).with_code(FAILED.code)
-        task_nodes = tuple(sorted({failure.task.node for failure in failures}))  # for the health watch
+        task_nodes = " ".join(sorted({failure.task.node for failure in failures}))  # for the health watch
         text = text.format(vmid=group[0][0].guest.id, error=failures[0].error, task_nodes=task_nodes)
         yield _finding(facts, text, READ_LOG.format(node=failures[0].task.node), group)
     yield from _task_findings(facts, statuses)

@@ -8,7 +8,7 @@ from typing import Any
 
 from bot.cluster.backups import findings, status
 from bot.cluster.backups.findings import check_backups, check_unknown
-from bot.cluster.backups.status import DAY_S, BackupState, BackupStatusFacts, GuestBackups
+from bot.cluster.backups.status import DAY_S, BackupState, BackupStatusFacts, GuestBackups, StorageVerdict
 from bot.cluster.health.declaration import (
     NODE,
     Alert,
@@ -25,6 +25,8 @@ from bot.core.action import Finding, FollowupReads, PerNode
 from bot.core.i18n import Text
 
 AGE, COVERAGE, LOCK = "backups", "backup-coverage", "backup-lock"
+FOLLOW_GUESTS = frozenset({AGE, COVERAGE})
+"""The kinds whose incidents follow their guests. A locked guest cannot migrate."""
 
 
 @dataclass(frozen=True)
@@ -76,15 +78,43 @@ def unchecked(facts: FactsWithBackups) -> Iterator[str]:
     yield from sorted({f"{LOCK} {guest.node}" for guest in backups.guests.values() if guest.lock == "backup"})
     unread = {*backups.tasks.errors, *backups.logs.errors}
     undecided = {one.guest.node for one in backups.statuses if _is_undecided(one)}
-    yield from (f"{AGE} {node}" for node in sorted((unread | undecided) & {*backups.readers}))
+    yield from (f"{AGE} {node}" for node in sorted({*unread, *undecided, *backups.failed_tasks} & {*backups.readers}))
     yield from sorted(
         {f"{COVERAGE} {one.guest.node}" for one in backups.statuses if _is_new_and_uncovered(backups, one)}
     )
 
 
+def unchecked_guests(facts: FactsWithBackups) -> Iterator[str]:
+    """Yield the gaps of `unchecked` by guest: `TOPIC VMID`, `TOPIC VMID STORAGE`, or `TOPIC NODE` for unread tasks."""
+    backups = facts.backups
+    if not _is_checked(backups) or backups.unreadable:
+        return
+    read = backups.finished_tasks.keys() - backups.logs.errors.keys()
+    yield from (f"{AGE} {node}" for node in sorted({*(backups.views.ids or facts.nodes)} - read))
+    for one in backups.statuses:
+        if one.state is BackupState.EXEMPT:
+            continue
+        vmid, is_unseen = one.guest.id, one.guest.node not in backups.readers or (one.why and not one.jobs)
+        if is_unseen or _is_new_and_uncovered(backups, one):
+            yield from (f"{AGE} {vmid}", f"{COVERAGE} {vmid}")
+            continue
+        storages = {verdict.storage for verdict in one.verdicts if verdict.why or _is_awaited(verdict)}
+        tied = {job.storage for job in (*one.jobs, *one.idle_jobs) if job.is_enabled and job.node}
+        if tied and backups.now_s - backups.changed_s(vmid) < DAY_S and backups.is_edited(one.guest):
+            # It may have just moved, and may return to the jobs of its usual node.
+            storages |= tied - {job.storage for job in one.jobs}
+            if all(job.node for job in one.jobs):
+                yield f"{COVERAGE} {vmid}"
+        yield from (f"{AGE} {vmid} {storage}".rstrip() for storage in sorted(storages))
+
+
+def _is_awaited(verdict: StorageVerdict) -> bool:
+    return verdict.state is BackupState.PENDING and bool(verdict.job and verdict.job.max_interval_s)
+
+
 def _is_undecided(one: GuestBackups) -> bool:
     """Leave out a guest whose jobs never recur, which would stay pending for good."""
-    is_awaited = one.state is BackupState.PENDING and any(job.max_interval_s for job in one.jobs)
+    is_awaited = one.state is BackupState.PENDING and any(map(_is_awaited, one.verdicts))
     is_unverified = one.state is BackupState.OK and not one.is_listed
     return is_awaited or is_unverified or one.state is BackupState.UNKNOWN
 

@@ -8,15 +8,17 @@ from dataclasses import asdict, dataclass, field, replace
 from typing import Any
 
 from bot.approvals.repository import BOT
-from bot.cluster.backups.findings import CORRUPT, FAILED
 from bot.core.action import Json, Severity
 from bot.core.events import Event, EventType
 from bot.core.i18n import Text
 from bot.core.plan import Plan
+from bot.core.units import MINUTE_US
+from bot.services.monitoring.guest_faults import Fault, Faults
 from bot.services.monitoring.run_effects import predicts_no_margin
 from bot.services.monitoring.snapshot import MARGIN, OFF, STATUS, HealthIssue, HealthSnapshot, decode_issue
 
 _RANK = (Severity.BAD, Severity.WARNING)
+_NIGHT_US = 12 * 60 * MINUTE_US
 
 
 @dataclass(frozen=True)
@@ -99,7 +101,7 @@ class MonitorState:
     Attributes:
         judged_us: The time of the last evaluated snapshot.
         suspected: Issues seen only once, with the time.
-        missed: Open issues that were absent once.
+        missed: Open issues, or faults of those that follow guests, that were absent once.
         meant: Issues that an approved plan caused on purpose.
     """
 
@@ -143,19 +145,20 @@ def update_incidents(
     """Apply a snapshot. An issue opens when seen twice in a row and resolves when absent twice in a row.
 
     An excused issue does neither, because the run in progress may be causing or hiding it. An open issue that gets
-    worse opens again, in a new incident.
+    worse opens again, in a new incident. A guest that takes a reported fault to another node changes nothing.
     """
     opened: dict[str, list[HealthIssue]] = {}
     known = tuple(_complete(one, sight) for one in memory.incidents)
     for line in (line for one in known for line in one.lines if line.over_us is None):
         opened.setdefault(line.trouble.about, []).append(line.trouble)
-    new = [one for one in sight.troubles if one.about not in memory.meant and _is_news(one, opened.get(one.about, []))]
+    reported = _reported_faults([issue for each in opened.values() for issue in each])
+    new = [
+        one
+        for one in sight.troubles
+        if one.about not in memory.meant and _is_news(one, opened.get(one.about, []), reported)
+    ]
     unexpected = [issue for issue in new if issue.about not in meant and not is_excused(issue)]
-    missed = tuple(
-        about
-        for about, (*_, last) in opened.items()
-        if not (sight.may_still_have(about, last.subject.nodes if last.subject else ()) or is_excused(last))
-    )
+    missed = tuple(dict.fromkeys(name for each in opened.values() for name in _absent(each, sight, is_excused)))
     resolved = set(missed) & set(memory.missed)
     incidents = tuple(_resolve(one, resolved, sight) for one in known)
     confirmed = [
@@ -171,7 +174,7 @@ def update_incidents(
             *(one for one in memory.meant if sight.may_still_have(one)),
             *(one.about for one in new if one.about in meant),
         ),
-        _add_entries(incidents, tuple(confirmed), sight) if confirmed else incidents,
+        _add_entries(*_join_failed_night(incidents, confirmed, reported, sight.at_us), sight),
     )
 
 
@@ -213,24 +216,104 @@ def _complete(incident: Incident, snapshot: HealthSnapshot) -> Incident:
     return replace(incident, lines=lines)
 
 
-def _is_news(issue: HealthIssue, reported: list[HealthIssue]) -> bool:
+def _reported_faults(issues: Collection[HealthIssue]) -> dict[str, Faults]:
+    kinds = {issue.kind for issue in issues if issue.follows_guests}
+    return {kind: Faults(fault for one in issues if one.kind == kind for fault in one.all_faults) for kind in kinds}
+
+
+def _new_faults(issue: HealthIssue, reported: Mapping[str, Faults]) -> list[Fault]:
+    known = reported.get(issue.kind, Faults(()))
+    return [fault for fault in issue.all_faults if not known.cover(fault)]
+
+
+def _is_news(issue: HealthIssue, reported: list[HealthIssue], faults: Mapping[str, Faults]) -> bool:
     """Return whether an issue is more severe, or concerns more guests, than all the open ones with its key."""
+    if issue.follows_guests:
+        is_more_severe = bool(reported) and all(rank(issue.level) < rank(one.level) for one in reported)
+        return is_more_severe or bool(_new_faults(issue, faults))
     if reported and issue.kind == "ha-fence":
         return False  # fencing is the normal sequel of the wait that was reported
     guests = {vmid for one in reported if one.subject for vmid in one.subject.guests}
     is_wider = issue.subject is not None and not guests.issuperset(issue.subject.guests)
-    has_failed = issue.code in {FAILED.code, CORRUPT.code} - {one.code for one in reported}
-    return is_wider or has_failed or all(issue.impact < one.impact for one in reported)
+    return is_wider or all(issue.impact < one.impact for one in reported)
+
+
+def _absent(
+    issues: list[HealthIssue], snapshot: HealthSnapshot, is_excused: Callable[[HealthIssue], bool]
+) -> Iterator[str]:
+    """Yield the key that these open issues share, or the names of their faults, if the snapshot shows them gone."""
+    last = issues[-1]
+    if last.follows_guests:
+        faults = ((one, fault) for one in issues if not is_excused(one) for fault in one.all_faults)
+        yield from (_name(one, fault) for one, fault in faults if not snapshot.may_still_have_fault(one, fault))
+    elif not (snapshot.may_still_have(last.about, last.subject.nodes if last.subject else ()) or is_excused(last)):
+        yield last.about
+
+
+def _name(issue: HealthIssue, fault: Fault) -> str:
+    return " ".join([issue.about, fault.owner, fault.storage, *fault.task_nodes]) if fault.is_of_guest else issue.about
 
 
 def _resolve(incident: Incident, over: Collection[str], snapshot: HealthSnapshot) -> Incident:
-    if not any(line.over_us is None and line.trouble.about in over for line in incident.lines):
-        return incident
     lines = tuple(
-        replace(line, over_us=snapshot.at_us) if line.over_us is None and line.trouble.about in over else line
-        for line in incident.lines
+        _resolve_entry(line, over, snapshot.at_us) if line.over_us is None else line for line in incident.lines
     )
+    if [line.over_us for line in lines] == [line.over_us for line in incident.lines]:
+        return replace(incident, lines=lines)
     return replace(incident, lines=lines, verdict=snapshot.verdicts[STATUS].text, is_told=False)
+
+
+def _resolve_entry(line: IncidentEntry, over: Collection[str], at_us: int) -> IncidentEntry:
+    """Forget the guests that have recovered, so that their next failure is reported, and resolve it after the last."""
+    issue = line.trouble
+    if not issue.follows_guests:
+        return replace(line, over_us=at_us) if issue.about in over else line
+    left = tuple(fault for fault in issue.all_faults if _name(issue, fault) not in over)
+    if not left:
+        return replace(line, over_us=at_us)
+    return replace(line, trouble=replace(issue, faults=left)) if issue.faults else line
+
+
+def _join_failed_night(
+    incidents: tuple[Incident, ...], lines: list[IncidentEntry], reported: Mapping[str, Faults], at_us: int
+) -> tuple[tuple[Incident, ...], tuple[IncidentEntry, ...]]:
+    """Add further guests to a recent alert on their storage, as each node's task ends. Also return the other lines."""
+    found, rest = [*incidents], []
+    for line in lines:
+        at = _night_of(found, line, _new_faults(line.trouble, reported), at_us) if line.trouble.faults else None
+        if at is None:
+            rest.append(line)
+        else:
+            found[at] = replace(found[at], lines=_with_entry(found[at].lines, line), is_told=False)
+    return tuple(found), tuple(rest)
+
+
+def _night_of(incidents: list[Incident], line: IncidentEntry, faults: list[Fault], at_us: int) -> int | None:
+    """Return the index of the incident to join. One guest's alert does not show that a storage fails for others."""
+    causes = {(fault.storage, fault.has_failed) for fault in faults}
+    alike = [
+        (at, fault.owner)
+        for at, incident in enumerate(incidents)
+        if 0 <= at_us - incident.began_us < _NIGHT_US
+        for one in incident.lines
+        if one.over_us is None and not one.is_snoozed
+        for fault in one.trouble.faults
+        if fault.storage and causes == {(fault.storage, fault.has_failed)}
+    ]
+    if len({owner for _, owner in alike}) < 2:
+        return None
+    at = alike[-1][0]
+    same_key = (one for one in incidents[at].lines if one.trouble.about == line.trouble.about)
+    return None if any(one.over_us is not None or one.is_snoozed for one in same_key) else at
+
+
+def _with_entry(lines: tuple[IncidentEntry, ...], new: IncidentEntry) -> tuple[IncidentEntry, ...]:
+    """Add an entry, or widen the one with its key. That keeps the faults of guests that have left the node."""
+    old = next((line for line in lines if line.trouble.about == new.trouble.about), None)
+    if old is None:
+        return (*lines, new)
+    issue = replace(new.trouble, faults=tuple(dict.fromkeys((*old.trouble.all_faults, *new.trouble.faults))))
+    return tuple(replace(old, trouble=issue) if line is old else line for line in lines)
 
 
 def _add_entries(

@@ -6,6 +6,7 @@ import json
 import re
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import asdict, dataclass, field, replace
+from functools import cached_property
 from itertools import product
 from typing import Any
 
@@ -32,6 +33,7 @@ from bot.cluster.quorum.views import ClusterViews
 from bot.core.action import NOT_QUERIED, Finding, FollowupReads, NoArgs, PerNode, Severity, Subject
 from bot.core.i18n import Text, join_texts, literal
 from bot.services.monitoring import open_runs
+from bot.services.monitoring.guest_faults import Fault, Faults, faults_of
 
 STATUS, LINKS, CERTS = "status", "links status", "certs status"
 _BEYOND_STATUS = tuple(
@@ -90,6 +92,7 @@ class HealthIssue:
         by: The command that reports it.
         command: A command that fixes it, without the leading /pve-cluster.
         subject: That of its finding. None if an earlier release stored the issue.
+        faults: Its parts, if its kind follows guests. Empty if an earlier release stored it.
     """
 
     about: str
@@ -99,6 +102,18 @@ class HealthIssue:
     by: str = STATUS
     command: str = field(default="", kw_only=True)
     subject: Subject | None = field(default=None, kw_only=True)
+    faults: tuple[Fault, ...] = field(default=(), kw_only=True)
+
+    @property
+    def follows_guests(self) -> bool:
+        """Whether its incident belongs to its guests. Its key then names the node that they were on at first."""
+        return self.kind in backups.FOLLOW_GUESTS
+
+    @property
+    def all_faults(self) -> tuple[Fault, ...]:
+        """`faults`, or else all that the issue may have stood for."""
+        subject = self.subject or Subject()
+        return self.faults or (Fault(self.about), *faults_of(self.about, self.code, subject, (*self.subjects,)))
 
     @property
     def code(self) -> str:
@@ -135,6 +150,7 @@ class HealthSnapshot:
         mute: The nodes that failed to answer a read.
         unchecked: The checks that could not run, such as `disk pve03`, or `ha` for the whole cluster.
         ceph_restart_effects: The Ceph warnings that a reboot can cause, each with the number of daemons concerned.
+        unchecked_guests: The same as `unchecked`, for faults that follow a guest.
     """
 
     at_us: int
@@ -143,6 +159,7 @@ class HealthSnapshot:
     mute: tuple[str, ...] = ()
     unchecked: tuple[str, ...] = ()
     ceph_restart_effects: Mapping[str, int] = field(default_factory=dict)
+    unchecked_guests: tuple[str, ...] = field(default=(), kw_only=True)
 
     def may_still_have(self, about: str, nodes: Sequence[str] = ()) -> bool:
         """Return whether an issue persists, got worse or could not be checked. Missing data never resolves it.
@@ -161,6 +178,23 @@ class HealthSnapshot:
         is_unchecked = any(_split(gap)[0] in topics and {*_split(gap)[1]} <= {*names} for gap in self.unchecked)
         is_unverified = not alert.outlasts_node and self._is_unverified(kind, about.split()[1:])
         return is_blind or is_seen or is_explained or is_unchecked or is_unverified
+
+    def may_still_have_fault(self, issue: HealthIssue, fault: Fault) -> bool:
+        """Return whether a part of an issue persists or could not be checked, wherever its guest is now."""
+        if not fault.is_of_guest:
+            return self.may_still_have(issue.about)
+        is_blind = self.verdicts[STATUS].level is Severity.UNKNOWN or issue.kind in self.unchecked
+        witnesses = (Fault(node) for node in fault.task_nodes)
+        return is_blind or any(map(self._possible_faults[issue.kind].like, (fault, *witnesses)))
+
+    @cached_property
+    def _possible_faults(self) -> dict[str, Faults]:
+        """By kind, the faults that were seen or not checked."""
+        possible = [
+            (issue.kind, fault) for issue in self.troubles if issue.follows_guests for fault in issue.all_faults
+        ]
+        possible += [(kind, Fault(names[0], "".join(names[1:]))) for kind, names in map(_split, self.unchecked_guests)]
+        return {kind: Faults(fault for own, fault in possible if own == kind) for kind in backups.FOLLOW_GUESTS}
 
     def _is_unverified(self, kind: str, names: list[str]) -> bool:
         """Return whether a node involved did not answer. An issue with a whole link involves every node."""
@@ -186,6 +220,7 @@ def decode_snapshot(text: str) -> HealthSnapshot:
         tuple(document["mute"]),
         tuple(document.get("unchecked", ())),
         document.get("ceph_restart_effects", {}),
+        unchecked_guests=tuple(document.get("unchecked_guests", ())),
     )
 
 
@@ -194,7 +229,8 @@ def decode_issue(document: dict[str, Any]) -> HealthIssue:
     stored = document.get("subject")
     subject = stored and Subject(**{**stored, "nodes": tuple(stored["nodes"]), "guests": tuple(stored["guests"])})
     level, text = Severity(document["level"]), Text(**document["text"])
-    return HealthIssue(**{**document, "level": level, "text": text, "fix": fix, "subject": subject})
+    faults = tuple(Fault(**{**one, "task_nodes": tuple(one["task_nodes"])}) for one in document.get("faults", ()))
+    return HealthIssue(**{**document, "level": level, "text": text, "fix": fix, "subject": subject, "faults": faults})
 
 
 def build_snapshot(facts: Facts, at_us: int, runs: Sequence[Request] = ()) -> HealthSnapshot:
@@ -220,6 +256,7 @@ def build_snapshot(facts: Facts, at_us: int, runs: Sequence[Request] = ()) -> He
         _unresponsive_nodes(facts, cluster),
         unchecked,
         dict(_ceph_restart_effects(findings[STATUS])),
+        unchecked_guests=tuple(backups.unchecked_guests(facts)),
     )
 
 
@@ -265,10 +302,10 @@ def _distinct_issues(findings: Mapping[str, tuple[Finding, ...]], cluster: Clust
         for issue in _issues_from(reported, cluster):
             known = by_key.get(issue.about)
             # `status` repeats the Problems of the other commands, and `by` decides who may see an issue.
-            if known is None or (known.by == STATUS and known.code == issue.code):
-                by_key[issue.about] = replace(issue, by=line)
-            elif issue.kind == backups.AGE:
+            if known and issue.kind == backups.AGE:
                 by_key[issue.about] = _combine(known, issue)
+            elif known is None or (known.by == STATUS and known.code == issue.code):
+                by_key[issue.about] = replace(issue, by=line)
     distinct = (one for one in by_key.values() if by_key.keys().isdisjoint(_explanations(one.about)))
     return tuple(sorted(distinct, key=lambda issue: issue.impact))
 
@@ -277,7 +314,8 @@ def _combine(first: HealthIssue, second: HealthIssue) -> HealthIssue:
     """Join two findings on a node's backups, so that a failed one does not hide an overdue one."""
     guests = {vmid for one in (first, second) if one.subject for vmid in one.subject.guests}
     text = freeze_text(join_texts((first.text, second.text), ". ").with_code(first.code))
-    return replace(first, text=text, subject=replace(first.subject or Subject(), guests=tuple(sorted(guests))))
+    subject = replace(first.subject or Subject(), guests=tuple(sorted(guests)))
+    return replace(first, text=text, subject=subject, faults=(*first.faults, *second.faults))
 
 
 def _explanations(about: str) -> Iterator[str]:
@@ -298,7 +336,11 @@ def _issues_from(findings: tuple[Finding, ...], cluster: ClusterViews) -> Iterat
             about, subject = " ".join([kind, *words]), finding.subject
             if "node" in names:
                 subject = replace(subject, nodes=tuple(node for node in subject.nodes if node in words))
-            yield HealthIssue(about, finding.level, freeze_text(text), fix, command=finding.command, subject=subject)
+            issue = HealthIssue(about, finding.level, freeze_text(text), fix, command=finding.command, subject=subject)
+            if issue.follows_guests:
+                task_nodes = tuple(str(text.values.get("task_nodes", "")).split())
+                issue = replace(issue, faults=tuple(faults_of(about, finding.code, subject, task_nodes)))
+            yield issue
 
 
 def _key_words(finding: Finding, names: tuple[str, ...], cluster: ClusterViews | None) -> Iterator[tuple[str, ...]]:

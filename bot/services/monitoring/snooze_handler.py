@@ -68,11 +68,12 @@ class SnoozeHandler:
             return report
         try:
             active = self.snoozes.active(cluster)
+            followed = [issue for issue in self.open_issues(cluster) if issue.follows_guests] if active else []
         except UserError:
             return report  # the cluster's health matters more than the marks
         if not active:
             return report
-        marks = [[one for one in active if _applies(one, finding)] for finding in report.findings]
+        marks = [[one for one in active if _applies(one, finding, followed)] for finding in report.findings]
         shown: list[Json] = [one.to_json() for one in active if any(one in each for each in marks)]
         findings = tuple(map(_with_marks, report.findings, marks))
         return replace(report, findings=findings, data={**report.data, "snoozes": shown} if shown else report.data)
@@ -187,10 +188,15 @@ def _event(kind: EventType, who: User, snoozes: Sequence[Snooze], **detail: Json
     return Event(kind, str(who.account), first.cluster, first.kind, outcome=outcome, detail=problems | detail)
 
 
-def _applies(snooze: Snooze, finding: Finding) -> bool:
-    """Ignore the severity of a finding into which symptoms were folded: it may be theirs."""
+def _applies(snooze: Snooze, finding: Finding, followed: Sequence[HealthIssue]) -> bool:
+    """Ignore the severity of a finding into which symptoms were folded: it may be theirs.
+
+    `followed` are the open issues whose keys may name a node that their guests have left.
+    """
     level = snooze.level if symptom_codes(finding) else finding.level
-    return any(snooze.covers(about, level) for about in snapshot.issue_keys(finding))
+    kind, guests = WATCHED.get(finding.code, ("",))[0], {*map(str, finding.subject.guests)}
+    earlier = (one.about for one in followed if one.kind == kind and guests & {each.owner for each in one.all_faults})
+    return any(snooze.covers(about, level) for about in (*snapshot.issue_keys(finding), *earlier))
 
 
 def _with_marks(finding: Finding, marks: Sequence[Snooze]) -> Finding:
