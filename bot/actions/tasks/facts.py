@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import math
 from dataclasses import dataclass, field, replace
 
 from bot.cluster.backups.guest_files import ChangeTimes
@@ -21,7 +20,7 @@ from bot.core.names import NodeName, Number
 
 DEFAULT_DAYS = 7
 DAY_S = 86_400
-_MAX_LOGS, _MAX_LATER_JOBS = 40, 10  # per node
+_MAX_LOGS, _MAX_LATER_BACKUPS = 40, 30  # per node
 
 
 @dataclass(frozen=True)
@@ -58,7 +57,9 @@ def followup_reads(args: Args, facts: Facts) -> FollowupReads:
     mounted = {node: members for node, members in facts.members.by_node.items() if members.mounted}
     readers = sorted(mounted, key=lambda node: not mounted[node].quorate)[:1]
     backups = stuck_tasks.backup_reads(facts.history.by_node)
-    logs = {node: wanted for node in facts.history.by_node if (wanted := _wanted_logs(args, facts, node))}
+    everywhere = (task for node in facts.history.by_node for task in recent_tasks(args, facts, node))
+    failed = [task for task in everywhere if task.type == BACKUP and task.has_failed]
+    logs = {node: wanted for node in facts.history.by_node if (wanted := _wanted_logs(args, facts, node, failed))}
     return {
         "logs": {node: TaskLogs.argv(tasks) for node, tasks in logs.items()},
         "guests": dict.fromkeys(readers, GuestIndex.ARGV),
@@ -70,17 +71,32 @@ def followup_reads(args: Args, facts: Facts) -> FollowupReads:
     }
 
 
-def _wanted_logs(args: Args, facts: Facts, node: NodeName) -> list[TaskEntry]:
-    """Return the latest failure of each kind, and the backups of several guests since a backup first failed."""
+def _wanted_logs(args: Args, facts: Facts, node: NodeName, failed: list[TaskEntry]) -> list[TaskEntry]:
+    """Return the failed backups, the latest failure of each other kind, and the backups that may resolve a failure.
+
+    Only its log tells a backup's storage. Of many later backups, those that follow a failure most closely are read,
+    and the newest.
+    """
     vmid = args.guest.id if args.guest else None
     latest: dict[object, TaskEntry] = {}
     tasks = recent_tasks(args, facts, node)
     for task in tasks:
         if task.has_failed and (is_backup_job(task) or vmid in {None, task.vmid}):
-            latest.setdefault(task.upid if is_backup_job(task) else (task.type, task.id), task)
-    failed_s = min((task.started_s for task in latest.values() if task.type == BACKUP), default=math.inf)
-    later = [task for task in tasks if is_backup_job(task) and task.started_s > failed_s and not task.has_failed]
-    return [*list(latest.values())[:_MAX_LOGS], *later[:_MAX_LATER_JOBS]]
+            latest.setdefault(task.upid if task.type == BACKUP else (task.type, task.id), task)
+    delays_s = {
+        task: min(delays)
+        for task in tasks
+        if task.type == BACKUP and not (task.has_failed or task.is_running)
+        if (delays := [task.started_s - one.started_s for one in failed if _may_repeat(task, one)])
+    }
+    later = [*[*delays_s][:_MAX_LATER_BACKUPS], *sorted(delays_s, key=delays_s.__getitem__)[:_MAX_LATER_BACKUPS]]
+    backups = [task for task in latest.values() if task.type == BACKUP]
+    others = [task for task in latest.values() if task.type != BACKUP]
+    return [*others[:_MAX_LOGS], *backups[:_MAX_LOGS], *dict.fromkeys(later)]
+
+
+def _may_repeat(task: TaskEntry, failed: TaskEntry) -> bool:
+    return task.started_s > failed.started_s and (task.id == failed.id or not (task.id and failed.id))
 
 
 def since_s(args: Args, facts: Facts) -> int:
