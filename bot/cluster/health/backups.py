@@ -19,8 +19,6 @@ from bot.cluster.health.declaration import (
     declare,
 )
 from bot.cluster.health.facts import Facts
-from bot.cluster.health.locks import STALE_LOCK, check_backup_locks
-from bot.cluster.parsing.results import select_nodes
 from bot.core.action import Finding, FollowupReads, PerNode
 from bot.core.i18n import Text
 
@@ -50,7 +48,6 @@ def check(facts: Facts) -> Iterator[Finding]:
     if not (isinstance(facts, FactsWithBackups) and _is_checked(facts.backups)) or facts.backups.unreadable:
         return
     backups = facts.backups
-    yield from check_backup_locks(backups.index.any, select_nodes(backups.tasks, backups.readers).by_node)
     by_node: dict[str, list[GuestBackups]] = {node: [] for node in backups.readers}
     for one in backups.statuses:
         if one.guest.node in by_node and not _is_new_and_uncovered(backups, one):
@@ -71,11 +68,10 @@ def unchecked(facts: FactsWithBackups) -> Iterator[str]:
     if backups.jobs is not None and not _is_checked(backups):
         return
     if backups.unreadable:
-        yield from (AGE, COVERAGE, LOCK)
+        yield from (AGE, COVERAGE)
         return
     for node in sorted({*backups.views.ids, *facts.nodes} - {*backups.readers}):
         yield from (f"{AGE} {node}", f"{COVERAGE} {node}")
-    yield from sorted({f"{LOCK} {guest.node}" for guest in backups.guests.values() if guest.lock == "backup"})
     unread = {*backups.tasks.errors, *backups.logs.errors}
     undecided = {one.guest.node for one in backups.statuses if _is_undecided(one)}
     yield from (f"{AGE} {node}" for node in sorted({*unread, *undecided, *backups.failed_tasks} & {*backups.readers}))
@@ -144,7 +140,6 @@ CHECK = declare(
     alerts=(
         Alert(AGE, {NODE: (findings.FAILED, findings.TASK_FAILED, findings.CORRUPT, findings.OVERDUE)}),
         Alert(COVERAGE, {NODE: (findings.UNCOVERED,)}, unknown=_unknown(COVERAGE)),
-        Alert(LOCK, {NODE: (STALE_LOCK,)}, unknown=_unknown(LOCK)),
     ),
     without_alert=(
         *("backup.cached-listing", "backup.dumpdir", "backup.jobs-unreadable", "backup.not-listed"),
