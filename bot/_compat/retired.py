@@ -132,3 +132,4 @@ NO_MIGRATION = Text(
     "To migrate a single guest, use Proxmox VE. To prepare a node for work, see /pve-cluster help maintenance."
 )
 NO_RESTORE = Text("The bot does not restore backups. To troubleshoot a cluster, run /pve-cluster diagnose.")
+DELETED = "message_not_found"

@@ -4057,6 +4057,7 @@ RENAMED: dict[str, str] = {
     "bot.commands.spelling:NO_POWER": "bot._compat.retired:NO_POWER",
     "bot.commands.spelling:NO_RESTORE": "bot._compat.retired:NO_RESTORE",
     "bot.slack.outbound.card_sync:VOTES": "bot.slack.outbound.plan_files:VOTES",
+    "bot.slack.outbound.incidents:DELETED": "bot._compat.retired:DELETED",
     "bot.services.execution.runner:NO_LONGER": "bot.services.execution.authorization:NO_LONGER",
     "bot.services.execution.runner:NOT_ENOUGH": "bot.services.execution.authorization:NOT_ENOUGH",
 }

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Mapping, Sequence
+from contextlib import suppress
 from dataclasses import dataclass, field, replace
 
 import structlog
@@ -32,12 +33,18 @@ from bot.services.monitoring.repository import MonitorLease, SnapshotRepository
 from bot.services.monitoring.run_effects import active_steps
 from bot.services.monitoring.snapshot import HealthIssue, HealthSnapshot, freeze_text
 from bot.services.monitoring.snoozes import Snooze, is_snoozed, note_for
+from bot.services.periodic import JOB_FAILED
 
 log = structlog.get_logger()
 STALE_AFTER_S = 120.0
 ENDED = (State.SUCCEEDED, State.FAILED, State.ABORTED, State.RECONCILED)
 MAX_RECENT_REQUESTS = 20
 _EARLIER_MESSAGES_MAX = 5
+_LATE_MESSAGES_MAX = 5
+
+
+class MessageNotEditableError(UserError):
+    """Slack will never accept an edit of an incident's message."""
 
 
 @dataclass(frozen=True)
@@ -56,7 +63,10 @@ class WatchSettings:
 
 
 IncidentNotifier = Callable[[str, str, Incident], str]
-"""Post or update an incident's message, given channel and cluster. Return its ts or raise `UserError`."""
+"""Post or update an incident's message, given channel and cluster. Return its ts or raise `UserError`.
+
+A `MessageNotEditableError` makes the monitor post a new message.
+"""
 
 
 @dataclass
@@ -92,16 +102,23 @@ class HealthMonitor:
             self.seen()
 
     def watch(self, name: ClusterName) -> None:
-        """Poll a cluster if it is due and no other replica is polling it. Record expected errors in `why`."""
+        """Poll a cluster if it is due and no other replica is polling it. Record errors in `why`."""
+        watched = self.watched[name]
         try:
-            lease = self.snapshots.take(name, round(self.watched[name].every_s * SECOND_US))
-            if lease is not None:
-                self._poll(lease, self.watched[name])
+            if lease := self.snapshots.take(name, round(watched.every_s * SECOND_US)):
+                self._poll(lease, watched)
+            elif name in self.why and (lease := self.snapshots.take(name, 0)):
+                # Another replica may win every poll, so only the stored incidents can show that the error is over.
+                try:
+                    self._notify(lease, watched)
+                finally:
+                    self.snapshots.release(lease)
         except UserError as refused:
             log.warning("health watch stalled", cluster=name, why=str(refused))
             self.why[name] = refused.text
-        else:
-            self.why.pop(name, None)
+        except Exception:
+            self.why[name] = JOB_FAILED
+            raise
 
     def _poll(self, lease: MonitorLease, watched: WatchSettings) -> None:
         try:
@@ -147,25 +164,74 @@ class HealthMonitor:
         return self.requests.find(ENDED, cluster=cluster, limit=MAX_RECENT_REQUESTS)
 
     def _notify(self, lease: MonitorLease, watched: WatchSettings) -> None:
-        """Post or update incident messages.
+        """Deliver each incident on its own, new alerts first, and update `why`.
 
-        During quiet hours only severe issues are posted. An incident that ends before it is posted is skipped.
+        During quiet hours only severe issues are posted. An incident that ends before it may be posted is skipped.
         """
         is_quiet = bool(watched.hours) and not is_within(watched.hours, host_clock(self.now_us)())
-        for incident in lease.memory.incidents:
-            is_severe = any(issue.is_severe for issue in incident.unannounced)
-            if is_severe or (incident.unannounced and not is_quiet):
-                message = _as_new_message(incident, watched.mentions if is_severe else ())
-            elif incident.ts and not incident.is_told:
-                message = incident
-            else:
-                continue
-            for ts in message.earlier if message.over_us is not None else ():
-                self.notify(watched.channel, lease.cluster, replace(message, ts=ts))
-            told = replace(message, ts=self.notify(watched.channel, lease.cluster, message), is_told=True)
-            lease = replace(lease, memory=_replace_incident(lease.memory, incident, told))
-            self.snapshots.keep(lease)
+        errors: list[Text] = []
+        has_delivered = False
+        for incident in sorted(filter(_is_pending, lease.memory.incidents), key=_urgency):
+            if not self.snapshots.keep(lease):
+                return  # the replica that took the lease delivers the rest
+            try:
+                updated = self._deliver(lease.cluster, incident, watched, is_quiet=is_quiet)
+                has_delivered |= updated is not incident
+            except UserError as refused:
+                log.warning("alert not delivered", cluster=lease.cluster, why=str(refused))
+                errors.append(refused.text)
+                updated = _as_overdue(incident)
+            except Exception:
+                log.exception("alert delivery failed", cluster=lease.cluster)
+                errors.append(JOB_FAILED)
+                updated = _as_overdue(incident)
+            lease = replace(lease, memory=_replace_incident(lease.memory, incident, updated))
         self.snapshots.keep(replace(lease, memory=_drop_resolved(lease.memory)))
+        if errors:
+            self.why[lease.cluster] = errors[0]
+        elif has_delivered or not any(map(_is_overdue, lease.memory.incidents)):
+            self.why.pop(lease.cluster, None)
+
+    def _deliver(self, cluster: str, incident: Incident, watched: WatchSettings, *, is_quiet: bool) -> Incident:
+        """Return the incident as delivered, or the same object if it must wait for the end of the quiet hours."""
+
+        def send(message: Incident) -> Incident:
+            return replace(message, ts=self.notify(watched.channel, cluster, message), is_told=True)
+
+        is_severe = any(issue.is_severe for issue in incident.unannounced)
+        if is_severe or (incident.unannounced and not is_quiet):
+            return send(_as_new_message(incident, watched.mentions if is_severe else ()))
+        for ts in incident.earlier if incident.over_us is not None else ():
+            with suppress(MessageNotEditableError):
+                send(replace(incident, ts=ts))
+        if incident.ts:
+            with suppress(MessageNotEditableError):
+                return incident if incident.is_told else send(incident)
+        shown = [line for line in incident.lines if not line.is_snoozed]
+        if not shown:
+            return replace(incident, is_told=True)  # a snoozed problem posts nothing
+        if is_quiet and not any(line.trouble.is_severe for line in shown):
+            return incident
+        return send(_as_new_message(incident, ()))
+
+
+def _is_pending(incident: Incident) -> bool:
+    return bool(incident.unannounced) or _is_overdue(incident) or bool(incident.ts and not incident.is_told)
+
+
+def _urgency(incident: Incident) -> tuple[bool, bool]:
+    return not incident.unannounced, not any(issue.is_severe for issue in incident.unannounced)
+
+
+def _as_overdue(incident: Incident) -> Incident:
+    """Mark an alert that could not be posted, so that it still arrives if the incident ends first."""
+    if incident.ts:
+        return incident
+    return replace(incident, lines=tuple(replace(line, is_due=not line.is_snoozed) for line in incident.lines))
+
+
+def _is_overdue(incident: Incident) -> bool:
+    return not incident.ts and any(line.is_due for line in incident.lines)
 
 
 def _as_new_message(incident: Incident, mentions: tuple[str, ...]) -> Incident:
@@ -198,8 +264,8 @@ def _replace_incident(memory: MonitorState, old: Incident, new: Incident) -> Mon
 
 
 def _drop_resolved(memory: MonitorState) -> MonitorState:
-    """Forget resolved incidents whose message needs no update. They remain in the ledger."""
-    left = tuple(
-        incident for incident in memory.incidents if incident.over_us is None or (incident.ts and not incident.is_told)
-    )
+    """Forget resolved incidents that need no message, and the oldest that were never posted. The ledger has them."""
+    resolved = [incident for incident in memory.incidents if incident.over_us is not None]
+    late = [*filter(_is_overdue, resolved)][-_LATE_MESSAGES_MAX:]
+    left = tuple(one for one in memory.incidents if one.over_us is None or (one.ts and not one.is_told) or one in late)
     return replace(memory, incidents=left)

@@ -12,10 +12,11 @@ from bot.core.action import Finding, Severity
 from bot.core.attachments import NavButton
 from bot.core.i18n import Language, Text, UserError, join_texts
 from bot.core.units import SECOND_US
+from bot.services.monitoring.health_monitor import MessageNotEditableError
 from bot.services.monitoring.incidents import Incident, IncidentEntry
 from bot.services.monitoring.snapshot import MARGIN, OFF
 from bot.services.monitoring.snoozes import ACK, SNOOZE, command_for
-from bot.slack.api.errors import BAD_BLOCKS, parse_failure
+from bot.slack.api.errors import BAD_BLOCKS, PermanentError, classify_error, parse_failure
 from bot.slack.views import block_kit
 from bot.slack.views.block_kit import Block, Object
 from bot.slack.views.notification import NOTIFICATION_MAX, shorten
@@ -23,7 +24,6 @@ from bot.slack.views.notification import NOTIFICATION_MAX, shorten
 LINES_MAX = 20
 DEAD_NODES_MAX = 3
 _FIXES_MAX = 3
-DELETED = "message_not_found"
 
 
 @dataclass(frozen=True)
@@ -38,6 +38,10 @@ class IncidentPublisher:
         """Post or update the incident's message and return its ts.
 
         A crash right after posting causes a second message, which then receives the updates.
+
+        Raises:
+            MessageNotEditableError: Slack refuses the edit for good.
+            UserError: Any other failure.
         """
         self.require_ours(channel)
         message = {"channel": channel, **render_incident(cluster, incident, self.language)}
@@ -49,10 +53,10 @@ class IncidentPublisher:
                     raise
                 return self._send({**message, "blocks": []}, incident.ts)
         except (SlackApiError, SlackClientError, OSError) as error:
-            reason = parse_failure(error).reason
-            if reason != DELETED:
-                raise UserError(NOT_POSTED.format(channel=channel, reason=reason)) from error
-        return incident.ts
+            text = NOT_POSTED.format(channel=channel, reason=parse_failure(error).reason)
+            if incident.ts and isinstance(classify_error(error), PermanentError):
+                raise MessageNotEditableError(text) from error
+            raise UserError(text) from error
 
     def _send(self, message: Object, ts: str) -> str:
         if not ts:
@@ -76,6 +80,7 @@ def render_incident(cluster: str, incident: Incident, language: Language) -> Obj
             ),
             *_render_issues(rest, language),
             *block_kit.pairs(((CLUSTER_LABEL, incident.verdict),), language),
+            *_render_replacement_note(incident, language),
         ]
     )
     ongoing = [line for line in lines if line.over_us is None]
@@ -92,6 +97,12 @@ def render_incident(cluster: str, incident: Incident, language: Language) -> Obj
     words = block_kit.escape("\n".join(part.text for part in (*head, *shown, *buttons)))
     text = shorten(words, max(NOTIFICATION_MAX - len(markup), NOTIFICATION_MAX // 2)) + markup
     return {"text": text, "blocks": [part.block for part in (*head, *shown, *mentions, *buttons)]}
+
+
+def _render_replacement_note(incident: Incident, language: Language) -> list[Block]:
+    """Keep a second message from being read as a second failure."""
+    is_replacement = bool(incident.earlier) and incident.ts not in incident.earlier
+    return [block_kit.context(_REPLACES.render(language))] if is_replacement else []
 
 
 def _render_mentions(ids: tuple[str, ...]) -> list[Block]:
@@ -198,5 +209,6 @@ ONGOING = Text("{cluster}: {what}")
 RECOVERED = Text("{cluster}: recovered after {minutes} min")
 CLUSTER_LABEL = Text("Cluster")
 RESOLVED = Text("Resolved after {minutes} min: {what}", code="watch.resolved")
+_REPLACES = Text("This message replaces an earlier alert about the same incident.")
 MORE = Text("… and {count} more")
 NOT_POSTED = Text("The health watch cannot post in {channel} ({reason}). Check that the bot is in that channel.")

@@ -3,13 +3,16 @@
 from __future__ import annotations
 
 from dataclasses import replace
+from unittest.mock import Mock
 
 import pytest
+from slack_sdk.errors import SlackApiError
 
 from bot.core.action import Severity
 from bot.core.i18n import Language, Text, UserError, verbatim
 from bot.demo.slack.kit.lint import lint_blocks
 from bot.demo.slack.server import LocalSlack
+from bot.services.monitoring.health_monitor import MessageNotEditableError
 from bot.services.monitoring.incidents import Incident, IncidentEntry
 from bot.services.monitoring.snapshot import HealthIssue
 from bot.slack.api.client import sync_client
@@ -62,9 +65,35 @@ def test_incident_message_is_updated_in_place(local_slack: LocalSlack) -> None:
     assert "recovered after 2 min" in message.text
 
 
-def test_deleted_incident_message_is_not_reposted(local_slack: LocalSlack) -> None:
-    bulletins = IncidentPublisher(sync_client(settings_of(local_slack)), ours)
-    assert bulletins.publish("C0OPS", "pve-prod", incident(ts="1.000001")) == "1.000001"
+def test_deleted_message_is_not_editable(local_slack: LocalSlack) -> None:
+    publisher = IncidentPublisher(sync_client(settings_of(local_slack)), ours)
+    with pytest.raises(MessageNotEditableError):
+        publisher.publish("C0OPS", "pve-prod", incident(ts="1.000001"))
+
+
+@pytest.mark.parametrize(
+    ("reason", "is_permanent"),
+    [
+        ("edit_window_closed", True),
+        ("cant_update_message", True),
+        ("is_inactive", True),
+        ("ratelimited", False),
+        ("internal_error", False),
+        ("invalid_auth", False),
+    ],
+)
+def test_only_a_permanent_error_gives_up_the_message(reason: str, *, is_permanent: bool) -> None:
+    client = Mock(**{"api_call.side_effect": SlackApiError("", {"status": 200, "data": {"error": reason}})})
+    with pytest.raises(UserError, match=reason) as raised:
+        IncidentPublisher(client, ours).publish("C0OPS", "pve-prod", incident(ts="1.0"))
+    assert isinstance(raised.value, MessageNotEditableError) is is_permanent
+
+
+@pytest.mark.parametrize(("ts", "is_marked"), [("", True), ("2.0", True), ("1.0", False)])
+def test_only_the_replacement_says_that_it_is_one(ts: str, *, is_marked: bool) -> None:
+    message = render_incident("pve-prod", replace(incident(ts=ts), earlier=("1.0",)), "en")
+    assert lint_blocks(message["blocks"], "message") == []
+    assert ("replaces an earlier alert" in str(message["blocks"])) is is_marked
 
 
 def test_slack_rejection_raises_with_reason(local_slack: LocalSlack) -> None:
