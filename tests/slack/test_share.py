@@ -13,6 +13,7 @@ from bot.core.action import Report, Risk, Severity
 from bot.core.events import EventType
 from bot.core.i18n import verbatim
 from bot.core.identity import Account, MembershipStatus, User
+from bot.slack.outbound import delivery
 from bot.slack.outbound.replies import build_replies
 from bot.store.db.tables import outbox
 from tests.slack import harness
@@ -116,3 +117,17 @@ def test_share_is_offered_only_for_cluster_reads_in_a_channel(action, verb, clus
     answer = Response(action, Report(Severity.GOOD, verbatim("fine")), action=action, verb=verb, cluster=cluster)
     [reply] = build_replies(answer, InboundCommand("key", action, ALICE.account, "slack", 0, channel), ALICE)
     assert ("'action_id': 'share'" in str(reply.payload["blocks"])) == is_offered
+
+
+@pytest.mark.parametrize(("status", "code"), [(404, "expired_url"), (403, "restricted_action")])
+async def test_share_that_slack_refuses_is_reported_and_not_shown_as_shared(slack, monkeypatch, status, code):
+    async def refuse(*_args):
+        delivery._raise_for_response(status, None, code)
+
+    async with slack.open():
+        reply = await read(slack)
+        monkeypatch.setattr(delivery.OutboxSender, "_respond", refuse)
+        answer = await slack.told("U0ALICE", "share", reply)
+    assert "The report was not shared" in answer
+    assert "Shared by" not in answer
+    assert public(slack) == []

@@ -47,7 +47,8 @@ RESPONSE_URL_US = 29 * 60 * SECOND_US  # Slack: 30 minutes
 ATTEMPTS_MAX = 7 * 24 * 60  # a week, at one a minute
 RESPONSE_ATTEMPTS = 5  # then the Web API is tried too: a proxy may block only hooks.slack.com
 AMENDMENT_ATTEMPTS = 3  # of waiting for the message to amend
-_STORED_KEYS = frozenset({ALARM_KEY, AMENDMENT_KEY, POSTED_KEY, SHARE_KEY})
+IF_PRIVATE_KEY = "if_private"  # what the user gets instead of a reply that cannot be posted in the channel
+_STORED_KEYS = frozenset({ALARM_KEY, AMENDMENT_KEY, IF_PRIVATE_KEY, POSTED_KEY, SHARE_KEY})
 SLACK_HOSTS = frozenset({"hooks.slack.com", "hooks.slack-gov.com"})
 
 
@@ -208,6 +209,7 @@ class OutboxSender:
 
     async def _reply(self, message: OutboundMessage, web: aiohttp.ClientSession) -> None:
         url, _, place = message.to.rpartition(" ")
+        notice = message.payload.get(IF_PRIVATE_KEY)
         try:
             if message.way == "response":
                 await self._respond(url, message, web)
@@ -217,8 +219,12 @@ class OutboxSender:
         except RetryableError:
             if message.attempts < RESPONSE_ATTEMPTS:
                 raise
+        except PermanentError as error:
+            if notice is None or (str(error) in BAD_BLOCKS and message.payload.get("blocks")):
+                raise
         channel, _, user = place.partition("/")
-        await self._post_ephemeral(channel, user, message)
+        private = replace(message, payload=notice) if isinstance(notice, dict) else message
+        await self._post_ephemeral(channel, user, private)
 
     @asynccontextmanager
     async def _keep_leased(self, message: OutboundMessage) -> AsyncIterator[None]:

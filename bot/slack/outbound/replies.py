@@ -15,6 +15,7 @@ from bot.core.names import truncate
 from bot.core.timeparse import format_timestamp
 from bot.services.sharing import is_shareable
 from bot.slack.api.shared_channels import DM_PREFIXES
+from bot.slack.outbound.delivery import IF_PRIVATE_KEY
 from bot.slack.outbound.uploads import build_file_message
 from bot.slack.views import block_kit
 from bot.slack.views.block_kit import EMPTY, FORM_ACTION_ID, SHARE_ACTION_ID, VALUE_MAX, Block, escape
@@ -88,7 +89,12 @@ def _build_shared(answer: Response, byline: Text, command: InboundCommand, langu
     first, *rest = answer.shared
     first = {"text": f"{escape(words)}\n{first['text']}", "blocks": [heading.block, *first["blocks"]]}
     route = _ReplyRoute(command, {"response_type": "in_channel"})
-    return [_address(dict(payload), route) for payload in (first, *rest)]
+    failure = _NOT_SHARED if not rest else _PART_NOT_SHARED
+    notice = _build_message(render_refusal(failure, language), route)
+    if not command.reply_url:
+        return [notice]
+    private: Json = {key: notice.payload[key] for key in ("text", "blocks")}
+    return [_address({**payload, IF_PRIVATE_KEY: private}, route) for payload in (first, *rest)]
 
 
 def _build_interim(answer: Response, command: InboundCommand, language: Language) -> OutboundMessage:
@@ -211,6 +217,12 @@ def _footer_text(answer: Response, command: InboundCommand) -> str:
 
 INCOMPLETE = Text("“{line}” needs more arguments. Enter them in the form.")
 SHARE = Text("Share in channel")
+_NOT_SHARED = Text(
+    "The report was not shared: Slack did not accept it. Run the command again, then share the new report."
+)
+_PART_NOT_SHARED = Text(
+    "Part of the report was not shared: Slack did not accept it. Run the command again, then share the new report."
+)
 FILL_IN = Text("Fill in the form")
 CHART_IN_CHANNEL = Text("The chart will be posted here")
 CHART_IN_DM = Text("The chart will be sent to you in a direct message")
