@@ -96,6 +96,7 @@ PARAMETERS: dict[str, dict[str, str]] = {
     "bot.approvals.integrity:integrity_error": {"story": "events"},
     "bot.services.audit.history:history_report": {"story": "events"},
     "bot.services.audit.permissions:may_read_history": {"story": "events"},
+    "bot.actions.daemon.restart:plan": {"_facts": "facts"},
     "bot.actions.remove.plan:watch_followup_facts": {"rests_on": "preconditions"},
     "bot.app.container:build_container": {"ground": "resources"},
     "bot.app.factories.approvals:LazyApproverDirectory.of": {"demand": "requirements"},

@@ -69,3 +69,13 @@ def test_start_limit_is_cleared_and_corosync_stays_stopped(sh, bot):
         assert sh("systemctl is-active pvedaemon corosync").split() == ["active", "inactive"]
     finally:
         sh("systemctl start corosync")
+
+
+def test_suspended_daemon_is_resumed_and_keeps_its_process(sh, bot):
+    """The probe finds a daemon by the name of its process."""
+    sh(f"{INSTALL}; cp /bin/sleep /usr/local/bin/pvedaemon")
+    sh("sed -i 's|^ExecStart=.*|ExecStart=/usr/local/bin/pvedaemon infinity|' /etc/systemd/system/pvedaemon.service")
+    sh("systemctl daemon-reload; systemctl start pvedaemon; until pgrep -x pvedaemon; do sleep 0.1; done")
+    pid = sh("systemctl kill -s STOP pvedaemon; systemctl show -p MainPID --value pvedaemon")
+    assert_state(bot.change(LINE), State.SUCCEEDED)
+    assert sh(f"ps -o stat= -p {pid}") == "Ss"

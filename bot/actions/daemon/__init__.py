@@ -23,7 +23,8 @@ ACTION = Action(
     ),
     help=Text(
         "Guests keep running. Except for pvestatd, a running daemon is reloaded, as during a Proxmox VE upgrade: it "
-        "restarts itself and leaves running tasks and consoles alone.\n"
+        "restarts itself and leaves running tasks and consoles alone. A hung daemon that this does not cure is fully "
+        "restarted, which ends them.\n"
         "pve-cluster and the HA daemons are excluded, because a failed restart can fence the node. For corosync, use "
         "/pve-cluster corosync restart."
     ),

@@ -9,6 +9,7 @@ from bot.cluster.certs.facts import ServedCertificate
 from bot.cluster.health.facts import LOOPBACK
 from bot.cluster.host.clock import Clock
 from bot.cluster.host.daemon_log import DaemonLog
+from bot.cluster.host.daemon_probe import PROBED, DaemonProbe, DaemonProcess
 from bot.cluster.host.identity import Identity
 from bot.cluster.host.services import COROSYNC, HA_UNITS, PMXCFS, RESTARTABLE, RestartableDaemons, Service
 from bot.cluster.pve.members import Members
@@ -48,21 +49,33 @@ class Facts:
     quorum: PerNode[Quorum]
     log: PerNode[DaemonLog] = NOT_QUERIED
     served: PerNode[ServedCertificate] = NOT_QUERIED
+    probes: PerNode[DaemonProbe] = NOT_QUERIED
 
     def service(self, args: Args) -> Service | None:
         """Return the unit's state, or None if the node did not tell or lacks the unit."""
         daemons = self.daemons.by_node.get(args.node)
         return daemons.by_name.get(args.unit) if daemons else None
 
+    def process(self, args: Args) -> DaemonProcess | None:
+        """Return the daemon's main process, or None if it was not probed or has none."""
+        probe = self.probes.by_node.get(args.node)
+        return probe.by_name.get(args.unit) if probe else None
+
+    def is_hung(self, args: Args) -> bool:
+        process = self.process(args)
+        return process is not None and process.is_hung
+
 
 def followup_reads(args: Args, facts: Facts) -> FollowupReads:
     service, members = facts.service(args), facts.members.by_node.get(args.node)
     if service and not service.is_running:
         return {"log": {args.node: DaemonLog.argv(args.unit)}}
+    probes = {args.node: DaemonProbe.ARGV} if service and args.unit in PROBED else {}
     if service and args.unit == "pveproxy":
         listed = members.nodes.get(args.node) if members else None
-        return {"served": {args.node: ServedCertificate.argv((listed and listed.address) or LOOPBACK)}}
-    return {}
+        address = (listed and listed.address) or LOOPBACK
+        return {"probes": probes, "served": {args.node: ServedCertificate.argv(address)}}
+    return {"probes": probes}
 
 
 UNKNOWN = Text("The bot does not restart “{unit}”. Choose one of: {known}", code="daemon.unknown")

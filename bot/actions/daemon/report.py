@@ -7,6 +7,7 @@ from dataclasses import replace
 
 from bot.actions.daemon.facts import Args, Facts
 from bot.cluster.health.nodes import STALE_S
+from bot.cluster.host.daemon_probe import PORTS
 from bot.cluster.host.services import PVESTATD
 from bot.core.action import Finding, Report, Severity
 from bot.core.i18n import Text
@@ -15,7 +16,7 @@ from bot.core.units import SECOND_US
 
 def report(args: Args, _before: Facts, after: Facts) -> Report:
     service, values = after.service(args), {"node": args.node, "unit": args.unit}
-    served, log = after.served.by_node.get(args.node), after.log.by_node.get(args.node)
+    log = after.log.by_node.get(args.node)
     findings = tuple(check_disabled(args, after))
     steps: tuple[Text, ...] = ()
     if service is None:
@@ -25,10 +26,8 @@ def report(args: Args, _before: Facts, after: Facts) -> Report:
         findings += (Finding(Severity.BAD, ERROR.format(**values, line=log.error)),) if log and log.error else ()
     elif args.unit == PVESTATD:
         level, headline, steps = _judge_status(args, after)
-    elif served and not served.fingerprint:
-        level, headline, steps = Severity.BAD, NOT_SERVING, (READ_JOURNAL, FULL_RESTART)
     else:
-        level, headline = Severity.GOOD, RUNNING
+        level, headline, steps = _judge_answer(args, after)
     return Report(
         level,
         headline.format(**values),
@@ -36,6 +35,17 @@ def report(args: Args, _before: Facts, after: Facts) -> Report:
         next=tuple(step.format(**values) for step in steps),
         data={**values, "state": service.active if service else None},
     )
+
+
+def _judge_answer(args: Args, facts: Facts) -> tuple[Severity, Text, tuple[Text, ...]]:
+    process, served = facts.process(args), facts.served.by_node.get(args.node)
+    if process and process.is_hung:
+        return Severity.BAD, _HUNG, (READ_JOURNAL, CHECK_STORAGE, _TRY_AGAIN)
+    if served and not served.fingerprint:
+        return Severity.BAD, NOT_SERVING, (READ_JOURNAL, FULL_RESTART)
+    if process is None or (args.unit in PORTS and not process.answers):
+        return Severity.UNKNOWN, _ANSWER_UNVERIFIED, (CHECK_STATUS,)
+    return Severity.GOOD, _ANSWERS if process.answers else RUNNING, ()
 
 
 def _judge_status(args: Args, facts: Facts) -> tuple[Severity, Text, tuple[Text, ...]]:
@@ -70,6 +80,10 @@ RUNNING = Text("{unit} is running on {node}")
 PUBLISHING = Text("{unit} is running on {node} and publishes its status")
 STALLED = Text("{unit} is running on {node}, but publishes no status")
 NOT_SERVING = Text("{unit} is running on {node}, but does not answer on port 8006")
+_ANSWERS = Text("{unit} is running on {node} and answers")
+_HUNG = Text("{unit} is running on {node}, but is hung")
+_ANSWER_UNVERIFIED = Text("{unit} is running on {node}, but the bot cannot check whether it is hung")
+_TRY_AGAIN = Text("To restart it as a hung daemon: /pve-cluster daemon restart {unit} --node {node}")
 UNSTABLE = Text("{unit} is running on {node}, but its restart did not pass the check")
 DOWN = Text("{unit} is not running on {node}")
 UNVERIFIED = Text("Cannot check whether {unit} is running on {node}")

@@ -41,20 +41,25 @@ def _notes(args: Args, facts: Facts, service: Service) -> Iterator[Finding]:
     yield from report.check_disabled(args, facts)
     if (log := facts.log.by_node.get(args.node)) and log.error and service.failed:
         yield Finding(Severity.NOTE, LAST_ERROR.format(**values, line=log.error))
-    if service.is_running and args.unit != PVESTATD:
+    if facts.is_hung(args) and args.unit in _FULL_RESTART_COSTS:
+        yield Finding(Severity.WARNING, _MAY_RESTART.format(**values, cost=_FULL_RESTART_COSTS[args.unit]))
+    elif facts.is_hung(args):
+        yield Finding(Severity.NOTE, _RESUMES.format(**values))
+    elif service.is_running and args.unit != PVESTATD:
         yield Finding(Severity.NOTE, RELOADS.format(**values))
     if not service.is_running and args.unit == "pvescheduler":
         yield Finding(Severity.NOTE, JOBS_RESUME.format(**values))
 
 
-def plan(args: Args, _facts: Facts) -> tuple[Step, ...]:
+def plan(args: Args, facts: Facts) -> tuple[Step, ...]:
+    is_hung = facts.is_hung(args)
     step = Step(
         args.node,
-        (STEP_PVESTATD if args.unit == PVESTATD else STEP).format(unit=args.unit),
-        script.restart_argv(args.unit, args.node),
+        (STEP_PVESTATD if args.unit == PVESTATD else _STEP_HUNG if is_hung else STEP).format(unit=args.unit),
+        script.restart_argv(args.unit, args.node, is_hung=is_hung),
         build_guard(require_hostname(args.node)),
-        timeout_s=script.TIMEOUT_S,
-        key_commands=(script.systemctl_command(args.unit),),
+        timeout_s=script.HUNG_TIMEOUT_S if is_hung else script.TIMEOUT_S,
+        key_commands=script.key_commands(args.unit, is_hung=is_hung),
     )
     return (step,)
 
@@ -67,6 +72,7 @@ def preconditions(args: Args, facts: Facts) -> dict[str, Json]:
 SUMMARY = Text("Restart {unit} on {node}")
 STEP = Text("Restart {unit} and check that it keeps running")
 STEP_PVESTATD = Text("Restart {unit} and wait for two status updates")
+_STEP_HUNG = Text("Resume and restart {unit}, and check that it no longer hangs")
 UNDO = Text("Nothing to undo: no setting changes, and guests keep running")
 UNREADABLE = Text("Cannot read the state of {unit} on {node}: {why}", code="daemon.state-unknown")
 OTHER_HOST = Text(
@@ -81,6 +87,23 @@ FIND_CAUSE = Text("Find the cause: /pve-cluster diagnose")
 LAST_ERROR = Text("{unit} last failed with “{line}”. It may fail again", code="daemon.last-error")
 RELOADS = Text("{unit} is running, so it is reloaded. Its running tasks and consoles continue", code="daemon.reloads")
 JOBS_RESUME = Text("Scheduled backups and replication resume on {node}", code="daemon.jobs-resume")
+_RESUMES = Text(
+    "{unit} is suspended, so it is resumed and reloaded. Running jobs continue, and overdue jobs start",
+    code="daemon.resumes",
+)
+_MAY_RESTART = Text(
+    "{unit} is hung. It is resumed and reloaded first. If it still does not answer, it is fully restarted, which {cost}",
+    code="daemon.may-restart",
+)
+# A full restart ends the unit's control group, and a task's worker stays in that of the daemon that forked it.
+_FULL_RESTART_COSTS = {
+    "pvedaemon": Text(
+        "aborts the backups, migrations and other tasks started on this node through the web interface or the API, "
+        "and closes its consoles. Their guests may stay locked"
+    ),
+    "pveproxy": Text("closes the consoles, uploads and downloads that pass through this node"),
+    "spiceproxy": Text("closes the SPICE consoles that pass through this node"),
+}
 
 CHANGE: Change[Args, Facts] = Change(
     summary=lambda args, _facts: SUMMARY.format(unit=args.unit, node=args.node),

@@ -4,11 +4,15 @@
 backups and replications. A reload makes the daemon execute itself again and spares them (pve-common, Daemon.pm). A
 stalled pvestatd never acts on a reload, and has no tasks.
 
+A reload only sends SIGHUP, so it succeeds on a daemon that hangs. It does replace hung workers, and works on a suspended
+daemon after SIGCONT. A hung daemon therefore gets a full restart only if it still does not answer after those.
+
 pvedaemon and pve-cluster want corosync.service, so a plain start could also start a corosync that was stopped on purpose.
 """
 
 from __future__ import annotations
 
+from bot.cluster.host.daemon_probe import PORTS, DaemonProbe, hang_pattern
 from bot.cluster.host.services import PVESTATD
 from bot.core.names import NodeName
 
@@ -16,6 +20,7 @@ NAME = "daemon-restart"
 STAY_S = 10
 PUBLISH_S = 60
 TIMEOUT_S = 420  # systemd waits 90 s after SIGTERM, after SIGKILL and for the start
+HUNG_TIMEOUT_S = TIMEOUT_S + 180  # the reload and its check come first
 
 _START = """systemctl reset-failed {unit} 2>/dev/null || true
 {command}
@@ -38,14 +43,38 @@ _STILL_RUNS = """if ! systemctl is-active --quiet {unit} || [ "$run" != "$(syste
   exit 1
 fi
 """
+_HANGS = """shift 2
+hangs() {{ found=$("$@") || exit 1; printf '%s\\n' "$found" | grep -Eq '{pattern}'; }}
+"""
+_ANSWERS = """if hangs "$@"; then
+  echo "{unit} is running, but does not answer" >&2
+  exit 1
+fi
+"""
 
 
 def systemctl_command(unit: str) -> str:
     return f"systemctl {'restart' if unit == PVESTATD else 'reload-or-restart'} --job-mode=ignore-requirements {unit}"
 
 
-def restart_argv(unit: str, node: NodeName) -> tuple[str, ...]:
+def key_commands(unit: str, *, is_hung: bool) -> tuple[str, ...]:
+    """Return the commands in order. The third, a full restart, runs only if the daemon still hangs."""
+    if not is_hung:
+        return (systemctl_command(unit),)
+    full_restart = (f"systemctl restart --job-mode=ignore-requirements {unit}",) if unit in PORTS else ()
+    return (f"systemctl kill --signal=CONT {unit}", systemctl_command(unit), *full_restart)
+
+
+def restart_argv(unit: str, node: NodeName, *, is_hung: bool = False) -> tuple[str, ...]:
     """Return the command for one of `RESTARTABLE`."""
-    wait = _AWAIT_STATUS.format(seconds=PUBLISH_S) if unit == PVESTATD else f"sleep {STAY_S}\n"
-    script = _START.format(unit=unit, command=systemctl_command(unit)) + wait + _STILL_RUNS.format(unit=unit)
-    return ("sh", "-c", f"set -eu\n{script}", NAME, unit, node)
+    start, still_runs = _START.format(unit=unit, command=systemctl_command(unit)), _STILL_RUNS.format(unit=unit)
+    if unit == PVESTATD:
+        return ("sh", "-c", f"set -eu\n{start}{_AWAIT_STATUS.format(seconds=PUBLISH_S)}{still_runs}", NAME, unit, node)
+    restart = f"{start}sleep {STAY_S}\n"
+    if is_hung:
+        resume, _, *last_resort = key_commands(unit, is_hung=True)
+        restart = f"{resume}\n{restart}"
+        for command in last_resort:
+            restart += f'if hangs "$@"; then\n{_START.format(unit=unit, command=command)}sleep {STAY_S}\nfi\n'
+    script = _HANGS.format(pattern=hang_pattern(unit)) + restart + _ANSWERS.format(unit=unit) + still_runs
+    return ("sh", "-c", f"set -eu\n{script}", NAME, unit, node, *DaemonProbe.ARGV)

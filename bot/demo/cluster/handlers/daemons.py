@@ -1,10 +1,11 @@
-"""Simulate `daemon restart` and the journals of the daemons that it restarts."""
+"""Simulate `daemon restart`, and the probe and the journals of the daemons that it restarts."""
 
 from __future__ import annotations
 
 from dataclasses import replace
 
 from bot.cluster.host.daemon_log import DaemonLog
+from bot.cluster.host.daemon_probe import PORTS, PROBED, DaemonProbe
 from bot.cluster.host.services import RESTARTABLE
 from bot.demo.cluster.host import Argv, HostContext, ReadHandler
 from bot.demo.cluster.model.state import ClusterState
@@ -19,7 +20,15 @@ def _restart(invocation: Invocation) -> Program:
     return single_stage(start, takes_s=12)
 
 
-def _answer(_host: HostContext, argv: Argv) -> ProcessOutput | None:
+def _probe(host: HostContext) -> ProcessOutput:
+    running = [unit for unit in PROBED if (host.node, unit) not in host.now.stopped]
+    processes = [f"      1 Ss     86400 {unit}\n" for unit in running]
+    return ProcessOutput("".join([*processes, *(f"port {PORTS[unit]} 0\n" for unit in running if unit in PORTS)]))
+
+
+def _answer(host: HostContext, argv: Argv) -> ProcessOutput | None:
+    if argv == DaemonProbe.ARGV:
+        return _probe(host)
     return ProcessOutput() if argv in map(DaemonLog.argv, RESTARTABLE) else None
 
 
