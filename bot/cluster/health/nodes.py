@@ -126,9 +126,9 @@ class NodeHealth:
             return ENABLE
         if unit == WATCHDOG_MUX:
             return REPAIR_WATCHDOG if service.failed else START_HA
-        return self._offer_restart(node, unit, RESTART_PVESTATD if unit == "pvestatd" else START)
+        return self.offer_restart(node, unit, RESTART_PVESTATD if unit == "pvestatd" else START)
 
-    def _offer_restart(self, node: NodeName, unit: str, fix: Text) -> Text:
+    def offer_restart(self, node: NodeName, unit: str, fix: Text) -> Text:
         """Put `daemon restart` before the shell commands, unless the node cannot write and must be repaired first."""
         if unit not in RESTARTABLE or any(found.level is Severity.BAD for found in self._check_storage(node)):
             return fix
@@ -145,7 +145,7 @@ class NodeHealth:
             return
         now_us = metrics.asked_at_us + clock.offset_us
         updated_s = metrics.updated_s.get(self.members.by_node[node].me)
-        fix = self._offer_restart(node, "pvestatd", RESTART_PVESTATD.format(node=node))
+        fix = self.offer_restart(node, "pvestatd", RESTART_PVESTATD.format(node=node))
         if updated_s is None:
             # .rrd is kept in memory, so it is empty after a boot, a join or a restart of pmxcfs.
             if not (log and now_us - log.started_us < STARTUP_S * SECOND_US):
