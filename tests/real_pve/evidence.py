@@ -162,6 +162,7 @@ EVIDENCE = {
     "CorosyncVersion": HEALTHY,
     "CrmCommands": ha_manager("src/PVE/HA/Config.pm"),
     "DaemonLog": ha_manager("src/watchdog-mux.c"),
+    "DaemonProbe": Source("pve-http-server", "6.0.5", ("src/PVE/APIServer/AnyEvent.pm",)),
     "Daemons": HEALTHY,
     "DisabledUnits": DEBIAN,
     "DpkgState": AptRecording("interrupted"),
