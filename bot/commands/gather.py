@@ -8,6 +8,7 @@ from functools import reduce
 from hashlib import sha256
 from typing import Any, Protocol, get_args, get_origin
 
+from bot.commands.shared_reads import Answer, Read, SharedReader, can_share
 from bot.core import progress
 from bot.core.action import (
     MAX_OUTPUT_BYTES,
@@ -181,6 +182,8 @@ class FactCollector:
     def gather(self, facts: type[Any], followup_reads: FollowupSelector = lambda _facts: {}) -> Any:
         """Read `PerNode` fields from all nodes, other fields from one node, then the follow-ups from `followup_reads`.
 
+        If the facts include a `ConfigDigest`, nodes with the same /etc/pve share one read of each cluster-wide fact.
+
         Raises:
             UserError: A selected node is not in the cluster.
             NodeUnreachableError: No node could provide a single-node fact.
@@ -259,13 +262,27 @@ class FactCollector:
     def _read_per_node(self, kinds: Mapping[Any, Any]) -> dict[Any, PerNode[Any]]:
         nodes = self._target_nodes()
         over_ssh = {name: kind for name, kind in kinds.items() if not hasattr(kind, "PATH")}
-        calls = {name: [_call(kind, node, kind.ARGV) for node in nodes] for name, kind in over_ssh.items()}
-        outputs = self._run_each_once([call for own in calls.values() for call in own])
-        found = {
-            name: _parse_results(over_ssh[name], [(call.node, outputs[call]) for call in own])
-            for name, own in calls.items()
+        if can_share(over_ssh.values()):
+            by_kind = SharedReader([*over_ssh.values()], nodes, self._read_each).read()
+        else:
+            by_kind = self._read_from_all([*over_ssh.values()], nodes)
+        return {
+            name: by_kind[kind] if name in over_ssh else self._read_over_api(kind, nodes)
+            for name, kind in kinds.items()
         }
-        return found | {name: self._read_over_api(kind, nodes) for name, kind in kinds.items() if name not in over_ssh}
+
+    def _read_from_all(self, kinds: Sequence[Any], nodes: Sequence[NodeName]) -> dict[Any, PerNode[Any]]:
+        calls = {kind: [_call(kind, node, kind.ARGV) for node in nodes] for kind in kinds}
+        outputs = self._run_each_once([call for own in calls.values() for call in own])
+        return {kind: _parse_results(kind, [(call.node, outputs[call]) for call in own]) for kind, own in calls.items()}
+
+    def _read_each(self, reads: Sequence[Read]) -> list[Answer]:
+        calls = [_call(*read) for read in reads]
+        outputs = map(self._run_each_once(calls).__getitem__, calls)
+        return [
+            (output, _parse_results(kind, [(node, output)]))
+            for (kind, node, _), output in zip(reads, outputs, strict=True)
+        ]
 
     def _read_over_api(self, kind: type[ApiFact], nodes: Sequence[NodeName]) -> PerNode[Any]:
         if self.api is None:

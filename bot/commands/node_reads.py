@@ -31,7 +31,7 @@ class NodeRead:
     @property
     def is_required(self) -> bool:
         """Whether `check` fails on a node that cannot run this command."""
-        return any(fact.__name__ in _REQUIRED_FACTS.split() for fact in self.facts)
+        return any(fact.__name__ in _REQUIRED_FACTS.split() and self.argv == tuple(fact.ARGV) for fact in self.facts)
 
     def parse_error(self, output: CommandResult) -> str | None:
         """Return an error if no fact can parse the output. One is enough: data for the others may be absent."""
@@ -52,7 +52,8 @@ def list_node_reads(actions: Mapping[str, Action]) -> tuple[NodeRead, ...]:
     """Return each command once, in the order the actions declare them."""
     users_by_argv: dict[tuple[str, ...], list[tuple[type[Fact], str]]] = {}
     for name, fact in _declared_facts(actions):
-        users_by_argv.setdefault(tuple(fact.ARGV), []).append((fact, name))
+        for argv in filter(None, (fact.ARGV, getattr(fact, "BRIEF_ARGV", None))):
+            users_by_argv.setdefault(tuple(argv), []).append((fact, name))
     return tuple(NodeRead(argv, *_deduplicate(pairs)) for argv, pairs in users_by_argv.items())
 
 

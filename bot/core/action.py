@@ -90,7 +90,9 @@ class ParseError(BotError, ValueError):
 class Fact(Protocol):
     """Information read from a node: `ARGV` is the command, and `parse` reads its output or raises `ParseError`.
 
-    An optional `MAX_BYTES` raises the cap on its output.
+    An optional `MAX_BYTES` raises the cap on its output. Two more options apply to `status`, `diagnose` and the health
+    watch, never to a change. `CLUSTER_WIDE = True` reads it from one member of each partition; `ConfigDigest` should
+    cover its files. `BRIEF_ARGV` is a command that prints only the lines that `parse` uses; `ARGV` is its fallback.
     """
 
     ARGV: ClassVar[tuple[str, ...]]

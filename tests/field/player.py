@@ -8,6 +8,7 @@ from bot.connectors.ssh import messages
 from bot.core.action import CommandResult
 from bot.core.names import NodeName, truncate
 from tests.field.node import NOW, Node
+from tests.field.shortened_reads import answer_shortened
 from tests.support.declared_checks import healthy_answers
 from tests.support.in_process import run, ssh_failure
 
@@ -53,7 +54,8 @@ class FieldNodes:
             return ssh_failure(messages.LOGIN_REFUSED, call.node)
         if state.get("etc_pve") == "hangs" and "/etc/pve" in line:
             return ssh_failure(messages.COMMAND_TIMEOUT, call.node, command=truncate(line), limit=call.timeout_s)
-        answer = Node(call.node, state).run(call.argv) or healthy_answers().get(call.argv)
+        node = Node(call.node, state)
+        answer = answer_shortened(node, call.argv) or node.run(call.argv) or healthy_answers().get(call.argv)
         if answer is None:
             self.unknown.append(call)
             answer = 127, "", f"env: '{call.argv[0]}': No such file or directory\n"

@@ -5,27 +5,29 @@
 
 from __future__ import annotations
 
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 
 from bot.actions.diagnose import join, report
 from bot.cluster.changes.join.facts import Facts as JoinFacts
 from bot.cluster.health import backups, registry
+from bot.cluster.health.coverage import NO_ANSWERS
 from bot.cluster.health.declaration import with_reads
 from bot.cluster.health.facts import Facts, NodeArgs, followup_facts
-from bot.core.action import Action, NoArgs, Subcommand
+from bot.cluster.pve.config_digest import ConfigDigest
+from bot.core.action import Action, NoArgs, PerNode, Subcommand
 from bot.core.i18n import Text
 
 
 @dataclass(frozen=True)
 @with_reads(registry.DIAGNOSE)
 class _AllFacts(backups.FactsWithBackups):
-    pass
+    digests: PerNode[ConfigDigest] = field(default=NO_ANSWERS, kw_only=True)
 
 
 @dataclass(frozen=True)
 @with_reads(report.PART_CHECKS)
 class _PartFacts(Facts):
-    pass
+    digests: PerNode[ConfigDigest] = field(default=NO_ANSWERS, kw_only=True)
 
 
 SUMMARY = Text("Find problems, with evidence and fixes")

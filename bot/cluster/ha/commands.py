@@ -22,6 +22,7 @@ class CrmCommands:
     """The commands that no master has read yet. A working master empties the file every 10 s."""
 
     ARGV: ClassVar[tuple[str, ...]] = ("cat", "/etc/pve/ha/crm_commands")
+    CLUSTER_WIDE: ClassVar[bool] = True
 
     pending: tuple[str, ...] = ()
 

@@ -50,6 +50,7 @@ class HaResources:
     """The resources by service ID, such as `vm:100`. HA does not manage ignored ones (ha-manager(1))."""
 
     ARGV: ClassVar[tuple[str, ...]] = ("cat", "/etc/pve/ha/resources.cfg")
+    CLUSTER_WIDE: ClassVar[bool] = True
 
     by_sid: Mapping[str, HaResource] = field(default_factory=dict)
 
@@ -123,6 +124,7 @@ class HaRules:
 
     # Unlike cat, `head -v` labels each file.
     ARGV: ClassVar[tuple[str, ...]] = ("head", "-v", "-c", str(MAX_FILE_BYTES), *_PATHS)
+    CLUSTER_WIDE: ClassVar[bool] = True
 
     rules: tuple[HaRule, ...] = ()
     affinities: tuple[Affinity, ...] = ()

@@ -49,6 +49,7 @@ class Lrms:
     """The status of every LRM that has ever run, from one node's /etc/pve. `asked_at_s` uses the bot's clock."""
 
     ARGV: ClassVar[tuple[str, ...]] = ("grep", "-r", f"--include={LRM_FILE}", ".", NODES_DIR)
+    CLUSTER_WIDE: ClassVar[bool] = True
 
     by_node: Mapping[str, Lrm] = field(default_factory=dict)
     asked_at_s: int = 0
@@ -129,6 +130,7 @@ class Ha:
     """
 
     ARGV: ClassVar = ("cat", "/etc/pve/ha/manager_status")
+    CLUSTER_WIDE: ClassVar[bool] = True
     WATCHDOG_S: ClassVar = _WATCHDOG_S
     AT_REST: ClassVar = _AT_REST
 

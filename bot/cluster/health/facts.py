@@ -38,6 +38,7 @@ from bot.cluster.links import state
 from bot.cluster.links.state import LinkPair, LinkStats, link_pairs
 from bot.cluster.packages.dpkg import DpkgState
 from bot.cluster.packages.last_install import LastInstall
+from bot.cluster.pve.config_digest import ConfigDigest
 from bot.cluster.pve.guest_index import GuestIndex
 from bot.cluster.pve.guest_processes import GuestProcesses
 from bot.cluster.pve.members import Members
@@ -83,6 +84,7 @@ class Facts(FactGroup):
         dpkg: The package state of the nodes where `dpkg_status` is not settled.
         processes_again: A second read on the nodes concerned by `suspected_copies`.
         guest_index: The guests' owners and locks at the time of that second read.
+        digests: A subclass that reads these gets each cluster-wide file from one member of each partition.
     """
 
     quorum: PerNode[Quorum] = NO_ANSWERS
@@ -134,6 +136,7 @@ class Facts(FactGroup):
     processes_again: PerNode[GuestProcesses] = field(default=NOT_QUERIED, kw_only=True)
     guest_index: PerNode[GuestIndex] = field(default=NOT_QUERIED, kw_only=True)
     records: PerNode[RunRecords] = field(default=NO_ANSWERS, kw_only=True)
+    digests: PerNode[ConfigDigest] = field(default=NOT_QUERIED, kw_only=True)
 
     @property
     def health(self) -> NodeHealth:
@@ -187,8 +190,19 @@ class Facts(FactGroup):
 
     @cached_property
     def readers(self) -> tuple[NodeName, ...]:
-        """The nodes with an up-to-date /etc/pve: the main partition, or any host if corosync runs nowhere."""
-        return tuple(sorted((self.views.ring or self.members.by_node).keys() - self.health.unavailable))
+        """The nodes with an up-to-date /etc/pve: the main partition, or any host if corosync runs nowhere.
+
+        They are sorted by name. If `digests` were read, those whose copy is stale or differs from most come last.
+        """
+        nodes = sorted((self.views.ring or self.members.by_node).keys() - self.health.unavailable)
+        return tuple(sorted(nodes, key=self._staleness) if self.views.ring and self.digests.by_node else nodes)
+
+    def _staleness(self, node: NodeName) -> tuple[int, int]:
+        digests, metrics = self.digests.by_node, self.metrics.by_node.get(node)
+        agreeing = sum(digests.get(other) == digests[node] for other in self.views.ring) if node in digests else 0
+        clocks = self.clocks.by_node.items()
+        current = sum(metrics.is_current(other, clock.offset_us) for other, clock in clocks) if metrics else 0
+        return -current, -agreeing
 
     @cached_property
     def standalone_hosts(self) -> tuple[NodeName, ...]:

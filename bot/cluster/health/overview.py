@@ -5,17 +5,18 @@ Advice on the configuration, history from logs and slow probes are left to `diag
 
 from __future__ import annotations
 
-from dataclasses import dataclass, replace
+from dataclasses import dataclass, field, replace
 
 from bot.cluster.corosync.log import CorosyncLog
 from bot.cluster.corosync.service import CorosyncPackage
 from bot.cluster.health import registry
 from bot.cluster.health.causes import fold
-from bot.cluster.health.coverage import not_checked
+from bot.cluster.health.coverage import NO_ANSWERS, not_checked
 from bot.cluster.health.declaration import InStatus, with_reads
 from bot.cluster.health.evidence import symptom_codes, without_evidence
 from bot.cluster.health.facts import Facts
 from bot.cluster.host.versions import PveVersion
+from bot.cluster.pve.config_digest import ConfigDigest
 from bot.cluster.pve.node_dirs import NodeFolders
 from bot.cluster.quorum.views import OTHER_PARTITION
 from bot.core.action import NOT_QUERIED, Finding, PerNode, Severity
@@ -38,6 +39,7 @@ class OverviewFacts(Facts):
     folders: PerNode[NodeFolders] = NOT_QUERIED
     packages: PerNode[CorosyncPackage] = NOT_QUERIED
     versions: PerNode[PveVersion] = NOT_QUERIED
+    digests: PerNode[ConfigDigest] = field(default=NO_ANSWERS, kw_only=True)
 
 
 def check_overview(facts: Facts) -> list[Finding]:

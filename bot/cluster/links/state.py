@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import re
+from collections import defaultdict
 from collections.abc import Collection, Mapping
 from dataclasses import dataclass, replace
 from functools import cached_property
@@ -16,11 +17,9 @@ from bot.cluster.links.failover_log import mark_link_tests
 from bot.core.action import NOT_QUERIED, CommandResult, ParseError, PerNode, Subject
 from bot.core.names import NodeName
 
-_STAT = re.compile(
-    r"^stats\.knet\.node(\d{1,10})\.link(\d{1,9})\."
-    r"(connected|enabled|latency_ave|latency_max|latency_samples|mtu|down_count|tx_total_errors) \(\w+\) = (\d{1,20})$",
-    re.MULTILINE,
-)
+_KEYS = "connected|enabled|latency_ave|latency_max|latency_samples|mtu|down_count|tx_total_errors"
+_STAT = re.compile(rf"^stats\.knet\.node(\d{{1,10}})\.link(\d{{1,9}})\.({_KEYS}) \(\w+\) = (\d{{1,20}})$", re.MULTILINE)
+_BRIEF = f"all=$(corosync-cmapctl -m stats stats.knet) || exit; echo \"$all\" | grep -Ew '{_KEYS}'"
 _NOT_A_NUMBER = re.compile(r"\) = (?<=\d\) = )[^\d-]")  # the value of an integer type such as (u64)
 
 SLOW_US = 5000  # pvecm.adoc: below 5 ms between all nodes; above 10 ms it hardly works with more than three
@@ -53,6 +52,7 @@ class LinkStats:
     """Statistics by peer ID and link number, including the node itself; None if corosync is not running."""
 
     ARGV: ClassVar[tuple[str, ...]] = ("corosync-cmapctl", "-m", "stats", "stats.knet")
+    BRIEF_ARGV: ClassVar[tuple[str, ...]] = ("sh", "-c", _BRIEF, "link-stats")  # about a fifth of the output
 
     links: Mapping[tuple[int, int], LinkStat] | None
 
@@ -66,10 +66,11 @@ class LinkStats:
         )
         if (not is_regular or _NOT_A_NUMBER.search(output.stdout)) and parse_cmap(output) is None:
             return cls(None)
-        found: dict[tuple[int, int], dict[str, int]] = {}
+        found: dict[tuple[str, str], dict[str, int]] = defaultdict(dict)
         for peer, link, key, value in _STAT.findall(output.stdout):
-            found.setdefault((int(peer), int(link)), {})[key] = int(value)
-        return cls({at: _parse_stat(at, values) for at, values in sorted(found.items())})
+            found[peer, link][key] = int(value)
+        by_link = {(int(peer), int(link)): values for (peer, link), values in found.items()}
+        return cls({at: _parse_stat(at, by_link[at]) for at in sorted(by_link)})
 
 
 def _parse_stat(at: tuple[int, int], values: Mapping[str, int]) -> LinkStat:
@@ -134,7 +135,7 @@ class LinkPair:
     def one_sided(self) -> bool:
         return len({end.connected for end in self.ends}) > 1
 
-    @property
+    @cached_property
     def latency_us(self) -> int | None:
         """The higher average of both ends. None if unmeasured or down, since a dead link keeps its last value."""
         return max((end.latency_us for end in self._measured), default=None)

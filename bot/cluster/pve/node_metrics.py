@@ -7,8 +7,9 @@ from dataclasses import dataclass, field
 from functools import cached_property
 from typing import ClassVar, Self
 
-from bot.cluster.pve.usage import FILES, ClusterUsage, parse_node_times
+from bot.cluster.pve.usage import FILES, STALE_S, ClusterUsage, parse_node_times
 from bot.core.action import CommandResult, ParseError
+from bot.core.units import SECOND_US
 
 
 @dataclass(frozen=True)
@@ -16,6 +17,7 @@ class NodeMetrics:
     """`updated_s` uses each node's own clock. An entry expires after 5 minutes (pve-cluster 9.1.6, status.c)."""
 
     ARGV: ClassVar[tuple[str, ...]] = ClusterUsage.ARGV
+    CLUSTER_WIDE: ClassVar[bool] = True
 
     updated_s: Mapping[str, int]
     asked_at_us: int = 0
@@ -33,6 +35,10 @@ class NodeMetrics:
     @classmethod
     def _max_file_bytes(cls) -> int:
         return int(cls.ARGV[cls.ARGV.index("-c") + 1])
+
+    def is_current(self, node: str, offset_us: int) -> bool:
+        """Return whether this copy has a recent status of `node`, whose clock is `offset_us` ahead of the bot's."""
+        return node in self.updated_s and (self.asked_at_us + offset_us) // SECOND_US - self.updated_s[node] <= STALE_S
 
     @cached_property
     def usage(self) -> ClusterUsage | None:

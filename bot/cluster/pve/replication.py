@@ -50,6 +50,7 @@ class ReplicationJob:
 @dataclass(frozen=True)
 class Replication:
     ARGV: ClassVar[tuple[str, ...]] = ("cat", "/etc/pve/replication.cfg")
+    CLUSTER_WIDE: ClassVar[bool] = True
 
     jobs: tuple[ReplicationJob, ...] = ()
 

@@ -39,6 +39,7 @@ class Storage:
 @dataclass(frozen=True)
 class Storages:
     ARGV: ClassVar[tuple[str, ...]] = ("cat", "/etc/pve/storage.cfg")
+    CLUSTER_WIDE: ClassVar[bool] = True
 
     by_id: Mapping[str, Storage] = field(default_factory=dict)
 

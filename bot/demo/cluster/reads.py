@@ -3,9 +3,11 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
+from hashlib import sha256
 from importlib import import_module
 from pkgutil import iter_modules
 
+from bot.cluster.pve import config_digest
 from bot.demo.cluster import handlers
 from bot.demo.cluster.handlers import (
     acme,
@@ -73,6 +75,8 @@ def answer(host: HostContext, argv: Argv) -> ProcessOutput:
             return _cat(_files(host), paths)
         case ("head", "-v", "-c", _, *paths):
             return _head(_files(host), paths)
+        case config_digest.ConfigDigest.ARGV:
+            return _digest(_files(host))
     output = (topic.answer(host, argv) for topic in HANDLERS)
     return next((one for one in output if one is not None), None) or _unknown(argv)
 
@@ -95,6 +99,14 @@ def _unknown(argv: Argv) -> ProcessOutput:
 def _cat(known: Files, paths: list[str]) -> ProcessOutput:
     missing = "".join(f"cat: {path}: No such file or directory\n" for path in paths if path not in known)
     return ProcessOutput("".join(known[path]() for path in paths if path in known), missing, int(bool(missing)))
+
+
+def _digest(known: Files) -> ProcessOutput:
+    paths = config_digest.FILES
+    sums = [f"{sha256(known[path]().encode()).hexdigest()}  {path}\n" for path in paths if path in known]
+    missing = [f"sha256sum: {path}: No such file or directory\n" for path in paths if path not in known]
+    times = [line for line in known["/etc/pve/.rrd"]().splitlines(keepends=True) if line.startswith("pve-node-")]
+    return ProcessOutput("".join(sums + times), "".join(missing), int(not times))
 
 
 def _head(known: Files, paths: list[str]) -> ProcessOutput:

@@ -1,0 +1,18 @@
+"""The scripts that shorten another read, answered from the programs of a field-case node."""
+
+import re
+
+
+def answer_shortened(node, argv):
+    """Return (exit status, stdout, stderr), or None for any other command."""
+    match argv:
+        case ("sh", "-c", script, "config-digest"):
+            _, sums, absent = node.run(script.partition(";")[0].split())
+            status, rrd, stderr = node.run(["cat", "/etc/pve/.rrd"])
+            times = "".join(re.findall(r"(?m)^pve2?-node.*\n", rrd))
+            return 2 if status else int(not times), sums + times, absent + stderr
+        case ("sh", "-c", script, "link-stats"):
+            status, stdout, stderr = node.run(["corosync-cmapctl", "-m", "stats", "stats.knet"])
+            wanted = re.compile(r"\b({})\b".format(script.split("'")[1]))
+            return status, "".join(filter(wanted.search, stdout.splitlines(keepends=True))), stderr
+    return None
