@@ -5,6 +5,7 @@ from __future__ import annotations
 import re
 from collections.abc import Mapping
 from dataclasses import dataclass
+from functools import lru_cache
 from typing import ClassVar, Self
 
 from cryptography import x509
@@ -133,6 +134,7 @@ def _read_certificate(file: str, path: str, cert: x509.Certificate) -> Certifica
         raise ParseError(f"{path}: {error}") from error
 
 
+@lru_cache(maxsize=1024)  # certificates rarely change between two rounds of reads
 def _extract_fields(file: str, cert: x509.Certificate) -> Certificate:
     return Certificate(
         file=file,

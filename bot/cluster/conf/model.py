@@ -155,6 +155,7 @@ def interface_link(section: Section) -> str:
     return section.get("linknumber", section.get("ringnumber", "0"))
 
 
+@lru_cache(maxsize=4096)  # every node lists the addresses of all nodes
 def is_ip(value: str) -> bool:
     """Return whether `value` is an IP address without a zone.
 

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 from dataclasses import dataclass
+from functools import lru_cache
 from ipaddress import IPv4Interface, IPv4Network, IPv6Interface, IPv6Network, ip_address, ip_interface
 from typing import Any, ClassVar, Self
 
@@ -11,6 +12,8 @@ from bot.cluster.parsing.json_output import read_json
 from bot.core.action import CommandResult, ParseError
 
 Network = IPv4Network | IPv6Network
+
+_parse_ip = lru_cache(maxsize=4096)(ip_address)
 
 
 @dataclass(frozen=True)
@@ -88,7 +91,7 @@ class Addresses:
 
     @staticmethod
     def _network(interface: Interface, ip: str) -> Network | None:
-        wanted = ip_address(ip)
+        wanted = _parse_ip(ip)
         return next((address.network for address in interface.addresses if address.ip == wanted), None)
 
 

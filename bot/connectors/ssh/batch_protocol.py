@@ -11,6 +11,7 @@ import re
 import shlex
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
+from functools import lru_cache
 from itertools import islice
 
 from bot.connectors.ssh.command_line import KILL_AFTER_S, NO_STDIN, SUDO, wrap_with_timeout
@@ -202,6 +203,11 @@ def split_batches(calls: Sequence[RemoteCommand], *, sudo: bool) -> Iterator[sli
 
 
 def _arguments(call: RemoteCommand, *, sudo: bool) -> str:
+    return _quote(call.argv, call.timeout_s, sudo=sudo)
+
+
+@lru_cache(maxsize=256)  # every node gets the same commands
+def _quote(argv: tuple[str, ...], timeout_s: int, *, sudo: bool) -> str:
     # sudoers lists the words of a single read, and only root's timeout(1) can end root's processes.
-    words = (*SUDO, *wrap_with_timeout(call.argv, call.timeout_s)) if sudo else call.argv
-    return f" {call.timeout_s} {len(words)} {shlex.join(words)}"
+    words = (*SUDO, *wrap_with_timeout(argv, timeout_s)) if sudo else argv
+    return f" {timeout_s} {len(words)} {shlex.join(words)}"

@@ -27,26 +27,26 @@ def lint(text: str, local: NodeName | None = None) -> tuple[LintIssue, ...]:
     if text.startswith("\ufeff"):
         return (LintIssue("byte-order-mark", 1, Severity.BAD, BOM, BOM_FIX), *lint(text.lstrip("\ufeff"), local))
     try:
-        root, issues = _run_rules(text)
+        root, names, issues = _run_rules(text)
     except ConfSyntaxError as bad:
         return (LintIssue("syntax", bad.line, Severity.BAD, bad.why.with_code("conf.syntax-error"), SYNTAX_FIX),)
-    found = [*issues, *(_check_local_node(root, local) if local else ())]
+    found = [*issues, *(_check_local_node(root, names, local) if local else ())]
     return tuple(sorted(found, key=lambda issue: (_ORDER.index(issue.level), issue.line)))
 
 
 @lru_cache(maxsize=8)
-def _run_rules(text: str) -> tuple[Section, tuple[LintIssue, ...]]:
-    """Run the node-independent rules. The result is cached because nodes usually share one file."""
+def _run_rules(text: str) -> tuple[Section, frozenset[str], tuple[LintIssue, ...]]:
+    """List the nodes and run the node-independent rules. The result is cached because nodes usually share one file."""
     root = parse(text)
-    return root, tuple(issue for rule in RULES for issue in rule(root))
+    names = frozenset(node.get("name") for node in root.sections("nodelist", "node"))
+    return root, names, tuple(issue for rule in RULES for issue in rule(root))
 
 
 def worst_issue_severity(flaws: tuple[LintIssue, ...]) -> Severity:
     return flaws[0].level if flaws else Severity.GOOD
 
 
-def _check_local_node(root: Section, local: NodeName) -> Iterator[LintIssue]:
-    names = [node.get("name") for node in root.sections("nodelist", "node")]
+def _check_local_node(root: Section, names: frozenset[str], local: NodeName) -> Iterator[LintIssue]:
     if names and local not in names:
         line = next((section.line for section in root.sections("nodelist")), 0)
         yield LintIssue("local-node", line, Severity.BAD, NOT_LISTED.format(node=local), NOT_LISTED_FIX)
