@@ -4,10 +4,12 @@ from __future__ import annotations
 
 import asyncio
 import multiprocessing
+import re
 import tempfile
+import time
 from collections.abc import Callable, Iterator, Mapping
 from contextlib import contextmanager, suppress
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from functools import partial
 from multiprocessing.connection import Connection
 from pathlib import Path
@@ -97,18 +99,27 @@ def simulated(situation: ClusterState, round_trip_s: float = 0) -> Iterator[Clus
 
 
 _TIMED = (Clock.ARGV, Ha.ARGV, Lrms.ARGV)
+_PUBLISH_S = 20
+_TIMESTAMP = re.compile(r"(?m)^(pve-(?:node-[^:]*(?::[^:]*){2}|storage-[^:]*|vm-[^:]*(?::[^:]*){4}):)(\d+)")
 
 
 class _CachedCluster(SimulatedCluster):
-    """Computes each answer once, except the time and HA's timestamps: real nodes do not share one core."""
+    """Computes each answer once, except for its timestamps: real nodes do not share one core."""
 
     def __init__(self, situation: ClusterState) -> None:
         super().__init__(situation)
         self._answers: dict[tuple[str, tuple[str, ...]], ProcessOutput] = {}
+        self._times_s: dict[tuple[str, tuple[str, ...]], int] = {}
 
     def run(self, node, argv, stdin=lambda _most: b"") -> ProcessOutput:
         if (node, argv) not in self._answers or any(argv[-len(read) :] == read for read in _TIMED):
             self._answers[node, argv] = super().run(node, argv, stdin)
+            self._times_s[node, argv] = int(time.time())
+        elif "/etc/pve/.rrd" in " ".join(argv) and (age_s := int(time.time()) - self._times_s[node, argv]) > _PUBLISH_S:
+            old = self._answers[node, argv]
+            text = _TIMESTAMP.sub(lambda match: f"{match[1]}{int(match[2]) + age_s}", old.stdout)
+            self._answers[node, argv] = replace(old, stdout=text)
+            self._times_s[node, argv] += age_s
         return self._answers[node, argv]
 
 

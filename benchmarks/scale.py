@@ -2,17 +2,22 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
+from statistics import median
 from unittest.mock import patch
 
 from paramiko import Channel
 
-from benchmarks.cluster import LARGEST, simulated
+from benchmarks.cluster import LARGEST, Cluster, simulated
 from benchmarks.figure import Figure
+from benchmarks.release import RELEASE, status_cpu_times
 from benchmarks.timing import measure
+from bot.commands.gather import OutputDigest
+from bot.services.monitoring import snapshot
 
 ROUND_TRIP_S = 0.03
 LIMITS_S = {"status": 1.0, "diagnose": 2.0}
+LIMIT_MB, CPU_RATIO, CPU_ROUNDS = 2.5, 0.65, 15
 
 
 def run() -> Iterator[Figure]:
@@ -21,6 +26,24 @@ def run() -> Iterator[Figure]:
             with patch.object(Channel, "exec_command", autospec=True, side_effect=Channel.exec_command) as execs:
                 reads = command().outputs
             (timing,) = measure(command, rounds=5)
-        megabytes = sum(read.bytes for read in reads) / 1e6
-        note = f"{timing}, {len(reads)} reads in {len(execs.call_args_list)} execs, {megabytes:.1f} MB"
+            watched = _watch_round(cluster) if line == "status" else None
+        note = f"{timing}, {len(reads)} reads in {len(execs.call_args_list)} execs, {_megabytes(reads):.1f} MB"
         yield Figure(f"{line}: 32 nodes, 1,024 guests, 30 ms round trips", timing.wall_s, "s", limit_s, note)
+        if watched:
+            yield Figure("status: output read", _megabytes(reads), "MB", LIMIT_MB)
+            yield Figure("watch round: output read", _megabytes(watched), "MB", LIMIT_MB)
+    ours, theirs = map(median, status_cpu_times(ROUND_TRIP_S, CPU_ROUNDS))
+    note = f"{ours * 1000:.0f} ms against {theirs * 1000:.0f} ms"
+    yield Figure(f"status: CPU time against {RELEASE}", ours / theirs, "x", CPU_RATIO, note)
+
+
+def _watch_round(cluster: Cluster) -> list[OutputDigest]:
+    with cluster.processor() as processor:
+        (configured,) = processor.clusters.values()
+        collector = configured.background_collector()
+        collector.gather(snapshot.Facts, snapshot.followup_reads)
+    return collector.seen
+
+
+def _megabytes(reads: Sequence[OutputDigest]) -> float:
+    return sum(read.bytes for read in reads) / 1e6
