@@ -154,6 +154,7 @@ EVIDENCE = {
     "ClusterUsage": HEALTHY,
     "ConfChange": pve_cluster("src/PVE/Cluster.pm", "src/PVE/Corosync.pm"),
     "ConfTest": DEBIAN,
+    "ConfigDigest": pve_cluster("src/pmxcfs/status.c"),
     "ConfiguredPorts": Source("pve-docs", "9.1.3", ("pve-network.adoc",)),
     "CorosyncConf": HEALTHY,
     "CorosyncLog": HEALTHY,
