@@ -113,7 +113,9 @@ RULES = (
     CauseRule(_NO_MASTER, {"service.not-running:pve-ha-crm", "service.not-running:watchdog-mux"}, on_any_node=True),
     CauseRule({*_NO_MASTER, "ha.idle-master-stopped", "ha.idle-master-offline"}, {"ha.commands-unprocessed"}),
     CauseRule({"service.not-running:pve-ha-lrm"}, _STALE_LRM),
-    CauseRule({"service.not-running:pveproxy", "service.hung:pveproxy", "service.suspended:pveproxy"}, {"cert.not-served"}),
+    CauseRule(
+        {"service.not-running:pveproxy", "service.hung:pveproxy", "service.suspended:pveproxy"}, {"cert.not-served"}
+    ),
     CauseRule({"service.not-running:pvescheduler", "service.suspended:pvescheduler"}, {"replication.overdue"}),
     CauseRule({"storage.zfs-failed"}, {"storage.inactive"}),
     CauseRule({*_STORAGE_FAILED, *_DISK_FULL}, {"guest.io-error"}, level=Severity.BAD),

@@ -43,7 +43,7 @@ def _is_starting(process: DaemonProcess) -> bool:
 
 
 def _unknown(facts: Facts) -> Iterator[str]:
-    """A restart must not resolve the alert before the daemon has answered."""
+    # A restart must not resolve the alert before the daemon has answered.
     yield from unread(facts, facts.read(DaemonProbe))
     yield from (node for node, _, process in _unresponsive(facts) if _is_starting(process))
 
