@@ -47,6 +47,7 @@ from bot.cluster.packages.kernels import Kernels
 from bot.cluster.packages.repositories import Repositories, SourceOrigins
 from bot.cluster.packages.space import PackageSpace, UpgradeSize
 from bot.cluster.packages.transaction import PendingUpgrade
+from bot.cluster.pve.config_digest import ConfigDigest
 from bot.cluster.pve.guest_index import GuestIndex
 from bot.cluster.pve.guest_processes import GuestProcesses
 from bot.cluster.pve.key_lists import KeyLists
@@ -71,12 +72,13 @@ SILENT, UNREADABLE = "no answer", "not understood"
 
 
 def find_facts() -> dict[str, type[Fact]]:
-    """Return every fact class in `bot.cluster`, by class name. The own test of a check has a recording of its reads."""
+    """Return every fact class in `bot.cluster`, by class name. A check's new read may rest on its own test instead."""
     found: dict[str, type[Fact]] = {}
     for module in walk_packages(bot.cluster.__path__, "bot.cluster."):
         loaded = import_module(module.name)
         found |= {kind.__name__: kind for kind in vars(loaded).values() if _is_fact(kind, module.name)}
-    return {name: kind for name, kind in found.items() if kind not in DECLARED_FACTS}
+    recorded = next(iter(load(ANSWERS).values()))
+    return {name: kind for name, kind in found.items() if kind not in DECLARED_FACTS or name in recorded}
 
 
 def load(path: Path) -> Plain:
@@ -278,6 +280,7 @@ def _upgrade(fact: PendingUpgrade) -> Plain:
 NORMALIZERS: Mapping[Any, Callable[[Any], Plain]] = {
     Quorum: _quorum,
     LinkStats: _links,
+    ConfigDigest: _answered,
     RunningConfig: _running,
     LoadedTotem: _loaded,
     UdpSockets: _sockets,
