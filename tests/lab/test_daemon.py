@@ -16,13 +16,21 @@ Wants=corosync.service pve-cluster.service
 StartLimitIntervalSec=1h
 StartLimitBurst=2
 [Service]
-ExecStart=/bin/sh -c 'test ! -e /run/broken && exec sleep infinity'
+ExecStart=/bin/sh -c 'test ! -e /run/broken && exec /usr/local/lib/pvedaemon'
 ExecReload=/bin/true
 Restart=on-failure
+"""
+# The probe looks for a process of the daemon's name, and for an answer on its port.
+PROGRAM = """#!/usr/bin/python3
+from http.server import BaseHTTPRequestHandler, HTTPServer
+HTTPServer(("127.0.0.1", 85), BaseHTTPRequestHandler).serve_forever()
 """
 INSTALL = f"""systemctl stop pvedaemon; systemctl reset-failed; rm -f /run/broken
 cat >/etc/systemd/system/pvedaemon.service <<'EOF'
 {UNIT}EOF
+cat >/usr/local/lib/pvedaemon <<'EOF'
+{PROGRAM}EOF
+chmod +x /usr/local/lib/pvedaemon
 systemctl daemon-reload"""
 BREAK = "touch /run/broken; systemctl start pvedaemon; until systemctl is-failed -q pvedaemon; do sleep 0.1; done"
 
@@ -72,10 +80,7 @@ def test_start_limit_is_cleared_and_corosync_stays_stopped(sh, bot):
 
 
 def test_suspended_daemon_is_resumed_and_keeps_its_process(sh, bot):
-    """The probe finds a daemon by the name of its process."""
-    sh(f"{INSTALL}; cp /bin/sleep /usr/local/bin/pvedaemon")
-    sh("sed -i 's|^ExecStart=.*|ExecStart=/usr/local/bin/pvedaemon infinity|' /etc/systemd/system/pvedaemon.service")
-    sh("systemctl daemon-reload; systemctl start pvedaemon; until pgrep -x pvedaemon; do sleep 0.1; done")
+    sh(f"{INSTALL}; systemctl start pvedaemon; until ss -Hltn sport = :85 | grep -q .; do sleep 0.1; done")
     pid = sh("systemctl kill -s STOP pvedaemon; systemctl show -p MainPID --value pvedaemon")
     assert_state(bot.change(LINE), State.SUCCEEDED)
     assert sh(f"ps -o stat= -p {pid}") == "Ss"
