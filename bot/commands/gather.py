@@ -378,7 +378,7 @@ def _describe_source(kind: Any) -> str:
     """Name a fact by its API path, script name or command, or by its class if the command varies."""
     argv = getattr(kind, "ARGV", (kind.__name__,))
     match argv:
-        case ("sh", "-c", _, name, *_) if name != "sh":
+        case ("sh" | "bash" as shell, "-c", _, name, *_) if name != shell:
             return str(name)
     return str(kind.PATH) if hasattr(kind, "PATH") else " ".join(argv)
 

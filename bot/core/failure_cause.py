@@ -22,6 +22,7 @@ _ERROR = re.compile(
 _HARMLESS = re.compile(
     r"(?:^|\s)(?:W|WARN|WARNING|[Ww]arning): |checking/canceling old backup job|conntrack state migration"
     r"|task started by HA|failed to connect to monitor socket"
+    r"|unable to (?:freeze|thaw) guest fs|guest-fsfreeze-"  # the backup goes on (qemu-server, VZDump/QemuServer.pm)
 )
 # Errors that say only that something else failed.
 _VAGUE = re.compile(

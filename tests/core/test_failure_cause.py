@@ -112,3 +112,8 @@ def test_long_error_keeps_both_ends():
     assert cause.startswith("unable to restore")
     assert cause.endswith("permission denied")
     assert len(cause) <= 240
+
+
+def test_failed_freeze_is_not_the_cause_of_a_failed_backup():
+    log = "ERROR: unable to freeze guest fs - timeout\nERROR: vma_queue_write: write error - No space left on device\n"
+    assert find_cause(log) == "vma_queue_write: write error - No space left on device"

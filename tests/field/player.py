@@ -55,7 +55,7 @@ class FieldNodes:
         if state.get("etc_pve") == "hangs" and "/etc/pve" in line:
             return ssh_failure(messages.COMMAND_TIMEOUT, call.node, command=truncate(line), limit=call.timeout_s)
         node = Node(call.node, state)
-        answer = answer_shortened(node, call.argv) or node.run(call.argv) or healthy_answers().get(call.argv)
+        answer = answer_shortened(node, call.argv) or node.run(call.argv) or healthy_answers(NOW).get(call.argv)
         if answer is None:
             self.unknown.append(call)
             answer = 127, "", f"env: '{call.argv[0]}': No such file or directory\n"

@@ -154,6 +154,8 @@ def test_older_sudoers_list_keeps_the_backup_lock_alert_and_names_the_gap(site):
     assert site.alerts() == ["backup-lock pve01"]
     assert "node.not-checked" in run(site, "diagnose").codes
     assert all(site.watch().may_still_have(key, ["pve01"]) for key in ("lock 431", "stuck-task 1", "ha-migration 1"))
+    site.guest(430, "")
+    assert not site.watch().may_still_have("backup-lock pve01")
 
 
 @pytest.mark.parametrize("line", ["diagnose", "tasks", "tasks 440"])

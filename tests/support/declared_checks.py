@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import time
 from functools import cache
 
 from bot.cluster.health import registry
@@ -11,11 +12,13 @@ UNDECLARED: set[str] = set()
 
 
 @cache
-def healthy_answers():
+def healthy_answers(now_s=0):
     """Return a healthy simulated node's (exit code, stdout, stderr) for each fixed command that a check adds."""
-    from tests.support.healthy_cluster import HealthyNodes
+    from bot.demo.cluster.model.state import ClusterState
+    from bot.demo.cluster.simulated import SimulatedCluster
+    from tests.support.healthy_cluster import THREE
 
-    cluster = HealthyNodes().cluster
+    cluster = SimulatedCluster(ClusterState(THREE), lambda: now_s or time.time())
     outputs = {fact.ARGV: cluster.run("pve01", fact.ARGV) for fact in DECLARED_FACTS if hasattr(fact, "ARGV")}
     return {argv: (output.exit, output.stdout, output.stderr) for argv, output in outputs.items()}
 

@@ -302,11 +302,15 @@ def _awaited_since_s(
         last = own.backup if is_protected else own.backup or latest_backup(facts, guest.id).backup
         return last.at_s if last else facts.changed_s(guest.id, *files)
     created_s = facts.options.any.created_s.get(guest.id, 0) if facts.options.any else 0
-    since_s = max(own.backup.at_s if own.backup else created_s, *(times.files_s.get(file, 0) for file in files))
+    since_s = max(own.backup.at_s if own.backup else created_s, times.files_s.get(job.file, 0))
+    # Snapshots and other jobs keep changing the guest's file, and any permission changes user.cfg. That must not
+    # excuse a job that backs up nothing.
+    if facts.now_s > _due_s(job, facts.last_written_s.get(job.storage, 0)):
+        takes_turns = any(other.is_enabled and other.node not in {"", job.node} for other in facts.jobs or ())
+        may_have_arrived = job.node and (own.backup is None or takes_turns) and facts.is_edited(guest)
+        return max(since_s, facts.changed_s(guest.id)) if may_have_arrived else since_s
     may_be_new = job.node or _storage(facts, job).nodes or not (own.backup or job.pool or job.vmids)
-    # The other jobs' backups keep changing the guest's file, which must not excuse a job that backs up nothing.
-    is_working = facts.now_s <= _due_s(job, facts.last_written_s.get(job.storage, 0))
-    return max(since_s, facts.changed_s(guest.id)) if may_be_new and (is_working or facts.is_edited(guest)) else since_s
+    return max(since_s, facts.changed_s(guest.id) if may_be_new else 0, *(times.files_s.get(file, 0) for file in files))
 
 
 def _left_behind(facts: BackupStatusFacts, guest: GuestEntry, job: VzdumpJob) -> Text | None:
@@ -381,14 +385,34 @@ def _may_be_repeated(facts: BackupStatusFacts, guest: GuestEntry, failed: Attemp
     )
 
 
+def _may_be_of_idle_job(facts: BackupStatusFacts, failed: Attempt, storages: Collection[str | None]) -> bool:
+    """Return whether a job failed before it named its storage, and one of these storages has got no backup since."""
+    if failed.storage is not None or failed.task.vmid is not None:
+        return False
+    return any(
+        verdict.job
+        and verdict.storage in storages
+        and not verdict.why
+        and facts.last_written_s.get(verdict.storage, 0) < failed.task.started_s
+        for one in facts.statuses
+        if one.guest.node == failed.task.node
+        for verdict in one.verdicts
+    )
+
+
 def _task_failures(facts: BackupStatusFacts, node: str) -> Iterator[Failure]:
     """Yield the node's last task, and the last one of each job's storage, if it failed without naming a guest."""
     storages = {job.storage for job in facts.jobs or () if job.is_enabled and job.node in {"", node}}
     later: set[str | None] = set()
+    reported: set[str | None] = set()
     for attempt in facts.attempts[node]:
         task, storage = attempt.task, attempt.storage_among(storages)
         is_last = not later or (storage in storages and storage not in later)
-        if is_last and task.has_failed and not attempt.errors:
+        if (
+            task.has_failed
+            and not attempt.errors
+            and (is_last or _may_be_of_idle_job(facts, attempt, storages - later))
+        ):
             verdicts = [
                 verdict
                 for one in facts.statuses
@@ -397,7 +421,8 @@ def _task_failures(facts: BackupStatusFacts, node: str) -> Iterator[Failure]:
             ]
             times = (verdict.latest.backup.at_s for verdict in verdicts if verdict.latest.backup)
             is_unknown = None in later and any(verdict.why for verdict in verdicts)
-            if not (is_unknown or max(times, default=0) > (task.ended_s or 0)):
+            if not (is_unknown or storage in reported or max(times, default=0) > (task.ended_s or 0)):
+                reported.add(storage)
                 yield Failure(task, task.status, storage or "")
         later.add(storage)
 

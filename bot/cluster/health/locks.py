@@ -190,6 +190,7 @@ _FIXES = {
 CHECK = declare(
     "locks",
     _check,
+    Topic("backup-locks", Text("backup locks"), lambda facts: (facts.read(GuestIndex),)),
     Topic(
         "locks",
         Text("guest locks"),
@@ -205,6 +206,6 @@ CHECK = declare(
     rollout=InRollout.IGNORE,
     alerts=(
         Alert("backup-lock", {NODE: (STALE_LOCK,)}, unknown=lambda facts: _locked_nodes(facts, by_backup=True)),
-        Alert("lock", {("vmid",): (_STALE, _OLD)}),
+        Alert("lock", {("vmid",): (_STALE, _OLD)}, topic="locks"),
     ),
 )

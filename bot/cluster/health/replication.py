@@ -28,7 +28,8 @@ from bot.core.names import NodeName
 
 _HOUR_S, _DAY_S = 3600, 86_400
 CATCH_UP_S = 600  # a failed job is retried 5 minutes later, once its target is online (ReplicationState.pm, job_status)
-# The errors that a restart of either node can cause. ssh exits with 255 if it cannot connect or loses its connection.
+# The errors that a restart of either node can cause. ssh exits with 255 if it loses its connection, but also if the
+# remote tool dies.
 _INTERRUPTED = re.compile(
     r"^$|^command '.*\bssh .*' failed: exit code 255$|interrupted by signal|received interrupt|no quorum"
     r"|Connection (refused|timed out|reset|closed)|No route to host"
@@ -58,7 +59,8 @@ def check(facts: Facts) -> Iterator[Finding]:
             fix = _MAY_OVERWRITE.format(source=source, target=target, job=unsynced[0])
             finding = replace(finding, fix=fix)
         elif has_restarted and finding.level is Severity.WARNING and all(map(_may_catch_up, lags)):
-            finding = replace(finding, level=Severity.NOTE, fix=CATCHING_UP)
+            is_unexplained = any(lag.state.error.strip().endswith("exit code 255") for lag in lags)
+            finding = replace(finding, level=Severity.NOTE, fix=_MAY_CATCH_UP if is_unexplained else CATCHING_UP)
         if diverged := [lag.job.id for lag in lags if _NO_BASE in lag.state.error]:
             fix = _CHECK_OLD_VOLUMES.format(jobs=abbreviate(diverged), n=len(diverged), target=target)
             is_all = len(diverged) == len(lags) and not unsynced
@@ -163,6 +165,7 @@ OVERDUE = Text(
 )
 CHECK_SCHEDULER = Text("On {source}: pvesr status; systemctl status pvescheduler")
 CATCHING_UP = Text("This is normal after a node restarts: replication should catch up within minutes")
+_MAY_CATCH_UP = Text("A node has just restarted, which can cause this. If the next run fails too, read the job's log")
 NEVER = Text("never")
 
 CHECK = declare(

@@ -64,7 +64,8 @@ def find_stuck_tasks(
         for task in _long_tasks(history):
             silent_s = now_s - times.by_node.get(node, TaskLogTimes()).written_s.get(task.upid, now_s)
             backup = backups.by_node.get(node, RunningBackups()).by_upid.get(task.upid, RunningBackup())
-            is_overdue = silent_s >= _MIN_AGE_S or now_s - task.started_s >= _REPORTING_S
+            is_unread = task.upid not in times.by_node.get(node, TaskLogTimes()).written_s
+            is_overdue = silent_s >= _MIN_AGE_S or (is_unread and now_s - task.started_s >= _REPORTING_S)
             if is_overdue and _is_inactive(backup.storage, node, usage_of(node)):
                 why = _STORAGE_INACTIVE.format(storage=backup.storage)
                 yield _finding(node, task, backup, now_s, (why, _RESTORE_STORAGE.format(storage=backup.storage)))

@@ -11,8 +11,10 @@ from bot.cluster.health.facts import Facts
 from bot.cluster.health.nodes import STARTUP_S
 from bot.core.action import CommandResult, Finding, ParseError, PerNode, Severity, Subject
 from bot.core.i18n import Text
+from bot.core.units import SECOND_US
 
 _NOT_INSTALLED = 127
+_MAX_AGE_S = 86_400  # chronyd still says "Normal" after it has lost all its servers
 _NO_DAEMON = "506 Cannot talk to daemon"
 _UNSYNCHRONIZED = "Not synchronised"
 _LEAP_STATES = ("Normal", "Insert second", "Delete second", _UNSYNCHRONIZED)  # the last field (chronyc(1), tracking)
@@ -34,10 +36,11 @@ class TimeSync:
             return cls(is_installed=False, is_running=False)
         if _NO_DAEMON in output.stdout + output.stderr:
             return cls(is_running=False)
-        leap = output.stdout.strip().rpartition(",")[2]
-        if output.exit != 0 or leap not in _LEAP_STATES:
+        fields = output.stdout.strip().split(",")
+        if output.exit != 0 or len(fields) < 5 or fields[-1] not in _LEAP_STATES:
             raise ParseError(f"line 1: {(output.stdout or output.stderr).strip()[:200]!r}")
-        return cls(is_synchronized=leap != _UNSYNCHRONIZED)
+        age_s = output.sent_at_us / SECOND_US - float(fields[3])  # of the last measurement
+        return cls(is_synchronized=fields[-1] != _UNSYNCHRONIZED and age_s < _MAX_AGE_S)
 
 
 def _check(facts: Facts) -> Iterator[Finding]:

@@ -7,6 +7,7 @@ import pytest
 
 from bot.cluster.host.root_disk import RootDisk
 from bot.cluster.host.services import RESTARTABLE, Daemons, RestartableDaemons
+from bot.cluster.pve.config_digest import ConfigDigest
 from bot.cluster.pve.members import Members
 from bot.cluster.pve.node_metrics import NodeMetrics
 from bot.core.action import Severity
@@ -119,7 +120,12 @@ def test_stale_status_offers_the_restart():
     def age(output):
         return replace(output, stdout=re.sub(r"(node-9.0/pve02:\d+::)\d+", r"\g<1>1000", output.stdout))
 
-    assert run(Edited(PLAIN, {NodeMetrics.ARGV: age}), "diagnose").finding("service.pvestatd-stale").command == LINE
+    assert (
+        run(Edited(PLAIN, dict.fromkeys((NodeMetrics.ARGV, ConfigDigest.ARGV), age)), "diagnose")
+        .finding("service.pvestatd-stale")
+        .command
+        == LINE
+    )
 
 
 @pytest.mark.parametrize(

@@ -121,3 +121,21 @@ def test_healthy_cluster_raises_no_alert(build):
 @pytest.mark.parametrize("build", UNKNOWN.values(), ids=UNKNOWN)
 def test_second_storage_that_cannot_be_checked_is_unknown(build):
     assert (run(build(), "backups").report.level, issues(build())) == (Severity.UNKNOWN, [])
+
+
+@pytest.mark.parametrize(
+    "options",
+    [
+        {"jobs": job(pool="prod") + LOCAL, "pools": "pool:prod::100::\n", "edited": {"/etc/pve/user.cfg": 20 * HOUR}},
+        {"jobs": job(node="pve01") + LOCAL, "edited": {100: HOUR}},
+    ],
+    ids=["permission", "snapshot"],
+)
+def test_unrelated_edits_do_not_excuse_a_job_that_has_stopped(options):
+    assert run(site(30 * DAY, **options), "backups").alarms == ["backup.overdue"]
+
+
+@pytest.mark.parametrize(("off_site_s", "alarms"), [(20 * HOUR, ["backup.task-failed"]), (2 * HOUR, [])])
+def test_local_backup_resolves_no_job_that_failed_before_it_named_its_storage(off_site_s, alarms):
+    failed = ("pve01", "", 11 * HOUR, "can't acquire lock '/var/run/vzdump.lock' - got timeout", [])
+    assert run(site(off_site_s, tasks=[LOCAL_OK, failed]), "backups").alarms == alarms

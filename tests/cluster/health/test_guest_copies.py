@@ -8,9 +8,11 @@ import pytest
 from bot.cluster.operations.rollout import obstacles
 from bot.cluster.pve.guest_index import GuestIndex
 from bot.cluster.pve.guest_processes import GuestProcesses
+from bot.cluster.pve.task_activity import RecentTasks
 from bot.commands.gather import FactCollector
 from bot.core.action import CommandResult, Severity, Subject
 from bot.services.monitoring import snapshot
+from tests.field.node import NOW
 from tests.field.states import MANAGER, advice, healthy, pve03_cut_off
 
 TWICE, MISPLACED = "guest.runs-twice", "guest.runs-without-config"
@@ -24,6 +26,13 @@ def cluster(owner="qemu 205\n", other="qemu 205\n", *, lock="", kind="qemu", sta
     path = f"/etc/pve/nodes/pve01/{'lxc' if kind == 'lxc' else 'qemu-server'}/205.conf"
     index = f"{path}:memory: 512\n" + (f"{path}:lock: {lock}\n" if lock else "")
     state.set("commands", {" ".join(GuestIndex.ARGV): [0, index, ""]})
+    if lock:
+        kind = {"backup": "vzdump", "create": "qmrestore", "migrate": "qmigrate"}[lock]
+        task = f"UPID:pve01:00000001:00000001:{NOW - 60:08X}:{kind}:205:root@pam: 0\n"
+        state.states["pve01"]["commands"] = {
+            **state.states["pve01"]["commands"],
+            " ".join(RecentTasks.ARGV): [0, task, ""],
+        }
     state.states["pve01"]["processes"], state.states["pve03"]["processes"] = owner, other
     return state
 

@@ -47,7 +47,7 @@ def finding(changes, line="status"):
 @pytest.mark.parametrize(
     ("errors", "level"),
     [
-        ({100: UNREACHABLE}, NOTE),
+        ({100: "interrupted by signal"}, NOTE),
         ({100: NO_BASE}, WARNING),
         ({106: NO_DATASET}, WARNING),
         ({100: UNREACHABLE.replace("exit code 255", "exit code 1")}, WARNING),
@@ -58,6 +58,11 @@ def finding(changes, line="status"):
 def test_only_an_interruption_is_normal_after_a_restart(line, errors, level):
     found = finding(failing(errors), line)
     assert (found.level, "normal" in advice(found)) == (level, level is NOTE)
+
+
+def test_bare_exit_code_of_ssh_is_not_called_normal():
+    found = finding(failing({100: UNREACHABLE}), "status")
+    assert (found.level, "normal" in advice(found)) == (NOTE, False)
 
 
 def test_each_distinct_error_is_quoted_once():

@@ -17,7 +17,8 @@ NO_SOURCE = (
 @pytest.mark.parametrize(
     ("answer", "codes"),
     [
-        ([0, SYNCHRONIZED, ""], []),
+        ([0, SYNCHRONIZED.replace("1798312570", "@NOW-600@"), ""], []),
+        ([0, SYNCHRONIZED.replace("1798312570", "@NOW-90000@"), ""], ["node.clock-not-synchronized"]),
         ([0, NO_SOURCE, ""], ["node.clock-not-synchronized"]),
         ([1, "506 Cannot talk to daemon\n", ""], ["node.clock-not-synchronized"]),
         ([127, "", "env: 'chronyc': No such file or directory\n"], []),
