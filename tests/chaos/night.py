@@ -7,6 +7,7 @@ from dataclasses import dataclass, replace
 from typing import Any, NamedTuple
 
 from bot.approvals.request import Progress, Request, State
+from bot.cluster.packages.scripts import DOWNLOAD_ARGV
 from bot.core.step_ticket import StepOutcome, StepTicket, interpret_status
 from bot.core.units import SECOND_US
 from bot.demo.cluster.handlers import ha
@@ -220,7 +221,9 @@ class Night(RolloutHarness):
         before, during_backup = self.nodes.trace(ticket), bool(self.cluster.situation.tasks)
         error = self._send(ticket)
         outcome = interpret_status(self.nodes.trace(ticket), before.boot_id).fate
-        if not before.spent and outcome not in {StepOutcome.REFUSED, StepOutcome.NEVER}:
+        if ticket.argv[: len(DOWNLOAD_ARGV)] == DOWNLOAD_ARGV:
+            pass  # it only fills apt's cache, so a node that is planned again repeats it
+        elif not before.spent and outcome not in {StepOutcome.REFUSED, StepOutcome.NEVER}:
             self.changes.append(Change(NODES[self.turn], ticket, self.clock.true_us, during_backup))
         elif during_backup and NODES[self.turn] in self.touched:
             self.may_halt = True  # it began between a wait and this guard, too late to plan the node again
