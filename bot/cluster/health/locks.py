@@ -190,7 +190,7 @@ _FIXES = {
 CHECK = declare(
     "locks",
     _check,
-    Topic("backup-locks", Text("backup locks"), lambda facts: (facts.read(GuestIndex),)),
+    Topic("backup-locks", Text("backup locks"), lambda facts: (facts.read(GuestIndex), facts.read(BackupTasks))),
     Topic(
         "locks",
         Text("guest locks"),
