@@ -39,6 +39,7 @@ nav:
   - Commands:
       - commands/index.md
       - commands/phrases.md
+      - commands/times.md
       - commands/status.md
       - commands/snooze.md
       - commands/inventory.md

@@ -1,5 +1,6 @@
 """Released constants that the bot no longer uses and that have no successor."""
 
+import re
 from typing import TypeVar
 
 import aiohttp
@@ -8,7 +9,9 @@ from slack_sdk.errors import SlackClientError
 from bot.approvals.request import State
 from bot.cluster.quorum import views
 from bot.core.action import Report
+from bot.core.durations import UNITS
 from bot.core.i18n import Text
+from bot.core.time_grammar import calendar_names
 
 ODD_EN = ("more unhealthy connection", "more unhealthy connections")
 ODD_FR = ("autre connexion dégradée", "autres connexions dégradées")
@@ -133,3 +136,10 @@ NO_MIGRATION = Text(
 )
 NO_RESTORE = Text("The bot does not restore backups. To troubleshoot a cluster, run /pve-cluster diagnose.")
 DELETED = "message_not_found"
+
+WEEKDAYS = calendar_names("days")
+MONTHS = calendar_names("months")
+AGO = re.compile(
+    r"(?:il y a |the last |last |past |depuis |les |la |le )?(?P<count>\d{1,9}|an?|une?)"
+    rf" ?(?:derni\w+ )?(?P<unit>{'|'.join(sorted(UNITS, key=len, reverse=True))})(?: ago)?"
+)

@@ -3,7 +3,8 @@
 from __future__ import annotations
 
 import os
-from datetime import datetime, timedelta
+from contextlib import suppress
+from datetime import UTC, datetime, timedelta
 from hashlib import sha256
 from pathlib import Path
 from typing import Annotated
@@ -20,6 +21,7 @@ from bot.cli.permissions import require_owner
 from bot.config.loader import Config
 from bot.core.action import Json
 from bot.core.i18n import Text, UserError
+from bot.core.timeparse import Calendar, count_of, parse_time_range
 from bot.core.units import SECOND_US
 from bot.ledger import verify_audit
 from bot.ledger.checkpoint import Signer
@@ -29,8 +31,28 @@ from bot.store.ledger.export import write_atomically
 from bot.store.ledger.holds import place_hold, release_hold
 from bot.store.ledger.retention import Segment, SqlPruning
 
+_MAX_DAYS = 36_500
+
+
+def _as_moment(words: str) -> datetime:
+    with suppress(ValueError):
+        return datetime.fromisoformat(words if words[4:5] == "-" else "")
+    try:
+        return datetime.fromtimestamp(parse_time_range(words, Calendar.at(now_us())).start_us / SECOND_US, UTC)
+    except UserError as error:
+        raise typer.BadParameter(error.text.render(language())) from None
+
+
+def _as_days(words: str) -> int:
+    with suppress(ValueError):
+        if 0 <= (days := int(count_of(words, 86_400))) <= _MAX_DAYS:
+            return days
+    raise typer.BadParameter(_INVALID_DAYS.format(word=words, most=_MAX_DAYS).render(language()))
+
+
 Moment = Annotated[
-    datetime | None, typer.Option(formats=["%Y-%m-%d", "%Y-%m-%dT%H:%M"], help="Archive events before this time.")
+    datetime | None,
+    typer.Option(parser=_as_moment, metavar="TIME", help="Archive events before this time, such as 2026-01-31."),
 ]
 
 
@@ -39,7 +61,7 @@ def prune(
     to: Annotated[Path, typer.Option("--to", metavar="DIR", help="Archive directory, ideally on another host.")],
     before: Moment = None,
     keep: Annotated[
-        int | None, typer.Option(min=0, max=36_500, metavar="DAYS", help="Archive events older than DAYS.")
+        int | None, typer.Option(parser=_as_days, metavar="DAYS", help="Archive events older than DAYS.")
     ] = None,
     *,
     as_json: AsJson = False,
@@ -160,3 +182,4 @@ DIFFERS = Text(
 )
 IS_HELD = Text("Placed a hold on {what}. It and all later events are protected from pruning.")
 IS_RELEASED = Text("Released the hold on {what}")
+_INVALID_DAYS = Text("“{word}” is not a whole number of days from 0 to {most}")

@@ -193,10 +193,13 @@ def _parse_arguments(action: Action, subcommand: AnySubcommand, tokens: list[str
     parameters = positionals(subcommand)
     values: dict[str, Any] = {}
     plain: list[str] = []
-    remaining = iter(_join_values(tokens, known))
+    remaining = iter(tokens)
     for word in remaining:
         if not word.startswith("-"):
             plain.append(word)
+            is_surplus = len(plain) == len(parameters) + 1 and not any(one.takes_rest for one in parameters)
+            if is_surplus and list(values)[-1:] == ["reason"]:
+                raise UserError(_AFTER_REASON.format(word=truncate(word), usage=_usage(action, subcommand)))
             continue
         option, value = _find_option(word, known, action, subcommand)
         if option.name in values:
@@ -211,23 +214,6 @@ def _parse_arguments(action: Action, subcommand: AnySubcommand, tokens: list[str
         text = MISSING.format(name=missing.metavar, usage=_usage(action, subcommand))
         raise IncompleteCommandError(text, Command(action, subcommand, values))
     return values
-
-
-def _join_values(tokens: list[str], known: Mapping[str, Parameter]) -> list[str]:
-    """Join the words of an unquoted value, as in `--at tonight 2am`, if its type has a `CONTINUES` pattern."""
-    joined: list[str] = []
-    pattern, has_value = None, False
-    for word in tokens:
-        if word.startswith("-"):
-            option = known.get(normalize_option(word))
-            pattern, has_value = option and getattr(option.kind, "CONTINUES", None), "=" in word
-        elif pattern and has_value and pattern.fullmatch(word):
-            joined[-1] += f" {word}"
-            continue
-        else:
-            pattern, has_value = None if has_value else pattern, True
-        joined.append(word)
-    return joined
 
 
 def normalize_option(word: str) -> str:
@@ -319,3 +305,6 @@ TOO_MANY_NODES = Text("Unexpected argument “{word}”. Separate several nodes 
 MISSING = Text("{name} is missing. Usage: {usage}")
 BAD_VALUE = Text("“{word}” is not a valid {name}. Usage: {usage}")
 _USE_RENEW = Text("`certs update` keeps certificates. To force a new one, run /pve-cluster certs renew --node NODE")
+_AFTER_REASON = Text(
+    "Unexpected argument “{word}”. If it is part of the reason, put the reason in quotes. Usage: {usage}"
+)

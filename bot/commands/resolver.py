@@ -24,9 +24,12 @@ from bot.commands.audit_filters import FILTER_NAMES, with_filter_colons
 from bot.commands.tokenizer import MAX_LINE_LENGTH, tokenize
 from bot.commands.usage import Parameter, common_options, options, positionals
 from bot.core.action import Action, AnySubcommand
-from bot.core.free_text import find_reasons
+from bot.core.durations import NUMBER_WORDS
+from bot.core.free_text import find_reasons, find_unquoted_reason
 from bot.core.i18n import Text, UserError
 from bot.core.names import ClusterName, NodeName, truncate
+from bot.core.time_grammar import NOW
+from bot.core.timeparse import fold, is_schedule
 
 _TRUE = frozenset({"1", "true", "yes", "on", "oui"})
 _HOST = re.compile(r"[\w-]+(\.[\w-]+)+\.?")
@@ -81,11 +84,11 @@ def resolve(line: str, actions: Mapping[str, Action], known: KnownNames) -> str:
     Raises:
         UserError: The line is ambiguous or names no command. Other mistakes are left to the parser.
     """
-    prepared = _mark_free_text(line)
+    prepared = _quote_reason(_mark_free_text(line), actions, known)
     typed, typed_cluster = parser.split_line(prepared)
     if parser.is_help(typed):
         return line
-    tokens, clusters = _take_leading_clusters(typed, actions, known)
+    tokens, clusters = _take_leading_clusters(_join_lists(typed, known), actions, known)
     action, verb, rest = parser.find_subcommand(expand_alias(translate_action(tokens)), actions)
     head = _command_words(action, verb, tokens, rest)
     arguments = list(_read_arguments(rest, verb, known))
@@ -125,6 +128,53 @@ def _mark_free_text(line: str) -> str:
     if len(line) > MAX_LINE_LENGTH:
         return line
     return with_filter_colons(line if any(find_reasons(line)) else _REASON_KEY.sub(r"\1--reason=", line))
+
+
+def _quote_reason(line: str, actions: Mapping[str, Action], known: KnownNames) -> str:
+    """Quote a reason of several words, unless the command could need them as arguments."""
+    reason = find_unquoted_reason(line) if len(line) <= MAX_LINE_LENGTH else None
+    if reason is None:
+        return line
+    first, *more = reason.words
+    before, after = line[: reason.start], line[reason.end :]
+    try:
+        command = parser.parse(resolve(f"{before}--reason x{after}", actions, known), actions)
+    except UserError:
+        return line
+    last, parameters = more[-1], positionals(command.verb)
+    values = [getattr(command.args, one.name) for one in parameters]
+    has_room = any(one.takes_rest or value is None for one, value in zip(parameters, values, strict=True))
+    if known.cluster(last) or known.is_node(last):
+        return line
+    if has_room and not getattr(command.args, "all", False):
+        has_node = any(known.is_node(str(word)) for value in values if isinstance(value, tuple) for word in value)
+        if re.search(r"\d|[.:]\w", last) or (len(more) == 1 and not has_node):
+            return line
+    runs = (" ".join(more[start:end]) for start in range(len(more)) for end in range(start + 1, start + 5))
+    when = command.verb.change and not getattr(command.args, "at", None) and next(filter(_names_start, runs), None)
+    if when:
+        raise UserError(_TIME_IN_REASON.format(word=truncate(when)))
+    return f"{before}--reason {shlex.quote(' '.join((first, *more)))}{after}"
+
+
+def _names_start(words: str) -> bool:
+    is_time = is_schedule(words) and not words.isdecimal() and fold(words) not in {*NUMBER_WORDS, *NOW}
+    return is_time or fold(words) in {"tonight", "tomorrow", "later", "ce soir", "cette nuit", "demain", "plus tard"}
+
+
+def _join_lists(tokens: list[str], known: KnownNames) -> list[str]:
+    """Close the gaps in `pve01, pve02`. A word that could be prose joins only the value of an option."""
+    joined: list[str] = []
+    for word in tokens:
+        option = next((one for one in joined[-2:] if one.startswith("-")), "")
+        is_free_text = bool(option) and parser.normalize_option(option) in {"--reason", "--ticket"}
+        item = word.partition(",")[0]
+        is_item = not re.search(r"^-|[=:]", item) and (option or known.is_node(item) or re.search(r"\d", item))
+        if joined and not is_free_text and (word.startswith(",") or (joined[-1].endswith(",") and is_item)):
+            joined[-1] += word
+        else:
+            joined.append(word)
+    return joined
 
 
 def _take_leading_clusters(
@@ -322,4 +372,7 @@ SEVERAL_CLUSTERS = Text("The command names several clusters: {names}. Choose one
 NOTHING_TO_DELETE = Text(
     "“{word}” applies only to a configured node. The bot does not delete guests, storage or clusters. "
     "All actions: /pve-cluster help"
+)
+_TIME_IN_REASON = Text(
+    "“{word}” could be a start time or part of the reason. Use --at for a start time, or put the reason in quotes"
 )

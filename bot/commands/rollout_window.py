@@ -13,8 +13,9 @@ from bot.commands.parser import SLASH, Command
 from bot.commands.tokenizer import tokenize
 from bot.core.i18n import Text, UserError
 from bot.core.introspect import format_command
+from bot.core.time_grammar import Moment, parse_moment, parse_window
 from bot.core.time_windows import windows_close_at
-from bot.core.timeparse import local_time, parse_future_time
+from bot.core.timeparse import fold, future_time, local_time
 from bot.core.units import MINUTE_US, SECOND_US
 
 _HOUR_US = 60 * MINUTE_US
@@ -37,23 +38,25 @@ def pin_window(
         UserError: The nodes or times are invalid, or the policy does not allow the window.
     """
     args: Args = command.args
-    if args.all == bool(args.nodes):
-        raise UserError(WHICH_NODES.format(action=command.action.name))
     zone, now_us = ZoneInfo(args.zone or user_zone), now_us - now_us % SECOND_US
-    start_us = parse_future_time(args.at, now_us, zone) if args.at else now_us
+    start, end = _parts(args)
+    start_us = future_time(start, args.at, now_us, zone) if args.at else now_us
     if start_us < now_us:
         raise UserError(IN_THE_PAST.format(option=f"--at {args.at}", now=_show(now_us, zone)))
     if start_us > now_us + _MAX_AHEAD_US:
         raise UserError(TOO_FAR.format(word=args.at, days=MAX_DAYS))
-    if args.until:
-        until_us = _parse_until(args.until, now_us, start_us, zone)
+    if args.until or end:
+        until_us = _parse_until(end, args, now_us, start_us, zone)
     else:
         count = len(args.nodes.names) if args.nodes else node_count
         waiting_s = requirements.cooldown_s + requirements.approve_within_s if args.at is None else 0
         length_us = min(max(count * _PER_NODE_US, _SHORTEST_US), _LONGEST_US) + (waiting_s + args.soak_s) * SECOND_US
         until_us = start_us - start_us % MINUTE_US + length_us - length_us % _HOUR_US
+    if args.all == bool(args.nodes):
+        text = _ALL_AND_NODES.format(word=args.nodes) if args.nodes else WHICH_NODES
+        raise UserError(text.format(action=command.action.name))
     closes_us = windows_close_at(requirements.start_hours, start_us, until_us)
-    if closes_us == start_us or (args.until and closes_us < until_us):
+    if closes_us == start_us or (end and closes_us < until_us):
         text = OUTSIDE_SCHEDULED_HOURS if requirements.scheduled_hours else OUTSIDE_HOURS
         raise UserError(text.format(time=_show(closes_us, zone), hours=" · ".join(requirements.start_hours)))
     if now_us + requirements.cooldown_s * SECOND_US >= closes_us:
@@ -62,16 +65,39 @@ def pin_window(
     return replace(command, args=replace(args, at=at, until=When.at(closes_us, zone), zone=Zone(zone.key)))
 
 
-def _parse_until(words: str, now_us: int, start_us: int, zone: ZoneInfo) -> int:
-    until_us = parse_future_time(words, now_us, zone, start_us)
+def _parts(args: Args) -> tuple[Moment | None, Moment | None]:
+    """Return the start and the end, each None if it is not given or not understood. Both use a zone named in --at."""
+    start, end = (parse_window(fold(args.at)) if args.at else None) or (None, None)
+    if not args.until:
+        return start, end
+    if end:
+        raise UserError(_TWO_ENDS.format(word=args.at))
+    end = parse_moment(fold(args.until))
+    if start and start.clock and end and end.clock:
+        if _is_named(end.zone) and not start.zone:
+            raise UserError(_ZONE_OF_END.format(word=args.until))
+        end = replace(end, zone=start.zone) if _is_named(start.zone) and not end.zone else end
+    return start, end
+
+
+def _is_named(zone: str) -> bool:
+    """Tell `CET` from the `Z` or `+01:00` of a timestamp, which applies to that timestamp alone."""
+    return len(zone) > 1 and zone[0].isalpha()
+
+
+def _parse_until(end: Moment | None, args: Args, now_us: int, start_us: int, zone: ZoneInfo) -> int:
+    words = args.until or args.at or ""
+    until_us = future_time(end, words, now_us, zone, start_us)
     if until_us <= now_us:
-        raise UserError(IN_THE_PAST.format(option=f"--until {words}", now=_show(now_us, zone)))
+        option = "--until" if args.until else "--at"
+        raise UserError(IN_THE_PAST.format(option=f"{option} {words}", now=_show(now_us, zone)))
     if until_us > start_us + _MAX_AHEAD_US:
         raise UserError(TOO_LONG.format(days=MAX_DAYS))
-    is_time_of_day = len(words.split()) == 1 and words[0].isdigit() and "t" not in words.lower()
+    is_time_of_day = bool(end and end.clock and not end.has_day)
     has_wrapped = is_time_of_day and local_time(until_us, zone).date() > local_time(start_us, zone).date()
     if until_us <= start_us or (has_wrapped and until_us - start_us > _OVERNIGHT_US):
-        raise UserError(ENDS_BEFORE_START.format(word=words, start=_show(start_us, zone)))
+        text = ENDS_BEFORE_START if args.until else _WINDOW_REVERSED
+        raise UserError(text.format(word=words, start=_show(start_us, zone)))
     return until_us
 
 
@@ -104,3 +130,12 @@ OUTSIDE_SCHEDULED_HOURS = Text(
     "The policy allows scheduled runs only during {hours}, and {time} is outside those hours. Change --at or --until"
 )
 WITHIN_COOLDOWN = Text("The window ends before the policy's cooldown of {minutes} min would. Set a later --until")
+_ALL_AND_NODES = Text(
+    "“{word}” was read as a node, but --all is given too. Remove one of them or, if the word is part of an option's "
+    "value, put that value in quotes"
+)
+_TWO_ENDS = Text("--at {word} already has an end. Remove it, or remove --until")
+_ZONE_OF_END = Text("--until {word} names a time zone, and --at does not. Name it in --at too, or use --zone")
+_WINDOW_REVERSED = Text(
+    "The window {word} does not end after its start, {start}. For a later day, add the date or weekday to its end"
+)

@@ -9,6 +9,7 @@ import unicodedata
 from bot.commands.aliases import strip_keyword_accents
 from bot.commands.audit_filters import find_filters
 from bot.commands.formatting_marks import strip_formatting
+from bot.commands.time_options import find_times
 from bot.core.free_text import find_reasons
 from bot.core.i18n import Text, UserError
 from bot.core.names import truncate
@@ -52,7 +53,7 @@ def tokenize(line: str) -> list[str]:
         raise UserError(TOO_LONG.format(length=marked[1] if marked else len(line), most=MAX_LINE_LENGTH))
     text = _unwrap_links(strip_formatting(_normalize_whitespace(line)))
     tokens, at = [], 0
-    for span in sorted((*find_reasons(text), *find_filters(text)), key=lambda span: span.start):
+    for span in sorted((*find_reasons(text), *find_filters(text), *find_times(text)), key=lambda span: span.start):
         if span.start < at:  # nested in the previous span
             continue
         _require_visible(span.own)  # free text is only displayed and logged

@@ -30,6 +30,11 @@ _REASON = re.compile(
     rf"|(?=[\"']{_DASH}+reason=)(?P<word>{_SHELL}))(?!\S)",
     re.IGNORECASE | re.DOTALL,
 )
+_UNQUOTED_REASON = re.compile(
+    rf"(?<!\S){_DASH}+reason(?:=|\s+)"
+    rf"(?P<words>(?:'\w+'|\w\S*)(?:\s+(?!{_DASH}+[^\W\d]|[\w-]+=|dry.run\b)\S+)+)",
+    re.IGNORECASE,
+)
 
 
 @dataclass(frozen=True)
@@ -55,6 +60,15 @@ def find_reasons(line: str) -> Iterator[FreeTextSpan]:
         option, separator, value = _split_option(match)
         words = (f"{option}={value}",) if "=" in separator and value else (option, value)
         yield FreeTextSpan(words, value, match.start(), match.end())
+
+
+def find_unquoted_reason(line: str) -> FreeTextSpan | None:
+    """Return a `--reason` of several words without quotes. It ends at the next option, and `words` are its words."""
+    found = _UNQUOTED_REASON.search(line)
+    if found is None or any(span.start < found.start() < span.end for span in find_reasons(line)):
+        return None
+    words = tuple(_unquote(word) if re.fullmatch(_SHELL, word) else word for word in found["words"].split())
+    return FreeTextSpan(words, " ".join(words), *found.span())
 
 
 def _split_option(match: re.Match[str]) -> tuple[str, str, str]:

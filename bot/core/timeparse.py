@@ -1,4 +1,4 @@
-"""Parse and format times: `yesterday`, `2h`, `la semaine dernière` or a date, from a fixed vocabulary."""
+"""Place times in the calendar, for every option and filter, and format them. `time_grammar` has their syntax."""
 
 from __future__ import annotations
 
@@ -6,22 +6,29 @@ import re
 import unicodedata
 from calendar import monthrange
 from collections.abc import Mapping
-from dataclasses import dataclass
+from contextlib import suppress
+from dataclasses import dataclass, replace
 from datetime import UTC, date, datetime, time, timedelta, tzinfo
 from difflib import get_close_matches
 from typing import Literal
 
+from bot.core.durations import UNITS, parse_amounts, total_seconds
 from bot.core.i18n import Text, UserError
 from bot.core.names import truncate
+from bot.core.time_grammar import (
+    DAYS,
+    NOW,
+    ClockTime,
+    Moment,
+    calendar_names,
+    is_time_word,
+    parse_moment,
+    parse_window,
+)
+from bot.core.units import SECOND_US
+from bot.core.zones import require_in_effect, zone_of_time
 
 PeriodUnit = Literal["week", "month", "year"]
-NOW = frozenset({"now", "maintenant"})
-DAYS: Mapping[str, int] = {
-    **dict.fromkeys(("today", "aujourd'hui", "aujourdhui"), 0),
-    **dict.fromkeys(("yesterday", "hier"), -1),
-    **dict.fromkeys(("day before yesterday", "the day before yesterday", "avant-hier", "avant hier"), -2),
-    **dict.fromkeys(("tomorrow", "demain"), 1),
-}
 PERIODS: Mapping[str, tuple[PeriodUnit, int]] = {
     **dict.fromkeys(("this week", "cette semaine"), ("week", 0)),
     **dict.fromkeys(
@@ -34,36 +41,9 @@ PERIODS: Mapping[str, tuple[PeriodUnit, int]] = {
         ("last year", "l'annee derniere", "annee derniere", "l'an dernier", "l'an passe", "l'annee passee"), ("year", 1)
     ),
 }
-WEEKDAYS: Mapping[str, int] = {
-    name: number
-    for names in (
-        ("monday", "tuesday", "wednesday", "thursday", "friday", "saturday", "sunday"),
-        ("mon", "tue", "wed", "thu", "fri", "sat", "sun"),
-        ("lundi", "mardi", "mercredi", "jeudi", "vendredi", "samedi", "dimanche"),
-    )
-    for number, name in enumerate(names)
-}
-_MONTHS = (
-    "january february march april may june july august september october november december",
-    "jan feb mar apr may jun jul aug sep oct nov dec",
-    "janvier fevrier mars avril mai juin juillet aout septembre octobre novembre decembre",
-    "janv fevr mars avr mai juin juil aout sept oct nov dec",
-)
-MONTHS: Mapping[str, int] = {name: n for names in _MONTHS for n, name in enumerate(names.split(), start=1)}
-UNITS: Mapping[str, str] = {
-    **dict.fromkeys(("s", "sec", "second", "seconds", "seconde", "secondes"), "seconds"),
-    **dict.fromkeys(("m", "min", "mn", "minute", "minutes"), "minutes"),
-    **dict.fromkeys(("h", "hr", "hour", "hours", "heure", "heures"), "hours"),
-    **dict.fromkeys(("d", "day", "days", "j", "jour", "jours"), "days"),
-    **dict.fromkeys(("w", "week", "weeks", "sem", "semaine", "semaines"), "weeks"),
-    **dict.fromkeys(("month", "months", "mois"), "months"),
-    **dict.fromkeys(("y", "year", "years", "an", "ans", "annee", "annees"), "years"),
-}
-_ONE = frozenset({"a", "an", "un", "une"})
-AGO = re.compile(
-    r"(?:il y a |the last |last |past |depuis |les |la |le )?(?P<count>\d{1,9}|an?|une?)"
-    rf" ?(?:derni\w+ )?(?P<unit>{'|'.join(sorted(UNITS, key=len, reverse=True))})(?: ago)?"
-)
+_AGO = re.compile(r"(?:il y a |(?:in |over )?(?:the )?(?:last|past) |depuis |les |ces |la |le )?(.+?)(?: ago)?")
+_HOURS_OF_PART = {"morning": (0, 12), "afternoon": (12, 18), "evening": (18, 24), "night": (18, 32)}
+_ALSO_WORDS = frozenset({"west", "wet", "est", "et", "pt", "ct", "mt"})  # zones only in capitals
 
 
 @dataclass(frozen=True)
@@ -76,8 +56,8 @@ class RelativeTime:
 
     @classmethod
     def of(cls, found: re.Match[str]) -> RelativeTime:
-        """Build from a match of `AGO`."""
-        count = 1 if found["count"] in _ONE else int(found["count"])
+        """Build from a match with the groups `count` and `unit`."""
+        count = int(found["count"]) if found["count"].isdecimal() else 1
         return cls(count, UNITS[found["unit"]], found[0])
 
     def before(self, now: datetime) -> datetime:
@@ -91,28 +71,15 @@ class RelativeTime:
 
 def calendar_words() -> list[str]:
     """Return the fixed phrases to offer as spelling suggestions."""
-    return [*NOW, *DAYS, *PERIODS, *(name for name in WEEKDAYS if len(name) > 3)]
+    return [*NOW, *DAYS, *PERIODS, *(name for name in calendar_names("days") if len(name) > 3)]
 
 
 TIMESTAMP_PATTERN = re.compile(r"\b\d{4}-\d\d-\d\d \d\d:\d\d:\d\d UTC\b", re.ASCII)
 _TIMESTAMP_FORMAT = "%Y-%m-%d %H:%M:%S UTC"
 MAX_TIME_US = 2**63 - 1  # the largest database integer
-_TIME = r"(?P<hour>\d{1,2})(?::|h)(?P<minute>\d{2})(?::(?P<second>\d{2})(?:[.,]\d{1,6})?)?"
-_ZONE = r"(?P<zone>z|[+-]\d{2}:?\d{2})?"
-_AT_END = re.compile(rf"(?:^|(?P<glue>t|(?<=\d)t|\s+(?:at |a )?)){_TIME}{_ZONE}$")
-_TWELVE_HOUR = re.compile(r"(?<![\d:])(?P<hour>1[0-2]|0?[1-9])(?P<minute>:\d\d)? ?(?P<half>[ap])m$")
-_HOUR_ONLY = re.compile(r"(?<= )(\d{1,2})h$")  # `demain 2h`. Alone, `2h` could also be a delay
-_DURATION = re.compile(r"(?P<count>\d{1,6}) ?(?P<unit>[a-z]+)")
-_DELAY = re.compile(r"(?:in |dans |\+)(.+)")
-_TONIGHT = frozenset({"tonight", "ce soir", "cette nuit"})
-_ISO = re.compile(r"(?P<year>\d{4})-(?P<month>\d{1,2})-(?P<day>\d{1,2})")
-_EUROPEAN = re.compile(r"(?P<day>\d{1,2})[/.](?P<month>\d{1,2})(?:[/.](?P<year>\d{4}))?")
-_NAMED = re.compile(
-    r"(?:le |the )?(?P<day>\d{1,2})(?:st|nd|rd|th|er)? (?:of )?(?P<name>[a-z]+)\.?(?: (?P<year>\d{4}))?"
+_ASCII_EQUIVALENTS = str.maketrans(
+    {"\u2019": "'", "\u0153": "oe", "\u00e6": "ae", **dict.fromkeys("\u2010\u2011\u2012\u2013\u2014\u2212", "-")}
 )
-_NAMED_FIRST = re.compile(r"(?P<name>[a-z]+)\.? (?P<day>\d{1,2})(?:st|nd|rd|th)?(?:,? (?P<year>\d{4}))?")
-
-_ASCII_EQUIVALENTS = str.maketrans({"\N{RIGHT SINGLE QUOTATION MARK}": "'", "\u0153": "oe", "\u00e6": "ae"})
 
 
 @dataclass(frozen=True)
@@ -175,91 +142,150 @@ def fold(words: str) -> str:
 
 
 def parse_time_range(words: str, calendar: Calendar) -> TimeRange:
-    """Parse a time expression, or raise `UserError` with the closest known phrase."""
+    """Parse a past time, day or period, or raise `UserError` with the closest known phrase."""
     normalized = fold(words)
-    for parser in (_parse_instant, _parse_period, _parse_day):
+    for parser in (_parse_period, _parse_ago, _parse_past):
         found = parser(normalized, calendar)
         if found is not None:
             return found
     raise UserError(_unknown_time_message(words, normalized))
 
 
+def parse_since(words: str, calendar: Calendar) -> int:
+    """Return the start of `parse_time_range`. A time of day that is still to come today means yesterday's."""
+    start_us, moment = parse_time_range(words, calendar).start_us, parse_moment(fold(words))
+    if moment and moment.clock and not moment.has_day and start_us > calendar.to_us(calendar.now):
+        return parse_time_range(words, replace(calendar, now=calendar.now - timedelta(days=1))).start_us
+    return start_us
+
+
 def parse_duration_s(words: str) -> int | None:
-    """Parse a duration of up to days, such as `10m` or `2 hours`; return None if the text is not one."""
-    found = _DURATION.fullmatch(fold(words))
-    if found is None or UNITS.get(found["unit"]) not in {"seconds", "minutes", "hours", "days"}:
-        return None
-    return int(timedelta(**{UNITS[found["unit"]]: int(found["count"])}).total_seconds())
+    """Parse a duration such as `10m`, `1h30` or `deux heures`; return None if the text is not one."""
+    return total_seconds(parse_amounts(re.sub(r"^(?:for|pendant|pour) ", "", fold(words))))
+
+
+def count_of(words: str, unit_s: int) -> str:
+    """Return a duration such as `1h30` as a count of the unit, or `words` itself if it is no whole count."""
+    seconds = parse_duration_s(words)
+    return str(seconds // unit_s) if seconds and seconds % unit_s == 0 else words
+
+
+def is_schedule(words: str) -> bool:
+    """Return whether the words have the form of a start time or a window. The time may still be ambiguous or past."""
+    if words.rpartition(" ")[2] in _ALSO_WORDS:
+        return False
+    try:
+        window = parse_window(fold(words))
+    except UserError:
+        return True
+    return window is not None and (window[0].clock is not None or window[0].delay_s is not None)
+
+
+def mentions_time(word: str) -> bool:
+    """Return whether a word is a time, a day, a duration or a unit of one. A bare number is none of these."""
+    folded = fold(word).rstrip(",")
+    is_unit = len(folded) > 2 and folded in UNITS
+    return is_unit or is_time_word(folded) or parse_amounts(folded) is not None or ("-" in folded and is_schedule(word))
 
 
 def parse_future_time(words: str, now_us: int, zone: tzinfo, after_us: int | None = None) -> int:
-    """Parse an instant such as `02:00`, `tonight 2am`, `sat 22:30`, `in 2h` or `2026-11-25T02:00+01:00`.
+    """Parse an instant such as `02:00`, `tonight 2am`, `samedi à 22h`, `in 2h` or `2026-11-25T02:00+01:00`.
 
     A time of day or a weekday means its first occurrence after `after_us`, by default now. Other forms may be past.
 
     Raises:
-        UserError: The text is no instant, or a change of daylight saving time skips or repeats it.
+        UserError: The text is no instant, or could be several.
     """
-    normalized = fold(words)
-    if normalized in NOW:
-        return now_us
-    if (delay := _DELAY.fullmatch(normalized)) and (seconds := parse_duration_s(delay[1])) is not None:
-        return now_us + seconds * 1_000_000
-    first, _, last = normalized.rpartition(" ")
-    if last in {*DAYS, *WEEKDAYS, *_TONIGHT}:
-        normalized = f"{last} {first}"
-    normalized = _HOUR_ONLY.sub(r"\1:00", _TWELVE_HOUR.sub(_to_24_hours, normalized))
-    timed = _AT_END.search(normalized)
-    if timed is None:
-        raise UserError(NO_FUTURE_TIME.format(word=truncate(words)))
-    clock, offset = _parse_time(timed), _parse_zone(timed["zone"])
-    now, after = (local_time(at_us, offset or zone) for at_us in (now_us, after_us or now_us))
-    day = _future_date(normalized[: timed.start()].strip(), clock, now, after)
-    if day is None:
-        raise UserError(NO_FUTURE_TIME.format(word=truncate(words)))
-    wall = datetime.combine(day, clock, offset or zone)
-    _require_unambiguous(wall)
-    return Calendar(now, zone).to_us(wall)
+    return future_time(parse_moment(fold(words)), words, now_us, zone, after_us)
 
 
-def _to_24_hours(found: re.Match[str]) -> str:
-    return f"{int(found['hour']) % 12 + (12 if found['half'] == 'p' else 0)}{found['minute'] or ':00'}"
+def future_time(moment: Moment | None, typed: str, now_us: int, zone: tzinfo, after_us: int | None = None) -> int:
+    """Like `parse_future_time`, for the parts of a time. Errors quote `typed`."""
+    typed, after_us = truncate(typed), after_us or now_us
+    if moment is None:
+        raise UserError((_DURATION_AS_TIME if parse_duration_s(typed) else NO_FUTURE_TIME).format(word=typed))
+    if moment.delay_s is not None:
+        return now_us + moment.delay_s * SECOND_US
+    if moment.length_s is not None:
+        return after_us + moment.length_s * SECOND_US
+    if moment.clock is None:
+        raise UserError(_NO_TIME_OF_DAY.format(word=typed))
+    zone = zone_of_time(moment.zone, zone) if moment.zone else zone
+    now, after = local_time(now_us, zone), local_time(after_us, zone)
+    since_midnight = _time_of_day(moment, moment.clock, typed)
+    if moment.clock.form == "nearest":
+        halves = (since_midnight % timedelta(hours=12) + timedelta(hours=hours) for hours in (0, 12))
+        wall = min(_future_wall(moment, half, now, after, typed) for half in halves)
+    else:
+        wall = _future_wall(moment, since_midnight, now, after, typed)
+    wall = wall.replace(tzinfo=zone)
+    require_in_effect(moment.zone, wall)
+    return Calendar(now, zone).to_us(_unambiguous(wall, moment.zone))
 
 
-def _future_date(day: str, clock: time, now: datetime, after: datetime) -> date | None:
-    if day in _TONIGHT:
-        return now.date() + timedelta(days=clock.hour < 12 and clock <= now.time())
-    if not day or day in WEEKDAYS:
-        ahead = (WEEKDAYS[day] - after.weekday()) % 7 if day else 0
-        is_over = ahead == 0 and clock <= after.time()
-        return after.date() + timedelta(days=(7 if day else 1) if is_over else ahead)
-    # A date without a year is read as its latest occurrence, so look back from half a year ahead.
-    is_relative = day in DAYS or day.removeprefix("last ").removesuffix(" dernier") in WEEKDAYS
-    return _parse_date(day, now if is_relative else now + timedelta(days=182))
+def _time_of_day(moment: Moment, clock: ClockTime, typed: str) -> timedelta:
+    """Return the time from the start of the moment's day. The small hours of a night are more than a day from it."""
+    if not (0 <= clock.hour < 24 or (clock.hour, clock.minute) == (24, 0)) or max(clock.minute, clock.second) > 59:
+        raise UserError(NO_SUCH_TIME.format(word=clock.typed))
+    if clock.hour == 24 and ":" not in clock.typed and not moment.has_day:
+        raise UserError(_DURATION_AS_TIME.format(word=typed))
+    return timedelta(hours=_hour(moment, clock, typed), minutes=clock.minute, seconds=clock.second)
 
 
-def _require_unambiguous(wall: datetime) -> None:
-    first, second = wall.utcoffset(), wall.replace(fold=1).utcoffset()
-    if first is not None and second is not None and first != second:
-        one, other = (wall.replace(fold=fold).isoformat(timespec="minutes") for fold in (0, 1))
-        text = TIME_SKIPPED if first < second else TIME_REPEATED
-        raise UserError(text.format(time=f"{wall:%Y-%m-%d %H:%M}", zone=str(wall.tzinfo), one=one, other=other))
+def _hour(moment: Moment, clock: ClockTime, typed: str) -> int:
+    hour, is_late = clock.hour, moment.part in {"evening", "night"}
+    is_twilight = clock.is_open and (moment.part, hour) in {("evening", 4), ("evening", 5), ("night", 6)}
+    if is_twilight or (clock.form == "bare" and not moment.part):
+        early, late = (f"{hour % 12 + half:02}:{clock.minute:02}" for half in (0, 12))
+        raise UserError(_WHICH_HALF.format(word=typed, early=early, late=late))
+    if is_late:
+        return hour + (12 if clock.is_open and hour >= 6 else 24 if hour < 12 else 0)
+    if clock.form == "midnight" and moment.has_day and not clock.minute:
+        if moment.days != 0:
+            raise UserError(_WHICH_MIDNIGHT.format(word=typed))
+        return 24
+    if clock.is_open and moment.part == "afternoon":
+        return hour % 12 + 12
+    if moment.part and (hour < 12) != (moment.part == "morning"):
+        raise UserError(_CONTRADICTS.format(word=typed))
+    return hour
 
 
-def _parse_instant(normalized: str, calendar: Calendar) -> TimeRange | None:
-    if normalized in NOW:
-        return _instant_range(calendar, calendar.now)
-    ago = AGO.fullmatch(normalized)
-    if ago:
-        return _instant_range(calendar, _resolve_relative(calendar, RelativeTime.of(ago)))
-    timed = _AT_END.search(normalized)
-    if timed is None:
-        return None
-    day = normalized[: timed.start()].strip()
-    on = _parse_date(day, calendar.now) if day else calendar.now.date()
-    if on is None:
-        raise UserError(_unknown_time_message(day, day))
-    return _instant_range(calendar, datetime.combine(on, _parse_time(timed), _parse_zone(timed["zone"])))
+def _future_wall(moment: Moment, since_midnight: timedelta, now: datetime, after: datetime, typed: str) -> datetime:
+    def on(day: date, days: int = 0) -> datetime:
+        try:
+            return datetime.combine(day, time()) + timedelta(days=days) + since_midnight
+        except OverflowError:
+            return datetime.combine(day, time())
+
+    if moment.date:
+        # A date without a year is read as its latest occurrence, so look back from some time ahead.
+        return on(_date_of(moment, now + timedelta(days=182 if moment.date[1] else 14), typed))
+    if moment.days is not None or moment.direction == "last":
+        return on(_date_of(moment, now, typed))
+    if moment.weekday is None and moment.part in {"evening", "night"}:
+        return on(now.date(), -1 if on(now.date(), -1) > now else 0)
+    if moment.weekday is None and moment.is_this:
+        return on(now.date())
+    days = [after.date() + timedelta(days=ahead) for ahead in range(1 if moment.direction else -1, 8)]
+    day = next(day for day in days if moment.weekday in {None, day.weekday()} and on(day) > after)
+    if moment.direction == "next" and day.weekday() > after.weekday():
+        raise UserError(_WHICH_WEEK.format(word=typed, first=str(day), second=str(day + timedelta(days=7))))
+    return on(day)
+
+
+def _unambiguous(wall: datetime, abbreviation: str) -> datetime:
+    """Refuse a time that daylight saving skips, or repeats unless an abbreviation such as CEST tells which."""
+    one, other = wall, wall.replace(fold=1)
+    first, second = one.utcoffset(), other.utcoffset()
+    if first is None or second is None or first == second:
+        return wall
+    for each in (one, other):
+        if first > second and each.tzname() == abbreviation.upper():
+            return each
+    text = (TIME_SKIPPED if first < second else TIME_REPEATED).format(time=f"{wall:%Y-%m-%d %H:%M}")
+    iso = {"one": one.isoformat(timespec="minutes"), "other": other.isoformat(timespec="minutes")}
+    raise UserError(text.format(zone=str(wall.tzinfo), **iso))
 
 
 def _parse_period(normalized: str, calendar: Calendar) -> TimeRange | None:
@@ -270,54 +296,64 @@ def _parse_period(normalized: str, calendar: Calendar) -> TimeRange | None:
     return _day_range(calendar, start, _period_start(start, length, -1))
 
 
-def _parse_day(normalized: str, calendar: Calendar) -> TimeRange | None:
-    day = _parse_date(normalized, calendar.now)
-    return None if day is None else _day_range(calendar, day, _add_days(day, 1))
-
-
-def _parse_date(normalized: str, now: datetime) -> date | None:
-    """Parse a date, or return None if the text is not one. Raise `UserError` for an impossible date."""
-    if normalized in DAYS:
-        return now.date() + timedelta(days=DAYS[normalized])
-    name = normalized.removeprefix("last ").removesuffix(" dernier")
-    if name in WEEKDAYS:
-        back = (now.weekday() - WEEKDAYS[name]) % 7
-        return now.date() - timedelta(days=back or (7 if name != normalized else 0))
-    for form in (_ISO, _EUROPEAN, _NAMED, _NAMED_FIRST):
-        found = form.fullmatch(normalized)
-        if found and ("name" not in found.groupdict() or found["name"] in MONTHS):
-            return _calendar_day(found, now, normalized)
-    return None
-
-
-def _calendar_day(found: re.Match[str], now: datetime, normalized: str) -> date:
-    """Build a date from a match. Without a year, use its most recent occurrence."""
-    month = MONTHS[found["name"]] if "name" in found.groupdict() else int(found["month"])
-    try:
-        if found["year"]:
-            return date(int(found["year"]), month, int(found["day"]))
-        this = date(now.year, month, int(found["day"]))
-        return this if this <= now.date() else this.replace(year=now.year - 1)
-    except ValueError:
-        raise UserError(NO_SUCH_DAY.format(word=truncate(normalized))) from None
-
-
-def _parse_time(found: re.Match[str]) -> time:
-    try:
-        return time(int(found["hour"]), int(found["minute"]), int(found["second"] or 0))
-    except ValueError:
-        raise UserError(NO_SUCH_TIME.format(word=found[0].strip())) from None
-
-
-def _parse_zone(word: str | None) -> tzinfo | None:
-    if not word:
+def _parse_ago(normalized: str, calendar: Calendar) -> TimeRange | None:
+    """In a filter, `2h` is two hours ago. `14h30` is a time of day, unless it comes with `ago` or the like."""
+    found = _AGO.fullmatch(normalized)
+    if found is None or re.fullmatch(r"\d\d? ?h ?\d\d", normalized):
         return None
-    if word == "z":
-        return UTC
+    text = re.sub(r" ?derni\w+ ", " ", found[1]).strip()
+    amounts = parse_amounts(f"1 {text}" if text in UNITS and text != normalized else text) or {}
+    if len(amounts) == 1 and (count := sum(amounts.values())) == int(count):
+        ago = RelativeTime(int(count), next(iter(amounts)), normalized)
+    elif seconds := total_seconds(amounts):
+        ago = RelativeTime(seconds, "seconds", normalized)
+    else:
+        return None
+    return _instant_range(calendar, _resolve_relative(calendar, ago))
+
+
+def _parse_past(normalized: str, calendar: Calendar) -> TimeRange | None:
+    if normalized in NOW:
+        return _instant_range(calendar, calendar.now)
+    moment, typed = parse_moment(normalized), truncate(normalized)
+    if moment is None or moment.delay_s is not None or moment.direction not in {"", "last"} or typed.isdecimal():
+        return None
+    day = _date_of(moment, calendar.now, typed)
+    if moment.part == "night" and not moment.has_day and calendar.now.hour < 18:
+        day = calendar.now.date() - timedelta(days=1)
+    midnight = datetime.combine(day, time())
+    with suppress(OverflowError):
+        if moment.clock:
+            zone = zone_of_time(moment.zone, calendar.zone) if moment.zone else None
+            wall = (midnight + _time_of_day(moment, moment.clock, typed)).replace(tzinfo=zone)
+            require_in_effect(moment.zone, wall)
+            return _instant_range(calendar, wall)
+        if moment.part:
+            return TimeRange(*(calendar.to_us(midnight + timedelta(hours=n)) for n in _HOURS_OF_PART[moment.part]))
+    return _day_range(calendar, day, _add_days(day, 1))
+
+
+def _date_of(moment: Moment, now: datetime, typed: str) -> date:
+    """Return the latest day up to `now` that fits the moment, unless it gives the year or counts from today."""
+    today = now.date()
+    if moment.date is None:
+        is_last = moment.direction == "last"
+        if moment.weekday is None:
+            return today + timedelta(days=moment.days or -is_last)
+        return today - timedelta(days=(today.weekday() - moment.weekday) % 7 or 7 * is_last)
+    year, month, number = moment.date
     try:
-        return datetime.strptime(word, "%z").tzinfo
+        if month is None:
+            day = (today if number <= today.day else _period_start(today, "month", 1)).replace(day=number)
+        else:
+            day = date(
+                (today.year - ((month, number) > (today.month, today.day))) if year is None else year, month, number
+            )
     except ValueError:
-        raise UserError(NO_SUCH_TIME.format(word=word)) from None
+        raise UserError(NO_SUCH_DAY.format(word=typed)) from None
+    if moment.weekday not in {None, day.weekday()}:
+        raise UserError(_WRONG_WEEKDAY.format(word=typed, day=str(day)))
+    return day
 
 
 def _resolve_relative(calendar: Calendar, ago: RelativeTime) -> datetime:
@@ -379,3 +415,10 @@ TIME_SKIPPED = Text(
 TIME_REPEATED = Text(
     "{time} occurs twice in {zone}, because the clocks go back. Choose another time, or add an offset: {one} or {other}"
 )
+_NO_TIME_OF_DAY = Text("“{word}” has no time of day. Add one, as in “{word} 22:00”")
+_DURATION_AS_TIME = Text("“{word}” is a duration, not a time. For that long from now, write “in {word}”")
+_WHICH_HALF = Text("“{word}” could be {early} or {late}. Write one of these")
+_WHICH_MIDNIGHT = Text("“{word}” could be the start or the end of that day. Write 00:00 or 24:00")
+_WHICH_WEEK = Text("“{word}” could be on {first} or on {second}. Give the date")
+_CONTRADICTS = Text("In “{word}”, the time is not in that part of the day. Use the 24-hour clock alone, as in 14:30")
+_WRONG_WEEKDAY = Text("In “{word}”, the weekday is not that of {day}")

@@ -140,7 +140,7 @@ def test_prune_requires_signing_key(shell: Shell, capsys: pytest.CaptureFixture[
 def test_invalid_arguments_are_usage_errors(shell: Shell, capsys: pytest.CaptureFixture[str]) -> None:
     for words in (
         ("--keep", "1", "--before", "2026-01-01"),
-        ("--before", "yesterday"),
+        ("--before", "someday"),
         ("--keep", "-1"),
         ("--keep", "x"),
     ):

@@ -11,7 +11,17 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from bot.core.i18n import UserError
-from bot.core.timeparse import MAX_TIME_US, Calendar, TimeRange, fold, format_iso_utc, local_time, parse_time_range
+from bot.core.timeparse import (
+    MAX_TIME_US,
+    Calendar,
+    TimeRange,
+    fold,
+    format_iso_utc,
+    local_time,
+    parse_duration_s,
+    parse_since,
+    parse_time_range,
+)
 from bot.core.units import SECOND_US
 
 PARIS = Calendar(datetime(2026, 11, 25, 14, 3, 11), ZoneInfo("Europe/Paris"))  # noqa: DTZ001 - a wall clock; a Wednesday
@@ -45,6 +55,12 @@ def meant(words: str) -> tuple[str, str]:
         ("mercredi", "2026-11-25", "2026-11-26"),
         ("mercredi dernier", "2026-11-18", "2026-11-19"),
         ("last wednesday", "2026-11-18", "2026-11-19"),
+        ("last night", "2026-11-24 18:00:00", "2026-11-25 08:00:00"),
+        ("cette nuit", "2026-11-24 18:00:00", "2026-11-25 08:00:00"),
+        ("ce matin", "2026-11-25", "2026-11-25 12:00:00"),
+        ("hier soir", "2026-11-24 18:00:00", "2026-11-25"),
+        ("lun. 23 nov.", "2026-11-23", "2026-11-24"),
+        ("the 26th", "2026-10-26", "2026-10-27"),
         ("2026-11-03", "2026-11-03", "2026-11-04"),
         ("3/11/2026", "2026-11-03", "2026-11-04"),
         ("3.11.2026", "2026-11-03", "2026-11-04"),
@@ -73,6 +89,17 @@ def test_day_or_period_covers_its_full_range(words: str, start: str, end: str) -
         ("3j", "2026-11-22 14:03:11"),
         ("1w", "2026-11-18 14:03:11"),
         ("1 mois", "2026-10-25 14:03:11"),
+        ("1h30 ago", "2026-11-25 12:33:11"),
+        ("il y a une heure et demie", "2026-11-25 12:33:11"),
+        ("two days ago", "2026-11-23 14:03:11"),
+        ("past hour", "2026-11-25 13:03:11"),
+        ("la dernière heure", "2026-11-25 13:03:11"),
+        ("2am", "2026-11-25 02:00:00"),
+        ("midnight", "2026-11-25"),
+        ("hier 22h", "2026-11-24 22:00:00"),
+        ("last night at 2", "2026-11-25 02:00:00"),
+        ("02:00 UTC", "2026-11-25 03:00:00"),
+        ("2026-11-03 09:00:12-05:00", "2026-11-03 15:00:12"),
         ("14:00", "2026-11-25 14:00:00"),
         ("14h30", "2026-11-25 14:30:00"),
         ("hier à 14h30", "2026-11-24 14:30:00"),
@@ -103,13 +130,15 @@ def wall_of(found: TimeRange) -> str:
         ("yesteday", "“yesteday” is not a recognized date or time. Did you mean “yesterday”?"),
         ("la semaine derniere fois", "Did you mean “la semaine derniere”?"),
         ("zzz", "“zzz” is not a recognized date or time. Examples: yesterday, 2h"),
-        ("zzz 14:30", "“zzz” is not a recognized date or time"),
+        ("zzz 14:30", "“zzz 14:30” is not a recognized date or time"),
         ("2026-02-30", "“2026-02-30” is not a valid date"),
         ("11/25/2026", "is not a valid date"),
         ("29 february 2025", "is not a valid date"),
         ("0000-01-01", "is not a valid date"),
+        ("09:00-11:00", "is not a recognized date or time"),
+        ("monday 24 november", "the weekday is not that of 2026-11-24"),
         ("25:61", "“25:61” is not a valid time"),
-        ("2026-11-03T09:00+99:00", "is not a valid time"),
+        ("2026-11-03T09:00+99:00", "“+99:00” is not a time zone"),
         ("9999999 years ago", "is too far in the past"),
         ("999999999 days", "is too far in the past"),
     ],
@@ -151,3 +180,27 @@ def test_relative_time_is_correct_across_dst_change(now: datetime) -> None:
     """In Paris it is 03:30 an hour after 01:30, and 02:30 for the second time."""
     now_us = int(now.timestamp()) * SECOND_US
     assert parse_time_range("1h", Calendar.at(now_us, PARIS.zone)).start_us == now_us - 3600 * SECOND_US
+
+
+@pytest.mark.parametrize(("words", "start"), [("22:00", "2026-11-24 22:00:00"), ("2pm", "2026-11-25 14:00:00")])
+def test_since_a_time_of_day_is_its_latest_occurrence(words: str, start: str) -> None:
+    assert wall(parse_since(words, PARIS)) == start
+
+
+@pytest.mark.parametrize(
+    ("spellings", "seconds"),
+    [
+        ("1h30|1 h 30|1h30m|1h 30min|90 mins|1.5h|1,5 heure|1 hour and 30 minutes|an hour and a half", 5400),
+        ("une heure et demie|1 heure 30|for 90m|pendant 1H30", 5400),
+        ("2 hours|two hours|deux heures|2hrs|7200s", 7200),
+        ("half an hour|une demi-heure|thirty minutes", 1800),
+        ("un quart d’heure|15 mn", 900),
+        ("1 day|a day|un jour|1j|24h", 86400),
+        ("1w|une semaine|6d 24h", 604800),
+        ("10|1:30|1h75|1h5|2h 3h|1 month|-1h|h|0.5s|2 hours later|", None),
+    ],
+)
+def test_duration(spellings: str, seconds: int | None) -> None:
+    assert {words: parse_duration_s(words) for words in spellings.split("|")} == dict.fromkeys(
+        spellings.split("|"), seconds
+    )

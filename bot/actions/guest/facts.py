@@ -21,6 +21,7 @@ from bot.core.action import NOT_QUERIED, FollowupReads, PerNode, followups_in
 from bot.core.i18n import Text, UserError
 from bot.core.names import NodeName, Number
 from bot.core.overrides import AcceptedRisks
+from bot.core.timeparse import count_of
 
 BACKUP_LOCK, HIBERNATED_LOCK = "backup", "suspended"
 DEFAULT_TIMEOUT_S, MAX_TIMEOUT_S = 180, 3600
@@ -32,6 +33,7 @@ class ShutdownTimeout(int):
     SHOWN: ClassVar = "SECONDS"
 
     def __new__(cls, word: str) -> Self:
+        word = count_of(str(word), 1)
         if Number(word) > MAX_TIMEOUT_S:
             raise UserError(TIMEOUT_TOO_LONG.format(most=MAX_TIMEOUT_S))
         return super().__new__(cls, word)

@@ -40,7 +40,7 @@ from bot.cluster.quorum.votes import as_votes
 from bot.core.action import Cell, CodeBlock, Finding, Json, PerNode, Report, Severity, Step, Table, Votes, blocker
 from bot.core.i18n import Text, UserError, verbatim
 from bot.core.names import NodeName
-from bot.core.timeparse import format_timestamp
+from bot.core.timeparse import count_of, format_timestamp
 
 PASSIVE = "passive"
 MIN_SECONDS, MAX_SECONDS = (
@@ -57,7 +57,7 @@ class Seconds(int):
     """The duration of the test. Anything but an integer from 3 to 30 raises `UserError`."""
 
     def __new__(cls, typed: str | int) -> Self:
-        digits = str(typed)
+        digits = count_of(str(typed), 1)
         if not (
             digits.isascii()
             and digits.isdecimal()

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from dataclasses import dataclass, field, replace
+from typing import Self
 
 from bot.cluster.backups.guest_files import ChangeTimes
 from bot.cluster.health import stuck_tasks
@@ -17,17 +18,25 @@ from bot.cluster.pve.task_history import BACKUP, CONSOLE_TYPES, TaskEntry, TaskE
 from bot.core.action import NOT_QUERIED, FollowupReads, PerNode
 from bot.core.i18n import Text, UserError
 from bot.core.names import NodeName, Number
+from bot.core.timeparse import count_of
 
 DEFAULT_DAYS = 7
 DAY_S = 86_400
 _MAX_LOGS, _MAX_LATER_BACKUPS = 40, 30  # per node
 
 
+class _Days(Number):
+    """A number of days, or a duration such as `2 weeks`."""
+
+    def __new__(cls, word: str) -> Self:
+        return super().__new__(cls, count_of(word, DAY_S))
+
+
 @dataclass(frozen=True)
 class Args:
     guest: GuestSelector | None = None
     node: NodeName | None = field(default=None, kw_only=True)
-    days: Number | None = field(default=None, kw_only=True)
+    days: _Days | None = field(default=None, kw_only=True)
     all: bool = field(default=False, kw_only=True)
 
 

@@ -11,7 +11,7 @@ from typing import Protocol
 from bot.core.events import EventType
 from bot.core.i18n import Text, UserError
 from bot.core.names import ClusterName, NodeName, truncate
-from bot.core.timeparse import Calendar, fold, parse_time_range
+from bot.core.timeparse import Calendar, fold, parse_since, parse_time_range
 from bot.ledger.query import AuditQuery, ReadAccess, Scope
 from bot.services.audit.args import Filter, ListArgs, RequestIdArg
 
@@ -132,7 +132,7 @@ def _filter_by_type(query: AuditQuery, word: str | None, values: FilterValues) -
 
 
 def _window(given: Mapping[str, str], calendar: Calendar) -> tuple[int | None, int | None]:
-    since_us = parse_time_range(given["since"], calendar).start_us if "since" in given else None
+    since_us = parse_since(given["since"], calendar) if "since" in given else None
     until_us = parse_time_range(given["until"], calendar).end_us if "until" in given else None
     if since_us is not None and since_us > calendar.to_us(calendar.now):
         raise UserError(NOT_YET.format(word=truncate(given["since"])))

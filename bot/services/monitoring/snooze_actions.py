@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import re
 from dataclasses import dataclass, field
 from typing import Self
 
@@ -10,25 +9,23 @@ from bot.core.action import Action, NoArgs, NoFacts, Report, Subcommand
 from bot.core.i18n import Text, UserError
 from bot.core.names import truncate
 from bot.core.redact import redact
+from bot.core.timeparse import parse_duration_s
 from bot.core.units import SECOND_US
 from bot.services.monitoring.snoozes import ACK, DEFAULT_DURATIONS, SNOOZE
 
 MAX_DAYS = 30
 MAX_REASON_LENGTH = 200
-_UNIT_S = {"m": 60, "min": 60, "h": 3600, "d": 86400, "j": 86400, "w": 7 * 86400}
-_DURATION = re.compile(rf"([0-9]{{1,6}}) ?({'|'.join(_UNIT_S)})")
 
 
 class Duration(str):
-    """A time from one minute to `MAX_DAYS`, such as 90m, 4h or 7d. Invalid input raises `UserError`."""
+    """A time from one minute to `MAX_DAYS`, such as 90m, 1h30 or 7 days. Invalid input raises `UserError`."""
 
     SHOWN = "1h|4h|1d|7d|30d"
     us: int
 
     def __new__(cls, word: str) -> Self:
-        found = _DURATION.fullmatch(word.lower())
-        seconds = int(found[1]) * _UNIT_S[found[2]] if found else 0
-        if not 0 < seconds <= MAX_DAYS * _UNIT_S["d"]:
+        seconds = parse_duration_s(word) or 0
+        if not 60 <= seconds <= MAX_DAYS * 86400:
             raise UserError(BAD_DURATION.format(word=truncate(word), days=MAX_DAYS))
         duration = super().__new__(cls, word.lower())
         duration.us = seconds * SECOND_US

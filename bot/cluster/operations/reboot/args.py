@@ -3,12 +3,21 @@
 from __future__ import annotations
 
 from dataclasses import dataclass, field
+from typing import Self
 
 from bot.cluster.pve.args import GuestIds, NodeNames
 from bot.core.names import NodeName, Number
 from bot.core.overrides import AcceptedRisks
+from bot.core.timeparse import count_of
 
 MAX_MINUTES = 720
+
+
+class Minutes(Number):
+    """A number of minutes, or a duration such as `1h30`."""
+
+    def __new__(cls, word: str) -> Self:
+        return super().__new__(cls, count_of(word, 60))
 
 
 @dataclass(frozen=True)
@@ -25,5 +34,5 @@ class Args:
     node: NodeName
     to: NodeNames | None = field(default=None, kw_only=True)
     shutdown: GuestIds | None = field(default=None, kw_only=True)
-    minutes: Number | None = field(default=None, kw_only=True)
+    minutes: Minutes | None = field(default=None, kw_only=True)
     accept: AcceptedRisks | None = field(default=None, kw_only=True)

@@ -6,15 +6,17 @@ import re
 from dataclasses import dataclass, field, fields
 from datetime import UTC, datetime
 from typing import ClassVar, Self, TypeVar
-from zoneinfo import ZoneInfo, ZoneInfoNotFoundError
+from zoneinfo import ZoneInfo
 
 from bot.cluster.operations.reboot.args import Args as NodeArgs
+from bot.cluster.operations.reboot.args import Minutes
 from bot.cluster.pve.args import GuestIds, NodeNames
 from bot.core.i18n import Text, UserError
-from bot.core.names import NodeName, Number, truncate
+from bot.core.names import NodeName, truncate
 from bot.core.overrides import AcceptedRisks
-from bot.core.timeparse import DAYS, MONTHS, UNITS, WEEKDAYS, parse_duration_s
+from bot.core.timeparse import parse_duration_s
 from bot.core.units import SECOND_US
+from bot.core.zones import UNKNOWN_ZONE, find_zone
 
 A = TypeVar("A", bound=NodeArgs)
 DEFAULT_SOAK_S = 600
@@ -26,11 +28,6 @@ class When(str):
 
     __slots__ = ()
     SHOWN: ClassVar = "TIME"
-    CONTINUES: ClassVar = re.compile(
-        rf"\d[\d:+-]*(?:h\d*|[ap]m|z)?|\d*(?:{'|'.join(UNITS)})|[ap]m|at|a|soir|nuit|tonight|"
-        + "|".join((*MONTHS, *DAYS, *WEEKDAYS)),
-        re.IGNORECASE,
-    )
 
     @classmethod
     def at(cls, at_us: int, zone: ZoneInfo) -> Self:
@@ -47,14 +44,15 @@ class Soak(str):
     """A duration such as `10m`."""
 
     SHOWN: ClassVar = "DURATION"
-    CONTINUES: ClassVar = re.compile("|".join(UNITS), re.IGNORECASE)
     seconds: int
 
     def __new__(cls, word: str) -> Self:
         seconds = 0 if word == "0" else parse_duration_s(word)
         if seconds is None or seconds > MAX_SOAK_S:
             raise UserError(INVALID_SOAK.format(word=truncate(word)))
-        self = super().__new__(cls, "".join(word.split()))
+        compact = "".join(word.split())
+        is_plain = word == "0" or (re.fullmatch(r"\w+", compact, re.ASCII) and parse_duration_s(compact) == seconds)
+        self = super().__new__(cls, compact if is_plain else f"{seconds}s")
         self.seconds = seconds
         return self
 
@@ -65,11 +63,10 @@ class Zone(str):
     __slots__ = ()
 
     def __new__(cls, word: str) -> Self:
-        try:
-            ZoneInfo(word)
-        except (ZoneInfoNotFoundError, ValueError, OSError):
-            raise UserError(UNKNOWN_ZONE.format(word=truncate(word))) from None
-        return super().__new__(cls, word)
+        zone = find_zone(word)
+        if zone is None:
+            raise UserError(UNKNOWN_ZONE.format(word=truncate(word)))
+        return super().__new__(cls, zone.key)
 
 
 class BootIds(str):
@@ -108,7 +105,7 @@ class Args:
     zone: Zone | None = field(default=None, kw_only=True)
     to: NodeNames | None = field(default=None, kw_only=True)
     shutdown: GuestIds | None = field(default=None, kw_only=True)
-    minutes: Number | None = field(default=None, kw_only=True)
+    minutes: Minutes | None = field(default=None, kw_only=True)
     accept: AcceptedRisks | None = field(default=None, kw_only=True)
     if_boot: BootIds | None = field(default=None, kw_only=True)
 
@@ -128,4 +125,3 @@ class Args:
 
 INVALID_SOAK = Text("“{word}” is not a soak time. Use up to 24 hours with a unit, as in 30s, 10m or 1h")
 _INVALID_BOOT_IDS = Text("“{word}” is not a list of boot IDs. Give at least the first 8 characters of each")
-UNKNOWN_ZONE = Text("“{word}” is not a time zone. Use a name such as Europe/Paris")
