@@ -283,7 +283,8 @@ def _share(start: Moment, end: Moment, *, has_trailing_day: bool, typed: str) ->
     first, last, zone = start.clock, end.clock, end.zone or start.zone
     if first and last:
         if first.is_open and last.has_half and not start.part:
-            hour = min((first.hour % 12, first.hour % 12 + 12), key=lambda hour: (last.hour - hour - 1) % 24)
+            hours_until_end = (last.hour - first.hour - 1) % 12 + 1
+            hour = (last.hour - hours_until_end) % 24
             first = replace(first, hour=hour, form="exact")
         if has_trailing_day and not (start.has_day or start.part) and (end.has_day or end.part):
             if last.hour < first.hour and end.part not in {"evening", "night"}:
