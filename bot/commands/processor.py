@@ -220,14 +220,22 @@ class CommandProcessor:
         cluster = self.cluster_for(command.cluster, channel)
         policy.authorize(user, command, cluster.name, self.rules)
         if is_rollout(command):
-            requirements = policy.requirements_for(command, cluster.name, self.rules)
-            command = pin_window(command, requirements, len(cluster.nodes.names), self._now_us(), self.zone_of(user))
+            command = self._pin_window(command, cluster, user)
             base = replace(base, line=pinned_line(command), is_resolved=False)
         collector = self._collector(cluster, command)
         answer_from = partial(self._gather_and_respond, base, command, cluster)
         if track and command.verb.change is None:
             collector = track(collector, answer_from)
         return answer_from(collector)
+
+    def check_window(self, command: Command, user: User, channel: str | None) -> None:
+        """Raise `UserError` if the command is a rollout whose times would be refused."""
+        if is_rollout(command):
+            self._pin_window(command, self.cluster_for(command.cluster, channel), user)
+
+    def _pin_window(self, command: Command, cluster: Cluster, user: User) -> Command:
+        requirements = policy.requirements_for(command, cluster.name, self.rules)
+        return pin_window(command, requirements, len(cluster.nodes.names), self._now_us(), self.zone_of(user))
 
     def _now_us(self) -> int:
         if self.now_us is None:

@@ -2,14 +2,14 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from typing import Any
 
 from bot.approvals.requirements import ApprovalRequirements
 from bot.commands.gather import OutputDigest
 from bot.core.action import Report
-from bot.core.i18n import Text
+from bot.core.i18n import Text, join_texts
 from bot.core.names import ClusterName, truncate
 from bot.core.plan import Plan
 from bot.core.redact import redact
@@ -60,6 +60,7 @@ class Response:
         is_resolved: Whether `line` is a rewritten form of what the user typed.
         offers: Commands that a phrase may mean, to be shown as buttons.
         shared: The messages of an earlier report to post in the channel, below `said`.
+        unused: The words of a phrase that `line` does not take into account.
     """
 
     line: str
@@ -78,11 +79,21 @@ class Response:
     is_resolved: bool = False
     offers: tuple[str, ...] = ()
     shared: tuple[Mapping[str, Any], ...] = ()
+    unused: tuple[str, ...] = ()
 
     @property
     def understood(self) -> Text | None:
         """The notice that tells the user how their input was read, if it was rewritten."""
-        return UNDERSTOOD.format(line=truncate(redact(self.line), 300)) if self.is_resolved else None
+        if not self.is_resolved:
+            return None
+        notice = UNDERSTOOD.format(line=truncate(redact(self.line), 300))
+        return join_texts((notice, describe_unused(self.unused)), "\n") if self.unused else notice
+
+
+def describe_unused(runs: Sequence[str]) -> Text:
+    return _UNUSED.format(words=join_texts((_QUOTED.format(words=redact(run)) for run in runs), ", "))
 
 
 UNDERSTOOD = Text("Understood as: /pve-cluster {line}")
+_UNUSED = Text("Words not used: {words}")
+_QUOTED = Text("“{words}”")

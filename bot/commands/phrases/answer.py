@@ -10,7 +10,8 @@ from bot.commands import parser, policy
 from bot.commands.gather import OutputDigest
 from bot.commands.phrases.matcher import Interpretation, has_word_as_name, interpret
 from bot.commands.processor import CollectorHook, CommandProcessor
-from bot.commands.result import Response
+from bot.commands.result import Response, describe_unused
+from bot.core.action import Report
 from bot.core.i18n import Text, UserError, join_texts
 from bot.core.identity import User
 from bot.core.names import ClusterName
@@ -44,6 +45,7 @@ def answer_script_line(
         return response
     lines = _Asker(processor, who, channel).allowed(meaning.reads[:1] or meaning.offers)[0]
     hints = [*filter(None, [meaning.note]), *(CLOSEST.format(line=one) for one in lines)]
+    hints += [describe_unused(meaning.unused)] if lines and meaning.unused else []
     return replace(response, refusal=join_texts((response.refusal, *hints), "\n")) if hints else response
 
 
@@ -76,23 +78,25 @@ class _Asker:
     def answer(self, refused: Response, meaning: Interpretation, track: CollectorHook | None) -> Response:
         offers, denial = self.allowed(meaning.offers)
         if meaning.reads:
-            return self._run(refused, meaning.reads, offers, track)
+            return self._run(refused, meaning, offers, track)
         if not offers:
             return Response(refused.line, refusal=meaning.note or denial)
-        return Response(refused.line, refusal=meaning.note or CHOOSE.format(n=len(offers)), offers=offers)
+        return Response(refused.line, refusal=meaning.note or _choose(len(offers), meaning.unused), offers=offers)
 
     def _run(
-        self, refused: Response, reads: tuple[str, ...], offers: tuple[str, ...], track: CollectorHook | None
+        self, refused: Response, meaning: Interpretation, offers: tuple[str, ...], track: CollectorHook | None
     ) -> Response:
-        for line in reads:
+        for line in meaning.reads:
             response = self.processor.process(line, self.who, self.channel, track)
             if response.refusal is None or response.unknown:
                 break
         if self._denial(line):  # the line names nodes, which unauthorized users must not learn
             return replace(response, line=refused.line, is_resolved=False)
         if response.is_incomplete:
-            return Response(refused.line, refusal=CHOOSE.format(n=1), offers=(line,))
-        return replace(response, is_resolved=True, offers=offers)
+            return Response(refused.line, refusal=_choose(1, meaning.unused), offers=(line,))
+        if meaning.is_later and response.report:
+            response = replace(response, report=_without_buttons(response.report))
+        return replace(response, is_resolved=True, offers=offers, unused=meaning.unused)
 
     def allowed(self, lines: tuple[str, ...]) -> tuple[tuple[str, ...], Text | None]:
         """Return the lines that the user may run, and why not the first of the others."""
@@ -107,9 +111,19 @@ class _Asker:
         try:
             cluster = self.processor.cluster_name(command, self.channel)
             policy.authorize(self.who, command, cluster, self.processor.rules)
+            self.processor.check_window(command, self.who, self.channel)
         except UserError as refused:
             return refused.text
         return None
+
+
+def _choose(count: int, unused: tuple[str, ...]) -> Text:
+    question = CHOOSE.format(n=count)
+    return join_texts((question, describe_unused(unused)), " ") if unused else question
+
+
+def _without_buttons(report: Report) -> Report:
+    return replace(report, commands=(), findings=tuple(replace(one, command="") for one in report.findings))
 
 
 CHOOSE = Text("Nothing was run. Did you mean {n:this command|one of these commands}?")

@@ -4,22 +4,26 @@ from __future__ import annotations
 
 import re
 import shlex
-from collections.abc import Iterable, Iterator, Mapping
-from dataclasses import dataclass
+from collections.abc import Iterable, Iterator, Mapping, Sequence
+from dataclasses import dataclass, replace
+from itertools import takewhile
 
 from bot.cluster.pve.guest_selector import GuestSelector
 from bot.commands import parser
 from bot.commands.aliases import expand_alias, fold, translate_action
 from bot.commands.phrases import rules
-from bot.commands.phrases.reading import GuestNames, Reading, concepts_of, read_phrase, split_words
+from bot.commands.phrases.leftovers import find_unused
+from bot.commands.phrases.lexicon import concepts_of, is_verb, split_words
+from bot.commands.phrases.qualifiers import split_qualifiers
+from bot.commands.phrases.reading import GuestNames, Reading, read_phrase
 from bot.commands.phrases.rules import PhraseRule
-from bot.commands.resolver import KnownNames
+from bot.commands.resolver import KnownNames, resolve
 from bot.commands.spelling import action_hint
 from bot.commands.tokenizer import tokenize
-from bot.commands.usage import options, positionals
+from bot.commands.usage import common_options, options, positionals
 from bot.core.action import Action, AnySubcommand
 from bot.core.i18n import Text, UserError
-from bot.core.names import NodeName, truncate
+from bot.core.names import ClusterName, NodeName, truncate
 
 MAX_PHRASE_LENGTH = 300
 MAX_OFFERS = 4
@@ -27,10 +31,13 @@ _PLACEHOLDER = re.compile(r"\b[A-Z]{2,}\b")
 _OPTIONAL = re.compile(r" \[([^]]*)]")
 _PAGER = re.compile(r"\s*\|\s*(?:grep|head|tail|less|more)\b[^|;&]*")
 _SHELL_SYNTAX = re.compile(r"[;|$\\{}<>]|&amp;&amp;|&&|&[gl]t;")
-_COMMON_OPTION = re.compile(r"\s(?:--|[–—])(?=(?:reason|ticket|cluster|dry-run)\b)")
+_COMMON_OPTIONS = frozenset({"--reason", "--ticket", "--cluster", "--dry-run"})
+_TAIL = re.compile(r"\s(?:--|[–—])(?=(?:reason|ticket|cluster|dry-run|at|until|soak|zone|duration)\b)")
+_OPTION = re.compile(r"(?<!\S)[-–—]{1,2}([a-z][\w-]*)", re.IGNORECASE)
+_TIMES = {"AT": " --at ", "DURATION": " --duration ", "SINCE": " since:"}
 _SYNTAX = re.compile(r"(?<!\S)(?:--|[–—])\w|\w=|\b[a-z]+ ?:|\"")
 _NOT_CLUSTERS = frozenset({"guest", "snapshot", "user", "backup", "storage", "ceph", "firewall", "replication"})
-_ONE_OR_MORE = ("GUEST", "SID", "SOURCE", "NODE", "DAEMON")
+_ONE_OR_MORE = ("GUEST", "VMID", "SID", "SOURCE", "NODE", "DAEMON")
 _NAME_KINDS = {NodeName: "NODE", GuestSelector: "GUEST"}
 
 
@@ -42,30 +49,36 @@ class Interpretation:
         reads: Reads and dry runs that answer it, best first.
         offers: Commands that only the user may start.
         note: Why the bot cannot do exactly what was asked.
+        unused: The words, as typed, that these commands do not take into account.
+        is_later: Whether an unused word may put a change off or limit it, so that the report must not offer one.
     """
 
     reads: tuple[str, ...] = ()
     offers: tuple[str, ...] = ()
     note: Text | None = None
+    unused: tuple[str, ...] = ()
+    is_later: bool = False
 
 
 def interpret(
     line: str, actions: Mapping[str, Action], known: KnownNames, guest_names: GuestNames = lambda _cluster: None
 ) -> Interpretation | None:
     """Interpret a line that was refused as a command. Return None if that refusal is the better answer."""
-    text, *common = _COMMON_OPTION.split(_PAGER.sub("", line).strip().removeprefix(parser.SLASH), maxsplit=1)
+    text, *common = _TAIL.split(_PAGER.sub("", line).strip().removeprefix(parser.SLASH), maxsplit=1)
     if len(line) > MAX_PHRASE_LENGTH or _SHELL_SYNTAX.search(text) or not "".join(text.split()).isprintable():
         return None
     text = "help" if text.strip() == "?" else text
     first, *others = split_words(text) or [""]
-    has_action = expand_alias(translate_action([first, *others]))[0] in actions
-    is_plain = fold(text).replace("’", "'").isascii()
-    if has_action and (not is_plain or (first != "ceph" and _SYNTAX.search(text))):
-        return None  # an attempt at the exact syntax, which the parser's message helps with
+    named = others if known.cluster(first) and others else [first, *others]
+    has_action = expand_alias(translate_action(named))[0] in actions
+    is_plain = fold(text).replace("’", "'").replace("–", "-").isascii()
     try:
         tail, cluster = parser.split_line(f"--{common[0]}") if common else ([], None)
     except UserError:
         return None
+    has_syntax = not is_plain or (first != "ceph" and _SYNTAX.search(text))
+    if has_action and (has_syntax or _has_own_option([*text.split(), *tail], named, actions)):
+        return None  # an attempt at the exact syntax, which the parser's message helps with
     reading = read_phrase(f"{text} {cluster or ''}", known, guest_names)
     if len(reading.values.get("CLUSTER", ())) > 1 or (cluster and not known.cluster(cluster)):
         return None
@@ -73,7 +86,16 @@ def interpret(
         return None  # the parser has named them
     is_prose = is_plain and (bool(others) or "?" in text)
     is_hopeless = is_prose and not has_action and action_hint(first, actions) is None
-    return _Matcher(reading, actions, tuple(tail)).match(has_fallback=is_hopeless)
+    return _Matcher(reading, actions, tuple(tail), known).match(has_fallback=is_hopeless)
+
+
+def _has_own_option(tokens: Sequence[str], words: list[str], actions: Mapping[str, Action]) -> bool:
+    """Return whether a command was given an option that only the exact syntax has, with one dash or two."""
+    action = actions[expand_alias(translate_action(words))[0]]
+    verbs = [one for verb in action.subcommands for one in (verb, verb.rollout) if one]
+    own = {one.option for verb in verbs for one in (*options(verb), *common_options(verb))}
+    given = {parser.normalize_option(found[1]) for token in tokens if (found := _OPTION.match(token))}
+    return not own.isdisjoint(given - _COMMON_OPTIONS)
 
 
 def _has_only_bad_arguments(action: Action | None, words: list[str], reading: Reading) -> bool:
@@ -93,11 +115,24 @@ def has_word_as_name(line: str, actions: Mapping[str, Action], known: KnownNames
         action, verb, rest = parser.find_subcommand(expand_alias(translate_action(tokens)), actions)
     except UserError:
         return False
-    parameters = positionals(verb)
-    if not rest or not parameters or known.is_node(rest[0]) or any(word.startswith("-") for word in rest):
+    return bool(rest and positionals(verb)) and (
+        _has_time(action, verb, rest, known) or _starts_with_word(action, verb, rest, known)
+    )
+
+
+def _has_time(action: Action, verb: AnySubcommand, arguments: list[str], known: KnownNames) -> bool:
+    if verb.change is None and not (action.name in {"snooze", "ack"} and verb.is_bare):
+        return False
+    after_guest = arguments[positionals(verb)[0].kind is GuestSelector :]  # a guest may be called monday
+    plain = " ".join(takewhile(lambda word: not word.startswith("-"), after_guest))
+    return bool(split_qualifiers(plain, known.is_node).time)
+
+
+def _starts_with_word(action: Action, verb: AnySubcommand, rest: list[str], known: KnownNames) -> bool:
+    if known.is_node(rest[0]) or any(word.startswith("-") for word in rest):
         return False
     concepts = concepts_of(rest[0].lower()) if rest[0].isalpha() else None
-    if parameters[0].kind is NodeName:
+    if positionals(verb)[0].kind is NodeName:
         return concepts is not None or rest[0].isdecimal() or verb.name == action.name
     if verb.change is None:
         return concepts is not None
@@ -106,15 +141,16 @@ def has_word_as_name(line: str, actions: Mapping[str, Action], known: KnownNames
 
 @dataclass(frozen=True)
 class _Matcher:
-    """The rules, applied to one phrase. `tail` holds its `--reason`, `--ticket` and `--dry-run`."""
+    """The rules, applied to one phrase. `tail` holds the options at its end, such as `--reason`."""
 
     reading: Reading
     actions: Mapping[str, Action]
     tail: tuple[str, ...]
+    known: KnownNames
 
     def match(self, *, has_fallback: bool) -> Interpretation | None:
         has = self.reading.has
-        is_order = not any(map(has, ("ask", "past", "not", "why"))) or (has("polite") and not has("ask"))
+        is_order = not any(map(has, ("ask", "not"))) and (has("polite") or not any(map(has, ("past", "why"))))
         may_change = is_order or has("howto") or (has("whatif") and not has("why"))
         for rule in (*self._keyword_rules(), *rules.ALWAYS, *(rules.CHANGES if may_change else ()), *rules.READS):
             if self._fits(rule.when) and (found := self._apply(rule)):
@@ -138,31 +174,84 @@ class _Matcher:
         )
 
     def _apply(self, rule: PhraseRule) -> Interpretation | None:
-        has = self.reading.has
         reads, offers = self._lines((rule.read,)), self._lines(rule.offers)
         if rule.note:
-            return Interpretation(offers=offers, note=rule.note)
-        if not rule.offers:
-            return self._read(reads) if reads else None
+            is_limited = self._time or self.reading.exception or self.tail
+            safe = tuple(line for line in offers if not (is_limited and self._takes_dry_run(line)))
+            return Interpretation(offers=safe, note=rule.note)
+        if not rule.offers:  # run the read for the first name, and offer it for the others
+            return self._with_unused(Interpretation(reads[:1], reads[1:]), rule, reads) if reads else None
+        try:
+            return self._change(rule, reads)
+        except UserError as refused:
+            return Interpretation(note=refused.text)
+
+    def _change(self, rule: PhraseRule, reads: tuple[str, ...]) -> Interpretation | None:
+        """Offer a change, or answer a question about it. Raise `UserError` if it is not the change that was asked."""
+        has = self.reading.has
+        offers = self._lines(rule.offers)
         if not offers:
+            for line in (line for template in rule.offers if self._time for line in self._fill(template)):
+                self._is_incomplete(line)  # raises the error that names the time
             return None
-        complete = [line for line in offers if not self._is_incomplete(line)]
-        if has("howto") and not complete:
+        if has("howto") and all(map(self._is_incomplete, offers)):
             return Interpretation(self._lines((f"help {offers[0].split()[0]}",)))
+        loses_time = bool(self._time) and not self._keeps_time(offers[0])
+        offers = tuple(self._with_tail(self._with_exception(line)) for line in offers)
+        complete = [line for line in offers if not self._is_incomplete(line)]
         if not has("howto") and (has("whatif") or (has("QUESTION") and not has("polite"))):
-            dry_runs = [self._with_tail(line, "--dry-run") for line in complete if self._takes_dry_run(line)]
-            if answers := (*dry_runs[:1], *reads[:1]):
-                return Interpretation(answers, tuple(dry_runs[1:]))
-        return Interpretation(offers=tuple(map(self._with_tail, offers)))
+            dry_runs = [self._as_dry_run(line) for line in complete if self._takes_dry_run(line)]
+            if dry_runs or reads:
+                return self._answer(rule, dry_runs, reads[:1])
+        if loses_time:
+            raise UserError(_time_refusal(rule).format(words=truncate(self._time)))
+        return self._with_unused(Interpretation(offers=offers), rule, offers)
 
-    def _read(self, lines: tuple[str, ...]) -> Interpretation:
-        """Run the read for the first name, and offer it for the others."""
-        return Interpretation(lines[:1], lines[1:])
+    def _answer(self, rule: PhraseRule, dry_runs: Sequence[str], reads: tuple[str, ...]) -> Interpretation:
+        """Answer with a dry run. The read may stand in for a refused one only if it keeps the time and the nodes."""
+        is_exact = " --at " not in "".join(dry_runs) and "," not in "".join(dry_runs) and not self.reading.exception
+        answers = (*dry_runs[:1], *(reads if is_exact or not dry_runs else ()))
+        return self._with_unused(Interpretation(answers, tuple(dry_runs[1:])), rule, dry_runs or reads)
 
-    def _with_tail(self, line: str, *more: str) -> str:
-        if not self._takes_dry_run(line):
-            return line
-        return " ".join((line, *map(shlex.quote, (*self.tail, *(word for word in more if word not in self.tail)))))
+    @property
+    def _time(self) -> str:
+        """The words about time. A leading `when` is usually a question, but not in an order."""
+        is_waiting = self.reading.has("polite") and self.reading.has("when") and not self.reading.has("whatif")
+        return self.reading.time or (self.reading.text if is_waiting and not self.reading.has("ask") else "")
+
+    def _keeps_time(self, line: str) -> bool:
+        return any(self.reading.has(name) and option in line for name, option in _TIMES.items())
+
+    def _with_unused(self, found: Interpretation, rule: PhraseRule, lines: Sequence[str]) -> Interpretation:
+        reading, is_change = self.reading, self._takes_dry_run(lines[0]) or (bool(rule.offers) and not found.reads)
+        time = "" if self._keeps_time(lines[0]) else reading.time
+        options = "" if is_change else " ".join(self.tail)
+        exception = "" if is_change else reading.exception
+        words = [one for one in find_unused(reading, rule, lines) if one not in reading.exception]
+        unused = tuple(filter(None, (*words, exception, time, options)))
+        is_later = bool(time or (unused and any(map(is_verb, reading.words))))
+        return replace(found, unused=unused, is_later=is_later)
+
+    def _with_exception(self, line: str) -> str:
+        """Apply `except pve03` or `without rebooting`. Raise `UserError` rather than include what was left out."""
+        here = self.reading.values.get("CLUSTER", [self.known.default or ""])[0]
+        nodes = tuple(self.known.hosts.get(ClusterName(here), ()))
+        named = ["-".join(term.words) for term in self.reading.terms if term.value in nodes]
+        if "--all" in line.split() and named:
+            raise UserError(_ALL_OR_SOME.format(node=named[0]))
+        excluded = self.reading.excluded
+        limited = _exclude(line, excluded, nodes) if excluded else line
+        if limited is None:
+            raise UserError(
+                _NO_EXCEPTION.format(words=truncate(self.reading.exception), action=line.split(maxsplit=1)[0])
+            )
+        return limited
+
+    def _with_tail(self, line: str) -> str:
+        return resolve(f"{line} {shlex.join(self.tail)}", self.actions, self.known) if self.tail else line
+
+    def _as_dry_run(self, line: str) -> str:
+        return line if "--dry-run" in self.tail else f"{line} --dry-run"
 
     def _takes_dry_run(self, line: str) -> bool:
         return parser.find_subcommand(tokenize(line), self.actions)[1].change is not None
@@ -197,7 +286,9 @@ class _Matcher:
             return
         repeated = next((name for name in _ONE_OR_MORE if name in used and len(values[name]) > 1), "")
         for value in values.get(repeated, [""]):
-            chosen = {name: values[name][0] for name in used} | {repeated: value}
+            chosen = {name: _quote(values[name][0]) if name in _TIMES else values[name][0] for name in used} | {
+                repeated: value
+            }
             yield _PLACEHOLDER.sub("{\\g<0>}", template).format_map(chosen)
 
     def _keyword_rules(self) -> Iterator[PhraseRule]:
@@ -219,6 +310,34 @@ class _Matcher:
             yield PhraseRule("", offers=(template,)) if verb.change else PhraseRule("", template)
 
 
+def _exclude(line: str, excluded: Reading, nodes: Sequence[str]) -> str | None:
+    """Return the line without what `excluded` names, or None if the command has no way to leave that out."""
+    action, target, *_ = *line.split(), ""
+    values = [term.value for term in excluded.terms if term.value]
+    if any(word[-1].isdecimal() for word in excluded.unknown):
+        return None
+    if not values:
+        return f"{line} --no-reboot" if action == "update" and excluded.has("restart") else None
+    if action == "evacuate" and values == excluded.values.get("VMID"):
+        return f"{line} --keep {','.join(values)}"
+    if action in {"update", "reboot"} and target and set(values) <= set(nodes):
+        others = [node for node in (nodes if target == "--all" else target.split(",")) if node not in values]
+        return line.replace(target, ",".join(others), 1) if others else None
+    return None
+
+
+def _quote(value: str) -> str:
+    return value if shlex.quote(value) == value else f'"{value}"'
+
+
+def _time_refusal(rule: PhraseRule) -> Text:
+    if "--at" in rule.offers[0]:
+        return _UNCLEAR_TIME
+    if "--duration" in rule.offers[0]:
+        return _UNCLEAR_DURATION
+    return _NO_SCHEDULE
+
+
 def _singular(words: Iterable[str]) -> str:
     return " ".join(word.removesuffix("s") for word in words)
 
@@ -232,3 +351,16 @@ def _template(action: Action, verb: AnySubcommand) -> str:
 
 
 NO_SUCH_NAME = Text("No node or guest is named “{word}”.")
+_UNCLEAR_TIME = Text(
+    "Nothing was run: “{words}” is not a start time. Give one day and time, such as “tonight at 2am” or "
+    "“saturday 22:00”."
+)
+_UNCLEAR_DURATION = Text("Nothing was run: “{words}” is not a duration. Give one such as “for 2 hours”.")
+_NO_SCHEDULE = Text(
+    "Nothing was run: this command cannot take “{words}”. Only the update or reboot of named nodes, or of all nodes, "
+    "can be scheduled."
+)
+_NO_EXCEPTION = Text("Nothing was run: “{words}” could not be applied. For the options, see /pve-cluster help {action}")
+_ALL_OR_SOME = Text(
+    "Nothing was run: the phrase names both all nodes and {node}. List the nodes, or write “all except {node}”."
+)

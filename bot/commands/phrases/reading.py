@@ -3,22 +3,23 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Callable, Collection, Iterable, Mapping, Sequence
-from dataclasses import dataclass, field
-from difflib import get_close_matches
+from collections.abc import Callable, Collection, Sequence
+from dataclasses import dataclass, field, replace
 
 from bot.commands.aliases import fold
-from bot.commands.phrases.vocabulary import FILLER, MOODS, TOPICS, VERBS
+from bot.commands.phrases.lexicon import concepts_of, concepts_of_typo, is_verb, split_parts, split_words
+from bot.commands.phrases.qualifiers import split_qualifiers, time_values
+from bot.commands.phrases.vocabulary import VERBS
 from bot.commands.resolver import KnownNames
 from bot.commands.spelling import closest
+from bot.core.durations import NUMBER_WORDS
 from bot.core.names import ClusterName
 
 GuestNames = Callable[[ClusterName | None], Collection[str] | None]
 """Return the names of a cluster's guests, or None if they cannot be read."""
 
-_WORD = re.compile(r"[^\W_]+(?:[-_.:][^\W_]+)*")
-_CONTRACTION = re.compile(r"(?<=\w\w)'(?=[st]\b)|(?<=\bi)'(?=m\b)|'(?:re|ve|ll|d)\b", re.IGNORECASE)
-_CLAUSE_END = re.compile(r"(?:[,.!:]| -) +(?=\S)")
+_CLAUSE_END = re.compile(r"(?:[,.!:]| -) +(?=\S)| (?=(?:because|due to|car|parce|[aà] cause) )")
+_CONJUNCTION = re.compile(r"(?<=\d) (?:and then|and|then|et puis|et|puis) (?=(\S+))", re.IGNORECASE)
 _PRONOUNS = frozenset({"it", "its", "them", "ses"})
 _VMID = re.compile(r"(?:(vm|ct|lxc|vmid)[-:]?)?([1-9][0-9]{2,8})")
 _REQUEST_ID = re.compile(r"(?=.*[0-9].*[a-z])(?=.*[a-z].*[0-9]|[0-9])[0-9a-z]{10}")
@@ -26,33 +27,26 @@ _IP = re.compile(r"[0-9]{1,3}(\.[0-9]{1,3}){3}")
 _NAME = re.compile(r"[a-z][a-z0-9._-]*")
 _DAEMONS = ("pvestatd", "pveproxy", "pvedaemon", "pvescheduler", "spiceproxy")
 _TO = frozenset({"to", "onto", "vers", "into", "sur", "on"})
+_TOWARDS = frozenset({"to", "onto", "vers"})
 _FROM = frozenset({"from", "off", "of", "de", "depuis"})
 # A number next to one of these is a quantity, not a VMID.
 _UNITS = frozenset({"lines", "lignes", "minutes", "min", "days", "jours", "gb", "go", "mb", "ms", "seconds", "percent"})
 _QUANTITIES = frozenset({"n", "lines", "port", "last", "token", "mtu", "error", "erreur", "tail"})
-_PERIODS = (
-    (r"\b(yesterday|hier|last night|overnight|cette nuit)\b", "yesterday"),
-    (r"\b(today|aujourd|this morning|ce matin)\b", "today"),
-    (r"\blast week\b|\bsemaine derniere\b", "14d"),
-    (r"\b(week|weekend|semaine)\b", "7d"),
-)
+# Periods that are too loose for `timeparse`, and a `since:` that covers them.
+_PERIODS = {
+    **dict.fromkeys(("last night", "overnight", "cette nuit", "la nuit derniere", "hier soir"), "yesterday"),
+    **dict.fromkeys(("this morning", "ce matin"), "today"),
+}
 _MAX_EXPRESSION = 5
-_MIN_TYPO_LENGTH = 4
-_MIN_SIMILARITY = 0.84
 
 
-def _index(tables: Iterable[Mapping[str, str]]) -> dict[str, frozenset[str]]:
-    index: dict[str, frozenset[str]] = dict.fromkeys(FILLER.split(), frozenset())
-    for concept, words in (entry for table in tables for entry in table.items()):
-        for word in words.split():
-            index[word] = index.get(word, frozenset()) | {concept}
-    return index
+@dataclass(frozen=True)
+class Term:
+    """A word or expression that is not filler, with its concepts or the value that it gives. Unknown words have none."""
 
-
-_INDEX = _index((VERBS, TOPICS, MOODS))
-_PREFIXES = {word[:-1]: concepts for word, concepts in _INDEX.items() if word.endswith("*")}
-_SPELLINGS = [word.rstrip("*") for word, concepts in _INDEX.items() if concepts and "_" not in word]
-_LOOSE_SPELLINGS = [word for word in _SPELLINGS if VERBS.keys().isdisjoint(_INDEX.get(word) or _PREFIXES[word])]
+    words: tuple[str, ...]
+    concepts: frozenset[str] = frozenset()
+    value: str = ""
 
 
 @dataclass
@@ -63,12 +57,22 @@ class Reading:
         words: Its words, in lowercase and without accents.
         values: The names and numbers, by the placeholder that they fill.
         unknown: The words that mean nothing here.
+        text: The phrase as typed, without `time` and most kinds of `exception`.
+        terms: Everything in `text` that a command must account for.
+        time: The words about time. `values` has AT, DURATION or SINCE if they can be read as that.
+        exception: The words that leave something out.
+        excluded: The reading of `exception`.
     """
 
     words: list[str]
     concepts: set[str] = field(default_factory=set)
     values: dict[str, list[str]] = field(default_factory=dict)
     unknown: list[str] = field(default_factory=list)
+    text: str = ""
+    terms: list[Term] = field(default_factory=list)
+    time: str = ""
+    exception: str = ""
+    excluded: Reading | None = None
 
     def has(self, concept: str) -> bool:
         return concept in self.concepts or concept in self.values
@@ -78,39 +82,56 @@ class Reading:
             self.values[placeholder].append(value)
 
 
-def split_words(text: str) -> list[str]:
-    return _WORD.findall(_CONTRACTION.sub("", fold(text).replace("’", "'")))
-
-
-def concepts_of(word: str) -> frozenset[str] | None:
-    """Return what a word or expression stands for: nothing for filler, and None if it is unknown."""
-    singular = "_".join(part.removesuffix("s") if len(part) > 2 else part for part in word.split("_"))
-    exact = _INDEX.get(word, _INDEX.get(singular))
-    if exact is not None and not exact:
-        return exact
-    by_prefix = [
-        concepts
-        for end in range(3, len(word) + 1)
-        if "_" not in word[end:] and (concepts := _PREFIXES.get(word[:end])) is not None
-    ]
-    return frozenset(exact or ()).union(*by_prefix) if exact or by_prefix else None
-
-
 def read_phrase(text: str, known: KnownNames, guest_names: GuestNames) -> Reading:
-    """Read a phrase. `guest_names` is called only if a word may be a guest's name.
+    """Read a phrase. `guest_names` is called only if a word may be a guest's name."""
+    cluster = _find_cluster(Reading(split_words(text)), known)
 
-    In `pve04 is dead, remove it` the order counts, and the rest only says what "it" is.
-    """
-    whole, clauses = _read(text, known, guest_names), _CLAUSE_END.split(text)
-    orders = [clause for clause in clauses if _starts_with_verb(clause)]
-    if len(clauses) < 2 or not orders or whole.has("whatif"):
+    def is_name(word: str) -> bool:
+        if known.is_node(word) or known.cluster(word):
+            return True
+        return _may_be_guest([word], 0) and word in map(str.lower, guest_names(cluster) or ())
+
+    found = split_qualifiers(text, is_name)
+    reading = _read_order(found.rest, known, guest_names)
+    reading.time, reading.exception = found.time, found.exception
+    if found.exception:
+        reading.excluded = _read(f"{found.exception} {cluster or ''}", known, guest_names)
+    if found.time:
+        words = split_words(found.time)
+        period = next((since for name, since in _PERIODS.items() if " ".join(words).endswith(name)), None)
+        values = time_values(found.time) | ({"SINCE": period} if period else {})
+        reading.values |= {placeholder: [value] for placeholder, value in values.items()}
+        if "SINCE" in values and any("past" in (concepts_of(word) or ()) for word in words):
+            reading.concepts.add("past")
+    return reading
+
+
+def _read_order(text: str, known: KnownNames, guest_names: GuestNames) -> Reading:
+    """Read the clause that gives the order. In `pve04 is dead, remove it`, the rest only says what "it" is."""
+    whole, clauses = _read(text, known, guest_names), _split_clauses(text)
+    orders = [_read(clause, known, guest_names) for clause in clauses if _starts_with_verb(clause)]
+    if len(clauses) < 2 or not orders:
         return whole
-    order = _read(orders[-1], known, guest_names)
-    has_target = order.has("NODE") or order.has("GUEST")
-    if has_target and _PRONOUNS.isdisjoint(order.words) and not whole.has("CLUSTER") and not whole.has("QUESTION"):
+    order = next((one for one in orders if one.has("NODE") or one.has("GUEST") or one.has("all")), None)
+    if order and _PRONOUNS.isdisjoint(order.words) and (len(orders) > 1 or not whole.has("whatif")):
+        order.concepts |= whole.concepts & {"QUESTION", "whatif"}
+        order.values |= {name: whole.values[name] for name in whole.values.keys() & {"CLUSTER"}}
+        order.text, order.terms = whole.text, whole.terms
         return order
-    whole.concepts -= {"ask", "past", "not", "why", "need", "object"} - order.concepts
+    if not whole.has("whatif"):
+        whole.concepts -= {"ask", "past", "not", "why", "need", "object"} - orders[-1].concepts
     return whole
+
+
+def _split_clauses(text: str) -> list[str]:
+    """Split at punctuation and before a second order, but not within a list such as `pve01, pve02 and pve03`."""
+    clauses: list[str] = []
+    for clause in _CLAUSE_END.split(_CONJUNCTION.sub(lambda end: ", " if is_verb(fold(end[1])) else end[0], text)):
+        if clauses and not any(map(concepts_of, split_words(clause))):
+            clauses[-1] += f" {clause}"
+        else:
+            clauses.append(clause)
+    return clauses
 
 
 def _starts_with_verb(clause: str) -> bool:
@@ -120,12 +141,12 @@ def _starts_with_verb(clause: str) -> bool:
 
 
 def _read(text: str, known: KnownNames, guest_names: GuestNames) -> Reading:
-    reading = Reading(split_words(text))
+    reading = Reading(split_words(text), text=text)
     cluster = _find_cluster(reading, known)
     words = _mark_values(reading, known, cluster)
     if any(_may_be_guest(words, at) for at in range(len(words))):
         words = _mark_guests(words, reading, guest_names(cluster))
-    _add_concepts([part for word in words for part in _parts(word)], reading)
+    _add_concepts([part for word in words for part in split_parts(word)], reading)
     # Without its accent, "redémarré" would be an order.
     if any(VERBS.keys() & (concepts_of(fold(word)) or ()) for word in re.findall(r"\w+ée?s?\b", text.lower())):
         reading.concepts.add("past")
@@ -133,9 +154,6 @@ def _read(text: str, known: KnownNames, guest_names: GuestNames) -> Reading:
         reading.concepts.add("QUESTION")
     if reading.unknown:
         reading.concepts.add("UNKNOWN")
-    for pattern, since in _PERIODS:
-        if re.search(pattern, " ".join(reading.words)):
-            reading.values.setdefault("SINCE", [since])
     return reading
 
 
@@ -159,11 +177,16 @@ def _mark_values(reading: Reading, known: KnownNames, cluster: ClusterName | Non
         if node := _find_node(word, before, known, cluster):
             found = ("NODE", node)
             if before in _TO:
+                reading.values["TARGET"] = [node]
+            elif reading.has("TARGET") and (
+                marked[-1:] == ["NODE"] or marked[-2:] in (["NODE", "and"], ["NODE", "et"])
+            ):
                 reading.add("TARGET", node)
         elif not word.isdecimal() and (name := known.cluster(word)):
             found = ("CLUSTER", name)
-        elif vmid and word not in _INDEX and before not in _QUANTITIES and after not in _UNITS:
+        elif vmid and concepts_of(word) is None and before not in _QUANTITIES and after not in _UNITS:
             found = ("GUEST", vmid[2])
+            reading.add("VMID", vmid[2])
             is_container = {vmid[1], before} & {"ct", "lxc", "container", "conteneur"}
             reading.add("SID", f"ct:{vmid[2]}" if is_container else f"vm:{vmid[2]}" if vmid[1] else vmid[2])
         elif daemon := closest(word.removesuffix(".service"), _DAEMONS, _DAEMONS) or (word in _DAEMONS and word):
@@ -174,6 +197,8 @@ def _mark_values(reading: Reading, known: KnownNames, cluster: ClusterName | Non
             marked.append(word)
             continue
         reading.add(*found)
+        if found[0] != "CLUSTER":
+            reading.terms.append(Term(tuple(split_parts(word)), value=found[1]))
         marked.append(found[0])
     _assign_directions(reading)
     return marked
@@ -193,19 +218,22 @@ def _find_node(word: str, before: str, known: KnownNames, cluster: ClusterName |
 
 
 def _assign_directions(reading: Reading) -> None:
-    """Tell where guests come from (SOURCE), where one goes (TARGET), and where all go (OTHER)."""
+    """Tell where guests come from (SOURCE), where one goes (TARGET), and where all go (OTHER). NODES is a list."""
     nodes, words = reading.values.get("NODE", []), reading.words
-    targets = reading.values.pop("TARGET", [])[-1:]
+    targets = reading.values.pop("TARGET", [])
     if len(nodes) == 1 and not _FROM.isdisjoint(words) and not targets:
         reading.values["SOURCE"] = nodes
     elif len(nodes) == 1:
         reading.values["TARGET"] = nodes
-        if {"to", "onto", "vers"}.isdisjoint(words) or not targets:
+        if _TOWARDS.isdisjoint(words) or not targets:
             reading.values["SOURCE"] = nodes
     elif nodes:
         reading.values["SOURCE"] = [node for node in nodes if node not in targets]
         if targets:
-            reading.values |= {"TARGET": targets, "OTHER": targets}
+            reading.values |= {"TARGET": targets, "OTHER": [",".join(targets)]}
+    subjects = nodes if _TOWARDS.isdisjoint(words) else reading.values.get("SOURCE") or nodes
+    if subjects:
+        reading.values["NODES"] = [",".join(subjects)]
 
 
 def _may_be_guest(words: Sequence[str], at: int) -> bool:
@@ -222,15 +250,12 @@ def _mark_guests(words: list[str], reading: Reading, names: Collection[str] | No
     marked = list(words)
     for at, word in enumerate(words):
         looks_like_name = names is None and concepts_of(word) is None and word[-1].isdecimal()
+        looks_like_name &= _TOWARDS.isdisjoint(words[at - 1 : at])
         if _may_be_guest(words, at) and (word in by_word or looks_like_name):
             reading.add("GUEST", by_word.get(word, word))
+            reading.terms.append(Term(tuple(split_parts(word)), value=by_word.get(word, word)))
             marked[at] = "GUEST"
     return marked
-
-
-def _parts(word: str) -> list[str]:
-    """Split `dist-upgrade` and `corosync.conf`, but not an unknown name such as `web-07`."""
-    return [word] if word[-1].isdecimal() and word[0].isalpha() and "." not in word else re.split(r"[-_.:]", word)
 
 
 def _add_concepts(words: list[str], reading: Reading) -> None:
@@ -241,10 +266,12 @@ def _add_concepts(words: list[str], reading: Reading) -> None:
             awaits_object = False
         elif concepts is None:
             reading.unknown.append(words[at])
-            reading.concepts |= {"object"} if awaits_object else set()
+            reading.concepts |= {"object"} if awaits_object and words[at] not in NUMBER_WORDS else set()
         else:
             reading.concepts |= concepts
             awaits_object |= not VERBS.keys().isdisjoint(concepts)
+        if not words[at].isupper() and concepts != frozenset():
+            reading.terms.append(Term(tuple(words[at : at + length]), concepts or frozenset()))
         at += length
     _add_split_verbs(words, reading)
 
@@ -265,6 +292,11 @@ def _add_split_verbs(words: list[str], reading: Reading) -> None:
     ):
         if re.search(pattern, text):
             reading.concepts.add(concept)
+            own = set(re.findall(r"[a-z]{2,}", pattern.replace(r"\b", "")))
+            reading.terms = [
+                replace(term, concepts=term.concepts | {concept}) if own.intersection(term.words) else term
+                for term in reading.terms
+            ]
             reading.concepts -= {"remove": {"restart"}, "drain": {"ask"}}.get(concept, set())
 
 
@@ -272,15 +304,4 @@ def _longest_expression(words: list[str]) -> tuple[int, frozenset[str] | None]:
     for length in range(len(words), 0, -1):
         if (concepts := concepts_of("_".join(words[:length]))) is not None:
             return length, concepts
-    return 1, _concepts_of_typo(words[0])
-
-
-def _concepts_of_typo(word: str) -> frozenset[str] | None:
-    if len(word) < _MIN_TYPO_LENGTH or not word.isalpha() or word.isupper():
-        return None
-    for form in dict.fromkeys((word, word.removesuffix("s"))):
-        alike = [name for name in _SPELLINGS if abs(len(name) - len(form)) < 2 and name[0] == form[0]]
-        if near := closest(form, alike, alike):
-            return concepts_of(near)
-    similar = get_close_matches(word, _LOOSE_SPELLINGS, n=1, cutoff=_MIN_SIMILARITY)
-    return concepts_of(similar[0]) if similar and similar[0][0] == word[0] else None
+    return 1, concepts_of_typo(words[0])

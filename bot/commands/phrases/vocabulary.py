@@ -15,7 +15,7 @@ VERBS: Mapping[str, str] = {
     "demarrer demarre demarrez allum* rallum* lancer lance",
     "stop": "stop shutdown shut shut_down shutting_down halt poweroff power_off power_down turn_off switch_off kill "
     "take_down bring_down arreter arrete arretez arret eteindre eteins eteignez couper coupe stopper stoppe tuer",
-    "migrate": "migrat* move moving moved relocate send migrer migre migrez deplac* bouge* bascul* transfer*",
+    "migrate": "migrat* live_migrate move moving moved relocate send migrer migre migrez deplac* bouge* bascul* transfer*",
     "drain": "drain* evacu* empty vacate migrateall clear_out vider vide videz liberer",
     "update": "update updated updating upgrade upgraded upgrading patch patched patching patcher patche dist_upgrade "
     "full_upgrade pveupgrade mettre_a_jour mets_a_jour met_a_jour mettez_a_jour mis_a_jour upgrader updater",
@@ -57,7 +57,7 @@ VERBS: Mapping[str, str] = {
 }
 # What it is about.
 TOPICS: Mapping[str, str] = {
-    "status": "status state health healthy ok okay fine good alive overview summary sitrep dashboard look looking "
+    "status": "status state reach reachable health healthy ok okay fine good alive overview summary sitrep dashboard look looking "
     "doing going up_and_running green vert stat st ping online info information detail describe etat statut sante ca_va va "
     "vont resume_du bilan apercu en_ligne roule marche fonctionne operational happy situation how_are how_is hows",
     "problem": "problem issue wrong broken broke error fail* trouble* diagnos* diag debug doctor investigate warning "
@@ -69,9 +69,9 @@ TOPICS: Mapping[str, str] = {
     "injoignable tomb* perd* perte plant* eteint eteinte arretee repond_pas repond_plus ko",
     "alert": "alert alarm incident notification page paged paging alerte alarme",
     "node": "node which_node which_host what_node host server member membership hypervisor box noeud hote serveur membre hyperviseur",
-    "load": "uptime load cpu ram memory mem free top htop busy utilization utilisation resource charge memoire "
+    "load": "uptime usage load cpu ram memory mem free top htop busy utilization utilisation resource charge memoire "
     "ressource overloaded swap ip address adresse time_sync ntp clock chrony* timedatectl horloge",
-    "cluster": "cluster grappe datacenter pvecm prod production infra",
+    "cluster": "cluster mon_cluster grappe datacenter pvecm prod production infra",
     "guest": "guest vm ct lxc container qemu kvm vmid virtual_machine machine qm pct workload instance invite "
     "conteneur machine_virtuelle",
     "where": "where which_node which_host what_node what_host locate location find hosted hosting live running runs "
@@ -107,7 +107,7 @@ TOPICS: Mapping[str, str] = {
     "request": "request my_approval my_review sign_off_on approval pending waiting awaiting queue queued outstanding open_request to_approve approver "
     "demande approbation attente validation a_valider a_approuver",
     "history": "whats_new what_is_new quoi_de_neuf history changed changes happened recent recently activity timeline changelog touched did_what "
-    "historique changement s_est_passe activite fait_quoi dernieres_action last_action",
+    "historique changement s_est_passe s_est_il_passe activite fait_quoi dernieres_action last_action",
     "audit": "audit ledger audit_log audit_trail trail registre journal_d_audit",
     "impact": "impact what_if blast_radius survive tolerate afford redundan* spof n_1 consequence what_happens "
     "happens_if would_happen what_breaks se_passe_t_il_si se_passe_si et_si surviv* risk risque",
@@ -133,7 +133,7 @@ MOODS: Mapping[str, str] = {
     "statut dispo disponible",
     "progress": "progress in_progress ongoing underway finished en_cours avancement termine terminee fini finie",
     "why": "why how_come cause reason pourquoi",
-    "past": "happened s_est_passe who when did was were last yesterday ago rebooted restarted updated upgraded patched migrated moved removed "
+    "past": "happened s_est_passe s_est_il_passe who when did was were last yesterday ago rebooted restarted updated upgraded patched migrated moved removed "
     "deleted added joined approved denied requested qui quand hier dernier derniere mis_a_jour",
     "when": "when last quand dernier derniere",
     "who": "who whom qui",
@@ -143,7 +143,10 @@ MOODS: Mapping[str, str] = {
     "howto": "how_do how_to how_can how_would explain syntax help comment_faire comment_on comment_je explique* aide",
     "polite": "please pls plz can_you could_you would_you will_you peux_tu pouvez_vous tu_peux stp svp",
     "need": "need needing needed require* pending besoin doit doivent necessaire faut_il requis",
-    "not": "dont do_not never cant cannot wont not doesnt didnt unable pas jamais impossible",
+    "not": "dont do_not never cant cannot wont not doesnt didnt unable ne pas jamais impossible",
+    "subset": "running stopped paused started container ct lxc conteneur tourne tournent arretee eteinte en_marche",
+    "in_turn": "one_at_a_time in_turn rolling un_a_la_fois",
+    "condition": "if unless first other only because si seulement autre car parce_que parce_qu",
     "all": "all everything every everyone whole entire everywhere tout tous toute partout",
     "mine": "my mine mes ma mon_dernier",
     "back": "back",
@@ -153,12 +156,33 @@ MOODS: Mapping[str, str] = {
 FILLER = (
     "a an the of on in at to for from into onto with without and or but so as by about be been being am it its this "
     "that these those there theres here i im me we us our you your they them do doing now right currently current just "
-    "still again yet too very really some someone something much many more most how up over than then if no yes can "
-    "could should would will want wanna like let lets go give got gimme thanks thank asap quick quickly today tonight "
-    "night morning week weekend month day hour minute left used use using mode sudo pve proxmox bot one each per other "
-    "damn stupid bloody open else next first long old soon latest work working worked seem keep away live_migration since until after before "
+    "still again yet too very really some someone something much many more most how up over than then no yes can "
+    "could should would will want wanna like let lets go give got gimme thanks thank quick quickly "
+    "schedule planifie planifier programme programmer gracefully peut left used use using mode sudo pve proxmox bot one each per "
+    "damn stupid bloody open else next long old latest work working worked seem keep away live_migration "
     "le la les l un une des du de d au aux en sur dans pour par avec sans et ou mais donc ce cet cette ces c ca cela "
-    "est sont suis a ai as ont ete il elle ils elles on je j tu nous vous me moi te t se s y ne n qu que qui comment "
-    "son sa ses notre nos votre vers depuis bien plus encore deja maintenant actuel* merci veux voudrais faut reste "
-    "restant* aujourd hui nuit matin soir semaine mois jour heure cours si peu trop tres quelque chose bientot"
+    "est sont suis a ai as ont ete il elle ils elles on je j tu nous vous me moi te t se s y n qu que qui comment "
+    "son sa ses notre nos votre vers depuis bien plus encore deja actuel* merci veux voudrais faut reste "
+    "restant* jour cours peu trop tres quelque chose"
+)
+ARTICLES = frozenset({"the", "le", "la", "les", "l"})
+NOW = (
+    "now right_now right_away immediately asap at_once as_soon_as_possible maintenant immediatement tout_de_suite "
+    "des_maintenant des_que_possible"
+)
+# Words that put a change off without giving a time.
+LATER = (
+    "later soon first_thing sometime eventually afterwards overnight nightly daily weekly monthly weekend week_end morning "
+    "afternoon evening night tonite tmrw tmr eod off_hours off_peak out_of_hours maintenance_window in_a_bit "
+    "in_a_while plus_tard bientot tout_a_l_heure ensuite matin matinee apres_midi soir soiree nuit heures_creuses "
+    "fenetre_de_maintenance"
+)
+# Words that make a change wait for the event that follows them.
+UNTIL_EVENT = (
+    "after before until till til when whenever once while during as_soon_as apres avant jusqu_a jusqu_au quand "
+    "lorsque une_fois des_que pendant durant"
+)
+EXCEPTIONS = (
+    "except excepting excluding exclude without minus skip skipping besides apart_from aside_from other_than but_not "
+    "sauf excepte hormis sans a_part mais_pas"
 )
