@@ -84,7 +84,7 @@ class SnoozeHandler:
         if _select(args.problem, issues)[1]:  # it may be newer than the last poll
             issues = self._current_issues(who, cluster, max_age_us=0)
         chosen, unknown = _select(args.problem, issues)
-        if not chosen:  # some of an alert's problems may have cleared while its form was open
+        if not chosen:  # some of an alert's problems may have cleared since it was posted
             text = NO_SUCH_PROBLEM if issues else NO_PROBLEMS
             raise UserError(text.format(cluster=cluster.name, words=truncate(unknown[0]), known=_names(issues)))
         now_us = self.now_us()
@@ -102,7 +102,7 @@ class SnoozeHandler:
             made[0].note,
             findings=(
                 *(Finding(Severity.NOTE, SKIPPED.format(words=truncate(name))) for name in unknown[:MAX_SHOWN]),
-                *(_finding(one, None) for one in chosen[:MAX_SHOWN]),
+                *(Finding(Severity.NOTE, one.text.with_code("snooze.problem")) for one in chosen[:MAX_SHOWN]),
             ),
             next=(STILL_REPORTED,) if kind == SNOOZE else (),
             data={"snoozes": [one.to_json() for one in made], "skipped": [*unknown]},
@@ -226,9 +226,9 @@ def _list_report(kind: str, cluster: str, issues: Sequence[HealthIssue], active:
     ]
     own = [one for one in active if one.kind == kind]
     unmarked = [issue for issue in issues if note_for(issue, own) is None]
-    label = SNOOZE_ONE if kind == SNOOZE else ACK_ONE
+    label, has_form = (SNOOZE_ONE, True) if kind == SNOOZE else (ACK_ONE, False)  # a snooze needs a reason
     buttons = tuple(
-        NavButton(label.format(name=_name(one)), f"{command_for(kind, [one])} --cluster {cluster}", has_form=True)
+        NavButton(label.format(name=_name(one)), f"{command_for(kind, [one])} --cluster {cluster}", has_form=has_form)
         for one in unmarked[:MAX_BUTTONS]
     )
     counts = {name: sum(one.kind == name for one in active) for name in (SNOOZE, ACK)}

@@ -16,6 +16,7 @@ from bot.services.monitoring.snapshot import WATCHED, HealthIssue
 SNOOZE, ACK = "snooze", "ack"
 DEFAULT_DURATIONS = {SNOOZE: "1d", ACK: "4h"}
 MAX_PROBLEMS_LENGTH = 480  # what a form's field holds
+_MAX_BUTTON_PROBLEMS_LENGTH = 1_700  # a button holds 2,000 characters, with the options
 
 
 @dataclass(frozen=True)
@@ -99,11 +100,12 @@ def code_of(issue: HealthIssue) -> str:
 
 
 def command_for(kind: str, issues: Collection[HealthIssue]) -> str:
-    """Return the command `kind`, such as `ack` or `ack end`, for the issues, or the first that fit in a form."""
+    """Return the command `kind`, such as `ack` or `ack end`, for the issues, or the first that fit its form or button."""
+    limit = MAX_PROBLEMS_LENGTH if kind == SNOOZE else _MAX_BUTTON_PROBLEMS_LENGTH
     words: list[str] = []
     for issue in issues:
         more = [*words, code_of(issue), *issue.subjects]
-        if words and len(" ".join(more)) > MAX_PROBLEMS_LENGTH:
+        if words and len(shlex.join(more)) > limit:
             break
         words = more
     duration = ["--duration", DEFAULT_DURATIONS[kind]] if kind in DEFAULT_DURATIONS else []

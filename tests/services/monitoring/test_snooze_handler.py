@@ -101,6 +101,15 @@ def test_problem_that_has_cleared_is_skipped(site: Site) -> None:
     assert site.active() == [("ack", "off pve04")]
 
 
+def test_acknowledge_button_needs_no_form_and_its_reply_shows_no_codes(site: Site) -> None:
+    assert all(button.has_form for button in site.report("snooze").buttons)
+    button = site.report("ack").buttons[0]
+    report = site.report(button.line)
+    assert (button.has_form, site.active()) == (False, [("ack", "off pve04")])
+    assert ("pve04" in words(report), "node.offline" in words(report)) == (True, False)
+    assert [event["kind"] for event in site.events()] == ["incident.acknowledged"]
+
+
 def test_snooze_is_audited_and_expires(site: Site) -> None:
     site.report('snooze pve04 --reason "mainboard ordered" --duration 2h')
     (event,) = site.events()
