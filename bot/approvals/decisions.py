@@ -253,9 +253,14 @@ def _require_plan_acknowledged(request: Request, interaction: Interaction) -> No
         raise UserError(ATTESTATION_REQUIRED.format(question=question))
 
 
+def matches_confirmation(typed: str, word: str) -> bool:
+    """Compare without case and spacing, which a phone's keyboard changes."""
+    return typed.casefold().split() == word.casefold().split()
+
+
 def _require_confirmation(request: Request, interaction: Interaction) -> None:
     word = request.plan.confirm
-    if word and interaction.typed.strip() != word:
+    if word and not matches_confirmation(interaction.typed, word):
         raise UserError(CONFIRMATION_REQUIRED.format(word=word))
 
 

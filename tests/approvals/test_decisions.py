@@ -85,7 +85,7 @@ def test_vote_for_different_plan_hash_is_refused() -> None:
         assert "does not match this request" in refusal(InteractionType.APPROVE, BOB, plan_hash=plan_hash)
 
 
-@pytest.mark.parametrize("typed", ["", "pve", "PVE-PROD", "pve-prod pve-prod"])
+@pytest.mark.parametrize("typed", ["", "pve", "PVE PROD", "pve-prod pve-prod"])
 def test_wrong_confirmation_word_is_refused(typed: str) -> None:
     assert "Type" in refusal(
         InteractionType.APPROVE, BOB, make_request(made=make_plan(confirm="pve-prod")), typed=typed

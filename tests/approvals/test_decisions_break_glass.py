@@ -48,7 +48,7 @@ def test_break_glass_requires_confirmation_word() -> None:
     asked = make_request(made=make_plan(confirm="pve-prod"))
     assert "pve-prod" in refusal(InteractionType.BREAK_GLASS, ALICE, asked, glass=GLASS, reason="fire")
     assert (
-        decide_as(InteractionType.BREAK_GLASS, ALICE, asked, glass=GLASS, reason="fire", typed="pve-prod ").moved
+        decide_as(InteractionType.BREAK_GLASS, ALICE, asked, glass=GLASS, reason="fire", typed="PVE-Prod ").moved
         is not None
     )
 

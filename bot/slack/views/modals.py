@@ -7,6 +7,7 @@ from collections.abc import Mapping
 from dataclasses import asdict, dataclass, replace
 from typing import Any, Self
 
+from bot.approvals.decisions import matches_confirmation
 from bot.approvals.messages import Interaction, InteractionType
 from bot.approvals.request import Request
 from bot.cluster.links.diagram import vote_change_chart
@@ -133,7 +134,7 @@ def validate_inputs(meant: RequestMetadata, values: Mapping[str, str], language:
             require_short(value)
         except UserError as error:
             found[name] = error.text.render(language)
-    if TYPED in values and meant.confirm and values[TYPED].strip() != meant.confirm:
+    if TYPED in values and meant.confirm and not matches_confirmation(values[TYPED], meant.confirm):
         found[TYPED] = MISTYPED.format(word=meant.confirm).render(language)
     return found
 

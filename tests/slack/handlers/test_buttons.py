@@ -47,10 +47,10 @@ async def test_typed_confirmation_requires_form(slack: SlackHarness, transport: 
         wrong = await slack.submits("U0CAROL", {"typed": "pve-prob", "statement": "I pulled the plug"})
         assert wrong["errors"] == {"typed": "Type exactly: pve-prod"}
         assert slack.request().state is State.PENDING
-        right = await slack.submits("U0CAROL", {"typed": " pve-prod ", "statement": "I pulled the plug"})
+        right = await slack.submits("U0CAROL", {"typed": " Pve-prod ", "statement": "I pulled the plug"})
     assert (right["errors"], slack.views("U0CAROL")) == ({}, [])
     (vote,) = slack.request().votes
-    assert (vote.typed, vote.statement, vote.via) == ("pve-prod", "I pulled the plug", "modal")
+    assert (vote.typed, vote.statement, vote.via) == ("Pve-prod", "I pulled the plug", "modal")
     assert slack.request().state is State.APPROVED
     assert "I pulled the plug" in str(slack.card()["blocks"])
 
