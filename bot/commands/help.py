@@ -66,18 +66,22 @@ def _overview(actions: Mapping[str, Action]) -> Report:
         level=Severity.NOTE,
         headline=OVERVIEW,
         pairs=tuple(pairs),
-        next=(FIRST, EACH, KNOWN_TOPICS.format(known=", ".join(f"`help {topic}`" for topic in TOPICS))),
+        next=(FIRST, _PHRASES, EACH, KNOWN_TOPICS.format(known=", ".join(f"`help {topic}`" for topic in TOPICS))),
         data={"actions": list[Json](actions), "topics": list[Json](TOPICS)},
     )
 
 
 def _list_briefly(actions: Iterable[Action]) -> Text:
-    named = ((verbatim(f"`{action.name}`"), _HINTS.get(action.name)) for action in actions)
-    return _lines([join_texts((join_texts((name, hint), " ") if hint else name for name, hint in named), " · ")])
+    """List the actions without a hint on one line, then each of the others on its own."""
+    names = [action.name for action in actions]
+    bare = " · ".join(f"`{name}`" for name in names if name not in _HINTS)
+    hinted = (join_texts((verbatim(f"`{name}`"), _HINTS[name]), " – ") for name in names if name in _HINTS)
+    rollout = [_ROLLOUT] if "update" in names else []
+    return _lines([*([verbatim(bare)] if bare else []), *hinted, *rollout])
 
 
 def _describe(actions: Iterable[Action]) -> Text:
-    return _lines(join_texts((verbatim(f"`{action.name}`"), action.summary), " ") for action in actions)
+    return _lines(join_texts((verbatim(f"`{action.name}`"), action.summary), " – ") for action in actions)
 
 
 def _lines(texts: Iterable[Text]) -> Text:
@@ -111,7 +115,7 @@ def forms(action: Action) -> list[AnySubcommand]:
 
 
 def _usage_line(action: Action, verb: AnySubcommand) -> Text:
-    return join_texts((verbatim(f"`{usage(action, verb, common=False)}`"), marked_summary(action, verb)), " ")
+    return join_texts((verbatim(f"`{usage(action, verb, common=False)}`"), marked_summary(action, verb)), " – ")
 
 
 def marked_summary(action: Action, verb: AnySubcommand) -> Text:
@@ -139,20 +143,21 @@ GROUPS = (
 # To fit one screen, the overview describes only the actions whose names say too little, and those in a few words.
 _HINTS: Mapping[str, Text] = {
     "diagnose": Text("causes and fixes"),
-    "guests": Text("find"),
+    "guests": Text("find a guest"),
     "guest": Text("start, shut down, migrate"),
     "impact": Text("what would we lose?"),
     "recover": Text("start a dead node's guests elsewhere"),
     "evacuate": Text("migrate all guests"),
     "pmxcfs": Text("back up /etc/pve"),
-    "daemon": Text("restart one"),
-    "updates": Text("what is pending"),
-    "update": Text("install"),
-    "return": Text("back into service"),
-    "expected": Text("votes"),
+    "daemon": Text("restart a Proxmox daemon"),
+    "updates": Text("list pending updates"),
+    "update": Text("install updates"),
+    "reboot": Text("drain and reboot a node"),
+    "return": Text("put a node back in service"),
+    "expected": Text("set the expected votes"),
     "wizard": Text("guided setup"),
     "build": Text("a whole cluster"),
-    "create": Text("its first node"),
+    "create": Text("a cluster's first node"),
     "reset": Text("make a node standalone"),
 }
 OTHER = Text("Other actions")
@@ -164,6 +169,8 @@ HELP_HELP = Text(
     "Familiar shell commands work too, such as `pvecm status` and `corosync-cfgtool -s`."
 )
 FIRST = Text("Start with /pve-cluster status")
+_PHRASES = Text("In Slack, plain phrases work too: `/pve-cluster can I reboot pve02?`")
+_ROLLOUT = Text("`update --all --at 02:00` – schedule a rollout, one node at a time")
 EACH = Text("Examples: `help ACTION`. Preview a change: `--dry-run`. Another cluster: `--cluster NAME`")
 KNOWN_TOPICS = Text("Guides: {known}")
 MORE = Text("All actions: /pve-cluster help")

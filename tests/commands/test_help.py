@@ -126,3 +126,13 @@ def test_numbered_options_are_named_by_their_first_and_last() -> None:
         "create NAME --node NODE [--link0 LINK0] … [--link7 LINK7] [--votes VOTES] [--nodeid NODEID] "
         "[--reason REASON] [--ticket TICKET] [--dry-run]"
     )
+
+
+@pytest.mark.parametrize("language", ["en", "fr"])
+def test_overview_has_one_description_per_line_and_mentions_rollouts_and_phrases(language) -> None:
+    text = shown(help_report(ACTIONS, None), language)
+    described = [line for line in text.splitlines() if " – " in line]
+    assert {line.count("`") for line in described} == {2}
+    (rollout,) = (line.split("`")[1] for line in described if "--all --at" in line)
+    assert parse(rollout, ACTIONS).args.at
+    assert "pve02" in text.partition("phrases")[2]
