@@ -381,9 +381,7 @@ def render_buttons(
         buttons = [button for button in buttons if button != ASK_AGAIN]
         is_short = has_glass = False
     if request.state is State.ACTIVE:
-        may_cancel = now_us is None or is_scheduled(request, now_us)
         buttons = [] if request.stop_by else [(InteractionType.STOP, STOP_ROLLOUT, "danger")]
-        buttons += [CANCEL] if may_cancel else []
     if request.stops_at_once:
         buttons = [(InteractionType.STOP, STOP_NOW, "danger")]
     if request.state is State.PENDING and fits_in_modal(request):
@@ -397,17 +395,20 @@ def render_buttons(
         buttons.append((InteractionType.REVIEW, REVIEWED, "primary"))
     if request.state is not State.PENDING:
         buttons.append(("form/plan", FULL_PLAN, ""))
-    return [_render_button(request, action_id, label, style, language) for action_id, label, style in buttons]
+    is_waiting = now_us is not None and is_scheduled(request, now_us)
+    return [_render_button(request, *button, language, is_waiting=is_waiting) for button in buttons]
 
 
-def _render_button(request: Request, action_id: str, label: Text, style: str, language: Language) -> Object:
+def _render_button(
+    request: Request, action_id: str, label: Text, style: str, language: Language, *, is_waiting: bool = False
+) -> Object:
     """Render a button. Slack asks for confirmation before it sends a rollout's Stop."""
     button = request_button(request, action_id, label.render(language), style)
     if action_id != InteractionType.STOP or request.plan.scope is None:
         return button
     texts = {
         "title": _CONFIRM_STOP.format(id=request.id),
-        "text": _STOP_IS_FINAL,
+        "text": _WILL_NOT_START if is_waiting else _STOP_IS_FINAL,
         "confirm": STOP_ROLLOUT,
         "deny": _GO_BACK,
     }
@@ -434,6 +435,7 @@ _STOP_IS_FINAL = Text(
     "No other node will start. A node in progress stops before its next step and may stay drained. "
     "The remaining nodes will need a new request and approval."
 )
+_WILL_NOT_START = Text("The scheduled rollout will not start. Running it later will need a new request and approval.")
 _GO_BACK = Text("Go back")
 CANCEL = (InteractionType.CANCEL, Text("Cancel my request"), "")
 ASK_AGAIN = ("again", Text("Request again"), "")

@@ -133,7 +133,7 @@ def test_live_card_of_32_nodes_fits_a_phone(language):
     ("fields", "now_us", "offered"),
     [
         ({"state": State.PENDING}, NOON_US, ["form/approve", "deny", "cancel", "form/plan"]),
-        ({}, NOON_US, ["stop", "cancel", "form/plan"]),
+        ({}, NOON_US, ["stop", "form/plan"]),
         ({}, START_US, ["stop", "form/plan"]),
         ({"stop_by": "Bob"}, START_US, ["form/plan"]),
         ({"state": State.FAILED}, START_US, ["form/plan"]),
@@ -182,6 +182,12 @@ def test_home_shows_a_scheduled_rollout_with_stop():
     blocks = render_home(HomeData(rollouts=(offer,)), Calendar.at(NOON_US, UTC), "en")["blocks"]
     assert all(words in blocks_text(blocks) for words in ("scheduled to start", "Stop the rollout"))
     assert "Cancel" not in blocks_text(blocks)
+
+
+@pytest.mark.parametrize(("now_us", "words"), [(NOON_US, "will not start"), (START_US, "may stay drained")])
+def test_stop_dialog_says_what_stopping_does_now(now_us, words):
+    stop = render_card(rollout(), now_us, "en").blocks[-1]["elements"][0]
+    assert words in stop["confirm"]["text"]["text"]
 
 
 def confirmations(blocks):
