@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from dataclasses import dataclass, field, replace
 
-from bot.actions.impact.data import outage_to_json
+from bot.actions.impact.data import STOPPED_ELSEWHERE, outage_to_json, stopped_elsewhere_to_json
 from bot.actions.impact.report import report_all, report_node
 from bot.cluster.backups import facts as backups
 from bot.cluster.backups.facts import BackupFacts
@@ -16,7 +16,7 @@ from bot.cluster.impact.summary import rank
 from bot.cluster.pve.power_failures import explain_failures, failed_tasks
 from bot.cluster.pve.task_history import TaskHistory, TaskLogs
 from bot.cluster.quorum.views import check_views
-from bot.core.action import NOT_QUERIED, Action, FollowupReads, PerNode, Report, Severity, Subcommand
+from bot.core.action import NOT_QUERIED, Action, FollowupReads, Json, PerNode, Report, Severity, Subcommand
 from bot.core.i18n import Text, UserError
 from bot.core.names import NodeName
 
@@ -57,7 +57,10 @@ def build_report(args: Args, facts: Facts, _after: Facts) -> Report:
     if args.node and args.node not in facts.nodes:
         raise UserError(NOT_A_MEMBER.format(node=args.node, cluster=views.name, nodes=", ".join(facts.nodes)))
     outages = sorted(assess_outages(facts, (args.node,) if args.node else facts.nodes, facts.backups), key=rank)
-    data = {"nodes": [outage_to_json(outage, max(facts.now_s, facts.backups.now_s)) for outage in outages]}
+    now_s = max(facts.now_s, facts.backups.now_s)
+    data: dict[str, Json] = {"nodes": [outage_to_json(outage, now_s) for outage in outages]}
+    if lost := [outage for outage in outages if not outage.is_member]:
+        data[STOPPED_ELSEWHERE] = {outage.node: stopped_elsewhere_to_json(outage, facts) for outage in lost}
     unstarted = {guest.id for outage in outages for guest in outage.unstarted}
     causes = [*explain_failures(facts.history, facts.task_logs, unstarted)][: None if args.all else _MAX_CAUSES]
     if args.node:

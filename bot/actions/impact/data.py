@@ -4,11 +4,14 @@ from __future__ import annotations
 
 from dataclasses import asdict
 
+from bot.cluster.impact.facts import ImpactFacts
 from bot.cluster.impact.outage import Outage
 from bot.cluster.impact.storage import CephImpact
 from bot.cluster.impact.summary import severity
 from bot.cluster.impact.verdicts import GuestImpact, Verdict
 from bot.core.action import Json
+
+STOPPED_ELSEWHERE = "stopped_elsewhere"
 
 
 def outage_to_json(outage: Outage, now_s: int) -> Json:
@@ -40,6 +43,19 @@ def outage_to_json(outage: Outage, now_s: int) -> Json:
         "reversed_jobs": [{"id": job.id, "enabled": job.is_enabled} for job in outage.reversed_jobs],
         "can_recover": outage.can_recover,
     }
+
+
+def stopped_elsewhere_to_json(outage: Outage, facts: ImpactFacts) -> Json:
+    """List the members' stopped guests. Only the bot's database knows which of them `recover` moved off the node."""
+    lrm = facts.lrm_statuses.by_node.get(outage.node) if facts.lrm_statuses else None
+    entries = facts.index.any.by_id if facts.index.any else {}
+    templates = {vmid for vmid, entry in entries.items() if entry.is_template}
+    guests: list[Json] = [
+        {"id": guest.id, "name": guest.name, "node": guest.node}
+        for guest in facts.model.resources.guests.values()
+        if guest.node in facts.online and guest.status == "stopped" and guest.id not in templates
+    ]
+    return {"last_seen": lrm.at_s if lrm else 0, "guests": guests}
 
 
 def _ceph_to_json(ceph: CephImpact) -> Json:

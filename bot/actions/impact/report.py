@@ -39,7 +39,10 @@ def report_all(outages: Sequence[Outage], facts: ImpactFacts, backups: BackupFac
             (DOWN_LABEL.format(node=outage.node) if outage.is_down else verbatim(outage.node), summarize(outage))
             for outage in outages
         ),
-        findings=(*_common_findings(facts, backups), *(one for outage in outages for one in _offer_recover(outage))),
+        findings=(
+            *_common_findings(facts, backups),
+            *(one for outage in outages for one in _offer_recover(outage, facts)),
+        ),
         data=data,
         next=tuple(verbatim(f"/pve-cluster impact {outage.node}") for outage in troubled[:_MAX_BUTTONS]),
     )
@@ -68,7 +71,7 @@ def report_node(
         findings=(
             *_cluster_findings(outage, facts),
             *_recovery_findings(outage),
-            *_offer_recover(outage),
+            *_offer_recover(outage, facts),
             *warn_of_reversal(outage.node, outage.reversed_jobs),
             *(explained if show_all else explained[:_MAX_GROUPS]),
             *_common_findings(facts, backups),
@@ -194,7 +197,8 @@ def _explain_missing_disks(guest: RecoveredGuest) -> Finding:
     )
 
 
-def _offer_recover(outage: Outage) -> Iterator[Finding]:
+def _offer_recover(outage: Outage, facts: ImpactFacts) -> Iterator[Finding]:
+    yield from _warn_of_unstarted(outage, facts)
     if outage.can_recover:
         ids = tuple(impact.guest.id for impact in outage.guests if impact.is_recoverable)
         yield Finding(
@@ -213,6 +217,18 @@ def _offer_recover(outage: Outage) -> Iterator[Finding]:
             command=f"recover {outage.node} --detach-missing {','.join(map(str, ids))}",
             subject=Subject((outage.node,), ids),
         )
+
+
+def _warn_of_unstarted(outage: Outage, facts: ImpactFacts) -> Iterator[Finding]:
+    """Name the guests that may have been running and that the offered `recover` would not start."""
+    entries = facts.index.any.by_id if facts.index.any else {}
+    at_boot = {vmid for vmid, entry in entries.items() if entry.starts_at_boot}
+    movable = (one for one in outage.guests if one.is_recoverable or one.is_partly_recoverable)
+    left = [one.guest for one in movable if not one.is_idle and one.guest.id not in at_boot]
+    if outage.allows_recover and left:
+        text = _STAY_STOPPED.format(guests=abbreviate([guest.label for guest in left]))
+        subject = Subject((outage.node,), tuple(guest.id for guest in left))
+        yield Finding(Severity.WARNING, text, _CHOOSE_STARTS, subject=subject)
 
 
 def _explain_verdicts(outage: Outage, *, show_all: bool) -> Iterator[Finding]:
@@ -278,7 +294,9 @@ def _surviving_data(impact: GuestImpact, now_s: int) -> Text:
 
 ALL_SURVIVED = Text("{cluster} would survive the loss of any one node")
 ALL_UNKNOWN = Text("Cannot tell whether {cluster} would survive the loss of any one node")
-SOME_NOT_SURVIVED = Text("{cluster} would not fully recover by itself from the loss of {n} of its {total} nodes")
+SOME_NOT_SURVIVED = Text(
+    "{cluster} would not fully recover by itself from the loss of {n} of its {total} {total:node|nodes}"
+)
 DOWN_LABEL = Text("{node} (down)")
 NODE_UNKNOWN = Text("The impact of losing {node} is unknown")
 WENT_DOWN = Text("{node} went down, and {guests} of its guests {guests:is|are} still down")
@@ -351,6 +369,10 @@ _SURVIVE = Text("surviving: {disks}")
 _PARTLY_LOST = Text("Only some disks of {guests} survive: {why}")
 _WAITS_FOR_QUORUM = Text("HA restarts {guests} only once quorum is back", code="impact.waits-for-quorum")
 RECOVERABLE = Text("{n} {n:guest|guests} of {node} outside HA can be moved to other nodes", code="impact.recoverable")
+_STAY_STOPPED = Text(
+    "`recover` starts only guests with onboot, so it would leave these stopped: {guests}", code="impact.stay-stopped"
+)
+_CHOOSE_STARTS = Text("To choose which guests start, add `--start all` or `--start ID,ID`")
 RECOVER = Text("Make sure first that {node} is powered off")
 _EXPLANATIONS = {
     Verdict.NO_COPY: (Severity.BAD, Text("No known copy of {guests}: {why}", code="impact.no-known-copy")),

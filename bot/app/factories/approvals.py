@@ -31,7 +31,7 @@ from bot.core.i18n import Language, Text
 from bot.core.identity import Account, User
 from bot.core.names import ClusterName
 from bot.core.redact import redact
-from bot.services import requests_command, rollout_note, rollouts
+from bot.services import recovery_note, requests_command, rollout_note, rollouts
 from bot.services.approval_service import ApprovalService, UserLookup
 from bot.services.audit.action import NAME as AUDIT
 from bot.services.audit.history_action import NAME as HISTORY
@@ -354,6 +354,7 @@ def with_local_handlers(workflow: CommandProcessor, requests: RequestsHandler, a
 
     def mark(command: Command, cluster: ClusterName, report: Report) -> Report:
         report = rollout_note.with_rollout(requests.requests, command, cluster, report)
+        report = recovery_note.with_recoveries(requests.requests, command, cluster, report)
         return mark_open_runs(requests.requests, command, cluster, report)
 
     return replace(workflow, own={**answers, **workflow.own}, mark=mark)

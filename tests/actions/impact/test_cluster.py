@@ -4,8 +4,10 @@ import json
 
 import pytest
 
+from bot.actions.recover.facts import TARGETS, TO_START
 from bot.cluster.ha.log import FenceLog
 from bot.cluster.pve.ceph import Ceph
+from bot.cluster.pve.guest_index import GuestIndex
 from bot.cluster.pve.storages import Storages
 from bot.cluster.pveceph.maps import CephOsdMap, CephPlacementGroups
 from bot.core.action import Severity
@@ -129,3 +131,16 @@ def test_ceph_is_asked_once_for_all_nodes():
     site = with_ceph("healthy", [[0, 2, 3]])
     run(site, "impact")
     assert sum(call.argv == CephPlacementGroups.ARGV for call in site.asked) == 1
+
+
+@pytest.mark.parametrize("node", ["new03", ""])
+def test_offer_of_recover_names_the_guests_that_it_would_not_start(site, node):
+    def named():
+        return [one.subject.guests for one in site.impact(node).findings if one.code == "impact.stay-stopped"]
+
+    site.edit(GuestIndex.ARGV, lambda text: text.replace("131.conf:onboot: 1", "131.conf:onboot: 0"))
+    assert named() == []
+    site.cluster.power("new03", "off")
+    planned = run(site, "recover new03").plan.preconditions
+    assert 131 in named()[0]
+    assert {*named()[0]} <= {*map(int, planned[TARGETS])} - {*planned[TO_START]}

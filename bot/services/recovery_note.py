@@ -1,0 +1,66 @@
+"""Add the guests that `recover` moved, and that are stopped, to the report of `impact`."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Mapping, Sequence
+from dataclasses import replace
+from typing import Any
+
+from bot.actions.impact.data import STOPPED_ELSEWHERE
+from bot.actions.recover.facts import TARGETS
+from bot.approvals.repository import CorruptRequestError, RequestRepository
+from bot.approvals.request import Request, State
+from bot.cluster.packages.summaries import abbreviate
+from bot.commands.parser import Command
+from bot.core.action import Finding, Json, Report, Severity, Subject
+from bot.core.i18n import Text, UserError
+from bot.core.names import ClusterName, NodeName
+from bot.core.units import SECOND_US
+
+_HAS_RUN = (State.SUCCEEDED, State.FAILED, State.ABORTED, State.INDETERMINATE, State.RECONCILED)
+
+
+def with_recoveries(requests: RequestRepository, command: Command, cluster: ClusterName, report: Report) -> Report:
+    """Narrow the report's stopped guests down to those, and name them first. Other reports are unchanged."""
+    data = {**report.data}
+    stopped: Any = data.pop(STOPPED_ELSEWHERE, None)
+    if command.action.name != "impact" or not stopped:
+        return report
+    try:
+        recent = requests.find(_HAS_RUN, cluster=cluster, with_children=False)
+    except (UserError, CorruptRequestError):  # the nodes' answers are still worth showing
+        return replace(report, findings=(*report.findings, Finding(Severity.NOTE, _UNKNOWN)), data=data)
+    findings = []
+    left: list[Json] = []
+    for node, seen in stopped.items():
+        moved = {*_moved_off(node, recent, seen["last_seen"] * SECOND_US)}
+        if guests := [guest for guest in seen["guests"] if guest["id"] in moved]:
+            findings.append(_describe(node, guests))
+            left += [{**guest, "from": node} for guest in guests]
+    return replace(report, findings=(*findings, *report.findings), data={**data, "left_stopped": left})
+
+
+def _moved_off(node: str, requests: Sequence[Request], since_us: int) -> Iterator[int]:
+    """Skip the requests from before the node's last sign of life: they belong to an earlier failure."""
+    for request in requests:
+        plan, targets = request.plan, request.plan.preconditions.get(TARGETS)
+        is_recovery = plan.action == "recover" and plan.preconditions.get("node") == node
+        if is_recovery and request.created_us >= since_us and isinstance(targets, dict):
+            yield from map(int, targets)
+
+
+def _describe(node: str, guests: Sequence[Mapping[str, Any]]) -> Finding:
+    labels = [f"{guest['id']} {guest['name']}".strip() + f" → {guest['node']}" for guest in guests]
+    return Finding(
+        Severity.NOTE,
+        _STOPPED.format(node=node, guests=abbreviate(labels, 10)),
+        _START,
+        subject=Subject((NodeName(node),), tuple(guest["id"] for guest in guests)),
+    )
+
+
+_STOPPED = Text("`recover` moved these guests off {node}, and they are stopped: {guests}", code="impact.left-stopped")
+_START = Text("If one should run: /pve-cluster guest start ID")
+_UNKNOWN = Text(
+    "Cannot read the bot's database to check for guests that `recover` left stopped", code="impact.recoveries-unknown"
+)
