@@ -122,7 +122,9 @@ CLUSTER_REMOVED_MID_STEP = Text(
     "{cluster} is no longer configured, so the bot cannot tell whether step {number} ran. Check {node}, then "
     "confirm on the card."
 )
-CLUSTER_REMOVED = Text("{cluster} is no longer configured: {done} of {all} steps ran, and no other was started")
+CLUSTER_REMOVED = Text(
+    "{cluster} is no longer configured: {done} of {all} {all:step|steps} ran, and no other was started"
+)
 NOT_CONFIRMED = Text("Marked as failed because the result could not be verified. {what}")
 WAIT_STOPPED = Text("Stopped by {name} while waiting at step {number}")
 WAIT_TIMED_OUT = Text("Step {number} timed out after {seconds} s: {title}. No later step was started.")

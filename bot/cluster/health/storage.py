@@ -19,6 +19,7 @@ from bot.cluster.health.declaration import (
 from bot.cluster.health.evidence import log_evidence, with_evidence
 from bot.cluster.health.facts import Facts
 from bot.cluster.health.nodes import LOW_KIB, LOW_PERCENT, STARTUP_S
+from bot.cluster.placement.messages import format_gib
 from bot.cluster.pve.pools import ThinPool, ZfsErrors, ZfsPools
 from bot.cluster.pve.storages import Storage
 from bot.cluster.pve.usage import StorageUsage
@@ -28,7 +29,6 @@ from bot.core.names import NodeName
 
 FULL_PERCENT = 99
 METADATA_LOW_PERCENT, METADATA_FULL_PERCENT = 80, 95
-_GIB = 1024**3
 
 
 @dataclass
@@ -170,7 +170,7 @@ def _space_finding(pool: _Pool) -> Finding:
         "storage": ", ".join(pool.storages),
         "node": ", ".join(pool.nodes),
         "percent": int(usage.percent),
-        "free": max(0, usage.total - usage.used) / _GIB,
+        "free": format_gib(max(0, usage.total - usage.used)),
     }
     subject = Subject(tuple(pool.nodes), storage=id_)
     if first.type == "lvm":  # volumes are allocated in full, so guests can still write
@@ -252,14 +252,14 @@ _HINTS = {
     **dict.fromkeys(("lvm", "lvmthin"), Text("vgs and lvs show whether its volume group is present")),
 }
 FULL = Text(
-    "Storage {storage} is full on {node} ({percent}% used, {free} GiB free): writes to it can fail",
+    "Storage {storage} is full on {node} ({percent}% used, {free} free): writes to it can fail",
     code="storage.full",
 )
 NEARLY_FULL = Text(
-    "Storage {storage} is nearly full on {node} ({percent}% used, {free} GiB free)", code="storage.nearly-full"
+    "Storage {storage} is nearly full on {node} ({percent}% used, {free} free)", code="storage.nearly-full"
 )
 ALLOCATED = Text(
-    "Storage {storage} on {node} has {free} GiB left for new disks ({percent}% allocated)", code="storage.allocated"
+    "Storage {storage} on {node} has {free} left for new disks ({percent}% allocated)", code="storage.allocated"
 )
 FREE = Text("Delete unneeded snapshots, backups or disks, or enlarge the storage")
 FREE_THIN = Text("Delete unneeded snapshots or disks, or extend the thin pool if vgs shows free space")

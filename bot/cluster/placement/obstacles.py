@@ -118,6 +118,6 @@ def migration_obstacle(model: ClusterModel, guest: Guest, target: NodeName) -> T
 FORBIDDEN = Text("{target}: not allowed by Proxmox VE ({why})")
 NO_STORAGE = Text("{target}: storage {storage} is unavailable")
 NO_MAPPING = Text("{target}: mapping {mapping} has no entry for this node")
-TOO_FEW_CPUS = Text("{target}: {cpus} CPUs are too few for {vcpus} vCPUs")
+TOO_FEW_CPUS = Text("{target}: {cpus} {cpus:CPU is|CPUs are} too few for {vcpus} vCPUs")
 NOT_REPLICATED = Text("{target}: the guest is replicated to {copies} only")
 JOB_BEING_REMOVED = Text("{target}: replication job {job} is marked for removal, wait until it is gone")

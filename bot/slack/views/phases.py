@@ -77,5 +77,5 @@ def _commands(plan: Plan, phase: Phase) -> list[str]:
     ]
 
 
-DETAILS = Text("The full plan has all {n} steps and their preconditions")
+DETAILS = Text("The full plan has {n:the step and its|all {n} steps and their} preconditions")
 DONE = Text("steps done: {done} of {n}")

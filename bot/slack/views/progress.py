@@ -48,7 +48,7 @@ def _describe_step(step: StepRun, planned: Step, limit: int, language: Language)
 
 
 STEPS = Text("Progress")
-OUTPUT_OMITTED = Text("… {count} characters omitted")
+OUTPUT_OMITTED = Text("… {count} {count:character|characters} omitted")
 EARLIER = Text("{last} of {of} steps completed earlier")
 STEP = Text("Step {number}: {progress}")
 WAITING = Text("waiting")

@@ -15,7 +15,7 @@ from bot.demo.cluster.model.state import ClusterState, Layout
 from bot.demo.cluster.simulated import SimulatedCluster
 from bot.demo.slack.kit.lint import lint_blocks
 from bot.slack.views.modals import KINDS, fits_in_modal, render_request_modal
-from bot.slack.views.phases import find_phases
+from bot.slack.views.phases import DETAILS, find_phases
 from bot.slack.views.request_card import render_card
 from tests.demo.request_cards import blocks_text
 from tests.slack import demo_plans
@@ -116,3 +116,9 @@ def test_three_thousand_packages_can_be_approved():
     request = update_with(libraries(3_000))
     assert fits_in_modal(request)
     assert lint_blocks(render_request_modal("plan", request, "C1", "fr")["blocks"], "modal") == []
+
+
+@pytest.mark.parametrize(("n", "english", "french"), [(1, "the step and its", "l'étape"), (3, "all 3 steps", "les 3 ")])
+def test_pointer_to_the_full_plan_agrees_with_the_number_of_steps(n, english, french):
+    assert english in DETAILS.format(n=n).render("en")
+    assert french in DETAILS.format(n=n).render("fr")

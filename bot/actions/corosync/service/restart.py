@@ -272,9 +272,12 @@ QUORATE = Text(
     "The cluster is quorate: {present} {present:vote|votes} present, {needed} needed",
     code="corosync.restart-quorum-kept",
 )
-DONE = Text("corosync was restarted on {nodes}: all {count} nodes are online and /etc/pve is writable")
+DONE = Text(
+    "corosync was restarted on {nodes}: {count:the node is|all {count} nodes are} online and /etc/pve is writable"
+)
 ALL_ONLINE = Text(
-    "All {count} nodes are online and /etc/pve is writable; check the step output to confirm the restart on {nodes}"
+    "{count:The node is|All {count} nodes are} online and /etc/pve is writable; "
+    "check the step output to confirm the restart on {nodes}"
 )
 NOT_REJOINED = Text("{nodes} did not fully rejoin the cluster")
 NOT_RESTARTED = Text("corosync did not restart on {nodes}")

@@ -14,6 +14,7 @@ from bot.cluster.placement import checks as fit
 from bot.cluster.placement import refusals
 from bot.cluster.placement.capacity import Intake
 from bot.cluster.placement.guest import Guest, is_seen_running
+from bot.cluster.placement.messages import format_gib
 from bot.cluster.placement.obstacles import departure_obstacles
 from bot.cluster.pve.migration import GuestConditions
 from bot.cluster.pve.resources import QEMU, Resource
@@ -24,7 +25,6 @@ from bot.core.i18n import Text
 from bot.core.names import NodeName
 from bot.core.overrides import REPLICATION
 
-_GIB = 1024**3
 _MAX_LISTED = 12  # longer lists are truncated
 _SAID_ELSEWHERE = frozenset(
     text.code for text in (refusals.DEVICES, refusals.MOUNTS, refusals.PRECONDITIONS_UNKNOWN, refusals.STATE_UNKNOWN)
@@ -284,7 +284,7 @@ def _check_memory(room: MigrationForecast) -> Iterator[Finding]:
         yield Finding(Severity.UNKNOWN, MEMORY_UNKNOWN.format(nodes=", ".join(unknown)))
         return
     needed, free, nodes = room.tightest_targets()
-    amounts = {"needed": needed / _GIB, "free": free / _GIB, "others": ", ".join(nodes)}
+    amounts = {"needed": format_gib(needed), "free": format_gib(free), "others": ", ".join(nodes)}
     if large := room.too_large():
         yield Finding(Severity.WARNING, TOO_LARGE.format(services=format_list(large)), MAKE_ROOM)
     if needed > free:
@@ -373,12 +373,12 @@ SEE_HA_STATUS = Text("Check /pve-cluster ha status")
 MEMORY_UNKNOWN = Text("Free memory is unknown on {nodes}", code="maintenance.memory-unknown")
 TOO_LARGE = Text("No eligible node has enough free memory for {services}", code="maintenance.guest-too-large")
 TOO_LITTLE_MEMORY = Text(
-    "The guests need up to {needed} GiB of memory, but only {free} GiB is free on {others}. HA does not check this",
+    "The guests need up to {needed} of memory, but only {free} is free on {others}. HA does not check this",
     code="maintenance.memory-insufficient",
 )
 MAKE_ROOM = Text("Shut down nonessential guests on this node or the targets")
 ENOUGH_MEMORY = Text(
-    "The guests need up to {needed} GiB of memory; {free} GiB is free on {others}", code="maintenance.memory-sufficient"
+    "The guests need up to {needed} of memory; {free} is free on {others}", code="maintenance.memory-sufficient"
 )
 KEEPS_QUORUM = Text(
     "{node} keeps its vote. If it is powered off: {now} → {after} {after:vote|votes}, {needed} needed, "
