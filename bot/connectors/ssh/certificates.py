@@ -4,7 +4,6 @@ from __future__ import annotations
 
 from base64 import b64decode, b64encode
 from dataclasses import dataclass
-from datetime import UTC, datetime
 from fnmatch import fnmatchcase
 
 import paramiko
@@ -13,6 +12,8 @@ from cryptography.hazmat.primitives import serialization
 
 from bot.core.i18n import Text
 from bot.core.names import truncate
+from bot.core.timeparse import format_timestamp
+from bot.core.units import SECOND_US
 
 LAST_DATE_S = 253_402_300_799  # the end of year 9999
 
@@ -87,7 +88,7 @@ def _blob(key: serialization.SSHCertPublicKeyTypes) -> bytes:
 
 
 def _date(seconds: int) -> str:
-    return f"{datetime.fromtimestamp(min(seconds, LAST_DATE_S), UTC):%Y-%m-%d %H:%M} UTC"
+    return format_timestamp(min(seconds, LAST_DATE_S) * SECOND_US)
 
 
 EXPIRED = Text("expired on {date}")

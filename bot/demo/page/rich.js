@@ -30,7 +30,7 @@ function inline(one, context) {
     case "emoji":
       return document.createTextNode(one.unicode ? String.fromCodePoint(...one.unicode.split("-").map((code) => parseInt(code, 16))) : `:${one.name}:`);
     case "date":
-      return dated(one.timestamp, one.format);
+      return one.style?.bold ? element("b", {}, dated(one.timestamp, one.format)) : dated(one.timestamp, one.format);
     default:
       return styledText(one);
   }

@@ -37,7 +37,8 @@ _inline = by_type(
         "broadcast": shape({"range": one_of("here", "channel", "everyone")}, {"style": _style}),
         "color": shape({"value": string(7)}, {"style": _style}),
         "date": shape(
-            {"timestamp": number(0, 2**53), "format": string(255)}, {"url": string(TEXT_MAX), "fallback": string(255)}
+            {"timestamp": number(0, 2**53), "format": string(255)},
+            {"url": string(TEXT_MAX), "fallback": string(255), "style": _style},
         ),
     }
 )
