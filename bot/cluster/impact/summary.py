@@ -120,7 +120,7 @@ COUNTS = {
     Verdict.MANUAL: Text("{n} {n:needs|need} manual recovery"),
     Verdict.RESTARTS: Text("{n} {n:restarts by itself|restart by themselves}"),
 }
-NEED_RECOVER = Text("{n} {n:needs|need} recover")
+NEED_RECOVER = Text("{n} {n:needs|need} manual recovery with /pve-cluster recover")
 NO_DISKS = Text("{n} {n:has|have} no disks elsewhere")
 GUESTS_DOWN = Text("{node} is down with {n} {n:guest|guests}: {parts}")
 NONE_DOWN = Text("{node} is down, with no guest waiting for recovery")

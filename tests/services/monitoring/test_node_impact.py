@@ -16,7 +16,7 @@ from tests.conftest import NOON_US
 
 OPERATORS = frozenset({"operators"})
 RECOVER = Rule(actions=frozenset({"recover"}), groups=OPERATORS)
-IMPACT = "new03 is down with 4 guests: 1 restarts by itself, 3 need recover"
+IMPACT = "new03 is down with 4 guests: 1 restarts by itself, 3 need manual recovery with /pve-cluster recover"
 
 
 @dataclass
@@ -61,12 +61,16 @@ def test_alert_leads_with_the_impact_and_follows_the_recovery(watch):
     watch.poll(RECOVER, times=1)
     assert len(watch.messages) == 1
     watch.site.elapsed_s = 30
-    assert "new03 is down with 3 guests: 3 need recover" in watch.poll(RECOVER, times=1)[0]
+    assert (
+        "new03 is down with 3 guests: 3 need manual recovery with /pve-cluster recover"
+        in watch.poll(RECOVER, times=1)[0]
+    )
 
 
 def test_recover_is_not_offered_unless_the_policy_enables_it(watch):
     headline, buttons = watch.poll()
     assert ("3 need manual recovery" in headline, buttons) == (True, ["impact new03", "diagnose"])
+    assert "/pve-cluster recover" not in headline
 
 
 @pytest.mark.parametrize(("actions", "is_shown"), [({"impact"}, False), ({"impact", "status"}, True)])
