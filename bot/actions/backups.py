@@ -11,6 +11,7 @@ from bot.cluster.backups.facts import Location
 from bot.cluster.backups.jobs import VzdumpJob
 from bot.cluster.backups.latest import Backup, listing_age_note, listing_age_s
 from bot.cluster.backups.status import BackupState, BackupStatusFacts, GuestBackups, StorageVerdict, followup_facts
+from bot.cluster.health.headlines import lead_with_cause
 from bot.cluster.health.locks import check_backup_locks
 from bot.cluster.parsing.results import select_nodes
 from bot.cluster.pve.guest_index import GuestIndex
@@ -49,7 +50,7 @@ def report(args: BackupsArgs, gathered: Facts, _after: Facts) -> Report:
     has_warning = any(finding.level is Severity.WARNING for finding in problems)
     is_single = args.guest is not None
     rows = max(MIN_ROWS, MAX_ROWS - 2 * len(problems))  # findings take the room of rows on a phone
-    return Report(
+    result = Report(
         Severity.WARNING if has_warning else Severity.UNKNOWN if is_unknown else Severity.GOOD,
         _headline(statuses, is_single=is_single),
         pairs=tuple(_details(facts, statuses[0])) if is_single else (),
@@ -58,6 +59,7 @@ def report(args: BackupsArgs, gathered: Facts, _after: Facts) -> Report:
         next=(MORE.format(n=len(statuses) - rows),) if len(statuses) > rows else (),
         data=_data(facts, statuses),
     )
+    return lead_with_cause(result)
 
 
 def _select(args: BackupsArgs, facts: BackupStatusFacts) -> list[GuestBackups]:

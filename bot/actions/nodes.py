@@ -7,6 +7,7 @@ from dataclasses import dataclass, replace
 
 from bot.cluster.corosync.pmxcfs_log import PmxcfsLog
 from bot.cluster.health.coverage import NO_ANSWERS, not_checked
+from bot.cluster.health.headlines import lead_with_cause
 from bot.cluster.health.nodes import NodeHealth
 from bot.cluster.health.packages import check_major_versions, check_support
 from bot.cluster.host.clock import Clock
@@ -92,7 +93,7 @@ def report(args: Args, facts: Facts, _after: Facts) -> Report:
         *silent,
         *not_checked(health.reads, health.unavailable),
     )
-    return Report(
+    result = Report(
         level=_level(answered, found),
         headline=_headline(nodes, answered, differences),
         findings=found,
@@ -100,6 +101,7 @@ def report(args: Args, facts: Facts, _after: Facts) -> Report:
         next=tuple(verbatim(f"/pve-cluster {command}") for command in ("status", "links status", "certs status")),
         data={"nodes": [_data(node, facts) for node in nodes]},
     )
+    return lead_with_cause(result) if answered else result
 
 
 def _node_names(args: Args, facts: Facts) -> list[NodeName]:

@@ -14,6 +14,7 @@ from rich.table import Table as Grid
 from rich.text import Text as Styled
 
 from bot.approvals.labels import with_severity
+from bot.cluster.health.headlines import split_lead
 from bot.commands.parser import SLASH
 from bot.core.action import Cell, CodeBlock, Finding, Json, Report, Severity, Table
 from bot.core.i18n import Language, Text, replace_surrogates
@@ -49,14 +50,19 @@ def print_report(report: Report, spoken: Language) -> None:
     """Print a report's sections in the same order as in Slack."""
     console = _console()
     console.print(f"{MARKS[report.level]} {with_severity(report.level, report.headline).render(spoken)}", style="bold")
-    for finding in report.findings if report.findings_first else ():
+    lead, others = split_lead(report, spoken)
+    if lead and (details := f"{lead.details}{_format_advice(lead.finding, spoken)}".lstrip("\n")):
+        console.print(details)
+    if report.summary:
+        console.print(f"\n{report.summary.render(spoken)}")
+    for finding in others if report.findings_first else ():
         console.print(f"\n{format_finding(finding, spoken)}")
-    if report.pairs or not report.findings:  # each finding starts with its own blank line
+    if report.pairs or not others:  # each finding starts with its own blank line
         console.print()
     for label, value in report.pairs:
         content = render_cell(value, spoken).replace("\n", "\n    ")
         console.print(f"  {LABEL.format(label=label).render(spoken)}{content}")
-    for finding in () if report.findings_first else report.findings:
+    for finding in () if report.findings_first else others:
         console.print(f"\n{format_finding(finding, spoken)}")
     for table in report.tables:
         _print_table(console, table, spoken)
@@ -73,10 +79,15 @@ def _console() -> Console:
 
 
 def format_finding(finding: Finding, spoken: Language) -> str:
+    text = with_severity(finding.level, finding.text).render(spoken)
+    return f"{MARKS[finding.level]} {text}{_format_advice(finding, spoken)}"
+
+
+def _format_advice(finding: Finding, spoken: Language) -> str:
     fix = f"\n   → {finding.fix.render(spoken)}" if finding.fix else ""
     command = f"{SLASH} {finding.command}"
     ask = f"\n   → {command}" if finding.command and not fix.endswith(command) else ""
-    return f"{MARKS[finding.level]} {with_severity(finding.level, finding.text).render(spoken)}{fix}{ask}"
+    return fix + ask
 
 
 def render_cell(cell: Cell, spoken: Language) -> str:

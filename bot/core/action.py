@@ -283,6 +283,7 @@ class Report:
         is_public: Whether the whole channel sees it, not only the requester.
         attachment: The attached files.
         findings_first: Whether the findings come before `pairs`.
+        summary: The overall state, if the headline names a finding instead. It follows that finding's advice.
     """
 
     level: Severity
@@ -298,6 +299,7 @@ class Report:
     is_public: bool = False
     attachment: Attachment | None = None
     findings_first: bool = False
+    summary: Text | None = field(default=None, kw_only=True)
 
 
 @dataclass(frozen=True, kw_only=True)

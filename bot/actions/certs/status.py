@@ -10,6 +10,7 @@ from bot.actions.certs.messages import node_count
 from bot.cluster.certs.acme import NodeAcme
 from bot.cluster.certs.checks import acme_queries, check_certificates, format_days
 from bot.cluster.certs.facts import Certificate, Certificates
+from bot.cluster.health.headlines import lead_with_cause
 from bot.cluster.parsing.results import no_answer_finding, worst_severity
 from bot.cluster.pve.members import Members
 from bot.core.action import NOT_QUERIED, Finding, FollowupReads, Json, NoArgs, PerNode, Report, Severity, Table
@@ -43,7 +44,7 @@ def report(_args: NoArgs, facts: Facts, _after: Facts) -> Report:
     )
     is_only_unmounted = {finding.code for finding in found} == {NOT_MOUNTED.code}
     level = worst_severity((finding.level for finding in found), answered=bool(by_node))
-    return Report(
+    result = Report(
         level,
         NOT_CHECKED.format(nodes=", ".join(unmounted)) if is_only_unmounted else _headline(level, by_node),
         findings=found,
@@ -54,15 +55,16 @@ def report(_args: NoArgs, facts: Facts, _after: Facts) -> Report:
             "silent": {node: reason.render("en") for node, reason in facts.certificates.errors.items()},
         },
     )
+    return lead_with_cause(result) if by_node and not is_only_unmounted else result
 
 
 def _headline(level: Severity, by_node: Mapping[NodeName, Certificates]) -> Text:
     if level is Severity.UNKNOWN:
         return NO_NODE_ANSWERED
+    if level is not Severity.GOOD:
+        return NOT_ALL_GOOD.format(nodes=node_count(len(by_node)))
     left = [found.days_left(c) for found in by_node.values() for c in found.by_file.values()]
-    return (ALL_GOOD if level is Severity.GOOD else NOT_ALL_GOOD).format(
-        days=format_days(min(left, default=0)), nodes=node_count(len(by_node))
-    )
+    return ALL_GOOD.format(days=format_days(min(left, default=0)), nodes=node_count(len(by_node)))
 
 
 def _table(by_node: Mapping[NodeName, Certificates]) -> Table:
@@ -104,7 +106,7 @@ def format_date(at_us: int) -> str:
 
 
 ALL_GOOD = Text("All certificates are valid; the first expires in {days} ({nodes})")
-NOT_ALL_GOOD = Text("Certificates need attention; the first expires in {days} ({nodes})")
+NOT_ALL_GOOD = Text("Certificates read on {nodes}")
 NOT_CHECKED = Text("Certificates not checked on {nodes}")
 NOT_MOUNTED = Text(
     "/etc/pve is not mounted on {node}, so its certificates cannot be read", code="cert.pmxcfs-not-mounted"

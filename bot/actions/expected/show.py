@@ -5,6 +5,7 @@ from __future__ import annotations
 from dataclasses import dataclass, field
 
 from bot.cluster.conf.model import CorosyncConf
+from bot.cluster.health.headlines import lead_with_cause
 from bot.cluster.pve.members import Members
 from bot.cluster.quorum import qdevice_votes
 from bot.cluster.quorum.checks import check_forced_quorum
@@ -38,7 +39,7 @@ def report(_args: NoArgs, facts: Facts, _after: Facts) -> Report:
     device = (*qdevice_votes.blocking_findings(views, facts.daemon), *qdevice_votes.restore_findings(views))
     forced = check_forced_quorum(views, view)
     level = Severity.BAD if not view.quorate else Severity.WARNING if forced else Severity.GOOD
-    return Report(
+    result = Report(
         level=Severity.UNKNOWN if views.unknown_nodes else level,
         headline=_headline(views, view),
         pairs=_summary_fields(views, view),
@@ -47,6 +48,7 @@ def report(_args: NoArgs, facts: Facts, _after: Facts) -> Report:
         next=tuple(verbatim(f"/pve-cluster {command}") for command in ("status", "nodes")),
         data=_data(views, view),
     )
+    return lead_with_cause(result) if view.quorate else result
 
 
 def _headline(views: ClusterViews, view: QuorumView) -> Text:

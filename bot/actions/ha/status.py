@@ -13,6 +13,7 @@ from bot.cluster.health.coverage import not_checked
 from bot.cluster.health.evidence import ORDER
 from bot.cluster.health.fencing import check_fence_logs
 from bot.cluster.health.ha_migrations import find_loops
+from bot.cluster.health.headlines import lead_with_cause
 from bot.cluster.parsing.results import no_answer_finding
 from bot.cluster.pve.power_failures import explain_failures
 from bot.core.action import Finding, NoArgs, Report, Severity
@@ -48,13 +49,14 @@ def report(_args: NoArgs, facts: Facts, _after: Facts) -> Report:
     elif any(item.level is Severity.BAD for item in found):
         text = DEGRADED
     headline = text.format(guests=guests, master=facts.state.master or "?", armed=armed)
-    return Report(
+    result = Report(
         _level(found, Severity.GOOD),
         headline,
         findings=found,
         tables=(service_table(facts), node_table(facts)),
         data=report_data(facts),
     )
+    return lead_with_cause(result)
 
 
 def _level(found: Collection[Finding], otherwise: Severity) -> Severity:
@@ -74,9 +76,8 @@ def _report_unused(facts: Facts) -> Report:
     elif facts.lrm_statuses is None:
         found.append(Finding(Severity.UNKNOWN, LRM_UNKNOWN))
     headline = NO_GUESTS if facts.armed or facts.lrm_statuses is None else UNUSED
-    return Report(
-        _level(found, Severity.NOTE), headline, findings=tuple(found), next=(SEE_HELP,), data=report_data(facts)
-    )
+    level = _level(found, Severity.NOTE)
+    return lead_with_cause(Report(level, headline, findings=tuple(found), next=(SEE_HELP,), data=report_data(facts)))
 
 
 def _check_quorum(facts: Facts) -> Iterator[Finding]:

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from bot.cluster.conf.model import CorosyncConf, newest_conf
+from bot.cluster.health.headlines import lead_with_cause
 from bot.cluster.host.addresses import Addresses
 from bot.cluster.links.checks import check_links, no_answer_findings, problem_pairs
 from bot.cluster.links.state import LinkFacts, LinkPair, link_pairs, stopped_nodes
@@ -25,13 +26,12 @@ def report(_args: NoArgs, facts: LinkFacts, _after: LinkFacts) -> Report:
     running = [node for node, stats in facts.stats.by_node.items() if stats.links is not None]
     if conf.transport != "knet" and running and not any(pair.ends for pair in found):
         headline = NOT_KNET.format(nodes=", ".join(running), transport=conf.transport)
-        return Report(
-            worst_severity(finding.level for finding in wrong), headline, findings=wrong, data=_data(found, conf, facts)
-        )
+        level = worst_severity(finding.level for finding in wrong)
+        return lead_with_cause(Report(level, headline, findings=wrong, data=_data(found, conf, facts)))
     level = _level(found, wrong)
     odd = found if len(found) <= MAX_ROWS else problem_pairs(found, facts)
     listed = odd[:MAX_ROWS]
-    return Report(
+    result = Report(
         level=level,
         headline=_headline(found, level, conf),
         pairs=(*_priorities(conf), *_omitted_counts(found, odd)),
@@ -44,6 +44,8 @@ def report(_args: NoArgs, facts: LinkFacts, _after: LinkFacts) -> Report:
         ),
         data=_data(found, conf, facts),
     )
+    names_cause = level is Severity.UNKNOWN or any(pair.connected is False for pair in found)
+    return result if names_cause else lead_with_cause(result)
 
 
 def followup_facts(_args: NoArgs, facts: LinkFacts) -> FollowupReads:

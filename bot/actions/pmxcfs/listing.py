@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 
+from bot.cluster.health.headlines import lead_with_cause
 from bot.cluster.parsing.results import no_answer_finding
 from bot.cluster.pve.pmxcfs_archives import DIRECTORY, Archive, PmxcfsArchives
 from bot.core.action import CodeBlock, Json, PerNode, Report, Severity, Table
@@ -32,7 +33,7 @@ def report(args: Args, facts: Facts, _after: Facts) -> Report:
     if not found:
         return Report(Severity.UNKNOWN, UNREADABLE, findings=unknown)
     count = sum(map(len, found.values()))
-    return Report(
+    result = Report(
         Severity.WARNING if unknown else Severity.GOOD if count else Severity.NOTE,
         (LISTED.format(n=count) if count else NONE.format(nodes=", ".join(found))).format(directory=DIRECTORY),
         findings=unknown,
@@ -41,6 +42,7 @@ def report(args: Args, facts: Facts, _after: Facts) -> Report:
         next=(verbatim("/pve-cluster pmxcfs backup" + (f" --node {args.node}" if args.node else "")),),
         data=archive_data(found),
     )
+    return lead_with_cause(result)
 
 
 def archive_tables(found: Mapping[NodeName, Sequence[Archive]]) -> tuple[Table, ...]:

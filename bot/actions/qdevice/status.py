@@ -5,6 +5,7 @@ from __future__ import annotations
 from dataclasses import dataclass, field
 
 from bot.cluster.conf.model import CorosyncConf, Device
+from bot.cluster.health.headlines import lead_with_cause
 from bot.cluster.pve.members import Members
 from bot.cluster.quorum import qdevice_checks
 from bot.cluster.quorum.qdevice import QdeviceDaemon, QdeviceLog, describe_qdevice_flags, qdevice_log_queries
@@ -41,7 +42,7 @@ def report(_args: NoArgs, facts: Facts, _after: Facts) -> Report:
         return _not_configured(len(views.ids), check_views(views))
     found = (*qdevice_checks.check_qdevice(views, facts.daemon, device, facts.logs), *check_views(views))
     cast = _votes_cast(views)
-    return Report(
+    result = Report(
         level=_level(cast, found),
         headline=UNKNOWN_STATE
         if cast is None
@@ -52,6 +53,7 @@ def report(_args: NoArgs, facts: Facts, _after: Facts) -> Report:
         next=tuple(verbatim(f"/pve-cluster {command}") for command in ("status", "expected")),
         data=_data(facts, views, device),
     )
+    return lead_with_cause(result) if cast else result
 
 
 def _not_configured(nodes: int, found: tuple[Finding, ...]) -> Report:

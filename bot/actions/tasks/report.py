@@ -16,6 +16,7 @@ from bot.actions.tasks.facts import (
     since_s,
 )
 from bot.actions.tasks.failures import Failure, find_failures, unattributed_backups
+from bot.cluster.health.headlines import lead_with_cause
 from bot.cluster.health.locks import find_stale_locks
 from bot.cluster.health.stuck_tasks import find_stuck_tasks
 from bot.cluster.packages.summaries import abbreviate
@@ -45,7 +46,7 @@ def report(args: Args, facts: Facts, _after: Facts) -> Report:
     has_backup = any(failure.task.type == BACKUP and not failure.is_resolved for failure in failures)
     hidden = len(failures) - len(shown) + len(running) - len(rows)
     hidden += 0 if args.all else len(blocked[_MAX_FAILURES:])
-    return Report(
+    result = Report(
         Severity.WARNING if open_count or blocked else Severity.UNKNOWN if gaps else Severity.GOOD,
         _headline(args, vmid, open_count, len(running), is_partial=bool(gaps)),
         pairs=tuple(_pairs(args, facts, len(failures) - open_count)),
@@ -59,6 +60,7 @@ def report(args: Args, facts: Facts, _after: Facts) -> Report:
         next=(*([_more(args, hidden)] if hidden else []), *([CHECK_BACKUPS] if has_backup else [])),
         data=_data(args, facts, vmid, failures, running),
     )
+    return result if open_count else lead_with_cause(result)
 
 
 def _find_blocked(facts: Facts) -> Iterator[Finding]:

@@ -6,6 +6,7 @@ from collections.abc import Iterator
 from dataclasses import asdict, dataclass, replace
 
 from bot.cluster.health.coverage import NO_ANSWERS
+from bot.cluster.health.headlines import lead_with_cause
 from bot.cluster.packages.checks import check_new_configs, check_packages, check_space, without_vendors
 from bot.cluster.packages.facts import PackageFacts
 from bot.cluster.packages.overview import UNKNOWN, describe_node, is_reboot_due, next_boot, next_request, pending_count
@@ -52,7 +53,7 @@ def report(args: Args, _before: Facts, facts: Facts) -> Report:
     level, headline = _verdict(facts, nodes, found)
     is_blocked = bool(unfinished) or _is_too_degraded(facts)
     asks = () if is_blocked else _next_requests(facts, nodes)
-    return Report(
+    result = Report(
         level,
         headline,
         findings=found,
@@ -62,6 +63,7 @@ def report(args: Args, _before: Facts, facts: Facts) -> Report:
         commands=asks,
         data={"nodes": [_data(facts, node) for node in nodes]},
     )
+    return lead_with_cause(result)
 
 
 def _next_requests(facts: Facts, nodes: list[NodeName]) -> tuple[str, ...]:

@@ -11,6 +11,7 @@ from bot.cluster.conf.model import CorosyncConf
 from bot.cluster.health.coverage import not_checked
 from bot.cluster.health.evidence import ORDER, rank_findings
 from bot.cluster.health.facts import Facts
+from bot.cluster.health.headlines import lead_with_cause
 from bot.cluster.host.clock import Clock
 from bot.cluster.packages.summaries import abbreviate
 from bot.cluster.parsing.results import no_answer_finding
@@ -124,17 +125,21 @@ class ListingFacts(FactGroup):
 
 
 def with_problems(report: Report, findings: Iterable[Finding], *, show_all: bool = False) -> Report:
-    """Add the worst findings to `report` and raise its level to theirs. `data["problems"]` gets them all."""
+    """Add the worst findings to `report` and raise its level to theirs. `data["problems"]` gets them all.
+
+    The worst becomes the headline, unless `report` already states a problem.
+    """
     ranked = rank_findings(findings)
     shown = ranked if show_all else ranked[:MAX_FINDINGS]
     more = [MORE_PROBLEMS.format(n=len(ranked) - len(shown))] if len(shown) < len(ranked) else []
-    return replace(
+    result = replace(
         report,
         level=min((report.level, *(finding.level for finding in ranked)), key=ORDER.index),
         findings=shown,
         next=(*more, *report.next),
         data={**report.data, "problems": [_problem_to_json(finding) for finding in ranked]},
     )
+    return lead_with_cause(result) if report.level in {Severity.GOOD, Severity.NOTE} else result
 
 
 def with_table(

@@ -56,7 +56,7 @@ class Incident:
     """Issues that appeared together and share one Slack message.
 
     Attributes:
-        verdict: The cluster's status headline when the incident last changed.
+        verdict: The cluster's quorum when the incident last changed.
         ts: The message's timestamp, or "" before it is posted.
         is_told: Whether the message is up to date.
         impacts: One for each of its nodes that is dead now.
@@ -260,7 +260,7 @@ def _resolve(incident: Incident, over: Collection[str], snapshot: HealthSnapshot
     )
     if [line.over_us for line in lines] == [line.over_us for line in incident.lines]:
         return replace(incident, lines=lines)
-    return replace(incident, lines=lines, verdict=snapshot.verdicts[STATUS].text, is_told=False)
+    return replace(incident, lines=lines, verdict=snapshot.verdicts[STATUS].state, is_told=False)
 
 
 def _resolve_entry(line: IncidentEntry, over: Collection[str], at_us: int) -> IncidentEntry:
@@ -320,7 +320,7 @@ def _add_entries(
     incidents: tuple[Incident, ...], lines: tuple[IncidentEntry, ...], snapshot: HealthSnapshot
 ) -> tuple[Incident, ...]:
     """Open a new incident for unrelated issues, because editing an existing message notifies nobody."""
-    verdict = snapshot.verdicts[STATUS].text
+    verdict = snapshot.verdicts[STATUS].state
     causes = [(line, _related_incident(incidents, line)) for line in lines]
     found = tuple(_extend(one, [line for line, cause in causes if cause is one], verdict) for one in incidents)
     new = tuple(line for line, cause in causes if cause is None)

@@ -10,6 +10,7 @@ from bot.approvals.repository import CorruptRequestError, RequestRepository
 from bot.approvals.request import BUSY, Request, State
 from bot.cluster.health.drained import DRAINED
 from bot.cluster.health.evidence import ORDER
+from bot.cluster.health.headlines import lead_with_cause
 from bot.cluster.parsing.results import worst_severity
 from bot.cluster.pve.run_record import record_path
 from bot.commands.parser import Command
@@ -49,11 +50,12 @@ def status_with_runs(report: Report, runs: Sequence[Request]) -> Report:
     if findings == [*report.findings]:
         return report
     level = worst_severity(finding.level for finding in findings if finding.level is not Severity.NOTE)
-    return replace(
+    marked = replace(
         report,
         level=level if report.level is Severity.WARNING else report.level,
         findings=tuple(sorted(findings, key=lambda finding: finding.level is Severity.NOTE)),
     )
+    return lead_with_cause(marked) if marked.summary else marked
 
 
 def _with_run(finding: Finding, runs: Sequence[Request]) -> Finding:

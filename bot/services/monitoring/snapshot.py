@@ -79,8 +79,16 @@ def followup_reads(facts: Facts) -> FollowupReads:
 
 @dataclass(frozen=True)
 class Verdict:
+    """The severity, headline and summary of a report."""
+
     level: Severity
     text: Text
+    summary: Text | None = field(default=None, kw_only=True)
+
+    @property
+    def state(self) -> Text:
+        """The overall state. For `status`, that is the quorum."""
+        return self.summary or self.text
 
 
 @dataclass(frozen=True)
@@ -210,7 +218,10 @@ class HealthSnapshot:
 def decode_snapshot(text: str) -> HealthSnapshot:
     document = json.loads(text)
     verdicts = {
-        line: Verdict(Severity(one["level"]), Text(**one["text"])) for line, one in document["verdicts"].items()
+        line: Verdict(
+            Severity(one["level"]), Text(**one["text"]), summary=one.get("summary") and Text(**one["summary"])
+        )
+        for line, one in document["verdicts"].items()
     }
     issues = tuple(decode_issue(one) for one in document["troubles"])
     return HealthSnapshot(
@@ -243,7 +254,12 @@ def build_snapshot(facts: Facts, at_us: int, runs: Sequence[Request] = ()) -> He
         CERTS: certs.report(NoArgs(), certs_of, certs_of),
     }
     cluster = facts.views
-    verdicts = {line: Verdict(report.level, freeze_text(report.headline)) for line, report in reports.items()}
+    verdicts = {
+        line: Verdict(
+            report.level, freeze_text(report.headline), summary=report.summary and freeze_text(report.summary)
+        )
+        for line, report in reports.items()
+    }
     findings = {line: report.findings for line, report in reports.items()}
     for check in _BEYOND_STATUS:
         own = {code for alert in check.alerts for code in alert.codes}

@@ -6,6 +6,7 @@ from dataclasses import dataclass, replace
 from hashlib import sha256
 
 from bot.approvals.messages import SHARE_KEY, InboundCommand, OutboundMessage
+from bot.cluster.health.headlines import split_lead
 from bot.commands.parser import SLASH
 from bot.commands.result import Response
 from bot.core.action import Json, Report, Severity
@@ -136,9 +137,14 @@ def _form_button(line: str, language: Language) -> Block:
 def render_report(told: Report, language: Language, cluster: str) -> list[Block]:
     """Render a report. `cluster`, if not empty, is added to the commands of its buttons."""
     blocks = block_kit.headline(told.level, told.headline, language)
+    lead, others = split_lead(told, language)
+    if lead:
+        blocks += block_kit.lead_details(lead, language) + block_kit.suggestion_button(lead.finding, cluster, language)
+    if told.summary:
+        blocks += block_kit.paragraph(told.summary.render(language))
     pairs = block_kit.pairs(told.pairs, language)
     findings: list[Block] = []
-    for found in told.findings:
+    for found in others:
         findings += [*block_kit.finding(found, language), *block_kit.suggestion_button(found, cluster, language)]
     blocks += findings + pairs if told.findings_first else pairs + findings
     for number, one in enumerate(told.tables):

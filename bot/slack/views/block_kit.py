@@ -13,6 +13,7 @@ from itertools import chain
 
 from bot.approvals.labels import with_severity
 from bot.approvals.messages import OutboundMessage
+from bot.cluster.health.headlines import Lead
 from bot.core.action import Cell, CodeBlock, Finding, Json, Severity, Table
 from bot.core.attachments import NavButton
 from bot.core.i18n import Language, Text
@@ -125,6 +126,16 @@ def finding(found: Finding, language: Language) -> list[Block]:
     content = f"{SEVERITY_ICONS[found.level]} {clean(with_severity(found.level, found.text).render(language))}"
     fix = f"\n→ {clean(found.fix.render(language))}" if found.fix else ""
     return [rich(*_spans(piece), text=piece) for piece in _split_text(content + fix)]
+
+
+def lead_details(lead: Lead, language: Language) -> list[Block]:
+    """Render the evidence and the fix of the finding that the headline states."""
+    fix = f"→ {lead.finding.fix.render(language)}" if lead.finding.fix else ""
+    return paragraph("\n".join(filter(None, (lead.details, fix))))
+
+
+def paragraph(words: str) -> list[Block]:
+    return [rich(*_spans(piece), text=piece) for piece in _split_text(clean(words))] if words else []
 
 
 def suggestion_button(found: Finding, cluster: str, language: Language) -> list[Block]:

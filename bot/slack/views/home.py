@@ -7,6 +7,7 @@ from itertools import chain
 
 from bot.approvals.labels import with_severity
 from bot.approvals.messages import InteractionType
+from bot.cluster.health.headlines import states
 from bot.commands.parser import SLASH
 from bot.commands.rollout_status import label_state
 from bot.core.action import Cell, Finding, Json, Severity
@@ -19,7 +20,8 @@ from bot.ledger.labels import EVENT_DESCRIPTIONS
 from bot.ledger.query import Entry
 from bot.services.audit.listing import DisplayContext, summarize_detail
 from bot.services.audit.service import RecentEvents
-from bot.services.monitoring.snapshot import CERTS, LINKS, OFF, STATUS, HealthSnapshot
+from bot.services.monitoring.incidents import rank
+from bot.services.monitoring.snapshot import CERTS, LINKS, OFF, STATUS, HealthIssue, HealthSnapshot, Verdict
 from bot.services.monitoring.snoozes import Snooze, note_for
 from bot.slack.views import block_kit
 from bot.slack.views.block_kit import Block, Object
@@ -64,25 +66,27 @@ def _render_cluster(health: ClusterOverview, calendar: Calendar, language: Langu
     snapshot = health.snapshot
     if snapshot is None:
         return block_kit.finding(Finding(Severity.UNKNOWN, NOT_SEEN.format(cluster=health.cluster)), language)
-    verdict = snapshot.verdicts[STATUS]
+    verdict, issues = _lead(snapshot)
     judged = with_severity(verdict.level, _shorten(verdict.text))
     title = CLUSTER_TITLE.format(mark=block_kit.SEVERITY_ICONS[verdict.level], cluster=health.cluster, verdict=judged)
-    rows: list[tuple[Text, Cell]] = [
-        (
-            label,
-            VERDICT.format(
-                mark=block_kit.SEVERITY_ICONS[summary.level], said=with_severity(summary.level, _shorten(summary.text))
-            ),
-        )
-        for label, line in ((LINKS_LABEL, LINKS), (CERTS_LABEL, CERTS))
-        if (summary := snapshot.verdicts.get(line)) and not (line == LINKS and _repeats_offline_node(snapshot))
-    ]
+    stated = (verdict.text, *(issue.text for issue in issues))
+    rows: list[tuple[Text, Cell]] = [(_CLUSTER_LABEL, _shorten(verdict.summary))] if verdict.summary else []
+    for label, line in ((LINKS_LABEL, LINKS), (CERTS_LABEL, CERTS)):
+        own = snapshot.verdicts.get(line)
+        if (
+            not own
+            or any(states(own.text, text) for text in stated)
+            or (line == LINKS and _repeats_offline_node(snapshot))
+        ):
+            continue
+        judged = with_severity(own.level, _shorten(own.text))
+        rows.append((label, VERDICT.format(mark=block_kit.SEVERITY_ICONS[own.level], said=judged)))
     if health.changed is not None:
         ended = _format_time(health.changed.ended_us or 0, calendar)
         rows.append((CHANGED, CHANGE.format(words=_shorten(health.changed.plan.summary), when=ended)))
     lines = [
         *block_kit.title(title, language),
-        *_render_issues(snapshot, health.snoozes, language),
+        *_render_issues(verdict.text, issues, health.snoozes, language),
         *block_kit.pairs(tuple(rows), language),
     ]
     buttons = [
@@ -90,6 +94,18 @@ def _render_cluster(health: ClusterOverview, calendar: Calendar, language: Langu
         *_wizard_button(health, snapshot, language),
     ]
     return [*block_kit.merge_rich_text([*lines, _render_snapshot_time(snapshot, calendar, language)]), *buttons]
+
+
+def _lead(snapshot: HealthSnapshot) -> tuple[Verdict, list[HealthIssue]]:
+    """Return a cluster's headline, and the issues to show with that of the headline first.
+
+    The watch also finds issues that `status` does not show, such as a failed backup.
+    """
+    verdict = snapshot.verdicts[STATUS]
+    worst = min(snapshot.troubles, key=lambda issue: rank(issue.level), default=None)
+    if worst and verdict.level is not Severity.UNKNOWN and rank(worst.level) < rank(verdict.level):
+        verdict = Verdict(worst.level, worst.text, summary=verdict.state)
+    return verdict, sorted(snapshot.troubles, key=lambda issue: not states(verdict.text, issue.text))[:ISSUES_MAX]
 
 
 def _repeats_offline_node(snapshot: HealthSnapshot) -> bool:
@@ -101,17 +117,24 @@ def _repeats_offline_node(snapshot: HealthSnapshot) -> bool:
 
 def _wizard_button(health: ClusterOverview, snapshot: HealthSnapshot, language: Language) -> list[Block]:
     """Offer the wizard if the hosts are not in a cluster yet."""
-    verdict = snapshot.verdicts[STATUS].text
+    verdict = snapshot.verdicts[STATUS].state
     stands_alone = verdict.code == "status.standalone" if verdict.code else verdict.render("en") == STANDALONE_0_1_0
     return (
         block_kit.command_button(WIZARD, health.cluster, language) if stands_alone and WIZARD in health.commands else []
     )
 
 
-def _render_issues(snapshot: HealthSnapshot, snoozes: tuple[Snooze, ...], language: Language) -> Iterable[Block]:
-    for issue in snapshot.troubles[:ISSUES_MAX]:
-        text = join_texts([_shorten(issue.text), *filter(None, [note_for(issue, snoozes)])], "\n")
-        yield from block_kit.finding(Finding(issue.level, text.with_code("home.health-problem")), language)
+def _render_issues(
+    headline: Text, issues: Iterable[HealthIssue], snoozes: tuple[Snooze, ...], language: Language
+) -> Iterable[Block]:
+    """Of the issue that the headline states, render only who snoozed or acknowledged it."""
+    for issue in issues:
+        note = note_for(issue, snoozes)
+        if states(headline, issue.text):
+            yield from block_kit.paragraph(note.render(language) if note else "")
+        else:
+            text = join_texts([_shorten(issue.text), *filter(None, [note])], "\n")
+            yield from block_kit.finding(Finding(issue.level, text.with_code("home.health-problem")), language)
 
 
 def _command_buttons(health: ClusterOverview) -> tuple[NavButton, ...]:
@@ -185,6 +208,7 @@ NOW = Text("Now")
 RECENT = Text("Recent activity")
 CLUSTER_TITLE = Text("{mark} {cluster} · {verdict}")
 VERDICT = Text("{mark} {said}")
+_CLUSTER_LABEL = Text("Cluster")
 LINKS_LABEL = Text("Links")
 CERTS_LABEL = Text("Certificates")
 CHANGED = Text("Last change")

@@ -10,6 +10,7 @@ from bot.actions.certs.acme.domain import format_domains
 from bot.actions.certs.status import format_date
 from bot.cluster.certs.acme import STANDALONE, AcmeAccounts, AcmePlugins, NodeAcme
 from bot.cluster.certs.facts import CUSTOM, Certificates
+from bot.cluster.health.headlines import lead_with_cause
 from bot.cluster.parsing.results import no_answer_finding
 from bot.core.action import Finding, Json, NoArgs, PerNode, Report, Severity, Table
 from bot.core.i18n import Text, verbatim
@@ -40,9 +41,10 @@ def report(_args: NoArgs, facts: Facts, _after: Facts) -> Report:
     level = Severity.WARNING if findings else Severity.GOOD
     count = sum(bool(found.plugin_of) for found in facts.acme.by_node.values())
     headline = HEADLINE.format(nodes=messages.node_count(count))
-    return Report(
+    result = Report(
         level, headline, pairs, findings, (_table(facts),), next=(verbatim("/pve-cluster help certs"),), data=data
     )
+    return lead_with_cause(result)
 
 
 def _unreachable_findings(facts: Facts) -> Iterator[Finding]:
