@@ -8,6 +8,7 @@ from typing import Self
 
 from bot.cluster.corosync.log import CorosyncLog
 from bot.cluster.corosync.log_messages import COROSYNC_MESSAGES, match_corosync_message
+from bot.cluster.health.headlines import lead_with_cause
 from bot.cluster.links.failover_log import mark_link_tests
 from bot.cluster.parsing.journal import LogLine
 from bot.cluster.parsing.results import no_answer_finding, worst_severity
@@ -43,8 +44,9 @@ class Facts:
 
 def report(args: Args, facts: Facts, _after: Facts) -> Report:
     by_node = mark_link_tests(facts.log.by_node)
-    found = (*check_logs(by_node), *(no_answer_finding(node, reason) for node, reason in facts.log.errors.items()))
-    return Report(
+    logged = tuple(check_logs(by_node))
+    found = (*logged, *(no_answer_finding(node, reason) for node, reason in facts.log.errors.items()))
+    result = Report(
         level=worst_severity((finding.level for finding in found), answered=bool(by_node)),
         headline=_headline(by_node),
         findings=found,
@@ -58,6 +60,7 @@ def report(args: Args, facts: Facts, _after: Facts) -> Report:
             "silent": {node: reason.render("en") for node, reason in facts.log.errors.items()},
         },
     )
+    return lead_with_cause(result) if by_node and all(one.level is not result.level for one in logged) else result
 
 
 def target_nodes(args: Args) -> tuple[NodeName, ...] | None:
