@@ -43,6 +43,8 @@ def test_node_power_loss_posts_one_incident_and_resolves_it(demo: Demo) -> None:
     assert "One more failure would lose quorum" in becomes(demo, 1, "pve03 is offline")
     demo.sim("node", node="pve03", power="on")
     assert "Tolerates 1 more failure" in becomes(demo, 1, "recovered after")
+    assert "pve03 is online" in told(demo)[1]
+    assert "pve03 is offline" not in told(demo)[1]
     assert len(told(demo)) == 2
 
 

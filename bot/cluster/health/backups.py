@@ -138,8 +138,23 @@ CHECK = declare(
     status=InStatus.NONE,
     rollout=InRollout.IGNORE,
     alerts=(
-        Alert(AGE, {NODE: (findings.FAILED, findings.TASK_FAILED, findings.CORRUPT, findings.OVERDUE)}),
-        Alert(COVERAGE, {NODE: (findings.UNCOVERED,)}, unknown=_unknown(COVERAGE)),
+        Alert(
+            AGE,
+            {NODE: (findings.FAILED, findings.TASK_FAILED, findings.CORRUPT, findings.OVERDUE)},
+            resolved=(
+                Text("The reported backup problem no longer affects {n:guest|guests} {guests}"),
+                Text("The reported backup problem no longer affects {node}"),
+            ),
+        ),
+        Alert(
+            COVERAGE,
+            {NODE: (findings.UNCOVERED,)},
+            unknown=_unknown(COVERAGE),
+            resolved=(
+                Text("{n:Guest|Guests} {guests} no longer {n:lacks|lack} a backup job"),
+                Text("The reported guests of {node} no longer lack a backup job"),
+            ),
+        ),
     ),
     without_alert=(
         *("backup.cached-listing", "backup.dumpdir", "backup.jobs-unreadable", "backup.not-listed"),

@@ -7,7 +7,7 @@ from collections.abc import Iterator
 from bot.cluster.health.declaration import EVERYWHERE, Alert, InRollout, InStatus, Topic, declare
 from bot.cluster.health.facts import Facts
 from bot.cluster.pveceph import health
-from bot.core.i18n import verbatim
+from bot.core.i18n import Text, verbatim
 
 CEPH = "ceph"
 _OUTAGES = ("MON_DOWN", "OSD_DOWN", "OSD_HOST_DOWN", "PG_AVAILABILITY", "PG_DEGRADED")
@@ -43,14 +43,26 @@ CHECK = declare(
             is_cluster_wide=True,
             worse="ceph-error",
             severe_for=tuple(f"{CEPH} {check}" for check in _OUTAGES),
+            resolved=Text("Ceph warning {check} has cleared or is muted"),
         ),
-        Alert("ceph-error", {("check",): (health.ERROR,)}, is_cluster_wide=True),
-        Alert("ceph-keys", {("check",): (health.INSECURE_KEYS,)}, is_cluster_wide=True),
+        Alert(
+            "ceph-error",
+            {("check",): (health.ERROR,)},
+            is_cluster_wide=True,
+            resolved=Text("Ceph error {check} has cleared or is muted"),
+        ),
+        Alert(
+            "ceph-keys",
+            {("check",): (health.INSECURE_KEYS,)},
+            is_cluster_wide=True,
+            resolved=Text("Ceph error {check} has cleared or is muted"),
+        ),
         Alert(
             "ceph-unresponsive",
             {(): (health.UNRESPONSIVE, health.CONF_UNREADABLE)},
             is_cluster_wide=True,
             is_severe=True,
+            resolved=Text("Ceph is no longer unresponsive"),
         ),
     ),
     without_alert=("ceph.notice", "ceph.few-monitors"),

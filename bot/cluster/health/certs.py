@@ -128,12 +128,20 @@ CHECK = declare(
             worse="expired",
             only_if=lambda finding: finding.level is Severity.BAD,
             can_wait=True,
+            resolved=(
+                Text("{node}: {file} is no longer about to expire"),
+                Text("The cluster CA ({file}) is no longer about to expire"),
+            ),
         ),
         Alert(
             "expired",
             {_FILE: (checks.EXPIRED,), ("file",): (checks.CA_EXPIRED,)},
             topic="certificates",
             is_cluster_wide=True,
+            resolved=(
+                Text("{node} no longer has an expired {file}"),
+                Text("The cluster CA ({file}) is no longer expired"),
+            ),
         ),
     ),
     without_alert=("cert.*",),

@@ -8,6 +8,7 @@ from dataclasses import KW_ONLY, dataclass, field
 from enum import Enum, auto
 from typing import Any, TypeVar
 
+from bot.cluster.ha.status import Ha
 from bot.cluster.health.coverage import NO_ANSWERS
 from bot.cluster.health.facts import FOLLOWUP, Facts, field_of
 from bot.core.action import NOT_QUERIED, Finding, PerNode
@@ -81,6 +82,28 @@ class Topic:
 
 
 @dataclass(frozen=True)
+class Observed:
+    """The state of a cluster in the poll that ends an alert.
+
+    Attributes:
+        online: Whether each member is online; None if unknown.
+        tolerance: How many more failures keep quorum; None without quorum.
+    """
+
+    online: Mapping[str, bool | None]
+    tolerance: int | None
+    ha: Ha | None
+
+
+@dataclass(frozen=True)
+class Resolution:
+    """What is true when an alert ends. It is not healthy if, say, the node was removed or another fault followed."""
+
+    text: Text
+    is_healthy: bool = True
+
+
+@dataclass(frozen=True)
 class Alert:
     """A kind of problem that the health watch reports. Its key is the kind, then the parts. Keys are stored.
 
@@ -97,6 +120,9 @@ class Alert:
         only_if: Selects the findings that alert. Notes never do.
         is_severe: Whether a warning cannot wait until morning. A Problem never does, unless it `can_wait`.
         severe_for: The keys or finding codes for which a warning is severe.
+        resolved: What holds whenever the findings are absent, even if their subject was removed. Its values are the
+            parts, and `guests` and their number `n`. Of several texts, the first that has all its values is used.
+        outcome: Returns a more exact resolution if it can, given the parts by name and the guests.
     """
 
     kind: str
@@ -112,6 +138,8 @@ class Alert:
     is_severe: bool = False
     severe_for: tuple[str, ...] = ()
     can_wait: bool = False
+    resolved: Text | tuple[Text, ...] = ()
+    outcome: Callable[[Mapping[str, str], Sequence[int], Observed], Resolution | None] = lambda *_: None
 
     @property
     def codes(self) -> tuple[str, ...]:

@@ -105,6 +105,11 @@ CHECK = declare(
     rollout=InRollout.HALT,
     # It is reported once the node is back, when `return` works.
     alerts=(
-        Alert("drained", {NODE: (DRAINED,)}, explained_by=lambda parts: (f"{OFF} {parts[0]}", f"unheard {parts[0]}")),
+        Alert(
+            "drained",
+            {NODE: (DRAINED,)},
+            explained_by=lambda parts: (f"{OFF} {parts[0]}", f"unheard {parts[0]}"),
+            resolved=Text("{node} is no longer drained"),
+        ),
     ),
 )

@@ -32,6 +32,7 @@ from bot.cluster.health.membership import OFF
 from bot.cluster.health.nodes import ENABLE
 from bot.cluster.health.pinned_host_keys import STALE, stale_keys
 from bot.cluster.health.pmxcfs import hosts_fix
+from bot.cluster.health.resolutions import describe_ha_services
 from bot.cluster.host.addresses import Addresses
 from bot.cluster.host.resolver import OwnName
 from bot.cluster.host.services import CRM, WATCHDOG_MUX
@@ -323,23 +324,52 @@ NODES_CHECK = declare(
     rollout_for=dict.fromkeys((node_checks.METRICS_STALE.code, node_checks.METRICS_MISSING.code), InRollout.WAIT),
     is_on_cards=True,
     alerts=(
-        Alert("pmxcfs", {NODE: (node_checks.WRITE_FAILED, node_checks.PMXCFS_ERROR)}, topic="pmxcfs"),
+        Alert(
+            "pmxcfs",
+            {NODE: (node_checks.WRITE_FAILED, node_checks.PMXCFS_ERROR)},
+            topic="pmxcfs",
+            resolved=Text("The recent log of pmxcfs on {node} shows no unresolved error"),
+        ),
         Alert(
             "daemons",
             {("node", "unit"): (node_checks.DAEMON_DOWN,)},
             topic="daemons",
             explained_by=lambda parts: ["ha-master"] if parts[1] == CRM else [],
+            resolved=Text("{unit} on {node} is no longer reported as stopped"),
         ),
         Alert(
             "metrics",
             {NODE: (node_checks.METRICS_STALE, node_checks.METRICS_MISSING)},
             topic="metrics",
             explained_by=_node_faults,
+            resolved=Text("pvestatd on {node} publishes its status"),
         ),
-        Alert("disk", {NODE: (node_checks.DISK_LOW,)}, topic="disk", worse="disk-full"),
-        Alert("disk-full", {NODE: (node_checks.DISK_FULL,)}, topic="disk"),
-        Alert("inodes", {NODE: (node_checks.INODES_LOW,)}, topic="inodes", worse="inodes-full"),
-        Alert("inodes-full", {NODE: (node_checks.INODES_FULL,)}, topic="inodes"),
+        Alert(
+            "disk",
+            {NODE: (node_checks.DISK_LOW,)},
+            topic="disk",
+            worse="disk-full",
+            resolved=Text("The root disk of {node} has enough free space"),
+        ),
+        Alert(
+            "disk-full",
+            {NODE: (node_checks.DISK_FULL,)},
+            topic="disk",
+            resolved=Text("The root disk of {node} is no longer full"),
+        ),
+        Alert(
+            "inodes",
+            {NODE: (node_checks.INODES_LOW,)},
+            topic="inodes",
+            worse="inodes-full",
+            resolved=Text("The root disk of {node} has enough free inodes"),
+        ),
+        Alert(
+            "inodes-full",
+            {NODE: (node_checks.INODES_FULL,)},
+            topic="inodes",
+            resolved=Text("The root disk of {node} has free inodes again"),
+        ),
     ),
 )
 HOST_KEYS_CHECK = declare(
@@ -354,7 +384,9 @@ HOST_KEYS_CHECK = declare(
     status=InStatus.NONE,
     rollout=InRollout.HALT,
     is_on_cards=True,
-    alerts=(Alert("host-keys", {NODE: (STALE,)}),),
+    alerts=(
+        Alert("host-keys", {NODE: (STALE,)}, resolved=Text("The pinned SSH host key of {node} is no longer stale")),
+    ),
 )
 HA_CHECK = declare(
     "ha",
@@ -383,6 +415,7 @@ HA_CHECK = declare(
             {(): (checks.MASTER_STALE, checks.MASTER_MISSING, checks.MASTER_OFFLINE)},
             is_cluster_wide=True,
             is_severe=True,
+            resolved=Text("HA no longer lacks a master"),
         ),
         Alert(
             "ha-fence",
@@ -390,16 +423,39 @@ HA_CHECK = declare(
             outlasts_node=True,
             worse="ha-recovery",
             is_severe=True,
+            resolved=Text("No HA service is waiting for {node} to be fenced"),
+            outcome=describe_ha_services,
         ),
-        Alert("ha-recovery", {NODE: (checks.IN_RECOVERY, checks.RECOVERY_BLOCKED)}, outlasts_node=True, is_severe=True),
-        Alert("ha-error", {("sid",): (checks.IN_ERROR,)}, is_cluster_wide=True, is_severe=True),
+        Alert(
+            "ha-recovery",
+            {NODE: (checks.IN_RECOVERY, checks.RECOVERY_BLOCKED)},
+            outlasts_node=True,
+            is_severe=True,
+            resolved=Text("No HA service from {node} is waiting for a recovery node"),
+            outcome=describe_ha_services,
+        ),
+        Alert(
+            "ha-error",
+            {("sid",): (checks.IN_ERROR,)},
+            is_cluster_wide=True,
+            is_severe=True,
+            resolved=Text("{sid} is no longer in error state"),
+            outcome=describe_ha_services,
+        ),
         Alert(
             "ha-lrm",
             {NODE: (checks.LRM_STALE, checks.STANDBY_STALE)},
             explained_by=lambda parts: (*_node_faults(parts), f"daemons {parts[0]} pve-ha-lrm"),
+            resolved=Text("pve-ha-lrm on {node} is no longer reported as stale"),
         ),
-        Alert("ha-stuck", {(): (STUCK,)}, is_cluster_wide=True, is_severe=True),
-        Alert("ha-commands", {(): (UNPROCESSED,)}, is_cluster_wide=True),
+        Alert(
+            "ha-stuck",
+            {(): (STUCK,)},
+            is_cluster_wide=True,
+            is_severe=True,
+            resolved=Text("No moved guest configuration blocks HA"),
+        ),
+        Alert("ha-commands", {(): (UNPROCESSED,)}, is_cluster_wide=True, resolved=Text("No HA command is overdue")),
     ),
     without_alert=(
         ONE_LINK.code,

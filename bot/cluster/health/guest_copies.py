@@ -160,7 +160,12 @@ CHECK = declare(
     rollout=InRollout.HALT,
     is_on_cards=True,
     alerts=(
-        Alert("twice", {(): (RUNS_TWICE,)}, unknown=_unknown),
-        Alert("misplaced", {(): (MISPLACED,)}, unknown=_unknown),
+        Alert("twice", {(): (RUNS_TWICE,)}, unknown=_unknown, resolved=Text("No guest runs twice")),
+        Alert(
+            "misplaced",
+            {(): (MISPLACED,)},
+            unknown=_unknown,
+            resolved=Text("No guest runs only on a node that lacks its config"),
+        ),
     ),
 )

@@ -51,5 +51,10 @@ CHECK = declare(
     status=InStatus.ALL,
     rollout=InRollout.HALT,
     is_on_cards=True,
-    alerts=(Alert("io-error", {NODE: (IO_ERROR,)}, is_severe=True), Alert("guests", {NODE: (FAILED,)}, is_severe=True)),
+    alerts=(
+        Alert(
+            "io-error", {NODE: (IO_ERROR,)}, is_severe=True, resolved=Text("No VM on {node} is paused by a disk error")
+        ),
+        Alert("guests", {NODE: (FAILED,)}, is_severe=True, resolved=Text("No VM on {node} is in a failed state")),
+    ),
 )

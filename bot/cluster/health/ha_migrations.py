@@ -89,5 +89,11 @@ CHECK = declare(
     reads=(Read(RecentTasks), Read(TaskLogs, _log_reads)),
     status=InStatus.NONE,
     rollout=InRollout.IGNORE,
-    alerts=(Alert("ha-migration", {("vmid",): (_LOOP,)}),),
+    alerts=(
+        Alert(
+            "ha-migration",
+            {("vmid",): (_LOOP,)},
+            resolved=Text("HA no longer retries a failed migration of guest {vmid}"),
+        ),
+    ),
 )

@@ -67,6 +67,8 @@ CHECK = declare(
     rollout=InRollout.WAIT,
     rollout_for={_SUSPENDED.code: InRollout.HALT},
     reads=(Read(DaemonProbe),),
-    alerts=(Alert("hung", {("node", "unit"): (_SILENT, _SUSPENDED)}),),
+    alerts=(
+        Alert("hung", {("node", "unit"): (_SILENT, _SUSPENDED)}, resolved=Text("{unit} on {node} is no longer hung")),
+    ),
     without_alert=(_STARTING.code,),
 )

@@ -205,7 +205,14 @@ CHECK = declare(
     status=InStatus.NONE,
     rollout=InRollout.IGNORE,
     alerts=(
-        Alert("backup-lock", {NODE: (STALE_LOCK,)}, unknown=lambda facts: _locked_nodes(facts, by_backup=True)),
-        Alert("lock", {("vmid",): (_STALE, _OLD)}, topic="locks"),
+        Alert(
+            "backup-lock",
+            {NODE: (STALE_LOCK,)},
+            unknown=lambda facts: _locked_nodes(facts, by_backup=True),
+            resolved=Text("No guest on {node} has a stale backup lock"),
+        ),
+        Alert(
+            "lock", {("vmid",): (_STALE, _OLD)}, topic="locks", resolved=Text("Guest {vmid} no longer has a stale lock")
+        ),
     ),
 )

@@ -15,6 +15,7 @@ from bot.cluster.health.declaration import (
     without_ha_view,
 )
 from bot.cluster.health.facts import Facts
+from bot.cluster.health.resolutions import describe_node, describe_quorum
 from bot.cluster.links import checks as link_checks
 from bot.cluster.quorum import checks as quorum_checks
 from bot.cluster.quorum import qdevice_votes
@@ -84,24 +85,54 @@ CHECK = declare(
             {(): (quorum_checks.BLOCKED, quorum_checks.BLOCKED_ON_REACHABLE)},
             is_cluster_wide=True,
             is_severe=True,
+            resolved=Text("The cluster has quorum"),
+            outcome=describe_quorum,
         ),
-        Alert("split", {(): (quorum_views.SPLIT_BRAIN,)}, is_cluster_wide=True),
-        Alert(MARGIN, {(): (quorum_checks.NO_MARGIN,)}, is_cluster_wide=True, worse=QUORUM, is_severe=True),
-        Alert(OFF, {NODE: _OFF_FINDINGS}, is_severe=True),
+        Alert(
+            "split",
+            {(): (quorum_views.SPLIT_BRAIN,)},
+            is_cluster_wide=True,
+            resolved=Text("At most one partition is quorate"),
+        ),
+        Alert(
+            MARGIN,
+            {(): (quorum_checks.NO_MARGIN,)},
+            is_cluster_wide=True,
+            worse=QUORUM,
+            is_severe=True,
+            resolved=Text("The cluster tolerates another failure"),
+            outcome=describe_quorum,
+        ),
+        Alert(
+            OFF,
+            {NODE: _OFF_FINDINGS},
+            is_severe=True,
+            resolved=Text("{node} is no longer reported as offline"),
+            outcome=describe_node,
+        ),
         Alert(
             "unheard",
             {NODE: (quorum_views.UNREACHABLE, quorum_views.MEMBER_UNREACHABLE)},
             worse=OFF,
             severe_for=(quorum_views.UNREACHABLE.code,),
+            resolved=Text("{node} responds to the bot"),
         ),
         Alert(
             "files",
             {NODE: _PMXCFS_FINDINGS},
             unknown=lambda facts: {*facts.quorum.errors, *facts.members.errors},
             is_severe=True,
+            resolved=Text("No fault of /etc/pve is found on {node}"),
         ),
-        Alert("qdevice", {(): _QDEVICE_FINDINGS}, is_cluster_wide=True),
-        Alert("forced", {(): (quorum_checks.FORCED,)}, unknown=without_ha_view, is_cluster_wide=True, is_severe=True),
+        Alert("qdevice", {(): _QDEVICE_FINDINGS}, is_cluster_wide=True, resolved=Text("No QDevice vote is missing")),
+        Alert(
+            "forced",
+            {(): (quorum_checks.FORCED,)},
+            unknown=without_ha_view,
+            is_cluster_wide=True,
+            is_severe=True,
+            resolved=Text("Quorum is no longer forced"),
+        ),
     ),
     without_alert=WITHOUT_ALERT,
 )

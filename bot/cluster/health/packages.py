@@ -82,7 +82,7 @@ INSTALLATIONS_CHECK = declare(
     Topic("packages", Text("unfinished installations"), lambda facts: (facts.dpkg_status, facts.dpkg), is_minor=True),
     status=InStatus.PROBLEMS,
     rollout=InRollout.HALT,
-    alerts=(Alert("packages", {NODE: (UNFINISHED,)}),),
+    alerts=(Alert("packages", {NODE: (UNFINISHED,)}, resolved=Text("{node} has no unfinished installation")),),
 )
 VERSIONS_CHECK = declare(
     "versions",

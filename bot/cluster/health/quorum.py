@@ -154,6 +154,14 @@ CHECK = declare(
     status=InStatus.PROBLEMS,
     rollout=InRollout.HALT,
     is_on_cards=True,
-    alerts=(Alert("removed", {(): (outsiders.RETURNED,)}, topic="quorum", is_cluster_wide=True),),
+    alerts=(
+        Alert(
+            "removed",
+            {(): (outsiders.RETURNED,)},
+            topic="quorum",
+            is_cluster_wide=True,
+            resolved=Text("No removed node is seen running with the cluster's configuration"),
+        ),
+    ),
     without_alert=(*membership.WITHOUT_ALERT, NO_QUORUM.code, ARMED.code, "qdevice.*"),
 )

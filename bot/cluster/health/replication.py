@@ -186,6 +186,7 @@ CHECK = declare(
             {("source", "target"): (FAILING, OVERDUE)},
             explained_by=lambda parts: (f"{OFF} {parts[1]}", f"daemons {parts[0]} pvescheduler"),
             only_if=_is_lasting,
+            resolved=Text("No replication job from {source} to {target} is failing or overdue"),
         ),
     ),
 )

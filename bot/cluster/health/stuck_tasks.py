@@ -141,7 +141,11 @@ CHECK = declare(
     status=InStatus.NONE,
     rollout=InRollout.IGNORE,
     alerts=(
-        Alert("stuck-task", {("vmid",): (_BACKUP_STUCK, _GUEST_TASK_STUCK)}),
-        Alert("stuck-node-task", {NODE: (_STUCK,)}),
+        Alert(
+            "stuck-task",
+            {("vmid",): (_BACKUP_STUCK, _GUEST_TASK_STUCK)},
+            resolved=Text("No task is stuck on guest {vmid}"),
+        ),
+        Alert("stuck-node-task", {NODE: (_STUCK,)}, resolved=Text("The task on {node} is no longer stuck")),
     ),
 )

@@ -74,5 +74,11 @@ CHECK = declare(
     reads=(Read(TimeSync),),
     status=InStatus.ALL,
     rollout=InRollout.WAIT,
-    alerts=(Alert("time-sync", {NODE: (_NOT_SYNCHRONIZED,)}),),
+    alerts=(
+        Alert(
+            "time-sync",
+            {NODE: (_NOT_SYNCHRONIZED,)},
+            resolved=Text("The clock of {node} is no longer reported as unsynchronized"),
+        ),
+    ),
 )

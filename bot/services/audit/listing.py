@@ -94,6 +94,8 @@ def event_report(entry: Entry, problem: str | None, reader: DisplayContext, prin
 def summarize_detail(entry: Entry, longest: int) -> str:
     """Summarize an event's command, exit code and reasons in at most `longest` characters."""
     detail = entry.detail
+    if isinstance(resolution := detail.get("resolution"), dict):
+        return truncate(str(resolution.get("en", "")), longest)  # `seen` is the problem that has ended
     argv = detail.get("argv")
     ran = f"{detail.get('node')}: {shlex.join(map(str, argv))}" if isinstance(argv, list) else ""
     ended = f"exit {detail['exit']}" if detail.get("exit") is not None else ""

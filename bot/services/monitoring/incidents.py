@@ -8,12 +8,14 @@ from dataclasses import asdict, dataclass, field, replace
 from typing import Any
 
 from bot.approvals.repository import BOT
+from bot.cluster.health.declaration import Resolution
 from bot.core.action import Json, Severity
 from bot.core.events import Event, EventType
-from bot.core.i18n import Text
+from bot.core.i18n import Text, join_texts
 from bot.core.plan import Plan
 from bot.core.units import MINUTE_US
 from bot.services.monitoring.guest_faults import Fault, Faults
+from bot.services.monitoring.resolution import cleared_guests, describe_resolution
 from bot.services.monitoring.run_effects import predicts_no_margin
 from bot.services.monitoring.snapshot import MARGIN, OFF, STATUS, HealthIssue, HealthSnapshot, decode_issue
 
@@ -30,6 +32,8 @@ class IncidentEntry:
         is_worse: Whether it is a worse state of an issue that was open, so that earlier snoozes do not cover it.
         note: Who snoozed or acknowledged it, and until when.
         is_due: Whether its snooze has ended, so that it needs a new message.
+        resolution: What was observed when it was resolved. None if an earlier release resolved it.
+        cleared: The guests that the issue names but no longer affects.
     """
 
     trouble: HealthIssue
@@ -39,6 +43,13 @@ class IncidentEntry:
     note: Text | None = field(default=None, kw_only=True)
     is_snoozed: bool = field(default=False, kw_only=True)
     is_due: bool = field(default=False, kw_only=True)
+    resolution: Resolution | None = field(default=None, kw_only=True)
+    cleared: tuple[int, ...] = field(default=(), kw_only=True)
+
+    @property
+    def outcome(self) -> Resolution:
+        """What is true once it is resolved."""
+        return self.resolution or describe_resolution(self.trouble)
 
 
 @dataclass(frozen=True)
@@ -196,12 +207,22 @@ def transition_events(cluster: str, before: MonitorState, after: MonitorState) -
             if lines:
                 about: list[Json] = [line.trouble.about for line in lines]
                 descriptions = [line.trouble.text.render("en") for line in lines]
+                guests = {vmid for line in lines if line.trouble.subject for vmid in line.trouble.subject.guests}
                 detail: dict[str, Json] = {
                     "about": about,
                     "seen": "; ".join(descriptions),
                     "began_us": incident.began_us,
+                    "seen_text": _in_both_languages([line.trouble.text for line in lines]),
+                    "guests": [*sorted(guests)],
                 }
+                if kind is EventType.INCIDENT_OVER:
+                    detail["resolution"] = _in_both_languages([line.outcome.text for line in lines])
                 yield Event(kind, BOT, cluster, outcome=str(incident.level), detail=detail)
+
+
+def _in_both_languages(texts: list[Text]) -> Json:
+    joined = join_texts(texts, "; ")
+    return {"en": joined.render("en"), "fr": joined.render("fr")}
 
 
 def _complete(incident: Incident, snapshot: HealthSnapshot) -> Incident:
@@ -256,11 +277,19 @@ def _name(issue: HealthIssue, fault: Fault) -> str:
 
 def _resolve(incident: Incident, over: Collection[str], snapshot: HealthSnapshot) -> Incident:
     lines = tuple(
-        _resolve_entry(line, over, snapshot.at_us) if line.over_us is None else line for line in incident.lines
+        _describe(_resolve_entry(line, over, snapshot.at_us), snapshot) if line.over_us is None else line
+        for line in incident.lines
     )
     if [line.over_us for line in lines] == [line.over_us for line in incident.lines]:
-        return replace(incident, lines=lines)
+        is_same = [line.cleared for line in lines] == [line.cleared for line in incident.lines]
+        return replace(incident, lines=lines, is_told=incident.is_told and is_same)
     return replace(incident, lines=lines, verdict=snapshot.verdicts[STATUS].state, is_told=False)
+
+
+def _describe(line: IncidentEntry, snapshot: HealthSnapshot) -> IncidentEntry:
+    if line.over_us is None:
+        return replace(line, cleared=cleared_guests(line.trouble, snapshot))
+    return replace(line, resolution=describe_resolution(line.trouble, snapshot), cleared=())
 
 
 def _resolve_entry(line: IncidentEntry, over: Collection[str], at_us: int) -> IncidentEntry:
@@ -313,7 +342,7 @@ def _with_entry(lines: tuple[IncidentEntry, ...], new: IncidentEntry) -> tuple[I
     if old is None:
         return (*lines, new)
     issue = replace(new.trouble, faults=tuple(dict.fromkeys((*old.trouble.all_faults, *new.trouble.faults))))
-    return tuple(replace(old, trouble=issue) if line is old else line for line in lines)
+    return tuple(replace(old, trouble=issue, cleared=()) if line is old else line for line in lines)
 
 
 def _add_entries(
@@ -347,13 +376,19 @@ def rank(level: Severity) -> int:
     return _RANK.index(level) if level in _RANK else len(_RANK)
 
 
+def _decode_entry(document: dict[str, Any]) -> IncidentEntry:
+    note, resolution = document.get("note"), document.get("resolution")
+    decoded = {
+        "trouble": decode_issue(document["trouble"]),
+        "note": note and Text(**note),
+        "resolution": resolution and Resolution(Text(**resolution["text"]), resolution["is_healthy"]),
+        "cleared": tuple(document.get("cleared", ())),
+    }
+    return IncidentEntry(**{**document, **decoded})
+
+
 def _decode_incident(document: dict[str, Any]) -> Incident:
-    lines = tuple(
-        IncidentEntry(
-            **{**one, "trouble": decode_issue(one["trouble"]), "note": one.get("note") and Text(**one["note"])}
-        )
-        for one in document["lines"]
-    )
+    lines = tuple(map(_decode_entry, document["lines"]))
     ids = {name: tuple(document.get(name, ())) for name in ("mentions", "earlier")}
     impacts = tuple(
         NodeImpact(**{**one, "text": one["text"] and Text(**one["text"])}) for one in document.get("impacts", ())

@@ -23,13 +23,14 @@ from bot.cluster.health import (
 )
 from bot.cluster.health import certs as certs_check
 from bot.cluster.health.coverage import NO_ANSWERS
-from bot.cluster.health.declaration import EVERYWHERE, Alert, InStatus, with_reads
+from bot.cluster.health.declaration import EVERYWHERE, Alert, InStatus, Observed, with_reads
 from bot.cluster.health.evidence import impact_rank, without_evidence
 from bot.cluster.health.facts import quick_followups
 from bot.cluster.health.overview import OverviewFacts
 from bot.cluster.links import state
 from bot.cluster.pveceph import health as ceph_health
 from bot.cluster.quorum.views import ClusterViews
+from bot.cluster.quorum.votes import failure_tolerance
 from bot.core.action import NOT_QUERIED, Finding, FollowupReads, NoArgs, PerNode, Severity, Subject
 from bot.core.i18n import Text, join_texts, literal
 from bot.services.monitoring import open_runs
@@ -159,6 +160,8 @@ class HealthSnapshot:
         unchecked: The checks that could not run, such as `disk pve03`, or `ha` for the whole cluster.
         ceph_restart_effects: The Ceph warnings that a reboot can cause, each with the number of daemons concerned.
         unchecked_guests: The same as `unchecked`, for faults that follow a guest.
+        observed: The state that resolutions describe. Not stored.
+        affected_guests: By key, the guests of all its findings. Not stored.
     """
 
     at_us: int
@@ -168,6 +171,8 @@ class HealthSnapshot:
     unchecked: tuple[str, ...] = ()
     ceph_restart_effects: Mapping[str, int] = field(default_factory=dict)
     unchecked_guests: tuple[str, ...] = field(default=(), kw_only=True)
+    observed: Observed | None = field(default=None, kw_only=True, compare=False)
+    affected_guests: Mapping[str, set[int]] = field(default_factory=dict, kw_only=True, compare=False)
 
     def may_still_have(self, about: str, nodes: Sequence[str] = ()) -> bool:
         """Return whether an issue persists, got worse or could not be checked. Missing data never resolves it.
@@ -212,7 +217,9 @@ class HealthSnapshot:
     @property
     def text(self) -> str:
         """The JSON form that `decode_snapshot` reads."""
-        return json.dumps(asdict(self))
+        document = asdict(replace(self, observed=None, affected_guests={}))
+        del document["observed"], document["affected_guests"]
+        return json.dumps(document)
 
 
 def decode_snapshot(text: str) -> HealthSnapshot:
@@ -273,7 +280,23 @@ def build_snapshot(facts: Facts, at_us: int, runs: Sequence[Request] = ()) -> He
         unchecked,
         dict(_ceph_restart_effects(findings[STATUS])),
         unchecked_guests=tuple(backups.unchecked_guests(facts)),
+        observed=_observe(facts),
+        affected_guests=_affected_guests(findings[STATUS]),
     )
+
+
+def _observe(facts: Facts) -> Observed:
+    views = facts.views
+    tolerance = failure_tolerance(views.best) if views.best and views.best.quorate else None
+    return Observed({node: views.online(node) for node in views.ids}, tolerance, facts.from_member(facts.ha))
+
+
+def _affected_guests(findings: tuple[Finding, ...]) -> dict[str, set[int]]:
+    by_key: dict[str, set[int]] = {}
+    for finding in findings:
+        for key in issue_keys(finding) if finding.subject.guests else ():
+            by_key.setdefault(key, set()).update(finding.subject.guests)
+    return by_key
 
 
 def _ceph_restart_effects(findings: tuple[Finding, ...]) -> Iterator[tuple[str, int]]:

@@ -8,6 +8,7 @@ from dataclasses import dataclass
 from slack_sdk import WebClient
 from slack_sdk.errors import SlackApiError, SlackClientError
 
+from bot.cluster.packages.summaries import abbreviate
 from bot.core.action import Finding, Severity
 from bot.core.attachments import NavButton
 from bot.core.i18n import Language, Text, UserError, join_texts
@@ -70,7 +71,7 @@ def render_incident(cluster: str, incident: Incident, language: Language) -> Obj
     lines, is_open = _ranked(incident), incident.over_us is None
     impacts = [impact.text for impact in incident.impacts if impact.text] if is_open else []
     leading = impacts if lines[0].trouble.kind == OFF else []
-    rest = lines[1:] if is_open and not leading else lines  # the first is the headline
+    rest = lines if leading else lines[1:]  # otherwise the first is the headline
     shown = block_kit.merge_rich_text(
         [
             *(
@@ -157,7 +158,9 @@ def _ranked(incident: Incident) -> list[IncidentEntry]:
     def key(line: IncidentEntry) -> tuple[object, ...]:
         follows = line.trouble.kind in {MARGIN, "ha-fence"} and bool(causes)
         impact = max(line.trouble.impact, min(causes)) if follows else line.trouble.impact
-        return line.over_us is not None, line.is_snoozed, impact, follows
+        if line.over_us is not None:
+            return True, line.outcome.is_healthy, impact, follows
+        return False, line.is_snoozed, impact, follows
 
     return sorted(incident.lines, key=key)
 
@@ -169,7 +172,13 @@ def _render_headline(cluster: str, incident: Incident, worst: IncidentEntry, lan
         head = block_kit.headline(issue.level, ONGOING.format(cluster=cluster, what=issue.text), language)
         return [*head, *block_kit.next_steps((issue.fix,) if issue.fix else (), language), *_note(worst, language)]
     lasted = _minutes(incident.over_us - min(line.since_us for line in incident.lines))
-    return block_kit.headline(Severity.GOOD, RECOVERED.format(cluster=cluster, minutes=lasted), language)
+    when = (RECOVERED if worst.outcome.is_healthy else _ENDED).format(minutes=lasted)
+    text = _OVER.format(cluster=cluster, what=worst.outcome.text, when=when)
+    return block_kit.headline(_resolved_level(worst), text, language)
+
+
+def _resolved_level(line: IncidentEntry) -> Severity:
+    return Severity.GOOD if line.outcome.is_healthy else Severity.NOTE
 
 
 def _render_issues(lines: list[IncidentEntry], language: Language) -> list[Block]:
@@ -183,17 +192,22 @@ def _render_issues(lines: list[IncidentEntry], language: Language) -> list[Block
 
 
 def _note(line: IncidentEntry, language: Language) -> list[Block]:
-    if line.note is None or line.over_us is not None:
+    if line.over_us is not None:
         return []
+    guests = abbreviate([*map(str, line.cleared)])
+    cleared = block_kit.paragraph(_CLEARED.format(guests=guests).render(language)) if line.cleared else []
+    if line.note is None:
+        return cleared
     words = f"{'💤' if line.is_snoozed else '👀'} {block_kit.clean(line.note.render(language))}"
-    return [block_kit.rich(*block_kit.localize_dates(words), text=words)]
+    return [*cleared, block_kit.rich(*block_kit.localize_dates(words), text=words)]
 
 
 def _finding(line: IncidentEntry) -> Finding:
     issue = line.trouble
     if line.over_us is None:
         return Finding(issue.level, issue.text.with_code("watch.ongoing"), issue.fix)
-    return Finding(Severity.GOOD, RESOLVED.format(what=issue.text, minutes=_minutes(line.over_us - line.since_us)))
+    minutes = _minutes(line.over_us - line.since_us)
+    return Finding(_resolved_level(line), RESOLVED.format(what=line.outcome.text, minutes=minutes))
 
 
 def _minutes(us: int) -> int:
@@ -206,9 +220,12 @@ SNOOZE_LABEL = Text("Snooze")
 IMPACT = Text("Impact of {node}")
 RECOVER = Text("Recover {node}")
 ONGOING = Text("{cluster}: {what}")
-RECOVERED = Text("{cluster}: recovered after {minutes} min")
+RECOVERED = Text("recovered after {minutes} min")
 CLUSTER_LABEL = Text("Cluster")
-RESOLVED = Text("Resolved after {minutes} min: {what}", code="watch.resolved")
+RESOLVED = Text("After {minutes} min: {what}", code="watch.resolved")
+_ENDED = Text("alert ended after {minutes} min")
+_OVER = Text("{cluster}: {what} ({when})")
+_CLEARED = Text("No longer affected: {guests}")
 _REPLACES = Text("This message replaces an earlier alert about the same incident.")
 MORE = Text("… and {count} more")
 NOT_POSTED = Text("The health watch cannot post in {channel} ({reason}). Check that the bot is in that channel.")

@@ -12,7 +12,8 @@ from bot.commands.parser import SLASH
 from bot.commands.rollout_status import label_state
 from bot.core.action import Cell, Finding, Json, Severity
 from bot.core.attachments import NavButton
-from bot.core.i18n import Language, Text, join_texts, literal, verbatim
+from bot.core.events import EventType
+from bot.core.i18n import Language, Text, join_texts, literal, per_language, verbatim
 from bot.core.names import truncate
 from bot.core.timeparse import Calendar
 from bot.core.units import SECOND_US
@@ -179,8 +180,20 @@ def _render_events(recent: RecentEvents | None, language: Language) -> list[Bloc
 
 def _event(entry: Entry, reader: DisplayContext) -> Text:
     what = EVENT_DESCRIPTIONS.get(entry.kind, verbatim(entry.kind))
-    where = " · ".join(filter(None, [entry.cluster, reader.name(entry.actor), summarize_detail(entry, EVENT_MAX)]))
+    words = [entry.cluster, reader.name(entry.actor)]
+    where = per_language(lambda language: " · ".join(filter(None, [*words, _event_detail(entry, language)])))
     return EVENT.format(what=what, where=where)
+
+
+def _event_detail(entry: Entry, language: Language) -> str:
+    """Of a resolved incident, show the resolution. Earlier releases recorded none, so show its keys."""
+    is_over = entry.kind == EventType.INCIDENT_OVER
+    texts, keys = entry.detail.get("resolution" if is_over else "seen_text"), entry.detail.get("about")
+    if isinstance(texts, dict):
+        return truncate(str(texts.get(language, "")), EVENT_MAX)
+    if is_over and isinstance(keys, list):
+        return truncate(", ".join(map(str, keys)), EVENT_MAX)
+    return summarize_detail(entry, EVENT_MAX)
 
 
 def _render_snapshot_time(snapshot: HealthSnapshot, calendar: Calendar, language: Language) -> Block:

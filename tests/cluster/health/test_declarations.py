@@ -22,7 +22,7 @@ from bot.core.i18n import verbatim
 from bot.demo.cluster.model.state import ClusterState
 from bot.demo.cluster.simulated import SimulatedCluster
 from bot.services.monitoring import snapshot
-from bot.services.monitoring.incidents import MonitorState, update_incidents
+from bot.services.monitoring.incidents import MonitorState, decode_state, update_incidents
 from tests.support.healthy_cluster import THREE, HealthyNodes
 
 SUBJECT = Subject(("pve02", "pve03"), (4711,), "data", 1)
@@ -101,6 +101,17 @@ def test_finding_alerts_and_only_a_complete_read_resolves_it(check, alert, parts
     assert all(one.may_still_have(*key) for one in blind)
     if "pve02" in issue.subjects or not alert.is_cluster_wide:
         assert snapshot_of("pve02").may_still_have(*key) or alert.outlasts_node
+
+    # The resolution is the check's own, in both languages, also for the entry of a release that stored none.
+    for _ in range(2):
+        state = update_incidents(decode_state(state.text), replace(snapshot_of(), at_us=1))
+    line = next(line for one in decode_state(state.text).incidents for line in one.lines if line.trouble == issue)
+    assert line.resolution
+    for resolution in (line.resolution, replace(line, resolution=None).outcome):
+        english, french = resolution.text.render("en"), resolution.text.render("fr")
+        assert english != french
+        assert issue.text.render("en") not in english
+        assert f"“{issue.about}”" not in english
 
 
 @pytest.mark.parametrize("check", registry.CHECKS, ids=lambda check: check.name)

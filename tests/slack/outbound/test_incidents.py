@@ -47,7 +47,7 @@ def test_long_incident_is_truncated_with_omitted_count(lines: int, over_us: int 
     message = render_incident("pve-prod", incident(lines, over_us=over_us), language)
     assert lint_blocks(message["blocks"], "message") == []
     assert 0 < len(str(message["text"])) <= NOTIFICATION_MAX
-    assert (f" {29 if over_us is None else 30} " in str(message["blocks"])) is (lines == 50)
+    assert (" 29 " in str(message["blocks"])) is (lines == 50)
     assert "<!here>" not in str(message["text"])
 
 

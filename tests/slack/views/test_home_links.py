@@ -1,4 +1,4 @@
-"""The Home tab shows an offline node once."""
+"""The Home tab leads with the cause of a cluster's severity, and shows it once."""
 
 from dataclasses import replace
 from datetime import UTC
@@ -8,16 +8,29 @@ from bot.core.action import Severity
 from bot.core.i18n import verbatim
 from bot.core.timeparse import Calendar
 from bot.demo.cluster import SimulatedCluster
-from bot.services.monitoring.snapshot import LINKS, Facts, HealthIssue, build_snapshot
+from bot.services.monitoring.snapshot import (
+    LINKS,
+    STATUS,
+    Facts,
+    HealthIssue,
+    HealthSnapshot,
+    Verdict,
+    build_snapshot,
+    decode_snapshot,
+)
 from bot.slack.views.home import render_home
 from bot.slack.views.home_data import ClusterOverview, HomeData
 from tests.support.builders import NOON_US
 from tests.support.simulated_nodes import SimulatedNodes
 
 
-def shows_links(snapshot):
+def render(snapshot):
     data = HomeData(healths=(ClusterOverview("pve-prod", frozenset(), snapshot, None),))
-    return "Links" in str(render_home(data, Calendar.at(NOON_US, UTC), "en"))
+    return str(render_home(data, Calendar.at(NOON_US, UTC), "en"))
+
+
+def shows_links(snapshot):
+    return "Links" in render(snapshot)
 
 
 def test_links_are_a_problem_only_with_a_fault_of_their_own():
@@ -26,3 +39,13 @@ def test_links_are_a_problem_only_with_a_fault_of_their_own():
     assert not shows_links(snapshot)
     down = HealthIssue("link 1", Severity.BAD, verbatim("link 1 is down"), by=LINKS)
     assert shows_links(replace(snapshot, troubles=(*snapshot.troubles, down)))
+    text = render(decode_snapshot(snapshot.text))
+    assert "pve-prod · Problem · pve04 is offline" in text
+    assert (text.count("pve04 is offline"), text.count("has quorum: 4 of 5"), text.count("expires in")) == (1, 1, 1)
+
+
+def test_cluster_is_not_ok_with_an_issue_that_status_does_not_show():
+    failed = HealthIssue("backups pve01", Severity.WARNING, verbatim("backup failed"))
+    text = render(HealthSnapshot(NOON_US, {STATUS: Verdict(Severity.GOOD, verbatim("has quorum"))}, (failed,)))
+    assert "pve-prod · Warning · backup failed" in text
+    assert (text.count("backup failed"), text.count("has quorum")) == (1, 1)

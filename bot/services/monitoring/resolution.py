@@ -1,0 +1,76 @@
+"""Describe the end, or the partial end, of an issue from the snapshot that shows it. No I/O."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from dataclasses import replace
+from string import Formatter
+
+from bot.cluster.health import registry
+from bot.cluster.health.declaration import Alert, Resolution
+from bot.cluster.packages.summaries import abbreviate
+from bot.core.i18n import Text, join_texts
+from bot.services.monitoring.snapshot import WORSE, HealthIssue, HealthSnapshot, freeze_text
+
+
+def describe_resolution(issue: HealthIssue, snapshot: HealthSnapshot | None = None) -> Resolution:
+    """Say what is true now that an issue is absent. Without a snapshot, say only what follows from its absence."""
+    alert = registry.ALERTS[issue.kind][1] if issue.kind in registry.ALERTS else Alert(issue.kind, {})
+    parts, guests = _key_parts(alert, issue), issue.subject.guests if issue.subject else ()
+    found = Resolution(_declared_text(alert, issue, parts))
+    if snapshot and snapshot.observed:
+        members = snapshot.observed.online
+        removed = [parts[name] for name in _NODE_PARTS if name in parts and members and parts[name] not in members]
+        if outcome := alert.outcome(parts, guests, snapshot.observed):
+            found = outcome
+        elif removed and not issue.follows_guests:
+            found = Resolution(_NOT_A_MEMBER.format(node=removed[0]), is_healthy=False)
+    if snapshot and (successor := next((one for one in snapshot.troubles if _succeeds(one, issue)), None)):
+        found = Resolution(join_texts((found.text, successor.text), ". "), is_healthy=False)
+    return replace(found, text=freeze_text(found.text))
+
+
+def cleared_guests(issue: HealthIssue, snapshot: HealthSnapshot) -> tuple[int, ...]:
+    """Return the guests that an open issue names but no longer affects."""
+    if not (issue.subject and issue.subject.guests):
+        return ()
+    if issue.follows_guests:
+        left = {int(fault.owner) for fault in issue.all_faults if fault.is_of_guest}
+    elif replace(snapshot, troubles=()).may_still_have(issue.about, issue.subject.nodes):
+        return ()  # not fully checked
+    else:
+        worse = " ".join([WORSE.get(issue.kind, ""), *issue.subjects])
+        left = {vmid for key in (issue.about, worse) for vmid in snapshot.affected_guests.get(key, ())}
+    return tuple(vmid for vmid in issue.subject.guests if vmid not in left) if left else ()
+
+
+def _key_parts(alert: Alert, issue: HealthIssue) -> dict[str, str]:
+    """Name the words of an issue's key. A last part `nodes` takes all the remaining words."""
+    words = issue.subjects
+    for names in alert.findings:
+        if len(names) == len(words) or (names[-1:] == ("nodes",) and len(names) < len(words)):
+            return dict(zip(names, [*words[: len(names) - 1], ", ".join(words[len(names) - 1 :])], strict=False))
+    return {}
+
+
+def _declared_text(alert: Alert, issue: HealthIssue, parts: Mapping[str, str]) -> Text:
+    guests = [*map(str, issue.subject.guests)] if issue.subject else []
+    values: dict[str, object] = {**parts, **({"guests": abbreviate(guests), "n": len(guests)} if guests else {})}
+    for text in (alert.resolved,) if isinstance(alert.resolved, Text) else alert.resolved:
+        if all(name in values for _, name, _, _ in Formatter().parse(text.en) if name):
+            return text.format(**values)
+    return _ENDED.format(key=issue.about)
+
+
+def _succeeds(current: HealthIssue, ended: HealthIssue) -> bool:
+    """Return whether a current issue is another fault of the same disk, pool, service, file, link or backup."""
+    if ended.follows_guests:
+        before, now = ({*one.subject.guests} if one.subject else set() for one in (ended, current))
+        return current.follows_guests and bool(before & now)
+    is_same_part = len(ended.subjects) > 1 or (bool(ended.subjects) and WORSE.get(current.kind) == ended.kind)
+    return is_same_part and current.subjects == ended.subjects
+
+
+_NODE_PARTS = ("node", "a", "b", "source", "target")
+_NOT_A_MEMBER = Text("{node} is not a member of the cluster")
+_ENDED = Text("The alert “{key}” has ended")
