@@ -112,7 +112,7 @@ def test_a_node_that_hangs_does_not_keep_the_others_from_answering(all_on: Demo)
     answer = all_on.sim("slash", user="U0ALICE", channel="C0OPS", text="status", wait_s=25)
     told = answer["messages"][0]["text"]
     assert "pve02 does not respond" in told
-    assert "3" in told.splitlines()[0]
+    assert "has quorum: 3 of 5 votes" in told
 
 
 def test_a_cut_link_shows_in_links(all_on: Demo) -> None:

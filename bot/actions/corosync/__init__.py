@@ -13,22 +13,34 @@ from bot.cluster.changes.conf_update import ConfUpdateFacts
 from bot.cluster.conf.lint import report
 from bot.cluster.corosync import show
 from bot.cluster.health import corosync_log
-from bot.core.action import Action, Change, NoArgs, Subcommand
+from bot.cluster.health.headlines import lead_with_cause
+from bot.core.action import Action, Change, NoArgs, Report, Subcommand
 from bot.core.i18n import Text
+
+
+def _show(args: NoArgs, facts: show.Facts, after: show.Facts) -> Report:
+    return lead_with_cause(show.report(args, facts, after))
+
+
+def _lint(args: NoArgs, facts: report.LintFacts, after: report.LintFacts) -> Report:
+    """Keep a headline that counts the file's own issues, which are in tables and not in the findings."""
+    result = report.report(args, facts, after)
+    return result if result.tables else lead_with_cause(result)
+
 
 SHOW = Subcommand(
     name="show",
     summary=Text("Show corosync.conf, effective timeouts and differing copies"),
     args=NoArgs,
     facts=show.Facts,
-    report=show.report,
+    report=_show,
 )
 LINT = Subcommand(
     name="lint",
     summary=Text("Check corosync.conf for mistakes"),
     args=NoArgs,
     facts=report.LintFacts,
-    report=report.report,
+    report=_lint,
 )
 LOG = Subcommand(
     name="log",

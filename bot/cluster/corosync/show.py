@@ -9,7 +9,6 @@ from bot.cluster.conf.files import ConfCopies, LocalConf, SharedConf, check_copi
 from bot.cluster.conf.model import digest
 from bot.cluster.conf.parser import mask_secret_key
 from bot.cluster.corosync.cmap import LoadedTotem, RunningConfig
-from bot.cluster.health.headlines import lead_with_cause
 from bot.cluster.parsing.results import no_answer_finding
 from bot.core.action import Cell, CodeBlock, Finding, Json, NoArgs, PerNode, Report, Severity, Subject, Table
 from bot.core.i18n import Text, verbatim
@@ -31,7 +30,7 @@ def report(_args: NoArgs, facts: Facts, _after: Facts) -> Report:
     copies = ConfCopies(facts.shared, facts.local)
     found = tuple(_findings(copies, facts))
     level = _level(copies, found)
-    result = Report(
+    return Report(
         level=level,
         headline=_headline(copies, level),
         findings=found,
@@ -40,7 +39,6 @@ def report(_args: NoArgs, facts: Facts, _after: Facts) -> Report:
         next=(verbatim("/pve-cluster corosync lint"), verbatim("/pve-cluster corosync log")) if copies.texts else (),
         data=_data(copies, facts),
     )
-    return lead_with_cause(result) if copies.texts else result
 
 
 def _headline(copies: ConfCopies, level: Severity) -> Text:

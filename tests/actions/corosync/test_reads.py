@@ -219,7 +219,8 @@ def test_a_kind_of_message_counts_once_however_many_nodes_logged_it() -> None:
 def test_unreachable_node_is_not_counted_as_a_log_problem() -> None:
     facts = corosync_log.Facts(PerNode({A: log("x")}, {B: TIMED_OUT}))
     seen = checked(corosync_log.report(Args(), facts, facts))
-    assert (seen.level, "No problems" in seen.headline.render("en")) == (Severity.WARNING, True)
+    assert (seen.level, seen.headline.code) == (Severity.WARNING, "node.no-answer")
+    assert "No problems" in seen.summary.render("en")
 
 
 @pytest.mark.parametrize(("days", "level"), [(6, Severity.BAD), (8, Severity.NOTE)])

@@ -1,6 +1,7 @@
 """A resolved problem says what is true now."""
 
 from dataclasses import replace
+from pathlib import Path
 
 import pytest
 
@@ -89,3 +90,14 @@ def test_partly_resolved_problem_names_the_guests_that_were_seen_to_recover():
     after = poll(state, left, affected_guests=affected)
     assert ("No longer affected: 101\n" in message(after), after.incidents[0].is_told) == (True, False)
     assert "No longer" not in message(poll(state, left, affected_guests=affected, mute=("pve02",)))
+
+
+def test_incident_stored_by_0_3_0_resolves():
+    dump = (Path(__file__).parents[2] / "release/upgrade_fixture/07097cab/sqlite/dump.sql").read_text()
+    row = next(line for line in dump.splitlines() if line.startswith("INSERT INTO \"sight\" VALUES('pve-new'"))
+    state = decode_state(row[row.index('{"judged_us"') : -len("');")].replace("''", "'"))
+    ha = Ha({"vm:130": ("new01", "started")}, running=frozenset({"vm:130"}))
+    dead = state.incidents[0].lines[0].trouble
+    after = poll(state, dead, online={"new01": True, "new03": False}, ha=ha)
+    text = str(render_incident("lab", after.incidents[0], "en")["blocks"])
+    assert ("HA has restarted vm:130 on new01" in text, "have not been recovered" in text) == (True, False)

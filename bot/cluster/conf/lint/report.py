@@ -8,7 +8,6 @@ from dataclasses import dataclass
 from bot.cluster.conf.files import ConfCopies, LocalConf, SharedConf, check_copies, config_version
 from bot.cluster.conf.lint.engine import lint
 from bot.cluster.conf.lint.issue import LintIssue
-from bot.cluster.health.headlines import lead_with_cause
 from bot.cluster.parsing.results import no_answer_finding, worst_severity
 from bot.core.action import Finding, Json, NoArgs, PerNode, Report, Severity, Table
 from bot.core.i18n import Text, verbatim
@@ -25,7 +24,7 @@ def report(_args: NoArgs, facts: LintFacts, _after: LintFacts) -> Report:
     by_digest = {name: _lint_copy(copies, name, text) for name, text in copies.texts.items()}
     found = (*check_copies(copies), *(no_answer_finding(node, reason) for node, reason in facts.shared.errors.items()))
     issues = tuple(issue for each in by_digest.values() for issue in each)
-    result = Report(
+    return Report(
         level=_level(copies, issues, found),
         headline=_headline(copies, issues),
         findings=found,
@@ -43,8 +42,6 @@ def report(_args: NoArgs, facts: LintFacts, _after: LintFacts) -> Report:
             "silent": {node: reason.render("en") for node, reason in facts.shared.errors.items()},
         },
     )
-    is_explained = any(issue.level is result.level for issue in issues)
-    return lead_with_cause(result) if copies.texts and not is_explained else result
 
 
 def issue_table(flaws: Sequence[LintIssue], title: Text | None = None) -> Table:
