@@ -16,6 +16,8 @@ SLASH_COMMAND = "command/"  # the start of a slash command's key
 SET_ASIDE = " (set aside)"  # suffix of an outbox error that lets later messages overtake the failing one
 # Keys of an outbox payload that are stored but not sent.
 SHARE_KEY = "share"  # the copy of a private report that its Share button posts
+DRY_RUN_KEY = "dry_run"  # the details that a dry run's button opens
+CARD_LINK_KEY = "card_link"  # the request whose card the message links to, with its channel and the link's label
 AMENDMENT_KEY = "amendment"  # blocks to append to the thread's last message, instead of posting this one
 POSTED_KEY = "posted"  # the channel and ts that Slack gave a message in a request's thread
 

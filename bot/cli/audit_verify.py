@@ -131,7 +131,7 @@ def _load_anchor(anchor: str) -> list[SignedCheckpoint]:
         return fetch_checkpoints(anchor)
     if not Path(anchor).exists():
         raise UserError(NO_ANCHOR.format(path=anchor))
-    return [*FileAnchor(Path(anchor)).all()]
+    return [*FileAnchor(Path(anchor)).pasted()]
 
 
 def _is_url(anchor: str) -> bool:

@@ -4,7 +4,8 @@ from __future__ import annotations
 
 import binascii
 import json
-from base64 import b64decode
+import re
+from base64 import b64decode, b64encode
 from collections.abc import Iterable, Mapping
 from dataclasses import asdict, dataclass, fields
 from hashlib import sha256
@@ -21,6 +22,7 @@ from bot.core.names import Secret
 
 SIGNATURE_TAG = b"pve-audit-checkpoint/1\0"
 KEY_BYTES = 32
+_COMPACT = re.compile(r"pvecp1/(\S+?)/(\d+)/(\d+)/(\d+)/([0-9a-f]{16})/([A-Za-z0-9+/]{171}=)")
 
 
 @dataclass(frozen=True)
@@ -60,6 +62,13 @@ class SignedCheckpoint:
     def line(self) -> str:
         return canonical(self.document)
 
+    @property
+    def compact(self) -> str:
+        """The same data as one word, without characters that Slack reads as markup."""
+        own = self.checkpoint
+        packed = b64encode(bytes.fromhex(own.root + own.head_hash + self.signature)).decode()
+        return f"pvecp1/{own.deployment}/{own.number}/{own.size}/{own.at_us}/{own.key_id}/{packed}"
+
 
 @dataclass(frozen=True)
 class Receipt:
@@ -84,7 +93,12 @@ class Receipt:
 
 
 def parse_checkpoint(line: str) -> SignedCheckpoint:
-    """Parse `SignedCheckpoint.line`, or raise `ValueError`."""
+    """Parse `SignedCheckpoint.line` or `compact`, or raise `ValueError`."""
+    if found := _COMPACT.fullmatch(line.strip()):
+        deployment, number, size, at_us, key, packed = found.groups()
+        hexed = b64decode(packed).hex()
+        checkpoint = Checkpoint(deployment, int(number), int(size), hexed[:64], hexed[64:128], int(at_us), key)
+        return SignedCheckpoint(checkpoint, hexed[128:])
     document = json.loads(line)
     if not isinstance(document, dict) or document.pop("v", None) != 1:
         raise ValueError("not a version 1 checkpoint")

@@ -5,7 +5,7 @@
 
 FILE is an export (JSON Lines) or a receipt (one JSON object). KEY is a public key obtained independently, 32 bytes in
 hex. Without one, the key in the file is used and you must check it yourself. --anchor names a file of checkpoints kept
-outside the database, one JSON object per line.
+outside the database, one per line: a JSON object, or the word that starts with pvecp1/ in a receipt in Slack.
 
 Each run of a rollout must have been authorized by that rollout. Only an unfiltered export that includes the rollout's
 request can show this. --skip-rollouts leaves that check out.
@@ -19,6 +19,7 @@ import argparse
 import base64
 import binascii
 import json
+import re
 import sys
 from hashlib import sha256, sha512
 from typing import IO, Any, Callable, Dict, Iterable, Iterator, List, Tuple
@@ -49,6 +50,7 @@ ROLLOUT_ENDS = (
 EFFECTS = {"work", "shape", "targets", "guests", "warnings", "skipped", "planner_version"}
 CLOCK_SLACK_US = 60_000_000  # an event is stamped after the decision that it records
 MAX_NAMED = 10
+_COMPACT = re.compile(rb"pvecp1/([!-~]+?)/(\d{1,20})/(\d{1,20})/(\d{1,20})/([0-9a-f]{16})/([A-Za-z0-9+/]{171}=)")
 
 
 class TamperedError(Exception):
@@ -624,11 +626,22 @@ def key_id(key: bytes) -> str:
 def _read_anchors(path: str) -> Iterator[JsonObject]:
     with open(path, "rb") as file:
         for number, line in enumerate(file, start=1):
-            record = _parse_object(line)
+            record = _parse_compact(line) or _parse_object(line)
+            is_partly_written = line.startswith(b"{") and not line.endswith(b"\n")
             if record is not None and _is_checkpoint(record):
                 yield record
-            elif line.endswith(b"\n"):  # ignore a partially written last line
+            elif line.strip() and not is_partly_written:
                 raise InconclusiveError(f"line {number} of {path} is not a checkpoint")
+
+
+def _parse_compact(line: bytes) -> JsonObject | None:
+    found = _COMPACT.fullmatch(line.strip())
+    if found is None:
+        return None
+    deployment, number, size, at_us, key, packed = (part.decode() for part in found.groups())
+    hexed = base64.b64decode(packed).hex()
+    values = (deployment, int(number), int(size), hexed[:64], hexed[64:128], int(at_us), key)
+    return {"v": 1, **{name: values[index] for index, name in enumerate(FIELDS)}, "signature": hexed[128:]}
 
 
 def _reject_duplicate_keys(pairs: Pairs) -> JsonObject:

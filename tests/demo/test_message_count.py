@@ -31,7 +31,7 @@ def test_update_messages_and_shared_report(tmp_path):
 
         line = result.splitlines()[-2]
         anchor = tmp_path / "from-slack.jsonl"
-        anchor.write_text(f"{line}\n")
+        anchor.write_text(line)
         assert demo.shell("audit", "verify", "--anchor", str(anchor)).returncode == 0
 
         [reply] = [one for one in sent if one.get("thread_ts")]

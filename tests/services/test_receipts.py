@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import json
 from dataclasses import replace
+from typing import Any
 
 import pytest
 from sqlalchemy import Engine
@@ -14,7 +15,9 @@ from bot.core.action import Risk
 from bot.core.events import EventType
 from bot.core.plan import hash_plan
 from bot.ledger.checkpoint import Keyring, parse_checkpoint
-from bot.store import SqlLedger, SqlRequestRepository
+from bot.slack.views.checkpoints import render_receipt_modal
+from bot.store import SqlLedger, SqlOutbox, SqlRequestRepository
+from tests.demo.request_cards import blocks_text
 from tests.services.test_checkpointer import SIGNER, Clock, letters, notary
 from tests.store.sample_requests import store_request
 from tests.support.builders import make_plan
@@ -33,6 +36,20 @@ def ended(engine: Engine, clock: Clock, id_: str, risk: Risk = Risk.DESTRUCTIVE,
         requests.change(request.id, lambda _now, _at_us, move=move: RequestUpdate(moved=Transition(move)))  # type: ignore[misc]  # bound in the loop
 
 
+def receipts(engine: Engine, clock: Clock) -> list[tuple[str, str, Any]]:
+    """Take the queued receipts, and return each one's address with the text and the proof behind its button."""
+    outbox, found = SqlOutbox(engine), []
+    while due := outbox.due(100, now_us=clock()):
+        for message in due:
+            outbox.sent(message, now_us=clock())
+            if message.to != "CAUDIT":
+                payload: Any = message.payload
+                modal = render_receipt_modal(payload["blocks"][-1]["elements"][0]["value"], payload, "en")
+                text, proof = blocks_text(modal["blocks"]).splitlines()
+                found.append((message.to, text, json.loads(proof)))
+    return found
+
+
 def test_each_destructive_run_has_one_receipt_in_its_thread(engine: Engine, clock: Clock) -> None:
     own = notary(engine, clock)
     own.post_receipts()
@@ -41,11 +58,8 @@ def test_each_destructive_run_has_one_receipt_in_its_thread(engine: Engine, cloc
     letters(engine, clock)
     for _ in range(3):
         own.post_receipts()
-    found = [(to, text) for to, text in letters(engine, clock) if to != "CAUDIT"]
-    [(to, text)] = found
+    [(to, said, told)] = receipts(engine, clock)
     assert to.startswith("C1#one/")
-    said, _, proof = text.partition("\n")
-    told = json.loads(proof)
     row = SqlLedger(engine, clock).row(told["seq"])
     assert row
     assert (row.kind, row.request_id) == (EventType.RUN_SUCCEEDED, "one")
@@ -69,7 +83,7 @@ def test_a_run_that_did_not_succeed_has_its_receipt_too(
     ended(engine, clock, "one", Risk.DESTRUCTIVE, *by)
     letters(engine, clock)
     own.post_receipts()
-    proofs = [json.loads(text.partition("\n")[2]) for to, text in letters(engine, clock) if to != "CAUDIT"]
+    proofs = [proof for _, _, proof in receipts(engine, clock)]
     rows = [SqlLedger(engine, clock).row(proof["seq"]) for proof in proofs]
     assert [row.kind for row in rows if row] == kinds
 

@@ -40,18 +40,31 @@ class FileAnchor:
 
     def all(self) -> Iterator[SignedCheckpoint]:
         """Yield all checkpoints, ignoring an incomplete last line. Raise `UserError` for any other bad line."""
-        try:
-            lines = self.path.read_bytes().split(b"\n")
-        except FileNotFoundError:
-            return
-        except OSError as error:
-            raise UserError(READ_FAILED.format(path=self.path, why=error.strerror)) from None
-        for number, line in enumerate(lines[:-1], start=1):
+        for number, line in enumerate(self._lines()[:-1], start=1):
             if line:
                 try:
                     yield parse_checkpoint(line.decode())
                 except ValueError:
                     raise UserError(INVALID_LINE.format(path=self.path, number=number)) from None
+
+    def pasted(self) -> Iterator[SignedCheckpoint]:
+        """Like `all`, for a file that a person may have saved: its last line counts even without a newline."""
+        lines = self._lines()
+        for number, line in enumerate(lines, start=1):
+            try:
+                if line.strip():
+                    yield parse_checkpoint(line.decode())
+            except ValueError:
+                if number < len(lines) or not line.startswith(b"{"):  # otherwise the bot is still writing it
+                    raise UserError(_NOT_A_CHECKPOINT.format(path=self.path, number=number)) from None
+
+    def _lines(self) -> list[bytes]:
+        try:
+            return self.path.read_bytes().split(b"\n")
+        except FileNotFoundError:
+            return []
+        except OSError as error:
+            raise UserError(READ_FAILED.format(path=self.path, why=error.strerror)) from None
 
     def append(self, signed: Sequence[SignedCheckpoint]) -> None:
         """Append and sync all checkpoints, or append none and raise `UserError`."""
@@ -109,6 +122,9 @@ MISSING = Text(
     "checkpoints. Mount its disk, or if the file is new, create it as the bot's user: touch {path}"
 )
 READ_FAILED = Text("audit.file: {path} cannot be read ({why}). Give the bot's user read and write access")
+_NOT_A_CHECKPOINT = Text(
+    "line {number} of {path} is not a checkpoint. From Slack, copy only the word that starts with pvecp1/"
+)
 INVALID_LINE = Text(
     "audit.file: line {number} of {path} is not a checkpoint. Find out who wrote it, keep the file unchanged "
     "and configure a new one"

@@ -14,7 +14,15 @@ import structlog
 from slack_sdk.web.async_client import AsyncWebClient
 from slack_sdk.web.async_slack_response import AsyncSlackResponse
 
-from bot.approvals.messages import AMENDMENT_KEY, POSTED_KEY, SET_ASIDE, SHARE_KEY, OutboundMessage
+from bot.approvals.messages import (
+    AMENDMENT_KEY,
+    CARD_LINK_KEY,
+    DRY_RUN_KEY,
+    POSTED_KEY,
+    SET_ASIDE,
+    SHARE_KEY,
+    OutboundMessage,
+)
 from bot.core.action import Json
 from bot.core.errors import BotError
 from bot.core.i18n import Text, UserError
@@ -35,7 +43,7 @@ from bot.slack.api.errors import (
 from bot.slack.api.rate_limit import RateLimits
 from bot.slack.api.shared_channels import SharedChannelGuard
 from bot.slack.outbound.uploads import FileGenerator, FileUploader, no_files
-from bot.slack.views.block_kit import ALARM_KEY
+from bot.slack.views.block_kit import ALARM_KEY, rich
 from bot.slack.views.notification import with_short_text
 
 log = structlog.get_logger()
@@ -48,7 +56,7 @@ ATTEMPTS_MAX = 7 * 24 * 60  # a week, at one a minute
 RESPONSE_ATTEMPTS = 5  # then the Web API is tried too: a proxy may block only hooks.slack.com
 AMENDMENT_ATTEMPTS = 3  # of waiting for the message to amend
 IF_PRIVATE_KEY = "if_private"  # what the user gets instead of a reply that cannot be posted in the channel
-_STORED_KEYS = frozenset({ALARM_KEY, AMENDMENT_KEY, IF_PRIVATE_KEY, POSTED_KEY, SHARE_KEY})
+_STORED_KEYS = frozenset({ALARM_KEY, AMENDMENT_KEY, CARD_LINK_KEY, DRY_RUN_KEY, IF_PRIVATE_KEY, POSTED_KEY, SHARE_KEY})
 SLACK_HOSTS = frozenset({"hooks.slack.com", "hooks.slack-gov.com"})
 
 
@@ -133,7 +141,7 @@ class OutboxSender:
 
     async def _send_and_record(self, message: OutboundMessage, web: aiohttp.ClientSession) -> None:
         try:
-            sent = await self._amend(message) or await self._send_with_fallback(message, web)
+            sent = await self._amend(message) or await self._send_with_fallback(await self._link(message), web)
         except PermanentError as error:
             await self._give_up(message, str(error))
         except RetryableError as error:
@@ -181,6 +189,23 @@ class OutboxSender:
             log.info("cannot amend the result", **message.names, why=str(error))
             return None
         return amended
+
+    async def _link(self, message: OutboundMessage) -> OutboundMessage:
+        """Add the link to a card, if the message asks for one. A report is never held back for lack of its link."""
+        card, blocks = message.payload.get(CARD_LINK_KEY), message.payload.get("blocks")
+        if not isinstance(card, dict) or not isinstance(blocks, list):
+            return message
+        channel, label = str(card["channel"]), str(card["label"])
+        try:
+            if not (ts := await asyncio.to_thread(self.thread, str(card["request"]), channel)):
+                return message
+            with self._limits.calling("chat.getPermalink"):  # needs no scope
+                answer = await self.client.chat_getPermalink(channel=channel, message_ts=ts)
+        except (PermanentError, RetryableError) as error:
+            log.info("cannot link to the card", **message.names, why=str(error))
+            return message
+        link = rich({"type": "link", "url": answer["permalink"], "text": label}, text=label)
+        return replace(message, payload={**message.payload, "blocks": [*blocks, link.block], "unfurl_links": False})
 
     async def _send_with_fallback(self, message: OutboundMessage, web: aiohttp.ClientSession) -> OutboundMessage:
         """If Slack rejects the blocks, send the text alone: in the outbox it holds the whole message."""

@@ -2,11 +2,12 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, replace
 
 from bot.approvals.labels import STATE_LABELS
-from bot.approvals.messages import OutboundMessage
+from bot.approvals.messages import CARD_LINK_KEY, OutboundMessage
 from bot.approvals.outcomes import describe_outcome
 from bot.approvals.request import Progress, Request, State, Verdict
 from bot.approvals.timers import TimerType
@@ -49,17 +50,14 @@ class RequestNotices:
     def rollout_ended(
         self, parent: Request, children: Sequence[Request], places: Sequence[str] = ()
     ) -> tuple[OutboundMessage, ...]:
-        """Post a rollout's final report. Unless it succeeded, the requester and the approvers get the details."""
+        """Send a rollout's final report to its thread and its requester, and unless it succeeded, to its approvers."""
         scope = parent.plan.scope
         if scope is None or parent.is_open or (parent.state in {State.DENIED, State.CANCELLED} and not children):
             return self.ended(parent, places)
         report = build_report(parent, scope, children)
-        here = self.tell(parent, report)
-        if parent.state is State.SUCCEEDED:
-            notice = _summarize(report)
-            return (*here, *self._direct_messages(_others(parent, [parent.requester.user]), notice))
-        approvers = [vote.account.user for vote in parent.votes_for(Verdict.APPROVE)]
-        return (*here, *self._direct_reports(parent, replace(report, pairs=()), [parent.requester.user, *approvers]))
+        votes = () if parent.state is State.SUCCEEDED else parent.votes_for(Verdict.APPROVE)
+        persons = [parent.requester.user, *(vote.account.user for vote in votes)]
+        return (*self.tell(parent, report), *self._direct_reports(parent, report, persons))
 
     def rollout_rechecked(self, parent: Request, problems: Sequence[Text]) -> tuple[OutboundMessage, ...]:
         """Report the check before a scheduled start in the thread, and any problem also to the requester."""
@@ -71,8 +69,16 @@ class RequestNotices:
         return (*self.tell(parent, report), *self._direct_reports(parent, report, [parent.requester.user]))
 
     def _direct_reports(self, request: Request, report: Report, persons: Sequence[str]) -> list[OutboundMessage]:
-        users = _others(request, persons)
-        return [one for user in users for one in self._build_report(request, report, user, self._language_of(user))]
+        """Build each user's copy of a report, which names the cluster and ends with a link to the card."""
+        if request.cluster not in re.findall(r"[\w.-]+", report.headline.render("en")):
+            report = replace(report, headline=_ON_CLUSTER.format(cluster=request.cluster, headline=report.headline))
+        messages: list[OutboundMessage] = []
+        for user in _others(request, persons):
+            language = self._language_of(user)
+            *first, last = self._build_report(request, report, user, language)
+            link = {"request": request.id, "channel": request.channel, "label": _OPEN_CARD.render(language)}
+            messages += [*first, replace(last, payload={**last.payload, CARD_LINK_KEY: {**link}})]
+        return messages
 
     def _build_report(
         self, request: Request, report: Report, to: str, language: Language
@@ -200,6 +206,8 @@ LEVELS: Mapping[State, Severity] = {
 }
 OUTCOME = Text("Request {id}, {words} — {state}{why}{locked}")
 WHY = Text(". {why}")
+_ON_CLUSTER = Text("{cluster} · {headline}")
+_OPEN_CARD = Text("Open the card and its thread")
 CLUSTER_LOCKED = Text(". Cluster {cluster} is locked until the outcome is confirmed on the card")
 REMINDED = Text("Still waiting for approval, expires {moment}: {words} ({id})", code="request.reminder")
 ESCALATED = Text(

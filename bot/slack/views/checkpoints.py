@@ -13,7 +13,7 @@ from bot.core.action import Finding, Json, Severity
 from bot.core.events import canonical
 from bot.core.i18n import Language, Text, UserError
 from bot.core.timeparse import format_timestamp
-from bot.ledger.checkpoint import Receipt, SignedCheckpoint
+from bot.ledger.checkpoint import Receipt, SignedCheckpoint, parse_checkpoint
 from bot.slack.views import block_kit
 from bot.slack.views.block_kit import VALUE_MAX, Block, Object, plain
 from bot.slack.views.modals import CLOSE
@@ -51,25 +51,25 @@ class CheckpointNotices:
         """
         if request.parent_id:
             return ()
-        blocks = _render_receipt(request.id, receipt.document, self.language)
+        compact = self._compact_receipt(request.id, receipt)
+        blocks = compact or _render_receipt(request.id, receipt.document, self.language)
         message = block_kit.build_message(
             f"{request.channel}#{request.id}/{request.requester.user}", blocks, self.now_us()
         )
-        compact = self._compact_receipt(request.id, receipt)
-        return (replace(message, payload={**message.payload, AMENDMENT_KEY: compact}) if compact else message,)
+        amendment: list[Json] = [part.block for part in compact]
+        return (replace(message, payload={**message.payload, AMENDMENT_KEY: amendment}) if compact else message,)
 
-    def _compact_receipt(self, request_id: str, receipt: Receipt) -> list[Json]:
+    def _compact_receipt(self, request_id: str, receipt: Receipt) -> list[Block]:
         """Render the checkpoint in small print, and a button that holds the proof. Return nothing if it cannot."""
         proof = {key: value for key, value in receipt.document.items() if key != "checkpoint"}
         value = f"{request_id} {canonical(proof)}"
         if len(value) > VALUE_MAX:
             return []
-        label = plain(RECEIPT_TITLE.render(self.language))
-        button: Object = {"type": "button", "action_id": RECEIPT_ACTION_ID, "text": label, "value": value}
+        checkpoint = block_kit.context(receipt.signed.compact)
         return [
-            block_kit.context(COMPACT.format(id=request_id).render(self.language)).block,
-            {**block_kit.context(receipt.signed.line).block, "block_id": _checkpoint_block_id(receipt.seq)},
-            {"type": "actions", "elements": [button]},
+            block_kit.context(COMPACT.format(id=request_id).render(self.language)),
+            replace(checkpoint, block={**checkpoint.block, "block_id": _checkpoint_block_id(receipt.seq)}),
+            block_kit.button_row(RECEIPT_ACTION_ID, value, RECEIPT_TITLE.render(self.language)),
         ]
 
     def _to_channel(self, blocks: list[Block]) -> tuple[OutboundMessage, ...]:
@@ -89,7 +89,7 @@ def render_receipt_modal(value: str, message: Mapping[str, Any], language: Langu
     try:
         proof = json.loads(text)
         (block,) = (one for one in message["blocks"] if one.get("block_id") == _checkpoint_block_id(proof["seq"]))
-        document = {**proof, "checkpoint": json.loads(block["elements"][0]["text"])}
+        document = {**proof, "checkpoint": parse_checkpoint(block["elements"][0]["text"]).document}
         blocks: list[Json] = [part.block for part in _render_receipt(request_id, document, language)]
     except (ValueError, LookupError, TypeError):
         raise UserError(NO_RECEIPT) from None

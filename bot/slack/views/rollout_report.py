@@ -43,7 +43,7 @@ def build_report(parent: Request, scope: Scope, children: Sequence[Request]) -> 
     )
     rows: list[tuple[Text, Cell]] = [(verbatim(_node(child)), _describe_node(parent, child)) for child in children]
     if untouched := [work.node for work in scope.nodes[len(children) :]]:
-        rows.append((NOT_STARTED, list_nodes(untouched)))
+        rows.append((NOT_STARTED, ", ".join(untouched)))
     if parent.state is State.SUCCEEDED:
         return Report(Severity.GOOD, headline, tuple(rows), tuple(_newer_packages(children)))
     level = Severity.BAD if parent.state is State.FAILED else Severity.WARNING

@@ -8,13 +8,14 @@ import pytest
 
 from bot.approvals.repository import RequestUpdate
 from bot.approvals.request import Progress, State, StepRun, Transition, Trigger
+from bot.connectors.anchors import FileAnchor
 from bot.core.action import Report, Severity
-from bot.core.i18n import verbatim
+from bot.core.i18n import UserError, verbatim
 from bot.ledger import verify_audit
 from bot.ledger.checkpoint import parse_checkpoint
 from bot.services.checkpointer import CheckpointMessages
 from bot.slack.outbound.notices import RequestNotices
-from bot.slack.views.checkpoints import CheckpointNotices
+from bot.slack.views.checkpoints import CheckpointNotices, render_receipt_modal
 from tests.demo.request_cards import blocks_text
 from tests.services.test_checkpointer import SIGNER, notary
 from tests.slack.harness import OPS
@@ -61,10 +62,26 @@ async def test_run_has_one_result_with_a_verifiable_receipt(slack, tmp_path, end
     assert "the reason" in outcome
     assert "the report" in report
     assert parse_checkpoint(anchor) == checkpointer.checkpoints.since(0)[-1]
-    (tmp_path / "anchor").write_text(anchor)
+    assert "{" not in blocks_text(result["blocks"])
     (tmp_path / "receipt").write_text(blocks_text(view["blocks"][1:]))
     key = SIGNER.public.hex()
-    assert verify_audit.verify(str(tmp_path / "receipt"), [key], [str(tmp_path / "anchor")])[0] == 0
+    signed, path = parse_checkpoint(anchor), tmp_path / "anchor"
+
+    def verify(pasted):
+        path.write_text(pasted)
+        return verify_audit.verify(str(tmp_path / "receipt"), [key], [str(path)])[0]
+
+    for pasted in (anchor, f"\n {anchor} \r\n\r\n", signed.line, f"{signed.line}\n{anchor}"):
+        assert verify(pasted) == verify_audit.INTACT
+        assert {*FileAnchor(path).pasted()} == {signed}
+    assert verify(SIGNER.sign(replace(signed.checkpoint, root="0" * 64)).compact) == verify_audit.BROKEN
+    for pasted in (anchor[:-1], anchor[1:], f"Receipt\n{anchor}"):
+        assert verify(pasted) == verify_audit.UNKNOWN
+        with pytest.raises(UserError, match="line 1 of"):
+            list(FileAnchor(path).pasted())
+    result["blocks"][-2]["elements"][0]["text"] = signed.line  # as releases up to 0.3.0 posted it
+    older = render_receipt_modal(result["blocks"][-1]["elements"][0]["value"], result, "en")
+    assert blocks_text(older["blocks"]) == blocks_text(view["blocks"])
 
 
 async def test_denial_has_one_result(slack):
@@ -74,13 +91,29 @@ async def test_denial_has_one_result(slack):
     assert count(slack) == ONE_EACH
 
 
-async def test_receipt_is_posted_in_full_if_the_result_cannot_be_edited(slack):
+async def test_receipt_is_posted_separately_if_the_result_cannot_be_edited(slack):
     async with slack.open():
         await run(slack, Trigger.FAIL)
         slack.server.web_api.errors["chat.update"] = "message_not_found"
         await slack.settle()
-    _, receipt = thread(slack)
-    assert json.loads(blocks_text(receipt["blocks"][1:]))["type"] == "receipt"
+        _, receipt = thread(slack)
+        await slack.clicks("U0CAROL", "receipt", receipt)
+        view = await slack.view("U0CAROL")
+    assert "{" not in receipt["text"] + blocks_text(receipt["blocks"])
+    assert json.loads(blocks_text(view["blocks"][1:]))["type"] == "receipt"
+
+
+@pytest.mark.parametrize("error", [None, "message_not_found", "internal_error"])
+async def test_direct_report_links_to_the_card_and_arrives_even_without_the_link(slack, error):
+    async with slack.open():
+        await slack.asks("gear long")
+        if error:
+            slack.server.web_api.errors["chat.getPermalink"] = error
+        slack.delivery.outbox.put(slack.notices.rollout_rechecked(slack.request(), [verbatim("too hot")]))
+        await slack.settle()
+    direct = slack.messages("D0ALICE")[-1]
+    assert all(part in blocks_text(direct["blocks"]) for part in ("pve-prod", "too hot"))
+    assert (f"/archives/C0OPS/p{slack.card()['ts'].replace('.', '')}" in json.dumps(direct)) is (error is None)
 
 
 async def test_second_receipt_goes_to_the_second_result(slack):

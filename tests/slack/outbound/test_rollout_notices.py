@@ -5,6 +5,7 @@ from dataclasses import replace
 import pytest
 
 from bot.app.factories.base import all_actions
+from bot.approvals.messages import CARD_LINK_KEY
 from bot.approvals.request import Progress, State
 from bot.cluster.packages.checks import NEW_CONFIGS
 from bot.commands.parser import parse
@@ -55,6 +56,20 @@ def test_report_of_32_nodes_is_one_message():
     parent = ended(State.SUCCEEDED, count=32, guests=GuestImpact(tuple(range(100, 130)), tuple(range(200, 230))))
     messages = replace(NOTICES, language="fr").rollout_ended(parent, [child(parent, n) for n in range(32)])
     assert [message.to for message in messages] == [THREAD, ALICE]
+
+
+@pytest.mark.parametrize(
+    ("state", "done"), [(State.SUCCEEDED, 32), (State.FAILED, 20), (State.ABORTED, 1), (State.EXPIRED, 0)]
+)
+def test_direct_message_has_the_cluster_every_node_and_a_link(state, done):
+    parent = ended(state, count=32)
+    messages = NOTICES.rollout_ended(parent, [child(parent, n) for n in range(done)])
+    [direct] = (message for message in messages if message.to == ALICE)
+    text = text_of(direct)
+    assert parent.cluster in text.splitlines()[0]
+    assert text.splitlines()[1:] == text_of(messages[0]).splitlines()[1:]
+    assert all(work.node in text for work in parent.plan.scope.nodes)
+    assert direct.payload[CARD_LINK_KEY].items() >= {"request": parent.id, "channel": parent.channel}.items()
 
 
 def test_halt_reaches_requester_and_approvers_with_cause_leftovers_and_the_rest():
