@@ -42,6 +42,7 @@ from bot.slack.handlers.buttons import ButtonHandler, register_button_handlers
 from bot.slack.handlers.command_form import CommandFormHandler, register_form_handlers
 from bot.slack.handlers.commands import CommandReceiver, register_command_handlers
 from bot.slack.handlers.conf_editor import ConfEditor, register_editor_handlers
+from bot.slack.handlers.dry_run import DryRunDetails, register_dry_run_handler
 from bot.slack.handlers.recorder import InboxRecorder
 from bot.slack.handlers.wizard.controller import Wizard
 from bot.slack.handlers.wizard.listeners import register_wizard_handlers
@@ -229,6 +230,7 @@ def _register_handlers(app: AsyncApp, services: ApprovalServices, receiver: Comm
             ChartRenderer().png,
         )
     )
+    register_dry_run_handler(app, receiver, DryRunDetails(flow, who, store.SqlOutbox(services.requests.engine).dry_run))
     register_editor_handlers(editor)
     register_form_handlers(filler)
     register_wizard_handlers(wizard)

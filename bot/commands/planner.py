@@ -3,7 +3,8 @@
 from __future__ import annotations
 
 from collections.abc import Mapping
-from dataclasses import replace
+from dataclasses import dataclass, replace
+from functools import partial
 from itertools import chain
 from typing import Any
 
@@ -15,11 +16,26 @@ from bot.commands.rollout_plan import show_scope
 from bot.commands.rollout_window import is_rollout
 from bot.commands.stale_preconditions import describe_changes
 from bot.commands.usage import positionals
-from bot.core.action import Change, Finding, Json, Report, Severity, Step
+from bot.core.action import Cell, Change, Finding, Json, Report, Severity, Step
 from bot.core.i18n import Text
 from bot.core.introspect import argument_tokens
 from bot.core.names import NodeName
 from bot.core.plan import Host, Plan
+
+
+@dataclass(frozen=True)
+class DryRunReport(Report):
+    """The complete report of a dry run, with what Slack needs to summarize it.
+
+    Attributes:
+        subject: The command without its options.
+        plan: The plan, or None if a check blocks the change.
+        needs: The approvals that a request would need.
+    """
+
+    subject: str = ""
+    plan: Plan | None = None
+    needs: Cell = ""
 
 
 def run_checks(command: Command, facts: Any) -> tuple[Finding, ...]:
@@ -105,7 +121,8 @@ def blocked_report(command: Command, found: tuple[Finding, ...]) -> Report:
     given += ["--all"] if is_rollout(command) and command.args.all else []
     what = " ".join([*named, *(word for value in given for word in argument_tokens(value))])
     data: dict[str, Json] = {"refused": [f.text.render("en") for f in found if f.blocks]}
-    return Report(Severity.BAD, BLOCKED.format(action=what), findings=found, data=data)
+    kind = partial(DryRunReport, subject=what) if command.dry_run else Report
+    return kind(Severity.BAD, BLOCKED.format(action=what), findings=found, data=data)
 
 
 def dry_run_report(made: Plan, needs: Text) -> Report:
@@ -113,7 +130,18 @@ def dry_run_report(made: Plan, needs: Text) -> Report:
     steps = tuple(chain(format_packages(made), *format_steps(abridge_packages(made), _step_title)))
     data: dict[str, Json] = {"steps": [{"on": s.on, "argv": list(s.argv)} for s in made.steps]}
     pairs = ((UNDO, made.undo), (NEEDS, needs))
-    report = Report(Severity.NOTE, DRY_RUN.format(words=made.summary), pairs, made.findings, code=steps, data=data)
+    headline = DRY_RUN.format(words=made.summary)
+    report = DryRunReport(
+        Severity.NOTE,
+        headline,
+        pairs,
+        made.findings,
+        code=steps,
+        data=data,
+        subject=made.action,
+        plan=made,
+        needs=needs,
+    )
     return show_scope(report, made, made.scope) if made.scope else report
 
 

@@ -42,6 +42,7 @@ from bot.slack.handlers.buttons import ButtonHandler, register_button_handlers
 from bot.slack.handlers.command_form import CommandFormHandler, register_form_handlers
 from bot.slack.handlers.commands import CommandReceiver, register_command_handlers
 from bot.slack.handlers.conf_editor import ConfEditor, register_editor_handlers
+from bot.slack.handlers.dry_run import DryRunDetails, register_dry_run_handler
 from bot.slack.handlers.modal_window import PLACEHOLDER
 from bot.slack.handlers.recorder import InboxRecorder
 from bot.slack.handlers.wizard.controller import Wizard
@@ -153,6 +154,8 @@ class SlackHarness:
         register_button_handlers(
             ButtonHandler(app, receiver, self.requests, self.directory.who, self.made.approvals, opens)
         )
+        details = DryRunDetails(self.made.handler.workflow, self.directory.who, store.SqlOutbox(self.engine).dry_run)
+        register_dry_run_handler(app, receiver, details)
         register_editor_handlers(editor)
         register_form_handlers(filler)
         register_wizard_handlers(wizard)

@@ -49,6 +49,7 @@ PRESSES = [
     "share",
     "receipt",
     "file/plan",
+    "dry-run/details",
     "planted",
     FORM_ACTION_ID,
     *PAGES,

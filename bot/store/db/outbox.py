@@ -9,7 +9,7 @@ from typing import Any
 
 from sqlalchemy import ColumnElement, Engine, Row, delete, exists, insert, or_, select, update
 
-from bot.approvals.messages import POSTED_KEY, SET_ASIDE, SHARE_KEY, OutboundMessage
+from bot.approvals.messages import DRY_RUN_KEY, POSTED_KEY, SET_ASIDE, SHARE_KEY, OutboundMessage
 from bot.store.db.engine import read_tx, write_tx
 from bot.store.db.tables import outbox
 
@@ -62,11 +62,18 @@ class SqlOutbox:
 
     def shareable(self, id_: str) -> dict[str, Any] | None:
         """Return the copy of a report that was stored with its reply. Sent messages are kept for a day."""
-        marker = json.dumps({SHARE_KEY: {"id": id_}})[1:-2]
+        return self._stored(SHARE_KEY, id_)
+
+    def dry_run(self, id_: str) -> dict[str, Any] | None:
+        """Return the details that were stored with a dry run's reply."""
+        return self._stored(DRY_RUN_KEY, id_)
+
+    def _stored(self, key: str, id_: str) -> dict[str, Any] | None:
+        marker = json.dumps({key: {"id": id_}})[1:-2]
         query = select(outbox.c.payload).where(outbox.c.payload.contains(marker, autoescape=True))
         with read_tx(self.engine) as connection:
             payload = connection.execute(query.order_by(outbox.c.id.desc()).limit(1)).scalar()
-        return dict(json.loads(payload)[SHARE_KEY]) if payload else None
+        return dict(json.loads(payload)[key]) if payload else None
 
     def later(self, letter: OutboundMessage, *, due_us: int, why: str) -> None:
         self._update(letter, due_us=due_us, attempts=letter.attempts + 1, lent_us=None, why=why)

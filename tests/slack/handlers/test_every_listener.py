@@ -20,6 +20,7 @@ UNRECORDED = {
     "on_modal_button",
     "on_receipt_button",
     "on_file_button",
+    "on_dry_run_button",
     "on_input",
     "on_close",
     "on_back",
