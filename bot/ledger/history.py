@@ -6,7 +6,7 @@ from dataclasses import dataclass
 from typing import NamedTuple
 
 from bot.core.i18n import Text
-from bot.ledger.query import AuditQuery
+from bot.ledger.entries import AuditQuery
 
 INCIDENT, BEGAN, RESOLVED = "incident", "began", "resolved"
 INCIDENT_OUTCOMES = (BEGAN, RESOLVED, "warning", "bad")  # the last two select by severity
