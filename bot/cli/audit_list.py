@@ -72,7 +72,8 @@ def build_query(source: base.LedgerSession, records: LedgerReader, which: ListAr
 
 def history_search(source: base.LedgerSession, records: LedgerReader, args: SearchArgs) -> HistorySearch:
     """Resolve the arguments of `history` for the shell user. Raise `UserError` for unknown values."""
-    return resolve_search(args, None, *_filter_context(source, records), records)
+    nodes = {node.name for cluster in source.config.clusters.values() for node in cluster.nodes}
+    return resolve_search(args, None, *_filter_context(source, records), records, nodes=nodes)
 
 
 def _history_hint(source: base.LedgerSession, which: ListArgs) -> Text | None:

@@ -47,7 +47,9 @@ def history(
     filters: Annotated[
         list[Selector] | None,
         typer.Argument(
-            metavar="[NODE|VMID] [NAME:VALUE]…", parser=_as_selector, help="A node or VMID, and filters as for audit."
+            metavar="[NODE|VMID] [NAME:VALUE]…",
+            parser=_as_selector,
+            help="A node or VMID, a period such as today or 7d, and filters as for audit.",
         ),
     ] = None,
     *,
@@ -78,30 +80,28 @@ def history(
                 Event(EventType.AUDIT_EXPORTED, str(shell_account()), outcome="exported", detail=detail)
             )
     if to is None:
-        _print(page, search, as_json=as_json)
+        _print(page, search, is_first=before is None, as_json=as_json)
     else:
-        _write(page, to, as_json=as_json)
+        _write(page, search, to, as_json=as_json)
 
 
-def _print(page: HistoryPage, search: HistorySearch, *, as_json: bool) -> None:
-    report = history_rows.table_report(page, search, DisplayContext(None, {}), now_us=now_us())
+def _print(page: HistoryPage, search: HistorySearch, *, is_first: bool, as_json: bool) -> None:
+    report = history_rows.table_report(page, search, DisplayContext(None, {}), is_first=is_first, now_us=now_us())
     if as_json:
         print_json({"ok": True, **report.data})
     else:
         print_report(replace(report, next=(OLDER.format(position=str(page.older)),) if page.older else ()), language())
 
 
-def _write(page: HistoryPage, to: Path, *, as_json: bool) -> None:
+def _write(page: HistoryPage, search: HistorySearch, to: Path, *, as_json: bool) -> None:
     from bot.store.ledger.export import write_atomically  # deferred for faster startup
 
     write_atomically(to, history_rows.csv_lines(reversed(page.rows)), end="")
     if as_json:
         print_json({"ok": True, "file": str(to), "count": len(page.rows), "pruned_until_us": page.pruned_until_us})
     print_stderr(WRITTEN.format(count=len(page.rows), path=to).render(language()))
-    if page.pruned_until_us is not None:
-        print_stderr(
-            history_rows.PRUNED.format(time=DisplayContext(None, {}).time(page.pruned_until_us)).render(language())
-        )
+    for note in history_rows.search_notes(page, search, DisplayContext(None, {})):
+        print_stderr(note.render(language()))
 
 
 OLDER = Text("For older rows, repeat the command with --before {position}")

@@ -57,6 +57,8 @@ class HistoryRow:
         level: An incident's severity.
         seq: An incident's event number.
         not_before_us: The earliest start of an approved change.
+        resolution: What was observed when an incident ended. Earlier releases did not record it.
+        omits_guests: Whether an incident's event names only the first of its guests.
     """
 
     position: Position
@@ -81,6 +83,8 @@ class HistoryRow:
     seq: int | None = None
     is_rollout: bool = False
     not_before_us: int | None = None
+    resolution: Text | None = None
+    omits_guests: bool = False
 
 
 @dataclass(frozen=True)
@@ -133,15 +137,18 @@ class HistoryPage:
         older: The position to continue from; None at the end.
         is_cut_short: Whether the search reached its limit at `older` before the page was full.
         pruned_until_us: The time of the last pruned event, if the search went back past it.
+        possible_matches: The number of incidents that were left out, but may concern the guest without naming it.
     """
 
     rows: tuple[HistoryRow, ...] = ()
     older: Position | None = None
     is_cut_short: bool = False
     pruned_until_us: int | None = None
+    possible_matches: int = 0
 
 
 def _searchable(row: HistoryRow) -> str:
     names = [one.name for one in (row.requester, *row.approval.approvers) if one]
-    summaries = (row.summary.render("en"), row.summary.render("fr"))
+    texts = [text for text in (row.summary, row.resolution) if text]
+    summaries = [words for text in texts for words in (text.render("en"), text.render("fr"))]
     return " ".join([row.request, row.cluster, row.line, row.reason, row.ticket, *summaries, *names])

@@ -8,7 +8,8 @@ from typing import Any
 
 import pytest
 
-from tests.release.test_upgrade import mid_update, server, site  # noqa: F401 - fixtures
+from bot.services.audit.history_translation import translate_stored
+from tests.release.test_upgrade import mid_update, server, site, with_rollouts  # noqa: F401 - fixtures
 from tests.release.upgrade_fixture.deployment import Deployment
 
 pytestmark = pytest.mark.integration
@@ -30,6 +31,13 @@ def test_changes_outlive_pruning(site: Deployment) -> None:  # noqa: F811
     site.cli("history", "new01", "--to", str(site.folder / "history.csv"))
     with (site.folder / "history.csv").open(newline="") as file:
         assert [(row["action"], row["nodes"]) for row in csv.DictReader(file)] == [("create", "new01")]
+
+
+def test_guest_has_its_recovery_incident_and_drain(with_rollouts: Deployment) -> None:  # noqa: F811
+    found = {word: history(with_rollouts, word)["rows"] for word in ("131", "vm:130", "300", "1300")}
+    actions = {word: [row["action"] for row in rows] for word, rows in found.items()}
+    assert actions == {"131": ["recover"], "vm:130": ["incident"], "300": ["update"], "1300": []}
+    assert translate_stored(found["vm:130"][0]["summary"]).render("fr").count("hors ligne") == 2
 
 
 def test_reboot_made_by_update_is_a_reboot(mid_update: Deployment) -> None:  # noqa: F811

@@ -76,6 +76,8 @@ async def test_older_button_keeps_filters(slack: SlackHarness) -> None:
         assert [number for number in range(12) if f"problem {number}." in older["text"]] == [0, 1]
         assert "Older" not in turns(older)
         assert "problem 11." in (await turned(slack, "Newest"))["text"]
+        assert "There is no node “pve9”" in (await slack.send_command("history pve9")).partition("\n")[0]
+        assert "problem 11." in await slack.send_command("history what:incident pve02 7j")
 
 
 @pytest.mark.parametrize("action", ["audit", "history"])
@@ -102,7 +104,7 @@ async def test_own_scope_shows_only_requests_taken_part_in(
         await changed(slack)
         incident(slack)
         told = await slack.send_command("history", "U0CAROL")
-        assert ("OPS-7" in told, "offline" in told) == (True, False)
+        assert ("OPS-7" in told, "offline" in told, "and no incidents" in told) == (True, False, True)
         assert "Aucune modification ni aucun incident" in await slack.send_command(
             "history", "U0BOB"
         )  # Bob reads French

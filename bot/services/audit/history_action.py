@@ -17,19 +17,29 @@ from bot.services.audit.export_plan import MAX_EVENTS, ExportFacts
 from bot.services.audit.listing import NOT_SHOWN
 
 NAME = "history"
-_GUEST = re.compile(r"(?:(?:vm|ct|guest):)?([0-9]{1,9})", re.IGNORECASE)
+_GUEST = re.compile(r"(?:(?:vm|ct|guest|vmid):)?([0-9]{1,9})", re.IGNORECASE)
+_GUEST_PREFIX = re.compile(r"(?:vm|ct|guest|vmid):(.*)", re.IGNORECASE)
+_TIME_WORD = re.compile(r"(?:[0-9][\w:/.,+-]*|[^\W\d][\w'’.-]*)")  # possibly; the grammar decides later
 _CURSOR = re.compile(r"[0-9]{1,18}-[a-z0-9-]{1,60}")
 
 
 class Selector(str):
-    """A node name, a VMID or an `audit` filter."""
+    """A node name, a VMID, a word of a time, or an `audit` filter."""
 
     SHOWN = "NODE|VMID|FILTER"
 
     def __new__(cls, word: str) -> Self:
         if guest := _GUEST.fullmatch(word):
             return super().__new__(cls, int(guest[1]))
+        if named := _GUEST_PREFIX.fullmatch(word):
+            raise UserError(_NEEDS_VMID.format(word=truncate(named[0])))
+        if _TIME_WORD.fullmatch(word) and not word.isdecimal():
+            return super().__new__(cls, word)
         return super().__new__(cls, Filter(word) if ":" in word else NodeName(word))
+
+    @property
+    def is_filter(self) -> bool:
+        return ":" in self and not self[0].isdecimal()
 
 
 class Cursor(str):
@@ -91,6 +101,7 @@ def _preconditions(_args: SearchArgs, facts: ExportFacts) -> dict[str, Json]:
 
 
 NOTHING = Text("No matching changes or incidents", code="history.no-rows")
+_NEEDS_VMID = Text("“{word}” has no VMID. Write it as in vm:130. To find a VMID, run: /pve-cluster guests")
 NOT_A_CURSOR = Text("“{word}” is not a position in the history. To go back to a time, use until:")
 TOO_MANY = Text(
     "Cannot export more than {most} rows to Slack. Narrow the range with since: and until:",
@@ -100,15 +111,16 @@ EXPORT_SUMMARY = Text("Export {count} {count:row|rows} of the history")
 AT_SHELL = Text("For a full export, run on the bot's server: `pve-cluster-bot history --to FILE{filters}`")
 HELP = Text(
     "One row per change, with its requester, approvers, reason, ticket and outcome. Incidents appear in between.\n\n"
-    "Name a node or a VMID first, and add any filter of `audit`. `who:` finds requesters and approvers. `what:` takes "
-    "an action, `change`, `incident` or `breakglass`; `what:reboot` includes the reboots made by `update`.\n\n"
+    "Name a node, a VMID or a period such as `today` or `7d`, and add any filter of `audit`. `who:` finds requesters "
+    "and approvers. `what:` takes an action, `change`, `incident` or `breakglass`; `what:reboot` includes the reboots "
+    "made by `update`.\n\n"
     "The read permissions and policies of `audit` apply."
 )
 ACTION = Action(
     name=NAME,
     summary=Text("Show who changed what, with incidents"),
     help=HELP,
-    examples=("history", "history pve02", "history what:reboot since:last month", "history export since:30d"),
+    examples=("history", "history pve02 7d", "history what:reboot since:last month", "history export since:30d"),
     subcommands=(
         Subcommand(
             name="list",

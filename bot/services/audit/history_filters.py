@@ -2,19 +2,21 @@
 
 from __future__ import annotations
 
-from collections.abc import Collection, Mapping, Sequence
+from collections.abc import Collection, Iterator, Mapping, Sequence
 from contextlib import suppress
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
+from difflib import get_close_matches
 
 from bot.approvals.request import State
 from bot.core.i18n import Text, UserError
 from bot.core.names import truncate
-from bot.core.timeparse import fold
+from bot.core.timeparse import calendar_words, fold
 from bot.ledger.history import BREAK_GLASS, CHANGE, INCIDENT, INCIDENT_OUTCOMES, RUN, HistoryQuery
 from bot.ledger.query import LedgerReader
 from bot.services.audit.args import Filter, ListArgs
 from bot.services.audit.filters import OUTCOMES, WHAT, Caller, FilterValues, resolve_filters
 from bot.services.audit.history_action import NAME, SearchArgs, Selector
+from bot.services.audit.history_words import sort_words
 from bot.services.audit.service import format_command
 
 _KINDS = {
@@ -23,17 +25,26 @@ _KINDS = {
     "incident": INCIDENT,
     "run": RUN,
 }
+_MAX_TRAILING_WORDS = 6
 _OUTCOMES = (*(state.value for state in State if state is not State.REFUSED), *INCIDENT_OUTCOMES)
 _SAME_OUTCOME = {"good": State.SUCCEEDED.value, "done": State.SUCCEEDED.value, "unknown": State.INDETERMINATE.value}
 
 
 @dataclass(frozen=True)
 class HistorySearch:
-    """A query, and its arguments with absolute times. `bare_node` is a word that was taken for a node's name."""
+    """A query, and its arguments with absolute times.
+
+    Attributes:
+        bare_node: A word that was taken for a node's name.
+        is_unknown_node: Whether the query's node is not configured. A removed node still has a history.
+        near: The name or time that is closest to an unknown node.
+    """
 
     query: HistoryQuery
     arguments: str
     bare_node: str = ""
+    is_unknown_node: bool = False
+    near: str = ""
 
     @property
     def line(self) -> str:
@@ -41,31 +52,52 @@ class HistorySearch:
 
 
 def resolve_search(
-    args: SearchArgs, cluster: str | None, caller: Caller, values: FilterValues, records: LedgerReader
+    args: SearchArgs,
+    cluster: str | None,
+    caller: Caller,
+    values: FilterValues,
+    records: LedgerReader,
+    *,
+    nodes: Collection[str] | None = None,
 ) -> HistorySearch:
-    """Build the search. Raise `UserError` for unknown or contradictory values."""
-    known = _HistoryValues(values, records)
+    """Build the search, given the configured `nodes`. Raise `UserError` for unknown or contradictory values."""
+    known = _HistoryValues(values, records, nodes or ())
     try:
-        return _resolve(args.filters, cluster, caller, known, mine=args.mine)
+        search = _resolve(args.filters, cluster, caller, known, mine=args.mine)
     except UserError:
-        # A value extends to the next filter, so `what:reboot pve02` arrives as one.
-        for at, word in enumerate(args.filters):
-            head, _, last = word.rpartition(" ")
-            if head and not word.startswith("text:"):
-                with suppress(UserError):
-                    split = (*args.filters[:at], Selector(head), Selector(last), *args.filters[at + 1 :])
-                    return _resolve(split, cluster, caller, known, mine=args.mine)
-        raise
+        for words in _shorter_values(args.filters):
+            with suppress(UserError):
+                search = _resolve(words, cluster, caller, known, mine=args.mine)
+                break
+        else:
+            raise
+    node = search.query.audit.node.lower()
+    if not node or nodes is None or node in {name.lower() for name in nodes}:
+        return search
+    # The nodes are not listed by cluster, so a reader from whom one is hidden gets no names.
+    names = [] if caller.reach.but else [*sorted(nodes), *sorted(values.clusters())]
+    near = get_close_matches(node, [*names, *(calendar_words() if search.bare_node else ())], n=1, cutoff=0.7)
+    return replace(search, is_unknown_node=True, near="".join(near))
+
+
+def _shorter_values(words: Sequence[Selector]) -> Iterator[tuple[Selector, ...]]:
+    """Yield the other readings: a value extends to the next filter, so `what:reboot pve02 7d` arrives as one."""
+    for at, word in enumerate(words):
+        parts = [] if word.startswith("text:") else word.split()
+        for end in range(len(parts) - 1, 0, -1)[:_MAX_TRAILING_WORDS]:
+            with suppress(UserError):
+                yield (*words[:at], *map(Selector, (" ".join(parts[:end]), *parts[end:])), *words[at + 1 :])
 
 
 def _resolve(
-    words: Sequence[Selector], cluster: str | None, caller: Caller, values: FilterValues, *, mine: bool
+    words: Sequence[Selector], cluster: str | None, caller: Caller, values: _HistoryValues, *, mine: bool
 ) -> HistorySearch:
-    guests = [word for word in words if word.isdecimal()]
-    names = [word for word in words if ":" not in word and word not in guests]
+    plain = [word for word in words if not word.is_filter]
+    bare = sort_words(plain, {*values.nodes, *values.clusters()} if plain else (), caller.calendar)
+    guests, names = bare.guests, bare.names
     if len(guests) > 1 or len(names) > 1:
         raise UserError(ONE_SUBJECT)
-    filters = [Filter(word) for word in words if ":" in word]
+    filters = [*bare.period, *(Filter(word) for word in words if word.is_filter)]
     is_cluster = bool(names) and names[0] in values.clusters()
     filters = [*(Filter(f"{'cluster' if is_cluster else 'node'}:{name}") for name in names), *filters]
     if [one.name for one in filters].count("what") > 1:
@@ -98,6 +130,7 @@ def _with_state(one: Filter) -> Filter:
 class _HistoryValues:
     audit: FilterValues
     records: LedgerReader
+    nodes: Collection[str]
 
     def people(self) -> Mapping[str, frozenset[str]]:
         found = dict(self.audit.people())

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Collection, Iterable, Iterator, Mapping
 from dataclasses import replace
 
@@ -10,13 +11,15 @@ from bot.approvals.request import State
 from bot.commands.rollout_status import SCHEDULED_ICON, STARTS
 from bot.core.action import Cell, Finding, Json, Report, Severity, Table
 from bot.core.attachments import NavButton
-from bot.core.i18n import Text, join_texts, verbatim
+from bot.core.i18n import Text, join_texts, per_language, verbatim
 from bot.core.names import truncate
 from bot.ledger.formats.csv_export import format_time, text_line
 from bot.ledger.history import BEGAN, INCIDENT, RESOLVED, HistoryPage, HistoryRow, Participant
 from bot.services.audit import listing
+from bot.services.audit.filters import DID_YOU_MEAN
 from bot.services.audit.history_action import NOTHING
 from bot.services.audit.history_filters import HistorySearch
+from bot.services.audit.history_translation import translate_stored
 from bot.services.audit.listing import DisplayContext, zone_name
 
 CSV_COLUMNS = (
@@ -25,6 +28,8 @@ CSV_COLUMNS = (
     "request", "event",
 )  # fmt: skip
 _MAX_CELL_LENGTH = 200
+_MAX_INCIDENT_LENGTH = 500
+_SPACES = re.compile(r"[^\S\xa0]+")  # French punctuation keeps its no-break spaces
 
 
 def with_nodes(page: HistoryPage, nodes: Collection[str]) -> HistoryPage:
@@ -44,40 +49,81 @@ def slack_report(
     buttons += [NavButton(listing.OLDER, f"{search.line} --before {page.older}")] if page.older else []
     buttons += [NavButton(EXPORT, f"history export{search.arguments}")] if page.rows else []
     return replace(
-        _report(page, search, reader),
-        pairs=tuple(_paragraph(row, reader, now_us) for row in page.rows),
+        _report(page, search, reader, is_first=is_first),
+        pairs=tuple(_paragraph(row, reader, now_us) for row in _guest_first(page, search)),
         next=(SEE_REQUEST,) if any(row.request for row in page.rows) else (),
         buttons=tuple(buttons),
     )
 
 
 def table_report(
-    page: HistoryPage, search: HistorySearch, reader: DisplayContext, *, now_us: int | None = None
+    page: HistoryPage,
+    search: HistorySearch,
+    reader: DisplayContext,
+    *,
+    is_first: bool = True,
+    now_us: int | None = None,
 ) -> Report:
     when = listing.WHEN.format(zone=zone_name(reader.zone))
     columns = (when, SUBJECT, listing.WHAT, REQUESTER, APPROVERS, REASON, TICKET, listing.OUTCOME, listing.REQUEST)
-    table = Table(columns, tuple(_cells(row, reader, now_us) for row in page.rows))
-    return replace(_report(page, search, reader), tables=(table,) if page.rows else ())
+    table = Table(columns, tuple(_cells(row, reader, now_us) for row in _guest_first(page, search)))
+    return replace(_report(page, search, reader, is_first=is_first), tables=(table,) if page.rows else ())
 
 
-def _report(page: HistoryPage, search: HistorySearch, reader: DisplayContext) -> Report:
+def _guest_first(page: HistoryPage, search: HistorySearch) -> Iterator[HistoryRow]:
+    """Put the guest that was asked for first, because long lists are shortened."""
+    for row in page.rows:
+        yield replace(row, guests=tuple(sorted(row.guests, key=lambda vmid: str(vmid) != search.query.guest)))
+
+
+def _report(page: HistoryPage, search: HistorySearch, reader: DisplayContext, *, is_first: bool) -> Report:
     data: dict[str, Json] = {
         "rows": [_row_data(row) for row in page.rows],
         "older": str(page.older) if page.older else None,
         "pruned_until_us": page.pruned_until_us,
+        "unknown_node": search.query.audit.node if search.is_unknown_node else None,
+        "possible_matches": page.possible_matches,
     }
-    headline = HEADLINE.format(zone=zone_name(reader.zone)) if page.rows else NOTHING
-    notes = tuple(Finding(Severity.NOTE, text) for text in _notes(page, search, reader))
-    return Report(Severity.NOTE, headline, findings=notes, data=data)
+    if page.rows:
+        headline, notes = HEADLINE.format(zone=zone_name(reader.zone)), [*_limits(page, search, reader)]
+    elif is_first:
+        headline, *notes = search_notes(page, search, reader)
+    else:
+        headline, notes = _NOTHING_YET if page.is_cut_short else _NOTHING_OLDER, [*_limits(page, search, reader)]
+    return Report(Severity.NOTE, headline, findings=tuple(Finding(Severity.NOTE, text) for text in notes), data=data)
 
 
-def _notes(page: HistoryPage, search: HistorySearch, reader: DisplayContext) -> Iterator[Text]:
+def search_notes(page: HistoryPage, search: HistorySearch, reader: DisplayContext) -> Iterator[Text]:
+    """Yield what limited a search. Without rows, begin with the answer."""
+    query = search.query
+    is_unknown = search.is_unknown_node and not page.rows
+    if is_unknown:
+        no_node = _NO_NODE.format(word=query.audit.node)
+        hint = DID_YOU_MEAN.format(near=search.near)
+        yield join_texts((no_node, hint), ". ").with_code(no_node.code) if search.near else no_node
+    if not page.rows:
+        yield _NOTHING_YET if page.is_cut_short else NOTHING
+    yield from _limits(page, search, reader)
+    if is_unknown and search.bare_node and not search.near:
+        yield TAKEN_AS_NODE.format(word=search.bare_node)
+    if query.guest and not page.rows:
+        yield _GUEST_SCOPE.format(vmid=query.guest)
+
+
+def _limits(page: HistoryPage, search: HistorySearch, reader: DisplayContext) -> Iterator[Text]:
+    audit = search.query.audit
+    since, until = (reader.time(at_us)[:16] if at_us else "" for at_us in (audit.since_us, audit.until_us))
+    if since or until:
+        period = _BETWEEN if since and until else _SINCE if since else _UNTIL
+        yield period.format(since=since, until=until, zone=zone_name(reader.zone))
     if page.is_cut_short and page.older:
         yield listing.SEARCH_LIMITED.format(time=reader.time(page.older.at_us))
     if page.pruned_until_us is not None:
         yield PRUNED.format(time=reader.time(page.pruned_until_us))
-    if search.bare_node and not page.rows:
-        yield TAKEN_AS_NODE.format(word=search.bare_node)
+    if page.possible_matches:
+        yield _POSSIBLE.format(n=page.possible_matches, vmid=search.query.guest)
+    if not (audit.reach.is_all or audit.reach.clusters):
+        yield _ONLY_OWN
 
 
 def _paragraph(row: HistoryRow, reader: DisplayContext, now_us: int | None) -> tuple[Text, Cell]:
@@ -106,13 +152,19 @@ def _minute(row: HistoryRow, reader: DisplayContext) -> str:
     return reader.time(row.position.at_us)[:16]
 
 
-def _shorten(words: str) -> str:
+def _shorten(words: str, most: int = _MAX_CELL_LENGTH) -> str:
     """Keep user text on one line, so that it cannot pass for another row."""
-    return truncate(" ".join(words.split()), _MAX_CELL_LENGTH)
+    return truncate(_SPACES.sub(" ", words).strip(), most)
 
 
 def _summary(row: HistoryRow) -> Text:
-    return verbatim(_shorten(row.summary.render("en"))) if row.action == INCIDENT else row.summary
+    if row.action != INCIDENT:
+        return row.summary
+    text = row.resolution or row.summary
+    english = text.render("en")
+    translated = translate_stored(english) if text.render("fr") == english else text
+    short = per_language(lambda language: _shorten(translated.render(language), _MAX_INCIDENT_LENGTH))
+    return _HAD_REPORTED.format(problem=short) if row.outcome == RESOLVED and not row.resolution else short
 
 
 def _subject(row: HistoryRow) -> str:
@@ -129,7 +181,8 @@ def _status(row: HistoryRow, reader: DisplayContext, now_us: int | None) -> tupl
 
 
 def _icon(row: HistoryRow) -> str:
-    return {BEGAN: "🚨", RESOLVED: "🟢"}.get(row.outcome) or STATE_ICONS[State(row.outcome)]
+    # An alert can end while its node is still down, so only a recorded resolution is green.
+    return {BEGAN: "🚨", RESOLVED: "🟢" if row.resolution else "⚪"}.get(row.outcome) or STATE_ICONS[State(row.outcome)]
 
 
 def _outcome(row: HistoryRow) -> Text:
@@ -176,6 +229,7 @@ def _row_data(row: HistoryRow) -> dict[str, Json]:
         "ended_us": row.ended_us,
         "request": row.request or None,
         "event": row.seq,
+        **({"resolution": row.resolution.render("en")} if row.resolution else {}),
         **({"not_before_us": row.not_before_us} if row.is_rollout else {}),
     }
 
@@ -212,7 +266,29 @@ UNAPPROVED = Text("Requested by {requester}")
 BY_BREAK_GLASS = Text("{name} (break-glass)")
 INHERITED = Text("{names} (in request {request})")
 # An event covers only the problems that changed, and others of the same incident may remain.
-_INCIDENT_LABELS = {BEGAN: Text("Problem detected"), RESOLVED: Text("Problem cleared")}
+_INCIDENT_LABELS = {BEGAN: Text("Problem detected"), RESOLVED: Text("Alert ended")}
+_HAD_REPORTED = Text("It had reported: “{problem}”")
+_NO_NODE = Text("There is no node “{word}” in the config", code="history.unknown-node")
+_NOTHING_YET = Text("No matches so far, but older history has not been searched", code="history.no-rows-yet")
+_NOTHING_OLDER = Text("No older changes or incidents match", code="history.no-older-rows")
+_SINCE = Text("Period: since {since} ({zone})", code="history.since")
+_UNTIL = Text("Period: until {until} ({zone})", code="history.until")
+_BETWEEN = Text("Period: {since} to {until} ({zone})", code="history.between")
+_POSSIBLE = Text(
+    "{n} older {n:incident names|incidents name} only some of the guests concerned, which may include {vmid}. "
+    "List incidents: /pve-cluster history what:incident",
+    code="history.possible-matches",
+)
+_ONLY_OWN = Text(
+    "You can only read the changes that you took part in, and no incidents. Access is set by [audit.reading] in the "
+    "config.",
+    code="history.only-own",
+)
+_GUEST_SCOPE = Text(
+    "The history holds the bot's changes and alerts. A node's outage is listed under the node. For what was done "
+    "in Proxmox VE itself, run: /pve-cluster tasks {vmid} --all",
+    code="history.guest-scope",
+)
 NEWEST = Text("Newest")
 EXPORT = Text("Export as CSV")
 SEE_REQUEST = Text("Votes and steps of a change: /pve-cluster audit request ID")

@@ -58,7 +58,8 @@ class HistoryService:
 
     def _search(self, args: SearchArgs, cluster: str | None, who: User) -> HistorySearch:
         values = KnownFilterValues(self.audit.records, self.audit.setting)
-        return resolve_search(args, cluster, self.audit.caller(who, _READING), values, self.audit.records)
+        caller = self.audit.caller(who, _READING)
+        return resolve_search(args, cluster, caller, values, self.audit.records, nodes=self.audit.setting.nodes)
 
     def _list(self, search: HistorySearch, args: PageArgs, who: User) -> Report:
         cluster = search.query.audit.cluster
@@ -68,6 +69,9 @@ class HistoryService:
         report = history_rows.slack_report(
             page, search, reader, is_first=args.before is None, now_us=self.audit.now_us()
         )
+        is_sentence = search.bare_node.isalpha() and sum(not word.is_filter for word in args.filters) > 1
+        if is_sentence and search.is_unknown_node and not page.rows:
+            raise UserError(report.headline)  # `history of last week` is then read as a phrase
         hidden = self.audit.forbidden_clusters(who, _READING)
         return note_hidden_clusters(report, {name: why for name, why in hidden.items() if cluster in {"", name}})
 

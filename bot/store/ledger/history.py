@@ -3,9 +3,9 @@
 from __future__ import annotations
 
 import json
-import re
 from collections import defaultdict
 from collections.abc import Collection, Iterator, Mapping
+from dataclasses import replace
 from heapq import merge
 from typing import Any, NamedTuple
 
@@ -14,6 +14,7 @@ from sqlalchemy import ColumnElement, Connection, Row, false, func, or_, select,
 from bot.approvals.request import Progress, State, Verdict
 from bot.core.events import EventType
 from bot.core.i18n import verbatim
+from bot.core.units import SECOND_US
 from bot.ledger.history import (
     BEGAN,
     INCIDENT,
@@ -27,6 +28,7 @@ from bot.ledger.history import (
 )
 from bot.ledger.query import AuditQuery
 from bot.store.db.tables import IS_CHILD, audit_archive, audit_event, request, request_step, request_vote
+from bot.store.ledger.history_incidents import describe_incident
 from bot.store.ledger.history_plans import PlanOutline, may_match, outline_plan
 
 # The work of a search is counted in bytes of stored plans. Each row costs about as much as this on top.
@@ -35,7 +37,7 @@ PAGE_BUDGET = 12_000_000
 _IDS_AT_ONCE, _FIRST_BATCH, _BATCH = 2_500, 12, 100
 _SENT = (Progress.STARTED, Progress.DONE, Progress.UNKNOWN)
 _INCIDENT_OUTCOMES = {EventType.INCIDENT_BEGAN: BEGAN, EventType.INCIDENT_OVER: RESOLVED}
-_NUMBERED = re.compile(r"(?:vm:|ct:)?([0-9]{3,9})(?:-[0-9]+)?")  # a VMID, HA resource or replication job
+_LONGEST_CHANGE_US = 7 * 86_400 * SECOND_US  # from request to end; each node of a rollout has its own request
 _r, _v, _e = request.c, request_vote.c, audit_event.c
 _SHOWN = (_r.id, _r.state, _r.cluster, _r.requester, _r.name, _r.plan_text, _r.reason, _r.ticket, _r.created_us)
 _RESULT = (_r.ended_us, _r.by_glass, _r.fence, _r.parent_id, _r.not_before_us)
@@ -57,16 +59,23 @@ def search_history(
     if query.wants_incidents:
         sources += [_incidents(connection, query.audit, before, kind) for kind in _INCIDENT_OUTCOMES]
     rows: list[HistoryRow] = []
-    spent, last = 0, None
+    spent, possible, last = 0, 0, None
+    any_guest = replace(query, guest="")
+
+    def page(older: Position | None, *, is_cut_short: bool = False) -> HistoryPage:
+        return HistoryPage(tuple(rows), older, is_cut_short, _pruned_until(connection, query, older), possible)
+
     for one in merge(*sources, key=lambda one: one.position, reverse=True):
         if pages is not None and last is not None and spent > pages * PAGE_BUDGET:
-            return HistoryPage(tuple(rows), last, len(rows) < limit, _pruned_until(connection, query, last))
+            return page(last, is_cut_short=len(rows) < limit)
         if one.row is not None and query.matches(one.row):
             if len(rows) == limit:
-                return HistoryPage(tuple(rows), last, pruned_until_us=_pruned_until(connection, query, last))
+                return page(last)
             rows.append(one.row)
+        elif one.row is not None and one.row.omits_guests and one.row.outcome == BEGAN:
+            possible += any_guest.matches(one.row)
         spent, last = spent + one.cost, one.position
-    return HistoryPage(tuple(rows), pruned_until_us=_pruned_until(connection, query, None))
+    return page(None)
 
 
 def load_participants(connection: Connection) -> list[Participant]:
@@ -116,7 +125,9 @@ def _request_filters(query: AuditQuery) -> Iterator[ColumnElement[bool]]:
     if query.request:
         yield or_(_r.id == query.request, IS_CHILD & (_r.parent_id == query.request))
     if query.since_us is not None:
-        yield _r.created_us >= query.since_us
+        ran_since = (_r.state == State.RUNNING.value) | ((_r.fence > 0) & (_r.ended_us >= query.since_us))
+        yield _r.created_us >= query.since_us - _LONGEST_CHANGE_US
+        yield (_r.created_us >= query.since_us) | ran_since
     if query.until_us is not None:
         yield _r.created_us < query.until_us
     if query.actors:
@@ -236,20 +247,6 @@ def _incidents(
 
 
 def _incident_row(event: Row[*tuple[Any, ...]], position: Position, outcome: str) -> HistoryRow:
-    try:
-        detail = json.loads(event.body)["detail"]
-        seen, subjects = str(detail["seen"]), [word for about in detail["about"] for word in about.split()[1:]]
-    except (ValueError, TypeError, LookupError, AttributeError, RecursionError):
-        seen, subjects = "?", []
-    guests = tuple(dict.fromkeys(int(found[1]) for word in subjects if (found := _NUMBERED.fullmatch(word))))
-    return HistoryRow(
-        position,
-        event.cluster or "",
-        INCIDENT,
-        verbatim(seen),
-        outcome,
-        guests=guests,
-        involves=frozenset([*map(str.lower, subjects), *map(str, guests)]),
-        level=event.outcome or "" if outcome == BEGAN else "",
-        seq=event.seq,
-    )
+    level = event.outcome or "" if outcome == BEGAN else ""
+    row = HistoryRow(position, event.cluster or "", INCIDENT, verbatim("?"), outcome, level=level, seq=event.seq)
+    return describe_incident(row, event.body)

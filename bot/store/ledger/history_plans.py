@@ -20,7 +20,15 @@ _FREE_TEXT_OPTIONS = frozenset({"--reason", "--ticket"})
 _FLAGS = frozenset({"--ceph", "--cleanup", "--delete-replication", "--drain", "--force", "--no-reboot", "--reboot"})
 _WORD = re.compile(r"""(?:"[^"]*"|(?<!\w)'[^']*'|“[^”]*”|\S)+""")
 _HA_RESOURCE = re.compile(r"(?:vm:|ct:)?([0-9]{3,9})")
-_GUEST_IN_COMMAND = re.compile(r"(?:qm \w+ |pct \w+ |vm:|ct:|/qemu/|/qemu-server/|/lxc/)([0-9]{3,9})\b")
+_GUEST_IN_COMMAND = re.compile(
+    r"(?:\b(?:qm|pct)[ :](?:[a-z]+ )?|\b(?:vm|ct):|/qemu/|/qemu-server/|/lxc/)([0-9]{3,9})\b"
+)
+# The preconditions that hold VMIDs, HA resources, replication jobs or config files, as values or as keys.
+_GUEST_KEYS = (
+    *("guests", "guests_running", "guests_to_return", "guests_to_start", "moves_along"),
+    *("back", "service", "services", "folder", "jobs_to_stop", "replication"),
+)
+_STORED_GUEST = re.compile(r"(?:vm:|ct:|.*\b(?:qemu-server|lxc)/)?([0-9]{3,9})(?:-[0-9]+|\.conf)?")
 
 
 @dataclass(frozen=True)
@@ -59,8 +67,7 @@ def _outline(plan: Mapping[str, Any]) -> PlanOutline:
     arguments = list(_arguments(plan))
     guests = _guests(plan, arguments)
     nodes = _nodes(plan, arguments)
-    commands = [" ".join(step.get("key_commands") or step["argv"][:6])[:400] for step in steps]
-    involves = {*nodes, *map(str, guests), *_GUEST_IN_COMMAND.findall("\n".join(commands))}
+    involves = {*nodes, *map(str, guests), *_affected_guests(plan)}
     involves.update(rests_on[key] for key in _NODE_KEYS if isinstance(rests_on.get(key), str))
     involves.update(node for step in steps for node in step.get("disrupts", ()))
     involves.update(word for option, word in arguments if option == "--to" or option in _GUEST_OPTIONS)
@@ -110,8 +117,32 @@ def _nodes(plan: Mapping[str, Any], arguments: list[tuple[str, str]]) -> tuple[s
 def _guests(plan: Mapping[str, Any], arguments: list[tuple[str, str]]) -> tuple[int, ...]:
     if isinstance(vmid := plan["rests_on"].get("vmid"), int):
         return (vmid,)
+    if plan["action"] == "recover":
+        recovered = (plan["rests_on"].get(key) for key in ("targets", "guests_to_abandon"))
+        return tuple(sorted({int(vmid) for stored in recovered for vmid in _vmids(stored)}))
     resources = (_HA_RESOURCE.fullmatch(word) for option, word in arguments if not option and plan["action"] == "ha")
     return tuple(int(found[1]) for found in resources if found)
+
+
+def _affected_guests(plan: Mapping[str, Any]) -> Iterator[str]:
+    """Yield the VMIDs that the steps act on, or that HA moves because of them."""
+    rests_on = plan["rests_on"]
+    for stored in (*map(rests_on.get, _GUEST_KEYS), *rests_on.get("missing_nodes", {}).values()):
+        yield from _vmids(stored)
+    for key, state in rests_on.items():
+        # A drain also records the stopped guests that it leaves alone.
+        if key.startswith("guest ") and (plan["action"] == "evacuate" or state.get("runs")):
+            yield key.removeprefix("guest ")
+    for step in plan["steps"]:
+        argv = step["argv"]
+        words = argv[3:] if argv[:2] == ["sh", "-c"] else argv  # scripts get their guests as arguments
+        yield from _GUEST_IN_COMMAND.findall("\n".join([*step.get("key_commands", ()), " ".join(words)]))
+
+
+def _vmids(stored: object) -> Iterator[str]:
+    for item in stored if isinstance(stored, list | dict) else [stored]:
+        if found := _STORED_GUEST.fullmatch(str(item)):
+            yield found[1]
 
 
 UNREADABLE = Text("The stored plan is unreadable. Check the audit log with `audit verify`.")

@@ -15,10 +15,11 @@ from bot.core.events import Event, EventType
 from bot.core.i18n import verbatim
 from bot.core.identity import Account
 from bot.core.plan import Plan
-from bot.ledger.history import HistoryQuery
+from bot.ledger.history import BEGAN, INCIDENT, HistoryQuery, HistoryRow, Position
 from bot.ledger.query import AuditQuery
 from bot.store.db.engine import write_tx
 from bot.store.ledger import history
+from bot.store.ledger.history_incidents import describe_incident
 from bot.store.ledger.history_plans import UNREADABLE, outline_plan
 from bot.store.repositories.requests import insert_request
 
@@ -53,6 +54,25 @@ def plan(line: str, rests_on: object = None, **step: object) -> str:
             (),
             {"pve01", "pve02", "pve03", "105"},
         ),
+        (
+            plan("recover new03", {"targets": {"133": "new01"}, "guests_to_abandon": [132], "jobs_to_stop": ["134-0"]}),
+            ("new03",),
+            (132, 133),
+            {"new03", "132", "133", "134"},
+        ),
+        (
+            plan("reboot pve02", {"guest 200": {"runs": True}, "guest 201": {"runs": False}, "votes": 300}),
+            ("pve02",),
+            (),
+            {"pve02", "200"},
+        ),
+        (plan("reboot pve02", argv=["sh", "-c", "…", "stop", "pct", "202", "180"]), ("pve02",), (), {"pve02", "202"}),
+        (plan("return pve02", argv=["sh", "-c", "…", "start", "qm:203:120"]), ("pve02",), (), {"pve02", "203"}),
+        (plan("maintenance leave pve02", {"back": ["vm:200"]}), ("pve02",), (), {"pve02", "200"}),
+        (plan("remove pve04", {"replication": ["101-0"], "node_id": 400}), ("pve04",), (), {"pve04", "101"}),
+        (plan("guest migrate 101", {"vmid": 101, "moves_along": {"102": True}}), (), (101,), {"101", "102"}),
+        (plan("ha arm", {"missing_nodes": {"pve04": ["ct:400"]}}), (), (), {"pve01", "400"}),
+        (plan("certs renew --node pve03", argv=["curl", "connect:8006"]), ("pve03",), (), {"pve03"}),
     ],
 )
 def test_subjects_of_a_plan(text: str, nodes: tuple[str, ...], guests: tuple[int, ...], involves: set[str]) -> None:
@@ -60,9 +80,60 @@ def test_subjects_of_a_plan(text: str, nodes: tuple[str, ...], guests: tuple[int
     assert (outline.nodes, outline.guests, outline.involves) == (nodes, guests, involves)
 
 
+def incident(**detail: object) -> HistoryRow:
+    row = HistoryRow(Position(1, "1"), "prod", INCIDENT, verbatim("?"), BEGAN)
+    return describe_incident(row, json.dumps({"detail": {"about": ["off pve01"], **detail}}))
+
+
+@pytest.mark.parametrize(
+    ("seen", "guests"),
+    [
+        ("new03 is offline, and its HA services have not been recovered: vm:130, ct:1300", (130, 1300)),
+        ("The last backup failed for 100 web, 101 2024. Guest 100: “VM 555 and vm:556”", (100, 101)),
+        ("The backup to pbs is overdue for 100, 101 db. Oldest last good backup there: 120 h ago", (100, 101)),
+        ("No enabled backup job covers 102 dns; VMs 103, 104 on pve01 stopped working (paused)", (102, 103, 104)),
+        ("Replication jobs 100-0, 101-1 from pve01 to pve02 are overdue. Last success: 130 min ago", (100, 101)),
+        ("2 guests run twice, which corrupts disks on shared storage: 100 (pve02), 101 (pve03)", (100, 101)),
+        ("pve01 is still drained: guests on other nodes: 100, 101; guests shut down: 102", (100, 101, 102)),
+        ("Link 0 between pve01 and pve02 carries only 1300 bytes; pve130 does not respond: port 8006", ()),
+        ("The root disk of pve01 is full (100% used, 130 MiB free); pvestatd has been silent for 130 s", ()),
+    ],
+)
+def test_guests_of_a_released_incident(seen: str, guests: tuple[int, ...]) -> None:
+    row = incident(seen=seen)
+    assert (row.guests, row.involves, row.omits_guests) == (guests, {"pve01", *map(str, guests)}, False)
+
+
+def test_recorded_guests_complete_a_shortened_list() -> None:
+    seen = "No enabled backup job covers 100 web (+1)"
+    assert incident(seen=seen).omits_guests
+    row = incident(seen=seen, guests=[100, 107])
+    assert (row.guests, row.omits_guests) == ((100, 107), False)
+
+
+def test_incident_of_a_guest_involves_its_node() -> None:
+    assert {"pve02", "130"} <= incident(about=["ha-error vm:130"], seen="vm:130 on pve02 is in error state").involves
+
+
 @pytest.mark.parametrize("text", ["", "[]", '{"steps": 1}'])
 def test_corrupt_plan_is_reported(text: str) -> None:
     assert outline_plan(text).summary == UNREADABLE
+
+
+@pytest.mark.integration
+@pytest.mark.parametrize(("fence", "ended_us", "count"), [(1, 11, 1), (1, 9, 0), (0, 11, 0)])
+def test_period_includes_a_change_that_was_requested_earlier_and_ran_in_it(
+    engine: Engine, fence: int, ended_us: int, count: int
+) -> None:
+    words, alice = verbatim("Reboot"), Account("T1", "U1")
+    text = Plan("prod", "reboot pve02", "reboot", "reboot", Risk.DESTRUCTIVE, words, (), words, {}).text
+    request = Request(
+        "r1", State.ABORTED, 1, "prod", alice, "alice", "alice", "C1", text, "0" * 64, ApprovalRequirements(()), 1, 2,
+        fence=fence, ended_us=ended_us,
+    )  # fmt: skip
+    with write_tx(engine) as connection:
+        insert_request(connection, request, (), 1)
+    assert len(store.SqlRecords(engine).history(HistoryQuery(AuditQuery(since_us=10))).rows) == count
 
 
 @pytest.mark.integration
