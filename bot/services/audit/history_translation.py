@@ -89,7 +89,7 @@ def _values(found: re.Match[str]) -> dict[str, object]:
 @cache
 def _pattern(template: str) -> re.Pattern[str]:
     """Capture each value under its name. The group `NAME__N` is set if a plural form was chosen."""
-    pattern, names = "", set()
+    pattern, names = "", set[str]()
     for at, (fixed, name, forms, _) in enumerate(Formatter().parse(template)):
         pattern += re.escape(fixed)
         if forms:

@@ -13,6 +13,7 @@ from bot.ledger.history import HistoryRow
 
 _NUMBERED = re.compile(r"(?:vm:|ct:)?([0-9]{3,9})(?:-[0-9]+)?")  # a VMID, HA resource or replication job
 # Events without `guests` name most guests only in their English text. These patterns must not follow later rewordings.
+_DIGITS = re.compile(r"[0-9]{3}")  # rules out most texts quickly
 _QUOTATION = re.compile(r"“[^”]*”")
 _LIST_START = (
     r"\b(?:VMs?|[Gg]uests?|jobs?|(?:failed|verification|overdue) for|job covers"
@@ -38,7 +39,7 @@ def describe_incident(row: HistoryRow, body: str) -> HistoryRow:
 def _describe(row: HistoryRow, detail: Mapping[str, Any]) -> HistoryRow:
     seen, subjects = str(detail["seen"]), [word for about in detail["about"] for word in about.split()[1:]]
     unquoted = _QUOTATION.sub("", seen)
-    lists = _GUEST_LIST.findall(unquoted)
+    lists = _GUEST_LIST.findall(unquoted) if _DIGITS.search(unquoted) else []
     listed = (item.split()[0] for items, _ in lists for item in items.split(", "))
     numbers = (_NUMBERED.fullmatch(str(word)) for word in (*subjects, *detail.get("guests", ()), *listed))
     guests = tuple(dict.fromkeys(int(found[1]) for found in numbers if found))

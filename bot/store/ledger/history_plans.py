@@ -23,6 +23,7 @@ _HA_RESOURCE = re.compile(r"(?:vm:|ct:)?([0-9]{3,9})")
 _GUEST_IN_COMMAND = re.compile(
     r"(?:\b(?:qm|pct)[ :](?:[a-z]+ )?|\b(?:vm|ct):|/qemu/|/qemu-server/|/lxc/)([0-9]{3,9})\b"
 )
+_GUEST_HINTS = ("qm", "pct", "vm:", "ct:", "/qemu", "/lxc/")
 # The preconditions that hold VMIDs, HA resources, replication jobs or config files, as values or as keys.
 _GUEST_KEYS = (
     *("guests", "guests_running", "guests_to_return", "guests_to_start", "moves_along"),
@@ -136,7 +137,9 @@ def _affected_guests(plan: Mapping[str, Any]) -> Iterator[str]:
     for step in plan["steps"]:
         argv = step["argv"]
         words = argv[3:] if argv[:2] == ["sh", "-c"] else argv  # scripts get their guests as arguments
-        yield from _GUEST_IN_COMMAND.findall("\n".join([*step.get("key_commands", ()), " ".join(words)]))
+        for command in (*step.get("key_commands", ()), " ".join(words)):
+            if any(hint in command for hint in _GUEST_HINTS):  # the pattern is slow on long package lists
+                yield from _GUEST_IN_COMMAND.findall(command)
 
 
 def _vmids(stored: object) -> Iterator[str]:
