@@ -245,8 +245,8 @@ def _data(node: NodeName, facts: Facts) -> dict[str, Json]:
     }
 
 
-SAME_VERSIONS = Text("{answered} of {nodes} nodes responded; versions match")
-DIFFER = Text("{answered} of {nodes} nodes responded; versions differ")
+SAME_VERSIONS = Text("{answered} of {nodes} {nodes:node|nodes} responded; versions match")
+DIFFER = Text("{answered} of {nodes} {nodes:node|nodes} responded; versions differ")
 NO_NODE_ANSWERED = Text("No node responded")
 DIFFERENT = Text("{what} differs: {views}", code="nodes.versions-differ")
 PVE = Text("The Proxmox VE version")

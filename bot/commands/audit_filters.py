@@ -7,6 +7,7 @@ import shlex
 from collections.abc import Iterator, Mapping
 
 from bot.core.free_text import FreeTextSpan
+from bot.core.timeparse import fold
 
 # English or French spelling → canonical filter name.
 FILTER_ALIASES: Mapping[str, str] = {
@@ -29,6 +30,8 @@ _AROUND_NAME = re.compile(rf"{_DASH}|[\s:=]")
 _OPENED, _CLOSED = '"\u201c-\u201f\u00ab\u00bb\u2033', '"\u201c-\u201f\u00ab\u00bb\u2033'
 _SHELL = r"""(?:'[^']*'|"(?:\\.|[^"\\])*")+"""
 _AUDIT_COMMAND = re.compile(r"\s*(?:/pve-cluster\s+)?(?:audit|history|registre|historique)\b", re.IGNORECASE)
+_HISTORY_COMMAND = re.compile(r"\s*(?:/pve-cluster\s+)?(?:history|historique)\b", re.IGNORECASE)
+_LETTERS = re.compile(r"(?<!\S)[^\W\d_]+(?:['’-][^\W\d_]+)*(?!\S)")
 _FILTER = re.compile(
     rf"(?<!\S)(?:(?P<key>{_KEY})\s*(?:[{_OPENED}](?P<quoted>[^{_CLOSED}]*)[{_CLOSED}](?!\S)"
     rf"|(?P<plain>.*?)(?=\s+{_KEY}|\s+{_DASH}{{1,2}}\w|\s*$))"
@@ -55,6 +58,7 @@ def find_filters(line: str) -> Iterator[FreeTextSpan]:
     """Yield each filter as a single `name:value` token. Commands other than `audit` and `history` have none."""
     if not _AUDIT_COMMAND.match(line):
         return
+    yield from _french_words(line)
     for match in _FILTER.finditer(line):
         key, value = match["key"], match["quoted"] if match["quoted"] is not None else match["plain"]
         if match["word"]:  # key and value are quoted together, shell style
@@ -66,3 +70,11 @@ def find_filters(line: str) -> Iterator[FreeTextSpan]:
         yield FreeTextSpan(
             (f"{FILTER_ALIASES[_AROUND_NAME.sub('', key).lower()]}:{text}",), text, match.start(), match.end()
         )
+
+
+def _french_words(line: str) -> Iterator[FreeTextSpan]:
+    """Yield words such as `aujourd'hui` and `dernière`, which `history` takes without a filter's name."""
+    for match in _LETTERS.finditer(line) if _HISTORY_COMMAND.match(line) else ():
+        word = fold(match[0])
+        if word.isascii() and ("'" in word or not match[0].isascii()) and word not in FILTER_ALIASES:
+            yield FreeTextSpan((word,), match[0], match.start(), match.end())

@@ -78,6 +78,8 @@ async def test_older_button_keeps_filters(slack: SlackHarness) -> None:
         assert "problem 11." in (await turned(slack, "Newest"))["text"]
         assert "There is no node “pve9”" in (await slack.send_command("history pve9")).partition("\n")[0]
         assert "problem 11." in await slack.send_command("history what:incident pve02 7j")
+        assert "Understood as" not in await slack.send_command("history 200 aujourd'hui")
+        assert NOTHING in await slack.send_command("history la semaine dernière")
 
 
 @pytest.mark.parametrize("action", ["audit", "history"])

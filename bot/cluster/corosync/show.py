@@ -170,7 +170,7 @@ def _node_data(node: NodeName, facts: Facts) -> dict[str, Json]:
 
 NO_RESPONSE = Text("No node responded: cannot read corosync.conf")
 NO_FILE = Text("No /etc/pve/corosync.conf on any node: the nodes are standalone, or pmxcfs is not running")
-SAME = Text("corosync.conf version {version}: the same on all {nodes} nodes, and loaded")
+SAME = Text("corosync.conf version {version}: the same on {nodes:the only node|all {nodes} nodes}, and loaded")
 NOT_SAME = Text("corosync.conf version {version}: different, not loaded or unknown on some nodes")
 STOPPED = Text("corosync is not running on {node}", code="corosync.no-running-config")
 STOPPED_FIX = Text("See why with /pve-cluster corosync log {node}")

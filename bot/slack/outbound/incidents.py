@@ -125,7 +125,7 @@ def _snooze_buttons(cluster: str, ongoing: list[IncidentEntry]) -> tuple[NavButt
         (SNOOZE_LABEL, SNOOZE, [line.trouble for line in ongoing if not line.is_snoozed]),
     )
     return tuple(
-        NavButton(label, f"{command_for(kind, issues)} --cluster {cluster}", has_form=True)
+        NavButton(label, f"{command_for(kind, issues)} --cluster {cluster}", has_form=kind == SNOOZE)
         for label, kind, issues in offers
         if issues
     )

@@ -5,21 +5,24 @@ from __future__ import annotations
 from dataclasses import dataclass, replace
 from hashlib import sha256
 
-from bot.approvals.messages import SHARE_KEY, InboundCommand, OutboundMessage
+from bot.approvals.messages import DRY_RUN_KEY, SHARE_KEY, SLASH_COMMAND, InboundCommand, OutboundMessage
 from bot.cluster.health.headlines import split_lead
 from bot.commands.parser import SLASH
+from bot.commands.planner import DryRunReport
 from bot.commands.result import Response
 from bot.core.action import Json, Report, Severity
 from bot.core.i18n import Language, Text
 from bot.core.identity import User
 from bot.core.names import truncate
 from bot.core.timeparse import format_timestamp
+from bot.services.monitoring.snoozes import ACK
 from bot.services.sharing import is_shareable
 from bot.slack.api.shared_channels import DM_PREFIXES
 from bot.slack.outbound.delivery import IF_PRIVATE_KEY
 from bot.slack.outbound.uploads import build_file_message
 from bot.slack.views import block_kit
 from bot.slack.views.block_kit import EMPTY, FORM_ACTION_ID, SHARE_ACTION_ID, VALUE_MAX, Block, escape
+from bot.slack.views.dry_run import render_dry_run
 
 BLOCKS_MAX = 45  # Slack: 50
 CHARACTERS_MAX = 11_000
@@ -40,6 +43,11 @@ def build_replies(answer: Response, asked: InboundCommand, who: User) -> list[Ou
     )
     understood = [block_kit.context(answer.understood.render(who.language))] if answer.understood else []
     body, footer = _render_response(answer, asked, who.language), block_kit.context(_footer_text(answer, asked))
+    details = None
+    if isinstance(answer.report, DryRunReport):
+        body, details = render_dry_run(answer.report, _share_id(asked), answer.cluster or "", who.language)
+    if answer.unused:  # the reader must learn this before trusting the report
+        body, understood = [*understood, *body], []
     can_share = is_shareable(answer) and bool(asked.channel) and not str(asked.channel).startswith(DM_PREFIXES)
     share = [_share_button(answer, asked, who.language)] if can_share else []
     offers = [block for line in answer.offers for block in block_kit.command_button(line, "", who.language)]
@@ -53,6 +61,9 @@ def build_replies(answer: Response, asked: InboundCommand, who: User) -> list[Ou
     if can_share:
         copy = _copy_for_sharing(answer, asked, split_messages([*body, *understood, footer], who.language))
         found[0] = replace(found[0], payload={**found[0].payload, SHARE_KEY: copy})
+    if details:
+        subject = {"id": _share_id(asked), "user": asked.account.user, "line": answer.line, "cluster": answer.cluster}
+        found[0] = replace(found[0], payload={**found[0].payload, DRY_RUN_KEY: {**subject, "modal": details}})
     return [
         *found,
         *([build_file_message(attachment, asked.account.user, who.language, asked.at_us)] if attachment else []),
@@ -217,7 +228,8 @@ def _address(payload: dict[str, Json], route: _ReplyRoute) -> OutboundMessage:
 def _footer_text(answer: Response, command: InboundCommand) -> str:
     if command.act is not None:
         return truncate(command.act.request_id) or EMPTY
-    line = f"{SLASH} {truncate(command.line, 200)}".rstrip()
+    is_ack_button = answer.action == ACK and not command.key.startswith(SLASH_COMMAND)  # its line has finding codes
+    line = f"{SLASH} {ACK if is_ack_button else truncate(command.line, 200)}".rstrip()
     return f"{answer.cluster} · {line}" if answer.cluster else line
 
 

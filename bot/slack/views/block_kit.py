@@ -107,8 +107,8 @@ def as_alarm(message: OutboundMessage) -> OutboundMessage:
 
 def headline(level: Severity, text: Text, language: Language) -> list[Block]:
     content = f"{SEVERITY_ICONS[level]} {clean(with_severity(level, text).render(language))}"
-    if len(content) > HEADER_MAX:
-        return [rich(_span(piece, bold=True), text=piece) for piece in _split_text(content)]
+    if len(content) > HEADER_MAX or TIMESTAMP_PATTERN.search(content):  # a header cannot hold a date element
+        return _bold_blocks(content)
     return [Block({"type": "header", "text": plain(content)}, content)]
 
 
@@ -148,7 +148,9 @@ def command_button(ask: str, cluster: str, language: Language, named: Text = COM
     line = f"{ask} --cluster {cluster}" if cluster else ask
     if len(line) > VALUE_MAX:
         return []
-    label = named.format(line=ask).render(language)[:BUTTON_MAX]
+    label = named.format(line=ask).render(language)
+    if len(label) > BUTTON_MAX:  # half of a value, such as a time, would mislead
+        label = f"{label[: BUTTON_MAX - 1].rpartition(' ')[0]} …"
     button: Object = {"type": "button", "action_id": COMMAND_ACTION_ID, "text": plain(label), "value": line}
     return [Block({"type": "actions", "elements": [button]}, label)]
 
@@ -202,8 +204,12 @@ def code(lines: CodeBlock, language: Language) -> list[Block]:
 
 
 def title(text: Text | None, language: Language) -> list[Block]:
-    content = clean(text.render(language)) if text else ""
-    return [rich(_span(piece, bold=True), text=piece) for piece in _split_text(content)]
+    return _bold_blocks(clean(text.render(language)) if text else "")
+
+
+def _bold_blocks(content: str) -> list[Block]:
+    bold: Object = {"style": {"bold": True}}
+    return [rich(*(span | bold for span in localize_dates(piece)), text=piece) for piece in _split_text(content)]
 
 
 def context(words: str) -> Block:

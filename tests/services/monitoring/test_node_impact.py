@@ -37,6 +37,7 @@ class Watch:
             one for block in self.messages[-1]["blocks"] if block["type"] == "actions" for one in block["elements"]
         ]
         commands = [one["value"].partition(" --")[0] for one in buttons if one["action_id"].startswith("turn/")]
+        assert commands.pop().startswith("ack ")  # one tap, without a form
         return self.messages[-1]["text"].splitlines()[0], commands
 
     def now_us(self):

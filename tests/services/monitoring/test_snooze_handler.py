@@ -201,7 +201,7 @@ def test_button_of_a_large_incident_fits_in_the_form() -> None:
     assert len(line.removeprefix("snooze ").partition(" --")[0]) <= 500
 
 
-@pytest.mark.parametrize("word", ["0h", "31d", "5w", "4", "forever", "1.5h", "٤h"])
+@pytest.mark.parametrize("word", ["0h", "31d", "5w", "4", "forever", "1:30", "٤h"])
 def test_bad_duration_is_refused(word: str) -> None:
     with pytest.raises(UserError):
         Duration(word)

@@ -88,6 +88,9 @@ def test_halt_reaches_requester_and_approvers_with_cause_leftovers_and_the_rest(
         assert (rest.reason, rest.ticket) == ("patch day", "CHG-7")
         assert rest.args.until.instant_us == parent.plan.scope.until_us
         assert later == replace(rest, args=replace(rest.args, until=None))
+        label = next(line for line in text.splitlines() if line.startswith("Run: update"))
+        assert label.endswith(" …")
+        assert commands_of(message)[1].startswith(label.removeprefix("Run: ").removesuffix("…"))
 
 
 @pytest.mark.parametrize(

@@ -47,3 +47,10 @@ def test_a_time_in_a_table_is_drawn_by_slack_and_read_out_in_utc() -> None:
 def test_non_time_text_is_unchanged(words: str) -> None:
     assert [*block_kit.localize_dates(words)] == [{"type": "text", "text": words}]
     assert parse_timestamp(words) is None
+
+
+def test_a_time_in_a_headline_or_title_is_drawn_by_slack() -> None:
+    text = verbatim(f"until {NOON}")
+    for part in (*block_kit.headline(Severity.NOTE, text, "en"), *block_kit.title(text, "en")):
+        assert part.block["elements"][0]["elements"][-1] == DRAWN | {"style": {"bold": True}}
+        assert lint_blocks([part.block], "message") == []
