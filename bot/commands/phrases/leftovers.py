@@ -73,7 +73,7 @@ def _terms(rule: PhraseRule) -> set[str]:
 
 
 def _index_reads() -> dict[str, set[str]]:
-    index = defaultdict(set)
+    index: dict[str, set[str]] = defaultdict(set)
     for rule in (*rules.ALWAYS, *rules.READS):
         index[rule.read.partition(" ")[0]] |= _terms(rule) - VERBS.keys()
     return index

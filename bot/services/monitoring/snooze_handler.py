@@ -102,7 +102,7 @@ class SnoozeHandler:
             made[0].note,
             findings=(
                 *(Finding(Severity.NOTE, SKIPPED.format(words=truncate(name))) for name in unknown[:MAX_SHOWN]),
-                *(Finding(Severity.NOTE, one.text.with_code("snooze.problem")) for one in chosen[:MAX_SHOWN]),
+                *(_as_note(one.text) for one in chosen[:MAX_SHOWN]),
             ),
             next=(STILL_REPORTED,) if kind == SNOOZE else (),
             data={"snoozes": [one.to_json() for one in made], "skipped": [*unknown]},
@@ -214,7 +214,11 @@ def _with_marks(finding: Finding, marks: Sequence[Snooze]) -> Finding:
 def _finding(issue: HealthIssue, note: Text | None) -> Finding:
     """Problems are notes here, so that the reply's icons and exit code describe the command and not the cluster."""
     lines = (NAMED.format(name=_name(issue), what=issue.text), *filter(None, [note]))
-    return Finding(Severity.NOTE, join_texts(lines, "\n").with_code("snooze.problem"))
+    return _as_note(join_texts(lines, "\n"))
+
+
+def _as_note(text: Text) -> Finding:
+    return Finding(Severity.NOTE, text.with_code("snooze.problem"))
 
 
 def _list_report(kind: str, cluster: str, issues: Sequence[HealthIssue], active: Sequence[Snooze]) -> Report:

@@ -12,6 +12,7 @@ from bot.core.action import Json
 # Every Web API method that the bot calls, and the scope it needs (docs.slack.dev/reference/methods).
 SCOPES: Mapping[str, str | None] = {
     "auth.test": None,
+    "chat.getPermalink": None,
     "chat.postMessage": "chat:write",
     "chat.postEphemeral": "chat:write",
     "chat.update": "chat:write",
