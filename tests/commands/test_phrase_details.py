@@ -33,6 +33,8 @@ def _interpret(processor, phrase):
         ("redémarre pve02 à 2h", 'reboot pve02 --at "à 2h"'),
         ("reboot pve02 between 22:00 and 05:00", 'reboot pve02 --at "between 22:00 and 05:00"'),
         ("upgrade pve02 in 2 hours", 'update pve02 --at "in 2 hours"'),
+        ("pve02 crashed, reboot it at 2am", "reboot pve02 --at 2am"),
+        ("schedule a reboot of pve02 at 2am", "reboot pve02 --at 2am"),
         ("restart pve02 --at 2am", "reboot pve02 --at 2am"),
         ("restart pve02 at 2am --reason new kernel", "reboot pve02 --at 2am --reason 'new kernel'"),
         ("reboot pve02 as soon as possible", "reboot pve02"),
@@ -75,6 +77,8 @@ def test_every_word_is_kept(processor, phrase, line):
         "at 230",
         "at dawn",
         "tomorow",
+        "à l'aube",
+        "0200",
     ],
 )
 def test_unusable_time_is_named_and_nothing_is_offered(processor, order, time):
@@ -102,6 +106,12 @@ def test_unusable_time_is_named_and_nothing_is_offered(processor, order, time):
         ("reboot pve02 without migrating", "without migrating"),
         ("move 101 anywhere but pve03", "but pve03"),
         ("kill 101 tonight", "by force"),
+        ("pve02 crashed at 2am, reboot it", "when something happened"),
+        ("at 2am pve02 froze so reboot it", "when something happened"),
+        ("reboot pve02, it ran out of memory and failed twice at 2am", "when something happened"),
+        ("pve02 a planté à 2h, redémarre-le", "when something happened"),
+        ("schedule a reboot of pve02", "“schedule” is not a start time"),
+        ("planifie un redémarrage de pve02", "“planifie” is not a start time"),
     ],
 )
 def test_refusal_has_no_button_or_form(processor, phrase, named):

@@ -35,6 +35,7 @@ _COMMON_OPTIONS = frozenset({"--reason", "--ticket", "--cluster", "--dry-run"})
 _TAIL = re.compile(r"\s(?:--|[–—])(?=(?:reason|ticket|cluster|dry-run|at|until|soak|zone|duration)\b)")
 _OPTION = re.compile(r"(?<!\S)[-–—]{1,2}([a-z][\w-]*)", re.IGNORECASE)
 _TIMES = {"AT": " --at ", "DURATION": " --duration ", "SINCE": " since:"}
+_SCHEDULING = frozenset({"schedule", "planifie", "planifier", "planifiez", "programme", "programmer", "programmez"})
 _SYNTAX = re.compile(r"(?<!\S)(?:--|[–—])\w|\w=|\b[a-z]+ ?:|\"")
 _NOT_CLUSTERS = frozenset({"guest", "snapshot", "user", "backup", "storage", "ceph", "firewall", "replication"})
 _ONE_OR_MORE = ("GUEST", "VMID", "SID", "SOURCE", "NODE", "DAEMON")
@@ -204,7 +205,8 @@ class _Matcher:
             if dry_runs or reads:
                 return self._answer(rule, dry_runs, reads[:1])
         if loses_time:
-            raise UserError(_time_refusal(rule).format(words=truncate(self._time)))
+            refusal = _TIME_OF_EVENT if self.reading.dates_event else _time_refusal(rule)
+            raise UserError(refusal.format(words=truncate(self._time)))
         return self._with_unused(Interpretation(offers=offers), rule, offers)
 
     def _answer(self, rule: PhraseRule, dry_runs: Sequence[str], reads: tuple[str, ...]) -> Interpretation:
@@ -217,7 +219,8 @@ class _Matcher:
     def _time(self) -> str:
         """The words about time. A leading `when` is usually a question, but not in an order."""
         is_waiting = self.reading.has("polite") and self.reading.has("when") and not self.reading.has("whatif")
-        return self.reading.time or (self.reading.text if is_waiting and not self.reading.has("ask") else "")
+        scheduling = next((word for word in self.reading.words if word in _SCHEDULING), "")
+        return self.reading.time or (self.reading.text if is_waiting and not self.reading.has("ask") else scheduling)
 
     def _keeps_time(self, line: str) -> bool:
         return any(self.reading.has(name) and option in line for name, option in _TIMES.items())
@@ -354,6 +357,9 @@ NO_SUCH_NAME = Text("No node or guest is named “{word}”.")
 _UNCLEAR_TIME = Text(
     "Nothing was run: “{words}” is not a start time. Give one day and time, such as “tonight at 2am” or "
     "“saturday 22:00”."
+)
+_TIME_OF_EVENT = Text(
+    "Nothing was run: “{words}” seems to say when something happened, not when to start. Write only what to do."
 )
 _UNCLEAR_DURATION = Text("Nothing was run: “{words}” is not a duration. Give one such as “for 2 hours”.")
 _NO_SCHEDULE = Text(

@@ -43,6 +43,8 @@ _PREPOSITIONS = _CLOCK_PREPOSITIONS | _words("about on in over this next ce cet 
 _LEADS = _PREPOSITIONS | _words(
     "for from of the le la l de d du pour since depuis last past every each chaque tous toutes les not pas except sauf"
 )
+_CLAUSE_STARTS = _words("because so car donc alors parce")
+_INTENTIONS = _words("need needed scheduled planned agreed allowed planifie programme")
 # The prepositions that each kind of value can do without.
 _BEFORE_START = _words("at a on for pour")
 _BEFORE_DURATION = _words("for pour pendant durant during")
@@ -56,11 +58,13 @@ class Qualifiers:
     Attributes:
         time: The words about time, whether or not they can be parsed.
         exception: Words such as `except pve03` or `without rebooting`.
+        dates_event: Whether the time says when something happened, as in `pve02 crashed at 2am, reboot it`.
     """
 
     rest: str
     time: str = ""
     exception: str = ""
+    dates_event: bool = False
 
 
 def split_qualifiers(text: str, is_name: Callable[[str], bool]) -> Qualifiers:
@@ -73,7 +77,8 @@ def split_qualifiers(text: str, is_name: Callable[[str], bool]) -> Qualifiers:
         re.sub(r".*?([,.!?]*)$", r"\1", token, count=1) if at in time | now | removed else f" {token}"
         for at, token in enumerate(phrase.tokens)
     )
-    return Qualifiers("".join(rest).strip(" ,"), phrase.typed(time | now if time else ()), phrase.typed(exception))
+    typed = phrase.typed(time | now if time else ())
+    return Qualifiers("".join(rest).strip(" ,"), typed, phrase.typed(exception), phrase.dates_event(time))
 
 
 def time_values(time: str) -> dict[str, str]:
@@ -135,6 +140,7 @@ class _Phrase:
         free = {at for at in range(len(self.words)) if at not in now and not self._is_reserved(at)}
         time = {at for span in self.find(LATER) if now.isdisjoint(span) for at in span}
         time |= {at for at in free if self._is_time_word(at)}
+        time |= {at for at, word in enumerate(self.words) if re.fullmatch(r"0\d[0-5]\d", word)}  # 0200 is no VMID
         time |= {at for span in self._parsed_runs(free) for at in span}
         time |= {at for span in self.find(UNTIL_EVENT) if now.isdisjoint(span) for at in self._event(span)}
         if any(map(is_verb, self.words)):
@@ -150,6 +156,28 @@ class _Phrase:
             if at - 1 in time and not self._ends_clause(at - 1) and self._is_unknown(at):
                 time.add(at)
         return time
+
+    def dates_event(self, time: set[int]) -> bool:
+        """Return whether the time follows a word such as `crashed`, or is in a clause with one and no order."""
+        if not time:
+            return False
+        start, end = min(time), max(time) + 1
+        while start and not self._ends_clause(start - 1) and self.words[start] not in _CLAUSE_STARTS:
+            start -= 1
+        while end < len(self.words) and not self._ends_clause(end - 1) and self.words[end] not in _CLAUSE_STARTS:
+            end += 1
+        others = [at for at in range(start, end) if at not in time]
+        events = [at for at in others if self._is_event(at)]
+        has_order = any(is_verb(self.words[at]) or self._is_in_expression(at) for at in others if at not in events)
+        is_statement = not has_order or any(self.words[at] in {"it", "il"} for at in others[:1])
+        return min(time) - 1 in events or (bool(events) and is_statement)
+
+    def _is_event(self, at: int) -> bool:
+        word, typed = self.words[at], self.tokens[at].lower().strip(PUNCTUATION)
+        if self.word(at - 1) in {"be", "etre"} or self.is_name(word) or word in _INTENTIONS:
+            return False
+        is_past = typed.endswith(("ed", "é", "ée")) or word in {"froze", "hung"}
+        return is_past or not {"down", "problem"}.isdisjoint(concepts_of(word) or ())
 
     def _is_reserved(self, at: int) -> bool:
         """Return whether a word only looks like part of a time: `à jour`, `node 2`, `two nodes`, a node named `mars`."""

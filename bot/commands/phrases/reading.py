@@ -60,6 +60,7 @@ class Reading:
         text: The phrase as typed, without `time` and most kinds of `exception`.
         terms: Everything in `text` that a command must account for.
         time: The words about time. `values` has AT, DURATION or SINCE if they can be read as that.
+        dates_event: Whether `time` says when something happened, so that it is no start time.
         exception: The words that leave something out.
         excluded: The reading of `exception`.
     """
@@ -73,6 +74,7 @@ class Reading:
     time: str = ""
     exception: str = ""
     excluded: Reading | None = None
+    dates_event: bool = False
 
     def has(self, concept: str) -> bool:
         return concept in self.concepts or concept in self.values
@@ -93,13 +95,15 @@ def read_phrase(text: str, known: KnownNames, guest_names: GuestNames) -> Readin
 
     found = split_qualifiers(text, is_name)
     reading = _read_order(found.rest, known, guest_names)
-    reading.time, reading.exception = found.time, found.exception
+    reading.time, reading.exception, reading.dates_event = found.time, found.exception, found.dates_event
     if found.exception:
         reading.excluded = _read(f"{found.exception} {cluster or ''}", known, guest_names)
     if found.time:
         words = split_words(found.time)
         period = next((since for name, since in _PERIODS.items() if " ".join(words).endswith(name)), None)
         values = time_values(found.time) | ({"SINCE": period} if period else {})
+        if found.dates_event:
+            values.pop("AT", None)
         reading.values |= {placeholder: [value] for placeholder, value in values.items()}
         if "SINCE" in values and any("past" in (concepts_of(word) or ()) for word in words):
             reading.concepts.add("past")

@@ -175,7 +175,7 @@ LATER = (
     "later soon first_thing sometime eventually afterwards overnight nightly daily weekly monthly weekend week_end morning "
     "afternoon evening night tonite tmrw tmr eod off_hours off_peak out_of_hours maintenance_window in_a_bit "
     "in_a_while plus_tard bientot tout_a_l_heure ensuite matin matinee apres_midi soir soiree nuit heures_creuses "
-    "fenetre_de_maintenance"
+    "fenetre_de_maintenance dawn a_l_aube"
 )
 # Words that make a change wait for the event that follows them.
 UNTIL_EVENT = (
