@@ -44,6 +44,8 @@ def _interpret(processor, phrase):
         ("update all except pve03, pve04", "update pve01,pve02"),
         ("reboot everything but pve01 at midnight", "reboot pve02,pve03,pve04 --at midnight"),
         ("mets à jour tous les nœuds sauf pve03", "update pve01,pve02,pve04"),
+        ("reboot pve02 instead of pve01", "reboot pve02"),
+        ("redémarre pve02 au lieu de pve01", "reboot pve02"),
         ("reboot pve01, not pve02", "reboot pve01"),
         ("mets à jour pve01 sans redémarrer", "update pve01 --no-reboot"),
         ("drain pve02 except 101", "evacuate pve02 --keep 101"),
@@ -101,6 +103,8 @@ def test_unusable_time_is_named_and_nothing_is_offered(processor, order, time):
         ("snooze pve03 for 45 days", "45 days"),
         ("snooze pve03 tonight", "tonight"),
         ("silence pve03 --duration 45d", "45d"),
+        ("update pve01 through pve04", "every node from pve01 to pve04"),
+        ("mets à jour de pve01 à pve03", "every node from pve01 to pve03"),
         ("update all except pve09", "except pve09"),
         ("update all nodes, leave pve03 alone", "pve03"),
         ("reboot pve02 without migrating", "without migrating"),
@@ -200,3 +204,7 @@ def test_bad_option_value_is_not_retried_as_a_phrase(processor, answer, line):
     typed = answer(processor, line, ALICE)
     assert (typed.refusal, typed.offers, typed.report) == (processor.process(line, ALICE).refusal, (), None)
     assert typed.refusal is not None
+
+
+def test_everything_else_is_not_silently_everything(processor):
+    assert unused_words("reboot everything else", processor) == ["else"]

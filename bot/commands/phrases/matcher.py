@@ -6,7 +6,7 @@ import re
 import shlex
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
-from itertools import takewhile
+from itertools import pairwise, takewhile
 
 from bot.cluster.pve.guest_selector import GuestSelector
 from bot.commands import parser
@@ -242,6 +242,8 @@ class _Matcher:
         named = ["-".join(term.words) for term in self.reading.terms if term.value in nodes]
         if "--all" in line.split() and named:
             raise UserError(_ALL_OR_SOME.format(node=named[0]))
+        if line.startswith(("update ", "reboot ")) and (span := _find_range(self.reading.words, named)):
+            raise UserError(_RANGE.format(first=span[0], last=span[1]))
         excluded = self.reading.excluded
         limited = _exclude(line, excluded, nodes) if excluded else line
         if limited is None:
@@ -313,6 +315,16 @@ class _Matcher:
             yield PhraseRule("", offers=(template,)) if verb.change else PhraseRule("", template)
 
 
+def _find_range(words: Sequence[str], nodes: Sequence[str]) -> tuple[str, str] | None:
+    """Return the ends of `pve01 through pve04` or `de pve01 à pve04`."""
+    text = " ".join(words)
+    for first, last in pairwise(nodes):
+        start, end = re.escape(first), re.escape(last)
+        if re.search(rf"\b(?:{start} (?:through|thru|a|jusqu a)|from {start} to) {end}\b", text):
+            return first, last
+    return None
+
+
 def _exclude(line: str, excluded: Reading, nodes: Sequence[str]) -> str | None:
     """Return the line without what `excluded` names, or None if the command has no way to leave that out."""
     action, target, *_ = *line.split(), ""
@@ -367,6 +379,7 @@ _NO_SCHEDULE = Text(
     "can be scheduled."
 )
 _NO_EXCEPTION = Text("Nothing was run: “{words}” could not be applied. For the options, see /pve-cluster help {action}")
+_RANGE = Text("Nothing was run: name every node from {first} to {last}, separated by commas.")
 _ALL_OR_SOME = Text(
     "Nothing was run: the phrase names both all nodes and {node}. List the nodes, or write “all except {node}”."
 )

@@ -159,7 +159,7 @@ FILLER = (
     "still again yet too very really some someone something much many more most how up over than then no yes can "
     "could should would will want wanna like let lets go give got gimme thanks thank quick quickly "
     "schedule planifie planifier programme programmer gracefully peut left used use using mode sudo pve proxmox bot one each per "
-    "damn stupid bloody open else next long old latest work working worked seem keep away live_migration "
+    "damn stupid bloody open next long old latest work working worked seem keep away live_migration "
     "le la les l un une des du de d au aux en sur dans pour par avec sans et ou mais donc ce cet cette ces c ca cela "
     "est sont suis a ai as ont ete il elle ils elles on je j tu nous vous me moi te t se s y n qu que qui comment "
     "son sa ses notre nos votre vers depuis bien plus encore deja actuel* merci veux voudrais faut reste "
@@ -184,5 +184,5 @@ UNTIL_EVENT = (
 )
 EXCEPTIONS = (
     "except excepting excluding exclude without minus skip skipping besides apart_from aside_from other_than but_not "
-    "sauf excepte hormis sans a_part mais_pas"
+    "sauf excepte hormis sans a_part mais_pas instead_of rather_than au_lieu_de plutot_que a_la_place_de"
 )
