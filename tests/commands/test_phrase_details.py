@@ -52,7 +52,10 @@ def _interpret(processor, phrase):
         ("evacuate pve02 to pve01 and pve03", "evacuate pve02 --to pve01,pve03"),
         ("snooze pve03 for two hours", 'snooze pve03 --duration "two hours"'),
         ("silence pve03 pendant 2h --reason disk", "snooze pve03 --duration 2h --reason disk"),
-        ("who rebooted vm 101 yesterday", "history 101 what:reboot since:yesterday"),
+        ("who rebooted vm 101 yesterday", "history 101 what:reboot since:yesterday until:yesterday"),
+        ("what happened on monday", "history since:monday until:monday"),
+        ("what happened since yesterday", "history since:yesterday"),
+        ("what happened in the last 2 days", 'history since:"last 2 days"'),
         ("historique de pve02 depuis lundi", "history node:pve02 since:lundi"),
     ],
 )

@@ -21,7 +21,7 @@ async def test_audit_log_has_the_typed_line_and_the_command(slack: SlackHarness)
 @pytest.mark.parametrize(
     ("phrase", "line"),
     [
-        ("history of last week", 'history since:"last week"'),
+        ("history of last week", 'history since:"last week" until:"last week"'),
         ("what changed today?", "history since:today"),
         ("requests open", "requests"),
         ("audit log", "audit"),

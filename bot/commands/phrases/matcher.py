@@ -34,7 +34,7 @@ _SHELL_SYNTAX = re.compile(r"[;|$\\{}<>]|&amp;&amp;|&&|&[gl]t;")
 _COMMON_OPTIONS = frozenset({"--reason", "--ticket", "--cluster", "--dry-run"})
 _TAIL = re.compile(r"\s(?:--|[–—])(?=(?:reason|ticket|cluster|dry-run|at|until|soak|zone|duration)\b)")
 _OPTION = re.compile(r"(?<!\S)[-–—]{1,2}([a-z][\w-]*)", re.IGNORECASE)
-_TIMES = {"AT": " --at ", "DURATION": " --duration ", "SINCE": " since:"}
+_TIMES = {"AT": " --at ", "DURATION": " --duration ", "SINCE": " since:", "UNTIL": " until:"}
 _SCHEDULING = frozenset({"schedule", "planifie", "planifier", "planifiez", "programme", "programmer", "programmez"})
 _SYNTAX = re.compile(r"(?<!\S)(?:--|[–—])\w|\w=|\b[a-z]+ ?:|\"")
 _NOT_CLUSTERS = frozenset({"guest", "snapshot", "user", "backup", "storage", "ceph", "firewall", "replication"})

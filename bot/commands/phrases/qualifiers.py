@@ -24,6 +24,7 @@ from bot.core.timeparse import (
 PUNCTUATION = ',.!?:()"“”«»'
 _MAX_TIME_WORDS = 12
 _ANY_DAY = Calendar.at(1_735_600_000_000_000, UTC)  # to check syntax only
+_OTHER_DAY = Calendar.at(1_735_500_000_000_000, UTC)
 _SPELLINGS = [*calendar_words(), "tonight", "midnight", "minuit"]
 
 
@@ -82,13 +83,15 @@ def split_qualifiers(text: str, is_name: Callable[[str], bool]) -> Qualifiers:
 
 
 def time_values(time: str) -> dict[str, str]:
-    """Return the placeholders that the words can fill as a whole: AT, DURATION and SINCE."""
+    """Return the placeholders that the words can fill as a whole: AT, DURATION, SINCE and UNTIL."""
     starts = [one for one in _shortened(time, _BEFORE_START) if one == time or parse_duration_s(one) is None]
     fitting = {
         "AT": [one for one in starts if is_schedule(one)],  # `à 2h` is a time, but `2h` may be a delay
         "DURATION": [one for one in _shortened(time, _BEFORE_DURATION) if parse_duration_s(one) is not None],
         "SINCE": [one for one in _shortened(time, _BEFORE_PERIOD) if _is_period(one)],
     }
+    if not {"since", "depuis", "from"}.intersection(split_words(time)[:1]):
+        fitting["UNTIL"] = [one for one in fitting["SINCE"][-1:] if _has_end(one)]
     return {placeholder: found[-1] for placeholder, found in fitting.items() if found}
 
 
@@ -111,6 +114,15 @@ def _is_period(words: str) -> bool:
     except UserError:
         return False
     return True
+
+
+def _has_end(period: str) -> bool:
+    """Tell `yesterday` and `monday` from `today` and `2h`, which reach to the present on any day."""
+    try:
+        spans = {one.to_us(one.now): parse_time_range(period, one) for one in (_ANY_DAY, _OTHER_DAY)}
+    except UserError:
+        return False
+    return any(span.start_us < span.end_us and not span.start_us <= now < span.end_us for now, span in spans.items())
 
 
 class _Phrase:

@@ -101,7 +101,10 @@ def read_phrase(text: str, known: KnownNames, guest_names: GuestNames) -> Readin
     if found.time:
         words = split_words(found.time)
         period = next((since for name, since in _PERIODS.items() if " ".join(words).endswith(name)), None)
-        values = time_values(found.time) | ({"SINCE": period} if period else {})
+        values = time_values(found.time)
+        if period:
+            values["SINCE"] = period
+            values.pop("UNTIL", None)
         if found.dates_event:
             values.pop("AT", None)
         reading.values |= {placeholder: [value] for placeholder, value in values.items()}

@@ -181,17 +181,21 @@ CHANGES = (
 
 READS = (
     PhraseRule("ID", "requests ID"),
-    PhraseRule("audit", "audit [node:NODE] [since:SINCE]"),
+    PhraseRule("audit", "audit [node:NODE] [since:SINCE] [until:UNTIL]"),
     PhraseRule("snooze|unsnooze", "snooze"),
     PhraseRule("ack", "ack"),
     PhraseRule("progress update|restart|drain !GUEST", "requests"),
-    PhraseRule("past restart !corosync !why", "history [VMID] what:reboot [node:NODE] [since:SINCE]"),
-    PhraseRule("past update who|when|SINCE !need", "history what:update [node:NODE] [since:SINCE]"),
-    PhraseRule("past migrate|remove|add|drain|maintenance !problem", "history [VMID] [node:NODE] [since:SINCE]"),
-    PhraseRule("who past VMID", "history VMID [since:SINCE]"),
-    PhraseRule("who !ha !request !where !load !storage !down !quorum", "history [VMID] [node:NODE] [since:SINCE]"),
-    PhraseRule("history !backup !task !replication !updates", "history [VMID] [node:NODE] [since:SINCE]"),
-    PhraseRule("past alert", "history [VMID] [node:NODE] [since:SINCE]"),
+    PhraseRule("past restart !corosync !why", "history [VMID] what:reboot [node:NODE] [since:SINCE] [until:UNTIL]"),
+    PhraseRule("past update who|when|SINCE !need", "history what:update [node:NODE] [since:SINCE] [until:UNTIL]"),
+    PhraseRule(
+        "past migrate|remove|add|drain|maintenance !problem", "history [VMID] [node:NODE] [since:SINCE] [until:UNTIL]"
+    ),
+    PhraseRule("who past VMID", "history VMID [since:SINCE] [until:UNTIL]"),
+    PhraseRule(
+        "who !ha !request !where !load !storage !down !quorum", "history [VMID] [node:NODE] [since:SINCE] [until:UNTIL]"
+    ),
+    PhraseRule("history !backup !task !replication !updates", "history [VMID] [node:NODE] [since:SINCE] [until:UNTIL]"),
+    PhraseRule("past alert", "history [VMID] [node:NODE] [since:SINCE] [until:UNTIL]"),
     PhraseRule("request mine !updates", "requests mine"),
     PhraseRule("request|approve !updates !update !task !restart !backup !migrate", "requests"),
     PhraseRule("join NODE", "diagnose join NODE"),
@@ -228,7 +232,7 @@ READS = (
     PhraseRule("where NODE !status", "guests --node NODE"),
     PhraseRule("DAEMON|webui|daemon|pmxcfs", "diagnose"),
     PhraseRule("config", "corosync"),
-    PhraseRule("restart|stop past|why NODE", "history node:NODE [since:SINCE]"),
+    PhraseRule("restart|stop past|why NODE", "history node:NODE [since:SINCE] [until:UNTIL]"),
     PhraseRule("why|problem|alert|repair", "diagnose"),
     PhraseRule("restart", "updates [--node NODE]"),
     PhraseRule("picture", "status --picture"),
@@ -236,7 +240,7 @@ READS = (
     PhraseRule("node|load", "nodes"),
     PhraseRule("wizard", offers=("wizard",)),
     PhraseRule("help", "help"),
-    PhraseRule("SINCE past", "history [VMID] since:SINCE"),
+    PhraseRule("SINCE past", "history [VMID] since:SINCE [until:UNTIL]"),
     PhraseRule("status|down|cluster|CLUSTER", "status"),
     PhraseRule("where !UNKNOWN", "guests"),
     PhraseRule("ask|all|verify !UNKNOWN", "status"),
