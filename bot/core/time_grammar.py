@@ -33,7 +33,8 @@ _DAY_PARTS: Mapping[str, DayPart] = {
 }
 _NAMED_HOURS = {"noon": 12, "midday": 12, "midi": 12, "midnight": 0, "minuit": 0}
 _VAGUE = frozenset({"later", "tard", "weekend", "week-end", "overnight", "a.m.", "p.m.", "pm", "o'clock"})
-_QUARTERS = {" et quart": 15, " et demi": 30, " et demie": 30}
+_QUARTERS = {" et quart": 15, " et demi": 30, " et demie": 30, " moins le quart": -15, " moins quart": -15}
+_LEADING_QUARTERS = {"quarter past ": 15, "half past ": 30, "quarter to ": -15}
 
 
 @dataclass(frozen=True)
@@ -41,6 +42,7 @@ class ClockTime:
     """A time of day as it was written.
 
     Attributes:
+        minute: Negative in `quarter to 3`.
         form: `open` if the hour could be of a 12-hour clock, and `bare` if it is also a number alone. `nearest` ends a
             window at the first such hour, before or after noon. Otherwise `midnight` or `exact`.
     """
@@ -140,6 +142,10 @@ _CLOCKS = (
     rf"(?P<hour>\d\d?|{_any_of(NUMBER_WORDS)}) ?(?:h|heures?)",
     rf"(?P<named>{_any_of(_NAMED_HOURS)})(?P<quarter>{_any_of(_QUARTERS)})?",
     r"12 (?P<named>noon|midnight)",
+    (
+        rf"(?P<quarter>{_any_of(_LEADING_QUARTERS)})"
+        rf"(?:(?P<named>noon|midnight)|(?P<hour>\d\d?|{_any_of(NUMBER_WORDS)})(?:{_HALF}|(?P<bare>)))"
+    ),
     rf"(?P<hour>\d\d?|{_any_of(NUMBER_WORDS)})(?:{_HALF}|(?P<bare>(?: o'?clock)?))",
 )
 _ZONES = (
@@ -234,7 +240,8 @@ def _parts(name: str, found: re.Match[str]) -> dict[str, Any] | None:
 
 
 def _clock(groups: Mapping[str, str], typed: str) -> ClockTime:
-    minute, second = _QUARTERS.get(groups.get("quarter", "")) or int(groups.get("minute", 0)), groups.get("second", 0)
+    minute = (_QUARTERS | _LEADING_QUARTERS).get(groups.get("quarter", "")) or int(groups.get("minute", 0))
+    second = groups.get("second", 0)
     if "named" in groups:
         hour = _NAMED_HOURS[groups["named"]]
         return ClockTime(hour, minute, 0, "exact" if hour else "midnight", typed)
@@ -249,6 +256,8 @@ def _clock(groups: Mapping[str, str], typed: str) -> ClockTime:
 
 def _is_coherent(moment: Moment) -> bool:
     if moment.days is not None and (moment.date or moment.weekday is not None):
+        return False
+    if re.fullmatch(r"-\d{4}", moment.zone) and not moment.date:  # `22:00-0500` is more likely a window
         return False
     if moment.is_this and moment.part is None and moment.weekday is None:
         return False

@@ -236,11 +236,11 @@ def _hour(moment: Moment, clock: ClockTime, typed: str) -> int:
     hour, is_late = clock.hour, moment.part in {"evening", "night"}
     is_twilight = clock.is_open and (moment.part, hour) in {("evening", 4), ("evening", 5), ("night", 6)}
     if is_twilight or (clock.form == "bare" and not moment.part):
-        early, late = (f"{hour % 12 + half:02}:{clock.minute:02}" for half in (0, 12))
+        early, late = (f"{(hour % 12 + half + clock.minute // 60) % 24:02}:{clock.minute % 60:02}" for half in (0, 12))
         raise UserError(_WHICH_HALF.format(word=typed, early=early, late=late))
     if is_late:
         return hour + (12 if clock.is_open and hour >= 6 else 24 if hour < 12 else 0)
-    if clock.form == "midnight" and moment.has_day and not clock.minute:
+    if clock.form == "midnight" and moment.has_day:
         if moment.days != 0:
             raise UserError(_WHICH_MIDNIGHT.format(word=typed))
         return 24
