@@ -55,7 +55,9 @@ def build_report(parent: Request, scope: Scope, children: Sequence[Request]) -> 
         return report
     is_blocked = left or parent.state is State.FAILED or any(failed_soak(parent, child) for child in children)
     advice = {rest: REST_AFTERWARDS if is_blocked else REST}
-    if "--at" not in rest.split():  # the report of a night is often read after the window has ended
+    if "--at" in rest.split():
+        advice[rest] = _SAME_WINDOW_AFTERWARDS if is_blocked else _SAME_WINDOW
+    else:  # the report of a night is often read after the window has ended
         advice.setdefault(_rest_command(parent, scope, children, ()), _REST_LATER)
     return replace(report, next=tuple(text.format(line=line) for line, text in advice.items()), commands=tuple(advice))
 
@@ -259,5 +261,7 @@ MIXED = Text(
 )
 ALSO_NEWER = Text("Newer packages were also left on {nodes}", code="rollout.more-newer-packages")
 REST = Text("Request the rest (add --at to schedule it): /pve-cluster {line}")
+_SAME_WINDOW = Text("Request the rest for the same window: /pve-cluster {line}")
+_SAME_WINDOW_AFTERWARDS = Text("Once this is resolved, request the rest for the same window: /pve-cluster {line}")
 _REST_LATER = Text("If that time has passed, request the rest with a new window: /pve-cluster {line}")
 REST_AFTERWARDS = Text("Once this is resolved, request the rest (add --at to schedule it): /pve-cluster {line}")

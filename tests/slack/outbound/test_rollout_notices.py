@@ -131,6 +131,8 @@ def test_rest_of_one_node_is_still_a_rollout_and_keeps_a_window_that_lies_ahead(
     assert rest_command(parent, scope, [child(parent, n) for n in range(3)]) == ""
     early = parse(rest_command(replace(parent, ended_us=NOON_US), scope, []), all_actions())
     assert (early.args.at.instant_us, early.args.until.instant_us) == (scope.start_us, scope.until_us)
+    (advice,) = build_report(replace(parent, ended_us=NOON_US), scope, []).next
+    assert advice.render("en").startswith("Request the rest for the same window: /pve-cluster update")
 
 
 def test_open_and_cancelled_rollouts_get_no_report():
