@@ -28,10 +28,11 @@ from bot.core.durations import NUMBER_WORDS
 from bot.core.free_text import find_reasons, find_unquoted_reason
 from bot.core.i18n import Text, UserError
 from bot.core.names import ClusterName, NodeName, truncate
-from bot.core.time_grammar import NOW
+from bot.core.time_grammar import NOW, calendar_names
 from bot.core.timeparse import fold, is_schedule
 
 _TRUE = frozenset({"1", "true", "yes", "on", "oui"})
+_LATER = frozenset({"tonight", "tomorrow", "later", "ce soir", "cette nuit", "demain", "plus tard"})
 _HOST = re.compile(r"[\w-]+(\.[\w-]+)+\.?")
 _REASON_KEY = re.compile(r"""^([^"'“«‘:]*\s)(?:reason|raison)=""", re.IGNORECASE)
 _NODE_SETTING = re.compile(r"(?<=^nodelist\.node\.)[^.=]+")
@@ -159,7 +160,9 @@ def _quote_reason(line: str, actions: Mapping[str, Action], known: KnownNames) -
 
 def _names_start(words: str) -> bool:
     is_time = is_schedule(words) and not words.isdecimal() and fold(words) not in {*NUMBER_WORDS, *NOW}
-    return is_time or fold(words) in {"tonight", "tomorrow", "later", "ce soir", "cette nuit", "demain", "plus tard"}
+    lead, _, day = fold(words).rpartition(" ")
+    is_day = len(day) > 4 and day in {*calendar_names("days"), "weekend", "week-end"}
+    return is_time or fold(words) in _LATER or (is_day and lead in {"on", "this", "next", "ce", "pour"})
 
 
 def _join_lists(tokens: list[str], known: KnownNames) -> list[str]:

@@ -187,3 +187,9 @@ def test_unquoted_reason(line, reason):
 def test_unquoted_reason_that_could_hold_an_argument_is_refused(line, cause):
     with pytest.raises(UserError, match=cause):
         command(line)
+
+
+@pytest.mark.parametrize("day", ["on saturday", "this weekend", "ce samedi"])
+def test_coming_day_in_an_unquoted_reason_does_not_run_now(day):
+    with pytest.raises(UserError, match=f"“{day}” could be a start time"):
+        command(f"reboot pve01 --reason kernel {day}")
