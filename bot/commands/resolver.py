@@ -145,7 +145,8 @@ def _quote_reason(line: str, actions: Mapping[str, Action], known: KnownNames) -
     last, parameters = more[-1], positionals(command.verb)
     values = [getattr(command.args, one.name) for one in parameters]
     has_room = any(one.takes_rest or value is None for one, value in zip(parameters, values, strict=True))
-    if known.cluster(last) or known.is_node(last):
+    flags = {one.option for one in (*options(command.verb), *common_options(command.verb)) if one.is_flag}
+    if known.cluster(last) or known.is_node(last) or f"--{'-'.join(more[-2:]).lower()}" in flags:  # as in `no reboot`
         return line
     if has_room and not getattr(command.args, "all", False):
         has_node = any(known.is_node(str(word)) for value in values if isinstance(value, tuple) for word in value)

@@ -179,6 +179,8 @@ def test_unquoted_reason(line, reason):
     ("line", "cause"),
     [
         ("reboot pve01 --reason new kernel pve02", "put the reason in quotes"),
+        ("update pve01 --reason kernel no reboot", "put the reason in quotes"),
+        ("reboot pve01 --reason new kernel dry run", "put the reason in quotes"),
         ("reboot pve01 --reason new kernel west", "put the reason in quotes"),
         ("reboot pve01 --reason new kernel at 2am", "could be a start time"),
         ("update --all --reason patch tonight", "could be a start time"),
