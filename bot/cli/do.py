@@ -60,7 +60,7 @@ class DoCommand(TyperCommand):
         foreign -= {name for parameter in self.get_params(ctx) for name in parameter.opts}
         if foreign:
             subcommands = (verb for action in base.all_actions().values() for verb in action.subcommands)
-            forms = (form for verb in subcommands for form in (verb, verb.rollout) if form)
+            forms = (form for verb in subcommands for form in verb.forms)
             known = {one.option for verb in forms for one in (*options(verb), *common_options(verb))}
             ctx.ignore_unknown_options = foreign <= known
         return super().parse_args(ctx, args)

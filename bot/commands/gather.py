@@ -25,6 +25,7 @@ from bot.core.action import (
     Json,
     MissingSecrets,
     NodeUnreachableError,
+    OpenOutage,
     OtherClusters,
     ParseError,
     PerNode,
@@ -163,6 +164,7 @@ class FactCollector:
         missing_secrets: The optional secrets that are not configured.
         cache: The source of `SlowFact`s. Without it they are read like any other fact, within the usual time limit.
         rechecked: The preconditions of the plan being rechecked before it runs.
+        outage: Returns the value of an `OpenOutage` field.
     """
 
     nodes: NodeReader
@@ -178,6 +180,7 @@ class FactCollector:
     cache: SlowReader | None = None
     cache_policy: CachePolicy = INTERACTIVE
     rechecked: Mapping[str, Json] = field(default_factory=dict)
+    outage: Callable[[], Mapping[str, Json]] = dict
 
     def gather(self, facts: type[Any], followup_reads: FollowupSelector = lambda _facts: {}) -> Any:
         """Read `PerNode` fields from all nodes, other fields from one node, then the follow-ups from `followup_reads`.
@@ -297,6 +300,8 @@ class FactCollector:
     def _read_single(self, kind: Any, order: Sequence[NodeName]) -> Any:
         if kind is BackupExemptions:
             return self.backup_exemptions
+        if kind is OpenOutage:
+            return OpenOutage(self.outage())
         known: dict[Any, Any] = {
             ApprovedPreconditions: self.approved,
             RecheckedPreconditions: self.rechecked,

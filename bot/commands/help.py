@@ -111,7 +111,7 @@ def _action_help(action: Action) -> Report:
 
 def forms(action: Action) -> list[AnySubcommand]:
     """Return the subcommands, each followed by its rollout if it has one."""
-    return [form for verb in action.subcommands for form in (verb, verb.rollout) if form]
+    return [form for verb in action.subcommands for form in verb.forms]
 
 
 def _usage_line(action: Action, verb: AnySubcommand) -> Text:

@@ -116,6 +116,8 @@ def find_subcommand(tokens: list[str], actions: Mapping[str, Action]) -> tuple[A
     action, subcommand, rest = _find_by_name(tokens, actions)
     if subcommand.rollout and _asks_for_rollout(subcommand, rest):
         return action, subcommand.rollout, rest
+    if subcommand.whole_cluster and any(word.startswith("-") and normalize_option(word) == "--all" for word in rest):
+        return action, subcommand.whole_cluster, rest
     return action, subcommand, rest
 
 

@@ -13,7 +13,6 @@ from bot.commands.parser import Command
 from bot.commands.plan_format import abridge_packages, describe_timeout, format_packages, format_steps
 from bot.commands.policy import risk_of
 from bot.commands.rollout_plan import show_scope
-from bot.commands.rollout_window import is_rollout
 from bot.commands.stale_preconditions import describe_changes
 from bot.commands.usage import positionals
 from bot.core.action import Cell, Change, Finding, Json, Report, Severity, Step
@@ -118,7 +117,7 @@ def blocked_report(command: Command, found: tuple[Finding, ...]) -> Report:
     action, verb = command.action, command.verb
     named = [action.name] if verb.is_bare or verb.name == action.name else [action.name, verb.name]
     given = [getattr(command.args, word.name) for word in positionals(verb)]
-    given += ["--all"] if is_rollout(command) and command.args.all else []
+    given += ["--all"] if getattr(command.args, "all", False) else []
     what = " ".join([*named, *(word for value in given for word in argument_tokens(value))])
     data: dict[str, Json] = {"refused": [f.text.render("en") for f in found if f.blocks]}
     kind = partial(DryRunReport, subject=what) if command.dry_run else Report

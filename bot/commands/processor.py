@@ -5,8 +5,9 @@ from __future__ import annotations
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from functools import partial
-from typing import Any
+from typing import Any, cast
 
+from bot.approvals.request import Request
 from bot.approvals.requirements import ApprovalRequirements, describe_approvers, require_reason_and_ticket
 from bot.cluster.host.clock import Clock
 from bot.cluster.operations.rollout.child import ChildFacts
@@ -28,6 +29,7 @@ from bot.core.action import (
     Action,
     BackupExemptions,
     Finding,
+    Json,
     NodeUnreachableError,
     PerNode,
     Report,
@@ -39,7 +41,7 @@ from bot.core.i18n import Text, UserError, join_texts
 from bot.core.identity import User
 from bot.core.introspect import field_types
 from bot.core.names import ClusterName, NodeName
-from bot.core.plan import Plan
+from bot.core.plan import Host, Plan
 from bot.core.step_ticket import START_WITHIN_S
 from bot.core.units import SECOND_US
 
@@ -115,6 +117,7 @@ class CommandProcessor:
         mark: Adds snoozes and acknowledgements to the report of a read.
         now_us: The clock against which a rollout's times are resolved. Only rollouts need it.
         zone_of: Returns the name of the time zone in which a user's times are read.
+        outage_of: Returns the cluster's `poweroff --all` that has not been undone, if any.
     """
 
     clusters: Mapping[ClusterName, Cluster]
@@ -125,6 +128,7 @@ class CommandProcessor:
     mark: Callable[[Command, ClusterName, Report], Report] = lambda _command, _cluster, report: report
     now_us: Callable[[], int] | None = None
     zone_of: Callable[[User], str] = lambda user: user.zone or "UTC"
+    outage_of: Callable[[ClusterName], Request | None] = lambda _cluster: None
 
     def process(self, line: str, who: User, channel: str | None = None, track: CollectorHook | None = None) -> Response:
         """Process a command line. Refusals are returned as responses; any exception is a bug."""
@@ -312,7 +316,7 @@ class CommandProcessor:
             plan = with_scope(plan, observation.facts, cluster.executor.host, self._now_us())
             return replace(plan, findings=(*check_clocks(observation.look, plan.hosts), *plan.findings))
         steps = tuple(_with_secret(step, cluster) for step in plan.steps)
-        hosts = {node: cluster.executor.host(node) for node in sorted({step.on for step in steps})}
+        hosts = self._hosts(observation, sorted({step.on for step in steps}))
         return replace(
             plan, steps=steps, hosts=hosts, findings=(*check_clocks(observation.look, hosts), *plan.findings)
         )
@@ -468,7 +472,19 @@ class CommandProcessor:
             missing_secrets=frozenset({ROOT_PASSWORD}).difference(cluster.secrets),
             backup_exemptions=cluster.backup_exemptions,
             cache=cluster.cache if command.verb.change is None else None,
+            outage=partial(self._outage, cluster.name),
         )
+
+    def _outage(self, cluster: ClusterName) -> dict[str, Json]:
+        request = self.outage_of(cluster)
+        return {**request.plan.preconditions, "request": request.id} if request else {}
+
+    def _hosts(self, observation: _Observation, nodes: Iterable[NodeName]) -> dict[NodeName, Host]:
+        """Return the logins and host keys. `return --all` awaits nodes that are off, as their power-off saw them."""
+        executor, facts = cast("StepExecutor", observation.cluster.executor), observation.facts
+        outage = self.outage_of(observation.cluster.name) if getattr(facts, "AWAITS_NODES", False) else None
+        silent = {node: host for node, host in outage.plan.hosts.items() if facts.is_silent(node)} if outage else {}
+        return {node: silent.get(node) or executor.host(node) for node in nodes}
 
     def cluster_for(self, name: ClusterName | None, channel: str | None) -> Cluster:
         """Return the named cluster, else the channel's, else the default, else the only one.

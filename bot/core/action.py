@@ -214,6 +214,8 @@ class Step:
         kill_on_timeout: If false, a step that exceeds `timeout_s` is reported as overdue and keeps running.
         phase: The heading under which the card groups consecutive steps.
         disrupts: The nodes whose absence is expected while this is the current step.
+        until_silent: Whether the node is meant to stop responding for good. A wait then succeeds on silence, and so
+            does a command whose result can no longer be read. Silence does not prove that the node is off.
     """
 
     on: NodeName
@@ -229,6 +231,7 @@ class Step:
     kill_on_timeout: bool = True
     phase: Text | None = None
     disrupts: tuple[NodeName, ...] = ()
+    until_silent: bool = False
 
     def __post_init__(self) -> None:
         if self.wait and (self.guard or self.secret or self.marker):
@@ -370,6 +373,7 @@ class Subcommand(Generic[A, F]):
         keywords: Words or expressions that select it in a phrase, together with one of the action's if it has any.
         rollout: The form for several nodes or a later time. A list of nodes or an option in `ROLLOUT_OPTIONS` selects
             it. It has the same name, so the same policy applies.
+        whole_cluster: The form that `--all` selects, if that is no rollout. It has the same name too.
     """
 
     name: str
@@ -383,6 +387,11 @@ class Subcommand(Generic[A, F]):
     is_bare: bool = False
     keywords: tuple[str, ...] = ()
     rollout: Subcommand[Any, Any] | None = None
+    whole_cluster: Subcommand[Any, Any] | None = None
+
+    @property
+    def forms(self) -> tuple[Subcommand[Any, Any], ...]:
+        return tuple(form for form in (self, self.rollout, self.whole_cluster) if form)
 
 
 AnySubcommand: TypeAlias = Subcommand[Any, Any]
@@ -462,6 +471,15 @@ class RecheckedPreconditions(dict[str, Json]):
     """A facts field with the `preconditions` of the plan that is being rechecked, and otherwise empty. It causes no read.
 
     It lets a plan keep its earlier choice among equally valid ones, so that the approval stays valid.
+    """
+
+    __slots__ = ()
+
+
+class OpenOutage(dict[str, Json]):
+    """A facts field with the `preconditions` of the `poweroff --all` that has not been undone, if any.
+
+    `request` holds that request's ID. It comes from the bot's database, and causes no read.
     """
 
     __slots__ = ()

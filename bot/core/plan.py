@@ -68,7 +68,7 @@ class Plan:
     def absence_s(self, number: int) -> int:
         """Return how long a step may take its own node away: the timeout of the wait for it that follows, or 0."""
         step, following = self.steps[number], self.steps[number + 1 : number + 2]
-        if step.wait or not step.kill_on_timeout:
+        if step.wait or step.until_silent or not step.kill_on_timeout:
             return 0
         return sum(after.timeout_s for after in following if after.wait and step.on in after.disrupts)
 
@@ -134,6 +134,7 @@ def _encode_step(step: Step) -> Json:
         "wait": step.wait,
         "phase": _encode_text(step.phase) if step.phase else None,
         "disrupts": [*step.disrupts],
+        "until_silent": step.until_silent,
     }
     return {
         "on": step.on,

@@ -44,6 +44,7 @@ from bot.services.execution.runner import Runner
 from bot.services.execution.step_monitor import StepMonitor
 from bot.services.inbox_worker import CommandHandler, HandledCommand
 from bot.services.monitoring.open_runs import mark_open_runs
+from bot.services.outages import find_outage
 from bot.services.monitoring.post_run import INTERVAL_S, DriftCheck, Reminders, ReminderSchedule
 from bot.services.monitoring.snooze_handler import SnoozeHandler
 from bot.services.monitoring.snoozes import ACK, SNOOZE
@@ -357,7 +358,8 @@ def with_local_handlers(workflow: CommandProcessor, requests: RequestsHandler, a
         report = recovery_note.with_recoveries(requests.requests, command, cluster, report)
         return mark_open_runs(requests.requests, command, cluster, report)
 
-    return replace(workflow, own={**answers, **workflow.own}, mark=mark)
+    outage_of = partial(find_outage, requests.requests)
+    return replace(workflow, own={**answers, **workflow.own}, mark=mark, outage_of=outage_of)
 
 
 def with_snoozes(workflow: CommandProcessor, engine: Engine, clock: Clock) -> CommandProcessor:

@@ -226,6 +226,7 @@ class Runner:
         if must_send and not is_wait and (start_error := self.step_monitor.start(request, number)):
             request = self._record_output(request, number, start_error)
         ended = self._wait(request, number) if is_wait else self._follow(request, number)
+        ended = self.step_monitor.accept_silence(request, ended)
         if ended.progress is Progress.DONE:
             return self._record_result(request, ended, None)
         if rollout_outcomes.may_postpone(request, ended):

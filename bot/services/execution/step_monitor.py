@@ -34,6 +34,11 @@ _NO_TEXT = re.compile(r"[\x00-\x08\x0b\x0c\x0e-\x1f\x7f-\x9f]")
 # Exit codes that say nothing about a probe's condition: timeout(1), and the HUP, KILL and TERM of a shutdown.
 _INTERRUPTED = frozenset({124, 129, 137, 143})
 _ROUTINE_FAILURES = 2  # polls that may fail without comment, for example while sshd restarts
+# The codes of errors in which the node did respond, or in which the bot did not try.
+_NO_SIGN_OF_SILENCE = (
+    *("ssh.login-", "ssh.host-key-", "ssh.command-", "ssh.sudo-", "ssh.session-", "ssh.key-", "ssh.known-hosts-"),
+    *("ssh.shutting-down", "ssh.node-not-configured", "ssh.host-unresolved"),
+)
 PROBE_OUTPUT_MAX = 4_000  # characters
 PROGRESS: Mapping[StepOutcome, Progress] = {
     StepOutcome.SUCCEEDED: Progress.DONE,
@@ -174,6 +179,8 @@ class StepMonitor:
         """Repeat a wait's probe for `left_s`, but at least once. A timeout or Stop fails it without an exit code."""
         run, until_us = request.steps[number], self._deadline(left_s)
         probe = partial(self._probe, request, self._ticket(request, number))
+        if request.plan.steps[number].until_silent:
+            probe = partial(self._probe_for_silence, request, self._ticket(request, number))
         try:
             while True:
                 is_last = self.now_us() >= until_us
@@ -223,6 +230,29 @@ class StepMonitor:
             exit_ = NOT_YET if result.exit in _INTERRUPTED else result.exit
             output = f"{result.stderr.rstrip()}\n{result.stdout}".strip()
         return exit_, tail(self._sanitize(request, output), PROBE_OUTPUT_MAX)
+
+    def _probe_for_silence(self, request: Request, ticket: StepTicket) -> tuple[int, str]:
+        """Like `_probe`, but succeed if the node fails to respond twice in a row."""
+        if self._is_silent(request, ticket):
+            self.sleep(self.pace.probe_s)
+            if self._is_silent(request, ticket):
+                return 0, _SILENT.format(node=ticket.node).render(self.language)
+        return self._probe(request, ticket)
+
+    def _is_silent(self, request: Request, ticket: StepTicket) -> bool:
+        try:
+            cast("Prober", self._executor(request)).probe(ticket.node, ("true",), ticket.fingerprint)
+        except NodeUnreachableError as reason:
+            return not reason.text.code.startswith(_NO_SIGN_OF_SILENCE)
+        return False
+
+    def accept_silence(self, request: Request, ended: StepRun) -> StepRun:
+        """Count a step that silences its node as done if the node fell silent before the result was read."""
+        ticket = self._ticket(request, ended.number)
+        is_due = request.plan.steps[ended.number].until_silent and ended.progress is Progress.UNKNOWN
+        if not (is_due and self._is_silent(request, ticket)):
+            return ended
+        return replace(ended, progress=Progress.DONE, said=_SILENT_EARLY.format(node=ticket.node).render(self.language))
 
     def _pause(self, check_stop: StopCheck) -> None:
         self.sleep(self.pace.probe_s / 2)
@@ -329,3 +359,5 @@ STATUS_UNREADABLE = Text(
     "the node does not report step statuses in the expected form, so the result would be lost ({error}). "
     "Check systemd and the login shell on the node"
 )
+_SILENT = Text("{node} no longer responds")
+_SILENT_EARLY = Text("{node} stopped responding before the result of this step could be read")

@@ -215,7 +215,7 @@ def render_command_form(begun: Command, where: FormChoices, channel: str, langua
 
 
 def _is_rollout(command: Command) -> bool:
-    return any(command.verb is verb.rollout for verb in command.action.subcommands)
+    return any(command.verb is form for verb in command.action.subcommands for form in verb.forms[1:])
 
 
 def render_loading(begun: Command, language: Language) -> Object:

@@ -23,7 +23,9 @@ from bot.core.preconditions import describe, precondition, with_descriptions
 from bot.core.step_ticket import NODE_STATE_DIR, unit_name
 
 ARM_NAME, WAIT_NAME = "arm-reboot", "wait-boot"
-REBOOT_COMMAND = "systemctl reboot"
+ARM_POWEROFF_NAME, WAIT_OFF_NAME = "arm-poweroff", "wait-off"
+REBOOT_COMMAND, POWEROFF_COMMAND = "systemctl reboot", "systemctl poweroff"
+_POWEROFF_MINUTES = 10
 DEFAULT_WAIT_MINUTES = 20
 DELAY_S = 5  # lets the bot read the step's result while the node is still up
 GUARD_S = 40
@@ -51,7 +53,7 @@ def reboot_steps(
     Slow checks belong in `extra_guard`, which runs first. `late_guard` follows the check for running tasks, so that
     an arriving guest is seen either as a migration or as a running guest.
     """
-    lines = guards.build_guard(*extra_guard, *_network_guard(node, facts), *gates.guard_lines(node, facts, *late_guard))
+    lines = guards.build_guard(*extra_guard, *network_guard(node, facts), *gates.guard_lines(node, facts, *late_guard))
     minutes = minutes or DEFAULT_WAIT_MINUTES
     arm = Step(
         node,
@@ -68,7 +70,25 @@ def reboot_steps(
     return arm, Step(node, title, probe, timeout_s=minutes * 60, wait=True, disrupts=(node,))
 
 
-def _network_guard(node: NodeName, facts: Facts) -> Iterator[str]:
+def poweroff_steps(node: NodeName, boot_id: str, guard: str, minutes: int | None = None) -> tuple[Step, Step]:
+    """Return the step that arms a power-off behind `guard`, and the wait until the node stops responding."""
+    arm = Step(
+        node,
+        _POWER_OFF.format(node=node),
+        ("sh", "-c", _ARM.replace(REBOOT_COMMAND, POWEROFF_COMMAND), ARM_POWEROFF_NAME),
+        with_descriptions(_TIME_LIMITED.replace("@GUARD@", guard), describe(guard)),
+        timeout_s=ARM_S,
+        marker=ARMED,
+        key_commands=(POWEROFF_COMMAND,),
+        disrupts=(node,),
+        until_silent=True,
+    )
+    probe, timeout_s = ("sh", "-c", _WAIT_OFF, WAIT_OFF_NAME, node, boot_id, ""), (minutes or _POWEROFF_MINUTES) * 60
+    title = _WAIT_SILENT.format(node=node)
+    return arm, Step(node, title, probe, timeout_s=timeout_s, wait=True, disrupts=(node,), until_silent=True)
+
+
+def network_guard(node: NodeName, facts: Facts) -> Iterator[str]:
     """Refuse network changes that the approvers were not warned of."""
     if not facts.boots.by_node[node].has_new_interfaces:
         yield precondition(NO_NETWORK_CHANGE, _NO_NEW_INTERFACES)
@@ -191,16 +211,14 @@ report "$deadline" "{ARMED}"
 echo "{ARMED}"
 """
 # A shutdown may kill any command of this probe, so only a complete answer counts as a failure.
-_WAIT_BOOT = f"""set -u
+_WAIT_SHUTDOWN = f"""set -u
 node=$1 old=$2 kernel=$3
 {_IS_PENDING}
 not_yet() {{ echo "$*"; exit {NOT_YET}; }}
 trap 'not_yet "$node is shutting down"' HUP TERM
 boot=$(cat {BOOT_ID}) && running=$(cat /proc/sys/kernel/osrelease) || not_yet "cannot read the boot ID"
 if [ "$boot" != "$old" ]; then
-  [ "${{kernel:-$running}}" = "$running" ] || {{ echo "$node booted kernel $running instead of $kernel"; exit 1; }}
-  echo "$node booted kernel $running"
-  exit 0
+  @BOOTED@
 fi
 ! is_pending || not_yet "${{status#* }}"
 case $({join(SYSTEM_STATE)} 2>/dev/null) in
@@ -212,9 +230,14 @@ case ${{status#* }} in
   "{REQUESTED}") why="systemd did not begin the shutdown within {SHUTDOWN_S} s" ;;
   *) why=${{status#* }} ;;
 esac
-echo "$node did not reboot: $why"
+echo "$node did not @ACTION@: $why"
 exit 1
 """
+_BOOTED = """[ "${kernel:-$running}" = "$running" ] || { echo "$node booted kernel $running instead of $kernel"; exit 1; }
+  echo "$node booted kernel $running"
+  exit 0"""
+_WAIT_BOOT = _WAIT_SHUTDOWN.replace("@BOOTED@", _BOOTED).replace("@ACTION@", "reboot")
+_WAIT_OFF = _WAIT_SHUTDOWN.replace("@BOOTED@", 'echo "$node has booted again"; exit 1').replace("@ACTION@", "power off")
 
 _FAIL = 'fail() { echo "$*"; exit 1; }'
 # The bot passes its own time to each probe. A node whose clock is ahead would reject the next ticket as expired.
@@ -248,3 +271,5 @@ WAIT_READY = Text("Wait for quorum, services and storages on {node}")
 WAIT_SERVICES = Text("Wait for quorum and services on {node}")
 WAIT_STORAGES = Text("Wait for the storages on {node}")
 NO_NETWORK_CHANGE = Text("no network change is pending")
+_POWER_OFF = Text("Check again and power off {node}")
+_WAIT_SILENT = Text("Wait until {node} stops responding")

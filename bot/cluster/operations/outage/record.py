@@ -1,0 +1,82 @@
+"""What `poweroff --all` changes, and `return --all` restores. It is stored among the plan's preconditions."""
+
+from __future__ import annotations
+
+import json
+from collections.abc import Iterable, Mapping
+from dataclasses import asdict, dataclass, field
+from itertools import groupby
+from typing import Any, Self
+
+from bot.core.action import Json
+from bot.core.names import NodeName
+
+OUTAGE_KEY = "outage"
+
+
+@dataclass(frozen=True)
+class StoppedGuest:
+    """A guest that ran before the outage.
+
+    Attributes:
+        tool: `qm` or `pct`.
+        group: Its place in the start order of the whole cluster. Guests of one group need no order.
+        storages: Those of its storages that another guest or host may serve.
+    """
+
+    id: int
+    name: str
+    node: NodeName
+    tool: str
+    group: tuple[int, ...] = ()
+    up_s: int = 0
+    storages: tuple[str, ...] = ()
+
+    @property
+    def label(self) -> str:
+        return f"{self.id} {self.name}".strip()
+
+
+@dataclass(frozen=True)
+class Outage:
+    """The state to restore.
+
+    Attributes:
+        boot_ids: The nodes that are powered off, with their last boot IDs.
+        storages: The active storages of each node, apart from those in `remote_storages`.
+        remote_storages: The active storages of each node that another guest or host may serve.
+        disarmed: Whether the bot, and not an operator, disarmed HA. Likewise `noout`.
+        ceph_node: A node with a Ceph monitor, or an empty string without Ceph.
+    """
+
+    boot_ids: Mapping[NodeName, str] = field(default_factory=dict)
+    guests: tuple[StoppedGuest, ...] = ()
+    storages: Mapping[NodeName, tuple[str, ...]] = field(default_factory=dict)
+    remote_storages: Mapping[NodeName, tuple[str, ...]] = field(default_factory=dict)
+    disarmed: bool = False
+    noout: bool = False
+    ceph_node: str = ""
+
+    def to_json(self) -> Json:
+        document: Json = json.loads(json.dumps(asdict(self)))
+        return document
+
+    @classmethod
+    def of(cls, preconditions: Mapping[str, Json]) -> Self | None:
+        """Return the record in a plan's preconditions, if there is one."""
+        stored: Any = preconditions.get(OUTAGE_KEY)
+        if not stored:
+            return None
+        guests = tuple(StoppedGuest(**_with_tuples(guest)) for guest in stored["guests"])
+        storages = {key: _with_tuples(stored[key]) for key in ("storages", "remote_storages")}
+        return cls(**{**stored, **storages, "guests": guests})
+
+
+def _with_tuples(document: Mapping[str, Any]) -> dict[str, Any]:
+    return {key: tuple(value) if isinstance(value, list) else value for key, value in document.items()}
+
+
+def in_batches(guests: Iterable[StoppedGuest]) -> list[tuple[NodeName, list[StoppedGuest]]]:
+    """Return the guests in start order, in batches that share a group and a node."""
+    ordered = sorted(guests, key=lambda guest: (guest.group, guest.node, guest.id))
+    return [(node, [*batch]) for (_, node), batch in groupby(ordered, lambda guest: (guest.group, guest.node))]

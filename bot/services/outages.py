@@ -1,0 +1,34 @@
+"""Find a cluster's planned outage. Its record is the plan of `poweroff --all`, since /etc/pve is gone meanwhile."""
+
+from __future__ import annotations
+
+from bot.approvals.repository import RequestRepository
+from bot.approvals.request import NEVER_RAN, Progress, Request, State
+from bot.cluster.operations.outage.record import OUTAGE_KEY
+from bot.core.events import EventType
+
+_STARTED = (State.RUNNING, State.INDETERMINATE, State.SUCCEEDED, State.FAILED, State.ABORTED, State.RECONCILED)
+_MAX_REQUESTS = 200
+
+
+def find_outage(requests: RequestRepository, cluster: str) -> Request | None:
+    """Return the last `poweroff --all` that has changed something.
+
+    It ends with a `return --all` that ran all its steps, or when its reminder finds the cluster back in service.
+    """
+    found = requests.find(_STARTED, cluster=cluster, limit=_MAX_REQUESTS, with_children=False)
+    related = (request for request in found if OUTAGE_KEY in request.plan.preconditions)
+    for request in sorted(filter(_has_changed, related), key=_start_us, reverse=True):
+        if request.plan.action == "poweroff":
+            return None if any(event.kind == EventType.RUN_OVER for event in requests.events(request.id)) else request
+        if all(run.progress is Progress.DONE for run in request.steps):
+            return None
+    return None
+
+
+def _has_changed(request: Request) -> bool:
+    return any(run.progress not in NEVER_RAN and not request.plan.steps[run.number].wait for run in request.steps)
+
+
+def _start_us(request: Request) -> int:
+    return request.steps[0].started_us or 0
