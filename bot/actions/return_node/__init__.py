@@ -2,6 +2,9 @@
 
 from __future__ import annotations
 
+from dataclasses import replace
+
+from bot.actions.return_node.cluster import WHOLE_CLUSTER
 from bot.actions.return_node.plan import RETURN
 from bot.core.action import Action
 from bot.core.i18n import Text
@@ -9,12 +12,14 @@ from bot.core.i18n import Text
 ACTION = Action(
     name="return",
     summary=RETURN.summary,
-    subcommands=(RETURN,),
+    subcommands=(replace(RETURN, whole_cluster=WHOLE_CLUSTER),),
     help=Text(
         "Undoes what an unfinished `reboot` or `update` has left: unsets noout, leaves maintenance mode, starts "
         "every guest that ran before and migrates the moved ones back. Flags and modes that you set yourself stay. "
         "It installs nothing, never reboots and does not wait for Ceph to recover.\n"
         "`--guests` brings back exactly the named guests, for example after `evacuate`. "
-        "`--skip` leaves the named guests where and as they are."
+        "`--skip` leaves the named guests where and as they are.\n"
+        "After `poweroff NODE`, run it once the node is on again. After `poweroff --all`, `return --all` waits for every "
+        "node, Ceph, the storages and an HA master, starts the recorded guests in order, and arms HA last."
     ),
 )

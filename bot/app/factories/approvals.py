@@ -44,10 +44,10 @@ from bot.services.execution.runner import Runner
 from bot.services.execution.step_monitor import StepMonitor
 from bot.services.inbox_worker import CommandHandler, HandledCommand
 from bot.services.monitoring.open_runs import mark_open_runs
-from bot.services.outages import find_outage
 from bot.services.monitoring.post_run import INTERVAL_S, DriftCheck, Reminders, ReminderSchedule
 from bot.services.monitoring.snooze_handler import SnoozeHandler
 from bot.services.monitoring.snoozes import ACK, SNOOZE
+from bot.services.outages import find_outage
 from bot.services.periodic import InterruptibleSleep, ParallelTask, PeriodicTask
 from bot.services.request_timers import RequestTimers
 from bot.services.requests_command import CardPoster, RequestsHandler

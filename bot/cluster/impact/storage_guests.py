@@ -3,9 +3,11 @@
 from __future__ import annotations
 
 import re
+from collections.abc import Collection
 
 from bot.cluster.impact.facts import ImpactFacts
 from bot.cluster.placement.guest import Guest
+from bot.cluster.pve.storages import Storage
 from bot.core.names import NodeName
 
 _HOST = re.compile(r"\[(.+)\](?::\d+)?|([^:]+):\d+|(.+)")
@@ -20,10 +22,15 @@ def find_serving_guests(facts: ImpactFacts, node: NodeName) -> dict[str, Guest]:
     rooms = () if node in facts.online else facts.model.resources.rooms.items()
     active = {id_ for (user, id_), room in rooms if room.is_there and user in facts.online}
     storages = {id_: one for id_, one in facts.model.storages.by_id.items() if not (one.is_disabled or id_ in active)}
-    servers = {id_: _host(one.options.get("server") or one.options.get("portal", "")) for id_, one in storages.items()}
-    own = facts.guests_on(node) if any(servers.values()) else ()
-    guests = [guest for guest in own if guest.resource and guest.resource.status != "stopped"]
-    found = {id_: guest for id_, host in servers.items() if host for guest in guests if _is_host(guest, host)}
+    remote = {id_: one for id_, one in storages.items() if one.options.get("server") or one.options.get("portal")}
+    own = facts.guests_on(node) if remote else ()
+    found = {
+        id_: guest
+        for id_, storage in remote.items()
+        for guest in own
+        if guest.resource and guest.resource.status != "stopped"
+        if serves(guest.resource.name, guest.needs.addresses, storage)
+    }
     bases = {id_: storage.options.get("base", "").partition(":")[0] for id_, storage in storages.items()}
     return found | {id_: found[base] for id_, base in bases.items() if base in found}  # LVM on an iSCSI volume
 
@@ -33,8 +40,9 @@ def _host(value: str) -> str:
     return match[match.lastindex or 0].lower() if match else ""
 
 
-def _is_host(guest: Guest, host: str) -> bool:
+def serves(name: str, addresses: Collection[str], storage: Storage) -> bool:
+    """Return whether a guest has the address or the name of the storage's server."""
+    host, name = _host(storage.options.get("server") or storage.options.get("portal", "")), name.lower()
     if _ADDRESS.fullmatch(host):
-        return host in guest.needs.addresses
-    name = guest.resource.name.lower() if guest.resource else ""
+        return host in addresses
     return bool(name) and (name == host or name == host.partition(".")[0] or name.partition(".")[0] == host)

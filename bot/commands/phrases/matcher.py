@@ -93,7 +93,7 @@ def interpret(
 def _has_own_option(tokens: Sequence[str], words: list[str], actions: Mapping[str, Action]) -> bool:
     """Return whether a command was given an option that only the exact syntax has, with one dash or two."""
     action = actions[expand_alias(translate_action(words))[0]]
-    verbs = [one for verb in action.subcommands for one in (verb, verb.rollout) if one]
+    verbs = [one for verb in action.subcommands for one in verb.forms]
     own = {one.option for verb in verbs for one in (*options(verb), *common_options(verb))}
     given = {parser.normalize_option(found[1]) for token in tokens if (found := _OPTION.match(token))}
     return not own.isdisjoint(given - _COMMON_OPTIONS)

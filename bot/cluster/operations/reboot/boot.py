@@ -108,6 +108,12 @@ def recovery_step(
     return _wait_step(node, title.format(node=node), "wait-ready", lines, minutes)
 
 
+def cold_start_step(node: NodeName, minutes: int) -> Step:
+    """Return a wait until the node is a quorate member, and has started its services and its onboot guests."""
+    lines = (_STAYS_UP, _QUORATE, _WRITABLE, _DAEMONS_RUN.replace("@UNITS@", join(_CORE_UNITS)), _GUESTS_STARTED)
+    return _wait_step(node, WAIT_SERVICES.format(node=node), "wait-ready", lines, minutes)
+
+
 def storage_step(node: NodeName, storages: Sequence[str], minutes: int | None = None) -> Step:
     """Return a wait until `storages` are active on the node."""
     return _wait_step(node, WAIT_STORAGES.format(node=node), "wait-storages", _storage_lines(node, storages), minutes)

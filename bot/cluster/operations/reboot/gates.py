@@ -213,7 +213,7 @@ def _check_ha(node: NodeName, facts: Facts) -> Iterator[Finding]:
         return
     lrms = lrms.with_clocks(facts.clocks)
     for peer in facts.peers(node):
-        if not facts.in_ring(peer) and _awaits_fencing(peer, ha):
+        if not facts.in_ring(peer) and awaits_fencing(peer, ha):
             yield blocker(FENCING.format(node=peer), AWAIT_FENCING, command="ha")
         elif facts.in_ring(peer) and (peer in ha.asked or lrms.in_maintenance(peer)):
             yield blocker(PEER_IN_MAINTENANCE.format(node=peer), END_MAINTENANCE.format(node=peer))
@@ -221,7 +221,7 @@ def _check_ha(node: NodeName, facts: Facts) -> Iterator[Finding]:
             yield blocker(PEER_STOPPING.format(node=peer), RETRY_WHEN_BACK)
 
 
-def _awaits_fencing(offline: NodeName, ha: Ha) -> bool:
+def awaits_fencing(offline: NodeName, ha: Ha) -> bool:
     states = {state for node, state in ha.services.values() if node == offline}
     return not ha.disarm and (ha.nodes.get(offline) == FENCE or not states <= _NEEDS_NO_FENCING)
 
@@ -268,12 +268,18 @@ def check_clock(node: NodeName, facts: Facts) -> Iterator[Finding]:
 
 
 def _reboot_warnings(node: NodeName, facts: Facts) -> Iterator[Finding]:
-    boot, own = facts.boots.by_node.get(node), facts.addresses.by_node.get(node)
+    boot = facts.boots.by_node.get(node)
     if boot and boot.has_new_interfaces:
         yield Finding(Severity.WARNING, NETWORK_PENDING.format(node=node, path=NEW_INTERFACES), APPLY_NETWORK)
-    sources = (client.address for name, client in facts.clients.by_node.items() if name != node and client.address)
-    if own and any(map(own.has, sources)):
+    if is_jump_host(node, facts):
         yield Finding(Severity.WARNING, JUMP_HOST.format(node=node))
+
+
+def is_jump_host(node: NodeName, facts: Facts) -> bool:
+    """Return whether the bot connects to other nodes from or through this one."""
+    own = facts.addresses.by_node.get(node)
+    sources = (client.address for name, client in facts.clients.by_node.items() if name != node and client.address)
+    return own is not None and any(map(own.has, sources))
 
 
 def guard_lines(node: NodeName, facts: Facts, *before_votes: str) -> tuple[str, ...]:

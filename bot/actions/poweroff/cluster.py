@@ -1,0 +1,169 @@
+"""The record, plan and reports of `poweroff --all`."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass, field
+
+from bot.actions.poweroff.cluster_checks import check_nodes, check_workloads, needs_disarming
+from bot.cluster.impact.storage_guests import serves
+from bot.cluster.operations.maintenance.impact import format_list
+from bot.cluster.operations.outage.facts import Facts, find_leftovers, followup_facts
+from bot.cluster.operations.outage.record import OUTAGE_KEY, Outage, StoppedGuest
+from bot.cluster.operations.outage.steps import down_steps
+from bot.cluster.operations.reboot import gates
+from bot.cluster.operations.reboot.args import MAX_MINUTES, Minutes
+from bot.cluster.operations.reboot.guests.steps import TOOLS
+from bot.cluster.operations.reboot.plan import BAD_MINUTES
+from bot.cluster.pve.guest_needs import GuestNeeds
+from bot.cluster.pve.onboot import Startup
+from bot.cluster.pve.resources import Resource
+from bot.cluster.pve.storages import Storage
+from bot.core.action import Change, Finding, Json, ReminderSpec, Report, Severity, Subcommand, blocker
+from bot.core.i18n import Text
+from bot.core.introspect import format_command
+from bot.core.names import NodeName
+
+
+@dataclass(frozen=True)
+class _Args:
+    """`minutes` limits each wait, including that for a guest to shut down."""
+
+    all: bool = field(kw_only=True)
+    minutes: Minutes | None = field(default=None, kw_only=True)
+
+
+def _record(facts: Facts) -> Outage:
+    """Add the present state to what an unfinished outage has recorded, so that a second attempt forgets nothing."""
+    earlier, nodes, ha = Outage.of(facts.outage) or Outage(), facts.responding, facts.ha_state
+    remote = {id_: one for id_, one in facts.storages.by_node[nodes[0]].by_id.items() if _is_remote(one, facts)}
+    recorded = {guest.id: guest for guest in earlier.guests}
+    guests = {id_: guest for id_, guest in recorded.items() if guest.node not in nodes} | {
+        id_: _describe(guest, remote, facts)
+        for id_, guest in facts.inventory.items()
+        if guest.is_running or id_ in recorded
+    }
+    defined = facts.storages.by_node[nodes[0]].by_id
+    active = {
+        node: sorted(
+            id_
+            for id_ in {*earlier.storages.get(node, ()), *earlier.remote_storages.get(node, ()), *_active(node, facts)}
+            if id_ in defined and not defined[id_].is_disabled
+        )
+        for node in (*earlier.boot_ids, *nodes)
+    }
+    with_ceph = [node for node in nodes if facts.ceph_status.by_node[node].health]
+    return Outage(
+        boot_ids={**earlier.boot_ids, **{node: gates.boot_id(node, facts) for node in nodes}},
+        guests=tuple(guests[id_] for id_ in sorted(guests)),
+        storages={node: tuple(id_ for id_ in ids if id_ not in remote) for node, ids in active.items()},
+        remote_storages={node: tuple(id_ for id_ in ids if id_ in remote) for node, ids in active.items()},
+        disarmed=earlier.disarmed if ha and ha.disarm else needs_disarming(facts),
+        noout=earlier.noout or (bool(with_ceph) and facts.is_quorate and not facts.has_noout),
+        ceph_node=earlier.ceph_node if earlier.ceph_node in with_ceph or not with_ceph else with_ceph[0],
+    )
+
+
+def _active(node: NodeName, facts: Facts) -> list[str]:
+    rooms = facts.resources.by_node[node].rooms if node in facts.resources.by_node else {}
+    return [id_ for (owner, id_), room in rooms.items() if owner == node and room.is_there]
+
+
+def _is_remote(storage: Storage, facts: Facts) -> bool:
+    is_own_ceph = storage.type in {"rbd", "cephfs"} and facts.ceph is not None and "monhost" not in storage.options
+    return (storage.is_shared or "server" in storage.options) and not is_own_ceph
+
+
+def _describe(guest: Resource, remote: dict[str, Storage], facts: Facts) -> StoppedGuest:
+    """Known storage servers start first. Within one `order`, so do guests without remote disks: they may be one."""
+    needs = facts.configs.by_node[guest.node].by_id.get(guest.id, GuestNeeds())
+    option = (facts.startup.any or Startup()).of(guest.id)
+    storages = tuple(sorted({disk.storage for disk in needs.disks if disk.is_attached} & remote.keys()))
+    is_server = not storages and any(serves(guest.name, needs.addresses, storage) for storage in remote.values())
+    group = (int(not is_server), int(option.order is None), option.order or 0, int(bool(storages)))
+    return StoppedGuest(guest.id, guest.name, guest.node, TOOLS[guest.kind], group, option.up_s, storages)
+
+
+def _check(args: _Args, facts: Facts) -> list[Finding]:
+    if args.minutes is not None and args.minutes > MAX_MINUTES:
+        return [blocker(BAD_MINUTES.format(most=MAX_MINUTES))]
+    found = [*check_nodes(facts)] or [*check_workloads(_record(facts), facts)]
+    return [finding for finding in found if finding.blocks] or found
+
+
+def _preconditions(_args: _Args, facts: Facts) -> dict[str, Json]:
+    version = facts.views.file.version if facts.views.file else None
+    return {"cluster": facts.views.name, "config_version": version, OUTAGE_KEY: _record(facts).to_json()}
+
+
+def _summarize(_args: _Args, facts: Facts) -> Text:
+    running = sum(guest.is_running for guest in facts.inventory.values())
+    return _SUMMARY.format(n=running, cluster=facts.views.name, nodes=format_list([*facts.responding]))
+
+
+def _approved(facts: Facts) -> Outage:
+    return Outage.of(facts.approved) or Outage()
+
+
+def _responding(facts: Facts) -> list[str]:
+    return [node for node in _approved(facts).boot_ids if not facts.is_silent(node)]
+
+
+def _result(args: _Args, before: Facts, after: Facts) -> Report:
+    if _responding(after):
+        return _failure(args, before, after, 0)
+    outage = _approved(after)
+    data: dict[str, Json] = {"responding": [], "guests": [guest.id for guest in outage.guests]}
+    return Report(Severity.GOOD, _SILENT, findings=(Finding(Severity.NOTE, _NO_PROOF),), next=(_BRING_BACK,), data=data)
+
+
+def _failure(args: _Args, _before: Facts, after: Facts, _step: int) -> Report:
+    responding = _responding(after)
+    if not after.outage:
+        return Report(Severity.WARNING, _UNCHANGED, next=(_FINISH.format(command=format_command("poweroff", args)),))
+    if not responding:
+        return Report(Severity.UNKNOWN, _SILENT, findings=(Finding(Severity.NOTE, _NO_PROOF),), next=(_BRING_BACK,))
+    return Report(
+        Severity.BAD,
+        _STILL_ON.format(nodes=format_list(responding)),
+        findings=tuple(find_leftovers(_approved(after), after)),
+        next=(_FINISH.format(command=format_command("poweroff", args)), _UNDO),
+        data={"responding": [*responding]},
+    )
+
+
+def _remind(_args: _Args, facts: Facts) -> Report | None:
+    """Stay quiet about a cluster that was brought back by other means."""
+    left = tuple(find_leftovers(Outage.of(facts.outage) or Outage(), facts))
+    return Report(Severity.WARNING, _REMINDER, findings=left, next=(_BRING_BACK,)) if left else None
+
+
+WHOLE_CLUSTER = Subcommand(
+    name="poweroff",
+    summary=Text("Shut down all guests and power off all nodes"),
+    args=_Args,
+    facts=Facts,
+    followup_reads=lambda _args, facts: followup_facts(facts),
+    report=_result,
+    change=Change(
+        summary=_summarize,
+        check=_check,
+        plan=lambda args, facts: down_steps(_record(facts), facts, args.minutes),
+        preconditions=_preconditions,
+        undo=lambda _args, _facts: _BRING_BACK,
+        confirm=lambda _args, facts: facts.views.name,
+        failure_report=_failure,
+        reminder=ReminderSpec(of=lambda _args: "--all", remind=_remind),
+    ),
+)
+_SUMMARY = Text("Shut down {n} {n:guest|guests} and power off all of {cluster}: {nodes}")
+_SILENT = Text("No node responds any more")
+_NO_PROOF = Text(
+    "Silence is not proof that a node is off. Check each power light or BMC before you cut the power",
+    code="poweroff.silence-is-no-proof",
+)
+_BRING_BACK = Text("Power on external storage and the nodes, then run /pve-cluster return --all")
+_UNCHANGED = Text("Nothing was shut down")
+_STILL_ON = Text("Do not cut the power. These nodes still run: {nodes}")
+_FINISH = Text("To power off once the cause is fixed: {command}")
+_UNDO = Text("To go back into service, power on any node that is off, then run /pve-cluster return --all")
+_REMINDER = Text("The cluster has not been returned to service since it was powered off")

@@ -1,0 +1,174 @@
+"""Whether a whole cluster can be powered off."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from dataclasses import replace
+from typing import Any
+
+from bot.cluster.ha.checks import master_problem
+from bot.cluster.ha.status import DISARMED, IGNORE_MODE, Ha
+from bot.cluster.operations.corosync_service import checks as corosync
+from bot.cluster.operations.maintenance.impact import format_list
+from bot.cluster.operations.outage.facts import Facts
+from bot.cluster.operations.outage.record import Outage
+from bot.cluster.operations.reboot import gates
+from bot.cluster.operations.reboot.guests.drain import ONBOOT
+from bot.cluster.operations.reboot.guests.steps import label
+from bot.cluster.pve import protected
+from bot.cluster.pve.onboot import OnBoot
+from bot.cluster.pve.tasks import Tasks
+from bot.cluster.pveceph.health import CHECK_MONITORS, SEE_DETAIL
+from bot.core.action import Finding, PerNode, Severity, blocker
+from bot.core.i18n import Text
+
+
+def needs_disarming(facts: Facts) -> bool:
+    return facts.uses_ha or bool(facts.watchdogs.armed)
+
+
+def check_nodes(facts: Facts) -> Iterator[Finding]:
+    """Require every member, and every node that may run guests, to be within the bot's reach."""
+    earlier = Outage.of(facts.outage)
+    if not facts.responding:
+        is_standalone = bool(facts.identity.by_node)
+        yield blocker(_NO_CLUSTER if is_standalone else _ALREADY_OFF if earlier else _NO_RESPONSE)
+        return
+    if not facts.is_quorate and (earlier is None or any(guest.is_running for guest in facts.inventory.values())):
+        yield blocker(_NO_QUORUM, command="diagnose quorum")
+        return
+    for node in facts.ids:
+        if node in facts.responding or (facts.is_quorate and facts.in_ring(node)):
+            yield from corosync.check_host(node, facts)
+            yield from gates.check_not_rebooting(node, facts)
+            yield from gates.check_clock(node, facts)
+    if facts.is_quorate and (outside := [node for node in facts.responding if node not in facts.views.ring]):
+        yield blocker(_OUTSIDE.format(nodes=format_list([*outside])), command="diagnose")
+    reads: tuple[PerNode[Any], ...] = (
+        *(facts.boots, facts.resources, facts.ha, facts.lrm, facts.services, facts.ha_package, facts.storages),
+        *(facts.configs, facts.startup, facts.onboot, facts.tasks, facts.ceph_status),
+    )
+    errors = ((node, read.errors[node]) for read in reads for node in facts.responding if node in read.errors)
+    if failed := next(errors, None):
+        yield blocker(gates.READ_FAILED.format(node=failed[0], why=failed[1]))
+
+
+def check_workloads(outage: Outage, facts: Facts) -> Iterator[Finding]:
+    yield from _check_ha(facts)
+    yield from _check_guests(outage, facts)
+    if facts.is_quorate:
+        yield from _check_ceph(facts)
+        yield from _check_tasks(facts)
+    if silent := [node for node in facts.ids if facts.is_silent(node)]:
+        yield Finding(Severity.WARNING, _LEFT_OUT.format(nodes=format_list([*silent])))
+    for node in facts.responding:
+        if facts.boots.by_node[node].has_new_interfaces:
+            yield Finding(Severity.WARNING, _NETWORK_PENDING.format(node=node), gates.APPLY_NETWORK)
+    yield Finding(Severity.WARNING, _BOT_MUST_SURVIVE)
+
+
+def _check_ha(facts: Facts) -> Iterator[Finding]:
+    """Armed, HA recovers guests onto nodes that are about to stop. Under `freeze`, their nodes kill them."""
+    ha = facts.ha_state or Ha()
+    if ha.disarm and ha.disarm_mode != IGNORE_MODE:
+        yield blocker(_FROZEN, command="ha arm")
+    elif not facts.is_quorate:
+        if ha.disarm != DISARMED and needs_disarming(facts):
+            yield blocker(_NO_QUORUM, command="diagnose quorum")
+    elif not ha.disarm and needs_disarming(facts):
+        if old := [node for node in facts.responding if not facts.ha_package.by_node[node].can_disarm]:
+            yield blocker(_CANNOT_DISARM.format(nodes=format_list([*old])), _WITHOUT_DISARM)
+        elif problem := master_problem(facts.views, facts.ha, facts.lrm, facts.clocks, resources=facts.services):
+            yield replace(problem, blocks=True)
+        for node in facts.ids:
+            if facts.is_silent(node) and gates.awaits_fencing(node, ha):
+                yield blocker(gates.FENCING.format(node=node), gates.AWAIT_FENCING, command="ha")
+    if kept := sorted(replace(ha, disarm=DISARMED).armed.intersection(facts.responding)):
+        yield blocker(_KEEPS_WATCHDOG.format(nodes=format_list(kept)), command="maintenance")
+
+
+def _check_guests(outage: Outage, facts: Facts) -> Iterator[Finding]:
+    guests = facts.inventory.values()
+    running = [guest for guest in guests if guest.is_running]
+    yield from protected.check_shutdown(facts.protected, (guest.id for guest in running))
+    if unknown := [label(guest) for guest in guests if guest.status == "unknown"]:
+        yield blocker(_UNKNOWN.format(guests=format_list(unknown)), command="diagnose")
+    stuck = [f"{label(one)} ({one.lock or one.status})" for one in running if one.lock or one.status != "running"]
+    if stuck:
+        yield blocker(_CANNOT_SHUT_DOWN.format(guests=format_list(stuck)), _RESUME_OR_STOP)
+    if earlier := [guest.label for guest in outage.guests if guest.id not in {one.id for one in running}]:
+        yield Finding(Severity.WARNING, _EARLIER.format(id=facts.outage["request"], guests=format_list(earlier)))
+    idle = (facts.onboot.any or OnBoot()).ids - {guest.id for guest in outage.guests}
+    if starting := [label(guest) for guest in guests if guest.id in idle]:
+        yield Finding(Severity.WARNING, ONBOOT.format(guests=format_list(starting)))
+
+
+def _check_ceph(facts: Facts) -> Iterator[Finding]:
+    """Let a warning pass: the cluster comes back with the same one, and the power may not wait."""
+    ceph = facts.ceph
+    if ceph is None:
+        return
+    inactive = [state for state in ceph.details.pgs if "active" not in state.split("+") or "stale" in state]
+    if not (ceph.health and ceph.details.has_manager):
+        yield blocker(_CEPH_SILENT, CHECK_MONITORS)
+    elif inactive:
+        yield blocker(_CEPH_INACTIVE.format(states=", ".join(inactive)), SEE_DETAIL)
+    elif codes := [check.code for check in ceph.checks if check.message != "noout flag(s) set"]:
+        yield Finding(Severity.WARNING, _CEPH_UNHEALTHY.format(checks=", ".join(codes)), SEE_DETAIL)
+
+
+def _check_tasks(facts: Facts) -> Iterator[Finding]:
+    tasks, silent = facts.tasks.any or Tasks(), [node for node in facts.ids if facts.is_silent(node)]
+    running = dict.fromkeys(task for node in facts.responding for task in tasks.holding_up(node, silent))
+    if names := [f"{task.type} {task.id}".rstrip() + f" ({task.node})" for task in running]:
+        yield blocker(gates.TASKS_RUNNING.format(tasks=format_list(names)), gates.AWAIT_TASKS, command="tasks")
+
+
+_NO_CLUSTER = Text("These hosts form no cluster. Power off each with `poweroff NODE`", code="poweroff.no-cluster")
+_ALREADY_OFF = Text("No node has responded since the last `poweroff --all`", code="poweroff.already-off")
+_NO_RESPONSE = Text("No node responds", code="poweroff.no-response")
+_NO_QUORUM = Text("Without quorum, guests cannot be shut down and HA cannot be disarmed", code="poweroff.no-quorum")
+_OUTSIDE = Text("These nodes respond, but are outside the cluster: {nodes}", code="poweroff.nodes-outside")
+_LEFT_OUT = Text(
+    "These nodes do not respond and are left out: {nodes}. Silence is not proof that they are off",
+    code="poweroff.nodes-left-out",
+)
+_NETWORK_PENDING = Text(
+    "{node} applies pending network changes at its next boot, which may cut it off", code="poweroff.network-pending"
+)
+_BOT_MUST_SURVIVE = Text(
+    "Every guest stops. The bot cannot finish if it, its database or its route to the nodes depends on one",
+    code="poweroff.all-guests-stop",
+)
+_FROZEN = Text(
+    "HA is disarmed in mode `freeze`, in which a power-off kills its guests. Arm HA first: the mode cannot be changed",
+    code="poweroff.ha-frozen",
+)
+_CANNOT_DISARM = Text(
+    "HA is in use, and cannot be disarmed on {nodes}: that needs Proxmox VE 9 with pve-ha-manager 5.1.3",
+    code="poweroff.cannot-disarm",
+)
+_WITHOUT_DISARM = Text(
+    "Update these nodes. Or note the HA resources, remove them with `ha remove`, and try again once "
+    "/pve-cluster ha shows no armed watchdog, after about 10 minutes"
+)
+_KEEPS_WATCHDOG = Text(
+    "These nodes are in maintenance and still have HA resources, so they keep their watchdog: {nodes}",
+    code="poweroff.watchdog-kept",
+)
+_UNKNOWN = Text("Cannot tell whether these guests run: {guests}", code="poweroff.guests-unknown")
+_CANNOT_SHUT_DOWN = Text("These guests cannot shut down in their state: {guests}", code="poweroff.guests-stuck")
+_RESUME_OR_STOP = Text("Wait for their tasks, or resume or stop them in Proxmox VE")
+_EARLIER = Text(
+    "These guests have been stopped since request {id}. `return --all` will start them too: {guests}",
+    code="poweroff.guests-recorded-earlier",
+)
+_CEPH_SILENT = Text("Ceph's monitors or manager do not respond", code="poweroff.ceph-unresponsive")
+_CEPH_INACTIVE = Text(
+    "Ceph has inactive placement groups ({states}), on which guests would hang while they shut down",
+    code="poweroff.ceph-inactive",
+)
+_CEPH_UNHEALTHY = Text(
+    "Ceph is not healthy ({checks}). With less redundancy, a disk that does not survive the outage may lose data",
+    code="poweroff.ceph-unhealthy",
+)

@@ -1,0 +1,116 @@
+"""The checks, plan and reports of `return --all`."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass, field, replace
+from typing import ClassVar
+
+from bot.cluster.operations.maintenance.impact import format_list
+from bot.cluster.operations.outage.facts import Facts, find_leftovers
+from bot.cluster.operations.outage.record import OUTAGE_KEY, Outage
+from bot.cluster.operations.outage.steps import up_steps
+from bot.cluster.operations.reboot.args import MAX_MINUTES, Minutes
+from bot.cluster.operations.reboot.leftovers import format_ids
+from bot.cluster.operations.reboot.plan import BAD_MINUTES
+from bot.cluster.operations.reboot.report import RETRY, SETTLE_S
+from bot.cluster.pve.args import GuestIds
+from bot.cluster.pveceph.health import check_health
+from bot.core.action import Change, Finding, Json, Report, Severity, Subcommand, blocker
+from bot.core.i18n import Text
+from bot.core.introspect import format_command
+
+
+@dataclass(frozen=True)
+class _Args:
+    """`skip` names the guests to leave stopped, and `minutes` limits each wait."""
+
+    all: bool = field(kw_only=True)
+    skip: GuestIds | None = field(default=None, kw_only=True)
+    minutes: Minutes | None = field(default=None, kw_only=True)
+
+
+@dataclass(frozen=True, kw_only=True)
+class _Facts(Facts):
+    AWAITS_NODES: ClassVar[bool] = True  # the plan may have steps on nodes that are still off
+
+
+def _planned(args: _Args, facts: Facts) -> Outage:
+    outage, skipped = Outage.of(facts.outage) or Outage(), args.skip.ids if args.skip else ()
+    return replace(outage, guests=tuple(guest for guest in outage.guests if guest.id not in skipped))
+
+
+def _check(args: _Args, facts: Facts) -> list[Finding]:
+    outage = Outage.of(facts.outage)
+    if outage is None or outage.boot_ids.keys().isdisjoint(facts.nodes):
+        return [blocker(_NO_OUTAGE, _BY_HAND)]
+    if args.minutes is not None and args.minutes > MAX_MINUTES:
+        return [blocker(BAD_MINUTES.format(most=MAX_MINUTES))]
+    skipped = set(args.skip.ids if args.skip else ())
+    if unknown := skipped.difference(guest.id for guest in outage.guests):
+        return [blocker(_NOT_RECORDED.format(guests=format_ids([*unknown])))]
+    found = [Finding(Severity.NOTE, _UNDOES.format(id=facts.outage["request"]))]
+    if silent := [node for node in outage.boot_ids if node in facts.nodes and facts.is_silent(node)]:
+        found.append(Finding(Severity.WARNING, _AWAITED.format(nodes=format_list([*silent]))))
+    if skipped and outage.disarmed:
+        found.append(Finding(Severity.WARNING, _HA_STARTS_SKIPPED))
+    return found
+
+
+def _preconditions(args: _Args, facts: Facts) -> dict[str, Json]:
+    """Take everything from the record: nothing that the nodes report is stable while they boot."""
+    kept = {key: facts.outage[key] for key in ("cluster", "config_version", "request")}
+    return {**kept, OUTAGE_KEY: _planned(args, facts).to_json()}
+
+
+def _result(_args: _Args, _before: Facts, after: Facts) -> Report:
+    outage = Outage.of(after.approved) or Outage()
+    left = tuple(find_leftovers(outage, after))
+    running = [one.id for one in outage.guests if one.id in after.inventory and after.inventory[one.id].is_running]
+    ceph = (replace(finding, blocks=False) for finding in check_health(after.ceph_status))
+    level, headline = (Severity.WARNING, _NEEDS_ATTENTION) if left else (Severity.GOOD, _BACK.format(n=len(running)))
+    return Report(level, headline, findings=(*left, *ceph), data={"running": [*running]})
+
+
+def _failure(args: _Args, _before: Facts, after: Facts, _step: int) -> Report:
+    left = tuple(find_leftovers(Outage.of(after.approved) or Outage(), after))
+    advice = (RETRY.format(command=format_command("return", args)), _WAYS_OUT)
+    return Report(Severity.BAD, _UNFINISHED, findings=left, next=advice)
+
+
+WHOLE_CLUSTER = Subcommand(
+    name="return",
+    summary=Text("Put the cluster back in service after `poweroff --all`"),
+    args=_Args,
+    facts=_Facts,
+    report=_result,
+    change=Change(
+        summary=lambda args, facts: _SUMMARY.format(
+            cluster=facts.outage["cluster"], n=len(_planned(args, facts).guests)
+        ),
+        check=_check,
+        plan=lambda args, facts: up_steps(_planned(args, facts), facts.nodes, args.minutes),
+        preconditions=_preconditions,
+        undo=lambda _args, _facts: _UNDO,
+        settle_s=SETTLE_S,
+        failure_report=_failure,
+    ),
+)
+_SUMMARY = Text("Return {cluster} to service, and start {n} {n:guest|guests}")
+_UNDO = Text("Run /pve-cluster poweroff --all")
+_NO_OUTAGE = Text("The bot has no record of an unfinished `poweroff --all` on this cluster", code="return.no-outage")
+_BY_HAND = Text("For one node, use `return NODE`. To see what is still stopped: /pve-cluster status")
+_NOT_RECORDED = Text("--skip lists guests that were not shut down: {guests}", code="return.skip-not-recorded")
+_UNDOES = Text("This undoes request {id}", code="return.undoes-outage")
+_AWAITED = Text(
+    "These nodes do not respond yet: {nodes}. The bot starts no guest before all are back", code="return.nodes-awaited"
+)
+_HA_STARTS_SKIPPED = Text(
+    "Once armed, HA starts its own guests even if they are skipped", code="return.ha-starts-skipped"
+)
+_BACK = Text("The cluster is back in service, with {n} {n:guest|guests} running again")
+_NEEDS_ATTENTION = Text("The cluster is back, but needs attention")
+_UNFINISHED = Text("The cluster is not back in service")
+_WAYS_OUT = Text(
+    "If a guest cannot start, add `--skip ID`. If a node or storage does not come back, use `guest start` and `ha arm`, "
+    "as the runbook “Power off a node or the cluster” describes"
+)

@@ -1,0 +1,57 @@
+"""Shell scripts and guard lines that stop and start a whole cluster."""
+
+from __future__ import annotations
+
+from shlex import join
+
+from bot.cluster.ha.status import Ha
+from bot.cluster.operations.reboot.guests import scripts as guests
+from bot.core.action import NOT_YET
+
+SHUT_DOWN_NAME, CEPH_ACTIVE_NAME = "shut-down-guests", "ceph-active"
+
+# Each argument is TOOL:VMID:TIMEOUT. `pvenode stopall` would force a guest off and report success (API2/Nodes.pm).
+SHUT_DOWN = f"""set -u
+stop() {{
+  tool=${{1%%:*}} id=${{1#*:}} wait_s=${{1##*:}}
+  id=${{id%:*}}
+  [ "$("$tool" status "$id")" != "status: stopped" ] || return 0
+  output=$({guests.SHUTDOWN_COMMAND} 2>&1)
+  [ "$("$tool" status "$id")" != "status: stopped" ] || return 0
+  echo "ERROR: guest $id did not shut down: $(printf '%s\\n' "$output" | tail -n 1)" >&2
+  return 1
+}}
+pids='' result=0
+for guest; do
+  stop "$guest" &
+  pids="$pids $!"
+done
+for pid in $pids; do wait "$pid" || result=1; done
+exit "$result"
+"""
+TRY_TO_START = guests.START_ALL.removesuffix('[ -z "$failed" ]\n')
+"""`START_ALL` for guests that a later step tries again, so that one failure does not hold up the other nodes."""
+
+# The file stays readable without quorum.
+_READ_DISARM = f"""manager=$({join(Ha.ARGV)})
+disarm=$(printf '%s\\n' "$manager" | tr -d ' \\n"' | sed -n 's/.*disarm:{{\\([^}}]*\\).*/\\1/p')"""
+HA_IGNORES = f"""{_READ_DISARM}
+case $disarm in
+  *mode:ignore*state:disarmed* | *state:disarmed*mode:ignore*) ;;
+  *) echo "HA is not disarmed in mode ignore" >&2; exit 1 ;;
+esac"""
+HA_ARMED = f"""{_READ_DISARM}
+[ -z "$disarm" ] || {{ echo "HA is still disarmed" >&2; exit 1; }}"""
+NODES_ONLINE = r"""members=$(cat /etc/pve/.members)
+missing=$(printf '%s\n' "$members" | sed -nE 's/^ *"(@NODES@)":.*"online": *0.*/\1/p')
+[ -z "$missing" ] || { echo "nodes are offline:" $missing >&2; exit 1; }"""
+
+# After a cold start, `ceph status` repeats the old states until a manager runs. `pg stat` is answered by the manager.
+CEPH_ACTIVE = rf"""set -u
+stat=$(timeout -k 1 8 ceph pg stat --format json </dev/null 2>/dev/null) || {{ echo "Ceph does not respond"; exit {NOT_YET}; }}
+stat=$(printf '%s\n' "$stat" | tr -d ' \n"')
+case $stat in *pg_ready:true*) ;; *) echo "the manager has not heard from all OSDs"; exit {NOT_YET} ;; esac
+states=$(printf '%s\n' "$stat" | grep -o '[{{,]name:[^,}}]*' | cut -d: -f2)
+inactive=$(printf '%s\n' "$states" | grep -Ev '^$|^active(\+|$)' ; printf '%s\n' "$states" | grep -E '^active.*stale')
+[ -z "$inactive" ] || {{ echo "placement groups are" $inactive; exit {NOT_YET}; }}
+"""

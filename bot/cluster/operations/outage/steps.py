@@ -1,0 +1,185 @@
+"""The steps that take a whole cluster down, and those that bring it back."""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Iterable, Iterator, Sequence
+from dataclasses import replace
+
+from bot.cluster.changes import guards
+from bot.cluster.operations.maintenance.impact import format_list
+from bot.cluster.operations.outage import scripts
+from bot.cluster.operations.outage.facts import Facts
+from bot.cluster.operations.outage.record import Outage, StoppedGuest, in_batches
+from bot.cluster.operations.reboot import boot, gates
+from bot.cluster.operations.reboot.guests import scripts as guest_scripts
+from bot.cluster.operations.reboot.guests.steps import START_STOPPED, require_no_running_guests
+from bot.cluster.operations.reboot.phases import RECOVER, in_phase
+from bot.cluster.pve.onboot import Startup
+from bot.core.action import Step
+from bot.core.i18n import Text
+from bot.core.names import NodeName
+from bot.core.preconditions import precondition
+
+_SHUTDOWN_MINUTES, _BOOT_MINUTES = 5, 30
+_AT_ONCE = 16  # each `qm shutdown` is a Perl process of over 100 MB
+_HA_S, _MARGIN_S = 300, 120
+
+
+def down_steps(outage: Outage, facts: Facts, minutes: int | None) -> tuple[Step, ...]:
+    """Stop every guest while all nodes, and so Ceph, still run. Without quorum, only the nodes are left."""
+    ignored = (precondition(_HA_IGNORES, scripts.HA_IGNORES),) if _is_ignored(outage, facts) else ()
+    steps = _stop_workloads(outage, facts, ignored, minutes) if facts.is_quorate else ()
+    return (*_disrupting(outage, steps), *in_phase(_POWER_OFF, *_power_off(facts, ignored, minutes)))
+
+
+def _is_ignored(outage: Outage, facts: Facts) -> bool:
+    return outage.disarmed or bool(facts.ha_state and facts.ha_state.disarm)
+
+
+def _stop_workloads(outage: Outage, facts: Facts, ignored: Sequence[str], minutes: int | None) -> Iterator[Step]:
+    def guard(node: NodeName, *lines: str) -> str:
+        ring = guards.require_ring(facts.views.by_node[node])
+        return guards.build_guard(*gates.identity_lines(node, facts), *ring, *lines)
+
+    first = facts.responding[0]
+    tasks = gates.tasks_wait_step(first, facts, minutes or gates.DEFAULT_WAIT_MINUTES)
+    yield from in_phase(_PREPARE, tasks)
+    if ignored and not (facts.ha_state and facts.ha_state.disarm):
+        argv = ("ha-manager", "crm-command", "disarm-ha", "ignore")
+        yield Step(first, _DISARM, argv, guard(first, gates.READ_HA, gates.MASTER_ACTIVE), phase=_PREPARE)
+    if ignored:
+        yield from in_phase(_PREPARE, _wait(first, _WAIT_DISARMED, "wait-disarmed", _HA_S, *ignored))
+    running = [guest for guest in outage.guests if guest.id in facts.inventory and facts.inventory[guest.id].is_running]
+    for node, batch in reversed(in_batches(running)):
+        for at in range(0, len(batch), _AT_ONCE):
+            yield _shut_down(node, batch[at : at + _AT_ONCE], guard(node, *ignored), facts, minutes)
+    for node in facts.responding:  # a backup starts a stopped VM for a while
+        idle = _wait(node, _WAIT_IDLE.format(node=node), "wait-idle", tasks.timeout_s, require_no_running_guests(node))
+        yield from in_phase(_STOP_GUESTS, gates.tasks_wait_step(node, facts, tasks.timeout_s // 60), idle)
+    if outage.noout and not facts.has_noout:
+        node = NodeName(outage.ceph_node)
+        yield Step(node, _SET_NOOUT, ("ceph", "osd", "set", "noout"), guard(node), phase=_POWER_OFF)
+
+
+def _shut_down(node: NodeName, guests: Sequence[StoppedGuest], guard: str, facts: Facts, minutes: int | None) -> Step:
+    startup = facts.startup.any or Startup()
+    limits = {guest: max((minutes or _SHUTDOWN_MINUTES) * 60, startup.of(guest.id).down_s) for guest in guests}
+    words = (f"{guest.tool}:{guest.id}:{limit_s}" for guest, limit_s in limits.items())
+    return Step(
+        node,
+        _SHUT_DOWN.format(guests=format_list([guest.label for guest in guests])),
+        ("sh", "-c", scripts.SHUT_DOWN, scripts.SHUT_DOWN_NAME, *words),
+        guard,
+        timeout_s=max(limits.values()) + _MARGIN_S,
+        key_commands=(guest_scripts.SHUTDOWN_COMMAND,),
+        phase=_STOP_GUESTS,
+    )
+
+
+def _power_off(facts: Facts, ignored: Sequence[str], minutes: int | None) -> Iterator[Step]:
+    """Ceph's monitors go after the other nodes (pveceph.adoc, Shutdown), and the bot's jump host last."""
+    monitors = facts.ceph.details.quorum if facts.ceph else ()
+    turns = {node: (gates.is_jump_host(node, facts), node in monitors) for node in facts.responding}
+    for turn in sorted(set(turns.values())):
+        pairs = []
+        for node in (node for node in turns if turns[node] == turn):
+            lines = (*gates.identity_lines(node, facts), *ignored, require_no_running_guests(node))
+            pairs.append(boot.poweroff_steps(node, gates.boot_id(node, facts), guards.build_guard(*lines), minutes))
+        yield from (arm for arm, _ in pairs)
+        yield from (wait for _, wait in pairs)
+
+
+def up_steps(outage: Outage, configured: Collection[NodeName], minutes: int | None) -> tuple[Step, ...]:
+    """Follow the record alone, so that the plan stays the same while the cluster boots. Every step can be repeated."""
+    nodes, minutes = [node for node in outage.boot_ids if node in configured], minutes or _BOOT_MINUTES
+    guests = [guest for guest in outage.guests if guest.node in nodes]
+    return _disrupting(
+        outage,
+        (
+            *in_phase(RECOVER, *_await_cluster(outage, nodes, minutes)),
+            *in_phase(_START_GUESTS, *_start_guests(outage, guests, nodes, minutes)),
+            *in_phase(_ARM, *(_arm(outage, nodes[0]) if outage.disarmed else ())),
+        ),
+    )
+
+
+def _await_cluster(outage: Outage, nodes: Sequence[NodeName], minutes: int) -> Iterator[Step]:
+    yield from (boot.cold_start_step(node, minutes) for node in nodes)
+    if outage.ceph_node:
+        node = NodeName(outage.ceph_node) if outage.ceph_node in nodes else nodes[0]
+        probe = ("sh", "-c", scripts.CEPH_ACTIVE, scripts.CEPH_ACTIVE_NAME)
+        yield Step(node, _WAIT_CEPH, probe, timeout_s=minutes * 60, wait=True)
+        if outage.noout:
+            yield Step(node, _UNSET_NOOUT, ("ceph", "osd", "unset", "noout"), _host_guard(node))
+    yield from (boot.storage_step(node, ids, minutes) for node in nodes if (ids := outage.storages.get(node)))
+    if outage.disarmed:
+        yield _wait(nodes[0], _WAIT_MASTER, "wait-master", minutes * 60, gates.READ_HA, gates.MASTER_ACTIVE)
+
+
+def _start_guests(
+    outage: Outage, guests: Sequence[StoppedGuest], nodes: Sequence[NodeName], minutes: int
+) -> Iterator[Step]:
+    """Await a remote storage only just before the first guest that needs it: an earlier guest may serve it."""
+    pending = {node: set(outage.remote_storages.get(node, ())) for node in nodes}
+    batches = in_batches(guests)
+    for node, batch in batches:
+        if needed := pending[node].intersection(id_ for guest in batch for id_ in guest.storages):
+            pending[node] -= needed
+            yield boot.storage_step(node, sorted(needed), minutes)
+        yield _start(node, batch, scripts.TRY_TO_START, START_STOPPED, minutes)
+    for node in nodes:
+        if own := [guest for home, batch in batches if home == node for guest in batch]:
+            yield _start(node, own, guest_scripts.START_ALL, _RETRY, minutes)
+    yield from (boot.storage_step(node, sorted(ids), minutes) for node, ids in pending.items() if ids)
+
+
+def _start(node: NodeName, guests: Sequence[StoppedGuest], script: str, title: Text, minutes: int) -> Step:
+    return Step(
+        node,
+        title.format(guests=format_list([guest.label for guest in guests])),
+        ("sh", "-c", script, guest_scripts.START_ALL_NAME, *(f"{one.tool}:{one.id}:{one.up_s}" for one in guests)),
+        _host_guard(node),
+        timeout_s=minutes * 60 + sum(guest.up_s for guest in guests),
+        key_commands=tuple(dict.fromkeys(f"{guest.tool} start" for guest in guests)),
+        kill_on_timeout=False,
+    )
+
+
+def _arm(outage: Outage, node: NodeName) -> Iterator[Step]:
+    """Arming fences a missing node, whose guests may still run."""
+    online = precondition(_ALL_ONLINE, scripts.NODES_ONLINE.replace("@NODES@", "|".join(outage.boot_ids)))
+    guard = _host_guard(node, online, gates.READ_HA, gates.MASTER_ACTIVE)
+    yield Step(node, _ARM, ("ha-manager", "crm-command", "arm-ha"), guard)
+    yield _wait(node, _WAIT_ARMED, "wait-armed", _HA_S, scripts.HA_ARMED)
+
+
+def _host_guard(node: NodeName, *lines: str) -> str:
+    return guards.build_guard(guards.require_hostname(node), *lines)
+
+
+def _wait(node: NodeName, title: Text, name: str, timeout_s: int, *lines: str) -> Step:
+    script = str(_host_guard(node, gates.RETRY_ON_FAILURE, *lines))
+    return Step(node, title, ("sh", "-c", script, name), timeout_s=timeout_s, wait=True)
+
+
+def _disrupting(outage: Outage, steps: Iterable[Step]) -> tuple[Step, ...]:
+    return tuple(replace(step, disrupts=tuple(outage.boot_ids)) for step in steps)
+
+
+_PREPARE = Text("Wait for tasks and disarm HA")
+_STOP_GUESTS = Text("Shut down all guests")
+_POWER_OFF = Text("Power off the nodes")
+_START_GUESTS = Text("Start the guests in order")
+_ARM = Text("Arm HA")
+_DISARM = Text("Disarm HA in mode ignore")
+_WAIT_DISARMED = Text("Wait until HA has released its watchdogs")
+_WAIT_ARMED = Text("Wait until HA is armed")
+_WAIT_MASTER = Text("Wait for an HA master")
+_WAIT_IDLE = Text("Wait until no guest runs on {node}")
+_WAIT_CEPH = Text("Wait until all of Ceph's placement groups are active")
+_SHUT_DOWN = Text("Shut down {guests}")
+_RETRY = Text("Try again, and fail if still stopped: {guests}")
+_SET_NOOUT = Text("Set Ceph's noout flag")
+_UNSET_NOOUT = Text("Unset Ceph's noout flag")
+_HA_IGNORES = Text("HA is disarmed in mode ignore")
+_ALL_ONLINE = Text("all nodes that were powered off are members again")
