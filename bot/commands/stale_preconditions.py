@@ -58,6 +58,7 @@ GUEST_CHANGED = Text("the memory or HA settings of guest {id} have changed")
 EVENTS: Mapping[str, Text] = {
     "archives": Text("the backups of /etc/pve have changed"),
     "boot_id": Text("the node has rebooted"),
+    "outage": Text("the nodes, running guests or active storages have changed"),
     "digest": Text("corosync.conf was edited"),
     "by_ha": Text("the guest has joined or left HA"),
     "guest_pid": Text("the guest has restarted"),
