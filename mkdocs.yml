@@ -66,6 +66,7 @@ nav:
       - runbooks/lost-quorum.md
       - runbooks/replace-node.md
       - runbooks/two-nodes.md
+      - runbooks/power-off.md
   - Use:
       - approvals.md
       - policies.md
