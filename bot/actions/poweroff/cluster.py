@@ -51,7 +51,7 @@ def _record(facts: Facts) -> Outage:
         )
         for node in (*earlier.boot_ids, *nodes)
     }
-    with_ceph = [node for node in nodes if facts.ceph_status.by_node[node].health]
+    with_ceph = facts.ceph_nodes
     return Outage(
         boot_ids={**earlier.boot_ids, **{node: gates.boot_id(node, facts) for node in nodes}},
         guests=tuple(guests[id_] for id_ in sorted(guests)),

@@ -6,7 +6,7 @@ from dataclasses import dataclass, field, replace
 from typing import ClassVar
 
 from bot.cluster.operations.maintenance.impact import format_list
-from bot.cluster.operations.outage.facts import Facts, find_leftovers
+from bot.cluster.operations.outage.facts import Facts, find_leftovers, followup_facts
 from bot.cluster.operations.outage.record import OUTAGE_KEY, Outage
 from bot.cluster.operations.outage.steps import up_steps
 from bot.cluster.operations.reboot.args import MAX_MINUTES, Minutes
@@ -66,7 +66,10 @@ def _result(_args: _Args, _before: Facts, after: Facts) -> Report:
     outage = Outage.of(after.approved) or Outage()
     left = tuple(find_leftovers(outage, after))
     running = [one.id for one in outage.guests if one.id in after.inventory and after.inventory[one.id].is_running]
-    ceph = (replace(finding, blocks=False) for finding in check_health(after.ceph_status))
+    ceph = (
+        replace(finding, blocks=False)
+        for finding in check_health(after.ceph_retry if after.ceph_retry.any else after.ceph_status)
+    )
     level, headline = (Severity.WARNING, _NEEDS_ATTENTION) if left else (Severity.GOOD, _BACK.format(n=len(running)))
     return Report(level, headline, findings=(*left, *ceph), data={"running": [*running]})
 
@@ -82,6 +85,7 @@ WHOLE_CLUSTER = Subcommand(
     summary=Text("Put the cluster back in service after `poweroff --all`"),
     args=_Args,
     facts=_Facts,
+    followup_reads=lambda _args, facts: followup_facts(facts) if facts.approved else {},
     report=_result,
     change=Change(
         summary=lambda args, facts: _SUMMARY.format(

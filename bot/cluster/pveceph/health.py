@@ -109,6 +109,11 @@ class CephStatus:
     details: CephDetails = field(default_factory=CephDetails, compare=False)
     has_conf_error: bool = False
 
+    @staticmethod
+    def argv(timeout_s: int) -> tuple[str, ...]:
+        """Return the command with another time limit, for a change that must not mistake a slow Ceph for a dead one."""
+        return ("sh", "-c", _SCRIPT.replace(f"-k 1 {TIMEOUT_S} ", f"-k 1 {timeout_s} "), "ceph-status")
+
     @classmethod
     def parse(cls, output: CommandResult) -> Self:
         if output.exit == NO_RESPONSE:

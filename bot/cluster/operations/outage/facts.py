@@ -30,6 +30,8 @@ from bot.core.action import (
 from bot.core.i18n import Text
 from bot.core.names import NodeName
 
+_CEPH_TIMEOUT_S = 15
+
 
 @dataclass(frozen=True, kw_only=True)
 class Facts(gates.Facts):
@@ -41,6 +43,7 @@ class Facts(gates.Facts):
     approved: ApprovedPreconditions
     outage: OpenOutage
     resources: PerNode[Resources] = field(default_factory=lambda: PerNode({}, {}))
+    ceph_retry: PerNode[CephStatus] = NOT_QUERIED
     configs: PerNode[GuestConfigs] = NOT_QUERIED
     startup: PerNode[Startup] = NOT_QUERIED
     onboot: PerNode[OnBoot] = NOT_QUERIED
@@ -70,7 +73,12 @@ class Facts(gates.Facts):
     @property
     def ceph(self) -> CephStatus | None:
         """None if the nodes run no Ceph."""
-        return cluster_status(self.ceph_status)
+        return self.ceph_retry.any or cluster_status(self.ceph_status)
+
+    @property
+    def ceph_nodes(self) -> list[NodeName]:
+        found = self.ceph_status.by_node
+        return [node for node in self.responding if node in found and found[node].is_set_up]
 
     @property
     def has_noout(self) -> bool:
@@ -78,11 +86,14 @@ class Facts(gates.Facts):
 
 
 def followup_facts(facts: Facts) -> FollowupReads:
-    """Request what planning the power-off needs."""
+    """Ask a slow Ceph again, and request what planning the power-off needs."""
+    is_slow = facts.is_quorate and facts.ceph is not None and not facts.ceph.health
+    retry = {"ceph_retry": dict.fromkeys(facts.ceph_nodes[:1], CephStatus.argv(_CEPH_TIMEOUT_S))} if is_slow else {}
     if facts.approved or not facts.responding:
-        return {}
+        return retry
     first = facts.responding[0]
     return {
+        **retry,
         "configs": {node: GuestConfigs.argv(node) for node in facts.responding},
         "tasks": {first: Tasks.ARGV},
         "startup": {first: Startup.ARGV},
