@@ -69,12 +69,13 @@ def render_phase_progress(request: Request, language: Language) -> list[Block]:
 def _commands(plan: Plan, phase: Phase) -> list[str]:
     """Return one line for each kind of command that changes something."""
     steps = tuple(plan.steps[number] for number in phase.numbers if not plan.steps[number].wait)
-    return [
+    lines = [
         (command if len(command) <= COMMAND_MAX else f"{command[:COMMAND_MAX]} …")
         + (f" (+{len(group.steps) - 1})" if group.repeats else "")
         for group in group_steps(replace(plan, steps=steps))
         for command in group.commands
     ]
+    return [*dict.fromkeys(lines)]
 
 
 DETAILS = Text("The full plan has {n:the step and its|all {n} steps and their} preconditions")

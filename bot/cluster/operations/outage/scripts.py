@@ -16,7 +16,8 @@ stop() {{
   tool=${{1%%:*}} id=${{1#*:}} wait_s=${{1##*:}}
   id=${{id%:*}}
   [ "$("$tool" status "$id")" != "status: stopped" ] || return 0
-  output=$({guests.SHUTDOWN_COMMAND} 2>&1)
+  set -- "$id" --timeout "$wait_s" --forceStop 0
+  if [ "$tool" = qm ]; then output=$(qm shutdown "$@" 2>&1); else output=$(pct shutdown "$@" 2>&1); fi
   [ "$("$tool" status "$id")" != "status: stopped" ] || return 0
   echo "ERROR: guest $id did not shut down: $(printf '%s\\n' "$output" | tail -n 1)" >&2
   return 1

@@ -71,7 +71,7 @@ def _shut_down(node: NodeName, guests: Sequence[StoppedGuest], guard: str, facts
         ("sh", "-c", scripts.SHUT_DOWN, scripts.SHUT_DOWN_NAME, *words),
         guard,
         timeout_s=max(limits.values()) + _MARGIN_S,
-        key_commands=(guest_scripts.SHUTDOWN_COMMAND,),
+        key_commands=tuple(dict.fromkeys(f"{guest.tool} shutdown" for guest in guests)),
         phase=_STOP_GUESTS,
     )
 
