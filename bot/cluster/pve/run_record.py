@@ -1,4 +1,4 @@
-"""The record that `reboot` and `update` keep in /etc/pve of what they change, until the node is back in service.
+"""The record in /etc/pve of what `reboot`, `update` and `poweroff` change, until the node is back in service.
 
 A record states intent: compare it with live facts to learn what is left. It is not a lock.
 """
@@ -19,7 +19,7 @@ from bot.core.names import NodeName
 
 FILE_NAME = "pve-cluster-bot.json"
 _LINE = re.compile(rf"{NODES_DIR}/([^:]+)/{re.escape(FILE_NAME)}:(.*)")
-_OPTIONAL_KEYS = ("kept", "targets")
+_OPTIONAL_KEYS = ("kept", "targets", "storages")
 _OPTIONS = r"(?: --(?:to|shutdown|minutes|accept) [A-Za-z0-9,-]+| --(?:no-)?reboot| --drain)*"
 
 
@@ -28,14 +28,16 @@ class RunRecord:
     """What the runs on one node have changed, or were about to change.
 
     Attributes:
-        command: The command that finishes the run, without /pve-cluster. Empty if the record is damaged.
+        command: The command that repeats the run, without /pve-cluster. Empty if the record is damaged.
         boot_id: The node's boot ID when the run started.
+        reboots: Whether the run ends that boot, by a reboot or a power-off.
         maintenance: Whether a run, and not an operator, enabled maintenance mode.
         moved: The running guests migrated away.
         stopped: The guests shut down.
         osds: The OSDs on which a run set noout.
         kept: The guests that ran on the node during an update without a drain.
         targets: The VMID and target of each migration that HA does not place.
+        storages: The storages that were active on the node before a power-off.
     """
 
     command: str = ""
@@ -47,6 +49,11 @@ class RunRecord:
     osds: tuple[int, ...] = ()
     kept: tuple[int, ...] = ()
     targets: tuple[tuple[int, NodeName], ...] = ()
+    storages: tuple[str, ...] = ()
+
+    @property
+    def powers_off(self) -> bool:
+        return self.command.startswith("poweroff ")
 
     def to_json(self) -> str:
         data = {key: value for key, value in asdict(self).items() if value or key not in _OPTIONAL_KEYS}
@@ -57,7 +64,7 @@ class RunRecord:
         """Decode a record. A damaged one claims no changes, so that the next run can replace it."""
         try:
             data = read_json(text)
-            if not re.fullmatch(rf"(?:reboot|update) {re.escape(node)}{_OPTIONS}", data["command"]):
+            if not re.fullmatch(rf"(?:reboot|update|poweroff) {re.escape(node)}{_OPTIONS}", data["command"]):
                 return cls()
             return cls(
                 command=data["command"],
@@ -69,6 +76,7 @@ class RunRecord:
                 osds=_ids(data["osds"]),
                 kept=_ids(data.get("kept", ())),
                 targets=tuple((_ids([vmid])[0], NodeName(name)) for vmid, name in data.get("targets", ())),
+                storages=tuple(map(str, data.get("storages", ()))),
             )
         except (KeyError, TypeError, ValueError, AttributeError, UserError):
             return cls()
@@ -108,13 +116,16 @@ def record_path(node: str) -> str:
 
 def unfinished_runs(records: PerNode[RunRecords], nodes: Iterable[NodeName]) -> list[Finding]:
     """Warn about each of `nodes` that has a record."""
-    recorded = {node for answer in records.by_node.values() for node in answer.by_node}
-    return [
-        Finding(Severity.WARNING, UNFINISHED.format(node=node), IF_ENDED, command=f"return {node}")
-        for node in nodes
-        if node in recorded
-    ]
+    recorded = {node: record for answer in records.by_node.values() for node, record in answer.by_node.items()}
+    return [_warn_unfinished(node, recorded[node]) for node in nodes if node in recorded]
+
+
+def _warn_unfinished(node: NodeName, record: RunRecord) -> Finding:
+    text, fix = (_OUT_OF_SERVICE, _ONCE_ON) if record.powers_off else (UNFINISHED, IF_ENDED)
+    return Finding(Severity.WARNING, text.format(node=node), fix, command=f"return {node}")
 
 
 UNFINISHED = Text("An update or reboot of {node} is running or unfinished", code="reboot.unfinished")
 IF_ENDED = Text("If that request has ended, repeat it or return the node to service:")
+_OUT_OF_SERVICE = Text("{node} is out of service for a power-off", code="poweroff.unfinished")
+_ONCE_ON = Text("Once that request has ended and the node is powered on:")
