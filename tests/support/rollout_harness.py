@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass, field, replace
+from functools import partial
 from io import BytesIO
 from itertools import count
 from pathlib import Path
@@ -35,6 +36,7 @@ from bot.services.execution.children import FreshPlans
 from bot.services.execution.runner import Runner
 from bot.services.execution.step_monitor import StepMonitor
 from bot.services.inbox_worker import CommandHandler
+from bot.services.outages import find_outage
 from bot.services.request_timers import GroupMembers, RequestTimers
 from bot.services.rollouts import RolloutService
 from bot.slack.outbound.notices import RequestNotices
@@ -174,11 +176,12 @@ class RolloutHarness:
         """Build another replica, which shares only the database and the cluster."""
         clock, people, fresh = self.clock, self.people, FreshPlans()
         cluster = Cluster(CLUSTER, self.nodes, frozenset({CHANNEL}), executor=self.nodes)
-        flow = CommandProcessor({CLUSTER: cluster}, ACTIONS, self.rules, now_us=clock)
         notices = RequestNotices(clock)
         requests = SqlRequestRepository(
             self.engine, clock, build_notices=notices.ended, build_rollout_notices=notices.rollout_ended
         )
+        outage_of = partial(find_outage, requests)
+        flow = CommandProcessor({CLUSTER: cluster}, ACTIONS, self.rules, now_us=clock, outage_of=outage_of)
         record = SqlLedger(self.engine, clock).record
         approvals = ApprovalService(requests, people, record, notices.alarm, "ops", rules=flow, channels=people)
         monitor = StepMonitor({CLUSTER: self.nodes}, clock, clock.advance, lambda _name: None)

@@ -111,7 +111,7 @@ class SimulatedCluster:
 
     def run(self, node: str, argv: tuple[str, ...], stdin: Stdin = lambda _most: b"") -> ProcessOutput:
         """Run a command on a node, ignoring `exec`, `timeout`, `env` and `sudo` wrappers."""
-        self._advance_reboots(is_awaited=boot.WAIT_NAME in argv)
+        self._advance_reboots(is_awaited=boot.WAIT_NAME in argv or boot.WAIT_OFF_NAME in argv)
         self._advance_fencing()
         return self._answer(node, argv, stdin)
 
@@ -139,14 +139,14 @@ class SimulatedCluster:
         with self._reboot_lock:
             for node, reboot in self._now.reboots:
                 if reboot.phase is RebootPhase.ARMED and self._clock() >= reboot.since_s + delay_s:
-                    self._fire_timer(node, reboot.since_s + delay_s)
+                    self._fire_timer(node, reboot.since_s + delay_s, stays_off=reboot.stays_off)
             for node, reboot in self._now.reboots:
-                returns = (node, RebootFault.NEVER_RETURNS) not in self._now.reboot_faults
+                returns = not reboot.stays_off and (node, RebootFault.NEVER_RETURNS) not in self._now.reboot_faults
                 is_due = returns and self._clock() >= reboot.since_s + downtime_s
                 if reboot.phase is RebootPhase.DOWN and (is_due or self._now.power_of(node) is Power.ON):
                     self._boot(node)
 
-    def _fire_timer(self, node: str, at_s: float) -> None:
+    def _fire_timer(self, node: str, at_s: float, *, stays_off: bool) -> None:
         """Rerun the guard of the step that armed the timer, then shut the node down."""
         units = self._units[node]
         steps = dict(units.kept)
@@ -160,7 +160,7 @@ class SimulatedCluster:
         elif (node, RebootFault.NEVER_REBOOTS) in self._now.reboot_faults:
             self.change(lambda state: state.with_reboot(node, Reboot(RebootPhase.IGNORED, at_s)))
         else:
-            down = Reboot(RebootPhase.DOWN, at_s)
+            down = Reboot(RebootPhase.DOWN, at_s, stays_off=stays_off)
             self.change(lambda state: state.with_power(node, Power.OFF).with_reboot(node, down))
 
     def _boot(self, node: str) -> None:

@@ -1,9 +1,10 @@
-"""Arm the reboot timer, and answer the reads before and after a reboot. `SimulatedCluster` fires the timer."""
+"""Arm the reboot or power-off timer, and answer the reads before and after it. `SimulatedCluster` fires the timer."""
 
 from __future__ import annotations
 
 import json
 from collections.abc import Iterator
+from functools import partial
 
 from bot.cluster.host.boot_state import REBOOT_STATUS
 from bot.cluster.host.ssh_client import SshClient
@@ -18,11 +19,12 @@ from bot.demo.cluster.program import ProcessOutput, Scripts, single_stage
 DOWNTIME_S = 4
 
 
-def _arm(state: ClusterState, node: str, clock: float) -> tuple[ProcessOutput, ClusterState]:
+def _arm(state: ClusterState, node: str, clock: float, *, stays_off: bool = False) -> tuple[ProcessOutput, ClusterState]:
     earlier = state.reboot_of(node)
     if earlier and earlier.phase is RebootPhase.ARMED:
         return ProcessOutput("", "a reboot is already pending\n", 1), state
-    return ProcessOutput(f"{boot.ARMED}\n"), state.with_reboot(node, Reboot(RebootPhase.ARMED, clock))
+    armed = Reboot(RebootPhase.ARMED, clock, stays_off=stays_off)
+    return ProcessOutput(f"{boot.ARMED}\n"), state.with_reboot(node, armed)
 
 
 def _files(host: HostContext) -> Files:
@@ -65,5 +67,8 @@ _FIXED: dict[Argv, ProcessOutput] = {
     BackupJobs.ARGV: ProcessOutput("[]\n"),
     SshClient.ARGV: ProcessOutput("127.0.0.1 50022 127.0.0.1 22\n"),
 }
-SCRIPTS: Scripts = {boot.ARM_NAME: lambda _invocation: single_stage(_arm)}
+SCRIPTS: Scripts = {
+    boot.ARM_NAME: lambda _invocation: single_stage(_arm),
+    boot.ARM_POWEROFF_NAME: lambda _invocation: single_stage(partial(_arm, stays_off=True)),
+}
 HANDLER = ReadHandler(_answer, _files, _guard_commands)

@@ -1,4 +1,4 @@
-"""The state of a reboot that the bot armed on a simulated node."""
+"""The state of a reboot or power-off that the bot armed on a simulated node."""
 
 from __future__ import annotations
 
@@ -26,3 +26,4 @@ class Reboot:
     phase: RebootPhase
     since_s: float
     cause: str = ""
+    stays_off: bool = False  # until the node is powered on
