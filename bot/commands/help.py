@@ -134,7 +134,7 @@ GROUPS = (
     (Text("Check health"), ("status", "nodes", "diagnose", "tasks", "ack", "snooze")),
     (Text("Guests and their data"), ("guests", "guest", "storage", "ceph", "backups", "replication")),
     (Text("Node failure"), ("impact", "recover")),
-    (Text("Maintain"), ("maintenance", "evacuate", "ha", "certs", "pmxcfs", "daemon")),
+    (Text("Maintain"), ("maintenance", "evacuate", "poweroff", "ha", "certs", "pmxcfs", "daemon")),
     (Text("Patch"), ("updates", "update", "reboot", "return")),
     (Text("Quorum and network"), ("corosync", "links", "qdevice", "expected")),
     (Text("Add or remove nodes"), ("wizard", "build", "create", "join", "remove", "reset")),

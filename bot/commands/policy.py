@@ -11,6 +11,7 @@ from bot.core.action import Risk
 from bot.core.i18n import Text, UserError
 from bot.core.identity import MembershipStatus, User, permanent_group_error
 from bot.core.names import ClusterName
+from bot.core.opt_in import enables
 
 # The risk of each (action, subcommand). Anything not listed is treated as destructive.
 RISKS: Mapping[tuple[str, str], Risk] = {
@@ -29,6 +30,7 @@ RISKS: Mapping[tuple[str, str], Risk] = {
     ("updates", "repair"): Risk.DESTRUCTIVE,
     ("update", "update"): Risk.DESTRUCTIVE,
     ("reboot", "reboot"): Risk.DESTRUCTIVE,
+    ("poweroff", "poweroff"): Risk.DESTRUCTIVE,
     ("return", "return"): Risk.DESTRUCTIVE,  # like evacuate, it restarts containers
     ("requests", "list"): Risk.READ,
     # These change a request, never a cluster, and `decide` authorizes them.
@@ -109,7 +111,7 @@ RISKS: Mapping[tuple[str, str], Risk] = {
     ("daemon", "restart"): Risk.CHANGE,
     ("help", "help"): Risk.READ,
 }
-OPT_IN_ACTIONS = frozenset({"daemon", "guest", "recover"})
+OPT_IN_ACTIONS = frozenset({"daemon", "guest", "poweroff", "recover"})
 """Their changes are off until a rule enables them, so that an upgrade does not open them to the whole workspace."""
 
 _ALSO_GOVERNED_BY = {"history": "audit"}  # it shows the same data
@@ -226,12 +228,15 @@ def authorize(who: User, command: Command, cluster: ClusterName | None, rules: S
 def is_enabled(action: str, risk: Risk, cluster: ClusterName | None, rules: Sequence[Rule]) -> bool:
     """Return whether the config allows the action at all. Without a cluster, whether it does on any.
 
-    One of `OPT_IN_ACTIONS` needs a matching rule that names it, or that restricts who may request it.
+    One of `OPT_IN_ACTIONS` needs a matching rule that names it, or that restricts who may request it. See
+    `enables` for the exception.
     """
     if action not in OPT_IN_ACTIONS or risk is Risk.READ:
         return True
     applicable = rules if cluster else [replace(rule, clusters=frozenset()) for rule in rules]
-    return any((rule.groups or rule.actions) and _matches(rule, action, risk, cluster) for rule in applicable)
+    return any(
+        enables(action, rule.actions, rule.groups) and _matches(rule, action, risk, cluster) for rule in applicable
+    )
 
 
 def _enabling_rule(action: str) -> str:

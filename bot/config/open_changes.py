@@ -9,6 +9,7 @@ from bot.config.loader import Config
 from bot.config.schema import PolicyTable
 from bot.core.action import Finding, Risk, Severity
 from bot.core.i18n import Text
+from bot.core.opt_in import enables
 
 MAX_LISTED = 4
 
@@ -28,7 +29,7 @@ def check_open_changes(
         for action, risk in changes:
             rules = [rule for rule in config.policy if _applies(rule, action, risk, cluster)]
             approvers = {approval.group for rule in rules for approval in rule.approvals}
-            if action in opt_in and not _is_enabled(rules):
+            if action in opt_in and not _is_enabled(action, rules):
                 continue
             if not any(rule.groups for rule in rules):
                 open_requests.add(action)
@@ -52,7 +53,7 @@ def check_disabled_changes(
             (action, subcommand)
             for (action, subcommand), risk in sorted(risks.items())
             if action in opt_in
-            and not _is_enabled(rule for rule in config.policy if _applies(rule, action, risk, cluster))
+            and not _is_enabled(action, (rule for rule in config.policy if _applies(rule, action, risk, cluster)))
         ]
         if off:
             commands = ", ".join(" ".join(dict.fromkeys(words)) for words in off)
@@ -62,8 +63,8 @@ def check_disabled_changes(
             )
 
 
-def _is_enabled(matching: Iterable[PolicyTable]) -> bool:
-    return any(rule.groups or rule.actions for rule in matching)
+def _is_enabled(action: str, matching: Iterable[PolicyTable]) -> bool:
+    return any(enables(action, rule.actions, rule.groups) for rule in matching)
 
 
 def _applies(rule: PolicyTable, action: str, risk: Risk, cluster: str) -> bool:

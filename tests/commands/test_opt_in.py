@@ -44,6 +44,20 @@ def test_which_rules_enable_a_change(rules, is_allowed):
     assert bool(add_suggestions(report, ACTIONS, rules, "lab").findings[0].command) is is_allowed
 
 
+@pytest.mark.parametrize(
+    ("rule", "is_allowed"),
+    [
+        (OPERATORS, False),
+        (replace(OPERATORS, risks=frozenset({Risk.CHANGE, Risk.DESTRUCTIVE})), False),
+        (replace(OPERATORS, actions=frozenset({"reboot", "recover"})), False),
+        (replace(OPERATORS, actions=frozenset({"poweroff"}), clusters=frozenset({"other"})), False),
+        (replace(OPERATORS, actions=frozenset({"poweroff"})), True),
+    ],
+)
+def test_only_its_name_enables_poweroff(rule, is_allowed):
+    assert is_authorized(OPERATOR, parse("poweroff pve02", ACTIONS), "lab", (rule,)) is is_allowed
+
+
 def test_reads_and_released_changes_need_no_rule():
     assert all(is_authorized(ALICE, parse(line, ACTIONS), "lab", ()) for line in ("tasks", "guests", "reboot pve01"))
 
@@ -62,8 +76,9 @@ def test_refusal_gives_a_rule_that_works(tmp_path):
     ("policy", "is_off", "is_open"),
     [
         ("", True, False),
-        ('[[policy]]\ngroups = ["operators"]', False, False),
-        ('[[policy]]\nactions = ["daemon", "guest", "recover"]\nreason = true', False, True),
+        ('[[policy]]\ngroups = ["operators"]', True, False),
+        ('[[policy]]\ngroups = ["operators"]\n[[policy]]\nactions = ["poweroff"]\nreason = true', False, False),
+        ('[[policy]]\nactions = ["daemon", "guest", "poweroff", "recover"]\nreason = true', False, True),
     ],
 )
 def test_check_tells_off_from_open(tmp_path, policy, is_off, is_open):

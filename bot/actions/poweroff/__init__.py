@@ -1,6 +1,24 @@
-"""The `poweroff` command."""
+"""The `poweroff` command: take a node or a whole cluster out of service and power it off."""
+
+from __future__ import annotations
+
+from dataclasses import replace
 
 from bot.actions.poweroff.cluster import WHOLE_CLUSTER
+from bot.actions.poweroff.node import ONE_NODE
 from bot.core.action import Action
+from bot.core.i18n import Text
 
-ACTION = Action(name="poweroff", summary=WHOLE_CLUSTER.summary, subcommands=(WHOLE_CLUSTER,))
+ACTION = Action(
+    name="poweroff",
+    summary=Text("Power off a node or the whole cluster"),
+    subcommands=(replace(ONE_NODE, whole_cluster=WHOLE_CLUSTER),),
+    help=Text(
+        "Runs the checks and the drain of `reboot`, sets noout on the node's OSDs and powers the node off. "
+        "`--shutdown`, `--to` and `--minutes` work as in `reboot`. Guests that are shut down stay down.\n"
+        "The bot sees only that the node no longer responds: check its power light or BMC before touching it. "
+        "Once someone has powered it on, `return NODE` puts it back in service.\n"
+        "`poweroff --all` shuts down every guest and powers off the whole cluster, and `return --all` brings it back. "
+        "See docs/runbooks/power-off.md."
+    ),
+)

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 from dataclasses import dataclass, field, replace
 
-from bot.cluster.operations.reboot import gates, phases, record, report
+from bot.cluster.operations.reboot import boot, gates, phases, record, report
 from bot.cluster.operations.reboot.facts import RECORD_KEY, Facts, followup_facts
 from bot.cluster.operations.reboot.leftovers import Leftovers, check_node, format_ids
 from bot.cluster.operations.reboot.phases import in_phase
@@ -13,7 +13,7 @@ from bot.cluster.operations.reboot.plan import UNDO_RETURN, UNDO_SINGLE_NODE
 from bot.cluster.pve.args import GuestIds
 from bot.cluster.pve.run_record import RunRecord
 from bot.cluster.pveceph.health import check_health
-from bot.cluster.pveceph.steps import unset_noout
+from bot.cluster.pveceph.steps import unset_noout, wait_for_daemons
 from bot.core import overrides
 from bot.core.action import Change, Finding, Json, Report, Severity, Step, Subcommand, Votes, blocker
 from bot.core.i18n import Text, verbatim
@@ -66,7 +66,8 @@ def _approved(args: Args, facts: Facts) -> Leftovers:
 
 def _check(args: Args, facts: Facts) -> list[Finding]:
     if refused := check_node(args.node, facts):
-        return refused
+        is_silent = args.node in facts.boots.errors and args.node in facts.records.errors
+        return [*refused, *([Finding(Severity.NOTE, _IF_OFF.format(node=args.node))] if is_silent else [])]
     left, recorded = _planned(args, facts), facts.record_of(args.node)
     if recorded is None and args.guests is None:
         return [blocker(NO_RUN.format(node=args.node), None if facts.views.is_unjoined(args.node) else NAME_GUESTS)]
@@ -78,6 +79,8 @@ def _check(args: Args, facts: Facts) -> list[Finding]:
     if recorded is None:
         text = NONE_CAN_RETURN if left.is_drained else ALREADY_BACK
         return found if left.displaced.steps() else [blocker(text.format(node=args.node)), *found]
+    if recorded.powers_off and recorded.osds and facts.for_ceph.is_unknown:
+        found.append(blocker(_CEPH_UNKNOWN.format(node=args.node), _RETRY_SOON, command="ceph"))
     displaced = Leftovers(args.node, facts, recorded).displaced
     if omitted := {*displaced.away, *displaced.down} - {*left.record.moved, *left.record.stopped, *left.displaced.ran}:
         found.append(Finding(Severity.WARNING, OMITTED.format(guests=displaced.describe(omitted))))
@@ -117,9 +120,36 @@ def _plan(args: Args, facts: Facts) -> tuple[Step, ...]:
     node, left = args.node, _planned(args, facts)
     if not left.is_recorded:
         return left.displaced.steps()
+    if left.record.powers_off:
+        return _plan_after_power_off(left)
     guests = left.displaced.steps()
     steps = (*unset_noout(node, facts.for_ceph, left.record.osds), *guests, record.remove_step(node))
     return (*in_phase(phases.RECOVER, *(left.recovery_steps() if guests else ())), *in_phase(phases.RETURN, *steps))
+
+
+def _plan_after_power_off(left: Leftovers) -> tuple[Step, ...]:
+    """Guests start before the storages are awaited, because one of them may serve a storage."""
+    node, ceph, storages = left.node, left.facts.for_ceph, _awaited_storages(left)
+    recovery = (
+        *left.recovery_steps(),
+        *wait_for_daemons(node, ceph),
+        *left.displaced.early_steps(),
+        *((boot.storage_step(node, storages),) if storages else ()),
+    )
+    steps = (*unset_noout(node, ceph, left.record.osds), *left.displaced.late_steps(), record.remove_step(node))
+    awaited = (replace(step, disrupts=(node,)) for step in recovery)
+    return (*in_phase(phases.RECOVER, *awaited), *in_phase(phases.RETURN, *steps))
+
+
+def _awaited_storages(left: Leftovers) -> list[str]:
+    """Leave out the storages that were removed, disabled or restricted to other nodes meanwhile."""
+    config = left.facts.storages.any
+    if config is None:
+        return [*left.record.storages]
+    usable = {
+        id_ for id_, one in config.by_id.items() if not one.is_disabled and left.node in (one.nodes or [left.node])
+    }
+    return [id_ for id_ in left.record.storages if id_ in usable]
 
 
 def _preconditions(args: Args, facts: Facts) -> dict[str, Json]:
@@ -160,7 +190,16 @@ def _result(args: Args, before: Facts, after: Facts) -> Report:
 
 
 def _failure(args: Args, _before: Facts, after: Facts, _step: int) -> Report:
-    return report.failure(_approved(args, after), format_command("return", args), can_undo=False)
+    left = _approved(args, after)
+    failure = report.failure(left, format_command("return", args), can_undo=False)
+    if not (left.record.powers_off and left.is_online and after.record_of(args.node)):
+        return failure
+    ways_out = (*([_IF_OSD_LOST] if left.osds else []), *([_IF_STORAGE_LOST] if _lacks_storage(left) else []))
+    return replace(failure, next=(*failure.next, *ways_out))
+
+
+def _lacks_storage(left: Leftovers) -> bool:
+    return not set(_awaited_storages(left)) <= set(boot.active_storages(left.node, left.facts))
 
 
 RETURN = Subcommand(
@@ -194,3 +233,8 @@ OMITTED = Text(
 RETURN_NODE = Text("Return {node} to service")
 RETURN_GUESTS = Text("Migrate {n} {n:guest|guests} back to {node}")
 GUESTS_BACK = Text("The guests are back on {node}")
+_CEPH_UNKNOWN = Text("Cannot check the Ceph daemons of {node}", code="return.ceph-unknown")
+_RETRY_SOON = Text("Try again once Ceph responds")
+_IF_OSD_LOST = Text("If an OSD is lost for good, first let Ceph rebuild its data: `ceph osd out ID`")
+_IF_STORAGE_LOST = Text("If a storage is lost for good, first disable it or remove this node from its node list")
+_IF_OFF = Text("If {node} is powered off, someone must power it on first", code="return.may-be-off")

@@ -43,7 +43,7 @@ class RolloutArgs(RebootRolloutArgs):
 def _run(args: Args, facts: Facts) -> NodeRun:
     packages, earlier = NodeUpdate(facts, args.node), facts.record_of(args.node)
     # Once microcode, for example, is installed, only the record shows that its reboot is outstanding.
-    is_due = packages.needs_reboot or bool(earlier and earlier.reboots)
+    is_due = packages.needs_reboot or bool(earlier and earlier.reboots and not earlier.powers_off)
     wants_drain = args.drain or bool(args.to or args.shutdown)
     return NodeRun("update", args, facts, args.reboot or (is_due and not args.no_reboot), packages, wants_drain)
 
@@ -57,7 +57,7 @@ def _check_run(args: Args, run: NodeRun) -> list[Finding]:
         return [blocker(CONFLICT)]
     facts, packages = run.facts, NodeUpdate(run.facts, args.node)
     found = run.check()
-    if run.earlier.has_rebooted and packages.count:
+    if run.follows_reboot and packages.count:
         found.append(Finding(Severity.WARNING, POSTPONED.format(n=packages.count)))
     if run.installation and not any(finding.blocks for finding in found):
         names = abbreviate([change.name for change in facts.upgrade.by_node[args.node].changes])

@@ -37,6 +37,11 @@ groups = ["operators"]
 approvals = [{{ group = "operators" }}]
 approvals_except = ["updates refresh"]  # installs nothing, so the requester confirms it alone
 
+# `poweroff` is off unless a rule names it.
+[[policy]]
+actions = ["poweroff"]
+groups = ["operators"]
+
 [clusters.{cluster}]
 channels = []
 nodes = [

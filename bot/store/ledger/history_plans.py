@@ -13,7 +13,9 @@ from bot.ledger.history import BREAK_GLASS, CHANGE, REBOOT, RUN, HistoryQuery
 
 # As stored plans spell them, so these must not follow later renames.
 _REBOOT_COMMAND = "systemctl reboot"
-_NODE_ACTIONS = frozenset({"evacuate", "maintenance", "reboot", "recover", "remove", "reset", "return", "update"})
+_NODE_ACTIONS = frozenset(
+    {"evacuate", "maintenance", "poweroff", "reboot", "recover", "remove", "reset", "return", "update"}
+)
 _NODE_KEYS = ("node", "guest_node", "target")
 _GUEST_OPTIONS = frozenset({"--guests", "--shutdown"})
 _FREE_TEXT_OPTIONS = frozenset({"--reason", "--ticket"})

@@ -7,6 +7,7 @@ following wait reads the timer's status. Deadlines use the uptime, which setting
 from __future__ import annotations
 
 from collections.abc import Iterable, Iterator, Sequence
+from dataclasses import replace
 from shlex import join
 
 from bot.cluster.changes import guards
@@ -53,7 +54,7 @@ def reboot_steps(
     Slow checks belong in `extra_guard`, which runs first. `late_guard` follows the check for running tasks, so that
     an arriving guest is seen either as a migration or as a running guest.
     """
-    lines = guards.build_guard(*extra_guard, *network_guard(node, facts), *gates.guard_lines(node, facts, *late_guard))
+    lines = shutdown_guard(node, facts, extra_guard, late_guard)
     minutes = minutes or DEFAULT_WAIT_MINUTES
     arm = Step(
         node,
@@ -86,6 +87,18 @@ def poweroff_steps(node: NodeName, boot_id: str, guard: str, minutes: int | None
     probe, timeout_s = ("sh", "-c", _WAIT_OFF, WAIT_OFF_NAME, node, boot_id, ""), (minutes or _POWEROFF_MINUTES) * 60
     title = _WAIT_SILENT.format(node=node)
     return arm, Step(node, title, probe, timeout_s=timeout_s, wait=True, disrupts=(node,), until_silent=True)
+
+
+def departure_steps(node: NodeName, facts: Facts, minutes: int | None = None) -> Iterator[Step]:
+    """Wait on a peer, if there is one, until the node has left the membership. sshd stops long before corosync."""
+    for peer in facts.online_peers(node)[:1]:
+        line = _HAS_LEFT.replace("@ID@", f"0x{facts.ids[node]:08x}").replace("@NODE@", node)
+        yield replace(_wait_step(peer, _WAIT_LEFT.format(node=node), "wait-left", (line,), minutes), disrupts=(node,))
+
+
+def shutdown_guard(node: NodeName, facts: Facts, slow: Iterable[str], late: Iterable[str]) -> str:
+    """Return the last checks before the node shuts down, in the order that `reboot_steps` explains."""
+    return guards.build_guard(*slow, *network_guard(node, facts), *gates.guard_lines(node, facts, *late))
 
 
 def network_guard(node: NodeName, facts: Facts) -> Iterator[str]:
@@ -253,6 +266,8 @@ skew=$(($(date +%s) - ${{BOT_TIME:-$(date +%s)}}))
 ! is_pending && [ "$({join(SYSTEM_STATE)})" != stopping ] || fail 'the node is about to reboot'"""
 _QUORATE = r"""quorum=$(corosync-quorumtool -siH) || fail "the node has not joined a quorate cluster"
 members=$(printf '%s\n' "$quorum" | sed -n 's/^Nodes: *//p')"""
+_HAS_LEFT = r"""quorum=$(corosync-quorumtool -siH) || fail "the remaining nodes have no quorum"
+! printf '%s\n' "$quorum" | grep -q '^ *@ID@ ' || fail '@NODE@ is still a member'"""
 _LINKS_UP = """for link in @LINKS@; do
   [ "$(corosync-cfgtool -n | grep -c "LINK: $link .* connected ")" -ge $((members - 1)) ] || fail "link $link is down"
 done"""
@@ -279,3 +294,4 @@ WAIT_STORAGES = Text("Wait for the storages on {node}")
 NO_NETWORK_CHANGE = Text("no network change is pending")
 _POWER_OFF = Text("Check again and power off {node}")
 _WAIT_SILENT = Text("Wait until {node} stops responding")
+_WAIT_LEFT = Text("Wait until {node} has left the membership")

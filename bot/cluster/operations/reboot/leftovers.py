@@ -111,11 +111,17 @@ class Leftovers:
     def is_online(self) -> bool:
         return self.node in self.facts.views.ring or self.facts.views.is_unjoined(self.node)
 
+    def describe_offline(self) -> tuple[Text, Text]:
+        """Return the message and the advice for a node that is not online."""
+        if self.record.powers_off and not self.boot_id:
+            return _STILL_OFF.format(node=self.node), _POWER_ON.format(node=self.node)
+        return OFFLINE.format(node=self.node), CHECK_CONSOLE
+
     def check_return(self) -> Iterator[Finding]:
         """Check that the node can go back into service as it is."""
         node, view = self.node, self.facts.views.ring.get(self.node)
         if not self.is_online:
-            yield blocker(OFFLINE.format(node=node), CHECK_CONSOLE)
+            yield blocker(*self.describe_offline())
         elif view and not view.quorate:
             yield blocker(NO_QUORUM, command="diagnose quorum")
         else:
@@ -171,8 +177,8 @@ def check_other_nodes(node: NodeName, facts: Facts) -> Iterator[Finding]:
     for other in facts.views.ids if node in facts.views.ids else ():
         record = facts.record_of(other)
         if other != node and record and (left := Leftovers(other, facts, record)).is_drained:
-            fix, ask = (ONE_AT_A_TIME, f"return {other}") if left.is_online else (CHECK_CONSOLE, "")
-            yield blocker(OTHER_UNFINISHED.format(node=other), fix, ask)
+            fix, ask = (ONE_AT_A_TIME, f"return {other}") if left.is_online else (left.describe_offline()[1], "")
+            yield blocker((_OTHER_OFF if record.powers_off else OTHER_UNFINISHED).format(node=other), fix, ask)
 
 
 def format_ids(ids: list[int]) -> str:
@@ -196,3 +202,6 @@ GUESTS_UNKNOWN = Text("Cannot check these guests: {guests}", code="reboot.left-g
 AWAY = Text("Guests still on other nodes: {guests}", code="reboot.left-guests")
 NOT_RUNNING = Text("Guests no longer running: {guests}", code="reboot.guests-stopped")
 DOWN = Text("Guests still shut down: {guests}", code="reboot.left-shut-down")
+_STILL_OFF = Text("{node} was taken out of service for a power-off and does not respond", code="poweroff.still-off")
+_POWER_ON = Text("Power it on and let it boot, then run /pve-cluster return {node}. If it is on, check its console")
+_OTHER_OFF = Text("{node} is still drained for a power-off", code="poweroff.other-unfinished")

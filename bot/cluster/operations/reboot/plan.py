@@ -1,4 +1,4 @@
-"""The plan that takes one node out of service, updates or reboots it, and puts it back."""
+"""The plan that takes one node out of service, updates or reboots it, and puts it back, or powers it off."""
 
 from __future__ import annotations
 
@@ -56,6 +56,7 @@ class NodeRun:
     wants_reboot: bool = True
     packages: Installation | None = None
     wants_drain: bool = False
+    powers_off: bool = False
 
     @property
     def node(self) -> NodeName:
@@ -66,12 +67,18 @@ class NodeRun:
         return Leftovers(self.node, self.facts, self.facts.record_of(self.node) or RunRecord())
 
     @property
+    def follows_reboot(self) -> bool:
+        """Whether an earlier run has done this run's reboot. A power-off and a reboot never replace each other."""
+        return self.earlier.has_rebooted and not (self.powers_off or self.earlier.record.powers_off)
+
+    @property
     def reboots(self) -> bool:
-        return self.wants_reboot and not self.earlier.has_rebooted
+        """Whether the node shuts down, also for a power-off."""
+        return self.wants_reboot and not self.follows_reboot
 
     @property
     def installation(self) -> Installation | None:
-        return self.packages if self.packages and self.packages.count and not self.earlier.has_rebooted else None
+        return self.packages if self.packages and self.packages.count and not self.follows_reboot else None
 
     @property
     def only_finishes(self) -> bool:
@@ -139,7 +146,14 @@ class NodeRun:
             boot_id=self.earlier.boot_id,
             reboots=self.reboots,
             osds=tuple(sorted({*self.earlier.osds, *(self.facts.for_ceph.unflagged if self.reboots else ())})),
+            storages=self._storages_to_await,
         )
+
+    @property
+    def _storages_to_await(self) -> tuple[str, ...]:
+        """`return` cannot tell from a node that is still booting which storages it had."""
+        active = boot.active_storages(self.node, self.facts)
+        return tuple(sorted({*self.earlier.record.storages, *active})) if self.powers_off else ()
 
     @property
     def kernel(self) -> str:
@@ -178,7 +192,7 @@ class NodeRun:
             return [blocker(BAD_MINUTES.format(most=MAX_MINUTES))]
         if refused := check_node(node, facts):
             return refused
-        if self.earlier.has_rebooted or not self.earlier.is_online:
+        if self.follows_reboot or not self.earlier.is_online:
             return [*self.earlier.check_return()]
         found = self.packages.findings() if self.packages else check_dpkg(facts.dpkg, node, facts.last_install)
         if self.drain:
@@ -245,6 +259,8 @@ class NodeRun:
             yield from (self._install if self.drain else self._install_in_place)(self.installation)
         if self.reboots:
             yield from self._reboot()
+        if self.powers_off:
+            return
         if self.drain or self.facts.record_of(self.node):
             yield from in_phase(phases.RECOVER, *self._recover())
         yield from in_phase(
@@ -296,16 +312,19 @@ class NodeRun:
         slow = (*self._next_boot.guard_lines(), *ceph.guard_lines(node, storage))
         late = (require_dpkg_clean(), guests.require_no_running_guests(node))
         yield from in_phase(phases.RECHECK, *self._next_boot.verify_steps(), *self._wait_for_gates(with_ceph=True))
-        yield from in_phase(
-            phases.REBOOT,
-            *ceph.set_noout(node, storage, storage.unflagged),
-            *boot.reboot_steps(node, self.facts, slow, late_guard=late, kernel=self.kernel, minutes=self.args.minutes),
-        )
+        noout, minutes = ceph.set_noout(node, storage, storage.unflagged), self.args.minutes
+        if self.powers_off:
+            guard = boot.shutdown_guard(node, self.facts, slow, late)
+            off = boot.poweroff_steps(node, self.earlier.boot_id, guard, minutes)
+            yield from in_phase(phases.POWER_OFF, *noout, *off, *boot.departure_steps(node, self.facts, minutes))
+        else:
+            steps = boot.reboot_steps(node, self.facts, slow, late_guard=late, kernel=self.kernel, minutes=minutes)
+            yield from in_phase(phases.REBOOT, *noout, *steps)
 
     def _recover(self) -> Iterator[Step]:
         """Guests start before the storages are awaited, because one of them may serve a storage."""
         node, storage, minutes = self.node, self.facts.for_ceph, self.args.minutes
-        was_down = self.changes.reboots or self._restarts_network
+        was_down = self.changes.reboots or self._restarts_network or self.earlier.record.powers_off
         awaited = boot.active_storages(node, self.facts) if self.drain else []
         if self.drain:
             yield boot.recovery_step(node, self.facts, minutes, storages=False)
@@ -330,8 +349,10 @@ class NodeRun:
         }
 
     def summarize(self) -> Text:
+        if self.powers_off:
+            return _POWER_OFF.format(node=self.node)
         if self.only_finishes:
-            return (FINISH_REBOOTED if self.earlier.has_rebooted else FINISH).format(node=self.node)
+            return (FINISH_REBOOTED if self.follows_reboot else FINISH).format(node=self.node)
         into = INTO_KERNEL.format(kernel=self.kernel) if self.kernel else ""
         if self.installation is None:
             return REBOOT.format(node=self.node, into=into)
@@ -339,6 +360,8 @@ class NodeRun:
         return text.format(node=self.node, n=self.installation.count)
 
     def describe_undo(self) -> Text:
+        if self.powers_off:
+            return _UNDO_POWER_OFF.format(node=self.node)
         if self.only_finishes and not self.facts.peers(self.node):
             return UNDO_SINGLE_NODE
         text = UNDO_RETURN if self.only_finishes else UNDO_UPDATE if self.installation else UNDO_REBOOT
@@ -400,3 +423,5 @@ UNDO_REBOOT = Text("If interrupted: /pve-cluster return {node}")
 UNDO_UPDATE = Text("Packages are not rolled back. If interrupted: /pve-cluster return {node}")
 UNDO_SINGLE_NODE = Text("Shut the guests down in Proxmox VE")
 UNDO_RETURN = Text("Run /pve-cluster evacuate {node}")
+_POWER_OFF = Text("Power off {node}")
+_UNDO_POWER_OFF = Text("The bot cannot power {node} on. Once someone has: /pve-cluster return {node}")

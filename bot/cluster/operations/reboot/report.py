@@ -11,7 +11,7 @@ from bot.cluster.operations.maintenance.impact import format_list
 from bot.cluster.operations.reboot import gates, restarts
 from bot.cluster.operations.reboot.facts import Facts
 from bot.cluster.operations.reboot.guests.steps import label
-from bot.cluster.operations.reboot.leftovers import CHECK_CONSOLE, NOT_RUNNING, OFFLINE, RECORDS_UNKNOWN, Leftovers
+from bot.cluster.operations.reboot.leftovers import NOT_RUNNING, RECORDS_UNKNOWN, UNSET_NOOUT, Leftovers
 from bot.cluster.packages.overview import describe_node, is_reboot_due, next_boot, next_request, pending_count
 from bot.cluster.pve.run_record import RunRecord
 from bot.core.action import Finding, Json, Report, Severity, Table
@@ -32,7 +32,7 @@ def result(left: Leftovers, before: Facts, packages: Sequence[Finding] = (), *, 
     elif problems or any(finding.blocks for finding in packages):
         level, headline = Severity.WARNING, NEEDS_ATTENTION
     else:
-        level, headline = Severity.GOOD, REBOOTED if left.has_rebooted else IN_SERVICE
+        level, headline = Severity.GOOD, REBOOTED if left.has_rebooted and not left.record.powers_off else IN_SERVICE
     notes = [*_note_maintenance(left)]
     stayed_in_service = left.record.kept and not (left.record.moved or left.record.stopped or left.record.reboots)
     if (notes or stayed_in_service) and level is Severity.GOOD:
@@ -96,6 +96,11 @@ def remind(action: str, node: NodeName, facts: Facts) -> Report | None:
     if record is None or not record.command.startswith(action) or was_removed:
         return None
     left = Leftovers(node, facts, record)
+    if record.powers_off:
+        osds = " ".join(f"osd.{osd}" for osd in record.osds)
+        rebuild = (UNSET_NOOUT.format(node=node, osds=osds),) if osds and not left.is_online else ()
+        found, advice = tuple(_describe_reboot(left)), (_advise_return(left), *rebuild)
+        return Report(Severity.WARNING, _STILL_OUT.format(node=node), findings=found, next=advice)
     return Report(
         Severity.WARNING,
         REMINDER.format(node=node),
@@ -104,7 +109,15 @@ def remind(action: str, node: NodeName, facts: Facts) -> Report | None:
     )
 
 
+def _advise_return(left: Leftovers) -> Text:
+    is_up = left.is_online and left.boot_id and not left.facts.boots.by_node[left.node].is_rebooting
+    return (_RETURN_NOW if is_up else RETURN_ONCE_ON).format(node=left.node)
+
+
 def _finish_or_undo(left: Leftovers, repeat: str) -> tuple[Text, ...]:
+    if left.record.powers_off:
+        again = (_POWER_OFF_AGAIN if left.has_rebooted else RETRY).format(command=repeat)
+        return (again, _advise_return(left)) if left.is_online and left.boot_id else (_advise_return(left),)
     finish = FINISH_LATER if not left.is_online else FINISH_REBOOTED if left.has_rebooted else FINISH
     return finish.format(command=repeat), (UNDO if left.is_online else UNDO_LATER).format(node=left.node)
 
@@ -126,7 +139,7 @@ def _warn_locked(left: Leftovers) -> Iterator[Finding]:
 
 def _check_online(left: Leftovers) -> Iterator[Finding]:
     if not left.is_online:
-        yield Finding(Severity.BAD, OFFLINE.format(node=left.node), CHECK_CONSOLE)
+        yield Finding(Severity.BAD, *left.describe_offline())
 
 
 def _note_maintenance(left: Leftovers) -> Iterator[Finding]:
@@ -138,8 +151,12 @@ def _describe_reboot(left: Leftovers) -> list[Finding]:
     if not (left.record.reboots and left.boot_id):
         return []
     if left.facts.boots.by_node[left.node].is_rebooting:
-        return [Finding(Severity.WARNING, IMMINENT.format(node=left.node))]
-    text = HAS_REBOOTED if left.has_rebooted else NOT_REBOOTED
+        text = _OFF_IMMINENT if left.record.powers_off else IMMINENT
+        return [Finding(Severity.WARNING, text.format(node=left.node))]
+    if left.record.powers_off:
+        text = _BOOTED_AGAIN if left.has_rebooted else _STILL_ON
+    else:
+        text = HAS_REBOOTED if left.has_rebooted else NOT_REBOOTED
     return [Finding(Severity.NOTE, text.format(node=left.node))]
 
 
@@ -249,3 +266,10 @@ SKIP = Text("If a guest cannot start or should stay stopped, add `--skip {ids}` 
 PROGRESS = Text("Nodes up to date: {done} of {total}")
 INTERRUPTED = Text("unfinished")
 COLUMNS = (Text("Node"), Text("Kernel"), Text("State"))
+RETURN_ONCE_ON = Text("Once someone has powered it on: /pve-cluster return {node}")
+_RETURN_NOW = Text("To put the node back in service: /pve-cluster return {node}")
+_POWER_OFF_AGAIN = Text("To power it off again: {command}")
+_STILL_OUT = Text("{node} is still out of service for a power-off")
+_OFF_IMMINENT = Text("{node} is about to power off: its timer was already armed", code="poweroff.imminent")
+_BOOTED_AGAIN = Text("{node} has booted again and is running", code="poweroff.booted-again")
+_STILL_ON = Text("{node} has not powered off", code="poweroff.not-happened")

@@ -19,6 +19,7 @@ from bot.cluster.operations.rollout import effects, order, survey
 from bot.cluster.operations.rollout.args import Args
 from bot.cluster.placement.risks import OLDER_TARGET
 from bot.cluster.pve.args import GuestIds
+from bot.cluster.pve.run_record import unfinished_runs
 from bot.core import overrides
 from bot.core.action import Finding, Json, Severity, blocker
 from bot.core.i18n import Text
@@ -115,7 +116,12 @@ class Rollout:
 
     def _check_unfinished(self) -> Iterator[Finding]:
         for node in (plan.run.node for plan in self._nodes):
-            if record := self.facts.record_of(node):
+            record = self.facts.record_of(node)
+            if record and record.powers_off:
+                yield from (
+                    replace(one, level=Severity.BAD, blocks=True) for one in unfinished_runs(self.facts.records, [node])
+                )
+            elif record:
                 yield blocker(UNFINISHED.format(node=node), FINISH.format(command=record.command, node=node))
 
     def _check_selection(self) -> Iterator[Finding]:

@@ -1,0 +1,110 @@
+"""`poweroff NODE`: the run of `reboot` without the boot, its warnings and its result."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from dataclasses import replace
+
+from bot.cluster.operations.reboot import report
+from bot.cluster.operations.reboot.args import Args
+from bot.cluster.operations.reboot.facts import Facts, followup_facts
+from bot.cluster.operations.reboot.guests.drain import SHUT_DOWN
+from bot.cluster.operations.reboot.leftovers import AWAY, DOWN, IN_MAINTENANCE, NOOUT, Leftovers
+from bot.cluster.operations.reboot.plan import NodeRun, declare_change
+from bot.core.action import Finding, Json, Report, Severity, Subcommand
+from bot.core.i18n import Text
+from bot.core.introspect import format_command
+
+_INTENDED = frozenset({AWAY.code, DOWN.code, IN_MAINTENANCE.code, NOOUT.code})
+
+
+def _run(args: Args, facts: Facts) -> NodeRun:
+    return NodeRun("poweroff", args, facts, powers_off=True)
+
+
+def _check(args: Args, facts: Facts) -> list[Finding]:
+    run = _run(args, facts)
+    found = run.check()
+    if any(finding.blocks for finding in found):
+        return found
+    return [*_warn_of_absence(run), *(finding for finding in found if finding.code != SHUT_DOWN.code)]
+
+
+def _warn_of_absence(run: NodeRun) -> Iterator[Finding]:
+    node, facts = run.node, run.facts
+    if run.earlier.has_rebooted and run.earlier.record.powers_off:
+        yield Finding(Severity.WARNING, _AGAIN.format(node=node), _RETURN_INSTEAD.format(node=node))
+    if stopped := run.restore.describe(run.changes.stopped):
+        yield Finding(Severity.WARNING, _STAY_DOWN.format(node=node, guests=stopped))
+    if facts.for_ceph.osds:
+        yield Finding(Severity.WARNING, _NO_REBUILD.format(node=node))
+    _, votes = run.predict_votes()
+    if votes and not votes.survives:
+        text = _NO_MARGIN_WITH_HA if facts.uses_ha else _NO_MARGIN
+        yield Finding(Severity.WARNING, text.format(node=node))
+
+
+def _result(args: Args, before: Facts, after: Facts) -> Report:
+    """Report silence, never that the node is off. Without a peer, nothing else can be read."""
+    node, left = args.node, report.approved_changes(args.node, after)
+    data: dict[str, Json] = {"node": node, "responds": bool(left.boot_id), "left": left.data()}
+    if left.boot_id or left.is_online:
+        headline = _BOOTED if left.has_rebooted else _STILL_PRESENT
+        return replace(_failure(args, before, after, 0), headline=headline.format(node=node), data=data)
+    members = after.approved.get("ring")
+    found = [*_check_remaining_nodes(left)] if isinstance(members, list) and len(members) > 1 else []
+    levels = {finding.level for finding in found}
+    return Report(
+        next((level for level in (Severity.BAD, Severity.UNKNOWN, Severity.WARNING) if level in levels), Severity.GOOD),
+        _SILENT.format(node=node),
+        findings=tuple(found),
+        next=(_NO_PROOF.format(node=node), report.RETURN_ONCE_ON.format(node=node)),
+        data=data,
+    )
+
+
+def _check_remaining_nodes(left: Leftovers) -> Iterator[Finding]:
+    best = left.facts.views.best
+    if best is None or not best.quorate:
+        yield Finding(Severity.BAD if best else Severity.UNKNOWN, _NO_QUORUM, command="diagnose quorum")
+    for finding in left.findings():
+        yield replace(finding, level=Severity.NOTE) if finding.code in _INTENDED else finding
+
+
+def _failure(args: Args, _before: Facts, after: Facts, _step: int) -> Report:
+    left = report.approved_changes(args.node, after)
+    failure = report.failure(left, format_command("poweroff", args))
+    return failure if left.boot_id else replace(failure, next=(_NO_PROOF.format(node=args.node), *failure.next))
+
+
+ONE_NODE = Subcommand(
+    name="poweroff",
+    summary=Text("Drain and power off a node"),
+    args=Args,
+    facts=Facts,
+    followup_reads=lambda args, facts: followup_facts(args.node, facts),
+    report=_result,
+    change=replace(declare_change("poweroff", _run, _failure), check=_check),
+)
+
+_AGAIN = Text("{node} has booted since the last request. This powers it off again", code="poweroff.again")
+_RETURN_INSTEAD = Text("To put it back in service instead: /pve-cluster return {node}")
+_STAY_DOWN = Text(
+    "These guests are shut down, and stay down until {node} is powered on again: {guests}",
+    code="poweroff.guests-stay-down",
+)
+_NO_REBUILD = Text(
+    "With noout, Ceph does not rebuild the data of {node}. It has less redundancy until the node is back, and another "
+    "failure may block I/O",
+    code="poweroff.no-rebuild",
+)
+_NO_MARGIN = Text("While {node} is off, one more failure can cost the cluster its quorum", code="poweroff.no-margin")
+_NO_MARGIN_WITH_HA = Text(
+    "While {node} is off, one more failure can cost the cluster its quorum. Nodes with HA guests then reset themselves",
+    code="poweroff.no-margin-with-ha",
+)
+_SILENT = Text("{node} no longer responds")
+_NO_PROOF = Text("Silence is not proof that {node} is off. Check its power light or BMC before touching it")
+_BOOTED = Text("{node} did not stay off")
+_STILL_PRESENT = Text("{node} still responds, or is still a cluster member")
+_NO_QUORUM = Text("Cannot confirm that the remaining nodes have quorum", code="poweroff.quorum-unconfirmed")

@@ -1,0 +1,144 @@
+"""`poweroff NODE`, and what `return`, `reboot` and `update` make of its record."""
+
+from dataclasses import replace
+from functools import cache
+
+import pytest
+
+from bot.cluster.operations.reboot import boot, phases
+from bot.core.action import Severity
+from bot.demo.cluster.model.state import Power
+from tests.actions.patch_day.harness import PLAIN, PatchDay, codes, rendered, stop_at, with_ha_and_ceph
+
+
+class _Day(PatchDay):
+    def run_step(self, step):
+        """Accept silence, as the runner does."""
+        return super().run_step(step) or (step.until_silent and self.is_off(step.on))
+
+    def is_off(self, node):
+        return self.cluster.situation.power_of(node) is Power.OFF
+
+    def copy(self):
+        other = _Day(self.cluster.situation)
+        other.cluster._boots = dict(self.cluster._boots)
+        return other
+
+
+def _in_service():
+    return _Day.copy(with_ha_and_ceph())
+
+
+@cache
+def _powered_off():
+    day = _in_service()
+    plan = day.plan("poweroff pve02")
+    return day, plan, day.run("poweroff pve02")
+
+
+def _powered_on():
+    day = _powered_off()[0].copy()
+    day.cluster.power("pve02", Power.ON)
+    return day
+
+
+def _names(plan):
+    return [step.argv[3] if step.argv[0] == "sh" else " ".join(step.argv[:3]) for step in plan.steps]
+
+
+def _advice(report):
+    return " ".join(text.render("en") for text in report.next)
+
+
+def test_plan_is_that_of_reboot_up_to_the_shutdown():
+    off, reboot = _powered_off()[1], _in_service().plan("reboot pve02")
+    assert _names(off) == [*_names(reboot)[: len(off.steps) - 3], "arm-poweroff", "wait-off", "wait-left"]
+    assert off.steps[-3].guard == reboot.steps[len(off.steps) - 3].guard
+    assert off.steps[-1].on == "pve01"
+    assert {"poweroff.no-rebuild", "poweroff.no-margin-with-ha"} <= codes(off)
+
+
+def test_result_claims_only_silence():
+    day, _, report = _powered_off()
+    assert day.is_off("pve02")
+    assert report.level is Severity.GOOD, day.output
+    assert report.headline.render("en") == "pve02 no longer responds"
+    assert "not proof" in _advice(report)
+    assert "return pve02" in _advice(report)
+
+
+def test_peer_waits_while_the_node_is_a_member():
+    day = _in_service()
+    assert not day.run_step(_powered_off()[1].steps[-1])
+    assert "pve02 is still a member" in day.output
+
+
+@pytest.mark.parametrize(
+    ("line", "code"),
+    [
+        *((f"{action} pve02", "poweroff.still-off") for action in ("return", "poweroff", "reboot", "update")),
+        ("poweroff pve03", "poweroff.other-unfinished"),
+    ],
+)
+def test_refusals_while_the_node_is_off(line, code):
+    assert _powered_off()[0].blockers(line) == [code]
+
+
+def test_return_waits_before_it_unsets_noout():
+    day = _powered_on()
+    assert _names(day.plan("return pve02"))[:4] == [
+        "wait-ready",
+        "ceph-daemons-up",
+        "wait-storages",
+        "ceph osd unset-group",
+    ]
+    assert day.run("return pve02").level is Severity.GOOD, day.output
+    assert day.service_state() == _in_service().service_state()
+    assert day.processor.reminder_report(_powered_off()[1]) is None
+
+
+def test_boot_after_a_power_off_replaces_no_later_request():
+    day = _powered_on()
+    again = day.plan("poweroff pve02")
+    assert "poweroff.again" in codes(again)
+    assert boot.ARM_POWEROFF_NAME in _names(again)
+    assert boot.ARM_NAME in _names(day.plan("reboot pve02"))
+    update = day.plan("update pve02 --no-reboot")
+    assert phases.INSTALL in [step.phase for step in update.steps]
+    assert "ceph-daemons-up" in _names(update)
+
+
+def test_unfinished_reboot_does_not_replace_the_power_off():
+    day = _Day()
+    day.run("reboot pve02", stop_at(phases.RECOVER))
+    assert boot.ARM_POWEROFF_NAME in _names(day.plan("poweroff pve02"))
+
+
+def test_reminders_offer_only_the_return():
+    day, plan, _ = _powered_off()
+    off, on = (rendered(each.processor.reminder_report(plan)) for each in (day, _powered_on()))
+    assert _advice(off).startswith("Once someone has powered it on: /pve-cluster return pve02 If pve02 stays down")
+    assert on.commands == ("return pve02",)
+
+
+def test_failure_says_what_repeating_does():
+    stopped = _Day().run("poweroff pve02", stop_at(phases.POWER_OFF))
+    assert "poweroff.not-happened" in codes(stopped)
+    assert stopped.commands == ("poweroff pve02", "return pve02")
+    booted = rendered(_powered_on().processor.final_report(_powered_off()[1], None))
+    assert booted.level is Severity.WARNING
+    assert "To power it off again" in _advice(booted)
+
+
+def test_standalone_host():
+    day = _Day(replace(PLAIN, layout=replace(PLAIN.layout, standalone=True)))
+    initial = day.service_state()
+    line = "poweroff pve01 --shutdown 100,102"
+    plan = day.plan(line)
+    assert "poweroff.guests-stay-down" in codes(plan)
+    assert _names(plan)[-1] == "wait-off"
+    assert day.run(line).level is Severity.GOOD
+    assert "return.may-be-off" in codes(rendered(day.ask("return pve01").report))
+    day.cluster.power("pve01", Power.ON)
+    assert day.run("return pve01").level is Severity.GOOD
+    assert day.service_state() == initial
