@@ -16,7 +16,7 @@ EXAMPLES: Mapping[str, tuple[str, ...]] = {
     "updates": ("updates", "updates refresh"),
     "update": ("update pve02 --dry-run", "update pve02", "update --all --at 02:00"),
     "reboot": ("reboot pve02", "reboot pve02 --to pve01 --shutdown 201 --minutes 40"),
-    "poweroff": ("poweroff pve02 --dry-run", "poweroff pve02 --shutdown 201"),
+    "poweroff": ("poweroff pve02 --dry-run", "poweroff pve02 --shutdown 201", "poweroff --all --dry-run"),
     "return": ("return pve02", "return pve02 --guests 200,201"),
     "ha": ("ha", "ha add vm:100", "ha set vm:100 --state stopped"),
     "certs": ("certs", "certs renew --node pve03", "certs acme order --node pve01"),

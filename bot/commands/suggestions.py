@@ -19,7 +19,7 @@ from bot.core.overrides import CAN_ACCEPT
 
 _COMMAND = re.compile(rf"{SLASH} ((?:[^,;:()!?“”\n]|[,:](?=\S))*)")
 _PLACEHOLDER = re.compile(r"[A-Z…{]")  # NODE, KEY=VALUE…: for the user to fill in
-_PATCHING = frozenset({"update", "updates", "reboot", "return"})
+_PATCHING = frozenset({"update", "updates", "reboot", "poweroff", "return"})
 _CARRIED_MAX = 1_500  # a button's value holds 2,000 characters
 
 

@@ -38,7 +38,14 @@ from tests.support.simulated_nodes import SimulatedNodes
 
 NODE = NodeName("pve01")
 # The examples cover every change. These add the demo's Ceph, HA and QDevice branches.
-DEMO_CHANGES = ("update pve02", "reboot pve03", "evacuate pve03", "maintenance enter pve03", "corosync restart")
+DEMO_CHANGES = (
+    "update pve02",
+    "reboot pve03",
+    "poweroff pve03",
+    "evacuate pve03",
+    "maintenance enter pve03",
+    "corosync restart",
+)
 DEMO_READS = ("diagnose",)
 PACKAGES = ("bot.actions.", "bot.cluster.", "bot.connectors.ssh.")
 PERL = {"bot.cluster.backups.listing._REDUCE"}

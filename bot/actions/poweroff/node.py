@@ -90,7 +90,7 @@ ONE_NODE = Subcommand(
 _AGAIN = Text("{node} has booted since the last request. This powers it off again", code="poweroff.again")
 _RETURN_INSTEAD = Text("To put it back in service instead: /pve-cluster return {node}")
 _STAY_DOWN = Text(
-    "These guests are shut down, and stay down until {node} is powered on again: {guests}",
+    "These guests are shut down, and stay down until {node} is powered on and returned to service: {guests}",
     code="poweroff.guests-stay-down",
 )
 _NO_REBUILD = Text(

@@ -37,7 +37,9 @@ def _unsupported(when: str, note: Text, *offers: str) -> PhraseRule:
     return PhraseRule(when, "", offers, note)
 
 
-NO_POWER = Text("The bot does not power nodes on or off. It can reboot a node, or prepare it for a shutdown.")
+NO_POWER = Text(
+    "The bot does not power nodes on. After `poweroff`, power them on by hand or through their BMC, then use `return`."
+)
 NO_RESTORE = Text("The bot does not restore backups. Use Proxmox VE for that.")
 NO_BACKUP = Text("The bot does not run, edit or delete guest backups. Use Proxmox VE for that.")
 NO_SNAPSHOT = Text("The bot does not handle snapshots. Use Proxmox VE for that.")
@@ -167,8 +169,9 @@ CHANGES = (
     _change(f"restart NODE {_NOT_A_PART} !pmxcfs", "reboot NODES [--at AT]", read="impact NODE"),
     _change(f"restart all|cluster {_NOT_A_PART} !pmxcfs", "reboot --all [--at AT]", read="impact"),
     _change(f"restart node {_NOT_A_PART} !pmxcfs", "reboot", read="impact"),
-    _unsupported(f"stop NODE {_NOT_A_PART}", NO_POWER, "impact NODE", "evacuate NODE"),
-    _unsupported(f"start|stop NODE|node|cluster|all {_NOT_A_PART} !update !updates !create", NO_POWER),
+    _change(f"stop NODE {_NOT_A_PART}", "poweroff NODE", read="impact NODE"),
+    PhraseRule(f"stop node|cluster|all {_NOT_A_PART} !update !updates !create", "help poweroff"),  # never --all
+    _unsupported(f"start NODE|node|cluster|all {_NOT_A_PART} !update !updates !create", NO_POWER),
     _unsupported("restart|start|stop daemon|link|pmxcfs|ha", NO_SERVICE),
     _unsupported("restart|start|stop object NODE", NO_SERVICE),
     _change(f"remove NODE|node {_NOT_A_PART} !updates !version", "remove [NODE]", read="impact [NODE]"),
