@@ -14,7 +14,7 @@ from bot.cluster.operations.reboot import boot
 from bot.core.step_ticket import PROBE_PREFIX
 from bot.demo.cluster import guard, persistence, probes, reads, tickets
 from bot.demo.cluster.changes import resolve_program
-from bot.demo.cluster.handlers import corosync_tools, ha, packages, qnetd
+from bot.demo.cluster.handlers import corosync_tools, guest_power, ha, packages, qnetd
 from bot.demo.cluster.handlers.reboot import DOWNTIME_S
 from bot.demo.cluster.host import HostContext
 from bot.demo.cluster.model.ca import CaRegistry
@@ -139,14 +139,17 @@ class SimulatedCluster:
         with self._reboot_lock:
             for node, reboot in self._now.reboots:
                 if reboot.phase is RebootPhase.ARMED and self._clock() >= reboot.since_s + delay_s:
-                    self._fire_timer(node, reboot.since_s + delay_s, stays_off=reboot.stays_off)
+                    self._fire_timer(node, reboot.since_s + delay_s, is_poweroff=reboot.is_poweroff)
             for node, reboot in self._now.reboots:
-                returns = not reboot.stays_off and (node, RebootFault.NEVER_RETURNS) not in self._now.reboot_faults
+                returns = not reboot.is_poweroff and (node, RebootFault.NEVER_RETURNS) not in self._now.reboot_faults
                 is_due = returns and self._clock() >= reboot.since_s + downtime_s
                 if reboot.phase is RebootPhase.DOWN and (is_due or self._now.power_of(node) is Power.ON):
-                    self._boot(node)
+                    self._boot(node, is_poweroff=reboot.is_poweroff)
+            for node, reboot in self._now.reboots:
+                if reboot.phase is RebootPhase.BOOTED and reboot.is_poweroff and not self._now.is_cold(node):
+                    self.change(partial(guest_power.start_at_boot, node, reboot))
 
-    def _fire_timer(self, node: str, at_s: float, *, stays_off: bool) -> None:
+    def _fire_timer(self, node: str, at_s: float, *, is_poweroff: bool) -> None:
         """Rerun the guard of the step that armed the timer, then shut the node down."""
         units = self._units[node]
         steps = dict(units.kept)
@@ -160,11 +163,11 @@ class SimulatedCluster:
         elif (node, RebootFault.NEVER_REBOOTS) in self._now.reboot_faults:
             self.change(lambda state: state.with_reboot(node, Reboot(RebootPhase.IGNORED, at_s)))
         else:
-            down = Reboot(RebootPhase.DOWN, at_s, stays_off=stays_off)
+            down = Reboot(RebootPhase.DOWN, at_s, is_poweroff=is_poweroff)
             self.change(lambda state: state.with_power(node, Power.OFF).with_reboot(node, down))
 
-    def _boot(self, node: str) -> None:
-        booted = Reboot(RebootPhase.BOOTED, self._clock())
+    def _boot(self, node: str, *, is_poweroff: bool) -> None:
+        booted = Reboot(RebootPhase.BOOTED, self._clock(), is_poweroff=is_poweroff)
         with self._lock:
             self._boots[node] = str(uuid4())
             self.change(lambda state: packages.boot(state, node).with_power(node, Power.ON).with_reboot(node, booted))

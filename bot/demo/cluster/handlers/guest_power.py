@@ -2,14 +2,16 @@
 
 from __future__ import annotations
 
+from dataclasses import replace
 from functools import partial
 
 from bot.cluster.operations.reboot.guests import scripts
-from bot.demo.cluster.handlers import ha_manager
+from bot.demo.cluster.handlers import ha, ha_manager
 from bot.demo.cluster.handlers.guests import MOVE_S, TOOLS, move
 from bot.demo.cluster.host import Argv, HostContext, ReadHandler
 from bot.demo.cluster.model import pmxcfs
 from bot.demo.cluster.model.guests import MEMORY
+from bot.demo.cluster.model.reboot import Reboot
 from bot.demo.cluster.model.state import ClusterState
 from bot.demo.cluster.output.files import guests
 from bot.demo.cluster.program import PACE, Invocation, ProcessOutput, Program, Scripts, single_stage
@@ -61,6 +63,18 @@ def _start_all(invocation: Invocation) -> Program:
         return ProcessOutput(), pmxcfs.write(state, node, power=state.pve_of(node).power_with(stopped))
 
     return single_stage(effect)
+
+
+def start_at_boot(node: str, reboot: Reboot, state: ClusterState) -> ClusterState:
+    """After a power-off, run only the node's `onboot` guests. Those that HA manages are left to it."""
+    managed = {} if state.pve_of(node).ha.disarm == "ignore" else ha.services(state, node)
+    power = {
+        id_: state.layout.guest(id_).onboot
+        for id_, home, kind, _ in guests(state, node)
+        if home == node and f"{ha.KINDS[kind]}:{id_}" not in managed
+    }
+    state = state.with_reboot(node, replace(reboot, is_poweroff=False))
+    return pmxcfs.write(state, node, power=state.pve_of(node).power_with(power))
 
 
 def _start_by_ha(invocation: Invocation) -> Program:

@@ -86,7 +86,9 @@ def _options(words: Sequence[str]) -> dict[str, str]:
 def _set_disarm_mode(mode: str, state: ClusterState, node: str, clock: float) -> tuple[ProcessOutput, ClusterState]:
     if not state.can_write(node, clock):
         return NO_QUORUM, state
-    return ProcessOutput(), pmxcfs.write(state, node, ha=replace(state.pve_of(node).ha, disarm=mode))
+    pve, managed = state.pve_of(node), {} if mode else ha.services(state, node)
+    power = pve.power_with({int(sid.partition(":")[2]): word == "started" for sid, (_, word) in managed.items()})
+    return ProcessOutput(), pmxcfs.write(state, node, ha=replace(pve.ha, disarm=mode), power=power)
 
 
 def _answer(host: HostContext, argv: Argv) -> ProcessOutput | None:

@@ -19,11 +19,11 @@ from bot.demo.cluster.program import ProcessOutput, Scripts, single_stage
 DOWNTIME_S = 4
 
 
-def _arm(state: ClusterState, node: str, clock: float, *, stays_off: bool = False) -> tuple[ProcessOutput, ClusterState]:
+def _arm(state: ClusterState, node: str, clock: float, *, is_poweroff: bool = False) -> tuple[ProcessOutput, ClusterState]:
     earlier = state.reboot_of(node)
     if earlier and earlier.phase is RebootPhase.ARMED:
         return ProcessOutput("", "a reboot is already pending\n", 1), state
-    armed = Reboot(RebootPhase.ARMED, clock, stays_off=stays_off)
+    armed = Reboot(RebootPhase.ARMED, clock, is_poweroff=is_poweroff)
     return ProcessOutput(f"{boot.ARMED}\n"), state.with_reboot(node, armed)
 
 
@@ -69,6 +69,6 @@ _FIXED: dict[Argv, ProcessOutput] = {
 }
 SCRIPTS: Scripts = {
     boot.ARM_NAME: lambda _invocation: single_stage(_arm),
-    boot.ARM_POWEROFF_NAME: lambda _invocation: single_stage(partial(_arm, stays_off=True)),
+    boot.ARM_POWEROFF_NAME: lambda _invocation: single_stage(partial(_arm, is_poweroff=True)),
 }
 HANDLER = ReadHandler(_answer, _files, _guard_commands)

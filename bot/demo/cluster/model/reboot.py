@@ -26,4 +26,4 @@ class Reboot:
     phase: RebootPhase
     since_s: float
     cause: str = ""
-    stays_off: bool = False  # until the node is powered on
+    is_poweroff: bool = False  # the node stays off until it is powered on; cleared once its guests have started
