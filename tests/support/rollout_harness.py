@@ -165,7 +165,9 @@ class RolloutHarness:
         state: ClusterState | None = None,
         rules: Sequence[Rule] = (),
         clock: FakeClock | None = None,
+        protected: frozenset[int] = frozenset(),
     ) -> None:
+        self.protected = protected
         self.engine, self.rules, self.clock = engine, rules, clock or FakeClock()
         self.cluster = SimulatedCluster(state or three_nodes(), lambda: self.clock() / SECOND_US, Defects(), pace=0)
         self.nodes, self.people = Nodes(self.cluster, self.clock), People(ALICE, BOB, CAROL)
@@ -175,7 +177,9 @@ class RolloutHarness:
     def new_bot(self) -> Bot:
         """Build another replica, which shares only the database and the cluster."""
         clock, people, fresh = self.clock, self.people, FreshPlans()
-        cluster = Cluster(CLUSTER, self.nodes, frozenset({CHANNEL}), executor=self.nodes)
+        cluster = Cluster(
+            CLUSTER, self.nodes, frozenset({CHANNEL}), executor=self.nodes, protected_guests=self.protected
+        )
         notices = RequestNotices(clock)
         requests = SqlRequestRepository(
             self.engine, clock, build_notices=notices.ended, build_rollout_notices=notices.rollout_ended

@@ -50,6 +50,8 @@ def _warnings(state: ClusterState) -> dict[str, str]:
         found["OSD_DOWN"] = f"{2 * down} osds down"
     if len(up) < len(state.layout.ceph):
         found["PG_DEGRADED"] = f"Degraded data redundancy: {PGS} pgs undersized"
+    if state.has_noout:
+        found["OSDMAP_FLAGS"] = "noout flag(s) set"
     if state.noout:
         found["OSD_FLAGS"] = (
             f"{len(state.noout)} OSDs or CRUSH {{nodes, device-classes}} have {{NOUP,NODOWN,NOIN,NOOUT}} flags set"
@@ -104,15 +106,16 @@ def _answers(state: ClusterState) -> dict[str, ProcessOutput]:
     osd_lines = [_osd_line(state, osd, is_up=node in up) for node in nodes for osd in _osds(state, node)]
     acting = zip(*(_osds(state, node) for node in up), strict=True)
     groups = [{"pgid": f"1.{index}", "state": _pg_state(state), "acting": osds} for index, osds in enumerate(acting)]
+    summary = {"num_pg_by_state": [{"name": _pg_state(state), "num": len(groups)}], "num_pgs": len(groups)}
     texts = {
         STATUS: json.dumps(_status(state)),
         NODES: json.dumps(placement),
         "mgr dump --format json": json.dumps({"active_name": up[0], "standbys": standbys}),
         "health detail": "\n".join(_health_lines(state)) or "HEALTH_OK",
-        "osd dump": "\n".join([POOL, *osd_lines]),
+        "osd dump": "\n".join([*["flags noout"] * state.has_noout, POOL, *osd_lines]),
         "pg dump pgs_brief --format json": json.dumps({"pg_ready": True, "pg_stats": groups}),
         f"config-key dump {LOCK_PREFIX}": "{}",
-        "pg stat --format json": json.dumps({"pg_ready": True, "pg_summary": {"num_pgs": len(groups)}}),
+        "pg stat --format json": json.dumps({"pg_ready": True, "pg_summary": summary}),
         "fs dump --format json": json.dumps({"standbys": [], "filesystems": []}),
         "mon dump --format json": json.dumps(_mon_map(state)),
         "osd crush dump --format json": json.dumps(_crush_map(state)),
@@ -223,12 +226,14 @@ def _remove(names: Callable[[ClusterState], Iterable[str]]) -> Program:
 
 
 def change_flag(words: tuple[str, ...], _secret: str) -> Program:
-    """Simulate `ceph osd set-group noout` and `unset-group`."""
+    """Simulate `ceph osd set noout`, `unset`, `set-group` and `unset-group`."""
     osds = {int(name.removeprefix("osd.")) for name in words[3:]}
 
     def effect(state: ClusterState, _node: str, _clock: float) -> tuple[ProcessOutput, ClusterState]:
         if not _has_quorum(state):
             return TIMED_OUT, state
+        if words[1] in {"set", "unset"}:
+            return ProcessOutput("", f"noout is {words[1]}\n"), replace(state, has_noout=words[1] == "set")
         flagged = state.noout | osds if words[1] == "set-group" else state.noout - osds
         return ProcessOutput(), replace(state, noout=flagged)
 

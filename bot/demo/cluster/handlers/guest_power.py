@@ -5,6 +5,7 @@ from __future__ import annotations
 from dataclasses import replace
 from functools import partial
 
+from bot.cluster.operations.outage.scripts import SHUT_DOWN_NAME
 from bot.cluster.operations.reboot.guests import scripts
 from bot.demo.cluster.handlers import ha, ha_manager
 from bot.demo.cluster.handlers.guests import MOVE_S, TOOLS, move
@@ -18,6 +19,7 @@ from bot.demo.cluster.program import PACE, Invocation, ProcessOutput, Program, S
 
 POWER_S = 5 * PACE
 LISTS = (("qm", "list"), ("pct", "list"))
+_NOT_SHUT_DOWN = "ERROR: guest {id} did not shut down: VM quit/powerdown failed - got timeout\n"
 
 
 def _answer(host: HostContext, argv: Argv) -> ProcessOutput | None:
@@ -51,6 +53,19 @@ def _power(invocation: Invocation, *, runs: bool) -> Program:
         if not any(guest[:2] == (id_, node) for guest in guests(state, node)):
             return ProcessOutput("", f"Configuration file '{id_}.conf' does not exist\n", 2), state
         return ProcessOutput(), pmxcfs.write(state, node, power=state.pve_of(node).power_with({id_: runs}))
+
+    return single_stage(effect, POWER_S)
+
+
+def _shut_down_all(invocation: Invocation) -> Program:
+    ids = {int(word.split(":")[1]) for word in invocation.words}
+
+    def effect(state: ClusterState, node: str, _clock: float) -> tuple[ProcessOutput, ClusterState]:
+        here = {id_: runs for id_, home, _, runs in guests(state, node) if id_ in ids and home == node}
+        power = {id_: runs and id_ in state.hung_guests for id_, runs in here.items()}
+        errors = "".join(_NOT_SHUT_DOWN.format(id=id_) for id_ in sorted(ids) if power.get(id_, True))
+        changed = pmxcfs.write(state, node, power=state.pve_of(node).power_with(power))
+        return ProcessOutput("", errors, int(bool(errors))), changed
 
     return single_stage(effect, POWER_S)
 
@@ -89,6 +104,7 @@ def _return(invocation: Invocation) -> Program:
 
 SCRIPTS: Scripts = {
     scripts.SHUTDOWN_NAME: partial(_power, runs=False),
+    SHUT_DOWN_NAME: _shut_down_all,
     scripts.HA_SHUTDOWN_NAME: lambda call: ha_manager.ha_manager(("set", call.words[-1], "--state", "stopped")),
     scripts.START_NAME: partial(_power, runs=True),
     scripts.START_ALL_NAME: _start_all,

@@ -19,7 +19,9 @@ from bot.demo.cluster.program import ProcessOutput, Scripts, single_stage
 DOWNTIME_S = 4
 
 
-def _arm(state: ClusterState, node: str, clock: float, *, is_poweroff: bool = False) -> tuple[ProcessOutput, ClusterState]:
+def _arm(
+    state: ClusterState, node: str, clock: float, *, is_poweroff: bool = False
+) -> tuple[ProcessOutput, ClusterState]:
     earlier = state.reboot_of(node)
     if earlier and earlier.phase is RebootPhase.ARMED:
         return ProcessOutput("", "a reboot is already pending\n", 1), state

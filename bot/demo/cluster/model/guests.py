@@ -32,6 +32,7 @@ class GuestSpec:
     tags: tuple[str, ...] = ()
     pool: str = ""
     onboot: bool = False
+    startup: str = ""
 
     @property
     def volume(self) -> str:
@@ -49,6 +50,7 @@ class GuestSpec:
             name_key: self.name,
             disk_key: self.volume and f"{self.volume},size=32G",
             "onboot": "1" if self.onboot else "",
+            "startup": self.startup,
             "tags": ";".join(self.tags),
         }
         return tuple(sorted((*_LINES[self.kind], *(f"{key}: {value}" for key, value in optional.items() if value))))

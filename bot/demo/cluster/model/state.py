@@ -95,6 +95,8 @@ class ClusterState:
         archives: The node and file name of each backup of /etc/pve.
         cold: Nodes that have had no quorum since they lost power, and so have started no guest.
         lost: Unix time in seconds since which the quorate partition has missed each node. Kept only if HA fences.
+        has_noout: Whether Ceph's cluster-wide noout flag is set.
+        hung_guests: A fault: guests that do not shut down with the cluster.
     """
 
     layout: Layout = field(default_factory=Layout)
@@ -124,6 +126,8 @@ class ClusterState:
     cold: frozenset[str] = frozenset()
     lost: tuple[tuple[str, float], ...] = ()
     ceph_removed: frozenset[str] = frozenset()
+    has_noout: bool = False
+    hung_guests: frozenset[int] = frozenset()
 
     def packages_of(self, node: str) -> NodePackages:
         return dict(self.packages).get(node, NodePackages())

@@ -1,0 +1,302 @@
+"""`poweroff --all` and `return --all` from request to result, on the simulator with HA and Ceph."""
+
+from contextlib import suppress
+from dataclasses import replace
+
+import pytest
+
+from bot.approvals.request import Progress, State
+from bot.cluster.operations.outage.scripts import SHUT_DOWN_NAME
+from bot.cluster.operations.reboot.boot import ARM_POWEROFF_NAME
+from bot.cluster.operations.reboot.guests.scripts import START_ALL_NAME
+from bot.core.action import Severity
+from bot.core.step_ticket import ticket_id
+from bot.demo.cluster.handlers import preflight
+from bot.demo.cluster.model import pmxcfs
+from bot.demo.cluster.model.guests import NFS, GuestSpec
+from bot.demo.cluster.model.state import Power
+from bot.demo.cluster.output.files import guests
+from bot.services.outages import find_outage
+from tests.support.builders import ALICE
+from tests.support.in_process import OPT_IN_RULES
+from tests.support.rollout_harness import CHANNEL, CLUSTER, RolloutHarness, three_nodes
+
+NODES = ("pve01", "pve02", "pve03")
+HA_VM, FIRST, SECOND, IDLE = 100, 300, 200, 201
+GUESTS = (
+    GuestSpec(HA_VM, "qemu", "web", "pve01", storage=NFS),
+    GuestSpec(SECOND, "lxc", "db", "pve02", storage=NFS, startup="order=2"),
+    GuestSpec(IDLE, "qemu", "test", "pve02", runs=False, storage=NFS),
+    GuestSpec(FIRST, "qemu", "dns", "pve03", storage=NFS, startup="order=1", onboot=True),
+)
+DOWN, UP = "poweroff --all", "return --all"
+
+
+class Killed(BaseException):
+    """The bot's death."""
+
+
+class Site(RolloutHarness):
+    def __init__(self, engine, nodes=NODES, ceph=NODES, *, ha=True, **options):
+        state = three_nodes(nodes=nodes, ceph=ceph, guests=GUESTS)
+        files = (*state.layout.files, *[("ha/resources.cfg", f"vm: {HA_VM}\n\tstate started\n")] * ha)
+        super().__init__(engine, replace(state, layout=replace(state.layout, files=files)), OPT_IN_RULES, **options)
+        self.began, self.reports = self.condition(), []
+
+    def new_bot(self):
+        bot = super().new_bot()
+
+        def render(request, report):
+            self.reports.append(report)
+            return bot.runner.render_result(request, report)
+
+        return replace(bot, runner=replace(bot.runner, render_result=render))
+
+    def last_report(self):
+        return self.reports[-1].level, {finding.code for finding in self.reports[-1].findings}
+
+    @property
+    def state(self):
+        return self.cluster.situation
+
+    def run(self, line, expected=State.SUCCEEDED):
+        return self.finish(self.approved(line), expected)
+
+    def finish(self, id_, expected=State.SUCCEEDED):
+        self.dispatch()
+        request = self.get(id_)
+        assert request.state is expected, (request.why, [run.said for run in request.steps if run.said])
+        return request
+
+    def findings(self, line):
+        answer = self.bot.runner.workflow.process(line, ALICE, CHANNEL)
+        found = answer.proposal.plan.findings if answer.proposal else answer.report.findings
+        return {finding.code: finding.blocks for finding in found}
+
+    def powered(self):
+        return [node for node in self.nodes.names if self.state.power_of(node) is Power.ON]
+
+    def power_on(self, *nodes):
+        for node in nodes or self.nodes.names:
+            self.cluster.power(node, "on")
+
+    def running(self):
+        return {id_: node for id_, node, _, runs in guests(self.state, "pve01") if runs}
+
+    def condition(self):
+        return self.powered(), self.running(), self.state.pve_of("pve01").ha.disarm, self.state.has_noout
+
+    def disarm(self, mode):
+        self.cluster.change(lambda now: pmxcfs.write(now, "pve01", ha=replace(now.pve_of("pve01").ha, disarm=mode)))
+
+    def outage(self):
+        return find_outage(self.bot.requests, CLUSTER)
+
+    def changes(self):
+        """Return the commands sent since the last call, in short."""
+        tickets, self.nodes.started = self.nodes.started, []
+        return [summarize(ticket) for ticket in tickets]
+
+    def assert_restored(self):
+        assert (self.condition(), self.outage()) == (self.began, None)
+
+
+def summarize(ticket):
+    name, *words = ticket.argv[3:] if ticket.argv[0] == "sh" else (" ".join(ticket.argv[2:]),)
+    return (name, ticket.node) if name == ARM_POWEROFF_NAME else (name, *(int(word.split(":")[1]) for word in words))
+
+
+@pytest.fixture
+def site(engine):
+    return Site(engine)
+
+
+@pytest.mark.integration
+def test_the_cluster_goes_down_and_comes_back_in_order(engine):
+    site = Site(engine, nodes=(*NODES, "pve04"))
+    down = site.run(DOWN)
+    assert site.changes() == [
+        ("disarm-ha ignore",),
+        *((SHUT_DOWN_NAME, id_) for id_ in (HA_VM, SECOND, FIRST)),
+        ("set noout",),
+        *((ARM_POWEROFF_NAME, node) for node in ("pve04", *NODES)),
+    ]
+    assert site.last_report() == (Severity.GOOD, {"poweroff.silence-is-no-proof"})
+    site.tick(3600)
+    assert (site.condition(), site.outage().id) == (([], {}, "ignore", True), down.id)
+    site.power_on()
+    assert site.running() == {FIRST: "pve03"}
+    site.run(UP)
+    first_tries, retries = (FIRST, SECOND, HA_VM), (HA_VM, SECOND, FIRST)
+    starts = [(START_ALL_NAME, id_) for id_ in (*first_tries, *retries)]
+    assert site.changes() == [("unset noout",), *starts, ("arm-ha",)]
+    assert site.last_report() == (Severity.GOOD, set())
+    site.assert_restored()
+    assert site.findings(UP) == {"return.no-outage": True}
+
+
+@pytest.mark.exhaustive
+def test_the_bot_is_replaced_around_every_call_to_a_node_each_way(site, monkeypatch):
+    deaths, current = set(), []
+
+    def die_once(*moment):
+        if (step := site.get(current[-1]).current_step) and (key := (current[-1], step.number, *moment)) not in deaths:
+            deaths.add(key)
+            raise Killed
+
+    def deadly(call):
+        def wrapper(*args):
+            die_once(call.__name__, "before")
+            result = call(*args)
+            die_once(call.__name__, "after")
+            return result
+
+        return wrapper
+
+    for line in (DOWN, UP):
+        current.append(id_ := site.approved(line))
+        with monkeypatch.context() as patch:
+            for name in ("start", "probe"):
+                patch.setattr(site.nodes, name, deadly(getattr(site.nodes, name)))
+            while True:
+                with suppress(Killed):
+                    site.new_bot().runner.run(id_)
+                    break
+        steps = site.finish(id_).plan.steps
+        assert {number for request, number, *_ in deaths if request == id_} == {*range(len(steps))}
+        sent = [ticket.id for ticket in site.nodes.started if ticket.id.startswith(f"{id_}-")]
+        assert sent == [ticket_id(id_, number) for number, step in enumerate(steps) if not step.wait]
+        assert site.powered() == ([] if line == DOWN else [*NODES])
+        site.power_on()
+    site.assert_restored()
+
+
+@pytest.mark.exhaustive
+def test_a_bot_that_is_away_while_the_nodes_power_off_finishes_the_run(site):
+    id_, start = site.approved(DOWN), site.nodes.start
+
+    def start_and_die(ticket):
+        start(ticket)
+        if summarize(ticket) == (ARM_POWEROFF_NAME, "pve02"):
+            site.nodes.start = start
+            raise Killed
+        return ""
+
+    site.nodes.start = start_and_die
+    with pytest.raises(Killed):
+        site.dispatch()
+    site.clock.advance(600)
+    assert site.powered() == ["pve03"]
+    site.new_bot().runner.run(id_)
+    site.finish(id_)
+    assert site.powered() == []
+
+
+@pytest.mark.integration
+@pytest.mark.parametrize("is_repeated", [pytest.param(True, marks=pytest.mark.exhaustive), False])
+def test_a_guest_that_does_not_stop_leaves_every_node_on(site, is_repeated):
+    site.change(hung_guests=frozenset({SECOND}))
+    failed = site.run(DOWN, State.FAILED)
+    assert [f"guest {SECOND} did not shut down" in run.said for run in failed.steps if run.exit] == [True]
+    assert site.last_report() == (Severity.BAD, {"request.ended-at-step", "outage.guests-down", "outage.ha-disarmed"})
+    site.tick(600)
+    assert site.condition() == ([*NODES], {SECOND: "pve02", FIRST: "pve03"}, "ignore", False)
+    if is_repeated:
+        site.change(hung_guests=frozenset())
+        assert site.findings(DOWN)["poweroff.guests-recorded-earlier"] is False
+        site.run(DOWN)
+        assert site.powered() == []
+        site.power_on()
+    site.run(UP)
+    site.assert_restored()
+
+
+@pytest.mark.exhaustive
+def test_return_is_approved_while_the_nodes_are_off_and_changes_nothing_before_the_last_is_back(site, monkeypatch):
+    site.run(DOWN)
+    site.changes()
+    assert site.findings(DOWN) == {"poweroff.already-off": True}
+    assert site.findings(UP)["return.nodes-awaited"] is False
+    id_, off, probe = site.approved(UP), ["pve02", "pve01", "pve03"], site.nodes.probe
+
+    def probe_then_power_on(*args):
+        try:
+            return probe(*args)
+        finally:
+            if off:
+                assert site.changes() == []
+                site.power_on(off.pop())
+
+    monkeypatch.setattr(site.nodes, "probe", probe_then_power_on)
+    site.finish(id_)
+    site.assert_restored()
+
+
+@pytest.mark.exhaustive
+def test_a_node_that_stays_off_fails_the_return_and_a_repeat_finishes_it(site):
+    site.run(DOWN)
+    site.power_on("pve01", "pve02")
+    failed = site.run(f"{UP} --minutes 1", State.FAILED)
+    assert all(
+        step.wait for step, run in zip(failed.plan.steps, failed.steps, strict=True) if run.progress is Progress.DONE
+    )
+    assert site.condition() == (["pve01", "pve02"], {}, "ignore", True)
+    site.power_on()
+    site.run(UP)
+    site.assert_restored()
+
+
+@pytest.mark.exhaustive
+def test_a_skipped_guest_stays_stopped(engine):
+    site = Site(engine, ceph=(), ha=False)
+    site.run(DOWN)
+    site.power_on()
+    assert site.findings(f"{UP} --skip {IDLE}") == {"return.skip-not-recorded": True}
+    site.run(f"{UP} --skip {SECOND}")
+    assert (site.running(), site.outage()) == ({HA_VM: "pve01", FIRST: "pve03"}, None)
+    assert {name for name, *_ in site.changes()} == {SHUT_DOWN_NAME, ARM_POWEROFF_NAME, START_ALL_NAME}
+
+
+@pytest.mark.exhaustive
+def test_the_noout_flag_and_the_disarming_of_an_operator_are_left_alone(site):
+    site.disarm("ignore")
+    site.change(has_noout=True)
+    site.began = site.condition()
+    site.run(DOWN)
+    site.power_on()
+    site.run(UP)
+    site.assert_restored()
+    assert {name for name, *_ in site.changes()} == {SHUT_DOWN_NAME, ARM_POWEROFF_NAME, START_ALL_NAME}
+
+
+@pytest.mark.exhaustive
+def test_a_node_that_was_already_off_is_not_awaited(engine):
+    site = Site(engine, nodes=(*NODES, "pve04"))
+    site.cluster.power("pve04", "off")
+    site.began = site.condition()
+    assert site.findings(DOWN)["poweroff.nodes-left-out"] is False
+    site.run(DOWN)
+    site.power_on(*NODES)
+    site.run(UP)
+    site.assert_restored()
+
+
+def test_version_8_is_refused_only_with_ha_resources(engine, monkeypatch):
+    monkeypatch.setattr(preflight, "HA", "4.0.7")
+    assert Site(engine).findings(DOWN) == {"poweroff.cannot-disarm": True}
+    assert not any(Site(engine, ha=False).findings(DOWN).values())
+
+
+def test_a_protected_guest_is_refused_only_while_it_runs(engine):
+    assert Site(engine, protected=frozenset({SECOND})).findings(DOWN) == {"guests.protected-shutdown": True}
+    assert not any(Site(engine, protected=frozenset({IDLE})).findings(DOWN).values())
+
+
+def test_frozen_ha_is_refused(site):
+    site.disarm("freeze")
+    assert site.findings(DOWN) == {"poweroff.ha-frozen": True}
+
+
+def test_a_poweroff_that_never_ran_leaves_nothing_to_return_from(site):
+    site.approved(DOWN)
+    assert site.findings(UP) == {"return.no-outage": True}
