@@ -61,6 +61,7 @@ GOOD_PATHS = {
     ("maintenance", "enter"): MAINTENANCE,
     ("maintenance", "leave"): MAINTENANCE,
     ("pmxcfs", "backup"): "test_pmxcfs_backup.py::test_the_archive_is_private_and_restores_a_file",
+    ("poweroff", "poweroff"): "test_poweroff.py::test_a_node_stays_off_until_it_is_powered_on_and_returned",
     ("qdevice", "setup"): QDEVICE,
     ("qdevice", "restore"): "test_expected_qdevice.py::test_ffsplit_survivor_regains_quorum_and_recovers",
     ("qdevice", "remove"): QDEVICE,
