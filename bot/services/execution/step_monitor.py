@@ -36,8 +36,9 @@ _INTERRUPTED = frozenset({124, 129, 137, 143})
 _ROUTINE_FAILURES = 2  # polls that may fail without comment, for example while sshd restarts
 # The codes of errors in which the node did respond, or in which the bot did not try.
 _NO_SIGN_OF_SILENCE = (
-    *("ssh.login-", "ssh.host-key-", "ssh.command-", "ssh.sudo-", "ssh.session-", "ssh.key-", "ssh.known-hosts-"),
-    *("ssh.shutting-down", "ssh.node-not-configured", "ssh.host-unresolved"),
+    *("ssh.login-", "ssh.host-", "ssh.command-", "ssh.sudo-", "ssh.session-", "ssh.key-", "ssh.known-hosts-"),
+    *("ssh.agent-", "ssh.public", "ssh.user-certificate-", "ssh.second-factor-", "ssh.no-common-algorithm"),
+    *("ssh.shutting-down", "ssh.node-not-configured", "ssh.jump-host-failed", "ssh.jump-forwarding-"),
 )
 PROBE_OUTPUT_MAX = 4_000  # characters
 PROGRESS: Mapping[StepOutcome, Progress] = {

@@ -5,7 +5,7 @@ from dataclasses import replace
 import pytest
 
 from bot.approvals.request import Progress, State
-from bot.connectors.ssh import messages
+from bot.connectors.ssh import agent, jump, messages
 from bot.core.action import NOT_YET, NodeUnreachableError
 from bot.core.plan import parse_plan
 from tests.services.execution.test_waits import WAIT, WORK, Scenario, assert_verifiable
@@ -16,6 +16,7 @@ __all__ = ["runner_env"]
 SWITCH_OFF, WAIT_OFF = replace(WORK, until_silent=True), replace(WAIT, until_silent=True)
 WORDS = ("host", "user", "key", "port", "limit", "command", "offered", "expected", "methods", "jump", "why")
 NO_SILENCE = [messages.LOGIN_REFUSED, messages.HOST_KEY_NOT_APPROVED, messages.COMMAND_TIMEOUT, messages.CLOSED]
+NO_SILENCE += [messages.SECOND_FACTOR, messages.KEYS_DISABLED, agent.NO_SOCKET, jump.JUMP_FAILED, jump.PROHIBITED]
 
 
 def fail_with(scenario, text):
