@@ -70,7 +70,7 @@ class Plan:
         step, following = self.steps[number], self.steps[number + 1 : number + 2]
         if step.wait or step.until_silent or not step.kill_on_timeout:
             return 0
-        return sum(after.timeout_s for after in following if after.wait and step.on in after.disrupts)
+        return sum(after.timeout_s for after in following if after.wait and after.disrupts == (step.on,))
 
     @property
     def text(self) -> str:

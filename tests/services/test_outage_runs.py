@@ -300,3 +300,8 @@ def test_frozen_ha_is_refused(site):
 def test_a_poweroff_that_never_ran_leaves_nothing_to_return_from(site):
     site.approved(DOWN)
     assert site.findings(UP) == {"return.no-outage": True}
+
+
+def test_no_step_is_followed_like_a_reboot(site):
+    plan = site.get(site.submit(DOWN)).plan
+    assert not any(map(plan.absence_s, range(len(plan.steps))))
