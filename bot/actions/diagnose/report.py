@@ -7,6 +7,7 @@ from dataclasses import replace
 
 from bot.cluster.changes.join.messages import NOT_LISTED
 from bot.cluster.health import quorum, registry
+from bot.cluster.health.absence import explain_absences
 from bot.cluster.health.causes import group_by_cause
 from bot.cluster.health.coverage import Reads, check_names, not_checked
 from bot.cluster.health.evidence import ORDER, symptom_codes, without_evidence
@@ -49,8 +50,12 @@ def report_corosync(args: NodeArgs, facts: Facts, _after: Facts) -> Report:
         return build_report("corosync", (unknown,), GOOD)
     found = registry.run(_SCOPES["corosync"], facts)
     found += [finding for finding in _inaccessible(facts) if finding.code != views.NO_PMXCFS.code]
-    about = [finding for finding in found if args.node in (finding.subject.nodes or (args.node,))]
+    about = [finding for finding in found if _concerns(finding, args)]
     return _report("corosync", facts, about, only=args)
+
+
+def _concerns(finding: Finding, args: NodeArgs) -> bool:
+    return args.node in (finding.subject.nodes or (args.node,))
 
 
 def build_report(chapter: str, found: tuple[Finding, ...], nothing: Text) -> Report:
@@ -76,7 +81,10 @@ def _report(chapter: str, facts: Facts, found: Iterable[Finding], only: NodeArgs
     failed_reads = [
         finding for finding in _failed_read_findings(facts, reads) if only is None or only.node in finding.subject.nodes
     ]
-    findings = group_by_cause([*found, *failed_reads])
+    findings = (*found, *failed_reads)
+    if chapter != "certs":
+        findings = tuple(one for one in explain_absences(facts, findings) if only is None or _concerns(one, only))
+    findings = group_by_cause(findings)
     if not facts.services.by_node and not facts.quorum.by_node:
         return (
             build_report(chapter, findings, GOOD)

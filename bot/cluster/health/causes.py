@@ -82,7 +82,7 @@ RULES = (
     CauseRule({"node.unreachable", "node.member-unreachable", "pmxcfs.offline"}, {"qdevice.daemon-unknown"}),
     CauseRule(_NODE_OUT, {"quorum.no-margin", *_HA_WAITING, *_STALE, "ha.node-fenced"}),
     CauseRule({"node.offline"}, {"replication.failing"}),
-    CauseRule(_NODE_OUT, _LOSS_LOG, on_any_node=True),
+    CauseRule({*_NODE_OUT, "node.powered-off"}, _LOSS_LOG, on_any_node=True),
     CauseRule(_NETWORK, {"quorum.other-partition", *_LINK_CUT}, level=Severity.BAD),
     CauseRule(_LINK_CUT, {"quorum.other-partition"}),
     CauseRule(

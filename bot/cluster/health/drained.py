@@ -1,4 +1,4 @@
-"""Health check for a node that an update or reboot has drained and not yet returned to service."""
+"""Health check for a node that an update, reboot or power-off has drained and not yet returned to service."""
 
 from __future__ import annotations
 
@@ -6,6 +6,7 @@ from collections.abc import Iterator
 
 from bot.cluster.ha.checks import master_problem
 from bot.cluster.ha.status import Ha
+from bot.cluster.health.absence import CEPH_PLACEMENT
 from bot.cluster.health.declaration import (
     NODE,
     Alert,
@@ -31,8 +32,9 @@ def check(facts: Facts) -> Iterator[Finding]:
     for node in facts.usage_by_node:
         record = _record_of(facts, node)
         if record and (changes := [*_describe_changes(facts, node, record)]):
-            text = DRAINED.format(node=node, changes=join_texts(changes, "; "))
-            fix, command = (IF_ENDED, f"return {node}") if _can_return(facts, node, record) else (None, "")
+            text, advice = (_DRAINED_FOR_POWEROFF, _RETURN) if record.powers_off else (DRAINED, IF_ENDED)
+            text = text.format(node=node, changes=join_texts(changes, "; ")).with_code(DRAINED.code)
+            fix, command = (advice, f"return {node}") if _can_return(facts, node, record) else (None, "")
             yield Finding(Severity.WARNING, text, fix, command=command, subject=Subject((node,)))
 
 
@@ -86,6 +88,8 @@ def _can_return(facts: Facts, node: NodeName, record: RunRecord) -> bool:
 
 
 DRAINED = Text("{node} is still drained for an update or reboot: {changes}", code="node.left-drained")
+_DRAINED_FOR_POWEROFF = Text("{node} is still drained for a power-off: {changes}")
+_RETURN = Text("If that request has ended and the node is to stay on, return it to service:")
 _MAINTENANCE = Text("HA maintenance mode is on")
 _AWAY = Text("guests on other nodes: {guests}")
 _DOWN = Text("guests shut down: {guests}")
@@ -101,6 +105,7 @@ CHECK = declare(
             {node for node in members(facts) if not is_conclusive(facts, node)} | facts.health.unavailable
         ),
     ),
+    reads=(CEPH_PLACEMENT,),
     status=InStatus.ALL,
     rollout=InRollout.HALT,
     # It is reported once the node is back, when `return` works.

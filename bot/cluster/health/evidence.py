@@ -18,7 +18,7 @@ _IMPACT = (
     ("quorum.split-brain", "node.removed-returned", "guest.runs-twice"),
     ("quorum.lost", "quorum.blocked", "qdevice.vote-denied"),
     ("guest.runs-without-config", "ha.config-moved"),
-    ("node.offline",),
+    ("node.offline", "node.powered-off"),
     (
         "ha.master-",
         "ha.service-",

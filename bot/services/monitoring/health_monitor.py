@@ -10,6 +10,7 @@ import structlog
 
 from bot.approvals.repository import RequestRepository
 from bot.approvals.request import Request, State
+from bot.cluster.health.absence import absent_nodes
 from bot.commands.policy import Rule, is_enabled
 from bot.commands.processor import Cluster
 from bot.core.action import Risk
@@ -28,7 +29,8 @@ from bot.services.monitoring.incidents import (
     update_incidents,
 )
 from bot.services.monitoring.node_impact import add_impacts
-from bot.services.monitoring.open_runs import find_open_runs
+from bot.services.monitoring.open_runs import find_open_runs, find_planned_outage, find_power_offs
+from bot.services.monitoring.planned_outage import RETURNED
 from bot.services.monitoring.repository import MonitorLease, SnapshotRepository
 from bot.services.monitoring.run_effects import active_steps
 from bot.services.monitoring.snapshot import HealthIssue, HealthSnapshot, freeze_text
@@ -96,7 +98,8 @@ class HealthMonitor:
         lease = self.snapshots.take(name, round(STALE_AFTER_S * SECOND_US))
         if lease is not None:
             try:
-                self.snapshots.keep(lease, self._take_snapshot(name))
+                now, _, _ = self._apply_outage(lease, self._take_snapshot(name))
+                self.snapshots.keep(lease, now)
             finally:
                 self.snapshots.release(lease)
             self.seen()
@@ -122,8 +125,10 @@ class HealthMonitor:
 
     def _poll(self, lease: MonitorLease, watched: WatchSettings) -> None:
         try:
-            now = self._take_snapshot(ClusterName(lease.cluster))
-            lease, before = self._evaluate(lease, now), lease.memory
+            now, is_in_outage, returned = self._apply_outage(lease, self._take_snapshot(ClusterName(lease.cluster)))
+            lease, before = self._evaluate(lease, now, is_in_outage=is_in_outage), lease.memory
+            meant = (*(key for key in lease.memory.meant if key.split()[0] != RETURNED), *returned)
+            lease = replace(lease, memory=replace(lease.memory, meant=meant))
             if self.snapshots.keep(lease, now, [*transition_events(lease.cluster, before, lease.memory)]):
                 self.seen()
                 memory = add_impacts(lease.memory, now, self.clusters[ClusterName(lease.cluster)], self.rules)
@@ -134,15 +139,25 @@ class HealthMonitor:
     def _take_snapshot(self, name: ClusterName) -> HealthSnapshot:
         at_us = self.now_us()
         facts = self.clusters[name].background_collector().gather(snapshot.Facts, snapshot.followup_reads)
-        built = snapshot.build_snapshot(facts, at_us, find_open_runs(self.requests, name))
+        power_offs = find_power_offs(self.requests, name) if absent_nodes(facts) else ()
+        built = snapshot.build_snapshot(facts, at_us, [*find_open_runs(self.requests, name), *power_offs])
         return replace(built, troubles=tuple(self._without_disabled_fix(issue, name) for issue in built.troubles))
+
+    def _apply_outage(self, lease: MonitorLease, now: HealthSnapshot) -> tuple[HealthSnapshot, bool, tuple[str, ...]]:
+        """Return the snapshot, whether a planned outage is in effect, and the keys of the nodes that have been back."""
+        outage = find_planned_outage(self.requests, ClusterName(lease.cluster))
+        if outage is None:
+            return now, False, ()
+        returned = outage.returned_keys(now.at_us, now.mute, lease.memory.meant)
+        is_in_effect = outage.is_in_effect(now.mute, returned)
+        return snapshot.with_outage(now, outage.finding, is_in_effect=is_in_effect), is_in_effect, returned
 
     def _without_disabled_fix(self, issue: HealthIssue, cluster: ClusterName) -> HealthIssue:
         action = issue.command.partition(" ")[0]
         is_offered = any(is_enabled(action, risk, cluster, self.rules) for risk in Risk if risk is not Risk.READ)
         return issue if is_offered else replace(issue, command="")
 
-    def _evaluate(self, lease: MonitorLease, current: HealthSnapshot) -> MonitorLease:
+    def _evaluate(self, lease: MonitorLease, current: HealthSnapshot, *, is_in_outage: bool = False) -> MonitorLease:
         """Update the incidents, excusing the effects of a run in progress and issues that a plan predicted."""
         # In this order, so that a run that ends between the two queries is not missed.
         running = self.requests.find((State.RUNNING,), cluster=lease.cluster, limit=1)
@@ -155,10 +170,11 @@ class HealthMonitor:
         just_ended = [request for request in ended if (request.ended_us or 0) >= current.at_us]
         steps = [step for request in (*running, *just_ended) for step in active_steps(request, current)]
         expected = expected_issues([request.plan for request in ended if _is_done(request)])
-        memory = update_incidents(
-            lease.memory, current, expected, lambda issue: any(step.explains(issue) for step in steps)
-        )
-        return replace(lease, memory=memory)
+
+        def is_excused(issue: HealthIssue) -> bool:
+            return (is_in_outage and snapshot.follows_from_outage(issue)) or any(step.explains(issue) for step in steps)
+
+        return replace(lease, memory=update_incidents(lease.memory, current, expected, is_excused))
 
     def _finished_requests(self, cluster: str) -> list[Request]:
         return self.requests.find(ENDED, cluster=cluster, limit=MAX_RECENT_REQUESTS)

@@ -113,7 +113,7 @@ class MonitorState:
         judged_us: The time of the last evaluated snapshot.
         suspected: Issues seen only once, with the time.
         missed: Open issues, or faults of those that follow guests, that were absent once.
-        meant: Issues that an approved plan caused on purpose.
+        meant: Issues that an approved plan caused on purpose, and the nodes that have been back after an outage.
     """
 
     judged_us: int = 0

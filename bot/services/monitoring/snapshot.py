@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import json
-import re
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import asdict, dataclass, field, replace
 from functools import cached_property
@@ -16,6 +15,7 @@ from bot.actions.links import status as links
 from bot.approvals.request import Request
 from bot.cluster.ha.status import Lrms
 from bot.cluster.health import (
+    absence,
     backups,
     ceph,
     membership,
@@ -26,7 +26,7 @@ from bot.cluster.health.coverage import NO_ANSWERS
 from bot.cluster.health.declaration import EVERYWHERE, Alert, InStatus, Observed, with_reads
 from bot.cluster.health.evidence import impact_rank, without_evidence
 from bot.cluster.health.facts import quick_followups
-from bot.cluster.health.overview import OverviewFacts
+from bot.cluster.health.overview import OverviewFacts, check_overview
 from bot.cluster.links import state
 from bot.cluster.pveceph import health as ceph_health
 from bot.cluster.quorum.views import ClusterViews
@@ -35,6 +35,7 @@ from bot.core.action import NOT_QUERIED, Finding, FollowupReads, NoArgs, PerNode
 from bot.core.i18n import Text, join_texts, literal
 from bot.services.monitoring import open_runs
 from bot.services.monitoring.guest_faults import Fault, Faults, faults_of
+from bot.services.monitoring.planned_outage import is_planned_state
 
 STATUS, LINKS, CERTS = "status", "links status", "certs status"
 _BEYOND_STATUS = tuple(
@@ -162,6 +163,7 @@ class HealthSnapshot:
         unchecked_guests: The same as `unchecked`, for faults that follow a guest.
         observed: The state that resolutions describe. Not stored.
         affected_guests: By key, the guests of all its findings. Not stored.
+        planned: The issues that a planned power-off explains. They neither alert nor count as gone. Not stored.
     """
 
     at_us: int
@@ -173,6 +175,7 @@ class HealthSnapshot:
     unchecked_guests: tuple[str, ...] = field(default=(), kw_only=True)
     observed: Observed | None = field(default=None, kw_only=True, compare=False)
     affected_guests: Mapping[str, set[int]] = field(default_factory=dict, kw_only=True, compare=False)
+    planned: tuple[HealthIssue, ...] = field(default=(), kw_only=True, compare=False)
 
     def may_still_have(self, about: str, nodes: Sequence[str] = ()) -> bool:
         """Return whether an issue persists, got worse or could not be checked. Missing data never resolves it.
@@ -181,8 +184,9 @@ class HealthSnapshot:
         """
         kind, *names = about.split()
         is_blind = self.verdicts[STATUS].level is Severity.UNKNOWN
-        is_seen = any(_covers(issue.about, kind, names) for issue in self.troubles)
-        is_explained = not {issue.about for issue in self.troubles}.isdisjoint(_explanations(about))
+        present = {issue.about for issue in (*self.troubles, *self.planned)}
+        is_seen = any(_covers(key, kind, names) for key in present)
+        is_explained = not present.isdisjoint(_explanations(about))
         alert = _ALERTS.get(kind, _UNDECLARED)
         topics, names = _TOPICS_OF.get(kind, (kind,)), [] if alert.outlasts_node else names
         names_node = any(_NODE_PARTS & {*parts} for parts in alert.findings if len(parts) == len(about.split()) - 1)
@@ -217,8 +221,8 @@ class HealthSnapshot:
     @property
     def text(self) -> str:
         """The JSON form that `decode_snapshot` reads."""
-        document = asdict(replace(self, observed=None, affected_guests={}))
-        del document["observed"], document["affected_guests"]
+        document = asdict(replace(self, observed=None, affected_guests={}, planned=()))
+        del document["observed"], document["affected_guests"], document["planned"]
         return json.dumps(document)
 
 
@@ -252,7 +256,7 @@ def decode_issue(document: dict[str, Any]) -> HealthIssue:
 
 
 def build_snapshot(facts: Facts, at_us: int, runs: Sequence[Request] = ()) -> HealthSnapshot:
-    """Build a snapshot from the same reports that the three commands show. `runs` are the cluster's open runs."""
+    """Build a snapshot from the same reports that the three commands show. `runs` are as in `status_with_runs`."""
     links_of = state.LinkFacts(facts.conf, facts.stats, NOT_QUERIED, facts.addresses)
     certs_of = certs.Facts(facts.certificates, members=facts.members)
     reports = {
@@ -271,18 +275,54 @@ def build_snapshot(facts: Facts, at_us: int, runs: Sequence[Request] = ()) -> He
     for check in _BEYOND_STATUS:
         own = {code for alert in check.alerts for code in alert.codes}
         findings[STATUS] += tuple(finding for finding in check.run(facts) if finding.code in own)
+    planned: set[str] = set()
+    if absence.absent_nodes(facts):
+        absences = [finding for finding in findings[STATUS] if finding.code == absence.POWERED_OFF.code]
+        symptoms = check_overview(facts)
+        findings[STATUS] += tuple(absence.expected_effects(facts, symptoms, absence.absent_nodes(facts)))
+        nodes = [finding.subject.nodes[0] for finding in absences]  # without those that `runs` show to have failed
+        planned = {key for finding in absence.expected_effects(facts, symptoms, nodes) for key in issue_keys(finding)}
+        planned |= {f"{OFF} {node}" for node in nodes}
+        problems = [finding for finding in findings[LINKS] if finding.level is Severity.BAD]
+        if absences and problems and all(planned.intersection(issue_keys(finding)) for finding in problems):
+            verdicts[LINKS] = Verdict(Severity.WARNING, freeze_text(without_evidence(absences[0].text)))
+    issues = _distinct_issues(findings, cluster)
     unchecked = tuple(dict.fromkeys(_unchecked(facts, findings[STATUS])))
     return HealthSnapshot(
         at_us,
         verdicts,
-        _distinct_issues(findings, cluster),
+        tuple(issue for issue in issues if issue.about not in planned),
         _unresponsive_nodes(facts, cluster),
         unchecked,
-        dict(_ceph_restart_effects(findings[STATUS])),
+        dict(map(absence.count_ceph_effect, filter(ceph_health.is_restart_effect, findings[STATUS]))),
         unchecked_guests=tuple(backups.unchecked_guests(facts)),
         observed=_observe(facts),
         affected_guests=_affected_guests(findings[STATUS]),
+        planned=tuple(issue for issue in issues if issue.about in planned),
     )
+
+
+def with_outage(snapshot: HealthSnapshot, outage: Finding, *, is_in_effect: bool) -> HealthSnapshot:
+    """Headline a planned outage of the cluster. While it is in effect, the issues that it causes are planned."""
+    planned = tuple(issue for issue in snapshot.troubles if is_in_effect and follows_from_outage(issue))
+    troubles = tuple(
+        replace(issue, fix=freeze_text(outage.fix), command="")
+        if outage.fix and is_planned_state(issue.code)
+        else issue
+        for issue in snapshot.troubles
+        if issue not in planned
+    )
+    verdict = snapshot.verdicts[STATUS]
+    is_milder = verdict.level in {Severity.GOOD, Severity.NOTE} or (is_in_effect and verdict.level is Severity.BAD)
+    text = freeze_text(join_texts(filter(None, (outage.text, outage.fix)), ". "))
+    led = Verdict(Severity.WARNING if is_milder else verdict.level, text, summary=verdict.state)
+    verdicts = {**snapshot.verdicts, STATUS: led}
+    return replace(snapshot, verdicts=verdicts, troubles=troubles, planned=(*snapshot.planned, *planned))
+
+
+def follows_from_outage(issue: HealthIssue) -> bool:
+    """Return whether powering the whole cluster off and on can cause the issue."""
+    return issue.kind in _OUTAGE_KINDS or issue.kind.startswith("ha-")
 
 
 def _observe(facts: Facts) -> Observed:
@@ -297,13 +337,6 @@ def _affected_guests(findings: tuple[Finding, ...]) -> dict[str, set[int]]:
         for key in issue_keys(finding) if finding.subject.guests else ():
             by_key.setdefault(key, set()).update(finding.subject.guests)
     return by_key
-
-
-def _ceph_restart_effects(findings: tuple[Finding, ...]) -> Iterator[tuple[str, int]]:
-    """Take the count from Ceph's summary, as in "2 osds down". The OSD map also counts OSDs that are long out."""
-    for finding in filter(ceph_health.is_restart_effect, findings):
-        count = re.match(r"\d+", str(finding.text.values["message"]))
-        yield str(finding.text.values["check"]), int(count[0]) if count else 1
 
 
 def _unchecked(facts: Facts, findings: tuple[Finding, ...]) -> Iterator[str]:
@@ -426,6 +459,13 @@ _TOPICS_OF = {
     kind: (kind,) if alert.unknown else (alert.topic,) if alert.topic else check.topics
     for kind, (check, alert) in registry.ALERTS.items()
 }
+_OUTAGE_KINDS = frozenset(
+    {
+        *(OFF, "unheard", "files", "pmxcfs", "daemons", "hung", "metrics", "time-sync"),
+        *(QUORUM, MARGIN, "qdevice", "link", "parted", "cut", "mtu"),
+        *(CEPH, "ceph-error", "ceph-unresponsive", "storage", "replication"),
+    }
+)
 _NODE_PARTS = frozenset({"node", "nodes", "a", "b", "source", "target"})
 WORSE = {kind: alert.worse for kind, alert in _ALERTS.items() if alert.worse}
 CHECK_OF = {kind: topics[0] for kind, topics in _TOPICS_OF.items() if topics[0] != kind}

@@ -1,0 +1,101 @@
+"""Apply a cluster's open `poweroff --all` to reports and to the health watch."""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Sequence
+from dataclasses import dataclass, replace
+
+from bot.approvals.request import NEVER_RAN, Request, State
+from bot.cluster.operations.outage.record import OUTAGE_KEY
+from bot.core.action import Finding, Report, Severity
+from bot.core.i18n import Text
+from bot.core.names import NodeName
+
+# Their usual remedies, such as `expected`, `ha arm` and `recover`, would undo the planned state out of order.
+_PLANNED_STATE = (
+    *("quorum.lost", "quorum.blocked", "quorum.no-margin", "qdevice.blocks-quorum", "node.offline"),
+    *("diagnose.ha-disarmed", "ha.guests-stopped", "ha.armed-without-quorum", "ha.master-", "ha.service-node-offline"),
+)
+
+
+@dataclass(frozen=True)
+class PlannedOutage:
+    """An open `poweroff --all`, and the runs that lock its cluster."""
+
+    request: Request
+    runs: Sequence[Request]
+
+    @property
+    def active_run(self) -> Request | None:
+        """The `poweroff --all` or `return --all` that locks the cluster, if any."""
+        return next((run for run in self.runs if OUTAGE_KEY in run.plan.preconditions), None)
+
+    @property
+    def powered_off(self) -> set[NodeName]:
+        """The nodes that were told to power off."""
+        started = (self.request.plan.steps[run.number] for run in self.request.steps if run.progress not in NEVER_RAN)
+        return {step.on for step in started if step.until_silent}
+
+    @property
+    def finding(self) -> Finding:
+        run, request = self.active_run, self.request
+        text = _POWERED_OFF if request.state is State.SUCCEEDED or request.did else _UNFINISHED
+        fix = _RETURN
+        if run and run.state is State.INDETERMINATE:
+            fix = _RESOLVE_FIRST.format(id=run.id)
+        elif run and run.plan.action == "return":
+            text, fix = _RETURNING.format(run=run.id), _FOLLOW.format(id=run.id)
+        elif run:
+            text = _POWERING_OFF
+        return Finding(Severity.WARNING, text.format(id=request.id).with_code(_POWERED_OFF.code), fix)
+
+    def lead(self, report: Report) -> Report:
+        """Headline the outage in a report of `status` or `diagnose`. The report is at least a warning."""
+        finding = self.finding
+        return replace(
+            report,
+            level=Severity.WARNING if report.level in {Severity.GOOD, Severity.NOTE} else report.level,
+            headline=finding.text,
+            summary=report.summary or report.headline,
+            findings=(finding, *map(_without_remedy, report.findings)),
+            next=tuple(text for text in report.next if text.render("en") != "/pve-cluster expected"),
+        )
+
+    def returned_keys(self, at_us: int, silent: Collection[str], remembered: Collection[str]) -> tuple[str, ...]:
+        """Return a key for each node that has responded after its power-off, for the watch to remember."""
+        has_ended = self.request.ended_us is not None and self.request.ended_us < at_us
+        keys = {node: self._key(node) for node in sorted(self.powered_off)}
+        return tuple(key for node, key in keys.items() if key in remembered or (has_ended and node not in silent))
+
+    def is_in_effect(self, silent: Collection[str], remembered: Collection[str]) -> bool:
+        """Return whether one of the two runs is in progress, or a node has not come back yet."""
+        is_running = self.active_run is not None and self.active_run.state is State.RUNNING
+        return is_running or any(node in silent and self._key(node) not in remembered for node in self.powered_off)
+
+    def _key(self, node: NodeName) -> str:
+        return f"{RETURNED} {self.request.id} {node}"
+
+
+def _without_remedy(finding: Finding) -> Finding:
+    return replace(finding, fix=None, command="") if is_planned_state(finding.code) else finding
+
+
+def is_planned_state(code: str) -> bool:
+    """Return whether `return --all` is the remedy for this kind of finding during an outage."""
+    return code.startswith(_PLANNED_STATE)
+
+
+RETURNED = "returned"
+_POWERED_OFF = Text(
+    "Request {id} powered off the cluster as planned. Silence does not prove that a node is off",
+    code="cluster.powered-off",
+)
+_POWERING_OFF = Text("Request {id} is powering off the cluster as planned")
+_UNFINISHED = Text("Request {id} began to power off the cluster, but did not finish")
+_RETURNING = Text("Request {run} is returning the cluster to service after the planned power-off {id}")
+_RETURN = Text("To return the cluster to service, power on all nodes and run `/pve-cluster return --all`")
+_FOLLOW = Text("`return --all` waits for every node. To follow it: /pve-cluster requests {id}")
+_RESOLVE_FIRST = Text(
+    "The outcome of request {id} is unknown. Resolve it with `/pve-cluster requests {id}`, then run "
+    "`/pve-cluster return --all`"
+)

@@ -1,0 +1,150 @@
+"""`status`, `diagnose` and the health watch tell a power-off from a failure."""
+
+import time
+from dataclasses import replace
+from functools import cache
+from itertools import takewhile
+from types import SimpleNamespace
+
+import pytest
+
+from bot.app.factories.approvals import with_local_handlers
+from bot.approvals.request import Trigger
+from bot.cluster.health import absence
+from bot.commands.gather import FactCollector
+from bot.connectors.ssh import messages
+from bot.core.action import PerNode, Severity
+from bot.core.units import SECOND_US
+from bot.demo.cluster.handlers import ceph
+from bot.services.monitoring import snapshot
+from bot.services.monitoring.open_runs import find_planned_outage
+from tests.actions.patch_day.harness import NODES, codes, rendered, with_ha_and_ceph
+from tests.services.monitoring.test_health_monitor import PROD
+from tests.services.monitoring.test_run_effects import OUTAGE, WatchedRun
+from tests.support.simulated_nodes import SimulatedNodes
+
+ONE, ALL = "poweroff pve03", "poweroff --all"
+
+
+@cache
+def _prepared(line):
+    day = with_ha_and_ceph()
+    plan = day.plan(line)
+    for step in takewhile(lambda step: not step.until_silent, plan.steps):
+        if line == ONE or any(word in step.title.render("en") for word in ("HA", "noout")):  # guests do not matter
+            assert day.run_step(step), day.output
+    return day, plan
+
+
+def power_off(engine, line, *nodes, until=None, end=Trigger.SUCCEED):
+    """Store a run that reached the step `until` or its last, and switch off the nodes."""
+    prepared, plan = _prepared(line)
+    day = prepared.copy()
+    run = WatchedRun(engine, day.cluster, plan)
+    run.tower.at_us = round(time.time() * SECOND_US)  # the simulated nodes' clock
+    for _ in plan.steps[:until]:
+        run.start_next()
+    if end:
+        run.end(end)
+    for node in nodes:
+        day.cluster.power(node, "off")
+    day.processor = with_local_handlers(day.processor, SimpleNamespace(requests=run.requests, answer=None), None)
+    return day, run
+
+
+def before_power_off(line):
+    return next(number for number, step in enumerate(_prepared(line)[1].steps) if step.until_silent)
+
+
+def advice(report):
+    fixes = (finding.fix.render("en") for finding in rendered(report).findings if finding.fix)
+    return " ".join([*fixes, *(one.command for one in report.findings), *(text.render("en") for text in report.next)])
+
+
+def test_absent_node_is_one_warning_and_no_alert(engine):
+    day, run = power_off(engine, ONE, "pve03")
+    for line in ("status", "diagnose", "diagnose quorum"):
+        report = day.ask(line).report
+        assert report.level is Severity.WARNING
+        assert [one.code for one in report.findings if one.level is not Severity.NOTE] == ["node.powered-off"]
+        assert "return pve03" in advice(report)
+        assert "Check power" not in advice(report)
+    assert run.alerts() == set()
+    assert run.snapshot.verdicts[snapshot.STATUS].text.code == "node.powered-off"
+    assert Severity.BAD not in {verdict.level for verdict in run.snapshot.verdicts.values()}
+    assert all(map(run.snapshot.may_still_have, OUTAGE))
+    day.cluster.power("pve03", "on")
+    assert "drained pve03" in run.alerts()
+    assert "still drained for a power-off" in str(day.ask("diagnose").report.data)
+
+
+def test_second_failure_alerts(engine):
+    day, run = power_off(engine, ONE, "pve03", "pve01")
+    assert run.alerts() == {"quorum", "off pve01", "ceph-unresponsive"}
+    assert "node.powered-off" in codes(day.ask("status").report)
+
+
+def test_more_osds_down_than_the_node_has_alert(engine, monkeypatch):
+    day, run = power_off(engine, ONE, "pve03")
+    warnings = {**ceph._warnings(day.cluster.situation), "OSD_DOWN": "3 osds down"}
+    monkeypatch.setattr(ceph, "_warnings", lambda _state: warnings)
+    assert run.alerts() == {"ceph OSD_DOWN", "ceph PG_DEGRADED"}
+
+
+def test_node_that_refuses_the_login_is_not_absent(engine):
+    day, _ = power_off(engine, ONE, "pve03")
+    facts = FactCollector(SimulatedNodes(day.cluster)).gather(snapshot.Facts)
+    refused = replace(facts, quorum=PerNode(facts.quorum.by_node, {"pve03": messages.LOGIN_REFUSED}))
+    assert (absence.absent_nodes(facts), absence.absent_nodes(refused)) == (("pve03",), ())
+
+
+def test_node_that_the_run_never_powered_off_has_failed(engine):
+    day, run = power_off(engine, ONE, "pve03", until=before_power_off(ONE), end=Trigger.FAIL)
+    for line in ("status", "diagnose"):
+        report = rendered(day.ask(line).report)
+        assert (report.level, report.findings[0].code) == (Severity.BAD, "node.offline")
+    assert run.alerts() >= OUTAGE
+
+
+def test_node_that_ran_after_its_power_off_has_failed(engine):
+    day, run = power_off(engine, ONE, "pve03")
+    day.change(lost=(("pve03", time.time() + 600),))
+    assert "off pve03" in run.alerts()
+
+
+@pytest.mark.parametrize("off", [NODES, NODES[1:], NODES[2:], ()])
+def test_outage_leads_the_reports_without_other_remedies(engine, off):
+    day, _ = power_off(engine, ALL, *off)
+    for line in ("status", "diagnose"):
+        report = day.ask(line).report
+        assert (report.headline.code, report.headline.values["id"]) == ("cluster.powered-off", "r1")
+        assert report.level is not Severity.GOOD
+        assert "return --all" in advice(report)
+        assert not [word for word in ("expected", "ha arm", "arming", "recover", "noout") if word in advice(report)]
+
+
+def test_outage_alerts_again_once_every_node_has_been_back(engine):
+    day, run = power_off(engine, ALL, *NODES)
+    for node in NODES:
+        assert run.alerts() == set()
+        day.cluster.power(node, "on")
+    assert run.alerts() <= {"ceph OSDMAP_FLAGS"}
+    day.cluster.power("pve03", "off")
+    assert "off pve03" in run.alerts()
+
+
+def test_running_power_off_neither_alerts_nor_resolves(engine):
+    day, run = power_off(engine, ALL, until=0, end=None)
+    day.cluster.power("pve03", "off")
+    reported = run.alerts()
+    assert "off pve03" in reported
+    run.skip_to("arm-poweroff")
+    day.cluster.power("pve03", "on")
+    day.cluster.power("pve02", "off")
+    assert run.alerts() == reported
+
+
+def test_failed_run_that_powered_nothing_off_mutes_nothing(engine):
+    _, run = power_off(engine, ALL, "pve03", until=before_power_off(ALL), end=Trigger.FAIL)
+    assert "did not finish" in find_planned_outage(run.requests, PROD).finding.text.render("en")
+    assert run.alerts() >= OUTAGE
