@@ -305,3 +305,23 @@ def test_a_poweroff_that_never_ran_leaves_nothing_to_return_from(site):
 def test_no_step_is_followed_like_a_reboot(site):
     plan = site.get(site.submit(DOWN)).plan
     assert not any(map(plan.absence_s, range(len(plan.steps))))
+
+
+def test_a_guest_that_serves_a_storage_stops_last_and_starts_before_that_storage_is_awaited(site):
+    layout = site.state.layout
+    site.change(layout=replace(layout, guests=(*GUESTS, GuestSpec(400, "qemu", "nas", "pve02", storage="local-lvm"))))
+    site.run(DOWN)
+    assert [change for change in site.changes() if change[0] == SHUT_DOWN_NAME][-1] == (SHUT_DOWN_NAME, 400)
+    steps = site.get(site.submit(UP)).plan.steps
+    starts = next(number for number, step in enumerate(steps) if "qm:400:0" in step.argv)
+    assert starts < min(number for number, step in enumerate(steps) if step.wait and NFS in step.argv[2])
+
+
+def test_reminders_end_when_the_cluster_is_back(site):
+    plan = site.run(DOWN).plan
+    remind = site.bot.runner.workflow.reminder_report
+    assert [finding.code for finding in remind(plan).findings] == ["outage.nodes-silent"]
+    site.power_on()
+    assert {"outage.guests-down", "outage.ha-disarmed", "outage.noout"} == {one.code for one in remind(plan).findings}
+    site.run(f"{UP} --skip {SECOND}")
+    assert remind(plan) is None

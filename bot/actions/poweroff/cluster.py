@@ -161,7 +161,7 @@ _NO_PROOF = Text(
     "Silence is not proof that a node is off. Check each power light or BMC before you cut the power",
     code="poweroff.silence-is-no-proof",
 )
-_BRING_BACK = Text("Power on external storage and the nodes, then run /pve-cluster return --all")
+_BRING_BACK: Text = Text("Power on external storage and the nodes, then run /pve-cluster return --all")
 _UNCHANGED = Text("Nothing was shut down")
 _STILL_ON = Text("Do not cut the power. These nodes still run: {nodes}")
 _FINISH = Text("To power off once the cause is fixed: {command}")

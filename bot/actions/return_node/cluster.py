@@ -99,8 +99,8 @@ WHOLE_CLUSTER = Subcommand(
         failure_report=_failure,
     ),
 )
-_SUMMARY = Text("Return {cluster} to service, and start {n} {n:guest|guests}")
-_UNDO = Text("Run /pve-cluster poweroff --all")
+_SUMMARY: Text = Text("Return {cluster} to service, and start {n} {n:guest|guests}")
+_UNDO: Text = Text("Run /pve-cluster poweroff --all")
 _NO_OUTAGE = Text("The bot has no record of an unfinished `poweroff --all` on this cluster", code="return.no-outage")
 _BY_HAND = Text("For one node, use `return NODE`. To see what is still stopped: /pve-cluster status")
 _NOT_RECORDED = Text("--skip lists guests that were not shut down: {guests}", code="return.skip-not-recorded")
