@@ -8,7 +8,7 @@ import pytest
 from bot.cluster.operations.reboot import boot, phases
 from bot.core.action import Severity
 from bot.demo.cluster.model.state import Power
-from tests.actions.patch_day.harness import PLAIN, PatchDay, codes, rendered, stop_at, with_ha_and_ceph
+from tests.actions.patch_day.harness import NODES, PLAIN, PatchDay, codes, rendered, stop_at, with_ha_and_ceph
 
 
 class _Day(PatchDay):
@@ -27,6 +27,13 @@ class _Day(PatchDay):
 
 def _in_service():
     return _Day.copy(with_ha_and_ceph())
+
+
+def _define_nfs(day):
+    pve = day.cluster.situation.pve_of("pve01")
+    files = dict(pve.files)
+    files["storage.cfg"] += "\nnfs: nfs\n\tserver 10.0.0.9\n\texport /vms\n"
+    day.change(pve=tuple((node, replace(pve, files=tuple(files.items()))) for node in NODES))
 
 
 @cache
@@ -86,6 +93,8 @@ def test_refusals_while_the_node_is_off(line, code):
 
 def test_return_waits_before_it_unsets_noout():
     day = _powered_on()
+    assert "wait-storages" not in _names(day.plan("return pve02"))  # it was active, but is not in storage.cfg
+    _define_nfs(day)
     assert _names(day.plan("return pve02"))[:4] == [
         "wait-ready",
         "ceph-daemons-up",
