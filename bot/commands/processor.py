@@ -483,7 +483,9 @@ class CommandProcessor:
         """Return the logins and host keys. `return --all` awaits nodes that are off, as their power-off saw them."""
         executor, facts = cast("StepExecutor", observation.cluster.executor), observation.facts
         outage = self.outage_of(observation.cluster.name) if getattr(facts, "AWAITS_NODES", False) else None
-        silent = {node: host for node, host in outage.plan.hosts.items() if facts.is_silent(node)} if outage else {}
+        silent = (
+            {node: host for node, host in outage.plan.hosts.items() if facts.is_unreachable(node)} if outage else {}
+        )
         return {node: silent.get(node) or executor.host(node) for node in nodes}
 
     def cluster_for(self, name: ClusterName | None, channel: str | None) -> Cluster:

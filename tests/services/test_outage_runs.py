@@ -9,7 +9,8 @@ from bot.approvals.request import Progress, State
 from bot.cluster.operations.outage.scripts import SHUT_DOWN_NAME
 from bot.cluster.operations.reboot.boot import ARM_POWEROFF_NAME
 from bot.cluster.operations.reboot.guests.scripts import START_ALL_NAME
-from bot.core.action import Severity
+from bot.connectors.ssh.messages import LOGIN_REFUSED
+from bot.core.action import NodeUnreachableError, Severity
 from bot.core.step_ticket import ticket_id
 from bot.demo.cluster.handlers import preflight
 from bot.demo.cluster.model import pmxcfs
@@ -325,3 +326,12 @@ def test_reminders_end_when_the_cluster_is_back(site):
     assert {"outage.guests-down", "outage.ha-disarmed", "outage.noout"} == {one.code for one in remind(plan).findings}
     site.run(f"{UP} --skip {SECOND}")
     assert remind(plan) is None
+
+
+def test_a_node_outside_the_cluster_that_refuses_the_login_is_not_left_out(engine, monkeypatch):
+    site = Site(engine, nodes=(*NODES, "pve04"))
+    site.cluster.power("pve04", "off")
+    assert site.findings(DOWN)["poweroff.nodes-left-out"] is False
+    send, refused = site.nodes.send, NodeUnreachableError(LOGIN_REFUSED.format(host="pve04", user="root", key="key"))
+    monkeypatch.setattr(site.nodes, "send", lambda call, *rest: refused if call.node == "pve04" else send(call, *rest))
+    assert [*site.findings(DOWN).values()] == [True]

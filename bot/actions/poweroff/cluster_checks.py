@@ -38,7 +38,7 @@ def check_nodes(facts: Facts) -> Iterator[Finding]:
         yield blocker(_NO_QUORUM, command="diagnose quorum")
         return
     for node in facts.ids:
-        if node in facts.responding or (facts.is_quorate and facts.in_ring(node)):
+        if not facts.is_silent(node) or (facts.is_quorate and facts.in_ring(node)):
             yield from corosync.check_host(node, facts)
             yield from gates.check_not_rebooting(node, facts)
             yield from gates.check_clock(node, facts)

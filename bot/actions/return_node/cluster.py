@@ -49,7 +49,7 @@ def _check(args: _Args, facts: Facts) -> list[Finding]:
     if unknown := skipped.difference(guest.id for guest in outage.guests):
         return [blocker(_NOT_RECORDED.format(guests=format_ids([*unknown])))]
     found = [Finding(Severity.NOTE, _UNDOES.format(id=facts.outage["request"]))]
-    if silent := [node for node in outage.boot_ids if node in facts.nodes and facts.is_silent(node)]:
+    if silent := [node for node in outage.boot_ids if node in facts.nodes and facts.is_unreachable(node)]:
         found.append(Finding(Severity.WARNING, _AWAITED.format(nodes=format_list([*silent]))))
     if skipped and outage.disarmed:
         found.append(Finding(Severity.WARNING, _HA_STARTS_SKIPPED))

@@ -15,13 +15,10 @@ from bot.cluster.quorum.checks import NO_MARGIN, STOP_NO_NODE
 from bot.core.action import Finding, Severity, Subject
 from bot.core.i18n import Text, join_texts
 from bot.core.names import NodeName
+from bot.core.silence import is_silence
 from bot.core.units import SECOND_US
 
 # The errors in which the node did respond, or in which the bot did not try.
-_NO_SIGN_OF_SILENCE = (
-    *("ssh.login-", "ssh.host-key-", "ssh.command-", "ssh.sudo-", "ssh.session-", "ssh.key-", "ssh.known-hosts-"),
-    *("ssh.shutting-down", "ssh.node-not-configured", "ssh.host-unresolved"),
-)
 _RESTATED = frozenset(
     {"node.offline", "node.unreachable", "link.node-unreachable", "link.node-isolated", "qdevice.daemon-unknown"}
 )
@@ -40,7 +37,7 @@ def absent_nodes(facts: Facts) -> tuple[NodeName, ...]:
 def _is_silent(facts: Facts, node: NodeName) -> bool:
     error = facts.quorum.errors.get(node)
     has_answered = any(node in fact.by_node for fact in (facts.members, facts.conf, facts.clocks))
-    return error is not None and not has_answered and not error.code.startswith(_NO_SIGN_OF_SILENCE)
+    return error is not None and not has_answered and is_silence(error)
 
 
 def explain_absences(facts: Facts, findings: Sequence[Finding]) -> tuple[Finding, ...]:

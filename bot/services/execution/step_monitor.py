@@ -16,6 +16,7 @@ from bot.core.backoff import backoff_s
 from bot.core.i18n import Language, Text, UserError, replace_surrogates
 from bot.core.names import ClusterName, Secret
 from bot.core.redact import redact
+from bot.core.silence import is_silence
 from bot.core.step_ticket import (
     START_WITHIN_S,
     StepOutcome,
@@ -34,12 +35,6 @@ _NO_TEXT = re.compile(r"[\x00-\x08\x0b\x0c\x0e-\x1f\x7f-\x9f]")
 # Exit codes that say nothing about a probe's condition: timeout(1), and the HUP, KILL and TERM of a shutdown.
 _INTERRUPTED = frozenset({124, 129, 137, 143})
 _ROUTINE_FAILURES = 2  # polls that may fail without comment, for example while sshd restarts
-# The codes of errors in which the node did respond, or in which the bot did not try.
-_NO_SIGN_OF_SILENCE = (
-    *("ssh.login-", "ssh.host-", "ssh.command-", "ssh.sudo-", "ssh.session-", "ssh.key-", "ssh.known-hosts-"),
-    *("ssh.agent-", "ssh.public", "ssh.user-certificate-", "ssh.second-factor-", "ssh.no-common-algorithm"),
-    *("ssh.shutting-down", "ssh.node-not-configured", "ssh.jump-host-failed", "ssh.jump-forwarding-"),
-)
 PROBE_OUTPUT_MAX = 4_000  # characters
 PROGRESS: Mapping[StepOutcome, Progress] = {
     StepOutcome.SUCCEEDED: Progress.DONE,
@@ -244,7 +239,7 @@ class StepMonitor:
         try:
             cast("Prober", self._executor(request)).probe(ticket.node, ("true",), ticket.fingerprint)
         except NodeUnreachableError as reason:
-            return not reason.text.code.startswith(_NO_SIGN_OF_SILENCE)
+            return is_silence(reason.text)
         return False
 
     def accept_silence(self, request: Request, ended: StepRun) -> StepRun:

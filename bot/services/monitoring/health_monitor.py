@@ -10,7 +10,6 @@ import structlog
 
 from bot.approvals.repository import RequestRepository
 from bot.approvals.request import Request, State
-from bot.cluster.health.absence import absent_nodes
 from bot.commands.policy import Rule, is_enabled
 from bot.commands.processor import Cluster
 from bot.core.action import Risk
@@ -139,8 +138,8 @@ class HealthMonitor:
     def _take_snapshot(self, name: ClusterName) -> HealthSnapshot:
         at_us = self.now_us()
         facts = self.clusters[name].background_collector().gather(snapshot.Facts, snapshot.followup_reads)
-        power_offs = find_power_offs(self.requests, name) if absent_nodes(facts) else ()
-        built = snapshot.build_snapshot(facts, at_us, [*find_open_runs(self.requests, name), *power_offs])
+        runs = [*find_open_runs(self.requests, name), *find_power_offs(self.requests, name)]
+        built = snapshot.build_snapshot(facts, at_us, runs)
         return replace(built, troubles=tuple(self._without_disabled_fix(issue, name) for issue in built.troubles))
 
     def _apply_outage(self, lease: MonitorLease, now: HealthSnapshot) -> tuple[HealthSnapshot, bool, tuple[str, ...]]:

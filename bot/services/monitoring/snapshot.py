@@ -317,6 +317,8 @@ def with_outage(snapshot: HealthSnapshot, outage: Finding, *, is_in_effect: bool
     text = freeze_text(join_texts(filter(None, (outage.text, outage.fix)), ". "))
     led = Verdict(Severity.WARNING if is_milder else verdict.level, text, summary=verdict.state)
     verdicts = {**snapshot.verdicts, STATUS: led}
+    if is_in_effect and LINKS in verdicts and verdicts[LINKS].level is Severity.BAD:
+        verdicts[LINKS] = Verdict(Severity.WARNING, text)  # the Home tab omits a verdict that repeats its headline
     return replace(snapshot, verdicts=verdicts, troubles=troubles, planned=(*snapshot.planned, *planned))
 
 

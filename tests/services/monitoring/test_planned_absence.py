@@ -18,9 +18,14 @@ from bot.core.units import SECOND_US
 from bot.demo.cluster.handlers import ceph
 from bot.services.monitoring import snapshot
 from bot.services.monitoring.open_runs import find_planned_outage
+from bot.store import SqlSnapshotRepository
+from bot.store.db.engine import write_tx
+from bot.store.repositories.requests import insert_request
 from tests.actions.patch_day.harness import NODES, codes, rendered, with_ha_and_ceph
 from tests.services.monitoring.test_health_monitor import PROD
 from tests.services.monitoring.test_run_effects import OUTAGE, WatchedRun
+from tests.store.sample_requests import apply_triggers
+from tests.support.builders import make_request
 from tests.support.simulated_nodes import SimulatedNodes
 
 ONE, ALL = "poweroff pve03", "poweroff --all"
@@ -119,18 +124,36 @@ def test_outage_leads_the_reports_without_other_remedies(engine, off):
         report = day.ask(line).report
         assert (report.headline.code, report.headline.values["id"]) == ("cluster.powered-off", "r1")
         assert report.level is not Severity.GOOD
-        assert "return --all" in advice(report)
-        assert not [word for word in ("expected", "ha arm", "arming", "recover", "noout") if word in advice(report)]
+        advised = advice(report)
+        assert "return --all" in advised
+        assert not [word for word in ("expected", "ha arm", "arming", "recover", "noout") if word in advised]
 
 
 def test_outage_alerts_again_once_every_node_has_been_back(engine):
     day, run = power_off(engine, ALL, *NODES)
     for node in NODES:
         assert run.alerts() == set()
+        verdicts = SqlSnapshotRepository(engine, run.tower.now_us).last()[PROD].verdicts
+        assert verdicts[snapshot.STATUS].text.render("en").startswith("Request r1 powered off")
+        assert Severity.BAD not in {verdict.level for verdict in verdicts.values()}
         day.cluster.power(node, "on")
     assert run.alerts() <= {"ceph OSDMAP_FLAGS"}
     day.cluster.power("pve03", "off")
     assert "off pve03" in run.alerts()
+
+
+def test_running_return_raises_no_alert_and_is_not_suggested_again(engine):
+    day, run = power_off(engine, ALL, *NODES)
+    for node in NODES:
+        day.cluster.power(node, "on")
+    run.alerts()
+    request = make_request(made=day.plan("return --all"), id="r2", cluster=PROD)
+    with write_tx(engine) as connection:
+        insert_request(connection, request, (), run.tower.now_us())
+    apply_triggers(run.requests, "r2", Trigger.APPROVE, Trigger.CLAIM)
+    day.cluster.power("pve03", "off")
+    assert "off pve03" not in run.alerts()
+    assert "requests r2" in advice(day.ask("status").report)
 
 
 def test_running_power_off_neither_alerts_nor_resolves(engine):

@@ -29,6 +29,7 @@ from bot.core.action import (
 )
 from bot.core.i18n import Text
 from bot.core.names import NodeName
+from bot.core.silence import is_silence
 
 _CEPH_TIMEOUT_S = 15
 
@@ -48,13 +49,18 @@ class Facts(gates.Facts):
     startup: PerNode[Startup] = NOT_QUERIED
     onboot: PerNode[OnBoot] = NOT_QUERIED
 
-    def is_silent(self, node: NodeName) -> bool:
+    def is_unreachable(self, node: NodeName) -> bool:
         return node not in self.identity.by_node and node not in self.boots.by_node
+
+    def is_silent(self, node: NodeName) -> bool:
+        """Return whether the node could be off. One that refuses the login is not."""
+        error = self.identity.errors.get(node)
+        return self.is_unreachable(node) and (error is None or is_silence(error))
 
     @property
     def responding(self) -> tuple[NodeName, ...]:
         """The cluster's nodes that respond. Configured hosts that never joined it are left out."""
-        return tuple(node for node in self.ids if not self.is_silent(node))
+        return tuple(node for node in self.ids if not self.is_unreachable(node))
 
     @property
     def is_quorate(self) -> bool:
@@ -104,7 +110,7 @@ def followup_facts(facts: Facts) -> FollowupReads:
 def find_leftovers(outage: Outage, facts: Facts) -> Iterator[Finding]:
     """List what is not yet as it was before the outage, or cannot be checked."""
     nodes = [node for node in outage.boot_ids if node in facts.nodes]
-    if silent := [node for node in nodes if facts.is_silent(node)]:
+    if silent := [node for node in nodes if facts.is_unreachable(node)]:
         yield Finding(Severity.WARNING, _SILENT.format(nodes=format_list([*silent])))
     if len(silent) == len(nodes):
         return

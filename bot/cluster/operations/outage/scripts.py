@@ -11,17 +11,17 @@ from bot.core.action import NOT_YET
 SHUT_DOWN_NAME, CEPH_ACTIVE_NAME = "shut-down-guests", "ceph-active"
 
 # Each argument is TOOL:VMID:TIMEOUT. `pvenode stopall` would force a guest off and report success (API2/Nodes.pm).
-SHUT_DOWN = f"""set -u
-stop() {{
-  tool=${{1%%:*}} id=${{1#*:}} wait_s=${{1##*:}}
-  id=${{id%:*}}
+SHUT_DOWN = """set -u
+stop() {
+  tool=${1%%:*} id=${1#*:} wait_s=${1##*:}
+  id=${id%:*}
   [ "$("$tool" status "$id")" != "status: stopped" ] || return 0
   set -- "$id" --timeout "$wait_s" --forceStop 0
   if [ "$tool" = qm ]; then output=$(qm shutdown "$@" 2>&1); else output=$(pct shutdown "$@" 2>&1); fi
   [ "$("$tool" status "$id")" != "status: stopped" ] || return 0
   echo "ERROR: guest $id did not shut down: $(printf '%s\\n' "$output" | tail -n 1)" >&2
   return 1
-}}
+}
 pids='' result=0
 for guest; do
   stop "$guest" &
