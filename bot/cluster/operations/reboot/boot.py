@@ -231,11 +231,11 @@ echo "{ARMED}"
 """
 # A shutdown may kill any command of this probe, so only a complete answer counts as a failure.
 _WAIT_SHUTDOWN = f"""set -u
-node=$1 old=$2 kernel=$3
+node=$1 old=$2@KERNEL@
 {_IS_PENDING}
 not_yet() {{ echo "$*"; exit {NOT_YET}; }}
 trap 'not_yet "$node is shutting down"' HUP TERM
-boot=$(cat {BOOT_ID}) && running=$(cat /proc/sys/kernel/osrelease) || not_yet "cannot read the boot ID"
+boot=$(cat {BOOT_ID})@RUNNING@ || not_yet "cannot read the boot ID"
 if [ "$boot" != "$old" ]; then
   @BOOTED@
 fi
@@ -255,8 +255,18 @@ exit 1
 _BOOTED = """[ "${kernel:-$running}" = "$running" ] || { echo "$node booted kernel $running instead of $kernel"; exit 1; }
   echo "$node booted kernel $running"
   exit 0"""
-_WAIT_BOOT = _WAIT_SHUTDOWN.replace("@BOOTED@", _BOOTED).replace("@ACTION@", "reboot")
-_WAIT_OFF = _WAIT_SHUTDOWN.replace("@BOOTED@", 'echo "$node has booted again"; exit 1').replace("@ACTION@", "power off")
+_WAIT_BOOT = (
+    _WAIT_SHUTDOWN.replace("@BOOTED@", _BOOTED)
+    .replace("@ACTION@", "reboot")
+    .replace("@KERNEL@", " kernel=$3")
+    .replace("@RUNNING@", " && running=$(cat /proc/sys/kernel/osrelease)")
+)
+_WAIT_OFF = (
+    _WAIT_SHUTDOWN.replace("@BOOTED@", 'echo "$node has booted again"; exit 1')
+    .replace("@ACTION@", "power off")
+    .replace("@KERNEL@", "")
+    .replace("@RUNNING@", "")
+)
 
 _FAIL = 'fail() { echo "$*"; exit 1; }'
 # The bot passes its own time to each probe. A node whose clock is ahead would reject the next ticket as expired.
