@@ -16,6 +16,7 @@ from bot.cluster.changes.guards import build_guard
 from bot.cluster.host.apt import AptTrial
 from bot.cluster.host.reachability import Paths
 from bot.cluster.host.ssh_trust import SshTrust
+from bot.cluster.operations.outage import scripts as outage_scripts
 from bot.cluster.operations.reboot import boot, gates, record
 from bot.cluster.operations.reboot.guests.steps import require_guests
 from bot.cluster.packages import next_boot
@@ -133,6 +134,8 @@ def rare_scripts():
         ("sh", "-c", record._WRITE_AND_RUN, record._WRITE_AND_RUN_NAME),
     ):
         yield from in_command(argv, argv[3])
+    online = outage_scripts.NODES_ONLINE.replace("@NODES@", NODE)
+    yield Script(build_guard(outage_scripts.HA_IGNORES, outage_scripts.HA_ARMED, online), origin="outage")
     yield Script(recover_scripts.CONNECT, "bash", "recover, connection probe")
     values = "kernel=6.17.4-1-pve running=6.17.2-1-pve planned=zfs"
     yield Script(build_guard(values, next_boot._REQUIRE_MODULES, next_boot._REQUIRE_MENU_ENTRY), origin="next boot")

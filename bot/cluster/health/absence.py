@@ -18,7 +18,6 @@ from bot.core.names import NodeName
 from bot.core.silence import is_silence
 from bot.core.units import SECOND_US
 
-# The errors in which the node did respond, or in which the bot did not try.
 _RESTATED = frozenset(
     {"node.offline", "node.unreachable", "link.node-unreachable", "link.node-isolated", "qdevice.daemon-unknown"}
 )

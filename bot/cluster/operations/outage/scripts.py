@@ -45,7 +45,7 @@ HA_ARMED = f"""{_READ_DISARM}
 [ -z "$disarm" ] || {{ echo "HA is still disarmed" >&2; exit 1; }}"""
 NODES_ONLINE = r"""members=$(cat /etc/pve/.members)
 missing=$(printf '%s\n' "$members" | sed -nE 's/^ *"(@NODES@)":.*"online": *0.*/\1/p')
-[ -z "$missing" ] || { echo "nodes are offline:" $missing >&2; exit 1; }"""
+[ -z "$missing" ] || { echo "nodes are offline: $(printf '%s\n' "$missing" | xargs)" >&2; exit 1; }"""
 
 # After a cold start, `ceph status` repeats the old states until a manager runs. `pg stat` is answered by the manager.
 CEPH_ACTIVE = rf"""set -u
@@ -54,5 +54,5 @@ stat=$(printf '%s\n' "$stat" | tr -d ' \n"')
 case $stat in *pg_ready:true*) ;; *) echo "the manager has not heard from all OSDs"; exit {NOT_YET} ;; esac
 states=$(printf '%s\n' "$stat" | grep -o '[{{,]name:[^,}}]*' | cut -d: -f2)
 inactive=$(printf '%s\n' "$states" | grep -Ev '^$|^active(\+|$)' ; printf '%s\n' "$states" | grep -E '^active.*stale')
-[ -z "$inactive" ] || {{ echo "placement groups are" $inactive; exit {NOT_YET}; }}
+[ -z "$inactive" ] || {{ echo "placement groups are $(printf '%s\n' "$inactive" | xargs)"; exit {NOT_YET}; }}
 """
