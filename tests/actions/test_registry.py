@@ -84,6 +84,7 @@ IN_NETWORK = f"{qdevice_helpers.SETUP} --network 10.0.1.0/24"
 FOR_20_S = "links test 1 --node pve02 --seconds 20"
 PATCH_LINES = (
     "reboot pve02 --to pve01 --shutdown 202 --minutes 40",
+    "poweroff pve02 --to pve01 --shutdown 202 --minutes 40",
     "update pve02 --to pve01 --shutdown 202 --minutes 40",
     "return pve02 --guests 100",
     "updates refresh",
@@ -154,7 +155,7 @@ EXAMPLES = [
 ]
 # As long as the memory and the disks of a guest need over a slow network; 15 min and 1 s for every 20 MiB of them.
 LONGER = dict.fromkeys(
-    ("evacuate", "guest", "reboot", "recover", "return", "update", "updates"), 2 * 3600
+    ("evacuate", "guest", "poweroff", "reboot", "recover", "return", "update", "updates"), 2 * 3600
 )  # installations are slow too
 # A step without a guard acts on whatever it finds; here stands why that is right.
 UNGUARDED: dict[tuple[str, ...], str] = {}
