@@ -141,6 +141,11 @@ class RequestRepository(Protocol):
         Without `with_children`, the children of rollouts are left out unless their outcome is unknown.
         """
 
+    def find_recent(
+        self, states: Collection[State], cluster: str, actions: Collection[str], among: int
+    ) -> list[Request]:
+        """Return the requests for `actions` that are `among` the cluster's newest, newest first."""
+
     def due(self, now_us: int, limit: int = 100) -> list[Request]:
         """Return the requests whose next timer is due."""
 

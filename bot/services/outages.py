@@ -16,7 +16,7 @@ def find_outage(requests: RequestRepository, cluster: str) -> Request | None:
 
     It ends with a `return --all` that ran all its steps, or when its reminder finds the cluster back in service.
     """
-    found = requests.find(_STARTED, cluster=cluster, limit=_MAX_REQUESTS, with_children=False)
+    found = find_started(requests, cluster, "poweroff", "return")
     related = (request for request in found if OUTAGE_KEY in request.plan.preconditions)
     for request in sorted(filter(_has_changed, related), key=_start_us, reverse=True):
         if request.plan.action == "poweroff":
@@ -24,6 +24,11 @@ def find_outage(requests: RequestRepository, cluster: str) -> Request | None:
         if all(run.progress is Progress.DONE for run in request.steps):
             return None
     return None
+
+
+def find_started(requests: RequestRepository, cluster: str, *actions: str) -> list[Request]:
+    """Return the cluster's recent requests for `actions` that were claimed, newest first."""
+    return requests.find_recent(_STARTED, cluster, actions, _MAX_REQUESTS)
 
 
 def _has_changed(request: Request) -> bool:

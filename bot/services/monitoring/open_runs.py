@@ -21,10 +21,8 @@ from bot.core.i18n import Text, UserError
 from bot.core.names import ClusterName
 from bot.core.units import SECOND_US
 from bot.services.monitoring.planned_outage import PlannedOutage
-from bot.services.outages import find_outage
+from bot.services.outages import find_outage, find_started
 
-_STARTED = (*BUSY, State.SUCCEEDED, State.FAILED, State.ABORTED, State.RECONCILED)
-_MAX_REQUESTS = 200
 _SHUTDOWN_S = 180  # the LRM may outlive sshd, whose silence ends the run
 
 
@@ -39,10 +37,10 @@ def find_open_runs(requests: RequestRepository, cluster: ClusterName) -> list[Re
 def find_power_offs(requests: RequestRepository, cluster: ClusterName) -> list[Request]:
     """Return the `poweroff` requests that have begun, newest first, or none if they cannot be read."""
     try:
-        found = requests.find(_STARTED, cluster=cluster, limit=_MAX_REQUESTS, with_children=False)
+        found = find_started(requests, cluster, "poweroff")
     except (UserError, CorruptRequestError):
         return []
-    return [request for request in found if request.plan.action == "poweroff" and request.may_have_begun]
+    return [request for request in found if request.may_have_begun]
 
 
 def find_planned_outage(requests: RequestRepository, cluster: ClusterName) -> PlannedOutage | None:

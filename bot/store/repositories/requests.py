@@ -16,6 +16,7 @@ from sqlalchemy import (
     Row,
     Select,
     insert,
+    or_,
     select,
     true,
     union_all,
@@ -140,6 +141,16 @@ class SqlRequestRepository:
         groups = [[state] for state in sorted({*states})] or [[]] if person is None else [sorted(states)]
         with read_tx(self.engine) as connection:
             return self._load_readable(connection, lambda most: _select_newest(groups, condition, most), limit)
+
+    def find_recent(
+        self, states: Collection[State], cluster: str, actions: Collection[str], among: int
+    ) -> list[Request]:
+        """Return the requests for `actions` that are `among` the cluster's newest. No other plan is decoded."""
+        newest = _select_newest([[state] for state in sorted(states)], (table.c.cluster == cluster) & ~IS_CHILD, among)
+        starts = (table.c.plan_text.startswith(f'{{"action":"{action}",') for action in actions)  # canonical JSON
+        query = select(table.c.id).where(table.c.id.in_(newest.limit(among)), or_(*starts))
+        with read_tx(self.engine) as connection:
+            return self._load_readable(connection, lambda _most: query.order_by(table.c.created_us.desc()), among)
 
     def due(self, now_us: int, limit: int = 100) -> list[Request]:
         """Return the requests whose timer has elapsed."""
