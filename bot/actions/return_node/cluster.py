@@ -66,11 +66,9 @@ def _result(_args: _Args, _before: Facts, after: Facts) -> Report:
     outage = Outage.of(after.approved) or Outage()
     left = tuple(find_leftovers(outage, after))
     running = [one.id for one in outage.guests if one.id in after.inventory and after.inventory[one.id].is_running]
-    ceph = (
-        replace(finding, blocks=False)
-        for finding in check_health(after.ceph_retry if after.ceph_retry.any else after.ceph_status)
-    )
-    level, headline = (Severity.WARNING, _NEEDS_ATTENTION) if left else (Severity.GOOD, _BACK.format(n=len(running)))
+    ceph = tuple(check_health(after.ceph_retry if after.ceph_retry.any else after.ceph_status))
+    is_back = not left and all(finding.level is not Severity.BAD for finding in ceph)
+    level, headline = (Severity.GOOD, _BACK.format(n=len(running))) if is_back else (Severity.WARNING, _NEEDS_ATTENTION)
     return Report(level, headline, findings=(*left, *ceph), data={"running": [*running]})
 
 
