@@ -50,6 +50,7 @@ nav:
       - commands/recover.md
       - commands/updates.md
       - commands/rollouts.md
+      - commands/poweroff.md
       - commands/maintenance.md
       - commands/ha.md
       - commands/certs.md

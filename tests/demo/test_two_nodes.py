@@ -50,7 +50,7 @@ def test_config_matches_init_output(demo: Demo) -> None:
     assert config["audit"] == {"key": written["audit"]["key"]}
     assert config.keys().isdisjoint({"groups", "ssh"})  # policy.toml may define them
     assert config["policy"] == [
-        {"actions": ["daemon", "guest", "recover"], "execute_within_min": 15}  # enables them, and restricts nothing
+        {"actions": ["daemon", "guest", "poweroff", "recover"], "execute_within_min": 15}  # enables them, and restricts nothing
     ]
     assert "root_password" not in text
 

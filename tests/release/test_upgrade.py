@@ -11,6 +11,7 @@ from contextlib import closing, contextmanager
 from hashlib import sha256
 from pathlib import Path
 from typing import Any
+from urllib.error import HTTPError
 from uuid import uuid4
 
 import psycopg
@@ -198,7 +199,11 @@ def test_draft_resumes_and_open_requests_run_or_are_superseded(site: Deployment,
         site.send_command(f"requests {ids['pending']}", channel=NEW)
         card = Card(site, until(lambda: cards(site, NEW) or None)[-1]["ts"], NEW)
         if load_request(site, ids["pending"]).state == "pending":
-            card.click("U0BOB", "approve")
+            try:
+                card.click("U0BOB", "approve")
+            except HTTPError as error:  # the other request's run can supersede this one, and remove its buttons
+                error.close()
+                assert load_request(site, ids["pending"]).state == "superseded"
         rows = [wait_for_end(site, ids[state]) for state in ("approved", "pending")]
         for row in rows:
             if row.state == "superseded":

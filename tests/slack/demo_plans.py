@@ -124,6 +124,8 @@ SCENARIOS = [
     ("prod", "pmxcfs backup"),
     ("half-configured", "updates repair pve02"),
     ("ceph", ON, "ha add 200", "reboot pve02"),
+    ("ceph", ON, "ha add 200", "poweroff pve02"),
+    ("ceph", ON, "ha add 200", "poweroff --all"),
     ("ceph", ON, "ha add 300", "update pve03 --shutdown 302"),
     ("crowded", "update pve02"),
     ("new", CREATE),

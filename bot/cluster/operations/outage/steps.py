@@ -23,6 +23,7 @@ from bot.core.preconditions import precondition
 _SHUTDOWN_MINUTES, _BOOT_MINUTES = 5, 30
 _AT_ONCE = 16  # each `qm shutdown` is a Perl process of over 100 MB
 _HA_S, _MARGIN_S = 300, 120
+_HAS_MASTER = precondition(gates.HA_READY, gates.READ_HA, gates.MASTER_ACTIVE)
 
 
 def down_steps(outage: Outage, facts: Facts, minutes: int | None) -> tuple[Step, ...]:
@@ -46,7 +47,7 @@ def _stop_workloads(outage: Outage, facts: Facts, ignored: Sequence[str], minute
     yield from in_phase(_PREPARE, tasks)
     if ignored and not (facts.ha_state and facts.ha_state.disarm):
         argv = ("ha-manager", "crm-command", "disarm-ha", "ignore")
-        yield Step(first, _DISARM, argv, guard(first, gates.READ_HA, gates.MASTER_ACTIVE), phase=_PREPARE)
+        yield Step(first, _DISARM, argv, guard(first, _HAS_MASTER), phase=_PREPARE)
     if ignored:
         yield from in_phase(_PREPARE, _wait(first, _WAIT_DISARMED, "wait-disarmed", _HA_S, *ignored))
     running = [guest for guest in outage.guests if guest.id in facts.inventory and facts.inventory[guest.id].is_running]
@@ -148,7 +149,7 @@ def _start(node: NodeName, guests: Sequence[StoppedGuest], script: str, title: T
 def _arm(outage: Outage, node: NodeName) -> Iterator[Step]:
     """Arming fences a missing node, whose guests may still run."""
     online = precondition(_ALL_ONLINE, scripts.NODES_ONLINE.replace("@NODES@", "|".join(outage.boot_ids)))
-    guard = _host_guard(node, online, gates.READ_HA, gates.MASTER_ACTIVE)
+    guard = _host_guard(node, online, _HAS_MASTER)
     yield Step(node, _ARM, ("ha-manager", "crm-command", "arm-ha"), guard)
     yield _wait(node, _WAIT_ARMED, "wait-armed", _HA_S, scripts.HA_ARMED)
 
