@@ -49,9 +49,8 @@ def test_config_matches_init_output(demo: Demo) -> None:
     assert {"key": ssh.key.name, "known_hosts": ssh.known_hosts.name} == written["ssh"]
     assert config["audit"] == {"key": written["audit"]["key"]}
     assert config.keys().isdisjoint({"groups", "ssh"})  # policy.toml may define them
-    assert config["policy"] == [
-        {"actions": ["daemon", "guest", "poweroff", "recover"], "execute_within_min": 15}  # enables them, and restricts nothing
-    ]
+    # The rule enables them, and restricts nothing.
+    assert config["policy"] == [{"actions": ["daemon", "guest", "poweroff", "recover"], "execute_within_min": 15}]
     assert "root_password" not in text
 
 

@@ -13,7 +13,7 @@ from bot.cluster.operations.outage.record import Outage, StoppedGuest, in_batche
 from bot.cluster.operations.reboot import boot, gates
 from bot.cluster.operations.reboot.guests import scripts as guest_scripts
 from bot.cluster.operations.reboot.guests.steps import START_STOPPED, require_no_running_guests
-from bot.cluster.operations.reboot.phases import RECOVER, in_phase
+from bot.cluster.operations.reboot.phases import PREPARE, RECOVER, in_phase
 from bot.cluster.pve.onboot import Startup
 from bot.core.action import Step
 from bot.core.i18n import Text
@@ -44,12 +44,12 @@ def _stop_workloads(outage: Outage, facts: Facts, ignored: Sequence[str], minute
 
     first = facts.responding[0]
     tasks = gates.tasks_wait_step(first, facts, minutes or gates.DEFAULT_WAIT_MINUTES)
-    yield from in_phase(_PREPARE, tasks)
+    yield from in_phase(PREPARE, tasks)
     if ignored and not (facts.ha_state and facts.ha_state.disarm):
         argv = ("ha-manager", "crm-command", "disarm-ha", "ignore")
-        yield Step(first, _DISARM, argv, guard(first, _HAS_MASTER), phase=_PREPARE)
+        yield Step(first, _DISARM, argv, guard(first, _HAS_MASTER), phase=PREPARE)
     if ignored:
-        yield from in_phase(_PREPARE, _wait(first, _WAIT_DISARMED, "wait-disarmed", _HA_S, *ignored))
+        yield from in_phase(PREPARE, _wait(first, _WAIT_DISARMED, "wait-disarmed", _HA_S, *ignored))
     running = [guest for guest in outage.guests if guest.id in facts.inventory and facts.inventory[guest.id].is_running]
     for node, batch in reversed(in_batches(running)):
         for at in range(0, len(batch), _AT_ONCE):
@@ -167,7 +167,6 @@ def _disrupting(outage: Outage, steps: Iterable[Step]) -> tuple[Step, ...]:
     return tuple(replace(step, disrupts=tuple(outage.boot_ids)) for step in steps)
 
 
-_PREPARE = Text("Wait for tasks and disarm HA")
 _STOP_GUESTS = Text("Shut down all guests")
 _POWER_OFF = Text("Power off the nodes")
 _START_GUESTS = Text("Start the guests in order")
