@@ -22,6 +22,7 @@ from bot.commands.node_reads import NodeRead
 from bot.commands.policy import OPT_IN_ACTIONS, RISKS
 from bot.config.loader import Config, ConfigError, resolve_secret, secret_references
 from bot.config.open_changes import check_disabled_changes, check_open_changes
+from bot.connectors.ssh.messages import SUDO_REFUSED
 from bot.connectors.ssh.nodes import Login, SshProbe
 from bot.connectors.ssh.sudoers import sudoers_line
 from bot.core.action import CommandResult, Finding, Json, NodeUnreachableError, Severity
@@ -246,7 +247,8 @@ def _check_shell_speed(probe: SshProbe) -> Iterator[Finding]:
 
 def _check_can_run_steps(probe: SshProbe) -> Iterator[Finding]:
     """Warn about obstacles to running steps. They do not affect reads."""
-    for why in probe.obstacles:
+    for obstacle in probe.obstacles:
+        why = _SUDO_RESTRICTED.format(**obstacle.values) if obstacle.code == SUDO_REFUSED.code else obstacle
         yield Finding(Severity.WARNING, NO_CHANGES.format(node=probe.node, why=why))
 
 
@@ -339,5 +341,9 @@ THROUGH_JUMP_HOST = Text(
 HANDSHAKE_OK = Text("syslog.{name}: connected to {host} over TLS, certificate verified", code="check.syslog-reachable")
 HANDSHAKE_FAILED = Text("syslog.{name}: {why}", code="check.syslog-unreachable")
 NO_CHANGES = Text("{node}: reads work, but changes may fail. {why}", code="check.node-read-only")
+_SUDO_RESTRICTED = Text(
+    "sudo on {host} restricts {user}: “{error}”. This is correct for a read-only login. "
+    "Only changes and some checks need unrestricted sudo"
+)
 SLOW = Text("{node}: the login shell takes {milliseconds} ms to run an empty command", code="check.node-slow")
 SLOW_FIX = Text("Check the shell's startup files, such as ~/.bashrc")

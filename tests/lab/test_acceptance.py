@@ -150,7 +150,9 @@ def test_a_read_only_trial_leads_to_an_approved_change(host: BotHost) -> None:
     assert "run any command as root" in host.run(commands("docs/trial.md", "Start the trial"))
     assert_trial_works(host)
 
-    host.run(commands("docs/ssh.md", "Switch to the read-only login"), {"continue connecting": "yes"})
+    output = host.run(commands("docs/ssh.md", "Switch to the read-only login"), {"continue connecting": "yes"})
+    assert "This is correct for a read-only login" in output
+    assert "Allow it without a password" not in output
     host.wait_for_bot()
     for node in host.lab.members:
         assert "Permission denied" in run_with_bot_key(host, "root", node, "id")
