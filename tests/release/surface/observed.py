@@ -31,7 +31,7 @@ from bot.demo.slack.server import LocalSlack
 from bot.services.clock import now_us
 from bot.slack.handlers import buttons as handlers_buttons
 from bot.slack.handlers import conf_editor
-from bot.slack.views import block_kit, checkpoints, command_form
+from bot.slack.views import block_kit, checkpoints, command_form, dry_run
 from bot.slack.views import modals as views_modals
 from bot.slack.views.wizard import inputs, pages
 from bot.slack.views.wizard.draft import Page
@@ -135,7 +135,9 @@ def _run_cluster_commands(cli: Cli, demo: Demo) -> None:
     demo.sim("node", node="pve04", power="on")  # 0.2.0 refuses to reboot while a member is off
     for read in ("updates", "update pve02 --dry-run", "reboot pve02 --dry-run", "return pve02 --dry-run"):
         cli.run(f"do {read}")
-    cli.run("do update --all --dry-run")
+    for read in ("update --all", "poweroff pve02", "poweroff --all", "return --all"):
+        cli.run(f"do {read} --dry-run")
+    cli.run("do --record recording.json status")
     demo.sim("guests", cluster="pve-new")
     for read in WORKLOAD_READS:
         cli.run(f"do {read} --cluster pve-new")
@@ -179,7 +181,8 @@ def _run_offline_commands(cli: Cli) -> None:
     cli.run("audit verify --jsonl export.jsonl", "no public key", config=False)
     cli.run("history")
     cli.run("db backup --to backup.db")
-    cli.run("db restore backup.db")
+    for command in ("restore backup.db", "finish-restore", "reset-clock"):
+        cli.run(f"db {command}")
     cli.run("audit checkpoint")  # pruning keeps the newest checkpoint, so it needs two
     cli.run("audit prune --keep 0 --to .")
     # Only the output matters here, and a real copy needs a PostgreSQL server.
@@ -244,6 +247,7 @@ def _slack_ids(listeners: dict[str, list]) -> Entries:
         block_kit.COMMAND_ACTION_ID,
         block_kit.FORM_ACTION_ID,
         block_kit.SHARE_ACTION_ID,
+        dry_run.DETAILS_ACTION_ID,
         checkpoints.RECEIPT_ACTION_ID,
         views_modals.SEND_PLAN,
         views_modals.SEND_DIAGRAM,
