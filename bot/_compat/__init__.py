@@ -42,6 +42,16 @@ def _old_attribute(module: str, name: str) -> object:
     raise AttributeError(f"module {module!r} has no attribute {name!r}")
 
 
+class _OldConstant:
+    """A descriptor that stands for a constant that its class no longer has."""
+
+    def __init__(self, module: str, path: str) -> None:
+        self._module, self._path = module, path
+
+    def __get__(self, instance: object, owner: type | None = None) -> object:
+        return _old_attribute(self._module, self._path)
+
+
 class _MovedModule(ModuleType):
     def __setattr__(self, name: str, value: object) -> None:
         # Importing a submodule must not hide the released function of the same name.
@@ -71,8 +81,8 @@ class _MovedModuleLoader:
 class _AliasingLoader:
     """Load an existing module with its usual loader, then add the old names."""
 
-    def __init__(self, loader: Any, methods: dict[str, dict[str, str]]) -> None:
-        self._loader, self._methods = loader, methods
+    def __init__(self, loader: Any, methods: dict[str, dict[str, str]], constants: Sequence[str]) -> None:
+        self._loader, self._methods, self._constants = loader, methods, constants
 
     def __getattr__(self, name: str) -> Any:
         return getattr(self._loader, name)
@@ -86,6 +96,9 @@ class _AliasingLoader:
                     _wrap_callable(module, key.partition(":")[2], wrap, renamed)
         for class_name, renamed in self._methods.items():
             add_old_members(getattr(module, class_name), renamed)
+        for path in self._constants:
+            class_name, name = path.split(".")
+            setattr(getattr(module, class_name), name, _OldConstant(module.__name__, path))
 
 
 def _wrap_callable(module: ModuleType, path: str, wrap: Callable[..., Any], renamed: dict[str, str]) -> None:
@@ -106,10 +119,13 @@ class _Finder:
     def __init__(self) -> None:
         self._old_packages = {key.rpartition(".")[0] for key in RENAMED if ":" not in key}
         self._methods: dict[str, dict[str, dict[str, str]]] = {}  # module -> class -> old name -> new name
+        self._constants: dict[str, list[str]] = {}  # module -> Class.NAME
         for key, target in RENAMED.items():
             old_module, _, old_name = key.partition(":")
             self._methods.setdefault(old_module, {})
-            if "." in old_name:
+            if "." in old_name and "." not in target.partition(":")[2]:
+                self._constants.setdefault(old_module, []).append(old_name)
+            elif "." in old_name:
                 module, new_name = target.split(":")
                 class_name, method = new_name.split(".")
                 self._methods.setdefault(module, {}).setdefault(class_name, {})[old_name.partition(".")[2]] = method
@@ -126,7 +142,7 @@ class _Finder:
             loader = _MovedModuleLoader()
             return ModuleSpec(name, loader, origin=RENAMED[name], is_package=name in self._old_packages)
         if name in self._methods and (spec := PathFinder.find_spec(name, path)):
-            loader = _AliasingLoader(spec.loader, self._methods[name])
+            loader = _AliasingLoader(spec.loader, self._methods[name], self._constants.get(name, ()))
             spec.loader = loader
             return spec
         return None

@@ -143,3 +143,18 @@ AGO = re.compile(
     r"(?:il y a |the last |last |past |depuis |les |la |le )?(?P<count>\d{1,9}|an?|une?)"
     rf" ?(?:derni\w+ )?(?P<unit>{'|'.join(sorted(UNITS, key=len, reverse=True))})(?: ago)?"
 )
+SOAK_CONTINUES = re.compile(
+    "s|sec|second|seconds|seconde|secondes|m|min|mn|minute|minutes|h|hr|hour|hours|heure|heures|d|day|days|j|jour|"
+    "jours|w|week|weeks|sem|semaine|semaines|month|months|mois|y|year|years|an|ans|annee|annees",
+    re.IGNORECASE,
+)
+WHEN_CONTINUES = re.compile(
+    rf"\d[\d:+-]*(?:h\d*|[ap]m|z)?|\d*(?:{SOAK_CONTINUES.pattern})|[ap]m|at|a|soir|nuit|tonight|"
+    "january|february|march|april|may|june|july|august|september|october|november|december|"
+    "jan|feb|mar|apr|jun|jul|aug|sep|oct|nov|dec|"
+    "janvier|fevrier|mars|avril|mai|juin|juillet|aout|septembre|octobre|novembre|decembre|janv|fevr|avr|juil|sept|"
+    "today|aujourd'hui|aujourdhui|yesterday|hier|day before yesterday|the day before yesterday|avant-hier|avant hier|"
+    "tomorrow|demain|monday|tuesday|wednesday|thursday|friday|saturday|sunday|mon|tue|wed|thu|fri|sat|sun|"
+    "lundi|mardi|mercredi|jeudi|vendredi|samedi|dimanche",
+    re.IGNORECASE,
+)

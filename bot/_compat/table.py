@@ -3,6 +3,7 @@
     "module": "module"                             the module moved; names without an entry of their own moved with it
     "module:Name": "module:Name"                   a class, function or constant
     "module:Class.method": "module:Class.method"   a method or property
+    "module:Class.NAME": "module:NAME"             a constant that the class no longer has
 
 Keys are always the released names. When a name changes again, update the value.
 """
@@ -4063,4 +4064,6 @@ RENAMED: dict[str, str] = {
     "bot.slack.outbound.incidents:DELETED": "bot._compat.retired:DELETED",
     "bot.services.execution.runner:NO_LONGER": "bot.services.execution.authorization:NO_LONGER",
     "bot.services.execution.runner:NOT_ENOUGH": "bot.services.execution.authorization:NOT_ENOUGH",
+    "bot.cluster.operations.rollout.args:Soak.CONTINUES": "bot._compat.retired:SOAK_CONTINUES",
+    "bot.cluster.operations.rollout.args:When.CONTINUES": "bot._compat.retired:WHEN_CONTINUES",
 }

@@ -11,6 +11,7 @@ import pytest
 
 from bot._compat.table import RENAMED
 from bot.approvals.request import State
+from bot.cluster.operations.rollout.args import Soak, When
 from bot.core.action import CommandResult
 from bot.core.i18n import Text
 from tests.actions.evacuate import test_end_to_end as end_to_end
@@ -103,6 +104,13 @@ def test_overriding_an_old_method_overrides_the_new_one():
             return super().to(language).upper()
 
     assert Loud("yes", "oui").render("fr") == "OUI"
+
+
+def test_retired_class_constants_keep_their_values():
+    with pytest.deprecated_call():
+        assert When("tonight").CONTINUES.fullmatch("2AM")
+    assert Soak.CONTINUES.fullmatch("minutes")
+    assert not Soak.CONTINUES.fullmatch("2am")
 
 
 def test_a_released_action_is_loaded_approved_and_run(engine, tmp_path, monkeypatch):

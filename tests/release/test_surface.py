@@ -11,7 +11,17 @@ import pytest
 from bot.actions import load_actions
 from bot.commands.node_reads import list_node_reads
 from bot.connectors.ssh.sudoers import sudoers_line
-from tests.release.surface import DATA, ROOT, declared, find_missing, format_entries, python_api, read_lines, released
+from tests.release.surface import (
+    DATA,
+    ROOT,
+    attributes,
+    declared,
+    find_missing,
+    format_entries,
+    python_api,
+    read_lines,
+    released,
+)
 
 
 def assert_unbroken(kind: str, problems: Iterable[str]) -> None:
@@ -67,6 +77,27 @@ def test_python_api_accepts_released_calls(kind):
 @pytest.mark.parametrize("kind", released("constants"))
 def test_released_constants_still_resolve(kind):
     assert_unbroken(kind, python_api.find_missing_constants(read_lines(kind)))
+
+
+@pytest.mark.filterwarnings("ignore::DeprecationWarning")
+@pytest.mark.parametrize("kind", released("attributes"))
+def test_released_classes_keep_their_attributes(kind):
+    assert_unbroken(kind, attributes.find_missing(read_lines(kind)))
+
+
+def test_every_kind_of_attribute_is_described():
+    source = """
+class Sample:
+    PLAIN, _PRIVATE = [word for word in "ab"]
+    CONSTANT: ClassVar = 1
+    annotated: int
+    class Nested: ...
+    def __init__(self): self.assigned = local = 1
+    def __len__(self): ...
+"""
+    names = {"PLAIN", "CONSTANT", "annotated", "Nested", "assigned", "__len__"}
+    assert attributes.parse_classes(source) == {"Sample": names}
+    assert [*attributes.find_missing(["bot.core.action.Risk: GONE READ"])] == ["bot.core.action.Risk.GONE"]
 
 
 @pytest.mark.parametrize("kind", released("sudoers"))
