@@ -1,0 +1,71 @@
+"""The power-off records, coded incidents and recordings of 0.4.0 stay usable."""
+
+import gzip
+import json
+
+import pytest
+
+from bot import store
+from bot.cluster.pve.run_record import RunRecord
+from tests.real_pve.replay import replay_file
+from tests.release.test_upgrade import FIXTURE, server, upgraded
+from tests.release.upgrade_fixture.generate import wait_for
+from tests.release.upgrade_fixture.generate_outage import run_request, running_guests
+
+__all__ = ["server"]
+RELEASE = FIXTURE / "22e6e395"
+
+
+@pytest.fixture(params=["sqlite", pytest.param("postgresql", marks=pytest.mark.postgres)])
+def site(request, tmp_path):
+    """pve-prod is powered off, and pve-new has an open incident for new03."""
+    with upgraded(request, RELEASE, tmp_path, cooldown=False, updating=True, recovering=True) as deployment:
+        yield deployment
+
+
+def expected(folder):
+    return json.loads((folder / "expected.json").read_text())
+
+
+@pytest.mark.integration
+def test_outage_and_incidents_are_verified_and_read(site):
+    released = expected(site.folder)
+    site.cli("audit", "verify", "--pubkey", released["checkpoint"]["public_key"])
+    assert released["events"].items() <= {(event["event_id"], event["kind"]) for event in site.events()}
+    engine = store.open_checked_engine(site.url)
+    try:
+        snapshots = store.SqlSnapshotRepository(engine, lambda: 0)
+        for issues in (snapshots.last()["pve-new"].troubles, snapshots.open_issues("pve-new")):
+            assert ("node.offline", ("new03",)) in {(issue.code, issue.subject.nodes) for issue in issues}
+    finally:
+        engine.dispose()
+    assert released["poweroff"] in site.shell("do", "--json", "status").stdout
+
+
+@pytest.mark.integration
+@pytest.mark.parametrize("site", ["sqlite"], indirect=True)
+def test_powered_off_cluster_returns_and_the_incident_resolves(site):
+    for node in ("pve01", "pve02", "pve03", "pve04", "new03"):
+        site.nodes.power(node, "on")
+    assert running_guests(site) == []
+    with site.serving():
+        run_request(site, "return --all", "pve-prod")
+        wait_for(site, "EXISTS (SELECT 1 FROM audit_event WHERE kind = 'incident.over' AND cluster = 'pve-new')")
+    assert running_guests(site) == expected(site.folder)["running_guests"]
+
+
+def test_record_of_a_powered_off_node_is_read():
+    record = RunRecord.from_json("pve02", expected(RELEASE / "sqlite")["run_record"])
+    assert (record.powers_off, record.moved, record.storages) == (True, (200, 202), ("nfs",))
+    assert record.targets == ((200, "pve04"), (202, "pve04"))
+
+
+@pytest.mark.parametrize("name", ["diagnose", "guests", "recover"])
+def test_recording_replays_with_its_findings(tmp_path, name):
+    """Reads that were added later are not in the file, and may add findings."""
+    saved = json.loads(gzip.decompress((RELEASE / f"recordings/{name}.json.gz").read_bytes()))
+    (tmp_path / "bug.json").write_text(saved["file"])
+    replayed, printed = replay_file(tmp_path / "bug.json"), saved["printed"]
+    assert replayed.report.headline.render("en") == printed["message"]
+    assert {finding["code"] for finding in printed["findings"]} <= {*replayed.codes}
+    assert printed["data"].keys() <= replayed.report.data.keys()
