@@ -19,7 +19,7 @@ from bot.app import health as app_health
 from bot.app.factories import base, checkpoints, clock, feeds, monitoring, signing
 from bot.app.factories.approvals import ApprovalServices, Dependencies, Dispatcher, build_approval_services
 from bot.app.factories.base import Connect
-from bot.app.health import BackgroundServices
+from bot.app.health import BackgroundServices, WorkerCheck
 from bot.app.web.app import SlackEndpoint, build_web_app
 from bot.app.web.metrics import Metrics
 from bot.app.web.reloadable import ReloadableApp
@@ -33,6 +33,7 @@ from bot.core.i18n import Language
 from bot.services.approval_service import CurrentPolicyView
 from bot.services.clock import now_us, system_time_us
 from bot.services.inbox_worker import InboxWorker
+from bot.services.periodic import PeriodicTask
 from bot.slack.api.client import async_client, new_app, sync_client
 from bot.slack.api.directory import SlackDirectory
 from bot.slack.api.socket_mode import SocketConnection
@@ -122,15 +123,13 @@ def _thread_pools(stack: ExitStack) -> ThreadPools:
 
 def _background_tasks(
     config: Config, services: ApprovalServices, background: BackgroundServices
-) -> Iterator[Dispatcher]:
-    yield services.dispatcher
-    yield services.watch
-    if services.rollouts:
-        yield services.rollouts
-    yield clock.build_task(config, services.requests)
-    yield from feeds.build_tasks(background.forwarders)
-    yield from monitoring.build_tasks(background.health_monitor)
-    yield checkpoints.build_task(background.checkpointer)
+) -> Iterator[tuple[str, str, PeriodicTask]]:
+    """Yield each task with its /readyz component and its name. The dispatcher and the rollouts have checks of their own."""
+    yield "dispatcher", "Drift checks and reminders", services.watch
+    yield "clock", "Clock check", clock.build_task(config, services.requests)
+    yield from (("feeds", "Forwarding", task) for task in feeds.build_tasks(background.forwarders))
+    yield from (("watch", "Polling", task) for task in monitoring.build_tasks(background.health_monitor))
+    yield "anchors", "Checkpoints", checkpoints.build_task(background.checkpointer)
 
 
 def _assemble(
@@ -177,11 +176,20 @@ def _assemble(
     endpoint = (
         SlackEndpoint(app, SignatureGuard(settings.signing_secret, system_time_us)) if settings.signing_secret else None
     )
+    periodic = [*_background_tasks(config, services, background)]
+    workers = [
+        *(WorkerCheck(component, name, task.last_error) for component, name, task in periodic),
+        WorkerCheck("dispatcher", "Request timers", services.sweep.failures.health_error),
+        WorkerCheck("channels", "Request cards", card_sync.failures.health_error),
+        WorkerCheck("channels", "Messages", delivery.failures.health_error),
+        WorkerCheck("channels", "App Home", homes.failures.health_error),
+    ]
     health = app_health.build_readiness(
-        shared.inbox, slack, services, background, TokenProbe(sync_client(settings), now_us).problem
+        shared.inbox, slack, services, background, TokenProbe(sync_client(settings), now_us).problem, workers
     )
     app_health.register_gauges(metrics, shared.engine, health, background)
-    web, tasks = build_web_app(metrics, health, endpoint), tuple(_background_tasks(config, services, background))
+    web = build_web_app(metrics, health, endpoint)
+    tasks = (services.dispatcher, *filter(None, [services.rollouts]), *(task for _, _, task in periodic))
     return Container(services, worker, delivery, card_sync, homes, slack, web, metrics, threads.workers, tasks)
 
 

@@ -59,7 +59,7 @@ class Readiness:
         database = _run_check(self.inbox.probe_write)
         own: Mapping[str, HealthCheck] = {"ledger": self._ledger, "clock": self._clock}
         found = {"database": database} if database else {part: _run_check(why) for part, why in own.items()}
-        found |= {part: _run_check(why) for part, why in self.others.items()}
+        found |= {part: found.get(part) or _run_check(why) for part, why in self.others.items()}
         return {part: why for part, why in found.items() if why}
 
     def _ledger(self) -> Text | None:
@@ -93,15 +93,29 @@ class BackgroundServices:
     channels: tuple[str, ...] = ()
 
 
+@dataclass(frozen=True)
+class WorkerCheck:
+    """A background worker whose errors make `component` unhealthy. `name` is the worker's, for the message."""
+
+    component: str
+    name: str
+    error: Callable[[], Text | None]
+
+    def run_after(self, other: HealthCheck) -> str | Text | None:
+        """Prefer the component's `other` check, which knows more about the cause."""
+        return other() or ((why := self.error()) and f"{self.name}: {why.render('en')}")
+
+
 def build_readiness(
     inbox: store.SqlInbox,
     slack: SocketConnection | None,
     services: ApprovalServices,
     beside: BackgroundServices,
     token: HealthCheck = lambda: None,
+    workers: Sequence[WorkerCheck] = (),
 ) -> Readiness:
     """Build the health checks. With HTTP, `slack` is None and only the bot token is checked."""
-    others = {
+    own: dict[str, HealthCheck] = {
         "slack": lambda: token() or (slack.health_error() if slack else None),
         "changes": services.gate.reason,
         "dispatcher": lambda: services.dispatcher.health_error() or _rollout_error(services.rollouts),
@@ -110,7 +124,9 @@ def build_readiness(
         "watch": lambda: monitoring.health_error(beside.health_monitor),
         "channels": lambda: delivery_error(store.SqlOutbox(inbox.engine), beside.channels),
     }
-    return Readiness(inbox, system_time_us, others)
+    for worker in workers:
+        own[worker.component] = partial(worker.run_after, own.get(worker.component, lambda: None))
+    return Readiness(inbox, system_time_us, own)
 
 
 def _rollout_error(task: PeriodicTask | None) -> Text | None:

@@ -27,7 +27,7 @@ from sqlalchemy import Engine
 from bot.approvals.queue import find_runnable
 from bot.core.i18n import Text
 from bot.services.execution.retry import RetryScheduler
-from bot.services.periodic import InterruptibleSleep, PeriodicTask
+from bot.services.periodic import InterruptibleSleep, ItemFailures, PeriodicTask
 from bot.store.db.clock import clock_us
 from bot.store.db.engine import driver_arguments, write_tx
 from bot.store.db.postgres import TERMINATE_STALLED_SQL, WRITE_IDLE_S, configure_worker
@@ -69,6 +69,7 @@ class PostgresDispatcher:
         self._thread = threading.Thread(target=self._keep_working, name="worker")
         self._ending = threading.Event()
         self._jobs = JobQueue()
+        self._restarts = ItemFailures()
         self._stop: Callable[[], object] = lambda: None
 
     def start(self) -> None:
@@ -79,7 +80,7 @@ class PostgresDispatcher:
         self._task.wake()
 
     def health_error(self) -> Text | None:
-        return self._task.health_error()
+        return self._task.health_error() or self._restarts.health_error() or self.attempts.failures.health_error()
 
     def end(self) -> None:
         self._task.end()
@@ -112,6 +113,7 @@ class PostgresDispatcher:
                 log.info("worker stopped during startup")
             except Exception as error:  # noqa: BLE001 - the worker must survive any error
                 log.warning("restarting the worker", why=repr(error))
+                self._restarts.record("worker", retry_s=self.again_s)
             self._ending.wait(self.again_s)
 
     async def _work(self) -> None:
@@ -174,6 +176,7 @@ class PostgresDispatcher:
                 for job in await app.job_manager.get_stalled_jobs(queue=QUEUE, seconds_since_heartbeat=self.dead_s):
                     await self._close(app, job)
             await asyncio.sleep(self.look_s)
+            self._restarts.clear("worker")  # it has stayed up
 
     async def _terminate_stalled_writes(self, app: App) -> None:
         """Use the worker's connections, because all of the engine's may be waiting for the stalled write."""

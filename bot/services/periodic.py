@@ -39,6 +39,36 @@ class InterruptibleSleep:
 
 
 @dataclass
+class ItemFailures:
+    """The health of a worker that catches the error of one item, such as a request, and carries on.
+
+    A failure counts until the item succeeds. The item may also end or go to another replica, so a failure lapses
+    unless it recurs within `STUCK_S` of its retry.
+    """
+
+    monotonic: Callable[[], float] = time.monotonic
+    _failed: dict[str, tuple[float, Text]] = field(default_factory=dict, init=False)
+    _lock: threading.Lock = field(default_factory=threading.Lock, init=False)
+
+    def record(self, item: str, why: Text | None = None, *, retry_s: float = 0) -> None:
+        """Note a failure, by default an internal error, that is tried again in `retry_s`."""
+        now = self.monotonic()
+        with self._lock:
+            self._failed = {name: failure for name, failure in self._failed.items() if failure[0] > now}
+            self._failed[item] = (now + retry_s + STUCK_S, why or JOB_FAILED)
+
+    def clear(self, item: str) -> None:
+        with self._lock:
+            self._failed.pop(item, None)
+
+    def health_error(self) -> Text | None:
+        now = self.monotonic()
+        with self._lock:
+            current = [(item, why) for item, (until, why) in self._failed.items() if until > now]
+        return _ITEM_FAILED.format(item=current[0][0], why=current[0][1]) if current else None
+
+
+@dataclass
 class PeriodicTask:
     """A thread that runs its jobs every `every_s` seconds or when woken. One failure does not block the rest."""
 
@@ -61,9 +91,12 @@ class PeriodicTask:
 
     def health_error(self) -> Text | None:
         """Return why the task is unhealthy, or None."""
-        if self._thread is None or not self._thread.is_alive():
-            return ENDED
-        return STUCK if self.monotonic() - self._begun_at > STUCK_S + self.every_s else self._error
+        error = self.last_error()
+        return STUCK if error is not ENDED and self.monotonic() - self._begun_at > STUCK_S + self.every_s else error
+
+    def last_error(self) -> Text | None:
+        """Like `health_error`, for a task whose passes may rightly take long."""
+        return self._error if self._thread and self._thread.is_alive() else ENDED
 
     def end(self) -> None:
         """Stop starting jobs, without waiting for the current one."""
@@ -103,7 +136,8 @@ class PeriodicTask:
 class ParallelTask(PeriodicTask):
     """Runs the jobs that `list_jobs` returns side by side, so that a slow one delays only its own next run.
 
-    A job is left out of a round while the previous one with its key is unfinished.
+    A job is left out of a round while the previous one with its key is unfinished. The jobs may record the
+    errors that they catch in `failures`.
     """
 
     def __init__(
@@ -112,16 +146,18 @@ class ParallelTask(PeriodicTask):
         every_s: float,
         max_threads: int,
         monotonic: Callable[[], float] = time.monotonic,
+        failures: ItemFailures | None = None,
     ) -> None:
         super().__init__((self._start_jobs,), every_s, monotonic)
         self._list_jobs = list_jobs
+        self._failures = failures or ItemFailures(monotonic)
         self._pool = ThreadPoolExecutor(max_threads, "rounds")
         self._unfinished: dict[str, Future[None]] = {}
         self._running_since: dict[str, float] = {}
 
     def health_error(self) -> Text | None:
         is_stuck = any(self.monotonic() - since > STUCK_S for since in self._running_since.copy().values())
-        return super().health_error() or (STUCK if is_stuck else None)
+        return super().health_error() or (STUCK if is_stuck else self._failures.health_error())
 
     def close(self) -> None:
         super().close()
@@ -136,10 +172,14 @@ class ParallelTask(PeriodicTask):
 
     def _run_timed(self, key: str, job: Job) -> None:
         self._running_since[key] = self.monotonic()
-        self._run_job(job)
+        if why := self._run_job(job):
+            self._failures.record(key, why, retry_s=self.every_s)
+        else:
+            self._failures.clear(key)
         del self._running_since[key]
 
 
 ENDED = Text("the task has stopped")
 STUCK = Text("the task has been stuck for more than two minutes")
 JOB_FAILED = Text("internal error; see the bot's log")
+_ITEM_FAILED = Text("{item} failed: {why}")

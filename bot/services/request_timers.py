@@ -21,6 +21,7 @@ from bot.core.i18n import Text, UserError, join_texts
 from bot.core.identity import User, assume_unknown_groups
 from bot.core.units import MINUTE_US
 from bot.services.clock_lead import MAX_LEAD_US, describe_lead
+from bot.services.periodic import ItemFailures
 
 log = structlog.get_logger()
 WAITING = (State.PENDING, State.APPROVED)
@@ -69,6 +70,7 @@ class RequestTimers:
     remind: ReminderRenderer
     members: GroupLookup
     hangs: CardLocator
+    failures: ItemFailures = field(default_factory=ItemFailures, init=False)
     _again_us: dict[str, int] = field(default_factory=dict, init=False)
 
     def fire_due_timers(self) -> None:
@@ -104,6 +106,9 @@ class RequestTimers:
             raise
         except Exception:
             log.exception("cannot process the request's timers", request=request.id)
+            self.failures.record(request.id)
+        else:
+            self.failures.clear(request.id)
 
     def _on_time(self, at_us: int, request: Request) -> None:
         timer = timers.due_timer(request, at_us)

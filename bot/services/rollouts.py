@@ -33,6 +33,7 @@ from bot.services.approval_service import LookupFactory, UserDirectory
 from bot.services.clock_lead import MAX_LEAD_US, describe_lead
 from bot.services.execution.authorization import approval_error
 from bot.services.execution.children import RETRY_US, FreshPlans, competing_request, intervening_request, scope_error
+from bot.services.periodic import ItemFailures
 
 log = structlog.get_logger()
 T = TypeVar("T")
@@ -98,6 +99,7 @@ class RolloutService:
     Attributes:
         fresh: The plans made here, shared with this process's runner.
         dispatch: Wakes the dispatcher.
+        failures: The rollouts whose last attempt failed. Waiting for a node or for Slack is not a failure.
     """
 
     requests: RequestRepository
@@ -108,6 +110,7 @@ class RolloutService:
     look_up: LookupFactory | None = None
     fresh: FreshPlans = field(default_factory=FreshPlans)
     dispatch: Callable[[], object] = lambda: None
+    failures: ItemFailures = field(default_factory=ItemFailures, init=False)
     # Only to save queries: by parent ID, the time of the next attempt, and the children at a version of the parent.
     _retry_us: dict[str, int] = field(default_factory=dict, init=False)
     _children: dict[str, tuple[int, list[Request]]] = field(default_factory=dict, init=False)
@@ -125,6 +128,7 @@ class RolloutService:
         for cache in (self._retry_us, self._children, self._leads_us):
             for id_ in cache.keys() - {parent.id for parent in parents}:
                 cache.pop(id_, None)
+                self.failures.clear(id_)
         by_cluster: dict[str, list[Request]] = {}
         for parent in sorted(parents, key=lambda one: one.approved_us or 0):
             by_cluster.setdefault(parent.cluster, []).append(parent)
@@ -133,13 +137,24 @@ class RolloutService:
     def _advance_each(self, parents: Sequence[Request]) -> None:
         for parent in parents:
             try:
-                self._advance(self._activate(parent) if parent.state is State.APPROVED else parent)
+                retry_us = self._retry_us.get(parent.id)
+                is_resting = retry_us is not None and self.requests.clock_us() < retry_us
+                verdict = self._advance(self._activate(parent) if parent.state is State.APPROVED else parent)
             except UserError as reason:
                 log.info("rollout is waiting", request=parent.id, why=str(reason))
-                self._rest(parent)
+                self._fail(parent, reason.text)
             except Exception:
                 log.exception("cannot advance the rollout", request=parent.id)
-                self._rest(parent)
+                self._fail(parent)
+            else:
+                if verdict == Wait(INTERNAL_ERROR):
+                    self._fail(parent)
+                elif not is_resting:  # a pass during the rest skips the work that failed
+                    self.failures.clear(parent.id)
+
+    def _fail(self, parent: Request, why: Text | None = None) -> None:
+        self.failures.record(parent.id, why, retry_s=RETRY_US / SECOND_US)
+        self._rest(parent)
 
     def _activate(self, parent: Request) -> Request:
         try:
@@ -150,18 +165,19 @@ class RolloutService:
                 return self._change(parent, RequestUpdate(moved=Transition(Trigger.SUPERSEDE, why)))
             return parent
 
-    def _advance(self, parent: Request) -> None:
+    def _advance(self, parent: Request) -> Transition | Ready | Skip | Wait | None:
+        """Take the rollout's next step, and return it."""
         if parent.state is not State.ACTIVE or parent.plan.scope is None:
-            return
+            return None
         if self._has_running_child(parent):
             self._leads_us[parent.id] = self.requests.clock_lead_us()
-            return
+            return None
         stored = self._load_children(parent)
         children, postponed = rollout_outcomes.node_runs(stored), takewhile(lambda one: one.is_postponed, stored[::-1])
         rollout = _Rollout(parent, parent.plan.scope, children, self.requests.clock_us(), [*postponed])
         if any(child.state is State.RUNNING for child in rollout.children):  # claimed a moment ago
-            return
-        match self._stored_outcome(rollout) or self._next_step(rollout):
+            return None
+        match step := self._stored_outcome(rollout) or self._next_step(rollout):
             case Transition() as ending:
                 self._change(parent, RequestUpdate(moved=ending))
             case Wait(why):
@@ -169,6 +185,7 @@ class RolloutService:
                 self._record_wait(parent, why)
             case Ready(plan) | Skip(plan):
                 self._add_child(rollout, plan)
+        return step
 
     def _has_running_child(self, parent: Request) -> bool:
         running = self.requests.find((State.RUNNING,), cluster=parent.cluster, limit=1)

@@ -108,7 +108,7 @@ def test_hung_job_delays_no_other_key_and_is_not_started_twice():
     task.start()
     try:
         until(lambda: started.count("failing") > 2 and "hung" in started)
-        assert (started.count("hung"), task.health_error()) == (1, None)
+        assert (started.count("hung"), task.health_error().values["why"]) == (1, JOB_FAILED)
         at_s[0] = STUCK_S + 1
         seen = len(started)
         until(lambda: len(started) > seen + 1)  # the rounds themselves go on

@@ -233,7 +233,7 @@ def _build_rollout_task(
         runner.fresh,
         dispatcher.wake,
     )
-    return ParallelTask(service.jobs_by_cluster, rollouts.INTERVAL_S, rollouts.MAX_THREADS)
+    return ParallelTask(service.jobs_by_cluster, rollouts.INTERVAL_S, rollouts.MAX_THREADS, failures=service.failures)
 
 
 def _build_audit_service(

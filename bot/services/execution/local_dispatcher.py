@@ -39,7 +39,7 @@ class LocalDispatcher:
         self._task.wake()
 
     def health_error(self) -> Text | None:
-        return self._task.health_error()
+        return self._task.health_error() or self.attempts.failures.health_error()
 
     def end(self) -> None:
         self._task.end()

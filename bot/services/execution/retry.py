@@ -9,7 +9,7 @@ import structlog
 
 from bot.core.backoff import backoff_s
 from bot.core.units import SECOND_US
-from bot.services.periodic import ShutdownRequestedError
+from bot.services.periodic import ItemFailures, ShutdownRequestedError
 
 log = structlog.get_logger()
 
@@ -22,12 +22,14 @@ class RetryScheduler:
         run: Runs a request, or returns False to be retried.
         rest_s: The delay before a retry. It doubles after each unexpected exception.
         rest_most_s: The longest delay.
+        failures: The requests whose last attempt raised an unexpected exception.
     """
 
     run: Callable[[str], bool]
     now_us: Callable[[], int]
     rest_s: float = 5.0
     rest_most_s: float = 300.0
+    failures: ItemFailures = field(default_factory=ItemFailures, init=False)
     _until: dict[str, int] = field(default_factory=dict, init=False)
     _failures: dict[str, int] = field(default_factory=dict, init=False)
 
@@ -40,8 +42,11 @@ class RetryScheduler:
         except Exception:
             log.exception("unexpected error during a run", request=id_)
             self._failures[id_] = self._failures.get(id_, 0) + 1
-            self._defer(id_, backoff_s(self._failures[id_], first_s=self.rest_s, max_s=self.rest_most_s))
+            delay_s = backoff_s(self._failures[id_], first_s=self.rest_s, max_s=self.rest_most_s)
+            self.failures.record(id_, retry_s=delay_s)
+            self._defer(id_, delay_s)
         else:
+            self.failures.clear(id_)
             self._failures.pop(id_, None)
             self._until.pop(id_, None)
             if not is_done:

@@ -21,6 +21,7 @@ from bot.core.identity import Account, User
 from bot.core.names import ClusterName
 from bot.core.timeparse import Calendar
 from bot.core.units import SECOND_US
+from bot.services.periodic import ItemFailures
 from bot.slack.api.errors import CALL_ERRORS, parse_failure
 from bot.slack.api.rate_limit import UpdateBudget
 from bot.slack.views.home import render_home
@@ -74,6 +75,7 @@ class HomePublisher:
     _visitors: dict[str, Visitor] = field(default_factory=dict)
     _looking: dict[ClusterName, Future[None]] = field(default_factory=dict)
     _seen: object = None
+    failures: ItemFailures = field(default_factory=ItemFailures, init=False)
 
     def __post_init__(self) -> None:
         self._budget = UpdateBudget(self.now_us)
@@ -94,6 +96,7 @@ class HomePublisher:
                 await self.catch_up()
             except Exception:  # a rendering failure must not stop the bot
                 log.exception("App Home refresh failed")
+                self.failures.record("refresh")
             with suppress(TimeoutError):
                 async with asyncio.timeout(POLL_S):
                     await self.news.wait()

@@ -17,6 +17,7 @@ from bot.core.action import Finding, Severity
 from bot.core.errors import BotError
 from bot.core.i18n import Language, Text, UserError
 from bot.core.units import SECOND_US
+from bot.services.periodic import ItemFailures
 from bot.services.requests_command import PERSON
 from bot.slack.api.errors import (
     BAD_BLOCKS,
@@ -84,6 +85,7 @@ class CardSync:
     png: Callable[[str], bytes] | None = None
     today: Callable[[Request], Request] = lambda request: request
     news: asyncio.Event = field(default_factory=asyncio.Event)
+    failures: ItemFailures = field(default_factory=ItemFailures, init=False)
     _is_closed: bool = field(default=False, init=False)
 
     def __post_init__(self) -> None:
@@ -129,8 +131,11 @@ class CardSync:
             log.warning("failed to record a card", request=card.request_id, why=str(error))
         except Exception as error:
             log.exception("failed to render a card", request=card.request_id)
+            self.failures.record(card.request_id, retry_s=retry_delay_s(card.attempts))
             with suppress(UserError):
                 await self._schedule_retry(card, type(error).__name__, retry_delay_s(card.attempts))
+        else:
+            self.failures.clear(card.request_id)
 
     async def _sync(self, card: Card) -> None:
         try:

@@ -28,6 +28,7 @@ from bot.core.errors import BotError
 from bot.core.i18n import Text, UserError
 from bot.core.units import SECOND_US
 from bot.services.inbox_worker import Outbox
+from bot.services.periodic import ItemFailures
 from bot.slack.api.client import proxy_for
 from bot.slack.api.errors import (
     ACCESS_ERRORS,
@@ -82,6 +83,7 @@ class OutboxSender:
     news: asyncio.Event = field(default_factory=asyncio.Event)
     _under_way: set[asyncio.Task[None]] = field(default_factory=set)
     _is_closed: bool = False
+    failures: ItemFailures = field(default_factory=ItemFailures, init=False)
 
     def __post_init__(self) -> None:
         self._sharing = SharedChannelGuard(self.client, self.now_us)
@@ -148,6 +150,7 @@ class OutboxSender:
             await self._schedule_retry(message, error)
         except Exception as error:
             log.exception("message delivery failed", **message.names)
+            self.failures.record(message.way, retry_s=retry_delay_s(message.attempts))
             await self._schedule_retry(message, RetryableError(type(error).__name__, set_aside_after=SET_ASIDE_AFTER))
         else:
             await asyncio.to_thread(self.outbox.sent, sent, now_us=self.now_us())
