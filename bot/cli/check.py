@@ -13,6 +13,8 @@ import typer
 from bot.app.factories import base
 from bot.approvals.repository import CorruptRequestError
 from bot.approvals.request import OPEN, State
+from bot.cli._check_privileges import NO_CHANGES as NO_CHANGES  # noqa: PLC0414 - a released name
+from bot.cli._check_privileges import check_privileges
 from bot.cli.check_settings import check_audit_file, check_watches
 from bot.cli.database_findings import check_anchors, check_other_logs, check_owners
 from bot.cli.options import AsJson, ConfigFile
@@ -22,12 +24,11 @@ from bot.commands.node_reads import NodeRead
 from bot.commands.policy import OPT_IN_ACTIONS, RISKS
 from bot.config.loader import Config, ConfigError, resolve_secret, secret_references
 from bot.config.open_changes import check_disabled_changes, check_open_changes
-from bot.connectors.ssh.messages import SUDO_REFUSED
+from bot.connectors.ssh.messages import SUDO_REFUSED, reader_command
 from bot.connectors.ssh.nodes import Login, SshProbe
-from bot.connectors.ssh.sudoers import sudoers_line
 from bot.core.action import CommandResult, Finding, Json, NodeUnreachableError, Severity
 from bot.core.i18n import Text, UserError, verbatim
-from bot.core.names import NodeName
+from bot.core.names import NodeName, truncate
 from bot.core.units import SECOND_US
 from bot.services.clock import system_time_us
 from bot.services.clock_lead import LEAD_FIX
@@ -38,6 +39,7 @@ EXIT_NOT_FOUND = 127  # env(1): the program was not found
 
 Section = tuple[str, Finding]
 SHELL_SLOW_US = 100_000
+_MAX_NAMED = 5
 OVER = frozenset(State) - OPEN
 
 
@@ -203,8 +205,8 @@ def _check_nodes(config: Config) -> Iterator[Section]:
             *_check_login(probe, answers),
             *_route(probe, login),
             *check_reads(probe.node, login, answers),
+            *check_privileges(probe, login, answers, is_read_only=config.read_only),
             *_check_shell_speed(probe),
-            *_check_can_run_steps(probe),
         ):
             yield name, finding
 
@@ -245,13 +247,6 @@ def _check_shell_speed(probe: SshProbe) -> Iterator[Finding]:
         yield Finding(Severity.WARNING, SLOW.format(node=probe.node, milliseconds=milliseconds), SLOW_FIX)
 
 
-def _check_can_run_steps(probe: SshProbe) -> Iterator[Finding]:
-    """Warn about obstacles to running steps. They do not affect reads."""
-    for obstacle in probe.obstacles:
-        why = _SUDO_RESTRICTED.format(**obstacle.values) if obstacle.code == SUDO_REFUSED.code else obstacle
-        yield Finding(Severity.WARNING, NO_CHANGES.format(node=probe.node, why=why))
-
-
 def check_reads(
     node: NodeName, login: Login, answers: Mapping[NodeRead, CommandResult | NodeUnreachableError]
 ) -> Iterator[Finding]:
@@ -261,9 +256,9 @@ def check_reads(
     fatal = {read: answer for read, answer in failed.items() if str(answer) in fatal_reasons}
     yield from _refused_reads(node, login, fatal)
     if optional := [read for read in failed if read not in fatal]:
-        commands = ", ".join(f"`{' '.join(read.argv)}`" for read in optional)
-        text = NOT_CHECKED.format(node=node, commands=commands, why=failed[optional[0]].text)
-        yield Finding(Severity.WARNING, text, _sudoers(login, optional) if login.sudo else None)
+        reason = failed[optional[0]].text
+        text = NOT_CHECKED.format(node=node, commands=_name_commands(optional), why=reason)
+        yield Finding(Severity.WARNING, text, _sudo_fix(login, reason))
     for read, answer in answers.items():
         if isinstance(answer, CommandResult) and (why := read.parse_error(answer)) is not None:
             yield _unparsable_read(node, login, read, answer.exit, why)
@@ -279,14 +274,17 @@ def _refused_reads(
             by_reason.setdefault(str(answer), []).append(read)
             reasons[str(answer)] = answer.text
     for reason, reads in by_reason.items():
-        commands = ", ".join(f"`{' '.join(read.argv)}`" for read in reads)
-        text = NOT_RUN.format(node=node, commands=commands, why=reasons[reason])
-        yield Finding(Severity.BAD, text, _sudoers(login, reads) if login.sudo else None)
+        text = NOT_RUN.format(node=node, commands=_name_commands(reads), why=reasons[reason])
+        yield Finding(Severity.BAD, text, _sudo_fix(login, reasons[reason]))
 
 
-def _sudoers(login: Login, refused: list[NodeRead]) -> Text:
-    lines = "\n     ".join(sudoers_line(login.user, read.argv) for read in refused)
-    return ALLOW.format(host=login.host, lines=verbatim(lines))
+def _name_commands(reads: list[NodeRead]) -> Text:
+    named = ", ".join(f"`{truncate(' '.join(read.argv), 100)}`" for read in reads[:_MAX_NAMED])
+    return _AND_MORE.format(commands=named, n=len(reads) - _MAX_NAMED) if len(reads) > _MAX_NAMED else verbatim(named)
+
+
+def _sudo_fix(login: Login, why: Text) -> Text | None:
+    return ALLOW.format(user=login.user, init=reader_command(login)) if why.code == SUDO_REFUSED.code else None
 
 
 def _unparsable_read(node: NodeName, login: Login, read: NodeRead, exit_: int, why: str) -> Finding:
@@ -304,7 +302,8 @@ NOT_CHECKED = Text(
     "{node}: cannot run {commands}. Dependent checks are reported as not checked; everything else works. {why}",
     code="check.optional-read-refused",
 )
-ALLOW = Text("If sudo refused, add to sudoers on {host} (visudo):\n     {lines}")
+ALLOW = Text("For a read-only login, run `{init}`. For changes, give {user} unrestricted sudo")
+_AND_MORE = Text("{commands} and {n} more")
 MISSING = Text("{node}: {program} not found. Needed for: {actions}", code="check.program-missing")
 INSTALL = Text("Install {program} on {host}, or add it to the PATH of {user}")
 NOT_READ = Text(
@@ -340,10 +339,5 @@ THROUGH_JUMP_HOST = Text(
 )
 HANDSHAKE_OK = Text("syslog.{name}: connected to {host} over TLS, certificate verified", code="check.syslog-reachable")
 HANDSHAKE_FAILED = Text("syslog.{name}: {why}", code="check.syslog-unreachable")
-NO_CHANGES = Text("{node}: reads work, but changes may fail. {why}", code="check.node-read-only")
-_SUDO_RESTRICTED = Text(
-    "sudo on {host} restricts {user}: “{error}”. This is correct for a read-only login. "
-    "Only changes and some checks need unrestricted sudo"
-)
 SLOW = Text("{node}: the login shell takes {milliseconds} ms to run an empty command", code="check.node-slow")
 SLOW_FIX = Text("Check the shell's startup files, such as ~/.bashrc")

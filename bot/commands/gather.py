@@ -9,6 +9,7 @@ from functools import reduce
 from hashlib import sha256
 from typing import Any, Protocol, get_args, get_origin
 
+from bot.cluster.health.coverage import is_reader_error
 from bot.commands.shared_reads import Answer, Read, SharedReader, can_share
 from bot.core import progress
 from bot.core.action import (
@@ -167,6 +168,7 @@ class FactCollector:
         cache: The source of `SlowFact`s. Without it they are read like any other fact, within the usual time limit.
         rechecked: The preconditions of the plan being rechecked before it runs.
         outage: Returns the value of an `OpenOutage` field.
+        reader_errors: The nodes whose reader was missing or outdated for a read so far.
     """
 
     nodes: NodeReader
@@ -183,6 +185,7 @@ class FactCollector:
     cache_policy: CachePolicy = INTERACTIVE
     rechecked: Mapping[str, Json] = field(default_factory=dict)
     outage: Callable[[], Mapping[str, Json]] = dict
+    reader_errors: dict[NodeName, Text] = field(default_factory=dict)
 
     def gather(self, facts: type[Any], followup_reads: FollowupSelector = lambda _facts: {}) -> Any:
         """Read `PerNode` fields from all nodes, other fields from one node, then the follow-ups from `followup_reads`.
@@ -234,7 +237,7 @@ class FactCollector:
         else:
             calls = [replace(call, timeout_s=kind.TIMEOUT_S) for _, call in named]
             outputs = self.cache.ask(calls, self.cache_policy.max_age_s, self.cache_policy.wait_s)
-            self.seen += map(_digest, calls, outputs)
+            self._note(calls, outputs)
         parts: dict[NodeName, dict[str, Any]] = {}
         for (name, call), output in zip(named, outputs, strict=True):
             part = _parse_results(kind, [(call.node, output)])
@@ -330,8 +333,14 @@ class FactCollector:
 
     def _run(self, calls: Sequence[RemoteCommand]) -> list[CommandResult | NodeUnreachableError]:
         outputs = self.nodes.ask(calls)
-        self.seen += [_digest(call, output) for call, output in zip(calls, outputs, strict=True)]
+        self._note(calls, outputs)
         return outputs
+
+    def _note(self, calls: Sequence[RemoteCommand], outputs: Sequence[CommandResult | NodeUnreachableError]) -> None:
+        for call, output in zip(calls, outputs, strict=True):
+            self.seen.append(_digest(call, output))
+            if isinstance(output, NodeUnreachableError) and is_reader_error(output.text):
+                self.reader_errors[call.node] = output.text
 
 
 def declared_fields(facts: type[Any]) -> Iterator[tuple[str, Any, bool]]:

@@ -14,6 +14,8 @@ from bot.approvals.requirements import (
     describe_approvers,
     require_reason_and_ticket,
 )
+from bot.cluster.health.coverage import reader_finding
+from bot.cluster.health.headlines import lead_with_cause
 from bot.cluster.host.clock import Clock
 from bot.cluster.operations.rollout.child import ChildFacts
 from bot.cluster.operations.rollout.command import RolloutChange
@@ -38,6 +40,7 @@ from bot.core.action import (
     NodeUnreachableError,
     PerNode,
     Report,
+    Severity,
     Step,
     blocker,
 )
@@ -274,6 +277,8 @@ class CommandProcessor:
             response = self._respond(base, command, observation)
         except UserError as refused:
             response = _refusal(base, refused)
+        if response.report and collector.reader_errors:
+            response = replace(response, report=_with_reader_errors(response.report, collector.reader_errors))
         return replace(response, outputs=tuple(collector.seen))
 
     def _local_response(self, base: Response, command: Command, result: Report | Text | LocalChange) -> Response:
@@ -539,6 +544,16 @@ def _with_secret(step: Step, cluster: Cluster) -> Step:
     if step.secret not in cluster.secrets:
         raise UserError(NO_SECRET.format(name=step.secret, cluster=cluster.name))
     return replace(step, secret=cluster.secrets[step.secret])
+
+
+def _with_reader_errors(report: Report, errors: Mapping[NodeName, Text]) -> Report:
+    """Keep a report from being OK, whether or not its action shows the reads that failed."""
+    finding = reader_finding(errors)
+    if all(each.code != finding.code for each in report.findings):
+        report = replace(report, findings=(*report.findings, finding))
+    if report.level in {Severity.GOOD, Severity.NOTE}:
+        return lead_with_cause(replace(report, level=Severity.UNKNOWN))
+    return report
 
 
 def _has_blocker(findings: Sequence[Finding]) -> bool:

@@ -24,7 +24,7 @@ Read: TypeAlias = tuple[Any, NodeName, tuple[str, ...]]
 Answer: TypeAlias = tuple[CommandResult | NodeUnreachableError, PerNode[Any]]
 """The output of a `Read`, and its parsed value or error."""
 
-_TIMED_OUT, _SUDO_REFUSED = "ssh.command-timeout", "ssh.sudo-refused"
+_TIMED_OUT, _SUDO_REFUSED = "ssh.command-timeout", "ssh.sudo-"
 _WITNESSES = frozenset({ConfigDigest, Members, Clock, NodeMetrics})
 
 
@@ -119,7 +119,7 @@ class SharedReader:
 
     def _etc_pve_failure(self, node: NodeName) -> Text | None:
         members = self._outputs[Members, node, Members.ARGV]
-        if isinstance(members, NodeUnreachableError) and members.text.code != _SUDO_REFUSED:
+        if isinstance(members, NodeUnreachableError) and not members.text.code.startswith(_SUDO_REFUSED):
             return members.text
         return next((why for argv, why in self._timeouts[node].items() if "/etc/pve" in " ".join(argv)), None)
 

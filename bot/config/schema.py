@@ -171,6 +171,7 @@ class SshTable(Table):
     agent_socket: FilePath | None = None
     jump: str = ""
     jump_hosts: dict[str, JumpHostTable] = {}
+    reader: bool = False
 
 
 class ClusterSshTable(Table):
@@ -182,6 +183,7 @@ class ClusterSshTable(Table):
     sudo: bool | None = None
     agent: bool | None = None
     jump: str | None = None
+    reader: bool | None = None
 
 
 class NodeTable(Table):
@@ -206,6 +208,7 @@ class QnetdTable(Table):
     sudo: bool | None = None
     agent: bool | None = None
     jump: str | None = None
+    reader: bool | None = None
 
 
 class ApiTable(Table):

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import os
+import re
 import shlex
 import shutil
 import subprocess
@@ -14,10 +15,11 @@ from pathlib import Path
 
 from bot.actions import load_actions
 from bot.commands.node_reads import NodeRead, list_node_reads
+from bot.connectors.ssh.reader import READER_PATH, Reader
 from bot.demo.cluster.simulated import SimulatedCluster
 from tests.connectors.ssh.sshd import SSHD, Sshd, running_sshd
 
-USER = "pvebot-test"
+USER, UID = "pvebot-test", 64321
 NEEDED = list_node_reads(load_actions())
 SYSTEM = ("/usr/sbin", "/usr/bin", "/sbin", "/bin")
 
@@ -43,6 +45,21 @@ class Node:
         own = f'Defaults secure_path="{_path(self.folder)}"\nroot ALL=(ALL) ALL\n'
         (self.folder / "sudoers").write_text(own + "".join(line + "\n" for line in lines))
 
+    def install(self, reader: Reader, *, finds_replays: bool = True) -> None:
+        """Install a reader. It ignores the caller's PATH, so the replaying programs are added to its own."""
+        program = reader.program
+        if finds_replays:
+            program = re.sub(r'PATH => "[^"]*"', f'PATH => "{_path(self.folder)}"', program)
+        path = self.folder / "sbin" / Path(READER_PATH).name
+        path.write_text(program)
+        path.chmod(0o755)
+
+    def run(self, script: str) -> subprocess.CompletedProcess[str]:
+        """Run a shell script as the login user."""
+        become = ("setpriv", f"--reuid={UID}", "--regid=65534", "--clear-groups")
+        argv = [*_inside(self.folder), *become, "sh", "-c", script]
+        return subprocess.run(argv, capture_output=True, text=True, stdin=subprocess.DEVNULL, cwd="/", check=False)
+
     @contextmanager
     def without(self, program: str) -> Iterator[None]:
         """Hide a program, as if its package were not installed."""
@@ -60,8 +77,9 @@ def running_node() -> Iterator[Node]:
         folder = Path(name)
         folder.chmod(0o755)  # sshd reads the user's key as the user
         _programs(folder)
-        (folder / "passwd").write_text(Path("/etc/passwd").read_text() + f"{USER}:*:64321:65534::{folder}:/bin/sh\n")
+        (folder / "passwd").write_text(Path("/etc/passwd").read_text() + f"{USER}:*:{UID}:65534::{folder}:/bin/sh\n")
         (folder / "sudoers").touch(mode=0o440)
+        (folder / "sbin").mkdir()
         with running_sshd(folder, inside=_inside(folder), path=_path(folder)) as sshd:
             yield Node(sshd, folder)
 
@@ -71,8 +89,9 @@ def _path(folder: Path) -> str:
 
 
 def _inside(folder: Path) -> list[str]:
-    """Return a command prefix that mounts a private /etc/passwd and /etc/sudoers."""
+    """Return a command prefix that mounts a private /etc/passwd, /etc/sudoers and directory for the reader."""
     bind = [f"mount --bind {folder}/{name} /etc/{name}" for name in ("passwd", "sudoers")]
+    bind.append(f"mount --bind {folder}/sbin {Path(READER_PATH).parent}")
     return ["unshare", "-m", "sh", "-c", " && ".join([*bind, 'exec "$@"']), "sh"]
 
 

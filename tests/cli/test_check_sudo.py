@@ -1,10 +1,16 @@
 """`check --ssh` reports missing permissions and their fixes, against a real sshd and sudo."""
 
+import json
 from collections.abc import Iterator
 from pathlib import Path
 
 import pytest
 
+from bot.actions import load_actions
+from bot.app.factories.base import node_reader
+from bot.cluster.health.time_sync import TimeSync
+from bot.commands.allowed_reads import list_allowed_reads
+from bot.connectors.ssh.reader import Reader, sudoers_rule
 from bot.connectors.ssh.sudoers import sudoers_line
 from tests.cli.node import NEEDED, USER, Node, running_node, skip_reason
 from tests.cli.shell import SLACK, Shell, ShellResult
@@ -29,12 +35,27 @@ def shell(tmp_path: Path) -> Shell:
     return shell
 
 
-def checked(shell: Shell, node: Node, user: str, *, sudo: bool = False) -> ShellResult:
+def init_command(node: Node) -> str:
+    return f"sudo pve-cluster-bot init root@127.0.0.1:{node.sshd.port} --read-only"
+
+
+def finding(ran: ShellResult, code: str) -> dict:
+    (found,) = (one for one in json.loads(ran.stdout)["findings"] if one["code"] == code)
+    return found
+
+
+def node_codes(ran: ShellResult) -> list[str]:
+    codes = [one["code"] for one in json.loads(ran.stdout)["findings"] if one["component"] == "pve-prod"]
+    return [code for code in codes if code != "check.node-slow"]
+
+
+def checked(shell: Shell, node: Node, user: str, *, sudo: bool = False, reader: bool = False) -> ShellResult:
     sshd = node.sshd
     shell.configure(
+        f"read_only = {json.dumps(reader)}",
         SLACK,
         f'[ssh]\nuser = "{user}"\nkey = "{node.folder}/user"\nknown_hosts = "{sshd.known_hosts}"',
-        f"sudo = {'true' if sudo else 'false'}",
+        f"sudo = {json.dumps(sudo)}\nreader = {json.dumps(reader)}",
         f'[clusters.pve-prod]\nnodes = [{{ name = "pve01", host = "127.0.0.1", port = {sshd.port} }}]',
     )
     return shell.run("check", "--ssh", "--json")
@@ -56,32 +77,50 @@ def test_non_root_user_without_sudo_gets_both_remedies(node: Node, shell: Shell)
     assert ran.code == 1
 
 
-def test_a_user_whose_sudo_permits_exactly_what_is_needed_is_enough(node: Node, shell: Shell) -> None:
+def test_per_command_rules_still_work_but_are_called_unsafe(node: Node, shell: Shell) -> None:
     node.allow(*LINES)
     ran = checked(shell, node, USER, sudo=True)
     assert ran.bad == []
     assert ran.code == 0
+    assert init_command(node) in finding(ran, "check.sudo-rules-unsafe")["fix"]
 
 
-def test_denied_command_is_reported_with_sudoers_line(node: Node, shell: Shell) -> None:
-    missing = sudoers_line(USER, MEMBERS)
-    node.allow(*(line for line in LINES if line != missing))
+def test_denied_command_is_reported_without_advising_an_unsafe_rule(node: Node, shell: Shell) -> None:
+    node.allow(*(line for line in LINES if line != sudoers_line(USER, MEMBERS)))
     ran = checked(shell, node, USER, sudo=True)
     (bad,) = ran.bad
     assert bad["text"].startswith(f"pve01: cannot run `cat /etc/pve/.members`. sudo on 127.0.0.1 refuses {USER}: ")
-    assert missing in bad["fix"]
+    assert init_command(node) in bad["fix"]
+    assert "NOPASSWD" not in ran.stdout
     assert ran.code == 1
-    node.allow(*LINES[:-1], missing, LINES[-1])
-    assert checked(shell, node, USER, sudo=True).code == 0
 
 
-def test_user_missing_from_sudoers_is_reported_once_with_all_lines(node: Node, shell: Shell) -> None:
+@pytest.mark.parametrize("reader", [False, True])
+def test_user_missing_from_sudoers_is_reported_once(node: Node, shell: Shell, *, reader: bool) -> None:
     node.allow()
-    ran = checked(shell, node, USER, sudo=True)
+    ran = checked(shell, node, USER, sudo=True, reader=reader)
     (bad,) = ran.bad
-    assert bad["text"].count("`") == 2 * len(NEEDED)
-    assert all(line in bad["fix"] for line in LINES)
+    assert f"and {len(NEEDED) - 5} more" in bad["text"]
+    assert init_command(node) in bad["text"] + (bad["fix"] or "")
+    assert "reads work" not in ran.stdout
     assert ran.code == 1
+
+
+def test_reader_runs_every_read(node: Node, shell: Shell) -> None:
+    node.allow(sudoers_rule(USER))
+    node.install(node_reader())
+    ran = checked(shell, node, USER, reader=True)
+    assert node_codes(ran) == ["check.node-ready", "check.reader-ready"]
+    assert ran.code == 0
+
+
+def test_outdated_reader_and_extra_rights_are_reported(node: Node, shell: Shell) -> None:
+    node.allow(sudoers_rule(USER), LINES[0], f"{USER} ALL=(root) NOPASSWD: /usr/bin/apt-get")
+    node.install(Reader(read for read in list_allowed_reads(load_actions()) if read.fact is not TimeSync))
+    ran = checked(shell, node, USER, reader=True)
+    assert node_codes(ran)[1:] == ["check.optional-read-refused", "check.sudo-rules-unsafe", "check.sudo-rules-extra"]
+    assert init_command(node) in finding(ran, "check.optional-read-refused")["text"]
+    assert finding(ran, "check.sudo-rules-extra")["text"].endswith(": (root) NOPASSWD: /usr/bin/apt-get")
 
 
 @pytest.mark.parametrize(("user", "sudo"), [("root", False), (USER, True)])

@@ -3,14 +3,20 @@
 import pytest
 import typer
 
+from bot.app.factories.base import node_reader
 from bot.cli.sudoers import sudoers
 
 
-def test_prints_rules_for_user(capsys):
-    sudoers("reader")
-    lines = capsys.readouterr().out.splitlines()
-    assert any("corosync-quorumtool" in line for line in lines)
-    assert all(line.startswith("reader ALL=(root) NOPASSWD: /usr/bin/") for line in lines)
+def test_prints_one_rule_and_names_what_it_needs(capsys):
+    sudoers("monitor")
+    printed = capsys.readouterr()
+    assert printed.out == "monitor ALL=(root) NOPASSWD: /usr/local/sbin/pve-cluster-bot-reader\n"
+    assert "sudoers --reader" in printed.err
+
+
+def test_prints_the_reader(capsys):
+    sudoers(reader=True)
+    assert capsys.readouterr().out == node_reader().program
 
 
 @pytest.mark.parametrize("user", ["", "ALL", "%sudo", "two words", "bot\n"])

@@ -7,6 +7,7 @@ import socket
 from collections.abc import Callable, Iterator, Mapping
 from contextlib import contextmanager, suppress
 from dataclasses import dataclass
+from functools import cache
 from pathlib import Path
 
 from sqlalchemy import Engine
@@ -34,6 +35,7 @@ from bot.config.schema import (
 from bot.connectors.host_zone import first_zone, host_zone
 from bot.connectors.ssh.cache import ReadCache
 from bot.connectors.ssh.nodes import Login, SshNodes, SshProbe
+from bot.connectors.ssh.reader import Reader
 from bot.core.action import Action, BackupExemptions, CommandResult, Json, NodeUnreachableError, RemoteCommand
 from bot.core.events import Event, EventType
 from bot.core.i18n import Language, UserError
@@ -163,6 +165,7 @@ def external_logins(config: Config, cluster: ClusterTable) -> dict[NodeName, Log
 def _login(config: Config, own: ClusterSshTable, node: NodeTable | QnetdTable | JumpHostTable) -> Login:
     general = config.ssh
     jump = general.jump if own.jump is None else own.jump
+    has_reader = general.reader if own.reader is None else own.reader
     return Login(
         host=node.host,
         port=node.port,
@@ -170,7 +173,7 @@ def _login(config: Config, own: ClusterSshTable, node: NodeTable | QnetdTable | 
         key=own.key or general.key,
         known_hosts=own.known_hosts or general.known_hosts,
         fingerprints=node.fingerprints,
-        sudo=general.sudo if own.sudo is None else own.sudo,
+        sudo=has_reader or (general.sudo if own.sudo is None else own.sudo),
         connect_timeout_s=general.connect_timeout_s,
         auth_timeout_s=general.login_timeout_s,
         keepalive_s=round(general.keepalive_s),
@@ -179,7 +182,16 @@ def _login(config: Config, own: ClusterSshTable, node: NodeTable | QnetdTable | 
         agent=general.agent if own.agent is None else own.agent,
         agent_socket=general.agent_socket,
         any_agent_key=own.key is None and "key" not in general.model_fields_set,
+        reader=node_reader() if has_reader else None,
     )
+
+
+@cache
+def node_reader() -> Reader:
+    """Return this version's reader, through which the read-only login reads as root."""
+    from bot.commands.allowed_reads import list_allowed_reads  # deferred for faster startup
+
+    return Reader(list_allowed_reads(load_actions()))
 
 
 def _jump_login(config: Config, host: JumpHostTable) -> Login:

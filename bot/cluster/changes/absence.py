@@ -28,7 +28,7 @@ PORTS = (22, 8006)
 PING = "ping -n -q -c 2 -i 0.3 -W 1"
 _HOST = re.compile(r"[A-Za-z0-9][A-Za-z0-9.-]*")  # no leading dash, which ping would parse as an option
 # Errors that only a running SSH server causes.
-SSH_ANSWERS = ("ssh.host-key-", "ssh.login-refused", "ssh.sudo-refused", "ssh.second-factor", "ssh.publickey-disabled")
+SSH_ANSWERS = ("ssh.host-key-", "ssh.login-refused", "ssh.sudo-", "ssh.second-factor", "ssh.publickey-disabled")
 
 # A refused connection proves that a host is there, like an accepted one.
 CONNECT = """timeout 2 bash -c ': <>"/dev/tcp/$0/$1"' "$0" "$1" 2>&1 && echo connected"""

@@ -22,11 +22,25 @@ printf %s "$1" >"$file"
 code=0; corosync -t -c "$file" || code=$?
 exit "$code"
 """
+# Only root can read the cluster's key or open corosync's log files. A later section overrides an earlier one.
+_SCRIPT_WITHOUT_ROOT = r"""set -eu
+umask 077
+folder=$(mktemp -d)
+trap 'rm -rf "$folder"' EXIT
+trap 'exit 143' TERM
+head -c 256 /dev/urandom >"$folder/key"
+printf '%s\ntotem {\n keyfile: %s\n}\n' "$1" "$folder/key" |
+  sed -E "s|^([[:space:]]*logfile[[:space:]]*:).*|\1 $folder/log|" >"$folder/conf"
+code=0; PATH=$PATH:/usr/sbin corosync -t -c "$folder/conf" || code=$?
+exit "$code"
+"""
 
 
 @dataclass(frozen=True)
 class Candidate:
     """The result of testing a proposed file. `why` is corosync's error, or "" if it accepts the file."""
+
+    WITHOUT_ROOT: ClassVar[tuple[str, ...]] = ("sh", "-c", _SCRIPT_WITHOUT_ROOT, "candidate")
 
     why: str = ""
 

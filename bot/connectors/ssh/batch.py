@@ -93,7 +93,7 @@ class BatchSession(Session):
             raise ConnectionLostError
 
     def _line(self) -> str:
-        return batch_line([read.call for read in self._reads], sudo=self.login.sudo)
+        return batch_line([read.call for read in self._reads], sudo=self.login.sudo, reader=self.login.reader)
 
     def _deliver(self, frame: Frame) -> None:
         if frame.index >= len(self._reads) or (read := self._reads[frame.index]).answer.done():

@@ -15,6 +15,7 @@ from functools import lru_cache
 from itertools import islice
 
 from bot.connectors.ssh.command_line import KILL_AFTER_S, NO_STDIN, SUDO, wrap_with_timeout
+from bot.connectors.ssh.reader import Reader
 from bot.core.action import MAX_OUTPUT_BYTES, RemoteCommand
 from bot.core.errors import BotError
 
@@ -169,10 +170,10 @@ class FrameParser:
         return Frame(index, status, started_ms, body[:stdout_bytes], body[stdout_bytes:])
 
 
-def batch_line(calls: Sequence[RemoteCommand], *, sudo: bool) -> str:
+def batch_line(calls: Sequence[RemoteCommand], *, sudo: bool, reader: Reader | None = None) -> str:
     """Return the line for the login shell. The supervisor runs as the login user; only the reads run under sudo."""
     max_bytes = max((call.max_bytes for call in calls), default=MAX_OUTPUT_BYTES)
-    return f"{_PREFIX} {max_bytes}" + "".join(_arguments(call, sudo=sudo) for call in calls) + NO_STDIN
+    return f"{_PREFIX} {max_bytes}" + "".join(_arguments(call, sudo=sudo, reader=reader) for call in calls) + NO_STDIN
 
 
 def parse_batch_line(line: str) -> list[tuple[str, ...]] | None:
@@ -188,12 +189,12 @@ def parse_batch_cap(line: str) -> int:
     return int(line.removeprefix(_PREFIX).split(maxsplit=1)[0])
 
 
-def split_batches(calls: Sequence[RemoteCommand], *, sudo: bool) -> Iterator[slice]:
+def split_batches(calls: Sequence[RemoteCommand], *, sudo: bool, reader: Reader | None = None) -> Iterator[slice]:
     """Split `calls` into runs that fit one exec each."""
     room = MAX_LINE_BYTES - len(_PREFIX) - _CAP_CHARACTERS - len(NO_STDIN)
     start = used = 0
     for index, call in enumerate(calls):
-        size = len(_arguments(call, sudo=sudo).encode())
+        size = len(_arguments(call, sudo=sudo, reader=reader).encode())
         if index > start and (used + size > room or index - start == MAX_READS):
             yield slice(start, index)
             start, used = index, 0
@@ -202,12 +203,13 @@ def split_batches(calls: Sequence[RemoteCommand], *, sudo: bool) -> Iterator[sli
         yield slice(start, len(calls))
 
 
-def _arguments(call: RemoteCommand, *, sudo: bool) -> str:
-    return _quote(call.argv, call.timeout_s, sudo=sudo)
+def _arguments(call: RemoteCommand, *, sudo: bool, reader: Reader | None) -> str:
+    return _quote(call.argv, call.timeout_s, sudo=sudo, reader=reader)
 
 
 @lru_cache(maxsize=256)  # every node gets the same commands
-def _quote(argv: tuple[str, ...], timeout_s: int, *, sudo: bool) -> str:
+def _quote(argv: tuple[str, ...], timeout_s: int, *, sudo: bool, reader: Reader | None) -> str:
     # sudoers lists the words of a single read, and only root's timeout(1) can end root's processes.
     words = (*SUDO, *wrap_with_timeout(argv, timeout_s)) if sudo else argv
+    words = (reader and reader.command(argv, timeout_s)) or words
     return f" {timeout_s} {len(words)} {shlex.join(words)}"

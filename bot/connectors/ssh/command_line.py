@@ -30,6 +30,10 @@ def build_command_line(argv: Sequence[str], timeout_s: int, *, sudo: bool, reads
     else:
         at = words.index("env")
         words = (*words[:at], *marks, *words[at:])  # forced commands match the start of the line
+    return exec_line(words, reads=reads)
+
+
+def exec_line(words: Sequence[str], *, reads: bool = False) -> str:
     # exec saves one process per command.
     return f"exec {shlex.join(words)}{'' if reads else NO_STDIN}"
 

@@ -5,6 +5,8 @@ from __future__ import annotations
 from dataclasses import dataclass
 from pathlib import Path
 
+from bot.connectors.ssh.reader import Reader
+
 
 @dataclass(frozen=True)
 class Login:
@@ -27,3 +29,4 @@ class Login:
     agent_socket: Path | None = None  # default: SSH_AUTH_SOCK
     any_agent_key: bool = False  # no key is configured: try those of the agent in turn
     is_jump_host: bool = False
+    reader: Reader | None = None  # for the read-only login, which also has `sudo` set

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import errno
 import socket
+from dataclasses import replace
 from shlex import quote
 
 from bot.connectors.ssh.login import Login
@@ -31,6 +32,15 @@ def init_command(login: Login) -> str | None:
     host = f"[{login.host}]" if ":" in login.host and login.port != 22 else login.host
     target = ("root@" if login.user == "root" else "") + host + ("" if login.port == 22 else f":{login.port}")
     return f"sudo pve-cluster-bot init {quote(target)}"
+
+
+def reader_command(login: Login) -> str:
+    """Return the command that installs or updates the read-only login on the host's cluster."""
+    return f"{init_command(replace(login, user='root', is_jump_host=False))} --read-only"
+
+
+def reader_error(text: Text, login: Login, **values: object) -> NodeUnreachableError:
+    return unreachable_error(text, login, init=reader_command(login), **values)
 
 
 def connect_error(error: OSError, login: Login) -> NodeUnreachableError:
@@ -83,9 +93,16 @@ KEY_UNUSABLE = Text(
 KNOWN_HOSTS_UNREADABLE = Text(
     "The file {known_hosts} cannot be read ({error}): check its path and permissions", code="ssh.known-hosts-unreadable"
 )
-SUDO_REFUSED = Text(
-    "sudo on {host} refuses {user}: “{error}”. Allow it without a password in sudoers(5)", code="ssh.sudo-refused"
+SUDO_REFUSED = Text("sudo on {host} refuses {user}: “{error}”", code="ssh.sudo-refused")
+READER_UNAVAILABLE = Text(
+    "{user} cannot run the reader on {host}: “{error}”. To install it, run on the bot's host: `{init}`",
+    code="ssh.sudo-reader-unavailable",
 )
+READER_OUTDATED = Text(
+    "The reader on {host} is from another version of the bot. To update it, run on the bot's host: `{init}`",
+    code="ssh.sudo-reader-outdated",
+)
+READ_ONLY_LOGIN = Text("The read-only login on {host} cannot run `{command}`", code="ssh.sudo-read-only")
 LOST = Text(
     "The connection to {host} was lost during a command: try again, and check the node if this recurs",
     code="ssh.connection-lost",

@@ -46,7 +46,10 @@ class NodeClient:
 
     def start_reads(self, reads: Sequence[PendingRead]) -> None:
         """Send `reads` in as few execs as possible. Each gets its answer as it ends."""
-        for part in split_batches([read.call for read in reads], sudo=self.login.sudo):
+        if reader := self.login.reader:  # a single session reports a read that the reader lacks
+            self._read_singly([read for read in reads if not reader.command(read.call.argv, read.call.timeout_s)])
+            reads = [read for read in reads if reader.command(read.call.argv, read.call.timeout_s)]
+        for part in split_batches([read.call for read in reads], sudo=self.login.sudo, reader=reader):
             batch = reads[part]
             if len(batch) == 1:
                 self._read_singly(batch)

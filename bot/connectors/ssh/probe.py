@@ -7,11 +7,14 @@ from dataclasses import dataclass, replace
 from statistics import median
 
 from bot.connectors.ssh import messages
+from bot.connectors.ssh.command_line import SUDO
 from bot.connectors.ssh.connection import Connect, Handshake, close_transport, perform_handshake
 from bot.connectors.ssh.login import Login
 from bot.connectors.ssh.messages import unreachable_error
 from bot.connectors.ssh.prerequisites import PREREQUISITES_COMMAND, check_prerequisites
+from bot.connectors.ssh.reader import READER_PATH
 from bot.connectors.ssh.session import ConnectionLostError, Session, SessionTimeoutError
+from bot.connectors.ssh.sudoers import parse_sudo_rules
 from bot.core.action import NodeUnreachableError, RemoteCommand
 from bot.core.i18n import Text
 from bot.core.names import NodeName
@@ -30,6 +33,8 @@ class SshProbe:
         shell_us: The median time of a no-op command. Anything above a few milliseconds is shell start-up.
         problem: Why the probe stopped, or None.
         obstacles: The unmet prerequisites for running changes.
+        sudo_rules: The rules that `sudo -l` lists for a login other than root, such as `(root) NOPASSWD: ALL`.
+        reader_version: The version of the reader, if the login uses it and could run it.
     """
 
     node: NodeName
@@ -38,6 +43,8 @@ class SshProbe:
     shell_us: int | None = None
     problem: Text | None = None
     obstacles: tuple[Text, ...] = ()
+    sudo_rules: tuple[str, ...] = ()
+    reader_version: str | None = None
 
 
 def probe_node(node: NodeName, login: Login, connect: Connect, now_us: Callable[[], int]) -> SshProbe:
@@ -78,6 +85,12 @@ def _probe_privileges(result: SshProbe, handshake: Handshake, now_us: Callable[[
     result = replace(result, uid=int(stdout))
     if result.uid != 0 and not login.sudo:
         return replace(result, problem=unreachable_error(NOT_ROOT, login).text)
+    if result.uid != 0:
+        listed, _ = _run_without_sudo(RemoteCommand(result.node, (*SUDO, "-l"), TIMEOUT_S), handshake, now_us)
+        result = replace(result, sudo_rules=parse_sudo_rules(listed))
+    if login.reader:
+        call = RemoteCommand(result.node, (*SUDO, READER_PATH, "version"), TIMEOUT_S)
+        return replace(result, reader_version=_run_without_sudo(call, handshake, now_us)[0].strip() or None)
     return replace(result, obstacles=_probe_prerequisites(result.node, handshake, now_us))
 
 
@@ -93,7 +106,7 @@ def _probe_prerequisites(node: NodeName, handshake: Handshake, now_us: Callable[
 
 def _run_without_sudo(call: RemoteCommand, handshake: Handshake, now_us: Callable[[], int]) -> tuple[str, int]:
     # A restricted sudoers file lists the actions' commands, but not these.
-    output = Session(replace(handshake.login, sudo=False), call, now_us).run(handshake.transport)
+    output = Session(replace(handshake.login, sudo=False, reader=None), call, now_us).run(handshake.transport)
     return output.stdout, output.took_us
 
 

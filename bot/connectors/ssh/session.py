@@ -12,9 +12,10 @@ from weakref import WeakSet
 import paramiko
 
 from bot.connectors.ssh import messages
-from bot.connectors.ssh.command_line import KILL_AFTER_S, build_command_line, output_marks
+from bot.connectors.ssh.command_line import KILL_AFTER_S, MARK_PREFIX, build_command_line, exec_line, output_marks
 from bot.connectors.ssh.login import Login
 from bot.connectors.ssh.messages import unreachable_error
+from bot.connectors.ssh.reader import is_reader_refusal
 from bot.connectors.ssh.sudoers import is_sudo_refusal, strip_sudo_warnings
 from bot.connectors.ssh.transport import open_channels
 from bot.core.action import MAX_OUTPUT_BYTES, CommandResult, NodeUnreachableError, RemoteCommand
@@ -95,6 +96,8 @@ class Session:
             SessionTimeoutError: The node stopped responding.
             NodeUnreachableError: The command gave no result, but the connection is still usable.
         """
+        if self.login.reader and not self._reader_words():
+            raise unreachable_error(messages.READ_ONLY_LOGIN, self.login, command=self._command)
         if transport not in _REFUSING_MARKS and (output := self._run_marked(transport, is_new=is_new)):
             return output
         self._is_marked = False
@@ -158,7 +161,12 @@ class Session:
             # sshd counts a session that just ended against MaxSessions for a moment; nothing was run yet.
             time.sleep(SESSION_RETRY_S)
 
+    def _reader_words(self) -> tuple[str, ...] | None:
+        return self.login.reader.command(self.call.argv, self.call.timeout_s) if self.login.reader else None
+
     def _line(self) -> str:
+        if words := self._reader_words():
+            return exec_line((*(MARK_PREFIX if self._is_marked else ()), *words))
         return build_command_line(
             self.call.argv, self.call.timeout_s, sudo=self.login.sudo, reads=bool(self.stdin), marked=self._is_marked
         )
@@ -233,7 +241,12 @@ class Session:
         raw_stderr = strip_sudo_warnings(self.stderr.text) if self.login.sudo else self.stderr.text
         stderr = redact(raw_stderr)  # stderr is shown to users; stdout is parsed and must stay unchanged
         if self.login.sudo and is_sudo_refusal(exit_, self.stdout.text, stderr):
-            raise unreachable_error(messages.SUDO_REFUSED, self.login, error=truncate(stderr.strip(), 200))
+            error = truncate(stderr.strip(), 200)
+            if self.login.reader:
+                raise messages.reader_error(messages.READER_UNAVAILABLE, self.login, error=error)
+            raise unreachable_error(messages.SUDO_REFUSED, self.login, error=error)
+        if self.login.reader and is_reader_refusal(exit_, stderr):
+            raise messages.reader_error(messages.READER_OUTDATED, self.login)
         truncated = self.stdout.truncated or self.stderr.truncated
         took_us = round(took_s * 1e6)
         return CommandResult(self.call.node, exit_, self.stdout.text, stderr, truncated, sent_at_us, took_us)

@@ -1,4 +1,4 @@
-"""sudoers(5) rules for single commands, and recognition of sudo's own messages."""
+"""sudo's messages and rule listings, and the per-command rules that releases up to 0.4.0 printed."""
 
 from __future__ import annotations
 
@@ -13,10 +13,20 @@ _RESOLVE_WARNING = "sudo: unable to resolve host "
 
 
 def sudoers_line(user: str, argv: Sequence[str], timeout_s: int = READ_TIMEOUT_S) -> str:
-    """Return the rule that permits exactly this command, with these arguments and this timeout."""
+    """Return the rule that releases up to 0.4.0 printed for a read. It is unsafe: use `reader.sudoers_rule`."""
     program, *rest = wrap_with_timeout(argv, timeout_s)
     words = " ".join(_SPECIAL.sub(r"\\\1", word) for word in rest)
     return f"{user} ALL=(root) NOPASSWD: /usr/bin/{program} {words}"
+
+
+def parse_sudo_rules(listing: str) -> tuple[str, ...]:
+    """Return the rules in the output of `sudo -l`. Each starts with its target user in parentheses."""
+    return tuple(" ".join(rule.split()) for rule in re.findall(r"(?m)^ {4}\(.*(?:\n {5,}.*)*", listing))
+
+
+def is_per_command_rule(rule: str) -> bool:
+    """Return whether a listed rule is a `sudoers_line`, whose words the caller can regroup into another command."""
+    return re.search(r"/usr/bin/timeout -k \d+ \d+ env LC_ALL", rule) is not None
 
 
 def strip_sudo_warnings(stderr: str) -> str:

@@ -1,0 +1,85 @@
+#!/usr/bin/perl -T
+# The only program that the read-only login of pve-cluster-bot may run as root. Generated; do not edit.
+#
+# Usage: pve-cluster-bot-reader NAME TIMEOUT_S [ARGUMENT...]
+#        pve-cluster-bot-reader version
+#
+# The caller chooses a read from the table below, and nothing else: no program, option, directory, variable or input.
+# Taint mode (-T) makes Perl ignore PERL5LIB and PERL5OPT, and refuse to run anything with an unchecked argument.
+use strict;
+
+my $VERSION = @VERSION@;
+
+# `command` is followed by one argument for each pattern of `once`, then by one or more rounds of `repeated`.
+my %READS = (
+@READS@
+);
+
+my $MAX_BYTES = 32 << 20;
+
+sub refuse { print STDERR "pve-cluster-bot-reader: $_[0]\n"; exit @EXIT_REFUSED@ }
+
+sub checked {
+    my ($argument, $pattern) = @_;
+    return $1 if defined $argument and $argument =~ /\A($pattern)\z/a;
+    refuse("invalid arguments");
+}
+
+sub command {
+    my ($read, @given) = @_;
+    my ($once, $repeated) = map { $read->{$_} // [] } "once", "repeated";
+    my @words = (@{$read->{command}}, map { checked(shift @given, $_) } @$once);
+    while (@$repeated) {
+        push @words, map { checked(shift @given, $_) } @$repeated;
+        last unless @given;
+    }
+    refuse("invalid arguments") if @given;
+    return @words;
+}
+
+# Returns the wait status, stdout and stderr.
+sub run {
+    my (@pipes, @texts);
+    pipe $pipes[0], my $stdout and pipe $pipes[1], my $stderr or refuse("pipe: $!");
+    my $pid = fork // refuse("fork: $!");
+    unless ($pid) {
+        open STDOUT, ">&", $stdout and open STDERR, ">&", $stderr and exec {$_[0]} @_;
+        refuse("exec: $!");
+    }
+    close $_ for $stdout, $stderr;
+    binmode $_ for @pipes;
+    while (my @open = grep $pipes[$_], 0, 1) {
+        my $ready = "";
+        vec($ready, fileno $pipes[$_], 1) = 1 for @open;
+        next if select($ready, undef, undef, undef) < 0;
+        for my $n (grep { vec $ready, fileno $pipes[$_], 1 } @open) {
+            sysread $pipes[$n], my $chunk, 65536 or undef $pipes[$n];
+            $texts[$n] .= $chunk if length($texts[$n]) < $MAX_BYTES;
+        }
+    }
+    waitpid $pid, 0;
+    return $?, @texts;
+}
+
+%ENV = (PATH => "/usr/sbin:/usr/bin:/sbin:/bin", HOME => "/root", LC_ALL => "C");
+$SIG{$_} = "DEFAULT" for qw(ALRM CHLD HUP INT PIPE QUIT TERM);
+umask 022;
+chdir "/" and open STDIN, "<", "/dev/null" or refuse("cannot start: $!");
+binmode $_ for *STDOUT, *STDERR;
+
+my ($name, $timeout_s, @arguments) = @ARGV;
+if ("@ARGV" eq "version") { print "$VERSION\n"; exit }
+my $read = $READS{$name} or refuse("unknown read");
+$timeout_s = checked($timeout_s, "[1-9][0-9]{0,2}");
+my @command = command($read, @arguments);
+
+# timeout(1) cannot end a process that is stuck in the kernel.
+$SIG{ALRM} = sub { exit 124 };
+alarm $timeout_s + @KILL_AFTER_S@;
+my ($status, $stdout, $stderr) = run("/usr/bin/timeout", "-k", @KILL_AFTER_S@, $timeout_s, "/usr/bin/env", @command);
+alarm 0;
+print STDOUT $stdout;
+print STDERR $stderr;
+close STDOUT or exit 1;
+kill $status & 127, $$ if $status & 127;
+exit($status & 127 ? 128 + ($status & 127) : $status >> 8);

@@ -1,0 +1,85 @@
+"""The reader: the one program that the read-only login may run as root (docs/adr/0022-read-only-reader.md)."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterable, Sequence
+from functools import cached_property
+from hashlib import sha256
+from importlib.resources import files
+from typing import TYPE_CHECKING
+
+from bot.connectors.ssh.command_line import KILL_AFTER_S, SUDO, wrap_with_timeout
+
+if TYPE_CHECKING:
+    from bot.commands.allowed_reads import AllowedRead
+
+READER_PATH = "/usr/local/sbin/pve-cluster-bot-reader"
+_EXIT_REFUSED = 125
+_UNKNOWN_READ = "pve-cluster-bot-reader: unknown read"
+
+
+def sudoers_rule(user: str) -> str:
+    """Return the one rule of the read-only login. The reader checks its own arguments."""
+    return f"{user} ALL=(root) NOPASSWD: {READER_PATH}"
+
+
+def is_reader_refusal(exit_: int, stderr: str) -> bool:
+    """Return whether the reader lacks the read, because another version of the bot generated it."""
+    return exit_ == _EXIT_REFUSED and stderr.startswith(_UNKNOWN_READ)
+
+
+class Reader:
+    """The program that is generated from a table of reads, and the commands that call it."""
+
+    def __init__(self, reads: Iterable[AllowedRead]) -> None:
+        self._reads = tuple(reads)
+        self._fixed = {read.command: read for read in self._reads if not (read.once or read.repeated)}
+        self._variable = [read for read in self._reads if read.once or read.repeated]
+
+    @cached_property
+    def version(self) -> str:
+        return _digest(self._source)
+
+    @cached_property
+    def program(self) -> str:
+        return self._source.replace("@VERSION@", _quote(self.version), 1)
+
+    def command(self, argv: tuple[str, ...], timeout_s: int) -> tuple[str, ...] | None:
+        """Return the words that run `argv` under the read-only login, or None if that login cannot run it."""
+        read = self._fixed.get(argv) or next((read for read in self._variable if read.matches(argv)), None)
+        if read is None:
+            return None
+        arguments = argv[len(read.command) :]
+        if read.without_root:
+            return wrap_with_timeout((*read.without_root, *arguments), timeout_s)
+        return (*SUDO, READER_PATH, _name(read), str(timeout_s), *arguments)
+
+    @cached_property
+    def _source(self) -> str:
+        rows = sorted(f"    {_quote(_name(read))} => {_entry(read)}," for read in self._reads if not read.without_root)
+        values = {"READS": "\n".join(rows), "EXIT_REFUSED": _EXIT_REFUSED, "KILL_AFTER_S": KILL_AFTER_S}
+        template = files(__package__).joinpath("reader.pl").read_text("utf-8")
+        return re.sub(f"@({'|'.join(values)})@", lambda found: str(values[found[1]]), template)
+
+
+def _name(read: AllowedRead) -> str:
+    """Name a read after its whole definition, so that another version's reader refuses it instead of differing."""
+    return f"{read.fact.__name__}.{_digest(_entry(read))}"
+
+
+def _entry(read: AllowedRead) -> str:
+    lists = {"command": read.command, "once": read.once, "repeated": read.repeated}
+    return "{" + ", ".join(f"{key} => {_list(words)}" for key, words in lists.items() if words) + "}"
+
+
+def _list(words: Sequence[str]) -> str:
+    return f"[{', '.join(map(_quote, words))}]"
+
+
+def _quote(text: str) -> str:
+    return "'" + text.replace("\\", "\\\\").replace("'", "\\'") + "'"
+
+
+def _digest(text: str) -> str:
+    return sha256(text.encode()).hexdigest()[:12]

@@ -1,0 +1,73 @@
+"""The read-only login has every read, and a report that lacks one is never OK.
+
+tests/support/reader_coverage.py checks the arguments of the follow-up reads in all other tests.
+"""
+
+from pathlib import Path
+from typing import get_args
+
+import pytest
+
+from bot.actions import load_actions
+from bot.app.factories.base import node_reader
+from bot.cluster.health.time_sync import TimeSync
+from bot.commands.allowed_reads import list_allowed_reads
+from bot.commands.gather import declared_fields
+from bot.connectors.ssh import messages
+from bot.connectors.ssh.login import Login
+from bot.core.action import Severity
+from bot.demo.cluster.simulated import SimulatedCluster, pve_prod
+from tests.field.states import healthy
+from tests.support.in_process import run
+from tests.support.simulated_nodes import SimulatedNodes
+
+ACTIONS = load_actions()
+
+
+class HealthyNodes:
+    """A healthy cluster whose readers lack one read."""
+
+    def __init__(self, lacks=()):
+        self.state, self.lacks, self.asked = healthy(), lacks, {}
+        self.names = self.state.names
+
+    def ask(self, calls):
+        self.asked |= dict.fromkeys(call.argv for call in calls)
+        return [
+            messages.reader_error(messages.READER_OUTDATED, Login(call.node, 22, "pvebot", Path()))
+            if call.argv == self.lacks
+            else answer
+            for call, answer in zip(calls, self.state.ask(calls), strict=True)
+        ]
+
+
+def test_every_follow_up_fact_has_a_read():
+    forms = [form for action in ACTIONS.values() for each in action.subcommands for form in each.forms]
+    facts = {get_args(kind)[0] for form in forms for _, kind, is_followup in declared_fields(form.facts) if is_followup}
+    variable = {fact for fact in facts if not hasattr(fact, "ARGV") and not hasattr(fact, "PATH")}
+    assert variable - {read.fact for read in list_allowed_reads(ACTIONS)} == set()
+
+
+@pytest.mark.parametrize("line", ["backups", "impact pve02", "evacuate pve03 --dry-run", "reboot --all --dry-run"])
+def test_reader_runs_all_reads_of(line):
+    nodes = SimulatedNodes(SimulatedCluster(pve_prod(ceph=True)))
+    run(nodes, line)
+    assert nodes.asked
+    assert [call.argv for call in nodes.asked if not node_reader().command(call.argv, call.timeout_s)] == []
+
+
+@pytest.mark.parametrize("line", ["status", "guests", "storage", "tasks", "ha", "certs", "links", "nodes"])
+def test_report_is_not_ok_if_the_reader_lacks_any_of_its_reads(line):
+    complete = HealthyNodes()
+    assert run(complete, line).report.level in {Severity.GOOD, Severity.NOTE}
+    for argv in complete.asked:
+        result = run(HealthyNodes(lacks=argv), line)
+        assert result.report.level not in {Severity.GOOD, Severity.NOTE}, argv
+        assert "init root@pve0" in result.finding("node.reader-outdated").fix.render("en")
+
+
+def test_status_names_the_check_and_the_remedy():
+    result = run(HealthyNodes(lacks=TimeSync.ARGV), "status")
+    assert result.report.level is Severity.UNKNOWN
+    assert result.report.headline.render("en").endswith("missing or outdated: time synchronization")
+    assert "`sudo pve-cluster-bot init root@pve01 --read-only`" in result.text
