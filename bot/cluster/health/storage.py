@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterator
 from dataclasses import dataclass, field
 
 from bot.cluster.health.declaration import (
@@ -61,14 +61,6 @@ def _first_on_pool(facts: Facts, node: NodeName, pool: str) -> str:
     return next((id_ for id_, storage in facts.enabled_storages(node).items() if pool_name(storage) == pool), "")
 
 
-def _holds_guests(storages: Mapping[str, Storage]) -> bool:
-    """Return whether guests can have disks there. Without `content`, most types default to disk images."""
-    contents = (
-        one.options.get("content", "" if one.type in {"pbs", "cephfs"} else "images") for one in storages.values()
-    )
-    return any("images" in content or "rootdir" in content for content in contents)
-
-
 def _check_zfs(facts: Facts) -> Iterator[Finding]:
     for node, pools in facts.zfs_pools.by_node.items():
         for pool, state in pools.states.items():
@@ -112,7 +104,8 @@ def _check_inactive(facts: Facts) -> Iterator[Finding]:
             storages, nodes = groups.setdefault(key, ({}, {}))
             storages[id_], nodes[node] = storage, None
     for (pool, is_starting, is_pool_inactive), (storages, nodes) in groups.items():
-        (id_, first), has_guests = next(iter(storages.items())), _holds_guests(storages)
+        id_, first = next(iter(storages.items()))
+        has_guests = any(storage.can_hold_guests for storage in storages.values())
         values = {"storage": ", ".join(storages), "node": ", ".join(nodes)}
         subject = Subject(tuple(nodes), storage=id_)
         if is_starting:  # the network, Ceph or a guest that serves the storage may still be starting
@@ -178,7 +171,7 @@ def _space_finding(pool: _Pool) -> Finding:
     fix = FREE_THIN if first.type == "lvmthin" else FREE
     if usage.percent < FULL_PERCENT:
         return Finding(Severity.WARNING, NEARLY_FULL.format(**values), fix, subject=subject)
-    level = Severity.BAD if _holds_guests(pool.storages) else Severity.WARNING
+    level = Severity.BAD if any(one.can_hold_guests for one in pool.storages.values()) else Severity.WARNING
     return Finding(level, FULL.format(**values), fix, subject=subject)
 
 

@@ -16,7 +16,7 @@ from bot.core.action import Finding, Severity, Subject
 from bot.core.i18n import Text
 from bot.core.names import NodeName
 
-_SERVER_OPTIONS = ("server", "server2", "portal", "monhost")
+_SERVER_OPTIONS = ("server", "server2", "portal", "portals", "monhost")
 _CEPH_TYPES = frozenset({"rbd", "cephfs"})
 _HOST = re.compile(r"\[(.+)\](?::\d+)?|([^:]+):\d+|(.+)")
 

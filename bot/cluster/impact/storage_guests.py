@@ -22,7 +22,7 @@ def find_serving_guests(facts: ImpactFacts, node: NodeName) -> dict[str, Guest]:
     rooms = () if node in facts.online else facts.model.resources.rooms.items()
     active = {id_ for (user, id_), room in rooms if room.is_there and user in facts.online}
     storages = {id_: one for id_, one in facts.model.storages.by_id.items() if not (one.is_disabled or id_ in active)}
-    remote = {id_: one for id_, one in storages.items() if one.options.get("server") or one.options.get("portal")}
+    remote = {id_: one for id_, one in storages.items() if _server(one)}
     own = facts.guests_on(node) if remote else ()
     found = {
         id_: guest
@@ -35,14 +35,17 @@ def find_serving_guests(facts: ImpactFacts, node: NodeName) -> dict[str, Guest]:
     return found | {id_: found[base] for id_, base in bases.items() if base in found}  # LVM on an iSCSI volume
 
 
-def _host(value: str) -> str:
-    match = _HOST.fullmatch(value)
+def _server(storage: Storage) -> str:
+    """Return the host that serves the storage, or "". The portals of an NVMe subsystem all belong to one."""
+    options = storage.options
+    portals = re.split(r"[\s,;]", options.get("portals", ""))
+    match = _HOST.fullmatch(options.get("server") or options.get("portal") or portals[0])
     return match[match.lastindex or 0].lower() if match else ""
 
 
 def serves(name: str, addresses: Collection[str], storage: Storage) -> bool:
     """Return whether a guest has the address or the name of the storage's server."""
-    host, name = _host(storage.options.get("server") or storage.options.get("portal", "")), name.lower()
+    host, name = _server(storage), name.lower()
     if _ADDRESS.fullmatch(host):
         return host in addresses
     return bool(name) and (name == host or name == host.partition(".")[0] or name.partition(".")[0] == host)

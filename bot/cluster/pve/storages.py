@@ -12,7 +12,13 @@ from bot.core.action import CommandResult
 from bot.core.names import NodeName
 
 # Shared without the option (pve-storage, Storage/Plugin.pm: @SHARED_STORAGE; glusterfs in older versions).
-_SHARED_TYPES = frozenset({"cephfs", "cifs", "drbd", "glusterfs", "iscsi", "iscsidirect", "nfs", "pbs", "rbd", "zfs"})
+# NVMe over Fabrics, new with pve-manager 9.2.38, has no such option (NVMeOFPlugin.pm).
+_SHARED_TYPES = frozenset(
+    {"cephfs", "cifs", "drbd", "glusterfs", "iscsi", "iscsidirect", "nfs", "nvmeof", "pbs", "rbd", "zfs"}
+)
+# Every other content type may be a guest's: images and rootdir, and since pve-storage 9.1.17 vm-vol, vm-state and ct-vol.
+_FILE_CONTENT = frozenset({"backup", "import", "iso", "none", "snippets", "vztmpl"})
+_DEFAULT_CONTENT = {"cephfs": "backup", "esxi": "import", "pbs": "backup"}  # each plugin's plugindata
 
 
 @dataclass(frozen=True)
@@ -34,6 +40,12 @@ class Storage:
     is_shared: bool = False
     is_disabled: bool = False
     options: Mapping[str, str] = field(default_factory=dict, compare=False)
+
+    @property
+    def can_hold_guests(self) -> bool:
+        """Whether guests can have volumes there. A content type that the bot does not know counts as such."""
+        content = self.options.get("content") or _DEFAULT_CONTENT.get(self.type, "images")
+        return not _FILE_CONTENT.issuperset(re.findall(r"[^\s,;]+", content))
 
 
 @dataclass(frozen=True)

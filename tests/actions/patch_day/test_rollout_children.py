@@ -418,7 +418,7 @@ def test_a_link_that_stays_down_fails_the_soak(soaking):
     assert code.startswith("link")
 
 
-@pytest.mark.parametrize(("content", "verdict"), [("backup", Wait), ("images", Halt)])
+@pytest.mark.parametrize(("content", "verdict"), [("backup", Wait), ("images", Halt), ("vm-vol", Halt)])
 def test_an_inactive_storage_halts_only_if_it_holds_guests(soaking, content, verdict):
     files = dict(soaking.day.cluster.situation.pve_of("pve01").files)
     files["storage.cfg"] += f"\nnfs: slow\n\tserver 10.0.0.9\n\texport /slow\n\tcontent {content}\n"
