@@ -92,7 +92,7 @@ HELP = Text(
     "`renew-ca` archives and replaces the CA, which updatecerts keeps even if it is invalid. All nodes must "
     "be online, and every fingerprint changes.\n"
     "`acme`: register an account, add a DNS plugin (credentials are referenced in config.toml), set the "
-    "domains, then order. Proxmox VE renews 30 days before expiry. To list certificates on a node, run "
+    "domains, then order. Renewal is automatic. To list certificates on a node, run "
     "`pvenode cert info`; "
     "there is no `pvenode acme cert list`."
 )

@@ -11,10 +11,12 @@ from bot.cluster.pve.members import Members
 from bot.core.action import NOT_QUERIED, Finding, PerNode, Severity, Subject
 from bot.core.i18n import Text
 from bot.core.names import NodeName
+from bot.core.units import SECOND_US
 
-# Proxmox VE renews node certificates 14 days before expiry and ACME ones 30 days before, but its daily timer
-# (pveupdate) can run up to 29 h later.
+# Proxmox VE renews node certificates 14 days before expiry, but its daily timer (pveupdate) can run up to 29 h later.
 SOON_DAYS, URGENT_DAYS = 30, 12
+_HOUR_US = 3600 * SECOND_US
+_DAY_US, _TIMER_GAP_US = 24 * _HOUR_US, 29 * _HOUR_US
 CA_SIGNS_DAYS = 14  # a CA with less time left signs nothing (gen_pve_ssl_cert, Setup.pm)
 
 
@@ -107,17 +109,35 @@ def check_expiry(
 
     The CA is reported for the whole cluster, with its own fix. `is_ordered` means that the node has ACME domains.
     """
-    days_left = found.days_left(certificate)
-    if days_left < SOON_DAYS:
+    days_left, left_us = found.days_left(certificate), certificate.not_after_us - found.asked_at_us
+    soon_us, urgent_us = _thresholds_us(certificate)
+    if left_us < soon_us:
         expired, ending = (CA_EXPIRED, CA_EXPIRING) if certificate.file == CA else (EXPIRED, EXPIRING)
-        level = Severity.BAD if days_left < URGENT_DAYS else Severity.WARNING
+        level = Severity.BAD if left_us < urgent_us else Severity.WARNING
         text = (expired if days_left < 0 else ending).format(
-            node=node, file=certificate.file, days=format_days(abs(days_left))
+            node=node, file=certificate.file, days=format_days(abs(days_left)) if days_left else _UNDER_A_DAY
         )
         ask = f"certs renew --node {node}" if certificate.file == NODE else ""
         fix = ACME_FIX if certificate.file == CUSTOM and is_ordered else FIXES[certificate.file]
         subject = Subject() if certificate.file == CA else Subject((node,))
         yield Finding(level, text, fix.format(node=node), command=ask, subject=subject)
+
+
+def _thresholds_us(certificate: Certificate) -> tuple[int, int]:
+    """Return the remaining validity below which a certificate is a warning, and a problem.
+
+    A custom certificate is reported once a daily renewal must have failed. Since pve-manager 9.2.25, an ACME renewal is
+    due by the lifetime, at least three days before expiry; earlier versions renew 30 days before. The shares are those
+    of the same rule in Proxmox Backup Server (certificates.rs: cert_renew_lead_time).
+    """
+    soon_us, urgent_us = SOON_DAYS * _DAY_US, URGENT_DAYS * _DAY_US
+    if certificate.file != CUSTOM:
+        return soon_us, urgent_us
+    lifetime_us = max(0, certificate.not_after_us - certificate.not_before_us)
+    share_us = lifetime_us // (2 if lifetime_us < 10 * _DAY_US else 3)
+    due_us = min(lifetime_us, max(share_us, 3 * _DAY_US))
+    soon_us = min(soon_us, max(due_us - _TIMER_GAP_US, lifetime_us // 6))  # the latter: too short for a daily timer
+    return soon_us, min(urgent_us, max(due_us * URGENT_DAYS // SOON_DAYS, 2 * _DAY_US))
 
 
 def _check_cas(by_node: Mapping[NodeName, Certificates], *, is_one_cluster: bool) -> Iterator[Finding]:
@@ -160,11 +180,12 @@ CUSTOM_FIX = Text(
     "domain DOMAIN… --node {node}"
 )
 ACME_FIX = Text(
-    "/pve-cluster certs acme order --node {node} --force. If active, pve-daily-update.timer renews it 30 days "
-    "before expiry"
+    "/pve-cluster certs acme order --node {node} --force. To see why it was not renewed, on {node}: "
+    "journalctl -u pve-daily-update"
 )
 CA_FIX = Text(
-    "The CA is not renewed automatically or by updatecerts. Run /pve-cluster certs renew-ca. Every fingerprint changes"
+    "Run /pve-cluster certs renew-ca. Every fingerprint changes. Only pve-manager 9.2.25 and later renew the CA "
+    "automatically"
 )
 FIXES = {CA: CA_FIX, CUSTOM: CUSTOM_FIX, NODE: NODE_CERT_FIX}
 NONE_SERVED = Text("{node} has no certificate for its web server", code="cert.missing")
@@ -187,4 +208,5 @@ STANDALONE_CA_FIX = Text(
     "On {node}, move /etc/pve/pve-root-ca.pem aside if it exists, then run: pvecm updatecerts --force; "
     "systemctl reload-or-restart pveproxy"
 )
+_UNDER_A_DAY = Text("less than a day")
 DAY_COUNT = Text("{n} {n:day|days}")

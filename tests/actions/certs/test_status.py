@@ -24,7 +24,7 @@ def certificate(file: str, days: int, fingerprint: str = "AA:BB") -> Certificate
         file=file,
         subject="pve01",
         issuer="PVE Cluster CA",
-        not_before_us=NOW_US - DAY_US,
+        not_before_us=NOW_US - 85 * DAY_US,
         not_after_us=NOW_US + days * DAY_US,
         fingerprint=fingerprint,
         names=(),
@@ -53,6 +53,34 @@ def seen(by_node: Mapping[NodeName, Certificates], silent: Mapping[NodeName, Tex
 )
 def test_severity_rises_as_expiry_approaches(days: int, level: Severity) -> None:
     assert seen({A: node(days)}).level is level
+
+
+def with_custom(lifetime_h, left_h):
+    end_us = NOW_US + left_h * DAY_US // 24
+    custom = replace(certificate(CUSTOM, 0), not_before_us=end_us - lifetime_h * DAY_US // 24, not_after_us=end_us)
+    return seen({A: Certificates({**node().by_file, CUSTOM: custom}, NOW_US)})
+
+
+@pytest.mark.parametrize(
+    ("lifetime_h", "last_good_h", "last_warning_h"),
+    [
+        (365 * 24, 30 * 24, 12 * 24),
+        (90 * 24, 30 * 24 - 29, 12 * 24),
+        (45 * 24, 15 * 24 - 29, 6 * 24),
+        (160, 80 - 29, 48),
+        (96, 72 - 29, 72 - 29),
+        (24, 4, 4),
+    ],
+)
+def test_custom_certificate_is_reported_once_its_renewal_has_failed(lifetime_h, last_good_h, last_warning_h):
+    """The daily timer can run up to 29 h after a renewal became due."""
+    for left_h in {lifetime_h, last_good_h, last_good_h - 1, last_warning_h, last_warning_h - 1, -1}:
+        late = Severity.WARNING if left_h >= last_warning_h else Severity.BAD
+        assert with_custom(lifetime_h, left_h).level is (Severity.GOOD if left_h >= last_good_h else late), left_h
+
+
+def test_last_hours_are_not_called_zero_days():
+    assert with_custom(160, 5).findings[0].text.render("en").endswith("expires in less than a day")
 
 
 def cells(found: Report) -> list[str]:
@@ -87,12 +115,12 @@ def test_expiring_ca_is_reported() -> None:
     assert seen({A: ending}).level is Severity.BAD
 
 
-def test_ca_is_not_described_as_renewed_automatically() -> None:
+def test_ca_fix_names_the_versions_that_renew_it() -> None:
     ending = Certificates({CA: certificate(CA, 10), NODE: certificate(NODE, 700)}, NOW_US)
     (finding,) = seen({A: ending, B: ending}).findings
     assert finding.text.render("en") == "The cluster CA (pve-root-ca.pem) expires in 10 days"
     assert finding.fix is not None
-    assert "The CA is not renewed automatically" in finding.fix.render("en")
+    assert "Only pve-manager 9.2.25 and later renew the CA" in finding.fix.render("en")
     assert "/pve-cluster certs renew-ca" in finding.fix.render("en")
 
 

@@ -147,7 +147,7 @@ REPLACED = Text(
     code="acme.certificate-replaced",
 )
 AUTO_RENEWAL = Text(
-    "pve-daily-update.timer renews the certificate 30 days before it expires. CAs rate-limit orders",
+    "pve-daily-update.timer renews the certificate before it expires. CAs rate-limit orders",
     code="acme.automatic-renewal",
 )
 UNDO = Text("On {node}: pvenode acme cert revoke. Port 8006 then serves pve-ssl.pem again")
