@@ -41,6 +41,9 @@ class PveVersion:
         """The major and minor version. Later components only denote bug fixes."""
         return tuple(map(int, re.findall(r"\d+", self.version)[:2]))
 
+    def is_at_least(self, *version: int) -> bool:
+        return tuple(map(int, re.findall(r"\d+", self.version)[: len(version)])) >= version
+
     @classmethod
     def parse(cls, output: CommandResult) -> Self:
         match = _PACKAGE.search(output.stdout)

@@ -10,7 +10,7 @@ from bot.cluster.placement.capacity import Intake, Shortage
 from bot.cluster.placement.guest import Guest
 from bot.cluster.placement.messages import DETAIL, format_gib, format_guests
 from bot.cluster.placement.model import ClusterModel
-from bot.cluster.placement.obstacles import host_obstacle, migration_obstacle
+from bot.cluster.placement.obstacles import host_obstacle, identity_obstacle, migration_obstacle
 from bot.core.action import Finding, Severity, Subject, blocker
 from bot.core.i18n import Text, join_texts, verbatim
 from bot.core.names import NodeName
@@ -151,7 +151,15 @@ def check_return(
         for shortage in intake.shortages(worst_case=False)
     ]
     found += (Finding(Severity.WARNING, finding.text) for finding in check_memory(intake))
-    if unfit := [(guest, [why]) for guest in away if (why := host_obstacle(model, guest, node))]:
+    unfit = []
+    for guest in guests:
+        sources = (via or {}).get(guest.id, (guest.node,)) if versions else ()
+        too_old = (identity_obstacle(model, guest, source, node) for source in sources)
+        if why := (host_obstacle(model, guest, node) if guest.node != node else None) or next(
+            filter(None, too_old), None
+        ):
+            unfit.append((guest, [why]))
+    if unfit:
         found.append(Finding(Severity.WARNING, CANNOT_RETURN.format(guests=describe_obstacles(unfit))))
     # A round trip has the same risks both ways, and the way out has named them.
     moves = [(guest, source, node) for guest in away for source in (via or {}).get(guest.id, (NodeName(guest.node),))]
@@ -159,7 +167,7 @@ def check_return(
         *found,
         *check_memory_limits(intake),
         *check_thin_space(intake),
-        *check_moves(model, moves, skip=() if versions else (risks.OLDER_TARGET,)),
+        *check_moves(model, moves, skip=() if versions else (risks.OLDER_TARGET, risks.MAY_REJECT_CONFIG)),
     ]
 
 

@@ -20,6 +20,8 @@ from bot.core.action import NOT_QUERIED, PerNode
 from bot.core.names import NodeName
 
 _CONNTRACK_SINCE = (9, 0)  # qemu-server 9.0.10, which the first release of Proxmox VE 9 includes
+_CONFIG_CHECK_SINCE = (9, 2, 31)
+_IDENTITY_SINCE = (9, 2, 33)  # pve-guest-common, GuestIdentity.pm: MIN_PVE_MANAGER_VERSION
 
 
 @dataclass(frozen=True)
@@ -153,6 +155,15 @@ class ClusterModel:
         """Return whether `node` is known to run an older Proxmox VE, to which live migration may fail (qm(1))."""
         known = self.versions.by_node
         return node in known and than in known and known[node].release < known[than].release
+
+    def drops_identities(self, source: str, target: NodeName) -> bool:
+        """Return whether `source` gives guests a unique ID, and `target` is known to be too old to keep it."""
+        here, there = (self.versions.by_node.get(NodeName(node)) if node else None for node in (source, target))
+        return bool(here and there and here.is_at_least(*_IDENTITY_SINCE) and not there.is_at_least(*_IDENTITY_SINCE))
+
+    def may_reject_config(self, source: NodeName, target: NodeName) -> bool:
+        """Return whether a migration checks that `target` can parse the configuration, and its release is older."""
+        return self.is_older(target, than=source) and self.versions.by_node[source].is_at_least(*_CONFIG_CHECK_SINCE)
 
     def keeps_connections(self, guest: Guest, source: NodeName, target: NodeName) -> bool:
         """Return whether a live migration should take the firewall's connection tracking state along."""

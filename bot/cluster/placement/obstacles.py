@@ -99,9 +99,23 @@ def too_few_cpus(model: ClusterModel, guest: Guest, node: NodeName) -> Text | No
     return TOO_FEW_CPUS.format(target=node, cpus=int(room.cpus), vcpus=guest.needs.vcpus)
 
 
+def identity_obstacle(model: ClusterModel, guest: Guest, source: str, target: NodeName) -> Text | None:
+    """Return an obstacle if `source` refuses to migrate the guest to `target`, which would drop its unique ID.
+
+    That applies to every container, and to a VM that has an ID (pve-ha-manager, PVECT.pm and PVEVM.pm:
+    assert_migration_target). A VM gets one on its way to `source`, since a migration changes its configuration there.
+    """
+    has_identity = guest.kind == LXC or guest.needs.has_identity or guest.node != source
+    if has_identity and model.drops_identities(source, target):
+        return _DROPS_IDENTITY.format(target=target, source=source)
+    return None
+
+
 def migration_obstacle(model: ClusterModel, guest: Guest, target: NodeName) -> Text | None:
     """Return why the guest cannot migrate to `target` or run there, or None."""
     conditions = guest.conditions
+    if obstacle := identity_obstacle(model, guest, guest.node, target):
+        return obstacle
     if target in conditions.forbidden or (conditions.allowed is not None and target not in conditions.allowed):
         return FORBIDDEN.format(target=target, why=conditions.forbidden.get(target, "?"))
     if obstacle := host_obstacle(model, guest, target):
@@ -116,6 +130,9 @@ def migration_obstacle(model: ClusterModel, guest: Guest, target: NodeName) -> T
 
 
 FORBIDDEN = Text("{target}: not allowed by Proxmox VE ({why})")
+_DROPS_IDENTITY = Text(
+    "{target}: needs pve-manager 9.2.33 or later to keep the unique ID of a guest from {source}, upgrade it first"
+)
 NO_STORAGE = Text("{target}: storage {storage} is unavailable")
 NO_MAPPING = Text("{target}: mapping {mapping} has no entry for this node")
 TOO_FEW_CPUS = Text("{target}: {cpus} {cpus:CPU is|CPUs are} too few for {vcpus} vCPUs")

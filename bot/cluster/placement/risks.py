@@ -37,6 +37,8 @@ def find_risks(model: ClusterModel, guest: Guest, source: NodeName, target: Node
         yield OTHER_CPU, f"{target}: cpu {guest.needs.cpu}"
     if guest.migrates_live and model.is_older(target, than=source):
         yield OLDER_TARGET, target
+    elif model.may_reject_config(source, target):
+        yield MAY_REJECT_CONFIG, target
 
 
 def lacks_cpu_type(model: ClusterModel, guest: Guest, target: NodeName) -> bool:
@@ -87,6 +89,10 @@ OTHER_CPU = Text(
 OLDER_TARGET = Text(
     "Live migration from {node} to an older Proxmox VE may fail: {guests}", code="evacuate.older-target"
 )
+MAY_REJECT_CONFIG = Text(
+    "{node} refuses to migrate these guests if the older Proxmox VE on the target cannot parse their configuration: {guests}",
+    code="placement.config-check",
+)
 _NO_SNIPPET = Text(
     "A hook script or cloud-init file was not found on the target, so these guests may fail to start there: {guests}",
     code="placement.snippet-missing",
@@ -101,11 +107,12 @@ RUNS_DISABLED_JOB = Text(
     code="placement.runs-disabled-job",
 )
 FIXES = {
+    MAY_REJECT_CONFIG.code: Text("Upgrade the targets first"),
     _NO_SNIPPET.code: Text("Copy the file to the target, or move it to shared storage"),
     _SHUTS_DOWN.code: Text("Choose another target, or cancel the shutdown there with shutdown -c"),
     RUNS_DISABLED_JOB.code: Text("Copy what you need from those disks first, then enable the job: pvesr enable JOB"),
     NO_BRIDGE.code: Text("Create the bridge on the target first, or apply the SDN configuration there"),
     CANNOT_START.code: Text("Choose a CPU type and count that every node supports"),
     OTHER_CPU.code: Text("Shut the VMs down first, or give them a CPU type that every node supports"),
-    OLDER_TARGET.code: Text("Upgrade the targets first, or stop the guests to migrate them offline"),
+    OLDER_TARGET.code: Text("Upgrade the targets first. An offline migration is safer, if Proxmox VE allows it"),
 }

@@ -105,8 +105,10 @@ class GuestNeeds:
         pins_memory: Whether huge pages or a PCI device make the VM allocate all of it.
         snippets: The hook script and custom cloud-init files. A start fails without them.
         addresses: The static IP addresses of a container, or those that cloud-init gives a VM.
-        created_s: When a VM was created; 0 for a container. A clone or a restore keeps the original's time.
+        created_s: When it was created; 0 for a container from before pve-manager 9.2.33. A clone or a restore keeps the
+            original's time.
         boot_disk: The option of the disk that the guest boots from, such as `scsi0`; "" if that is not configured.
+        has_identity: Whether it has a unique ID, which pve-manager 9.2.33 and later assign with any configuration change.
     """
 
     lock: str = ""
@@ -126,6 +128,7 @@ class GuestNeeds:
     addresses: tuple[str, ...] = ()
     created_s: int = 0
     boot_disk: str = ""
+    has_identity: bool = False
 
 
 @dataclass(frozen=True)
@@ -176,6 +179,7 @@ def parse_needs(kind: str, lines: Sequence[str]) -> GuestNeeds:
         addresses=_addresses(now),
         created_s=_number(_options(now.get("meta", "")).get("ctime", ""), 0),
         boot_disk=_boot_disk(now, disks),
+        has_identity="uid" in _options(now.get("meta", "")),
     )
     if kind == LXC:
         return _with_container_paths(needs, now)

@@ -92,6 +92,8 @@ echo "all $count"
 """
 _HEAD = re.compile(rf"guest (qemu|lxc) (\d{{1,9}}) (\d{{1,3}}|{NOT_ASKED}|{RUNS})")
 _HA_OBJECTIONS = "blocking-ha-resources"
+_HA_CAUSES = (None, "node-affinity", "resource-affinity")
+_NAME_LISTS = frozenset({"unavailable_storages", "unavailable-resources"})
 _NO_ENDPOINT = "No 'get' handler defined"  # containers have this endpoint only since Proxmox VE 9
 
 
@@ -220,7 +222,9 @@ def _with_api_response(guest: GuestConditions, answer: Any) -> GuestConditions:
         known = {key.replace("-", "_"): value for key, value in answer.items()}
         allowed, objections = known.get("allowed_nodes"), known.get("not_allowed_nodes") or {}
         forbidden = _forbidden(objections)
-        by_ha = (name for name, reasons in objections.items() if (reasons or {}).get(_HA_OBJECTIONS))
+        by_ha = (
+            name for name, reasons in objections.items() if isinstance(reasons, dict) and reasons.get(_HA_OBJECTIONS)
+        )
         return replace(
             guest,
             runs=bool(int(known.get("running") or 0)),
@@ -264,11 +268,29 @@ def _devices(known: Mapping[str, Any]) -> tuple[str, ...]:
 
 def _forbidden(by_node: Mapping[str, Any]) -> dict[NodeName, str]:
     """Return the excluded targets. An empty entry is no objection (qemu-server 9.2.6, API2/Qemu.pm)."""
-    found = {
-        name: [str(item) for key, items in (reasons or {}).items() if key != _HA_OBJECTIONS for item in items or ()]
-        for name, reasons in by_node.items()
-    }
-    return {NodeName(name): ", ".join(items) for name, items in found.items() if items}
+    found = {name: [*_objections(reasons)] for name, reasons in by_node.items() if reasons}
+    return {NodeName(name): ", ".join(items)[:200] for name, items in found.items() if items}
+
+
+def _objections(reasons: Any) -> Iterator[str]:
+    """Describe the reasons against one node, except HA rules. Proxmox VE refuses a node for any key, whatever its value."""
+    if not isinstance(reasons, dict):
+        yield _describe(reasons)
+        return
+    for key, value in reasons.items():
+        if key == _HA_OBJECTIONS and isinstance(value, list):
+            unknown = (one for one in value if not isinstance(one, dict) or one.get("cause") not in _HA_CAUSES)
+            yield from map(_describe, unknown)
+        elif key in _NAME_LISTS and isinstance(value, list | None):
+            yield from map(_describe, value or ())
+        else:
+            yield f"{key}: {_describe(value)}" if value and value != 1 else key
+
+
+def _describe(value: Any) -> str:
+    if isinstance(value, dict):
+        return " ".join(f"{key}={_describe(item)}" for key, item in sorted(value.items()))
+    return ", ".join(map(_describe, value)) if isinstance(value, list) else str(value)
 
 
 CHECKING = Text("Checking which guests on {node} can migrate: {done} of {total} done")

@@ -93,6 +93,33 @@ def test_vm_preconditions_come_from_the_api() -> None:
     )
 
 
+@pytest.mark.parametrize(
+    ("reasons", "why"),
+    [
+        (  # as in the tests of qemu-server and pve-container for pve-manager 9.2.33
+            {"guest-identity-unsupported": {"version": "9.2.0", "required-version": "9.2.33"}},
+            "guest-identity-unsupported: required-version=9.2.33 version=9.2.0",
+        ),
+        ({"new": 1}, "new"),
+        ({"new": 0}, "new"),
+        ({"new": None}, "new"),
+        ({"new": []}, "new"),
+        ({"new": "too old"}, "new: too old"),
+        ({"new": ["a", {"b": 2}]}, "new: a, b=2"),
+        ({"unavailable_storages": "fast"}, "unavailable_storages: fast"),
+        ({"blocking-ha-resources": [{"sid": "vm:7", "cause": "new"}]}, "cause=new sid=vm:7"),
+        ({"blocking-ha-resources": [{"sid": "vm:7", "cause": "node-affinity"}], "new": {}}, "new"),
+        ("too old", "too old"),
+        (["a", "b"], "a, b"),
+    ],
+)
+@pytest.mark.parametrize("allowed", [{}, {"allowed-nodes": ["pve02"]}])
+def test_reason_of_any_shape_forbids_the_target(reasons, why, allowed):
+    found = one(f"guest lxc 7 0\n+{json.dumps({**allowed, 'not-allowed-nodes': {'pve02': reasons}})}")
+    assert found.forbidden == {PVE02: why}
+    assert not found.allowed
+
+
 def test_container_preconditions_are_completed_from_config() -> None:
     text = '+{"running":1,"allowed-nodes":["pve02"],"not-allowed-nodes":{}}\n|rootfs: local-lvm:vm-7-disk-0,size=8G'
     found = one(
