@@ -5,6 +5,7 @@ from __future__ import annotations
 from dataclasses import asdict
 
 from bot.cluster.impact.facts import ImpactFacts
+from bot.cluster.impact.old_volumes import OldVolumes
 from bot.cluster.impact.outage import Outage
 from bot.cluster.impact.storage import CephImpact
 from bot.cluster.impact.summary import severity
@@ -37,7 +38,13 @@ def outage_to_json(outage: Outage, now_s: int) -> Json:
         "counts": {str(verdict): outage.counts[verdict] for verdict in Verdict},
         "guests": [_guest_to_json(impact, reasons, now_s) for impact in outage.guests],
         "recovered": [
-            {"id": guest.id, "node": guest.node, "state": guest.state, "running": guest.is_running}
+            {
+                "id": guest.id,
+                "node": guest.node,
+                "state": guest.state,
+                "running": guest.is_running,
+                "old_volumes": _old_volumes_to_json(guest.old_volumes) if guest.old_volumes else None,
+            }
             for guest in outage.recovered
         ],
         "reversed_jobs": [{"id": job.id, "enabled": job.is_enabled} for job in outage.reversed_jobs],
@@ -87,10 +94,16 @@ def _guest_to_json(impact: GuestImpact, reasons: dict[int, str], now_s: int) -> 
         "caveats": [caveat.render("en") for caveat in impact.caveats],
         "lost_disks": [*impact.lost],
         "surviving_disks": [*impact.surviving],
+        "old_volumes": [*map(_old_volumes_to_json, impact.old_volumes)],
         "ha": str(impact.ha) if impact.ha else None,
         "nodes": [*impact.nodes],
         "data": _data_to_json(impact, now_s),
     }
+
+
+def _old_volumes_to_json(found: OldVolumes) -> Json:
+    why = found.unknown.render("en") if found.unknown else None
+    return {"node": found.node, "volumes": [*found.volumes], "not_checked": why}
 
 
 def _data_to_json(impact: GuestImpact, now_s: int) -> Json:

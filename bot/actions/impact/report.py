@@ -9,6 +9,7 @@ from bot.cluster.backups.latest import listing_age_note
 from bot.cluster.ha.recovery import expects_master
 from bot.cluster.ha.status import ERROR
 from bot.cluster.impact.facts import ImpactFacts
+from bot.cluster.impact.old_volumes import report_old_volumes, warn_of_old_volumes
 from bot.cluster.impact.outage import Outage, RecoveredGuest
 from bot.cluster.impact.reversal import warn_of_reversal
 from bot.cluster.impact.storage import check_manager
@@ -28,7 +29,7 @@ def report_all(outages: Sequence[Outage], facts: ImpactFacts, backups: BackupFac
     """Show one line per node. `outages` is ordered worst first."""
     worst, level = outages[0], severity(outages[0])
     troubled = [outage for outage in outages if severity(outage) is not Severity.GOOD]
-    if not worst.is_member and (worst.counts or worst.unstarted):
+    if not worst.is_member and (worst.counts or worst.unstarted or worst.on_old_volumes):
         headline = _headline(worst)
     else:
         headline = {Severity.GOOD: ALL_SURVIVED, Severity.UNKNOWN: ALL_UNKNOWN}.get(level, SOME_NOT_SURVIVED)
@@ -70,7 +71,9 @@ def report_node(
         ),
         findings=(
             *_cluster_findings(outage, facts),
+            *report_old_volumes(facts, outage.node, {guest.id: guest.old_volumes for guest in outage.recovered}),
             *_recovery_findings(outage),
+            *warn_of_old_volumes(outage.node, [(impact.guest, impact.old_volumes) for impact in outage.guests]),
             *_offer_recover(outage, facts),
             *warn_of_reversal(outage.node, outage.reversed_jobs),
             *(explained if show_all else explained[:_MAX_GROUPS]),
@@ -87,7 +90,7 @@ def _headline(outage: Outage) -> Text:
     if outage.unread:
         text = NODE_UNKNOWN
     elif outage.is_down:
-        text = WENT_DOWN if total else WENT_DOWN_EMPTY
+        text = WENT_DOWN if total else _WENT_DOWN_OLD_VOLUMES if outage.on_old_volumes else WENT_DOWN_EMPTY
     elif not outage.is_member:
         text = IS_OUTSIDE
     elif outage.loses_quorum:
@@ -170,13 +173,13 @@ def _common_findings(facts: ImpactFacts, backups: BackupFacts) -> Iterator[Findi
 
 
 def _recovery_findings(outage: Outage) -> Iterator[Finding]:
-    """Call a guest recovered only once it runs."""
+    """Call a guest recovered only once it runs on its own data."""
     failed = [guest for guest in outage.unstarted if guest.state == ERROR]
     starting = [guest for guest in outage.unstarted if guest.state != ERROR]
     kinds = (
         (failed, Severity.BAD, HA_FAILED, SEE_HA),
         (starting, Severity.WARNING, _HA_STARTING, _SEE_TASKS),
-        ([guest for guest in outage.recovered if guest.is_running], Severity.GOOD, HA_MOVED, None),
+        ([guest for guest in outage.recovered if guest.is_recovered], Severity.GOOD, HA_MOVED, None),
         ([one for one in outage.recovered if not (one.is_running or one.is_down)], Severity.NOTE, _HA_STOPPED, None),
     )
     yield from (_explain_missing_disks(guest) for guest in outage.recovered if guest.replica_nodes)
@@ -191,7 +194,9 @@ def _explain_missing_disks(guest: RecoveredGuest) -> Finding:
     folder, holders = "lxc" if guest.sid.startswith("ct:") else "qemu-server", guest.replica_nodes
     return Finding(
         Severity.BAD,
-        _NO_DISKS_THERE.format(guest=guest.label, node=guest.node, holders=", ".join(holders)),
+        (_REPLICA_ELSEWHERE if guest.is_on_old_volumes else _NO_DISKS_THERE).format(
+            guest=guest.label, node=guest.node, holders=", ".join(holders)
+        ),
         _MOVE_TO_REPLICA.format(sid=guest.sid, id=str(guest.id), folder=folder, holder=holders[0]),
         subject=Subject(holders, (guest.id,)),
     )
@@ -300,6 +305,7 @@ SOME_NOT_SURVIVED = Text(
 DOWN_LABEL = Text("{node} (down)")
 NODE_UNKNOWN = Text("The impact of losing {node} is unknown")
 WENT_DOWN = Text("{node} went down, and {guests} of its guests {guests:is|are} still down")
+_WENT_DOWN_OLD_VOLUMES = Text("{node} went down, and HA moved guests onto old volumes")
 WENT_DOWN_EMPTY = Text("{node} went down. No guest is waiting for recovery")
 IS_OUTSIDE = Text("{node} has left the cluster with {guests} {guests:guest|guests}")
 WOULD_LOSE_QUORUM = Text("Losing {node} would cost the cluster its quorum")
@@ -355,6 +361,10 @@ _SEE_TASKS = Text("If this takes over a minute, see why: /pve-cluster tasks {id}
 _NO_DISKS_THERE = Text(
     "{guest} cannot start on {node}, which has no replica of its disks. The replica is on {holders}",
     code="impact.no-disks-there",
+)
+_REPLICA_ELSEWHERE = Text(
+    "The current replica of {guest} is on {holders}. Moving the guest there leaves behind what it wrote on {node}",
+    code="impact.replica-elsewhere",
 )
 _MOVE_TO_REPLICA = Text(
     "On a member, run `ha-manager set {sid} --state disabled`, which stops the guest. Once `ha status` shows that, run "

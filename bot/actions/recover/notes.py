@@ -10,6 +10,8 @@ from bot.actions.recover.recovery import Move, Recovery
 from bot.actions.recover.scripts import ABANDONED, ORIGINAL
 from bot.cluster.backups.latest import latest_backup
 from bot.cluster.ha.recovery import HaOutcome, expects_master, forecast_recovery
+from bot.cluster.impact.old_volumes import forecast_old_volumes, report_old_volumes, warn_of_old_volumes
+from bot.cluster.impact.outage import find_recovered
 from bot.cluster.placement.guest import Guest
 from bot.cluster.placement.messages import DETAIL, format_guests
 from bot.cluster.pve.args import GuestIds
@@ -147,6 +149,9 @@ def _describe_managed(recovery: Recovery) -> Iterator[Finding]:
             why, fix = _HA_OBSTACLES[outcome]
             text = _NOT_BY_HA.format(guests=format_guests(guests), why=why)
             yield Finding(Severity.WARNING, text, fix.format(sid=guests[0].sid, node=node))
+    moving = ((guest, forecast[guest.sid].candidates) for guest in managed if guest.sid in forecast)
+    yield from warn_of_old_volumes(node, [(guest, forecast_old_volumes(facts, guest, to)) for guest, to in moving])
+    yield from report_old_volumes(facts, node, {guest.id: guest.old_volumes for guest in find_recovered(facts, node)})
 
 
 def _describe_stranded(recovery: Recovery) -> Iterator[Finding]:

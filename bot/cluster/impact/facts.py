@@ -18,6 +18,7 @@ from bot.cluster.placement.model import ClusterModel
 from bot.cluster.pve.ceph import Ceph
 from bot.cluster.pve.datasets import ZfsDatasets
 from bot.cluster.pve.guest_index import GuestIndex
+from bot.cluster.pve.local_volumes import LocalVolumes
 from bot.cluster.pve.pools import ZfsErrors, ZfsPools
 from bot.cluster.pve.replicas import Replica, ReplicaEvidence, ReplicaSnapshots, find_replicas, replica_reads
 from bot.cluster.pve.replication import Replication, ReplicationStates
@@ -54,6 +55,7 @@ class ImpactFacts(HaFacts, FactGroup):
     replication_states: PerNode[ReplicationStates] = field(default=NOT_QUERIED, kw_only=True)
     tasks: PerNode[Tasks] = field(default=NOT_QUERIED, kw_only=True)
     ceph_crush: PerNode[CephCrushMap] = field(default=NOT_QUERIED, kw_only=True)
+    volumes: PerNode[LocalVolumes] = field(default=NOT_QUERIED, kw_only=True)
 
     @cached_property
     def model(self) -> ClusterModel:
@@ -130,23 +132,28 @@ def followup_facts(facts: ImpactFacts, node: NodeName | None = None) -> Followup
         "index": {views.lowest_node: GuestIndex.ARGV},
         **_followup_replicas(facts, has_failed=has_failed),
         **_followup_ceph(facts),
+        "volumes": dict.fromkeys(facts.online if facts.scheduler.config.by_sid else (), LocalVolumes.ARGV),
         "fence_logs": dict.fromkeys(views.ring if has_failed and facts.scheduler.config.by_sid else (), FenceLog.ARGV),
     }
 
 
 def _followup_replicas(facts: ImpactFacts, *, has_failed: bool) -> FollowupReads:
-    """Ask both ends of each job. A dead source cannot vouch for its replicas, so the task list has to date its guests."""
+    """Ask both ends of each job. A dead source cannot vouch for its replicas, so the task list has to date its guests.
+
+    HA may have moved a guest to any node, and the job may be gone since.
+    """
     replication = facts.model.replication
     sources = {job.source for job in replication.jobs}
     ends = [*replica_reads(replication, facts.online), *(node for node in facts.online if sources & {node, ""})]
     after_failure = ends if has_failed else []
+    ha_targets = facts.online if has_failed and facts.scheduler.config.by_sid else ()
     return {
-        "snapshots": dict.fromkeys(ends, ReplicaSnapshots.ARGV),
+        "snapshots": dict.fromkeys((*ends, *ha_targets), ReplicaSnapshots.ARGV),
         "pools": dict.fromkeys(ends, ZfsPools.ARGV),
         "pool_errors": dict.fromkeys(ends, ZfsErrors.ARGV),
         "datasets": dict.fromkeys(facts.online if after_failure else ends, ZfsDatasets.ARGV),
         "replication_states": dict.fromkeys(after_failure, ReplicationStates.ARGV),
-        "tasks": dict.fromkeys(after_failure[:1], Tasks.ARGV),
+        "tasks": dict.fromkeys((*after_failure, *ha_targets)[:1], Tasks.ARGV),
     }
 
 

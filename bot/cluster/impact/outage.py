@@ -10,6 +10,7 @@ from functools import cached_property
 from bot.cluster.backups.facts import BackupFacts
 from bot.cluster.ha.watchdog import armed_nodes
 from bot.cluster.impact.facts import ImpactFacts
+from bot.cluster.impact.old_volumes import HaMove, OldVolumes
 from bot.cluster.impact.reversal import find_reversed_jobs
 from bot.cluster.impact.storage import CephImpact, StorageLoss
 from bot.cluster.impact.targets import TargetFinder
@@ -34,6 +35,7 @@ class RecoveredGuest:
     Attributes:
         status: What its node reports, such as "running". HA still says "started" while it restarts a guest.
         replica_nodes: The nodes that have its disks, if `node` does not.
+        old_volumes: The old volumes that `node` takes for its disks, or why that was not checked.
     """
 
     id: int
@@ -43,6 +45,16 @@ class RecoveredGuest:
     sid: str = ""
     status: str = ""
     replica_nodes: tuple[NodeName, ...] = ()
+    old_volumes: OldVolumes | None = None
+
+    @property
+    def is_on_old_volumes(self) -> bool:
+        return bool(self.old_volumes and self.old_volumes.volumes)
+
+    @property
+    def is_recovered(self) -> bool:
+        """Whether it runs, and on its own data."""
+        return self.is_running and self.old_volumes is None
 
     @property
     def is_running(self) -> bool:
@@ -92,6 +104,10 @@ class Outage:
         """The guests that HA has moved, but not started."""
         return tuple(guest for guest in self.recovered if guest.is_down)
 
+    @property
+    def on_old_volumes(self) -> tuple[RecoveredGuest, ...]:
+        return tuple(guest for guest in self.recovered if guest.is_on_old_volumes)
+
     @cached_property
     def counts(self) -> Counter[Verdict]:
         """The verdicts of the guests that are neither stopped nor templates."""
@@ -140,7 +156,7 @@ def _assess(facts: ImpactFacts, node: NodeName, backups: BackupFacts | None, arm
         storages=finder.storage_losses,
         stalled_guests=tuple(stalled),
         guests=assessor.assess(),
-        recovered=() if node in facts.online else tuple(_recovered(facts, node)),
+        recovered=() if node in facts.online else tuple(find_recovered(facts, node)),
         crowded=assessor.crowded_nodes(),
         unread=facts.unread,
         reversed_jobs=() if node in facts.online else tuple(find_reversed_jobs(facts, node)),
@@ -165,18 +181,23 @@ def _votes_left(facts: ImpactFacts, node: NodeName) -> Votes | None:
     return votes
 
 
-def _recovered(facts: ImpactFacts, node: NodeName) -> Iterator[RecoveredGuest]:
+def find_recovered(facts: ImpactFacts, node: NodeName) -> Iterator[RecoveredGuest]:
     """Yield the recoveries since the node's last sign of life, which rules out those of an earlier failure."""
     lrm = facts.lrm_statuses.by_node.get(node) if facts.lrm_statuses else None
     since_us = lrm.at_s * SECOND_US if lrm else 0
     logged = (one for log in facts.fence_logs.by_node.values() for one in log.recoveries)
-    for vmid in sorted({one.vmid for one in logged if one.source == node and one.at_us >= since_us}):
+    moved = sorted((one.vmid, one.at_us // SECOND_US) for one in logged if one.source == node and one.at_us >= since_us)
+    for vmid, moved_s in dict(moved).items():
         guest = facts.model.guest(vmid)
         if guest and guest.node != node:
             state = facts.scheduler.status.display_state(guest.sid) or ("started" if guest.runs else "stopped")
             status = guest.resource.status if guest.resource else ""
-            found = RecoveredGuest(vmid, guest.label, guest.node, state, guest.sid, status)
-            yield found if found.is_running else replace(found, replica_nodes=_replicas_elsewhere(facts, guest))
+            move = HaMove(facts, guest, node, moved_s, lrm.at_s if lrm else moved_s)
+            found = RecoveredGuest(vmid, guest.label, guest.node, state, guest.sid, status, (), move.old_volumes())
+            if found.is_on_old_volumes:
+                yield replace(found, replica_nodes=move.replica_nodes())
+            else:
+                yield found if found.is_running else replace(found, replica_nodes=_replicas_elsewhere(facts, guest))
 
 
 def _replicas_elsewhere(facts: ImpactFacts, guest: Guest) -> tuple[NodeName, ...]:

@@ -11,7 +11,8 @@ from bot.cluster.pve.replication import ReplicationJob
 from bot.core.i18n import Text
 from bot.core.names import NodeName
 
-_GRACE_S = 3600
+OVERDUE_AFTER_S = 3600
+"""How long after its next scheduled run a job counts as having stopped."""
 
 
 def describe_obstacle(node: NodeName, replica: Replica) -> Text | None:
@@ -60,7 +61,7 @@ def _was_overdue(facts: ImpactFacts, guest: Guest, job: ReplicationJob, replica:
     lrm = facts.lrm_statuses.by_node.get(guest.node) if facts.lrm_statuses else None
     if guest.node in facts.online or lrm is None or job.max_interval_s is None or replica.synced_at_s is None:
         return False
-    return lrm.at_s - replica.synced_at_s > job.max_interval_s + _GRACE_S
+    return lrm.at_s - replica.synced_at_s > job.max_interval_s + OVERDUE_AFTER_S
 
 
 REPLICA_UNKNOWN = Text("{target}: cannot list the replicas ({why})")

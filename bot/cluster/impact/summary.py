@@ -17,23 +17,27 @@ def severity(outage: Outage) -> Severity:
     counts = outage.counts
     if outage.loses_quorum or outage.stalled_guests or counts[Verdict.NO_COPY] or outage.unstarted:
         return Severity.BAD
-    if not outage.is_member and (counts or any(guest.replica_nodes for guest in outage.recovered)):
+    if not outage.is_member and (
+        counts or outage.on_old_volumes or any(guest.replica_nodes for guest in outage.recovered)
+    ):
         return Severity.BAD
     if counts[Verdict.BACKUP_ONLY] or counts[Verdict.MAY_FAIL] or counts[Verdict.MANUAL] or outage.crowded:
         return Severity.WARNING
     if any(not loss.is_unknown for loss in outage.storages.values()) or (outage.ceph and not outage.ceph.keeps_manager):
         return Severity.WARNING
     is_flawed = any(impact.verdict is Verdict.NO_COPY or impact.caveats for impact in outage.guests)
-    if is_flawed or any(job.will_run for job in outage.reversed_jobs):
+    if is_flawed or _count_old_volume_risks(outage) or any(job.will_run for job in outage.reversed_jobs):
         return Severity.WARNING
     is_unknown = bool(outage.unread or outage.votes is None or _is_ceph_unknown(outage))
     is_unknown = is_unknown or any(impact.verdict is Verdict.UNKNOWN for impact in outage.guests)
+    is_unknown = is_unknown or any(one.old_volumes for one in outage.guests)
+    is_unknown = is_unknown or any(one.old_volumes for one in outage.recovered)
     return Severity.UNKNOWN if is_unknown else Severity.GOOD
 
 
 def rank(outage: Outage) -> tuple[int, ...]:
     """Return a sort key that puts the worst outage first."""
-    is_open = not outage.is_member and bool(outage.counts or outage.unstarted)
+    is_open = not outage.is_member and bool(outage.counts or outage.unstarted or outage.on_old_volumes)
     harms = (is_open, outage.loses_quorum, len(outage.stalled_guests), *(outage.counts[one] for one in Verdict))
     return (_LEVELS.index(severity(outage)), *(-harm for harm in harms))
 
@@ -79,9 +83,24 @@ def _count_text(impact: GuestImpact) -> Text:
     return _AFTER_QUORUM if impact.waits_for_quorum else COUNTS[impact.verdict]
 
 
+def _count_old_volume_risks(outage: Outage) -> int:
+    return sum(any(one.volumes for one in impact.old_volumes) for impact in outage.guests)
+
+
 def _recoveries(outage: Outage) -> Iterator[Text]:
-    if running := sum(guest.is_running for guest in outage.recovered):
+    risks = _count_old_volume_risks(outage)
+    if risks:
+        yield _MAY_USE_OLD_VOLUMES.format(n=risks)
+    if old := len(outage.on_old_volumes):
+        yield _ON_OLD_VOLUMES.format(n=old)
+    if running := sum(guest.is_recovered for guest in outage.recovered):
         yield RESTARTED.format(n=running)
+    if unchecked := sum(
+        bool(one.is_running and one.old_volumes and one.old_volumes.unknown) for one in outage.recovered
+    ):
+        yield _RESTARTED_UNCHECKED.format(n=unchecked)
+    if unchecked := sum(bool(impact.old_volumes) for impact in outage.guests) - risks:
+        yield _OLD_VOLUMES_UNCHECKED.format(n=unchecked)
     if failed := sum(guest.state == ERROR for guest in outage.recovered):
         yield NOT_RESTARTED.format(n=failed)
     if pending := len(outage.unstarted) - failed:
@@ -107,7 +126,7 @@ def summarize_failure(outage: Outage, *, offers_recover: bool) -> Text:
     )
     parts = join_texts([text.format(n=count) for text, count in counts if count], ", ")
     guests = GUESTS_DOWN.format(node=outage.node, n=len(down), parts=parts) if down else NONE_DOWN
-    guests = _DOWN if outage.unstarted and not down else guests
+    guests = _DOWN if (outage.unstarted or outage.on_old_volumes) and not down else guests
     further = [*_cluster_effects(outage), *_recoveries(outage)]
     return join_texts([guests.format(node=outage.node), *further], "; ")
 
@@ -127,6 +146,10 @@ NONE_DOWN = Text("{node} is down, with no guest waiting for recovery")
 RESTARTED = Text("HA has restarted {n} {n:guest|guests}")
 NOT_RESTARTED = Text("HA failed to start {n} {n:guest|guests}")
 _STILL_STARTING = Text("HA is still trying to start {n} {n:guest|guests}")
+_MAY_USE_OLD_VOLUMES = Text("HA may start {n} {n:guest|guests} on old volumes")
+_ON_OLD_VOLUMES = Text("HA has moved {n} {n:guest|guests} onto old volumes")
+_RESTARTED_UNCHECKED = Text("HA has started {n} {n:guest|guests} on local disks that were not checked")
+_OLD_VOLUMES_UNCHECKED = Text("old volumes not checked for {n} {n:guest|guests}")
 _SOME_DISKS_LOST = Text("{n} with some disks lost")
 _AFTER_QUORUM = Text("{n} {n:restarts|restart} once quorum is back")
 _DOWN = Text("{node} is down")

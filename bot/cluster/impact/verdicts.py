@@ -11,6 +11,7 @@ from functools import cached_property
 from bot.cluster.backups.facts import BackupFacts
 from bot.cluster.backups.latest import LatestBackup, latest_backup
 from bot.cluster.ha.recovery import HaOutcome, HaRecovery, expects_master, forecast_recovery
+from bot.cluster.impact.old_volumes import OldVolumes, forecast_old_volumes
 from bot.cluster.impact.targets import Options, TargetFinder
 from bot.cluster.placement.capacity import Intake
 from bot.cluster.placement.guest import Guest
@@ -57,6 +58,7 @@ class GuestImpact:
         lost: The options of its configuration whose disks are lost, and `surviving` those of the others.
         is_partly_recoverable: Whether `recover` has a target for it without the lost disks.
         waits_for_quorum: Whether HA restarts it once the other nodes have quorum.
+        old_volumes: HA's candidates that have, or may have, old volumes with the names of its disks.
     """
 
     guest: Guest
@@ -76,6 +78,7 @@ class GuestImpact:
     surviving: tuple[str, ...] = ()
     is_partly_recoverable: bool = False
     waits_for_quorum: bool = False
+    old_volumes: tuple[OldVolumes, ...] = ()
 
     @property
     def rank(self) -> tuple[bool, bool, int, int]:
@@ -142,6 +145,7 @@ class GuestAssessor:
             is_idle=is_template or is_stopped,
             is_template=is_template,
             is_unchecked=options.is_unknown,
+            old_volumes=forecast_old_volumes(self.finder.facts, guest, recovery.candidates) if recovery else (),
         )
         if options.is_unknown:
             return impact

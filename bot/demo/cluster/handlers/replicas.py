@@ -1,23 +1,40 @@
-"""Simulate the snapshots that replication leaves on the source and the target of each job."""
+"""Simulate the snapshots that replication leaves on the source and the target of each job, and the local volumes."""
 
 from __future__ import annotations
 
 import re
 
 from bot.cluster.pve.datasets import ZfsDatasets
+from bot.cluster.pve.local_volumes import LocalVolumes
 from bot.cluster.pve.replicas import ReplicaSnapshots
 from bot.demo.cluster.host import Argv, HostContext, ReadHandler
 from bot.demo.cluster.program import ProcessOutput
 
 _JOB = re.compile(r"^local: ((\d+)-\d+)\n((?:\t.*\n)*)", re.MULTILINE)
 _END = re.compile(r"\t(?:source|target) (\S+)")
+_LOCAL_STORAGE = re.compile(r"^(dir|lvm|zfs)(?:thin|pool)?: (\S+)", re.MULTILINE)
 _INTERVAL_S = 15 * 60
+_CREATED_S = 1_700_000_000
 
 
 def _answer(host: HostContext, argv: Argv) -> ProcessOutput | None:
+    if argv == LocalVolumes.ARGV:
+        return ProcessOutput(_local_volumes(host))
     if argv == ZfsDatasets.ARGV:
         return ProcessOutput("".join(sorted({f"{line.partition('@')[0]}\t0\n" for line in _snapshots(host)})))
     return ProcessOutput("".join(_snapshots(host))) if argv == ReplicaSnapshots.ARGV else None
+
+
+def _local_volumes(host: HostContext) -> str:
+    """List the replicas and the disks of the node's own guests. The demo leaves no old volumes behind."""
+    guests, homes = host.now.layout.all_guests.values(), dict(host.now.pve_of(host.node).homes)
+    own = (guest.volume for guest in guests if homes.get(guest.id, guest.node) == host.node)
+    volumes = {*own, *(line.partition("@")[0].replace("/", ":") for line in _snapshots(host))}
+    lines = []
+    for type_, id_ in _LOCAL_STORAGE.findall(dict(host.now.pve_of(host.node).files).get("storage.cfg", "")):
+        names = sorted(volume.partition(":")[2] for volume in volumes if volume.startswith(f"{id_}:"))
+        lines += [f"storage {id_} {type_}", *(f"{_CREATED_S} {name}" for name in names)]
+    return "".join(f"{line}\n" for line in lines)
 
 
 def _snapshots(host: HostContext) -> list[str]:
