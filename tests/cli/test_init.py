@@ -231,11 +231,17 @@ def test_invalid_options(init, words):
     assert init(*words).code == 2
 
 
-def test_an_interrupted_trial_stays_read_only(init, shell):
+def test_a_declined_trial_changes_nothing(init, shell):
+    result = init("--read-only", answers=["y", "n"])
+    assert (result.code, shell.config.exists()) == (1, False)
+    assert "pvebot ALL=(root) NOPASSWD: /usr/local/sbin/pve-cluster-bot-reader" in result.stderr
+
+
+def test_an_interrupted_trial_stays_read_only(init, cluster, shell):
+    """It stops before the nodes are changed: this sshd shares the machine's users. tests/lab/test_trial.py goes on."""
     with patch("bot.app.factories.base.upgrade", side_effect=KeyboardInterrupt):
         first = init("--read-only")
     assert (first.code, load(shell.config).read_only) == (130, True)
-    assert first.stderr.index("does not restrict") < first.stderr.index("Installed the bot's key")
-    for words in (["--read-only"], []):
-        assert (init(*words).code, load(shell.config).read_only) == (0, True)
+    assert load(shell.config).clusters["pve-prod"].ssh.reader
+    assert "pve-cluster-bot" not in cluster.authorized_keys.read_text()
     assert (init("--no-read-only", host="127.0.0.1:9").code, load(shell.config).read_only) == (1, True)

@@ -77,3 +77,23 @@ def test_without_a_database_changes_are_turned_off_but_not_on(shell, capsys):
     shell.configure(FROM_INIT.replace("pve-cluster-bot.db", "missing.db"))
     for option in ("--read-only", "--no-read-only"):
         assert (shell.here(capsys, "init", option).code, load(shell.config).read_only) == (1, True)
+
+
+def test_turning_changes_off_names_all_remaining_root_access(shell, capsys):
+    lab = NODES.replace("pve-prod", "lab").replace("0.1", "0.2")
+    shell.configure(
+        FROM_INIT.replace("[ssh]\n", '[ssh]\njump = "gate"\njump_hosts.gate.host = "127.0.0.7"\n'),
+        '[clusters.pve-prod.ssh]\nuser = "pvebot"\nreader = true',
+        '[clusters.pve-prod.qnetd]\nname = "q"\nhost = "::1"\nport = 9\nuser = "root"\nreader = false',
+        lab,
+        '[clusters.lab.ssh]\nuser = "monitor"\nsudo = true',
+    )
+    output = shell.here(capsys, "init", "--read-only").stderr
+    for words in (
+        "uses the read-only login on pve-prod",
+        "as root on the QDevice host of pve-prod",
+        "'root@[::1]:9' --read-only",
+        "On lab, the bot's SSH key can run whatever the sudo rules of monitor allow",
+        "jump host 127.0.0.7 as root",
+    ):
+        assert words in output

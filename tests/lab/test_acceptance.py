@@ -13,6 +13,7 @@ from typing import Any
 
 import pytest
 
+from bot.connectors.ssh.reader import READER_PATH
 from tests.demo.request_cards import OPS, request_cards, submit_request, until
 from tests.lab import removal
 from tests.lab.bot_host import ADMIN, HOST, UNIT, BotHost, bot_host, wheel_folder
@@ -147,38 +148,43 @@ def test_a_read_only_trial_leads_to_an_approved_change(host: BotHost) -> None:
     for node in host.lab.members:  # the pmxcfs stand-in keeps no database
         host.lab.exec(node, "bash", "-ec", CREATE_DATABASE, check=True)
     host.run(commands("docs/operating.md", "From a wheel"))
-    assert "run any command as root" in host.run(commands("docs/trial.md", "Start the trial"))
+    assert "the bot's key has no root access" in host.run(commands("docs/trial.md", "Start the trial"))
+    process = main_pid(host)
     assert_trial_works(host)
+    assert_no_root_access(host)
 
-    output = host.run(commands("docs/ssh.md", "Switch to the read-only login"), {"continue connecting": "yes"})
-    assert "This is correct for a read-only login" in output
-    assert "Allow it without a password" not in output
-    host.wait_for_bot()
-    for node in host.lab.members:
-        assert "Permission denied" in run_with_bot_key(host, "root", node, "id")
-        assert "password is required" in run_with_bot_key(host, "pvebot", node, "sudo -n id")
-    assert "3 of 3 votes" in site.send_command("status")
-
-    host.run(commands("docs/ssh.md", "Switch back to root"))
-    host.wait_for_bot()
-    assert "uid=0" in run_with_bot_key(host, "root", "pve02", "id")
-    assert "Permission denied" in run_with_bot_key(host, "pvebot", "pve02", "id")
-    assert "--no-read-only" in site.send_command(change)
+    host.lab.exec("pve02", "sed", "-i", "$a # outdated", READER_PATH, check=True)
+    assert "Setting up pve02" in host.run(commands("docs/trial.md", "Update the reader"))
     assert not request_cards(site)
 
-    process = main_pid(host)
     host.run(commands("docs/trial.md", "Enable changes"))
-    until(lambda: "config reloaded" in host.journal() or None, host.journal)
+    assert "uid=0" in run_with_bot_key(host, "root", "pve02", "id")
+    assert "Permission denied" in run_with_bot_key(host, "pvebot", "pve02", "id")
+    until(lambda: any(event["kind"] == "policy.changed" for event in events(host)) or None, host.journal)
     Story(host.lab, site).run_request(change)
     for node in host.lab.members:
         assert host.lab.exec(node, "ls", "/var/backups/pmxcfs", check=True).stdout.startswith(f"pmxcfs-{node}-")
 
     pending = submit_request(site, change)
-    host.run(commands("docs/trial.md", "Turn changes off again"))
+    assert "any command as root" in host.run(commands("docs/trial.md", "Turn changes off again"))
     until(lambda: "--no-read-only" in pending.text or None, lambda: pending.text)
     assert [event["kind"] for event in events(host)].count("run.claimed") == 1
+
+    host.run(commands("docs/ssh.md", "Switch to the read-only login"))
+    assert_no_root_access(host)
+    wait_for_reply(host, "nodes", "3 of 3 nodes responded")
     assert main_pid(host) == process
     assert_one_log(host)
+
+    host.run(f"sudo {UNIT} service uninstall")
+    host.lab.exec("pve02", "sh", "-ec", commands("docs/trial.md", "Remove the read-only login"), check=True)
+    assert "Permission denied" in run_with_bot_key(host, "pvebot", "pve02", "id")
+
+
+def assert_no_root_access(host: BotHost) -> None:
+    for node in host.lab.members:
+        assert "Permission denied" in run_with_bot_key(host, "root", node, "id")
+        assert "password is required" in run_with_bot_key(host, "pvebot", node, "sudo -n id")
 
 
 def assert_trial_works(host: BotHost) -> None:

@@ -2,7 +2,8 @@
 
 import re
 import shlex
-from dataclasses import dataclass, field
+from contextlib import suppress
+from dataclasses import dataclass, field, replace
 from importlib import import_module
 from itertools import chain
 from pathlib import PurePath
@@ -11,6 +12,7 @@ from pkgutil import walk_packages
 import bot
 from bot.actions.recover import scripts as recover_scripts
 from bot.actions.remove import scripts as remove_scripts
+from bot.cli.init._node_login import _REPLACE_LINES, NodeLogin
 from bot.cli.init.bot_key import SURVEY
 from bot.cluster.changes.guards import build_guard
 from bot.cluster.host.apt import AptTrial
@@ -22,12 +24,13 @@ from bot.cluster.operations.reboot.guests.steps import require_guests
 from bot.cluster.packages import next_boot
 from bot.cluster.pve.members import Members
 from bot.connectors.ssh import enrollment, step_unit
-from bot.connectors.ssh.admin import ROOT_SHELL
+from bot.connectors.ssh.admin import ROOT_SHELL, PeerSsh
 from bot.connectors.ssh.batch_protocol import batch_line
 from bot.connectors.ssh.command_line import build_command_line
 from bot.connectors.ssh.host_keys import HostKey
 from bot.connectors.ssh.prerequisites import PREREQUISITES_COMMAND
 from bot.core.action import CommandResult, RemoteCommand
+from bot.core.i18n import UserError
 from bot.core.names import NodeName
 from bot.core.step_ticket import PROBE_PREFIX, StepTicket
 from bot.demo.cluster.model.state import ClusterState, Layout, Power
@@ -152,7 +155,7 @@ class _RecordingAdmin:
     def __init__(self):
         self.scripts = []
 
-    def run(self, script):
+    def run(self, script, _timeout_s=0):
         self.scripts.append(script)
         if script == shlex.join(Members.ARGV):
             return CommandResult(NODE, 0, SimulatedCluster().run(NODE, Members.ARGV).stdout, "")
@@ -166,6 +169,13 @@ def enrollment_scripts():
     enrollment.discover_external(ssh, key)
     enrollment.authorize(ssh, "ssh-ed25519 AAAA", 'from="10.0.0.1" ssh-ed25519 AAAA')
     enrollment.append_line(ssh, "ssh-ed25519 AAAA", enrollment.key_files(ssh, "bot", is_node=True), "bot")
+    login = NodeLogin(ssh, "bot", "ssh-ed25519 AAAA")
+    state = login.inspect()
+    list(login.install(state, "program", ["ssh-ed25519 AAAA"]))
+    list(login.remove(replace(state, is_ours=True)))
+    with suppress(UserError):  # the stand-in gives no answer
+        PeerSsh(ssh, NODE, "10.0.0.2").run("true")
+    yield Script(_REPLACE_LINES, origin="init")
     yield from in_command(SURVEY, "init")
     for text in (ROOT_SHELL, *ssh.scripts):
         yield Script(text, origin="init")

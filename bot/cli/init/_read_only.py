@@ -3,17 +3,20 @@
 from __future__ import annotations
 
 import sys
+from collections.abc import Callable
 from contextlib import suppress
 from dataclasses import dataclass, field
 from pathlib import Path
 
 from bot.app.factories import base
-from bot.cli.init import config_file, inventory
+from bot.cli.init import config_file
+from bot.cli.init._shells import HostGroup, command_for
 from bot.cli.init.audit_trail import record_setup_change
 from bot.cli.init.prompts import Prompts, tell, warn
 from bot.commands.policy import OPT_IN_ACTIONS, RISKS
 from bot.config.loader import Config
 from bot.config.open_changes import check_open_changes
+from bot.connectors.ssh.login import Login
 from bot.core.i18n import Text, UserError
 
 
@@ -31,14 +34,12 @@ class ReadOnlyStage:
     _before: Config | None = field(default=None, init=False)
     _is_recorded: bool = field(default=False, init=False)
 
-    def begin(self, name: str | None, *, has_hosts: bool) -> None:
+    def begin(self, name: str | None) -> None:
         config = self._before = config_file.load_existing(self.path)
         if config and name and self.is_wanted not in {None, config.read_only} and {name} != set(config.clusters):
             raise UserError(_ALL_CLUSTERS)
         if not self.is_wanted:
             return
-        if has_hosts:
-            tell(_BEFORE_KEY)
         if config:
             self._write(is_read_only=True)
             with suppress(UserError):  # the database may not exist yet; `finish` tries again
@@ -46,18 +47,23 @@ class ReadOnlyStage:
             if not config.read_only:
                 warn(_OPEN_REQUESTS)
 
-    def finish(self, command: str, *, may_ask: bool) -> None:
-        """Enable changes if the administrator says so, and state the mode. `command` is how they run init."""
+    def finish(self, command: str, *, may_ask: bool, grant_root: Callable[[], None] | None) -> None:
+        """Enable changes if the administrator says so, and state the mode.
+
+        Args:
+            command: How the administrator runs init.
+            may_ask: Whether to offer enabling changes.
+            grant_root: Replaces the read-only login with root's. None if the run had hosts, and has done so.
+        """
         config = base.load_config(self.path)
         if self.is_wanted and self._before and not self._is_recorded:
             self._record()
         # A run that set something else up had another purpose.
         if self.is_wanted is False or (config.read_only and may_ask and config == self._before and self._ask(config)):
-            self._enable(config)
+            self._enable(config, command, grant_root)
         elif config.read_only:
             tell(_READ_ONLY.format(clusters=", ".join(config.clusters), command=command))
-            for user in _users(config):
-                warn(_ROOT_KEY if user == "root" else _USER_KEY.format(user=user))
+            _report_access(config, command, has_hosts=grant_root is None)
 
     def _ask(self, config: Config) -> bool:
         """Ask only at a terminal: piped input, as from `yes`, is meant for other questions."""
@@ -65,19 +71,23 @@ class ReadOnlyStage:
             return False
         return self.prompts.confirm(_ENABLE.format(clusters=", ".join(config.clusters)), "--no-read-only")
 
-    def _enable(self, config: Config) -> None:
+    def _enable(self, config: Config, command: str, grant_root: Callable[[], None] | None) -> None:
         base.require_head(config)  # a change that cannot be recorded is not made
+        if grant_root:
+            grant_root()
         if config.read_only:
             self._write(is_read_only=False)
         self._record()
         tell(_ENABLED.format(clusters=", ".join(config.clusters)))
-        for finding in check_open_changes(base.load_config(self.path), RISKS, OPT_IN_ACTIONS):
+        config = base.load_config(self.path)
+        for finding in check_open_changes(config, RISKS, OPT_IN_ACTIONS):
             warn(finding.text)
             if finding.fix:
                 tell(finding.fix)
-        for user in _users(config):
-            if user != "root":
-                warn(_NEEDS_SUDO.format(user=user))
+        for group, login in _first_logins(config):
+            if login.user != "root":
+                text = _STILL_READER if login.reader else _NEEDS_SUDO
+                warn(text.format(hosts=group.label, user=login.user, command=command_for(command, login)))
 
     def _write(self, *, is_read_only: bool) -> None:
         with config_file.edit(self.path) as document:
@@ -92,12 +102,29 @@ class ReadOnlyStage:
         self._is_recorded = True
 
 
-def _users(config: Config) -> list[str]:
-    return sorted({host.login.user for host in inventory.configured_hosts(config) if not host.is_qdevice})
+def _first_logins(config: Config) -> list[tuple[HostGroup, Login]]:
+    return [(group, next(iter(group.logins(config).values()))) for group in HostGroup.all_in(config)]
+
+
+def _report_access(config: Config, command: str, *, has_hosts: bool) -> None:
+    """Say where the config leaves the bot's key more than the read-only login."""
+    root_jumps = set()
+    for group, login in _first_logins(config):
+        values = {"hosts": group.label, "user": login.user, "command": command_for(command, login)}
+        if login.user == "root" or not login.reader:
+            warn((_ROOT_KEY if login.user == "root" else _USER_KEY).format(**values))
+        elif not has_hosts:
+            tell(_READER_KEY.format(**values))
+        hop = login.jump
+        while hop:
+            if hop.user == "root":
+                root_jumps.add(hop.host)
+            hop = hop.jump
+    for host in sorted(root_jumps):
+        warn(_ROOT_JUMP.format(host=host))
 
 
 _ALL_CLUSTERS = Text("Read-only mode applies to all clusters in the config. To switch them all, leave out --name.")
-_BEFORE_KEY = Text("--read-only makes the bot refuse changes. It does not restrict the bot's SSH key.")
 _OPEN_REQUESTS = Text(
     "Once the bot has reloaded, waiting requests end and rollouts start no further node. A change that is already "
     "running continues unless you stop it: see /pve-cluster requests."
@@ -107,16 +134,31 @@ _READ_ONLY = Text(
     "  {command} --no-read-only"
 )
 _ROOT_KEY = Text(
-    "The bot's SSH key can still run any command as root on the nodes. To have the nodes enforce read-only access, "
-    "see docs/ssh.md, Switch to the read-only login."
+    "The bot's SSH key can still run any command as root on {hosts}. To replace it with the read-only login, run:\n"
+    "  {command} --read-only"
 )
 _USER_KEY = Text(
-    "The bot's SSH key can run whatever {user} and its sudo rules allow. If it was installed for root earlier, it "
-    "keeps root access until you remove it (docs/ssh.md, Switch to the read-only login)."
+    "On {hosts}, the bot's SSH key can run whatever the sudo rules of {user} allow. The read-only rules of releases "
+    "up to 0.4.0 allow root access too. To replace them, run:\n  {command} --read-only"
+)
+_READER_KEY = Text(
+    "The bot uses the read-only login on {hosts}. To verify that its key has no root access there, run:\n"
+    "  {command} --read-only"
+)
+_ROOT_JUMP = Text(
+    "The bot logs in to the jump host {host} as root, which init does not change. That login needs only TCP "
+    "forwarding: see docs/ssh.md, Jump hosts."
 )
 _ENABLE = Text("\nThe setup is read-only. Enable changes to {clusters}?")
 _ENABLED = Text("Changes to {clusters} are enabled, subject to the policies.")
-_NEEDS_SUDO = Text("Changes fail if {user} has only the read-only sudo rules. See docs/ssh.md, Switch back to root.")
+_NEEDS_SUDO = Text(
+    "Changes to {hosts} fail unless {user} has unrestricted sudo. If it has only the read-only rules, run:\n"
+    "  {command} --read-only\n  {command} --no-read-only"
+)
+_STILL_READER = Text(
+    "Changes to {hosts} fail, because the bot uses the read-only login there. To give it root access, run:\n"
+    "  {command} --no-read-only"
+)
 _NOT_RECORDED = Text(
     "read_only is saved in the config, but a running bot was not notified. Fix this and run the same command again: "
     "{why}"

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Collection, Mapping, Sequence
 from contextlib import closing
 from dataclasses import dataclass, field, replace
@@ -21,6 +22,7 @@ from bot.core.names import NodeName
 from bot.services.clock import system_time_us
 
 SURVEY = ("sh", "-c", f'echo "$SSH_CONNECTION"; grep -s . {AUTHORIZED_KEYS}')
+_ADDRESS = re.compile(r"[0-9A-Fa-f:.]+(%[\w.-]+)?")  # an unprivileged login's answer can end up in root's `from=`
 
 
 @dataclass(frozen=True)
@@ -33,13 +35,14 @@ class Access:
 
 def survey(logins: Mapping[NodeName, Login]) -> dict[NodeName, Access]:
     """Log in as the bot. Nodes that do not answer are left out."""
-    plain = {name: replace(login, sudo=False) for name, login in logins.items()}  # sudo drops SSH_CONNECTION
+    # sudo drops SSH_CONNECTION
+    plain = {name: replace(login, sudo=False, reader=None) for name, login in logins.items()}
     with closing(SshNodes(plain, now_us=system_time_us)) as nodes:
         answers = nodes.ask([RemoteCommand(name, SURVEY) for name in plain])
     return {
         answer.node: Access(source, [line for line in answer.stdout.splitlines() if _has_key(line, answer.key)])
         for answer in answers
-        if isinstance(answer, CommandResult) and (source := answer.stdout.partition("\n")[0].partition(" ")[0])
+        if isinstance(answer, CommandResult) and _ADDRESS.fullmatch(source := answer.stdout.partition(" ")[0])
     }
 
 
@@ -85,7 +88,7 @@ class KeyInstaller:
 
         `login` must already trust the host's key.
         """
-        public_key = self._public_key(login)
+        public_key = self.public_key(login)
         if public_key is None:
             return None
         paths = enrollment.key_files(ssh, login.user, is_node=found.is_node)
@@ -104,7 +107,7 @@ class KeyInstaller:
         elif _may_log_in_otherwise(login) and login_problem(found.entry, login) is None:
             tell(ALREADY_INSTALLED)
             return None
-        line = key_restrictions.key_line(public_key, sources or _fallback_sources(ssh, found, login))
+        line = key_restrictions.key_line(public_key, sources or fallback_sources(ssh, found, login))
         self._confirm(found, login, paths[0], line)
         enrollment.append_line(ssh, line, paths, login.user)
         tell(INSTALLED)
@@ -124,7 +127,7 @@ class KeyInstaller:
         if not self.prompts.is_unattended and not self.prompts.confirm(INSTALL, "--yes"):
             raise UserError(INSTALL_DECLINED)
 
-    def _public_key(self, login: Login) -> str | None:
+    def public_key(self, login: Login) -> str | None:
         """Return None for an agent whose key the config does not name."""
         if login.key not in self._public_keys:
             self._public_keys[login.key] = _agent_key(login) if login.agent else files.ensure_ssh_key(login.key)
@@ -142,7 +145,8 @@ def _may_log_in_otherwise(login: Login) -> bool:
     return login.user != "root" or login.agent or login.key.with_name(f"{login.key.name}-cert.pub").exists()
 
 
-def _fallback_sources(ssh: AdminSsh, found: Discovery, login: Login) -> list[str]:
+def fallback_sources(ssh: AdminSsh, found: Discovery, login: Login) -> list[str]:
+    """Return the addresses for `from=` when the bot and the administrator take different routes to a host."""
     if login.jump:
         raise UserError(JUMP_SOURCE.format(jump=login.jump.host))
     warn(PROXIED.format(host=ssh.host))

@@ -3,13 +3,16 @@
 from __future__ import annotations
 
 from collections.abc import Collection, Iterator, Mapping, Sequence
-from contextlib import ExitStack, contextmanager
+from contextlib import ExitStack, contextmanager, suppress
 from dataclasses import dataclass, field, replace
 from pathlib import Path
 
 from bot.app.factories import base, signing
 from bot.cli.db import upgrade_and_report
 from bot.cli.init import bot_key, config_file, files, inventory, known_hosts
+from bot.cli.init._reader_access import ReaderAccess
+from bot.cli.init._root_access import RootAccess
+from bot.cli.init._shells import Entry, HostGroup, RootShells
 from bot.cli.init.audit_trail import record_setup_change
 from bot.cli.init.host_changes import HostChanges
 from bot.cli.init.prompts import Prompts, tell, warn
@@ -19,7 +22,7 @@ from bot.config.loader import Config, database_url
 from bot.config.open_changes import check_open_changes
 from bot.connectors.ssh import enrollment, key_restrictions
 from bot.connectors.ssh.admin import AdminSsh
-from bot.connectors.ssh.enrollment import Discovery
+from bot.connectors.ssh.enrollment import DiscoveredNode, Discovery
 from bot.connectors.ssh.host_keys import HostKey, TrustedHostKeys, host_pattern
 from bot.connectors.ssh.login import Login
 from bot.connectors.ssh.sudo_user import SudoUser
@@ -48,7 +51,10 @@ class ClusterStage:
         is_qdevice: Whether the host is the cluster's QDevice host.
         may_replace_keys: Whether an expected host key replaces a changed one without a question.
         local_user: The user who runs ssh, if not the current one.
-        is_read_only: Whether a new config is read-only from its first write.
+        is_read_only: Whether the hosts get the read-only login, and a new config is read-only from its first write.
+        enables_changes: Whether root's login replaces the read-only login.
+        ssh_arguments: The administrator's options for ssh, for the hosts that they did not name.
+        command: How the administrator runs init.
     """
 
     path: Path
@@ -61,6 +67,9 @@ class ClusterStage:
     may_replace_keys: bool = False
     local_user: SudoUser | None = None
     is_read_only: bool = False
+    enables_changes: bool = False
+    ssh_arguments: Sequence[str] = ()
+    command: str = "pve-cluster-bot init"
 
     def run(self, destination: str, ssh_arguments: Sequence[str]) -> str:
         """Set up access to one host's cluster, and return its name in the config."""
@@ -82,8 +91,17 @@ class ClusterStage:
         given = [self.fingerprint] if isinstance(self.fingerprint, str) else [*(self.fingerprint or ())]
         check = known_hosts.HostKeyCheck(self.prompts, given, len(given) >= len(destinations), self.may_replace_keys)
         with ExitStack() as connections:
-            run = _Enrollment(self, check, bot_key.KeyInstaller(self.prompts, self.sources), connections)
-            return run.enroll(destinations)
+            installer = bot_key.KeyInstaller(self.prompts, self.sources)
+            shells = RootShells(connections, self.ssh_arguments, self.local_user)
+            reader = ReaderAccess(self.path, installer, shells, self.command)
+            clusters = _Enrollment(self, check, installer, connections, reader).enroll(destinations)
+            if self.enables_changes:
+                RootAccess(self.path, installer, shells, self.command).grant()
+            return clusters
+
+    def grant_root(self) -> None:
+        """Replace the read-only login with root's, through the hosts in the config."""
+        replace(self, enables_changes=True).enroll(())
 
 
 @dataclass(frozen=True)
@@ -95,6 +113,7 @@ class _Visit:
     key: HostKey
     replaced: frozenset[str]  # the fingerprints that the administrator agreed to replace
     found: Discovery
+    peers: Sequence[DiscoveredNode] = ()  # at their addresses in the cluster, whatever `--node` says
 
 
 @dataclass
@@ -105,13 +124,17 @@ class _Enrollment:
     check: known_hosts.HostKeyCheck
     installer: bot_key.KeyInstaller
     connections: ExitStack
+    reader: ReaderAccess
     visits: list[_Visit] = field(default_factory=list)
     failures: list[str] = field(default_factory=list)
     clusters: dict[str, set[str]] = field(default_factory=dict)  # the bot's addresses, by enrolled cluster
+    trials: dict[HostGroup, None] = field(default_factory=dict)  # those that get the read-only login
     is_database_ready: bool = False
 
     def enroll(self, destinations: Sequence[Destination]) -> list[str]:
         config = config_file.load_existing(self.stage.path)
+        if not destinations:
+            return []
         if self.stage.is_qdevice and (config is None or self.stage.name):
             self._qdevice_cluster(config)  # fail before connecting
         for destination in destinations:
@@ -126,6 +149,8 @@ class _Enrollment:
         for visit in self.visits:
             with self._attempt(visit.destination, is_alone=len(destinations) == 1):
                 self._save(visit)
+        for group in self.trials:
+            self.failures += self.reader.set_up(group)
         for cluster in [*self.clusters]:
             self._extend_access(cluster)
         if self.failures:
@@ -149,11 +174,13 @@ class _Enrollment:
         trusted = known_hosts.trusted_keys(listed.login) if listed else self._unlisted(ssh, config)
         key = check.confirm(ssh, trusted)
         if self.stage.is_qdevice or (listed and listed.is_qdevice):
-            found = enrollment.discover_external(ssh, key)
+            found = reported = enrollment.discover_external(ssh, key)
         else:
-            found = self._with_endpoints(enrollment.discover(ssh, key))
+            reported = enrollment.discover(ssh, key)
+            found = self._with_endpoints(reported)
             _print_nodes(found)
-        return _Visit(destination, ssh, key, frozenset(() if trusted.accepts(key) else trusted.fingerprints), found)
+        replaced = frozenset(() if trusted.accepts(key) else trusted.fingerprints)
+        return _Visit(destination, ssh, key, replaced, found, reported.nodes)
 
     def _unlisted(self, ssh: AdminSsh, config: Config | None) -> TrustedHostKeys:
         """Return the keys that known_hosts has for an address that is not in the config."""
@@ -197,8 +224,9 @@ class _Enrollment:
         path = self.stage.path
         config = config_file.load_existing(path)
         cluster = self._cluster(visit, config)
+        is_read_only = self.stage.is_read_only or bool(config and config.read_only and not self.stage.enables_changes)
         changes = HostChanges(
-            path, config, cluster, visit.found, visit.key, visit.replaced, self.stage.endpoints, self.stage.is_read_only
+            path, config, cluster, visit.found, visit.key, visit.replaced, self.stage.endpoints, is_read_only
         )
         changes.plan(self.check.confirm_replacement)
         if config and changes.cluster not in config.clusters:
@@ -209,17 +237,15 @@ class _Enrollment:
             self._prepare_database(config)
         sources = self._sources(visit, changes)
         confirmed = replace(changes.logins[changes.entry], fingerprints=frozenset({visit.key.fingerprint}))
+        group = HostGroup(cluster, is_qdevice=not visit.found.is_node)
+        entry = Entry(changes.entry, visit.ssh, visit.found, visit.peers)
+        if confirmed.reader or self.stage.is_read_only or (is_read_only and not self._has_key(visit, confirmed)):
+            self._save_for_reader(group, entry, changes, sources)
+            return
         if line := self.installer.install(visit.ssh, visit.found, confirmed, sources):
             changes.note(changes.entry, "bot key installed", authorized_key=line)
-        try:
-            changes.save()
-        except BaseException:
-            changes.note(changes.entry, "saving was interrupted")
-            raise
-        finally:
-            if changes.log and path.exists():
-                self._prepare_database(changes.after)
-                record_setup_change(path, cluster=changes.cluster, hosts=changes.log)
+        self._write(changes)
+        self.reader.shells.add(group, entry)
         self.clusters.setdefault(changes.cluster, set()).update(sources if visit.found.is_node else ())
         (saved,) = (
             one
@@ -228,6 +254,38 @@ class _Enrollment:
         )
         if problem := bot_key.login_problem(changes.entry, saved.login):
             raise UserError(BOT_LOGIN_FAILED.format(node=changes.entry, why=problem, path=path))
+
+    def _has_key(self, visit: _Visit, login: Login) -> bool:
+        """Return whether the host needs nothing for its present login. If it does, a read-only setup changes that."""
+        if (public_key := self.installer.public_key(login)) is None:
+            return True
+        with suppress(UserError):  # the account is missing
+            paths = enrollment.key_files(visit.ssh, login.user, is_node=visit.found.is_node)
+            return all(enrollment.authorized_lines(visit.ssh, public_key, paths))
+        return False
+
+    def _save_for_reader(self, group: HostGroup, entry: Entry, changes: HostChanges, sources: Sequence[str]) -> None:
+        """Save the hosts. Their login is set up when all hosts are saved."""
+        if not self.stage.enables_changes:
+            self.reader.prepare(group, entry, changes.logins, sources)
+            if changes.log:
+                self.reader.confirm(group, [node.name for visit in self.visits for node in visit.found.nodes])
+        self._write(changes)
+        self.reader.shells.add(group, entry)
+        self.clusters.setdefault(changes.cluster, set())
+        if not self.stage.enables_changes:
+            self.trials[group] = None
+
+    def _write(self, changes: HostChanges) -> None:
+        try:
+            changes.save()
+        except BaseException:
+            changes.note(changes.entry, "saving was interrupted")
+            raise
+        finally:
+            if changes.log and self.stage.path.exists():
+                self._prepare_database(changes.after)
+                record_setup_change(self.stage.path, cluster=changes.cluster, hosts=changes.log)
 
     def _prepare_database(self, config: Config) -> None:
         if not self.is_database_ready:
@@ -255,7 +313,9 @@ class _Enrollment:
         """Authorize the key for the new hosts' routes on the other hosts too. A join would lock the bot out."""
         config, sources, done = base.load_config(self.stage.path), self.clusters[cluster], {""}
         logins = base.node_logins(config, config.clusters[cluster])
-        if len(sources) < 2 and not self.stage.sources:
+        if (len(sources) < 2 and not self.stage.sources) or not sources:
+            return
+        if config.read_only and not self.stage.enables_changes:  # a read-only setup adds no line for root
             return
         while lacking := [
             name
@@ -316,7 +376,7 @@ def _ensure_audit_key(config: Config) -> None:
 
 FOUND_CLUSTER = Text("Found cluster {name} with {n} {n:node|nodes}:")
 FOUND_STANDALONE = Text("Found a standalone node:")
-OFFLINE = Text("{node} is offline. Check its address above. It receives the bot's key when it rejoins the cluster.")
+OFFLINE = Text("{node} is offline. Check its address above.")
 UNKNOWN_NODE = Text("--node: {name} is not in this cluster. Nodes: {nodes}")
 UNKNOWN_CLUSTER = Text("--name: the config has no cluster {name}. Clusters: {clusters}")
 CLUSTER_NAME = Text("Name of the cluster that these hosts will form, such as pve-prod:")

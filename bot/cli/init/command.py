@@ -126,7 +126,10 @@ def init(
     watch: WatchOption = None,
     read_only: Annotated[
         bool | None,
-        typer.Option("--read-only/--no-read-only", help="Refuse every change to every cluster, or enable changes."),
+        typer.Option(
+            "--read-only/--no-read-only",
+            help="Refuse every change and, with HOST, set up a login without root. Or enable changes.",
+        ),
     ] = None,
 ) -> None:
     """Set up the bot or add hosts to it, using your own SSH access.
@@ -154,10 +157,23 @@ def init(
     option = f" --config {shlex.quote(str(config))}" if config and not layout.is_installed_config(path) else ""
     with _resumable():
         mode = _read_only.ReadOnlyStage(path, prompts, read_only)
-        mode.begin(name, has_hosts=bool(hosts))
+        mode.begin(name)
+        command = f"{_program(path)} init{option}"
         user = find_sudo_user(filter(None, (identity, ssh_config)))
         stage = cluster_stage.ClusterStage(
-            path, prompts, host_key, sources or (), endpoints, name, qdevice, replace_host_key, user, bool(read_only)
+            path,
+            prompts,
+            host_key,
+            sources or (),
+            endpoints,
+            name,
+            qdevice,
+            replace_host_key,
+            user,
+            is_read_only=bool(read_only),
+            enables_changes=read_only is False,
+            ssh_arguments=_ssh_arguments(ssh_options),
+            command=command,
         )
         clusters = stage.enroll(destinations) if hosts else [stage.configured_cluster()]
         _set_slack_url(path, slack_url)
@@ -169,7 +185,8 @@ def init(
         is_connected = needs_slack and slack_stage.SlackStage(path, prompts, clusters[0], channel, operator or ()).run()
         for cluster in clusters:
             settings_stage.SettingsStage(path, prompts, cluster, settings, may_ask=is_connected).run()
-        mode.finish(f"{_program(path)} init{option}", may_ask=not any((hosts, has_settings, name, channel, operator)))
+        may_ask = not any((hosts, has_settings, name, channel, operator))
+        mode.finish(command, may_ask=may_ask, grant_root=None if hosts else stage.grant_root)
         _conclude(path, option, is_connected=is_connected)
 
 
@@ -177,8 +194,11 @@ def _parse_host(word: str, port: int | None, ssh_options: Mapping[str, object]) 
     """Return the destination and the arguments for ssh."""
     user, at, endpoint = word.removeprefix("ssh://").rpartition("@")
     address, own_port = _parse_endpoint(endpoint, "HOST")
-    options = {"-p": own_port or port, **ssh_options}
-    return user + at + address, [f"{flag}{value}" for flag, value in options.items() if value]
+    return user + at + address, _ssh_arguments({"-p": own_port or port, **ssh_options})
+
+
+def _ssh_arguments(options: Mapping[str, object]) -> list[str]:
+    return [f"{flag}{value}" for flag, value in options.items() if value]
 
 
 def _print_status(path: Path, cluster: str) -> None:

@@ -19,11 +19,13 @@ from bot.app.factories import base
 from bot.cli.init import files, template
 from bot.cli.init.prompts import tell
 from bot.config.loader import Config, parse
+from bot.config.schema import SshTable
 from bot.config.user_files import read_text
 from bot.connectors.ssh.enrollment import DiscoveredNode
 from bot.core.i18n import Text, UserError
 
 QDEVICE_KEY = "id_qnetd"
+_LOGIN_KEYS = ("user", "sudo", "reader")
 
 
 def load_existing(path: Path) -> Config | None:
@@ -117,6 +119,30 @@ def update_host(document: tomlkit.TOMLDocument, cluster: str, node: str | None, 
     for key, value in values.items():
         if key in host or (key, value) != ("port", 22):
             host[key] = value
+
+
+def set_login(document: tomlkit.TOMLDocument, cluster: str, values: Mapping[str, object], *, is_qdevice: bool) -> None:
+    """Set `user`, `sudo` or `reader` for a cluster's nodes or its QDevice host. All other hosts keep their login."""
+    plain = document.unwrap()
+    own = plain["clusters"][cluster]
+    before = {key: plain.get("ssh", {}).get(key, SshTable.model_fields[key].default) for key in _LOGIN_KEYS}
+    inherited = before
+    for name in ("ssh", "qnetd") if "qnetd" in own else ("ssh",):  # each inherits from the previous one
+        written = own.get(name, {})
+        before = {key: written.get(key, before[key]) for key in _LOGIN_KEYS}
+        after = {**before, **values} if is_qdevice == (name == "qnetd") else before
+        changed = {key: value for key, value in after.items() if written.get(key, inherited[key]) != value}
+        if changed and name not in own:
+            _add_table(document, ("clusters", cluster, name), changed)
+        for key, value in changed.items() if name in own else ():
+            table = _table(document, "clusters", cluster, name)
+            if value != inherited[key]:
+                table[key] = value
+            elif len(table) > 1:
+                del table[key]
+            else:
+                del _table(document, "clusters", cluster)[name]
+        inherited = after
 
 
 def _host_values(node: DiscoveredNode) -> dict[str, object]:

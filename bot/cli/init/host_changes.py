@@ -10,6 +10,7 @@ from pathlib import Path
 import tomlkit
 
 from bot.cli.init import config_file, files, inventory, known_hosts
+from bot.cli.init._node_login import reader_user
 from bot.cli.init.inventory import ConfiguredHost
 from bot.cli.init.prompts import tell, warn
 from bot.config.loader import Config
@@ -32,7 +33,7 @@ class HostChanges:
         key: Its confirmed host key.
         replaced: The fingerprints that the administrator has already agreed to replace with it.
         moved: The nodes whose address `--node` sets.
-        is_read_only: Whether a new config is read-only.
+        is_read_only: Whether a new config is read-only, and a new cluster or QDevice host has the read-only login.
         after: Its content with the changes, except for new pinned fingerprints.
         entry: The host's name in the config.
         log: The changes by host name, for the audit log.
@@ -61,10 +62,15 @@ class HostChanges:
         others = [node for node in self.found.nodes if node.name != self.found.entry]
         for node in others:
             self._plan_member(node, listed)
-        document = tomlkit.parse(read_text(self.path) if self.before else self._new_text())
-        for edit in self._edits if self.before else ():
-            edit(document)
-        self.after = config_file.validate(self.path, document.as_string())
+        if self.before is None:
+            self._edits.clear()  # the new text lists the nodes
+        self.after = config_file.validate(self.path, self._edited_text())
+        if self.is_read_only and not listed:
+            login = {"user": reader_user(self.logins[self.entry]), "reader": True}
+            self._edits.append(
+                partial(config_file.set_login, cluster=self.cluster, values=login, is_qdevice=not self.found.is_node)
+            )
+            self.after = config_file.validate(self.path, self._edited_text())
         logins = self.logins
         self._plan_entry_keys(logins[self.entry], confirm_replacement)
         for node in others:
@@ -81,7 +87,7 @@ class HostChanges:
         if path := logins[self.entry].known_hosts:
             known_hosts.save(path, [(logins[name], keys) for name, keys in self._keys.items()])
         if self.before is None:
-            files.create(self.path, self._new_text())
+            files.create(self.path, self._edited_text())
             return
         with config_file.edit(self.path) as document:
             for edit in self._edits:
@@ -92,6 +98,12 @@ class HostChanges:
     def note(self, name: str, change: str, **details: str) -> None:
         entry = self.log.setdefault(str(name), {})
         entry.update(details, change=", ".join(filter(None, (entry.get("change"), change))))
+
+    def _edited_text(self) -> str:
+        document = tomlkit.parse(read_text(self.path) if self.before else self._new_text())
+        for edit in self._edits:
+            edit(document)
+        return document.as_string()
 
     def _new_text(self) -> str:
         return config_file.render(self.cluster, self.found.nodes, is_read_only=self.is_read_only)

@@ -8,6 +8,7 @@ import subprocess
 import tempfile
 from collections.abc import Iterator, Sequence
 from contextlib import contextmanager, suppress
+from dataclasses import dataclass
 from pathlib import Path
 
 from bot.connectors.ssh.host_keys import HostKey, TrustedHostKeys, read_known_hosts
@@ -26,6 +27,15 @@ EXIT_SSH = 255
 ROOT_SHELL = (
     f'[ "$(id -u)" = 0 ] || set -- sudo -n; exec "$@" env LC_ALL=C timeout -k 2 {TIMEOUT_S} sh -s "$SSH_CONNECTION"'
 )
+# $1 is the node and $2 its address. The options are those of PVE::SSHInfo (pve-cluster 9.1.6), with which the nodes
+# log in to each other.
+_TO_PEER = """\
+known=/etc/pve/nodes/$1/ssh_known_hosts
+set -- -o "HostKeyAlias=$1" -- "root@$2" "$3"
+[ ! -f "$known" ] || set -- -o "UserKnownHostsFile=$known" -o GlobalKnownHostsFile=none "$@"
+exec ssh -T -e none -o BatchMode=yes -o StrictHostKeyChecking=yes -o UpdateHostKeys=no -o ConnectTimeout=8 "$@"
+"""
+_PEER_CONNECT_S = 15
 OPTIONS = (
     "CheckHostIP=no",
     "ClearAllForwardings=yes",
@@ -118,11 +128,11 @@ class AdminSsh:
         self._pinned.write_text(line, "utf-8")
         return key
 
-    def run(self, script: str) -> CommandResult:
+    def run(self, script: str, timeout_s: int = TIMEOUT_S) -> CommandResult:
         """Run a shell script as root. Calls share one connection, so ssh asks for a password once."""
         (key,) = self._entries(self._pinned.read_text("utf-8")).keys
         result = self._connect(
-            shlex.join(("sh", "-c", ROOT_SHELL)),
+            _root_shell(timeout_s),
             self._control,
             "ControlMaster=auto",
             "ControlPersist=120",
@@ -132,7 +142,7 @@ class AdminSsh:
         )
         _, started, output = result.stdout.partition(MARKER)
         if result.exit == EXIT_TIMEOUT:
-            raise UserError(TIMED_OUT.format(host=self.host, seconds=TIMEOUT_S))
+            raise UserError(TIMED_OUT.format(host=self.host, seconds=timeout_s))
         if result.exit == EXIT_SSH or not started:
             text = LOGIN_FAILED if result.exit == EXIT_SSH else NOT_ROOT
             text = text.format(user=self.user, host=self.host, why=_last_line(result))
@@ -171,6 +181,35 @@ class AdminSsh:
         return CommandResult(NodeName("host"), done.returncode, stdout, stderr)
 
 
+@dataclass(frozen=True)
+class PeerSsh:
+    """Root access to a cluster member through another one, so that the administrator logs in only once."""
+
+    entry: AdminSsh
+    node: NodeName
+    host: str
+
+    def run(self, script: str, timeout_s: int = TIMEOUT_S) -> CommandResult:
+        """Run a shell script as root, like `AdminSsh.run`."""
+        ssh = shlex.join(("sh", "-c", _TO_PEER, "sh", self.node, self.host, _root_shell(timeout_s)))
+        text = shlex.quote(f"echo {MARKER}{script}")
+        result = self.entry.run(f"printf '%s\\n' {text} | {ssh}; echo \" $?\"", timeout_s + _PEER_CONNECT_S)
+        stdout, _, status = result.stdout.rpartition(" ")
+        _, started, output = stdout.partition(MARKER)
+        if not started or int(status) == EXIT_SSH:
+            raise UserError(_PEER_FAILED.format(entry=self.entry.host, node=self.node, why=_last_line(result)))
+        if int(status) == EXIT_TIMEOUT:
+            raise UserError(TIMED_OUT.format(host=self.host, seconds=timeout_s))
+        return CommandResult(self.node, int(status), output, result.stderr)
+
+
+RootShell = AdminSsh | PeerSsh
+
+
+def _root_shell(timeout_s: int) -> str:
+    return shlex.join(("sh", "-c", ROOT_SHELL.replace(f" {TIMEOUT_S} ", f" {timeout_s} ")))
+
+
 def _last_line(result: CommandResult) -> str:
     return result.stderr.strip().rpartition("\n")[2].rstrip(".") or f"exit {result.exit}"
 
@@ -178,6 +217,7 @@ def _last_line(result: CommandResult) -> str:
 NO_CLIENT = Text("init needs the ssh command. Install openssh-client and try again.")
 CANNOT_CONNECT = Text("Cannot connect to {host}: {why}")
 LOGIN_FAILED = Text("SSH to {user}@{host} failed: {why}. Choose the user with USER@HOST, or a key with --identity.")
+_PEER_FAILED = Text("SSH from {entry} to {node} failed: {why}")
 UNDER_SUDO = Text("{problem} ssh ran as {user}, who called sudo. To use a key of root's, name it with --identity.")
 NOT_ROOT = Text(
     "{user} cannot run commands as root on {host}: {why}. Log in as root or as a user with passwordless sudo."

@@ -10,7 +10,7 @@ from shlex import join, quote
 
 from bot.cluster.conf.model import CorosyncConf, is_ip
 from bot.cluster.pve.members import Members
-from bot.connectors.ssh.admin import AdminSsh
+from bot.connectors.ssh.admin import AdminSsh, RootShell
 from bot.connectors.ssh.host_keys import HostKey, read_known_hosts
 from bot.core.action import ParseError
 from bot.core.i18n import Text, UserError
@@ -122,7 +122,7 @@ def source_addresses(seen: str, nodes: Iterable[DiscoveredNode]) -> list[str]:
     return sorted(local) if seen in local else [seen]
 
 
-def key_files(ssh: AdminSsh, user: str, *, is_node: bool) -> tuple[str, ...]:
+def key_files(ssh: RootShell, user: str, *, is_node: bool) -> tuple[str, ...]:
     """Return the authorized_keys files that need the bot's key. Raise `UserError` if the account does not exist."""
     if user == "root":
         return AUTHORIZED_KEYS if is_node else AUTHORIZED_KEYS[1:]
@@ -132,7 +132,7 @@ def key_files(ssh: AdminSsh, user: str, *, is_node: bool) -> tuple[str, ...]:
     return (f"{fields[5]}/.ssh/authorized_keys",)
 
 
-def authorized_lines(ssh: AdminSsh, public_key: str, paths: Sequence[str]) -> list[list[str]]:
+def authorized_lines(ssh: RootShell, public_key: str, paths: Sequence[str]) -> list[list[str]]:
     """Return the key's lines in each file."""
     return [ssh.run(_find_key(public_key, quote(path))).stdout.splitlines() for path in paths]
 
@@ -149,7 +149,7 @@ def authorize(ssh: AdminSsh, public_key: str, line: str) -> None:
     append_line(ssh, line, [path for path, lines in zip(AUTHORIZED_KEYS, listed, strict=True) if not lines], "root")
 
 
-def append_line(ssh: AdminSsh, line: str, paths: Sequence[str], user: str) -> None:
+def append_line(ssh: RootShell, line: str, paths: Sequence[str], user: str) -> None:
     """Append `line` as `user` to the files that lack it. Appending keeps the symlink and all other keys."""
     become = () if user == "root" else ("runuser", "-u", user, "--")
     for path in paths:

@@ -1,0 +1,304 @@
+"""Inspect, install and remove the read-only login on one host, as root."""
+
+from __future__ import annotations
+
+import re
+from collections import defaultdict
+from collections.abc import Iterator, Mapping, Sequence
+from dataclasses import dataclass
+from hashlib import sha256
+from shlex import join
+
+from bot.cluster.host.ssh_keys import parse_key
+from bot.connectors.ssh import key_restrictions
+from bot.connectors.ssh.admin import TIMEOUT_S, RootShell
+from bot.connectors.ssh.login import Login
+from bot.connectors.ssh.reader import READER_PATH, sudoers_rule
+from bot.connectors.ssh.sudoers import parse_sudo_rules
+from bot.core.i18n import Text, UserError
+
+USER = "pvebot"
+_APT_TIMEOUT_S = 300
+# An account with another description is the administrator's, and is never deleted.
+_DESCRIPTION = "pve-cluster-bot read-only login"
+
+# Every script starts with this. The user may control its home, so root follows no path there: see as_owner.
+_PRELUDE = rf"""set -eu
+PATH=/usr/sbin:/usr/bin:/sbin:/bin
+umask 022
+cd /
+export user="$1" blob="$2" rule="$3" reader={READER_PATH}
+shift 3
+home=$(getent passwd "$user" | cut -d : -f 6)
+keys="$home/.ssh/authorized_keys"
+rule_file=/etc/sudoers.d/pve-cluster-bot-"$(printf %s "$user" | tr -c 'A-Za-z0-9_-' _)"
+fail() {{ echo "$*" >&2; exit 1; }}
+if [ -n "$home" ] && {{ [ "$(id -u "$user")" = 0 ] || [ "$home" = /root ]; }}; then
+  fail "$user has the user ID or the home of root"
+fi
+# Print the first part of a path that root does not own, or that the user or everyone can write.
+exposed() {{
+  for part in "$1" "$(readlink -m "$1")"; do
+    while [ "$part" != . ]; do
+      if [ -e "$part" ] && {{ [ -n "$(find -H "$part" -maxdepth 0 ! -user 0 -o -perm -002)" ] ||
+        {{ [ -n "$home" ] && runuser -u "$user" -- test -w "$part"; }}; }}; then
+        echo "$part"
+        return 0
+      fi
+      [ "$part" != / ] || break
+      part=$(dirname "$part")
+    done
+  done
+  return 1
+}}
+as_owner() {{ if exposed "$keys" >/dev/null; then runuser -u "$user" -- "$@"; else "$@"; fi; }}
+# The per-command rules of releases up to 0.4.0.
+old_rule() {{ printf '^%s ALL=(root) NOPASSWD: /usr/bin/timeout -k [0-9]* [0-9]* env LC_ALL\\\\=C ' "$user"; }}
+"""
+# Proxmox VE merges authorized_keys.org back into the shared file (PVE::Cluster::Setup, ssh_merge_keys).
+_INSPECT = r"""
+if [ -n "$home" ]; then
+  echo "description $(getent passwd "$user" | cut -d : -f 5)"
+  id -nG "$user" | tr ' ' '\n' | sed '1d; s/^/group /'
+  exposed "$keys" | sed 's/^/exposed /'
+  as_owner find -L "$keys" -maxdepth 0 -type f -exec head -c 1000000 {} \; 2>/dev/null | awk '{ print "key " $0 }'
+  sudo -n -l -U "$user" 2>/dev/null | sed 's/^/listing /'
+fi
+if command -v visudo >/dev/null; then echo "sudo installed"; fi
+if [ -f "$reader" ] && [ "$(stat -c %a "$reader")" = 755 ] && ! exposed "$reader" >/dev/null; then
+  echo "reader $(sha256sum <"$reader" | cut -d ' ' -f 1)"
+fi
+grep -sxF -e "$rule" "$rule_file" | sed 's/^/rule /'
+grep -sl -e "$(old_rule)" /etc/sudoers /etc/sudoers.d/* | sed 's/^/old /'
+{
+  printf '%s\n' /etc/pve/priv/authorized_keys .ssh/authorized_keys .ssh/authorized_keys2 .ssh/authorized_keys.org
+  sshd -T -C user=root,host=localhost,addr=127.0.0.1 2>/dev/null | sed -n 's/^authorizedkeysfile //p' | tr ' ' '\n'
+} | sed 's|%h|/root|; s|%u|root|; s|%U|0|; s|^[^/]|/root/&|' | xargs -d '\n' readlink -m | sort -u |
+  while read -r file; do
+    [ -e "$file" ] || continue
+    lines=$(grep -aF -e "$blob" "$file") || [ $? = 1 ] || fail "cannot read $file"
+    printf '%s\n' "$lines" | awk -v file="$file" 'NF { print "root " file " " $0 }'
+  done
+"""
+# Package lists may be missing or stale. apt-get update fails if one repository does, such as the enterprise
+# repository without a subscription, but still fetches the others.
+_INSTALL_SUDO = r"""
+command -v apt-get >/dev/null || fail "install the package sudo"
+export DEBIAN_FRONTEND=noninteractive NEEDRESTART_SUSPEND=1
+get() { apt-get -qq -o DPkg::Lock::Timeout=60 -o Acquire::http::Timeout=20 -o Acquire::Retries=1 "$@" 2>&1; }
+add() { get -y --no-remove --no-install-recommends -o Dpkg::Options::=--force-confold install sudo; }
+output=$(add) || { output=$(get update) || true; output=$(add); } || fail "apt-get install sudo: $output"
+"""
+_CHECK_DIRECTORY = r"""
+if directory=$(exposed "${reader%/*}"); then fail "$directory can be modified by a user other than root"; fi
+"""
+# Root owns the home, so the login cannot lift the restrictions on its own key. "!" would make sshd refuse the key.
+_CREATE_USER = rf"""
+useradd --system --user-group --no-create-home --home-dir "/var/lib/$user" --shell /bin/sh --password '*' \
+  --comment '{_DESCRIPTION}' "$user"
+"""
+# sudo skips files whose name has a dot.
+_INSTALL_READER = r"""
+mkdir -p "${reader%/*}"
+staged=$(mktemp "$reader.XXXXXX")
+trap 'rm -f "$staged"' EXIT
+printf %s "$1" >"$staged"
+chmod 755 "$staged"
+sync "$staged"
+mv -fT "$staged" "$reader"
+staged=$(mktemp "$rule_file.XXXXXX")
+printf '%s\n' "$rule" >"$staged"
+chmod 440 "$staged"
+visudo -cf "$staged" >/dev/null
+sync "$staged"
+mv -fT "$staged" "$rule_file"
+"""
+# Replaces the key's lines in the file $1 with $2. /etc/pve sets modes itself.
+_REPLACE_LINES = r"""set -eu
+mkdir -p "${1%/*}"
+staged=$(mktemp "$1.XXXXXX")
+trap 'rm -f "$staged"' EXIT
+if [ -f "$1" ] && [ ! -L "$1" ]; then grep -avF -e "${blob:?}" "$1" >"$staged" || [ $? = 1 ]; fi
+[ -z "$2" ] || printf '%s\n' "$2" >>"$staged"
+case $1 in /etc/pve/*) ;; *) chmod "$3" "$staged" ;; esac
+mv -fT "$staged" "$1"
+"""
+_SET_USER_KEY = '\nas_owner sh -c "$1" sh "$keys" "$2" 644\n'
+_REMOVE_RULES = r"""
+[ "$1" = all ] || rule=
+for file in /etc/sudoers /etc/sudoers.d/*; do
+  if [ -L "$file" ] || [ ! -f "$file" ]; then continue; fi
+  set -- -e "$(old_rule)" ${rule:+-e "^$rule\$"} "$file"
+  grep -q "$@" || continue
+  staged=$(mktemp "$file.XXXXXX")
+  trap 'rm -f "$staged"' EXIT
+  grep -v "$@" >"$staged" || [ $? = 1 ]
+  chmod 440 "$staged"
+  visudo -cf "$staged" >/dev/null
+  sync "$staged"
+  if [ -s "$staged" ] || [ "$file" = /etc/sudoers ]; then mv -fT "$staged" "$file"; else rm "$staged" "$file"; fi
+done
+grep -qsF -e "$reader" /etc/sudoers /etc/sudoers.d/* || [ -z "$rule" ] || rm -f "$reader"
+"""
+# A running bot may still be logged in.
+_DELETE_USER = r"""
+pkill -KILL -u "$user" || true
+userdel --force "$user"
+rm -f "/var/lib/$user/.ssh/authorized_keys"
+rmdir "/var/lib/$user/.ssh" "/var/lib/$user" 2>/dev/null || true
+"""
+
+
+def reader_user(login: Login) -> str:
+    """Return the user of the read-only login that replaces `login`."""
+    return USER if login.user == "root" else login.user
+
+
+@dataclass(frozen=True)
+class LoginState:
+    """What a host has of the read-only login, and what else the key can do there.
+
+    Attributes:
+        is_ours: Whether init created the user.
+        groups: The user's supplementary groups.
+        is_home_protected: Whether only root can change the user's authorized_keys.
+        lines: The key's lines in that file.
+        other_keys: The number of other keys in it.
+        reader_digest: The SHA-256 of the reader, if only root can change it.
+        old_rule_files: The files that hold per-command rules for the user.
+        other_rights: What sudo allows the user besides the reader.
+        root_lines: The key's lines in root's files, by path.
+    """
+
+    has_user: bool
+    is_ours: bool
+    groups: Sequence[str]
+    is_home_protected: bool
+    lines: Sequence[str]
+    other_keys: int
+    has_sudo: bool
+    reader_digest: str
+    has_rule: bool
+    old_rule_files: Sequence[str]
+    other_rights: Sequence[str]
+    root_lines: Mapping[str, Sequence[str]]
+
+    def has_reader(self, program: str) -> bool:
+        return self.has_rule and self.reader_digest == sha256(program.encode()).hexdigest()
+
+    def wanted_lines(self, line: str, *, is_exact: bool) -> list[str]:
+        """Return the key's lines once `line` is in effect. Unless `is_exact`, other restricted lines are kept."""
+        kept = [one for one in self.lines if sources_of(one)]
+        if is_exact:
+            kept = [one for one in kept if one == line or not key_restrictions.is_generated(one)]
+        if not all(map(key_restrictions.is_generated, kept)):  # a second line would lift the administrator's options
+            return kept
+        is_allowed = all(key_restrictions.allows(kept, source) for source in sources_of(line))
+        return kept if is_allowed else [*kept, line]
+
+    @property
+    def removable_root_lines(self) -> dict[str, list[str]]:
+        """The lines that were written for a bot. Any other may be how the administrator logs in, with the same key."""
+        found = {path: [*filter(_is_for_bot, lines)] for path, lines in self.root_lines.items()}
+        return {path: lines for path, lines in found.items() if lines}
+
+
+def sources_of(line: str) -> list[str]:
+    """Return the patterns in a line's `from=`, provided that it also has `restrict`."""
+    options = key.options if (key := parse_key(line)) else ""
+    found = re.search(r'(?:^|,)from="([^"]+)"', options)
+    return found[1].split(",") if found and "restrict" in options.split(",") else []
+
+
+def _is_for_bot(line: str) -> bool:
+    key = parse_key(line)
+    return key is not None and (key.comment == key_restrictions.COMMENT or "restrict" in key.options.split(","))
+
+
+@dataclass(frozen=True)
+class NodeLogin:
+    """The read-only login of one user and key on one host. Each step is atomic, and can be repeated."""
+
+    shell: RootShell
+    user: str
+    public_key: str
+
+    def inspect(self) -> LoginState:
+        values: dict[str, list[str]] = defaultdict(list)
+        for line in self._run(_INSPECT).split("\n"):
+            name, _, value = line.partition(" ")
+            values[name].append(value)
+        root_lines: dict[str, list[str]] = {}
+        for path, _, line in (value.partition(" ") for value in values["root"]):
+            if self._has_key(line):
+                root_lines.setdefault(path, []).append(line)
+        keys = [line for line in values["key"] if line.strip() and not line.lstrip().startswith("#")]
+        lines = [*filter(self._has_key, keys)]
+        rights = parse_sudo_rules("\n".join(values["listing"]))
+        return LoginState(
+            has_user=bool(values["description"]),
+            is_ours=values["description"] == [_DESCRIPTION],
+            groups=values["group"],
+            is_home_protected=not values["exposed"],
+            lines=lines,
+            other_keys=len(keys) - len(lines),
+            has_sudo=bool(values["sudo"]),
+            reader_digest="".join(values["reader"]),
+            has_rule=bool(values["rule"]),
+            old_rule_files=values["old"],
+            other_rights=[right for right in rights if right != f"(root) NOPASSWD: {READER_PATH}"],
+            root_lines=root_lines,
+        )
+
+    def install(self, state: LoginState, program: str, lines: Sequence[str]) -> Iterator[str]:
+        """Add what `state` lacks, and make `lines` the key's only ones. Yield each change for the audit log."""
+        if not state.has_reader(program):
+            self._run(_CHECK_DIRECTORY)
+        if not state.has_sudo:
+            self._run(_INSTALL_SUDO, timeout_s=_APT_TIMEOUT_S)
+            yield "sudo installed"
+        if not state.has_user:
+            self._run(_CREATE_USER)
+            yield "user created"
+        if not state.has_reader(program):
+            self._run(_CHECK_DIRECTORY + _INSTALL_READER, program)
+            yield "reader installed"
+        if lines != state.lines:
+            self._run(_SET_USER_KEY, _REPLACE_LINES, "\n".join(lines))
+            yield "bot key installed"
+
+    def remove_old_rules(self) -> None:
+        self._run(_REMOVE_RULES, "old")
+
+    def remove_root_lines(self, state: LoginState, lines: Mapping[str, Sequence[str]]) -> None:
+        for path, removed in lines.items():
+            kept = [line for line in state.root_lines.get(path, ()) if line not in removed]
+            self._run('sh -c "$@"\n', _REPLACE_LINES, "sh", path, "\n".join(kept), "600")
+
+    def remove(self, state: LoginState) -> Iterator[str]:
+        """Remove the key and, unless another key uses the login, the rest. Yield each change for the audit log."""
+        if state.lines:
+            self._run(_SET_USER_KEY, _REPLACE_LINES, "")
+            yield "read-only key removed"
+        if not state.other_keys and (state.has_rule or state.is_ours):
+            self._run(_REMOVE_RULES, "all")
+            yield "reader removed"
+        if not state.other_keys and state.is_ours:
+            self._run(_DELETE_USER)
+            yield "user deleted"
+
+    def _has_key(self, line: str) -> bool:
+        key = None if line.lstrip().startswith("#") else parse_key(line)
+        return key is not None and key.blob == self.public_key.split()[1]
+
+    def _run(self, script: str, *arguments: str, timeout_s: int = TIMEOUT_S) -> str:
+        common = (self.user, self.public_key.split()[1], sudoers_rule(self.user))
+        command = join(("sh", "-c", _PRELUDE + script, "sh", *common, *arguments))
+        result = self.shell.run(f"{command} </dev/null", timeout_s)
+        if result.exit:
+            why = " ".join(result.stderr.strip().splitlines()[-3:]) or f"exit {result.exit}"
+            raise UserError(_STEP_FAILED.format(host=self.shell.host, why=why))
+        return result.stdout
+
+
+_STEP_FAILED = Text("A setup step failed on {host}: {why}")

@@ -1,0 +1,210 @@
+"""`init --read-only` and `--no-read-only` with real sudo, sshd and apt."""
+
+import pytest
+
+from bot.app.factories import base
+from bot.config.loader import load
+from bot.connectors.ssh.reader import READER_PATH, sudoers_rule
+from bot.core.events import EventType
+from tests.cli.shell import Shell
+from tests.lab.dummy_packages import Package
+from tests.lab.mirror import UNAUTHORIZED_URL, serve_mirror
+from tests.lab.test_init import init
+from tests.release.surface import read_lines
+
+OLD_RULES = "".join(f"{line}\n" for line in read_lines("sudoers-22e6e395"))
+ROOT_FILES = ("/etc/pve/priv/authorized_keys", "/root/.ssh/authorized_keys", "/root/.ssh/authorized_keys.org")
+RESET = f"""
+for user in pvebot monitor; do pkill -KILL -u $user; userdel -rf $user; done
+rm -f /etc/sudoers.d/* {READER_PATH} /root/.ssh/authorized_keys.org
+sed -i '/ pve-cluster-bot$/d' /etc/pve/priv/authorized_keys
+sed -i '/ pve-cluster-bot$/d' --follow-symlinks /root/.ssh/authorized_keys
+chmod 755 /usr/local/sbin
+sed -i '/^DenyUsers/d' /etc/ssh/sshd_config && systemctl reload ssh
+"""
+# The package is a dummy, and the node already has the real program.
+RESTORE_VISUDO = 'DPkg::Post-Invoke { "mv /usr/sbin/visudo.kept /usr/sbin/visudo"; };\n'
+pytestmark = pytest.mark.parametrize("booted", [{"count": 3, "qnetd": True}], indirect=True)
+
+
+class Setup:
+    """A bot's directory, and a lab without any login of the bot."""
+
+    def __init__(self, lab, folder):
+        self.lab, self.folder = lab, folder
+        self.config = folder / "config.toml"
+
+    def init(self, *words, code=0):
+        result = init(self.lab, self.folder, *words, "--no-slack")
+        print(result.stderr)  # noqa: T201 - pytest shows it after a failure
+        assert result.code == code, result
+        return result.stderr
+
+    def sh(self, node, script, **options):
+        return self.lab.exec(node, "sh", "-ec", script, check=True, **options).stdout
+
+    def do(self, *words):
+        shell = Shell(self.folder, {"HOME": str(self.folder)}, inside=("nsenter", f"--net={self.lab.network}"))
+        return shell.run("do", *words).stdout
+
+    def with_root_key(self):
+        found = {node: self.lab.exec(node, "grep", "-sh", "pve-cluster-bot$", *ROOT_FILES) for node in self.lab.nodes}
+        return {node for node, result in found.items() if result.stdout}
+
+    def having(self, path):
+        return {node for node in self.lab.nodes if self.lab.exec(node, "test", "-e", path).returncode == 0}
+
+    def login(self):
+        config = load(self.config)
+        login = base.node_logins(config, next(iter(config.clusters.values())))["pve01"]
+        return login.user, bool(login.reader), config.read_only
+
+    def changes(self, node):
+        with base.LedgerSession.open(load(self.config)) as session:
+            events = sorted(session.ledger.page(kind=EventType.CONFIG_EDITED), key=lambda event: event.seq)
+        return ", ".join(event.detail["hosts"][node]["change"] for event in events if node in event.detail["hosts"])
+
+    def use_user(self, user, rules):
+        """Set up a login with sudo rules, as the documentation of 0.4.0 did."""
+        self.init("pve01")
+        for node in self.lab.members:
+            self.sh(node, f"useradd -m -p '*' {user}; cat >/etc/sudoers.d/{user}", input=rules.replace("pvebot", user))
+        self.config.write_text(self.config.read_text().replace("[ssh]\n", f'[ssh]\nuser = "{user}"\nsudo = true\n'))
+        self.init(*self.lab.members)
+
+
+@pytest.fixture
+def setup(booted, tmp_path):
+    for node in booted.nodes:
+        booted.exec(node, "sh", "-c", RESET)
+    return Setup(booted, tmp_path)
+
+
+def test_a_trial_has_no_root_key_until_changes_are_enabled(setup):
+    members = {*setup.lab.members}
+    output = setup.init("pve02", "--read-only", "--from", "10.77.0.0/24,192.0.2.0/24")
+    assert output.count("Host key of") == 1
+    assert "Verified on pve01, pve02, pve03" in output
+    assert (setup.login(), setup.with_root_key(), setup.having(READER_PATH)) == (("pvebot", True, True), set(), members)
+    assert setup.sh("pve03", "id -nG pvebot; find ~pvebot ! -user root") == "pvebot\n"
+    assert "3 of 3 votes" in setup.do("status")
+    assert "init does whichever" not in setup.init("pve01", "--read-only")
+
+    setup.init(setup.lab.address("qnetd"), "--qdevice")
+    assert (setup.with_root_key(), setup.having(READER_PATH)) == (set(), {*setup.lab.nodes})
+
+    setup.init("--no-read-only")
+    assert (setup.login(), setup.with_root_key()) == (("root", False, False), {*setup.lab.nodes})
+    assert "192.0.2.0/24" in setup.sh("pve01", "cat /root/.ssh/authorized_keys")
+    assert not setup.having(READER_PATH) | setup.having("/var/lib/pvebot")
+    assert setup.sh("pve03", "ls /etc/sudoers.d; ! id pvebot") == ""
+    assert "pvebot" not in setup.config.read_text()
+    assert setup.changes("pve03").endswith(
+        "user created, reader installed, bot key installed, read-only key removed, reader removed, user deleted"
+    )
+
+    assert "as root on the QDevice host" in setup.init("pve01", "--read-only")
+    assert setup.with_root_key() == {"qnetd"}
+    setup.init(setup.lab.address("qnetd"), "--read-only")
+    assert not setup.with_root_key()
+
+
+def test_the_root_key_stays_until_the_new_login_works_on_every_node(setup):
+    setup.init("pve01")
+    setup.sh("pve02", "cp /root/.ssh/authorized_keys /root/.ssh/authorized_keys.org")
+    setup.sh("pve03", "chmod 1777 /usr/local/sbin")
+    output = setup.init("pve01", "--read-only", code=1)
+    assert "/usr/local/sbin can be modified" in output
+    assert (setup.login(), setup.with_root_key()) == (("root", False, True), {*setup.lab.members})
+    assert "pve03" not in setup.having(READER_PATH)
+
+    setup.sh("pve03", "chmod 755 /usr/local/sbin")
+    setup.init("pve01", "--read-only")
+    assert (setup.login(), setup.with_root_key()) == (("pvebot", True, True), set())
+    assert "root key removed" in setup.changes("pve01")
+    setup.sh("pve01", "test -L /root/.ssh/authorized_keys")
+
+
+def test_the_old_rules_are_replaced_whatever_the_user_did_to_its_home(setup):
+    setup.use_user("monitor", OLD_RULES)
+    setup.sh("pve01", "echo 'root ALL=(ALL) ALL' >>/etc/sudoers.d/monitor")
+    setup.sh(
+        "pve02",
+        "echo precious >/etc/precious; runuser -u monitor -- ln -sf /etc/precious ~monitor/.ssh/authorized_keys",
+    )
+    setup.sh("pve03", "tail -n 2 /etc/sudoers.d/monitor | sed 's/^monitor/%monitor/' >/etc/sudoers.d/by-group")
+    output = setup.init("pve01", "--read-only")
+    assert (setup.login(), setup.with_root_key()) == (("monitor", True, True), set())
+    assert setup.sh("pve01", "cat /etc/sudoers.d/monitor") == "root ALL=(ALL) ALL\n"
+    assert setup.sh("pve02", "cat /etc/precious; ls /etc/sudoers.d") == "precious\npve-cluster-bot-monitor\n"
+    assert "monitor can still become root on pve03, through per-command" in output
+    assert "Verified on pve01, pve02:" in output
+
+    setup.init("--no-read-only")
+    assert setup.login() == ("root", False, False)
+    assert setup.sh("pve02", "id -nu monitor; cat ~monitor/.ssh/authorized_keys; ls /etc/sudoers.d") == "monitor\n"
+
+
+def test_the_shell_recipes_of_0_4_0_end_in_a_working_setup(setup):
+    setup.init("pve01")
+    for node in setup.lab.members:
+        setup.sh(node, "useradd -m -p '*' pvebot; cat >/etc/sudoers.d/pvebot", input=sudoers_rule("pvebot") + "\n")
+    login = 'user = "pvebot"\nsudo = true\n'
+    setup.config.write_text(setup.config.read_text().replace("[ssh]\n", f"[ssh]\n{login}"))
+    assert "Verified on pve01, pve02, pve03" in setup.init(*setup.lab.members, "--read-only")
+    assert (setup.login(), setup.with_root_key()) == (("pvebot", True, True), set())
+
+    setup.config.write_text(setup.config.read_text().replace(login, ""))
+    setup.init(*setup.lab.members)
+    assert (setup.login(), setup.with_root_key()) == (("pvebot", True, True), set())
+    for node in setup.lab.members:
+        setup.sh(node, "rm /etc/sudoers.d/pvebot ~pvebot/.ssh/authorized_keys")
+    setup.init("--no-read-only")
+    assert "3 of 3 nodes responded" in setup.do("nodes")
+
+
+def test_unrestricted_sudo_is_reported_kept_and_used_for_changes(setup):
+    setup.use_user("pvebot", "pvebot ALL=(root) NOPASSWD:ALL\n")
+    output = setup.init("pve01", "--read-only")
+    assert ("(root) NOPASSWD: ALL" in output, "Verified on" in output) == (True, False)
+    setup.init("--no-read-only")
+    assert (setup.login(), setup.with_root_key()) == (("pvebot", False, False), set())
+
+
+def test_enabling_changes_leaves_the_trial_intact_if_it_fails(setup):
+    setup.init("pve01", "--read-only")
+    shell = Shell(setup.folder, {"HOME": str(setup.folder)}, inside=("nsenter", f"--net={setup.lab.network}"))
+    (setup.folder / "no_key").write_text("IdentityAgent none\nIdentityFile none\nBatchMode yes\n")
+    refused = shell.run("init", "--no-read-only", "-F", str(setup.folder / "no_key"))
+    assert (refused.code, "needs your own root access" in refused.stderr) == (1, True), refused
+
+    bot_address = setup.sh("pve03", "cat ~pvebot/.ssh/authorized_keys").split('"')[1]
+    setup.sh("pve03", f"echo 'DenyUsers root@{bot_address}' >>/etc/ssh/sshd_config; systemctl reload ssh")
+    assert "cannot log in as root" in setup.init("--no-read-only", code=1)
+    assert (setup.login(), setup.with_root_key()) == (("pvebot", True, True), set())
+    assert "3 of 3 nodes responded" in setup.do("nodes")
+
+
+def test_an_offline_node_is_named_and_set_up_later(setup):
+    setup.init("pve01")
+    setup.lab.kill("pve03")
+    setup.lab.wait_for("pve01", command="grep -q '\"online\": *0' /etc/pve/.members")
+    output = setup.init("pve01", "--read-only")
+    later = f"root@{setup.lab.address('pve03')} --read-only"
+    assert (later in output, "Verified on pve01, pve02:" in output) == (True, True)
+    setup.lab.start("pve03")
+    setup.lab.wait_members(3)
+    assert "Verified on pve01, pve02, pve03" in setup.init(*later.split())
+    assert not setup.with_root_key()
+
+
+def test_sudo_is_installed_without_package_lists_or_a_subscription(setup):
+    setup.sh("pve02", "mv /usr/sbin/visudo /usr/sbin/visudo.kept")
+    assert "apt-get install sudo" in setup.init("pve01", "--read-only", code=1)
+    assert setup.having(READER_PATH) == {"pve01", "pve03"}
+    with serve_mirror(setup.lab) as mirror:
+        mirror.publish(Package("sudo", "99", files={"/usr/share/doc/sudo/lab": ""}))
+        mirror.add_source("pve02", "pve-enterprise", UNAUTHORIZED_URL)
+        setup.sh("pve02", "rm /var/lib/apt/lists/*_*; cat >/etc/apt/apt.conf.d/visudo", input=RESTORE_VISUDO)
+        assert "Verified on pve01, pve02, pve03" in setup.init("pve01", "--read-only")
+    assert "sudo installed" in setup.changes("pve02")
