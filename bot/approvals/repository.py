@@ -146,6 +146,9 @@ class RequestRepository(Protocol):
     ) -> list[Request]:
         """Return the requests for `actions` that are `among` the cluster's newest, newest first."""
 
+    def find_by_precondition(self, states: Collection[State], cluster: str, key: str) -> list[Request]:
+        """Return the cluster's requests of any age whose plan has an object under this precondition, newest first."""
+
     def due(self, now_us: int, limit: int = 100) -> list[Request]:
         """Return the requests whose next timer is due."""
 

@@ -16,12 +16,10 @@ def find_outage(requests: RequestRepository, cluster: str) -> Request | None:
 
     It ends with a `return --all` that ran all its steps, or when its reminder finds the cluster back in service.
     """
-    found = find_started(requests, cluster, "poweroff", "return")
-    related = (request for request in found if OUTAGE_KEY in request.plan.preconditions)
-    for request in sorted(filter(_has_changed, related), key=_start_us, reverse=True):
-        if request.plan.action == "poweroff":
+    for request in sorted(requests.find_by_precondition(_STARTED, cluster, OUTAGE_KEY), key=_start_us, reverse=True):
+        if request.plan.action == "poweroff" and _has_changed(request):
             return None if any(event.kind == EventType.RUN_OVER for event in requests.events(request.id)) else request
-        if all(run.progress is Progress.DONE for run in request.steps):
+        if request.plan.action == "return" and all(run.progress is Progress.DONE for run in request.steps):
             return None
     return None
 
