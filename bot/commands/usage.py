@@ -172,6 +172,8 @@ FIELD_LABELS: Mapping[str, Text] = {
     "server": Text("Also clean up the QDevice host"),
     "settings": Text("Settings"),
     "shutdown": Text("Guests to shut down and start again"),
+    "skip_nodes": Text("Nodes to leave out"),
+    "skip_storages": Text("Storages to leave out"),
     "skip": Text("Guests to leave as they are"),
     "sid": Text("Guest"),
     "since": Text("Since"),

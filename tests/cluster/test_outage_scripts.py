@@ -3,12 +3,17 @@
 import json
 import os
 import subprocess
+from itertools import accumulate
 from pathlib import Path
 
 import pytest
 
+from bot.cluster.changes.guards import build_guard
+from bot.cluster.ha.shutdown import ShutdownPolicy, check_released, require_policy, require_released
+from bot.cluster.ha.status import Ha
+from bot.cluster.host.ssh_client import SshLogin
 from bot.cluster.operations.outage import scripts
-from bot.core.action import NOT_YET
+from bot.core.action import NOT_YET, CommandResult
 
 CEPH = Path(__file__).parents[1] / "data/ceph-18.2"
 # From manager_status of pve-ha-manager 5.2.0.
@@ -74,3 +79,94 @@ def test_state_of_ha(tmp_path, old, new, is_ignored, is_armed):
     cat = f"echo '{MANAGER.replace(old, new)}'"
     passes = [run(tmp_path, line, cat=cat).returncode == 0 for line in (scripts.HA_IGNORES, scripts.HA_ARMED)]
     assert passes == [is_ignored, is_armed]
+
+
+def test_at_most_sixteen_guests_of_a_node_shut_down_at_once(tmp_path):
+    tool = """case $1 in
+  status) if [ -e "$LOG.$2" ]; then echo 'status: stopped'; else echo 'status: running'; fi ;;
+  shutdown) echo begin >>"$LOG"
+    for _ in $(seq 500); do [ "$(grep -c begin "$LOG")" -lt 16 ] || break; sleep 0.02; done
+    echo end >>"$LOG"; : >"$LOG.$2" ;;
+esac"""
+    assert run(tmp_path, scripts.SHUT_DOWN, *(f"qm:{id_}:60" for id_ in range(18)), qm=tool).returncode == 0
+    events = (tmp_path / "log").read_text().split()
+    assert (max(accumulate(1 if event == "begin" else -1 for event in events)), len(events)) == (16, 36)
+
+
+@pytest.mark.parametrize(
+    ("state", "result", "code"),
+    [
+        ("active", "", NOT_YET),
+        ("inactive", "all guests have shut down", 0),
+        ("inactive", "ERROR: guest 2 did not shut down", 1),
+        ("inactive", "", 1),
+    ],
+)
+def test_a_shutdown_in_the_background_succeeds_only_with_its_last_line(tmp_path, state, result, code):
+    assert run(tmp_path, scripts.SHUTDOWN_DONE, systemctl=f"echo {state}", cat=f"echo {result}").returncode == code
+
+
+def run_ha_guard(folder, line, manager=MANAGER, options="echo", quorum=0):
+    cat = f"case $1 in *manager_status) echo '{manager}' ;; *) {options} ;; esac"
+    return run(folder, build_guard(line), cat=cat, **{"corosync-quorumtool": f"exit {quorum}"})
+
+
+@pytest.mark.parametrize(
+    ("text", "policy"),
+    [
+        ("keyboard: fr", "conditional"),
+        ("#ha: shutdown_policy=freeze", "conditional"),
+        ("ha: shutdown_policy=failover", "failover"),
+        ("ha: shutdown_policy=freeze\nha: shutdown_policy=migrate", "migrate"),
+        ("ha: shutdown_policy=freeze", "freeze"),
+        (" ha:shutdown_policy=freeze \r", "freeze"),
+        ("ha: later=1,shutdown_policy=hibernate", "hibernate"),
+    ],
+)
+def test_the_read_and_the_guard_agree_on_the_policy_and_print_no_other_line(tmp_path, text, policy):
+    (file := tmp_path / "datacenter.cfg").write_text(f"http_proxy: http://bot:secret@proxy\n{text}\n")
+    read = subprocess.run([*ShutdownPolicy.ARGV[:-1], file], capture_output=True, text=True, check=False)
+    assert ShutdownPolicy.parse(CommandResult("pve05", read.returncode, read.stdout)).name == policy
+    guard = run_ha_guard(tmp_path, require_policy(), options=f"/bin/cat {file}")
+    assert guard.returncode == (policy in {"freeze", "hibernate"})
+    assert "secret" not in read.stdout + guard.stdout + guard.stderr
+
+
+@pytest.mark.parametrize(
+    ("node", "changes", "code"),
+    [
+        ("pve05", {}, 1),
+        ("pve0", {}, 0),
+        ("pve05", {"manager": MANAGER.replace("started", "stopped")}, 0),
+        ("pve05", {"quorum": 2}, 0),
+        ("pve05", {"options": "/bin/cat /missing/datacenter.cfg"}, 0),
+        ("pve05", {"options": "/bin/cat /"}, 1),
+    ],
+)
+def test_the_policy_stops_only_a_quorate_node_with_active_services(tmp_path, node, changes, code):
+    changes = {"options": "echo ha: shutdown_policy=freeze", **changes}
+    assert run_ha_guard(tmp_path, require_policy(node), **changes).returncode == code
+
+
+@pytest.mark.parametrize(
+    ("node", "old", "new", "code"),
+    [
+        ("pve05", "", "", 1),
+        ("pve04", "", "", 0),
+        ("pve05", "started", "freeze", 0),
+        ("pve05", '"disarm":{"state":"disarmed","mode":"ignore"},', "", 0),
+    ],
+)
+def test_a_single_node_does_not_shut_down_while_disarmed_ha_holds_it(tmp_path, node, old, new, code):
+    manager = MANAGER.replace(old, new)
+    assert run_ha_guard(tmp_path, require_released(node), manager).returncode == code
+    assert len([*check_released(node, Ha.parse(CommandResult(node, 0, manager)))]) == code
+
+
+@pytest.mark.parametrize("wrapper", [(), ("env", "-i", "timeout", "5", "env", "PATH=/usr/bin:/bin")])
+def test_the_client_address_is_found_after_the_environment_was_emptied(wrapper):
+    env = {"PATH": os.environ["PATH"], "SSH_CONNECTION": "10.0.0.11 50022 10.0.0.12 22", "TOKEN": "secret"}
+    login = ["sh", "-c", '"$@"; exit', "sh", *wrapper, *SshLogin.ARGV]
+    read = subprocess.run(login, env=env, capture_output=True, text=True, check=True)
+    assert read.stdout == f"{env['SSH_CONNECTION']}\n"
+    assert SshLogin.parse(CommandResult("pve02", 0, read.stdout)).address == "10.0.0.11"

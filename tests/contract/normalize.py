@@ -36,7 +36,8 @@ from bot.cluster.host.identity import Identity
 from bot.cluster.host.mounts import Mounts
 from bot.cluster.host.root_disk import RootDisk, RootInodes
 from bot.cluster.host.services import Daemons, RestartableDaemons, Services
-from bot.cluster.host.ssh_client import SshClient
+from bot.cluster.host.shutdown_jobs import ShutdownJobs
+from bot.cluster.host.ssh_client import SshClient, SshLogin
 from bot.cluster.host.ssh_keys import HostKeys, LoginKeys, OwnKey
 from bot.cluster.host.udp_sockets import UdpSockets
 from bot.cluster.host.versions import Booted, CorosyncVersion, PveVersion
@@ -319,6 +320,8 @@ NORMALIZERS: Mapping[Any, Callable[[Any], Plain]] = {
     PinnedHostKeys: lambda fact: len(fact.blobs),
     BootState: lambda fact: {**to_plain(fact), "boot_id": ""},
     SshClient: _answered,
+    SshLogin: _answered,
+    ShutdownJobs: lambda fact: fact.is_stopping,
     DpkgState: lambda fact: {**to_plain(fact), "installed": fact.has_package("pve-manager")},
     Kernels: _kernels,
     Repositories: _repositories,

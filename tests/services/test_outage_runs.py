@@ -4,20 +4,27 @@ from contextlib import suppress
 from dataclasses import replace
 
 import pytest
+from sqlalchemy import insert, select
 
 from bot.approvals.request import Progress, State
-from bot.cluster.operations.outage.scripts import SHUT_DOWN_NAME
+from bot.cluster.ha.shutdown import ShutdownPolicy
+from bot.cluster.host.addresses import Addresses
+from bot.cluster.host.ssh_client import SshClient, SshLogin
+from bot.cluster.operations.outage.scripts import BEGIN_SHUTDOWN_NAME, SHUT_DOWN_NAME, SHUTDOWN_DONE_NAME
 from bot.cluster.operations.reboot.boot import ARM_POWEROFF_NAME
 from bot.cluster.operations.reboot.guests.scripts import START_ALL_NAME
 from bot.connectors.ssh.messages import LOGIN_REFUSED
-from bot.core.action import NodeUnreachableError, Severity
+from bot.core.action import CommandResult, NodeUnreachableError, RemoteCommand, Severity
 from bot.core.step_ticket import ticket_id
 from bot.demo.cluster.handlers import preflight
 from bot.demo.cluster.model import pmxcfs
 from bot.demo.cluster.model.guests import NFS, GuestSpec
+from bot.demo.cluster.model.reboot import RebootFault
 from bot.demo.cluster.model.state import Power
 from bot.demo.cluster.output.files import guests
 from bot.services.outages import find_outage
+from bot.store.db.tables import request as request_table
+from bot.store.repositories import requests as request_store
 from tests.support.builders import ALICE
 from tests.support.in_process import OPT_IN_RULES
 from tests.support.rollout_harness import CHANNEL, CLUSTER, RolloutHarness, three_nodes
@@ -38,8 +45,8 @@ class Killed(BaseException):
 
 
 class Site(RolloutHarness):
-    def __init__(self, engine, nodes=NODES, ceph=NODES, *, ha=True, **options):
-        state = three_nodes(nodes=nodes, ceph=ceph, guests=GUESTS)
+    def __init__(self, engine, nodes=NODES, ceph=NODES, *, ha=True, guests=GUESTS, **options):
+        state = three_nodes(nodes=nodes, ceph=ceph, guests=guests)
         files = (*state.layout.files, *[("ha/resources.cfg", f"vm: {HA_VM}\n\tstate started\n")] * ha)
         super().__init__(engine, replace(state, layout=replace(state.layout, files=files)), OPT_IN_RULES, **options)
         self.began, self.reports = self.condition(), []
@@ -90,6 +97,20 @@ class Site(RolloutHarness):
     def disarm(self, mode):
         self.cluster.change(lambda now: pmxcfs.write(now, "pve01", ha=replace(now.pve_of("pve01").ha, disarm=mode)))
 
+    def set_policy(self, policy):
+        files = {**dict(self.state.pve_of("pve01").files), "datacenter.cfg": f"ha: shutdown_policy={policy}\n"}
+        self.cluster.change(lambda now: pmxcfs.write(now, "pve01", files=tuple(files.items())))
+
+    def answer(self, argv, result_for):
+        """Replace a read's result on each node for which `result_for` returns one."""
+        send = self.nodes.send
+        self.nodes.send = lambda call, *rest: (call.argv == argv and result_for(call.node)) or send(call, *rest)
+
+    def advice(self):
+        """Return the commands that the last report suggests."""
+        texts = (text.render("en") for text in self.reports[-1].next)
+        return [text.rpartition("/pve-cluster ")[2] for text in texts if "/pve-cluster " in text]
+
     def outage(self):
         return find_outage(self.bot.requests, CLUSTER)
 
@@ -104,7 +125,8 @@ class Site(RolloutHarness):
 
 def summarize(ticket):
     name, *words = ticket.argv[3:] if ticket.argv[0] == "sh" else (" ".join(ticket.argv[2:]),)
-    return (name, ticket.node) if name == ARM_POWEROFF_NAME else (name, *(int(word.split(":")[1]) for word in words))
+    ids = (int(word.split(":")[1]) for word in words if ":" in word)
+    return (name, ticket.node) if name == ARM_POWEROFF_NAME else (name, *ids)
 
 
 @pytest.fixture
@@ -335,3 +357,146 @@ def test_a_node_outside_the_cluster_that_refuses_the_login_is_not_left_out(engin
     send, refused = site.nodes.send, NodeUnreachableError(LOGIN_REFUSED.format(host="pve04", user="root", key="key"))
     monkeypatch.setattr(site.nodes, "send", lambda call, *rest: refused if call.node == "pve04" else send(call, *rest))
     assert [*site.findings(DOWN).values()] == [True]
+
+
+@pytest.mark.parametrize(
+    ("policy", "code"),
+    [
+        *((policy, None) for policy in ("conditional", "failover", "migrate")),
+        ("freeze", "poweroff.policy-freeze"),
+        ("hibernate", "poweroff.policy-unknown"),
+    ],
+)
+def test_a_policy_under_which_nodes_may_hang_is_refused(site, policy, code):
+    site.set_policy(policy)
+    assert [found for found, blocks in site.findings(DOWN).items() if blocks] == ([code] if code else [])
+
+
+def test_the_policy_matters_only_with_active_ha_resources(engine, site):
+    site.answer(ShutdownPolicy.ARGV, lambda node: CommandResult(node, 2, "", "grep: Input/output error"))
+    assert site.findings(DOWN) == {"poweroff.policy-unreadable": True}
+    without_ha = Site(engine, ha=False)
+    without_ha.set_policy("freeze")
+    assert not any(without_ha.findings(DOWN).values())
+
+
+@pytest.mark.integration
+@pytest.mark.parametrize(
+    "step",
+    [("disarm-ha ignore",), pytest.param((ARM_POWEROFF_NAME, "pve01"), marks=pytest.mark.exhaustive)],
+    ids=["disarm", "power-off"],
+)
+def test_a_policy_that_changes_after_the_approval_stops_the_step(site, step):
+    site.nodes.before_step = lambda ticket: summarize(ticket) == step and site.set_policy("freeze")
+    ended = site.run(DOWN, State.ABORTED)
+    assert ended.current_step.said.strip() == "the HA shutdown policy is freeze"
+    site.tick(600)
+    assert site.powered() == [*NODES]
+    assert bool(site.running()) == (step == ("disarm-ha ignore",))
+
+
+@pytest.mark.exhaustive
+def test_a_node_that_hangs_is_reported_with_its_job_and_watchdog(site):
+    site.change(reboot_faults=(("pve01", RebootFault.HANGS),))
+    failed = site.run(f"{DOWN} --minutes 1", State.FAILED)
+    held = "pve01 is shutting down with its HA watchdog armed, and waits for: pve-ha-lrm.service stop"
+    assert failed.current_step.said == held
+    assert {"reboot.shutdown-held", "reboot.watchdog-armed"} <= site.last_report()[1]
+    assert site.advice() == [UP]
+
+
+@pytest.mark.parametrize("has_sudo", [False, True])
+def test_the_jump_host_goes_last(site, has_sudo):
+    address = Addresses.parse(site.nodes.send(RemoteCommand("pve01", Addresses.ARGV))).reachable[0]
+    read = SshLogin if has_sudo else SshClient
+    site.answer(SshClient.ARGV, lambda node: CommandResult(node, 1, "", ""))
+    site.answer(read.ARGV, lambda node: CommandResult(node, 0, f"{address} 50022 10.9.9.9 22\n", ""))
+    steps = site.get(site.submit(DOWN)).plan.steps
+    assert [(step.on, step.wait) for step in steps[-3:]] == [("pve03", True), ("pve01", False), ("pve01", True)]
+
+
+UNORDERED = (*GUESTS, *(GuestSpec(500 + at, "qemu", f"app{at}", node, storage=NFS) for at, node in enumerate(NODES)))
+
+
+def test_guests_of_one_order_stop_on_all_nodes_at_once_and_before_the_next_order(engine):
+    site = Site(engine, guests=UNORDERED)
+    names = (BEGIN_SHUTDOWN_NAME, SHUT_DOWN_NAME, SHUTDOWN_DONE_NAME)
+    steps = (step for step in site.get(site.submit(DOWN)).plan.steps if set(names) & {*step.argv})
+    assert [(step.argv[3], step.on) for step in steps] == [
+        *((BEGIN_SHUTDOWN_NAME, node) for node in ("pve03", "pve02")),
+        (SHUT_DOWN_NAME, "pve01"),
+        *((SHUTDOWN_DONE_NAME, node) for node in ("pve03", "pve02")),
+        *((SHUT_DOWN_NAME, node) for node in ("pve02", "pve03")),
+    ]
+
+
+@pytest.mark.exhaustive
+def test_a_guest_that_does_not_stop_in_the_background_keeps_the_next_order_running(engine):
+    site = Site(engine, guests=UNORDERED)
+    site.change(hung_guests=frozenset({502}))
+    assert "guest 502 did not shut down" in site.run(DOWN, State.FAILED).current_step.said
+    assert site.running().keys() == {502, SECOND, FIRST}
+    site.run(UP)
+    site.assert_restored()
+
+
+@pytest.mark.integration
+def test_the_rest_returns_without_a_node_that_stays_off(site):
+    site.run(DOWN)
+    site.power_on("pve02", "pve03")
+    site.run(f"{UP} --minutes 1", State.FAILED)
+    line = site.advice()[-1]
+    assert line == f"{UP} --skip-nodes pve01 --minutes 1"
+    for words, code in (
+        ("--skip-nodes pve09", "return.skip-nodes-unknown"),
+        ("--skip-nodes pve01,pve02,pve03", "return.skip-all-nodes"),
+        ("--skip-storages pve09/nfs", "return.skip-storages-unknown"),
+    ):
+        assert site.findings(f"{UP} {words}") == {code: True}
+    left = {"return.nodes-left-out", "return.guests-left-out", "return.ha-stays-disarmed"}
+    assert site.findings(line).keys() == {"return.undoes-outage", "return.ceph-rebuilds", *left}
+    site.run(line)
+    assert site.last_report()[0] is Severity.WARNING
+    assert left <= site.last_report()[1]
+    assert site.advice() == ["ha arm", f"guest start {HA_VM}", "recover pve01"]
+    running = {id_ for id_, _, _, runs in guests(site.state, "pve02") if runs}
+    assert (running, site.state.pve_of("pve02").ha.disarm, site.state.has_noout) == ({FIRST, SECOND}, "ignore", False)
+    assert site.outage() is None
+
+
+@pytest.mark.exhaustive
+def test_the_rest_returns_without_a_storage(site):
+    site.run(DOWN)
+    site.power_on()
+    site.run(f"{UP} --skip-storages pve02/{NFS}")
+    assert site.last_report() == (Severity.WARNING, {"return.storages-left-out", "return.guests-left-out"})
+    assert site.condition() == ([*NODES], {HA_VM: "pve01", FIRST: "pve03"}, "", False)
+    assert site.advice() == [f"guest start {SECOND}"]
+
+
+@pytest.mark.exhaustive
+def test_a_return_with_nothing_to_change_ends_the_outage(engine):
+    site = Site(engine, ceph=(), ha=False, guests=GUESTS[:1])
+    site.run(DOWN)
+    site.power_on("pve02", "pve03")
+    assert all(step.wait for step in site.run(f"{UP} --skip-nodes pve01").plan.steps)
+    assert site.outage() is None
+
+
+@pytest.mark.integration
+def test_the_record_outlasts_any_number_of_later_requests(engine, monkeypatch):
+    monkeypatch.setattr(request_store, "_SEARCHED_AGAIN", 5)
+    site = Site(engine, ceph=(), ha=False)
+    other = site.run(f"guest shutdown {SECOND}")
+    down = site.run(DOWN)
+    assert site.outage().id == down.id
+    with engine.begin() as connection:
+        row = connection.execute(select(request_table).where(request_table.c.id == other.id)).one()._asdict()
+        copies = [{**row, "id": f"later{at}", "created_us": down.created_us + 1 + at} for at in range(250)]
+        connection.execute(insert(request_table), copies)
+    assert [site.outage().id, site.outage().id] == [down.id] * 2
+    site.restart()
+    assert site.outage().id == down.id
+    site.power_on()
+    site.run(UP)
+    assert site.outage() is None

@@ -64,6 +64,8 @@ def describe_impact(args: DisarmArgs, facts: Facts) -> Iterator[Finding]:
     # `stopall` skips HA guests, and the LRM stops none that is frozen (pve-manager 9.2.11, API2/Nodes.pm; LRM.pm).
     if running and mode(args) == FREEZE:
         yield Finding(Severity.WARNING, _KILLED_AT_POWER_OFF, _USE_IGNORE, command="ha disarm --mode ignore")
+    elif running:  # see bot.cluster.ha.shutdown
+        yield Finding(Severity.WARNING, _SHUTDOWN_HANGS, _ARM_BEFORE_REBOOT)
     # pve-ha-manager 5.2.0, Manager.pm, handle_disarm
     if waiting := [
         sid for sid in sorted(running) if facts.state and facts.state.display_state(sid) in {FENCE, RECOVERY}
@@ -114,6 +116,12 @@ _KILLED_AT_POWER_OFF = Text(
     code="ha.freeze-kills-guests",
 )
 _USE_IGNORE = Text("To power nodes off, use /pve-cluster ha disarm --mode ignore instead")
+_SHUTDOWN_HANGS = Text(
+    "In mode `ignore`, a node with HA resources hangs with its watchdog armed if it reboots under the shutdown policy "
+    "`conditional` (the default) or `freeze`, or powers off under `freeze`",
+    code="ha.ignore-hangs-shutdown",
+)
+_ARM_BEFORE_REBOOT = Text("Arm HA before you reboot a node")
 WATCHDOG_STAYS_ARMED = Text(
     "In mode `ignore`, the watchdog stays armed on nodes in maintenance that still have HA resources: "
     "{nodes}. The default mode `freeze` releases it",

@@ -9,8 +9,8 @@ from bot.cluster.impact.storage_guests import serves
 from bot.cluster.operations.maintenance.impact import format_list
 from bot.cluster.operations.outage.facts import Facts, find_leftovers, followup_facts
 from bot.cluster.operations.outage.record import OUTAGE_KEY, Outage, StoppedGuest
-from bot.cluster.operations.outage.steps import down_steps
-from bot.cluster.operations.reboot import gates
+from bot.cluster.operations.outage.steps import down_steps, is_hyperconverged
+from bot.cluster.operations.reboot import gates, stalled
 from bot.cluster.operations.reboot.args import MAX_MINUTES, Minutes
 from bot.cluster.operations.reboot.guests.steps import TOOLS
 from bot.cluster.operations.reboot.plan import BAD_MINUTES
@@ -60,6 +60,9 @@ def _record(facts: Facts) -> Outage:
         disarmed=earlier.disarmed if ha and ha.disarm else needs_disarming(facts),
         noout=earlier.noout or (bool(with_ceph) and facts.is_quorate and not facts.has_noout),
         ceph_node=earlier.ceph_node if earlier.ceph_node in with_ceph or not with_ceph else with_ceph[0],
+        ceph_nodes=tuple(sorted({*earlier.ceph_nodes, *with_ceph})),
+        ceph_storages=tuple(sorted(id_ for id_, one in defined.items() if _is_own_ceph(one, facts))),
+        stops_in_background=True,
     )
 
 
@@ -68,19 +71,23 @@ def _active(node: NodeName, facts: Facts) -> list[str]:
     return [id_ for (owner, id_), room in rooms.items() if owner == node and room.is_there]
 
 
+def _is_own_ceph(storage: Storage, facts: Facts) -> bool:
+    return facts.ceph is not None and is_hyperconverged(storage)
+
+
 def _is_remote(storage: Storage, facts: Facts) -> bool:
-    is_own_ceph = storage.type in {"rbd", "cephfs"} and facts.ceph is not None and "monhost" not in storage.options
-    return (storage.is_shared or "server" in storage.options) and not is_own_ceph
+    return (storage.is_shared or "server" in storage.options) and not _is_own_ceph(storage, facts)
 
 
 def _describe(guest: Resource, remote: dict[str, Storage], facts: Facts) -> StoppedGuest:
     """Known storage servers start first. Within one `order`, so do guests without remote disks: they may be one."""
     needs = facts.configs.by_node[guest.node].by_id.get(guest.id, GuestNeeds())
     option = (facts.startup.any or Startup()).of(guest.id)
-    storages = tuple(sorted({disk.storage for disk in needs.disks if disk.is_attached} & remote.keys()))
+    used = {disk.storage for disk in needs.disks if disk.is_attached}
+    storages, others = tuple(sorted(used & remote.keys())), tuple(sorted(used - remote.keys()))
     is_server = not storages and any(serves(guest.name, needs.addresses, storage) for storage in remote.values())
     group = (int(not is_server), int(option.order is None), option.order or 0, int(bool(storages)))
-    return StoppedGuest(guest.id, guest.name, guest.node, TOOLS[guest.kind], group, option.up_s, storages)
+    return StoppedGuest(guest.id, guest.name, guest.node, TOOLS[guest.kind], group, option.up_s, storages, others)
 
 
 def _check(args: _Args, facts: Facts) -> list[Finding]:
@@ -104,8 +111,9 @@ def _approved(facts: Facts) -> Outage:
     return Outage.of(facts.approved) or Outage()
 
 
-def _responding(facts: Facts) -> list[str]:
-    return [node for node in _approved(facts).boot_ids if not facts.is_silent(node)]
+def _responding(facts: Facts) -> list[NodeName]:
+    """Include a member whose sshd has stopped."""
+    return [node for node in _approved(facts).boot_ids if not facts.is_silent(node) or facts.in_ring(node)]
 
 
 def _result(args: _Args, before: Facts, after: Facts) -> Report:
@@ -122,11 +130,14 @@ def _failure(args: _Args, _before: Facts, after: Facts, _step: int) -> Report:
         return Report(Severity.WARNING, _UNCHANGED, next=(_FINISH.format(command=format_command("poweroff", args)),))
     if not responding:
         return Report(Severity.UNKNOWN, _SILENT, findings=(Finding(Severity.NOTE, _NO_PROOF),), next=(_BRING_BACK,))
+    held = [finding for node in responding for finding in stalled.check(node, after)]
+    finish = _FINISH.format(command=format_command("poweroff", args))
+    is_under_way = all(stalled.is_stopping(node, after) or after.is_silent(node) for node in responding)
     return Report(
         Severity.BAD,
-        _STILL_ON.format(nodes=format_list(responding)),
-        findings=tuple(find_leftovers(_approved(after), after)),
-        next=(_FINISH.format(command=format_command("poweroff", args)), _UNDO),
+        _STILL_ON.format(nodes=format_list([*responding])),
+        findings=(*held, *find_leftovers(_approved(after), after)),
+        next=(_ONCE_DOWN,) if is_under_way else (finish, _UNDO),
         data={"responding": [*responding]},
     )
 
@@ -166,4 +177,8 @@ _UNCHANGED = Text("Nothing was shut down")
 _STILL_ON = Text("Do not cut the power. These nodes still run: {nodes}")
 _FINISH = Text("To power off once the cause is fixed: {command}")
 _UNDO = Text("To go back into service, power on any node that is off, then run /pve-cluster return --all")
+_ONCE_DOWN = Text(
+    "These nodes have begun to shut down. To go back into service once they are off, power on all nodes, then run "
+    "/pve-cluster return --all"
+)
 _REMINDER = Text("The cluster has not been returned to service since it was powered off")

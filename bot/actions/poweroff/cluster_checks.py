@@ -7,6 +7,7 @@ from dataclasses import replace
 from typing import Any
 
 from bot.cluster.ha.checks import master_problem
+from bot.cluster.ha.shutdown import check_policy
 from bot.cluster.ha.status import DISARMED, IGNORE_MODE, Ha
 from bot.cluster.operations.corosync_service import checks as corosync
 from bot.cluster.operations.maintenance.impact import format_list
@@ -55,6 +56,7 @@ def check_nodes(facts: Facts) -> Iterator[Finding]:
 
 def check_workloads(outage: Outage, facts: Facts) -> Iterator[Finding]:
     yield from _check_ha(facts)
+    yield from _check_policy(facts)
     yield from _check_guests(outage, facts)
     if facts.is_quorate:
         yield from _check_ceph(facts)
@@ -64,6 +66,9 @@ def check_workloads(outage: Outage, facts: Facts) -> Iterator[Finding]:
     for node in facts.responding:
         if facts.boots.by_node[node].has_new_interfaces:
             yield Finding(Severity.WARNING, _NETWORK_PENDING.format(node=node), gates.APPLY_NETWORK)
+    errors = {**facts.clients.errors, **facts.logins.errors}
+    if why := next((errors[node] for node in facts.responding if node in errors), None):
+        yield Finding(Severity.UNKNOWN, _JUMP_HOST_UNKNOWN.format(why=why))
     yield Finding(Severity.WARNING, _BOT_MUST_SURVIVE)
 
 
@@ -85,6 +90,13 @@ def _check_ha(facts: Facts) -> Iterator[Finding]:
                 yield blocker(gates.FENCING.format(node=node), gates.AWAIT_FENCING, command="ha")
     if kept := sorted(replace(ha, disarm=DISARMED).armed.intersection(facts.responding)):
         yield blocker(_KEEPS_WATCHDOG.format(nodes=format_list(kept)), command="maintenance")
+
+
+def _check_policy(facts: Facts) -> Iterator[Finding]:
+    """Only a quorate LRM with active services waits. Where HA cannot be disarmed, no policy would help."""
+    can_disarm = all(facts.ha_package.by_node[node].can_disarm for node in facts.responding)
+    if facts.is_quorate and can_disarm and any(map((facts.ha_state or Ha()).holding, facts.responding)):
+        yield from check_policy(facts.policy)
 
 
 def _check_guests(outage: Outage, facts: Facts) -> Iterator[Finding]:
@@ -135,6 +147,10 @@ _LEFT_OUT = Text(
 )
 _NETWORK_PENDING = Text(
     "{node} applies pending network changes at its next boot, which may cut it off", code="poweroff.network-pending"
+)
+_JUMP_HOST_UNKNOWN = Text(
+    "Not checked: whether the bot connects through one of the nodes, which would have to go last. {why}",
+    code="poweroff.jump-host-unknown",
 )
 _BOT_MUST_SURVIVE = Text(
     "Every guest stops. The bot cannot finish if it, its database or its route to the nodes depends on one",

@@ -48,7 +48,7 @@ def _result(args: Args, before: Facts, after: Facts) -> Report:
     """Report silence, never that the node is off. Without a peer, nothing else can be read."""
     node, left = args.node, report.approved_changes(args.node, after)
     data: dict[str, Json] = {"node": node, "responds": bool(left.boot_id), "left": left.data()}
-    if left.boot_id or left.is_online:
+    if left.boot_id or after.in_ring(node):
         headline = _BOOTED if left.has_rebooted else _STILL_PRESENT
         return replace(_failure(args, before, after, 0), headline=headline.format(node=node), data=data)
     members = after.approved.get("ring")

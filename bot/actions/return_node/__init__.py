@@ -20,6 +20,7 @@ ACTION = Action(
         "`--guests` brings back exactly the named guests, for example after `evacuate`. "
         "`--skip` leaves the named guests where and as they are.\n"
         "After `poweroff NODE`, run it once the node is on again. After `poweroff --all`, `return --all` waits for every "
-        "node, Ceph, the storages and an HA master, starts the recorded guests in order, and arms HA last."
+        "node, Ceph, the storages and an HA master, starts the recorded guests in order, and arms HA last. "
+        "`--skip-nodes` and `--skip-storages` bring the rest back without those that do not return."
     ),
 )

@@ -2,18 +2,22 @@
 
 from __future__ import annotations
 
+from collections.abc import Iterator
 from dataclasses import dataclass, field, replace
 from typing import ClassVar
 
+from bot.actions.return_node.left_out import LeftOut, StorageNames
 from bot.cluster.operations.maintenance.impact import format_list
 from bot.cluster.operations.outage.facts import Facts, find_leftovers, followup_facts
-from bot.cluster.operations.outage.record import OUTAGE_KEY, Outage
+from bot.cluster.operations.outage.record import Outage
+from bot.cluster.operations.outage.scripts import CEPH_ACTIVE_NAME
 from bot.cluster.operations.outage.steps import up_steps
+from bot.cluster.operations.reboot import boot
 from bot.cluster.operations.reboot.args import MAX_MINUTES, Minutes
 from bot.cluster.operations.reboot.leftovers import format_ids
 from bot.cluster.operations.reboot.plan import BAD_MINUTES
 from bot.cluster.operations.reboot.report import RETRY, SETTLE_S
-from bot.cluster.pve.args import GuestIds
+from bot.cluster.pve.args import GuestIds, NodeNames
 from bot.cluster.pveceph.health import check_health
 from bot.core.action import Change, Finding, Json, Report, Severity, Subcommand, blocker
 from bot.core.i18n import Text
@@ -22,10 +26,15 @@ from bot.core.introspect import format_command
 
 @dataclass(frozen=True)
 class _Args:
-    """`skip` names the guests to leave stopped, and `minutes` limits each wait."""
+    """`skip` names the guests to leave stopped, and `minutes` limits each wait.
+
+    `skip_nodes` and `skip_storages` are not awaited, and the guests that need them are not started.
+    """
 
     all: bool = field(kw_only=True)
     skip: GuestIds | None = field(default=None, kw_only=True)
+    skip_nodes: NodeNames | None = field(default=None, kw_only=True)
+    skip_storages: StorageNames | None = field(default=None, kw_only=True)
     minutes: Minutes | None = field(default=None, kw_only=True)
 
 
@@ -34,9 +43,17 @@ class _Facts(Facts):
     AWAITS_NODES: ClassVar[bool] = True  # the plan may have steps on nodes that are still off
 
 
-def _planned(args: _Args, facts: Facts) -> Outage:
+def _left_out(args: _Args, facts: Facts) -> LeftOut:
     outage, skipped = Outage.of(facts.outage) or Outage(), args.skip.ids if args.skip else ()
-    return replace(outage, guests=tuple(guest for guest in outage.guests if guest.id not in skipped))
+    return LeftOut(
+        replace(outage, guests=tuple(guest for guest in outage.guests if guest.id not in skipped)),
+        args.skip_nodes.names if args.skip_nodes else (),
+        args.skip_storages.names if args.skip_storages else (),
+    )
+
+
+def _planned(args: _Args, facts: Facts) -> Outage:
+    return _left_out(args, facts).rest
 
 
 def _check(args: _Args, facts: Facts) -> list[Finding]:
@@ -48,18 +65,21 @@ def _check(args: _Args, facts: Facts) -> list[Finding]:
     skipped = set(args.skip.ids if args.skip else ())
     if unknown := skipped.difference(guest.id for guest in outage.guests):
         return [blocker(_NOT_RECORDED.format(guests=format_ids([*unknown])))]
-    found = [Finding(Severity.NOTE, _UNDOES.format(id=facts.outage["request"]))]
-    if silent := [node for node in outage.boot_ids if node in facts.nodes and facts.is_unreachable(node)]:
-        found.append(Finding(Severity.WARNING, _AWAITED.format(nodes=format_list([*silent]))))
-    if skipped and outage.disarmed:
+    left_out = _left_out(args, facts)
+    if refused := [*left_out.refusals(facts)]:
+        return refused
+    found, rest = [Finding(Severity.NOTE, _UNDOES.format(id=facts.outage["request"]))], left_out.rest
+    if silent := [node for node in rest.boot_ids if node in facts.nodes and facts.is_unreachable(node)]:
+        found.append(Finding(Severity.WARNING, _AWAITED.format(nodes=format_list([*silent])), _IF_NOT_BACK))
+    if len(rest.guests) < len(outage.guests) and rest.disarmed:
         found.append(Finding(Severity.WARNING, _HA_STARTS_SKIPPED))
-    return found
+    return [*found, *left_out.warnings(facts)]
 
 
 def _preconditions(args: _Args, facts: Facts) -> dict[str, Json]:
     """Take everything from the record: nothing that the nodes report is stable while they boot."""
     kept = {key: facts.outage[key] for key in ("cluster", "config_version", "request")}
-    return {**kept, OUTAGE_KEY: _planned(args, facts).to_json()}
+    return {**kept, **_left_out(args, facts).preconditions()}
 
 
 def _result(_args: _Args, _before: Facts, after: Facts) -> Report:
@@ -69,13 +89,35 @@ def _result(_args: _Args, _before: Facts, after: Facts) -> Report:
     ceph = tuple(check_health(after.ceph_retry if after.ceph_retry.any else after.ceph_status))
     is_back = not left and all(finding.level is not Severity.BAD for finding in ceph)
     level, headline = (Severity.GOOD, _BACK.format(n=len(running))) if is_back else (Severity.WARNING, _NEEDS_ATTENTION)
-    return Report(level, headline, findings=(*left, *ceph), data={"running": [*running]})
+    left_out = LeftOut.of(after.approved)
+    omitted = tuple(left_out.findings(after))
+    if omitted and is_back:
+        level, headline = Severity.WARNING, _PARTLY_BACK.format(n=len(running))
+    data: dict[str, Json] = {"running": [*running], **left_out.data(after)}
+    return Report(level, headline, findings=(*left, *omitted, *ceph), next=tuple(left_out.advice(after)), data=data)
 
 
-def _failure(args: _Args, _before: Facts, after: Facts, _step: int) -> Report:
-    left = tuple(find_leftovers(Outage.of(after.approved) or Outage(), after))
-    advice = (RETRY.format(command=format_command("return", args)), _WAYS_OUT)
-    return Report(Severity.BAD, _UNFINISHED, findings=left, next=advice)
+def _failure(args: _Args, _before: Facts, after: Facts, step: int) -> Report:
+    outage = Outage.of(after.approved) or Outage()
+    ways_out = [_GO_ON.format(command=format_command("return", one)) for one in _ways_out(args, outage, after, step)]
+    advice = (RETRY.format(command=format_command("return", args)), *(ways_out or [_WAYS_OUT]))
+    return Report(Severity.BAD, _UNFINISHED, findings=tuple(find_leftovers(outage, after)), next=advice)
+
+
+def _ways_out(args: _Args, outage: Outage, facts: Facts, number: int) -> Iterator[_Args]:
+    """Yield the arguments that leave out what the run was waiting for, if the other nodes can do without it."""
+    nodes = [node for node in outage.boot_ids if node in facts.nodes]
+    if not (nodes and facts.is_quorate):
+        return
+    if missing := [node for node in nodes if not facts.in_ring(node)]:
+        yield replace(args, skip_nodes=NodeNames(",".join(filter(None, (args.skip_nodes, *missing)))))
+        return
+    for step in up_steps(outage, facts.nodes, args.minutes)[number : number + 1]:
+        names = outage.ceph_storages if CEPH_ACTIVE_NAME in step.argv else ()
+        inactive = sorted(set(boot.awaited_storages(step)) - set(boot.active_storages(step.on, facts)))
+        working = {id_ for node in nodes for id_ in boot.active_storages(node, facts)}
+        if names := (*names, *(f"{step.on}/{id_}" if id_ in working else id_ for id_ in inactive)):
+            yield replace(args, skip_storages=StorageNames(",".join(filter(None, (args.skip_storages, *names)))))
 
 
 WHOLE_CLUSTER = Subcommand(
@@ -113,6 +155,8 @@ _BACK = Text("The cluster is back in service, with {n} {n:guest|guests} running 
 _NEEDS_ATTENTION = Text("The cluster is back, but needs attention")
 _UNFINISHED = Text("The cluster is not back in service")
 _WAYS_OUT = Text(
-    "If a guest cannot start, add `--skip ID`. If a node or storage does not come back, use `guest start` and `ha arm`, "
-    "as the runbook “Power off a node or the cluster” describes"
+    "To go on without a guest, node or storage, add `--skip ID`, `--skip-nodes NODE` or `--skip-storages STORAGE`"
 )
+_GO_ON = Text("To go on without the missing node or storage, and without its guests: {command}")
+_IF_NOT_BACK = Text("If a node will not come back, repeat the command with `--skip-nodes NODE`")
+_PARTLY_BACK = Text("A part of the cluster is back in service, with {n} {n:guest|guests} running again")

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 from dataclasses import dataclass, field, replace
 
+from bot.cluster.operations.outage.steps import ceph_active_step, is_hyperconverged
 from bot.cluster.operations.reboot import boot, gates, phases, record, report
 from bot.cluster.operations.reboot.facts import RECORD_KEY, Facts, followup_facts
 from bot.cluster.operations.reboot.leftovers import Leftovers, check_node, format_ids
@@ -12,7 +13,7 @@ from bot.cluster.operations.reboot.phases import in_phase
 from bot.cluster.operations.reboot.plan import UNDO_RETURN, UNDO_SINGLE_NODE
 from bot.cluster.pve.args import GuestIds
 from bot.cluster.pve.run_record import RunRecord
-from bot.cluster.pveceph.health import check_health
+from bot.cluster.pveceph.health import check_health, cluster_status
 from bot.cluster.pveceph.steps import unset_noout, wait_for_daemons
 from bot.core import overrides
 from bot.core.action import Change, Finding, Json, Report, Severity, Step, Subcommand, Votes, blocker
@@ -78,7 +79,8 @@ def _check(args: Args, facts: Facts) -> list[Finding]:
         return refused
     if recorded is None:
         text = NONE_CAN_RETURN if left.is_drained else ALREADY_BACK
-        return found if left.displaced.steps() else [blocker(text.format(node=args.node)), *found]
+        warnings = (*_warn_maintenance(left), *_warn_ceph(left))
+        return [*found, *warnings] if left.displaced.steps() else [blocker(text.format(node=args.node)), *found]
     if recorded.powers_off and recorded.osds and facts.for_ceph.is_unknown:
         found.append(blocker(_CEPH_UNKNOWN.format(node=args.node), _RETRY_SOON, command="ceph"))
     displaced = Leftovers(args.node, facts, recorded).displaced
@@ -108,6 +110,12 @@ def _suggest_skip(args: Args, left: Leftovers, found: list[Finding]) -> Iterator
         yield Finding(Severity.NOTE, CAN_SKIP, verbatim(format_command("return", replace(args, skip=skip))))
 
 
+def _warn_maintenance(left: Leftovers) -> Iterator[Finding]:
+    node = left.node
+    if left.facts.for_guests.ha_facts.is_requested(node):
+        yield Finding(Severity.WARNING, _STAYS_IN_MAINTENANCE.format(node=node), command=f"maintenance leave {node}")
+
+
 def _warn_ceph(left: Leftovers) -> Iterator[Finding]:
     for finding in check_health(left.facts.ceph_status):
         is_own_flag = bool(left.osds) and finding.text.values.get("check") == "OSD_FLAGS"
@@ -119,12 +127,22 @@ def _plan(args: Args, facts: Facts) -> tuple[Step, ...]:
     """Undo without waiting for Ceph: one failed disk must not keep the node out of service for good."""
     node, left = args.node, _planned(args, facts)
     if not left.is_recorded:
-        return left.displaced.steps()
+        return (*_await_ceph(left), *left.displaced.steps())
     if left.record.powers_off:
         return _plan_after_power_off(left)
     guests = left.displaced.steps()
     steps = (*unset_noout(node, facts.for_ceph, left.record.osds), *guests, record.remove_step(node))
     return (*in_phase(phases.RECOVER, *(left.recovery_steps() if guests else ())), *in_phase(phases.RETURN, *steps))
+
+
+def _await_ceph(left: Leftovers) -> Iterator[Step]:
+    """Wait for active placement groups if a guest needs them: its migration would hang, and keep it locked."""
+    facts, ids = left.facts, left.displaced.away.keys()
+    configs, storages = facts.placement.configs.by_node.values(), facts.storages.any
+    used = {disk.storage for own in configs for vmid in ids & own.by_id.keys() for disk in own.by_id[vmid].disks}
+    on_ceph = storages and any(is_hyperconverged(one) for id_, one in storages.by_id.items() if id_ in used)
+    if on_ceph and cluster_status(facts.ceph_status):
+        yield ceph_active_step(facts.for_ceph.executor(left.node), gates.DEFAULT_WAIT_MINUTES)
 
 
 def _plan_after_power_off(left: Leftovers) -> tuple[Step, ...]:
@@ -184,9 +202,11 @@ def _result(args: Args, before: Facts, after: Facts) -> Report:
     result = report.result(_approved(args, after), before, is_undo=True)
     if after.approved.get(RECORD_KEY):
         return result
+    ceph = tuple(_warn_ceph(_approved(args, after)))
     if result.level is Severity.GOOD:  # after a plain `evacuate`, updates are beside the point
-        result = replace(result, headline=GUESTS_BACK.format(node=args.node))
-    return replace(result, tables=())
+        level = Severity.WARNING if any(finding.level is Severity.BAD for finding in ceph) else Severity.GOOD
+        result = replace(result, level=level, headline=GUESTS_BACK.format(node=args.node))
+    return replace(result, findings=(*result.findings, *ceph), tables=())
 
 
 def _failure(args: Args, _before: Facts, after: Facts, _step: int) -> Report:
@@ -233,6 +253,9 @@ OMITTED = Text(
 RETURN_NODE = Text("Return {node} to service")
 RETURN_GUESTS = Text("Migrate {n} {n:guest|guests} back to {node}")
 GUESTS_BACK = Text("The guests are back on {node}")
+_STAYS_IN_MAINTENANCE = Text(
+    "{node} stays in HA maintenance mode, so HA keeps its own guests away", code="return.stays-in-maintenance"
+)
 _CEPH_UNKNOWN = Text("Cannot check the Ceph daemons of {node}", code="return.ceph-unknown")
 _RETRY_SOON = Text("Try again once Ceph responds")
 _IF_OSD_LOST = Text("If an OSD is lost for good, first let Ceph rebuild its data: `ceph osd out ID`")

@@ -21,13 +21,13 @@ WATCHDOG_STATES = ("active", "lost_agent_lock")
 DISARMED, ERROR = "disarmed", "error"
 FENCE, RECOVERY = "fence", "recovery"
 IGNORE_MODE = "ignore"
-_EXITING_MODES = frozenset({"shutdown", "reboot", "restart"})
+_EXITING_MODES = frozenset({"shutdown", "reboot", "restart", MAINTENANCE})  # the last under the policy `migrate`
 _MAINTENANCE_NODE = "maintenance_node"
 _WATCHDOG_S = 60  # ha-manager.adoc: a node with active services and no quorum is reset after this time
 # States in which HA does not keep a service running, so no watchdog protects it.
 _AT_REST = frozenset({"ignored", "stopped", "disabled"})
-# States for which a node in maintenance does not hold its watchdog (Tools.pm, count_active_services).
-_INACTIVE = _AT_REST | {"freeze", "error", "request_start"}
+# States for which an LRM does not wait before it exits or releases its watchdog (Tools.pm, count_active_services).
+INACTIVE_STATES = _AT_REST | {"freeze", "error", "request_start"}
 
 
 @dataclass(frozen=True)
@@ -96,10 +96,16 @@ class Lrms:
         """Return `watchdog_nodes`, without the LRMs that have exited while HA is disarmed.
 
         Such an LRM turns active to stop its services, and that stays its last status (recorded on pve-ha-manager 5.2.0).
+        In mode `restart`, it cannot exit while it has active services.
         """
         if ha is None or ha.disarm != DISARMED:
             return self.watchdog_nodes
-        return frozenset(node for node in self.watchdog_nodes if self.by_node[node].mode not in _EXITING_MODES)
+        modes = {node: self.by_node[node].mode for node in self.watchdog_nodes}
+        return frozenset(
+            node
+            for node, mode in modes.items()
+            if mode not in _EXITING_MODES or (mode == "restart" and ha.holding(node))
+        )
 
     def age_s(self, node: str) -> int:
         """Return the seconds since the last write of `node`, which must be in `by_node`."""
@@ -182,7 +188,7 @@ class Ha:
         `freeze` leaves none active. Services in recovery are ignored because they still name the fenced node.
         """
         disarmed = self.disarm == DISARMED
-        at_rest = _INACTIVE if disarmed else _AT_REST
+        at_rest = INACTIVE_STATES if disarmed else _AT_REST
         active = {node for node, state in self.services.values() if state not in at_rest and state != RECOVERY}
         return frozenset(node for node in active if not disarmed or self.nodes.get(node) == MAINTENANCE)
 
@@ -196,6 +202,11 @@ class Ha:
         if state != "started" or sid in self.running:
             return state
         return "ignore" if self.disarm else "starting"  # `freeze` mode leaves no service in `started`
+
+    def holding(self, node: str) -> tuple[str, ...]:
+        """Return the services that the node's LRM may wait for when it stops."""
+        placed = self.services.items()
+        return tuple(sorted(sid for sid, (where, state) in placed if where == node and state not in INACTIVE_STATES))
 
     def active_on(self, node: str) -> tuple[str, ...]:
         """Return the services on `node` that activate its watchdog when HA is armed."""

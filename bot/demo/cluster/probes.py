@@ -6,11 +6,16 @@ import shlex
 from collections.abc import Callable, Mapping
 
 from bot.cluster.operations.evacuate.scripts import REPLICATION_NAME
+from bot.cluster.operations.outage.scripts import SHUTDOWN_DONE_NAME
+from bot.demo.cluster.handlers.guest_power import shutdown_result
 from bot.demo.cluster.host import HostContext
 from bot.demo.cluster.program import ProcessOutput
 
 Probe = Callable[[HostContext, tuple[str, ...]], ProcessOutput]
-PROBES: Mapping[str, Probe] = {REPLICATION_NAME: lambda _host, _words: ProcessOutput()}  # replication takes no time
+PROBES: Mapping[str, Probe] = {
+    REPLICATION_NAME: lambda _host, _words: ProcessOutput(),  # replication takes no time
+    SHUTDOWN_DONE_NAME: shutdown_result,
+}
 """The simulations of `sh -c SCRIPT NAME ARGS…`, by name."""
 TIMEOUT_S = 10
 

@@ -7,6 +7,7 @@ from hashlib import sha256
 from importlib import import_module
 from pkgutil import iter_modules
 
+from bot.cluster.ha.shutdown import DATACENTER_CFG
 from bot.cluster.pve import config_digest
 from bot.demo.cluster import handlers
 from bot.demo.cluster.handlers import (
@@ -119,4 +120,4 @@ def _head(known: Files, paths: list[str]) -> ProcessOutput:
     return ProcessOutput("\n".join(shown), "".join(missing), int(bool(missing)))
 
 
-OFTEN_MISSING = etc_pve.CONFS  # guards get "No such file" for these
+OFTEN_MISSING = (*etc_pve.CONFS, DATACENTER_CFG)  # guards get "No such file" for these

@@ -155,7 +155,7 @@ class SimulatedCluster:
         """Rerun the guard of the step that armed the timer, then shut the node down."""
         units = self._units[node]
         steps = dict(units.kept)
-        armed = [files for files in steps.values() if boot.ARMED in files.out]
+        armed = [files for files in steps.values() if boot.ARMED in files.out or boot.POWEROFF_ARMED in files.out]
         if not armed or any(map(units.is_active, steps)):
             return
         output = self._run_guard(node, armed[-1].guard, boot.GUARD_S)
@@ -163,7 +163,9 @@ class SimulatedCluster:
             cause = (output.stdout + output.stderr).strip().rpartition("\n")[2]
             self.change(lambda state: state.with_reboot(node, Reboot(RebootPhase.REFUSED, at_s, cause)))
         elif (node, RebootFault.NEVER_REBOOTS) in self._now.reboot_faults:
-            self.change(lambda state: state.with_reboot(node, Reboot(RebootPhase.IGNORED, at_s)))
+            self.change(lambda state: state.with_reboot(node, Reboot(RebootPhase.IGNORED, at_s, "", is_poweroff)))
+        elif (node, RebootFault.HANGS) in self._now.reboot_faults:
+            self.change(lambda state: state.with_reboot(node, Reboot(RebootPhase.STOPPING, at_s, "", is_poweroff)))
         else:
             down = Reboot(RebootPhase.DOWN, at_s, is_poweroff=is_poweroff)
             self.change(lambda state: state.with_power(node, Power.OFF).with_reboot(node, down))

@@ -9,7 +9,7 @@ from functools import partial
 from typing import Protocol, TypeVar, cast, runtime_checkable
 
 from bot.approvals.request import Progress, Request, StepRun
-from bot.approvals.step_output import tail, with_first_error_last
+from bot.approvals.step_output import last_message, tail, with_first_error_last
 from bot.commands.gather import Prober, StepExecutor
 from bot.core.action import NOT_YET, NodeUnreachableError, ParseError
 from bot.core.backoff import backoff_s
@@ -56,6 +56,13 @@ class _StatusChecker(Protocol):
 
 class UnreadableStatusError(NodeUnreachableError):
     """The node responds, but the result of a step would be lost."""
+
+
+@dataclass
+class _LastResponse:
+    """What a node that goes down last answered. If it hangs after sshd has stopped, that is the only clue."""
+
+    line: str = ""
 
 
 @dataclass(frozen=True)
@@ -174,9 +181,9 @@ class StepMonitor:
     ) -> StepRun:
         """Repeat a wait's probe for `left_s`, but at least once. A timeout or Stop fails it without an exit code."""
         run, until_us = request.steps[number], self._deadline(left_s)
-        probe = partial(self._probe, request, self._ticket(request, number))
-        if request.plan.steps[number].until_silent:
-            probe = partial(self._probe_for_silence, request, self._ticket(request, number))
+        step, ticket = request.plan.steps[number], self._ticket(request, number)
+        last = _LastResponse() if step.on in step.disrupts else None
+        probe = partial(self._probe_for_silence if step.until_silent else self._probe, request, ticket, last)
         try:
             while True:
                 is_last = self.now_us() >= until_us
@@ -216,24 +223,29 @@ class StepMonitor:
         status = self._read_status(request, self._ticket(request, number))
         return status is not None and interpret_status(status, request.steps[number].boot_id).fate is StepOutcome.NEVER
 
-    def _probe(self, request: Request, ticket: StepTicket) -> tuple[int, str]:
+    def _probe(self, request: Request, ticket: StepTicket, last: _LastResponse | None = None) -> tuple[int, str]:
         """Return a probe's exit code and output. No result counts as `NOT_YET`."""
         try:
             result = cast("Prober", self._executor(request)).probe(ticket.node, ticket.argv, ticket.fingerprint)
         except NodeUnreachableError as reason:
-            exit_, output = NOT_YET, AWAY.format(node=ticket.node, why=reason.text).render(self.language)
+            exit_, output = NOT_YET, self._with_last(AWAY.format(node=ticket.node, why=reason.text), last)
         else:
             exit_ = NOT_YET if result.exit in _INTERRUPTED else result.exit
             output = f"{result.stderr.rstrip()}\n{result.stdout}".strip()
+            if last and output:
+                last.line = last_message(self._sanitize(request, output))
         return exit_, tail(self._sanitize(request, output), PROBE_OUTPUT_MAX)
 
-    def _probe_for_silence(self, request: Request, ticket: StepTicket) -> tuple[int, str]:
+    def _with_last(self, text: Text, last: _LastResponse | None) -> str:
+        return (_WITH_LAST.format(text=text, line=last.line) if last and last.line else text).render(self.language)
+
+    def _probe_for_silence(self, request: Request, ticket: StepTicket, last: _LastResponse | None) -> tuple[int, str]:
         """Like `_probe`, but succeed if the node fails to respond twice in a row."""
         if self._is_silent(request, ticket):
             self.sleep(self.pace.probe_s)
             if self._is_silent(request, ticket):
-                return 0, _SILENT.format(node=ticket.node).render(self.language)
-        return self._probe(request, ticket)
+                return 0, self._with_last(_SILENT.format(node=ticket.node), last)
+        return self._probe(request, ticket, last)
 
     def _is_silent(self, request: Request, ticket: StepTicket) -> bool:
         try:
@@ -355,5 +367,6 @@ STATUS_UNREADABLE = Text(
     "the node does not report step statuses in the expected form, so the result would be lost ({error}). "
     "Check systemd and the login shell on the node"
 )
+_WITH_LAST = Text("{text}. Its last response: {line}")
 _SILENT = Text("{node} no longer responds")
 _SILENT_EARLY = Text("{node} stopped responding before the result of this step could be read")

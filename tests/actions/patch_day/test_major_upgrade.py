@@ -104,7 +104,7 @@ def test_every_guest_ends_where_and_as_it_began():
         assert day.warnings(ceph) == {"ceph.warning"}
         assert offered.split()[:-1] == example.split()[:-1]
         for line in (leave, offered):
-            assert day.warnings(line) <= {"evacuate.container-restart"}
+            assert day.warnings(line) <= {"evacuate.container-restart", "ceph.warning"}  # noout is set
             day.succeed(line)
         assert day.service_state() == before
     assert day.cluster.situation.has_noout

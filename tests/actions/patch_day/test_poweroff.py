@@ -5,10 +5,14 @@ from functools import cache
 
 import pytest
 
+from bot.cluster.operations.outage.scripts import CEPH_ACTIVE_NAME
 from bot.cluster.operations.reboot import boot, phases
 from bot.core.action import Severity
+from bot.demo.cluster.model.guests import NFS, GuestSpec
+from bot.demo.cluster.model.reboot import RebootFault
 from bot.demo.cluster.model.state import Power
 from tests.actions.patch_day.harness import NODES, PLAIN, PatchDay, codes, rendered, stop_at, with_ha_and_ceph
+from tests.support.rollout_harness import three_nodes
 
 
 class _Day(PatchDay):
@@ -151,3 +155,46 @@ def test_standalone_host():
     day.cluster.power("pve01", Power.ON)
     assert day.run("return pve01").level is Severity.GOOD
     assert day.service_state() == initial
+
+
+def test_the_steps_of_a_power_off_never_speak_of_a_reboot():
+    day = _Day()
+    seen = []
+    day.run("poweroff pve02", lambda _step: seen.append(day.output))
+    assert f"{boot.POWEROFF_ARMED}\n" in seen
+    for step in _powered_off()[1].steps[-3:-1]:
+        assert boot.POWEROFF_REQUESTED in step.argv[2]
+        assert not any(words in step.argv[2] for words in (boot.REQUESTED, "reboot timer", boot.REBOOT_COMMAND))
+
+
+@pytest.mark.parametrize("action", ["poweroff", "reboot"])
+def test_a_node_that_hangs_is_reported_with_its_job(action):
+    day = _Day()
+    day.change(reboot_faults=(("pve02", RebootFault.HANGS),))
+    report = day.run(f"{action} pve02")
+    assert "waits for: pve-ha-lrm.service stop" in day.output
+    assert report.level is Severity.BAD
+    assert {"reboot.shutdown-held", "reboot.watchdog-armed"} <= codes(report)
+
+
+def test_return_of_named_guests_warns_of_maintenance_mode_and_of_ceph():
+    day = _in_service()
+    day.run("maintenance enter pve02")
+    day.run("evacuate pve02")
+    line = "return pve02 --guests 201,202"
+    assert not any(code.startswith("ceph.") for code in codes(day.plan(line)))
+    day.change(has_noout=True)
+    assert {"return.stays-in-maintenance", "ceph.warning"} <= codes(day.plan(line))
+    assert {"reboot.own-maintenance", "ceph.warning"} <= codes(day.run(line))
+
+
+def test_return_of_named_guests_awaits_ceph_only_for_a_guest_on_it():
+    guest = GuestSpec(201, "qemu", "web", "pve01", storage=NFS)
+    day = _Day(three_nodes(ceph=NODES, guests=(guest,)))
+    line = "return pve02 --guests 201"
+    assert CEPH_ACTIVE_NAME not in _names(day.plan(line))
+    pve = day.cluster.situation.pve_of("pve01")
+    files = {**dict(pve.files), "storage.cfg": f"rbd: {NFS}\n\tcontent images,rootdir\n\tpool rbd\n"}
+    day.change(pve=tuple((node, replace(pve, files=tuple(files.items()))) for node in NODES))
+    assert _names(day.plan(line))[0] == CEPH_ACTIVE_NAME
+    assert day.run(line).level is Severity.GOOD, day.output

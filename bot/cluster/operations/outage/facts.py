@@ -7,10 +7,11 @@ from dataclasses import dataclass, field
 from functools import cached_property
 
 from bot.cluster.ha.checks import from_main_partition
+from bot.cluster.ha.shutdown import ShutdownPolicy
 from bot.cluster.ha.status import Ha
 from bot.cluster.operations.maintenance.impact import format_list
 from bot.cluster.operations.outage.record import Outage
-from bot.cluster.operations.reboot import gates
+from bot.cluster.operations.reboot import gates, stalled
 from bot.cluster.pve.guest_needs import GuestConfigs
 from bot.cluster.pve.onboot import OnBoot, Startup
 from bot.cluster.pve.resources import Resource, Resources
@@ -48,6 +49,7 @@ class Facts(gates.Facts):
     configs: PerNode[GuestConfigs] = NOT_QUERIED
     startup: PerNode[Startup] = NOT_QUERIED
     onboot: PerNode[OnBoot] = NOT_QUERIED
+    policy: PerNode[ShutdownPolicy] = NOT_QUERIED
 
     def is_unreachable(self, node: NodeName) -> bool:
         return node not in self.identity.by_node and node not in self.boots.by_node
@@ -96,14 +98,16 @@ def followup_facts(facts: Facts) -> FollowupReads:
     is_slow = facts.is_quorate and facts.ceph is not None and not facts.ceph.health
     retry = {"ceph_retry": dict.fromkeys(facts.ceph_nodes[:1], CephStatus.argv(_CEPH_TIMEOUT_S))} if is_slow else {}
     if facts.approved or not facts.responding:
-        return retry
+        return {**retry, **stalled.followup_facts(facts.responding, facts)}
     first = facts.responding[0]
     return {
         **retry,
+        **gates.followup_logins(facts),
         "configs": {node: GuestConfigs.argv(node) for node in facts.responding},
         "tasks": {first: Tasks.ARGV},
         "startup": {first: Startup.ARGV},
         "onboot": {first: OnBoot.ARGV},
+        "policy": {first: ShutdownPolicy.ARGV},
     }
 
 

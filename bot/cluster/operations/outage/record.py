@@ -12,6 +12,8 @@ from bot.core.action import Json
 from bot.core.names import NodeName
 
 OUTAGE_KEY = "outage"
+# Records of 0.4.0 lack these. They are stored only if set, so that a `return --all` approved then keeps its plan.
+_OPTIONAL = frozenset({"other_storages", "ceph_nodes", "ceph_storages", "stops_in_background"})
 
 
 @dataclass(frozen=True)
@@ -22,6 +24,7 @@ class StoppedGuest:
         tool: `qm` or `pct`.
         group: Its place in the start order of the whole cluster. Guests of one group need no order.
         storages: Those of its storages that another guest or host may serve.
+        other_storages: The rest of its storages.
     """
 
     id: int
@@ -31,6 +34,7 @@ class StoppedGuest:
     group: tuple[int, ...] = ()
     up_s: int = 0
     storages: tuple[str, ...] = ()
+    other_storages: tuple[str, ...] = ()
 
     @property
     def label(self) -> str:
@@ -47,6 +51,9 @@ class Outage:
         remote_storages: The active storages of each node that another guest or host may serve.
         disarmed: Whether the bot, and not an operator, disarmed HA. Likewise `noout`.
         ceph_node: A node with a Ceph monitor, or an empty string without Ceph.
+        ceph_nodes: All nodes on which `ceph` works.
+        ceph_storages: The storages on the cluster's own Ceph.
+        stops_in_background: Whether guests may go on shutting down after the request has ended.
     """
 
     boot_ids: Mapping[NodeName, str] = field(default_factory=dict)
@@ -56,9 +63,12 @@ class Outage:
     disarmed: bool = False
     noout: bool = False
     ceph_node: str = ""
+    ceph_nodes: tuple[NodeName, ...] = ()
+    ceph_storages: tuple[str, ...] = ()
+    stops_in_background: bool = False
 
     def to_json(self) -> Json:
-        document: Json = json.loads(json.dumps(asdict(self)))
+        document: Json = json.loads(json.dumps(asdict(self, dict_factory=_without_unused)))
         return document
 
     @classmethod
@@ -69,7 +79,11 @@ class Outage:
             return None
         guests = tuple(StoppedGuest(**_with_tuples(guest)) for guest in stored["guests"])
         storages = {key: _with_tuples(stored[key]) for key in ("storages", "remote_storages")}
-        return cls(**{**stored, **storages, "guests": guests})
+        return cls(**{**_with_tuples(stored), **storages, "guests": guests})
+
+
+def _without_unused(items: Iterable[tuple[str, Any]]) -> dict[str, Any]:
+    return {key: value for key, value in items if value or key not in _OPTIONAL}
 
 
 def _with_tuples(document: Mapping[str, Any]) -> dict[str, Any]:

@@ -9,26 +9,49 @@ from bot.cluster.operations.reboot.guests import scripts as guests
 from bot.core.action import NOT_YET
 
 SHUT_DOWN_NAME, CEPH_ACTIVE_NAME = "shut-down-guests", "ceph-active"
+BEGIN_SHUTDOWN_NAME, SHUTDOWN_DONE_NAME = "begin-guest-shutdown", "guests-shut-down"
+AT_ONCE = 16  # each `qm shutdown` is a Perl process of over 100 MB
+_UNIT, _RESULT = "pve-cluster-bot-guest-shutdown.service", "/run/pve-cluster-bot/guest-shutdown"
+SHUTDOWN_STATE = ("systemctl", "is-active", _UNIT)
 
-# Each argument is TOOL:VMID:TIMEOUT. `pvenode stopall` would force a guest off and report success (API2/Nodes.pm).
-SHUT_DOWN = """set -u
-stop() {
-  tool=${1%%:*} id=${1#*:} wait_s=${1##*:}
-  id=${id%:*}
-  [ "$("$tool" status "$id")" != "status: stopped" ] || return 0
-  set -- "$id" --timeout "$wait_s" --forceStop 0
-  if [ "$tool" = qm ]; then output=$(qm shutdown "$@" 2>&1); else output=$(pct shutdown "$@" 2>&1); fi
-  [ "$("$tool" status "$id")" != "status: stopped" ] || return 0
-  echo "ERROR: guest $id did not shut down: $(printf '%s\\n' "$output" | tail -n 1)" >&2
-  return 1
-}
-pids='' result=0
-for guest; do
-  stop "$guest" &
-  pids="$pids $!"
-done
-for pid in $pids; do wait "$pid" || result=1; done
-exit "$result"
+# `pvenode stopall` would force a guest off and report success (API2/Nodes.pm).
+_STOP_ONE = r"""tool=${1%%:*} id=${1#*:} wait_s=${1##*:}
+id=${id%:*}
+[ "$("$tool" status "$id")" != "status: stopped" ] || exit 0
+set -- "$id" --timeout "$wait_s" --forceStop 0
+if [ "$tool" = qm ]; then output=$(qm shutdown "$@" 2>&1); else output=$(pct shutdown "$@" 2>&1); fi
+[ "$("$tool" status "$id")" != "status: stopped" ] || exit 0
+echo "ERROR: guest $id did not shut down: $(printf '%s\n' "$output" | tail -n 1)" >&2
+exit 1"""
+# Each argument is TOOL:VMID:TIMEOUT.
+SHUT_DOWN = rf"""set -u
+stop=$(cat <<'STOP'
+{_STOP_ONE}
+STOP
+)
+printf '%s\n' "$@" | xargs -n 1 -P {AT_ONCE} sh -c "$stop" stop || exit 1
+"""
+_IS_SHUTTING_DOWN = f'[ "$({join(SHUTDOWN_STATE)})" = active ]'
+NO_SHUTDOWN = f'! {_IS_SHUTTING_DOWN} || {{ echo "an earlier request is still shutting down guests" >&2; exit 1; }}'
+# Takes a time limit, then the arguments of SHUT_DOWN. A unit of its own outlives the step, so that the next node can
+# begin. The script is passed as a file, because systemd would expand its variables.
+BEGIN_SHUTDOWN = rf"""set -eu
+{NO_SHUTDOWN}
+limit_s=$1
+shift
+rm -f {_RESULT}
+cat >{_RESULT}.sh <<'END'
+exec >{_RESULT} 2>&1
+{SHUT_DOWN}echo "all guests have shut down"
+END
+systemd-run --quiet --collect --unit={_UNIT} -p RuntimeMaxSec="$limit_s" -E HOME=/root -E LC_ALL=C \
+  /bin/sh {_RESULT}.sh "$@"
+"""
+SHUTDOWN_DONE = rf"""set -u
+! {_IS_SHUTTING_DOWN} || {{ echo "guests are shutting down"; exit {NOT_YET}; }}
+result=$(cat {_RESULT} 2>/dev/null)
+echo "${{result:-the shutdown of the guests was interrupted}}"
+case $result in *"all guests have shut down") ;; *) exit 1 ;; esac
 """
 TRY_TO_START = guests.START_ALL.removesuffix('[ -z "$failed" ]\n')
 """`START_ALL` for guests that a later step tries again, so that one failure does not hold up the other nodes."""

@@ -4,8 +4,11 @@ from __future__ import annotations
 
 from collections.abc import Collection, Iterable, Iterator, Sequence
 from dataclasses import replace
+from itertools import groupby
+from math import ceil
 
 from bot.cluster.changes import guards
+from bot.cluster.ha.shutdown import require_policy
 from bot.cluster.operations.maintenance.impact import format_list
 from bot.cluster.operations.outage import scripts
 from bot.cluster.operations.outage.facts import Facts
@@ -15,15 +18,20 @@ from bot.cluster.operations.reboot.guests import scripts as guest_scripts
 from bot.cluster.operations.reboot.guests.steps import START_STOPPED, require_no_running_guests
 from bot.cluster.operations.reboot.phases import PREPARE, RECOVER, in_phase
 from bot.cluster.pve.onboot import Startup
+from bot.cluster.pve.storages import Storage
 from bot.core.action import Step
 from bot.core.i18n import Text
 from bot.core.names import NodeName
 from bot.core.preconditions import precondition
 
 _SHUTDOWN_MINUTES, _BOOT_MINUTES = 5, 30
-_AT_ONCE = 16  # each `qm shutdown` is a Perl process of over 100 MB
 _HA_S, _MARGIN_S = 300, 120
 _HAS_MASTER = precondition(gates.HA_READY, gates.READ_HA, gates.MASTER_ACTIVE)
+
+
+def is_hyperconverged(storage: Storage) -> bool:
+    """Return whether the storage is on the cluster's own Ceph."""
+    return storage.type in {"rbd", "cephfs"} and "monhost" not in storage.options
 
 
 def down_steps(outage: Outage, facts: Facts, minutes: int | None) -> tuple[Step, ...]:
@@ -47,13 +55,15 @@ def _stop_workloads(outage: Outage, facts: Facts, ignored: Sequence[str], minute
     yield from in_phase(PREPARE, tasks)
     if ignored and not (facts.ha_state and facts.ha_state.disarm):
         argv = ("ha-manager", "crm-command", "disarm-ha", "ignore")
-        yield Step(first, _DISARM, argv, guard(first, _HAS_MASTER), phase=PREPARE)
+        yield Step(first, _DISARM, argv, guard(first, _HAS_MASTER, require_policy()), phase=PREPARE)
     if ignored:
         yield from in_phase(PREPARE, _wait(first, _WAIT_DISARMED, "wait-disarmed", _HA_S, *ignored))
     running = [guest for guest in outage.guests if guest.id in facts.inventory and facts.inventory[guest.id].is_running]
-    for node, batch in reversed(in_batches(running)):
-        for at in range(0, len(batch), _AT_ONCE):
-            yield _shut_down(node, batch[at : at + _AT_ONCE], guard(node, *ignored), facts, minutes)
+    lines = (*ignored, require_policy()) if ignored else ()
+    for _, batches in groupby(reversed(in_batches(running)), lambda batch: batch[1][0].group):
+        yield from _on_all_nodes(
+            [_shut_down(node, batch, guard(node, *lines), facts, minutes) for node, batch in batches]
+        )
     for node in facts.responding:  # a backup starts a stopped VM for a while
         idle = _wait(node, _WAIT_IDLE.format(node=node), "wait-idle", tasks.timeout_s, require_no_running_guests(node))
         yield from in_phase(_STOP_GUESTS, gates.tasks_wait_step(node, facts, tasks.timeout_s // 60), idle)
@@ -71,10 +81,23 @@ def _shut_down(node: NodeName, guests: Sequence[StoppedGuest], guard: str, facts
         _SHUT_DOWN.format(guests=format_list([guest.label for guest in guests])),
         ("sh", "-c", scripts.SHUT_DOWN, scripts.SHUT_DOWN_NAME, *words),
         guard,
-        timeout_s=max(limits.values()) + _MARGIN_S,
+        timeout_s=max(limits.values()) * ceil(len(guests) / scripts.AT_ONCE) + _MARGIN_S,
         key_commands=tuple(dict.fromkeys(f"{guest.tool} shutdown" for guest in guests)),
         phase=_STOP_GUESTS,
     )
+
+
+def _on_all_nodes(shutdowns: Sequence[Step]) -> Iterator[Step]:
+    """Let the shutdowns overlap: all but the last run in the background, and are awaited after it."""
+    *others, last = shutdowns
+    for step in others:
+        argv = ("sh", "-c", scripts.BEGIN_SHUTDOWN, scripts.BEGIN_SHUTDOWN_NAME, str(step.timeout_s), *step.argv[4:])
+        yield replace(step, title=_BEGIN_SHUTDOWN.format(**step.title.values), argv=argv, timeout_s=_MARGIN_S)
+    yield last
+    for step in others:
+        probe = ("sh", "-c", scripts.SHUTDOWN_DONE, scripts.SHUTDOWN_DONE_NAME, *step.argv[4:])
+        title = _WAIT_SHUTDOWN.format(**step.title.values)
+        yield Step(step.on, title, probe, timeout_s=step.timeout_s + _MARGIN_S, wait=True, phase=step.phase)
 
 
 def _power_off(facts: Facts, ignored: Sequence[str], minutes: int | None) -> Iterator[Step]:
@@ -84,7 +107,8 @@ def _power_off(facts: Facts, ignored: Sequence[str], minutes: int | None) -> Ite
     for turn in sorted(set(turns.values())):
         pairs = []
         for node in (node for node in turns if turns[node] == turn):
-            lines = (*gates.identity_lines(node, facts), *ignored, require_no_running_guests(node))
+            ha = (*ignored, require_policy(node)) if ignored else ()
+            lines = (*gates.identity_lines(node, facts), *ha, require_no_running_guests(node))
             pairs.append(boot.poweroff_steps(node, gates.boot_id(node, facts), guards.build_guard(*lines), minutes))
         yield from (arm for arm, _ in pairs)
         yield from (wait for _, wait in pairs)
@@ -105,16 +129,21 @@ def up_steps(outage: Outage, configured: Collection[NodeName], minutes: int | No
 
 
 def _await_cluster(outage: Outage, nodes: Sequence[NodeName], minutes: int) -> Iterator[Step]:
-    yield from (boot.cold_start_step(node, minutes) for node in nodes)
+    also = (scripts.NO_SHUTDOWN,) if outage.stops_in_background else ()
+    yield from (boot.cold_start_step(node, minutes, *also) for node in nodes)
     if outage.ceph_node:
-        node = NodeName(outage.ceph_node) if outage.ceph_node in nodes else nodes[0]
-        probe = ("sh", "-c", scripts.CEPH_ACTIVE, scripts.CEPH_ACTIVE_NAME)
-        yield Step(node, _WAIT_CEPH, probe, timeout_s=minutes * 60, wait=True)
+        node = next((NodeName(one) for one in (outage.ceph_node, *outage.ceph_nodes) if one in nodes), nodes[0])
+        yield ceph_active_step(node, minutes)
         if outage.noout:
             yield Step(node, _UNSET_NOOUT, ("ceph", "osd", "unset", "noout"), _host_guard(node))
     yield from (boot.storage_step(node, ids, minutes) for node in nodes if (ids := outage.storages.get(node)))
     if outage.disarmed:
         yield _wait(nodes[0], _WAIT_MASTER, "wait-master", minutes * 60, gates.READ_HA, gates.MASTER_ACTIVE)
+
+
+def ceph_active_step(node: NodeName, minutes: int) -> Step:
+    probe = ("sh", "-c", scripts.CEPH_ACTIVE, scripts.CEPH_ACTIVE_NAME)
+    return Step(node, _WAIT_CEPH, probe, timeout_s=minutes * 60, wait=True)
 
 
 def _start_guests(
@@ -178,6 +207,8 @@ _WAIT_MASTER = Text("Wait for an HA master")
 _WAIT_IDLE = Text("Wait until no guest runs on {node}")
 _WAIT_CEPH = Text("Wait until all of Ceph's placement groups are active")
 _SHUT_DOWN = Text("Shut down {guests}")
+_BEGIN_SHUTDOWN = Text("Begin to shut down {guests}")
+_WAIT_SHUTDOWN = Text("Wait for the shutdown of {guests}")
 _RETRY = Text("Try again, and fail if still stopped: {guests}")
 _SET_NOOUT = Text("Set Ceph's noout flag")
 _UNSET_NOOUT = Text("Unset Ceph's noout flag")

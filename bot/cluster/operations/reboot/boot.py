@@ -6,13 +6,16 @@ following wait reads the timer's status. Deadlines use the uptime, which setting
 
 from __future__ import annotations
 
+import re
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import replace
-from shlex import join
+from shlex import join, split
 
 from bot.cluster.changes import guards
+from bot.cluster.ha.shutdown import require_released
 from bot.cluster.ha.status import LRM_FILE
 from bot.cluster.host.boot_state import BOOT_ID, NEW_INTERFACES, REBOOT_STATUS, UPTIME
+from bot.cluster.host.shutdown_jobs import LIST_JOBS, WATCHDOG_MARKER
 from bot.cluster.operations.reboot import gates
 from bot.cluster.operations.reboot.gates import Facts
 from bot.cluster.pve.guest_config import NODES_DIR
@@ -34,6 +37,7 @@ ARM_S = 60
 WINDOW_S = 50  # shorter than any wait, so that the node cannot reboot after a timeout
 SHUTDOWN_S = 45  # inhibitor locks may delay the start of the shutdown
 ARMED, REQUESTED, REFUSED = "the reboot timer is armed", "systemd was asked to reboot", "a check failed"
+POWEROFF_ARMED, POWEROFF_REQUESTED = "the power-off timer is armed", "systemd was asked to power off"
 STORAGE_STATUS = ("cat", "/etc/pve/.rrd")
 SYSTEM_STATE = ("systemctl", "is-system-running")
 GUEST_STARTUP = ("systemctl", "list-jobs", "--no-legend", "pve-guests.service")
@@ -76,17 +80,28 @@ def poweroff_steps(node: NodeName, boot_id: str, guard: str, minutes: int | None
     arm = Step(
         node,
         _POWER_OFF.format(node=node),
-        ("sh", "-c", _ARM.replace(REBOOT_COMMAND, POWEROFF_COMMAND), ARM_POWEROFF_NAME),
+        ("sh", "-c", _for_poweroff(_ARM), ARM_POWEROFF_NAME),
         with_descriptions(_TIME_LIMITED.replace("@GUARD@", guard), describe(guard)),
         timeout_s=ARM_S,
-        marker=ARMED,
+        marker=POWEROFF_ARMED,
         key_commands=(POWEROFF_COMMAND,),
         disrupts=(node,),
         until_silent=True,
     )
-    probe, timeout_s = ("sh", "-c", _WAIT_OFF, WAIT_OFF_NAME, node, boot_id, ""), (minutes or _POWEROFF_MINUTES) * 60
-    title = _WAIT_SILENT.format(node=node)
+    probe = ("sh", "-c", _for_poweroff(_WAIT_OFF), WAIT_OFF_NAME, node, boot_id, "")
+    title, timeout_s = _WAIT_SILENT.format(node=node), (minutes or _POWEROFF_MINUTES) * 60
     return arm, Step(node, title, probe, timeout_s=timeout_s, wait=True, disrupts=(node,), until_silent=True)
+
+
+def _for_poweroff(script: str) -> str:
+    for reboot, poweroff in (
+        (REBOOT_COMMAND, POWEROFF_COMMAND),
+        (REQUESTED, POWEROFF_REQUESTED),
+        ("reboot timer", "power-off timer"),
+        ("a reboot is", "a shutdown is"),
+    ):
+        script = script.replace(reboot, poweroff)
+    return script
 
 
 def departure_steps(node: NodeName, facts: Facts, minutes: int | None = None) -> Iterator[Step]:
@@ -98,7 +113,8 @@ def departure_steps(node: NodeName, facts: Facts, minutes: int | None = None) ->
 
 def shutdown_guard(node: NodeName, facts: Facts, slow: Iterable[str], late: Iterable[str]) -> str:
     """Return the last checks before the node shuts down, in the order that `reboot_steps` explains."""
-    return guards.build_guard(*slow, *network_guard(node, facts), *gates.guard_lines(node, facts, *late))
+    lines = gates.guard_lines(node, facts, *late, require_released(node))
+    return guards.build_guard(*slow, *network_guard(node, facts), *lines)
 
 
 def network_guard(node: NodeName, facts: Facts) -> Iterator[str]:
@@ -121,15 +137,21 @@ def recovery_step(
     return _wait_step(node, title.format(node=node), "wait-ready", lines, minutes)
 
 
-def cold_start_step(node: NodeName, minutes: int) -> Step:
+def cold_start_step(node: NodeName, minutes: int, *also: str) -> Step:
     """Return a wait until the node is a quorate member, and has started its services and its onboot guests."""
     lines = (_STAYS_UP, _QUORATE, _WRITABLE, _DAEMONS_RUN.replace("@UNITS@", join(_CORE_UNITS)), _GUESTS_STARTED)
-    return _wait_step(node, WAIT_SERVICES.format(node=node), "wait-ready", lines, minutes)
+    return _wait_step(node, WAIT_SERVICES.format(node=node), "wait-ready", (*lines, *also), minutes)
 
 
 def storage_step(node: NodeName, storages: Sequence[str], minutes: int | None = None) -> Step:
     """Return a wait until `storages` are active on the node."""
     return _wait_step(node, WAIT_STORAGES.format(node=node), "wait-storages", _storage_lines(node, storages), minutes)
+
+
+def awaited_storages(step: Step) -> list[str]:
+    """Return the storages that a `storage_step` waits for, or none for another step."""
+    found = re.search(r"^for id in (.*); do$", step.argv[2], re.MULTILINE) if "wait-storages" in step.argv else None
+    return split(found[1]) if found else []
 
 
 def active_storages(node: NodeName, facts: Facts) -> list[str]:
@@ -239,8 +261,15 @@ boot=$(cat {BOOT_ID})@RUNNING@ || not_yet "cannot read the boot ID"
 if [ "$boot" != "$old" ]; then
   @BOOTED@
 fi
-! is_pending || not_yet "${{status#* }}"
-case $({join(SYSTEM_STATE)} 2>/dev/null) in
+is_pending && pending=yes || pending=
+state=$({join(SYSTEM_STATE)} 2>/dev/null)
+if [ "$state" = stopping ]; then
+  held=$({join(LIST_JOBS)} 2>/dev/null | awk '$4 == "running" {{ printf "%s%s %s", n++ ? ", " : "", $2, $3 }}')
+  watchdog=$(ls -d {WATCHDOG_MARKER} 2>/dev/null)
+  not_yet "$node is shutting down${{watchdog:+ with its HA watchdog armed}}${{held:+, and waits for: $held}}"
+fi
+[ -z "$pending" ] || not_yet "${{status#* }}"
+case $state in
   running|degraded|starting|maintenance) ;;
   *) not_yet "$node is shutting down" ;;
 esac

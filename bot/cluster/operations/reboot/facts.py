@@ -9,7 +9,7 @@ from typing import ClassVar
 from bot.cluster.ha.config import HaRules
 from bot.cluster.health import changes as health_checks
 from bot.cluster.host.versions import PveVersion
-from bot.cluster.operations.reboot import gates, guests
+from bot.cluster.operations.reboot import gates, guests, stalled
 from bot.cluster.operations.reboot.pending_sdn import PendingSdn
 from bot.cluster.packages.facts import PackageFacts, subscription_reads
 from bot.cluster.packages.repositories import Subscription
@@ -77,6 +77,7 @@ def followup_facts(node: NodeName, facts: Facts, *, drains: bool = True) -> Foll
     return {
         **(gates.followup_facts(node, facts) if drains else {}),
         **({} if facts.approved else followups_in("health", health_checks.followup_facts(facts.health))),
+        **(stalled.followup_facts((node,), facts) if facts.approved else {}),
         **subscription_reads(facts),
         **guests.followup_facts(node, facts.for_guests, drains=drains),
         "ceph_node": ceph.followup_facts(node, facts.for_ceph).get("node", {}),

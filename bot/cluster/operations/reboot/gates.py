@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
-from dataclasses import dataclass, replace
+from dataclasses import dataclass, field, replace
 from functools import cached_property
 from shlex import join
 from typing import Any
@@ -15,7 +15,8 @@ from bot.cluster.ha.status import ERROR, FENCE, RECOVERY, Ha
 from bot.cluster.host.addresses import Addresses
 from bot.cluster.host.boot_state import BOOT_ID, NEW_INTERFACES, SCHEDULED_SHUTDOWN, BootState
 from bot.cluster.host.services import Daemons
-from bot.cluster.host.ssh_client import SshClient
+from bot.cluster.host.shutdown_jobs import ShutdownJobs
+from bot.cluster.host.ssh_client import SshClient, SshLogin
 from bot.cluster.links.state import LinkFacts, LinkPair, LinkStats, link_pairs
 from bot.cluster.operations.corosync_service import checks as corosync
 from bot.cluster.operations.corosync_service import messages
@@ -53,6 +54,8 @@ class Facts(CorosyncFacts):
     resources: PerNode[Resources] = NOT_QUERIED
     tasks: PerNode[Tasks] = NOT_QUERIED
     backups: PerNode[BackupJobs] = NOT_QUERIED
+    logins: PerNode[SshLogin] = field(default=NOT_QUERIED, kw_only=True)
+    jobs: PerNode[ShutdownJobs] = field(default=NOT_QUERIED, kw_only=True)
 
     def peers(self, node: NodeName) -> tuple[NodeName, ...]:
         return tuple(peer for peer in self.ids if peer != node) if node in self.ids else ()
@@ -83,7 +86,14 @@ class Facts(CorosyncFacts):
 def followup_facts(node: NodeName, facts: Facts) -> FollowupReads:
     if node not in facts.identity.by_node:
         return {}
-    return {"resources": {node: Resources.ARGV}, "tasks": {node: Tasks.ARGV}, "backups": {node: BackupJobs.ARGV}}
+    own = {"resources": {node: Resources.ARGV}, "tasks": {node: Tasks.ARGV}, "backups": {node: BackupJobs.ARGV}}
+    return {**own, **followup_logins(facts)}
+
+
+def followup_logins(facts: Facts) -> FollowupReads:
+    """Request what `is_jump_host` needs under a sudo login."""
+    unset = [node for node, client in facts.clients.by_node.items() if client.is_unset]
+    return {"logins": dict.fromkeys(unset, SshLogin.ARGV)} if unset else {}
 
 
 def boot_id(node: NodeName, facts: Facts) -> str:
@@ -278,7 +288,8 @@ def _reboot_warnings(node: NodeName, facts: Facts) -> Iterator[Finding]:
 def is_jump_host(node: NodeName, facts: Facts) -> bool:
     """Return whether the bot connects to other nodes from or through this one."""
     own = facts.addresses.by_node.get(node)
-    sources = (client.address for name, client in facts.clients.by_node.items() if name != node and client.address)
+    clients = {**facts.clients.by_node, **facts.logins.by_node}
+    sources = (client.address for name, client in clients.items() if name != node and client.address)
     return own is not None and any(map(own.has, sources))
 
 

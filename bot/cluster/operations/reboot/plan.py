@@ -9,6 +9,7 @@ from functools import cached_property
 from typing import Protocol, TypeVar
 
 from bot.cluster.changes.guards import build_guard
+from bot.cluster.ha.shutdown import check_released
 from bot.cluster.health.changes import Dependencies, check_dependencies
 from bot.cluster.operations.evacuate.plan import quorum_guard
 from bot.cluster.operations.reboot import boot, gates, guests, phases, record, report, restarts
@@ -215,6 +216,8 @@ class NodeRun:
             found += ceph_checks.check(node, facts.for_ceph)
         if not _is_refused(found):  # on an unhealthy cluster, the guests' obstacles would only repeat the cause
             found += [*drain.check(), *self.restore.check()]
+        if self.reboots and not _is_refused(found):
+            found += check_released(node, facts.ha.by_node.get(node))
         if facts.record_of(node) and not _is_refused(found):
             found.append(Finding(Severity.NOTE, CONTINUES.format(node=node)))
         return found

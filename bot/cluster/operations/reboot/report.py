@@ -8,7 +8,7 @@ from __future__ import annotations
 from collections.abc import Collection, Iterator, Sequence
 
 from bot.cluster.operations.maintenance.impact import format_list
-from bot.cluster.operations.reboot import gates, restarts
+from bot.cluster.operations.reboot import gates, restarts, stalled
 from bot.cluster.operations.reboot.facts import Facts
 from bot.cluster.operations.reboot.guests.steps import label
 from bot.cluster.operations.reboot.leftovers import NOT_RUNNING, RECORDS_UNKNOWN, UNSET_NOOUT, Leftovers
@@ -69,13 +69,15 @@ def failure(left: Leftovers, repeat: str, packages: Sequence[Finding] = (), *, c
     """List what a failed or stopped run has left. `repeat` is its slash command."""
     node, facts = left.node, left.facts
     remaining = [*left.findings()]
-    found = (*_check_online(left), *_describe_reboot(left), *packages, *remaining, *_warn_locked(left))
+    held = [*stalled.check(node, facts)] if left.record.reboots else []
+    state = held or [*_check_online(left), *_describe_reboot(left)]
+    found = (*state, *packages, *remaining, *_warn_locked(left))
     is_undone = all(finding.code == NOT_RUNNING.code for finding in remaining)  # as when no step changed anything
     if is_undone and facts.records_for(node) is not None and facts.record_of(node) is None:
         retry = () if left.has_rebooted or (remaining and not can_undo) else (RETRY.format(command=repeat),)
         return Report(Severity.WARNING, NOTHING_LEFT.format(node=node), findings=found, next=retry, data=_data(left))
     return Report(
-        Severity.WARNING if left.is_online else Severity.BAD,
+        Severity.WARNING if left.is_online and not held else Severity.BAD,
         UNFINISHED.format(node=node),
         findings=found,
         next=(*(_finish_or_undo(left, repeat) if can_undo else (RETRY.format(command=repeat),)), *_offer_skip(left)),
@@ -115,6 +117,9 @@ def _advise_return(left: Leftovers) -> Text:
 
 
 def _finish_or_undo(left: Leftovers, repeat: str) -> tuple[Text, ...]:
+    if stalled.is_stopping(left.node, left.facts):
+        later = FINISH_LATER.format(command=repeat), UNDO_LATER.format(node=left.node)
+        return (RETURN_ONCE_ON.format(node=left.node),) if left.record.powers_off else later
     if left.record.powers_off:
         again = (_POWER_OFF_AGAIN if left.has_rebooted else RETRY).format(command=repeat)
         return (again, _advise_return(left)) if left.is_online and left.boot_id else (_advise_return(left),)

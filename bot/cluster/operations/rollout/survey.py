@@ -8,6 +8,7 @@ from dataclasses import replace
 from typing import TypeVar
 
 from bot.cluster.health import changes as health_checks
+from bot.cluster.operations.reboot import gates
 from bot.cluster.operations.reboot.facts import Facts
 from bot.cluster.packages.facts import subscription_reads
 from bot.cluster.placement import facts as placement
@@ -42,6 +43,7 @@ def followup_reads(nodes: Collection[NodeName], facts: Facts) -> FollowupReads:
         **followups_in("health", health_checks.followup_facts(facts.health)),
         **subscription_reads(facts),
         **placing,
+        **gates.followup_logins(facts),
         "resources": dict.fromkeys(readers, Resources.ARGV),
         "onboot": dict.fromkeys(readers, OnBoot.ARGV),
         "startup": dict.fromkeys(readers, Startup.ARGV),

@@ -5,7 +5,7 @@ from __future__ import annotations
 from dataclasses import replace
 from functools import partial
 
-from bot.cluster.operations.outage.scripts import SHUT_DOWN_NAME
+from bot.cluster.operations.outage.scripts import BEGIN_SHUTDOWN_NAME, SHUT_DOWN_NAME, SHUTDOWN_STATE
 from bot.cluster.operations.reboot.guests import scripts
 from bot.demo.cluster.handlers import ha, ha_manager
 from bot.demo.cluster.handlers.guests import MOVE_S, TOOLS, move
@@ -23,6 +23,8 @@ _NOT_SHUT_DOWN = "ERROR: guest {id} did not shut down: VM quit/powerdown failed 
 
 
 def _answer(host: HostContext, argv: Argv) -> ProcessOutput | None:
+    if argv == SHUTDOWN_STATE:
+        return ProcessOutput("inactive\n", exit=4)
     return _list(host, argv[0]) if argv in LISTS else None
 
 
@@ -57,17 +59,24 @@ def _power(invocation: Invocation, *, runs: bool) -> Program:
     return single_stage(effect, POWER_S)
 
 
-def _shut_down_all(invocation: Invocation) -> Program:
-    ids = {int(word.split(":")[1]) for word in invocation.words}
+def _shut_down_all(invocation: Invocation, *, in_background: bool = False) -> Program:
+    ids = {int(word.split(":")[1]) for word in invocation.words if ":" in word}
 
     def effect(state: ClusterState, node: str, _clock: float) -> tuple[ProcessOutput, ClusterState]:
         here = {id_: runs for id_, home, _, runs in guests(state, node) if id_ in ids and home == node}
         power = {id_: runs and id_ in state.hung_guests for id_, runs in here.items()}
         errors = "".join(_NOT_SHUT_DOWN.format(id=id_) for id_ in sorted(ids) if power.get(id_, True))
         changed = pmxcfs.write(state, node, power=state.pve_of(node).power_with(power))
-        return ProcessOutput("", errors, int(bool(errors))), changed
+        return ProcessOutput() if in_background else ProcessOutput("", errors, int(bool(errors))), changed
 
     return single_stage(effect, POWER_S)
+
+
+def shutdown_result(host: HostContext, words: tuple[str, ...]) -> ProcessOutput:
+    """Answer the wait for a shutdown in the background, which has ended with its step."""
+    ids = {int(word.split(":")[1]) for word in words}
+    running = [id_ for id_, _, _, runs in guests(host.now, host.node) if id_ in ids and runs]
+    return ProcessOutput("".join(_NOT_SHUT_DOWN.format(id=id_) for id_ in running), "", int(bool(running)))
 
 
 def _start_all(invocation: Invocation) -> Program:
@@ -105,10 +114,11 @@ def _return(invocation: Invocation) -> Program:
 SCRIPTS: Scripts = {
     scripts.SHUTDOWN_NAME: partial(_power, runs=False),
     SHUT_DOWN_NAME: _shut_down_all,
+    BEGIN_SHUTDOWN_NAME: partial(_shut_down_all, in_background=True),
     scripts.HA_SHUTDOWN_NAME: lambda call: ha_manager.ha_manager(("set", call.words[-1], "--state", "stopped")),
     scripts.START_NAME: partial(_power, runs=True),
     scripts.START_ALL_NAME: _start_all,
     scripts.HA_START_NAME: _start_by_ha,
     scripts.RETURN_NAME: _return,
 }
-HANDLER = ReadHandler(_answer, guarded=lambda _host: LISTS)
+HANDLER = ReadHandler(_answer, guarded=lambda _host: (*LISTS, SHUTDOWN_STATE))

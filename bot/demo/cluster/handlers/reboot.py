@@ -5,9 +5,12 @@ from __future__ import annotations
 import json
 from collections.abc import Iterator
 from functools import partial
+from pathlib import PurePosixPath
 
+from bot.cluster.ha.shutdown import DATACENTER_CFG, ShutdownPolicy
 from bot.cluster.host.boot_state import REBOOT_STATUS
-from bot.cluster.host.ssh_client import SshClient
+from bot.cluster.host.shutdown_jobs import LIST_JOBS, WATCHDOG_MARKER, ShutdownJobs
+from bot.cluster.host.ssh_client import SshClient, SshLogin
 from bot.cluster.operations.reboot import boot
 from bot.cluster.pve.tasks import BackupJobs, Tasks
 from bot.demo.cluster.handlers.machine import uptime_s
@@ -26,18 +29,22 @@ def _arm(
     if earlier and earlier.phase is RebootPhase.ARMED:
         return ProcessOutput("", "a reboot is already pending\n", 1), state
     armed = Reboot(RebootPhase.ARMED, clock, is_poweroff=is_poweroff)
-    return ProcessOutput(f"{boot.ARMED}\n"), state.with_reboot(node, armed)
+    return ProcessOutput(f"{boot.POWEROFF_ARMED if is_poweroff else boot.ARMED}\n"), state.with_reboot(node, armed)
 
 
 def _files(host: HostContext) -> Files:
     reboot, deadline = host.now.reboot_of(host.node), int(uptime_s(host)) + boot.WINDOW_S
     if reboot is None or reboot.phase is RebootPhase.BOOTED:
         return {}
+    armed, requested = (
+        (boot.POWEROFF_ARMED, boot.POWEROFF_REQUESTED) if reboot.is_poweroff else (boot.ARMED, boot.REQUESTED)
+    )
     status = {
-        RebootPhase.ARMED: f"{deadline} {boot.ARMED}",
+        RebootPhase.ARMED: f"{deadline} {armed}",
         RebootPhase.REFUSED: f"0 {boot.REFUSED}: {reboot.cause}",
-        RebootPhase.IGNORED: f"0 {boot.REQUESTED}",
-        RebootPhase.DOWN: f"{deadline} {boot.REQUESTED}",
+        RebootPhase.IGNORED: f"0 {requested}",
+        RebootPhase.STOPPING: f"0 {requested}",
+        RebootPhase.DOWN: f"{deadline} {requested}",
     }[reboot.phase]
     return {REBOOT_STATUS: lambda: f"{status}\n"}
 
@@ -45,12 +52,26 @@ def _files(host: HostContext) -> Files:
 def _answer(host: HostContext, argv: Argv) -> ProcessOutput | None:
     if argv == Tasks.ARGV:
         return ProcessOutput(json.dumps([*_tasks(host)], separators=(",", ":"), sort_keys=True) + "\n")
+    reboot = host.now.reboot_of(host.node)
+    hangs = reboot is not None and reboot.phase is RebootPhase.STOPPING
+    if argv in _WHILE_HANGING:
+        return ProcessOutput(_WHILE_HANGING[argv] if hangs else "")
+    if argv == ShutdownPolicy.ARGV:
+        return _policy(host)
     if argv == boot.SYSTEM_STATE:
-        is_on = host.now.power_of(host.node) is Power.ON
+        is_on = host.now.power_of(host.node) is Power.ON and not hangs
         return ProcessOutput("running\n") if is_on else ProcessOutput("stopping\n", exit=1)
     if argv == boot.recent_lrm_status(host.node):
         return ProcessOutput(f"{argv[1]}\n")
     return _FIXED.get(argv)
+
+
+def _policy(host: HostContext) -> ProcessOutput:
+    text = dict(host.now.pve_of(host.node).files).get(PurePosixPath(DATACENTER_CFG).name)
+    if text is None:
+        return ProcessOutput("", f"grep: {DATACENTER_CFG}: No such file or directory\n", 2)
+    found = "".join(line for line in text.splitlines(keepends=True) if line.lstrip().startswith("ha:"))
+    return ProcessOutput(found, "", int(not found))
 
 
 def _tasks(host: HostContext) -> Iterator[dict[str, object]]:
@@ -62,12 +83,19 @@ def _tasks(host: HostContext) -> Iterator[dict[str, object]]:
 
 
 def _guard_commands(host: HostContext) -> tuple[Argv, ...]:
-    return Tasks.ARGV, boot.SYSTEM_STATE, boot.recent_lrm_status(host.node)
+    return Tasks.ARGV, boot.SYSTEM_STATE, boot.recent_lrm_status(host.node), LIST_JOBS, _FIND_WATCHDOG
 
 
+_FIND_WATCHDOG = ("ls", "-d", WATCHDOG_MARKER)
+_JOBS = "1201 shutdown.target    start waiting\n1290 pve-ha-lrm.service stop  running\n"
+_WHILE_HANGING: dict[Argv, str] = {
+    LIST_JOBS: _JOBS,
+    _FIND_WATCHDOG: f"{WATCHDOG_MARKER}\n",
+    ShutdownJobs.ARGV: f"{_JOBS}{WATCHDOG_MARKER}\n",
+}
 _FIXED: dict[Argv, ProcessOutput] = {
     BackupJobs.ARGV: ProcessOutput("[]\n"),
-    SshClient.ARGV: ProcessOutput("127.0.0.1 50022 127.0.0.1 22\n"),
+    **dict.fromkeys((SshClient.ARGV, SshLogin.ARGV), ProcessOutput("127.0.0.1 50022 127.0.0.1 22\n")),
 }
 SCRIPTS: Scripts = {
     boot.ARM_NAME: lambda _invocation: single_stage(_arm),

@@ -10,12 +10,14 @@ class RebootPhase(StrEnum):
     ARMED = "armed"
     REFUSED = "refused"
     IGNORED = "ignored"  # `systemctl reboot` succeeded, and nothing happened
+    STOPPING = "stopping"
     DOWN = "down"
     BOOTED = "booted"
 
 
 class RebootFault(StrEnum):
     NEVER_REBOOTS = "never-reboots"
+    HANGS = "hangs"  # in the stop job of the HA LRM, until the node is powered off
     NEVER_RETURNS = "never-returns"  # until the node is powered on
 
 

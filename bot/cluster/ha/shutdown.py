@@ -1,0 +1,128 @@
+"""Whether a node's LRM can stop while HA is disarmed (pve-ha-manager 5.2.0, LRM.pm: shutdown_request and work).
+
+Mode `ignore` leaves the services `started`, even after their guests were shut down. An LRM that has such services and
+quorum takes its watchdog again when the node shuts down. Then the policy decides:
+
+    policy       power-off  reboot
+    conditional  exits      waits
+    freeze       waits      waits
+    failover     exits      exits
+    migrate      exits      exits
+
+It waits for a freeze that the disarmed master never applies. In manual maintenance mode it waits under every policy.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from dataclasses import dataclass
+from shlex import join
+from typing import ClassVar, Self
+
+from bot.cluster.ha.status import INACTIVE_STATES, Ha
+from bot.cluster.pve.guest_needs import require_grep_output
+from bot.core.action import CommandResult, Finding, ParseError, PerNode, blocker
+from bot.core.i18n import Text
+from bot.core.names import NodeName, truncate
+from bot.core.preconditions import precondition
+
+DATACENTER_CFG = "/etc/pve/datacenter.cfg"
+_DEFAULT, _FREEZE = "conditional", "freeze"
+_ALLOW_POWER_OFF = (_DEFAULT, "failover", "migrate")
+
+
+@dataclass(frozen=True)
+class ShutdownPolicy:
+    # Only this key: the file may hold a proxy password.
+    ARGV: ClassVar[tuple[str, ...]] = ("grep", "^[[:space:]]*ha:", DATACENTER_CFG)
+
+    name: str = _DEFAULT
+
+    @classmethod
+    def parse(cls, output: CommandResult) -> Self:
+        """Read the last line, which wins (pve-common, JSONSchema.pm: parse_config)."""
+        require_grep_output(output)
+        key, _, value = output.stdout.strip().rpartition("\n")[2].strip().partition(":")
+        if output.stdout.strip() and key != "ha":
+            raise ParseError(f"line 1: {output.stdout[:80]!r}")
+        options = dict(part.strip().partition("=")[::2] for part in value.split(","))
+        return cls(options.get("shutdown_policy") or _DEFAULT)
+
+
+def check_policy(policy: PerNode[ShutdownPolicy]) -> Iterator[Finding]:
+    """Refuse to power off a node that has active services under this policy, with HA disarmed in mode `ignore`."""
+    if policy.any is None:
+        why = next(iter(policy.errors.values()), "–")
+        yield blocker(_POLICY_UNREADABLE.format(why=why), _CHECK_FILE.format(file=DATACENTER_CFG))
+    elif policy.any.name == _FREEZE:
+        yield blocker(_POLICY_FREEZES, _CHANGE_POLICY)
+    elif policy.any.name not in _ALLOW_POWER_OFF:
+        yield blocker(_POLICY_UNKNOWN.format(policy=truncate(policy.any.name)), _CHANGE_POLICY)
+
+
+def require_policy(node: NodeName | None = None) -> str:
+    """Return the guard line for `check_policy`. Without `node`, the services of all nodes count."""
+    return precondition(_POLICY_ALLOWS, _read_active(node), _POLICY)
+
+
+def check_released(node: NodeName, ha: Ha | None) -> Iterator[Finding]:
+    """Refuse to shut down a single node that disarmed HA cannot take its services from, whatever the policy."""
+    if ha and ha.disarm and (sids := ha.holding(node)):
+        yield blocker(_NOT_RELEASED.format(node=node, services=truncate(", ".join(sids), 200)), command="ha arm")
+
+
+def require_released(node: NodeName) -> str:
+    """Return the guard line for `check_released`."""
+    return precondition(_RELEASED.format(node=node), _read_active(node), _NOT_DISARMED)
+
+
+def _read_active(node: NodeName | None) -> str:
+    return _READ_ACTIVE.replace("@NODE@", node or "[^,}]*")
+
+
+# The file is missing if HA was never used.
+_READ_ACTIVE = rf"""manager=$({join(Ha.ARGV)} 2>/dev/null | tr -d ' \n"')
+active=$(printf '%s\n' "$manager" | grep -o '{{[^{{}}]*}}' | grep -E '[{{,]node:@NODE@[,}}]' |
+  grep -Ev '[{{,]state:({"|".join(sorted(INACTIVE_STATES))})[,}}]') || :"""
+_NOT_DISARMED = """case $manager in *disarm:*)
+  [ -z "$active" ] || { echo "HA is disarmed and has active resources here, so its LRM may never stop" >&2; exit 1; } ;;
+esac"""
+# Without quorum, the LRM gets no lock and exits.
+_POLICY = rf"""if [ -n "$active" ] && corosync-quorumtool -siH >/dev/null 2>&1; then
+  options=$(LC_ALL=C cat {DATACENTER_CFG} 2>&1) || case $options in
+    *'No such file or directory') ;;
+    *) echo "cannot read {DATACENTER_CFG}" >&2; exit 1 ;;
+  esac
+  policy=$(printf '%s\n' "$options" | sed -n 's/^[[:space:]]*ha://p' | tail -n 1 | tr , '\n' |
+    sed -n 's/[[:space:]]*$//; s/^[[:space:]]*shutdown_policy=//p' | tail -n 1)
+  case $policy in
+    ''|{"|".join(_ALLOW_POWER_OFF)}) ;;
+    *) echo "the HA shutdown policy is $policy" >&2; exit 1 ;;
+  esac
+fi"""
+
+_POLICY_FREEZES = Text(
+    "HA's shutdown policy is `freeze`. With HA disarmed, nodes with HA resources would hang in their shutdown, with "
+    "their watchdogs armed",
+    code="poweroff.policy-freeze",
+)
+_POLICY_UNKNOWN = Text(
+    "HA's shutdown policy is “{policy}”, which the bot does not know. Nodes may hang in their shutdown",
+    code="poweroff.policy-unknown",
+)
+_POLICY_UNREADABLE = Text(
+    "Cannot read HA's shutdown policy, under which nodes may hang in their shutdown: {why}",
+    code="poweroff.policy-unreadable",
+)
+_CHANGE_POLICY = Text(
+    "Change it until the cluster is back, under Datacenter → Options → HA Settings, or on any node: "
+    "`pvesh set /cluster/options --ha shutdown_policy=conditional`. Then try again"
+)
+_CHECK_FILE = Text("Check that {file} can be read, then try again")
+_NOT_RELEASED = Text(
+    "HA is disarmed and still has active resources on {node}, whose shutdown could hang with its watchdog armed: "
+    "{services}",
+    code="reboot.ha-not-released",
+)
+_POLICY_ALLOWS = Text("HA's shutdown policy allows a power-off")
+_RELEASED = Text("disarmed HA has no active resource on {node}")
