@@ -198,6 +198,7 @@ EVIDENCE = {
     "LoadedTotem": HEALTHY,
     "LocalConf": HEALTHY,
     "LocalGuests": qemu_server("src/PVE/QemuConfig.pm"),
+    "LocalVolumes": Source("pve-storage", "9.1.7", ("src/PVE/Storage/Plugin.pm", "src/PVE/Storage/LVMPlugin.pm")),
     "LoginKeys": CLUSTER_SETUP,
     "Lrms": HEALTHY,
     "Mappings": guest_common("src/PVE/Mapping/PCI.pm", "src/PVE/Mapping/USB.pm", "src/PVE/Mapping/Dir.pm"),
