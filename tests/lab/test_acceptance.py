@@ -46,7 +46,7 @@ def host(request: pytest.FixtureRequest, wheel: Path) -> Iterator[BotHost]:
 @pytest.mark.parametrize("host", [{"count": 3, "links": 2, "standalone": True}], indirect=True)
 def test_empty_hosts_become_a_cluster_and_the_audit_log_survives_a_reboot_and_a_restore(host: BotHost) -> None:
     story = Story(host.lab, host.site)
-    host.run(commands("README.md", "Install"))
+    host.run(with_empty_hosts(commands("README.md", "Install")))
     assert_one_log(host)
     first = events(host)[0]
 
@@ -78,6 +78,12 @@ def test_empty_hosts_become_a_cluster_and_the_audit_log_survives_a_reboot_and_a_
     assert_one_log(host)
 
 
+def with_empty_hosts(script: str) -> str:
+    """Replace the one node in `script` with the quick start's example of empty hosts."""
+    (example,) = re.findall(r"`(init root@\S+ root@[^`]+)`", (ROOT / "docs/quick-start.md").read_text())
+    return script.replace("init root@10.0.1.11", example)
+
+
 def replace_node(host: BotHost, story: Story) -> None:
     """Lose a node, remove it, reinstall it and join it again, without restarting the bot."""
     lab, process = host.lab, main_pid(host)
@@ -100,7 +106,7 @@ def replace_node(host: BotHost, story: Story) -> None:
 
 @pytest.mark.parametrize("host", [{"count": 5, "standalone": True}], indirect=True)
 def test_the_running_service_picks_up_more_hosts(host: BotHost) -> None:
-    host.run(commands("docs/quick-start.md", "Set up"))
+    host.run(with_empty_hosts(commands("docs/quick-start.md", "Set up")))
     process = main_pid(host)
 
     host.run(commands("docs/quick-start.md", "An empty host"))

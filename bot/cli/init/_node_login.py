@@ -32,6 +32,7 @@ shift 3
 home=$(getent passwd "$user" | cut -d : -f 6)
 keys="$home/.ssh/authorized_keys"
 rule_file=/etc/sudoers.d/pve-cluster-bot-"$(printf %s "$user" | tr -c 'A-Za-z0-9_-' _)"
+export rule_file
 fail() {{ echo "$*" >&2; exit 1; }}
 if [ -n "$home" ] && {{ [ "$(id -u "$user")" = 0 ] || [ "$home" = /root ]; }}; then
   fail "$user has the user ID or the home of root"

@@ -118,9 +118,13 @@ class _Setup:
         return [name for name in self.problems if name in reached or name in online]
 
     @contextmanager
-    def _attempt(self, name: NodeName) -> Iterator[None]:
+    def _attempt(self, name: NodeName, log: AccessLog | None = None) -> Iterator[None]:
         try:
             yield
+        except KeyboardInterrupt:
+            if log:  # the host may still finish the step
+                log.note(name, "interrupted")
+            raise
         except UserError as error:
             self._fail(name, error.text)
 
@@ -149,7 +153,7 @@ class _Setup:
             details = {"user": host.user, "reader": reader.version, "authorized_key": "\n".join(lines)}
             if self._needs_change(state):
                 tell(_SETTING_UP.format(node=name))
-            with self._attempt(name):
+            with self._attempt(name, log):
                 for change in host.install(state, reader.program, lines):
                     log.note(name, change, **details)
 
@@ -182,7 +186,7 @@ class _Setup:
     def _revoke(self, log: AccessLog) -> None:
         for name, host in [*self.hosts.items()]:
             state = self.states[name]
-            with self._attempt(name):
+            with self._attempt(name, log):
                 if state.old_rule_files:
                     host.remove_old_rules()
                     log.note(name, "per-command sudo rules removed")

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import sys
-from collections.abc import Mapping, Sequence
+from collections.abc import Collection, Mapping, Sequence
 from contextlib import ExitStack, closing
 from dataclasses import dataclass, field, replace
 from pathlib import Path
@@ -69,8 +69,11 @@ class RootAccess:
         groups = HostGroup.all_in(config) if config.read_only or not self.shells.entries else [*self.shells.entries]
         found = {group: group.logins(config) for group in groups}
         readers = {group: logins for group, logins in found.items() if all(one.reader for one in logins.values())}
-        with_sudo = [group for group, logins in readers.items() if _has_unrestricted_sudo(logins)]
-        grants = [self._plan(group, logins) for group, logins in readers.items() if group not in with_sudo]
+        rules = {group: _read_sudo_rules(logins) for group, logins in readers.items()}
+        with_sudo = [
+            group for group, own in rules.items() if own and not any(map(_UNRESTRICTED.isdisjoint, own.values()))
+        ]
+        grants = [self._plan(group, readers[group], rules[group]) for group in readers if group not in with_sudo]
         if grants:
             self._confirm(grants)
         with ExitStack() as undo:
@@ -89,7 +92,7 @@ class RootAccess:
         for group in found.keys() - readers.keys():
             self._remove_leftovers(group, found[group])
 
-    def _plan(self, group: HostGroup, logins: Mapping[NodeName, Login]) -> _Grant:
+    def _plan(self, group: HostGroup, logins: Mapping[NodeName, Login], answering: Collection[NodeName]) -> _Grant:
         login = next(iter(logins.values()))
         public_key = required_key(self.installer, login)
         shells, problems = self.shells.reach(group, logins)
@@ -99,9 +102,9 @@ class RootAccess:
         if not writable:
             raise UserError(bot_key.NO_QUORUM.format(node=next(iter(shells))))
         hosts = {name: NodeLogin(shell, reader_user(login), public_key) for name, shell in shells.items()}
-        answering = bot_key.survey(logins)
         entry = self.shells.entries[group][0]
-        seen = {access.source for access in answering.values()}
+        # sshd penalizes failed logins, so leave out the hosts that have just refused the bot.
+        seen = {access.source for access in bot_key.survey({name: logins[name] for name in answering}).values()}
         sources = self.installer.sources(entry.ssh, entry.found, logins.values(), seen)
         if not self.installer.given:
             known = [source for host in hosts.values() for source in earlier_sources(host.inspect())]
@@ -184,11 +187,10 @@ class RootAccess:
             self._remove_login(group, logins, hosts, {})
 
 
-def _has_unrestricted_sudo(logins: Mapping[NodeName, Login]) -> bool:
-    """Return whether the administrator has granted the user enough for changes, on every host that answers."""
+def _read_sudo_rules(logins: Mapping[NodeName, Login]) -> dict[NodeName, tuple[str, ...]]:
+    """Return the login's sudo rules on each host that accepts it."""
     with closing(SshNodes(logins, now_us=system_time_us)) as nodes:
-        rules = [probe.sudo_rules for probe in nodes.probes() if probe.problem is None]
-    return bool(rules) and not any(map(_UNRESTRICTED.isdisjoint, rules))
+        return {probe.node: probe.sudo_rules for probe in nodes.probes() if probe.problem is None}
 
 
 def _is_writable(shell: RootShell) -> bool:

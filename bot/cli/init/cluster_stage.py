@@ -235,13 +235,13 @@ class _Enrollment:
             _ensure_audit_key(changes.after)
         if config:  # a change that cannot be recorded is not made
             self._prepare_database(config)
-        sources = self._sources(visit, changes)
         confirmed = replace(changes.logins[changes.entry], fingerprints=frozenset({visit.key.fingerprint}))
         group = HostGroup(cluster, is_qdevice=not visit.found.is_node)
         entry = Entry(changes.entry, visit.ssh, visit.found, visit.peers)
         if confirmed.reader or self.stage.is_read_only or (is_read_only and not self._has_key(visit, confirmed)):
-            self._save_for_reader(group, entry, changes, sources)
+            self._save_for_reader(group, visit, entry, changes)
             return
+        sources = self._sources(visit, changes)
         if line := self.installer.install(visit.ssh, visit.found, confirmed, sources):
             changes.note(changes.entry, "bot key installed", authorized_key=line)
         self._write(changes)
@@ -264,9 +264,11 @@ class _Enrollment:
             return all(enrollment.authorized_lines(visit.ssh, public_key, paths))
         return False
 
-    def _save_for_reader(self, group: HostGroup, entry: Entry, changes: HostChanges, sources: Sequence[str]) -> None:
+    def _save_for_reader(self, group: HostGroup, visit: _Visit, entry: Entry, changes: HostChanges) -> None:
         """Save the hosts. Their login is set up when all hosts are saved."""
         if not self.stage.enables_changes:
+            # Survey only once: hosts may lack the login until the end of the run, and sshd penalizes failed logins.
+            sources = self._sources(visit, changes, may_survey=group not in self.trials)
             self.reader.prepare(group, entry, changes.logins, sources)
             if changes.log:
                 self.reader.confirm(group, [node.name for visit in self.visits for node in visit.found.nodes])
@@ -292,9 +294,9 @@ class _Enrollment:
             upgrade_and_report(config, self.stage.path)
             self.is_database_ready = True
 
-    def _sources(self, visit: _Visit, changes: HostChanges) -> list[str]:
+    def _sources(self, visit: _Visit, changes: HostChanges, *, may_survey: bool = True) -> list[str]:
         seen, logins = set(), changes.logins
-        if visit.found.is_node:
+        if visit.found.is_node and may_survey:
             seen = {access.source for access in self._survey(changes.before, changes.cluster).values()}
             seen |= self.clusters.get(changes.cluster, set())
         return self.installer.sources(visit.ssh, visit.found, logins.values(), seen)
