@@ -12,7 +12,12 @@ from importlib.metadata import version
 from pathlib import Path
 from typing import TextIO
 
-from bot.cluster.certs.acme import CONFIG as NODE_CONFIG
+from bot.actions import load_actions
+from bot.cli._config_filters import nothing, numbered_placeholders
+from bot.cli._recorded_reads import FILTERS
+from bot.cluster.corosync.conf_test import Candidate
+from bot.cluster.pve.api_status import ApiStatus
+from bot.commands.allowed_reads import AllowedRead, list_allowed_reads
 from bot.commands.gather import ApiReader, SlowReader
 from bot.commands.parser import Command
 from bot.commands.processor import Cluster, CommandProcessor
@@ -24,7 +29,9 @@ from bot.core.units import SECOND_US
 from bot.services.clock import system_time_us
 
 _Answer = CommandResult | NodeUnreachableError
-_NOTE = re.compile(r"^#.+", re.MULTILINE)
+# Proxmox VE's programs quote a line that they cannot parse (pve-common, SectionConfig.pm; qemu-server, QemuServer.pm).
+_QUOTED_LINE = re.compile(r"(ignore config line:|unable to parse (?:config:|(?:config )?line:|value of '[^']*')).*")
+_PACKED_CONF = re.compile(r"\bzeN[\w-]{20,}")  # the argument of `corosync replace`
 # After an API token named "token", the end time of a task would look like its secret.
 _TASK = re.compile(r"(UPID:\S+: [0-9A-F]{8} )")
 
@@ -69,10 +76,10 @@ class Recording:
         """Write the file if a node was asked, and return the message for the user. Raise `UserError` on failure."""
         if self._cluster is None or not self._reads:
             return _NOTHING_RECORDED.format(path=self._path)
-        line = redact(line)
+        line, reduce = redact(_PACKED_CONF.sub(MASK, line)), _Reducer()
         entries = [
             _encode_header(self._cluster, line, self._started_us),
-            *(_encode_read(call, answer, line, self._started_us) for call, answer in self._reads),
+            *(_encode_read(call, answer, line, self._started_us, reduce) for call, answer in self._reads),
         ]
         try:
             with self._file:
@@ -135,6 +142,24 @@ class _Api:
         return self.recording.add(self.cluster, calls, self.api.get_all(nodes, path))
 
 
+class _Reducer:
+    """Reduces outputs to what a recording may hold."""
+
+    def __init__(self) -> None:
+        self._reads = (*list_allowed_reads(load_actions()), AllowedRead(ApiStatus, ("GET", ApiStatus.PATH)))
+        self._hide = numbered_placeholders()
+
+    def __call__(self, argv: tuple[str, ...], stdout: str) -> str:
+        fact = next((read.fact.__name__ for read in self._reads if read.matches(argv)), "")
+        return _redact_output(FILTERS.get(fact, nothing)(stdout, self._hide))
+
+
+def recorded_argv(argv: tuple[str, ...]) -> tuple[str, ...]:
+    """Return a command as a recording has it. The test of a new corosync.conf has that whole file as an argument."""
+    masked = Candidate.argv(MASK)
+    return masked if argv[:-1] == masked[:-1] else tuple(map(redact, argv))
+
+
 def _encode_header(cluster: Cluster, line: str, started_us: int) -> dict[str, object]:
     """Describe the command, and the settings on which its result depends."""
     exempt = cluster.backup_exemptions
@@ -152,15 +177,15 @@ def _encode_header(cluster: Cluster, line: str, started_us: int) -> dict[str, ob
     }
 
 
-def _encode_read(call: RemoteCommand, answer: _Answer, line: str, started_us: int) -> dict[str, object]:
-    entry = {"node": call.node, "argv": [*map(redact, call.argv)]}
+def _encode_read(
+    call: RemoteCommand, answer: _Answer, line: str, started_us: int, reduce: _Reducer
+) -> dict[str, object]:
+    entry = {"node": call.node, "argv": recorded_argv(call.argv)}
     if isinstance(answer, NodeUnreachableError):
         error = answer.text
         failure = {"code": error.code, "message": redact(error.render("en")), "user": error.values.get("user")}
         return {**entry, "unreachable": failure, "sent": {line: [started_us / SECOND_US, 0]}}
-    # A node's notes are free text that the bot does not use, and a common place for a BMC's password.
-    stdout = _redact_output(_NOTE.sub(f"#{MASK}", answer.stdout) if NODE_CONFIG in call.argv else answer.stdout)
-    stderr = redact(answer.stderr)
+    stdout, stderr = reduce(call.argv, answer.stdout), _redact(answer.stderr)
     optional = {
         "stdout": stdout,
         "stderr": stderr,
@@ -176,13 +201,17 @@ def _encode_read(call: RemoteCommand, answer: _Answer, line: str, started_us: in
     }
 
 
+def _redact(text: str) -> str:
+    return redact(_QUOTED_LINE.sub(rf"\1 {MASK}", text))
+
+
 def _redact_output(output: str) -> str:
     """Mask secrets, but keep JSON and task lists parsable: a plain mask can reach the end of its line."""
-    if redact(output) == output:
+    if _redact(output) == output:
         return output
     with suppress(ValueError):
         return "".join(f"{json.dumps(_redact_json(json.loads(line)))}\n" for line in output.splitlines())
-    return "".join(part if _TASK.fullmatch(part) else redact(part) for part in _TASK.split(output))
+    return "".join(part if _TASK.fullmatch(part) else _redact(part) for part in _TASK.split(output))
 
 
 def _redact_json(value: Json, key: str = "") -> Json:
@@ -192,7 +221,7 @@ def _redact_json(value: Json, key: str = "") -> Json:
         return [_redact_json(one, key) for one in value]
     pair = json.dumps({key: value})
     if redact(pair) == pair:
-        return redact(value) if isinstance(value, str) else value
+        return _redact(value) if isinstance(value, str) else value
     return MASK
 
 
@@ -202,6 +231,6 @@ _EXISTS = Text("{path} already exists. Give --record the name of a new file.")
 _NOT_WRITTEN = Text("Cannot write the recording to {path}: {why}")
 _NOTHING_RECORDED = Text("No node was queried, so {path} was not created.")
 _SAVED = Text(
-    "Saved {n} {n:answer|answers} to {path}, readable only by its owner. Recognized secrets are masked, but the file "
-    "still holds names, addresses, comments and log lines. Read it before you share it."
+    "Saved {n} {n:answer|answers} to {path}, readable only by its owner. Of configuration files it holds only the "
+    "values that the bot uses, but it still holds names, addresses and log lines. Read it before you share it."
 )

@@ -45,6 +45,8 @@ _BLOCK = r"(?:[A-Z0-9]+[ ])*PRIVATE[ ]KEY(?:[ ]BLOCK)?-----"
 _ASSIGNMENT = r"(?:[ ]\(\w{3}\))?\\?[\"']?[ \t]*[:=]"
 _QUOTE = r"(?P<quote>\\?[\"'])?+"
 _IN_QUOTES = r"(?:(?!(?P=quote))(?:\\.|[^\n]))+"
+_SECRET_KEY = r"password|passwd|passphrase|secret|token|(?:api|access|auth|private|secret|shared)[_-]?key"  # noqa: S105
+_MIXED = r"(?![-/<\[:=])(?=[^\s\"']*\d)(?=[^\s\"']*[A-Za-z])[^\s\"']{6,}"
 # Patterns start with a literal or character class, which `re` finds 30 times faster than a case-insensitive word.
 _SECRETS = tuple(
     re.compile(pattern, re.VERBOSE)
@@ -72,6 +74,12 @@ _SECRETS = tuple(
         (?(quote){_IN_QUOTES} | (?(blank)(?:(?![,;][ ]?[\w.-]+[:=])[^\r\n])+ | (?:(?![,;&][\w.-]+=)\S)+))""",
         rf"""(?P<before>-(?<![\w-]-)[\w-]{{0,40}}(?i:password|passphrase|secret|token)[\"']?,?[ \t]++{_QUOTE})(?![-<\[])
         (?(quote){_IN_QUOTES} | \S+)""",
+        # `key value`, as in storage.cfg. To tell it from prose, the line must have that file's form...
+        rf"""(?m)^(?P<before>\t(?:[\w-]{{1,40}}[_-](?i:{_SECRET_KEY})[ \t]+|(?i:{_SECRET_KEY})[ \t]+(?=\S+[ \t\r]*$)))
+        (?!/\w+/|\d{{1,7}}\b)[^\s:=][^\r\n]*""",
+        # ...or the value must mix letters and digits, and either fill the line or follow a compound key.
+        rf"(?m)^(?P<before>[ \t]*(?i:{_SECRET_KEY})[ \t]+){_MIXED}(?=[ \t\r]*$)",
+        rf"(?P<before>[_-](?<=\w[_-])(?i:{_SECRET_KEY}|(?<=(?:api|uth|ess|ret|ate|red)[_-])key)[ \t]+)(?=\S{{8}}){_MIXED}",
         # corosync's `token: 3000` is no secret, nor is a path, a fingerprint or a public key.
         rf"""(?P<before>[AaPpSsTt](?i:oken|(?:pi|ccess|uth|rivate|ecret|hared)[ _-]?key){_ASSIGNMENT}[ \t]*+{_QUOTE})
         (?!/\w+/)(?=[^\s\"']*\d)[^\s\"',;:]{{8,}}""",

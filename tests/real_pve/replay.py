@@ -5,11 +5,11 @@ from dataclasses import dataclass, replace
 from functools import cache
 from pathlib import Path
 
+from bot.cli._recording import recorded_argv
 from bot.connectors.ssh import messages
 from bot.core.action import BackupExemptions, CommandResult, NodeUnreachableError, RemoteCommand
 from bot.core.i18n import verbatim
 from bot.core.names import NodeName
-from bot.core.redact import redact
 from tests.support.in_process import run, split_option, ssh_failure
 
 DATA = Path(__file__).parents[1] / "data" / "real-pve-9.2"
@@ -130,7 +130,7 @@ class _RecordedCluster:
     def __init__(self, names, recorded, override):
         self.names, self._override, self._answers = tuple(map(NodeName, names)), override, {}
         for record in recorded:
-            self._answers.setdefault((record.node, record.argv), []).append(record.answer)
+            self._answers.setdefault((record.node, recorded_argv(record.argv)), []).append(record.answer)
 
     def ask(self, calls):
         return [self._override(call) or self._answer(call) for call in calls]
@@ -139,7 +139,7 @@ class _RecordedCluster:
         return self.ask([RemoteCommand(node, ("GET", path)) for node in nodes])
 
     def _answer(self, call):
-        if answers := self._answers.get((call.node, tuple(map(redact, call.argv)))):
+        if answers := self._answers.get((call.node, recorded_argv(call.argv))):
             return answers.pop(0) if len(answers) > 1 else answers[0]
         of_node = [answers[0] for (node, _), answers in self._answers.items() if node == call.node]
         if of_node and all(isinstance(answer, NodeUnreachableError) for answer in of_node):

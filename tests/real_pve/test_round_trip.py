@@ -8,7 +8,8 @@ import pytest
 
 from bot.cli._recording import _redact_output, open_recording
 from bot.cli.do import shell_account
-from bot.cluster.certs.acme import NodeAcme
+from bot.cluster.certs.facts import ServedCertificate
+from bot.cluster.pve.pools import StorageLog
 from bot.core.action import BackupExemptions, CommandResult, RemoteCommand
 from bot.demo.cluster.simulated import SimulatedCluster
 from bot.demo.nodes import SimulatedNodes
@@ -77,14 +78,13 @@ def test_documented_test_passes_with_a_recording(tmp_path, monkeypatch):
 @pytest.mark.parametrize(
     ("argv", "stream", "output"),
     [
-        (("cat", "sources.list"), "stdout", "deb https://user:C0FFEE42@vendor.example/ trixie main\n"),
         (("mount",), "stderr", "bad option password=C0FFEE42\n"),
-        (("openssl", "s_client"), "stdout", "    Resumption PSK: C0FFEE42\n"),
-        (("cat", "interfaces"), "stdout", "\twpa-psk C0FFEE42\n"),
-        (("cat", "storage.cfg"), "stdout", "\toptions vers=3,pass=C0FFEE42\n"),
-        (("cat", "user.cfg"), "stdout", "pool:a:password%3A C0FFEE42:100::\n"),
-        (("pvesh",), "stdout", '[{"password":"C0FFEE42"}]\n'),
-        (NodeAcme.ARGV, "stdout", "#IPMI admin/C0FFEE42\nacme: account=default\n"),
+        (("pvesh",), "stderr", "file /etc/pve/storage.cfg line 3 - ignore config line: pin C0FFEE42\n"),
+        (ServedCertificate.argv("10.0.1.11"), "stdout", "    Resumption PSK: C0FFEE42\n"),
+        (StorageLog.ARGV, "stdout", '{"MESSAGE":"mount -o vers=3,pass=C0FFEE42 failed"}\n'),
+        (StorageLog.ARGV, "stdout", '{"MESSAGE":"vm 100 - unable to parse config: C0FFEE42"}\n'),
+        (StorageLog.ARGV, "stdout", '{"MESSAGE":"login with api_key C0FFEE42 failed"}\n'),
+        (("cat", "/etc/a-read-without-a-decision"), "stdout", "C0FFEE42\n"),
     ],
 )
 def test_secrets_are_masked_in_the_file_only(tmp_path, argv, stream, output):

@@ -1,0 +1,150 @@
+"""What a recording keeps of each read, by the name of its fact. It keeps no output of a read that is not listed."""
+
+from __future__ import annotations
+
+import re
+import shlex
+
+from bot.cli import _config_filters as config
+from bot.cli._config_filters import Filter, Hide, Keys, after, document, each_line, files, sections, setting, whole
+from bot.cluster.backups.jobs import CRON_FILE, JOBS_FILE
+from bot.cluster.host import boot_state, identity
+from bot.cluster.pve import key_lists
+
+
+def _unchanged(text: str, _hide: Hide) -> str:
+    return text
+
+
+# Logs, state, names of files and public keys. These hold no configuration, and only the patterns of `redact` apply.
+_NO_CONFIGURATION = """
+AcmeAccounts ApiStatus AptTrial AuthorityDigest AuthorityFiles BackupListings BackupTasks Bonds BootPath Booted Candidate
+Candidates Ceph CephCrushMap CephDaemonKeys CephMdsMap CephMonMap CephNode CephOsdMap CephPlacementGroups CephQuorum
+CephStatus CertificateTexts Certificates ChangeTimes Clock ClusterUsage ConfChange ConfTest ConfigDigest CorosyncLog
+CorosyncPackage CorosyncUnit CorosyncVersion CrmCommands DaemonLog DaemonProbe Daemons DisabledUnits DpkgState DpkgStatus
+FenceLog FullMetrics GuestBackupTasks GuestProcess GuestProcesses GuestState Guests Ha HaLog HaPackage HostKeys Interfaces
+KnownNames LacpRates LastInstall Leftovers LinkRecord LinkStats LocalGuests LocalVolumes Lrms Members Mounts NftTables
+NodeFiles NodeFolders NodeMetrics OsdStates OwnKey OwnName PackageSpace Paths PeerCertificate PendingRepair PendingUpgrade
+PinnedUpgrade PmxcfsArchives PmxcfsLog Processor PveVersion QdeviceDaemon QdeviceLog QdeviceStore Qnetd QnetdCertificates
+Quorum RecentTasks RecoveryState ReplicaSnapshots ReplicationStates RestartableDaemons RevertTimer RootDisk RootInodes
+RunRecords ServedCertificate Services ShutdownJobs Snippets SshClient SshTrust StorageLog Subscription TaskHistory
+TaskLogTimes Tasks Tfa ThinPools TimeSync UdpSockets UpgradeSize Writable ZfsDatasets ZfsErrors ZfsPools
+"""
+
+_STORAGE: Keys = whole(
+    "base bwlimit content data-pool disable monhost nodes path pool portal portals server server2 shared "
+    "snapshot-as-volume-chain sparse thinpool vgname"
+)
+_BACKUP_JOB: Keys = {**whole("all enabled exclude node pool schedule storage vmid"), "dumpdir": ()}
+_HA_RESOURCE: Keys = {**whole("auto-rebalance failback group max_relocate max_restart state"), "comment": ()}
+_HA_RULE: Keys = whole("affinity disable nodes nofailback resources restricted strict")
+_MAPPING: Keys = {"map": ("node",), "live-migration-capable": None}
+_NODE: Keys = {"acme": ("", "account", "domains"), "acmedomain#": ("", "alias", "domain", "plugin")}
+_DATACENTER: Keys = {"bwlimit": None, "crs": ("ha", "ha-auto-rebalance"), "ha": ("shutdown_policy",)}
+_VOLUME = ("", "backup", "discard", "file", "media", "replicate", "shared", "size", "volume")
+_GUEST: Keys = {
+    **whole("bootdisk cicustom cores hookscript hostname hugepages lock migrate_speed name onboot snapstate sockets"),
+    **whole("startup tags template"),
+    **dict.fromkeys(("rootfs", "vmstate", "mp#", "ide#", "sata#", "scsi#", "virtio#", "unused#"), _VOLUME),
+    **dict.fromkeys(("efidisk#", "tpmstate#"), _VOLUME),
+    **dict.fromkeys(("net#", "ipconfig#"), ("bridge", "firewall", "ip", "ip6")),
+    **dict.fromkeys(("hostpci#", "usb#", "virtiofs#", "dev#"), ("", "dirid", "host", "mapping", "path")),
+    **dict.fromkeys(("serial#", "parallel#"), ("",)),
+    **dict.fromkeys(("amd-sev", "intel-tdx", "ivshmem"), ()),
+    "boot": ("order",),
+    "cpu": ("", "cputype"),
+    "memory": ("", "current"),
+    "meta": ("ctime", "uid"),
+}
+_LOCAL_DISK = whole("cdrom is_attached is_vmstate referenced_in_snapshot replicate size volid")
+_PRECONDITIONS = {
+    spelling: shape
+    for key, shape in {
+        **whole("allowed_nodes local_resources mapped_resources not_allowed_nodes running"),
+        "local_disks": _LOCAL_DISK,
+        "mapped_resource_info": {"*": whole("live-migration")},
+    }.items()
+    for spelling in (key, key.replace("_", "-"))
+}
+_SDN_FILES = (f"/etc/pve/sdn/{kind}.cfg" for kind in ("zones", "vnets", "subnets", "controllers", "fabrics"))
+_JOBS = sections(_BACKUP_JOB, only_type="vzdump")
+_GUEST_FILES = after({r"/etc/pve/nodes/[^:]+\.conf:": setting(_GUEST)})
+
+
+def _task_log(text: str, hide: Hide) -> str:
+    """Filter the options of its job that a backup task logs."""
+
+    def reduce(match: re.Match[str]) -> str:
+        try:
+            return f"{match[1]}vzdump {config.vzdump_arguments(shlex.split(match[2]), _BACKUP_JOB, hide)}"
+        except ValueError:
+            return match[1] + hide(match[2])
+
+    return re.sub(r"(starting new backup job: )(.*)", reduce, text)
+
+
+def _preconditions(line: str, hide: Hide) -> str:
+    """Filter the API's answer, which is one line of JSON or an error."""
+    return document(_PRECONDITIONS)(line, hide) if line.startswith("{") else line
+
+
+def _for(facts: str, reduce: Filter) -> dict[str, Filter]:
+    return dict.fromkeys(facts.split(), reduce)
+
+
+FILTERS: dict[str, Filter] = {
+    **_for(_NO_CONFIGURATION, _unchanged),
+    **_for("BackupOptions GuestConfigs GuestIndex OnBoot Startup UnfinishedSnapshots", _GUEST_FILES),
+    **_for("BriefLogins LoginKeys", each_line(config.authorized_key)),
+    **_for("CorosyncConf LocalConf SharedConf", config.corosync_conf),
+    **_for("LoadBalancer ShutdownPolicy", each_line(setting(_DATACENTER))),
+    **_for("LoadedTotem RunningConfig", each_line(config.cmap)),
+    **_for("Repositories SourceOrigins", config.apt_sources),
+    **_for("RunningBackups TaskLogs", _task_log),
+    "AcmePlugins": sections(whole("api")),
+    "Addresses": document({**whole("ifname link master mtu operstate"), "addr_info": whole("local prefixlen")}),
+    "BackupJobConfig": _JOBS,
+    "BackupJobs": document(whole("enabled id next-run schedule")),
+    "BootState": files(
+        {
+            **dict.fromkeys((boot_state.BOOT_ID, boot_state.UPTIME, boot_state.REBOOT_STATUS), _unchanged),
+            **dict.fromkeys((boot_state.SCHEDULED_SHUTDOWN, boot_state.NEW_INTERFACES), config.nothing),
+        }
+    ),
+    "CephConf": config.ceph_conf,
+    "ConfiguredPorts": each_line(config.interfaces),
+    "GuestFile": after({r"file /etc/pve/nodes/\S+$": _unchanged, "": setting(_GUEST)}),
+    "HaResources": sections(_HA_RESOURCE),
+    "HaRules": files(dict.fromkeys(("/etc/pve/ha/rules.cfg", "/etc/pve/ha/groups.cfg"), sections(_HA_RULE))),
+    "Identity": files({"/proc/sys/kernel/hostname": _unchanged, identity.CONF: config.corosync_conf}),
+    "Kernels": lambda text, _hide: re.sub(r"(?m)^(GRUB_DEFAULT=[^#\n]*)#.*", r"\1", text),
+    "KeyLists": files(
+        {key_lists.LOGINS: each_line(config.authorized_key), key_lists.HOSTS: each_line(config.known_host)}
+    ),
+    "Mappings": files(
+        {
+            f"/etc/pve/mapping/{kind}.cfg": sections(_MAPPING, header=re.compile(r"[\w.-]+\s*"))
+            for kind in ("pci", "usb", "directory")
+        }
+    ),
+    "MigrationSettings": after(
+        {
+            r"/etc/pve/datacenter\.cfg ": setting(_DATACENTER),
+            r"(qemu-server|lxc)/\S+\.conf ": setting(_GUEST),
+            "replication ": document({"*": {"*": whole("last_sync")}}),
+        }
+    ),
+    "MoveConditions": after({r"(guest|all) ": _unchanged, r"\+": _preconditions, r"\|": setting(_GUEST)}),
+    "NodeAcme": each_line(setting(_NODE)),
+    "PendingSdn": files(
+        {"/etc/pve/sdn/.running-config": config.sdn_running, **dict.fromkeys(_SDN_FILES, each_line(config.sdn_line))}
+    ),
+    "PinnedHostKeys": each_line(config.known_host),
+    "PoolMembers": each_line(config.pool),
+    "Replication": sections(whole("disable remove_job schedule source target")),
+    "Resources": document(
+        whole("disk lock maxcpu maxdisk maxmem mem memhost name node shared status storage type vmid")
+    ),
+    "Storages": sections(_STORAGE),
+    "VzdumpJobs": files({JOBS_FILE: _JOBS, CRON_FILE: config.crontab(_BACKUP_JOB)}),
+}

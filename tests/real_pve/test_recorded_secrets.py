@@ -1,0 +1,142 @@
+"""Of a configuration, `do --record` keeps only the values that the bot uses."""
+
+import json
+import re
+from dataclasses import replace
+from random import Random
+
+import pytest
+
+from bot.cli._config_filters import numbered_placeholders
+from bot.cli._recorded_reads import FILTERS, _unchanged
+from bot.cluster.conf.files import SharedConf
+from bot.cluster.conf.packed import PackedConf
+from bot.cluster.host.temporary_login import BriefLogins
+from bot.cluster.pve.guest_config import GuestFile
+from bot.cluster.pve.guest_needs import GuestConfigs
+from bot.cluster.pve.migration import MoveConditions
+from bot.commands.allowed_reads import list_allowed_reads
+from bot.commands.node_reads import list_node_reads
+from bot.core.action import CommandResult
+from bot.demo.cluster.simulated import SimulatedCluster, pve_new
+from bot.demo.cluster.workloads import sample_cluster
+from tests.real_pve.evidence import EVIDENCE, all_facts
+from tests.real_pve.planted_secrets import PLANTERS
+from tests.real_pve.replay import replay_file
+from tests.real_pve.test_round_trip import record
+from tests.support.in_process import ACTIONS
+from tests.support.simulated_nodes import SimulatedNodes
+
+READS = list_allowed_reads(ACTIONS)
+MARKER = re.compile("q7mark")
+# These hold the text or the digest of the whole file. The rest of each must be equal.
+USED_PART = {
+    "CephConf": lambda conf: (conf.fsid, conf.mon_hosts, [(one.name, one.lines) for one in conf.sections]),
+    "CorosyncConf": lambda conf: replace(conf, root=None),
+    "Identity": lambda identity: (identity.host, replace(identity.conf, root=None)),
+    "KeyLists": lambda lists: (lists.logins_of("new01"), lists.names_of("nas"), len(lists.logins)),
+    "LoadedTotem": lambda totem: (totem.version, totem.settings.keys(), totem.settings["cluster_name"]),
+    "LocalConf": lambda file: file.text.count("\n"),
+    "LoginKeys": lambda logins: [key.name for key in logins.keys],
+    "NodeAcme": lambda acme: replace(acme, digest=""),
+    "Repositories": lambda apt: [(one.suite, one.refreshed_s) for one in apt.sources],
+    "RunningConfig": lambda config: (config.totem.keys(), config.totem["token"]),
+    "SharedConf": lambda file: file.text.count("\n"),
+    "SourceOrigins": lambda origins: [*origins.by_label.values()],
+    "TaskLogs": lambda logs: [re.findall(r"--storage \S+", one.backup_command) for one in logs.by_upid.values()],
+}
+
+
+def plant(name, output, seed):
+    """No pattern would recognize the marker. Each seed gives one, so that the copies of a file stay equal."""
+    marker = "q7mark" + "".join(Random(seed).choices("abcxyz019", k=4 + seed * 9))
+    return replace(output, exit=0, stderr="", stdout=PLANTERS[name](output.stdout).replace("§", marker))
+
+
+class PlantedNodes(SimulatedNodes):
+    def _answer(self, call):
+        output = super()._answer(call)
+        name = next(read.fact.__name__ for read in READS if read.matches(call.argv))
+        return plant(name, output, seed=1) if name in PLANTERS and isinstance(output, CommandResult) else output
+
+
+@pytest.fixture(scope="module")
+def cluster():
+    return SimulatedCluster(sample_cluster(pve_new()))
+
+
+def test_every_read_has_a_decision():
+    undecided = all_facts().keys() - FILTERS.keys()
+    assert not undecided, "Decide in bot/cli/_recorded_reads.py what a recording keeps of these"
+    assert {name for name, reduce in FILTERS.items() if reduce is not _unchanged} == PLANTERS.keys()
+
+
+def test_facts_that_share_a_command_share_a_filter():
+    assert [read.facts for read in list_node_reads(ACTIONS) if len({FILTERS[f.__name__] for f in read.facts}) > 1] == []
+
+
+@pytest.mark.parametrize("name", sorted(PLANTERS.keys() & all_facts().keys()))
+def test_no_marker_survives_and_the_fact_stays_the_same(cluster, name):
+    fact = all_facts()[name]
+    examples = {GuestConfigs: ("new02",), GuestFile: (131,), MoveConditions: ("new03",), BriefLogins: ("none",)}
+    argv = getattr(fact, "ARGV", None) or (fact.argv(*examples[fact]) if fact in examples else ("true",))
+    output = CommandResult("new01", 0, cluster.run("new01", argv).stdout if fact is not MoveConditions else "")
+    for seed in range(3):
+        planted = plant(name, output, seed)
+        recorded = replace(planted, stdout=FILTERS[name](planted.stdout, numbered_placeholders()))
+        assert MARKER.search(planted.stdout)
+        assert not MARKER.search(recorded.stdout), recorded.stdout
+        used = USED_PART.get(name, lambda parsed: parsed)
+        assert used(fact.parse(recorded)) == used(fact.parse(planted))
+
+
+@pytest.mark.parametrize("name", [name for name in PLANTERS if hasattr(EVIDENCE.get(name), "output")])
+def test_real_output_gives_the_same_fact(name):
+    fact, used = all_facts()[name], USED_PART.get(name, lambda parsed: parsed)
+    output = EVIDENCE[name].output(fact)
+    recorded = replace(output, stdout=FILTERS[name](output.stdout, numbered_placeholders()))
+    assert used(fact.parse(recorded)) == used(fact.parse(output))
+
+
+@pytest.mark.parametrize(
+    "line",
+    [
+        "diagnose",
+        "backups",
+        "storage",
+        "impact",
+        "certs acme list",
+        "ha add 131 --dry-run",
+        "reboot new02 --dry-run",
+        "poweroff --all --dry-run",
+        "remove new03 --dry-run",
+    ],
+)
+@pytest.mark.integration
+def test_file_has_no_marker_and_replays_to_the_same_report(tmp_path, cluster, line):
+    path = tmp_path / "bug.json"
+    seen = record(path, PlantedNodes(cluster), line)
+    assert not MARKER.search(path.read_text())
+    assert any(entry.get("redacted") for entry in json.loads(path.read_text()))
+    replayed = replay_file(path)
+    assert (replayed.text, replayed.codes) == (seen.text, seen.codes)
+
+
+def test_report_that_quotes_a_file_replays_with_placeholders(tmp_path, cluster):
+    """The new corosync.conf is also an argument of the read that tests it."""
+    seen = record(tmp_path / "bug.json", PlantedNodes(cluster), "corosync set totem.token=5000 --dry-run")
+    assert not seen.refused
+    assert not MARKER.search((tmp_path / "bug.json").read_text())
+    assert re.sub(r"hidden\d+", "…", replay_file(tmp_path / "bug.json").text) == re.sub(r"q7mark\w+", "…", seen.text)
+
+
+def test_file_given_as_an_argument_is_not_recorded(tmp_path, cluster):
+    packed = PackedConf.pack(cluster.run("new01", SharedConf.ARGV).stdout)
+    record(tmp_path / "bug.json", SimulatedNodes(cluster), f"corosync replace {packed} --since {'0' * 40} --dry-run")
+    assert packed[:30] not in (tmp_path / "bug.json").read_text()
+
+
+def test_copies_that_differ_only_in_a_hidden_value_still_differ():
+    hide = numbered_placeholders()
+    first, second, third = (FILTERS["LocalConf"](f"totem {{\n key: {key}\n}}\n", hide) for key in "aba")
+    assert first == third != second
