@@ -18,17 +18,19 @@ def _unchanged(text: str, _hide: Hide) -> str:
 
 # Logs, state, names of files and public keys. These hold no configuration, and only the patterns of `redact` apply.
 _NO_CONFIGURATION = """
-AcmeAccounts ApiStatus AptTrial AuthorityDigest AuthorityFiles BackupListings BackupTasks Bonds BootPath Booted Candidate
-Candidates Ceph CephCrushMap CephDaemonKeys CephMdsMap CephMonMap CephNode CephOsdMap CephPlacementGroups CephQuorum
-CephStatus CertificateTexts Certificates ChangeTimes Clock ClusterUsage ConfChange ConfTest ConfigDigest CorosyncLog
-CorosyncPackage CorosyncUnit CorosyncVersion CrmCommands DaemonLog DaemonProbe Daemons DisabledUnits DpkgState DpkgStatus
-FenceLog FullMetrics GuestBackupTasks GuestProcess GuestProcesses GuestState Guests Ha HaLog HaPackage HostKeys Interfaces
-KnownNames LacpRates LastInstall Leftovers LinkRecord LinkStats LocalGuests LocalVolumes Lrms Members Mounts NftTables
-NodeFiles NodeFolders NodeMetrics OsdStates OwnKey OwnName PackageSpace Paths PeerCertificate PendingRepair PendingUpgrade
-PinnedUpgrade PmxcfsArchives PmxcfsLog Processor PveVersion QdeviceDaemon QdeviceLog QdeviceStore Qnetd QnetdCertificates
-Quorum RecentTasks RecoveryState ReplicaSnapshots ReplicationStates RestartableDaemons RevertTimer RootDisk RootInodes
-RunRecords ServedCertificate Services ShutdownJobs Snippets SshClient SshTrust StorageLog Subscription TaskHistory
-TaskLogTimes Tasks Tfa ThinPools TimeSync UdpSockets UpgradeSize Writable ZfsDatasets ZfsErrors ZfsPools
+AcmeAccounts ApiStatus AptTrial AuthorityDigest AuthorityFiles BackupListings BackupTasks Bonds BootPath
+Booted Candidate Candidates Ceph CephCrushMap CephDaemonKeys CephMdsMap CephMonMap CephNode CephOsdMap
+CephPlacementGroups CephQuorum CephStatus CertificateTexts Certificates ChangeTimes Clock ClusterUsage
+ConfChange ConfTest ConfigDigest CorosyncLog CorosyncPackage CorosyncUnit CorosyncVersion CrmCommands
+DaemonLog DaemonProbe Daemons DisabledUnits DpkgState DpkgStatus FenceLog FullMetrics GuestBackupTasks
+GuestProcess GuestProcesses GuestState Guests Ha HaLog HaPackage HostKeys Interfaces KnownNames LacpRates
+LastInstall Leftovers LinkRecord LinkStats LocalGuests LocalVolumes Lrms Members Mounts NftTables NodeFiles
+NodeFolders NodeMetrics OsdStates OwnKey OwnName PackageSpace Paths PeerCertificate PendingRepair
+PendingUpgrade PinnedUpgrade PmxcfsArchives PmxcfsLog Processor PveVersion QdeviceDaemon QdeviceLog
+QdeviceStore Qnetd QnetdCertificates Quorum RecentTasks RecoveryState ReplicaSnapshots ReplicationStates
+RestartableDaemons RevertTimer RootDisk RootInodes RunRecords ServedCertificate Services ShutdownJobs Snippets
+SshClient SshLogin SshTrust StorageLog Subscription TaskHistory TaskLogTimes Tasks Tfa ThinPools TimeSync
+UdpSockets UpgradeSize Writable ZfsDatasets ZfsErrors ZfsPools
 """
 
 _STORAGE: Keys = whole(

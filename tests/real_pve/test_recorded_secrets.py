@@ -66,8 +66,7 @@ def cluster():
 
 
 def test_every_read_has_a_decision():
-    undecided = all_facts().keys() - FILTERS.keys()
-    assert not undecided, "Decide in bot/cli/_recorded_reads.py what a recording keeps of these"
+    assert all_facts().keys() == FILTERS.keys(), "Decide in bot/cli/_recorded_reads.py what a recording keeps"
     assert {name for name, reduce in FILTERS.items() if reduce is not _unchanged} == PLANTERS.keys()
 
 
@@ -75,7 +74,7 @@ def test_facts_that_share_a_command_share_a_filter():
     assert [read.facts for read in list_node_reads(ACTIONS) if len({FILTERS[f.__name__] for f in read.facts}) > 1] == []
 
 
-@pytest.mark.parametrize("name", sorted(PLANTERS.keys() & all_facts().keys()))
+@pytest.mark.parametrize("name", PLANTERS)
 def test_no_marker_survives_and_the_fact_stays_the_same(cluster, name):
     fact = all_facts()[name]
     examples = {GuestConfigs: ("new02",), GuestFile: (131,), MoveConditions: ("new03",), BriefLogins: ("none",)}
@@ -90,7 +89,7 @@ def test_no_marker_survives_and_the_fact_stays_the_same(cluster, name):
         assert used(fact.parse(recorded)) == used(fact.parse(planted))
 
 
-@pytest.mark.parametrize("name", [name for name in PLANTERS if hasattr(EVIDENCE.get(name), "output")])
+@pytest.mark.parametrize("name", [name for name in PLANTERS if hasattr(EVIDENCE[name], "output")])
 def test_real_output_gives_the_same_fact(name):
     fact, used = all_facts()[name], USED_PART.get(name, lambda parsed: parsed)
     output = EVIDENCE[name].output(fact)
@@ -127,7 +126,9 @@ def test_report_that_quotes_a_file_replays_with_placeholders(tmp_path, cluster):
     seen = record(tmp_path / "bug.json", PlantedNodes(cluster), "corosync set totem.token=5000 --dry-run")
     assert not seen.refused
     assert not MARKER.search((tmp_path / "bug.json").read_text())
-    assert re.sub(r"hidden\d+", "…", replay_file(tmp_path / "bug.json").text) == re.sub(r"q7mark\w+", "…", seen.text)
+    texts = replay_file(tmp_path / "bug.json").text, seen.text
+    replayed, live = (re.sub(r"hidden\d+|q7mark\w+|\b[0-9a-f]{40,64}\b", "…", text) for text in texts)
+    assert replayed == live
 
 
 def test_file_given_as_an_argument_is_not_recorded(tmp_path, cluster):
