@@ -25,7 +25,7 @@ class BackupOptions:
 
     Attributes:
         excluded_disks: A VM's disks with `backup=0`; a container's bind mounts, and mount points without `backup=1`.
-        created_s: When a VM was created. Containers do not record it.
+        created_s: When a guest was created. Containers from before pve-manager 9.2.33 do not record it.
     """
 
     ARGV: ClassVar[tuple[str, ...]] = ("grep", "-rE", "--include=*.conf", _PATTERN, NODES_DIR)
