@@ -132,7 +132,8 @@ def report_old_volumes(
     moved = [(guest, one) for vmid, one in results.items() if one and (guest := facts.model.guest(vmid))]
     if known := [(guest, one) for guest, one in moved if one.volumes]:
         named = _name(known, lambda one: f"{one.node}: {', '.join(one.volumes)}")
-        fix = _CHECK_DATA.format(id=str(known[0][0].id), node=lost)
+        running = [guest.id for guest, _ in known if guest.runs]
+        fix = (_STOP_AND_CHECK.format(id=str(running[0])) if running else _CHECK_FIRST).format(node=lost)
         yield Finding(Severity.BAD, _USES.format(guests=named, node=lost), fix, subject=_subject(lost, known))
     yield from _warn_of_unchecked(_MOVE_UNCHECKED, lost, moved)
 
@@ -169,7 +170,10 @@ _USES = Text(
     "outdated or belong to an earlier guest: {guests}",
     code="impact.old-volume",
 )
-_CHECK_DATA = Text("Check their data, and keep the disks of {node}. To stop a guest: /pve-cluster guest shutdown {id}")
+_CHECK_FIRST = Text("Check their data before they start, and keep the disks of {node}")
+_STOP_AND_CHECK = Text(
+    "Check their data, and keep the disks of {node}. To stop a guest: /pve-cluster guest shutdown {id}"
+)
 _MOVE_UNCHECKED = Text(
     "HA moved these guests. Not checked: whether their local disks there are current or old volumes of the same name: "
     "{guests}. {why}",

@@ -7,15 +7,18 @@ from dataclasses import replace
 
 import structlog
 
+from bot.cluster.health.declaration import Resolution
 from bot.cluster.impact.facts import ImpactFacts, followup_facts
 from bot.cluster.impact.outage import Outage, assess_outages
 from bot.cluster.impact.summary import summarize_failure
+from bot.cluster.packages.summaries import abbreviate
 from bot.commands import policy
 from bot.commands.processor import Cluster
 from bot.core.action import Risk
+from bot.core.i18n import Text
 from bot.core.names import ClusterName, NodeName
 from bot.core.units import SECOND_US
-from bot.services.monitoring.incidents import Incident, MonitorState, NodeImpact
+from bot.services.monitoring.incidents import Incident, IncidentEntry, MonitorState, NodeImpact
 from bot.services.monitoring.snapshot import OFF, HealthSnapshot, freeze_text
 
 log = structlog.get_logger()
@@ -32,7 +35,7 @@ def add_impacts(
     outages = _assess(cluster, due) if due and _is_public(cluster.name, rules) else {}
     is_enabled = policy.is_enabled("recover", Risk.DESTRUCTIVE, cluster.name, rules)
     fresh = {node: _describe(node, outages.get(node), current.at_us, may_recover=is_enabled) for node in due}
-    return replace(memory, incidents=tuple(_update(incident, nodes, fresh) for incident, nodes in dead))
+    return replace(memory, incidents=tuple(_update(incident, nodes, fresh, outages) for incident, nodes in dead))
 
 
 def _dead_nodes(incident: Incident, current: HealthSnapshot) -> list[NodeName]:
@@ -75,7 +78,29 @@ def _describe(node: NodeName, outage: Outage | None, at_us: int, *, may_recover:
     )
 
 
-def _update(incident: Incident, dead: Sequence[NodeName], fresh: Mapping[NodeName, NodeImpact]) -> Incident:
+def _update(
+    incident: Incident,
+    dead: Sequence[NodeName],
+    fresh: Mapping[NodeName, NodeImpact],
+    outages: Mapping[NodeName, Outage],
+) -> Incident:
     known = {impact.node: impact for impact in incident.impacts}
     impacts = tuple(fresh.get(node) or known[node] for node in dead)
-    return replace(incident, impacts=impacts, is_told=incident.is_told and impacts == incident.impacts)
+    lines = tuple(_qualify(line, outages) for line in incident.lines)
+    is_same = (impacts, lines) == (incident.impacts, incident.lines)
+    return replace(incident, impacts=impacts, lines=lines, is_told=incident.is_told and is_same)
+
+
+def _qualify(line: IncidentEntry, outages: Mapping[NodeName, Outage]) -> IncidentEntry:
+    """Take back the OK of "HA has restarted" for a guest on old volumes. The watch itself reads only HA's state."""
+    subject, resolution = line.trouble.subject, line.resolution
+    if subject is None or resolution is None or not resolution.is_healthy:
+        return line
+    moved = (guest for node in subject.nodes if node in outages for guest in outages[node].recovered)
+    if doubtful := [guest.sid for guest in moved if guest.old_volumes and guest.id in subject.guests]:
+        text = _OLD_DATA.format(resolution=resolution.text, services=abbreviate(doubtful))
+        return replace(line, resolution=Resolution(freeze_text(text), is_healthy=False))
+    return line
+
+
+_OLD_DATA = Text("{resolution}. The data of {services} may be outdated")

@@ -99,6 +99,7 @@ def test_guest_on_an_old_volume_is_not_recovered(site, state):
     result = site.impact()
     assert (result.report.level, result.finding("impact.old-volume").subject.guests) == (Severity.BAD, (HA_VM,))
     assert "impact.ha-recovered" not in result.codes
+    assert ("guest shutdown 130" in result.text) == (state == RUNNING)
     assert site.outage()["recovered"][0]["old_volumes"]["volumes"] == [DISK]
     assert alert(site) == "new03 is down; HA has moved 1 guest onto old volumes"
     assert "impact.old-volume" in run(site, "recover new03").codes

@@ -72,6 +72,17 @@ def test_unshared_storages_are_listed_unless_that_fails(tmp_path):
     assert found.created_s("local:100/vm-100-disk-0.raw") is None
 
 
+def test_recorded_directory_storage():
+    """Recorded on Proxmox VE 9.2, after `qm create 103` and `pvesm alloc local 110 vm-110-disk-0.raw 10M`."""
+    recorded = (
+        "storage local dir\n"
+        "1798431412 /var/lib/vz/images/103/vm-103-disk-0.raw\n"
+        "1798431495 /var/lib/vz/images/110/vm-110-disk-0.raw\n"
+    )
+    found = LocalVolumes.parse(CommandResult("pve01", 0, recorded, ""))
+    assert found.created_s("local:110/vm-110-disk-0.raw") == 1798431495
+
+
 @pytest.mark.parametrize("text", ["1700000000 vm-100-disk-0\n", "storage a lvm\nvm-100-disk-0\n"])
 def test_unexpected_line_is_rejected(text):
     with pytest.raises(ParseError):

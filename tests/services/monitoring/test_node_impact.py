@@ -11,8 +11,11 @@ from bot.services.monitoring import node_impact
 from bot.services.monitoring.health_monitor import HealthMonitor, WatchSettings
 from bot.slack.outbound.incidents import render_incident
 from bot.store import SqlRequestRepository, SqlSnapshotRepository
-from tests.actions.impact.site import Site
+from tests.actions.impact.site import HA_VM, Site
+from tests.actions.impact.test_forecast import recovered_by_ha
+from tests.actions.impact.test_old_volumes import DISK, RUNNING, leave
 from tests.conftest import NOON_US
+from tests.demo.request_cards import blocks_text
 
 OPERATORS = frozenset({"operators"})
 RECOVER = Rule(actions=frozenset({"recover"}), groups=OPERATORS)
@@ -94,3 +97,18 @@ def test_node_that_still_answers_is_not_called_down(engine):
     watch = Watch(engine)
     watch.site.cluster.service("new03", "corosync", runs=False)
     assert watch.poll(RECOVER)[1] == ["diagnose"]
+
+
+@pytest.mark.parametrize("has_old_volume", [False, True])
+def test_restart_on_an_old_volume_is_not_resolved_as_ok(watch, has_old_volume):
+    watch.poll()
+    if has_old_volume:
+        watch.site.configure(HA_VM, f"scsi0: {DISK}")
+        leave(watch.site, "new01", DISK)
+    recovered_by_ha(watch.site, HA_VM, "new01", *RUNNING)
+    headline, _ = watch.poll(times=4)
+    (line,) = (
+        line for line in blocks_text(watch.messages[-1]["blocks"]).splitlines() if "HA has restarted vm:130" in line
+    )
+    assert ("onto old volumes" in headline, "OK" not in line) == (has_old_volume, has_old_volume)
+    assert line.count("may be outdated") == has_old_volume
