@@ -19,7 +19,7 @@ from bot.app.logs import log_to_stderr
 from bot.cli.service import layout
 from bot.connectors.charts import renderer
 from bot.store import open_engine, upgrade
-from tests.support import declared_checks
+from tests.support import declared_checks, reader_coverage
 from tests.support.finding_codes import record_uncoded
 from tests.support.sampling import SAMPLED_PERCENT
 from tests.tiers import INTEGRATION_DIRECTORIES, tier_of
@@ -118,6 +118,18 @@ def _checks_declare_their_codes(_recorded_checks: None) -> Iterator[None]:
     yield
     undeclared = sorted(declared_checks.UNDECLARED)
     assert not undeclared, f"add these to the check's alerts or without_alert: {undeclared}"
+
+
+@pytest.fixture(scope="session")
+def _recorded_reads() -> None:
+    reader_coverage.record_missing_reads()
+
+
+@pytest.fixture(autouse=True)
+def _reader_has_every_read(_recorded_reads: None) -> Iterator[None]:
+    reader_coverage.MISSING.clear()
+    yield
+    assert not reader_coverage.MISSING, f"add these to bot/commands/allowed_reads.py: {reader_coverage.MISSING}"
 
 
 @pytest.fixture(scope="session")

@@ -259,4 +259,4 @@ def test_check_fails_only_for_reads_of_the_released_list():
         line = sudoers_line("pvebot", read.argv)
         [found] = check_reads("pve01", login, {read: ssh_failure(messages.SUDO_REFUSED, "pve01", error="no")})
         assert found.level is (Severity.BAD if line in RELEASED else Severity.WARNING), line
-        assert line in found.fix.render("en")
+        assert "init root@pve01 --read-only" in found.fix.render("en")
