@@ -35,6 +35,7 @@ from bot.cluster.pveceph.health import CephStatus
 from bot.cluster.pveceph.remains import CephDaemonKeys
 from bot.cluster.pveceph.shutdown import CephNode
 from bot.cluster.quorum.qnetd import Qnetd, QnetdCertificates
+from bot.commands._reader_masks import MASKS, Masks
 from bot.commands.node_reads import list_node_reads
 from bot.core.action import Action
 from bot.core.names import NodeName
@@ -68,6 +69,10 @@ class AllowedRead:
     once: tuple[str, ...] = ()
     repeated: tuple[str, ...] = ()
     without_root: tuple[str, ...] = ()
+
+    @property
+    def masks(self) -> Masks:
+        return MASKS.get(self.fact.__name__, Masks())
 
     def matches(self, argv: tuple[str, ...]) -> bool:
         if argv[: len(self.command)] != self.command:

@@ -11,8 +11,14 @@ use strict;
 my $VERSION = @VERSION@;
 
 # `command` is followed by one argument for each pattern of `once`, then by one or more rounds of `repeated`.
+# In the output, the matches of `hidden` are masked, and those of `free_text` are searched for secrets.
 my %READS = (
 @READS@
+);
+
+# Secrets in free text. The group `before` is kept.
+my @SECRETS = (
+@SECRETS@
 );
 
 my $MAX_BYTES = 32 << 20;
@@ -61,6 +67,29 @@ sub run {
     return $?, @texts;
 }
 
+sub redact_line {
+    my ($line) = my ($original) = @_;
+    $line =~ s/$_/$+{before}***/g for @SECRETS;
+    # The line may be inside a JSON string, and a mask may have cut an escape in two.
+    $line =~ tr/"\\/'/d if $line ne $original;
+    return $line;
+}
+
+sub redact {
+    my ($text) = @_;
+    $_ = qr/$_/x for ref $SECRETS[0] ? () : @SECRETS;
+    return join "\n", map { redact_line($_) } split /\n/, $text, -1;
+}
+
+sub masked {
+    my ($text, $hidden, $free_text) = @_;
+    $text =~ s/-----BEGIN (?:[A-Z0-9]+ )*PRIVATE KEY-----\K.*?(?=-----END |\z)/***/gs;
+    $text =~ s{://[^\s/:@"]*:\K[^\s/@"]+(?=@)}{***}g;
+    $text =~ s/$_/***/gm for @{$hidden // []};
+    $text =~ s/$_/redact($&)/gem for @{$free_text // []};
+    return $text;
+}
+
 %ENV = (PATH => "/usr/sbin:/usr/bin:/sbin:/bin", HOME => "/root", LC_ALL => "C");
 $SIG{$_} = "DEFAULT" for qw(ALRM CHLD HUP INT PIPE QUIT TERM);
 umask 022;
@@ -78,8 +107,8 @@ $SIG{ALRM} = sub { exit 124 };
 alarm $timeout_s + @KILL_AFTER_S@;
 my ($status, $stdout, $stderr) = run("/usr/bin/timeout", "-k", @KILL_AFTER_S@, $timeout_s, "/usr/bin/env", @command);
 alarm 0;
-print STDOUT $stdout;
-print STDERR $stderr;
+print STDOUT masked($stdout, @$read{"hidden", "free_text"});
+print STDERR masked($stderr, [], [".+"]);
 close STDOUT or exit 1;
 kill $status & 127, $$ if $status & 127;
 exit($status & 127 ? 128 + ($status & 127) : $status >> 8);

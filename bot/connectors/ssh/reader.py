@@ -3,13 +3,15 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Iterable, Sequence
-from functools import cached_property
+from collections.abc import Iterable, Iterator, Sequence
+from dataclasses import asdict
+from functools import cache, cached_property
 from hashlib import sha256
 from importlib.resources import files
 from typing import TYPE_CHECKING
 
 from bot.connectors.ssh.command_line import KILL_AFTER_S, SUDO, wrap_with_timeout
+from bot.core import redact
 
 if TYPE_CHECKING:
     from bot.commands.allowed_reads import AllowedRead
@@ -58,18 +60,31 @@ class Reader:
     @cached_property
     def _source(self) -> str:
         rows = sorted(f"    {_quote(_name(read))} => {_entry(read)}," for read in self._reads if not read.without_root)
-        values = {"READS": "\n".join(rows), "EXIT_REFUSED": _EXIT_REFUSED, "KILL_AFTER_S": KILL_AFTER_S}
+        values = {
+            "READS": "\n".join(rows),
+            "SECRETS": "\n".join(f"    {_quote(pattern)}," for pattern in _secret_patterns()),
+            "EXIT_REFUSED": _EXIT_REFUSED,
+            "KILL_AFTER_S": KILL_AFTER_S,
+        }
         template = files(__package__).joinpath("reader.pl").read_text("utf-8")
         return re.sub(f"@({'|'.join(values)})@", lambda found: str(values[found[1]]), template)
 
 
+def _secret_patterns() -> Iterator[str]:
+    """Yield the patterns of `redact` in Perl's syntax, except the one for bytes that Python could not decode."""
+    for secret in redact._SECRETS:
+        if r"\udc80" not in secret.pattern:
+            yield secret.pattern.replace("(?(quote)", "(?(<quote>)").replace("(?(blank)", "(?(<blank>)")
+
+
+@cache
 def _name(read: AllowedRead) -> str:
     """Name a read after its whole definition, so that another version's reader refuses it instead of differing."""
     return f"{read.fact.__name__}.{_digest(_entry(read))}"
 
 
 def _entry(read: AllowedRead) -> str:
-    lists = {"command": read.command, "once": read.once, "repeated": read.repeated}
+    lists = {"command": read.command, "once": read.once, "repeated": read.repeated, **asdict(read.masks)}
     return "{" + ", ".join(f"{key} => {_list(words)}" for key, words in lists.items() if words) + "}"
 
 

@@ -1,0 +1,117 @@
+"""The reader returns no password or private key, and what it masks does not change what the bot concludes."""
+
+import json
+import shutil
+import subprocess
+from dataclasses import replace
+
+import pytest
+
+from bot.actions import load_actions
+from bot.commands._reader_masks import MASKS
+from bot.commands.allowed_reads import AllowedRead, list_allowed_reads
+from bot.connectors.ssh.reader import Reader
+from bot.core.action import CommandResult
+from bot.demo.cluster.simulated import SimulatedCluster, pve_new
+from bot.demo.cluster.workloads import sample_cluster
+from tests.core.test_redact import SECRETS
+from tests.real_pve.evidence import EVIDENCE, all_facts
+from tests.real_pve.planted_secrets import PLANTERS, PUBLIC_KEY, UPID
+from tests.real_pve.test_recorded_secrets import USED_PART, plant
+
+pytestmark = pytest.mark.skipif(not shutil.which("perl"), reason="needs Perl")
+KEY = "-----BEGIN RSA PRIVATE KEY-----\nProc-Type: 4,ENCRYPTED\n\n§\n-----END RSA PRIVATE KEY-----\n"
+JOURNAL = json.dumps({"MESSAGE": 'mount "//nas/x" -o password=§,vers=3 failed'}, ensure_ascii=False)
+TASK = "UPID:pve01:0000A1B2:0001C3D4:65A1B2C0:vzdump::root@pam!backup: 65A1B2C9 failed: tool --password §\n"
+OUTPUTS = {
+    "Storages": "# §\ntruenas: san\n\tapi_key §\n\tvendor_pin § §\n\tpin=§\n\t#old §\n\tserver https://a:§@nas\npin §\n",
+    "AcmePlugins": "dns: cloud\n\tapi cf\n\t#data §\n\tnew-key §\n",
+    "BackupJobConfig": "vzdump: a\n\tcomment §\n\tnotes-template §\n\tscript /hook §\n",
+    "VzdumpJobs": "==> /etc/pve/jobs.cfg <==\nvzdump: a\n\tcomment §\n\n==> /etc/pve/vzdump.cron <==\n# §\nPIN=§\n"
+    "0 4 * * * root PBS_PASSWORD=§ vzdump --all\n@daily root curl https://example.com/§\n",
+    "BackupJobs": '[{"id":"a","comment":"\\"§","notes-template":"§"}]',
+    "HaResources": "vm: 100\n\tcomment §\n",
+    "Mappings": "gpu\n\tdescription §\n\tmap node=a,description=§\n",
+    "PendingSdn": '{"controllers":{"ids":{"c":{"password":"§"}}}}\nbgp: c\n\tbgp-password §\n',
+    "NodeAcme": "#root password §\ndescription: §\n",
+    "PoolMembers": "pool:web:§:100::\n",
+    "CephConf": "[client] # §\n\tkey = §\n\trgw keystone admin password = a \\\n §\n; §\n",
+    "ConfiguredPorts": "iface wlan0 inet dhcp # §\n\twpa-psk §\n\tpost-up tool §\n",
+    "CorosyncConf": "totem {\n  # password: §\n  key: §\n}\n",
+    "Identity": "totem {\n  key: §\n}\n",
+    "LoadedTotem": "totem.key (str) = §\n",
+    "LoginKeys": f'# §\ncommand="tool \\"§\\"",environment="PIN=§" {PUBLIC_KEY}\n',
+    "Certificates": f"==> /etc/pve/local/pveproxy-ssl.pem <==\n{KEY}",
+    "PeerCertificate": KEY.partition("-----END")[0],
+    "Repositories": "E: Failed to fetch https://user:§@vendor.example/pve\n",
+    "StorageLog": JOURNAL,
+    "TaskHistory": TASK,
+    "TaskLogs": f"{UPID}-INFO: PBS_PASSWORD=§\n",
+    "Tasks": '[{"status":"tool --password §"}]',
+    "ReplicationStates": '{"100":{"a":{"error":"tool --password §"}}}',
+    "LastInstall": "dpkg: error: secret=§\n",
+}
+# Their commands select only keys that hold no secret, or they print files that every user can read.
+UNMASKED = {
+    *("BackupOptions", "GuestConfigs", "GuestFile", "GuestIndex", "OnBoot", "Startup", "UnfinishedSnapshots"),
+    *("Addresses", "BootState", "Kernels", "LoadBalancer", "PinnedHostKeys", "Repositories", "Resources"),
+    *("ShutdownPolicy", "SourceOrigins"),
+}
+FACTS = {read.fact.__name__: read.fact for read in list_allowed_reads(load_actions())}
+
+
+def through_reader(folder, name, text, script='cat "$0"'):
+    """Return what the reader makes of `text`, as the output of the fact `name`."""
+    (folder / "output").write_text(text)
+    read = AllowedRead(FACTS[name], ("sh", "-c", script, str(folder / "output")))
+    reader = Reader([read])
+    (folder / "reader").write_text(reader.program)
+    argv = ["perl", "-T", folder / "reader", *reader.command(read.command, 20)[3:]]
+    result = subprocess.run(argv, capture_output=True, check=True)
+    return (result.stdout + result.stderr).decode()
+
+
+def test_every_read_of_a_configuration_has_a_decision():
+    assert (PLANTERS.keys() & FACTS.keys()) - MASKS.keys() == UNMASKED & FACTS.keys()
+    assert MASKS.keys() <= FACTS.keys()
+
+
+@pytest.mark.parametrize("name", OUTPUTS)
+def test_no_secret_is_returned(tmp_path, name):
+    output = through_reader(tmp_path, name, OUTPUTS[name].replace("§", "hunter2"))
+    assert "***" in output
+    assert "hunter2" not in output
+
+
+def test_masked_log_line_is_still_json(tmp_path):
+    line = json.dumps({"MESSAGE": 'sent "Authorization: hunter2" to C:\\nas'})
+    assert json.loads(through_reader(tmp_path, "DaemonLog", line))["MESSAGE"].startswith("sent 'Authorization: ***")
+
+
+def test_errors_are_masked_like_step_output(tmp_path):
+    cases = [(text, masked) for text, masked in SECRETS if text.isascii() and "PRIVATE KEY" not in text]
+    output = through_reader(tmp_path, "Quorum", "\n".join(text for text, _ in cases), 'cat "$0" >&2')
+
+    def unquoted(text):
+        return text.replace('"', "'").replace("\\", "")
+
+    assert unquoted(output) == unquoted("\n".join(masked for _, masked in cases))
+
+
+def samples(name):
+    """Yield the output of a real program, and the simulator's with unused keys and comments added."""
+    fact = all_facts()[name]
+    if hasattr(EVIDENCE[name], "output"):
+        yield EVIDENCE[name].output(fact)
+    if hasattr(fact, "ARGV"):
+        simulated = SimulatedCluster(sample_cluster(pve_new())).run("new01", fact.ARGV)
+        output = CommandResult("new01", simulated.exit, simulated.stdout, simulated.stderr)
+        yield plant(name, output, seed=0) if name in PLANTERS else output
+
+
+@pytest.mark.parametrize("name", [name for name in MASKS if hasattr(FACTS[name], "ARGV")])
+def test_masked_output_gives_the_same_fact(tmp_path, name):
+    fact, used = FACTS[name], USED_PART.get(name, lambda parsed: parsed)
+    for output in samples(name):
+        masked = replace(output, stdout=through_reader(tmp_path, name, output.stdout))
+        assert used(fact.parse(masked)) == used(fact.parse(output))
