@@ -10,6 +10,7 @@ from bot.cli._config_filters import Filter, Hide, Keys, after, document, each_li
 from bot.cluster.backups.jobs import CRON_FILE, JOBS_FILE
 from bot.cluster.host import boot_state, identity
 from bot.cluster.pve import key_lists
+from bot.commands._reader_masks import BACKUP_KEYS, STORAGE_KEYS
 
 
 def _unchanged(text: str, _hide: Hide) -> str:
@@ -33,11 +34,8 @@ SshClient SshLogin SshTrust StorageLog Subscription TaskHistory TaskLogTimes Tas
 UdpSockets UpgradeSize Writable ZfsDatasets ZfsErrors ZfsPools
 """
 
-_STORAGE: Keys = whole(
-    "base bwlimit content data-pool disable monhost nodes path pool portal portals server server2 shared "
-    "snapshot-as-volume-chain sparse thinpool vgname"
-)
-_BACKUP_JOB: Keys = {**whole("all enabled exclude node pool schedule storage vmid"), "dumpdir": ()}
+_STORAGE: Keys = whole(STORAGE_KEYS)
+_BACKUP_JOB: Keys = {**whole(BACKUP_KEYS), "dumpdir": ()}
 _HA_RESOURCE: Keys = {**whole("auto-rebalance failback group max_relocate max_restart state"), "comment": ()}
 _HA_RULE: Keys = whole("affinity disable nodes nofailback resources restricted strict")
 _MAPPING: Keys = {"map": ("node",), "live-migration-capable": None}

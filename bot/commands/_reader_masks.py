@@ -4,17 +4,17 @@ from __future__ import annotations
 
 from dataclasses import dataclass
 
-# Third-party plugins keep credentials in storage.cfg, under keys of their own choice.
+# The keys whose values the bot uses; recordings keep the same. Third-party plugins keep credentials under other keys.
 STORAGE_KEYS = (
     "base bwlimit content data-pool disable monhost nodes path pool portal portals server server2 shared "
     "snapshot-as-volume-chain sparse thinpool vgname"
 )
+BACKUP_KEYS = "all enabled exclude node pool schedule storage vmid"
 
 _COMMENT = r"^[ \t]*#\K.+"
 _JSON_STRING = r'(?:[^"\\\n]++|\\.)++'
 _CRON = r"^==> /etc/pve/vzdump\.cron <==\n"
 _OTHER_COMMAND = r"(?!.*vzdump|#)(?:@\w+|\S+(?:[ \t]+\S+){4})[ \t]+\S+[ \t]++#?+"
-_BACKUP_KEYS = "all enabled exclude node pool schedule storage vmid"
 _CEPH_OPTION = r"^(?![ \t]*(?:fsid|host|mon[ _]+addr|mon[ _]+host|public[ _]+addr)[ \t]*=)[^=\n#;]*=[ \t]*+"
 _SECRET_KEY = r"[\w-]*(?:key|pass|psk|secret|token)[\w-]*"  # noqa: S105
 
@@ -45,11 +45,11 @@ _JOURNALS = "CorosyncLog DaemonLog FenceLog HaLog PmxcfsLog QdeviceLog StorageLo
 MASKS: dict[str, Masks] = {
     **_for("Storages", _COMMENT, _values_except(STORAGE_KEYS)),
     **_for("AcmePlugins", _COMMENT, _values_except("api")),
-    **_for("BackupJobConfig", _COMMENT, _values_except(_BACKUP_KEYS)),
+    **_for("BackupJobConfig", _COMMENT, _values_except(BACKUP_KEYS)),
     **_for(
         "VzdumpJobs",
         r"^(?!.*vzdump)[ \t]*#\K.+",
-        rf"{_CRON}[\s\S]*(*SKIP)(*FAIL)|{_values_except(_BACKUP_KEYS)}",
+        rf"{_CRON}[\s\S]*(*SKIP)(*FAIL)|{_values_except(BACKUP_KEYS)}",
         rf"\A[\s\S]*?(?:{_CRON}|\z)(*SKIP)(*FAIL)|^[ \t]*(?:\w+[ \t]*=|{_OTHER_COMMAND})\K.+",
         free_text=rf"{_CRON}\K[\s\S]+",
     ),

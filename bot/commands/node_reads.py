@@ -1,4 +1,4 @@
-"""List the fixed commands that actions run on nodes, for `check` and the sudoers file."""
+"""List the fixed commands that actions run on nodes, for `check` and the reader."""
 
 from __future__ import annotations
 
@@ -59,7 +59,7 @@ def list_node_reads(actions: Mapping[str, Action]) -> tuple[NodeRead, ...]:
 
 def _declared_facts(actions: Mapping[str, Action]) -> Iterator[tuple[str, type[Fact]]]:
     for name, action in actions.items():
-        for subcommand in action.subcommands:
+        for subcommand in (form for each in action.subcommands for form in each.forms):
             for _, kind, _ in declared_fields(subcommand.facts):
                 fact = get_args(kind)[0] if get_origin(kind) is PerNode else kind
                 if hasattr(fact, "ARGV"):  # the others are API or follow-up reads
