@@ -14,9 +14,10 @@ from bot.connectors.ssh.reader import Reader, sudoers_rule
 from bot.connectors.ssh.sudoers import sudoers_line
 from tests.cli.node import NEEDED, USER, Node, running_node, skip_reason
 from tests.cli.shell import SLACK, Shell, ShellResult
+from tests.release.surface import read_lines
 
 pytestmark = [pytest.mark.integration, pytest.mark.skipif(bool(skip_reason()), reason=str(skip_reason()))]
-LINES = tuple(sudoers_line(USER, one.argv) for one in NEEDED)
+LINES = tuple(line.replace("pvebot", USER, 1) for line in read_lines("sudoers-22e6e395"))
 MEMBERS = ("cat", "/etc/pve/.members")
 
 
@@ -89,7 +90,8 @@ def test_denied_command_is_reported_without_advising_an_unsafe_rule(node: Node, 
     node.allow(*(line for line in LINES if line != sudoers_line(USER, MEMBERS)))
     ran = checked(shell, node, USER, sudo=True)
     (bad,) = ran.bad
-    assert bad["text"].startswith(f"pve01: cannot run `cat /etc/pve/.members`. sudo on 127.0.0.1 refuses {USER}: ")
+    assert bad["text"].startswith("pve01: cannot run `cat /etc/pve/.members`")
+    assert f"sudo on 127.0.0.1 refuses {USER}: " in bad["text"]
     assert init_command(node) in bad["fix"]
     assert "NOPASSWD" not in ran.stdout
     assert ran.code == 1
