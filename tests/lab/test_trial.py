@@ -184,6 +184,10 @@ def test_enabling_changes_leaves_the_trial_intact_if_it_fails(setup):
     assert (setup.login(), setup.with_root_key()) == (("pvebot", True, True), set())
     assert "3 of 3 nodes responded" in setup.do("nodes")
 
+    setup.sh("pve03", "rm ~pvebot/.ssh/authorized_keys")  # a node that the bot has lost anyway is no obstacle
+    assert "refuses the login of root" in setup.init("--no-read-only")
+    assert setup.login() == ("root", False, False)
+
 
 def test_an_offline_node_is_named_and_set_up_later(setup):
     setup.init("pve01")
@@ -196,6 +200,14 @@ def test_an_offline_node_is_named_and_set_up_later(setup):
     setup.lab.wait_members(3)
     assert "Verified on pve01, pve02, pve03" in setup.init(*later.split())
     assert not setup.with_root_key()
+
+    setup.lab.kill("pve01")
+    setup.lab.wait_for("pve02", command="grep -q '\"online\": *0' /etc/pve/.members")
+    assert f"root@{setup.lab.address('pve01')} --no-read-only" in setup.init("--no-read-only")
+    setup.lab.start("pve01")
+    setup.lab.wait_members(3)
+    assert "Removed the read-only login from pve01" in setup.init("pve01", "--no-read-only")
+    assert (setup.having(READER_PATH), setup.with_root_key()) == (set(), {*setup.lab.members})
 
 
 def test_sudo_is_installed_without_package_lists_or_a_subscription(setup):

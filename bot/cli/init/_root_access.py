@@ -110,8 +110,8 @@ class RootAccess:
             known = [source for host in hosts.values() for source in earlier_sources(host.inspect())]
             sources = merge_sources(known, sources) or bot_key.fallback_sources(entry.ssh, entry.found, login)
         # A member outside the quorum receives the key when it rejoins.
-        later = self.shells.offline(group) | {*shells}
-        required = [name for name in logins if name in writable or (name in answering and name not in later)]
+        later = (self.shells.offline(group) | {*shells}) - {*writable}
+        required = [name for name in answering if name not in later]
         line = key_restrictions.key_line(public_key, sources)
         return _Grant(group, logins, line, hosts, problems, writable, required)
 
@@ -136,11 +136,15 @@ class RootAccess:
                     enrollment.append_line(host.shell, grant.line, paths, "root")
 
     def _verify(self, grant: _Grant) -> None:
-        logins = {name: replace(grant.logins[name], user="root", sudo=False, reader=None) for name in grant.required}
+        """Log in as root. A host that the bot could not reach before either is only reported."""
+        names = [name for name in grant.logins if name in grant.required or name in grant.writable]
+        logins = {name: replace(grant.logins[name], user="root", sudo=False, reader=None) for name in names}
         with closing(SshNodes(logins, now_us=system_time_us)) as nodes:
             failed = {one.node: grant.problems.get(one.node, one.problem) for one in nodes.probes() if one.problem}
-        if failed:
+        if len(failed) == len(logins) or not failed.keys().isdisjoint(grant.required):
             raise UserError(_LOGIN_FAILED.format(hosts=grant.group.label, problems=_listed(failed)))
+        if failed:
+            warn(_listed(failed))
 
     def _withdraw(self, grant: _Grant) -> None:
         with grant.group.recording(self.path) as log:
