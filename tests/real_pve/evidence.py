@@ -39,10 +39,12 @@ class PveRecording:
 
 @dataclass(frozen=True)
 class DebianRecording:
-    """The fact's entry in tests/data/debian-12/reads.json."""
+    """The fact's entry in a file in tests/data."""
+
+    file: str = "debian-12/reads.json"
 
     def output(self, fact):
-        entry = json.loads((DATA.parent / "debian-12" / "reads.json").read_text(encoding="utf-8"))[fact.__name__]
+        entry = json.loads((DATA.parent / self.file).read_text(encoding="utf-8"))[fact.__name__]
         if hasattr(fact, "ARGV"):
             assert tuple(entry["argv"]) == fact.ARGV, "the read has changed since it was recorded"
         return CommandResult(NODE, entry["exit"], entry["stdout"], entry["stderr"])
@@ -105,6 +107,7 @@ def _sources(project, version):
 
 
 HEALTHY, DEBIAN = PveRecording("healthy"), DebianRecording()
+SHUTDOWN = DebianRecording("real-pve-9.2/shutdown/freeze.json")
 pve_cluster = _sources("pve-cluster", "9.1.6")
 pve_manager = _sources("pve-manager", "9.2.11")
 ha_manager = _sources("pve-ha-manager", "5.2.0")
@@ -249,12 +252,12 @@ EVIDENCE = {
     "ServedCertificate": PveRecording("healthy", ServedCertificate.argv("10.77.0.11")),
     "Services": HEALTHY,
     "SharedConf": HEALTHY,
-    "ShutdownJobs": ha_manager("src/watchdog-mux.c"),
-    "ShutdownPolicy": pve_cluster("src/PVE/DataCenterConfig.pm"),
+    "ShutdownJobs": SHUTDOWN,
+    "ShutdownPolicy": SHUTDOWN,
     "Snippets": Source("pve-storage", "9.1.7", ("src/PVE/Storage/Plugin.pm",)),
     "SourceOrigins": AptRecording("current"),
     "SshClient": Source("openssh", "9.2", ("ssh.1",)),
-    "SshLogin": Source("openssh", "9.2", ("ssh.1",)),
+    "SshLogin": SHUTDOWN,
     "SshTrust": DEBIAN,
     "Startup": pve_manager("PVE/API2/Nodes.pm"),
     "StorageLog": pve_manager("PVE/Service/pvestatd.pm"),

@@ -39,7 +39,8 @@ def check(node: NodeName, facts: Facts) -> Iterator[Finding]:
 _HELD = Text("{node} has not finished shutting down. systemd is waiting for: {jobs}", code="reboot.shutdown-held")
 _FORCED = Text("Check these units on its console. By default, systemd forces the shutdown 30 minutes after it began")
 _NO_SSH = Text(
-    "{node} is still a cluster member, but the bot cannot log in to see its systemd jobs. sshd stops early in a shutdown",
+    "{node} is still a cluster member, but the bot cannot log in to see its systemd jobs. In a shutdown, sshd admits only root, "
+    "and stops early",
     code="reboot.member-without-ssh",
 )
 _SEE_CONSOLE = Text("If its shutdown hangs, its console names the job")

@@ -87,7 +87,7 @@ def _guard_commands(host: HostContext) -> tuple[Argv, ...]:
 
 
 _FIND_WATCHDOG = ("ls", "-d", WATCHDOG_MARKER)
-_JOBS = "1201 shutdown.target    start waiting\n1290 pve-ha-lrm.service stop  running\n"
+_JOBS = "1211 shutdown.target    start waiting\n1213 pve-ha-lrm.service stop  running\n"
 _WHILE_HANGING: dict[Argv, str] = {
     LIST_JOBS: _JOBS,
     _FIND_WATCHDOG: f"{WATCHDOG_MARKER}\n",
