@@ -52,6 +52,7 @@ from bot.cluster.pve.config_digest import ConfigDigest
 from bot.cluster.pve.guest_index import GuestIndex
 from bot.cluster.pve.guest_processes import GuestProcesses
 from bot.cluster.pve.key_lists import KeyLists
+from bot.cluster.pve.local_volumes import LocalVolumes
 from bot.cluster.pve.node_dirs import NodeFiles
 from bot.cluster.pve.node_metrics import FullMetrics, NodeMetrics
 from bot.cluster.pve.pools import StorageLog
@@ -335,6 +336,7 @@ NORMALIZERS: Mapping[Any, Callable[[Any], Plain]] = {
     Interfaces: lambda fact: "lo" in fact.names,
     ClusterUsage: _answered,
     StorageLog: _answered,
+    LocalVolumes: _answered,
     FenceLog: lambda fact: to_plain(fact.fences),
     ReplicationStates: lambda fact: sorted(fact.by_job),
     QdeviceLog: _answered,

@@ -52,6 +52,7 @@ NEVER_BLOCKING = {
     "network.interface-down",
     "network.tcp-port-unreachable",
     "placement.bridge-missing",
+    "placement.config-check",
     "placement.cpu-differs",
     "placement.cpu-insufficient",
     "placement.memory-limits",
