@@ -1,5 +1,6 @@
 """`poweroff --all` and `return --all` from request to result, on the simulator with HA and Ceph."""
 
+import json
 from contextlib import suppress
 from dataclasses import replace
 
@@ -13,8 +14,9 @@ from bot.cluster.host.ssh_client import SshClient, SshLogin
 from bot.cluster.operations.outage.scripts import BEGIN_SHUTDOWN_NAME, SHUT_DOWN_NAME, SHUTDOWN_DONE_NAME
 from bot.cluster.operations.reboot.boot import ARM_POWEROFF_NAME
 from bot.cluster.operations.reboot.guests.scripts import START_ALL_NAME
+from bot.cluster.pve.resources import Resources
 from bot.connectors.ssh.messages import LOGIN_REFUSED
-from bot.core.action import CommandResult, NodeUnreachableError, RemoteCommand, Severity
+from bot.core.action import NOT_YET, CommandResult, NodeUnreachableError, RemoteCommand, Severity
 from bot.core.step_ticket import ticket_id
 from bot.demo.cluster.handlers import preflight
 from bot.demo.cluster.model import pmxcfs
@@ -458,7 +460,7 @@ def test_the_rest_returns_without_a_node_that_stays_off(site):
     site.run(line)
     assert site.last_report()[0] is Severity.WARNING
     assert left <= site.last_report()[1]
-    assert site.advice() == ["ha arm", f"guest start {HA_VM}", "recover pve01"]
+    assert site.advice() == ["ha arm", f"guest start {HA_VM}", "recover pve01", "diagnose"]
     running = {id_ for id_, _, _, runs in guests(site.state, "pve02") if runs}
     assert (running, site.state.pve_of("pve02").ha.disarm, site.state.has_noout) == ({FIRST, SECOND}, "ignore", False)
     assert site.outage() is None
@@ -471,7 +473,7 @@ def test_the_rest_returns_without_a_storage(site):
     site.run(f"{UP} --skip-storages pve02/{NFS}")
     assert site.last_report() == (Severity.WARNING, {"return.storages-left-out", "return.guests-left-out"})
     assert site.condition() == ([*NODES], {HA_VM: "pve01", FIRST: "pve03"}, "", False)
-    assert site.advice() == [f"guest start {SECOND}"]
+    assert site.advice() == [f"guest start {SECOND}", "diagnose"]
 
 
 @pytest.mark.exhaustive
@@ -500,3 +502,26 @@ def test_the_record_outlasts_any_number_of_later_requests(engine, monkeypatch):
     site.power_on()
     site.run(UP)
     assert site.outage() is None
+
+
+@pytest.mark.exhaustive
+@pytest.mark.parametrize(("dead", "word"), [(("pve03",), f"pve03/{NFS}"), (NODES, NFS)])
+def test_a_storage_that_stays_inactive_is_named_with_the_way_out(site, dead, word):
+    site.run(DOWN)
+    site.power_on()
+    run = site.cluster.run
+
+    def without_storage(node, argv, *rest):
+        output = run(node, argv, *rest)
+        if argv == Resources.ARGV:
+            rows = json.loads(output.stdout)
+            gone = [row for row in rows if row.get("storage") == NFS and row["node"] in dead]
+            return replace(output, stdout=json.dumps([row for row in rows if row not in gone]))
+        is_awaited = "wait-storages" in argv and node in dead
+        return replace(output, exit=NOT_YET) if is_awaited else output
+
+    site.cluster.run = without_storage
+    site.run(f"{UP} --minutes 1", State.FAILED)
+    assert site.advice()[-1] == f"{UP} --skip-storages {word} --minutes 1"
+    site.run(site.advice()[-1])
+    assert (site.state.pve_of("pve01").ha.disarm, site.outage()) == ("", None)

@@ -136,6 +136,8 @@ class LeftOut:
         if down:
             yield _START.format(id=down[0].id)
         yield from (_RECOVER.format(node=node) for node in self.nodes if any(guest.node == node for guest in down))
+        if self.nodes or self.storages:
+            yield _DIAGNOSE
 
     def data(self, facts: Facts) -> dict[str, Json]:
         guests: Json = [guest.id for guest in self._down(facts)]
@@ -174,4 +176,5 @@ _ARM = Text(
     "Once each missing node is back, or certainly off, arm HA. It then starts its own guests: /pve-cluster ha arm"
 )
 _START = Text("Start each guest once its node and storages are back, for example: /pve-cluster guest start {id}")
+_DIAGNOSE = Text("To follow up on what was left out: /pve-cluster diagnose")
 _RECOVER = Text("If {node} stays off, move the guests that HA does not manage: /pve-cluster recover {node}")
