@@ -22,7 +22,7 @@ def check_privileges(
     if probe.problem is not None:
         return
     refusals = {answer.text.code for answer in answers.values() if isinstance(answer, NodeUnreachableError)}
-    excess = list(_check_excess_rights(probe, login, answers))
+    excess = list(_check_excess_rights(probe, login, answers, is_read_only=is_read_only))
     yield from excess
     if login.reader is None:
         yield from _check_can_run_steps(probe, answers)
@@ -37,10 +37,13 @@ def check_privileges(
         yield Finding(Severity.GOOD, _ONLY_READER.format(node=probe.node, user=login.user))
 
 
-def _check_excess_rights(probe: SshProbe, login: Login, answers: base.ReadResults) -> Iterator[Finding]:
+def _check_excess_rights(
+    probe: SshProbe, login: Login, answers: base.ReadResults, *, is_read_only: bool
+) -> Iterator[Finding]:
     values = {"node": probe.node, "user": login.user, "init": reader_command(login)}
     if any(map(is_per_command_rule, probe.sudo_rules)):
-        yield Finding(Severity.WARNING, _UNSAFE_RULES.format(**values), _REPLACE_RULES.format(**values))
+        fix = _REPLACE_RULES if is_read_only or login.reader else _REPLACE_RULES_ONLY_HERE
+        yield Finding(Severity.WARNING, _UNSAFE_RULES.format(**values), fix.format(**values))
     if login.reader is None:
         return
     own = f"(root) NOPASSWD: {READER_PATH}"
@@ -87,6 +90,10 @@ _UNSAFE_RULES = Text(
     code="check.sudo-rules-unsafe",
 )
 _REPLACE_RULES = Text("To replace them with the reader, run `{init}`")
+_REPLACE_RULES_ONLY_HERE = Text(
+    "To replace them with the reader, run `{init}`. To keep changes enabled on other clusters, set reader = true for "
+    "this one and leave out --read-only"
+)
 _OTHER_RULES = Text("{node}: sudo lets {user} run more than the reader: {rules}", code="check.sudo-rules-extra")
 _REMOVE_RULES = Text("Remove these rules on {node} with visudo, or {user} from the group that has them")
 _ROOT_KEY = Text("{node}: root's authorized_keys still lists the bot's key", code="check.root-key-listed")

@@ -36,8 +36,9 @@ def shell(tmp_path: Path) -> Shell:
     return shell
 
 
-def init_command(node: Node) -> str:
-    return f"sudo pve-cluster-bot init root@127.0.0.1:{node.sshd.port} --read-only"
+def init_command(node: Node, *, reader: bool = False) -> str:
+    """Updating a reader must not turn changes off for other clusters."""
+    return f"`sudo pve-cluster-bot init root@127.0.0.1:{node.sshd.port}{'' if reader else ' --read-only'}`"
 
 
 def finding(ran: ShellResult, code: str) -> dict:
@@ -103,7 +104,7 @@ def test_user_missing_from_sudoers_is_reported_once(node: Node, shell: Shell, *,
     ran = checked(shell, node, USER, sudo=True, reader=reader)
     (bad,) = ran.bad
     assert f"and {len(NEEDED) - 5} more" in bad["text"]
-    assert init_command(node) in bad["text"] + (bad["fix"] or "")
+    assert init_command(node, reader=reader) in bad["text"] + (bad["fix"] or "")
     assert "reads work" not in ran.stdout
     assert ran.code == 1
 
@@ -121,7 +122,7 @@ def test_outdated_reader_and_extra_rights_are_reported(node: Node, shell: Shell)
     node.install(Reader(read for read in list_allowed_reads(load_actions()) if read.fact is not TimeSync))
     ran = checked(shell, node, USER, reader=True)
     assert node_codes(ran)[1:] == ["check.optional-read-refused", "check.sudo-rules-unsafe", "check.sudo-rules-extra"]
-    assert init_command(node) in finding(ran, "check.optional-read-refused")["text"]
+    assert init_command(node, reader=True) in finding(ran, "check.optional-read-refused")["text"]
     assert finding(ran, "check.sudo-rules-extra")["text"].endswith(": (root) NOPASSWD: /usr/bin/apt-get")
 
 

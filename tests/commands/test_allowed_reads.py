@@ -12,11 +12,12 @@ from bot.actions import load_actions
 from bot.app.factories.base import node_reader
 from bot.cluster.health.time_sync import TimeSync
 from bot.commands.allowed_reads import list_allowed_reads
-from bot.commands.gather import declared_fields
+from bot.commands.gather import FactCollector, declared_fields
 from bot.connectors.ssh import messages
 from bot.connectors.ssh.login import Login
 from bot.core.action import Severity
 from bot.demo.cluster.simulated import SimulatedCluster, pve_prod
+from bot.services.monitoring import snapshot
 from tests.field.states import healthy
 from tests.support.in_process import run
 from tests.support.simulated_nodes import SimulatedNodes
@@ -34,7 +35,9 @@ class HealthyNodes:
     def ask(self, calls):
         self.asked |= dict.fromkeys(call.argv for call in calls)
         return [
-            messages.reader_error(messages.READER_OUTDATED, Login(call.node, 22, "pvebot", Path()))
+            messages.reader_error(
+                messages.READER_OUTDATED, Login(call.node, 22, "pvebot", Path(), reader=node_reader())
+            )
             if call.argv == self.lacks
             else answer
             for call, answer in zip(calls, self.state.ask(calls), strict=True)
@@ -70,4 +73,11 @@ def test_status_names_the_check_and_the_remedy():
     result = run(HealthyNodes(lacks=TimeSync.ARGV), "status")
     assert result.report.level is Severity.UNKNOWN
     assert result.report.headline.render("en").endswith("missing or outdated: time synchronization")
-    assert "`sudo pve-cluster-bot init root@pve01 --read-only`" in result.text
+    assert "`sudo pve-cluster-bot init root@pve01`" in result.text
+
+
+def test_home_tab_is_not_ok_with_an_outdated_reader():
+    collector = FactCollector(HealthyNodes(lacks=TimeSync.ARGV))
+    built = snapshot.build_snapshot(collector.gather(snapshot.Facts, snapshot.followup_reads), 0)
+    verdict = snapshot.with_reader_errors(built, collector.reader_errors).verdicts[snapshot.STATUS]
+    assert (verdict.level, verdict.text.code) == (Severity.WARNING, "node.reader-outdated")

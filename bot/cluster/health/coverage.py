@@ -55,7 +55,7 @@ def is_reader_error(error: Text) -> bool:
 def reader_finding(errors: Mapping[NodeName, Text], checks: Text | None = None) -> Finding:
     """Report the nodes with a reader error. One command updates them all, so the first error gives the advice."""
     nodes = tuple(sorted(errors))
-    text = _NO_READER.format(nodes=", ".join(nodes), checks=checks or _SOME)
+    text = NO_READER.format(nodes=", ".join(nodes), checks=checks or _SOME)
     return Finding(Severity.UNKNOWN, text, errors[nodes[0]], subject=Subject(nodes))
 
 
@@ -85,7 +85,7 @@ CHECKS: Mapping[str, Text] = _Labels()
 FAILED = Text("{node}: {check} not checked: {why}", code="node.check-failed")
 REFUSED = Text("{nodes}: not checked, because sudo does not allow the commands: {checks}", code="node.not-checked")
 ALLOW = Text("`pve-cluster-bot check` names the command that sets up a read-only login with every check")
-_NO_READER = Text(
+NO_READER = Text(
     "{nodes}: not checked, because the reader is missing or outdated: {checks}", code="node.reader-outdated"
 )
-_SOME = Text("part of this report")
+_SOME = Text("some reads failed")

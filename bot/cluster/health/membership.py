@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 from typing import Any
 
+from bot.cluster.health.coverage import NO_READER
 from bot.cluster.health.declaration import (
     NODE,
     Alert,
@@ -117,6 +118,7 @@ CHECK = declare(
             severe_for=(quorum_views.UNREACHABLE.code,),
             resolved=Text("{node} responds to the bot"),
         ),
+        Alert("reader", {(): (NO_READER,)}, resolved=Text("The reader runs the reads of the health watch again")),
         Alert(
             "files",
             {NODE: _PMXCFS_FINDINGS},

@@ -35,8 +35,9 @@ def init_command(login: Login) -> str | None:
 
 
 def reader_command(login: Login) -> str:
-    """Return the command that installs or updates the read-only login on the host's cluster."""
-    return f"{init_command(replace(login, user='root', is_jump_host=False))} --read-only"
+    """Return the command that installs or updates the read-only login. --read-only also turns all changes off."""
+    command = init_command(replace(login, user="root", is_jump_host=False))
+    return f"{command}{'' if login.reader else ' --read-only'}"
 
 
 def reader_error(text: Text, login: Login, **values: object) -> NodeUnreachableError:

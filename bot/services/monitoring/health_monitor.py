@@ -137,9 +137,10 @@ class HealthMonitor:
 
     def _take_snapshot(self, name: ClusterName) -> HealthSnapshot:
         at_us = self.now_us()
-        facts = self.clusters[name].background_collector().gather(snapshot.Facts, snapshot.followup_reads)
+        collector = self.clusters[name].background_collector()
+        facts = collector.gather(snapshot.Facts, snapshot.followup_reads)
         runs = [*find_open_runs(self.requests, name), *find_power_offs(self.requests, name)]
-        built = snapshot.build_snapshot(facts, at_us, runs)
+        built = snapshot.with_reader_errors(snapshot.build_snapshot(facts, at_us, runs), collector.reader_errors)
         return replace(built, troubles=tuple(self._without_disabled_fix(issue, name) for issue in built.troubles))
 
     def _apply_outage(self, lease: MonitorLease, now: HealthSnapshot) -> tuple[HealthSnapshot, bool, tuple[str, ...]]:

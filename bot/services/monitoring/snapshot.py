@@ -22,7 +22,7 @@ from bot.cluster.health import (
     registry,
 )
 from bot.cluster.health import certs as certs_check
-from bot.cluster.health.coverage import NO_ANSWERS
+from bot.cluster.health.coverage import NO_ANSWERS, NO_READER, reader_finding
 from bot.cluster.health.declaration import EVERYWHERE, Alert, InStatus, Observed, with_reads
 from bot.cluster.health.evidence import impact_rank, without_evidence
 from bot.cluster.health.facts import quick_followups
@@ -33,6 +33,7 @@ from bot.cluster.quorum.views import ClusterViews
 from bot.cluster.quorum.votes import failure_tolerance
 from bot.core.action import NOT_QUERIED, Finding, FollowupReads, NoArgs, PerNode, Severity, Subject
 from bot.core.i18n import Text, join_texts, literal
+from bot.core.names import NodeName
 from bot.services.monitoring import open_runs
 from bot.services.monitoring.guest_faults import Fault, Faults, faults_of
 from bot.services.monitoring.planned_outage import is_planned_state
@@ -300,6 +301,22 @@ def build_snapshot(facts: Facts, at_us: int, runs: Sequence[Request] = ()) -> He
         affected_guests=_affected_guests(findings[STATUS]),
         planned=tuple(issue for issue in issues if issue.about in planned),
     )
+
+
+def with_reader_errors(snapshot: HealthSnapshot, errors: Mapping[NodeName, Text]) -> HealthSnapshot:
+    """Alert on a missing or outdated reader. It is a warning, because an unknown status would resolve no other alert."""
+    if not errors:
+        return snapshot
+    issues = [issue for issue in snapshot.troubles if issue.code != NO_READER.code]
+    finding = replace(reader_finding(errors), level=Severity.WARNING)
+    text, (key,) = freeze_text(finding.text), issue_keys(finding)
+    issues.append(
+        HealthIssue(key, finding.level, text, finding.fix and freeze_text(finding.fix), subject=finding.subject)
+    )
+    verdict = snapshot.verdicts[STATUS]
+    if verdict.level in {Severity.GOOD, Severity.NOTE}:
+        verdict = Verdict(finding.level, text, summary=verdict.state)
+    return replace(snapshot, verdicts={**snapshot.verdicts, STATUS: verdict}, troubles=tuple(issues))
 
 
 def with_outage(snapshot: HealthSnapshot, outage: Finding, *, is_in_effect: bool) -> HealthSnapshot:

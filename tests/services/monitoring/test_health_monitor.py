@@ -3,11 +3,15 @@
 from __future__ import annotations
 
 from dataclasses import dataclass, field, replace
+from pathlib import Path
 
 import pytest
 from sqlalchemy import Engine
 
+from bot.app.factories.base import node_reader
 from bot.approvals.request import Trigger
+from bot.connectors.ssh import messages
+from bot.connectors.ssh.login import Login
 from bot.core.events import EventType
 from bot.core.i18n import UserError, verbatim
 from bot.core.names import ClusterName
@@ -180,3 +184,22 @@ def test_poll_dated_in_the_future_does_not_suspend_the_watch(monitor_harness: Mo
     monitor_harness.cluster.power("pve03", "off")
     monitor_harness.looks()
     assert monitor_harness.told["2.0"] == ["off pve03"]
+
+
+def test_outdated_reader_alerts_without_blinding_the_watch(monitor_harness: MonitorHarness, monkeypatch) -> None:
+    answer, login = SimulatedNodes._answer, Login("pve01", 22, "pvebot", Path(), reader=node_reader())
+    refusal = messages.reader_error(messages.READER_OUTDATED, login)
+    with monkeypatch.context() as patch:
+        patch.setattr(
+            SimulatedNodes, "_answer", lambda self, call: refusal if "df" in call.argv else answer(self, call)
+        )
+        monitor_harness.looks()
+        assert monitor_harness.told["2.0"] == ["reader"]
+        monitor_harness.cluster.power("pve03", "off")
+        monitor_harness.looks()
+        assert ["off pve03"] in monitor_harness.told.values()
+        monitor_harness.cluster.power("pve03", "on")
+        monitor_harness.looks(5)
+        assert [keys for ts, keys in monitor_harness.told.items() if keys and ts != "1.0"] == [["reader"]]
+    monitor_harness.looks(5)
+    assert monitor_harness.told["2.0"] == []
