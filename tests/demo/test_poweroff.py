@@ -31,7 +31,7 @@ def arm_poweroff(cluster):
 def test_the_node_stays_off_and_a_new_boot_fails_the_wait():
     cluster = Cluster()
     wait = arm_poweroff(cluster)
-    assert cluster.probe(wait) == (NOT_YET, boot.ARMED)
+    assert cluster.probe(wait) == (NOT_YET, boot.POWEROFF_ARMED)
     cluster.now_s += 3600
     assert cluster.situation.power_of(NODE) is Power.OFF
     cluster.power(NODE, "on")
@@ -52,4 +52,5 @@ def test_the_wait_ends_when_the_ssh_server_is_gone(tmp_path):
             request = make_request(made=plan, state=State.RUNNING, steps=(StepRun(0, Progress.STARTED),))
             monitor = StepMonitor({request.cluster: ssh}, now_us, time.sleep, Secret, PollTiming(probe_s=0.05))
             ended = monitor.wait(request, 0, heard, lambda: None, 30)
-    assert (ended.progress, ended.said) == (Progress.DONE, "pve01 no longer responds")
+    assert ended.progress is Progress.DONE
+    assert ended.said == f"pve01 no longer responds. Its last response: {boot.POWEROFF_ARMED}"
