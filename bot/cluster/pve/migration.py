@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Collection, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from itertools import pairwise
 from typing import Any, Protocol, Self
@@ -93,6 +93,7 @@ echo "all $count"
 _HEAD = re.compile(rf"guest (qemu|lxc) (\d{{1,9}}) (\d{{1,3}}|{NOT_ASKED}|{RUNS})")
 _HA_OBJECTIONS = "blocking-ha-resources"
 _HA_CAUSES = (None, "node-affinity", "resource-affinity")
+_TOO_OLD = "guest-identity-unsupported"
 _NAME_LISTS = frozenset({"unavailable_storages", "unavailable-resources"})
 _NO_ENDPOINT = "No 'get' handler defined"  # containers have this endpoint only since Proxmox VE 9
 
@@ -112,6 +113,7 @@ class GuestConditions:
         mounts: A container's bind and device mounts that are not shared.
         wants: Passed-through devices that a container needs to start. Proxmox VE migrates it regardless.
         is_asked: Whether the API was asked. If not, the placement model derives the answer from the configuration.
+        too_old: Those of `forbidden` whose only fault is a version that would drop the guest's unique ID.
     """
 
     id: int
@@ -126,6 +128,17 @@ class GuestConditions:
     mounts: tuple[str, ...] = ()
     wants: tuple[str, ...] = ()
     is_asked: bool = True
+    too_old: frozenset[NodeName] = frozenset()
+
+    def after_update_of(self, nodes: Collection[NodeName]) -> Self:
+        """Return the preconditions once `nodes` are no older than the guest's own node."""
+        freed = self.too_old.intersection(nodes)
+        return replace(
+            self,
+            allowed=None if self.allowed is None else self.allowed | freed,
+            forbidden={node: why for node, why in self.forbidden.items() if node not in freed},
+            too_old=self.too_old - freed,
+        )
 
 
 class _HasConfigs(Protocol):
@@ -230,6 +243,7 @@ def _with_api_response(guest: GuestConditions, answer: Any) -> GuestConditions:
             runs=bool(int(known.get("running") or 0)),
             allowed=None if allowed is None else frozenset(map(NodeName, {*allowed, *by_ha} - forbidden.keys())),
             forbidden=forbidden,
+            too_old=frozenset(node for node in forbidden if _is_only_too_old(objections[node])),
             disks=tuple(map(_local_disk, known["local_disks"])) if guest.kind == QEMU else guest.disks,
             devices=_devices(known),
         )
@@ -270,6 +284,12 @@ def _forbidden(by_node: Mapping[str, Any]) -> dict[NodeName, str]:
     """Return the excluded targets. An empty entry is no objection (qemu-server 9.2.6, API2/Qemu.pm)."""
     found = {name: [*_objections(reasons)] for name, reasons in by_node.items() if reasons}
     return {NodeName(name): ", ".join(items)[:200] for name, items in found.items() if items}
+
+
+def _is_only_too_old(reasons: Any) -> bool:
+    if not isinstance(reasons, dict) or _TOO_OLD not in reasons:
+        return False
+    return not any(_objections({key: value for key, value in reasons.items() if key != _TOO_OLD}))
 
 
 def _objections(reasons: Any) -> Iterator[str]:

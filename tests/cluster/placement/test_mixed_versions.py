@@ -1,8 +1,11 @@
 """The migrations that pve-manager 9.2.31 and 9.2.33 refuse, which the quick read does not ask the API about."""
 
+import re
+
 import pytest
 
 from bot.cluster.host.versions import PveVersion
+from bot.cluster.packages.transaction import PendingUpgrade
 from bot.cluster.placement.checks import check_return
 from bot.cluster.placement.model import ClusterModel
 from bot.cluster.pve.resources import Capacity, Resource, Resources
@@ -60,3 +63,17 @@ def test_vm_cannot_come_back_from_a_node_that_gives_it_an_identity(is_updated_fi
     )
     found = check_return(model, "old", [100], {100: ["new"]}, versions=not is_updated_first)
     assert [finding.code for finding in found] == codes
+
+
+@pytest.mark.parametrize(("old", "line"), [("new03", "reboot new03"), ("new01", f"return new01 --guests {CONTAINER}")])
+def test_way_back_to_an_old_node_is_a_warning(old, line):
+    site = cluster(**{node: "9.2.11" if node == old else "9.2.41" for node in ("new01", "new02", "new03")})
+    assert "placement.cannot-return" in run(site, line).alarms
+
+
+@pytest.mark.parametrize(("offered", "is_refused"), [("9.2.41", False), ("9.2.30", True)])
+def test_rollout_counts_on_the_update_of_the_older_nodes(offered, is_refused):
+    site = cluster(new03="9.2.40", new01="9.2.11", new02="9.2.11")
+    site.edit(PendingUpgrade.ARGV, lambda text: re.sub(r"(Inst pve-manager \S+ \()\S+", rf"\g<1>{offered}", text))
+    result = run(site, "update --all")
+    assert (result.refused, "needs pve-manager 9.2.33" in result.text) == (is_refused, is_refused)

@@ -120,6 +120,14 @@ def test_reason_of_any_shape_forbids_the_target(reasons, why, allowed):
     assert not found.allowed
 
 
+def test_update_of_a_target_lifts_only_the_objection_to_its_version():
+    old = {"guest-identity-unsupported": {"version": "9.2.0", "required-version": "9.2.33"}}
+    objections = {"pve02": old, "pve03": {**old, "new": 1}, "pve04": old}
+    found = one(f"guest lxc 7 0\n+{json.dumps({'allowed-nodes': [], 'not-allowed-nodes': objections})}")
+    later = found.after_update_of(["pve02", "pve03"])
+    assert (later.allowed, [*later.forbidden]) == ({PVE02}, ["pve03", "pve04"])
+
+
 def test_container_preconditions_are_completed_from_config() -> None:
     text = '+{"running":1,"allowed-nodes":["pve02"],"not-allowed-nodes":{}}\n|rootfs: local-lvm:vm-7-disk-0,size=8G'
     found = one(

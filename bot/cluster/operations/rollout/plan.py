@@ -76,6 +76,8 @@ class Rollout:
         return tuple(self._plan(node, survey.facts_of(node, at_rest)) for node in selected_nodes(self.args, self.facts))
 
     def _plan(self, node: NodeName, facts: Facts) -> _NodePlan:
+        if self.args.all and self.action == "update":  # the oldest version goes first
+            facts = survey.after_older_nodes(node, facts, selected_nodes(self.args, self.facts))
         args = self.args.for_node(self.node_args, node, {guest.id for guest in facts.for_guests.inventory.on(node)})
         run = self.node_change.run(args, facts)
         return _NodePlan(run, tuple(self.check_run(args, run)))

@@ -8,6 +8,7 @@ from dataclasses import replace
 from typing import TypeVar
 
 from bot.cluster.health import changes as health_checks
+from bot.cluster.host.versions import PveVersion
 from bot.cluster.operations.reboot import gates
 from bot.cluster.operations.reboot.facts import Facts
 from bot.cluster.packages.facts import subscription_reads
@@ -113,6 +114,27 @@ def at_rest(facts: Facts) -> Facts:
         conditions=_map(conditions, facts.conditions),
         placement=replace(facts.placement, configs=_map(configs, facts.placement.configs)),
         ceph_node=_map(_after_recovery, facts.ceph_node),
+    )
+
+
+def after_older_nodes(node: NodeName, facts: Facts, nodes: Collection[NodeName]) -> Facts:
+    """Return the facts once the older ones of `nodes` have caught up with `node`, whose guests they can take only then."""
+    own, versions = facts.for_guests.version_of(node), {}
+    for other in nodes:
+        changes = facts.upgrade.by_node[other].changes if other in facts.upgrade.by_node else ()
+        new = next((PveVersion(one.new) for one in changes if one.name == "pve-manager" and one.new), None)
+        if new and facts.for_guests.version_of(other) < own and new.is_at_least(*own[:3]):
+            versions[other] = new
+    if not versions:
+        return facts
+
+    def conditions(found: MoveConditions) -> MoveConditions:
+        return replace(found, by_id={vmid: guest.after_update_of(versions) for vmid, guest in found.by_id.items()})
+
+    return replace(
+        facts,
+        versions=PerNode({**facts.versions.by_node, **versions}, facts.versions.errors),
+        conditions=_map(conditions, facts.conditions),
     )
 
 

@@ -230,7 +230,13 @@ class Drain:
 
     def check_way_back(self, guests: Iterable[int] | None = None) -> list[Finding]:
         """Check that the guests, by default those that this drain moves, will fit on the node again."""
-        return check_return(self.facts.model, self.node, self.moved if guests is None else guests, self.destinations)
+        return check_return(
+            self.facts.model,
+            self.node,
+            self.moved if guests is None else guests,
+            self.destinations,
+            versions=not self.updates,
+        )
 
     def _with_unreturnable(self, staying: list[Guest]) -> list[Guest]:
         """Add guests, those with the largest local disks first, until the others fit on the node again."""

@@ -251,7 +251,7 @@ class Restore:
     def _check_fit(self, away: Sequence[Resource]) -> list[Finding]:
         ids = [guest.id for guest in away]
         if self.drain is None or not ids:
-            return check_return(self.facts.model, self.node, ids) if ids else []
+            return check_return(self.facts.model, self.node, ids, versions=True) if ids else []
         reported = self.drain.check_way_back()
         return [found for found in self.drain.check_way_back({*ids, *self.drain.moved}) if found not in reported]
 
