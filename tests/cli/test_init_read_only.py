@@ -1,13 +1,16 @@
 """Switching an existing setup to read-only and back."""
 
 import io
+from contextlib import nullcontext
 
 import pytest
 
 from bot.app.factories import base
 from bot.cli.init import files, template
+from bot.cli.init._reader_access import require_no_root_hop
 from bot.config.loader import load
 from bot.core.events import EventType
+from bot.core.i18n import UserError
 from bot.ledger.config_events import change_events
 from tests.cli.shell import NODES, SLACK, Shell
 
@@ -97,3 +100,21 @@ def test_turning_changes_off_names_all_remaining_root_access(shell, capsys):
         "jump host 127.0.0.7 as root",
     ):
         assert words in output
+
+
+@pytest.mark.parametrize(
+    ("hop", "is_refused"),
+    [
+        ('host = "127.0.0.1", port = 9', True),
+        ('host = "gate.example.com", fingerprints = ["PIN"]', True),
+        ('host = "gate.example.com"', False),
+        ('host = "127.0.0.1", port = 9, user = "gate"', False),
+    ],
+)
+def test_the_root_key_is_not_taken_from_a_node_that_is_the_jump_host(shell, hop, is_refused):
+    text = FROM_INIT.replace("[ssh]\n", f'[ssh]\njump = "gate"\njump_hosts.gate = {{ {hop} }}\n')
+    text = text.replace('"pve01",', '"pve01", fingerprints = ["PIN"],').replace("PIN", f"SHA256:{'A' * 43}")
+    config = load(shell.configure(text).config)
+    logins = base.node_logins(config, config.clusters["pve-prod"])
+    with pytest.raises(UserError, match="pve01 is also a jump host") if is_refused else nullcontext():
+        require_no_root_hop(logins, logins.values())

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Collection, Iterator, Mapping, Sequence
+from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 from contextlib import closing, contextmanager
 from dataclasses import dataclass, field, replace
 from pathlib import Path
@@ -11,7 +11,7 @@ from bot import store
 from bot.app.factories import base
 from bot.approvals.repository import RequestRepository
 from bot.approvals.request import BUSY
-from bot.cli.init import bot_key
+from bot.cli.init import bot_key, config_file, inventory, known_hosts
 from bot.cli.init._node_login import LoginState, NodeLogin, reader_user, sources_of
 from bot.cli.init._shells import AccessLog, Entry, HostGroup, RootShells, command_for
 from bot.cli.init.prompts import tell, warn
@@ -57,6 +57,8 @@ class ReaderAccess:
         login = logins[entry.name]
         if not _is_reader(login):
             _require_idle(self.path, group.cluster, self.command)
+        others = (host.login for host in inventory.configured_hosts(config_file.load_existing(self.path)))
+        require_no_root_hop(logins, others)
         public_key = required_key(self.installer, login)
         user = reader_user(login)
         if not self.installer.given:
@@ -245,6 +247,22 @@ def _excess_rights(name: NodeName, user: str, state: LoginState, login: Login) -
         yield _CERTIFICATE.format(node=name)
 
 
+def require_no_root_hop(logins: Mapping[NodeName, Login], routes: Iterable[Login]) -> None:
+    """Refuse to take root's key from a host that is also the jump host of one of `routes`, with that key."""
+    for route in routes:
+        hop = route.jump
+        while hop:
+            for name, login in logins.items():
+                if hop.user == "root" and hop.key == login.key and _is_same_host(hop, login):
+                    raise UserError(_ROOT_HOP.format(node=name))
+            hop = hop.jump
+
+
+def _is_same_host(one: Login, other: Login) -> bool:
+    first, second = ({*known_hosts.trusted_keys(login).fingerprints} for login in (one, other))
+    return (one.host, one.port) == (other.host, other.port) or bool(first & second)
+
+
 def required_key(installer: bot_key.KeyInstaller, login: Login) -> str:
     if (public_key := installer.public_key(login)) is None:
         raise UserError(_UNNAMED_KEY)
@@ -288,6 +306,10 @@ _PLAN = Text(
     "  4. Authorize the bot's key for {user}:\n"
     "     {line}\n"
     "  5. Once that works, remove the key from root's authorized_keys, and the sudo rules of earlier releases."
+)
+_ROOT_HOP = Text(
+    "{node} is also a jump host, where the bot logs in as root with the key that init would remove. Give that jump host "
+    "its own user (docs/ssh.md, Jump hosts), then run init again."
 )
 _SET_UP = Text("Set up the read-only login?")
 _DECLINED = Text("The read-only login was not set up, and the hosts were not changed.")
