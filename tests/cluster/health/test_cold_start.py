@@ -50,8 +50,9 @@ def test_disarmed_ha_and_its_stopped_guests_are_warnings(line, guest, requested,
     assert ("vm:204" in result.text) is (STOPPED in alarms)
 
 
-@pytest.mark.parametrize(("mode", "armed"), [("shutdown", []), ("restart", []), ("active", [*NODES])])
+@pytest.mark.parametrize(("mode", "armed"), [("shutdown", []), ("restart", ["pve03"]), ("active", [*NODES])])
 def test_an_lrm_that_exited_while_ha_was_disarmed_holds_no_watchdog(mode, armed):
+    """In mode `restart`, the LRM of a node with active services waits for a freeze that never comes."""
     state = disarmed(lrm=("active", mode))
     assert state.run("status").report.data["ha_armed"] == state.run("ha").report.data["armed"] == armed
 

@@ -47,6 +47,7 @@ class NoReads:
     """A cluster whose snapshots come from the test."""
 
     name = "lab"
+    reader_errors = ()
 
     def background_collector(self):
         return self
