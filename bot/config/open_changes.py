@@ -89,7 +89,7 @@ OPEN_APPROVALS_FIX = Text("Name your operators in the `approvals` of a [[policy]
 OFF = Text("These commands are off on {cluster} until a policy enables them: {commands}", code="check.changes-off")
 OFF_FIX = Text("Add a [[policy]] with `actions = [{actions}]` and your operators in `groups`. See docs/policies.md.")
 _READ_ONLY = Text(
-    "The setup is read-only: the bot refuses every change. This setting does not restrict its SSH key.",
+    "The setup is read-only: the bot refuses every change. Only the read-only login also restricts its SSH key.",
     code="check.read-only",
 )
 _READ_ONLY_FIX = Text("To enable changes, run init with --no-read-only. See docs/trial.md.")
