@@ -460,7 +460,7 @@ def test_the_rest_returns_without_a_node_that_stays_off(site):
     site.run(line)
     assert site.last_report()[0] is Severity.WARNING
     assert left <= site.last_report()[1]
-    assert site.advice() == ["ha arm", f"guest start {HA_VM}", "recover pve01", "diagnose"]
+    assert site.advice() == ["ha arm", "recover pve01", "diagnose"]
     running = {id_ for id_, _, _, runs in guests(site.state, "pve02") if runs}
     assert (running, site.state.pve_of("pve02").ha.disarm, site.state.has_noout) == ({FIRST, SECOND}, "ignore", False)
     assert site.outage() is None
@@ -473,7 +473,7 @@ def test_the_rest_returns_without_a_storage(site):
     site.run(f"{UP} --skip-storages pve02/{NFS}")
     assert site.last_report() == (Severity.WARNING, {"return.storages-left-out", "return.guests-left-out"})
     assert site.condition() == ([*NODES], {HA_VM: "pve01", FIRST: "pve03"}, "", False)
-    assert site.advice() == [f"guest start {SECOND}", "diagnose"]
+    assert site.advice() == ["diagnose"]
 
 
 @pytest.mark.exhaustive

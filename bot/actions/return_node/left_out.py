@@ -134,7 +134,7 @@ class LeftOut:
         if self.nodes and self.whole.disarmed:
             yield _ARM
         if down:
-            yield _START.format(id=down[0].id)
+            yield _START
         yield from (_RECOVER.format(node=node) for node in self.nodes if any(guest.node == node for guest in down))
         if self.nodes or self.storages:
             yield _DIAGNOSE
@@ -175,6 +175,6 @@ _UNSET_NOOUT = Text("Once Ceph is repaired: `ceph osd unset noout`")
 _ARM = Text(
     "Once each missing node is back, or certainly off, arm HA. It then starts its own guests: /pve-cluster ha arm"
 )
-_START = Text("Start each guest once its node and storages are back, for example: /pve-cluster guest start {id}")
+_START = Text("Once a guest's node and storages are back, start it with `guest start ID`")
 _DIAGNOSE = Text("To follow up on what was left out: /pve-cluster diagnose")
 _RECOVER = Text("If {node} stays off, move the guests that HA does not manage: /pve-cluster recover {node}")
