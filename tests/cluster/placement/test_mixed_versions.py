@@ -77,3 +77,8 @@ def test_rollout_counts_on_the_update_of_the_older_nodes(offered, is_refused):
     site.edit(PendingUpgrade.ARGV, lambda text: re.sub(r"(Inst pve-manager \S+ \()\S+", rf"\g<1>{offered}", text))
     result = run(site, "update --all")
     assert (result.refused, "needs pve-manager 9.2.33" in result.text) == (is_refused, is_refused)
+
+
+def test_return_to_an_older_minor_version_warns_once():
+    site = cluster(new01="9.1.1", new02="9.2.41", new03="9.2.41")
+    assert run(site, "return new01 --guests 130").alarms == ["guests.older-home"]

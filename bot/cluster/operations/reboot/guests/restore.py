@@ -24,6 +24,7 @@ from bot.cluster.operations.reboot.guests.drain import Drain
 from bot.cluster.operations.reboot.guests.facts import Facts
 from bot.cluster.operations.reboot.guests.status import seen_from
 from bot.cluster.placement.checks import check_return
+from bot.cluster.placement.risks import OLDER_TARGET
 from bot.cluster.pve import protected
 from bot.cluster.pve.resources import LXC, QEMU, Resource
 from bot.core.action import Finding, Json, Severity, Step, blocker
@@ -251,7 +252,8 @@ class Restore:
     def _check_fit(self, away: Sequence[Resource]) -> list[Finding]:
         ids = [guest.id for guest in away]
         if self.drain is None or not ids:
-            return check_return(self.facts.model, self.node, ids, versions=True) if ids else []
+            fit = check_return(self.facts.model, self.node, ids, versions=True) if ids else []
+            return [found for found in fit if found.code != OLDER_TARGET.code]  # `_warn_older` names those guests
         reported = self.drain.check_way_back()
         return [found for found in self.drain.check_way_back({*ids, *self.drain.moved}) if found not in reported]
 
