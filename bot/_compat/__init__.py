@@ -43,13 +43,14 @@ def _old_attribute(module: str, name: str) -> object:
 
 
 class _OldConstant:
-    """A descriptor that stands for a constant that its class no longer has."""
+    """A descriptor that stands for a constant or property that its class no longer has."""
 
     def __init__(self, module: str, path: str) -> None:
         self._module, self._path = module, path
 
     def __get__(self, instance: object, owner: type | None = None) -> object:
-        return _old_attribute(self._module, self._path)
+        value = _old_attribute(self._module, self._path)
+        return value.__get__(instance, owner) if isinstance(value, property) else value
 
 
 class _MovedModule(ModuleType):

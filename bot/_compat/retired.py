@@ -7,6 +7,7 @@ import aiohttp
 from slack_sdk.errors import SlackClientError
 
 from bot.approvals.request import State
+from bot.cluster.health import registry
 from bot.cluster.quorum import views
 from bot.core.action import Report
 from bot.core.durations import UNITS
@@ -71,6 +72,7 @@ JOIN_HOSTS_FIX = Text(
 )
 CONFIGURE_NODE = Text("Add {node} to the nodes of this cluster in config.toml")
 
+FACTS_READS = property(lambda facts: registry.reads_of(registry.CHECKS, facts))
 MAINTENANCE_SCRIPTS: dict[str, object] = {}  # the demo now runs the real probe
 DEMO_CLUSTER_SETTINGS = ('channels = ["C0OPS"]\ndefault = true\n', 'channels = ["C0NEW"]\n')
 ELSEWHERE = (views.COROSYNC_STOPPED, views.NO_PMXCFS)

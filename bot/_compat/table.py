@@ -1913,6 +1913,8 @@ RENAMED: dict[str, str] = {
     "bot.cluster.ha_words:ITS_STATE": "bot.cluster.ha.checks:STATE_LABEL",
     "bot.cluster.ha_words:START": "bot.cluster.ha.checks:START_COROSYNC",
     "bot.cluster.ha_words:WRITES": "bot.cluster.ha.checks:READ_ONLY_FIX",
+    "bot.cluster.health.coverage:NO_ANSWERS": "bot.cluster.health.reads:NO_ANSWERS",
+    "bot.cluster.health.facts:Facts.reads": "bot._compat.retired:FACTS_READS",
     "bot.cluster.host_keys": "bot.cluster.host.ssh_keys",
     "bot.cluster.host_keys:FILES": "bot.cluster.host.ssh_keys:HOST_KEY_FILES",
     "bot.cluster.identity": "bot.cluster.host.identity",

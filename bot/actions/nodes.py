@@ -6,10 +6,11 @@ from collections.abc import Mapping
 from dataclasses import dataclass, replace
 
 from bot.cluster.corosync.pmxcfs_log import PmxcfsLog
-from bot.cluster.health.coverage import NO_ANSWERS, not_checked
+from bot.cluster.health.coverage import not_checked
 from bot.cluster.health.headlines import lead_with_cause
 from bot.cluster.health.nodes import NodeHealth
 from bot.cluster.health.packages import check_major_versions, check_support
+from bot.cluster.health.reads import NO_ANSWERS
 from bot.cluster.host.clock import Clock
 from bot.cluster.host.root_disk import RootDisk, RootInodes
 from bot.cluster.host.services import Daemons

@@ -10,8 +10,8 @@ from functools import cached_property
 from bot.cluster.corosync.pmxcfs_log import PmxcfsLog
 from bot.cluster.health import facts as health
 from bot.cluster.health import registry
-from bot.cluster.health.coverage import NO_ANSWERS
 from bot.cluster.health.listing import ListingFacts, with_problems, with_table
+from bot.cluster.health.reads import NO_ANSWERS
 from bot.cluster.health.replication import NEVER, OVERDUE
 from bot.cluster.host.versions import Booted
 from bot.cluster.pve.guest_index import GuestIndex

@@ -12,9 +12,9 @@ from typing import Self
 from bot.cluster.corosync.pmxcfs_log import PmxcfsLog
 from bot.cluster.health import facts as health
 from bot.cluster.health import registry
-from bot.cluster.health.coverage import NO_ANSWERS
 from bot.cluster.health.declaration import with_reads
 from bot.cluster.health.listing import ListingFacts, format_bytes, with_problems, with_table
+from bot.cluster.health.reads import NO_ANSWERS
 from bot.cluster.health.storage import ZFS_HUNG, pool_name
 from bot.cluster.packages.summaries import abbreviate
 from bot.cluster.pve.pools import StorageLog, ThinPool, ThinPools, ZfsErrors, ZfsPools

@@ -8,6 +8,7 @@ import shlex
 from bot.cli import _config_filters as config
 from bot.cli._config_filters import Filter, Hide, Keys, after, document, each_line, files, sections, setting, whole
 from bot.cluster.backups.jobs import CRON_FILE, JOBS_FILE
+from bot.cluster.health.registry import CHECKS
 from bot.cluster.host import boot_state, identity
 from bot.cluster.pve import key_lists
 from bot.commands._reader_masks import BACKUP_KEYS, STORAGE_KEYS
@@ -23,14 +24,14 @@ AcmeAccounts ApiStatus AptTrial AuthorityDigest AuthorityFiles BackupListings Ba
 Booted Candidate Candidates Ceph CephCrushMap CephDaemonKeys CephMdsMap CephMonMap CephNode CephOsdMap
 CephPlacementGroups CephQuorum CephStatus CertificateTexts Certificates ChangeTimes Clock ClusterUsage
 ConfChange ConfTest ConfigDigest CorosyncLog CorosyncPackage CorosyncUnit CorosyncVersion CrmCommands
-DaemonLog DaemonProbe Daemons DisabledUnits DpkgState DpkgStatus FenceLog FullMetrics GuestBackupTasks
+DaemonLog Daemons DisabledUnits DpkgState DpkgStatus FenceLog FullMetrics GuestBackupTasks
 GuestProcess GuestProcesses GuestState Guests Ha HaLog HaPackage HostKeys Interfaces KnownNames LacpRates
 LastInstall Leftovers LinkRecord LinkStats LocalGuests LocalVolumes Lrms Members Mounts NftTables NodeFiles
 NodeFolders NodeMetrics OsdStates OwnKey OwnName PackageSpace Paths PeerCertificate PendingRepair
 PendingUpgrade PinnedUpgrade PmxcfsArchives PmxcfsLog Processor PveVersion QdeviceDaemon QdeviceLog
 QdeviceStore Qnetd QnetdCertificates Quorum RecentTasks RecoveryState ReplicaSnapshots ReplicationStates
 RestartableDaemons RevertTimer RootDisk RootInodes RunRecords ServedCertificate Services ShutdownJobs Snippets
-SshClient SshLogin SshTrust StorageLog Subscription TaskHistory TaskLogTimes Tasks Tfa ThinPools TimeSync
+SshClient SshLogin SshTrust StorageLog Subscription TaskHistory TaskLogTimes Tasks Tfa ThinPools
 UdpSockets UpgradeSize Writable ZfsDatasets ZfsErrors ZfsPools
 """
 
@@ -93,6 +94,7 @@ def _for(facts: str, reduce: Filter) -> dict[str, Filter]:
 
 
 FILTERS: dict[str, Filter] = {
+    **{read.fact.__name__: _unchanged for check in CHECKS for read in check.reads if read.is_state},
     **_for(_NO_CONFIGURATION, _unchanged),
     **_for("BackupOptions GuestConfigs GuestIndex OnBoot Startup UnfinishedSnapshots", _GUEST_FILES),
     **_for("BriefLogins LoginKeys", each_line(config.authorized_key)),

@@ -9,7 +9,7 @@ from functools import reduce
 from hashlib import sha256
 from typing import Any, Protocol, get_args, get_origin
 
-from bot.cluster.health.coverage import is_reader_error
+from bot.cluster.health.reads import is_reader_error
 from bot.commands.shared_reads import Answer, Read, SharedReader, can_share
 from bot.core import progress
 from bot.core.action import (

@@ -14,8 +14,8 @@ from bot.approvals.requirements import (
     describe_approvers,
     require_reason_and_ticket,
 )
-from bot.cluster.health.coverage import reader_finding
 from bot.cluster.health.headlines import lead_with_cause
+from bot.cluster.health.reads import reader_finding
 from bot.cluster.host.clock import Clock
 from bot.cluster.operations.rollout.child import ChildFacts
 from bot.cluster.operations.rollout.command import RolloutChange

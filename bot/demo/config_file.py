@@ -1,4 +1,4 @@
-"""The demo's config.toml: the one that `init` writes, filled in for the simulators and without its operators."""
+"""The demo's config.toml. It leaves the groups and policies to their defaults, so that policy.toml may define them."""
 
 from __future__ import annotations
 
@@ -8,7 +8,6 @@ from typing import Any
 
 import tomlkit
 
-from bot.cli.init import template
 from bot.commands.policy import OPT_IN_ACTIONS
 from bot.demo.cluster.model.state import QNETD
 from bot.demo.cluster.simulated import SimulatedCluster
@@ -22,12 +21,11 @@ _ALICE = "T0LOCAL/U0ALICE"
 
 def render_config(slack: Mapping[str, str], nodes: SimulatedNodes, login: str, policy: str) -> str:
     """Return the file's text. The shell user `login` acts as alice, and `policy` is the user's own TOML."""
-    text = template.render(nodes.clusters[0].situation.layout.cluster, "")
-    config: Any = tomlkit.parse(text[text.index("[slack]") :])
-    config["slack"].update(slack)
-    config["database"]["url"] = "sqlite:///bot.db"
-    del config["groups"], config["policy"], config["ssh"]  # the defaults apply, and policy.toml may define these
-    del config["audit"]["file"], config["audit"]["sign_promptly"]  # deleting bot.db resets the demo
+    config: dict[str, Any] = {
+        "slack": {"bot_token": "file:bot_token", "app_token": "file:app_token", **slack},
+        "database": {"url": "sqlite:///bot.db"},
+        "audit": {"key": "file:audit.key"},  # no checkpoint file, so that deleting bot.db resets the demo
+    }
     config["clusters"] = {
         cluster.situation.layout.cluster: _cluster_table(cluster, channel, nodes)
         for cluster, channel in zip(nodes.clusters, _CHANNELS, strict=True)

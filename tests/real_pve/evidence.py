@@ -20,6 +20,7 @@ from bot.cluster.pveceph.shutdown import CephNode
 from bot.core.action import CommandResult, RemoteCommand
 from bot.core.names import NodeName
 from tests.real_pve.replay import DATA, ReplayedNodes
+from tests.support import recorded_host
 from tests.support.recorded_ceph import run_recorded
 from tests.support.recorded_zfs import outputs
 
@@ -48,6 +49,14 @@ class DebianRecording:
         if hasattr(fact, "ARGV"):
             assert tuple(entry["argv"]) == fact.ARGV, "the read has changed since it was recorded"
         return CommandResult(NODE, entry["exit"], entry["stdout"], entry["stderr"])
+
+
+@dataclass(frozen=True)
+class HostRecording:
+    """The fact's own file in tests/data/host."""
+
+    def output(self, fact):
+        return recorded_host.recorded(fact)
 
 
 @dataclass(frozen=True)
@@ -119,6 +128,7 @@ TASK_FILES = Source("pve-common", "9.2.1", ("src/PVE/RESTEnvironment.pm", "src/P
 BONDING = Source("linux", "00ed905ab8e5", ("drivers/net/bonding/bond_sysfs.c",))
 
 EVIDENCE = {
+    **{path.stem: HostRecording() for path in recorded_host.DATA.glob("*.json")},
     "AcmeAccounts": pve_manager("PVE/API2/ACMEAccount.pm", "PVE/CertHelpers.pm"),
     "AcmePlugins": pve_manager("PVE/API2/ACMEPlugin.pm"),
     "Addresses": HEALTHY,
@@ -153,7 +163,6 @@ EVIDENCE = {
     "Certificates": HEALTHY,
     "ChangeTimes": pve_cluster("src/pmxcfs/cfs-plug-memdb.c"),
     "Clock": HEALTHY,
-    "TimeSync": Source("chrony", "4.3", ("doc/chronyc.adoc",)),
     "ClusterUsage": HEALTHY,
     "ConfChange": pve_cluster("src/PVE/Cluster.pm", "src/PVE/Corosync.pm"),
     "ConfTest": DEBIAN,

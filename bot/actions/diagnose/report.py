@@ -9,9 +9,10 @@ from bot.cluster.changes.join.messages import NOT_LISTED
 from bot.cluster.health import quorum, registry
 from bot.cluster.health.absence import explain_absences
 from bot.cluster.health.causes import group_by_cause
-from bot.cluster.health.coverage import Reads, check_names, not_checked
+from bot.cluster.health.coverage import check_names, not_checked
 from bot.cluster.health.evidence import ORDER, symptom_codes, without_evidence
 from bot.cluster.health.facts import Facts, NodeArgs
+from bot.cluster.health.reads import Reads
 from bot.cluster.parsing.results import no_answer_finding
 from bot.cluster.quorum import views
 from bot.cluster.quorum.views import pmxcfs_outages

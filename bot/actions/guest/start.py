@@ -9,7 +9,7 @@ from bot.actions.guest import binding, checks, outcome
 from bot.actions.guest.facts import HIBERNATED_LOCK, Args, Facts, PowerFacts, Selected, select, start_reads
 from bot.actions.guest.reads import RUNNING
 from bot.cluster.ha.status import MAINTENANCE
-from bot.cluster.health.coverage import NO_ANSWERS
+from bot.cluster.health.reads import NO_ANSWERS
 from bot.cluster.operations.evacuate.plan import RUN
 from bot.cluster.operations.reboot.guests import steps
 from bot.cluster.placement.capacity import Intake

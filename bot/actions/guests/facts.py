@@ -12,8 +12,8 @@ from bot.cluster.corosync.pmxcfs_log import PmxcfsLog
 from bot.cluster.ha.config import HaResources, HaRules
 from bot.cluster.ha.status import Ha, Lrms
 from bot.cluster.health import facts as health
-from bot.cluster.health.coverage import NO_ANSWERS
 from bot.cluster.health.listing import ListingFacts
+from bot.cluster.health.reads import NO_ANSWERS
 from bot.cluster.pve.guest_index import GuestEntry, GuestIndex
 from bot.cluster.pve.guest_needs import GuestConfigs
 from bot.cluster.pve.guest_processes import GuestProcesses

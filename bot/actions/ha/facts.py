@@ -13,7 +13,7 @@ from bot.cluster.ha.package import HaPackage
 from bot.cluster.ha.status import ERROR
 from bot.cluster.health import ha_migrations
 from bot.cluster.health.causes import fold
-from bot.cluster.health.coverage import NO_ANSWERS
+from bot.cluster.health.reads import NO_ANSWERS
 from bot.cluster.host.candidates import Candidates
 from bot.cluster.host.reachability import Paths
 from bot.cluster.host.services import Daemons

@@ -8,7 +8,7 @@ from bot.actions.impact.data import STOPPED_ELSEWHERE, outage_to_json, stopped_e
 from bot.actions.impact.report import report_all, report_node
 from bot.cluster.backups import facts as backups
 from bot.cluster.backups.facts import BackupFacts
-from bot.cluster.health.coverage import NO_ANSWERS
+from bot.cluster.health.reads import NO_ANSWERS
 from bot.cluster.impact import facts as impact
 from bot.cluster.impact.facts import ImpactFacts
 from bot.cluster.impact.outage import assess_outages

@@ -8,7 +8,7 @@ from bot.actions.recover.args import Args
 from bot.cluster.backups import facts as backups
 from bot.cluster.backups.facts import BackupFacts
 from bot.cluster.changes.absence import Absence, address_probes
-from bot.cluster.health.coverage import NO_ANSWERS
+from bot.cluster.health.reads import NO_ANSWERS
 from bot.cluster.host.reachability import Paths
 from bot.cluster.impact import facts as impact
 from bot.cluster.impact.facts import ImpactFacts

@@ -5,8 +5,8 @@ from __future__ import annotations
 from collections.abc import Iterator
 from dataclasses import asdict, dataclass, replace
 
-from bot.cluster.health.coverage import NO_ANSWERS
 from bot.cluster.health.headlines import lead_with_cause
+from bot.cluster.health.reads import NO_ANSWERS
 from bot.cluster.packages.checks import check_new_configs, check_packages, check_space, without_vendors
 from bot.cluster.packages.facts import PackageFacts
 from bot.cluster.packages.overview import UNKNOWN, describe_node, is_reboot_due, next_boot, next_request, pending_count

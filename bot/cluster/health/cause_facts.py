@@ -8,7 +8,7 @@ from dataclasses import dataclass
 from bot.cluster.corosync.service import CorosyncPackage
 from bot.cluster.ha.commands import CrmCommands
 from bot.cluster.ha.package import HaPackage
-from bot.cluster.health.coverage import NO_ANSWERS
+from bot.cluster.health.reads import NO_ANSWERS
 from bot.cluster.host.candidates import Candidates
 from bot.cluster.host.daemon_log import DaemonLog
 from bot.cluster.host.interfaces_file import ConfiguredPorts

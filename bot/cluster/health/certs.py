@@ -7,14 +7,7 @@ from collections.abc import Iterator
 from bot.cluster.certs import checks
 from bot.cluster.certs.checks import check_certificates
 from bot.cluster.certs.facts import NODE, Certificates
-from bot.cluster.health.declaration import (
-    Alert,
-    InRollout,
-    InStatus,
-    Topic,
-    declare,
-    unread,
-)
+from bot.cluster.health.declaration import Alert, InRollout, InStatus, Topic, declare, unread
 from bot.cluster.health.evidence import with_evidence
 from bot.cluster.health.facts import Facts
 from bot.core.action import Finding, Severity, Subject

@@ -25,12 +25,9 @@ from bot.core.names import NodeName
 _CHECKS = tuple(check for check in registry.CHECKS if check.is_on_cards)
 _IN_SOAK = tuple(check for check in overview.CHECKS if check.rollout is not InRollout.IGNORE or check.rollout_for)
 _UNSTABLE = frozenset({"link.congested", "link.token-timeouts"})
-# Code prefixes of the warnings that can make a migration or a membership change fail.
-_WARNINGS = (
-    *(*_UNSTABLE, "link.high-latency", "link.retransmitting", "link.mtu-discovery-stalled"),
-    *("ssh.pinned-host-key-stale", "storage.", "replication."),
-)
-_ABOUT_GUESTS = ("guest.io-error", "guest.failed", "replication.", "ha.service-error")
+_WARNINGS = tuple(prefix for check in _CHECKS for prefix in check.on_card.warnings)
+_FOR_GUESTS = tuple(prefix for check in _CHECKS for prefix in check.on_card.for_guests)
+_FOR_NODES = tuple(prefix for check in _CHECKS for prefix in check.on_card.for_nodes)
 # A refusal for a missing node or lost quorum needs no second finding about the membership.
 _MEMBERSHIP = ("quorum.", "node.", "corosync.", "pmxcfs.")
 _MEMBERSHIP_REFUSALS = ("offline", "quorum")
@@ -107,9 +104,9 @@ def _is_elsewhere(finding: Finding, facts: ChangeFacts, node: NodeName) -> bool:
 
 def _concerns(finding: Finding, needs: Dependencies) -> bool:
     subject = finding.subject
-    if finding.code.startswith(_ABOUT_GUESTS):
+    if finding.code.startswith(_FOR_GUESTS):
         return not {*subject.guests}.isdisjoint(needs.guests)
-    if finding.code.startswith(("storage.", "ssh.")) and needs.targets:
+    if finding.code.startswith(_FOR_NODES) and needs.targets:
         return not {*subject.nodes}.isdisjoint((needs.node, *needs.targets))
     return True  # every change writes to /etc/pve, which depends on all members and their links
 
@@ -137,7 +134,7 @@ def _is_said(finding: Finding, own: tuple[Finding, ...]) -> bool:
 def _not_checked(facts: ChangeFacts, needs: Dependencies) -> list[Finding]:
     """Name the topics that could not be read in one note, to keep the card short."""
     topics = ["links", *(("storage", "pools", "replication") if needs.guests else ())]
-    reads, skipped = facts.reads, facts.health.unavailable
+    reads, skipped = registry.reads_of(_CHECKS, facts), facts.health.unavailable
     unread = [topic for topic in topics if any(fact.errors.keys() - skipped for fact in reads[topic])]
     return [Finding(Severity.NOTE, NOT_CHECKED.format(topics=check_names(unread)))] if unread else []
 

@@ -9,12 +9,7 @@ from bot.cluster.conf import files
 from bot.cluster.conf.lint.engine import lint
 from bot.cluster.corosync.log_messages import match_corosync_message
 from bot.cluster.health import network
-from bot.cluster.health.declaration import (
-    InRollout,
-    InStatus,
-    Topic,
-    declare,
-)
+from bot.cluster.health.declaration import InRollout, InStatus, Topic, declare
 from bot.cluster.health.evidence import log_evidence, unit_evidence, with_evidence
 from bot.cluster.health.facts import Facts
 from bot.cluster.health.pmxcfs import ALSO_ENABLE, explain_outage

@@ -4,18 +4,19 @@ from __future__ import annotations
 
 import inspect
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
-from dataclasses import KW_ONLY, dataclass, field
+from dataclasses import KW_ONLY, dataclass, field, replace
 from enum import Enum, auto
-from typing import Any, TypeVar
+from typing import Any, TypedDict, TypeVar, Unpack
 
 from bot.cluster.ha.status import Ha
-from bot.cluster.health.coverage import NO_ANSWERS
 from bot.cluster.health.facts import FOLLOWUP, Facts, field_of
+from bot.cluster.health.reads import NO_ANSWERS
 from bot.core.action import NOT_QUERIED, Finding, PerNode
 from bot.core.i18n import Text
 from bot.core.names import NodeName
 
 F = TypeVar("F", bound=Facts)
+_T = TypeVar("_T")
 EVERYWHERE = ""
 """In place of a node: nothing is known for the whole cluster."""
 NODE = ("node",)
@@ -47,10 +48,12 @@ class Read:
 
     Attributes:
         followup: Returns the command for each node to ask, given the other facts. Otherwise all run the fact's `ARGV`.
+        is_state: Whether the output holds only state or logs, so that a recording may keep it.
     """
 
     fact: type[Any]
     followup: Callable[[Facts], Mapping[NodeName, tuple[str, ...]]] | None = None
+    is_state: bool = field(default=False, kw_only=True)
 
 
 @dataclass(frozen=True)
@@ -147,6 +150,21 @@ class Alert:
 
 
 @dataclass(frozen=True)
+class OnCard:
+    """Which findings of a check the card of a change shows, by code prefix. By default, all its Problems.
+
+    Attributes:
+        warnings: The warnings that can make a migration or a membership change fail.
+        for_guests: Shown only if the plan moves, shuts down or starts one of their guests.
+        for_nodes: Shown only if they are about the plan's node, or a node that may receive its guests.
+    """
+
+    warnings: tuple[str, ...] = ()
+    for_guests: tuple[str, ...] = ()
+    for_nodes: tuple[str, ...] = ()
+
+
+@dataclass(frozen=True)
 class Check:
     """One health check. Tests fail if it yields a finding that is neither in `alerts` nor in `without_alert`.
 
@@ -157,7 +175,7 @@ class Check:
         without_alert: The codes of the findings that the watch leaves alone. One that ends in `*` is a prefix.
         advice: The codes that only `diagnose` shows, whatever `status` says.
         rollout: The behaviour for all its findings, except for the codes in `rollout_for`.
-        is_on_cards: Whether the card of a change shows the findings that concern its plan.
+        is_on_cards: Whether the card of a change shows the findings that concern its plan, as `on_card` selects.
         command: The command whose report the watch takes the findings from, instead of running the check.
     """
 
@@ -173,6 +191,7 @@ class Check:
     rollout: InRollout = field(default=InRollout.HALT, kw_only=True, compare=False)
     rollout_for: Mapping[str, InRollout] = field(default_factory=dict, kw_only=True, compare=False)
     is_on_cards: bool = field(default=False, kw_only=True, compare=False)
+    on_card: OnCard = field(default=OnCard(), kw_only=True, compare=False)
     command: str = field(default="", kw_only=True, compare=False)
 
     @property
@@ -188,17 +207,78 @@ class Check:
         return {code for code in codes if self.rollout_for.get(code, self.rollout) is behaviour}
 
 
+class _Behaviour(TypedDict, total=False):
+    reads: tuple[Read, ...]
+    alerts: tuple[Alert, ...]
+    without_alert: tuple[str, ...]
+    advice: tuple[str, ...]
+    rollout_for: Mapping[str, InRollout]
+    is_on_cards: bool
+    on_card: OnCard
+    command: str
+
+
 def declare(
     name: str,
     run: Callable[[Facts], Iterable[Finding]],
     *covers: Topic,
     status: InStatus,
     rollout: InRollout,
-    **behaviour: Any,
+    **behaviour: Unpack[_Behaviour],
 ) -> Check:
     """Declare a check. `behaviour` takes the other attributes of `Check`."""
     keys = tuple(topic.key for topic in covers)
     return Check(name, keys, run, covers=covers, status=status, rollout=rollout, **behaviour)
+
+
+def declare_per_node(
+    name: str,
+    label: Text,
+    fact: type[_T],
+    check: Callable[[Facts, NodeName, _T], Iterable[Finding]],
+    *alerting: Text,
+    resolved: Text,
+    rollout: InRollout,
+    key: str = "",
+    parts: tuple[str, ...] = (),
+    grace_s: int = 0,
+    applies: Callable[[_T], bool] = lambda _value: True,
+    is_conclusive: Callable[[_T], bool] = lambda _value: True,
+    **behaviour: Unpack[_Behaviour],
+) -> Check:
+    """Declare a check of one fact per node, which `status` shows. The fact must hold only state or logs.
+
+    `check` yields the findings for one node's value, whose subject is that node unless they name another. Those in
+    `alerting` alert under `KEY NODE PARTS…`, where `parts` are values of their texts and `key` defaults to `name`.
+    The check skips a node for `grace_s` after its boot, and one that lacks what it `applies` to. An alert stays open
+    during that time, and until a value `is_conclusive`.
+    """
+
+    def run(facts: Facts) -> Iterator[Finding]:
+        for node, value in sorted(facts.read(fact).by_node.items()):
+            if applies(value) and not is_starting(facts, node):
+                for one in check(facts, node, value):
+                    yield one if one.subject.nodes else replace(one, subject=replace(one.subject, nodes=(node,)))
+
+    def is_starting(facts: Facts, node: NodeName) -> bool:
+        return grace_s > 0 and facts.started_within(node, grace_s)
+
+    def reads(facts: Facts) -> tuple[PerNode[_T], ...]:
+        read = facts.read(fact)
+        return (read,) if read.errors or any(map(applies, read.by_node.values())) else ()
+
+    def unknown(facts: Facts) -> Iterator[str]:
+        read = facts.read(fact)
+        yield from unread(facts, read)
+        yield from (
+            node for node, value in read.by_node.items() if is_starting(facts, node) or not is_conclusive(value)
+        )
+
+    behaviour["reads"] = (Read(fact, is_state=True), *behaviour.get("reads", ()))
+    alert = Alert(key or name, {(*NODE, *parts): alerting}, resolved=resolved)
+    behaviour["alerts"] = (alert, *behaviour.get("alerts", ()))
+    topic = Topic(key or name, label, reads, unknown=unknown)
+    return declare(name, run, topic, status=InStatus.ALL, rollout=rollout, **behaviour)
 
 
 def with_reads(checks: Iterable[Check]) -> Callable[[type[F]], type[F]]:

@@ -7,15 +7,7 @@ from collections.abc import Iterator
 from bot.cluster.ha.checks import master_problem
 from bot.cluster.ha.status import Ha
 from bot.cluster.health.absence import CEPH_PLACEMENT
-from bot.cluster.health.declaration import (
-    NODE,
-    Alert,
-    InRollout,
-    InStatus,
-    Topic,
-    declare,
-    members,
-)
+from bot.cluster.health.declaration import NODE, Alert, InRollout, InStatus, Topic, declare, members
 from bot.cluster.health.facts import Facts
 from bot.cluster.health.membership import OFF
 from bot.cluster.packages.summaries import abbreviate

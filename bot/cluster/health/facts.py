@@ -21,10 +21,10 @@ from bot.cluster.ha.config import HaResources, HaRules
 from bot.cluster.ha.log import FenceLog
 from bot.cluster.ha.status import Ha, Lrms
 from bot.cluster.health.cause_facts import CauseFacts, cause_followups
-from bot.cluster.health.coverage import NO_ANSWERS, Reads
 from bot.cluster.health.dpkg_status import DpkgStatus
 from bot.cluster.health.nodes import NodeHealth
 from bot.cluster.health.pinned_host_keys import PinnedHostKeys
+from bot.cluster.health.reads import NO_ANSWERS
 from bot.cluster.host.addresses import Addresses
 from bot.cluster.host.bonds import Bonds, LacpRates
 from bot.cluster.host.clock import Clock
@@ -150,13 +150,6 @@ class Facts(FactGroup):
             self.inodes,
             causes=self.causes,
         )
-
-    @property
-    def reads(self) -> Reads:
-        """The facts of each topic."""
-        from bot.cluster.health import registry  # its checks import this module
-
-        return registry.reads_of(registry.CHECKS, self)
 
     def read(self, fact: type[T]) -> PerNode[T]:
         """Return a fact that a check declares as its `Read`. It is empty unless this class was given that read."""

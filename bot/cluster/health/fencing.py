@@ -5,12 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from bot.cluster.ha.log import FenceLog
-from bot.cluster.health.declaration import (
-    InRollout,
-    InStatus,
-    Topic,
-    declare,
-)
+from bot.cluster.health.declaration import InRollout, InStatus, Topic, declare
 from bot.cluster.health.facts import Facts
 from bot.cluster.packages.summaries import abbreviate
 from bot.core.action import Finding, PerNode, Severity, Subject

@@ -18,6 +18,7 @@ from bot.cluster.health.declaration import (
     Alert,
     InRollout,
     InStatus,
+    OnCard,
     Topic,
     declare,
     unread,
@@ -384,6 +385,7 @@ HOST_KEYS_CHECK = declare(
     status=InStatus.NONE,
     rollout=InRollout.HALT,
     is_on_cards=True,
+    on_card=OnCard(warnings=(STALE.code,), for_nodes=("ssh.",)),
     alerts=(
         Alert("host-keys", {NODE: (STALE,)}, resolved=Text("The pinned SSH host key of {node} is no longer stale")),
     ),
@@ -409,6 +411,7 @@ HA_CHECK = declare(
         )
     },
     is_on_cards=True,
+    on_card=OnCard(for_guests=(checks.IN_ERROR.code,)),
     alerts=(
         Alert(
             "ha-master",

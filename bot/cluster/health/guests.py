@@ -4,15 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from bot.cluster.health.declaration import (
-    NODE,
-    Alert,
-    InRollout,
-    InStatus,
-    Topic,
-    declare,
-    without_status,
-)
+from bot.cluster.health.declaration import NODE, Alert, InRollout, InStatus, OnCard, Topic, declare, without_status
 from bot.cluster.health.facts import Facts
 from bot.cluster.packages.summaries import abbreviate
 from bot.core.action import Finding, Severity, Subject
@@ -51,6 +43,7 @@ CHECK = declare(
     status=InStatus.ALL,
     rollout=InRollout.HALT,
     is_on_cards=True,
+    on_card=OnCard(for_guests=(IO_ERROR.code, FAILED.code)),
     alerts=(
         Alert(
             "io-error", {NODE: (IO_ERROR,)}, is_severe=True, resolved=Text("No VM on {node} is paused by a disk error")

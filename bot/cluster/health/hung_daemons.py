@@ -4,11 +4,11 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from bot.cluster.health.declaration import Alert, InRollout, InStatus, Read, Topic, declare, unread
+from bot.cluster.health.declaration import InRollout, declare_per_node
 from bot.cluster.health.facts import Facts
 from bot.cluster.health.nodes import IMPACT
 from bot.cluster.host.daemon_probe import WAIT_S, DaemonProbe, DaemonProcess
-from bot.core.action import Finding, Severity, Subject
+from bot.core.action import Finding, Severity
 from bot.core.i18n import Text
 from bot.core.names import NodeName
 
@@ -16,11 +16,18 @@ _STARTUP_S = 60
 
 
 def check(facts: Facts) -> Iterator[Finding]:
-    for node, unit, process in _unresponsive(facts):
+    yield from CHECK.run(facts)
+
+
+def _check(facts: Facts, node: NodeName, probe: DaemonProbe) -> Iterator[Finding]:
+    for unit, process in sorted(probe.by_name.items()):
+        # Without /etc/pve the daemons wait for pmxcfs, and restarting them does not help.
+        if not process.is_hung or node in facts.health.unavailable:
+            continue
         level, impact = (Severity.WARNING, _WORKERS_LEFT) if process.answers else _IMPACT[unit]
-        values, subject = {"node": node, "unit": unit}, Subject((node,))
+        values = {"node": node, "unit": unit}
         if _is_starting(process):
-            yield Finding(Severity.NOTE, _STARTING.format(**values), subject=subject)
+            yield Finding(Severity.NOTE, _STARTING.format(**values))
             continue
         text, fix = (
             (_SUSPENDED.format(**values, impact=impact), _RESUME)
@@ -29,23 +36,11 @@ def check(facts: Facts) -> Iterator[Finding]:
         )
         fix = facts.health.offer_restart(node, unit, fix.format(**values))
         command = f"daemon restart {unit} --node {node}" if fix.values.get("only") else ""
-        yield Finding(level, text, fix, command=command, subject=subject)
-
-
-def _unresponsive(facts: Facts) -> Iterator[tuple[NodeName, str, DaemonProcess]]:
-    """Skip the nodes without /etc/pve. The daemons wait for pmxcfs, and restarting them does not help."""
-    for node, probe in sorted(facts.health.from_mounted(facts.read(DaemonProbe)).by_node.items()):
-        yield from ((node, unit, process) for unit, process in sorted(probe.by_name.items()) if process.is_hung)
+        yield Finding(level, text, fix, command=command)
 
 
 def _is_starting(process: DaemonProcess) -> bool:
-    return not process.is_suspended and process.age_s < _STARTUP_S
-
-
-def _unknown(facts: Facts) -> Iterator[str]:
-    # A restart must not resolve the alert before the daemon has answered.
-    yield from unread(facts, facts.read(DaemonProbe))
-    yield from (node for node, _, process in _unresponsive(facts) if _is_starting(process))
+    return process.is_hung and not process.is_suspended and process.age_s < _STARTUP_S
 
 
 _SILENT = Text("{unit} on {node} is running, but did not answer within {seconds} s: {impact}", code="service.hung")
@@ -59,16 +54,18 @@ _RELOAD = Text(
 _WORKERS_LEFT = Text("its workers still answer, but are not replaced when they exit")
 _IMPACT = {**IMPACT, "spiceproxy": (Severity.WARNING, Text("SPICE consoles do not open"))}
 
-CHECK = declare(
+CHECK = declare_per_node(
     "hung-daemons",
-    check,
-    Topic("hung", Text("hung daemons"), lambda facts: (facts.read(DaemonProbe),), unknown=_unknown),
-    status=InStatus.ALL,
+    Text("hung daemons"),
+    DaemonProbe,
+    _check,
+    *(_SILENT, _SUSPENDED),
+    resolved=Text("{unit} on {node} is no longer hung"),
+    key="hung",
+    parts=("unit",),
+    # A restart must not resolve the alert before the daemon has answered.
+    is_conclusive=lambda probe: not any(map(_is_starting, probe.by_name.values())),
     rollout=InRollout.WAIT,
     rollout_for={_SUSPENDED.code: InRollout.HALT},
-    reads=(Read(DaemonProbe),),
-    alerts=(
-        Alert("hung", {("node", "unit"): (_SILENT, _SUSPENDED)}, resolved=Text("{unit} on {node} is no longer hung")),
-    ),
     without_alert=(_STARTING.code,),
 )

@@ -5,17 +5,9 @@ from __future__ import annotations
 from collections.abc import Iterator
 from typing import Any
 
-from bot.cluster.health.coverage import NO_READER
-from bot.cluster.health.declaration import (
-    NODE,
-    Alert,
-    InRollout,
-    InStatus,
-    Topic,
-    declare,
-    without_ha_view,
-)
+from bot.cluster.health.declaration import NODE, Alert, InRollout, InStatus, Topic, declare, without_ha_view
 from bot.cluster.health.facts import Facts
+from bot.cluster.health.reads import NO_READER
 from bot.cluster.health.resolutions import describe_node, describe_quorum
 from bot.cluster.links import checks as link_checks
 from bot.cluster.quorum import checks as quorum_checks

@@ -8,15 +8,7 @@ from dataclasses import replace
 from bot.cluster.conf.model import link_port
 from bot.cluster.corosync import show
 from bot.cluster.health import bonds, congestion, corosync_log, link_causes
-from bot.cluster.health.declaration import (
-    EVERYWHERE,
-    Alert,
-    InRollout,
-    InStatus,
-    Topic,
-    declare,
-    members,
-)
+from bot.cluster.health.declaration import EVERYWHERE, Alert, InRollout, InStatus, OnCard, Topic, declare, members
 from bot.cluster.health.evidence import ORDER, with_evidence
 from bot.cluster.health.facts import Facts, failed_pairs
 from bot.cluster.host.reachability import Ping, PingResult
@@ -198,6 +190,7 @@ TIMES = Text("{node}, {times}, last {last}")
 RELOAD_LATER = Text("Bring the missing nodes back first, then reload corosync")
 
 _LINK, _END, _PAIR = ("link",), ("link", "node"), ("link", "a", "b")
+_SLOW = ("link.congested", "link.token-timeouts", "link.high-latency", "link.retransmitting")
 CHECK = declare(
     "links",
     check,
@@ -210,10 +203,9 @@ CHECK = declare(
     Topic("network", Text("network probes and bonds"), lambda facts: (facts.paths, facts.bonds, facts.lacp)),
     status=InStatus.PROBLEMS,
     rollout=InRollout.HALT,
-    rollout_for=dict.fromkeys(
-        ("link.congested", "link.token-timeouts", "link.high-latency", "link.retransmitting"), InRollout.WAIT
-    ),
+    rollout_for=dict.fromkeys(_SLOW, InRollout.WAIT),
     is_on_cards=True,
+    on_card=OnCard(warnings=(*_SLOW, "link.mtu-discovery-stalled")),
     command="links status",
     alerts=(
         Alert(

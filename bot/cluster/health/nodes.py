@@ -9,7 +9,7 @@ from typing import TypeVar
 from bot.cluster.corosync.pmxcfs_log import PmxcfsLog
 from bot.cluster.ha.config import HaResources
 from bot.cluster.health.cause_facts import CauseFacts
-from bot.cluster.health.coverage import Reads
+from bot.cluster.health.reads import Reads
 from bot.cluster.host.clock import Clock
 from bot.cluster.host.root_disk import RootDisk, RootInodes
 from bot.cluster.host.services import HA_UNITS, RESTARTABLE, WATCHDOG_MUX, Daemons, Service

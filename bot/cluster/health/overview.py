@@ -11,10 +11,11 @@ from bot.cluster.corosync.log import CorosyncLog
 from bot.cluster.corosync.service import CorosyncPackage
 from bot.cluster.health import registry
 from bot.cluster.health.causes import fold
-from bot.cluster.health.coverage import NO_ANSWERS, not_checked
+from bot.cluster.health.coverage import not_checked
 from bot.cluster.health.declaration import InStatus, with_reads
 from bot.cluster.health.evidence import symptom_codes, without_evidence
 from bot.cluster.health.facts import Facts
+from bot.cluster.health.reads import NO_ANSWERS
 from bot.cluster.host.versions import PveVersion
 from bot.cluster.pve.config_digest import ConfigDigest
 from bot.cluster.pve.node_dirs import NodeFolders

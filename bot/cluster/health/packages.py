@@ -6,14 +6,7 @@ from collections.abc import Iterator
 from dataclasses import replace
 from datetime import UTC, datetime
 
-from bot.cluster.health.declaration import (
-    NODE,
-    Alert,
-    InRollout,
-    InStatus,
-    Topic,
-    declare,
-)
+from bot.cluster.health.declaration import NODE, Alert, InRollout, InStatus, Topic, declare
 from bot.cluster.health.facts import Facts
 from bot.cluster.host.clock import Clock
 from bot.cluster.host.versions import PveVersion

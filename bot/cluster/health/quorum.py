@@ -9,13 +9,7 @@ from bot.cluster.ha import watchdog
 from bot.cluster.ha.status import Ha
 from bot.cluster.health import membership, outsiders
 from bot.cluster.health.corosync import STARTING
-from bot.cluster.health.declaration import (
-    Alert,
-    InRollout,
-    InStatus,
-    Topic,
-    declare,
-)
+from bot.cluster.health.declaration import Alert, InRollout, InStatus, Topic, declare
 from bot.cluster.health.evidence import with_evidence
 from bot.cluster.health.facts import Facts
 from bot.cluster.quorum import qdevice_checks, qdevice_votes, views

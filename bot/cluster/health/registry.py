@@ -3,6 +3,8 @@
 from __future__ import annotations
 
 from collections.abc import Iterable
+from importlib import import_module
+from pkgutil import iter_modules
 
 from bot.cluster.health import (
     backups,
@@ -16,6 +18,7 @@ from bot.cluster.health import (
     guest_copies,
     guests,
     ha_migrations,
+    host,
     hung_daemons,
     locks,
     membership,
@@ -27,11 +30,12 @@ from bot.cluster.health import (
     stuck_tasks,
     time_sync,
 )
-from bot.cluster.health.coverage import Reads
 from bot.cluster.health.facts import Facts
+from bot.cluster.health.reads import Reads
 from bot.core.action import Finding
 
 Check = declaration.Check
+_HOST_MODULES = [import_module(module.name) for module in iter_modules(host.__path__, f"{host.__name__}.")]
 # Causes come before symptoms, because findings of equal severity keep this order.
 CHECKS = (
     membership.CHECK,
@@ -42,6 +46,7 @@ CHECKS = (
     general.NAMES_CHECK,
     general.CLOCKS_CHECK,
     time_sync.CHECK,
+    *(module.CHECK for module in _HOST_MODULES if hasattr(module, "CHECK")),
     general.NODES_CHECK,
     hung_daemons.CHECK,
     general.HOST_KEYS_CHECK,

@@ -10,6 +10,7 @@ from bot.cluster.health.declaration import (
     Alert,
     InRollout,
     InStatus,
+    OnCard,
     Topic,
     declare,
     members,
@@ -180,6 +181,7 @@ CHECK = declare(
     status=InStatus.ALL,
     rollout=InRollout.WAIT,
     is_on_cards=True,
+    on_card=OnCard(warnings=("replication.",), for_guests=("replication.",)),
     alerts=(
         Alert(
             "replication",

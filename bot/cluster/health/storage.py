@@ -10,6 +10,7 @@ from bot.cluster.health.declaration import (
     Alert,
     InRollout,
     InStatus,
+    OnCard,
     Read,
     Topic,
     declare,
@@ -304,6 +305,7 @@ CHECK = declare(
     rollout=InRollout.HALT,
     rollout_for=dict.fromkeys((STARTING.code, ZFS_HUNG.code), InRollout.WAIT),
     is_on_cards=True,
+    on_card=OnCard(warnings=("storage.",), for_nodes=("storage.",)),
     alerts=(
         Alert(
             "storage",

@@ -4,13 +4,14 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 from dataclasses import dataclass
-from typing import Any, ClassVar, Self
+from typing import ClassVar, Self
 
-from bot.cluster.health.declaration import NODE, Alert, InRollout, InStatus, Read, Topic, declare, unread
+from bot.cluster.health.declaration import InRollout, declare_per_node
 from bot.cluster.health.facts import Facts
 from bot.cluster.health.nodes import STARTUP_S
-from bot.core.action import CommandResult, Finding, ParseError, PerNode, Severity, Subject
+from bot.core.action import CommandResult, Finding, ParseError, Severity
 from bot.core.i18n import Text
+from bot.core.names import NodeName
 from bot.core.units import SECOND_US
 
 _NOT_INSTALLED = 127
@@ -43,21 +44,10 @@ class TimeSync:
         return cls(is_synchronized=fields[-1] != _UNSYNCHRONIZED and age_s < _MAX_AGE_S)
 
 
-def _check(facts: Facts) -> Iterator[Finding]:
-    for node, sync in facts.read(TimeSync).by_node.items():
-        if sync.is_installed and not sync.is_synchronized and not facts.started_within(node, STARTUP_S):
-            fix = (_CHECK_SOURCES if sync.is_running else _START).format(node=node)
-            yield Finding(Severity.WARNING, _NOT_SYNCHRONIZED.format(node=node), fix, subject=Subject((node,)))
-
-
-def _reads(facts: Facts) -> tuple[PerNode[Any], ...]:
-    read = facts.read(TimeSync)
-    return (read,) if read.errors or any(sync.is_installed for sync in read.by_node.values()) else ()
-
-
-def _unknown(facts: Facts) -> Iterator[str]:
-    yield from unread(facts, facts.read(TimeSync))
-    yield from (node for node in facts.nodes if facts.started_within(node, STARTUP_S))
+def _check(_facts: Facts, node: NodeName, sync: TimeSync) -> Iterator[Finding]:
+    if not sync.is_synchronized:
+        fix = _CHECK_SOURCES if sync.is_running else _START
+        yield Finding(Severity.WARNING, _NOT_SYNCHRONIZED.format(node=node), fix.format(node=node))
 
 
 _NOT_SYNCHRONIZED = Text(
@@ -67,18 +57,14 @@ _CHECK_SOURCES = Text("On {node}, chronyc sources shows which time servers answe
 _START = Text(
     "chronyd is not running. On {node}: systemctl status chrony. Disarm HA before you start it if the clock is far off"
 )
-CHECK = declare(
+CHECK = declare_per_node(
     "time-sync",
+    Text("time synchronization"),
+    TimeSync,
     _check,
-    Topic("time-sync", Text("time synchronization"), _reads, unknown=_unknown),
-    reads=(Read(TimeSync),),
-    status=InStatus.ALL,
+    _NOT_SYNCHRONIZED,
+    resolved=Text("The clock of {node} is no longer reported as unsynchronized"),
     rollout=InRollout.WAIT,
-    alerts=(
-        Alert(
-            "time-sync",
-            {NODE: (_NOT_SYNCHRONIZED,)},
-            resolved=Text("The clock of {node} is no longer reported as unsynchronized"),
-        ),
-    ),
+    grace_s=STARTUP_S,
+    applies=lambda sync: sync.is_installed,
 )

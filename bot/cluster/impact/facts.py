@@ -9,7 +9,7 @@ from functools import cached_property
 from bot.cluster.changes.absence import SSH_ANSWERS
 from bot.cluster.ha.facts import HaFacts, followup_guests
 from bot.cluster.ha.log import FenceLog
-from bot.cluster.health.coverage import NO_ANSWERS
+from bot.cluster.health.reads import NO_ANSWERS
 from bot.cluster.host.addresses import Addresses
 from bot.cluster.placement import facts as placement
 from bot.cluster.placement.facts import PlacementFacts

@@ -22,11 +22,11 @@ from bot.cluster.health import (
     registry,
 )
 from bot.cluster.health import certs as certs_check
-from bot.cluster.health.coverage import NO_ANSWERS, NO_READER, reader_finding
 from bot.cluster.health.declaration import EVERYWHERE, Alert, InStatus, Observed, with_reads
 from bot.cluster.health.evidence import impact_rank, without_evidence
 from bot.cluster.health.facts import quick_followups
 from bot.cluster.health.overview import OverviewFacts, check_overview
+from bot.cluster.health.reads import NO_ANSWERS, NO_READER, reader_finding
 from bot.cluster.links import state
 from bot.cluster.pveceph import health as ceph_health
 from bot.cluster.quorum.views import ClusterViews

@@ -73,7 +73,8 @@ def watch(case, changes=None):
 
 
 def test_every_topic_has_a_check_facts_and_a_name():
-    assert {*registry.topics_of(registry.CHECKS)} == FactsWithBackups().reads.keys() == TOPICS.keys()
+    assert {*registry.topics_of(registry.CHECKS)} == registry.reads_of(registry.CHECKS, FactsWithBackups()).keys()
+    assert {*registry.topics_of(registry.CHECKS)} == TOPICS.keys()
     assert len({check.name for check in registry.CHECKS}) == len(registry.CHECKS)
 
 
@@ -312,3 +313,8 @@ def test_recorded_usage(name, now_s):
     assert int(usage.storages["pve03", "san"].percent) == 10
     assert [guest.state for guest in usage.guests.values()] == ["running", "stopped"]
     assert replace(usage, asked_at_s=now_s + 100).active_storages("pve01") is None
+
+
+def test_released_reads_property_still_lists_every_topic():
+    with pytest.deprecated_call():
+        assert FactsWithBackups().reads.keys() == TOPICS.keys()

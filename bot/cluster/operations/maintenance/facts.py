@@ -9,7 +9,7 @@ from functools import cached_property
 from bot.cluster.ha.config import HaResources
 from bot.cluster.ha.facts import HaFacts, followup_guests, service_id
 from bot.cluster.ha.status import Ha
-from bot.cluster.health.coverage import NO_ANSWERS
+from bot.cluster.health.reads import NO_ANSWERS
 from bot.cluster.host.services import Daemons
 from bot.cluster.host.versions import PveVersion
 from bot.cluster.operations.maintenance import failback

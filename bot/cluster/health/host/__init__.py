@@ -1,0 +1,1 @@
+"""Checks of the machine under Proxmox VE. The registry finds the `CHECK` of each module here."""

@@ -1,0 +1,34 @@
+"""The reads behind the health checks, and what is reported if the read-only login's reader cannot run them."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping, Sequence
+from typing import Any
+
+from bot.core.action import Finding, PerNode, Severity, Subject
+from bot.core.i18n import Text
+from bot.core.names import NodeName
+
+Reads = Mapping[str, Sequence[PerNode[Any]]]
+"""The facts that each topic needs, by its key."""
+
+NO_ANSWERS: PerNode[Any] = PerNode({}, {})
+"""The default of an optional facts field. Unlike with `NOT_QUERIED`, the fact is still read from every node."""
+
+
+def is_reader_error(error: Text) -> bool:
+    """Return whether a read failed because the read-only login's reader is missing or outdated."""
+    return error.code.startswith("ssh.sudo-reader-")
+
+
+def reader_finding(errors: Mapping[NodeName, Text], checks: Text | None = None) -> Finding:
+    """Report the nodes with a reader error. One command updates them all, so the first error gives the advice."""
+    nodes = tuple(sorted(errors))
+    text = NO_READER.format(nodes=", ".join(nodes), checks=checks or _SOME)
+    return Finding(Severity.UNKNOWN, text, errors[nodes[0]], subject=Subject(nodes))
+
+
+NO_READER = Text(
+    "{nodes}: not checked, because the reader is missing or outdated: {checks}", code="node.reader-outdated"
+)
+_SOME = Text("some reads failed")
