@@ -4056,6 +4056,7 @@ RENAMED: dict[str, str] = {
     "bot.actions.remove.offline:UNRESOLVED": "bot.cluster.changes.absence:UNRESOLVED",
     "bot.actions.remove.offline:NO_ADDRESS": "bot.cluster.changes.absence:NO_ADDRESS",
     "bot.actions.remove.plan:PORTS": "bot.cluster.changes.absence:PORTS",
+    "bot.cluster.health.changes:ChangeFacts": "bot.cluster.health.changes:SoakFacts",
     "bot.commands.aliases:MIGRATION_WORDS": "bot._compat.retired:MIGRATION_WORDS",
     "bot.commands.aliases:POWER_WORDS": "bot._compat.retired:POWER_WORDS",
     "bot.commands.aliases:RESTORE_WORDS": "bot._compat.retired:RESTORE_WORDS",

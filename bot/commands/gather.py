@@ -2,20 +2,22 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Hashable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Hashable, Iterable, Iterator, Mapping, Sequence
 from copy import copy
 from dataclasses import dataclass, field, fields, replace
 from functools import reduce
 from hashlib import sha256
+from itertools import islice
 from typing import Any, Protocol, get_args, get_origin
 
 from bot.cluster.health.reads import is_reader_error
-from bot.commands.shared_reads import Answer, Read, SharedReader, can_share
+from bot.commands.shared_reads import Answer, Read, SharedReader, can_share, has_timed_out, is_answer
 from bot.core import progress
 from bot.core.action import (
     MAX_OUTPUT_BYTES,
     NOT_QUERIED,
     READ_TIMEOUT_S,
+    UNUSED,
     ApiFact,
     ApprovedPreconditions,
     BackupExemptions,
@@ -280,17 +282,25 @@ class FactCollector:
         }
 
     def _read_from_all(self, kinds: Sequence[Any], nodes: Sequence[NodeName]) -> dict[Any, PerNode[Any]]:
-        calls = {kind: [_call(kind, node, kind.ARGV) for node in nodes] for kind in kinds}
-        outputs = self._run_each_once([call for own in calls.values() for call in own])
-        return {kind: _parse_results(kind, [(call.node, outputs[call]) for call in own]) for kind, own in calls.items()}
+        answers = iter(self._read_each([(kind, node, kind.ARGV) for kind in kinds for node in nodes]))
+        return {kind: _merged([parsed for _, parsed in islice(answers, len(nodes))]) for kind in kinds}
 
     def _read_each(self, reads: Sequence[Read]) -> list[Answer]:
-        calls = [_call(*read) for read in reads]
-        outputs = map(self._run_each_once(calls).__getitem__, calls)
-        return [
-            (output, _parse_results(kind, [(node, output)]))
-            for (kind, node, _), output in zip(reads, outputs, strict=True)
-        ]
+        """Run a round of reads. A fact's `BRIEF_ARGV` is tried first."""
+        first = {(kind, node, argv): (kind, node, getattr(kind, "BRIEF_ARGV", argv)) for kind, node, argv in reads}
+        answers = self._run_and_parse(first.values())
+        if full := [read for read in reads if first[read] != read and _needs_fallback(first[read], answers)]:
+            answers |= self._run_and_parse(full)
+        return [answers.get(read) or answers[first[read]] for read in reads]
+
+    def _run_and_parse(self, reads: Iterable[Read]) -> dict[Read, Answer]:
+        calls = {read: _call(*read) for read in reads}
+        outputs = self._run_each_once([*calls.values()])
+        distinct: dict[Hashable, Any] = {}
+        return {
+            read: (outputs[call], _parse_results(read[0], [(call.node, outputs[call])], distinct))
+            for read, call in calls.items()
+        }
 
     def _read_over_api(self, kind: type[ApiFact], nodes: Sequence[NodeName]) -> PerNode[Any]:
         if self.api is None:
@@ -350,7 +360,7 @@ def declared_fields(facts: type[Any]) -> Iterator[tuple[str, Any, bool]]:
         if _is_group(kind):
             yield from ((f"{each.name}.{path}", inner, later) for path, inner, later in declared_fields(kind))
         else:
-            yield each.name, kind, each.default is NOT_QUERIED
+            yield each.name, kind, each.default is NOT_QUERIED or each.metadata == UNUSED
 
 
 def _is_group(kind: Any) -> bool:
@@ -360,7 +370,8 @@ def _is_group(kind: Any) -> bool:
 def _build(facts: type[Any], found: Mapping[Any, Any]) -> Any:
     """Construct the facts from the results of the first round, which are keyed by field type."""
     kinds = {each.name: field_types(facts)[each.name] for each in fields(facts) if each.default is not NOT_QUERIED}
-    return facts(**{name: _build(kind, found) if _is_group(kind) else found[kind] for name, kind in kinds.items()})
+    values = {name: _build(kind, found) if _is_group(kind) else found.get(kind) for name, kind in kinds.items()}
+    return facts(**values | {each.name: NOT_QUERIED for each in fields(facts) if each.metadata == UNUSED})
 
 
 def _with_field(facts: Any, path: str, value: object) -> Any:
@@ -372,13 +383,29 @@ def _call(kind: Any, node: NodeName, argv: tuple[str, ...]) -> RemoteCommand:
     return RemoteCommand(node, argv, max_bytes=getattr(kind, "MAX_BYTES", MAX_OUTPUT_BYTES))
 
 
+def _needs_fallback(brief: Read, answers: Mapping[Read, Answer]) -> bool:
+    """Return whether a brief command failed, as under an older sudoers list, and neither its program nor its node hangs."""
+    (kind, node, brief_argv), (output, parsed) = brief, answers[brief]
+    if isinstance(output, CommandResult) and output.exit == 0 and not parsed.errors:
+        return False
+    own = {argv: answer for (_, asked, argv), (answer, _) in answers.items() if asked == node}
+    hangs = any(has_timed_out(own[argv]) for argv in own if argv == brief_argv or argv[0] == kind.ARGV[0])
+    return not hangs and any(map(is_answer, own.values()))
+
+
+def _merged(parts: Sequence[PerNode[Any]]) -> PerNode[Any]:
+    by_node = {node: value for part in parts for node, value in part.by_node.items()}
+    return PerNode(by_node, {node: error for part in parts for node, error in part.errors.items()})
+
+
 def _parse_results(
     kind: type[Fact | ApiFact] | BatchedFact | SlowFact,
     answers: Sequence[tuple[NodeName, CommandResult | NodeUnreachableError]],
+    distinct: dict[Hashable, Any] | None = None,
 ) -> PerNode[Any]:
     parsed: dict[NodeName, Any] = {}
     errors: dict[NodeName, Text] = {}
-    distinct: dict[Hashable, Any] = {}
+    distinct = {} if distinct is None else distinct
     for node, output in answers:
         if isinstance(output, NodeUnreachableError):
             errors[node] = output.text
@@ -396,7 +423,7 @@ def _parse_once(kind: Any, output: CommandResult, distinct: dict[Hashable, Any])
     """Let equal copies of a cluster-wide file share their contents, or memory would grow with nodes times guests."""
     if not getattr(kind, "CLUSTER_WIDE", False):
         return kind.parse(output)
-    key = (output.exit, output.stdout, output.stderr, output.truncated, output.sent_at_us // SECOND_US)
+    key = (kind, output.exit, output.stdout, output.stderr, output.truncated, output.sent_at_us // SECOND_US)
     if key not in distinct:
         distinct[key] = kind.parse(output)
     return copy(distinct[key])

@@ -24,13 +24,21 @@ Read: TypeAlias = tuple[Any, NodeName, tuple[str, ...]]
 Answer: TypeAlias = tuple[CommandResult | NodeUnreachableError, PerNode[Any]]
 """The output of a `Read`, and its parsed value or error."""
 
-_TIMED_OUT, _SUDO_REFUSED = "ssh.command-timeout", "ssh.sudo-"
 _WITNESSES = frozenset({ConfigDigest, Members, Clock, NodeMetrics})
 
 
 def can_share(kinds: Collection[Any]) -> bool:
     """Return whether the facts include all that is needed to tell which nodes have the same /etc/pve."""
     return _WITNESSES.issubset(kinds)
+
+
+def has_timed_out(output: CommandResult | NodeUnreachableError) -> bool:
+    return isinstance(output, NodeUnreachableError) and output.text.code == "ssh.command-timeout"
+
+
+def is_answer(output: CommandResult | NodeUnreachableError) -> bool:
+    """Return whether the node responded, if only with a refusal by sudo."""
+    return isinstance(output, CommandResult) or output.text.code.startswith("ssh.sudo-")
 
 
 class SharedReader:
@@ -48,16 +56,11 @@ class SharedReader:
 
     def read(self) -> dict[Any, PerNode[Any]]:
         """Return each fact with a value or an error for every node."""
-        self._run(
-            [
-                (kind, node, getattr(kind, "BRIEF_ARGV", kind.ARGV))
-                for kind in self._kinds
-                for node in (self._nodes[:1] if kind in self._shared else self._nodes)
-            ]
-        )
+        first = {kind: self._nodes[:1] if kind in self._shared else self._nodes for kind in self._kinds}
+        self._run([(kind, node, kind.ARGV) for kind, nodes in first.items() for node in nodes])
         groups = {node: self._group(node) for node in self._nodes}
         self._share(groups)
-        self._run([*self._full_reads(), *self._missing_reads(groups)])
+        self._run([*self._missing_reads(groups)])
         self._share(groups)
         self._run([*self._missing_reads({node: node for node in self._nodes})])
         return {
@@ -69,12 +72,10 @@ class SharedReader:
         for read, (output, parsed) in zip(reads, self._ask(reads) if reads else (), strict=True):
             kind, node, argv = read
             self._outputs[read] = output
-            self._values[kind].pop(node, None)
-            self._errors[kind].pop(node, None)
             self._values[kind].update(parsed.by_node)
             self._errors[kind].update(parsed.errors)
-            if isinstance(output, NodeUnreachableError) and output.text.code == _TIMED_OUT:
-                self._timeouts[node][argv] = output.text
+            if has_timed_out(output):
+                self._timeouts[node][argv] = parsed.errors[node]
 
     def _group(self, node: NodeName) -> Hashable:
         """Return a key that is equal for nodes with the same /etc/pve. A node in doubt is a group by itself."""
@@ -118,9 +119,8 @@ class SharedReader:
                     yield kind, node, kind.ARGV
 
     def _etc_pve_failure(self, node: NodeName) -> Text | None:
-        members = self._outputs[Members, node, Members.ARGV]
-        if isinstance(members, NodeUnreachableError) and not members.text.code.startswith(_SUDO_REFUSED):
-            return members.text
+        if not is_answer(self._outputs[Members, node, Members.ARGV]):
+            return self._errors[Members][node]
         return next((why for argv, why in self._timeouts[node].items() if "/etc/pve" in " ".join(argv)), None)
 
     def _repeated_timeout(self, kind: Any) -> Text | None:
@@ -128,17 +128,6 @@ class SharedReader:
         errors = [self._timeouts[node].get(kind.ARGV) for node in self._values[ConfigDigest]]
         timeouts = [*filter(None, errors)]
         return timeouts[0] if len(timeouts) > 1 else None
-
-    def _full_reads(self) -> Iterator[Read]:
-        """Replace a brief command that failed, as under an older sudoers list, unless its program or node hangs."""
-        responding = {node for (_, node, _), output in self._outputs.items() if isinstance(output, CommandResult)}
-        for kind in (kind for kind in self._kinds if hasattr(kind, "BRIEF_ARGV")):
-            for node in filter(responding.__contains__, self._nodes):
-                output, timeouts = self._outputs[kind, node, kind.BRIEF_ARGV], self._timeouts[node]
-                has_failed = node in self._errors[kind] or (isinstance(output, CommandResult) and output.exit != 0)
-                hangs = kind.BRIEF_ARGV in timeouts or any(argv[0] == kind.ARGV[0] for argv in timeouts)
-                if has_failed and not hangs:
-                    yield kind, node, kind.ARGV
 
     def _in_order(self, by_node: Mapping[NodeName, Any]) -> dict[NodeName, Any]:
         return {node: by_node[node] for node in self._nodes if node in by_node}

@@ -90,9 +90,9 @@ class ParseError(BotError, ValueError):
 class Fact(Protocol):
     """Information read from a node: `ARGV` is the command, and `parse` reads its output or raises `ParseError`.
 
-    An optional `MAX_BYTES` raises the cap on its output. Two more options apply to `status`, `diagnose` and the health
-    watch, never to a change. `CLUSTER_WIDE = True` reads it from one member of each partition; `ConfigDigest` should
-    cover its files. `BRIEF_ARGV` is a command that prints only the lines that `parse` uses; `ARGV` is its fallback.
+    An optional `MAX_BYTES` raises the cap on its output. `BRIEF_ARGV` is a command that prints only the lines that
+    `parse` uses; `ARGV` is its fallback. With `CLUSTER_WIDE = True`, `status`, `diagnose` and the health watch read it
+    from one member of each partition, but a change never does; `ConfigDigest` should cover its files.
     In any command, equal outputs of a cluster-wide fact are parsed once, so `parse` must not depend on the node.
     """
 
@@ -133,6 +133,8 @@ FollowupReads: TypeAlias = Mapping[str, Mapping[NodeName, tuple[str, ...]]]
 """Commands to run once the first facts are known, by field name and node."""
 NOT_QUERIED: PerNode[Any] = PerNode({}, {})
 """The default of a facts field that only `Subcommand.followup_reads` fills in."""
+UNUSED: Mapping[str, bool] = {"unused": True}
+"""The metadata of an inherited facts field that is not read, where the order of the fields allows no default."""
 
 
 class FactGroup:

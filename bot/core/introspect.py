@@ -4,8 +4,9 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Mapping
 from dataclasses import Field, fields
-from typing import Any, get_type_hints
+from typing import Any, TypeVar, cast, get_type_hints
 
+_T = TypeVar("_T")
 _FIELD_TYPES: dict[type, Mapping[str, Any]] = {}
 
 
@@ -36,3 +37,9 @@ def argument_tokens(value: object) -> tuple[str, ...]:
     if value is None:
         return ()
     return tuple(map(str, value)) if isinstance(value, tuple) else (str(value),)
+
+
+def project(source: Any, kind: type[_T], **others: object) -> _T:
+    """Build the dataclass `kind` from the fields of the same name in `source`, and from `others`."""
+    shared = {each.name for each in fields(cast("Any", kind))} & {each.name for each in fields(source)}
+    return kind(**{name: getattr(source, name) for name in shared} | others)

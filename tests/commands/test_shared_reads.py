@@ -97,8 +97,8 @@ def test_a_healthy_cluster_takes_one_round():
 
 def test_a_change_reads_every_node():
     run(nodes := Nodes(), "reboot pve02")
-    assert set(nodes.asked(NodeMetrics.ARGV)) == set(nodes.asked(LinkStats.ARGV)) == set(NODES)
-    assert nodes.asked(ConfigDigest.ARGV) == []
+    assert set(nodes.asked(NodeMetrics.ARGV)) == set(nodes.asked(LinkStats.BRIEF_ARGV)) == set(NODES)
+    assert nodes.asked(ConfigDigest.ARGV) == nodes.asked(LinkStats.ARGV) == []
 
 
 def test_each_partition_is_read():

@@ -7,7 +7,7 @@ from dataclasses import dataclass, field
 
 from bot.actions.maintenance.reporting import STATE_UNKNOWN, build_report
 from bot.cluster.health import changes
-from bot.cluster.health.changes import ChangeFacts
+from bot.cluster.health.changes import CardFacts
 from bot.cluster.operations.maintenance import checks, impact, messages, steps
 from bot.cluster.operations.maintenance.checks import (
     DISARMED,
@@ -47,7 +47,7 @@ def check(args: Args, facts: Facts) -> list[Finding]:
 
 @dataclass(frozen=True)
 class EnterFacts(Facts):
-    dependencies: ChangeFacts = field(default_factory=ChangeFacts)
+    dependencies: CardFacts = field(default_factory=CardFacts)
 
 
 def followup_with_health(args: Args, facts: EnterFacts) -> FollowupReads:

@@ -7,7 +7,7 @@ from dataclasses import replace
 
 from bot.cluster.operations.reboot import report
 from bot.cluster.operations.reboot.args import Args
-from bot.cluster.operations.reboot.facts import Facts, followup_facts
+from bot.cluster.operations.reboot.facts import Facts, FactsWithoutUpdates, followup_facts
 from bot.cluster.operations.reboot.guests.drain import SHUT_DOWN
 from bot.cluster.operations.reboot.leftovers import AWAY, DOWN, IN_MAINTENANCE, NOOUT, Leftovers
 from bot.cluster.operations.reboot.plan import NodeRun, declare_change
@@ -81,7 +81,7 @@ ONE_NODE = Subcommand(
     name="poweroff",
     summary=Text("Drain and power off a node"),
     args=Args,
-    facts=Facts,
+    facts=FactsWithoutUpdates,
     followup_reads=lambda args, facts: followup_facts(args.node, facts),
     report=_result,
     change=replace(declare_change("poweroff", _run, _failure), check=_check),

@@ -6,7 +6,7 @@ from functools import partial
 
 from bot.cluster.operations.reboot import report as reports
 from bot.cluster.operations.reboot.args import Args
-from bot.cluster.operations.reboot.facts import Facts, followup_facts
+from bot.cluster.operations.reboot.facts import Facts, FactsWithoutUpdates, followup_facts
 from bot.cluster.operations.reboot.plan import NodeRun, declare_change
 from bot.cluster.operations.rollout.args import Args as RolloutArgs
 from bot.cluster.operations.rollout.command import with_rollout
@@ -30,7 +30,7 @@ _ONE_NODE = Subcommand(
     name="reboot",
     summary=SUMMARY,
     args=Args,
-    facts=Facts,
+    facts=FactsWithoutUpdates,
     followup_reads=lambda args, facts: followup_facts(args.node, facts),
     report=_result,
     change=declare_change("reboot", partial(NodeRun, "reboot"), _failure),

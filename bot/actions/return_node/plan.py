@@ -7,7 +7,7 @@ from dataclasses import dataclass, field, replace
 
 from bot.cluster.operations.outage.steps import ceph_active_step, is_hyperconverged
 from bot.cluster.operations.reboot import boot, gates, phases, record, report
-from bot.cluster.operations.reboot.facts import RECORD_KEY, Facts, followup_facts
+from bot.cluster.operations.reboot.facts import RECORD_KEY, Facts, FactsWithoutUpdates, followup_facts
 from bot.cluster.operations.reboot.leftovers import Leftovers, check_node, format_ids
 from bot.cluster.operations.reboot.phases import in_phase
 from bot.cluster.operations.reboot.plan import UNDO_RETURN, UNDO_SINGLE_NODE
@@ -226,7 +226,7 @@ RETURN = Subcommand(
     name="return",
     summary=Text("Put a node back in service"),
     args=Args,
-    facts=Facts,
+    facts=FactsWithoutUpdates,
     followup_reads=lambda args, facts: followup_facts(args.node, facts, drains=False),
     report=_result,
     change=Change(

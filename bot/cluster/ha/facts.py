@@ -47,7 +47,7 @@ class HaFacts:
     pmxcfs: PerNode[PmxcfsLog] = field(default=_NO_LOGS, kw_only=True)
     protected: ProtectedGuests = field(default_factory=ProtectedGuests, kw_only=True)
 
-    @property
+    @cached_property
     def views(self) -> ClusterViews:
         return ClusterViews(self.quorum, self.members, self.conf)
 
@@ -56,7 +56,7 @@ class HaFacts:
         """The config_version of corosync.conf."""
         return self.views.file.version if self.views.file else 0
 
-    @property
+    @cached_property
     def nodes(self) -> tuple[NodeName, ...]:
         """The cluster's nodes, ordered by ID."""
         return tuple(sorted(self.views.ids, key=self.views.ids.__getitem__))

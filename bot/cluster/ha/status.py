@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 from dataclasses import dataclass, field, replace
+from functools import cached_property
 from typing import Any, ClassVar, Self
 
 from bot.cluster.ha.clock import NO_CLOCKS, offset_s
@@ -180,7 +181,7 @@ class Ha:
         except (KeyError, TypeError, AttributeError, ValueError, OverflowError) as error:
             raise ParseError(f"line 1: not the state of the HA manager: {error}") from error
 
-    @property
+    @cached_property
     def armed(self) -> frozenset[str]:
         """The nodes that the watchdog resets if they stay without quorum.
 

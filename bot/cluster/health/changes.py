@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterable
 from dataclasses import dataclass, field, replace
+from functools import cached_property
 
 from bot.cluster.certs.facts import Certificates
 from bot.cluster.ha.log import FenceLog
@@ -34,8 +35,8 @@ _MEMBERSHIP_REFUSALS = ("offline", "quorum")
 
 
 @dataclass(frozen=True)
-@with_reads((*_CHECKS, *_IN_SOAK))
-class ChangeFacts(Facts):
+@with_reads(_CHECKS)
+class CardFacts(Facts):
     """The health facts, without those that no plan depends on or that it checks itself."""
 
     certificates: PerNode[Certificates] = NOT_QUERIED
@@ -43,6 +44,17 @@ class ChangeFacts(Facts):
     fence_logs: PerNode[FenceLog] = NOT_QUERIED
     dpkg_status: PerNode[DpkgStatus] = NOT_QUERIED
     records: PerNode[RunRecords] = field(default=NOT_QUERIED, kw_only=True)
+
+    @cached_property
+    def _judged(self) -> dict[tuple[str, ...], tuple[CardFacts, list[Finding]]]:
+        """These facts reduced to some storages, and their findings. The nodes of a rollout share them."""
+        return {}
+
+
+@dataclass(frozen=True)
+@with_reads(_IN_SOAK)
+class SoakFacts(CardFacts):
+    """With the reads of the checks that a rollout compares before and after a node's run."""
 
 
 @dataclass(frozen=True)
@@ -63,17 +75,20 @@ class Dependencies:
     targets: tuple[NodeName, ...] = ()
 
 
-def followup_facts(facts: ChangeFacts) -> FollowupReads:
+def followup_facts(facts: CardFacts) -> FollowupReads:
     return quick_followups(facts)
 
 
-def check_dependencies(facts: ChangeFacts, needs: Dependencies, said: Iterable[Finding] = ()) -> list[Finding]:
+def check_dependencies(facts: CardFacts, needs: Dependencies, said: Iterable[Finding] = ()) -> list[Finding]:
     """Return the findings about `needs` that the change's own, `said`, lack. Only an unstable network blocks."""
     own = tuple(said)
-    facts = _with_storages(facts, needs.storages)
+    if needs.storages not in facts._judged:
+        reduced = _with_storages(facts, needs.storages)
+        facts._judged[needs.storages] = reduced, registry.run(_CHECKS, reduced)
+    facts, health = facts._judged[needs.storages]
     may_fence = needs.goes_down and bool(armed_nodes(facts.ha, facts.lrm, facts.clocks))
     found = []
-    related = (one for one in registry.run(_CHECKS, facts) if not _is_elsewhere(one, facts, needs.node))
+    related = (one for one in health if not _is_elsewhere(one, facts, needs.node))
     for finding in group_by_cause(_for_card(one) for one in related if _concerns(one, needs)):
         if may_fence and _endangers_quorum(finding, needs.node):
             fix = join_texts(filter(None, (MAY_FENCE, finding.fix)), ". ")
@@ -88,7 +103,7 @@ def _for_card(finding: Finding) -> Finding:
     return replace(finding, level=Severity.WARNING) if finding.code == "node.offline" else finding
 
 
-def _with_storages(facts: ChangeFacts, ids: tuple[str, ...]) -> ChangeFacts:
+def _with_storages(facts: CardFacts, ids: tuple[str, ...]) -> CardFacts:
     used = {
         node: Storages({id_: one for id_, one in config.by_id.items() if id_ in ids})
         for node, config in facts.storages.by_node.items()
@@ -96,7 +111,7 @@ def _with_storages(facts: ChangeFacts, ids: tuple[str, ...]) -> ChangeFacts:
     return replace(facts, storages=PerNode(used, facts.storages.errors))
 
 
-def _is_elsewhere(finding: Finding, facts: ChangeFacts, node: NodeName) -> bool:
+def _is_elsewhere(finding: Finding, facts: CardFacts, node: NodeName) -> bool:
     """Return whether the finding is only about hosts that share no cluster with `node`."""
     nodes, standalone = {*finding.subject.nodes}, {*facts.standalone_hosts}
     return bool(nodes) and node not in nodes and (node in standalone or nodes <= standalone)
@@ -131,7 +146,7 @@ def _is_said(finding: Finding, own: tuple[Finding, ...]) -> bool:
     return any(other.code == finding.code for other in own) or (is_refused and finding.code.startswith(_MEMBERSHIP))
 
 
-def _not_checked(facts: ChangeFacts, needs: Dependencies) -> list[Finding]:
+def _not_checked(facts: CardFacts, needs: Dependencies) -> list[Finding]:
     """Name the topics that could not be read in one note, to keep the card short."""
     topics = ["links", *(("storage", "pools", "replication") if needs.guests else ())]
     reads, skipped = registry.reads_of(_CHECKS, facts), facts.health.unavailable

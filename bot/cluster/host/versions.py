@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import re
 from dataclasses import dataclass
+from functools import cached_property
 from typing import ClassVar, Self
 
 from bot.core.action import CommandResult, ParseError
@@ -36,13 +37,17 @@ class PveVersion:
 
     version: str
 
+    @cached_property
+    def numbers(self) -> tuple[int, ...]:
+        return tuple(map(int, re.findall(r"\d+", self.version)))
+
     @property
     def release(self) -> tuple[int, ...]:
         """The major and minor version. Later components only denote bug fixes."""
-        return tuple(map(int, re.findall(r"\d+", self.version)[:2]))
+        return self.numbers[:2]
 
     def is_at_least(self, *version: int) -> bool:
-        return tuple(map(int, re.findall(r"\d+", self.version)[: len(version)])) >= version
+        return self.numbers[: len(version)] >= version
 
     @classmethod
     def parse(cls, output: CommandResult) -> Self:

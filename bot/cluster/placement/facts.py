@@ -2,16 +2,19 @@
 
 from __future__ import annotations
 
+from collections.abc import Mapping
 from dataclasses import dataclass
+from functools import cached_property, partial
 
 from bot.cluster.ha.balancer import LoadBalancer
 from bot.cluster.host.boot_state import BootState
 from bot.cluster.host.hardware import Interfaces, Processor
-from bot.cluster.pve.guest_needs import GuestConfigs
+from bot.cluster.pve.guest_needs import GuestConfigs, GuestNeeds
 from bot.cluster.pve.mappings import Mappings
 from bot.cluster.pve.snippets import Snippets
 from bot.cluster.quorum.views import ClusterViews
 from bot.core.action import NOT_QUERIED, FactGroup, FollowupReads, PerNode, followups_in
+from bot.core.lazy import LazyValues
 from bot.core.names import NodeName
 
 FIELD = "placement"
@@ -27,6 +30,11 @@ class PlacementFacts(FactGroup):
     balancer: PerNode[LoadBalancer] = NOT_QUERIED
     snippets: PerNode[Snippets] = NOT_QUERIED
     boots: PerNode[BootState] = NOT_QUERIED
+
+    @cached_property
+    def needs(self) -> Mapping[int, GuestNeeds]:
+        parts = (part.by_id for part in self.configs.by_node.values())
+        return LazyValues({id_: partial(part.__getitem__, id_) for part in parts for id_ in part})
 
 
 def followup_facts(views: ClusterViews, *, guests_of: NodeName | None = None) -> FollowupReads:

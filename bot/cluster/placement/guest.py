@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from dataclasses import dataclass, field
+from functools import cached_property
 
 from bot.cluster.ha.status import ERROR, Ha
 from bot.cluster.pve.guest_needs import GuestNeeds
@@ -43,12 +44,12 @@ class Guest:
     def kind(self) -> str:
         return self.conditions.kind
 
-    @property
+    @cached_property
     def sid(self) -> str:
         """The HA service ID."""
         return f"{'vm' if self.kind == QEMU else 'ct'}:{self.id}"
 
-    @property
+    @cached_property
     def runs(self) -> bool:
         return self.conditions.runs or (self.resource is not None and self.resource.is_running)
 
@@ -61,12 +62,12 @@ class Guest:
         """Whether the guest keeps running during migration. Containers restart instead."""
         return self.kind == QEMU and self.runs
 
-    @property
+    @cached_property
     def memory(self) -> int:
         """The configured memory in bytes."""
         return (self.resource.memory if self.resource else 0) or self.needs.memory
 
-    @property
+    @cached_property
     def expected_memory(self) -> int:
         """The bytes that it is likely to occupy on another node: its present use plus a margin, if that is known."""
         used = self.resource.used if self.resource and not self.needs.pins_memory else 0

@@ -72,10 +72,10 @@ class ClusterModel:
             guest, conditions=conditions, is_in_ha=guest.sid in config.by_sid, is_ha=config.manages(guest.sid)
         )
 
-    @cached_property
+    @property
     def needs(self) -> Mapping[int, GuestNeeds]:
         """The configurations that were read, by VMID."""
-        return {id_: needs for part in self.facts.configs.by_node.values() for id_, needs in part.by_id.items()}
+        return self.facts.needs
 
     def _disks(self, guest: Guest) -> tuple[Disk, ...]:
         """Prefer the configuration: the API lists only local disks, and without their options."""

@@ -5,11 +5,13 @@ from __future__ import annotations
 import re
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
+from functools import partial
 from typing import ClassVar, Self
 
 from bot.cluster.pve.guest_config import NODES_DIR
 from bot.cluster.pve.resources import LXC, QEMU
 from bot.core.action import CommandResult, ParseError
+from bot.core.lazy import LazyValues
 from bot.core.names import NodeName
 
 _VOLUME_KEYS = "rootfs|vmstate|(mp|ide|sata|scsi|virtio|efidisk|tpmstate|unused)[0-9]+"
@@ -152,7 +154,7 @@ class GuestConfigs:
                 files.setdefault((int(match[2]), LXC if match[1] == LXC else QEMU), []).append(match[3])
             elif not line.startswith(f"{NODES_DIR}/"):
                 raise ParseError(f"line {number}: {line[:80]!r}")
-        return cls({id_: parse_needs(kind, lines) for (id_, kind), lines in files.items()})
+        return cls(LazyValues({id_: partial(parse_needs, kind, lines) for (id_, kind), lines in files.items()}))
 
 
 def require_grep_output(output: CommandResult) -> None:

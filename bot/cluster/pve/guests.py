@@ -30,6 +30,7 @@ class Guests:
     """Guest counts by node. An offline node's last states expire after five minutes (status.c)."""
 
     ARGV: ClassVar[tuple[str, ...]] = ClusterUsage.ARGV
+    CLUSTER_WIDE: ClassVar[bool] = True
 
     by_node: Mapping[str, GuestCount]
 

@@ -24,7 +24,7 @@ class ClusterViews:
     members: PerNode[Members]
     conf: PerNode[CorosyncConf]
 
-    @property
+    @cached_property
     def by_node(self) -> dict[NodeName, QuorumView]:
         """The view of each node whose corosync runs."""
         return {node: quorum.view for node, quorum in self.quorum.by_node.items() if quorum.view}
@@ -34,7 +34,7 @@ class ClusterViews:
         """The view of the main partition: the quorate one, or else the one with the most votes."""
         return max(self.by_node.values(), key=lambda v: (v.quorate, v.total, len(v.members)), default=None)
 
-    @property
+    @cached_property
     def ring(self) -> dict[NodeName, QuorumView]:
         """The views of the responding nodes in the main partition; empty if no node has a view."""
         best = self.best
@@ -100,7 +100,7 @@ class ClusterViews:
     def is_unreachable(self) -> bool:
         return not (self.quorum.by_node or self.members.by_node or self.conf.by_node)
 
-    @property
+    @cached_property
     def ids(self) -> dict[NodeName, int]:
         """The ID of every cluster node, including offline ones."""
         if self.file:
@@ -121,7 +121,7 @@ class ClusterViews:
         address = online.get(node) or next(iter(online.values()), "")
         return ENROLL_MEMBER.format(node=node, command=init_command(address))
 
-    @property
+    @cached_property
     def unknown_nodes(self) -> tuple[NodeName, ...]:
         """The unreachable nodes that may have quorum, given that no responding node has it."""
         best = self.best

@@ -11,7 +11,7 @@ import pytest
 
 from bot.actions import diagnose, status
 from bot.cluster.health import registry
-from bot.cluster.health.changes import ChangeFacts
+from bot.cluster.health.changes import CardFacts, SoakFacts
 from bot.cluster.health.declaration import InRollout, InStatus
 from bot.cluster.health.facts import field_of
 from bot.cluster.operations.rollout import obstacles
@@ -121,7 +121,8 @@ def test_commands_that_run_a_check_also_read_its_facts(check):
         diagnose.DIAGNOSE.facts: True,
         status.Facts: is_in_status,
         snapshot.Facts: is_in_status or bool(check.alerts),
-        ChangeFacts: check.is_on_cards or (is_in_status and check.rollout is not InRollout.IGNORE),
+        CardFacts: check.is_on_cards,
+        SoakFacts: check.is_on_cards or (is_in_status and check.rollout is not InRollout.IGNORE),
     }
     wanted = {field_of(read.fact) for read in check.reads}
     assert [facts for facts, runs in readers.items() if runs and wanted - {one.name for one in fields(facts)}] == []

@@ -138,7 +138,7 @@ def test_a_standalone_host_is_judged_by_its_own_storage_configuration():
 @pytest.mark.parametrize(("node", "codes"), [("pve01", []), ("pve02", ["storage.full"])])
 def test_the_card_of_a_standalone_host_omits_the_faults_of_other_hosts(node, codes):
     nodes = FieldNodes("0-control", standalone_hosts((30, 100, 30), ("running", "io-error", "running")))
-    facts = FactCollector(nodes).gather(changes.ChangeFacts, changes.followup_facts)
+    facts = FactCollector(nodes).gather(changes.CardFacts, changes.followup_facts)
     found = changes.check_dependencies(facts, changes.Dependencies(NodeName(node), True, (100,), ("data",)))
     assert [finding.code for finding in found] == codes
 

@@ -104,7 +104,7 @@ def test_return_is_not_suggested_while_ha_is_disarmed():
 def test_drain_adds_no_warning_to_the_health_of_a_soak():
     day = ha_cluster()
     halt(day)
-    facts = FactCollector(SimulatedNodes(day.cluster)).gather(changes.ChangeFacts, changes.followup_facts)
+    facts = FactCollector(SimulatedNodes(day.cluster)).gather(changes.SoakFacts, changes.followup_facts)
     caveats = caveats_of(check_overview(facts), "pve02")
     assert {DRAINED, MAINTENANCE}.isdisjoint(caveat.code for caveat in caveats)
 

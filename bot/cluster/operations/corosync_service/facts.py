@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 from dataclasses import dataclass, field
+from functools import cached_property
 
 from bot.cluster.changes.conf_lock import ConfChange
 from bot.cluster.conf.files import ConfCopies, LocalConf, SharedConf
@@ -72,7 +73,7 @@ class Facts:
         """All queried nodes, reachable or not."""
         return tuple(sorted({*self.identity.by_node, *self.identity.errors}))
 
-    @property
+    @cached_property
     def views(self) -> ClusterViews:
         return ClusterViews(self.quorum, self.members, self.conf)
 
@@ -84,7 +85,7 @@ class Facts:
     def watchdogs(self) -> WatchdogState:
         return WatchdogState(self.ha, self.ha_package, self.lrm, self.clocks)
 
-    @property
+    @cached_property
     def ids(self) -> Mapping[NodeName, int]:
         """The node ID of each member, in ascending order."""
         return dict(sorted(self.views.ids.items(), key=lambda one: one[1]))

@@ -14,7 +14,7 @@ from bot.cluster.ha.package import HaPackage
 from bot.cluster.ha.selection import HaScheduler
 from bot.cluster.ha.status import Ha
 from bot.cluster.health import changes
-from bot.cluster.health.changes import ChangeFacts
+from bot.cluster.health.changes import CardFacts
 from bot.cluster.host.clock import Clock
 from bot.cluster.host.versions import PveVersion
 from bot.cluster.placement import facts as placement
@@ -73,7 +73,7 @@ class Facts:
     protected: ProtectedGuests = field(default_factory=ProtectedGuests)
     approved: ApprovedPreconditions = field(default_factory=ApprovedPreconditions)
     placement: PlacementFacts = field(default_factory=PlacementFacts)
-    health: ChangeFacts = field(default_factory=ChangeFacts)
+    health: CardFacts = field(default_factory=CardFacts)
 
     def of(self, args: Args) -> Evacuation:
         return Evacuation(args, self)

@@ -2,8 +2,9 @@
 
 from __future__ import annotations
 
-from dataclasses import dataclass, field, fields
-from functools import cached_property
+from collections.abc import Callable
+from dataclasses import dataclass, field
+from functools import cache, cached_property, partial
 from typing import ClassVar
 
 from bot.cluster.ha.config import HaRules
@@ -12,7 +13,9 @@ from bot.cluster.host.versions import PveVersion
 from bot.cluster.operations.reboot import gates, guests, stalled
 from bot.cluster.operations.reboot.pending_sdn import PendingSdn
 from bot.cluster.packages.facts import PackageFacts, subscription_reads
-from bot.cluster.packages.repositories import Subscription
+from bot.cluster.packages.repositories import SourceOrigins, Subscription
+from bot.cluster.packages.space import PackageSpace, UpgradeSize
+from bot.cluster.packages.transaction import PendingUpgrade
 from bot.cluster.placement.facts import PlacementFacts
 from bot.cluster.pve.migration import MoveConditions
 from bot.cluster.pve.migration_settings import MigrationSettings
@@ -23,6 +26,7 @@ from bot.cluster.pve.storages import Storages
 from bot.cluster.pveceph import shutdown as ceph
 from bot.cluster.pveceph.health import CephStatus
 from bot.core.action import NOT_QUERIED, ApprovedPreconditions, FollowupReads, PerNode, ProtectedGuests, followups_in
+from bot.core.introspect import project
 from bot.core.names import NodeName
 
 RECORD_KEY = "run_record"
@@ -47,13 +51,17 @@ class Facts(gates.Facts, PackageFacts):
     startup: PerNode[Startup] = NOT_QUERIED
     ceph_node: PerNode[ceph.CephNode] = NOT_QUERIED
     sdn: PerNode[PendingSdn] = field(default_factory=lambda: PerNode({}, {}))
-    health: health_checks.ChangeFacts = field(default_factory=health_checks.ChangeFacts)
+    health: health_checks.CardFacts = field(default_factory=health_checks.CardFacts)
     placement: PlacementFacts = field(default_factory=PlacementFacts)
 
     @cached_property
     def for_guests(self) -> guests.Facts:
-        names = {each.name for each in fields(guests.Facts)} & {each.name for each in fields(self)}
-        return guests.Facts(**{name: getattr(self, name) for name in names}, ha_packages=self.ha_package)
+        return project(self, guests.Facts, ha_packages=self.ha_package)
+
+    @cached_property
+    def drain(self) -> Callable[..., guests.Drain]:
+        """`Drain` for these facts. A plan's checks, steps and preconditions get the same one, so guests are placed once."""
+        return cache(partial(guests.Drain, facts=self.for_guests))
 
     @cached_property
     def for_ceph(self) -> ceph.Facts:
@@ -71,6 +79,25 @@ class Facts(gates.Facts, PackageFacts):
         return RunRecord.from_json(node, str(self.approved.get(RECORD_KEY)))
 
 
+@dataclass(frozen=True, kw_only=True)
+class FactsWithoutUpdates(Facts):
+    """For a change that installs nothing. Only its reports read the pending updates."""
+
+    upgrade: PerNode[PendingUpgrade] = NOT_QUERIED
+    origins: PerNode[SourceOrigins] = NOT_QUERIED
+    package_space: PerNode[PackageSpace] = NOT_QUERIED
+    upgrade_size: PerNode[UpgradeSize] = NOT_QUERIED
+
+
+def _update_reads(facts: Facts) -> FollowupReads:
+    if facts.upgrade is not NOT_QUERIED:
+        return subscription_reads(facts)
+    argvs = {"upgrade": PendingUpgrade.ARGV, "origins": SourceOrigins.ARGV}
+    argvs |= {"package_space": PackageSpace.ARGV, "upgrade_size": UpgradeSize.ARGV}
+    pending = {name: dict.fromkeys(facts.repositories.by_node, argv) for name, argv in argvs.items()}
+    return {**pending, **subscription_reads(facts)} if facts.approved else {}
+
+
 def followup_facts(node: NodeName, facts: Facts, *, drains: bool = True) -> FollowupReads:
     """Request the follow-ups of every part. Reports skip the slow ones that only a drain needs."""
     drains = drains and not facts.approved
@@ -78,7 +105,7 @@ def followup_facts(node: NodeName, facts: Facts, *, drains: bool = True) -> Foll
         **(gates.followup_facts(node, facts) if drains else {}),
         **({} if facts.approved else followups_in("health", health_checks.followup_facts(facts.health))),
         **(stalled.followup_facts((node,), facts) if facts.approved else {}),
-        **subscription_reads(facts),
+        **_update_reads(facts),
         **guests.followup_facts(node, facts.for_guests, drains=drains),
         "ceph_node": ceph.followup_facts(node, facts.for_ceph).get("node", {}),
     }

@@ -23,11 +23,24 @@ from bot.cluster.operations.corosync_service import messages
 from bot.cluster.operations.corosync_service.facts import Facts as CorosyncFacts
 from bot.cluster.operations.corosync_service.guards import before_restart
 from bot.cluster.operations.maintenance.impact import LOSES_QUORUM, format_list
+from bot.cluster.pve.guests import Guests
 from bot.cluster.pve.resources import Resources
 from bot.cluster.pve.tasks import HARMLESS_TYPES, TRANSFER_TYPES, BackupJobs, Tasks
 from bot.cluster.quorum.quorumtool import QuorumView
 from bot.cluster.quorum.votes import as_votes, predict_reload, votes_without
-from bot.core.action import NOT_QUERIED, NOT_YET, Finding, FollowupReads, Json, PerNode, Severity, Step, Votes, blocker
+from bot.core.action import (
+    NOT_QUERIED,
+    NOT_YET,
+    UNUSED,
+    Finding,
+    FollowupReads,
+    Json,
+    PerNode,
+    Severity,
+    Step,
+    Votes,
+    blocker,
+)
 from bot.core.i18n import Text
 from bot.core.names import NodeName
 from bot.core.preconditions import precondition
@@ -45,6 +58,7 @@ RETRY_ON_FAILURE = f"""exec 2>&1; trap '[ "$?" -eq 0 ] || exit {NOT_YET}' EXIT""
 
 @dataclass(frozen=True)
 class Facts(CorosyncFacts):
+    guests: PerNode[Guests] = field(metadata=UNUSED)
     services: PerNode[HaResources]
     boots: PerNode[BootState]
     links: PerNode[LinkStats]

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import re
 from collections.abc import Callable, Iterator
 from dataclasses import dataclass, replace
 from functools import cached_property
@@ -11,6 +10,7 @@ from typing import Protocol, TypeVar
 from bot.cluster.changes.guards import build_guard
 from bot.cluster.ha.shutdown import check_released
 from bot.cluster.health.changes import Dependencies, check_dependencies
+from bot.cluster.host.versions import PveVersion
 from bot.cluster.operations.evacuate.plan import quorum_guard
 from bot.cluster.operations.reboot import boot, gates, guests, phases, record, report, restarts
 from bot.cluster.operations.reboot.args import MAX_MINUTES, Args
@@ -112,10 +112,9 @@ class NodeRun:
     def drain(self) -> guests.Drain | None:
         if not self.drains:
             return None
-        return guests.Drain(
+        return self.facts.drain(
             self.args,
-            self.facts.for_guests,
-            self.action,
+            command=self.action,
             updates=self.installation is not None,
             reboots=self.reboots,
             updated_version=self._updated_version,
@@ -124,7 +123,7 @@ class NodeRun:
     @property
     def _updated_version(self) -> tuple[int, ...]:
         new = next((change.new for change in self.package_changes if change.name == "pve-manager"), "")
-        return tuple(map(int, re.findall(r"\d+", new))) or self.facts.for_guests.version_of(self.node)
+        return PveVersion(new).numbers or self.facts.for_guests.version_of(self.node)
 
     @cached_property
     def restore(self) -> guests.Restore:
@@ -182,7 +181,7 @@ class NodeRun:
         if self.reboots and (onboot := self.facts.onboot.any):  # these start with the node
             ids |= {guest.id for guest in here if guest.id in onboot.ids}
         configs = self.facts.placement.configs.by_node.values()
-        disks = (disk for own in configs for vmid in ids & own.by_id.keys() for disk in own.by_id[vmid].disks)
+        disks = (disk for own in configs for vmid in ids.intersection(own.by_id) for disk in own.by_id[vmid].disks)
         targets = (self.args.to.names if self.args.to else ()) if self.drains else (self.node,)
         storages = tuple(sorted({disk.storage for disk in disks}))
         return Dependencies(self.node, self.goes_down, tuple(sorted(ids)), storages, targets)

@@ -3,10 +3,11 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
-from dataclasses import dataclass, replace
+from dataclasses import dataclass, field, replace
 from statistics import median
 from typing import ClassVar, cast
 
+from bot.cluster.health.changes import SoakFacts
 from bot.cluster.operations.maintenance.impact import format_list
 from bot.cluster.operations.reboot import gates
 from bot.cluster.operations.reboot.facts import Facts, followup_facts
@@ -39,6 +40,7 @@ class ChildFacts(Facts):
     IS_UNATTENDED: ClassVar[bool] = True
 
     pinned: PerNode[PinnedUpgrade] = NOT_QUERIED
+    health: SoakFacts = field(default_factory=SoakFacts)
 
 
 def child_followups(remaining: Sequence[NodeScope], facts: ChildFacts) -> FollowupReads:

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import re
 from dataclasses import dataclass
 from functools import cached_property
 
@@ -19,7 +18,8 @@ from bot.cluster.pve.guest_needs import GuestConfigs
 from bot.cluster.pve.onboot import OnBoot, Startup
 from bot.cluster.pve.resources import Resource, Resources
 from bot.cluster.pve.writable import Writable
-from bot.core.action import NOT_QUERIED, FollowupReads, PerNode, followups_in
+from bot.core.action import NOT_QUERIED, ApprovedPreconditions, FollowupReads, PerNode, followups_in
+from bot.core.introspect import project
 from bot.core.names import NodeName
 
 
@@ -33,27 +33,7 @@ class Facts(evacuate.Facts):
 
     @cached_property
     def ha_facts(self) -> maintenance.Facts:
-        return maintenance.Facts(
-            identity=self.identity,
-            quorum=self.quorum,
-            members=self.members,
-            conf=self.conf,
-            writable=self.writable,
-            ha=self.ha,
-            ha_package=self.ha_packages,
-            lrm=self.lrm,
-            services=self.services,
-            rules=self.rules,
-            resources=self.resources,
-            clocks=self.clocks,
-            conditions=self.conditions,
-            protected=self.protected,
-            storages=self.storages,
-            replication=self.replication,
-            versions=self.versions,
-            settings=self.settings,
-            placement=self.placement,
-        )
+        return project(self, maintenance.Facts, ha_package=self.ha_packages, approved=ApprovedPreconditions())
 
     @property
     def model(self) -> ClusterModel:
@@ -73,7 +53,7 @@ class Facts(evacuate.Facts):
     def version_of(self, node: NodeName) -> tuple[int, ...]:
         """Return the node's full pve-manager version, or () if it is unknown."""
         found = self.versions.by_node.get(node)
-        return tuple(map(int, re.findall(r"\d+", found.version))) if found else ()
+        return found.numbers if found else ()
 
 
 def followup_facts(node: NodeName, facts: Facts, *, drains: bool = True) -> FollowupReads:
