@@ -27,7 +27,7 @@ def run() -> Iterator[Figure]:
         if answer.proposal is None or not answer.proposal.plan.scope or len(answer.proposal.plan.scope.nodes) != 32:
             raise RuntimeError(f"`{LINE}` did not plan 32 nodes")
         note = f"{timing}, {len(answer.outputs)} reads"
-        yield Figure("rollout: plan 32 nodes, 1,000 guests, 30 ms round trips", timing.wall_s, "s", 10, note)
+        yield Figure("rollout: plan 32 nodes, 1,000 guests, 30 ms round trips", timing.wall_s, "s", 4, note)
         with cluster.processor() as processor:
             turn = partial(_plan_and_check_node, processor, answer.proposal)
             warm_up(turn)

@@ -17,7 +17,7 @@ from bot.services.monitoring import snapshot
 from tests.support.perl_tools import count_starts, round_delay_s
 
 ROUNDS = 3
-PLAN_LIMIT_S = 3.0
+PLAN_LIMIT_S = 2.5
 COMMANDS = {**LIMITS_S, "reboot pve02": PLAN_LIMIT_S, "update pve02": PLAN_LIMIT_S}
 
 

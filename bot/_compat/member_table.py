@@ -1,5 +1,13 @@
 """The released names of fields, methods and parameters, by the current name of their class or function."""
 
+_CHANGE_MODULE = {
+    "rests_on": "preconditions",
+    "summary": "summarize",
+    "undo": "describe_undo",
+    "votes": "predict_votes",
+    "words": "summarize",
+}
+
 # A field's old name is also accepted by the constructor, and so by `dataclasses.replace`.
 MEMBERS: dict[str, dict[str, str]] = {
     "bot.app.container:Container": {"desk": "inbox_worker", "hanging": "card_sync", "office": "services"},
@@ -38,7 +46,7 @@ MEMBERS: dict[str, dict[str, str]] = {
         "watch_further": "watch_followup_reads",
         "words": "summary",
     },
-    "bot.core.action:ChangeModule": {"rests_on": "preconditions", "words": "summary"},
+    "bot.core.action:ChangeModule": _CHANGE_MODULE,
     "bot.core.action:Finding": {"ask": "command"},
     "bot.core.action:PerNode": {"silent": "errors"},
     "bot.core.action:Report": {"asks": "commands", "enclosed": "attachment", "turns": "buttons"},
@@ -154,5 +162,5 @@ PROTOCOL_USERS: dict[str, dict[str, str]] = {
     "bot.services.monitoring.post_run:Reminders": {"story": "events"},
     "bot.slack.handlers.app_home:HomePublisher": {"household": "load_home"},
     "bot.slack.outbound.delivery:OutboxSender": {"given_up": "mark_failed"},
-    "bot.core.action:change_from_module": {"rests_on": "preconditions", "words": "summary"},
+    "bot.core.action:change_from_module": _CHANGE_MODULE,
 }

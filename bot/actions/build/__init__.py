@@ -10,7 +10,7 @@ from bot.actions.build.checks import check
 from bot.actions.build.facts import Args, Facts
 from bot.actions.build.report import failure_report, report
 from bot.actions.build.state import followup_facts
-from bot.core.action import Action, Change, Subcommand
+from bot.core.action import Action, Subcommand, change_from_module
 from bot.core.i18n import Text
 
 SUMMARY = Text("Build a cluster from empty hosts")
@@ -25,16 +25,7 @@ ACTION = Action(
             facts=Facts,
             followup_reads=followup_facts,
             report=report,
-            change=Change(
-                summary=plan.summarize,
-                check=check,
-                plan=plan.plan,
-                preconditions=plan.preconditions,
-                undo=plan.describe_undo,
-                votes=plan.predict_votes,
-                settle_s=plan.SETTLE_S,
-                failure_report=failure_report,
-            ),
+            change=change_from_module(plan, check, settle_s=plan.SETTLE_S, failure_report=failure_report),
         ),
     ),
     help=Text(

@@ -8,7 +8,7 @@ from __future__ import annotations
 from bot.actions.certs import backup, renew, renew_ca, status, update
 from bot.actions.certs.acme.subcommands import SUBCOMMANDS
 from bot.actions.certs.facts import Facts, followup_facts
-from bot.core.action import Action, Change, NoArgs, Subcommand
+from bot.core.action import Action, Change, NoArgs, Subcommand, change_from_module
 from bot.core.i18n import Text
 
 STATUS = Subcommand(
@@ -27,16 +27,7 @@ UPDATE = Subcommand(
     on=update.nodes_to_query,
     followup_reads=followup_facts,
     report=update.report,
-    change=Change(
-        summary=update.summarize,
-        check=update.check,
-        plan=update.plan,
-        preconditions=update.preconditions,
-        undo=update.describe_undo,
-        votes=update.predict_votes,
-        settle_s=update.SETTLE_S,
-        failure_report=update.failure_report,
-    ),
+    change=change_from_module(update, update.check, settle_s=update.SETTLE_S, failure_report=update.failure_report),
 )
 RENEW = Subcommand(
     name="renew",
@@ -46,16 +37,7 @@ RENEW = Subcommand(
     on=renew.nodes_to_query,
     followup_reads=followup_facts,
     report=renew.report,
-    change=Change(
-        summary=renew.summarize,
-        check=renew.check,
-        plan=renew.plan,
-        preconditions=renew.preconditions,
-        undo=renew.describe_undo,
-        votes=renew.predict_votes,
-        settle_s=renew.SETTLE_S,
-        failure_report=renew.failure_report,
-    ),
+    change=change_from_module(renew, renew.check, settle_s=renew.SETTLE_S, failure_report=renew.failure_report),
 )
 RENEW_CA = Subcommand(
     name="renew-ca",

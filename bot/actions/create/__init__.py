@@ -9,7 +9,7 @@ from bot.actions.create import plan
 from bot.cluster.changes.create.checks import check
 from bot.cluster.changes.create.facts import Args, Facts, followup_facts
 from bot.cluster.changes.create.report import failure_report
-from bot.core.action import Action, Change, Subcommand
+from bot.core.action import Action, Subcommand, change_from_module
 from bot.core.i18n import Text
 
 SUMMARY = Text("Create a cluster on its first node")
@@ -24,16 +24,7 @@ ACTION = Action(
             facts=Facts,
             followup_reads=followup_facts,
             report=plan.report,
-            change=Change(
-                summary=plan.summarize,
-                check=check,
-                plan=plan.plan,
-                preconditions=plan.preconditions,
-                undo=plan.describe_undo,
-                votes=plan.predict_votes,
-                settle_s=plan.SETTLE_S,
-                failure_report=failure_report,
-            ),
+            change=change_from_module(plan, check, settle_s=plan.SETTLE_S, failure_report=failure_report),
         ),
     ),
     help=Text(

@@ -7,7 +7,7 @@ from bot.actions.evacuate.report import failure_report
 from bot.cluster.operations.evacuate import plan as migrations
 from bot.cluster.operations.evacuate.checks import check
 from bot.cluster.operations.evacuate.facts import Args, Facts, all_followup_facts
-from bot.core.action import Action, Change, Subcommand
+from bot.core.action import Action, Subcommand, change_from_module
 from bot.core.i18n import Text
 
 SUMMARY = Text("Migrate all guests off a node")
@@ -22,16 +22,7 @@ ACTION = Action(
             facts=Facts,
             followup_reads=all_followup_facts,
             report=report.report,
-            change=Change(
-                summary=migrations.summarize,
-                check=check,
-                plan=migrations.plan,
-                preconditions=migrations.preconditions,
-                undo=migrations.describe_undo,
-                votes=migrations.predict_votes,
-                settle_s=report.SETTLE_S,
-                failure_report=failure_report,
-            ),
+            change=change_from_module(migrations, check, settle_s=report.SETTLE_S, failure_report=failure_report),
         ),
     ),
     help=Text(

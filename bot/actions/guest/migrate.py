@@ -22,7 +22,7 @@ from bot.cluster.pve.args import NodeNames
 from bot.cluster.pve.resources import Resources
 from bot.cluster.pve.usage import FAILED_STATES
 from bot.core import overrides
-from bot.core.action import Change, Finding, FollowupReads, Json, Report, Severity, Step, Subcommand, blocker
+from bot.core.action import Finding, FollowupReads, Json, Report, Severity, Step, Subcommand, blocker
 from bot.core.i18n import Text
 
 
@@ -167,14 +167,11 @@ SUBCOMMAND = Subcommand(
     facts=Facts,
     followup_reads=followup_reads,
     report=report,
-    change=Change(
+    change=outcome.guest_change(
         summary=summarize,
         check=check,
         plan=plan,
         preconditions=preconditions,
         undo=describe_undo,
-        votes=outcome.predict_votes,
-        settle_s=outcome.SETTLE_S,
-        failure_report=outcome.failure_report,
     ),
 )

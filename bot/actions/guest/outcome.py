@@ -4,13 +4,15 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 from dataclasses import replace
+from functools import partial
+from typing import Any
 
 from bot.actions.guest.checks import check_lock, offer
 from bot.actions.guest.facts import Args, Facts, Selected, select
 from bot.actions.guest.reads import STOPPED
 from bot.cluster.operations.evacuate.checks import COMMAND
 from bot.cluster.quorum.votes import as_votes
-from bot.core.action import Finding, Json, Report, Severity, Votes
+from bot.core.action import Change, Finding, Json, Report, Severity, Votes
 from bot.core.i18n import Text
 
 SETTLE_S = 30
@@ -45,6 +47,10 @@ def conclude(guest: Selected, success: Text, *, is_done: bool, failure: Text | N
 def failure_report(args: Args, _before: Facts, after: Facts, _number: int) -> Report:
     report = conclude(select(args, after), CURRENT_STATE, is_done=False)
     return replace(report, level=Severity.WARNING) if report.level is Severity.BAD else report
+
+
+guest_change = partial(Change[Any, Facts], votes=predict_votes, settle_s=SETTLE_S, failure_report=failure_report)
+"""`Change`, with what the subcommands of `guest` have in common."""
 
 
 def _leftovers(guest: Selected) -> Iterator[Finding]:

@@ -12,7 +12,7 @@ from bot.actions.guest.facts import Facts, PowerFacts, Selected, ShutdownArgs, b
 from bot.actions.guest.reads import RUNNING, STOPPED
 from bot.cluster.pve import protected
 from bot.cluster.pve.resources import LXC
-from bot.core.action import Change, Finding, Json, Report, Severity, Step, Subcommand, blocker
+from bot.core.action import Finding, Json, Report, Severity, Step, Subcommand, blocker
 from bot.core.i18n import Text
 
 _MARGIN_S = 120
@@ -103,14 +103,11 @@ SUBCOMMAND = Subcommand(
     facts=PowerFacts,
     followup_reads=boot_reads,
     report=report,
-    change=Change(
+    change=outcome.guest_change(
         summary=summarize,
         check=check,
         plan=plan,
         preconditions=preconditions,
         undo=lambda _args, _facts: NO_UNDO,
-        votes=outcome.predict_votes,
-        settle_s=outcome.SETTLE_S,
-        failure_report=outcome.failure_report,
     ),
 )

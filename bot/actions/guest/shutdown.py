@@ -11,7 +11,7 @@ from bot.actions.guest.reads import STOPPED
 from bot.cluster.operations.evacuate.plan import RUN
 from bot.cluster.operations.reboot.guests import steps
 from bot.cluster.pve import protected
-from bot.core.action import Change, Finding, Report, Severity, Step, Subcommand, blocker
+from bot.core.action import Finding, Report, Severity, Step, Subcommand, blocker
 from bot.core.i18n import Text
 
 
@@ -82,14 +82,11 @@ SUBCOMMAND = Subcommand(
     facts=PowerFacts,
     followup_reads=state_reads,
     report=report,
-    change=Change(
+    change=outcome.guest_change(
         summary=summarize,
         check=check,
         plan=plan,
         preconditions=binding.preconditions,
         undo=lambda args, facts: RUN.format(line=f"/pve-cluster {select(args, facts).command('start')}"),
-        votes=outcome.predict_votes,
-        settle_s=outcome.SETTLE_S,
-        failure_report=outcome.failure_report,
     ),
 )

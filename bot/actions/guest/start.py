@@ -16,18 +16,7 @@ from bot.cluster.placement.capacity import Intake
 from bot.cluster.placement.messages import format_gib
 from bot.cluster.pve.power_failures import explain_failures, failed_tasks
 from bot.cluster.pve.task_history import TaskHistory, TaskLogs
-from bot.core.action import (
-    NOT_QUERIED,
-    Change,
-    Finding,
-    FollowupReads,
-    PerNode,
-    Report,
-    Severity,
-    Step,
-    Subcommand,
-    blocker,
-)
+from bot.core.action import NOT_QUERIED, Finding, FollowupReads, PerNode, Report, Severity, Step, Subcommand, blocker
 from bot.core.i18n import Text
 
 _TIMEOUT_S = 600
@@ -142,14 +131,12 @@ SUBCOMMAND = Subcommand(
     facts=_StartFacts,
     followup_reads=_followup_reads,
     report=report,
-    change=Change(
+    change=outcome.guest_change(
         summary=summarize,
         check=check,
         plan=plan,
         preconditions=binding.preconditions,
         undo=lambda args, facts: RUN.format(line=f"/pve-cluster {select(args, facts).command('shutdown')}"),
-        votes=outcome.predict_votes,
-        settle_s=outcome.SETTLE_S,
         failure_report=_failure_report,
     ),
 )

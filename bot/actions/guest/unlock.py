@@ -6,7 +6,7 @@ from bot.actions.guest import binding, checks, outcome, scripts
 from bot.actions.guest.facts import BACKUP_LOCK, HIBERNATED_LOCK, Args, Facts, Selected, select, state_reads
 from bot.actions.guest.reads import config_path
 from bot.cluster.operations.evacuate import refusals
-from bot.core.action import Change, Finding, Report, Severity, Step, Subcommand, blocker
+from bot.core.action import Finding, Report, Severity, Step, Subcommand, blocker
 from bot.core.i18n import Text
 from bot.core.preconditions import precondition
 
@@ -74,14 +74,11 @@ SUBCOMMAND = Subcommand(
     facts=Facts,
     followup_reads=state_reads,
     report=report,
-    change=Change(
+    change=outcome.guest_change(
         summary=summarize,
         check=check,
         plan=plan,
         preconditions=binding.preconditions,
         undo=lambda _args, _facts: NO_UNDO,
-        votes=outcome.predict_votes,
-        settle_s=outcome.SETTLE_S,
-        failure_report=outcome.failure_report,
     ),
 )

@@ -9,7 +9,7 @@ from bot.actions.join import plan
 from bot.cluster.changes.join.checks import check, followup_facts
 from bot.cluster.changes.join.facts import Args, Facts
 from bot.cluster.changes.join.report import failure_report, report
-from bot.core.action import Action, Change, Subcommand
+from bot.core.action import Action, Subcommand, change_from_module
 from bot.core.i18n import Text
 
 SUMMARY = Text("Join an empty node to the cluster")
@@ -24,16 +24,7 @@ ACTION = Action(
             facts=Facts,
             report=report,
             followup_reads=followup_facts,
-            change=Change(
-                summary=plan.summarize,
-                check=check,
-                plan=plan.plan,
-                preconditions=plan.preconditions,
-                undo=plan.describe_undo,
-                votes=plan.predict_votes,
-                settle_s=plan.SETTLE_S,
-                failure_report=failure_report,
-            ),
+            change=change_from_module(plan, check, settle_s=plan.SETTLE_S, failure_report=failure_report),
         ),
     ),
     help=Text(

@@ -8,7 +8,7 @@ from __future__ import annotations
 from bot.actions.links import add, common, failover, priority, remove, status
 from bot.actions.links.facts import AddFacts, Facts
 from bot.cluster.links import state
-from bot.core.action import Action, Change, NoArgs, Subcommand
+from bot.core.action import Action, NoArgs, Subcommand, change_from_module
 from bot.core.i18n import Text
 
 STATUS = Subcommand(
@@ -52,15 +52,8 @@ TEST = Subcommand(
     args=failover.Args,
     facts=failover.Facts,
     report=failover.report,
-    change=Change(
-        summary=failover.summarize,
-        check=failover.check,
-        plan=failover.plan,
-        preconditions=failover.preconditions,
-        undo=failover.describe_undo,
-        votes=failover.predict_votes,
-        settle_s=failover.SETTLE_S,
-        failure_report=failover.failure_report,
+    change=change_from_module(
+        failover, failover.check, settle_s=failover.SETTLE_S, failure_report=failover.failure_report
     ),
 )
 HELP = Text(

@@ -7,7 +7,7 @@ from __future__ import annotations
 
 from bot.actions.qdevice import followup, remove, restore, setup, status
 from bot.actions.qdevice.facts import Facts, RemoveArgs, SetupArgs
-from bot.core.action import Action, Change, NoArgs, Subcommand
+from bot.core.action import Action, NoArgs, Subcommand, change_from_module
 from bot.core.i18n import Text
 
 ACTION = Action(
@@ -29,16 +29,7 @@ ACTION = Action(
             facts=Facts,
             report=setup.report,
             followup_reads=followup.setup_followup_facts,
-            change=Change(
-                summary=setup.summarize,
-                check=setup.check,
-                plan=setup.plan,
-                preconditions=setup.preconditions,
-                undo=setup.describe_undo,
-                votes=setup.predict_votes,
-                settle_s=setup.SETTLE_S,
-                failure_report=setup.failure_report,
-            ),
+            change=change_from_module(setup, setup.check, settle_s=setup.SETTLE_S, failure_report=setup.failure_report),
         ),
         Subcommand(
             name="remove",
@@ -47,15 +38,8 @@ ACTION = Action(
             facts=Facts,
             report=remove.report,
             followup_reads=followup.remove_followup_facts,
-            change=Change(
-                summary=remove.summarize,
-                check=remove.check,
-                plan=remove.plan,
-                preconditions=remove.preconditions,
-                undo=remove.describe_undo,
-                votes=remove.predict_votes,
-                settle_s=remove.SETTLE_S,
-                failure_report=remove.failure_report,
+            change=change_from_module(
+                remove, remove.check, settle_s=remove.SETTLE_S, failure_report=remove.failure_report
             ),
         ),
         Subcommand(
@@ -64,15 +48,8 @@ ACTION = Action(
             args=NoArgs,
             facts=restore.Facts,
             report=restore.report,
-            change=Change(
-                summary=restore.summarize,
-                check=restore.check,
-                plan=restore.plan,
-                preconditions=restore.preconditions,
-                undo=restore.describe_undo,
-                votes=restore.predict_votes,
-                settle_s=restore.SETTLE_S,
-                failure_report=restore.failure_report,
+            change=change_from_module(
+                restore, restore.check, settle_s=restore.SETTLE_S, failure_report=restore.failure_report
             ),
         ),
     ),

@@ -6,7 +6,7 @@ from bot.actions.certs.acme import account, domain, listing, order, plugin
 from bot.actions.certs.acme import facts as acme_facts
 from bot.actions.certs.acme.facts import Facts
 from bot.actions.certs.facts import followup_facts
-from bot.core.action import Change, NoArgs, Subcommand
+from bot.core.action import Change, NoArgs, Subcommand, change_from_module
 from bot.core.i18n import Text
 
 LIST = Subcommand(
@@ -58,15 +58,7 @@ DOMAIN = Subcommand(
     on=domain.nodes_to_query,
     followup_reads=followup_facts,
     report=domain.report,
-    change=Change(
-        summary=domain.summarize,
-        check=domain.check,
-        plan=domain.plan,
-        preconditions=domain.preconditions,
-        undo=domain.describe_undo,
-        votes=domain.predict_votes,
-        failure_report=domain.failure_report,
-    ),
+    change=change_from_module(domain, domain.check, failure_report=domain.failure_report),
 )
 ORDER = Subcommand(
     name="acme order",
@@ -76,15 +68,6 @@ ORDER = Subcommand(
     on=order.nodes_to_query,
     followup_reads=followup_facts,
     report=order.report,
-    change=Change(
-        summary=order.summarize,
-        check=order.check,
-        plan=order.plan,
-        preconditions=order.preconditions,
-        undo=order.describe_undo,
-        votes=order.predict_votes,
-        settle_s=order.SETTLE_S,
-        failure_report=order.failure_report,
-    ),
+    change=change_from_module(order, order.check, settle_s=order.SETTLE_S, failure_report=order.failure_report),
 )
 SUBCOMMANDS = (LIST, ACCOUNT, PLUGIN, DOMAIN, ORDER)

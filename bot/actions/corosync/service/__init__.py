@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from bot.actions.corosync.service import restart, start, stop
 from bot.cluster.operations.corosync_service.facts import Args, Facts, RestartArgs
-from bot.core.action import Change, Subcommand
+from bot.core.action import Change, Subcommand, change_from_module
 from bot.core.i18n import Text
 
 RESTART = Subcommand(
@@ -31,16 +31,7 @@ START = Subcommand(
     args=Args,
     facts=Facts,
     report=start.report,
-    change=Change(
-        summary=start.summarize,
-        check=start.check,
-        plan=start.plan,
-        preconditions=start.preconditions,
-        undo=start.describe_undo,
-        votes=start.predict_votes,
-        settle_s=start.SETTLE_S,
-        failure_report=start.failure_report,
-    ),
+    change=change_from_module(start, start.check, settle_s=start.SETTLE_S, failure_report=start.failure_report),
 )
 STOP = Subcommand(
     name="stop",
@@ -48,15 +39,6 @@ STOP = Subcommand(
     args=Args,
     facts=Facts,
     report=stop.report,
-    change=Change(
-        summary=stop.summarize,
-        check=stop.check,
-        plan=stop.plan,
-        preconditions=stop.preconditions,
-        undo=stop.describe_undo,
-        votes=stop.predict_votes,
-        settle_s=stop.SETTLE_S,
-        failure_report=stop.failure_report,
-    ),
+    change=change_from_module(stop, stop.check, settle_s=stop.SETTLE_S, failure_report=stop.failure_report),
 )
 SUBCOMMANDS = (RESTART, START, STOP)

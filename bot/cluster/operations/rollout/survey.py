@@ -67,7 +67,7 @@ def facts_of(node: NodeName, facts: Facts) -> Facts:
 
     executor = facts.for_ceph.executor(node)
     ceph = _as_answer_of(executor, facts.ceph_node, (executor,))
-    return replace(
+    own_facts = replace(
         facts,
         resources=shared(facts.resources),
         onboot=shared(facts.onboot),
@@ -76,6 +76,13 @@ def facts_of(node: NodeName, facts: Facts) -> Facts:
         settings=own(facts.settings),
         ceph_node=ceph if executor == node else _map(_without_daemons, ceph),
     )
+    return _with_links_of(facts, own_facts)
+
+
+def _with_links_of(facts: Facts, changed: Facts) -> Facts:
+    """Hand on the cached link pairs, which would otherwise be built again for every node."""
+    vars(changed)["link_pairs"] = facts.link_pairs
+    return changed
 
 
 def _as_answer_of(node: NodeName, fact: PerNode[T], readers: Collection[NodeName]) -> PerNode[T]:
@@ -131,11 +138,8 @@ def after_older_nodes(node: NodeName, facts: Facts, nodes: Collection[NodeName])
     def conditions(found: MoveConditions) -> MoveConditions:
         return replace(found, by_id={vmid: guest.after_update_of(versions) for vmid, guest in found.by_id.items()})
 
-    return replace(
-        facts,
-        versions=PerNode({**facts.versions.by_node, **versions}, facts.versions.errors),
-        conditions=_map(conditions, facts.conditions),
-    )
+    updated = PerNode({**facts.versions.by_node, **versions}, facts.versions.errors)
+    return _with_links_of(facts, replace(facts, versions=updated, conditions=_map(conditions, facts.conditions)))
 
 
 def is_recovering(facts: Facts) -> bool:

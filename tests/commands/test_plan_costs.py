@@ -1,0 +1,157 @@
+"""Limits on what a plan reads and computes. Unlike times, counts do not vary with the machine's load."""
+
+import sys
+from collections import Counter
+from dataclasses import dataclass
+from functools import cache, wraps
+
+import pytest
+
+from bot.cluster.health import registry
+from bot.cluster.health.changes import SoakFacts
+from bot.cluster.health.facts import field_of
+from bot.cluster.links import state as links
+from bot.cluster.operations.reboot import gates
+from bot.cluster.operations.reboot.guests import drain
+from bot.cluster.packages.transaction import PendingUpgrade
+from bot.cluster.pve import guest_needs, guests, usage
+from bot.commands import gather
+from bot.connectors.ssh import messages
+from bot.core.action import PerNode
+from bot.demo.cluster.model.state import ClusterState, Layout
+from bot.demo.cluster.simulated import pve_prod
+from tests.commands.test_shared_reads import NODES, Nodes, failing, rewriting
+from tests.support.in_process import run
+
+SIZE, GUESTS_PER_NODE = 12, 10
+LARGE = ClusterState(
+    Layout(nodes=tuple(f"pve{n + 1:02d}" for n in range(SIZE)), has_qdevice=False, guests_per_node=GUESTS_PER_NODE)
+)
+BRIEF, FULL = links.LinkStats.BRIEF_ARGV, links.LinkStats.ARGV
+
+
+@cache
+def costs(line):
+    """Plan `line` on the large cluster, and count its reads and its expensive calls."""
+    counts = Counter()
+
+    def count(patch, owner, name):
+        original = getattr(owner, name)
+
+        @wraps(original)
+        def counted(*args, **options):
+            counts[name] += 1
+            return original(*args, **options)
+
+        patch.setattr(owner, name, counted)
+
+    with pytest.MonkeyPatch.context() as patch:
+        for owner, name in (
+            *((usage, "parse_guests"), (guests, "parse_guests"), (guest_needs, "parse_needs")),
+            *((drain, "place_guests"), (gates, "link_pairs"), (registry, "run")),
+        ):
+            count(patch, owner, name)
+        nodes = Nodes(LARGE)
+        assert run(nodes, line).plan
+    outputs = [output for answers in nodes.rounds for output in answers.values()]
+    counts["rounds"] = sum(map(bool, nodes.rounds))
+    counts["first_reads_per_node"] = len(nodes.rounds[0]) // SIZE
+    counts["kB"] = sum(len(output.stdout) for output in outputs) // 1000
+    return counts
+
+
+def over(limits, counts):
+    assert all(counts[name] for name in limits), counts  # a zero would mean that the count misses its function
+    return {name: counts[name] for name, most in limits.items() if counts[name] > most}
+
+
+@pytest.mark.parametrize(("line", "reads"), [("reboot pve02", 50), ("update pve02", 54)])
+def test_the_plan_of_one_node_stays_within_its_limits(line, reads):
+    limits = {"rounds": 4, "first_reads_per_node": reads, "kB": 680}
+    limits |= {"parse_guests": 1, "parse_needs": GUESTS_PER_NODE, "place_guests": 1, "link_pairs": 1, "run": 1}
+    assert over(limits, costs(line)) == {}
+
+
+def test_a_rollout_places_each_node_once_and_judges_the_cluster_once():
+    limits = {"rounds": 4, "first_reads_per_node": 54, "kB": 680}
+    limits |= {
+        "parse_guests": 1,
+        "parse_needs": SIZE * GUESTS_PER_NODE,
+        "place_guests": SIZE,
+        "link_pairs": 1,
+        "run": 1,
+    }
+    assert over(limits, costs("update --all")) == {}
+
+
+# Facts that these plans use only in a state that the simulated clusters are not in.
+CONDITIONAL = {
+    "HaPackage": "HA commands while no resource is configured",
+    "LastInstall": "an unfinished installation",
+    "Repositories": "the report, whose follow-up reads depend on it",
+}
+
+
+@pytest.mark.parametrize("line", ["reboot pve02", "poweroff pve02", "update pve02", "update --all", "evacuate pve02"])
+def test_a_plan_uses_every_fact_of_its_first_round(line, monkeypatch):
+    unused, read_per_node = {}, gather.FactCollector._read_per_node
+
+    class Watched(PerNode):
+        def __getattribute__(self, name):
+            if name in {"by_node", "errors"} and sys._getframe(1).f_code.co_filename != gather.__file__:
+                unused.pop(id(self), None)
+            return super().__getattribute__(name)
+
+    def read_and_watch(collector, kinds):
+        found = {key: Watched(fact.by_node, fact.errors) for key, fact in read_per_node(collector, kinds).items()}
+        unused.update({id(fact): kinds[key].__name__ for key, fact in found.items()})
+        return found
+
+    monkeypatch.setattr(gather.FactCollector, "_read_per_node", read_and_watch)
+    assert not run(Nodes(pve_prod(ceph=True)), line).refused
+    assert {*unused.values()} - CONDITIONAL.keys() == set()
+
+
+def test_only_the_soak_makes_the_reads_of_checks_that_no_card_shows():
+    declared = {check.is_on_cards: set() for check in registry.CHECKS}
+    for check in registry.CHECKS:
+        declared[check.is_on_cards].update(read.fact for read in check.reads if not read.followup)
+    for_soak = {fact for fact in declared[False] - declared[True] if hasattr(SoakFacts, field_of(fact))}
+    run(nodes := Nodes(), "update pve02")
+    assert for_soak
+    assert [fact for fact in for_soak if nodes.asked(fact.ARGV)] == []
+
+
+def test_a_reboot_is_planned_without_apt():
+    run(nodes := Nodes(), "reboot pve02")
+    assert nodes.asked(PendingUpgrade.ARGV) == []
+
+
+@pytest.mark.parametrize(
+    "edit",
+    [
+        failing(messages.SUDO_REFUSED, ["pve03"], "link-stats"),
+        rewriting(["pve03"], [BRIEF], lambda _text: "garbage\n"),
+    ],
+    ids=["refused", "unparsable"],
+)
+def test_a_plan_falls_back_to_the_full_link_statistics(edit):
+    nodes = Nodes(edit=edit)
+    assert run(nodes, "reboot pve03").codes == run(Nodes(), "reboot pve03").codes
+    assert (nodes.asked(BRIEF), nodes.asked(FULL)) == (list(NODES), ["pve03"])
+
+
+def test_a_plan_waits_only_once_for_link_statistics_that_hang():
+    result = run(nodes := Nodes(edit=failing(messages.COMMAND_TIMEOUT, ["pve03"], "stats.knet")), "reboot pve03")
+    assert "reboot.read-failed" in result.codes
+    assert nodes.timeouts_waited == 1
+
+
+def test_an_unparsable_guest_list_is_the_error_of_its_node_alone():
+    @dataclass(frozen=True)
+    class Facts:
+        lists: PerNode[guests.Guests]
+
+    nodes = Nodes(edit=rewriting(["pve03"], [guests.Guests.ARGV], lambda text: text.replace('"ids"', "ids")))
+    lists = gather.FactCollector(nodes).gather(Facts).lists
+    assert ([*lists.errors], len(lists.by_node)) == (["pve03"], len(NODES) - 1)
