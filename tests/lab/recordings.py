@@ -9,14 +9,19 @@ from dataclasses import dataclass
 from pathlib import Path
 
 from tests.lab.lab import Lab
+from tests.lab.node.pve.quorum import HOLD
 
 FOLDER = Path(__file__).parents[1] / "data/real-pve"
 # Recorded with one network for the nodes' names and link 0; a lab has one for each.
 TO_LAB = (("10.88.1.", "10.77.1."), ("10.88.2.", "10.77.2."))
 TO_RECORDING = (("10.77.0.", "10.88.1."), *((here, there) for there, here in TO_LAB))
-# In the lab, /etc/pve is writable about 2 s after corosync starts, not 5 s, and the guest list lags briefly.
+# `create` samples /etc/pve with two commands, so it must not sample while the state changes.
+# In the lab, the guest list lags briefly.
 PACE = {
-    "10a-right-after-create/addnode_alone": ("sleep 2; ", ""),
+    "16-join-calm/create": (
+        "sleep 0.25",
+        f"rm -f {HOLD}; timeout 60 sh -c 'until [ -w /etc/pve ]; do sleep 0.1; done'",
+    ),
     "03-join-more/mk_guest_on_pve03": ("; cat", "; sleep 1; cat"),
     "03-join-more/rm_guest": ("; cat", "; sleep 1; cat"),
 }

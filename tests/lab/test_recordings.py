@@ -9,6 +9,7 @@ from typing import Any
 import pytest
 
 from tests.lab.lab import READY, Lab, lab_up
+from tests.lab.node.pve.quorum import HOLD
 from tests.lab.recordings import recordings, replay
 from tests.lab.topology import QNETD
 
@@ -24,6 +25,10 @@ def sh(node: str, script: str) -> Situation:
 
 def until(node: str, script: str) -> Situation:
     return lambda lab: lab.wait_for(node, command=script)
+
+
+# The real pmxcfs connects to a new corosync after about 5 s. A busy machine can miss a window of fixed length.
+PMXCFS_WAITS, PMXCFS_CONNECTS = sh("pve01", f"touch {HOLD}"), sh("pve01", f"rm {HOLD}")
 
 
 def created(lab: Lab) -> None:
@@ -128,9 +133,11 @@ HISTORIES = {
             ),
             *recording_names("00-standalone", "pvecm_delnode_pve02 pvecm_foo"),
             *recording_names("01-create", "create_bad_underscore create_bad_long create_noname"),
+            PMXCFS_WAITS,
             ("01-create/create", "10a-right-after-create/create"),
             *recording_names("10a-right-after-create", "addnode_alone expected_1"),
             "01-create/status_immediately",
+            PMXCFS_CONNECTS,
             until("pve01", READY),
             *recording_names(
                 "01-create", "create_twice status nodes corosync_conf delnode_self delnode_unknown expected_noarg"
@@ -193,6 +200,7 @@ HISTORIES = {
     ),
     "a first join that breaks": History(
         (
+            PMXCFS_WAITS,
             "16-join-calm/create",
             knows_pve01("pve02"),
             may_log_in("pve02"),

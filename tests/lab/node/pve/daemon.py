@@ -95,6 +95,8 @@ class Daemon:
         if is_listed:
             if self.shown.source != folder:
                 make_base_files(folder)
+            if not self.shown.is_writable:
+                self.published.follow()  # whoever can write must also find the quorum in .members
             self.shown.show(folder, is_writable=True)
         elif is_listed is not None:  # removed from the cluster but forced quorate: use the local copy
             self.shown.show(DB, is_writable=True)

@@ -1,6 +1,7 @@
 """Track membership and quorum through libquorum events instead of polling."""
 
 import ctypes as c
+import os
 import time
 
 from .settings import setting
@@ -8,6 +9,7 @@ from .settings import setting
 CURRENT_AND_CHANGES = 3  # quorum.h
 DISPATCH_ALL = 2
 OK, TRY_AGAIN = 1, 6
+HOLD = "/run/lab-quorum-hold"  # while a test keeps this file, the daemon does not connect
 NOTIFY = c.CFUNCTYPE(None, c.c_uint64, c.c_uint32, c.c_uint64, c.c_uint32, c.POINTER(c.c_uint32))
 
 
@@ -30,6 +32,8 @@ class Quorum:
 
     def _connects(self) -> bool:
         if time.monotonic() - self.tried_at < setting("quorum_retry", 2.0):  # pmxcfs: about 5 s
+            return False
+        if os.path.exists(HOLD):
             return False
         self.tried_at, self.lib = time.monotonic(), c.CDLL("libquorum.so.5")
         callbacks, kind, file = (NOTIFY * 1)(self.callback), c.c_uint32(), c.c_int()
