@@ -6,6 +6,7 @@ full  marked `lab`, `browser`, `peer` or `exhaustive`, unless also marked `smoke
 
 Property tests try a sample of their examples in the first two tiers, so the full tier repeats them with all.
 `--require-suite MARKER` fails the run if no test with that marker ran.
+After a failure outside the fast tier, the file's next test gets new fixtures: a new lab, demo or bot.
 """
 
 from pathlib import Path
@@ -28,6 +29,7 @@ START_FIRST = (
     "tests/demo/test_story.py",
 )
 START_FIRST_IN_FULL = ("tests/model/", "tests/chaos/test_rollout_nights.py")  # each takes a quarter of an hour
+_HAS_FAILED = pytest.StashKey[bool]()
 
 
 def pytest_configure(config):
@@ -73,6 +75,28 @@ def _start_order(item):
     """Mix the directories in a fixed order, so that files that wait run beside files that compute."""
     file = item.nodeid.partition("::")[0]
     return START_FIRST.index(file) if file in START_FIRST else len(START_FIRST) + crc32(file.encode())
+
+
+@pytest.hookimpl(wrapper=True)
+def pytest_runtest_makereport(item, call):
+    report = yield
+    if report.failed and call.when == "call":
+        item.stash[_HAS_FAILED] = True
+    return report
+
+
+@pytest.hookimpl(wrapper=True, trylast=True)
+def pytest_runtest_teardown(item):
+    """Discard what a failed test shared with its file. It may have left a bot killed, a node off or a run open."""
+    is_spoiled = True
+    try:
+        yield
+        is_spoiled = _HAS_FAILED in item.stash
+    finally:
+        is_slow = tier_of({marker.name for marker in item.iter_markers()}) != "fast"
+        state, module = item.session._setupstate, item.getparent(pytest.Module)  # pytest has no public way
+        if is_spoiled and is_slow and module in state.stack:
+            state.teardown_exact(module.parent)
 
 
 def _is_worker(config):

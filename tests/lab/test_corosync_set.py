@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Callable, Iterator
 from contextlib import ExitStack
 
@@ -83,7 +84,7 @@ def test_the_token_changes_on_a_live_cluster_and_no_member_is_lost(booted: Lab, 
 def test_form_submission_is_installed_as_edited(booted: Lab, bot: ChangeDriver) -> None:
     number, opened = version(booted), bot.ask("corosync edit").report
     assert opened is not None
-    edited = "# ours\n" + str(opened.data["text"]).replace("token: 1500\n", "token: 1450\n")
+    edited = "# ours\n" + re.sub(r"token: \d+\n", "token: 1450\n", str(opened.data["text"]))
     ended = bot.change(f"corosync replace {PackedConf.pack(edited)} --since {opened.data['since']}")
     assert_state(ended, State.SUCCEEDED)
     assert_conf_active(booted, with_version(edited, number, number + 1), number + 1)

@@ -1,6 +1,7 @@
 """`scripts/test` on a miniature project: which tests a tier selects, and which are retried."""
 
 import os
+import re
 import shutil
 import subprocess
 import sys
@@ -95,6 +96,39 @@ def test_a_retry_is_reported(project):
     result, runs = run(project, workers=1)
     assert (result.returncode, runs) == (0, {"test_late": 2, "test_good": 1})
     assert result.stdout.endswith("Passed only on retry:\ntests/test_late.py::test_it\n")
+
+
+SHARED_BOT = """
+import pytest
+pytestmark = pytest.mark.integration
+@pytest.fixture(scope="module")
+def bot():
+    print("<start>")
+    yield []
+    print("<stop>")
+@pytest.fixture
+def broken_cleanup(bot):
+    yield
+    bot.append("paused")
+    raise OSError
+def test_fails(bot):
+    bot.append("killed")
+    raise OSError
+def test_cleanup_fails(bot, broken_cleanup):
+    assert bot == []
+def test_passes(bot):
+    assert bot == []
+    bot.append("used")
+def test_still_shares(bot):
+    assert bot == ["used"]
+"""
+
+
+def test_a_failed_test_does_not_pass_its_bot_to_the_next(project):
+    (project / "tests/test_shared.py").write_text(SHARED_BOT)
+    output = run(project, "--capture=no", "--tb=no")[0].stdout
+    assert "1 failed, 3 passed, 1 error" in output
+    assert re.findall(r"<(start|stop)>", output) == ["start", "stop"] * 3
 
 
 def test_a_second_failure_fails_the_run(project):
