@@ -95,7 +95,7 @@ def config_file(lab: Lab, folder: Path) -> Path:
 def booted(request: pytest.FixtureRequest) -> Iterator[Lab]:
     """Boot a lab with `request.param` as arguments to `Lab.up`. The name keeps concurrent runs apart."""
     with Lab(f"bot-{os.getpid()}-{request.module.__name__.rpartition('.')[2]}") as lab:
-        lab.up(token=TOKEN_MS, **getattr(request, "param", {"count": 3, "links": 2}))
+        lab.up(**{"token": TOKEN_MS, **getattr(request, "param", {"count": 3, "links": 2})})
         yield lab
 
 

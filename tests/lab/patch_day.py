@@ -12,6 +12,9 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
 
+import pytest
+
+from bot.cluster.host.boot_state import REBOOT_STATUS
 from bot.cluster.pve.run_record import FILE_NAME
 from bot.slack.views.block_kit import COMMAND_ACTION_ID
 from tests.demo.demo_process import Site
@@ -34,6 +37,11 @@ GUESTS = {
 AT_HOME = {int(guest.split(":")[1]): (node, guest.split(":")[2]) for node in GUESTS for guest in GUESTS[node]}
 OSDS = {FIRST: {0, 1}, SECOND: {2, 3}, THIRD: {4, 5}}
 RUN_S, SAMPLE_S = 240, 0.5
+# With the usual token of one second, a stall of the machine takes the links down, and the guards rightly refuse.
+# These nodes leave the cluster by shutting down, which the others notice without a timeout.
+SURVIVES_STALLS = pytest.mark.parametrize(
+    "booted", [{"count": 3, "links": 2, "token": 15_000, "ping": 250}], indirect=True, ids=["patient"]
+)
 Message = dict[str, Any]
 
 
@@ -105,8 +113,12 @@ class PatchDay:
         return self.lab.exec(node, "sh", "-ec", script, check=True).stdout.strip()
 
     def wait_until_off(self, node: str, card: Card) -> None:
-        until(lambda: not (self.lab.is_up(node) and card.state.startswith(OPEN)) or None, lambda: card.text, RUN_S)
-        assert not self.lab.is_up(node), "\n".join([card.text, *card.thread])
+        def why() -> str:
+            """Include the timer's status, which a killed bot cannot report."""
+            return "\n".join([card.text, *card.thread, self.lab.exec(node, "cat", REBOOT_STATUS).stdout])
+
+        until(lambda: not (self.lab.is_up(node) and card.state.startswith(OPEN)) or None, why, RUN_S)
+        assert not self.lab.is_up(node), why()
 
     def guests(self) -> dict[int, tuple[str, str]]:
         """Return each guest's node and status."""

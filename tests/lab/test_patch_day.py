@@ -20,12 +20,14 @@ from tests.lab.patch_day import (
     OSDS,
     PASSTHROUGH_VM,
     SECOND,
+    SURVIVES_STALLS,
     THIRD,
     PatchDay,
     open_patch_day,
     sample_quorum,
 )
 
+pytestmark = SURVIVES_STALLS
 NEW_KERNEL = "6.17.4-2-pve"
 UPDATES = (*kernel(NEW_KERNEL), *userland(1))
 NOTICE_S = 10

@@ -2,17 +2,31 @@
 
 from __future__ import annotations
 
+import time
 from collections.abc import Iterator
 
 import pytest
 
 from bot.cluster.host.boot_state import REBOOT_STATUS
+from bot.cluster.operations.reboot.boot import DELAY_S
 from tests.demo.request_cards import until
 from tests.lab.dummy_packages import FAIL_FLAG, SLOW_FLAG, kernel, userland
 from tests.lab.lab import READY, Lab
 from tests.lab.mirror import DOWN_URL, UNAUTHORIZED_URL
-from tests.lab.patch_day import ALICE, FIRST, HA_VM, NO_FAILBACK_VM, OSDS, RUN_S, SECOND, PatchDay, open_patch_day
+from tests.lab.patch_day import (
+    ALICE,
+    FIRST,
+    HA_VM,
+    NO_FAILBACK_VM,
+    OSDS,
+    RUN_S,
+    SECOND,
+    SURVIVES_STALLS,
+    PatchDay,
+    open_patch_day,
+)
 
+pytestmark = SURVIVES_STALLS
 NEW_KERNEL = "6.17.4-2-pve"
 STOP_S = 15
 
@@ -50,6 +64,9 @@ def test_a_node_boots_once_when_the_bot_is_killed_before_during_and_after_the_re
         card = day.approve(day.request(f"reboot {SECOND} --shutdown 200,{NO_FAILBACK_VM}"), SECOND)
         day.lab.wait_for(SECOND, command=f"test -e {REBOOT_STATUS}", timeout=RUN_S)
         day.bot.kill()
+        day.lab.freeze(*day.lab.members)  # the machine stalls until the reboot is due
+        time.sleep(DELAY_S)
+        day.lab.thaw(*day.lab.members)
         day.wait_until_off(SECOND, card)
         day.bot.start()
         until(lambda: day.events(card, "run.claimed")[1:] or None)

@@ -10,7 +10,9 @@ import pytest
 from bot.cluster.host.boot_state import REBOOT_STATUS
 from tests.demo.request_cards import until
 from tests.lab.lab import READY, Lab
-from tests.lab.patch_day import FIRST, OSDS, RUN_S, PatchDay, open_patch_day
+from tests.lab.patch_day import FIRST, OSDS, RUN_S, SURVIVES_STALLS, PatchDay, open_patch_day
+
+pytestmark = SURVIVES_STALLS
 
 
 @pytest.fixture

@@ -20,6 +20,7 @@ from tests.lab.patch_day import (
     PASSTHROUGH_VM,
     RUN_S,
     SECOND,
+    SURVIVES_STALLS,
     THIRD,
     PatchDay,
     open_patch_day,
@@ -27,6 +28,7 @@ from tests.lab.patch_day import (
 )
 from tests.lab.topology import CLUSTER
 
+pytestmark = SURVIVES_STALLS
 NODES = (FIRST, SECOND, THIRD)
 NEW_KERNEL = "6.17.4-2-pve"
 APPROVED = (*kernel(NEW_KERNEL), *userland(1))

@@ -75,17 +75,29 @@ class Spec:
 
 
 def spec(
-    id_: str, count: int, *, links: int, qnetd: bool, standalone: bool, token: int | None, settings: Mapping[str, Any]
+    id_: str,
+    count: int,
+    *,
+    links: int,
+    qnetd: bool,
+    standalone: bool,
+    token: int | None,
+    ping: int | None,
+    settings: Mapping[str, Any],
 ) -> Spec:
-    """Build a lab definition. `token` is in milliseconds, or None for corosync's default."""
+    """Build a lab definition. `token` and `ping` are in milliseconds, or None for corosync's defaults.
+
+    With `ping`, links are probed at that interval, and go down only after the whole token timeout.
+    """
     members = [Node(f"pve{i:02d}", i, 10 + i, links, clustered=not standalone) for i in range(1, count + 1)]
     others = [Node(QNETD, 0, 200, links, clustered=False)] if qnetd else []
     totem = {"token": str(token)} if token else {}
+    timers = {"knet_ping_interval": str(ping), "knet_ping_timeout": totem["token"]} if ping else {}
     return Spec(
         id=id_,
         nodes={node.name: node for node in (*members, *others)},
         authkey=os.urandom(256).hex(),
-        conf="" if standalone else corosync_conf(members, totem),
+        conf="" if standalone else corosync_conf(members, totem, timers),
         settings={
             "totem": totem,
             "password": PASSWORD,
@@ -96,11 +108,14 @@ def spec(
     )
 
 
-def corosync_conf(nodes: Sequence[Node], totem: Mapping[str, str]) -> str:
+def corosync_conf(nodes: Sequence[Node], totem: Mapping[str, str], link_timers: Mapping[str, str]) -> str:
     """What `pvecm create` and `add` would have written."""
     values = {**_TOTEM, "config_version": str(len(nodes)), **totem}
     settings = {key: f"  {key}: {value}\n" for key, value in values.items()}
-    settings["interface"] = "".join(f"  interface {{\n    linknumber: {k}\n  }}\n" for k in range(nodes[0].links))
+    timers = "".join(f"    {key}: {value}\n" for key, value in link_timers.items())
+    settings["interface"] = "".join(
+        f"  interface {{\n{timers}    linknumber: {k}\n  }}\n" for k in range(nodes[0].links)
+    )
     return (
         "logging {\n  debug: off\n  to_syslog: yes\n}\n\n"
         f"nodelist {{\n{''.join(_entry(node) for node in nodes)}}}\n\n"
