@@ -16,6 +16,7 @@ from bot.demo.cluster.simulated import SimulatedCluster
 from bot.demo.nodes import SimulatedNodes
 from tests.cli.shell import NODES, ROOT, SLACK, Shell
 from tests.connectors.ssh.sshd import free_port
+from tests.support import program
 from tests.support.sampling import sampled
 
 pytestmark = pytest.mark.integration
@@ -188,11 +189,10 @@ def test_command_runs_as_user_mapped_to_login(
 
 def account(uid: int, **environment: str) -> str:
     """Return the account that a process of this user acts as."""
-    code = f"import os; from bot.cli.do import shell_account; os.setresuid({uid}, {uid}, {uid}); print(shell_account())"
     clean = {key: value for key, value in os.environ.items() if not key.startswith("SUDO_")}
-    argv = [sys.executable, "-c", code]
-    env = clean | environment
-    return subprocess.run(argv, env=env, capture_output=True, cwd=ROOT, text=True, check=True).stdout.strip()
+    ran = program.run("tests.cli.print_account", str(uid), env=clean | environment)
+    assert ran.returncode == 0, ran.stderr
+    return ran.stdout.strip()
 
 
 @needs_root

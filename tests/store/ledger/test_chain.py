@@ -3,8 +3,8 @@
 from __future__ import annotations
 
 import json
-import subprocess
-import sys
+import os
+from pathlib import Path
 
 import pytest
 from sqlalchemy import Engine, text
@@ -12,6 +12,8 @@ from sqlalchemy import Engine, text
 from bot.core.events import GENESIS, Event, EventType, chain_hash
 from bot.store import SqlLedger, StorageError, open_engine
 from bot.store.db.engine import write_tx
+from tests.demo.request_cards import until
+from tests.support.program import Program
 
 STARTED = Event(EventType.BOT_STARTED, "bot")
 ANSWERED = Event(
@@ -20,9 +22,10 @@ ANSWERED = Event(
 COLUMNS = "chain, seq, event_id, at_us, kind, actor, body, prev_hash, hash"
 
 
-def appenders(url: str, many: int, each: int) -> list[subprocess.Popen[str]]:
-    argv = [sys.executable, "-m", "tests.store.appender", url, str(each)]
-    return [subprocess.Popen(argv, stdout=subprocess.PIPE, text=True) for _ in range(many)]
+def appender(url: str, many: int, out: Path) -> Program:
+    """Start a process that appends events, and writes a line to `out` after each."""
+    out.touch()
+    return Program("tests.store.appender", url, str(many), env=os.environ, out=out, err=out.with_suffix(".err"))
 
 
 def insert(seq: str, prev: str, hash_: str, operation: str = "INSERT") -> str:
@@ -201,32 +204,33 @@ def test_event_rolls_back_with_its_transaction(ledger: SqlLedger, engine: Engine
 
 
 @pytest.mark.integration
-def test_six_processes_make_one_chain(ledger: SqlLedger, url: str) -> None:
-    for process in appenders(url, 6, 100):
-        process.communicate()
-        assert process.returncode == 0
+def test_six_processes_make_one_chain(ledger: SqlLedger, url: str, tmp_path: Path) -> None:
+    writers = [appender(url, 100, tmp_path / "out") for _ in range(6)]
+    assert [writer.wait() for writer in writers] == [0] * 6, (tmp_path / "out.err").read_text()
     assert ledger.verify().problem is None
     assert ledger.verify().rows == 601
 
 
 @pytest.mark.integration
-def test_verification_uses_snapshot_during_writes(ledger: SqlLedger, url: str) -> None:
-    writer = appenders(url, 1, 300)[0]
-    verdicts = {ledger.verify().problem for _ in iter(writer.poll, 0)}
-    writer.communicate()
-    assert verdicts == {None}
+def test_verification_uses_snapshot_during_writes(ledger: SqlLedger, url: str, tmp_path: Path) -> None:
+    writer, verdicts = appender(url, 300, tmp_path / "out"), set()
+    while writer.returncode is None:
+        verdicts.add(ledger.verify().problem)
+    assert (writer.returncode, verdicts) == (0, {None})
 
 
 @pytest.mark.integration
-def test_killed_writer_leaves_intact_chain_with_all_committed_events(ledger: SqlLedger, url: str) -> None:
-    detected = 0
-    for process in appenders(url, 3, 10_000):
-        assert process.stdout
-        for _ in range(20):
-            process.stdout.readline()
-        process.kill()
-        rest, _ = process.communicate()
-        detected += 20 + rest.count("\n")
+def test_killed_writer_leaves_intact_chain_with_all_committed_events(
+    ledger: SqlLedger, url: str, tmp_path: Path
+) -> None:
+    writers = {out: appender(url, 10_000, out) for out in (tmp_path / name for name in "abc")}
+    for out, writer in writers.items():
+        with writer:
+            try:
+                until(lambda out=out: out.read_text().count("\n") >= 20 or None)
+            finally:
+                writer.kill()
+    detected = sum(out.read_text().count("\n") for out in writers)
     assert ledger.verify().is_intact
     assert detected <= ledger.verify().rows - 1 <= detected + 3
 
