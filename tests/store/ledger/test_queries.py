@@ -144,9 +144,10 @@ REACHES = [
 
 
 @pytest.mark.parametrize(("reach", "may"), REACHES)
-@pytest.mark.parametrize(
-    "query",
-    [
+def test_events_outside_read_scope_are_not_found_or_counted(
+    records: store.SqlRecords, reach: ReadAccess, may: object
+) -> None:
+    queries = [
         AuditQuery(),
         AuditQuery(actors=frozenset({ALICE})),
         AuditQuery(actors=frozenset({BOB})),
@@ -154,16 +155,13 @@ REACHES = [
         AuditQuery(cluster="test", outcomes=frozenset({"good"})),
         AuditQuery(text="deed"),
         AuditQuery(request="r1"),
-    ],
-)
-def test_events_outside_read_scope_are_not_found_or_counted(
-    records: store.SqlRecords, reach: ReadAccess, may: object, query: AuditQuery
-) -> None:
-    everything = records.page(query, limit=100).entries
-    allowed = [entry.seq for entry in everything if may(entry)]  # type: ignore[operator]  # a function of the table
-    within = replace(query, reach=reach)
-    assert found(records, within) == allowed
-    assert records.count(within, 1000) == len(allowed)
+    ]
+    for query in queries:
+        everything = records.page(query, limit=100).entries
+        allowed = [entry.seq for entry in everything if may(entry)]  # type: ignore[operator]  # a function of the table
+        within = replace(query, reach=reach)
+        assert found(records, within) == allowed, query
+        assert records.count(within, 1000) == len(allowed), query
     assert [entry.seq for entry in everything if reach.permits(entry)] == allowed
 
 
