@@ -59,7 +59,10 @@ def pytest_sessionstart(session: pytest.Session) -> None:
 
 
 def pytest_ignore_collect(collection_path: Path, config: pytest.Config) -> bool | None:
-    """For the fast tier, do not even import what is marked as a whole for another tier."""
+    """Do not even import what is marked as a whole for another tier, because every worker would."""
+    is_in_marked_directory = collection_path.parent in MARKED_DIRECTORIES and collection_path.match("test_*.py")
+    if config.getoption("tier") == "ci" and is_in_marked_directory:
+        return "mark.smoke" not in collection_path.read_text(encoding="utf-8") or None
     if config.getoption("tier") != "fast":
         return None
     if not collection_path.match("test_*.py"):
