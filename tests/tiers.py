@@ -20,13 +20,9 @@ NEVER_RETRIED = {"chaos", "model"}
 # These mostly wait, for a minute or more. Started late, they would end after all others.
 START_FIRST = (
     "tests/lab/test_whole_story.py",
-    "tests/demo/test_rollout.py",
     "tests/demo/test_approval.py",
     "tests/chaos/test_kill.py",
-    "tests/demo/test_build.py",
     "tests/chaos/test_frozen.py",
-    "tests/demo/test_update_resume.py",
-    "tests/demo/test_story.py",
 )
 START_FIRST_IN_FULL = ("tests/model/", "tests/chaos/test_rollout_nights.py")  # each takes a quarter of an hour
 _HAS_FAILED = pytest.StashKey[bool]()

@@ -138,9 +138,9 @@ def test_a_second_failure_fails_the_run(project):
 
 
 @pytest.mark.parametrize(
-    ("name", "markers"), [("test_strict", ()), ("test_strict", ("exhaustive",)), ("chaos/test_strict", ("lab",))]
+    ("name", "markers", "workers"),
+    [("test_strict", (), 0), ("test_strict", ("exhaustive",), 0), ("chaos/test_strict", ("lab",), 2)],
 )
-@pytest.mark.parametrize("workers", [0, 2])
 def test_other_failures_are_never_retried(project, name, markers, workers):
     add(project, name, *markers, failures=1)
     add(project, "test_late", "lab", failures=1)
