@@ -2,10 +2,10 @@
 
 from __future__ import annotations
 
+from bisect import bisect_right
 from collections import Counter
-from collections.abc import Callable, Iterable, Mapping
+from collections.abc import Iterable, Mapping
 from dataclasses import dataclass
-from datetime import datetime
 
 from bot.approvals.repository import BOT
 from bot.core.i18n import Text, verbatim
@@ -49,29 +49,21 @@ class Chart:
 
 def build_chart(deeds: Mapping[ActivityKey, int], reader: DisplayContext, first_us: int, last_us: int) -> Chart:
     """Build a chart from non-empty counts within the time range. They are either all users' or all the bot's."""
-    first = local_time(first_us, reader.zone)
+    local = {at_us: local_time(at_us, reader.zone) for at_us in {first_us, last_us, *(key.from_us for key in deeds)}}
     # When clocks go back, the last local time may not be the greatest.
-    last = max(local_time(at_us, reader.zone) for at_us in (first_us, last_us, *(key.from_us for key in deeds)))
+    first, last = local[first_us], max(local.values())
     people = _groups(_totals((reader.name(key.actor), count) for key, count in deeds.items()), MAX_PEOPLE)
     slots = TimeBuckets.between(first, last)
     what = _groups(_totals((key.what, count) for key, count in deeds.items()), MAX_ACTIONS)
     person_of, what_of = _group_indexes(people), _group_indexes(what)
-    slot_of = {start: number for number, start in enumerate(slots.starts)}
-
-    def table(rows: int, row_of: Callable[[ActivityKey], int]) -> CountMatrix:
-        counts = [[0] * len(people) for _ in range(rows)]
-        for key, count in deeds.items():
-            counts[row_of(key)][person_of[reader.name(key.actor)]] += count
-        return counts
-
-    by_slot = table(len(slots.starts), lambda key: slot_of[slots.part.start_of(_local_time(key, first, reader))])
-    by_what = table(len(what), lambda key: what_of[key.what])
+    # A count's quarter-hour may start before the chart does.
+    slot_of = {at_us: bisect_right(slots.starts, max(first, at)) - 1 for at_us, at in local.items()}
+    by_slot, by_what = [[0] * len(people) for _ in slots.starts], [[0] * len(people) for _ in what]
+    for key, count in deeds.items():
+        person = person_of[reader.name(key.actor)]
+        by_slot[slot_of[key.from_us]][person] += count
+        by_what[what_of[key.what]][person] += count
     return Chart(_title(deeds, people), format_range(first, last), people, what, slots, by_slot, by_what)
-
-
-def _local_time(key: ActivityKey, first: datetime, reader: DisplayContext) -> datetime:
-    """Return a count's local time, clamped because its quarter-hour may start before the chart does."""
-    return max(first, local_time(key.from_us, reader.zone))
 
 
 def _title(activity: Mapping[ActivityKey, int], people: tuple[ChartGroup, ...]) -> Text:

@@ -6,10 +6,10 @@ import json
 from collections import Counter
 from collections.abc import Collection, Iterator, Sequence
 from dataclasses import dataclass, fields
-from itertools import islice
+from itertools import chain, islice
 from typing import Any
 
-from sqlalchemy import ColumnElement, Connection, Engine, and_, false, func, or_, select, true, tuple_
+from sqlalchemy import ColumnElement, Connection, Engine, and_, bindparam, false, func, or_, select, true, tuple_
 
 from bot.core.action import Json
 from bot.core.events import EventType
@@ -30,6 +30,10 @@ Condition = ColumnElement[bool]
 # Most selective first.
 INDEXED_FILTERS = ("request", "actor", "outcome", "what", "cluster", "reach")
 _COLUMNS = tuple(c[field.name] for field in fields(LedgerRow))
+# Built once, because building a statement costs about as much as running it.
+_LATEST = (
+    select(c.body).where(c.actor == bindparam("actor")).order_by(c.at_us.desc(), c.seq.desc()).limit(NAME_LOOKBACK)
+)
 
 
 @dataclass(frozen=True)
@@ -67,7 +71,8 @@ class IndexScan:
         """Yield the matches as far as `end`, without their bodies."""
         light = select(c.seq, c.at_us, c.actor, c.action, c.kind)
         query = light.where(self.driver, *self.window, *self.rest, *self._until(end))
-        yield from connection.execute(query, execution_options={"yield_per": 1000})
+        for rows in connection.execute(query, execution_options={"yield_per": 1000}).partitions():
+            yield from rows
 
     def _end_if_filtered(self, connection: Connection) -> tuple[int, int] | None:
         return self.end(connection) if self.rest else None
@@ -141,15 +146,15 @@ class SqlRecords:
         """Count events by time, actor and action. An event that several scans find counts once."""
         counts: Counter[ActivityKey] = Counter()
         seen: set[int] = set()
+        skipped = {EventType.COMMAND_RECEIVED.value}.difference(inquiry.kinds)  # count only a command's outcome
         with read_tx(self.engine) as connection:
             scans = _plan_scans(inquiry, most)
             ends = [end for scan in scans if (end := scan.end(connection)) is not None]
-            for row in (row for scan in scans for row in scan.fetch_activity(connection, max(ends, default=None))):
-                if len(scans) > 1 and row.seq in seen:
-                    continue
-                seen.update((row.seq,) if len(scans) > 1 else ())
-                if row.kind != EventType.COMMAND_RECEIVED or row.kind in inquiry.kinds:  # count only the outcome
-                    counts[ActivityKey(row.at_us - row.at_us % QUARTER_US, row.actor, row.action or row.kind)] += 1
+            rows = chain.from_iterable(scan.fetch_activity(connection, max(ends, default=None)) for scan in scans)
+            for seq, at_us, actor, action, kind in rows:
+                if seq not in seen and kind not in skipped:
+                    seen.add(seq)
+                    counts[ActivityKey(at_us - at_us % QUARTER_US, actor, action or kind)] += 1
         return Activity(counts, max(ends)[0] if ends else None)
 
     def history(
@@ -288,18 +293,14 @@ def _at_us(connection: Connection, seq: int) -> int | None:
 
 def _distinct_values(connection: Connection, column: ColumnElement[str | None]) -> Iterator[str]:
     """Yield a column's distinct values, with one index lookup each."""
-    last = ""
-    while True:
-        found = connection.execute(select(func.min(column)).where(column > last)).scalar_one()
-        if found is None:
-            return
-        yield found
-        last = found
+    following = select(func.min(column)).where(column > bindparam("after"))
+    value: str | None = ""
+    while (value := connection.execute(following, {"after": value}).scalar_one()) is not None:
+        yield value
 
 
 def _display_name(connection: Connection, actor: str) -> str:
-    query = select(c.body).where(c.actor == actor).order_by(c.at_us.desc(), c.seq.desc()).limit(NAME_LOOKBACK)
-    names = (_parse_detail(body).get("name") for body in connection.execute(query).scalars())
+    names = (_parse_detail(body).get("name") for body in connection.execute(_LATEST, {"actor": actor}).scalars())
     return next((name for name in names if isinstance(name, str) and name), "")
 
 
