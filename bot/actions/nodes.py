@@ -174,11 +174,8 @@ def _failed_read_findings(facts: Facts) -> list[Finding]:
 
 def _row(node: NodeName, facts: Facts) -> tuple[Cell, ...]:
     pve, corosync = facts.pve.by_node.get(node), facts.corosync.by_node.get(node)
-    booted, clock, members = (
-        facts.booted.by_node.get(node),
-        facts.clock.by_node.get(node),
-        facts.members.by_node.get(node),
-    )
+    booted, clock = facts.booted.by_node.get(node), facts.clock.by_node.get(node)
+    members = facts.members.by_node.get(node)
     return (
         node,
         pve.version if pve else UNKNOWN,
@@ -225,11 +222,8 @@ def _format_offset(clock: Clock) -> str:
 
 def _data(node: NodeName, facts: Facts) -> dict[str, Json]:
     pve, corosync = facts.pve.by_node.get(node), facts.corosync.by_node.get(node)
-    booted, clock, members = (
-        facts.booted.by_node.get(node),
-        facts.clock.by_node.get(node),
-        facts.members.by_node.get(node),
-    )
+    booted, clock = facts.booted.by_node.get(node), facts.clock.by_node.get(node)
+    members = facts.members.by_node.get(node)
     count = _guest_count(node, facts)
     return {
         "name": node,

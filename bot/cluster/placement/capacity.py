@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterable, Iterator
-from dataclasses import dataclass, replace
+from dataclasses import dataclass
 
 from bot.cluster.placement import transfer
 from bot.cluster.placement.guest import Guest
@@ -31,7 +31,7 @@ class Intake:
     guests: tuple[Guest, ...] = ()
 
     def plus(self, guests: Iterable[Guest]) -> Intake:
-        return replace(self, guests=(*self.guests, *guests))
+        return Intake(self.model, self.node, (*self.guests, *guests))
 
     @property
     def free_memory(self) -> int:

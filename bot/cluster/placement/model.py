@@ -117,7 +117,7 @@ class ClusterModel:
         return next((own for node, own in self.settings.by_node.items() if node == guest.node), MigrationSettings())
 
     def storage_of(self, disk: Disk) -> Storage:
-        return self.storages.by_id.get(disk.storage, Storage(""))
+        return self.storages.by_id.get(disk.storage) or Storage("")
 
     def is_shared(self, disk: Disk) -> bool:
         return disk.is_shared or self.storage_of(disk).is_shared or disk.storage in self._shared_storages

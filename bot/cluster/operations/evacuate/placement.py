@@ -115,11 +115,19 @@ class Placement:
         if not possible:
             return replace(self, without={**self.without, **why})
         roomy = [target for target in possible if reasons[target] is None]
-        best = min(
-            roomy or possible, key=lambda target: self._sort_key(group, intakes[target], is_tight=target in tight)
-        )
+        best = self._best(group, [intakes[target] for target in roomy or possible], tight)
         homes = {**self.homes, **dict.fromkeys(ids, best)}
         return replace(self, homes=homes, cramped=self.cramped if roomy else {**self.cramped, **why})
+
+    def _best(self, group: GuestGroup, intakes: list[Intake], tight: set[NodeName]) -> NodeName:
+        """Risks are slow to find and only lower a rank, so a favorite without any wins."""
+        _, favorite = min(self._sort_key(group, intake, tight, set()) for intake in intakes)
+        if not self._risks(group, favorite):
+            return favorite
+        return min(self._sort_key(group, intake, tight, self._risks(group, intake.node)) for intake in intakes)[1]
+
+    def _risks(self, group: GuestGroup, target: NodeName) -> set[str]:
+        return {text.code for guest in group for text, _ in find_risks(self.evac.model, guest, self.evac.node, target)}
 
     def _ha_chooses(self, guest: Guest) -> bool:
         return guest.is_ha and self.evac.by_maintenance
@@ -156,17 +164,18 @@ class Placement:
             return None
         return self.homes.get(guest.id) if guest.node == self.evac.node else guest.node
 
-    def _sort_key(self, group: GuestGroup, before: Intake, *, is_tight: bool) -> tuple[tuple[int, ...], NodeName]:
+    def _sort_key(
+        self, group: GuestGroup, before: Intake, tight: set[NodeName], risks: set[str]
+    ) -> tuple[tuple[int, ...], NodeName]:
         """Rank a target for a group; the lowest key wins. Stopped guests are placed as if all guests were running."""
         evac, target, intake = self.evac, before.node, before.plus(group)
         left = self._uncommitted_bytes(target, stopped_too=not _any_running(group))
-        risks = {text.code for guest in group for text, _ in find_risks(evac.model, guest, evac.node, target)}
         return (
             -sum(ha_priority(evac, guest, target) for guest in group),
             RUNS_DISABLED_JOB.code in risks,
             intake.expected_memory > intake.free_memory,
             len(risks - {OLDER_TARGET.code, MAY_REJECT_CONFIG.code}),
-            is_tight,
+            target in tight,
             bool(risks) or left < sum(guest.memory for guest in group),
             target not in evac.targets,
             target not in evac.preferred,
