@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+import gc
 import json
 import os
 import socket
@@ -69,6 +70,7 @@ class StubDirectory:
 
 
 def run() -> list[Figure]:
+    gc.freeze()  # as `serve` does after its imports
     with tempfile.TemporaryDirectory() as name, ExitStack() as last:
         url = f"sqlite:///{name}/bot.db"
         store.upgrade(url, now_us)
