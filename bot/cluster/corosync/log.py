@@ -32,7 +32,7 @@ class CorosyncLog:
 
     Attributes:
         asked_at_us: The time of the read, by the bot's clock.
-        tested: The lines that a link test caused.
+        tested: The lines that a link test or another node's restart caused.
     """
 
     ARGV: ClassVar[tuple[str, ...]] = (

@@ -95,6 +95,8 @@ RULES = (
     CauseRule({"link.congested", "link.token-timeouts", "link.retransmitting"}, _DELAY_LOG),
     CauseRule({"link.flapping"}, {"link.flapping", *_LOSS_LOG}),
     CauseRule({"ha.node-fenced"}, {"link.flapping"}),
+    CauseRule({"node.unclean-restart"}, {"ha.node-fenced"}),
+    CauseRule({"hardware.disk-errors"}, {"hardware.file-system-errors"}, level=Severity.BAD),
     CauseRule({"corosync.log-member-lost"}, _LOSS_LOG),
     CauseRule({"qdevice.odd-node-count"}, {"conf.qdevice-odd-nodes"}, on_any_node=True),
     CauseRule({"quorum.qdevice-vote-missing"}, {"quorum.no-margin"}),

@@ -27,6 +27,7 @@ _IMPACT = (
         "ceph.error",
         "guest.",
         "storage.",
+        "hardware.",
     ),
     ("quorum.no-margin",),
     (
@@ -49,6 +50,8 @@ _IMPACT = (
         "node.member-unreachable",
         "replication.",
         "ha.node-fenced",
+        "node.unclean-restart",
+        "node.out-of-memory",
     ),
 )
 _PAST = ("link.flapping", "corosync.log-")

@@ -11,6 +11,7 @@ from bot.cluster.health import bonds, congestion, corosync_log, link_causes
 from bot.cluster.health.declaration import EVERYWHERE, Alert, InRollout, InStatus, OnCard, Topic, declare, members
 from bot.cluster.health.evidence import ORDER, with_evidence
 from bot.cluster.health.facts import Facts, failed_pairs
+from bot.cluster.health.restarts import without_restart_losses
 from bot.cluster.host.reachability import Ping, PingResult
 from bot.cluster.links import checks
 from bot.cluster.links.failover_log import mark_link_tests
@@ -37,6 +38,7 @@ def check(facts: Facts) -> Iterator[Finding]:
     conf = facts.views.file
     if conf is None:
         return
+    facts = without_restart_losses(facts)
     all_down = tuple(failed_pairs(facts))
     causes = link_causes.find(facts, conf)
     yield from (cause.finding for cause in causes)
@@ -75,7 +77,7 @@ def check_log(facts: Facts) -> Iterator[Finding]:
     causes = link_causes.find(facts, conf) if conf else []
     quoted = {code for cause in causes for code in _QUOTED.get(cause.finding.code, ())}
     kinds: dict[str, list[Finding]] = {}
-    for node, log in mark_link_tests(facts.log.by_node).items():
+    for node, log in mark_link_tests(without_restart_losses(facts).log.by_node).items():
         for found in corosync_log.check_logs({node: log}):
             level = Severity.WARNING if facts.runs(node) and found.level is Severity.BAD else found.level
             kinds.setdefault(found.code, []).append(replace(found, level=level))

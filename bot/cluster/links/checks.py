@@ -313,7 +313,10 @@ PROBE_FIX = Text(
 )
 MTU_FIX = Text("Look for a switch, bridge or tunnel with a smaller MTU on that path")
 FLAPS = Text("Link {link} between {a} and {b} went down {times} since corosync started", code="link.flapping")
-FLAPS_FIX = Text("See when in /pve-cluster corosync log; look for a bad cable or an overloaded network")
+FLAPS_FIX = Text(
+    "See when in /pve-cluster corosync log. A crash or reset of either node also counts; if there was none, look for a "
+    "bad cable or an overloaded network"
+)
 
 DOWN = Text("Link {link} between {a} and {b} is down; another link carries the traffic", code="link.down")
 CUT_OFF = Text(

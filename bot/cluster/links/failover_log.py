@@ -41,7 +41,9 @@ def mark_link_tests(logs: Mapping[NodeName, CorosyncLog]) -> Mapping[NodeName, C
     if not tests:
         return logs
     return {
-        node: replace(log, tested=frozenset(line for test in tests for line in log.lines if test.explains(node, line)))
+        node: replace(
+            log, tested=log.tested.union(line for test in tests for line in log.lines if test.explains(node, line))
+        )
         for node, log in logs.items()
     }
 

@@ -8,9 +8,10 @@ from string import Formatter
 
 from bot.cluster.health import registry
 from bot.cluster.health.declaration import Alert, Resolution
+from bot.cluster.health.host.previous_boot import UNCLEAN_RESTART
 from bot.cluster.packages.summaries import abbreviate
 from bot.core.i18n import Text, join_texts
-from bot.services.monitoring.snapshot import WORSE, HealthIssue, HealthSnapshot, freeze_text
+from bot.services.monitoring.snapshot import OFF, WORSE, HealthIssue, HealthSnapshot, freeze_text
 
 
 def describe_resolution(issue: HealthIssue, snapshot: HealthSnapshot | None = None) -> Resolution:
@@ -63,7 +64,12 @@ def _declared_text(alert: Alert, issue: HealthIssue, parts: Mapping[str, str]) -
 
 
 def _succeeds(current: HealthIssue, ended: HealthIssue) -> bool:
-    """Return whether a current issue is another fault of the same disk, pool, service, file, link or backup."""
+    """Return whether a current issue is another fault of the same disk, pool, service, file, link or backup.
+
+    An unclean restart also follows the absence of its node.
+    """
+    if current.kind == UNCLEAN_RESTART:
+        return ended.kind == OFF and current.subjects == ended.subjects
     if ended.follows_guests:
         before, now = ({*one.subject.guests} if one.subject else set() for one in (ended, current))
         return current.follows_guests and bool(before & now)

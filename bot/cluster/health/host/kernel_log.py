@@ -24,7 +24,7 @@ def _check(_facts: Facts, node: NodeName, log: KernelLog) -> Iterator[Finding]:
     if kills := [kill for kill in log.oom_kills if kill.is_host_wide]:
         yield _out_of_memory(node, kills, is_exact=log.is_complete and not log.has_more_kills)
     if not log.is_complete:
-        yield Finding(Severity.UNKNOWN, _FLOODED.format(node=node, hours=WINDOW_H), _FIND_FLOOD.format(node=node))
+        yield Finding(Severity.WARNING, _FLOODED.format(node=node, hours=WINDOW_H), _FIND_FLOOD.format(node=node))
 
 
 def _fix(fault: HardwareFault) -> Text:
@@ -99,6 +99,7 @@ CHECK = declare_per_node(
     parts=("device",),
     resolved=Text("The kernel log of {node} has no recent errors for {device}"),
     rollout=InRollout.IGNORE,
+    rollout_for={_OUT_OF_MEMORY.code: InRollout.HALT},  # the guests of a drained node may have caused it
     is_conclusive=lambda log: log.is_complete,
     alerts=(
         Alert(
@@ -106,6 +107,10 @@ CHECK = declare_per_node(
             {NODE: (_OUT_OF_MEMORY,)},
             resolved=Text("The kernel log of {node} has no recent out-of-memory kills"),
         ),
+        Alert(
+            "kernel-log-flood",
+            {NODE: (_FLOODED,)},
+            resolved=Text("The kernel log of {node} can be checked in full again"),
+        ),
     ),
-    without_alert=(_FLOODED.code,),
 )

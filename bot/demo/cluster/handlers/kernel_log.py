@@ -1,14 +1,17 @@
-"""Answer as a node whose kernel has logged no fault."""
+"""Answer as a node whose kernel has logged no fault, and that has no earlier boot."""
 
 from __future__ import annotations
 
 from bot.cluster.host.kernel_log import KernelLog
+from bot.cluster.host.previous_boot import PreviousBoot
 from bot.demo.cluster.host import Argv, HostContext, ReadHandler
 from bot.demo.cluster.program import ProcessOutput
 
 
 def _answer(host: HostContext, argv: Argv) -> ProcessOutput | None:
-    return ProcessOutput(f"now {host.clock:.0f} 900000.00 1.00\n\nend\n") if argv == KernelLog.ARGV else None
+    if argv not in {KernelLog.ARGV, PreviousBoot.ARGV}:
+        return None
+    return ProcessOutput(f"now {host.clock:.0f} 900000.00 1.00\n" + ("\nend\n" if argv == KernelLog.ARGV else ""))
 
 
 HANDLER = ReadHandler(_answer)

@@ -1,0 +1,44 @@
+"""Runs a read's own script on a given journal, with a journalctl that knows only the options that such scripts use."""
+
+import subprocess
+
+from tests.field.node import NOW
+
+_JOURNALCTL = r"""journalctl() { awk -F '\t' '
+BEGIN { boot = 0; high = 7; until = 2e9
+  for (i = 2; i < ARGC; i++) { name = value = ARGV[i]; sub(/=.*/, "", name); sub(/^[^=]*=@?/, "", value)
+    if (name == "-1") boot = -1
+    else if (name == "-k") source = "kernel"
+    else if (name == "--identifier") source = value
+    else if (name == "--lines") lines = value
+    else if (name == "--since") since = value ~ /h$/ ? NOW + 3600 * value : value + 0
+    else if (name == "--until") until = value + 0
+    else if (name == "--priority") { high = value == "err" ? 3 : 4; low = value ~ /[.][.]/ ? high : 0 }
+    else if (name == "MESSAGE") text = value }
+  ARGC = 2 }
+$1 == boot { has_boot = 1 }
+$1 == boot && $2 >= since && $2 <= until && $3 >= low && $3 <= high && (!source || index($4, source) == 1) &&
+  (!text || $5 == text) { found[n++] = $2 ".000000 pve " $4 ": " $5 }
+END { if (boot && !has_boot) { print "No journal boot entry found for the specified boot (-1)." > "/dev/stderr"; exit 1 }
+  for (i = n > lines ? n - lines : 0; i < n; i++) print found[i] }' "$ROOT/journal" "$@"; }
+date() { echo NOW; }
+""".replace("NOW", str(NOW))
+
+
+def logging(fact, root, entries=(), *, previous=(), uptime_s=900_000):
+    """Return the changes for `play`. An entry is (age in seconds, priority, "identifier: message").
+
+    `root` stands for / where the script reads files.
+    """
+    rows = [
+        f"{boot}\t{NOW - age_s}\t{priority}\t" + line.replace(": ", "\t", 1) + "\n"
+        for boot, own in ((-1, previous), (0, entries))
+        for age_s, priority, line in sorted(own, key=lambda entry: -entry[0])
+    ]
+    (root / "journal").write_text("".join(rows))
+    (root / "uptime").write_text(f"{uptime_s}.00 1.00\n")
+    script = fact.ARGV[2].replace("/proc/uptime", "$ROOT/uptime")
+    script = script.replace("/sys/", "$ROOT/sys/").replace("/var/lib/", "$ROOT/var/lib/")
+    env = {"PATH": "/usr/bin:/bin", "ROOT": str(root)}
+    done = subprocess.run(["sh", "-c", _JOURNALCTL + script], capture_output=True, text=True, env=env, check=False)
+    return {"commands": {" ".join(fact.ARGV): [done.returncode, done.stdout.replace(str(root), ""), done.stderr]}}
