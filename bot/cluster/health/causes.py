@@ -76,6 +76,11 @@ RULES = (
             *_EXIT_LOG,
         },
     ),
+    CauseRule(
+        {"packages.proxmox-removed", "packages.unfinished:proxmox"},
+        {"service.not-running", "cert.not-served", "replication.overdue", "pmxcfs.not-mounted", *_STALE},
+    ),
+    CauseRule({"guest.died:oom"}, {"node.out-of-memory"}),
     CauseRule({"ha.config-moved"}, {"ha.master-stale", "ha.commands-unprocessed", *_HA_WAITING, "ha.service-recovery"}),
     CauseRule({"corosync.not-running"}, {"corosync.stopped", *_EXIT_LOG, *_QDEVICE}),
     CauseRule({"node.offline"}, {"node.unreachable", "qdevice.daemon-unknown", "link.node-isolated"}),
@@ -83,6 +88,8 @@ RULES = (
     CauseRule(_NODE_OUT, {"quorum.no-margin", *_HA_WAITING, *_STALE, "ha.node-fenced"}),
     CauseRule({"node.offline"}, {"replication.failing"}),
     CauseRule({*_NODE_OUT, "node.powered-off"}, _LOSS_LOG, on_any_node=True),
+    CauseRule({"network.bridge-without-port", "network.nic-down"}, {"network.bond-down-with-link"}),
+    CauseRule({*_LINK_DOWN, *_LINK_CUT}, {"network.bond-down-with-link"}),
     CauseRule(_NETWORK, {"quorum.other-partition", *_LINK_CUT}, level=Severity.BAD),
     CauseRule(_LINK_CUT, {"quorum.other-partition"}),
     CauseRule(
