@@ -9,6 +9,7 @@ from bot.cluster.health import facts as health
 from bot.cluster.health import registry
 from bot.cluster.health.coverage import not_checked
 from bot.cluster.health.listing import format_bytes, with_problems
+from bot.cluster.health.osds import find_down_osds
 from bot.cluster.packages.summaries import abbreviate
 from bot.cluster.pve.ceph import Ceph
 from bot.cluster.pve.storages import Storages
@@ -72,6 +73,7 @@ def report(args: CephArgs, facts: Facts, _after: Facts) -> Report:
     )
     # Ceph sorts its checks by name, but those about placement groups say whether data is at risk.
     found.sort(key=lambda finding: not str(finding.text.values.get("check")).startswith("PG_"))
+    found += find_down_osds(facts.ceph, facts.osds.any, facts.daemons.any)
     found += check_monitor_count(status.monitors)
     result = with_problems(result, [*found, *not_checked({"ceph": (facts.daemons, facts.osds)})], show_all=args.all)
     return replace(result, findings=_without_repeated_fixes(result.findings))

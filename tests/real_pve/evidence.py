@@ -224,6 +224,7 @@ EVIDENCE = {
     "NodeFolders": HEALTHY,
     "NodeMetrics": HEALTHY,
     "OnBoot": pve_manager("PVE/API2/Nodes.pm"),
+    "OsdHosts": CephRecording(),
     "OsdStates": CephRecording(),
     "OwnKey": CLUSTER_SETUP,
     "OwnName": HEALTHY,

@@ -14,6 +14,8 @@ from bot.cluster.ha.status import Ha, Lrms
 from bot.cluster.health import facts as health
 from bot.cluster.health.listing import ListingFacts
 from bot.cluster.health.reads import NO_ANSWERS
+from bot.cluster.host.kernel_log import KernelLog
+from bot.cluster.pve.guest_exits import GuestExits
 from bot.cluster.pve.guest_index import GuestEntry, GuestIndex
 from bot.cluster.pve.guest_needs import GuestConfigs
 from bot.cluster.pve.guest_processes import GuestProcesses
@@ -89,6 +91,8 @@ class Facts(ListingFacts):
     tasks: PerNode[RecentTasks] = NOT_QUERIED
     snapshots: PerNode[UnfinishedSnapshots] = NOT_QUERIED
     change_times: PerNode[ChangeTimes] = NOT_QUERIED
+    exits: PerNode[GuestExits] = NOT_QUERIED
+    kernel_logs: PerNode[KernelLog] = NOT_QUERIED
 
     @cached_property
     def health(self) -> health.Facts:
@@ -153,7 +157,9 @@ def followup_reads(args: GuestsArgs, facts: Facts) -> FollowupReads:
         snapshots=UnfinishedSnapshots.ARGV,
         change_times=ChangeTimes.ARGV,
     )
-    reads = {**reads, "tasks": dict.fromkeys((*facts.base.readers, *facts.sources), RecentTasks.ARGV)}
+    on_each_node = {"tasks": RecentTasks.ARGV, "exits": GuestExits.ARGV, "kernel_logs": KernelLog.ARGV}
+    nodes = (*facts.base.readers, *facts.sources)
+    reads = {**reads, **{name: dict.fromkeys(nodes, argv) for name, argv in on_each_node.items()}}
     reads = {**reads, "processes_again": dict.fromkeys(facts.processes.by_node, GuestProcesses.ARGV)}
     if args.guest is None:
         return reads

@@ -3,21 +3,25 @@
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Iterator, Sequence
+from collections.abc import Container, Iterator, Sequence
 from dataclasses import replace
+from typing import TypeVar
 
 from bot.actions.guests.details import describe_guest, describe_state, guest_to_json
 from bot.actions.guests.facts import UNKNOWN, Facts, GuestsArgs, ListedGuest
 from bot.cluster.health import registry
+from bot.cluster.health.coverage import REFUSED
+from bot.cluster.health.down_guests import find_down_guests
 from bot.cluster.health.listing import with_problems, with_table
 from bot.cluster.health.locks import find_stale_locks
 from bot.cluster.packages.summaries import abbreviate
 from bot.cluster.pve.guest_index import GuestIndex
 from bot.cluster.pve.guest_selector import guest_type, resolve_guest
-from bot.core.action import Cell, Finding, Json, Report, Severity
+from bot.core.action import Cell, Finding, Json, PerNode, Report, Severity
 from bot.core.i18n import Text, UserError, join_texts
 from bot.core.names import truncate
 
+_T = TypeVar("_T")
 _CHECKS = registry.select("ha", "guests", "guest-copies")
 _ABOUT_ALL_RESOURCES = ("ha.master-", "diagnose.ha-disarmed")
 
@@ -82,6 +86,8 @@ def _find_problems(args: GuestsArgs, facts: Facts, guests: Sequence[ListedGuest]
         is_listed = not is_elsewhere and not vmids.isdisjoint(finding.subject.guests)
         if is_listed or (uses_ha and finding.code.startswith(_ABOUT_ALL_RESOURCES)):
             yield finding
+    stopped = [guest for guest in guests if guest.state == "stopped" and not guest.is_template]
+    yield from _check_stopped(args, facts, stopped)
     yield from _check_locks(facts, [guest for guest in guests if guest.lock])
     yield from facts.check_sources({*nodes, *filter(None, [args.node])})
     yield from facts.check_reads(
@@ -93,6 +99,21 @@ def _find_problems(args: GuestsArgs, facts: Facts, guests: Sequence[ListedGuest]
         yield from (Finding(Severity.NOTE, text.format(why=why)) for why in fact.errors.values())
     if not facts.member and args.node is None:
         yield from facts.check_reads(guests=(facts.members,))  # a standalone host that is off
+
+
+def _check_stopped(args: GuestsArgs, facts: Facts, stopped: Sequence[ListedGuest]) -> Iterator[Finding]:
+    nodes = {guest.node for guest in stopped}
+    exits, logs = _only_on(nodes, facts.exits), _only_on(nodes, facts.kernel_logs)
+    yield from find_down_guests(facts.health, exits, logs, {guest.id for guest in stopped})
+    for finding in facts.check_reads(**{"down-guests": (exits, logs)}):
+        # Old sudo rules refuse these reads for good, which is worth saying only about a single guest.
+        if args.guest is not None or finding.code != REFUSED.code:
+            yield finding
+
+
+def _only_on(nodes: Container[str], read: PerNode[_T]) -> PerNode[_T]:
+    values = {node: value for node, value in read.by_node.items() if node in nodes}
+    return PerNode(values, {node: why for node, why in read.errors.items() if node in nodes})
 
 
 def _check_locks(facts: Facts, locked: Sequence[ListedGuest]) -> Iterator[Finding]:

@@ -5,9 +5,11 @@ from __future__ import annotations
 from collections.abc import Iterator
 from dataclasses import asdict, dataclass, replace
 
+from bot.cluster.health.coverage import not_checked
 from bot.cluster.health.headlines import lead_with_cause
 from bot.cluster.health.reads import NO_ANSWERS
 from bot.cluster.packages.checks import check_new_configs, check_packages, check_space, without_vendors
+from bot.cluster.packages.essentials import EssentialPackages, check_essentials
 from bot.cluster.packages.facts import PackageFacts
 from bot.cluster.packages.overview import UNKNOWN, describe_node, is_reboot_due, next_boot, next_request, pending_count
 from bot.cluster.packages.transaction import PackageChange
@@ -33,6 +35,7 @@ class Facts(PackageFacts):
     members: PerNode[Members]
     records: PerNode[RunRecords]
     quorum: PerNode[Quorum] = NO_ANSWERS
+    essentials: PerNode[EssentialPackages] = NO_ANSWERS
 
 
 def nodes_to_query(args: Args) -> tuple[NodeName, ...] | None:
@@ -45,13 +48,19 @@ def report(args: Args, _before: Facts, facts: Facts) -> Report:
     absent = [] if args.node else absent_non_members(facts)
     nodes = [args.node] if args.node else sorted((queried | listed) - {*absent})
     unfinished = unfinished_runs(facts.records, nodes)
+    removed = [finding for node in nodes for finding in _check_essentials(facts, node)]
     found = (
+        *removed,
         *unfinished,
         *(finding for node in nodes for finding in _check_node(facts, node)),
+        *not_checked({"proxmox-packages": (facts.essentials,)}, facts.dpkg.errors, Severity.UNKNOWN),
         *(Finding(Severity.NOTE, _NOT_A_MEMBER.format(node=node)) for node in absent),
     )
     level, headline = _verdict(facts, nodes, found)
-    is_blocked = bool(unfinished) or _is_too_degraded(facts)
+    broken = next((finding for finding in removed if finding.level is Severity.BAD), None)
+    if broken:
+        level, headline = broken.level, broken.text
+    is_blocked = bool(unfinished or broken) or _is_too_degraded(facts)
     asks = () if is_blocked else _next_requests(facts, nodes)
     result = Report(
         level,
@@ -89,6 +98,12 @@ def _is_too_degraded(facts: Facts) -> bool:
     return not (views and all(view and view.quorate and failure_tolerance(view) for view in views))
 
 
+def _check_essentials(facts: Facts, node: NodeName) -> Iterator[Finding]:
+    if packages := facts.essentials.by_node.get(node):
+        is_member = any(node in members.nodes for members in facts.members.by_node.values())
+        yield from check_essentials(packages, node, is_member=is_member)
+
+
 def _check_node(facts: Facts, node: NodeName) -> Iterator[Finding]:
     found = check_packages(facts, node)
     yield from found
@@ -122,7 +137,14 @@ def _row(facts: Facts, node: NodeName) -> tuple[Cell, ...]:
     elif kernels and reboot is NOT_DUE and pending_count(facts, node):
         reboot = AFTER_UPDATE if next_boot(facts, node).reboots else NOT_DUE
     age = _format_age(_lists_age_s(facts, node))
-    return (node, describe_node(facts, node), reboot, age, kernels.running if kernels else UNKNOWN)
+    is_broken = any(finding.level is Severity.BAD for finding in _check_essentials(facts, node))
+    return (
+        node,
+        _REMOVED if is_broken else describe_node(facts, node),
+        reboot,
+        age,
+        kernels.running if kernels else UNKNOWN,
+    )
 
 
 def _lists_age_s(facts: Facts, node: NodeName) -> int | None:
@@ -171,6 +193,7 @@ SOME_REBOOTS = Text("{n} {n:node needs|nodes need} a reboot")
 SOME_UNKNOWN = Text("Updates unknown on {n} {n:node|nodes}")
 ALL_CURRENT = Text("{n:The node is|All nodes are} up to date")
 NOTHING_TO_INSTALL = Text("No updates to install, but some checks need attention")
+_REMOVED = Text("packages missing")
 DUE = Text("due")
 DUE_FOR = Text("due: {kernel}")
 AFTER_UPDATE = Text("after update")

@@ -120,6 +120,8 @@ class NodeHealth:
             yield unit, Finding(level, text, fix, command=command, subject=Subject((node,)))
 
     def _daemon_fix(self, node: NodeName, unit: str, service: Service) -> Text:
+        if service.load == "not-found":
+            return _NOT_INSTALLED
         if service.load == "masked":
             return UNMASK
         if self.causes.is_disabled(node, unit):
@@ -211,6 +213,9 @@ METRICS_STALE = Text(
 METRICS_MISSING = Text("pvestatd on {node} has published no recent status: {impact}", code="service.pvestatd-no-status")
 BY_BOT = Text("Run /pve-cluster daemon restart {unit} --node {node}, or use a shell")
 START = Text("{only}On {node}: journalctl -u {unit}; systemctl start {unit}").format(only="")
+_NOT_INSTALLED = Text(
+    "{unit} is not installed. To see whether its package was removed: /pve-cluster updates --node {node}"
+)
 UNMASK = Text("On {node}: systemctl unmask {unit}; systemctl enable --now {unit}")
 ENABLE = Text("{unit} is disabled, so it does not start at boot. On {node}: systemctl enable --now {unit}")
 START_HA = Text("On {node}: systemctl start watchdog-mux; systemctl enable --now pve-ha-crm pve-ha-lrm")

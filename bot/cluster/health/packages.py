@@ -1,4 +1,4 @@
-"""Check for unfinished installations, and for major versions of Proxmox VE that differ or are no longer supported."""
+"""Check for removed packages, unfinished installations, and major versions that differ or are no longer supported."""
 
 from __future__ import annotations
 
@@ -6,15 +6,17 @@ from collections.abc import Iterator
 from dataclasses import replace
 from datetime import UTC, datetime
 
-from bot.cluster.health.declaration import NODE, Alert, InRollout, InStatus, Topic, declare
+from bot.cluster.health.declaration import NODE, Alert, InRollout, InStatus, Topic, declare, declare_per_node
 from bot.cluster.health.facts import Facts
 from bot.cluster.host.clock import Clock
 from bot.cluster.host.versions import PveVersion
 from bot.cluster.packages.dpkg import UNFINISHED, check_dpkg
+from bot.cluster.packages.essentials import NO_META, REMOVED, EssentialPackages, check_essentials
 from bot.cluster.packages.summaries import abbreviate
 from bot.cluster.quorum.views import format_by_value
 from bot.core.action import Finding, PerNode, Severity, Subject
 from bot.core.i18n import Text
+from bot.core.names import NodeName
 from bot.core.units import SECOND_US
 
 # The last month of support by major version (pve-docs of 2026-04-30, pve-faq.adoc). None is announced for 9.
@@ -24,8 +26,22 @@ _END_OF_SUPPORT = {6: "2022-09", 7: "2024-07", 8: "2026-08"}
 def check_installations(facts: Facts) -> Iterator[Finding]:
     for node, state in facts.dpkg.by_node.items():
         if state.needs_repair:
-            found = check_dpkg(facts.dpkg, node, facts.last_install)
-            yield from (replace(one, blocks=False, subject=Subject((node,))) for one in found)
+            # `check` lets the stopped daemons be folded into this finding, if their own packages are unfinished.
+            own = facts.read(EssentialPackages).by_node.get(node)
+            check = "proxmox" if own and own.is_unfinished else ""
+            for one in check_dpkg(facts.dpkg, node, facts.last_install):
+                yield replace(one, text=one.text.format(check=check), blocks=False, subject=Subject((node,)))
+
+
+def _check_essentials(facts: Facts, node: NodeName, packages: EssentialPackages) -> Iterator[Finding]:
+    return check_essentials(packages, node, is_member=node in facts.views.ids)
+
+
+def _version_reads(facts: Facts) -> tuple[PerNode[PveVersion], PerNode[Clock]]:
+    """Omit the errors of nodes without a configured pve-manager, which have no version to read."""
+    without = {node for node, own in facts.read(EssentialPackages).by_node.items() if not own.has_manager}
+    errors = {node: why for node, why in facts.versions.errors.items() if node not in without}
+    return PerNode(facts.versions.by_node, errors) if without else facts.versions, facts.clocks
 
 
 def check_versions(facts: Facts) -> Iterator[Finding]:
@@ -68,6 +84,23 @@ END_OF_SUPPORT = Text(
 )
 _UPGRADE = Text("Upgrade to Proxmox VE {next}, following Proxmox's upgrade guide")
 
+ESSENTIALS_CHECK = declare_per_node(
+    "proxmox-packages",
+    Text("Proxmox VE's packages"),
+    EssentialPackages,
+    _check_essentials,
+    REMOVED,
+    resolved=Text("{node} no longer lacks a package that Proxmox VE needs"),
+    rollout=InRollout.HALT,
+    alerts=(
+        Alert(
+            "meta-package",
+            {NODE: (NO_META,)},
+            worse="proxmox-packages",
+            resolved=Text("{node} no longer lacks the meta package proxmox-ve"),
+        ),
+    ),
+)
 INSTALLATIONS_CHECK = declare(
     "packages",
     check_installations,
@@ -80,7 +113,7 @@ INSTALLATIONS_CHECK = declare(
 VERSIONS_CHECK = declare(
     "versions",
     check_versions,
-    Topic("versions", Text("Proxmox VE versions"), lambda facts: (facts.versions, facts.clocks)),
+    Topic("versions", Text("Proxmox VE versions"), _version_reads),
     status=InStatus.NONE,
     rollout=InRollout.IGNORE,
     without_alert=(MIXED_MAJORS.code, END_OF_SUPPORT.code),

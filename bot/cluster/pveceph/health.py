@@ -11,6 +11,7 @@ from bot.cluster.parsing.json_output import read_json
 from bot.cluster.pve.ceph import CONF_ERROR
 from bot.core.action import CommandResult, Finding, Json, ParseError, PerNode, Severity, Subject
 from bot.core.i18n import Text
+from bot.core.units import SECOND_US
 
 TIMEOUT_S = 2
 NO_RESPONSE = 69  # EX_UNAVAILABLE
@@ -74,6 +75,7 @@ class CephDetails:
         flags: The cluster-wide OSD flags that Ceph warns of, such as noout.
         muted: The codes of the failing health checks that are muted.
         unfound: The number of objects whose latest version is on no OSD that is up.
+        osd_change_age_s: How long ago any OSD last went up or down, if known.
     """
 
     osds_in: int | None = None
@@ -85,6 +87,7 @@ class CephDetails:
     flags: tuple[str, ...] = ()
     muted: tuple[str, ...] = ()
     unfound: int = 0
+    osd_change_age_s: int | None = None
 
 
 @dataclass(frozen=True)
@@ -132,7 +135,7 @@ class CephStatus:
                 osds_up=int(status["osdmap"]["num_up_osds"]),
                 monitors=int(status["monmap"]["num_mons"]),
                 monitors_up=len(status["quorum_names"]),
-                details=_parse_details(status),
+                details=_parse_details(status, output.sent_at_us // SECOND_US),
             )
         except (KeyError, TypeError, AttributeError, ValueError) as error:
             raise ParseError(f"line 1: not a Ceph status: {error}") from error
@@ -142,11 +145,12 @@ class CephStatus:
         return {"osds": self.osds, "osds_up": self.osds_up, "monitors": self.monitors, "monitors_up": self.monitors_up}
 
 
-def _parse_details(status: Any) -> CephDetails:
+def _parse_details(status: Any, now_s: int) -> CephDetails:
     checks, pgmap, osds_in = status["health"]["checks"], status.get("pgmap", {}), status["osdmap"].get("num_in_osds")
     flags = (
         checks["OSDMAP_FLAGS"]["summary"]["message"].partition(" ")[0].split(",") if "OSDMAP_FLAGS" in checks else ()
     )
+    changed_s = int(status["osdmap"].get("osd_up_since", 0))
     return CephDetails(
         osds_in=None if osds_in is None else int(osds_in),
         quorum=tuple(map(str, status["quorum_names"])),
@@ -157,6 +161,7 @@ def _parse_details(status: Any) -> CephDetails:
         flags=tuple(flags),
         muted=tuple(code for code, check in checks.items() if check.get("muted")),
         unfound=int(pgmap.get("unfound_objects", 0)),
+        osd_change_age_s=now_s - changed_s if changed_s and now_s else None,
     )
 
 
