@@ -3,10 +3,12 @@
 import pytest
 
 from bot.cluster.host.kernel_log import KernelLog
+from bot.commands.gather import FactCollector
 from bot.core.action import CommandResult, Severity
+from bot.services.monitoring import snapshot
 from bot.services.monitoring.snapshot import issue_keys
 from tests.field.journal import logging
-from tests.field.player import play
+from tests.field.player import FieldNodes, play
 from tests.support.recorded_host import answering, recorded
 
 BAD, WARNING = Severity.BAD, Severity.WARNING
@@ -160,5 +162,31 @@ def test_failed_read_is_not_checked(answer):
     assert [one.code for one in findings({"commands": {" ".join(KernelLog.ARGV): answer}})] == ["node.check-failed"]
 
 
+def test_flood_keeps_an_alert_open():
+    def may_persist(changes):
+        facts = FactCollector(FieldNodes("0-control", changes)).gather(snapshot.Facts, snapshot.followup_reads)
+        seen = snapshot.build_snapshot(facts, 0)
+        return [seen.may_still_have(key) for key in ("hardware pve01 eno1", "out-of-memory pve01")]
+
+    assert may_persist({}) == [False, False]
+    assert may_persist({"pve01": answering(KernelLog, "flood")}) == [True, True]
+
+
+def test_process_names_stay_text_and_omitted_kills_are_admitted(tmp_path):
+    entries = [one for n in range(25) for one in oom_kill(900 - n, n, "{node}\x1b[1m", "/lxc/200/ns")]
+    entries += [one for n in range(9) for one in oom_kill(60, 99 + n, "perl", "/lxc/201/ns", limit="/lxc/201")]
+    (found,) = findings(logging(KernelLog, tmp_path, entries))
+    assert "at least 20 processes" in found.text.render("en")
+    assert "{node}?[1m (200)" in found.text.render("en")
+
+
 def test_recordings():
     assert KernelLog.parse(recorded(KernelLog)) == KernelLog()
+    log = KernelLog.parse(recorded(KernelLog, "faults"))
+    assert faults(log) == [
+        *(("disk", name, 1, True) for name in ("nvme0n1", "sda", "sdb", "sdc", "vdb")),
+        ("nic", "eth2", 11, True),
+        ("machine-check", "CPU", 1, False),
+        *(("nic", name, 1, False) for name in ("eth1", "eth3")),
+    ]
+    assert [(one.vmid, one.is_host_wide) for one in log.oom_kills] == [(510, True), (200, False), (None, False)]

@@ -13,6 +13,7 @@ from bot.services.monitoring.snapshot import HealthIssue, HealthSnapshot, issue_
 from tests.field.journal import logging
 from tests.field.node import NOW
 from tests.field.player import load, play
+from tests.support.recorded_host import recorded
 
 RESTART = "node.unclean-restart"
 ORDINARY = [(7304, 6, "pvedaemon[1201]: <root@pam> successful auth for user 'root@pam'")]
@@ -135,3 +136,11 @@ def test_alert_for_an_offline_node_ends_with_its_unclean_restart():
 def test_failed_read_is_not_checked(answer):
     result = play("0-control", "status", {"pve02": {"commands": {" ".join(PreviousBoot.ARGV): answer}}})
     assert "node.check-failed" in result.codes
+
+
+def test_recordings():
+    first, clean, panic = (
+        PreviousBoot.parse(recorded(PreviousBoot, one)) for one in ("first-boot", "healthy", "panic")
+    )
+    assert [one.is_unclean for one in (first, clean, panic)] == [False, False, True]
+    assert panic.signs[0].text == "Kernel panic - not syncing: sysrq triggered crash"

@@ -20,6 +20,7 @@ WINDOW_H = 24
 _BOOT_S = 120  # drivers probe their devices, and the firmware hands over errors of the previous boot
 _SAME_EVENT_US = 60 * SECOND_US
 _REPEATED_HANGS = 3
+_MAX_KILLS = 20  # as in the script: of VMs or by the host, and as many others
 _SCSI_MAJORS = (8, *range(65, 72), *range(128, 136))  # sd_major() in drivers/scsi/sd.c
 
 
@@ -193,16 +194,17 @@ class KernelLog:
             now_s, uptime_s = map(float, records["now"][0].split()[:2])
             is_complete = "partial" not in records
             faults = _parse_faults(records, int((now_s - uptime_s + _BOOT_S) * SECOND_US), is_complete=is_complete)
-            has_more = any(int(one.split()[2]) > len(records["kill"]) for one in records.get("kills", ()))
+            has_more = any(int(one.split()[2]) > _MAX_KILLS for one in records.get("kills", ()))
             return cls(faults, _parse_kills(records), is_complete, has_more)
         except (KeyError, IndexError, ValueError, OverflowError) as error:
             raise ParseError(f"line 1: {output.stdout[:200]!r}") from error
 
 
 def _parse_entry(raw: str) -> LogLine:
+    """Parse a line of `journalctl --output=short-unix`. A process can put control characters in it, through its name."""
     if not (found := _ENTRY.fullmatch(raw)):
         raise ValueError(raw)
-    return LogLine(int(found[1] + found[2]), found[3].strip())
+    return LogLine(int(found[1] + found[2]), "".join(char if char.isprintable() else "?" for char in found[3].strip()))
 
 
 def _parse_kills(records: Mapping[str, list[str]]) -> tuple[OomKill, ...]:

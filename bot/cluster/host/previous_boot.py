@@ -31,6 +31,7 @@ _SIGNS = (
     "(mce: )?.Hardware Error.: (CPU|Corrected|event severity)",
     ".*(Unit Hang|NETDEV WATCHDOG)|INFO: task |(I/O|critical medium) error, dev (sd|vd|nvme)",
 )
+_CRASH = re.compile("|".join(_SIGNS[:6]))  # pstore also holds older lines, without their date
 _HA_WATCHDOG = re.compile("client |exit watchdog-mux")
 _ENTRY = re.compile(r"(\d{1,10})\.(\d{6}) \S+ [^ ]+: (.*)")
 _NO_JOURNAL = re.compile("No journal boot entry|no persistent journal|No such boot ID|Data from the specified boot")
@@ -107,7 +108,7 @@ class PreviousBoot:
             return cls(uptime_s, booted_us)
         entries = filter(None, map(_ENTRY.fullmatch, records.get("sign", ())))
         lines = [LogLine(int(entry[1] + entry[2]), entry[3].strip()) for entry in entries]
-        lines += (LogLine(last_us, text.strip()) for text in records.get("pstore", ()))
+        lines += (LogLine(last_us, text.strip()) for text in records.get("pstore", ()) if _CRASH.match(text))
         return cls(uptime_s, booted_us, last_us, "unclean" in records, _select_signs(lines, last_us))
 
 
