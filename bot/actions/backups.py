@@ -44,7 +44,7 @@ def report(args: BackupsArgs, gathered: Facts, _after: Facts) -> Report:
     problems = [
         *findings.check_backups(facts, statuses),
         *_stale_locks(facts, statuses),
-        *findings.check_unknown(statuses),
+        *findings.check_unknown(statuses, facts),
     ]
     is_unknown = any(one.state is BackupState.UNKNOWN for one in statuses)
     has_warning = any(finding.level is Severity.WARNING for finding in problems)

@@ -4,8 +4,9 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterator, Sequence
 
-from bot.cluster.backups.latest import Backup
+from bot.cluster.backups.latest import UNLISTED, Backup
 from bot.cluster.backups.status import BackupState, BackupStatusFacts, Failure, GuestBackups, StorageVerdict
+from bot.cluster.pve.remedies import Remedy, storage_remedy
 from bot.core.action import Finding, Severity, Subject
 from bot.core.ages import format_age
 from bot.core.i18n import Text, join_texts
@@ -23,7 +24,7 @@ def check_backups(facts: BackupStatusFacts, statuses: Sequence[GuestBackups]) ->
         text = (_FAILED_ON if failures[0].storage else FAILED).with_code(FAILED.code)
         task_nodes = " ".join(sorted({failure.task.node for failure in failures}))  # for the health watch
         text = text.format(vmid=group[0][0].guest.id, error=failures[0].error, task_nodes=task_nodes)
-        yield _finding(facts, text, READ_LOG.format(node=failures[0].task.node), group)
+        yield _finding(facts, text, _failure_fix(facts, failures[0]), group)
     yield from _task_findings(facts, statuses)
     for group in _by_storage(statuses, lambda verdict: verdict.state is BackupState.FAILED and not verdict.failure):
         yield _finding(facts, _CORRUPT_ON.with_code(CORRUPT.code), BACK_UP_AGAIN, group)
@@ -39,7 +40,7 @@ def check_backups(facts: BackupStatusFacts, statuses: Sequence[GuestBackups]) ->
         yield Finding(Severity.WARNING, text, fix, subject=_subject(uncovered))
 
 
-def check_unknown(statuses: Sequence[GuestBackups]) -> Iterator[Finding]:
+def check_unknown(statuses: Sequence[GuestBackups], facts: BackupStatusFacts | None = None) -> Iterator[Finding]:
     """Yield the first few reasons why a state is unknown. A restricted sudoers list is a choice, so only a note."""
     groups: dict[str, tuple[Text, list[GuestBackups]]] = {}
     for one in statuses:
@@ -47,7 +48,24 @@ def check_unknown(statuses: Sequence[GuestBackups]) -> Iterator[Finding]:
             groups.setdefault(one.why.render("en"), (one.why, []))[1].append(one)
     for why, group in [*groups.values()][:3]:
         is_refused = getattr(why.values.get("why"), "code", "") == _SUDO_REFUSED
-        yield Finding(Severity.NOTE if is_refused else Severity.UNKNOWN, why, subject=_subject(group))
+        fix = _listing_fix(facts, why) if facts and why.code == UNLISTED.code else None
+        yield Finding(Severity.NOTE if is_refused else Severity.UNKNOWN, why, fix, subject=_subject(group))
+
+
+def _remedy(facts: BackupStatusFacts, error: str, storage: str) -> Remedy | None:
+    config = facts.from_member(facts.storages)
+    return storage_remedy(error, config.by_id, storage) if config else None
+
+
+def _failure_fix(facts: BackupStatusFacts, failure: Failure) -> Text:
+    remedy = _remedy(facts, failure.error, failure.storage)
+    return _RUN_AGAIN.format(advice=remedy.advice) if remedy else READ_LOG.format(node=failure.task.node)
+
+
+def _listing_fix(facts: BackupStatusFacts, unlisted: Text) -> Text | None:
+    storage, _, _node = str(unlisted.values["storage"]).partition(" ")
+    remedy = _remedy(facts, unlisted.render("en"), storage)
+    return remedy.advice if remedy else None
 
 
 def _by_storage(statuses: Sequence[GuestBackups], is_wanted: Callable[[StorageVerdict], bool]) -> Iterator[_Group]:
@@ -83,7 +101,7 @@ def _task_findings(facts: BackupStatusFacts, statuses: Sequence[GuestBackups]) -
         text = (_TASK_FAILED_ON if storage else TASK_FAILED).with_code(TASK_FAILED.code)
         when = format_age(facts.now_s - first.task.started_s)
         text = text.format(nodes=first_few(nodes), storage=storage, when=when, error=first.error)
-        yield Finding(Severity.WARNING, text, READ_LOG.format(node=nodes[0]), subject=Subject(nodes, storage=storage))
+        yield Finding(Severity.WARNING, text, _failure_fix(facts, first), subject=Subject(nodes, storage=storage))
 
 
 def _subject(group: Sequence[GuestBackups], storage: str = "") -> Subject:
@@ -118,6 +136,7 @@ _FAILED_ON = Text(
 )
 _TASK_FAILED_ON = Text("The last backup task to {storage} on {nodes} failed {when}: “{error}”")
 READ_LOG = Text("Read the log under {node} → Task History. Fix the cause, then use Datacenter → Backup → Run now")
+_RUN_AGAIN = Text("{advice}. Then use Datacenter → Backup → Run now")
 CORRUPT = Text(
     "The newest backup failed verification for {guests}. {n:Last good backup|Oldest last good backup}: {last}",
     code="backup.verification-failed",

@@ -46,7 +46,7 @@ def check(facts: Facts) -> Iterator[Finding]:
             by_node[one.guest.node].append(one)
     for statuses in by_node.values():
         yield from check_backups(backups, statuses)
-    yield from check_unknown([one for statuses in by_node.values() for one in statuses])
+    yield from check_unknown([one for statuses in by_node.values() for one in statuses], backups)
 
 
 def _is_new_and_uncovered(backups: BackupStatusFacts, one: GuestBackups) -> bool:

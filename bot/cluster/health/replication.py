@@ -21,6 +21,7 @@ from bot.cluster.health.evidence import without_evidence
 from bot.cluster.health.facts import Facts
 from bot.cluster.health.membership import OFF
 from bot.cluster.packages.summaries import abbreviate
+from bot.cluster.pve.remedies import replication_remedy
 from bot.cluster.pve.replication import JobState, ReplicationJob
 from bot.core.action import Finding, Severity, Subject
 from bot.core.ages import format_age
@@ -62,11 +63,18 @@ def check(facts: Facts) -> Iterator[Finding]:
         elif has_restarted and finding.level is Severity.WARNING and all(map(_may_catch_up, lags)):
             is_unexplained = any(lag.state.error.strip().endswith("exit code 255") for lag in lags)
             finding = replace(finding, level=Severity.NOTE, fix=_MAY_CATCH_UP if is_unexplained else CATCHING_UP)
+        if finding.level is not Severity.NOTE and (remedies := _remedies(source, target, lags)):
+            finding = replace(finding, fix=join_texts(filter(None, (*remedies, finding.fix)), ". "))
         if diverged := [lag.job.id for lag in lags if _NO_BASE in lag.state.error]:
             fix = _CHECK_OLD_VOLUMES.format(jobs=abbreviate(diverged), n=len(diverged), target=target)
             is_all = len(diverged) == len(lags) and not unsynced
             finding = replace(finding, fix=fix if is_all else join_texts(filter(None, (fix, finding.fix)), ". "))
         yield finding
+
+
+def _remedies(source: NodeName, target: NodeName, lags: list[_Lag]) -> list[Text]:
+    found = (replication_remedy(lag.state.error, source, target) for lag in lags if lag.state.fail_count)
+    return [*{advice.render("en"): advice for advice in found if advice}.values()]
 
 
 def _may_catch_up(lag: _Lag) -> bool:

@@ -2,7 +2,8 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+import re
+from collections.abc import Iterable, Iterator
 from dataclasses import dataclass, field
 
 from bot.cluster.health.declaration import (
@@ -22,6 +23,7 @@ from bot.cluster.health.facts import Facts
 from bot.cluster.health.nodes import LOW_KIB, LOW_PERCENT, STARTUP_S
 from bot.cluster.placement.messages import format_gib
 from bot.cluster.pve.pools import ThinPool, ZfsErrors, ZfsPools
+from bot.cluster.pve.remedies import Remedy, storage_remedy
 from bot.cluster.pve.storages import Storage
 from bot.cluster.pve.usage import StorageUsage
 from bot.core.action import Finding, PerNode, Severity, Subject
@@ -30,6 +32,14 @@ from bot.core.names import NodeName
 
 FULL_PERCENT = 99
 METADATA_LOW_PERCENT, METADATA_FULL_PERCENT = 80, 95
+_MAX_ERRORS = 3
+# The errors that pvestatd logs without the storage's ID, by storage type.
+_UNNAMED_ERRORS = {
+    "cifs": r"^(session setup|tree connect) failed: NT_STATUS_",
+    "nfs": r"^mount error: mount\.nfs",
+    "pbs": r"^proxmox-backup-client failed: ",
+    **dict.fromkeys(("rbd", "cephfs"), r"^rados_connect failed - "),
+}
 
 
 @dataclass
@@ -115,19 +125,47 @@ def _check_inactive(facts: Facts) -> Iterator[Finding]:
         hint = _HINTS.get(first.type, CHECK_SERVER if first.is_shared else CHECK_MOUNT)
         fix = ACTIVATE.format(node=next(iter(nodes)), hint=hint)
         impact = NO_GUESTS if has_guests else NO_BACKUPS
+        errors = _distinct_errors(facts, nodes, id_, pool if first.type == "lvmthin" else "")
+        remedies = [remedy for remedy, _ in errors if remedy]
+        may_be_off = all(remedy.is_unreachable for remedy in remedies)
+        if remedies:
+            fix = join_texts((*(remedy.advice for remedy in remedies), *([_RESTRICT] if may_be_off else [])), ". ")
         if is_pool_inactive:
             impact = _POOL_INACTIVE.format(pool=pool, impact=impact)
             fix = _ACTIVATE_POOL.format(node=next(iter(nodes)), pool=pool)
         finding = Finding(
             Severity.BAD if has_guests else Severity.WARNING,
             INACTIVE.format(**values, impact=impact),
-            fix if has_guests else join_texts((fix, DISABLE.format(storage=id_)), ". "),
+            join_texts((fix, DISABLE.format(storage=id_)), ". ") if may_be_off and not has_guests else fix,
             subject=subject,
         )
-        logs, volume = facts.storage_logs.by_node, pool if first.type == "lvmthin" else ""
-        lines = ((node, logs[node].last_error(id_, volume)) for node in nodes if node in logs)
-        errors = [log_evidence(node, line) for node, line in lines if line]
-        yield with_evidence(finding, *errors[:1])
+        yield with_evidence(finding, *(quote for _, quote in errors))
+
+
+def _distinct_errors(
+    facts: Facts, nodes: Iterable[NodeName], id_: str, volume: str
+) -> list[tuple[Remedy | None, Text]]:
+    """Quote the first node's error for each remedy. Nodes can fail for different reasons."""
+    errors: dict[str, tuple[Remedy | None, Text]] = {}
+    for node in nodes:
+        log, inactive = facts.storage_logs.by_node.get(node), facts.inactive_storages[node]
+        if log and id_ in inactive and (line := log.last_error(id_, volume, unnamed=_unnamed_errors(id_, inactive))):
+            remedy = storage_remedy(line.text, inactive, id_)
+            errors.setdefault(remedy.advice.render("en") if remedy else "", (remedy, log_evidence(node, line)))
+    return [*errors.values()][:_MAX_ERRORS]
+
+
+def _unnamed_errors(id_: str, inactive: dict[str, Storage]) -> str:
+    """Match the errors that name the storage's export or target, and those of its type if no other can be meant."""
+    storage, patterns = inactive[id_], []
+    if export := storage.options.get("export"):
+        patterns.append(rf" \[?{re.escape(storage.options.get('server', ''))}]?:{re.escape(export)}(?!\S)")
+    if target := storage.options.get("target"):
+        patterns.append(rf"--targetname {re.escape(target)} --login")
+    own = _UNNAMED_ERRORS.get(storage.type)
+    if own and sum(_UNNAMED_ERRORS.get(one.type) == own for one in inactive.values()) == 1:
+        patterns.append(own)
+    return "|".join(patterns)
 
 
 def _has_inactive_thin_pool(facts: Facts, node: NodeName, storage: Storage) -> bool:
@@ -232,6 +270,7 @@ ACTIVATE = Text(
     "On {node}, pvesm status shows the error. {hint}. If a node is not meant to have this storage, restrict its nodes "
     "under Datacenter → Storage"
 )
+_RESTRICT = Text("If a node is not meant to have this storage, restrict its nodes under Datacenter → Storage")
 _POOL_INACTIVE = Text("its thin pool {pool} exists but is not active, so {impact}")
 _ACTIVATE_POOL = Text(
     "On {node}, `lvchange -ay {pool}` shows why LVM does not activate it. If the pool needs a repair, copy its disks "

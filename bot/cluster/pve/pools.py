@@ -151,9 +151,12 @@ class StorageLog:
             raise ParseError(output.stderr.strip() or f"exit code {output.exit}, incomplete log")
         return cls(parse_journal(output.stdout))
 
-    def last_error(self, storage: str, volume: str = "") -> LogLine | None:
-        """Return the last line that names the storage, or the VG/LV behind it (LvmThinPlugin.pm: activate_lv)."""
-        names = [f"storage '{re.escape(storage)}'", f"^{re.escape(storage)}: "]
+    def last_error(self, storage: str, volume: str = "", *, unnamed: str = "") -> LogLine | None:
+        """Return the last line that names the storage, or the VG/LV behind it (LvmThinPlugin.pm: activate_lv).
+
+        `unnamed` is a pattern for further lines that can only be about this storage.
+        """
+        names = [f"storage '{re.escape(storage)}'", f"^{re.escape(storage)}: ", *filter(None, [unnamed])]
         if volume:
             names.append(rf"(?<![\w+./-]){re.escape(volume)}(_t(meta|data))?(?![\w+-]|\.\w)")
         return next((line for line in reversed(self.lines) if re.search("|".join(names), line.text)), None)
