@@ -1,17 +1,24 @@
-"""`/pve-cluster nodes`: compare the nodes' versions, uptime, guests and clocks."""
+"""`/pve-cluster nodes`: compare the nodes' versions, uptime, guests and clocks, and show one node's load."""
 
 from __future__ import annotations
 
-from collections.abc import Mapping
-from dataclasses import dataclass, replace
+from collections.abc import Iterator, Mapping
+from dataclasses import dataclass, field, replace
 
 from bot.cluster.corosync.pmxcfs_log import PmxcfsLog
+from bot.cluster.health import registry
 from bot.cluster.health.coverage import not_checked
+from bot.cluster.health.declaration import with_reads
+from bot.cluster.health.evidence import rank_findings
+from bot.cluster.health.facts import quick_followups
 from bot.cluster.health.headlines import lead_with_cause
+from bot.cluster.health.load import Load, with_load
 from bot.cluster.health.nodes import NodeHealth
+from bot.cluster.health.overview import OverviewFacts
 from bot.cluster.health.packages import check_major_versions, check_support
 from bot.cluster.health.reads import NO_ANSWERS
 from bot.cluster.host.clock import Clock
+from bot.cluster.host.pressure import GuestIo, Pressure
 from bot.cluster.host.root_disk import RootDisk, RootInodes
 from bot.cluster.host.services import Daemons
 from bot.cluster.host.versions import Booted, CorosyncVersion, PveVersion
@@ -19,6 +26,7 @@ from bot.cluster.parsing.results import worst_severity
 from bot.cluster.pve.guests import GuestCount, Guests
 from bot.cluster.pve.members import Members
 from bot.cluster.pve.node_metrics import NodeMetrics
+from bot.cluster.pve.published_load import published_load
 from bot.cluster.quorum.quorumtool import Quorum
 from bot.cluster.quorum.views import ClusterViews, errors_by_node, format_by_value, pmxcfs_outages
 from bot.core.action import (
@@ -33,6 +41,7 @@ from bot.core.action import (
     Severity,
     Subcommand,
     Table,
+    followups_in,
 )
 from bot.core.i18n import Text, verbatim
 from bot.core.names import NodeName
@@ -40,11 +49,19 @@ from bot.core.names import NodeName
 CLOCK_LIMIT_US = 1_000_000  # certificates, HA and Ceph need less than 1 s of skew between nodes
 RECENT_S = 600
 _DAY_S, _HOUR_S, _MINUTE_S = 86_400, 3600, 60
+_HOST_CHECKS = (*registry.HOST_CHECKS, *registry.select("packages"))
+_STORAGE_CHECKS = registry.select("storage", "ceph")  # their faults can explain why a node is slow
 
 
 @dataclass(frozen=True)
 class Args:
     node: NodeName | None = None
+
+
+@dataclass(frozen=True)
+@with_reads(_HOST_CHECKS)
+class _HealthFacts(OverviewFacts):
+    """The facts of `status`, since a check of the host may use any of them."""
 
 
 @dataclass(frozen=True)
@@ -62,6 +79,9 @@ class Facts:
     inodes: PerNode[RootInodes] = NO_ANSWERS
     pmxcfs: PerNode[PmxcfsLog] = NO_ANSWERS
     peer_versions: PerNode[PveVersion] = NOT_QUERIED
+    health: _HealthFacts = field(default_factory=_HealthFacts, kw_only=True)
+    pressure: PerNode[Pressure] = field(default=NO_ANSWERS, kw_only=True)
+    guest_io: PerNode[GuestIo] = field(default=NOT_QUERIED, kw_only=True)
 
 
 def nodes_to_query(args: Args) -> tuple[NodeName, ...] | None:
@@ -69,10 +89,20 @@ def nodes_to_query(args: Args) -> tuple[NodeName, ...] | None:
 
 
 def _followup_facts(args: Args, facts: Facts) -> FollowupReads:
-    """Read the versions of a named node's peers, which are otherwise not queried."""
+    """Read the versions of a named node's peers, and its guests' disk traffic if it waits for I/O."""
     members = facts.members.by_node.get(args.node) if args.node else None
     peers = [node for node, peer in members.nodes.items() if peer.online and node != args.node] if members else []
-    return {"peer_versions": dict.fromkeys(peers, PveVersion.ARGV)}
+    return {
+        "peer_versions": dict.fromkeys(peers, PveVersion.ARGV),
+        "guest_io": {args.node: GuestIo.ARGV} if args.node and _load(args.node, facts).waits_for_io else {},
+        **followups_in("health", quick_followups(facts.health)),
+    }
+
+
+def _load(node: NodeName, facts: Facts) -> Load:
+    metrics, clock = facts.metrics.by_node.get(node), facts.clock.by_node.get(node)
+    published = published_load(metrics, node, clock.offset_us if clock else 0) if metrics else None
+    return Load(node, published, facts.pressure, facts.guest_io)
 
 
 def report(args: Args, facts: Facts, _after: Facts) -> Report:
@@ -87,6 +117,7 @@ def report(args: Args, facts: Facts, _after: Facts) -> Report:
     found = (
         *outages.values(),
         *health.findings(),
+        *rank_findings(_check_hosts(args, facts, answered)),
         *differences,
         *check_support(facts.pve, facts.clock),
         *_check_clocks(facts),
@@ -102,7 +133,21 @@ def report(args: Args, facts: Facts, _after: Facts) -> Report:
         next=tuple(verbatim(f"/pve-cluster {command}") for command in ("status", "links status", "certs status")),
         data={"nodes": [_data(node, facts) for node in nodes]},
     )
+    if args.node and answered:
+        result = with_load(result, _load(args.node, facts))
     return lead_with_cause(result) if answered else result
+
+
+def _check_hosts(args: Args, facts: Facts, answered: list[NodeName]) -> Iterator[Finding]:
+    """Yield the faults of the machines that answered, and for a named node also its storage's and what was not checked."""
+    checks = (*_HOST_CHECKS, *(_STORAGE_CHECKS if args.node else ()))
+    advice = {code for check in checks for code in check.advice}
+    for finding in registry.run(checks, facts.health):
+        is_slow_ceph = finding.code.startswith("ceph.") and "slow" in finding.text.render("en").lower()
+        if finding.code not in advice and (is_slow_ceph or any(node in answered for node in finding.subject.nodes)):
+            yield finding
+    if args.node in answered:
+        yield from not_checked(registry.reads_of(checks, facts.health), facts.health.health.unavailable)
 
 
 def _node_names(args: Args, facts: Facts) -> list[NodeName]:
@@ -286,6 +331,8 @@ ACTION = Action(
         "Works without quorum.\n"
         "\n"
         "Guests are shown as running/total, excluding templates. The clock offset is relative to the bot and "
-        "accurate to half the round-trip time."
+        "accurate to half the round-trip time.\n"
+        "\n"
+        "With a node's name, it also shows why that node is slow: CPU, memory, swap, I/O and the busiest guests."
     ),
 )

@@ -24,11 +24,11 @@ AcmeAccounts ApiStatus AptTrial AuthorityDigest AuthorityFiles BackupListings Ba
 Booted Candidate Candidates Ceph CephCrushMap CephDaemonKeys CephMdsMap CephMonMap CephNode CephOsdMap
 CephPlacementGroups CephQuorum CephStatus CertificateTexts Certificates ChangeTimes Clock ClusterUsage
 ConfChange ConfTest ConfigDigest CorosyncLog CorosyncPackage CorosyncUnit CorosyncVersion CrmCommands
-DaemonLog Daemons DisabledUnits DpkgState DpkgStatus FenceLog FullMetrics GuestBackupTasks
+DaemonLog Daemons DisabledUnits DpkgState DpkgStatus FenceLog FullMetrics GuestBackupTasks GuestIo
 GuestProcess GuestProcesses GuestState Guests Ha HaLog HaPackage HostKeys Interfaces KnownNames LacpRates
 LastInstall Leftovers LinkRecord LinkStats LocalGuests LocalVolumes Lrms Members Mounts NftTables NodeFiles
 NodeFolders NodeMetrics OsdStates OwnKey OwnName PackageSpace Paths PeerCertificate PendingRepair
-PendingUpgrade PinnedUpgrade PmxcfsArchives PmxcfsLog Processor PveVersion QdeviceDaemon QdeviceLog
+PendingUpgrade PinnedUpgrade PmxcfsArchives PmxcfsLog Pressure Processor PveVersion QdeviceDaemon QdeviceLog
 QdeviceStore Qnetd QnetdCertificates Quorum RecentTasks RecoveryState ReplicaSnapshots ReplicationStates
 RestartableDaemons RevertTimer RootDisk RootInodes RunRecords ServedCertificate Services ShutdownJobs Snippets
 SshClient SshLogin SshTrust StorageLog Subscription TaskHistory TaskLogTimes Tasks Tfa ThinPools

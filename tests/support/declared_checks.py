@@ -6,6 +6,7 @@ import time
 from functools import cache
 
 from bot.cluster.health import registry
+from bot.cluster.host.pressure import Pressure
 
 DECLARED_FACTS = tuple(read.fact for check in registry.CHECKS for read in check.reads)
 UNDECLARED: set[str] = set()
@@ -13,13 +14,14 @@ UNDECLARED: set[str] = set()
 
 @cache
 def healthy_answers(now_s=0):
-    """Return a healthy simulated node's (exit code, stdout, stderr) for each fixed command that a check adds."""
+    """Return a healthy simulated node's (exit code, stdout, stderr) for each fixed command that a check or `nodes` adds."""
     from bot.demo.cluster.model.state import ClusterState
     from bot.demo.cluster.simulated import SimulatedCluster
     from tests.support.healthy_cluster import THREE
 
     cluster = SimulatedCluster(ClusterState(THREE), lambda: now_s or time.time())
-    outputs = {fact.ARGV: cluster.run("pve01", fact.ARGV) for fact in DECLARED_FACTS if hasattr(fact, "ARGV")}
+    facts = (*DECLARED_FACTS, Pressure)
+    outputs = {fact.ARGV: cluster.run("pve01", fact.ARGV) for fact in facts if hasattr(fact, "ARGV")}
     return {argv: (output.exit, output.stdout, output.stderr) for argv, output in outputs.items()}
 
 

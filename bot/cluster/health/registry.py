@@ -38,6 +38,7 @@ from bot.core.action import Finding
 
 Check = declaration.Check
 _HOST_MODULES = [import_module(module.name) for module in iter_modules(host.__path__, f"{host.__name__}.")]
+HOST_CHECKS: tuple[Check, ...] = tuple(module.CHECK for module in _HOST_MODULES if hasattr(module, "CHECK"))
 # Causes come before symptoms, because findings of equal severity keep this order.
 CHECKS = (
     membership.CHECK,
@@ -48,7 +49,7 @@ CHECKS = (
     general.NAMES_CHECK,
     general.CLOCKS_CHECK,
     time_sync.CHECK,
-    *(module.CHECK for module in _HOST_MODULES if hasattr(module, "CHECK")),
+    *HOST_CHECKS,
     general.NODES_CHECK,
     hung_daemons.CHECK,
     general.HOST_KEYS_CHECK,

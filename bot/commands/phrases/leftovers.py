@@ -18,7 +18,9 @@ _WORDING = frozenset(
     ["ask", "polite", "whatif", "howto", "why", "need", "who", "when", "status", "cluster", "node", "daemon"]
 )
 # A report on one subject answers all of these. A list or a change would have to filter by them.
-_ANSWERED_BY_REPORT = frozenset(["all", "problem", "down", "past", "not", "where", "progress", "verify", "load"])
+_ANSWERED_BY_REPORT = frozenset(
+    ["all", "problem", "down", "past", "not", "where", "progress", "verify", "load", "slow"]
+)
 # With a named node or guest, these only describe it: `vm 101 is down, restart it`.
 _ABOUT_NAMED = frozenset({"guest", "down", "problem"})
 _LISTS = frozenset({"guests", "history", "audit", "requests"})

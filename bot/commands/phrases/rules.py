@@ -184,6 +184,8 @@ CHANGES = (
 
 READS = (
     PhraseRule("ID", "requests ID"),
+    PhraseRule("slow|compute NODE !GUEST !ceph !backup !replication !migrate !link !task !corosync !log", "nodes NODE"),
+    PhraseRule("load NODE why|problem|who !GUEST !storage !link", "nodes NODE"),
     PhraseRule("audit", "audit [node:NODE] [since:SINCE] [until:UNTIL]"),
     PhraseRule("snooze|unsnooze", "snooze"),
     PhraseRule("ack", "ack"),
@@ -240,7 +242,8 @@ READS = (
     PhraseRule("restart", "updates [--node NODE]"),
     PhraseRule("picture", "status --picture"),
     PhraseRule("NODE", "nodes NODE"),
-    PhraseRule("node|load", "nodes"),
+    PhraseRule("node|load|compute", "nodes"),
+    PhraseRule("slow", "diagnose"),
     PhraseRule("wizard", offers=("wizard",)),
     PhraseRule("help", "help"),
     PhraseRule("SINCE past", "history [VMID] since:SINCE [until:UNTIL]"),

@@ -71,6 +71,10 @@ TOPICS: Mapping[str, str] = {
     "node": "node which_node which_host what_node host server member membership hypervisor box noeud hote serveur membre hyperviseur",
     "load": "uptime usage load cpu ram memory mem free top htop busy utilization utilisation resource charge memoire "
     "ressource overloaded swap ip address adresse time_sync ntp clock chrony* timedatectl horloge",
+    "slow": "slow* sluggish lag laggy lagging crawl* overload* busy busiest hog* perf performance bottleneck pressure psi "
+    "iowait io io_wait io_delay i_o swapping thrash* under_load lent lente lenteur lentement rame ralenti* surcharg* "
+    "pression performant",
+    "compute": "cpu processor ram memory mem swap processeur memoire",
     "cluster": "cluster mon_cluster grappe datacenter pvecm prod production infra",
     "guest": "guest vm ct lxc container qemu kvm vmid virtual_machine machine qm pct workload instance invite "
     "conteneur machine_virtuelle",

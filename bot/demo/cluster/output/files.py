@@ -90,7 +90,11 @@ def rrd(now: ClusterState, node: str, clock: float, offsets_s: Mapping[str, floa
     for id_, owner, kind, runs in guests(now, node):
         if owner in ring:
             at_s, status = int(clock + (offsets_s or {}).get(owner, 0)), "running" if runs else "stopped"
-            usage = f"0:{MEMORY[kind]}:{MEMORY[kind] // 2}{':0' * 13}" if runs else f"U:{MEMORY[kind]}{':U' * 14}"
+            usage = (
+                f"0.0{id_ % 7 + 1}:{MEMORY[kind]}:{MEMORY[kind] // 2}{':0' * 13}"
+                if runs
+                else f"U:{MEMORY[kind]}{':U' * 14}"
+            )
             lines.append(f"pve-vm-9.0/{id_}:{8640 * runs}:{now.layout.guest(id_).name}:{status}:0:{at_s}:2:{usage}\n")
     return "".join(lines)
 

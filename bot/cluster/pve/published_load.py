@@ -1,0 +1,91 @@
+"""The load of one node and its guests, as pvestatd publishes it in /etc/pve/.rrd.
+
+The fields follow pve-manager 9.2.11, PVE/Service/pvestatd.pm. Proxmox VE 8 lacks the guests' host memory and pressure.
+"""
+
+from __future__ import annotations
+
+import re
+from dataclasses import dataclass
+
+from bot.cluster.pve.node_metrics import NodeMetrics
+from bot.cluster.pve.usage import STALE_S
+
+_ENTRY = re.compile(r"^(?:pve2-(node)|pve-(node)-[\d.]+|pve2\.3-vm|pve-vm-[\d.]+)/([^:\n]+):(.*)", re.MULTILINE)
+_NUMBER = re.compile(r"\d{1,20}(\.\d+)?(e[+-]\d\d)?")
+_NODE_FIELDS = "uptime level time load cpus cpu iowait"
+_GUEST_FIELDS = (
+    "uptime name status template time cpus cpu maxmem mem maxdisk disk netin netout diskread diskwrite "
+    "memhost cpusome cpufull iosome"
+)
+
+
+@dataclass(frozen=True)
+class GuestLoad:
+    """One running guest.
+
+    Attributes:
+        cpus_used: How many of the node's CPUs it keeps busy.
+        memory: The bytes that it takes on the node if that is known, and otherwise those that it reports as used.
+        io_wait_percent: The share of time in which it waited for I/O.
+    """
+
+    vmid: int
+    name: str
+    cpus: float
+    cpus_used: float
+    memory: int
+    io_wait_percent: float | None
+
+
+@dataclass(frozen=True)
+class PublishedLoad:
+    """A node's last round of pvestatd. `guests` is None if their status is missing or old."""
+
+    cpus: int
+    cpu_percent: float
+    io_delay_percent: float
+    guests: tuple[GuestLoad, ...] | None
+
+
+def published_load(metrics: NodeMetrics, node: str, offset_us: int) -> PublishedLoad | None:
+    """Return the load of `node`, whose clock is `offset_us` ahead of the bot's. None if its status is not current."""
+    if metrics.output is None or not metrics.is_current(node, offset_us):
+        return None
+    nodes: dict[str, dict[str, float]] = {}
+    guests: dict[str, dict[str, float]] = {}
+    for old, new, key, values in _ENTRY.findall(metrics.output.stdout):
+        entries, names = (nodes, _NODE_FIELDS) if old or new else (guests, _GUEST_FIELDS)
+        pairs = zip(names.split(), values.split(":"), strict=False)
+        entry = {name: float(value) for name, value in pairs if _NUMBER.fullmatch(value)}
+        # After an upgrade, the old and the new key exist side by side.
+        if entry.get("time", 0) >= entries.get(key, {}).get("time", 0):
+            entries[key] = entry
+    own = nodes.get(node, {})
+    if not own.keys() >= {"cpus", "cpu", "iowait"}:
+        return None
+    running = _running_guests(metrics, node, guests)
+    return PublishedLoad(int(own["cpus"]), 100 * own["cpu"], 100 * own["iowait"], running)
+
+
+def _running_guests(
+    metrics: NodeMetrics, node: str, entries: dict[str, dict[str, float]]
+) -> tuple[GuestLoad, ...] | None:
+    if metrics.usage is None:
+        return None
+    own = {vmid: guest for vmid, guest in metrics.usage.guests.items() if guest.node == node}
+    current = {vmid: guest for vmid, guest in own.items() if metrics.updated_s[node] - guest.at_s <= STALE_S}
+    if own and not current:
+        return None
+    return tuple(
+        GuestLoad(
+            vmid,
+            guest.name,
+            entry.get("cpus", 0),
+            entry.get("cpu", 0) * entry.get("cpus", 0),
+            int(entry.get("memhost") or entry.get("mem", 0)),
+            entry.get("iosome"),
+        )
+        for vmid, guest in sorted(current.items())
+        if guest.state != "stopped" and (entry := entries.get(str(vmid)))
+    )

@@ -1,0 +1,132 @@
+"""`nodes NODE` says what is saturated and who uses it."""
+
+import json
+
+import pytest
+
+from bot.cluster.host.pressure import GuestIo, Pressure
+from bot.core.action import CommandResult, ParseError, Severity
+from tests.field.states import State
+from tests.support.recorded_host import recorded
+
+GIB = 1 << 30
+PRESSURE, GUEST_IO = " ".join(Pressure.ARGV), " ".join(GuestIo.ARGV)
+GUESTS = {100: "pve02", 101: "pve02", 102: "pve02", 103: "pve01"}
+
+
+def pressure(cpu=1, memory=0, io=1, available_gib=20, swap_free_gib=8, extra=""):
+    stalls = {"cpu": cpu, "memory": memory, "io": io}
+    sizes = {"MemTotal": 32, "MemAvailable": available_gib, "SwapTotal": 8, "SwapFree": swap_free_gib}
+    lines = [
+        *(f"pressure/{key}:some avg10={n}.00 avg60={n}.00 avg300=0.00 total=1" for key, n in stalls.items() if n >= 0),
+        *(f"meminfo:{key}: {gib << 20} kB" for key, gib in sizes.items()),
+    ]
+    return [2, "".join(f"/proc/{line}\n" for line in lines) + extra, ""]
+
+
+def io_sample(uptime, vm_mib, ct_mib):
+    container = f"rbytes=0 wbytes={ct_mib << 20} rios=3 wios=3181 dbytes=0 dios=0\n"
+    return (
+        f"/proc/uptime:{uptime}.00 1.00\n"
+        f"/run/qemu-server/100.pid:read_bytes: {900 * GIB}\n/run/qemu-server/100.pid:write_bytes: {vm_mib << 20}\n"
+        f"/sys/fs/cgroup/lxc/101/io.stat:8:0 {container}/sys/fs/cgroup/lxc/101/io.stat:252:7 {container}"
+    )
+
+
+def node(cpu=0.1, iowait=0, db_cpu=0.05, version=9, age_s=4, ct_mib=80, **kernel):
+    """pve02 has 8 CPUs. Its VM 100 has the largest counters and most memory, and 101 is the one that can be busy."""
+    host, guest = ("pve-node-9.0", "pve-vm-9.0") if version == 9 else ("pve2-node", "pve2.3-vm")
+    at, new = f"@NOW-{age_s}@", lambda gib: f":{gib * GIB}:0:0:0:0:0:0" * (version == 9)
+    rrd = (
+        f"{host}/pve02:900000::{at}:0.2:8:{cpu}:{iowait}:{32 * GIB}:{8 * GIB}:0:0:1:1:1:1\n"
+        f"pve-storage-9.0/pve02/local:{at}:1000:1\n"
+        f"{guest}/100:60:web:running:0:{at}:2:5e-05:{24 * GIB}:{20 * GIB}:0:0:{GIB}:{GIB}:{900 * GIB}:0{new(24)}\n"
+        f"{guest}/101:60:db:running:0:{at}:8:{db_cpu}:{2 * GIB}:{GIB}:0:0:0:0:0:0{new(1)}\n"
+        f"{guest}/102:0:cold:stopped:0:{at}:1:U:{GIB}:U:0:0:U:U:U:U\n"
+        f"{guest}/103:60:elsewhere:running:0:{at}:16:1:{64 * GIB}:{64 * GIB}:0:0:0:0:0:0\n"
+    )
+    ids = {vmid: {"node": owner, "type": "lxc" if vmid == 101 else "qemu"} for vmid, owner in GUESTS.items()}
+    state = State("0-control").substitute("files", "/etc/pve/.rrd", r".*/pve02[:/].*\n", "")
+    state.substitute("files", "/etc/pve/.rrd", "\0", rrd + "\0").set(
+        "files", {"/etc/pve/.vmlist": json.dumps({"ids": ids})}
+    )
+    sample = io_sample(100, 0, 0) + io_sample(101, 0, ct_mib)
+    return state.set(
+        "commands", {PRESSURE: pressure(**{"cpu": kernel.pop("cpu_stall", 1)} | kernel), GUEST_IO: [0, sample, ""]}
+    )
+
+
+@pytest.mark.parametrize("version", [8, 9])
+@pytest.mark.parametrize(
+    ("load", "code", "headline"),
+    [
+        ({"cpu": 0.97, "db_cpu": 0.9, "cpu_stall": 60}, "load.cpu-saturated", "Busiest: 101 db (7.2 of 8 CPUs)"),
+        ({"cpu": 0.97}, "load.cpu-saturated", "are saturated"),
+        ({"cpu_stall": 40}, "load.cpu-limited", "others are idle"),
+        ({"memory": 45, "available_gib": 1}, "load.memory-saturated", "GiB)"),
+        ({"memory": 45}, "load.memory-limited", "has enough"),
+        ({"io": 50}, "load.io-saturated", "Busiest: 101 db (80 MiB/s)"),
+        ({"io": 50, "ct_mib": 0}, "load.io-saturated", "wait for disk I/O"),
+        ({"io": -1, "iowait": 0.4}, "load.io-saturated", "Busiest: 101 db (80 MiB/s)"),
+    ],
+)
+def test_headline_names_the_resource_and_its_users(version, load, code, headline):
+    result = node(version=version, **load).run("nodes pve02")
+    assert (result.report.level, result.alarms) == (Severity.WARNING, [code])
+    assert result.report.headline.render("en").endswith(headline)
+
+
+@pytest.mark.parametrize(("version", "gib"), [(8, 20), (9, 24)])
+def test_idle_node_lists_its_own_running_guests(version, gib):
+    result = node(version=version).run("nodes pve02")
+    assert (result.report.level, result.codes) == (Severity.GOOD, [])
+    assert "not overloaded" in result.report.headline.render("en")
+    guests = result.report.data["load"]["guests"]
+    assert [(one["vmid"], one["percent_of_one_cpu"], one["memory_bytes"]) for one in guests] == [
+        (101, 40, GIB),
+        (100, 0, gib * GIB),
+    ]
+    assert result.report.data["nodes"][0]["name"] == "pve02"
+
+
+def test_old_swap_and_a_large_zfs_cache_are_no_shortage():
+    arc = "".join(f"/proc/spl/kstat/zfs/arcstats:{key:32}4    {n * GIB}\n" for key, n in (("c_min", 1), ("size", 16)))
+    result = node(available_gib=1, swap_free_gib=0, extra=arc).run("nodes pve02")
+    assert (result.codes, result.report.data["load"]["memory_available_bytes"]) == ([], 16 * GIB)
+
+
+@pytest.mark.parametrize(
+    ("state", "code"),
+    [
+        (lambda: node(cpu_stall=-1, memory=-1, io=-1), "load.no-psi"),
+        (lambda: node().set("commands", {PRESSURE: [1, "", "denied"]}), "load.pressure-not-checked"),
+        (lambda: node(cpu=1, age_s=200), "load.no-status"),
+        (lambda: node(io=50).set("commands", {GUEST_IO: [1, "", "denied"]}), "load.guest-io-not-checked"),
+    ],
+)
+def test_missing_figures_are_not_checked(state, code):
+    result = state().run("nodes pve02")
+    assert code in result.codes
+    assert result.report.level is not Severity.GOOD
+    assert "not overloaded" not in result.text
+    assert "load.cpu-saturated" not in result.codes
+
+
+@pytest.mark.parametrize("line", ["status", "diagnose", "nodes"])
+def test_load_is_no_fault_elsewhere(line):
+    assert node(cpu=1, cpu_stall=90, memory=90, io=90).run(line).alarms == []
+
+
+def test_storage_fault_is_shown_for_its_node_only():
+    assert State("pool-not-imported").run("nodes pve02").alarms == ["storage.inactive"]
+    assert State("pool-not-imported").run("nodes pve01").alarms == []
+
+
+def test_recorded_reads():
+    assert Pressure.parse(recorded(Pressure)).stalls.keys() == {"cpu", "memory", "io"}
+    assert GuestIo.parse(recorded(GuestIo)).by_guest.keys() == {100}
+
+
+def test_one_sample_gives_no_rate():
+    with pytest.raises(ParseError):
+        GuestIo.parse(CommandResult("pve02", 0, io_sample(100, 0, 0), ""))
