@@ -6,12 +6,13 @@ from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, field, replace
 
 from bot.cluster.corosync.pmxcfs_log import PmxcfsLog
-from bot.cluster.health import registry
+from bot.cluster.health import packages, registry
 from bot.cluster.health.coverage import not_checked
 from bot.cluster.health.declaration import with_reads
 from bot.cluster.health.evidence import rank_findings
-from bot.cluster.health.facts import quick_followups
+from bot.cluster.health.facts import field_of, quick_followups
 from bot.cluster.health.headlines import lead_with_cause
+from bot.cluster.health.host.multipath import MultipathMaps
 from bot.cluster.health.load import Load, with_load
 from bot.cluster.health.nodes import NodeHealth
 from bot.cluster.health.overview import OverviewFacts
@@ -49,7 +50,7 @@ from bot.core.names import NodeName
 CLOCK_LIMIT_US = 1_000_000  # certificates, HA and Ceph need less than 1 s of skew between nodes
 RECENT_S = 600
 _DAY_S, _HOUR_S, _MINUTE_S = 86_400, 3600, 60
-_HOST_CHECKS = (*registry.HOST_CHECKS, *registry.select("packages"))
+_HOST_CHECKS = (*registry.HOST_CHECKS, packages.ESSENTIALS_CHECK, packages.INSTALLATIONS_CHECK)
 _STORAGE_CHECKS = registry.select("storage", "ceph")  # their faults can explain why a node is slow
 
 
@@ -89,13 +90,16 @@ def nodes_to_query(args: Args) -> tuple[NodeName, ...] | None:
 
 
 def _followup_facts(args: Args, facts: Facts) -> FollowupReads:
-    """Read the versions of a named node's peers, and its guests' disk traffic if it waits for I/O."""
+    """Read what a named node is compared with on its peers, and its guests' disk traffic if it waits for I/O."""
     members = facts.members.by_node.get(args.node) if args.node else None
     peers = [node for node, peer in members.nodes.items() if peer.online and node != args.node] if members else []
+    health = {**quick_followups(facts.health)}
+    if args.node and any(own.maps for own in facts.health.read(MultipathMaps).by_node.values()):
+        health[field_of(MultipathMaps)] = dict.fromkeys((args.node, *peers), MultipathMaps.ARGV)
     return {
         "peer_versions": dict.fromkeys(peers, PveVersion.ARGV),
         "guest_io": {args.node: GuestIo.ARGV} if args.node and _load(args.node, facts).waits_for_io else {},
-        **followups_in("health", quick_followups(facts.health)),
+        **followups_in("health", health),
     }
 
 
@@ -135,6 +139,9 @@ def report(args: Args, facts: Facts, _after: Facts) -> Report:
     )
     if args.node and answered:
         result = with_load(result, _load(args.node, facts))
+        causes = [finding for finding in result.findings if finding.level is result.level]
+        if causes and all(finding in differences for finding in causes):  # they do not make a node slow
+            return replace(result, headline=_AND_VERSIONS_DIFFER.format(load=result.headline))
     return lead_with_cause(result) if answered else result
 
 
@@ -287,6 +294,7 @@ def _data(node: NodeName, facts: Facts) -> dict[str, Json]:
 
 SAME_VERSIONS = Text("{answered} of {nodes} {nodes:node|nodes} responded; versions match")
 DIFFER = Text("{answered} of {nodes} {nodes:node|nodes} responded; versions differ")
+_AND_VERSIONS_DIFFER = Text("{load}. The nodes' versions differ")
 NO_NODE_ANSWERED = Text("No node responded")
 DIFFERENT = Text("{what} differs: {views}", code="nodes.versions-differ")
 PVE = Text("The Proxmox VE version")

@@ -13,6 +13,8 @@ from bot.cluster.corosync.pmxcfs_log import PmxcfsLog
 from bot.cluster.health import facts as health
 from bot.cluster.health import registry
 from bot.cluster.health.declaration import with_reads
+from bot.cluster.health.host.multipath import CHECK as _MULTIPATH
+from bot.cluster.health.host.multipath import MultipathMaps
 from bot.cluster.health.listing import ListingFacts, format_bytes, with_problems, with_table
 from bot.cluster.health.reads import NO_ANSWERS
 from bot.cluster.health.storage import ZFS_HUNG, pool_name
@@ -25,7 +27,8 @@ from bot.core.i18n import Text, UserError, join_texts, verbatim
 from bot.core.names import NodeName, truncate
 
 _ACTIVE, _INACTIVE, _UNKNOWN, _DISABLED = "active", "inactive", "unknown", "disabled"
-_CHECKS = registry.select("storage")
+_CHECKS = registry.select("storage", "multipath")
+_ON_LUNS = frozenset({"iscsi", "lvm"})
 _LOCAL = Storage("dir")  # `local` exists even if storage.cfg omits it (pve-storage, Plugin.pm: parse_config)
 
 
@@ -49,7 +52,7 @@ class StorageArgs:
 @dataclass(frozen=True)
 @with_reads(_CHECKS)
 class _HealthFacts(health.Facts):
-    """The health facts, with the reads that the check of storages adds."""
+    """The health facts, with the reads that the checks of storages add."""
 
 
 @dataclass(frozen=True)
@@ -60,11 +63,13 @@ class Facts(ListingFacts):
     storage_logs: PerNode[StorageLog] = NO_ANSWERS
     pmxcfs: PerNode[PmxcfsLog] = NO_ANSWERS
     zfs_errors: PerNode[ZfsErrors] = field(default=NO_ANSWERS, kw_only=True)
+    multipath: PerNode[MultipathMaps] = field(default=NO_ANSWERS, kw_only=True)
 
     @cached_property
     def health(self) -> health.Facts:
         base = {one.name: getattr(self.base, one.name) for one in fields(self.base)}
         base[health.field_of(ZfsErrors)] = self.zfs_errors
+        base[health.field_of(MultipathMaps)] = self.multipath
         return replace(
             _HealthFacts(**base),
             storages=self.storages,
@@ -166,6 +171,8 @@ def _concerns(finding: Finding, row: _Row, facts: Facts) -> bool:
         return True
     if finding.code == ZFS_HUNG.code:
         return row.storage.type == "zfspool" and finding.subject.nodes[0] in row.states
+    if _MULTIPATH.declares(finding.code):  # which storage uses which map is not read
+        return row.storage.type in _ON_LUNS and finding.subject.nodes[0] in row.states
     first = facts.health.enabled_storages(finding.subject.nodes[0]).get(finding.subject.storage)
     return first is not None and pool_name(first) == pool_name(row.storage) != ""
 

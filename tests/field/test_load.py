@@ -4,10 +4,15 @@ import json
 
 import pytest
 
+from bot.cluster.health.host.multipath import MultipathMaps
+from bot.cluster.host.kernel_log import KernelLog
 from bot.cluster.host.pressure import GuestIo, Pressure
+from bot.cluster.packages.essentials import EssentialPackages
 from bot.core.action import CommandResult, ParseError, Severity
+from tests.field.journal import logging
+from tests.field.player import play
 from tests.field.states import State
-from tests.support.recorded_host import recorded
+from tests.support.recorded_host import answering, recorded
 
 GIB = 1 << 30
 PRESSURE, GUEST_IO = " ".join(Pressure.ARGV), " ".join(GuestIo.ARGV)
@@ -120,6 +125,42 @@ def test_load_is_no_fault_elsewhere(line):
 def test_storage_fault_is_shown_for_its_node_only():
     assert State("pool-not-imported").run("nodes pve02").alarms == ["storage.inactive"]
     assert State("pool-not-imported").run("nodes pve01").alarms == []
+
+
+def test_disk_errors_are_shown_beside_the_wait_for_io(tmp_path):
+    error = (60, 3, "kernel: I/O error, dev sda, sector 41822208 op 0x0:(READ) flags 0x0 phys_seg 8 prio class 0")
+    state = node(io=50).set("commands", logging(KernelLog, tmp_path, [error] * 5)["commands"], ["pve02"])
+    result = state.run("nodes pve02")
+    assert len(result.alarms) == 2
+    assert "load.io-saturated" in result.alarms
+    assert "sda" in result.text
+    assert "sda" not in state.run("nodes pve01").text
+
+
+def test_removed_packages_are_shown():
+    result = play("0-control", "nodes pve02", {"pve02": answering(EssentialPackages, "removed")})
+    assert (result.report.level, "pve-manager" in result.report.headline.render("en")) == (Severity.BAD, True)
+
+
+@pytest.mark.parametrize("line", ["nodes pve02", "storage", "storage --node pve02"])
+@pytest.mark.parametrize("paths", ["2 2 8:16 F 1 0 1 8:0 A 0 0 1", "1 2 8:0 A 0 0 1"], ids=["failed", "deleted"])
+def test_lost_multipath_path_is_shown(line, paths):
+    def with_paths(own):
+        return answering(
+            MultipathMaps, "healthy", ("@status\n", f"@status\nmpathb: 0 8 multipath 2 1 0 0 1 1 E 0 {own}")
+        )
+
+    changes = dict.fromkeys(("pve01", "pve03"), with_paths("2 2 8:16 A 0 0 1 8:0 A 0 0 1")) | {
+        "pve02": with_paths(paths)
+    }
+    assert play("0-control", line, changes).alarms == ["storage.multipath-degraded"]
+    assert play("0-control", "nodes pve01", changes).alarms == []
+
+
+def test_different_versions_do_not_displace_the_conclusion():
+    report = node().with_package("pve-manager", "9.0.3", ["pve03"]).run("nodes pve02").report
+    assert report.level is Severity.WARNING
+    assert report.headline.render("en").startswith("pve02 is not overloaded")
 
 
 def test_recorded_reads():
