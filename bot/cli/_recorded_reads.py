@@ -45,17 +45,18 @@ _DATACENTER: Keys = {"bwlimit": None, "crs": ("ha", "ha-auto-rebalance"), "ha": 
 _VOLUME = ("", "backup", "discard", "file", "media", "replicate", "shared", "size", "volume")
 _GUEST: Keys = {
     **whole("bootdisk cicustom cores hookscript hostname hugepages lock migrate_speed name onboot snapstate sockets"),
-    **whole("startup tags template"),
+    **whole("ostype startup tags template"),
     **dict.fromkeys(("rootfs", "vmstate", "mp#", "ide#", "sata#", "scsi#", "virtio#", "unused#"), _VOLUME),
     **dict.fromkeys(("efidisk#", "tpmstate#"), _VOLUME),
-    **dict.fromkeys(("net#", "ipconfig#"), ("bridge", "firewall", "ip", "ip6")),
+    **dict.fromkeys(("net#", "ipconfig#"), ("bridge", "firewall", "ip", "ip6", "link_down", "tag", "trunks")),
     **dict.fromkeys(("hostpci#", "usb#", "virtiofs#", "dev#"), ("", "dirid", "host", "mapping", "path")),
     **dict.fromkeys(("serial#", "parallel#"), ("",)),
     **dict.fromkeys(("amd-sev", "intel-tdx", "ivshmem"), ()),
+    **dict.fromkeys(("machine", "runningmachine"), ("", "type")),
     "boot": ("order",),
     "cpu": ("", "cputype"),
     "memory": ("", "current"),
-    "meta": ("ctime", "uid"),
+    "meta": ("creation-qemu", "ctime", "uid"),
 }
 _LOCAL_DISK = whole("cdrom is_attached is_vmstate referenced_in_snapshot replicate size volid")
 _PRECONDITIONS = {
@@ -97,6 +98,7 @@ FILTERS: dict[str, Filter] = {
     **{read.fact.__name__: _unchanged for check in CHECKS for read in check.reads if read.is_state},
     **_for(_NO_CONFIGURATION, _unchanged),
     **_for("BackupOptions GuestConfigs GuestIndex OnBoot Startup UnfinishedSnapshots", _GUEST_FILES),
+    **_for("Bridges QemuPackages RunningMachines", _unchanged),
     **_for("BriefLogins LoginKeys", each_line(config.authorized_key)),
     **_for("CorosyncConf LocalConf SharedConf", config.corosync_conf),
     **_for("LoadBalancer ShutdownPolicy", each_line(setting(_DATACENTER))),
@@ -129,6 +131,7 @@ FILTERS: dict[str, Filter] = {
             for kind in ("pci", "usb", "directory")
         }
     ),
+    "MachinePins": _GUEST_FILES,
     "MigrationSettings": after(
         {
             r"/etc/pve/datacenter\.cfg ": setting(_DATACENTER),

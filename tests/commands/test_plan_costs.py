@@ -10,6 +10,7 @@ import pytest
 from bot.cluster.health import registry
 from bot.cluster.health.changes import SoakFacts
 from bot.cluster.health.facts import field_of
+from bot.cluster.host.kernel_log import KernelLog
 from bot.cluster.links import state as links
 from bot.cluster.operations.reboot import gates
 from bot.cluster.operations.reboot.guests import drain
@@ -119,7 +120,8 @@ def test_only_the_soak_makes_the_reads_of_checks_that_no_card_shows():
     for_soak = {fact for fact in declared[False] - declared[True] if hasattr(SoakFacts, field_of(fact))}
     run(nodes := Nodes(), "update pve02")
     assert for_soak
-    assert [fact for fact in for_soak if nodes.asked(fact.ARGV)] == []
+    assert [fact for fact in for_soak - {KernelLog} if nodes.asked(fact.ARGV)] == []
+    assert nodes.asked(KernelLog.ARGV) == list(NODES)  # once, for placement
 
 
 def test_a_reboot_is_planned_without_apt():

@@ -66,6 +66,7 @@ from bot.cluster.quorum.qdevice import QdeviceDaemon, QdeviceLog
 from bot.cluster.quorum.quorumtool import Quorum
 from bot.commands.gather import NodeReader
 from bot.core.action import CommandResult, Fact, NodeUnreachableError, ParseError, RemoteCommand
+from tests.support import recorded_host
 from tests.support.declared_checks import DECLARED_FACTS
 
 ANSWERS = Path(__file__).parents[1] / "data/contract/answers.json"
@@ -74,13 +75,14 @@ SILENT, UNREADABLE = "no answer", "not understood"
 
 
 def find_facts() -> dict[str, type[Fact]]:
-    """Return every fact class in `bot.cluster`, by class name. A check's new read may rest on its own test instead."""
+    """Return every fact class in `bot.cluster`, by class name. A new read may rest on its own recording instead."""
     found: dict[str, type[Fact]] = {}
     for module in walk_packages(bot.cluster.__path__, "bot.cluster."):
         loaded = import_module(module.name)
         found |= {kind.__name__: kind for kind in vars(loaded).values() if _is_fact(kind, module.name)}
     recorded = next(iter(load(ANSWERS).values()))
-    return {name: kind for name, kind in found.items() if kind not in DECLARED_FACTS or name in recorded}
+    own = {*(kind.__name__ for kind in DECLARED_FACTS), *(path.stem for path in recorded_host.DATA.glob("*.json"))}
+    return {name: kind for name, kind in found.items() if name not in own or name in recorded}
 
 
 def load(path: Path) -> Plain:

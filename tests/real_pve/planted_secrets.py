@@ -45,16 +45,18 @@ description: §
 args: -object secret,data=§
 cipassword: §
 sshkeys: §
-ostype: §
+vmgenid: §
 smbios1: uuid=§,serial=§
 lxc.environment: KEY=§
 §: §
 """
-GUEST_OPTIONS = """net7: virtio=§,bridge=vmbr0,§=§
+GUEST_OPTIONS = """net7: virtio=§,bridge=vmbr0,link_down=1,tag=30,trunks=10;20-29,§=§
 ipconfig7: ip=10.0.0.7/24,gw=§
 scsi7: nfs:131/vm-131-disk-7.qcow2,backup=0,serial=§,size=1G,wwn=§
 cpu: host,flags=§
-meta: creation-qemu=§,ctime=1700000000
+meta: creation-qemu=10.1.2,ctime=1700000000,§=§
+machine: pc-q35-10.1,viommu=§
+ostype: win11
 """
 
 
@@ -124,6 +126,7 @@ PLANTERS = {
     **dict.fromkeys(("BriefLogins", "LoginKeys"), appending(KEYS)),
     **dict.fromkeys(("Repositories", "SourceOrigins"), apt),
     **dict.fromkeys(("RunningBackups", "TaskLogs"), replacing(BACKUP_LOG)),
+    "MachinePins": guest_files,
     "AcmePlugins": replacing(f"dns: cloud\n\tapi cf\n{UNUSED}"),
     "Addresses": in_json(),
     "BackupJobConfig": replacing(JOBS),

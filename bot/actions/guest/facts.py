@@ -201,7 +201,7 @@ def boot_reads(args: Args, facts: Facts) -> FollowupReads:
     return {
         **own,
         "resources": {guest.node: Resources.ARGV},
-        **placement.followup_facts(guest.views, guests_of=guest.node),
+        **placement.followup_facts(guest.views, guests_of=guest.node, moves=False),
         **followups_in("health", changes.followup_facts(facts.health)),
     }
 

@@ -128,7 +128,8 @@ def followup_facts(facts: ImpactFacts, node: NodeName | None = None) -> Followup
     has_failed = not set((node,) if node else facts.nodes).issubset(facts.online)
     return {
         **followup_guests(None, facts),
-        **placement.followup_facts(views),  # other nodes' guests may use a storage that fails with this one
+        # Other nodes' guests may use a storage that fails with this one.
+        **placement.followup_facts(views, live=False),
         "index": {views.lowest_node: GuestIndex.ARGV},
         **_followup_replicas(facts, has_failed=has_failed),
         **_followup_ceph(facts),

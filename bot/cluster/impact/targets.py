@@ -10,9 +10,10 @@ from bot.cluster.impact import replica_notes
 from bot.cluster.impact.facts import ImpactFacts
 from bot.cluster.impact.storage import CephImpact, StorageLoss, assess_ceph, find_storage_losses
 from bot.cluster.impact.storage_guests import find_serving_guests
+from bot.cluster.placement import compatibility
 from bot.cluster.placement.guest import Guest
 from bot.cluster.placement.obstacles import host_obstacle, too_few_cpus
-from bot.cluster.placement.risks import lacks_cpu_type, missing_bridges, missing_snippets, shuts_down
+from bot.cluster.placement.risks import hardware_faults, lacks_cpu_type, missing_bridges, missing_snippets, shuts_down
 from bot.cluster.pve.guest_needs import Disk
 from bot.cluster.pve.replicas import Replica
 from bot.core.i18n import Text
@@ -206,7 +207,8 @@ class TargetFinder:
     def _host_options(self, guest: Guest, disks: list[Disk]) -> Options:
         """Judge every surviving node as if it had the guest's data."""
         needs = guest.needs
-        hardware = (needs.bridges, needs.cpu, needs.vcpus, *needs.mappings.values())
+        machine, _ = compatibility.needed_machine(self.facts.model, guest, is_live=False)
+        hardware = (needs.bridges, needs.nics, guest.kind, machine, needs.cpu, needs.vcpus, *needs.mappings.values())
         key = (_storages(disks), guest.runs, needs.snippets, hardware)
         if key not in self._hosts:
             model = self.facts.model
@@ -228,18 +230,25 @@ class TargetFinder:
         model, reads, needs = self.facts.model, self.facts.placement, guest.needs
         if bridges := missing_bridges(model, guest, node):
             yield NO_BRIDGE.format(target=node, bridges=", ".join(bridges))
+        yield from compatibility.network_gaps(model, guest, node)
+        if too_old := compatibility.machine_gap(model, guest, node, is_live=False):
+            yield too_old
         if lacks_cpu_type(model, guest, node):
             yield NO_CPU_TYPE.format(target=node, cpu=needs.cpu)
         if snippets := missing_snippets(model, guest, node):
             yield _NO_SNIPPET.format(target=node, volumes=", ".join(snippets))
         if shuts_down(model, node):
             yield _SHUTS_DOWN.format(target=node)
+        if faults := hardware_faults(model, node):
+            yield faults
         if (
             (needs.bridges and node not in reads.interfaces.by_node)
             or (needs.cpu and node not in reads.processors.by_node)
             or (needs.mappings and reads.mappings.any is None)
         ):
             yield NOT_CHECKED.format(target=node)
+        elif compatibility.is_unchecked(model, guest, node, is_live=False):
+            yield _NOT_COMPARED.format(target=node)
 
     def _guest_risks(self, guest: Guest, attached: list[Disk], failing: Collection[str]) -> Iterator[Text]:
         """Yield what the guest takes from its node and the target may or may not have."""
@@ -318,6 +327,7 @@ REPLICA_UNKNOWN, REPLICA_INCOMPLETE = replica_notes.REPLICA_UNKNOWN, replica_not
 RECEIVING, UNEVEN = replica_notes.RECEIVING, replica_notes.UNEVEN
 _NO_SNIPPET = Text("{target}: {volumes} was not found, and a start fails without it")
 _SNIPPET_LOST = Text("{volumes} is unavailable without {node}, and a start fails without it")
+_NOT_COMPARED = Text("{target}: VLANs or QEMU version not checked")
 _SHUTS_DOWN = Text("{target}: a shutdown is scheduled")
 _SERVER_LOST = Text("storage {storage} is served by guest {guest}, whose data is lost with {node}")
 _SERVER_DOWN = Text("storage {storage} is unavailable until guest {guest}, which serves it, runs again")

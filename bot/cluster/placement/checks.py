@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import replace
 
-from bot.cluster.placement import refusals, risks
+from bot.cluster.placement import compatibility, refusals, risks
 from bot.cluster.placement.capacity import Intake, Shortage
 from bot.cluster.placement.guest import Guest
 from bot.cluster.placement.messages import DETAIL, format_gib, format_guests
@@ -22,33 +22,68 @@ Move = tuple[Guest, NodeName, NodeName]
 _MAX_DETAILS = 3
 
 
-def check_moves(model: ClusterModel, moves: Sequence[Move], *, skip: Sequence[Text] = ()) -> Iterator[Finding]:
+def check_moves(
+    model: ClusterModel, moves: Sequence[Move], *, skip: Sequence[Text] = (), ha_chooses: bool = False
+) -> Iterator[Finding]:
     """Warn of each kind of risk once, except those in `skip`, and say what could not be checked.
 
     A move that would run a disabled replication job is refused unless the requester accepts that.
+    `ha_chooses`: whether the moves of HA guests are only those that HA may choose from.
     """
-    found: dict[str, dict[int, list[str]]] = {}
+    found: dict[str, dict[int, list[Text]]] = {}
     texts: dict[str, Text] = {}
     sources: dict[str, set[NodeName]] = {}
     for guest, source, target in moves:
         for text, detail in risks.find_risks(model, guest, source, target):
-            if text not in skip:
+            if text not in skip and text is not risks.FAULTY_TARGET:
                 texts[text.code] = text
                 sources.setdefault(text.code, set()).add(source)
-                found.setdefault(text.code, {}).setdefault(guest.id, []).append(detail)
+                details = found.setdefault(text.code, {}).setdefault(guest.id, [])
+                if (
+                    len(details) <= _MAX_DETAILS
+                    and (one := _detail(detail, target, ha_chooses=ha_chooses and guest.is_ha)) not in details
+                ):
+                    details.append(one)
     labels = {guest.id: guest.label for guest, _, _ in moves}
     for code, by_guest in found.items():
-        named = ", ".join(f"{labels[id_]} ({_some(details)})" for id_, details in by_guest.items())
+        named = join_texts((DETAIL.format(guest=labels[id_], why=_some(why)) for id_, why in by_guest.items()), ", ")
         text = texts[code].format(node=", ".join(sorted(sources[code])), guests=named)
         finding = Finding(Severity.WARNING, text, risks.FIXES[code], subject=Subject(guests=tuple(by_guest)))
         loses_data = code == risks.RUNS_DISABLED_JOB.code
         yield replace(finding, level=Severity.BAD, blocks=True, override=REPLICATION) if loses_data else finding
+    yield from _check_hardware(model, moves, ha_chooses=ha_chooses)
     yield from _unchecked(model, moves)
 
 
-def _some(details: Iterable[str]) -> str:
-    distinct = [*dict.fromkeys(details)]
-    return "; ".join([*distinct[:_MAX_DETAILS], *("…" for _ in distinct[_MAX_DETAILS : _MAX_DETAILS + 1])])
+def _check_hardware(model: ClusterModel, moves: Sequence[Move], *, ha_chooses: bool) -> Iterator[Finding]:
+    """Warn once for each faulty target. It is the subject, so a rollout goes on whichever guests it receives."""
+    targets = sorted({target for _, _, target in moves})
+    for node in targets:
+        if why := risks.hardware_faults(model, node):
+            guests = {guest.id: guest for guest, _, target in moves if target == node}.values()
+            if ha_chooses and any(guest.is_ha for guest in guests):
+                why = _HA_MAY_CHOOSE.format(why=why, target=node)
+            text = risks.FAULTY_TARGET.format(guests=format_guests(guests), why=why)
+            yield Finding(Severity.WARNING, text, risks.FIXES[text.code], subject=Subject((node,)))
+    yield from note_unread_hardware(model, targets)
+
+
+def note_unread_hardware(model: ClusterModel, targets: Iterable[NodeName]) -> Iterator[Finding]:
+    """Name the targets whose kernel log could not be read, or only in part."""
+    logs = model.facts.kernel_logs
+    partial = {node for node, log in logs.by_node.items() if not (log.is_complete or log.hardware_faults)}
+    if unread := sorted({*logs.errors, *partial}.intersection(targets)):
+        yield Finding(Severity.NOTE, _HARDWARE_UNREAD.format(nodes=", ".join(unread)))
+
+
+def _detail(detail: str | Text, target: NodeName, *, ha_chooses: bool) -> Text:
+    if isinstance(detail, str):
+        return verbatim(detail)
+    return _HA_MAY_CHOOSE.format(why=detail, target=target) if ha_chooses else detail
+
+
+def _some(details: Sequence[Text]) -> Text:
+    return join_texts([*details[:_MAX_DETAILS], *(verbatim("…") for _ in details[_MAX_DETAILS:])], "; ")
 
 
 def _unchecked(model: ClusterModel, moves: Sequence[Move]) -> Iterator[Finding]:
@@ -63,9 +98,18 @@ def _unchecked(model: ClusterModel, moves: Sequence[Move]) -> Iterator[Finding]:
         or (guest.needs.mappings and facts.mappings.errors)
     }
     if unchecked:
-        reads = (facts.configs.errors, facts.interfaces.errors, facts.processors.errors, facts.mappings.errors)
-        why = next(reason for silent in reads for reason in silent.values())
+        failed = (facts.configs.errors, facts.interfaces.errors, facts.processors.errors, facts.mappings.errors)
+        why = next(reason for silent in failed for reason in silent.values())
         yield Finding(Severity.NOTE, NOT_CHECKED.format(guests=format_guests(unchecked.values()), why=why))
+    reads = (facts.bridges.errors, facts.qemu.errors, facts.pins.errors)
+    if why_not := next((reason for silent in reads for reason in silent.values()), None):
+        uncompared = {
+            guest.id: guest
+            for guest, _, target in moves
+            if compatibility.is_unchecked(model, guest, target, is_live=guest.migrates_live)
+        }
+        if uncompared:
+            yield Finding(Severity.NOTE, _NOT_COMPARED.format(guests=format_guests(uncompared.values()), why=why_not))
 
 
 def unfit_candidates(model: ClusterModel, guest: Guest, candidates: Iterable[NodeName]) -> list[Text]:
@@ -167,7 +211,9 @@ def check_return(
         *found,
         *check_memory_limits(intake),
         *check_thin_space(intake),
-        *check_moves(model, moves, skip=() if versions else (risks.OLDER_TARGET, risks.MAY_REJECT_CONFIG)),
+        *check_moves(
+            model, moves, skip=() if versions else (risks.OLDER_TARGET, risks.MAY_REJECT_CONFIG, risks.OLDER_QEMU)
+        ),
     ]
 
 
@@ -175,6 +221,15 @@ NOT_CHECKED = Text(
     "Not checked: whether the targets have the storages, bridges, processor and devices for {guests}. {why}",
     code="placement.not-checked",
 )
+_NOT_COMPARED = Text(
+    "Not checked: whether the targets have the VLANs and the QEMU version for {guests}. {why}",
+    code="placement.not-compared",
+)
+_HARDWARE_UNREAD = Text(
+    "Not checked: hardware faults on {nodes}. See /pve-cluster status", code="placement.hardware-not-checked"
+)
+UNCHECKED_CODES = frozenset({NOT_CHECKED.code, _NOT_COMPARED.code, _HARDWARE_UNREAD.code})
+_HA_MAY_CHOOSE = Text("{why}, and HA may choose {target}")
 REBALANCES = Text(
     "HA rebalances automatically, so it may move guests during and after the run. A move before the first step stops the run",
     code="placement.ha-rebalances",

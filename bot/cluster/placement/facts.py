@@ -8,8 +8,11 @@ from functools import cached_property, partial
 
 from bot.cluster.ha.balancer import LoadBalancer
 from bot.cluster.host.boot_state import BootState
+from bot.cluster.host.bridges import Bridges
 from bot.cluster.host.hardware import Interfaces, Processor
+from bot.cluster.host.kernel_log import KernelLog
 from bot.cluster.pve.guest_needs import GuestConfigs, GuestNeeds
+from bot.cluster.pve.machines import MachinePins, QemuPackages, RunningMachines
 from bot.cluster.pve.mappings import Mappings
 from bot.cluster.pve.snippets import Snippets
 from bot.cluster.quorum.views import ClusterViews
@@ -30,6 +33,11 @@ class PlacementFacts(FactGroup):
     balancer: PerNode[LoadBalancer] = NOT_QUERIED
     snippets: PerNode[Snippets] = NOT_QUERIED
     boots: PerNode[BootState] = NOT_QUERIED
+    bridges: PerNode[Bridges] = NOT_QUERIED
+    qemu: PerNode[QemuPackages] = NOT_QUERIED
+    pins: PerNode[MachinePins] = NOT_QUERIED
+    machines: PerNode[RunningMachines] = NOT_QUERIED
+    kernel_logs: PerNode[KernelLog] = NOT_QUERIED
 
     @cached_property
     def needs(self) -> Mapping[int, GuestNeeds]:
@@ -37,8 +45,13 @@ class PlacementFacts(FactGroup):
         return LazyValues({id_: partial(part.__getitem__, id_) for part in parts for id_ in part})
 
 
-def followup_facts(views: ClusterViews, *, guests_of: NodeName | None = None) -> FollowupReads:
-    """Request the guests of one node or of all. Each member reads its own, and one also those of absent nodes."""
+def followup_facts(
+    views: ClusterViews, *, guests_of: NodeName | None = None, moves: bool = True, live: bool = True
+) -> FollowupReads:
+    """Request the guests of one node or of all. Each member reads its own, and one also those of absent nodes.
+
+    `moves`: whether a guest may go to another node. `live`: whether a VM may do so while it runs.
+    """
     ring = views.ring
     if not ring:
         return {}
@@ -55,4 +68,13 @@ def followup_facts(views: ClusterViews, *, guests_of: NodeName | None = None) ->
         "mappings": {first: Mappings.ARGV},
         "balancer": {first: LoadBalancer.ARGV},
     }
+    if moves:
+        reads |= {
+            "bridges": dict.fromkeys(ring, Bridges.ARGV),
+            "qemu": dict.fromkeys(ring, QemuPackages.ARGV),
+            "pins": {first: MachinePins.ARGV},
+            "kernel_logs": {node: KernelLog.ARGV for node in ring if node != guests_of},
+        }
+    if moves and live:
+        reads["machines"] = {node: RunningMachines.ARGV for node in ring if guests_of in {None, node}}
     return followups_in(FIELD, reads)

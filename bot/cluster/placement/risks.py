@@ -5,29 +5,43 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from bot.cluster.host.hardware import Processor
+from bot.cluster.placement.compatibility import machine_gap, network_gaps
 from bot.cluster.placement.guest import Guest
 from bot.cluster.placement.model import ClusterModel
 from bot.cluster.placement.obstacles import too_few_cpus
 from bot.cluster.pve.guest_needs import Disk
-from bot.core.i18n import Text
+from bot.core.i18n import Text, join_texts
 from bot.core.names import NodeName
 
+_MAX_FAULTS = 2
 _HOST_TYPES = frozenset({"host", "max"})
 _GENERIC_TYPES = ("kvm", "qemu", "x86-64-")  # these work on both vendors' processors (qm(1), QEMU CPU Types)
 # The flag that sets each generic type apart from the one below it.
 _TYPE_FLAGS = {"x86-64-v2": "sse4_2", "x86-64-v2-AES": "aes", "x86-64-v3": "avx2", "x86-64-v4": "avx512f"}
 
 
-def find_risks(model: ClusterModel, guest: Guest, source: NodeName, target: NodeName) -> Iterator[tuple[Text, str]]:
+def find_risks(
+    model: ClusterModel, guest: Guest, source: NodeName, target: NodeName
+) -> Iterator[tuple[Text, str | Text]]:
     """Yield (warning, detail) for each risk of moving the guest from `source` to `target`."""
     if missing := missing_bridges(model, guest, target):
         yield NO_BRIDGE, f"{target}: {', '.join(missing)}"
+    yield from ((NO_VLAN, gap) for gap in network_gaps(model, guest, target))
+    if too_old := machine_gap(model, guest, target, is_live=guest.migrates_live):
+        yield OLDER_QEMU, too_old
     if missing := missing_snippets(model, guest, target):
         yield _NO_SNIPPET, f"{target}: {', '.join(missing)}"
     if shuts_down(model, target):
         yield _SHUTS_DOWN, target
+    if faults := hardware_faults(model, target):
+        yield FAULTY_TARGET, faults
     if job := model.disabled_job(guest, target):
         yield RUNS_DISABLED_JOB, f"{target}: {job.id}"
+    yield from _host_risks(model, guest, source, target)
+
+
+def _host_risks(model: ClusterModel, guest: Guest, source: NodeName, target: NodeName) -> Iterator[tuple[Text, str]]:
+    """Compare the processors and the releases."""
     here, there = (model.facts.processors.by_node.get(node) for node in (source, target))
     if lacks_cpu_type(model, guest, target):
         yield CANNOT_START, f"{target}: {guest.needs.cpu}"
@@ -70,6 +84,14 @@ def shuts_down(model: ClusterModel, node: NodeName) -> bool:
     return boot is not None and boot.has_scheduled_shutdown
 
 
+def hardware_faults(model: ClusterModel, node: NodeName) -> Text | None:
+    """Describe the worst faults in the node's kernel log, if it has any."""
+    log = model.facts.kernel_logs.by_node.get(node)
+    if log is None or not log.hardware_faults:
+        return None
+    return _LOGGED.format(target=node, faults=join_texts((one.text for one in log.hardware_faults[:_MAX_FAULTS]), "; "))
+
+
 def _depends_on_difference(cpu: str, here: Processor, there: Processor) -> bool:
     if cpu in _HOST_TYPES:
         return not here.matches(there)
@@ -79,6 +101,18 @@ def _depends_on_difference(cpu: str, here: Processor, there: Processor) -> bool:
 NO_BRIDGE = Text(
     "The target lacks a bridge or VNet, so these guests cannot start there: {guests}", code="placement.bridge-missing"
 )
+NO_VLAN = Text(
+    "These guests would lose their network on the target, or fail to start there: {guests}",
+    code="placement.vlan-missing",
+)
+OLDER_QEMU = Text(
+    "These VMs cannot run on a target with a QEMU older than their machine version: {guests}",
+    code="placement.qemu-too-old",
+)
+FAULTY_TARGET = Text(
+    "These guests may move to a node with a hardware fault: {guests}. {why}", code="placement.target-hardware-fault"
+)
+_LOGGED = Text("The kernel of {target} logged {faults}")
 CANNOT_START = Text(
     "The target's processor is insufficient, so these VMs cannot start there: {guests}",
     code="placement.cpu-insufficient",
@@ -112,6 +146,9 @@ FIXES = {
     _SHUTS_DOWN.code: Text("Choose another target, or cancel the shutdown there with shutdown -c"),
     RUNS_DISABLED_JOB.code: Text("Copy what you need from those disks first, then enable the job: pvesr enable JOB"),
     NO_BRIDGE.code: Text("Create the bridge on the target first, or apply the SDN configuration there"),
+    NO_VLAN.code: Text("Correct the bridge on the target first, under System > Network, or choose another target"),
+    OLDER_QEMU.code: Text("Update the target first, or choose another one"),
+    FAULTY_TARGET.code: Text("Choose another target if there is one. /pve-cluster status shows what to check"),
     CANNOT_START.code: Text("Choose a CPU type and count that every node supports"),
     OTHER_CPU.code: Text("Shut the VMs down first, or give them a CPU type that every node supports"),
     OLDER_TARGET.code: Text("Upgrade the targets first. An offline migration is safer, if Proxmox VE allows it"),

@@ -8,6 +8,7 @@ from dataclasses import dataclass, field, replace
 from functools import partial
 from typing import ClassVar, Self
 
+from bot.cluster.host.bridges import vlan_range
 from bot.cluster.pve.guest_config import NODES_DIR
 from bot.cluster.pve.resources import LXC, QEMU
 from bot.core.action import CommandResult, ParseError
@@ -29,6 +30,7 @@ _UNIVERSAL_DEVICES = frozenset({"/dev/net/tun", "/dev/fuse"})
 _BASE = re.compile(r"([^:]+:(?:\d+/)?base(?:vol)?-\d+-[^/]+)/(?:\d+/)?[^/]+")
 _CLOUDINIT = re.compile(r"vm-\d+-cloudinit")
 _SIZE = re.compile(r"(\d{1,15}(?:\.\d+)?)([KMGT]?)")
+_RELEASE = re.compile(r"^([0-9]{1,4})\.([0-9]{1,4})")
 _UNALLOCATED = re.compile(r"[^:]+:[\d.]+")  # a pending mount point such as local-lvm:8
 _FACTORS = {"": 1, "K": 1024, "M": 1024**2, "G": 1024**3, "T": 1024**4}
 _TRUE = frozenset({"1", "on", "yes", "true"})
@@ -89,6 +91,16 @@ class Disk:
 
 
 @dataclass(frozen=True)
+class Nic:
+    """A network device on a bridge. `tag` and `trunks` are bit masks of VLANs, and 0 if the option is not set."""
+
+    bridge: str
+    tag: int = 0
+    trunks: int = 0
+    is_connected: bool = True
+
+
+@dataclass(frozen=True)
 class GuestNeeds:
     """One guest's configuration. Devices follow qemu-server 9.2.6, QemuMigrate/Helpers.pm: check_local_resources.
 
@@ -111,6 +123,8 @@ class GuestNeeds:
             original's time.
         boot_disk: The option of the disk that the guest boots from, such as `scsi0`; "" if that is not configured.
         has_identity: Whether it has a unique ID, which pve-manager 9.2.33 and later assign with any configuration change.
+        nics: The network devices that a start plugs into a bridge.
+        created_with: The major and minor version of the QEMU that a VM was created with, or () if it is unknown.
     """
 
     lock: str = ""
@@ -131,6 +145,8 @@ class GuestNeeds:
     created_s: int = 0
     boot_disk: str = ""
     has_identity: bool = False
+    nics: tuple[Nic, ...] = ()
+    created_with: tuple[int, ...] = ()
 
 
 @dataclass(frozen=True)
@@ -170,7 +186,7 @@ def parse_needs(kind: str, lines: Sequence[str]) -> GuestNeeds:
     entries = [*_entries(lines)]
     now = {key: value for section, key, value in entries if not section}
     nics = [_options(value) for key, value in now.items() if re.fullmatch(r"net\d+", key)]
-    disks = _disks(kind, entries)
+    disks, meta = _disks(kind, entries), _options(now.get("meta", ""))
     needs = GuestNeeds(
         lock=now.get("lock", ""),
         disks=disks,
@@ -179,13 +195,34 @@ def parse_needs(kind: str, lines: Sequence[str]) -> GuestNeeds:
         memory=_number(_main(now.get("memory", ""), "current"), 0) * 1024**2,
         snippets=_snippets(now, has_cloudinit=any(disk.is_cloudinit and disk.is_attached for disk in disks)),
         addresses=_addresses(now),
-        created_s=_number(_options(now.get("meta", "")).get("ctime", ""), 0),
+        created_s=_number(meta.get("ctime", ""), 0),
         boot_disk=_boot_disk(now, disks),
-        has_identity="uid" in _options(now.get("meta", "")),
+        has_identity="uid" in meta,
+        nics=_nics(kind, nics),
+        created_with=tuple(int(part) for one in _RELEASE.findall(meta.get("creation-qemu", "")) for part in one),
     )
     if kind == LXC:
         return _with_container_paths(needs, now)
     return _with_vm_hardware(needs, now, _local_paths((key, value) for _, key, value in entries))
+
+
+def _nics(kind: str, devices: Iterable[Mapping[str, str]]) -> tuple[Nic, ...]:
+    """Leave out a container's disconnected NICs, which are not plugged in (pve-container 6.1.10, LXC.pm: net_tap_plug)."""
+    nics = (
+        Nic(one["bridge"], _vlans(one.get("tag")), _vlans(one.get("trunks")), one.get("link_down") not in _TRUE)
+        for one in devices
+        if one.get("bridge")
+    )
+    return tuple(nic for nic in nics if nic.is_connected or kind == QEMU)
+
+
+def _vlans(value: str | None) -> int:
+    """Parse a list such as `10;20-29`."""
+    mask = 0
+    for part in value.split(";") if value else ():
+        first, _, last = part.partition("-")
+        mask |= vlan_range(_number(first, 0), _number(last or first, 0))
+    return mask
 
 
 def _snippets(now: Mapping[str, str], *, has_cloudinit: bool) -> tuple[str, ...]:

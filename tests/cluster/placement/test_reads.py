@@ -8,7 +8,7 @@ import pytest
 
 from bot.cluster.host.hardware import Interfaces, Processor
 from bot.cluster.operations.evacuate import scripts
-from bot.cluster.pve.guest_needs import Disk, GuestConfigs, GuestNeeds
+from bot.cluster.pve.guest_needs import Disk, GuestConfigs, GuestNeeds, Nic
 from bot.cluster.pve.mappings import Mappings
 from bot.cluster.pve.migration import CONCURRENCY, MoveConditions
 from bot.core.action import NOT_QUERIED, CommandResult, ParseError, PerNode
@@ -79,6 +79,7 @@ def test_needs_come_from_the_current_section_and_volumes_from_all(tmp_path):
             vcpus=8,
             memory=2 * GIB,
             pins_memory=True,
+            nics=(Nic("vnet1"),),
         )
     }
 

@@ -118,7 +118,7 @@ def _about(guests: Iterable[Guest]) -> Subject:
 def _risk_warnings(plan: Placement) -> Iterator[Finding]:
     evac = plan.evac
     moves = [(guest, evac.node, target) for guest, _ in plan.moves for target in plan.destinations[guest.id]]
-    yield from fit.check_moves(evac.model, moves)
+    yield from fit.check_moves(evac.model, moves, ha_chooses=evac.by_maintenance)
     yield from fit.check_balancer(evac.model)
 
 

@@ -231,7 +231,8 @@ def _placement_findings(room: MigrationForecast) -> Iterator[Finding]:
         yield Finding(
             Severity.WARNING, UNFIT_TARGET.format(guests=fit.describe_obstacles(unfit[:_MAX_LISTED])), RESTRICT_TARGETS
         )
-    yield from fit.check_moves(model, [(guest, room.node, node) for guest in room.guests for node in via[guest.id]])
+    moves = [(guest, room.node, node) for guest in room.guests for node in via[guest.id]]
+    yield from fit.check_moves(model, moves, ha_chooses=True)
     one_way = room.facts.not_returning(room.node, room.leaving)
     yield from return_warnings(room.node, room.facts, (sid for sid in room.leaving if sid not in one_way))
 

@@ -5,8 +5,10 @@ from __future__ import annotations
 from collections.abc import Sequence
 
 from bot.cluster.operations.reboot import gates
+from bot.cluster.operations.reboot.facts import Facts
 from bot.cluster.operations.reboot.plan import NodeRun
 from bot.core.action import Finding
+from bot.core.names import NodeName
 
 
 def rank(run: NodeRun, findings: Sequence[Finding]) -> tuple[tuple[int, ...], bool, bool, bool]:
@@ -20,11 +22,17 @@ def rank(run: NodeRun, findings: Sequence[Finding]) -> tuple[tuple[int, ...], bo
     updates_ceph = bool(run.installation and upgrade and any(one.name.startswith("ceph") for one in upgrade.changes))
     has_monitor = any(daemon.startswith("mon.") for daemon in facts.for_ceph.daemons)
     return (
-        facts.for_guests.version_of(run.node) if run.action == "update" else (),
+        age_of(run.node, facts) if run.action == "update" else (),
         not (updates_ceph and has_monitor),
         any(finding.code == gates.JUMP_HOST.code for finding in findings),
         bool(ha and ha.master == run.node and facts.uses_ha),
     )
+
+
+def age_of(node: NodeName, facts: Facts) -> tuple[int, ...]:
+    """Return a sort key by the node's pve-manager and then by its QEMU, which can differ within one release."""
+    version, qemu = facts.for_guests.version_of(node), facts.placement.qemu.by_node.get(node)
+    return (*version, -1, *qemu.newest) if version and qemu else version
 
 
 def canary_rank(run: NodeRun) -> tuple[bool, bool, int]:

@@ -11,6 +11,7 @@ from bot.cluster.health import changes as health_checks
 from bot.cluster.host.versions import PveVersion
 from bot.cluster.operations.reboot import gates
 from bot.cluster.operations.reboot.facts import Facts
+from bot.cluster.operations.rollout.order import age_of
 from bot.cluster.packages.facts import subscription_reads
 from bot.cluster.placement import facts as placement
 from bot.cluster.pve.guest_needs import GuestConfigs, GuestNeeds
@@ -126,6 +127,7 @@ def at_rest(facts: Facts) -> Facts:
 
 def after_older_nodes(node: NodeName, facts: Facts, nodes: Collection[NodeName]) -> Facts:
     """Return the facts once the older ones of `nodes` have caught up with `node`, whose guests they can take only then."""
+    facts = _with_newer_qemu(node, facts, nodes)
     own, versions = facts.for_guests.version_of(node), {}
     for other in nodes:
         changes = facts.upgrade.by_node[other].changes if other in facts.upgrade.by_node else ()
@@ -140,6 +142,20 @@ def after_older_nodes(node: NodeName, facts: Facts, nodes: Collection[NodeName])
 
     updated = PerNode({**facts.versions.by_node, **versions}, facts.versions.errors)
     return _with_links_of(facts, replace(facts, versions=updated, conditions=_map(conditions, facts.conditions)))
+
+
+def _with_newer_qemu(node: NodeName, facts: Facts, nodes: Collection[NodeName]) -> Facts:
+    """Give the nodes that are updated before `node` the QEMU that they will have by then."""
+    known, own = facts.placement.qemu, age_of(node, facts)
+    upgraded = {
+        other: known.by_node[other].upgraded({one.name: one.new for one in upgrade.changes if one.new})
+        for other, upgrade in facts.upgrade.by_node.items()
+        if other in nodes and other in known.by_node and age_of(other, facts) < own
+    }
+    if not upgraded:
+        return facts
+    placing = replace(facts.placement, qemu=PerNode({**known.by_node, **upgraded}, known.errors))
+    return _with_links_of(facts, replace(facts, placement=placing))
 
 
 def is_recovering(facts: Facts) -> bool:

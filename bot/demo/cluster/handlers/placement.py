@@ -1,4 +1,4 @@
-"""Simulate the reads that placement adds: guest configurations, processors and bridges."""
+"""Simulate the reads that placement adds: guest configurations, processors, bridges and QEMU."""
 
 from __future__ import annotations
 
@@ -6,7 +6,9 @@ import re
 
 from bot.cluster.ha.balancer import LoadBalancer
 from bot.cluster.host.hardware import Interfaces, Processor
+from bot.cluster.pve.machines import QemuPackages
 from bot.demo.cluster.handlers.disk import FOLDERS, NODES
+from bot.demo.cluster.handlers.packages import installed_versions
 from bot.demo.cluster.host import Argv, HostContext, ReadHandler
 from bot.demo.cluster.output.files import guest_config, guests
 from bot.demo.cluster.program import ProcessOutput
@@ -15,6 +17,7 @@ _CPUINFO = (
     "vendor_id\t: AuthenticAMD\ncpu family\t: 25\nmodel\t\t: 1\nmodel name\t: AMD EPYC 7313P 16-Core Processor\n"
     "flags\t\t: fpu sse4_2 aes avx avx2 svm\n"
 )
+_SCRIPT_OUTPUTS = {"bridge-vlans": "bridge vmbr0 0\nport eno1\n", "running-machines": "", "snippets": ""}
 
 
 def _grep_configs(host: HostContext, pattern: str, folders: list[str]) -> ProcessOutput:
@@ -31,12 +34,13 @@ def _answer(host: HostContext, argv: Argv) -> ProcessOutput | None:
     match argv:
         case ("grep", "-rE", "--include=*.conf", pattern, *folders):
             return _grep_configs(host, pattern, folders)
-        case Processor.ARGV:
-            return ProcessOutput(_CPUINFO)
-        case Interfaces.ARGV:
-            return ProcessOutput("eno1\nlo\nvmbr0\n")
-        case ("sh", "-c", _, "snippets"):
-            return ProcessOutput()
+        case Processor.ARGV | Interfaces.ARGV:
+            return ProcessOutput(_CPUINFO if argv == Processor.ARGV else "eno1\nlo\nvmbr0\n")
+        case QemuPackages.ARGV:
+            versions = installed_versions(host)
+            return ProcessOutput("".join(f"{name}\t{versions[name]}\n" for name in argv[2:]))
+        case ("sh", "-c", _, name) if name in _SCRIPT_OUTPUTS:
+            return ProcessOutput(_SCRIPT_OUTPUTS[name])
         case LoadBalancer.ARGV:
             return ProcessOutput("", f"grep: {argv[-1]}: No such file or directory\n", 2)
     return None

@@ -19,7 +19,7 @@ from bot.cluster.operations.reboot.args import Args
 from bot.cluster.operations.reboot.guests import steps
 from bot.cluster.operations.reboot.guests.facts import Facts
 from bot.cluster.operations.reboot.guests.status import seen_from
-from bot.cluster.placement.checks import NOT_CHECKED, check_return
+from bot.cluster.placement.checks import UNCHECKED_CODES, check_return
 from bot.cluster.placement.obstacles import migration_obstacle
 from bot.cluster.placement.transfer import copied_disks
 from bot.cluster.pve import protected
@@ -268,7 +268,7 @@ class Drain:
         if containers := [guest.label for guest, _ in placement.moves if guest.kind == LXC]:
             yield Finding(Severity.WARNING, impact.DOWNTIME.format(services=impact.format_list(containers)))
         for finding in (*checks.describe_impact(placement), *checks.headroom_findings(placement)):
-            is_shown = finding.level is not Severity.NOTE or finding.code == NOT_CHECKED.code
+            is_shown = finding.level is not Severity.NOTE or finding.code in UNCHECKED_CODES
             if is_shown and finding.code != checks.DOWNTIME.code:
                 yield finding
         yield from self._warn_ha_choice()

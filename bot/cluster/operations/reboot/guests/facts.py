@@ -70,7 +70,7 @@ def followup_facts(node: NodeName, facts: Facts, *, drains: bool = True) -> Foll
     return {
         **details,
         **({"onboot": {node: OnBoot.ARGV}} if details else {}),
-        **placement.followup_facts(views),
+        **placement.followup_facts(views, live=not details),  # a drain asks only the node for its running VMs
         **lists,
         "startup": dict.fromkeys(readers[:1], Startup.ARGV),
     }
