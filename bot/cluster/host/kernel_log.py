@@ -235,7 +235,7 @@ def _parse_faults(records: Mapping[str, list[str]], booted_us: int, *, is_comple
         {path.split("/")[4]: path.rpartition("/")[2] for path in records.get("ata", ())},
         dict(one.partition(" ")[::2] for one in records.get("name", ())),
         frozenset(
-            (*" ".join(records.get("paths", ())).split(), *(_scsi_disk(int(m[2]), int(m[3])) for m in failed if m))
+            (*" ".join(records.get("paths", ())).split(), *(scsi_disk_name(int(m[2]), int(m[3])) for m in failed if m))
         ),
     )
     faults = _merge(
@@ -249,11 +249,13 @@ def _parse_faults(records: Mapping[str, list[str]], booted_us: int, *, is_comple
     )
 
 
-def _scsi_disk(major: int, minor: int) -> str:
-    number, letters = (_SCSI_MAJORS.index(major) * 16 + minor // 16 + 1 if major in _SCSI_MAJORS else 0), ""
-    while number:
-        number, letter = divmod(number - 1, 26)
-        letters = ascii_lowercase[letter] + letters
+def scsi_disk_name(major: int, minor: int) -> str:
+    """Return the name that follows from a SCSI disk's device number, or "" for another device."""
+    if major not in _SCSI_MAJORS:
+        return ""
+    index, letters = minor // 256 * 256 + _SCSI_MAJORS.index(major) * 16 + minor % 256 // 16, ""
+    while index >= 0:
+        index, letters = index // 26 - 1, ascii_lowercase[index % 26] + letters
     return f"sd{letters}"
 
 

@@ -7,13 +7,13 @@ from collections.abc import Iterator
 from dataclasses import dataclass
 from itertools import islice
 from statistics import median_low
-from string import ascii_lowercase
 from typing import ClassVar, Self
 
 from bot.cluster.health.declaration import InRollout, declare_per_node
 from bot.cluster.health.evidence import with_evidence
 from bot.cluster.health.facts import Facts
 from bot.cluster.health.nodes import STARTUP_S
+from bot.cluster.host.kernel_log import scsi_disk_name
 from bot.cluster.packages.sections import build_read, match_line, split_sections
 from bot.cluster.packages.summaries import abbreviate
 from bot.core.action import CommandResult, Finding, ParseError, Severity
@@ -22,7 +22,6 @@ from bot.core.names import NodeName
 
 _STATUS = re.compile(r"(.+): \d+ \d+ multipath (.*)")
 _WWID = re.compile(r"mpath-(\S+) (.+)")
-_SD_MAJORS = (8, *range(65, 72), *range(128, 136))  # drivers/scsi/sd.c, sd_major
 _MAX_LISTED = 3
 
 
@@ -91,13 +90,7 @@ def _parse_paths(words: Iterator[str]) -> list[tuple[str, bool]]:
 def _device_name(number: str) -> str:
     """Return the name of a SCSI disk, which follows from its device number. Other devices keep the number."""
     match = re.fullmatch(r"(\d+):(\d+)", number)
-    if not match or int(match[1]) not in _SD_MAJORS:
-        return number
-    minor, letters = int(match[2]), ""
-    index = minor // 256 * 256 + _SD_MAJORS.index(int(match[1])) * 16 + minor % 256 // 16
-    while index >= 0:
-        index, letters = index // 26 - 1, ascii_lowercase[index % 26] + letters
-    return f"sd{letters}"
+    return (match and scsi_disk_name(int(match[1]), int(match[2]))) or number
 
 
 def _check(facts: Facts, node: NodeName, own: MultipathMaps) -> Iterator[Finding]:
