@@ -64,6 +64,11 @@ def test_crash_and_failed_start_are_quoted(line, name, code, quote):
     assert quote in finding_text(result.finding(code))
 
 
+@pytest.mark.parametrize(("name", "vmid", "quote"), [("segfault", 510, "segfault at"), ("oom-kill", 511, "'oom-kill'")])
+def test_death_is_found_without_a_task_or_the_recent_kernel_log(name, vmid, quote):
+    assert quote in finding_text(recording(stopped(vmid=vmid), name).run("status").finding("guest.died"))
+
+
 @pytest.mark.parametrize(
     "state",
     [

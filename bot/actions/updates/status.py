@@ -57,13 +57,11 @@ def report(args: Args, _before: Facts, facts: Facts) -> Report:
         *(Finding(Severity.NOTE, _NOT_A_MEMBER.format(node=node)) for node in absent),
     )
     level, headline = _verdict(facts, nodes, found)
-    broken = next((finding for finding in removed if finding.level is Severity.BAD), None)
-    if broken:
-        level, headline = broken.level, broken.text
-    is_blocked = bool(unfinished or broken) or _is_too_degraded(facts)
+    is_broken = any(finding.level is Severity.BAD for finding in removed)
+    is_blocked = bool(unfinished) or is_broken or _is_too_degraded(facts)
     asks = () if is_blocked else _next_requests(facts, nodes)
     result = Report(
-        level,
+        Severity.BAD if is_broken else level,
         headline,
         findings=found,
         tables=(Table(COLUMNS, tuple(_row(facts, node) for node in nodes)),),

@@ -92,6 +92,7 @@ RULES = (
     CauseRule({*_LINK_DOWN, *_LINK_CUT}, {"network.bond-down-with-link"}),
     CauseRule(_NETWORK, {"quorum.other-partition", *_LINK_CUT}, level=Severity.BAD),
     CauseRule(_LINK_CUT, {"quorum.other-partition"}),
+    CauseRule({"network.bond-down-with-link"}, {"quorum.other-partition"}),
     CauseRule(
         {"quorum.lost", "quorum.blocked", "quorum.blocked-on-reachable-nodes"},
         {"quorum.waiting-for-all", "qdevice.blocks-quorum", "ha.armed-without-quorum", "node.unreachable", *_LOSS_LOG},

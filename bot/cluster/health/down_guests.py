@@ -72,7 +72,7 @@ def _describe_death(facts: Facts, node: NodeName, kind: str, vmid: int, line: Lo
         text, fix = (_HOST_MEMORY, _FREE_MEMORY) if kill.is_host_wide else (_MEMORY_LIMIT, _RAISE_LIMIT)
     else:
         text, fix = (_MEMORY, _FREE_MEMORY) if "'oom-kill'" in line.text else (_CRASHED, _READ_JOURNAL)
-    values = {"guest": f"{kind} {vmid}", "vmid": vmid, "node": node, "age": format_age(age_s)}
+    values = {"kind": kind, "vmid": vmid, "node": node, "age": format_age(age_s)}
     # `check` lets the node's own finding about its memory be folded into this one.
     text = text.format(**values, check="oom" if kill and kill.is_host_wide else "")
     fix = (_START_VM if kind == "VM" else _START_CT).format(first=fix.format(node=node), vmid=vmid, node=node)
@@ -102,14 +102,16 @@ def _unknown(facts: Facts) -> set[str]:
     return {*without_status(facts), *facts.read(GuestExits).errors, *facts.read(KernelLog).errors, *starting, *unread}
 
 
-_CRASHED = Text("{guest} on {node} is down: it crashed {age}", code="guest.died")
-_HOST_MEMORY = Text("{guest} is down: the kernel killed it {age} because {node} ran out of memory").with_code(
+_CRASHED = Text("{kind} {vmid} on {node} is down: it crashed {age}", code="guest.died")
+_HOST_MEMORY = Text("{kind} {vmid} is down: the kernel killed it {age} because {node} ran out of memory").with_code(
     _CRASHED.code
 )
-_MEMORY_LIMIT = Text("{guest} on {node} is down: the kernel killed it {age} at its memory limit").with_code(
+_MEMORY_LIMIT = Text("{kind} {vmid} on {node} is down: the kernel killed it {age} at its memory limit").with_code(
     _CRASHED.code
 )
-_MEMORY = Text("{guest} on {node} is down: the kernel killed it {age} for lack of memory").with_code(_CRASHED.code)
+_MEMORY = Text("{kind} {vmid} on {node} is down: the kernel killed it {age} for lack of memory").with_code(
+    _CRASHED.code
+)
 _FREE_MEMORY = Text("Free memory on {node} or move a guest to another node")
 _RAISE_LIMIT = Text("Raise its memory limit")
 _READ_JOURNAL = Text("Look for the cause in the journal of {node}")
