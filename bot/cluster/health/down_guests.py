@@ -61,7 +61,7 @@ def find_down_guests(
                 kill = None
             if line and own.is_unexplained(vmid, line.at_us):
                 yield _describe_death(facts, node, kind, vmid, line, kill)
-        if failed and not facts.started_within(node, STARTUP_S):
+        if failed:
             yield _describe_failed_starts(node, failed)
 
 

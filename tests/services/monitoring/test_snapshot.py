@@ -151,7 +151,7 @@ def test_watched_findings_have_codes_and_required_placeholders() -> None:
         for text in texts:
             assert text.code
             # The node comes from the finding's subject.
-            assert {*names} - {"node"} <= {name for _, name, _, _ in Formatter().parse(text.en) if name}
+            assert {*names} - {"node", *text.values} <= {name for _, name, _, _ in Formatter().parse(text.en) if name}
 
 
 @pytest.mark.parametrize("about", ["ha-fence pve03", "ha-recovery pve03"])

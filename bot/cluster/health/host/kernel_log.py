@@ -49,7 +49,7 @@ def _out_of_memory(node: NodeName, kills: list[OomKill], *, is_exact: bool) -> F
     return with_evidence(finding, log_evidence(node, kills[-1].line))
 
 
-_ON_NODE = Text("The kernel of {node} logged {fault}")
+_ON_NODE = Text("The kernel of {node} logged {fault}").format(device="")  # `fault` names it
 _LOGGED = {
     FaultKind.DISK: _ON_NODE.with_code("hardware.disk-errors"),
     FaultKind.FILE_SYSTEM: _ON_NODE.with_code("hardware.file-system-errors"),
