@@ -42,6 +42,7 @@ nav:
       - commands/phrases.md
       - commands/times.md
       - commands/status.md
+      - commands/machine.md
       - commands/snooze.md
       - commands/inventory.md
       - commands/backups.md

@@ -181,7 +181,7 @@ class Recovery:
             fits = intake.expected_memory <= intake.free_memory or (is_approved and not starts)
             return fits, is_approved, (capacity.memory if capacity else 0) - allocated
 
-        equal = (each for each in targets if (bool(each.risks), each.replica_s) == (bool(best.risks), best.replica_s))
+        equal = (each for each in targets if each.rank == best.rank)
         return max(equal, key=room)
 
     @property

@@ -13,11 +13,20 @@ from bot.cluster.impact.storage_guests import find_serving_guests
 from bot.cluster.placement import compatibility
 from bot.cluster.placement.guest import Guest
 from bot.cluster.placement.obstacles import host_obstacle, too_few_cpus
-from bot.cluster.placement.risks import hardware_faults, lacks_cpu_type, missing_bridges, missing_snippets, shuts_down
+from bot.cluster.placement.risks import (
+    FAULTS_LOGGED,
+    hardware_faults,
+    lacks_cpu_type,
+    missing_bridges,
+    missing_snippets,
+    shuts_down,
+)
 from bot.cluster.pve.guest_needs import Disk
 from bot.cluster.pve.replicas import Replica
 from bot.core.i18n import Text
 from bot.core.names import NodeName
+
+_RISK_S = 300
 
 
 @dataclass(frozen=True)
@@ -39,13 +48,19 @@ class Target:
     missing: tuple[Disk, ...] = ()
     replica: Replica | None = field(default=None, compare=False)
 
+    @property
+    def rank(self) -> tuple[bool, int]:
+        """Lower is better. A risk that does not prevent the start is worth only a few minutes of data."""
+        may_not_start = any(risk.en not in {FAULTS_LOGGED.en, _NOT_COMPARED.en} for risk in self.risks)
+        return may_not_start, (_RISK_S if self.risks else 0) - (self.replica_s or 0)
+
 
 @dataclass(frozen=True)
 class Options:
     """The nodes that could start one guest. Memory and HA rules are judged separately.
 
     Attributes:
-        targets: Those without risks first, then by the age of the replica, then by node ID.
+        targets: By `Target.rank`, then by node ID.
         obstacles: Why each other surviving node cannot. The text names the node.
         blockers: Why no node can. If there are any, `targets` and `obstacles` are empty.
         is_unknown: Whether a read failed, so that a lack of targets proves nothing.
@@ -220,7 +235,7 @@ class TargetFinder:
             }
             targets = (Target(node, risks=tuple(self._host_risks(guest, node))) for node in found if not found[node])
             self._hosts[key] = Options(
-                tuple(sorted(targets, key=_preference)),
+                tuple(sorted(targets, key=lambda one: one.rank)),
                 {node: why for node, why in found.items() if why},
                 has_data=True,
             )
@@ -275,7 +290,7 @@ class TargetFinder:
                 targets.append(Target(target.node, replica.synced_at_s, target.risks, caveats, replica=replica))
         complete = [one for one in replicas.values() if one.synced_at_s is not None]
         return Options(
-            tuple(sorted(targets, key=_preference)),
+            tuple(sorted(targets, key=lambda one: one.rank)),
             {**{node: obstacles[node] for node in replicas if node in obstacles}, **obstacles},
             is_unknown=not targets and any(one.unknown for one in replicas.values()),
             has_data=bool(complete),
@@ -290,10 +305,6 @@ class TargetFinder:
 
 def _storages(disks: list[Disk]) -> tuple[str, ...]:
     return tuple(sorted({disk.storage for disk in disks}))
-
-
-def _preference(target: Target) -> tuple[bool, int]:
-    return bool(target.risks), -(target.replica_s or 0)
 
 
 def _needed_disks(guest: Guest) -> list[Disk]:

@@ -89,7 +89,8 @@ def hardware_faults(model: ClusterModel, node: NodeName) -> Text | None:
     log = model.facts.kernel_logs.by_node.get(node)
     if log is None or not log.hardware_faults:
         return None
-    return _LOGGED.format(target=node, faults=join_texts((one.text for one in log.hardware_faults[:_MAX_FAULTS]), "; "))
+    faults = join_texts((one.text for one in log.hardware_faults[:_MAX_FAULTS]), "; ")
+    return FAULTS_LOGGED.format(target=node, faults=faults)
 
 
 def _depends_on_difference(cpu: str, here: Processor, there: Processor) -> bool:
@@ -112,7 +113,7 @@ OLDER_QEMU = Text(
 FAULTY_TARGET = Text(
     "These guests may move to a node with a hardware fault: {guests}. {why}", code="placement.target-hardware-fault"
 )
-_LOGGED = Text("The kernel of {target} logged {faults}")
+FAULTS_LOGGED = Text("The kernel of {target} logged {faults}")
 CANNOT_START = Text(
     "The target's processor is insufficient, so these VMs cannot start there: {guests}",
     code="placement.cpu-insufficient",

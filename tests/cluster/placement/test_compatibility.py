@@ -7,7 +7,9 @@ import pytest
 
 from bot.cluster.host.bridges import Bridges, format_vlans
 from bot.cluster.host.kernel_log import KernelLog
+from bot.cluster.impact.targets import NO_BRIDGE, Target
 from bot.cluster.packages.transaction import PendingUpgrade
+from bot.cluster.placement.risks import FAULTS_LOGGED
 from bot.cluster.pve.machines import Machine, MachinePins, QemuPackages, RunningMachines
 from bot.core.action import CommandResult, ParseError
 from tests.actions.evacuate.helpers import check, gather_facts
@@ -174,6 +176,13 @@ def test_recover_avoids_a_faulty_node_and_warns_if_it_is_named():
     site.answers["new01", "kernel-log"] = FAULT
     assert "recover.may-fail" not in site.ask_bot("--guests 131").alarms
     assert "recover.may-fail" in site.ask_bot("--guests 131 --to new01").alarms
+
+
+@pytest.mark.parametrize(("newer_s", "chosen"), [(0, "healthy"), (60, "healthy"), (3600, "faulty")])
+def test_recovery_gives_up_little_data_to_avoid_a_faulty_node(newer_s, chosen):
+    faulty = Target("faulty", 1000 + newer_s, (FAULTS_LOGGED.format(target="faulty", faults="errors"),))
+    without_bridge = Target("no-bridge", 9000, (NO_BRIDGE.format(target="no-bridge", bridges="vmbr1"),))
+    assert min((without_bridge, faulty, Target("healthy", 1000)), key=lambda one: one.rank).node == chosen
 
 
 def test_a_standing_fault_is_approved_with_a_rollout_whichever_guests_move():
