@@ -179,7 +179,18 @@ class Facts(FactGroup):
 
     @cached_property
     def down_pairs(self) -> tuple[LinkPair, ...]:
-        return tuple(pair for pair in self.pairs if pair.connected is False)
+        return tuple(pair for pair in self.pairs if pair.connected is False) if self.has_link_trouble else ()
+
+    @cached_property
+    def has_link_trouble(self) -> bool:
+        """Whether a node reports a link to a peer as down or slow. This is much cheaper than building `pairs`."""
+        ids = {name: node.id for name, node in self.views.file.nodes.items()} if self.views.file else {}
+        return any(
+            not stat.connected or stat.latency_us >= state.SLOW_US
+            for node, own in self.stats.by_node.items()
+            for (peer, _), stat in (own.links or {}).items()
+            if peer != ids.get(node)
+        )
 
     @cached_property
     def readers(self) -> tuple[NodeName, ...]:
@@ -305,7 +316,7 @@ def quick_followups(facts: Facts) -> FollowupReads:
     responding = facts.members.by_node.keys()
     unsettled = [node for node, status in facts.dpkg_status.by_node.items() if not status.is_settled]
     needs_log = facts.log is NOT_QUERIED and (
-        any((pair.latency_us or 0) >= state.SLOW_US for pair in facts.pairs)
+        (facts.has_link_trouble and any((pair.latency_us or 0) >= state.SLOW_US for pair in facts.pairs))
         or any(failed_pairs(facts))
         or any(check_conf_loaded(facts.loaded, facts.local))
     )
