@@ -90,9 +90,9 @@ def list_nodes(names: Sequence[str], between: str = ", ") -> str:
 
 
 def list_guests(ids: Sequence[int], labels: Mapping[str, str]) -> str:
-    """Name a few guests. Of more, give the first VMIDs."""
-    named = _join(_label(ids, labels))
-    return named if len(named) <= GUESTS_LENGTH_MAX else abbreviate([*map(str, ids)], GUESTS_MAX)
+    """Name the guests. Of many, name the first ones and count the others."""
+    named = _label(ids, labels)
+    return _join(named) if len(_join(named)) <= GUESTS_LENGTH_MAX else abbreviate(named, GUESTS_MAX)
 
 
 def guest_labels(plan: Plan) -> dict[str, str]:

@@ -5,6 +5,8 @@ from __future__ import annotations
 import json
 import os
 import secrets
+import shlex
+import sys
 import tempfile
 import webbrowser
 from collections.abc import Callable, Iterator
@@ -120,9 +122,14 @@ def _on_ready(environment: DemoEnvironment, port: int, say: Callable[[str], None
         return
     if environment.wanted.browser:
         webbrowser.open(page)
-    say(
-        READY.format(page=page, folder=environment.folder).render("fr" if environment.wanted.language == "fr" else "en")
-    )
+    text = READY.format(page=page, folder=shlex.quote(str(environment.folder)), program=_program())
+    say(text.render("fr" if environment.wanted.language == "fr" else "en"))
+
+
+def _program() -> str:
+    """Return a command that starts this installation from any directory. A virtual environment may not be active."""
+    script = Path(sys.executable).with_name("pve-cluster-bot")
+    return shlex.join([str(script)] if os.access(script, os.X_OK) else [sys.executable, "-m", "bot"])
 
 
 def _clusters(folder: Path) -> tuple[SimulatedCluster, ...]:
@@ -159,6 +166,6 @@ READY = Text(
     "The local Slack: {page}\n"
     "To try the CLI, in another terminal:\n"
     "  export PVE_CLUSTER_BOT_CONFIG={folder}/config.toml\n"
-    "  pve-cluster-bot do remove pve04 --dry-run\n"
+    "  {program} do remove pve04 --dry-run\n"
     "Press Ctrl-C to stop."
 )

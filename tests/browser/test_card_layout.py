@@ -44,6 +44,16 @@ def test_cards_and_approval_form_do_not_overflow(slack, windows, picture, width)
     picture(form, f"request-{width}-plan")
 
 
+@pytest.mark.parametrize("language", ["en", "fr"])
+def test_poweroff_card_names_its_guests_on_a_phone(slack, windows, picture, language):
+    page = windows(slack.page_url, viewport={"width": 390, "height": 1500})
+    post(slack, *render_card(demo_request(("ceph", ON, "ha add 200", "poweroff --all")), NOON_US, language).blocks)
+    card = page.locator("#messages > li").last
+    expect(card).to_contain_text("100 qemu100, 102 lxc102")
+    assert layout_problems(card) == []
+    picture(card, f"poweroff-all-390-{language}")
+
+
 def test_a_large_update_and_its_failure_fit_a_phone(slack, windows, picture):
     page = windows(slack.page_url, viewport={"width": 390, "height": 1700})
     request = update_with(libraries(292))

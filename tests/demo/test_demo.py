@@ -252,6 +252,22 @@ def test_demo_works_without_network(tmp_path: Path) -> None:
     assert "4 of 5 votes" in done.stdout, done.stderr
 
 
+def test_the_suggested_shell_commands_work_as_printed(demo: Demo, tmp_path: Path) -> None:
+    demo.send_command("help")  # by now the start-up message is complete
+    printed = (demo.folder / "printed").read_text() + (demo.folder / "said").read_text()
+    script = "\n".join(line for line in printed.splitlines() if line.startswith(("  export ", "  /", "  '")))
+    done = subprocess.run(
+        ["/bin/sh", "-ec", script],
+        env={"PATH": "/usr/bin:/bin"},
+        cwd=tmp_path,
+        capture_output=True,
+        text=True,
+        check=False,
+    )
+    assert done.returncode == 0, done.stdout + done.stderr
+    assert "pvecm delnode pve04" in done.stdout
+
+
 def test_a_demo_that_ended_leaves_no_page_address_behind(tmp_path: Path) -> None:
     with running_demo(tmp_path):
         pass

@@ -69,7 +69,8 @@ def check_workloads(outage: Outage, facts: Facts) -> Iterator[Finding]:
     errors = {**facts.clients.errors, **facts.logins.errors}
     if why := next((errors[node] for node in facts.responding if node in errors), None):
         yield Finding(Severity.UNKNOWN, _JUMP_HOST_UNKNOWN.format(why=why))
-    yield Finding(Severity.WARNING, _BOT_MUST_SURVIVE)
+    if running := [label(guest) for _, guest in sorted(facts.inventory.items()) if guest.is_running]:
+        yield Finding(Severity.WARNING, _ALL_GUESTS_STOP.format(guests=format_list(running)))
 
 
 def _check_ha(facts: Facts) -> Iterator[Finding]:
@@ -152,8 +153,8 @@ _JUMP_HOST_UNKNOWN = Text(
     "Not checked: whether the bot connects through one of the nodes, which would have to go last. {why}",
     code="poweroff.jump-host-unknown",
 )
-_BOT_MUST_SURVIVE = Text(
-    "Every guest stops. The bot cannot finish if it, its database or its route to the nodes depends on one",
+_ALL_GUESTS_STOP = Text(
+    "Every guest stops: {guests}. The bot cannot finish if it, its database or its route to the nodes depends on one",
     code="poweroff.all-guests-stop",
 )
 _FROZEN = Text(

@@ -187,6 +187,7 @@ class CardSync:
             ahead=waits_for,
             children=self.requests.children(request.id) if request.plan.scope else (),
             rollout_ahead=self._rollout_of(waits_for),
+            can_cancel=_can_cancel(card, request),
         )
 
     def _rollout_of(self, ahead: QueueEntry | None) -> Request | None:
@@ -248,7 +249,9 @@ class CardSync:
                 raise
             log.warning("blocks rejected, sending a simpler card", request=request.id, why=str(error))
         language = await asyncio.to_thread(self._language, card.place)
-        compact, text_only = fallbacks(request, language, has_glass=self.has_glass)
+        compact, text_only = fallbacks(
+            request, language, has_glass=self.has_glass, can_cancel=_can_cancel(card, request)
+        )
         with suppress(PermanentError):
             return await self._call(card, compact)
         return await self._call(card, text_only)
@@ -307,6 +310,10 @@ class CardSync:
 def _is_copy(card: Card, request: Request) -> bool:
     """Return whether the card is one person's copy, not the one in the request's channel."""
     return card.place != request.channel and PERSON.fullmatch(card.place) is not None
+
+
+def _can_cancel(card: Card, request: Request) -> bool:
+    return not _is_copy(card, request) or card.place == request.requester.user
 
 
 MOVED = Text("Request {id} was reposted. Use the newer card.")

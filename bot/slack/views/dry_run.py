@@ -88,10 +88,9 @@ def _has_risks(plan: Plan) -> bool:
 
 
 def _render_steps(plan: Plan, language: Language, room: int) -> list[Block]:
-    """Render the card's step list, without the preconditions."""
+    """Render the card's step list."""
     if find_phases(plan):
-        preconditions = render_preconditions(plan, language)
-        steps = [block for block in render_phases(plan, language, room) if block not in preconditions]
+        steps = render_phases(plan, language, room)
     else:
         steps = render_steps(plan, language, with_preconditions=False)
     if length(steps) <= _STEPS_LENGTH_MAX:

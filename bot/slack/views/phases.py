@@ -2,21 +2,23 @@
 
 from __future__ import annotations
 
+import re
 from dataclasses import dataclass, replace
 from itertools import groupby
 
 from bot.approvals.labels import STATE_ICONS
 from bot.approvals.request import Progress, Request, State
-from bot.commands.plan_summary import group_steps
+from bot.commands.plan_summary import StepGroup, group_steps
+from bot.core.action import Step
 from bot.core.i18n import Language, Text
 from bot.core.plan import Plan
 from bot.slack.views import block_kit
 from bot.slack.views.block_kit import Block
-from bot.slack.views.plan import render_preconditions
 from bot.slack.views.request_summary import length
 
 COMMAND_MAX = 70  # characters
 NOT_STARTED = "▫️"
+_BATCH_COMMAND = re.compile(r"(qm|pct) (?:shutdown|start)")
 
 
 @dataclass(frozen=True)
@@ -37,7 +39,7 @@ def find_phases(plan: Plan) -> list[Phase]:
 
 
 def render_phases(plan: Plan, language: Language, room: int) -> list[Block]:
-    """Render every phase, with as many commands and preconditions as fit in `room` characters."""
+    """Render every phase, with as many commands as fit in `room` characters."""
     phases = [(phase.title.render(language), _commands(plan, phase)) for phase in find_phases(plan)]
     pointer = block_kit.context(DETAILS.format(n=len(plan.steps)).render(language))
     for limit in range(max(len(commands) for _, commands in phases), -1, -1):
@@ -48,8 +50,7 @@ def render_phases(plan: Plan, language: Language, room: int) -> list[Block]:
         blocks = block_kit.preformatted(block_kit.clean("\n".join(lines)))
         if length([*blocks, pointer]) <= room:
             break
-    complete = [*blocks, *render_preconditions(plan, language), pointer]
-    return complete if length(complete) <= room else [*blocks, pointer]
+    return [*blocks, pointer]
 
 
 def render_phase_progress(request: Request, language: Language) -> list[Block]:
@@ -70,12 +71,25 @@ def _commands(plan: Plan, phase: Phase) -> list[str]:
     """Return one line for each kind of command that changes something."""
     steps = tuple(plan.steps[number] for number in phase.numbers if not plan.steps[number].wait)
     lines = [
-        (command if len(command) <= COMMAND_MAX else f"{command[:COMMAND_MAX]} …")
-        + (f" (+{len(group.steps) - 1})" if group.repeats else "")
+        _format_batch(command, steps) or _format_command(command, group)
         for group in group_steps(replace(plan, steps=steps))
         for command in group.commands
     ]
     return [*dict.fromkeys(lines)]
+
+
+def _format_command(command: str, group: StepGroup) -> str:
+    shown = command if len(command) <= COMMAND_MAX else f"{command[:COMMAND_MAX]} …"
+    return shown + (f" (+{len(group.steps) - 1})" if group.repeats else "")
+
+
+def _format_batch(command: str, steps: tuple[Step, ...]) -> str:
+    """Complete a command that scripts run for each argument such as `qm:101:300`. Return "" for any other."""
+    if not (match := _BATCH_COMMAND.fullmatch(command)):
+        return ""
+    words = (word for step in steps if command in step.key_commands for word in step.argv[4:])
+    ids = sorted({int(found[1]) for word in words if (found := re.fullmatch(rf"{match[1]}:([0-9]+):[0-9]+", word))})
+    return f"{command} {ids[0]}" + (f" (+{len(ids) - 1})" if ids[1:] else "") if ids else ""
 
 
 DETAILS = Text("The full plan has {n:the step and its|all {n} steps and their} preconditions")

@@ -249,11 +249,12 @@ def render_card(
     ahead: QueueEntry | None = None,
     children: Sequence[Request] = (),
     rollout_ahead: Request | None = None,
+    can_cancel: bool = True,
 ) -> RenderedCard:
     """Render a card. `ahead` is the request that this one is queued behind.
 
     One click approves only a short plan whose steps are all on the card. `children` are those of a rollout, and
-    `rollout_ahead` is the rollout that `ahead` belongs to.
+    `rollout_ahead` is the rollout that `ahead` belongs to. `can_cancel` is false where the requester cannot see it.
     """
     plan = request.plan
     top = render_header(request, now_us, language, ahead, children=children, rollout_ahead=rollout_ahead)
@@ -272,7 +273,12 @@ def render_card(
     is_short = _fits(render_plan(plan, language))
     is_complete = is_short and _fits(body) and not any(group.is_abridged for group in group_steps(plan))
     buttons = render_buttons(
-        request, language, is_short=is_complete and not has_phases, has_glass=has_glass, now_us=now_us
+        request,
+        language,
+        is_short=is_complete and not has_phases,
+        has_glass=has_glass,
+        now_us=now_us,
+        can_cancel=can_cancel,
     )
     if not _fits(body):
         body = [] if request.state in _AFTER_RUN else _render_oversized(plan, language)
@@ -299,11 +305,11 @@ def _render_rollout_body(request: Request, children: Sequence[Request], language
 
 
 def _render_body(request: Request, language: Language, room: int) -> list[Block]:
-    """Render the plan's summary. Notes and advice give way to `room`; notes and preconditions go once it starts."""
+    """Render the plan's summary. Notes and advice give way to `room`, and notes go once it starts."""
     plan, is_waiting = request.plan, request.state in {State.PENDING, State.APPROVED}
     risks = render_risks(plan, language)
     effects = [*render_diff(plan, language, is_abridged=True), *render_effects(plan, language)]
-    steps = render_steps(plan, language, with_preconditions=is_waiting)
+    steps = render_steps(plan, language, with_preconditions=False)
     if length([*risks, *effects, *steps]) > room + CROWDED_EXCESS:
         risks = render_risks(plan, language, is_crowded=True)
     notes = render_notes(plan, language, room - length([*risks, *effects, *steps])) if is_waiting else []
@@ -341,11 +347,13 @@ def _render_phased_body(request: Request, language: Language, room: int) -> list
     return [*block_kit.merge_rich_text([*risks, *notes]), *effects, *phases]
 
 
-def fallbacks(request: Request, language: Language, *, has_glass: bool = False) -> list[RenderedCard]:
+def fallbacks(
+    request: Request, language: Language, *, has_glass: bool = False, can_cancel: bool = True
+) -> list[RenderedCard]:
     """Return simpler cards to try if Slack rejects the blocks. They omit the plan, so approval needs the modal."""
     text = summary(request, language)
     shown = block_kit.context(f"{unescape(text)}\n{REJECTED.render(language)}")
-    buttons = render_buttons(request, language, is_short=False, has_glass=has_glass)
+    buttons = render_buttons(request, language, is_short=False, has_glass=has_glass, can_cancel=can_cancel)
     return [
         _assemble(text, [shown], buttons),
         RenderedCard(f"{text}\n{REJECTED.render(language)}. {IN_HOME.render(language)}", []),
@@ -372,10 +380,18 @@ def _assemble(text: str, shown: list[Block], buttons: list[Object], plan_file: s
 
 
 def render_buttons(
-    request: Request, language: Language, *, is_short: bool, has_glass: bool, now_us: int | None = None
+    request: Request,
+    language: Language,
+    *,
+    is_short: bool,
+    has_glass: bool,
+    now_us: int | None = None,
+    can_cancel: bool = True,
 ) -> list[Object]:
     """Render the buttons for the current state. `is_short` allows approval without the form."""
-    buttons: list[tuple[str, Text, str]] = list(_BUTTONS_BY_STATE.get(request.state, ()))
+    buttons: list[tuple[str, Text, str]] = [
+        button for button in _BUTTONS_BY_STATE.get(request.state, ()) if can_cancel or button != CANCEL
+    ]
     if request.plan.scope or request.parent_id:
         # A rollout's line has times that have passed and nodes that are done. Its report offers the rest.
         buttons = [button for button in buttons if button != ASK_AGAIN]

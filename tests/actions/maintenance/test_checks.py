@@ -142,7 +142,7 @@ def text_by_code(found: list[Finding], text: Text) -> str:
 def test_migrating_guests_and_container_restarts_are_listed() -> None:
     found = entering(facts())
     assert text_by_code(found, impact.MOVES).endswith("ct:302, vm:300 to pve01, pve02, and back after maintenance")
-    assert text_by_code(found, impact.DOWNTIME).endswith(": ct:302")
+    assert text_by_code(found, impact.DOWNTIME).endswith(": ct:302 dns")
 
 
 def test_non_ha_guests_are_listed_and_evacuate_is_offered() -> None:

@@ -33,6 +33,15 @@ async def test_card_is_posted_in_channel_and_sent_to_each_approver(slack: SlackH
     assert slack.messages("D0ALICE") == []
 
 
+async def test_an_approvers_copy_has_no_cancel_button(slack: SlackHarness) -> None:
+    async with slack.open():
+        await slack.asks()
+        assert "cancel" in slack.buttons(slack.card())
+        assert slack.buttons(slack.card("D0CAROL")) == ["approve", "deny", "form/plan"]
+        await slack.told("U0CAROL", "approve")
+    assert slack.buttons(slack.card("D0CAROL")) == ["stop", "form/plan"]
+
+
 async def test_a_vote_is_seen_on_every_card(slack: SlackHarness) -> None:
     async with slack.open():
         await slack.asks()

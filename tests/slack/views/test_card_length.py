@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from dataclasses import replace
 from pathlib import Path
 
@@ -10,7 +11,7 @@ import pytest
 import bot
 from bot.app.factories.base import all_actions
 from bot.approvals.request import Progress, State
-from bot.commands.plan_summary import fold_findings
+from bot.commands.plan_summary import describe_preconditions, fold_findings
 from bot.commands.step_commands import changed_files, main_commands, missing_commands
 from bot.core.preconditions import UNDESCRIBED, describe
 from bot.slack.views.modals import fits_in_modal, render_request_modal
@@ -52,6 +53,43 @@ def test_card_stays_short_after_approval(scenario):
     steps = tuple(replace(step, progress=Progress.DONE, said="output\n" * 1_000) for step in request.steps)
     for state in (State.RUNNING, State.SUCCEEDED):
         assert len(card_text(replace(request, state=state, steps=steps))) <= 1_800 + CARD_OUTPUT_MAX
+
+
+@every_scenario
+def test_preconditions_are_in_the_full_plan_and_not_on_the_card(scenario):
+    request = demo_request(scenario)
+    assert "Runs only if" not in card_text(request)
+    if conditions := describe_preconditions(request.plan.steps):
+        shown = all_text(render_request_modal("plan", request, "C1", "en")["blocks"])
+        assert normalize(conditions.render("en")) in normalize(shown)
+
+
+@pytest.mark.parametrize("language", ["en", "fr"])
+@pytest.mark.parametrize(
+    ("scenario", "guests"),
+    [
+        (("ceph", ON, "ha add 200", "poweroff --all"), "100 qemu100, 102 lxc102, 200 qemu200, 202 lxc202, 300 qemu300"),
+        (("ceph", ON, "poweroff pve02 --shutdown 202"), "202 lxc202"),
+        (("ceph", ON, "ha add 202", "reboot pve02"), "202 lxc202"),
+        (("ceph", ON, "ha add 202", "maintenance enter pve02"), "202 lxc202"),
+        (("ceph", ON, "ha add 300", "update pve03 --shutdown 302"), "302 lxc302"),
+        (("prod", "evacuate pve03"), "302 lxc302"),
+        (("prod", "guest shutdown 100"), "100 qemu100"),
+    ],
+)
+def test_card_names_the_guests_that_stop(scenario, guests, language):
+    text = card_text(demo_request(scenario), language)
+    assert any(guests in line for line in text.splitlines() if "⚠️" in line)
+    assert not re.search(r"(qm|pct) (shutdown|start)$", text, re.MULTILINE)
+
+
+def test_card_names_the_first_of_many_guests_and_counts_the_others():
+    request = demo_request(("crowded", "poweroff --all"))
+    guests = request.plan.preconditions["outage"]["guests"]
+    named = ", ".join(f"{guest['id']} {guest['name']}" for guest in guests[:12])
+    text = card_text(request)
+    assert f"{named} … (+{len(guests) - 12})" in text
+    assert f"qm shutdown 100 (+{sum(guest['tool'] == 'qm' for guest in guests) - 1})" in text
 
 
 def test_a_long_reason_does_not_displace_cautions():

@@ -53,6 +53,7 @@ def test_card_and_form_of_32_nodes_and_1000_guests_fit_a_phone(language):
         assert lint_blocks(blocks, surface) == []
         assert all(f"pve{number:02}" in text for number in range(1, 33))
         assert all(part in text for part in ("Europe/Paris", "pve-manager", "(+288)", "(+388)", "6.17.4-2-pve"))
+        assert "101 (web)" in text
 
 
 def test_full_plan_lists_every_guest_package_and_host_key():

@@ -1,6 +1,10 @@
 """`corosync stop --node NODE`: stop corosync on one node.
 
 The node loses its vote and its /etc/pve becomes read-only. Its guests keep running.
+
+That is enough to give up one side of a split brain: pmxcfs drops its quorum as soon as it loses corosync (pve-cluster,
+quorum.c), and then rejects every write (dcdb.c). Stopping pve-cluster too would unmount /etc/pve, which holds root's
+authorized_keys, and so end key logins, including the bot's.
 """
 
 from __future__ import annotations

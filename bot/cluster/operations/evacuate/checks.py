@@ -11,6 +11,7 @@ from bot.cluster.operations.evacuate.facts import Args, Evacuation, Facts, Guest
 from bot.cluster.operations.evacuate.messages import format_gib, format_guests, guest_count
 from bot.cluster.operations.evacuate.obstacles import affinity_group, guest_obstacles, would_fail_back
 from bot.cluster.operations.evacuate.placement import MAX_GUESTS, Placement, place_guests
+from bot.cluster.operations.maintenance.impact import format_list
 from bot.cluster.placement import checks as fit
 from bot.cluster.placement import risks
 from bot.cluster.placement.messages import DETAIL as DETAIL  # noqa: PLC0414
@@ -69,8 +70,8 @@ def describe_impact(plan: Placement) -> Iterator[Finding]:
         yield Finding(Severity.WARNING, KEPT_GUESTS.format(node=evac.node, guests=format_guests(evac.kept)))
     if len(evac.leaving) > MAX_GUESTS:
         yield Finding(Severity.WARNING, TOO_MANY_GUESTS.format(count=len(evac.leaving), most=len(moving)))
-    if restarting := [guest for guest in moving if guest.kind == LXC and guest.runs]:
-        yield Finding(Severity.WARNING, DOWNTIME.format(guests=format_guests(restarting)))
+    if restarting := [guest.label for guest in moving if guest.kind == LXC and guest.runs]:
+        yield Finding(Severity.WARNING, DOWNTIME.format(guests=format_list(restarting)))
     if wanting := [guest for guest in moving if guest.conditions.wants]:
         found = [f"{guest.label} ({', '.join(guest.conditions.wants)})" for guest in wanting]
         yield Finding(Severity.WARNING, NEEDS_DEVICE.format(guests=", ".join(found)), subject=_about(wanting))

@@ -178,7 +178,8 @@ def _migration_findings(room: MigrationForecast) -> Iterator[Finding]:
         yield Finding(Severity.NOTE, MOVES.format(services=format_list(returning), others=others))
     if one_way:
         yield Finding(Severity.NOTE, ONE_WAY.format(services=format_reasons(one_way), others=others))
-    if containers := [sid for sid in room.leaving if sid.startswith("ct:")]:
+    labels = {guest.sid: format_guest(guest.resource) for guest in room.guests if guest.resource}
+    if containers := [labels.get(sid, sid) for sid in room.leaving if sid.startswith("ct:")]:
         yield Finding(Severity.WARNING, DOWNTIME.format(services=format_list(containers)))
 
 

@@ -262,7 +262,8 @@ class Drain:
     def _describe_impact(self) -> Iterator[Finding]:
         placement = self._placement
         if self._stopping:
-            yield Finding(Severity.WARNING, SHUT_DOWN.format(guests=format_guests(self._stopping)))
+            stopping = impact.format_list([guest.label for guest in self._stopping])
+            yield Finding(Severity.WARNING, SHUT_DOWN.format(guests=stopping))
             if why := next(iter(self.facts.startup.errors.values()), None):
                 yield Finding(Severity.UNKNOWN, ORDER_UNKNOWN.format(why=why))
         if containers := [guest.label for guest, _ in placement.moves if guest.kind == LXC]:
