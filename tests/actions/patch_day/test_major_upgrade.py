@@ -31,7 +31,7 @@ MIXED, OLDER_TARGET, OLDER_HOME = "node.mixed-major-versions", "evacuate.older-t
 
 def commands(step, node="pve01"):
     section = RUNBOOK.partition(f"\n## {step}. ")[2].partition("\n## ")[0]
-    return re.findall(r"^/pve-cluster (.+)$", section.replace("pve01", node), re.MULTILINE)
+    return re.findall(r"^ */pve-cluster (.+)$", section.replace("pve01", node), re.MULTILINE)
 
 
 class Upgrade(PatchDay):
