@@ -189,7 +189,9 @@ class KernelLog:
             records.setdefault(word, []).append(rest)
         is_denied = re.search("No journal files were|not seeing messages", output.stderr)
         if output.exit != 0 or output.truncated or is_denied or "failed" in records or "end" not in records:
-            raise ParseError(output.stderr.strip()[:200] or f"exit code {output.exit}, incomplete log")
+            raise ParseError(
+                output.stderr.strip()[:200] or f"incomplete, exit {output.exit}, line 1: {output.stdout[:100]!r}"
+            )
         try:
             now_s, uptime_s = map(float, records["now"][0].split()[:2])
             is_complete = "partial" not in records

@@ -7,14 +7,13 @@ from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, field
 from typing import ClassVar, Self
 
-from bot.cluster.packages.sections import match_line
 from bot.core.action import CommandResult, Finding, ParseError, Severity, Subject
 from bot.core.i18n import Text
 from bot.core.names import NodeName
 
 _META, _MANAGER = "proxmox-ve", "pve-manager"
 _DEPENDENCIES = ("pve-cluster", "qemu-server", "pve-qemu-kvm", "pve-ha-manager", "corosync", "pve-container", "lxc-pve")
-_LINE = re.compile(r"(\S+) \S+ \S+ (\S+)")  # the name, selection, error flag and state (dpkg-query(1))
+_LINE = re.compile(r"(\S+) \S+ (?:ok|reinstreq) (\S+)")  # the name, selection, error flag and state (dpkg-query(1))
 _PURGED, _REMOVED = "not-installed", "config-files"
 
 
@@ -33,8 +32,12 @@ class EssentialPackages:
     def parse(cls, output: CommandResult) -> Self:
         if output.truncated or (output.exit != 0 and (output.exit != 1 or "dpkg-query: " not in output.stderr)):
             raise ParseError(f"exit {output.exit}: {output.stderr.strip()[:200]!r}")
-        rows = (match_line(_LINE, line) for line in output.stdout.splitlines())
-        return cls({row[1]: row[2] for row in rows if row[2] != _PURGED})
+        states = {}
+        for number, line in enumerate(output.stdout.splitlines(), 1):
+            if not (row := _LINE.fullmatch(line)):
+                raise ParseError(f"line {number}: {line[:200]!r}")
+            states[row[1]] = row[2]
+        return cls({name: state for name, state in states.items() if state != _PURGED})
 
     @property
     def has_manager(self) -> bool:

@@ -38,7 +38,7 @@ def _answer(host: HostContext, argv: Argv) -> ProcessOutput | None:
             return ProcessOutput(_CPUINFO if argv == Processor.ARGV else "eno1\nlo\nvmbr0\n")
         case QemuPackages.ARGV:
             versions = installed_versions(host)
-            return ProcessOutput("".join(f"{name}\t{versions[name]}\n" for name in argv[2:]))
+            return ProcessOutput("".join(f"{name}\t{versions[name]}\n" for name in argv[2:] if name in versions))
         case ("sh", "-c", _, name) if name in _SCRIPT_OUTPUTS:
             return ProcessOutput(_SCRIPT_OUTPUTS[name])
         case LoadBalancer.ARGV:
