@@ -1,4 +1,14 @@
-"""`do --record`: save the nodes' answers to one command, in the format of docs/bug-reports.md."""
+"""`do --record`: save the nodes' answers to one command (docs/bug-reports.md).
+
+The file is a JSON array with one object per line. The first has the `command`, the bot's `version`, the Unix time `at`
+and the cluster's settings. Each of the others is an answer, in the order asked:
+
+- `node`, `argv`: the read. An API request is `["GET", PATH]`.
+- `exit`, `stdout`, `stderr`: the result, without empty output. Or `unreachable`: a `code`, `message` and SSH `user`.
+- `sent`: the bot command, with the read's Unix time and its duration in seconds.
+- `truncated`, `redacted`: whether the output exceeded the limit, and whether something was masked or removed.
+- `public_key`: the key with which the bot logged in.
+"""
 
 from __future__ import annotations
 

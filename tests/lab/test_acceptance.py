@@ -46,7 +46,7 @@ def host(request: pytest.FixtureRequest, wheel: Path) -> Iterator[BotHost]:
 @pytest.mark.parametrize("host", [{"count": 3, "links": 2, "standalone": True}], indirect=True)
 def test_empty_hosts_become_a_cluster_and_the_audit_log_survives_a_reboot_and_a_restore(host: BotHost) -> None:
     story = Story(host.lab, host.site)
-    host.run(with_empty_hosts(commands("README.md", "Install")))
+    host.run(with_empty_hosts(commands("docs/quick-start.md", "Set up")))
     assert_one_log(host)
     first = events(host)[0]
 

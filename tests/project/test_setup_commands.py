@@ -5,7 +5,7 @@ import tomllib
 
 import pytest
 
-from tests.support.doc_commands import ROOT, sections, shell_blocks
+from tests.support.doc_commands import ROOT, commands, sections, shell_blocks
 
 PAGES = ("README.md", "docs/quick-start.md", "docs/trial.md", "docs/operating.md", "docs/backup.md")
 
@@ -37,6 +37,11 @@ def test_each_shell_block_is_run_by_a_test(page: str, tested: set[tuple[str, str
 def test_each_tested_section_exists(tested: set[tuple[str, str]]) -> None:
     """The lab tests do not run in CI, so a renamed heading must fail here."""
     assert [(page, heading) for page, heading in tested if heading not in sections(page)] == []
+
+
+def test_readme_starts_with_the_trial_that_the_lab_runs() -> None:
+    trial = commands("docs/operating.md", "Install the package") + commands("docs/trial.md", "Start the trial")
+    assert commands("README.md", "Start with a read-only trial") == trial
 
 
 def test_documented_wheel_has_the_current_version() -> None:

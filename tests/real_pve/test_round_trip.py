@@ -14,7 +14,7 @@ from bot.core.action import BackupExemptions, CommandResult, RemoteCommand
 from bot.demo.cluster.simulated import SimulatedCluster
 from bot.demo.nodes import SimulatedNodes
 from tests.cli.shell import SLACK, Shell
-from tests.project.test_doc_examples import PAGES, blocks
+from tests.project.test_doc_examples import PAGES, ROOT, blocks
 from tests.real_pve import replay
 from tests.real_pve.replay import ReplayedNodes, replay_file
 from tests.support import simulated_nodes
@@ -71,7 +71,7 @@ def test_documented_test_passes_with_a_recording(tmp_path, monkeypatch):
     monkeypatch.setattr(replay, "BUG_REPORTS", tmp_path)
     record(tmp_path / "node-offline.json", ReplayedNodes("node-off-30s"), "diagnose")
     example = {}
-    exec(blocks(PAGE, "python")[0], example)
+    exec(blocks((ROOT / "CONTRIBUTING.md").read_text(encoding="utf-8"), "python")[0], example)
     example["test_offline_node_is_reported"]()
 
 
