@@ -276,6 +276,24 @@ class CodeBlock:
     lines: str | Text
 
 
+@dataclass(frozen=True, kw_only=True)
+class Brief:
+    """How Slack shortens a health report. The report itself stays complete.
+
+    Attributes:
+        full: The command that shows the whole report, in the format of `Finding.command`.
+        findings_max: How many findings to list below the headline, besides risks to data and failed checks.
+            If it is set, evidence, most fixes and the pairs are left to the whole report, like the tables.
+        lines: What stands for the pairs and tables.
+        commands: Those of `Report.commands` that keep their button.
+    """
+
+    full: str
+    findings_max: int | None = None
+    lines: tuple[Text, ...] = ()
+    commands: tuple[str, ...] = ()
+
+
 @dataclass(frozen=True)
 class Report:
     """The output of a command, with fields in display order.
@@ -290,6 +308,7 @@ class Report:
         attachment: The attached files.
         findings_first: Whether the findings come before `pairs`.
         summary: The overall state, if the headline names a finding instead. It follows that finding's advice.
+        brief: The shorter form for Slack, if any.
     """
 
     level: Severity
@@ -306,6 +325,7 @@ class Report:
     attachment: Attachment | None = None
     findings_first: bool = False
     summary: Text | None = field(default=None, kw_only=True)
+    brief: Brief | None = field(default=None, kw_only=True)
 
 
 @dataclass(frozen=True, kw_only=True)

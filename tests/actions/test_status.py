@@ -189,3 +189,8 @@ def test_watchdog_held_with_stopped_service_is_reported(
     shown = next(text for name, text in seen.pairs if name == HA)
     assert isinstance(shown, Text)
     assert shown.render("en").startswith(expected)
+
+
+def test_ha_without_services_is_not_in_use() -> None:
+    pairs = asked(RecordedNodes("healthy-3")).pairs
+    assert [value.render("en") for name, value in pairs if name == HA] == ["Not in use"]

@@ -26,11 +26,13 @@ def test_status_answers_on_the_page(page: Page, picture: Picture) -> None:
     type_line(page, "/pve-cluster status")
     answer = page.locator("#messages li").last
     expect(answer).to_contain_text("4 of 5 votes")
-    expect(answer.locator("table")).to_contain_text("🔴 offline")
+    expect(answer).to_contain_text("🔴 offline: pve04")
     expect(answer).to_contain_text("Only visible to you")
     page.reload()
-    expect(answer.locator("table")).to_contain_text("🔴 offline")
+    expect(answer).to_contain_text("🔴 offline: pve04")
     picture(page, "status")
+    answer.get_by_role("button", name="Full report").click()
+    expect(answer.locator("table")).to_contain_text("🔴 offline")
 
 
 def test_another_person_sees_only_their_own_answers(page: Page) -> None:

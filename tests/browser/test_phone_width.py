@@ -1,5 +1,6 @@
-"""The demo page keeps to a phone's width."""
+"""The demo page keeps to a phone's width, and `status` to one screen."""
 
+import pytest
 from playwright.sync_api import expect
 
 from tests.browser.conftest import Windows
@@ -12,3 +13,15 @@ def test_a_long_command_does_not_widen_the_page(demo: Demo, windows: Windows) ->
     type_line(page, "/pve-cluster diagnose corosync pve01 --cluster pve-prod")
     expect(page.locator("#status")).to_contain_text(" ms")
     assert page.locator("#composer").evaluate("form => form.getBoundingClientRect().right") <= 390
+
+
+@pytest.mark.parametrize(("person", "quorum"), [("U0ALICE", "4 of 5 votes"), ("U0BOB", "4 voix sur 5")])
+def test_status_fits_one_screen_with_a_node_down(demo, windows, picture, person, quorum):
+    page = windows(demo.about["page"], viewport={"width": 390, "height": 1500})
+    page.select_option("#person", person)
+    type_line(page, "/pve-cluster status")
+    answer = page.locator("#messages > li").last
+    expect(answer).to_contain_text(quorum)
+    picture(answer, f"status-390-{person}")
+    assert answer.bounding_box()["height"] <= 700
+    assert len(answer.inner_text()) <= 900

@@ -5,7 +5,7 @@
 
 from __future__ import annotations
 
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 
 from bot.actions.diagnose import join, report
 from bot.cluster.changes.join.facts import Facts as JoinFacts
@@ -14,7 +14,7 @@ from bot.cluster.health.declaration import with_reads
 from bot.cluster.health.facts import Facts, NodeArgs, followup_facts
 from bot.cluster.health.reads import NO_ANSWERS
 from bot.cluster.pve.config_digest import ConfigDigest
-from bot.core.action import Action, NoArgs, PerNode, Subcommand
+from bot.core.action import Action, Brief, NoArgs, PerNode, Report, Subcommand
 from bot.core.i18n import Text
 
 
@@ -30,14 +30,26 @@ class _PartFacts(Facts):
     digests: PerNode[ConfigDigest] = field(default=NO_ANSWERS, kw_only=True)
 
 
+@dataclass(frozen=True, kw_only=True)
+class _Args:
+    """Arguments of `diagnose`. `all` keeps Slack from folding minor findings."""
+
+    all: bool = False
+
+
+def _report(args: _Args, facts: _AllFacts, after: _AllFacts) -> Report:
+    found = report.report_all(NoArgs(), facts, after)
+    return found if args.all else replace(found, brief=Brief(full="diagnose --all", commands=report.NEXT["all"]))
+
+
 SUMMARY = Text("Find problems, with evidence and fixes")
 DIAGNOSE = Subcommand(
     name="diagnose",
     summary=SUMMARY,
-    args=NoArgs,
+    args=_Args,
     facts=_AllFacts,
     followup_reads=lambda args, facts: {**followup_facts(args, facts), **backups.followup_facts(facts)},
-    report=report.report_all,
+    report=_report,
 )
 JOIN = Subcommand(
     name="join",

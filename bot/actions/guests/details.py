@@ -35,13 +35,13 @@ def describe_guest(guest: ListedGuest, facts: Facts) -> Report:
 
 
 def describe_state(guest: ListedGuest, facts: Facts) -> Text:
-    """Describe the state with any lock. Proxmox VE's own state names are not translated."""
+    """Describe the state with any lock. Proxmox VE's rarer state names are not translated."""
     if guest.is_template:
         state = TEMPLATE
     elif guest.state == UNKNOWN:
         state = NODE_OFFLINE if facts.is_offline(guest.node) else NO_STATUS
     else:
-        state = verbatim(guest.state)
+        state = _STATES.get(guest.state) or verbatim(guest.state)
     return LOCKED.format(state=state, lock=truncate(guest.lock, 20)) if guest.lock else state
 
 
@@ -113,6 +113,11 @@ def _disk_to_json(disk: Disk) -> Json:
     return {"volume": disk.volume, "storage": disk.storage, "size_bytes": disk.size or None}
 
 
+_STATES = {
+    "running": Text("running", context="guest"),
+    "stopped": Text("stopped", context="guest"),
+    "paused": Text("paused", context="guest"),
+}
 HEADLINE = Text("{guest} on {node}: {state}")
 TEMPLATE = Text("template")
 NODE_OFFLINE = Text("unknown (node offline)")

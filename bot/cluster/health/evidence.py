@@ -55,7 +55,7 @@ _IMPACT = (
     ),
 )
 _PAST = ("link.flapping", "corosync.log-")
-_NOT_BROKEN_YET = frozenset({"cert.expiring", "cert.ca-expiring"})
+_NOT_BROKEN_YET = frozenset({"cert.expiring", "cert.ca-expiring", "cert.signing-ca-expiring"})
 
 
 def with_evidence(finding: Finding, *evidence: Text) -> Finding:
@@ -118,6 +118,11 @@ def impact_rank(level: Severity, code: str, symptoms: tuple[str, ...] = ()) -> t
     if "quorum.no-margin" in symptoms:
         urgency = Severity.BAD
     return ORDER.index(urgency), impact, ORDER.index(level)
+
+
+def is_not_broken_yet(code: str) -> bool:
+    """Return whether this kind of finding announces a future failure, whatever its level."""
+    return code in _NOT_BROKEN_YET
 
 
 def symptom_codes(finding: Finding) -> tuple[str, ...]:

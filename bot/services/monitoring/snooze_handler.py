@@ -208,7 +208,8 @@ def _with_marks(finding: Finding, marks: Sequence[Snooze]) -> Finding:
         FOR_SUBJECT.format(subject=" ".join(one.subjects), note=one.note) if is_partial else one.note for one in marks
     ]
     notes = {note.render("en"): note for note in every}.values()
-    return replace(finding, text=join_texts((finding.text, *notes), "\n").with_code(finding.code))
+    text = join_texts((finding.text, *notes), "\n").with_code(finding.code)
+    return replace(finding, text=text.format(**{**finding.text.values, **text.values}))  # keeps evidence and symptoms
 
 
 def _finding(issue: HealthIssue, note: Text | None) -> Finding:

@@ -19,6 +19,7 @@ from bot.services.monitoring.snoozes import ACK
 from bot.services.sharing import is_shareable
 from bot.slack.views import block_kit
 from bot.slack.views.block_kit import EMPTY, FORM_ACTION_ID, SHARE_ACTION_ID, VALUE_MAX, Block, escape
+from bot.slack.views.brief import render_brief
 from bot.slack.views.dry_run import render_dry_run
 
 BLOCKS_MAX = 45  # Slack: 50
@@ -149,6 +150,8 @@ def _form_button(line: str, language: Language) -> Block:
 
 def render_report(told: Report, language: Language, cluster: str) -> list[Block]:
     """Render a report. `cluster`, if not empty, is added to the commands of its buttons."""
+    if told.brief:
+        return render_brief(told, told.brief, language, cluster)
     blocks = block_kit.headline(told.level, told.headline, language)
     lead, others = split_lead(told, language)
     if lead:
@@ -164,9 +167,9 @@ def render_report(told: Report, language: Language, cluster: str) -> list[Block]
         blocks += (block_kit.plain_table if number else block_kit.table)(one, language)
     for lines in told.code:
         blocks += block_kit.code(lines, language)
-    blocks += block_kit.next_steps(told.next, language)
-    for ask in told.commands:
-        blocks += block_kit.command_button(ask, cluster, language)
+    buttons = {f"{SLASH} {ask}": block_kit.command_button(ask, cluster, language) for ask in told.commands}
+    blocks += block_kit.next_steps(tuple(step for step in told.next if not buttons.get(step.render("en"))), language)
+    blocks += [block for button in buttons.values() for block in button]
     return blocks + block_kit.navigation_buttons(told.buttons, language)
 
 

@@ -13,6 +13,7 @@ from itertools import chain
 
 from bot.approvals.labels import with_severity
 from bot.approvals.messages import OutboundMessage
+from bot.cluster.health.evidence import is_not_broken_yet
 from bot.cluster.health.headlines import Lead
 from bot.core.action import Cell, CodeBlock, Finding, Json, Severity, Table
 from bot.core.attachments import NavButton
@@ -106,10 +107,15 @@ def as_alarm(message: OutboundMessage) -> OutboundMessage:
 
 
 def headline(level: Severity, text: Text, language: Language) -> list[Block]:
-    content = f"{SEVERITY_ICONS[level]} {clean(with_severity(level, text).render(language))}"
+    content = f"{_icon(level, text)} {clean(with_severity(level, text).render(language))}"
     if len(content) > HEADER_MAX or TIMESTAMP_PATTERN.search(content):  # a header cannot hold a date element
         return _bold_blocks(content)
     return [Block({"type": "header", "text": plain(content)}, content)]
+
+
+def _icon(level: Severity, text: Text) -> str:
+    """Keep the stop sign for what is broken now."""
+    return "⏳" if level is Severity.BAD and is_not_broken_yet(text.code) else SEVERITY_ICONS[level]
 
 
 def pairs(rows: tuple[tuple[Text, Cell], ...], language: Language) -> list[Block]:
@@ -123,15 +129,15 @@ def pairs(rows: tuple[tuple[Text, Cell], ...], language: Language) -> list[Block
 
 
 def finding(found: Finding, language: Language) -> list[Block]:
-    content = f"{SEVERITY_ICONS[found.level]} {clean(with_severity(found.level, found.text).render(language))}"
+    content = f"{_icon(found.level, found.text)} {clean(with_severity(found.level, found.text).render(language))}"
     fix = f"\n→ {clean(found.fix.render(language))}" if found.fix else ""
     return [rich(*_spans(piece), text=piece) for piece in _split_text(content + fix)]
 
 
 def lead_details(lead: Lead, language: Language) -> list[Block]:
-    """Render the evidence and the fix of the finding that the headline states."""
+    """Render the fix, then the evidence, of the finding that the headline states."""
     fix = f"→ {lead.finding.fix.render(language)}" if lead.finding.fix else ""
-    return paragraph("\n".join(filter(None, (lead.details, fix))))
+    return paragraph("\n".join(filter(None, (fix, lead.details))))
 
 
 def paragraph(words: str) -> list[Block]:

@@ -1,0 +1,133 @@
+"""Select the findings for the brief form of a health report."""
+
+from __future__ import annotations
+
+import re
+from collections import Counter
+from collections.abc import Iterable, Sequence
+from dataclasses import dataclass
+
+from bot.cluster.health.evidence import is_not_broken_yet, rank_findings, symptom_codes
+from bot.core.action import Finding, Report, Severity
+
+# Code prefixes.
+_OUTAGE = ("node.offline", "cluster.powered-off")
+_OUTAGE_IF_PROBLEM = ("quorum.", "corosync.", "pmxcfs.", "link.", "network.", "ha.", "guest.", "storage.", "ceph.")
+_DATA_RISKS = (
+    "quorum.forced",
+    "quorum.split-brain",
+    "quorum.nodes-disagree",
+    "node.removed-returned",
+    "guest.runs-",
+    "guest.io-error",
+    "ha.config-moved",
+    "hardware.disk-errors",
+    "hardware.file-system-errors",
+    "hardware.machine-check",
+    "hardware.memory-errors",
+    "storage.",
+    "disk.root-full",
+    "disk.inodes-full",
+    "pmxcfs.write-failed",
+    "ceph.error",
+    "ceph.osd",
+    "ceph.unresponsive",
+    "node.leftover-replication",
+    "backup.verification-failed",
+)
+_HARMLESS = frozenset({"storage.allocated", "storage.starting"})
+# A warning that is not listed here is not minor, so a new check is shown by default.
+_MINOR_WARNINGS = (
+    "cert.",
+    "node.clock-",
+    "node.end-of-support",
+    "node.mixed-major-versions",
+    "node.leftover-directory",
+    "conf.single-link",
+    "conf.obsolete-key",
+    "conf.unneeded-tuning",
+    "conf.unused-interface",
+    "link.no-redundancy",
+    "network.bond-lacp-slow",
+    "network.bond-load-balancing",
+    "network.no-dedicated-link",
+    "network.shared-subnet",
+    "ceph.insecure-keys",
+    "ssh.pinned-host-key-stale",
+)
+_NOT_CHECKED = re.compile(r"not-checked|check-failed|unknown|unreadable|not-listed|no-statistics|not-installed")
+_SAME_RISK_MAX = 3
+
+
+@dataclass(frozen=True)
+class Selection:
+    """A partition of findings, each part worst first.
+
+    Attributes:
+        repeated: Further risks to data and failed checks, of a kind that `shown` has.
+        further: Findings beyond the limit.
+        minor: Findings that can wait until the outage is over.
+    """
+
+    shown: tuple[Finding, ...]
+    repeated: tuple[Finding, ...]
+    further: tuple[Finding, ...]
+    minor: tuple[Finding, ...]
+
+
+def select_findings(report: Report, findings: Iterable[Finding], limit: int | None) -> Selection:
+    """Select from a report's `findings`. Every kind of risk to data or failed check is shown, whatever the limit."""
+    shown: list[Finding] = []
+    repeated: list[Finding] = []
+    further: list[Finding] = []
+    minor: list[Finding] = []
+    in_outage, kinds, room = _is_outage(report), Counter[tuple[str, ...]](), limit
+    for finding in rank_findings(findings):
+        if (is_risk := is_data_risk(finding)) or is_not_checked(finding):
+            kind = _codes(finding)
+            kinds[kind] += 1
+            fits = limit is None or kinds[kind] <= (_SAME_RISK_MAX if is_risk else 1)
+            (shown if fits else repeated).append(finding)
+        elif in_outage and _is_minor(finding):
+            minor.append(finding)
+        elif room == 0:
+            further.append(finding)
+        else:
+            shown.append(finding)
+            room = room and room - 1
+    return Selection(tuple(shown), tuple(repeated), tuple(further), tuple(minor))
+
+
+def is_data_risk(finding: Finding) -> bool:
+    return _has_data_risk(_codes(finding))
+
+
+def is_not_checked(finding: Finding) -> bool:
+    return finding.level is Severity.UNKNOWN or _NOT_CHECKED.search(finding.code) is not None
+
+
+def needs_evidence(finding: Finding) -> bool:
+    """Return whether a risk to data is among the symptoms, which only the evidence states."""
+    return _has_data_risk(symptom_codes(finding))
+
+
+def _has_data_risk(codes: Sequence[str]) -> bool:
+    return any(code.startswith(_DATA_RISKS) and code not in _HARMLESS for code in codes)
+
+
+def _codes(finding: Finding) -> tuple[str, ...]:
+    return (finding.code, *symptom_codes(finding))
+
+
+def _is_outage(report: Report) -> bool:
+    return report.data.get("quorate") is False or any(
+        code.startswith(_OUTAGE) or (finding.level is Severity.BAD and code.startswith(_OUTAGE_IF_PROBLEM))
+        for finding in report.findings
+        for code in _codes(finding)
+    )
+
+
+def _is_minor(finding: Finding) -> bool:
+    if finding.level is Severity.WARNING:
+        return all(code.startswith(_MINOR_WARNINGS) for code in _codes(finding))
+    return finding.level is Severity.NOTE or is_not_broken_yet(finding.code)

@@ -1,0 +1,80 @@
+"""The brief form of a health report, for a phone."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+
+from bot.cluster.health.brief import Selection, is_data_risk, needs_evidence, select_findings
+from bot.cluster.health.evidence import evidence_of, without_evidence
+from bot.cluster.health.headlines import split_lead
+from bot.cluster.packages.summaries import abbreviate
+from bot.core.action import Brief, Finding, Report, Severity
+from bot.core.attachments import NavButton
+from bot.core.i18n import Language, Text, literal
+from bot.slack.views import block_kit
+from bot.slack.views.block_kit import Block
+
+
+def render_brief(report: Report, brief: Brief, language: Language, cluster: str) -> list[Block]:
+    """Render the worst findings with their fixes first, count the others, and link to the full report."""
+    lead, others = split_lead(report, language)
+    selection = select_findings(report, others, brief.findings_max)
+    is_terse = brief.findings_max is not None
+
+    def advice(finding: Finding) -> list[Block]:
+        fix = block_kit.next_steps((finding.fix,) if finding.fix else (), language)
+        return [*fix, *block_kit.suggestion_button(finding, cluster, language)]
+
+    def details(finding: Finding, lines: list[str]) -> list[Block]:
+        omitted = _evidence_lines(finding, language) if is_terse and not needs_evidence(finding) else []
+        return block_kit.paragraph("\n".join(line for line in lines if line not in omitted))
+
+    blocks = block_kit.headline(report.level, report.headline, language)
+    if lead:
+        blocks += [*advice(lead.finding), *details(lead.finding, lead.details.split("\n"))]
+    advised = {lead.finding.code} if lead else set()
+    for finding in selection.shown:
+        first, *rest = finding.text.render(language).split("\n")
+        is_advised = not is_terse or not advised or (is_data_risk(finding) and finding.code not in advised)
+        advised.add(finding.code)
+        title = Finding(finding.level, literal(first, first).with_code(finding.code))
+        parts = [*block_kit.finding(title, language), *(advice(finding) if is_advised else ()), *details(finding, rest)]
+        blocks += block_kit.merge_rich_text(parts)
+    counts = [text.render(language) for text in _count_omitted(selection)]
+    blocks += block_kit.paragraph("\n".join(counts))
+    state = (*([report.summary] if report.summary else []), *brief.lines)
+    blocks += block_kit.paragraph("\n".join(text.render(language) for text in state))
+    if not is_terse:
+        blocks += block_kit.pairs(report.pairs, language)
+    for command in report.commands:
+        blocks += block_kit.command_button(command, cluster, language) if command in brief.commands else []
+    full = NavButton(_FULL_REPORT, f"{brief.full} --cluster {cluster}" if cluster else brief.full)
+    return blocks + block_kit.navigation_buttons((full,) if is_terse or counts else (), language)
+
+
+def _evidence_lines(finding: Finding, language: Language) -> list[str]:
+    """Return the lines from the "Seen:" label to the last piece of evidence."""
+    start = without_evidence(finding.text).render(language).count("\n") + 1
+    evidence = [one.render(language) for one in evidence_of(finding.text)]
+    count = sum(one.count("\n") + 1 for one in evidence) + (len(evidence) > 1)  # a list has its label on a line
+    return finding.text.render(language).split("\n")[start : start + count]
+
+
+def _count_omitted(selection: Selection) -> Iterator[Text]:
+    if selection.repeated:
+        nodes = sorted({node for finding in selection.repeated for node in finding.subject.nodes})
+        text = _REPEATED_ON if nodes else _REPEATED
+        yield text.format(n=len(selection.repeated), nodes=abbreviate(nodes))
+    if selection.further:
+        problems = sum(finding.level is Severity.BAD for finding in selection.further)
+        yield (_FURTHER_PROBLEMS if problems else _FURTHER).format(n=len(selection.further), problems=problems)
+    if selection.minor:
+        yield _MINOR.format(n=len(selection.minor))
+
+
+_FULL_REPORT = Text("Full report")
+_REPEATED = Text("… and {n} more like the above")
+_REPEATED_ON = Text("… and {n} more like the above, on {nodes}")
+_FURTHER = Text("… and {n} other {n:finding|findings}")
+_FURTHER_PROBLEMS = Text("… and {n} other {n:finding|findings}, including {problems} {problems:problem|problems}")
+_MINOR = Text("… and {n} minor {n:finding|findings}")
