@@ -47,11 +47,11 @@ def message_keys(message: str | None) -> dict[str, Json]:
 
 
 def print_report(report: Report, spoken: Language) -> None:
-    """Print a report's sections in the same order as in Slack."""
+    """Print a report's sections in the same order as Slack's full report."""
     console = _console()
     console.print(f"{MARKS[report.level]} {with_severity(report.level, report.headline).render(spoken)}", style="bold")
     lead, others = split_lead(report, spoken)
-    if lead and (details := f"{lead.details}{_format_advice(lead.finding, spoken)}".lstrip("\n")):
+    if lead and (details := f"{_format_advice(lead.finding, spoken)}\n{lead.details}".strip("\n")):
         console.print(details)
     if report.summary:
         console.print(f"\n{report.summary.render(spoken)}")

@@ -192,5 +192,5 @@ def test_watchdog_held_with_stopped_service_is_reported(
 
 
 def test_ha_without_services_is_not_in_use() -> None:
-    pairs = asked(RecordedNodes("healthy-3")).pairs
+    pairs = asked(RecordedNodes("healthy-5", healthy_reads())).pairs
     assert [value.render("en") for name, value in pairs if name == HA] == ["Not in use"]

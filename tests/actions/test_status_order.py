@@ -13,5 +13,5 @@ def test_the_offline_node_comes_first_in_slack_and_in_the_shell(capsys):
     report = status.report(status.StatusArgs(), facts, facts)
     print_report(report, "en")
     for text in (capsys.readouterr().out, "\n".join(block.text for block in render_report(report, "en", ""))):
-        assert text.index("pve04 is offline") < text.index("Cluster name")
+        assert text.index("pve04 is offline") < text.index("has quorum")
         assert text.count("pve04 is offline") == 1

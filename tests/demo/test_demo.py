@@ -80,7 +80,7 @@ def test_a_slow_node_is_waited_for(all_on: Demo) -> None:
     shown = all_on.sim("node", node="pve02", power="slow")["cluster"]["nodes"]
     assert [one["name"] for one in shown if one["power"] == "slow"] == ["pve02"]
     begun = time.monotonic()
-    assert "pve02 does not respond" not in all_on.send_command("status")
+    assert "pve02 does not respond" not in all_on.send_command("status --all")
     assert time.monotonic() - begun > LAG_S
 
 
@@ -109,7 +109,7 @@ def test_quorum_loss_and_recovery_are_reported(all_on: Demo) -> None:
 
 def test_a_node_that_hangs_does_not_keep_the_others_from_answering(all_on: Demo) -> None:
     all_on.sim("node", node="pve02", power="hang")
-    answer = all_on.sim("slash", user="U0ALICE", channel="C0OPS", text="status", wait_s=25)
+    answer = all_on.sim("slash", user="U0ALICE", channel="C0OPS", text="status --all", wait_s=25)
     text = answer["messages"][0]["text"]
     assert "pve02 does not respond" in text
     assert "has quorum: 3 of 5 votes" in text

@@ -3,15 +3,16 @@
 from __future__ import annotations
 
 import re
-from collections import Counter
 from collections.abc import Iterable, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 
+from bot.cluster.health.causes import CONSEQUENCES
 from bot.cluster.health.evidence import is_not_broken_yet, rank_findings, symptom_codes
 from bot.core.action import Finding, Report, Severity
 
+_OFFLINE = "node.offline"
 # Code prefixes.
-_OUTAGE = ("node.offline", "cluster.powered-off")
+_OUTAGE = (_OFFLINE, "cluster.powered-off")
 _OUTAGE_IF_PROBLEM = ("quorum.", "corosync.", "pmxcfs.", "link.", "network.", "ha.", "guest.", "storage.", "ceph.")
 _DATA_RISKS = (
     "quorum.forced",
@@ -55,54 +56,61 @@ _MINOR_WARNINGS = (
     "ceph.insecure-keys",
     "ssh.pinned-host-key-stale",
 )
-_NOT_CHECKED = re.compile(r"not-checked|check-failed|unknown|unreadable|not-listed|no-statistics|not-installed")
+_NOT_CHECKED = re.compile(
+    r"not-checked|check-failed|unknown|unreadable|not-listed|no-statistics|not-installed|node\.(.*unreachable|no-answer)"
+)
 _SAME_RISK_MAX = 3
 
 
 @dataclass(frozen=True)
 class Selection:
-    """A partition of findings, each part worst first.
+    """The findings of a brief report, each part worst first.
 
     Attributes:
-        repeated: Further risks to data and failed checks, of a kind that `shown` has.
+        shown: The findings to list, each with the omitted ones of its kind that follow it.
         further: Findings beyond the limit.
         minor: Findings that can wait until the outage is over.
     """
 
-    shown: tuple[Finding, ...]
-    repeated: tuple[Finding, ...]
-    further: tuple[Finding, ...]
-    minor: tuple[Finding, ...]
+    shown: list[tuple[Finding, list[Finding]]] = field(default_factory=list)
+    further: list[Finding] = field(default_factory=list)
+    minor: list[Finding] = field(default_factory=list)
 
 
 def select_findings(report: Report, findings: Iterable[Finding], limit: int | None) -> Selection:
     """Select from a report's `findings`. Every kind of risk to data or failed check is shown, whatever the limit."""
-    shown: list[Finding] = []
-    repeated: list[Finding] = []
-    further: list[Finding] = []
-    minor: list[Finding] = []
-    in_outage, kinds, room = _is_outage(report), Counter[tuple[str, ...]](), limit
+    selection, in_outage, room = Selection(), _is_outage(report), limit
+    by_kind: dict[tuple[str, ...], list[list[Finding]]] = {}
+    first_offline = next((finding for finding in report.findings if finding.code == _OFFLINE), None)
     for finding in rank_findings(findings):
-        if (is_risk := is_data_risk(finding)) or is_not_checked(finding):
-            kind = _codes(finding)
-            kinds[kind] += 1
-            fits = limit is None or kinds[kind] <= (_SAME_RISK_MAX if is_risk else 1)
-            (shown if fits else repeated).append(finding)
+        if (is_risk := is_data_risk(finding)) or _is_not_checked(finding):
+            alike = by_kind.setdefault(_codes(finding), [])
+            if limit is None or len(alike) < (_SAME_RISK_MAX if is_risk else 1):
+                alike.append([])
+                selection.shown.append((finding, alike[-1]))
+            else:
+                alike[-1].append(finding)
         elif in_outage and _is_minor(finding):
-            minor.append(finding)
+            selection.minor.append(finding)
+        elif limit is not None and finding is not first_offline and _is_only_offline(finding):
+            continue  # the list of nodes says it
         elif room == 0:
-            further.append(finding)
+            selection.further.append(finding)
         else:
-            shown.append(finding)
+            selection.shown.append((finding, []))
             room = room and room - 1
-    return Selection(tuple(shown), tuple(repeated), tuple(further), tuple(minor))
+    return selection
+
+
+def _is_only_offline(finding: Finding) -> bool:
+    return finding.code == _OFFLINE and CONSEQUENCES.isdisjoint(symptom_codes(finding))
 
 
 def is_data_risk(finding: Finding) -> bool:
     return _has_data_risk(_codes(finding))
 
 
-def is_not_checked(finding: Finding) -> bool:
+def _is_not_checked(finding: Finding) -> bool:
     return finding.level is Severity.UNKNOWN or _NOT_CHECKED.search(finding.code) is not None
 
 

@@ -155,7 +155,8 @@ def render_report(told: Report, language: Language, cluster: str) -> list[Block]
     blocks = block_kit.headline(told.level, told.headline, language)
     lead, others = split_lead(told, language)
     if lead:
-        blocks += block_kit.lead_details(lead, language) + block_kit.suggestion_button(lead.finding, cluster, language)
+        blocks += block_kit.lead_details(replace(lead, details=""), language)
+        blocks += block_kit.suggestion_button(lead.finding, cluster, language) + block_kit.paragraph(lead.details)
     if told.summary:
         blocks += block_kit.paragraph(told.summary.render(language))
     pairs = block_kit.pairs(told.pairs, language)

@@ -8,6 +8,7 @@ from bot.cluster.health.brief import Selection, is_data_risk, needs_evidence, se
 from bot.cluster.health.evidence import evidence_of, without_evidence
 from bot.cluster.health.headlines import split_lead
 from bot.cluster.packages.summaries import abbreviate
+from bot.commands.parser import SLASH
 from bot.core.action import Brief, Finding, Report, Severity
 from bot.core.attachments import NavButton
 from bot.core.i18n import Language, Text, literal
@@ -22,8 +23,11 @@ def render_brief(report: Report, brief: Brief, language: Language, cluster: str)
     is_terse = brief.findings_max is not None
 
     def advice(finding: Finding) -> list[Block]:
-        fix = block_kit.next_steps((finding.fix,) if finding.fix else (), language)
-        return [*fix, *block_kit.suggestion_button(finding, cluster, language)]
+        button = block_kit.suggestion_button(finding, cluster, language)
+        fix = f"→ {finding.fix.render(language)}" if finding.fix else ""
+        if button:  # the button completes a sentence that ends in its command
+            fix = fix.removesuffix(f" {SLASH} {finding.command}")
+        return [*block_kit.paragraph("" if fix == "→" else fix), *button]
 
     def details(finding: Finding, lines: list[str]) -> list[Block]:
         omitted = _evidence_lines(finding, language) if is_terse and not needs_evidence(finding) else []
@@ -33,13 +37,14 @@ def render_brief(report: Report, brief: Brief, language: Language, cluster: str)
     if lead:
         blocks += [*advice(lead.finding), *details(lead.finding, lead.details.split("\n"))]
     advised = {lead.finding.code} if lead else set()
-    for finding in selection.shown:
+    for finding, alike in selection.shown:
         first, *rest = finding.text.render(language).split("\n")
         is_advised = not is_terse or not advised or (is_data_risk(finding) and finding.code not in advised)
         advised.add(finding.code)
         title = Finding(finding.level, literal(first, first).with_code(finding.code))
         parts = [*block_kit.finding(title, language), *(advice(finding) if is_advised else ()), *details(finding, rest)]
         blocks += block_kit.merge_rich_text(parts)
+        blocks += block_kit.paragraph(_count_alike(alike).render(language)) if alike else []
     counts = [text.render(language) for text in _count_omitted(selection)]
     blocks += block_kit.paragraph("\n".join(counts))
     state = (*([report.summary] if report.summary else []), *brief.lines)
@@ -60,14 +65,16 @@ def _evidence_lines(finding: Finding, language: Language) -> list[str]:
     return finding.text.render(language).split("\n")[start : start + count]
 
 
+def _count_alike(findings: list[Finding]) -> Text:
+    nodes = sorted({node for finding in findings for node in finding.subject.nodes})
+    return (_REPEATED_ON if nodes else _REPEATED).format(n=len(findings), nodes=abbreviate(nodes))
+
+
 def _count_omitted(selection: Selection) -> Iterator[Text]:
-    if selection.repeated:
-        nodes = sorted({node for finding in selection.repeated for node in finding.subject.nodes})
-        text = _REPEATED_ON if nodes else _REPEATED
-        yield text.format(n=len(selection.repeated), nodes=abbreviate(nodes))
     if selection.further:
         problems = sum(finding.level is Severity.BAD for finding in selection.further)
-        yield (_FURTHER_PROBLEMS if problems else _FURTHER).format(n=len(selection.further), problems=problems)
+        yield from [_PROBLEMS.format(n=problems)] if problems else []
+        yield from [_FURTHER.format(n=rest)] if (rest := len(selection.further) - problems) else []
     if selection.minor:
         yield _MINOR.format(n=len(selection.minor))
 
@@ -76,5 +83,5 @@ _FULL_REPORT = Text("Full report")
 _REPEATED = Text("… and {n} more like the above")
 _REPEATED_ON = Text("… and {n} more like the above, on {nodes}")
 _FURTHER = Text("… and {n} other {n:finding|findings}")
-_FURTHER_PROBLEMS = Text("… and {n} other {n:finding|findings}, including {problems} {problems:problem|problems}")
+_PROBLEMS = Text("… and {n} other {n:problem|problems}")
 _MINOR = Text("… and {n} minor {n:finding|findings}")

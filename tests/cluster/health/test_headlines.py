@@ -27,7 +27,7 @@ def test_cause_is_shown_once_with_its_evidence_snooze_fix_and_command(language, 
     report = replace(report, findings=(LOW, snoozed))
     print_report(report, language)
     for text in (capsys.readouterr().out, "\n".join(block.text for block in render_report(report, language, ""))):
-        expected = ["disk full", "df output", "snoozed", "free it", "nodes", "has quorum", "disk low"]
+        expected = ["disk full", "free it", "nodes", "df output", "snoozed", "has quorum", "disk low"]
         assert [text.count(words) for words in expected] == [1] * len(expected)
         assert sorted(expected, key=text.index) == expected
 

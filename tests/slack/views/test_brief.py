@@ -1,6 +1,7 @@
 """The brief forms of `status` and `diagnose` in Slack."""
 
 from dataclasses import replace
+from itertools import pairwise
 
 import pytest
 
@@ -75,10 +76,11 @@ def test_an_expiring_certificate_is_shown_without_an_outage_and_has_no_stop_sign
         "storage.thin-pool-failed",
         "node.check-failed",
         "node.not-checked",
+        "node.member-unreachable",
     ],
 )
 def test_risks_to_data_and_failed_checks_are_never_folded(code, level, brief):
-    dead = [finding("node.offline", node=f"pve{number}") for number in range(10, 20)]
+    dead = [OFFLINE, *(finding("ha.service-error", node=f"pve{number}") for number in range(10, 20))]
     assert f"{code} on pve01" in "\n".join(lines(*dead, finding(code, level), brief=brief))
 
 
@@ -91,9 +93,19 @@ def test_many_findings_on_32_nodes_are_counted():
     kinds = {"service.not-running": Severity.BAD, "storage.full": Severity.BAD, "node.check-failed": Severity.NOTE}
     many = [finding(code, level, f"n{number:02}") for code, level in kinds.items() for number in range(32)]
     shown = lines(OFFLINE, *many)
-    assert "… and 60 more like the above, on n01, n02, n03, n04, n05 (+26)" in shown
-    assert "… and 30 other findings, including 30 problems" in shown
+    after = dict(pairwise(shown))
+    assert after["⛔ Problem · storage.full on n02"] == "… and 29 more like the above, on n03, n04, n05, n06, n07 (+24)"
+    assert after["💬 node.check-failed on n00"].startswith("… and 31 more like the above")
+    assert "… and 30 other problems" in shown
     assert len("\n".join(shown)) < 600
+
+
+def test_further_offline_nodes_are_named_only_in_the_list_of_nodes():
+    facts = FactCollector(RecordedNodes("expected-forced-single")).gather(Facts)
+    text = text_of(report(StatusArgs(), facts, facts))
+    assert text.count("is offline") == 1
+    assert "🔴 offline: pve02, pve03, pve04, pve05" in text
+    assert "Quorum is forced" in text
 
 
 @pytest.mark.parametrize("situation", SITUATIONS)
@@ -103,6 +115,11 @@ def test_the_brief_form_changes_nothing_else_in_the_report(situation):
     assert replace(brief, brief=None) == full
     assert "Highest expected" not in text_of(brief)
     assert render_report(brief, "fr", "prod")[-1].block["elements"][0]["value"] == "status --all --cluster prod"
+
+
+def test_a_button_replaces_the_command_at_the_end_of_a_fix():
+    dead = replace(OFFLINE, fix=verbatim("For its guests: /pve-cluster impact pve04"), command="impact pve04")
+    assert lines(dead)[1:3] == ["→ For its guests:", "Run: impact pve04"]
 
 
 def test_a_next_step_is_a_button_or_an_arrow():
