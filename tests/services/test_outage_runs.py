@@ -438,6 +438,7 @@ def test_a_guest_that_does_not_stop_in_the_background_keeps_the_next_order_runni
     site.change(hung_guests=frozenset({502}))
     assert "guest 502 did not shut down" in site.run(DOWN, State.FAILED).current_step.said
     assert site.running().keys() == {502, SECOND, FIRST}
+    site.clock.advance(1)  # requests are ordered by their start
     site.run(UP)
     site.assert_restored()
 

@@ -177,7 +177,7 @@ def _approval_blocks(request: Request, language: Language) -> list[Json]:
         [*block_kit.title(plan.summary, language), *block_kit.pairs(tuple(requester_rows(request)), language)],
         [*render_scope(plan, language), *render_risks(plan, language)],
         [*render_diff(plan, language), *render_effects(plan, language)],
-        render_steps(plan, language, fold_above=_UNFOLDED_STEPS),
+        render_steps(plan, language, with_preconditions=False, fold_above=_UNFOLDED_STEPS),
         [*render_notes(plan, language), *render_packages(plan, language)],
         [Block({"type": "actions", "elements": [button]}, ""), render_reference(request, language)],
     )

@@ -2,23 +2,20 @@
 
 from __future__ import annotations
 
-import re
 from dataclasses import dataclass, replace
 from itertools import groupby
 
 from bot.approvals.labels import STATE_ICONS
 from bot.approvals.request import Progress, Request, State
 from bot.commands.plan_summary import StepGroup, group_steps
-from bot.core.action import Step
 from bot.core.i18n import Language, Text
 from bot.core.plan import Plan
 from bot.slack.views import block_kit
 from bot.slack.views.block_kit import Block
-from bot.slack.views.request_summary import length
+from bot.slack.views.request_summary import format_batch, length
 
 COMMAND_MAX = 70  # characters
 NOT_STARTED = "▫️"
-_BATCH_COMMAND = re.compile(r"(qm|pct) (?:shutdown|start)")
 
 
 @dataclass(frozen=True)
@@ -71,7 +68,7 @@ def _commands(plan: Plan, phase: Phase) -> list[str]:
     """Return one line for each kind of command that changes something."""
     steps = tuple(plan.steps[number] for number in phase.numbers if not plan.steps[number].wait)
     lines = [
-        _format_batch(command, steps) or _format_command(command, group)
+        format_batch(command, steps) or _format_command(command, group)
         for group in group_steps(replace(plan, steps=steps))
         for command in group.commands
     ]
@@ -81,15 +78,6 @@ def _commands(plan: Plan, phase: Phase) -> list[str]:
 def _format_command(command: str, group: StepGroup) -> str:
     shown = command if len(command) <= COMMAND_MAX else f"{command[:COMMAND_MAX]} …"
     return shown + (f" (+{len(group.steps) - 1})" if group.repeats else "")
-
-
-def _format_batch(command: str, steps: tuple[Step, ...]) -> str:
-    """Complete a command that scripts run for each argument such as `qm:101:300`. Return "" for any other."""
-    if not (match := _BATCH_COMMAND.fullmatch(command)):
-        return ""
-    words = (word for step in steps if command in step.key_commands for word in step.argv[4:])
-    ids = sorted({int(found[1]) for word in words if (found := re.fullmatch(rf"{match[1]}:([0-9]+):[0-9]+", word))})
-    return f"{command} {ids[0]}" + (f" (+{len(ids) - 1})" if ids[1:] else "") if ids else ""
 
 
 DETAILS = Text("The full plan has {n:the step and its|all {n} steps and their} preconditions")

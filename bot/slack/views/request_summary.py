@@ -11,7 +11,7 @@ from bot.cluster.packages.summaries import abbreviate
 from bot.commands.plan_format import FEW_PACKAGES, format_packages, package_changes
 from bot.commands.plan_summary import StepGroup, describe_quorum, fold_findings, group_steps
 from bot.commands.step_commands import changed_files
-from bot.core.action import Cell, CodeBlock, Finding, Severity
+from bot.core.action import Cell, CodeBlock, Finding, Severity, Step
 from bot.core.i18n import Language, Text, verbatim
 from bot.core.plan import Plan
 from bot.slack.views import block_kit
@@ -52,6 +52,7 @@ CAUTIONS = frozenset(
         "reset.storage-config-kept",
     }
 )
+_BATCH_COMMAND = re.compile(r"(qm|pct) (?:shutdown|start)")
 _LASTING_HAZARDS = frozenset({"remove.node-must-stay-off"})
 # Findings whose fix is only advice, which a crowded card leaves to the full plan. Other fixes may state a risk.
 OPTIONAL_ADVICE = frozenset(
@@ -181,13 +182,25 @@ def render_steps(
 def _render_group(group: StepGroup, plan: Plan, language: Language) -> list[Block]:
     step = group.steps[0]
     files = ", ".join(changed_files(step))
-    commands = group.commands or ((FILE_SCRIPT.format(files=files) if files else SCRIPT).render(language),)
+    shown = tuple(format_batch(command, (step,)) or command for command in group.commands)
+    commands = shown or ((FILE_SCRIPT.format(files=files) if files else SCRIPT).render(language),)
     repeats_summary = len(plan.steps) == 1 and step.title.render(language) == plan.summary.render(language)
     title = [] if repeats_summary else _line(STEP.format(number=group.label, title=step.title), language)
     # A step that runs `true` exists only for its guard, and a wait changes nothing.
     code = "" if step.argv == ("true",) or (step.wait and not group.commands) else f"{step.on}: " + "\n".join(commands)
     repeats = _line(group.repeats, language) if group.repeats else []
     return [*title, *block_kit.preformatted(block_kit.clean(code)), *repeats]
+
+
+def format_batch(command: str, steps: tuple[Step, ...]) -> str:
+    """Complete a command that scripts run for each argument such as `qm:101:300`. Return "" for any other."""
+    if not (match := _BATCH_COMMAND.fullmatch(command)):
+        return ""
+    words = (word for step in steps if command in step.key_commands for word in step.argv[4:])
+    ids = sorted({int(found[1]) for word in words if (found := re.fullmatch(rf"{match[1]}:([0-9]+):[0-9]+", word))})
+    if not ids:
+        return ""
+    return f"{command} {ids[0]}" + (f" (+{len(ids) - 1})" if ids[1:] else "")
 
 
 def render_reference(request: Request, language: Language) -> Block:

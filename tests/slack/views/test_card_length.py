@@ -30,6 +30,10 @@ def card_text(request, language="en"):
     return blocks_text(render_card(request, NOON_US, language).blocks)
 
 
+def form_text(request, language="en"):
+    return blocks_text(render_request_modal("approve", request, "C1", language)["blocks"])
+
+
 @every_scenario
 @pytest.mark.parametrize("language", ["en", "fr"])
 def test_card_is_short_and_shows_every_risk(scenario, language):
@@ -58,7 +62,7 @@ def test_card_stays_short_after_approval(scenario):
 @every_scenario
 def test_preconditions_are_in_the_full_plan_and_not_on_the_card(scenario):
     request = demo_request(scenario)
-    assert "Runs only if" not in card_text(request)
+    assert "Runs only if" not in card_text(request) + form_text(request)
     if conditions := describe_preconditions(request.plan.steps):
         shown = all_text(render_request_modal("plan", request, "C1", "en")["blocks"])
         assert normalize(conditions.render("en")) in normalize(shown)
@@ -78,9 +82,10 @@ def test_preconditions_are_in_the_full_plan_and_not_on_the_card(scenario):
     ],
 )
 def test_card_names_the_guests_that_stop(scenario, guests, language):
-    text = card_text(demo_request(scenario), language)
-    assert any(guests in line for line in text.splitlines() if "⚠️" in line)
-    assert not re.search(r"(qm|pct) (shutdown|start)$", text, re.MULTILINE)
+    for render in (card_text, form_text):
+        text = render(demo_request(scenario), language)
+        assert any(guests in line for line in text.splitlines() if "⚠️" in line)
+        assert not re.search(r"(qm|pct) (shutdown|start)(?! \d)", text)
 
 
 def test_card_names_the_first_of_many_guests_and_counts_the_others():
