@@ -169,7 +169,8 @@ def _render_headline(cluster: str, incident: Incident, worst: IncidentEntry, lan
     """Render the opening lines, which are all that a phone notification shows."""
     if incident.over_us is None:
         issue = worst.trouble
-        head = block_kit.headline(issue.level, ONGOING.format(cluster=cluster, what=issue.text), language)
+        text = ONGOING.format(cluster=cluster, what=issue.text).with_code(issue.code)
+        head = block_kit.headline(issue.level, text, language)
         return [*head, *block_kit.next_steps((issue.fix,) if issue.fix else (), language), *_note(worst, language)]
     lasted = _minutes(incident.over_us - min(line.since_us for line in incident.lines))
     when = (RECOVERED if worst.outcome.is_healthy else _ENDED).format(minutes=lasted)
@@ -205,7 +206,7 @@ def _note(line: IncidentEntry, language: Language) -> list[Block]:
 def _finding(line: IncidentEntry) -> Finding:
     issue = line.trouble
     if line.over_us is None:
-        return Finding(issue.level, issue.text.with_code("watch.ongoing"), issue.fix)
+        return Finding(issue.level, issue.text.with_code(issue.code or "watch.ongoing"), issue.fix)
     minutes = _minutes(line.over_us - line.since_us)
     return Finding(_resolved_level(line), RESOLVED.format(what=line.outcome.text, minutes=minutes))
 

@@ -11,6 +11,9 @@ from bot.cluster.health.headlines import lead_with_cause
 from bot.commands.gather import FactCollector
 from bot.core.action import Brief, Finding, Report, Severity, Subject
 from bot.core.i18n import Text, verbatim
+from bot.services.monitoring.incidents import Incident, IncidentEntry
+from bot.services.monitoring.snapshot import HealthIssue
+from bot.slack.outbound.incidents import render_incident
 from bot.slack.outbound.replies import render_report
 from tests.support.recorded_nodes import SITUATIONS, RecordedNodes
 
@@ -58,6 +61,14 @@ def test_diagnose_puts_the_fix_before_the_evidence():
 def test_an_expiring_certificate_is_shown_without_an_outage_and_has_no_stop_sign():
     assert lines(CERTIFICATE)[:2] == ["⏳ Problem · cert.expiring on pve01", "→ fix cert.expiring"]
     assert "⏳ Problem · cert.expiring on pve01" in lines(CERTIFICATE, OFFLINE, brief=None)
+
+
+@pytest.mark.parametrize("others", [(), (HealthIssue("off pve04", Severity.BAD, OFFLINE.text),)])
+def test_an_alert_gives_an_expiring_certificate_no_stop_sign(others):
+    issues = (HealthIssue("ends pve01 pveproxy-ssl.pem", Severity.BAD, CERTIFICATE.text), *others)
+    incident = Incident(0, tuple(IncidentEntry(issue, 0) for issue in issues), verbatim("has quorum"))
+    text = render_incident("prod", incident, "en")["text"]
+    assert (text.count("⏳"), text.count("⛔")) == (1, len(others))
 
 
 @pytest.mark.parametrize("brief", [STATUS, DIAGNOSE])
