@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Mapping
+from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import dataclass
 
 from bot.commands.aliases import expand_alias
@@ -56,8 +56,8 @@ def help_report(actions: Mapping[str, Action], topic: str | None) -> Report:
 
 
 def _overview(actions: Mapping[str, Action]) -> Report:
-    groups = [(title, [actions[name] for name in names if name in actions]) for title, names in GROUPS]
-    pairs = [(title, _list_briefly(members)) for title, members in groups if members]
+    groups = [(title, [*_list_briefly(lines, actions)]) for title, lines in _OVERVIEW_LINES]
+    pairs = [(title, _lines(lines)) for title, lines in groups if lines]
     grouped = {"help", *(name for _, names in GROUPS for name in names)}
     if others := [action for name, action in actions.items() if name not in grouped]:
         listed = verbatim(", ".join(f"`{action.name}`" for action in others))
@@ -71,13 +71,11 @@ def _overview(actions: Mapping[str, Action]) -> Report:
     )
 
 
-def _list_briefly(actions: Iterable[Action]) -> Text:
-    """List the actions without a hint on one line, then each of the others on its own."""
-    names = [action.name for action in actions]
-    bare = " · ".join(f"`{name}`" for name in names if name not in _HINTS)
-    hinted = (join_texts((verbatim(f"`{name}`"), _HINTS[name]), " – ") for name in names if name in _HINTS)
-    rollout = [_ROLLOUT] if "update" in names else []
-    return _lines([*([verbatim(bare)] if bare else []), *hinted, *rollout])
+def _list_briefly(lines: Mapping[str, Text], actions: Mapping[str, Action]) -> Iterator[Text]:
+    for names, hint in lines.items():
+        if present := [f"`{name}`" for name in names.split() if name in actions]:
+            yield join_texts((verbatim(" ".join(present)), hint), " – ")
+            yield from [_ROLLOUT] if "`update`" in present else []
 
 
 def _describe(actions: Iterable[Action]) -> Text:
@@ -132,36 +130,53 @@ def _subcommand_data(action: Action, subcommand: AnySubcommand) -> dict[str, Jso
     return {"name": subcommand.name, "usage": usage(action, subcommand), "summary": subcommand.summary.render("en")}
 
 
-GROUPS = (
-    (Text("Check health"), ("status", "nodes", "diagnose", "tasks", "ack", "snooze")),
-    (Text("Guests and their data"), ("guests", "guest", "storage", "ceph", "backups", "replication")),
-    (Text("Node failure"), ("impact", "recover")),
-    (Text("Maintain"), ("maintenance", "evacuate", "poweroff", "ha", "certs", "pmxcfs", "daemon")),
-    (Text("Patch"), ("updates", "update", "reboot", "return")),
-    (Text("Quorum and network"), ("corosync", "links", "qdevice", "expected")),
-    (Text("Add or remove nodes"), ("wizard", "build", "create", "join", "remove", "reset")),
-    (Text("Track changes"), ("requests", "history", "audit")),
+# To fit a phone, related actions share a line, and each description fits the rest of that line.
+_OVERVIEW_LINES: tuple[tuple[Text, Mapping[str, Text]], ...] = (
+    (
+        Text("Check health"),
+        {
+            "status diagnose": Text("state, causes"),
+            "nodes tasks": Text("node load, task log"),
+            "ack snooze": Text("claim, mute an alert"),
+            "impact": Text("what would we lose?"),
+            "requests": Text("open requests"),
+            "history audit": Text("past changes"),
+        },
+    ),
+    (
+        Text("Guests and their data"),
+        {
+            "guests": Text("find a guest"),
+            "guest": Text("start, shut down, migrate"),
+            "storage ceph": Text("space and health"),
+            "backups replication": Text("last runs"),
+            "ha": Text("high availability"),
+            "recover": Text("rescue a dead node's guests"),
+        },
+    ),
+    (
+        Text("Maintain"),
+        {
+            "updates update": Text("list, install"),
+            "reboot poweroff": Text("drain, then stop"),
+            "evacuate return": Text("guests off, back"),
+            "maintenance": Text("HA maintenance mode"),
+            "daemon": Text("restart a Proxmox daemon"),
+            "certs pmxcfs": Text("TLS, /etc/pve backup"),
+        },
+    ),
+    (
+        Text("Quorum and membership"),
+        {
+            "corosync links": Text("config, network"),
+            "qdevice expected": Text("quorum votes"),
+            "wizard build": Text("set up a cluster"),
+            "create join": Text("first node, next node"),
+            "remove reset": Text("take a node out"),
+        },
+    ),
 )
-# To fit one screen, the overview describes only the actions whose names say too little, and those in a few words.
-_HINTS: Mapping[str, Text] = {
-    "diagnose": Text("causes and fixes"),
-    "guests": Text("find a guest"),
-    "guest": Text("start, shut down, migrate"),
-    "impact": Text("what would we lose?"),
-    "recover": Text("start a dead node's guests elsewhere"),
-    "evacuate": Text("migrate all guests"),
-    "pmxcfs": Text("back up /etc/pve"),
-    "daemon": Text("restart a Proxmox daemon"),
-    "updates": Text("list pending updates"),
-    "update": Text("install updates"),
-    "reboot": Text("drain and reboot a node"),
-    "return": Text("put a node back in service"),
-    "expected": Text("set the expected votes"),
-    "wizard": Text("guided setup"),
-    "build": Text("a whole cluster"),
-    "create": Text("a cluster's first node"),
-    "reset": Text("make a node standalone"),
-}
+GROUPS = tuple((title, tuple(" ".join(lines).split())) for title, lines in _OVERVIEW_LINES)
 OTHER = Text("Other actions")
 OVERVIEW = Text("Usage: /pve-cluster ACTION")
 HELP_SUMMARY = Text("Show help for an action or topic")
@@ -171,9 +186,9 @@ HELP_HELP = Text(
     "Familiar shell commands work too, such as `pvecm status` and `corosync-cfgtool -s`."
 )
 FIRST = Text("Start with /pve-cluster status")
-_PHRASES = Text("In Slack, plain phrases work too: `/pve-cluster can I reboot pve02?`")
-_ROLLOUT = Text("`update --all --at 02:00` – schedule a rollout, one node at a time")
-EACH = Text("Examples: `help ACTION`. Preview a change: `--dry-run`. Another cluster: `--cluster NAME`")
+_PHRASES = Text("Or plain phrases: `is pve02 up?`")
+_ROLLOUT = Text("`update --all --at 02:00` – rollout")
+EACH = Text("Details: `help ACTION`. Preview: `--dry-run`. Cluster: `--cluster NAME`")
 KNOWN_TOPICS = Text("Guides: {known}")
 MORE = Text("All actions: /pve-cluster help")
 ABOUT = Text("{action}: {summary}")

@@ -129,10 +129,11 @@ def test_numbered_options_are_named_by_their_first_and_last() -> None:
 
 
 @pytest.mark.parametrize("language", ["en", "fr"])
-def test_overview_has_one_description_per_line_and_mentions_rollouts_and_phrases(language) -> None:
+def test_overview_describes_every_action_and_mentions_rollouts_and_phrases(language) -> None:
     text = shown(help_report(ACTIONS, None), language)
     described = [line for line in text.splitlines() if " – " in line]
-    assert {line.count("`") for line in described} == {2}
+    assert {name for line in described for name in line.split(" – ")[0].split("`")} >= ACTIONS.keys() - {"help"}
+    assert max(len(line.replace("`", "")) for line in described) <= 38  # one line on a phone
     (rollout,) = (line.split("`")[1] for line in described if "--all --at" in line)
     assert parse(rollout, ACTIONS).args.at
     assert "pve02" in text.partition("phrases")[2]

@@ -142,11 +142,9 @@ def test_time_taken_for_a_name_opens_no_form(processor, line):
         ("what happened before monday", ("before monday",)),
         ("errors on pve02", ("pve02",)),
         ("health --reason x", ("--reason x",)),
-        ("please don't reboot pve02", ("don't",)),
         ("move 101 to pve09", ("pve09",)),
         ("stop 101 and start 102", ("start 102",)),
         ("start 100 101 102 200 201", ("201",)),
-        ("restart all vms on pve02", ("all", "pve02")),
     ],
 )
 def test_unused_words(processor, phrase, unused):

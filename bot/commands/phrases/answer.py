@@ -8,9 +8,12 @@ from functools import cache
 
 from bot.commands import parser, policy
 from bot.commands.gather import OutputDigest
+from bot.commands.phrases._claims import lead_with, lead_with_node
+from bot.commands.phrases._grammar import is_disruptive
 from bot.commands.phrases.matcher import Interpretation, has_word_as_name, interpret
 from bot.commands.processor import CollectorHook, CommandProcessor
 from bot.commands.result import Response, describe_unused
+from bot.commands.suggestions import extract_command
 from bot.core.action import Report
 from bot.core.i18n import Text, UserError, join_texts
 from bot.core.identity import User
@@ -94,9 +97,31 @@ class _Asker:
             return replace(response, line=refused.line, is_resolved=False)
         if response.is_incomplete:
             return Response(refused.line, refusal=_choose(1, meaning.unused), offers=(line,))
-        if meaning.is_later and response.report:
-            response = replace(response, report=_without_buttons(response.report))
-        return replace(response, is_resolved=True, offers=offers, unused=meaning.unused)
+        report = response.report and self._adapt(response.report, meaning)
+        return replace(response, report=report, is_resolved=True, offers=offers, unused=meaning.unused)
+
+    def _adapt(self, report: Report, meaning: Interpretation) -> Report:
+        if meaning.is_description:
+            report = self._without_disruption(report)
+        if meaning.is_later:
+            report = _without_buttons(report)
+        if meaning.claim:
+            report = lead_with_node(report, is_about_restart=meaning.claim == "restart")
+        return lead_with(report, meaning.note) if meaning.note else report
+
+    def _without_disruption(self, report: Report) -> Report:
+        """Drop the buttons and next steps that disrupt. A finding's advice stays, since it rests on facts."""
+        actions = self.processor.actions
+
+        def is_safe(line: str) -> bool:
+            return not line or not is_disruptive(line, actions)
+
+        return replace(
+            report,
+            commands=tuple(filter(is_safe, report.commands)),
+            next=tuple(step for step in report.next if is_safe(extract_command(step, actions))),
+            findings=tuple(one if is_safe(one.command) else replace(one, command="") for one in report.findings),
+        )
 
     def allowed(self, lines: tuple[str, ...]) -> tuple[tuple[str, ...], Text | None]:
         """Return the lines that the user may run, and why not the first of the others."""

@@ -34,15 +34,18 @@ _IMPLIED = {
     "replication": "guest task",
     "tasks": "guest history",
     "updates": "install",
-    "update": "updates install version in_turn",
+    "update": "updates install version in_turn restart",
     "reboot": "in_turn",
     "evacuate": "guest all down migrate",
     "recover": "guest all down",
-    "return": "guest all back migrate",
+    "return": "guest all back migrate start",
     "ha": "guest",
     "ceph": "storage",
+    "corosync": "config",
     "maintenance": "run",
     "daemon": "down problem",
+    "nodes": "restart stop start back",
+    "status": "mains back",
     "guest": "guest",
     "snooze": "alert problem all enter",
     "ack": "alert problem all",
@@ -53,6 +56,7 @@ def find_unused(reading: Reading, rule: PhraseRule, lines: Sequence[str]) -> tup
     """Return, as typed, the runs of words that are neither in the rule's condition nor in the lines."""
     arguments = {word for line in lines for word in re.split(r"[ ,:]", line)}
     is_named = any(term.value in arguments for term in reading.terms if term.value) and "--node" not in arguments
+    arguments |= {part for name in reading.values.get("STORAGE", ()) if name in arguments for part in split_parts(name)}
     covered = _covered_concepts(rule, lines[0]) | (_ABOUT_NAMED if is_named else set())
     if not VERBS.keys().isdisjoint(reading.concepts) and not reading.has("why"):
         covered.discard("not")
@@ -62,12 +66,17 @@ def find_unused(reading: Reading, rule: PhraseRule, lines: Sequence[str]) -> tup
 
 def _covered_concepts(rule: PhraseRule, line: str) -> set[str]:
     action = line.split(maxsplit=1)[0]
-    covered = {*_WORDING, *_terms(rule), *_IMPLIED.get(action, "").split()}
+    covered = {*_WORDING, *rule_concepts(rule, line)}
     if action == "history" and "what:" not in line:
         return covered - VERBS.keys()
     if rule.offers or action in _LISTS:
         return covered
     return covered | _ANSWERED_BY_REPORT | _CONCEPTS_BY_READ[action]
+
+
+def rule_concepts(rule: PhraseRule, line: str) -> set[str]:
+    """Return the concepts that a rule asks for, and those that its command implies."""
+    return {*_terms(rule), *_IMPLIED.get(line.split(maxsplit=1)[0], "").split()}
 
 
 def _terms(rule: PhraseRule) -> set[str]:
@@ -87,6 +96,8 @@ _CONCEPTS_BY_READ = _index_reads()
 def _is_used(term: Term, covered: set[str], arguments: set[str], reading: Reading) -> bool:
     if term.value:
         return term.value in arguments
+    if reading.has("STORAGE") and arguments.issuperset(term.words):
+        return True
     if "subset" in term.concepts and "guests" in arguments and not reading.has("GUEST"):
         return False
     return not covered.isdisjoint(term.concepts)

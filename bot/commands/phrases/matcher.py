@@ -7,16 +7,19 @@ import shlex
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
 from itertools import pairwise, takewhile
+from typing import Literal
 
 from bot.cluster.pve.guest_selector import GuestSelector
 from bot.commands import parser
 from bot.commands.aliases import expand_alias, fold, translate_action
 from bot.commands.phrases import rules
-from bot.commands.phrases.leftovers import find_unused
+from bot.commands.phrases._grammar import Sentence, is_disruptive, is_prohibition
+from bot.commands.phrases.leftovers import find_unused, rule_concepts
 from bot.commands.phrases.lexicon import concepts_of, is_verb, split_words
 from bot.commands.phrases.qualifiers import split_qualifiers
 from bot.commands.phrases.reading import GuestNames, Reading, read_phrase
 from bot.commands.phrases.rules import PhraseRule
+from bot.commands.phrases.vocabulary import VERBS
 from bot.commands.resolver import KnownNames, resolve
 from bot.commands.spelling import action_hint
 from bot.commands.tokenizer import tokenize
@@ -52,6 +55,8 @@ class Interpretation:
         note: Why the bot cannot do exactly what was asked.
         unused: The words, as typed, that these commands do not take into account.
         is_later: Whether an unused word may put a change off or limit it, so that the report must not offer one.
+        is_description: Whether the phrase tells of a symptom or an event, so that the report offers nothing disruptive.
+        claim: What the phrase says about a node, which the report must answer first.
     """
 
     reads: tuple[str, ...] = ()
@@ -59,6 +64,8 @@ class Interpretation:
     note: Text | None = None
     unused: tuple[str, ...] = ()
     is_later: bool = False
+    is_description: bool = False
+    claim: Literal["", "state", "restart"] = ""
 
 
 def interpret(
@@ -155,11 +162,72 @@ class _Matcher:
         has = self.reading.has
         is_order = not any(map(has, ("ask", "not"))) and (has("polite") or not any(map(has, ("past", "why"))))
         may_change = is_order or has("howto") or (has("whatif") and not has("why"))
+        if is_prohibition(self.reading):
+            return Interpretation(offers=self._lines(("requests",)), note=_PROHIBITED)
         for rule in (*self._keyword_rules(), *rules.ALWAYS, *(rules.CHANGES if may_change else ()), *rules.READS):
             if self._fits(rule.when) and (found := self._apply(rule)):
-                return self._unknown_name() or found if rule.note is None else found
-        fallback = Interpretation(offers=self._lines(("status", "diagnose", "help")), note=rules.NO_MATCH)
-        return self._unknown_name() or (fallback if has_fallback else None)
+                return (self._unknown_name() if rule.note is None else None) or self._guard(rule, found)
+        return self._unknown_name() or (self._fallback() if has_fallback else None)
+
+    def _fallback(self) -> Interpretation:
+        return Interpretation(offers=self._lines(("status", "diagnose", "help")), note=rules.NO_MATCH)
+
+    def _guard(self, rule: PhraseRule, found: Interpretation) -> Interpretation:
+        """Let a disruptive change through only for a request that is fully understood. Every match passes here."""
+        lines = [line for template in rule.offers for line in self._fill(template) if line.split()[0] in self.actions]
+        if rule.note in (rules.NO_SERVICE, rules.NO_POWER) and not (
+            Sentence(self.reading).opens_with_order or self._fits("whatif|howto")
+        ):
+            return self._describe()
+        if not any(is_disruptive(line, self.actions) for line in lines):
+            return self._as_read(found)
+        action = self.actions[lines[0].split()[0]]
+        declared = (*action.keywords, *(word for one in action.subcommands for word in one.keywords))
+        keywords = {word + plural for one in declared for word in split_words(one) for plural in ("", "s")}
+        concepts = rule_concepts(rule, lines[0]) | ({"all"} if "--node" in rule.offers[0] else set())
+        sentence = Sentence(self.reading, lines, concepts, keywords)
+        if sentence.is_request or (found.reads and self._asks_whether):
+            return found
+        if not sentence.has_order:
+            return self._describe()
+        if found.note:
+            return Interpretation(note=found.note)
+        read = self._lines(("" if "--all" in lines[0] else rule.read, "status"))[:1]
+        unused = found.unused or (truncate(self.reading.text, 60),)
+        note = _NOT_UNDERSTOOD.format(words=", ".join(unused))
+        return Interpretation(read, note=note, unused=found.unused, is_description=True)
+
+    @property
+    def _asks_whether(self) -> bool:
+        """Whether the phrase asks if or how a change could be made, which a dry run answers."""
+        reading = self.reading
+        first = reading.sequence[0]
+        opens = not first.concepts.isdisjoint({"ask", "whatif", "howto"}) or first.words[0] in {
+            "can",
+            "could",
+            "should",
+        }
+        is_question = reading.has("QUESTION") or (opens and first.words[0] not in {"if", "si"})
+        is_modal = self._fits("whatif|howto") or "peut" in reading.words
+        return is_question and is_modal and not reading.unknown
+
+    def _describe(self) -> Interpretation:
+        """Answer with the read that fits, as if the phrase had no order."""
+        reads = (self._apply(rule) for rule in rules.READS if rule.read and self._fits(rule.when))
+        return replace(self._as_read(next(filter(None, reads), self._fallback())), is_description=True)
+
+    def _as_read(self, found: Interpretation) -> Interpretation:
+        """Note what the phrase claims, for the report."""
+        is_question = self._fits("QUESTION|whatif|howto !past !why")
+        is_description = not is_question and self._fits(
+            "|".join((*VERBS, "down", "problem", "slow", "back", "mains", "not", "progress"))
+        )
+        found = replace(found, is_description=is_description)
+        if not (self.reading.has("NODE") and "".join(found.reads).startswith("nodes ")):
+            return found
+        if self._fits("restart|stop|start"):
+            return replace(found, claim="restart")
+        return replace(found, claim="state") if self._fits("down|back|not|status|ask !slow !compute") else found
 
     def _fits(self, condition: str) -> bool:
         return all(
@@ -178,10 +246,12 @@ class _Matcher:
 
     def _apply(self, rule: PhraseRule) -> Interpretation | None:
         reads, offers = self._lines((rule.read,)), self._lines(rule.offers)
+        if rule.note and reads:
+            return Interpretation(reads[:1], note=rule.note)
         if rule.note:
             is_limited = self._time or self.reading.exception or self.tail
             safe = tuple(line for line in offers if not (is_limited and self._takes_dry_run(line)))
-            return Interpretation(offers=safe, note=rule.note)
+            return Interpretation(offers=safe if rule.offers else self._lines(("help",)), note=rule.note)
         if not rule.offers:  # run the read for the first name, and offer it for the others
             return self._with_unused(Interpretation(reads[:1], reads[1:]), rule, reads) if reads else None
         try:
@@ -368,6 +438,8 @@ def _template(action: Action, subcommand: AnySubcommand) -> str:
 
 
 NO_SUCH_NAME = Text("No node or guest is named “{word}”.")
+_PROHIBITED = Text("Nothing was run, as you asked. To cancel or stop an earlier request, list the open ones:")
+_NOT_UNDERSTOOD = Text("No change is offered, because “{words}” was not understood. Write only what to do.")
 _UNCLEAR_TIME = Text(
     "Nothing was run: “{words}” is not a start time. Give one day and time, such as “tonight at 2am” or "
     "“saturday 22:00”."

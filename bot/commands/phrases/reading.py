@@ -20,6 +20,7 @@ GuestNames = Callable[[ClusterName | None], Collection[str] | None]
 
 _CLAUSE_END = re.compile(r"(?:[,.!:]| -) +(?=\S)| (?=(?:because|due to|car|parce|[aà] cause) )")
 _CONJUNCTION = re.compile(r"(?<=\d) (?:and then|and|then|et puis|et|puis) (?=(\S+))", re.IGNORECASE)
+_DROPS_NODE = re.compile(r"(?:please )?(?:skip|exclude|exclu\w*|saute\w*) ")
 _PRONOUNS = frozenset({"it", "its", "them", "ses"})
 _VMID = re.compile(r"(?:(vm|ct|lxc|vmid)[-:]?)?([1-9][0-9]{2,8})")
 _REQUEST_ID = re.compile(r"(?=.*[0-9].*[a-z])(?=.*[a-z].*[0-9]|[0-9])[0-9a-z]{10}")
@@ -38,6 +39,11 @@ _PERIODS = {
     **dict.fromkeys(("this morning", "ce matin"), "today"),
 }
 _MAX_EXPRESSION = 5
+# After one of these, `back up` is not about backups.
+_BEFORE_BACK_UP = frozenset(
+    ["NODE", "GUEST", "is", "are", "came", "its", "it", "them", "all", "everything", "cluster", "nodes", "vms"]
+)
+_STORAGE = re.compile(r"local(?:-[a-z0-9]+)?|[a-z0-9]+-(?:lvm|zfs|nfs|thin|pool)")
 
 
 @dataclass(frozen=True)
@@ -63,6 +69,7 @@ class Reading:
         dates_event: Whether `time` says when something happened, so that it is no start time.
         exception: The words that leave something out.
         excluded: The reading of `exception`.
+        sequence: All of `text` in order, with its filler, and with placeholders for the names and numbers.
     """
 
     words: list[str]
@@ -75,6 +82,7 @@ class Reading:
     exception: str = ""
     excluded: Reading | None = None
     dates_event: bool = False
+    sequence: list[Term] = field(default_factory=list)
 
     def has(self, concept: str) -> bool:
         return concept in self.concepts or concept in self.values
@@ -96,6 +104,8 @@ def read_phrase(text: str, known: KnownNames, guest_names: GuestNames) -> Readin
     found = split_qualifiers(text, is_name)
     reading = _read_order(found.rest, known, guest_names)
     reading.time, reading.exception, reading.dates_event = found.time, found.exception, found.dates_event
+    if _DROPS_NODE.match(fold(text)) and "," not in text:
+        reading.concepts.add("postpone")
     if found.exception:
         reading.excluded = _read(f"{found.exception} {cluster or ''}", known, guest_names)
     if found.time:
@@ -121,9 +131,9 @@ def _read_order(text: str, known: KnownNames, guest_names: GuestNames) -> Readin
         return whole
     order = next((one for one in orders if one.has("NODE") or one.has("GUEST") or one.has("all")), None)
     if order and _PRONOUNS.isdisjoint(order.words) and (len(orders) > 1 or not whole.has("whatif")):
-        order.concepts |= whole.concepts & {"QUESTION", "whatif"}
+        order.concepts |= whole.concepts & {"QUESTION", "whatif", "mains"}
         order.values |= {name: whole.values[name] for name in whole.values.keys() & {"CLUSTER"}}
-        order.text, order.terms = whole.text, whole.terms
+        order.text, order.terms, order.sequence = whole.text, whole.terms, whole.sequence
         return order
     if not whole.has("whatif"):
         whole.concepts -= {"ask", "past", "not", "why", "need", "object"} - orders[-1].concepts
@@ -153,7 +163,15 @@ def _read(text: str, known: KnownNames, guest_names: GuestNames) -> Reading:
     words = _mark_values(reading, known, cluster)
     if any(_may_be_guest(words, at) for at in range(len(words))):
         words = _mark_guests(words, reading, guest_names(cluster))
-    _add_concepts([part for word in words for part in split_parts(word)], reading)
+    value_of = {term.words: term.value for term in reading.terms}
+    values = [
+        value_of.get(tuple(split_parts(word)), "")
+        for word, mark in zip(reading.words, words, strict=True)
+        if mark.isupper()
+    ]
+    _add_concepts([part for word in words for part in split_parts(word)], values, reading)
+    for word in filter(_STORAGE.fullmatch, reading.words):
+        reading.add("STORAGE", word)
     # Without its accent, "redémarré" would be an order.
     if any(VERBS.keys() & (concepts_of(fold(word)) or ()) for word in re.findall(r"\w+ée?s?\b", text.lower())):
         reading.concepts.add("past")
@@ -265,10 +283,15 @@ def _mark_guests(words: list[str], reading: Reading, names: Collection[str] | No
     return marked
 
 
-def _add_concepts(words: list[str], reading: Reading) -> None:
+def _add_concepts(words: list[str], values: list[str], reading: Reading) -> None:
+    """Look up the words. `values` holds what their placeholders stand for, in order."""
     at, awaits_object = 0, False
     while at < len(words):
         length, concepts = _longest_expression(words[at : at + _MAX_EXPRESSION])
+        if words[at : at + length] == ["back", "up"] and not _BEFORE_BACK_UP.isdisjoint(words[at - 1 : at]):
+            concepts = frozenset({"back"})
+        value = values.pop(0) if words[at].isupper() else ""
+        reading.sequence.append(Term(tuple(words[at : at + length]), concepts or frozenset(), value))
         if words[at].isupper():
             awaits_object = False
         elif concepts is None:

@@ -20,7 +20,7 @@ class PhraseRule:
         when: The condition.
         read: The read to run. For a change, the one that answers a question about it if a dry run cannot.
         offers: The commands to show as buttons.
-        note: Why the bot cannot do exactly what was asked.
+        note: Why the bot cannot do exactly what was asked. With `read`, it opens the report.
     """
 
     when: str
@@ -62,9 +62,20 @@ NO_MATCH = Text("No command matches this phrase. These are good places to start:
 NO_TYPED_APPROVAL = Text("To approve a request, use the button on its card.")
 WHICH_REQUEST = Text("Name the request by its ID, or use the button on its card.")
 
+_AFTER_POWER_CUT = Text("No restart is offered. After `poweroff --all`, use `return --all` to start the guests again.")
+_NO_RESCHEDULING = Text(
+    "A scheduled rollout cannot be changed. Stop it with `requests stop ID`, then request it again with the nodes and "
+    "the `--at` that you want."
+)
+_ONE_GUEST = Text("`guest` takes one guest at a time: name it. To empty a node, use `evacuate`.")
+
 _ALTER = "create|add|remove|edit|reset"
 _GUEST = "guest|GUEST"
 _NOT_A_PART = "!object !guest !GUEST !storage !ceph !backup !replication !task !link !daemon !log !cert !ha !alert"
+_ONLY_THE_NODE = (
+    f"{_NOT_A_PART.removeprefix('!object ')} !DAEMON !webui !corosync !quorum !qdevice !pmxcfs !maintenance !update "
+    "!updates !history !request !migrate !drain !impact !join"
+)
 
 # Apply however the phrase is worded.
 ALWAYS = (
@@ -77,6 +88,10 @@ ALWAYS = (
     _unsupported("restore backup|guest|GUEST", NO_RESTORE, "backups [GUEST]"),
     _unsupported("hostname !guest !GUEST", CHECK_HOSTNAME, "diagnose join [NODE]"),
     PhraseRule("audit verify", "audit verify"),
+    PhraseRule("mains back|restore|restart !NODE !GUEST", "status", note=_AFTER_POWER_CUT),
+    PhraseRule("postpone update|updates|restart|rollout", "requests", note=_NO_RESCHEDULING),
+    PhraseRule("migrate update|updates|restart|rollout AT !GUEST !guest", "requests", note=_NO_RESCHEDULING),
+    PhraseRule("remove NODE update|updates|rollout", "requests", note=_NO_RESCHEDULING),
     PhraseRule("update|restart need ask|QUESTION !whatif !GUEST !DAEMON !corosync !cert", "updates [--node NODE]"),
     PhraseRule("restart need !NODE !GUEST !guest !DAEMON !corosync !webui", "updates"),
     PhraseRule("impact down|problem|remove !GUEST !link !whatif", "impact [NODE]"),
@@ -142,12 +157,14 @@ CHANGES = (
     _change("start NODE guest down|problem !GUEST", "recover NODE", read="impact NODE"),
     _change("enter GUEST NODE !maintenance", "guest migrate GUEST [TARGET]", read="guests GUEST"),
     _change("return NODE !GUEST", "return NODE", read="nodes NODE"),
+    _change("return all|cluster !NODE !GUEST", "return --all", read="status"),
     _change("back NODE migrate|enter|start|run !GUEST", "return NODE", read="nodes NODE"),
     _change("migrate GUEST !storage", "guest migrate GUEST [TARGET]", read="guests GUEST"),
     _change("drain !GUEST !storage !log", "evacuate [SOURCE] [--to OTHER]", read="impact [SOURCE]"),
     _change("migrate SOURCE guest|all|down !object", "evacuate SOURCE [--to OTHER]", read="impact SOURCE"),
     _unsupported("GUEST stop force", NO_FORCED_STOP, "guest shutdown GUEST"),
     _unsupported("GUEST reset", NO_FORCED_STOP, "guest reboot GUEST"),
+    PhraseRule("restart|stop|start guest all|NODE !GUEST", "guests [--node NODE]", note=_ONE_GUEST),
     _change(f"restart {_GUEST} !object", "guest reboot [GUEST]", read="guests [GUEST]"),
     _change(f"stop {_GUEST} !object", "guest shutdown [GUEST]", read="guests [GUEST]"),
     _change(f"start {_GUEST} !create !object", "guest start [GUEST]", read="guests [GUEST]"),
@@ -170,6 +187,7 @@ CHANGES = (
     _change(f"restart all|cluster {_NOT_A_PART} !pmxcfs", "reboot --all [--at AT]", read="impact"),
     _change(f"restart node {_NOT_A_PART} !pmxcfs", "reboot", read="impact"),
     _change(f"stop NODE {_NOT_A_PART}", "poweroff NODE", read="impact NODE"),
+    PhraseRule("stop cluster|all mains", "help poweroff"),
     PhraseRule(f"stop node|cluster|all {_NOT_A_PART} !update !updates !create", "help poweroff"),  # never --all
     _unsupported(f"start NODE|node|cluster|all {_NOT_A_PART} !update !updates !create", NO_POWER),
     _unsupported("restart|start|stop daemon|link|pmxcfs|ha", NO_SERVICE),
@@ -190,6 +208,9 @@ READS = (
     PhraseRule("snooze|unsnooze", "snooze"),
     PhraseRule("ack", "ack"),
     PhraseRule("progress update|restart|drain !GUEST", "requests"),
+    PhraseRule(f"NODE restart|stop|start {_ONLY_THE_NODE} !who !when !need", "nodes NODE"),
+    PhraseRule(f"NODE down|back {_ONLY_THE_NODE} !why !who !when", "nodes NODE"),
+    PhraseRule("corosync restart|stop !who !when !log", "diagnose"),
     PhraseRule("past restart !corosync !why", "history [VMID] what:reboot [node:NODE] [since:SINCE] [until:UNTIL]"),
     PhraseRule("past update who|when|SINCE !need", "history what:update [node:NODE] [since:SINCE] [until:UNTIL]"),
     PhraseRule(
@@ -213,8 +234,10 @@ READS = (
     PhraseRule("config backup !GUEST", "pmxcfs [--node NODE]"),
     PhraseRule("replication", "replication [GUEST] [--node NODE]"),
     PhraseRule("backup !storage", "backups [GUEST] [--node NODE]"),
+    PhraseRule("STORAGE !GUEST", "storage STORAGE [--node NODE]"),
     PhraseRule("storage !GUEST", "storage [--node NODE]"),
     PhraseRule("task", "tasks [GUEST] [--node NODE]"),
+    PhraseRule("migrate GUEST", "tasks GUEST"),
     PhraseRule("migrate|drain", "tasks [GUEST] [--node NODE]"),
     PhraseRule("maintenance", "maintenance"),
     PhraseRule("ha", "ha"),
@@ -239,6 +262,7 @@ READS = (
     PhraseRule("config", "corosync"),
     PhraseRule("restart|stop past|why NODE", "history node:NODE [since:SINCE] [until:UNTIL]"),
     PhraseRule("why|problem|alert|repair", "diagnose"),
+    PhraseRule("restart !need !NODE", "nodes"),
     PhraseRule("restart", "updates [--node NODE]"),
     PhraseRule("picture", "status --picture"),
     PhraseRule("NODE", "nodes NODE"),
@@ -247,7 +271,7 @@ READS = (
     PhraseRule("wizard", offers=("wizard",)),
     PhraseRule("help", "help"),
     PhraseRule("SINCE past", "history [VMID] since:SINCE [until:UNTIL]"),
-    PhraseRule("status|down|cluster|CLUSTER", "status"),
+    PhraseRule("status|down|cluster|CLUSTER|mains", "status"),
     PhraseRule("where !UNKNOWN", "guests"),
     PhraseRule("ask|all|verify !UNKNOWN", "status"),
 )

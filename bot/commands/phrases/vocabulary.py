@@ -61,12 +61,12 @@ TOPICS: Mapping[str, str] = {
     "doing going up_and_running green vert stat st ping online info information detail describe etat statut sante ca_va va "
     "vont resume_du bilan apercu en_ligne roule marche fonctionne operational happy situation how_are how_is hows",
     "problem": "problem issue wrong broken broke error fail* trouble* diagnos* diag debug doctor investigate warning "
-    "red outage fire happening going_on matter sick unhealthy degraded slow weird bad critical healthcheck health_check "
+    "red loop looping boucle outage fire happening going_on matter sick unhealthy degraded slow weird bad critical healthcheck health_check "
     "not_working probleme souci erreur panne echec echou* casse cloche ne_va_pas va_pas marche_pas se_passe anomalie "
     "lent rame depann* avertissement rouge ko",
     "down": "down dead die died dying offline unreachable crash* gone lost lose losing loss missing stopped off grey "
     "gray question_mark not_running not_responding unresponsive hung hang* frozen fenced mort meurt hors_ligne hs "
-    "injoignable tomb* perd* perte plant* eteint eteinte arretee repond_pas repond_plus ko",
+    "injoignable tomb* perd* perte plant* en_panne froze fige* eteint eteinte arretee repond_pas repond_plus ko",
     "alert": "alert alarm incident notification page paged paging alerte alarme",
     "node": "node which_node which_host what_node host server member membership hypervisor box noeud hote serveur membre hyperviseur",
     "load": "uptime usage load cpu ram memory mem free top htop busy utilization utilisation resource charge memoire "
@@ -117,6 +117,9 @@ TOPICS: Mapping[str, str] = {
     "happens_if would_happen what_breaks se_passe_t_il_si se_passe_si et_si surviv* risk risque",
     "help": "help command usage manual doc documentation what_can_you_do what_can_i_do what_do_you_do who_are_you "
     "hello hi hey menu option aide commande bonjour salut sais_tu_faire peux_tu_faire tu_sais_faire",
+    "mains": "power electricity blackout courant electricite coupure",
+    "postpone": "postpon* reschedul* defer push_back put_off reporte reporter reportez repouss* decal* replanifi*",
+    "rollout": "rollout deploiement",
     "lock": "lock locked stuck verrou* bloque*",
     "hostname": "hostname hostnamectl",
     "wizard": "wizard assistant",
@@ -145,15 +148,16 @@ MOODS: Mapping[str, str] = {
     "dryrun simulate preview plan what_if if_i if_we happens_if what_happens would_happen puis_je peut_on on_peut "
     "je_peux est_ce_que_je_peux sans_risque simul* si_je si_on si_j et_si se_passe_t_il_si pret prete",
     "howto": "how_do how_to how_can how_would explain syntax help comment_faire comment_on comment_je explique* aide",
-    "polite": "please pls plz can_you could_you would_you will_you peux_tu pouvez_vous tu_peux stp svp",
+    "polite": "please pls plz can_you could_you would_you will_you peux_tu pouvez_vous tu_peux stp svp kindly go_ahead "
+    "have_to time_to veuillez s_il_te_plait s_il_vous_plait pourrais_tu pourriez_vous j_aimerais je_dois je_souhaite",
     "need": "need needing needed require* pending besoin doit doivent necessaire faut_il requis",
     "not": "dont do_not never cant cannot wont not doesnt didnt unable ne pas jamais impossible",
     "subset": "running stopped paused started container ct lxc conteneur tourne tournent arretee eteinte en_marche",
-    "in_turn": "one_at_a_time in_turn rolling un_a_la_fois",
+    "in_turn": "one_at_a_time one_by_one un_par_un in_turn rolling un_a_la_fois",
     "condition": "if unless first other only because si seulement autre car parce_que parce_qu",
     "all": "all everything every everyone whole entire everywhere tout tous toute partout",
     "mine": "my mine mes ma mon_dernier",
-    "back": "back",
+    "back": "back revenu revenue de_retour retabli*",
     "force": "force forced hard kill forcer",
 }
 # Words that carry no meaning here, and so are neither names nor typos.
@@ -162,7 +166,7 @@ FILLER = (
     "that these those there theres here i im me we us our you your they them do doing now right currently current just "
     "still again yet too very really some someone something much many more most how up over than then no yes can "
     "could should would will want wanna like let lets go give got gimme thanks thank quick quickly "
-    "schedule planifie planifier programme programmer gracefully peut left used use using mode sudo pve proxmox bot one each per "
+    "schedule planifie planifier programme programmer both standalone gracefully cleanly proprement vite must try alors puis oui elsewhere ailleurs peut left used use using mode sudo pve proxmox bot one each per "
     "damn stupid bloody open next long old latest work working worked seem keep away live_migration "
     "le la les l un une des du de d au aux en sur dans pour par avec sans et ou mais donc ce cet cette ces c ca cela "
     "est sont suis a ai as ont ete il elle ils elles on je j tu nous vous me moi te t se s y n qu que qui comment "

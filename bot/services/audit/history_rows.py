@@ -108,6 +108,8 @@ def search_notes(page: HistoryPage, search: HistorySearch, reader: DisplayContex
         yield TAKEN_AS_NODE.format(word=search.bare_node)
     if query.guest and not page.rows:
         yield _GUEST_SCOPE.format(vmid=query.guest)
+    elif query.audit.node and not (page.rows or is_unknown):
+        yield _NODE_SCOPE.format(node=query.audit.node)
 
 
 def _limits(page: HistoryPage, search: HistorySearch, reader: DisplayContext) -> Iterator[Text]:
@@ -288,6 +290,11 @@ _GUEST_SCOPE = Text(
     "The history holds the bot's changes and alerts. A node's outage is listed under the node. For what was done "
     "in Proxmox VE itself, run: /pve-cluster tasks {vmid} --all",
     code="history.guest-scope",
+)
+_NODE_SCOPE = Text(
+    "The history holds the bot's changes and alerts. For what was done in Proxmox VE itself, run: "
+    "/pve-cluster tasks --node {node} --all",
+    code="history.node-scope",
 )
 NEWEST = Text("Newest")
 EXPORT = Text("Export as CSV")

@@ -1,0 +1,98 @@
+"""Only a request that is fully understood leads to a disruptive change. Other phrases get the read that fits."""
+
+from dataclasses import replace
+from pathlib import Path
+
+import pytest
+
+from bot.commands.phrases._grammar import is_disruptive
+from bot.commands.phrases.answer import answer_line, answer_script_line
+from bot.commands.phrases.matcher import interpret
+from bot.core.action import Finding, Report, Severity
+from bot.core.i18n import verbatim
+from bot.slack.outbound.replies import _render_response
+from tests.commands.phrase_helpers import demo_processor
+from tests.support.builders import ALICE
+
+_LINES = (Path(__file__).parents[1] / "data" / "requests.txt").read_text(encoding="utf-8").splitlines()
+PHRASES = [tuple(line.split(" => ")) for line in _LINES if not line.startswith("#")]
+
+
+@pytest.fixture(scope="module")
+def processor():
+    return demo_processor()
+
+
+def _interpret(processor, phrase):
+    return interpret(phrase, processor.actions, processor.known_names(None))
+
+
+@pytest.mark.parametrize("phrase", [phrase for phrase, offer in PHRASES if offer == "-"])
+def test_no_disruptive_change_without_a_clear_request(processor, phrase):
+    meaning = _interpret(processor, phrase)
+    lines = (*meaning.reads, *meaning.offers) if meaning else ()
+    assert [line for line in lines if is_disruptive(line, processor.actions)] == []
+    assert meaning or not processor.process(phrase, ALICE).is_incomplete
+
+
+@pytest.mark.parametrize(("phrase", "offer"), [pair for pair in PHRASES if pair[1] != "-"])
+def test_request_is_offered(processor, phrase, offer):
+    assert _interpret(processor, phrase).offers == (offer,)
+
+
+def test_shell_suggests_no_change_for_a_description(processor):
+    assert answer_script_line(processor, "pve2 keeps rebooting", ALICE).refusal.render("en").endswith("do nodes pve02")
+
+
+@pytest.mark.parametrize(
+    ("phrase", "line", "lead"),
+    [
+        ("pve3 is down", "nodes pve03", "pve03 responds, and last started"),
+        ("pve3 est en panne", "nodes pve03", "pve03 responds"),
+        ("pve2 reboot loop", "nodes pve02", "pve02 responds"),
+        ("pve2 is back up", "nodes pve02", "pve02 responds"),
+        ("power is back, restart everything", "status", "No restart is offered"),
+        ("le courant est revenu, relance tout", "status", "No restart is offered"),
+        ("reboot pve2 anon", "impact pve02", "No change is offered, because “anon”"),
+        ("postpone the update to saturday 2am", "requests", "A scheduled rollout cannot be changed"),
+        ("skip pve3 in tonight's update", "requests", "A scheduled rollout cannot be changed"),
+        ("décale la mise à jour à samedi", "requests", "A scheduled rollout cannot be changed"),
+        ("shut down all vms on pve2", "guests --node pve02", "`guest` takes one guest at a time"),
+        ("éteins tout, coupure de courant dans 20 min", "help poweroff", "poweroff:"),
+    ],
+)
+def test_report_leads_with_the_answer(processor, phrase, line, lead):
+    answer = answer_line(processor, phrase, ALICE)
+    assert (answer.line, answer.offers) == (line, ())
+    assert answer.report.headline.render("en").startswith(lead)
+
+
+@pytest.mark.parametrize(
+    ("uptime_s", "code", "ending"),
+    [
+        (600, "node.unclean-restart", "It had not shut down cleanly."),
+        (600, "other", "No sign of an unclean restart was found."),
+        (600, "node.not-checked", "ago."),
+        (30 * 86_400, "other", "ago."),
+        (None, "nodes.no-answer", "pve02 does not respond. For the cause, run /pve-cluster diagnose"),
+    ],
+)
+def test_restart_is_described_only_as_far_as_known(processor, uptime_s, code, ending):
+    finding = Finding(Severity.NOTE, verbatim("found").with_code(code))
+    data = {"nodes": [{"name": "pve02", "uptime_s": uptime_s}]}
+    report = Report(Severity.NOTE, verbatim("verdict"), findings=(finding,), data=data)
+    answer = answer_line(replace(processor, own={"nodes": lambda *_: report}), "pve2 keeps rebooting", ALICE)
+    assert answer.report.headline.render("en").endswith(ending)
+
+
+def test_report_on_a_description_has_no_disruptive_button(processor):
+    finding = Finding(Severity.NOTE, verbatim("due"), command="reboot pve01")
+    steps = (verbatim("/pve-cluster update pve01"), verbatim("/pve-cluster status"))
+    report = Report(Severity.NOTE, verbatim("updates"), findings=(finding,), next=steps)
+    shown = answer_line(replace(processor, own={"updates": lambda *_: report}), "pve1 is updating", ALICE).report
+    assert (shown.commands, shown.next, shown.findings[0].command) == (("status",), steps[1:], "")
+
+
+@pytest.mark.parametrize("phrase", ["snapshot 101", "run a backup of 101", "don't reboot pve1"])
+def test_polite_refusal_is_no_problem(processor, phrase):
+    assert "💬" in _render_response(answer_line(processor, phrase, ALICE), None, "en")[0].text
