@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator, Mapping
+from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass
 
 from bot.commands.aliases import expand_alias
@@ -56,8 +56,8 @@ def help_report(actions: Mapping[str, Action], topic: str | None) -> Report:
 
 
 def _overview(actions: Mapping[str, Action]) -> Report:
-    groups = [(title, [*_list_briefly(lines, actions)]) for title, lines in _OVERVIEW_LINES]
-    pairs = [(title, _lines(lines)) for title, lines in groups if lines]
+    groups = [(title, [actions[name] for name in names if name in actions]) for title, names in GROUPS]
+    pairs = [(title, _list_briefly(members)) for title, members in groups if members]
     grouped = {"help", *(name for _, names in GROUPS for name in names)}
     if others := [action for name, action in actions.items() if name not in grouped]:
         listed = verbatim(", ".join(f"`{action.name}`" for action in others))
@@ -71,11 +71,14 @@ def _overview(actions: Mapping[str, Action]) -> Report:
     )
 
 
-def _list_briefly(lines: Mapping[str, Text], actions: Mapping[str, Action]) -> Iterator[Text]:
-    for names, hint in lines.items():
-        if present := [f"`{name}`" for name in names.split() if name in actions]:
-            yield join_texts((verbatim(" ".join(present)), hint), " – ")
-            yield from [_ROLLOUT] if "`update`" in present else []
+def _list_briefly(actions: Sequence[Action]) -> Text:
+    summaries = {action.name: action.summary for action in actions}
+    lines = []
+    for names, hint in _HINTS.items():
+        if present := [f"`{name}`" for name in names.split() if summaries.pop(name, None)]:
+            lines.append(join_texts((verbatim(" ".join(present)), hint), " – "))
+            lines += [_ROLLOUT] if "`update`" in present else []
+    return _lines([*lines, *(join_texts((verbatim(f"`{name}`"), text), " – ") for name, text in summaries.items())])
 
 
 def _describe(actions: Iterable[Action]) -> Text:
@@ -130,53 +133,47 @@ def _subcommand_data(action: Action, subcommand: AnySubcommand) -> dict[str, Jso
     return {"name": subcommand.name, "usage": usage(action, subcommand), "summary": subcommand.summary.render("en")}
 
 
-# To fit a phone, related actions share a line, and each description fits the rest of that line.
-_OVERVIEW_LINES: tuple[tuple[Text, Mapping[str, Text]], ...] = (
+GROUPS = (
     (
         Text("Check health"),
-        {
-            "status diagnose": Text("state, causes"),
-            "nodes tasks": Text("node load, task log"),
-            "ack snooze": Text("claim, mute an alert"),
-            "impact": Text("what would we lose?"),
-            "requests": Text("open requests"),
-            "history audit": Text("past changes"),
-        },
+        ("status", "nodes", "diagnose", "tasks", "ack", "snooze", "impact", "requests", "history", "audit"),
     ),
-    (
-        Text("Guests and their data"),
-        {
-            "guests": Text("find a guest"),
-            "guest": Text("start, shut down, migrate"),
-            "storage ceph": Text("space and health"),
-            "backups replication": Text("last runs"),
-            "ha": Text("high availability"),
-            "recover": Text("rescue a dead node's guests"),
-        },
-    ),
+    (Text("Guests and their data"), ("guests", "guest", "storage", "ceph", "backups", "replication", "ha", "recover")),
     (
         Text("Maintain"),
-        {
-            "updates update": Text("list, install"),
-            "reboot poweroff": Text("drain, then stop"),
-            "evacuate return": Text("guests off, back"),
-            "maintenance": Text("HA maintenance mode"),
-            "daemon": Text("restart a Proxmox daemon"),
-            "certs pmxcfs": Text("TLS, /etc/pve backup"),
-        },
+        ("updates", "update", "reboot", "poweroff", "evacuate", "return", "maintenance", "daemon", "certs", "pmxcfs"),
     ),
     (
         Text("Quorum and membership"),
-        {
-            "corosync links": Text("config, network"),
-            "qdevice expected": Text("quorum votes"),
-            "wizard build": Text("set up a cluster"),
-            "create join": Text("first node, next node"),
-            "remove reset": Text("take a node out"),
-        },
+        ("corosync", "links", "qdevice", "expected", "wizard", "build", "create", "join", "remove", "reset"),
     ),
 )
-GROUPS = tuple((title, tuple(" ".join(lines).split())) for title, lines in _OVERVIEW_LINES)
+# To fit a phone, related actions share a line, and each description fits the rest of it. Others show their summary.
+_HINTS: Mapping[str, Text] = {
+    "status diagnose": Text("state, causes"),
+    "nodes tasks": Text("node load, task log"),
+    "ack snooze": Text("claim, mute an alert"),
+    "impact": Text("what would we lose?"),
+    "requests": Text("open requests"),
+    "history audit": Text("past changes"),
+    "guests": Text("find a guest"),
+    "guest": Text("start, shut down, migrate"),
+    "storage ceph": Text("space and health"),
+    "backups replication": Text("last runs"),
+    "ha": Text("high availability"),
+    "recover": Text("rescue a dead node's guests"),
+    "updates update": Text("list, install"),
+    "reboot poweroff": Text("drain, then stop"),
+    "evacuate return": Text("guests off, back"),
+    "maintenance": Text("HA maintenance mode"),
+    "daemon": Text("restart a Proxmox daemon"),
+    "certs pmxcfs": Text("TLS, /etc/pve backup"),
+    "corosync links": Text("config, network"),
+    "qdevice expected": Text("quorum votes"),
+    "wizard build": Text("set up a cluster"),
+    "create join": Text("first node, next node"),
+    "remove reset": Text("take a node out"),
+}
 OTHER = Text("Other actions")
 OVERVIEW = Text("Usage: /pve-cluster ACTION")
 HELP_SUMMARY = Text("Show help for an action or topic")

@@ -24,7 +24,7 @@ def processor():
 
 
 def _interpret(processor, phrase):
-    return interpret(phrase, processor.actions, processor.known_names(None))
+    return interpret(phrase, processor.actions, processor.known_names(None), lambda _cluster: ())
 
 
 @pytest.mark.parametrize("phrase", [phrase for phrase, offer in PHRASES if offer == "-"])

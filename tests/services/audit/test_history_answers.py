@@ -85,10 +85,14 @@ def test_removed_node_keeps_its_history() -> None:
 @pytest.mark.parametrize(
     ("page", "word", "expected"),
     [
-        (HistoryPage(), "pve02", ["history.no-rows"]),
+        (HistoryPage(), "pve02", ["history.no-rows", "history.node-scope"]),
         (HistoryPage(), "today", ["history.no-rows", "history.since"]),
-        (HistoryPage((), ROW.position, is_cut_short=True), "pve02", ["history.no-rows-yet", "audit.scan-limit"]),
-        (HistoryPage(pruned_until_us=1), "pve02", ["history.no-rows", "history.pruned"]),
+        (
+            HistoryPage((), ROW.position, is_cut_short=True),
+            "pve02",
+            ["history.no-rows-yet", "audit.scan-limit", "history.node-scope"],
+        ),
+        (HistoryPage(pruned_until_us=1), "pve02", ["history.no-rows", "history.pruned", "history.node-scope"]),
         (
             HistoryPage(possible_matches=1),
             "130",
