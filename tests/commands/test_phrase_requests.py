@@ -57,7 +57,7 @@ def test_shell_suggests_no_change_for_a_description(processor):
         ("postpone the update to saturday 2am", "requests", "A scheduled rollout cannot be changed"),
         ("skip pve3 in tonight's update", "requests", "A scheduled rollout cannot be changed"),
         ("décale la mise à jour à samedi", "requests", "A scheduled rollout cannot be changed"),
-        ("shut down all vms on pve2", "guests --node pve02", "`guest` takes one guest at a time"),
+        ("shut down all vms on pve2", "guests --node pve02", "The bot takes one guest at a time"),
         ("éteins tout, coupure de courant dans 20 min", "help poweroff", "poweroff:"),
     ],
 )

@@ -62,12 +62,14 @@ NO_MATCH = Text("No command matches this phrase. These are good places to start:
 NO_TYPED_APPROVAL = Text("To approve a request, use the button on its card.")
 WHICH_REQUEST = Text("Name the request by its ID, or use the button on its card.")
 
-_AFTER_POWER_CUT = Text("No restart is offered. After `poweroff --all`, use `return --all` to start the guests again.")
-_NO_RESCHEDULING = Text(
-    "A scheduled rollout cannot be changed. Stop it with `requests stop ID`, then request it again with the nodes and "
-    "the `--at` that you want."
+_AFTER_POWER_CUT = Text(
+    "No restart is offered. After poweroff --all, use /pve-cluster return --all to start the guests again."
 )
-_ONE_GUEST = Text("`guest` takes one guest at a time: name it. To empty a node, use `evacuate`.")
+_NO_RESCHEDULING = Text(
+    "A scheduled rollout cannot be changed. Stop it with /pve-cluster requests stop ID, then request it again with the "
+    "nodes and the --at that you want."
+)
+_ONE_GUEST = Text("The bot takes one guest at a time: name it. To empty a node, use /pve-cluster evacuate.")
 
 _ALTER = "create|add|remove|edit|reset"
 _GUEST = "guest|GUEST"
