@@ -274,12 +274,19 @@ def _orderly_downs(facts: LinkFacts, conf: CorosyncConf, a: NodeName, b: NodeNam
         log = facts.log.by_node.get(node)
         downs = log.downs.get((conf.nodes[peer].id, link), []) if log else []
         routine = [line in log.routine for line in downs] if log else []
-        if log and not log.is_partial:
+        # The journal can lack the loss that the peer's restart caused, as after its rotation.
+        may_lack_restart = len(downs) < count and _run_start_us(facts, peer) > _run_start_us(facts, node)
+        if log and not log.is_partial and not may_lack_restart:
             failures = max(failures, count - sum(routine))
         else:  # both ends count a failure, whereas a restart resets the counter of one end
             tested = len(log.tested.intersection(downs)) if log else 0
             failures = max(failures, min(counts.values()) - tested, min(count, routine.count(False)))
     return max(counts.values()) - failures
+
+
+def _run_start_us(facts: LinkFacts, node: NodeName) -> int:
+    log = facts.log.by_node.get(node)
+    return log.current_run[0].at_us if log and log.current_run else 0
 
 
 def _last_event_times(facts: LinkFacts) -> Mapping[tuple[NodeName, int, int], int]:

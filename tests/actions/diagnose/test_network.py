@@ -114,6 +114,15 @@ def test_beyond_the_log_only_downs_counted_by_both_ends_warn(counters, codes):
     assert play("b-address-changed", "links", changes).alarms == codes
 
 
+@pytest.mark.parametrize(("counters", "codes"), [({}, []), ({"down_count": 2}, ["link.flapping"] * 3)])
+def test_restart_that_the_journal_lacks_does_not_blame_the_network(counters, codes):
+    changes = with_stats("b-address-changed", connected=1, **counters)
+    for node, change in changes.items():
+        age_s = 60 if node == "pve03" else 9000  # pve03 was restarted once
+        change["journal"] = {"corosync": [[age_s, "pmtud: Global data MTU changed to: 1397"]]}
+    assert play("b-address-changed", "links", changes).alarms == codes
+
+
 def after_link_test(*extra):
     """Each node's link 0 was tested in turn, so each pair went down twice. `extra`: more log lines of pve01."""
     changes = with_stats("0-control", down_count=3)
