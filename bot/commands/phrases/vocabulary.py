@@ -61,7 +61,7 @@ TOPICS: Mapping[str, str] = {
     "doing going up_and_running green vert stat st ping online info information detail describe etat statut sante ca_va va "
     "vont resume_du bilan apercu en_ligne roule marche fonctionne operational happy situation how_are how_is hows",
     "problem": "problem issue wrong broken broke error fail* trouble* diagnos* diag debug doctor investigate warning "
-    "red loop looping boucle outage fire happening going_on matter sick unhealthy degraded slow weird bad critical healthcheck health_check "
+    "on_its_own red loop looping boucle outage fire happening going_on matter sick unhealthy degraded slow weird bad critical healthcheck health_check "
     "not_working probleme souci erreur panne echec echou* casse cloche ne_va_pas va_pas marche_pas se_passe anomalie "
     "lent rame depann* avertissement rouge ko",
     "down": "down dead die died dying offline unreachable crash* gone lost lose losing loss missing stopped off grey "
