@@ -134,9 +134,11 @@ def test_missing_program_is_reported_with_its_dependents(node: Node, shell: Shel
     words = [
         f"pve01: dpkg-query not found. Needed for: {', '.join(one.actions)}"
         for one in NEEDED
-        if one.argv[0] == "dpkg-query"
+        if one.argv[0] == "dpkg-query" and one.is_required
     ]
     assert [bad["text"] for bad in ran.bad] == words
+    runs = [one for one in NEEDED if one.argv[0] == "dpkg-query" and (one.is_required or not sudo)]  # under old rules
+    assert node_codes(ran).count("check.program-missing") == len(runs)
     assert all("Install dpkg-query on 127.0.0.1" in bad["fix"] for bad in ran.bad)
     assert ran.code == 1
 
@@ -149,7 +151,7 @@ def test_unparsable_output_is_reported_with_its_line(node: Node, shell: Shell) -
         bad = checked(shell, node, "root").bad
     finally:
         program.write_text(kept)
-    asked = [" ".join(one.argv) for one in NEEDED if one.argv[0] == "dpkg-query"]
+    asked = [" ".join(one.argv) for one in NEEDED if one.argv[0] == "dpkg-query" and one.is_required]
     assert len(bad) == len(asked), bad
     for one, argv in zip(bad, asked, strict=True):
         assert f"cannot parse the output of `{argv}` (line 1: 'welcome to this machine')" in one["text"]

@@ -32,12 +32,12 @@ def test_a_stuck_node_is_separated_after_its_name_was_typed(demo: Demo) -> None:
     card.send(form, "U0BOB", typed="pve04")
     done = card.becomes("done")
     assert "stands alone; 5 keys may log in again" in done
-    card.tells("/pve-cluster remove pve04")
+    card.tells("Run: remove pve04")
     assert "pve04 responds, but corosync is not running" in demo.send_command("status")
 
 
 def test_long_plan_is_sent_in_full_on_request(demo: Demo) -> None:
-    card = Card(demo, request_cards(demo)[-1]["ts"])
+    card = Card(demo, request_cards(demo)[-1]["ts"]) if request_cards(demo) else submit_request(demo, "reset pve04")
     demo.sim("click", user="U0ALICE", view_id=card.open_form("U0ALICE", "form/plan"), action_id="file/plan")
     files = until(lambda: [one for one in demo.sim("state")["files"] if one["channel"] == "D0ALICE"] or None)
     assert "rm -f /etc/pve/corosync.conf" in demo.read(f"file/{files[0]['id']}")
