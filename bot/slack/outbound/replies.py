@@ -168,8 +168,9 @@ def render_report(told: Report, language: Language, cluster: str) -> list[Block]
         blocks += (block_kit.plain_table if number else block_kit.table)(one, language)
     for lines in told.code:
         blocks += block_kit.code(lines, language)
-    buttons = {f"{SLASH} {ask}": block_kit.command_button(ask, cluster, language) for ask in told.commands}
-    blocks += block_kit.next_steps(tuple(step for step in told.next if not buttons.get(step.render("en"))), language)
+    buttons = {ask: block_kit.command_button(ask, cluster, language) for ask in told.commands}
+    in_full = {f"{SLASH} {ask}" for ask, button in buttons.items() if button and button[0].text.endswith(ask)}
+    blocks += block_kit.next_steps(tuple(step for step in told.next if step.render("en") not in in_full), language)
     blocks += [block for button in buttons.values() for block in button]
     return blocks + block_kit.navigation_buttons(told.buttons, language)
 

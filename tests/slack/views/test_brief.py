@@ -137,3 +137,9 @@ def test_a_next_step_is_a_button_or_an_arrow():
     steps = verbatim("/pve-cluster nodes"), verbatim("If it fails: /pve-cluster tasks")
     shown = Report(Severity.GOOD, verbatim("fine"), next=steps, commands=("nodes", "tasks"))
     assert text_of(shown).split("\n")[1:] == ["→ If it fails: /pve-cluster tasks", "Run: nodes", "Run: tasks"]
+
+
+def test_a_command_that_its_button_shortens_is_also_written_out():
+    line = "build pve-new" + " new01=10.20.1.11,10.20.2.11" * 3
+    shown = Report(Severity.GOOD, verbatim("fine"), next=(verbatim(f"/pve-cluster {line}"),), commands=(line,))
+    assert text_of(shown).split("\n")[1] == f"→ /pve-cluster {line}"
