@@ -8,12 +8,12 @@ RUN python3 -m venv /uv && /uv/bin/pip install --no-cache-dir uv==0.13.9
 WORKDIR /app
 # Install dependencies first, so that their layer stays cached.
 COPY pyproject.toml uv.lock README.md ./
-RUN /uv/bin/uv sync --locked --no-dev --extra postgres --extra pictures --no-install-project --compile-bytecode
+RUN /uv/bin/uv sync --locked --no-dev --extra bmc --extra postgres --extra pictures --no-install-project --compile-bytecode
 COPY bot ./bot
 COPY migrations ./migrations
 COPY config.example.toml ./
 COPY deploy ./deploy
-RUN /uv/bin/uv sync --locked --no-dev --extra postgres --extra pictures --no-editable --compile-bytecode
+RUN /uv/bin/uv sync --locked --no-dev --extra bmc --extra postgres --extra pictures --no-editable --compile-bytecode
 
 FROM ${BASE}
 RUN useradd --uid 10001 --no-create-home --home-dir /data --shell /usr/sbin/nologin bot && install -d -m 700 -o bot /data
