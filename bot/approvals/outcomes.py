@@ -6,7 +6,7 @@ from bot.approvals.request import Progress, Request, State, StepRun, Transition,
 from bot.approvals.step_output import first_error, last_message
 from bot.approvals.timers import transition_for_missed_start
 from bot.core.action import Report, Severity
-from bot.core.i18n import Text
+from bot.core.i18n import Text, join_texts, verbatim
 from bot.core.step_ticket import NODE_STATE_DIR, ticket_id
 
 
@@ -30,6 +30,8 @@ def transition_for_step(request: Request, ended: StepRun) -> Transition | None:
         Progress.NEVER: (Trigger.ABORT, STEP_NOT_STARTED),
         Progress.UNKNOWN: (Trigger.LOSE, STEP_UNKNOWN),
     }
+    if step.on_bmc:
+        moves |= {Progress.FAILED: (Trigger.FAIL, _BMC_UNCONFIRMED), Progress.REFUSED: (Trigger.ABORT, _BMC_REFUSED)}
     if ended.progress not in moves:
         return None
     move, text = moves[ended.progress]
@@ -44,6 +46,8 @@ def describe_outcome(request: Request) -> Text | None:
     run = request.current_step
     if request.why is None or run is None or run.progress in {Progress.TODO, Progress.STARTED}:
         return request.why
+    if request.plan.steps[run.number].on_bmc and run.said:
+        return join_texts((request.why, verbatim(run.said)), "\n")
     is_command = run.progress is Progress.FAILED and not request.plan.steps[run.number].wait
     if is_command and (error := first_error(run.said)):
         return FIRST_ERROR.format(why=request.why, line=error)
@@ -113,6 +117,8 @@ STEP_TOO_SLOW = Text("{title}: step {number} on {node} was killed or timed out. 
 STEP_REFUSED = Text(
     "{title}: {node} refused step {number}, so it never ran. A precondition failed, or the node's clock is wrong."
 )
+_BMC_UNCONFIRMED = Text("{title}: the BMC did not confirm step {number}. No later step was started.")
+_BMC_REFUSED = Text("{title}: step {number} was refused, and did not change the power of {node}.")
 STEP_NOT_STARTED = Text("Step {number} was not started on {node} and can no longer run. Submit the request again.")
 STEP_UNKNOWN = Text(
     "The bot cannot tell whether step {number} ran on {node}. Check the node, then confirm on the card."

@@ -37,6 +37,7 @@ from bot.core.action import (
     RecheckedPreconditions,
     RemoteCommand,
 )
+from bot.core.bmc import Bmc, Bmcs, BmcState, Power
 from bot.core.i18n import Text, UserError
 from bot.core.introspect import field_types
 from bot.core.names import NodeName
@@ -87,6 +88,41 @@ class Prober(Protocol):
 
     def probe(self, node: NodeName, argv: tuple[str, ...], fingerprint: str) -> CommandResult:
         """Run a read-only command. Raise `NodeUnreachableError` without a result, or if the host key differs."""
+
+
+class HostKeyStore(Protocol):
+    """What a `StepExecutor` must also provide for plans that power a node on."""
+
+    def trusted_host(self, node: NodeName) -> Host:
+        """Return the login and the trusted host keys, without connecting."""
+
+
+class BmcClient(Protocol):
+    """The BMCs of one cluster. Every call verifies that the BMC reports the identity to which it is bound."""
+
+    @property
+    def configured(self) -> Mapping[NodeName, Bmc]: ...
+
+    def start_reads(
+        self, reads: Mapping[NodeName, tuple[str, ...]], *, is_fresh: bool
+    ) -> Callable[[], PerNode[BmcState]]:
+        """Start reading `BmcState.POWER` or `DETAILS` in parallel, and return a function that collects the results.
+
+        Unless `is_fresh`, that function returns within 2 s of the start, with what is known by then.
+        """
+
+    def power(self, node: NodeName, bmc: Bmc) -> Power:
+        """Read the power state now. Raise `BmcError`, also if `bmc` is no longer the configured one."""
+
+    def switch(self, node: NodeName, bmc: Bmc, power: Power, before_sending: Callable[[], None]) -> bool:
+        """Send one request to force the power on or off. Return False, and send none, if it already is.
+
+        `before_sending` is called after all reads, and its errors propagate.
+
+        Raises:
+            BmcUnconfirmedError: The request may have reached the BMC.
+            BmcError: Nothing was changed.
+        """
 
 
 class ApiReader(Protocol):
@@ -171,6 +207,7 @@ class FactCollector:
         rechecked: The preconditions of the plan being rechecked before it runs.
         outage: Returns the value of an `OpenOutage` field.
         reader_errors: The nodes whose reader was missing or outdated for a read so far.
+        bmcs: The source of `BmcState`. Like slow facts, it is read afresh only if there is no `cache`.
     """
 
     nodes: NodeReader
@@ -188,6 +225,7 @@ class FactCollector:
     rechecked: Mapping[str, Json] = field(default_factory=dict)
     outage: Callable[[], Mapping[str, Json]] = dict
     reader_errors: dict[NodeName, Text] = field(default_factory=dict)
+    bmcs: BmcClient | None = None
 
     def gather(self, facts: type[Any], followup_reads: FollowupSelector = lambda _facts: {}) -> Any:
         """Read `PerNode` fields from all nodes, other fields from one node, then the follow-ups from `followup_reads`.
@@ -208,11 +246,13 @@ class FactCollector:
     def _gather_followups(self, facts: Any, followup_reads: FollowupSelector) -> Any:
         """Run follow-up reads, on configured hosts only. Batched facts come last; the rest run in parallel."""
         kinds = {path: get_args(kind)[0] for path, kind, _ in declared_fields(type(facts)) if get_args(kind)}
+        reads = followup_reads(facts)
+        on_bmc = {path: self._start_bmc_reads(reads[path]) for path in reads if kinds.get(path) is BmcState}
         wanted = [
             (path, _call(kinds[path], node, argv))
-            for path, by_node in followup_reads(facts).items()
+            for path, by_node in reads.items()
             for node, argv in by_node.items()
-            if node in {*self.nodes.names, *self.beside}
+            if node in {*self.nodes.names, *self.beside} and path not in on_bmc
         ]
         batched = {path: kinds[path] for path, _ in wanted if hasattr(kinds[path], "batches")}
         slow = {path: kinds[path] for path, _ in wanted if hasattr(kinds[path], "TIMEOUT_S")}
@@ -230,7 +270,14 @@ class FactCollector:
             nodes = [call.node for of_field, call in wanted if of_field == path]
             owner = reduce(getattr, path.split(".")[:-1], facts)
             facts = _with_field(facts, path, self._read_in_batches(kind, owner, nodes))
+        for path, collect in on_bmc.items():
+            facts = _with_field(facts, path, collect())
         return facts
+
+    def _start_bmc_reads(self, reads: Mapping[NodeName, tuple[str, ...]]) -> Callable[[], PerNode[BmcState]]:
+        if self.bmcs and (wanted := {node: what for node, what in reads.items() if node in self.bmcs.configured}):
+            return self.bmcs.start_reads(wanted, is_fresh=self.cache is None)
+        return lambda: NOT_QUERIED
 
     def _read_slow(self, kind: SlowFact, wholes: Sequence[RemoteCommand]) -> PerNode[Any]:
         named = [(name, replace(whole, argv=argv)) for whole in wholes for name, argv in kind.split(whole.argv).items()]
@@ -324,6 +371,7 @@ class FactCollector:
             OtherClusters: self.elsewhere,
             ExternalHosts: self.beside,
             MissingSecrets: self.missing_secrets,
+            Bmcs: self.bmcs.configured if self.bmcs else {},
         }
         return kind(known[kind]) if kind in known else self._read_from_any(kind, order)
 

@@ -31,11 +31,15 @@ class ScriptDiff:
 def format_steps(steps: Sequence[Step], where: Callable[[int, Step], Text]) -> list[tuple[CodeBlock, ...]]:
     """Return each step's command and optional guard as code blocks. `where` builds the command's title."""
     commands = _code_blocks([shlex.join(step.argv) for step in steps], [where(*item) for item in enumerate(steps, 1)])
-    guards = _code_blocks([step.guard.strip("\n") for step in steps], [GUARD] * len(steps))
+    guards = _code_blocks([step.guard.strip("\n") for step in steps], [_guard_title(step) for step in steps])
     return [
         (command, guard) if step.guard else (command,)
         for step, command, guard in zip(steps, commands, guards, strict=True)
     ]
+
+
+def _guard_title(step: Step) -> Text:
+    return _GUARD_ON.format(node=step.guard_on) if step.guard_on else GUARD
 
 
 def format_packages(plan: Plan) -> tuple[CodeBlock, ...]:
@@ -108,6 +112,7 @@ def _code_block(title: Text, script: str, diff: ScriptDiff | None) -> CodeBlock:
 PACKAGES = Text("Package versions in the plan")
 WITH_PACKAGES = Text("{title} (PACKAGES stands for the {n} listed packages)")
 GUARD = Text("Precondition script")
+_GUARD_ON = Text("Precondition script, on {node}")
 SAME_AS_STEP = Text("{title}: the same as in step {step}")
 SAME_EXCEPT_LINES = Text("{title}: the same as in step {step}, except for these lines")
 LINE = Text("line {number}: {line}")

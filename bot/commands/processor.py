@@ -20,7 +20,16 @@ from bot.cluster.host.clock import Clock
 from bot.cluster.operations.rollout.child import ChildFacts
 from bot.cluster.operations.rollout.command import RolloutChange
 from bot.commands import link_owner, parser, planner, policy
-from bot.commands.gather import BACKGROUND, ApiReader, FactCollector, NodeReader, SlowReader, StepExecutor
+from bot.commands.gather import (
+    BACKGROUND,
+    ApiReader,
+    BmcClient,
+    FactCollector,
+    HostKeyStore,
+    NodeReader,
+    SlowReader,
+    StepExecutor,
+)
 from bot.commands.parser import Command
 from bot.commands.phrases.matcher import has_word_as_name, interpret
 from bot.commands.resolver import KnownNames, UnresolvedNodeError, resolve
@@ -44,6 +53,7 @@ from bot.core.action import (
     Step,
     blocker,
 )
+from bot.core.bmc import powered_on
 from bot.core.enrollment import enroll_new_host, for_cluster
 from bot.core.i18n import Text, UserError, join_texts
 from bot.core.identity import MembershipStatus, User
@@ -71,6 +81,7 @@ class Cluster:
         hosts: The SSH host of each node, which users may type instead of its name.
         protected_guests: The VMIDs of guests that must never be stopped.
         cache: The slow reads that commands and the health watch share.
+        bmcs: The nodes' BMCs, if any is configured.
     """
 
     name: ClusterName
@@ -85,6 +96,7 @@ class Cluster:
     protected_guests: frozenset[int] = frozenset()
     backup_exemptions: BackupExemptions = field(default_factory=BackupExemptions)
     cache: SlowReader | None = None
+    bmcs: BmcClient | None = None
 
     def background_collector(self) -> FactCollector:
         """Return a collector for the health watch, which starts slow reads but never waits for them."""
@@ -94,6 +106,7 @@ class Cluster:
             backup_exemptions=self.backup_exemptions,
             cache=self.cache,
             cache_policy=BACKGROUND,
+            bmcs=self.bmcs,
         )
 
 
@@ -341,10 +354,9 @@ class CommandProcessor:
             plan = with_scope(plan, observation.facts, cluster.executor.host, self._now_us())
             return replace(plan, findings=(*check_clocks(observation.look, plan.hosts), *plan.findings))
         steps = tuple(_with_secret(step, cluster) for step in plan.steps)
-        hosts = self._hosts(observation, sorted({step.on for step in steps}))
-        return replace(
-            plan, steps=steps, hosts=hosts, findings=(*check_clocks(observation.look, hosts), *plan.findings)
-        )
+        hosts = self._hosts(observation, steps)
+        clocks = check_clocks(observation.look, [node for node in hosts if node not in powered_on(steps)])
+        return replace(plan, steps=steps, hosts=hosts, findings=(*clocks, *plan.findings))
 
     def replan(self, approved: Plan, requirements: ApprovalRequirements) -> ReplanResult:
         """Gather fresh facts and plan the command again. Raise `UserError` if the facts are unavailable."""
@@ -501,20 +513,23 @@ class CommandProcessor:
             backup_exemptions=cluster.backup_exemptions,
             cache=cluster.cache if command.verb.change is None else None,
             outage=partial(self._outage, cluster.name),
+            bmcs=cluster.bmcs,
         )
 
     def _outage(self, cluster: ClusterName) -> dict[str, Json]:
         request = self.outage_of(cluster)
         return {**request.plan.preconditions, "request": request.id} if request else {}
 
-    def _hosts(self, observation: _Observation, nodes: Iterable[NodeName]) -> dict[NodeName, Host]:
+    def _hosts(self, observation: _Observation, steps: Sequence[Step]) -> dict[NodeName, Host]:
         """Return the logins and host keys. `return --all` awaits nodes that are off, as their power-off saw them."""
         executor, facts = cast("StepExecutor", observation.cluster.executor), observation.facts
         outage = self.outage_of(observation.cluster.name) if getattr(facts, "AWAITS_NODES", False) else None
         silent = (
             {node: host for node, host in outage.plan.hosts.items() if facts.is_unreachable(node)} if outage else {}
         )
-        return {node: silent.get(node) or executor.host(node) for node in nodes}
+        nodes = sorted({NodeName(node) for step in steps if (node := step.guard_on if step.on_bmc else step.on)})
+        off = {node: cast("HostKeyStore", executor).trusted_host(node) for node in powered_on(steps) if node in nodes}
+        return {node: off.get(node) or silent.get(node) or executor.host(node) for node in nodes}
 
     def cluster_for(self, name: ClusterName | None, channel: str | None) -> Cluster:
         """Return the named cluster, else the channel's, else the default, else the only one.

@@ -219,6 +219,26 @@ class ApiTable(Table):
     fingerprints: dict[Node, Annotated[str, Field(pattern=r"^([0-9A-Fa-f]{2}:){31}[0-9A-Fa-f]{2}$")]] = {}
 
 
+class BmcTable(Table):
+    """`[clusters.<name>.bmc.<node>]`: a node's BMC, as `bmc add` writes it.
+
+    Attributes:
+        port: Defaults to 443 for Redfish and 623 for IPMI.
+        fingerprint: The SHA-256 of its certificate, which Redfish requires.
+        system: The path of the node's Redfish system.
+        identity: The node's `uuid:…` or `serial:…`, which the BMC must report.
+    """
+
+    host: Host
+    port: SshPort | None = None
+    protocol: Literal["redfish", "ipmi"] = "redfish"
+    user: Annotated[str, Field(min_length=1)]
+    password: SecretRef
+    fingerprint: Annotated[str, Field(pattern=r"^([0-9A-Fa-f]{2}:){31}[0-9A-Fa-f]{2}$")] | None = None
+    system: Annotated[str, Field(pattern=r"^/redfish/[!-~]+$")] | None = None
+    identity: Annotated[str, Field(pattern=r"^(uuid|serial):[ -~]+$")]
+
+
 class WatchTable(Table):
     """`[clusters.<name>.watch]`: health monitoring.
 
@@ -280,6 +300,7 @@ class ClusterTable(Table):
     acme: dict[PluginId, Annotated[dict[Variable, OneLine], Field(min_length=1)]] = {}
     protected_guests: frozenset[Vmid] = frozenset()
     backup_exempt: BackupExemptTable = BackupExemptTable()
+    bmc: dict[Node, BmcTable] = {}
 
 
 class PersonTable(Table):

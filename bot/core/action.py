@@ -219,6 +219,8 @@ class Step:
         disrupts: The nodes whose absence is expected while this is the current step.
         until_silent: Whether the node is meant to stop responding for good. A wait then succeeds on silence, and so
             does a command whose result can no longer be read. Silence does not prove that the node is off.
+        on_bmc: Whether the bot's host sends it to the BMC of `on`. `bot.cluster.changes.power` builds such steps.
+        guard_on: The node that runs the guard of a step on a BMC.
     """
 
     on: NodeName
@@ -235,6 +237,8 @@ class Step:
     phase: Text | None = None
     disrupts: tuple[NodeName, ...] = ()
     until_silent: bool = False
+    on_bmc: bool = False
+    guard_on: str = ""
 
     def __post_init__(self) -> None:
         if self.wait and (self.guard or self.secret or self.marker):

@@ -18,11 +18,15 @@ from bot.core.rollout import ChildLink, Scope
 VERSION = 1
 # For a rollout and its children, so that a release without rollouts refuses to run them.
 _ROLLOUT_VERSION = 2
+CERTIFIED_KEY = "certified"  # a host key that a trusted authority has signed, which is unknown while its node is off
 
 
 @dataclass(frozen=True)
 class Host:
-    """A node's login (`user@host:port`) and host key fingerprint at planning time."""
+    """A node's login (`user@host:port`) and host key fingerprint at planning time.
+
+    For a node that the plan powers on, `fingerprint` lists the trusted keys, or is `CERTIFIED_KEY`.
+    """
 
     login: str
     fingerprint: str
@@ -135,6 +139,8 @@ def _encode_step(step: Step) -> Json:
         "phase": _encode_text(step.phase) if step.phase else None,
         "disrupts": [*step.disrupts],
         "until_silent": step.until_silent,
+        "on_bmc": step.on_bmc,
+        "guard_on": step.guard_on,
     }
     return {
         "on": step.on,

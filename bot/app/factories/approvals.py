@@ -255,7 +255,10 @@ def _build_step_monitor(
 ) -> StepMonitor:
     executors = {name: cluster.executor for name, cluster in clusters.items() if cluster.executor}
     folder, language = config.folder, config.slack.language
-    return StepMonitor(executors, monotonic_us, pause.sleep, lambda one: resolve_secret(one, folder), language=language)
+    bmcs = {name: cluster.bmcs for name, cluster in clusters.items() if cluster.bmcs}
+    return StepMonitor(
+        executors, monotonic_us, pause.sleep, lambda one: resolve_secret(one, folder), language=language, bmcs=bmcs
+    )
 
 
 def _build_post_run_task(

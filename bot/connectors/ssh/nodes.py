@@ -143,6 +143,9 @@ class SshNodes:
     def host(self, node: NodeName) -> Host:
         return self._client(node).once.host()
 
+    def trusted_host(self, node: NodeName) -> Host:
+        return self._client(node).once.trusted_host()
+
     def boot_id(self, node: NodeName) -> str:
         return self._client(node).once.boot_id()
 

@@ -5,13 +5,14 @@ from __future__ import annotations
 from dataclasses import dataclass
 
 from bot.connectors.ssh import step_unit
+from bot.connectors.ssh.host_keys import load_trusted_keys
 from bot.connectors.ssh.login import Login
 from bot.connectors.ssh.messages import unreachable_error
 from bot.connectors.ssh.persistent import PersistentConnection
 from bot.core.action import CommandResult, NodeUnreachableError, ParseError, RemoteCommand
 from bot.core.i18n import Text
 from bot.core.names import NodeName
-from bot.core.plan import Host
+from bot.core.plan import CERTIFIED_KEY, Host
 from bot.core.step_ticket import PROBE_PREFIX, StepStatus, StepTicket
 
 QUERY_TIMEOUT_S = 10
@@ -29,9 +30,17 @@ class NodeStepExecutor:
 
     def host(self) -> Host:
         """Return the address and host key fingerprint to record in a plan."""
+        return Host(self._describe_login(), self.connection.fingerprint())
+
+    def trusted_host(self) -> Host:
+        """Like `host`, but without connecting."""
+        trusted = load_trusted_keys(self.login)
+        return Host(self._describe_login(), CERTIFIED_KEY if trusted.authorities else " ".join(trusted.fingerprints))
+
+    def _describe_login(self) -> str:
         at = f"[{self.login.host}]" if ":" in self.login.host else self.login.host
         sudo = " sudo" if self.login.sudo else ""
-        return Host(f"{self.login.user}@{at}:{self.login.port}{sudo}", self.connection.fingerprint())
+        return f"{self.login.user}@{at}:{self.login.port}{sudo}"
 
     def boot_id(self) -> str:
         """Return the kernel's boot id."""

@@ -34,6 +34,7 @@ from bot.core.time_windows import is_within
 from bot.core.units import SECOND_US
 from bot.services.approval_service import LookupFactory, UserDirectory
 from bot.services.execution.authorization import approval_error
+from bot.services.execution.bmc_steps import BmcStep
 from bot.services.execution.children import OUTDATED_CODE, RETRY_US, ChildCheck, FreshPlans, scope_error
 from bot.services.execution.step_monitor import StepMonitor, UnreadableStatusError
 from bot.services.execution.stopping import RunStoppedError, finish_or_detach, read_unless_stopped
@@ -212,6 +213,8 @@ class Runner:
 
     def _run_step(self, request: Request, number: int, before: Any) -> Request:
         """Start a step unless any worker already has, then follow it to its end."""
+        if request.plan.steps[number].on_bmc:
+            return self._run_bmc_step(request, number, before)
         is_wait, must_send = request.plan.steps[number].wait, request.steps[number].progress is Progress.TODO
         if self._is_too_late(request, number):
             if must_send:  # otherwise, following the step voids its ticket unless it was sent in time
@@ -226,12 +229,24 @@ class Runner:
         if must_send and not is_wait and (start_error := self.step_monitor.start(request, number)):
             request = self._record_output(request, number, start_error)
         ended = self._wait(request, number) if is_wait else self._follow(request, number)
-        ended = self.step_monitor.accept_silence(request, ended)
+        return self._end_step(request, self.step_monitor.accept_silence(request, ended), before)
+
+    def _run_bmc_step(self, request: Request, number: int, before: Any) -> Request:
+        if must_send := request.steps[number].progress is Progress.TODO:
+            request = self._record_start(request, number, before)
+            if request.state is not State.RUNNING:
+                return request
+        step = BmcStep(request, number, self.step_monitor, self.requests.clock_us, partial(self._check_stop, request))
+        return self._end_step(request, step.run(must_send=must_send), before)
+
+    def _end_step(self, request: Request, ended: StepRun, before: Any) -> Request:
         if ended.progress is Progress.DONE:
             return self._record_result(request, ended, None)
         if rollout_outcomes.may_postpone(request, ended):
             return self._postpone(request, ended)
-        return self._end_with_failure_report(request, number, before, partial(self._record_result, request, ended))
+        return self._end_with_failure_report(
+            request, ended.number, before, partial(self._record_result, request, ended)
+        )
 
     def _is_too_late(self, request: Request, number: int) -> bool:
         """Return whether this is a child's first change, and its rollout's window has ended while it prepared."""
@@ -330,8 +345,9 @@ class Runner:
 
     def _record_start(self, request: Request, number: int, before: Any) -> Request:
         """Record the start before sending the step, or abort if the run was stopped or the step cannot start."""
+        step = request.plan.steps[number]
         try:
-            boot_id = "" if request.plan.steps[number].wait else self._boot_id(request, number)
+            boot_id = "" if step.wait or step.on_bmc else self._boot_id(request, number)
         except RunStoppedError:
             boot_id = ""  # the edit below sees the Stop
         except UserError as reason:

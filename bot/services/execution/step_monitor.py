@@ -4,13 +4,13 @@ from __future__ import annotations
 
 import re
 from collections.abc import Callable, Mapping
-from dataclasses import dataclass, replace
+from dataclasses import dataclass, field, replace
 from functools import partial
 from typing import Protocol, TypeVar, cast, runtime_checkable
 
 from bot.approvals.request import Progress, Request, StepRun
 from bot.approvals.step_output import last_message, tail, with_first_error_last
-from bot.commands.gather import Prober, StepExecutor
+from bot.commands.gather import BmcClient, Prober, StepExecutor
 from bot.core.action import NOT_YET, NodeUnreachableError, ParseError
 from bot.core.backoff import backoff_s
 from bot.core.i18n import Language, Text, UserError, replace_surrogates
@@ -100,6 +100,7 @@ class StepMonitor:
         now_us: A monotonic clock, for timeouts.
         secret: Resolves a secret reference.
         language: The language of notes stored in place of a step's output.
+        bmcs: The BMCs of each cluster that has any.
     """
 
     executors: Mapping[ClusterName, StepExecutor]
@@ -108,6 +109,7 @@ class StepMonitor:
     secret: Callable[[str], Secret]
     pace: PollTiming = PollTiming()
     language: Language = "en"
+    bmcs: Mapping[ClusterName, BmcClient] = field(default_factory=dict)
 
     def boot_id(self, request: Request, number: int) -> str:
         """Return the boot ID of the step's node. Raise `UserError` if the step could not be started or followed."""
@@ -129,7 +131,7 @@ class StepMonitor:
         """Start a step and return the node's error, or "". After a lost reply, `follow` finds the outcome."""
         try:
             ticket = replace(self._ticket(request, number), secret=self._secret(request, number))
-            return self._sanitize(request, self._executor(request).start(ticket))
+            return self.sanitize(request, self._executor(request).start(ticket))
         except NodeUnreachableError:
             node = request.plan.steps[number].on
             return NO_ANSWER.format(node=node).render(self.language)
@@ -164,13 +166,13 @@ class StepMonitor:
             is_lasting = error and (result is not None or failures >= _ROUTINE_FAILURES)
             latest = f"{(printed or run.said).rstrip()}\n{error}".lstrip() if is_lasting else printed
             if result is not None and result.fate is not StepOutcome.ACTIVE:
-                output = self._sanitize(request, latest) or run.said
+                output = self.sanitize(request, latest) or run.said
                 return _finished_run(replace(run, said=output), result, status, request.plan.steps[number].marker)
             if result is not None:
                 until_us = max(until_us, self._deadline(grace_s))
             if latest != shown or (status is not None and not ticket.kill_on_timeout):
                 shown = latest
-                heard(self._sanitize(request, shown))
+                heard(self.sanitize(request, shown))
             retry_s = backoff_s(failures, first_s=self.pace.silent_s, max_s=self.pace.silent_max_s)
             self.sleep(min(retry_s if status is None else wait_s, self._seconds_until(until_us)))
             wait_s = min(wait_s * 1.5, self.pace.look_max_s)
@@ -233,8 +235,8 @@ class StepMonitor:
             exit_ = NOT_YET if result.exit in _INTERRUPTED else result.exit
             output = f"{result.stderr.rstrip()}\n{result.stdout}".strip()
             if last and output:
-                last.line = last_message(self._sanitize(request, output))
-        return exit_, tail(self._sanitize(request, output), PROBE_OUTPUT_MAX)
+                last.line = last_message(self.sanitize(request, output))
+        return exit_, tail(self.sanitize(request, output), PROBE_OUTPUT_MAX)
 
     def _with_last(self, text: Text, last: _LastResponse | None) -> str:
         return (_WITH_LAST.format(text=text, line=last.line) if last and last.line else text).render(self.language)
@@ -331,7 +333,7 @@ class StepMonitor:
             kill_on_timeout=step.kill_on_timeout,
         )
 
-    def _sanitize(self, request: Request, printed: str) -> str:
+    def sanitize(self, request: Request, printed: str) -> str:
         """Remove secrets and control characters. All step output must pass through here.
 
         If a secret can no longer be resolved it cannot be redacted, so the whole output is withheld.

@@ -77,6 +77,8 @@ def _render_compact_steps(plan: Plan, language: Language) -> list[Block]:
 
 
 def _step_title(plan: Plan, number: int, step: Step) -> Text:
+    if step.on_bmc:
+        return describe_timeout(_BMC_STEP_TITLE.format(number=number, title=step.title), step)
     host = plan.hosts[step.on]
     where = STEP_TITLE.format(number=number, title=step.title, login=host.login, node=step.on, key=host.fingerprint)
     return describe_timeout(where, step)
@@ -113,6 +115,7 @@ def _cell(value: object) -> Cell:
 
 
 STEP_TITLE = Text("{number}. {title} · on {node} as {login}, host key {key}")
+_BMC_STEP_TITLE = Text("{number}. {title} · from the bot's host")
 HOST = Text("{node}: {login}, host key {key}")
 MARKER = Text("Output required for success")
 SECRET = Text("Secret passed on stdin")

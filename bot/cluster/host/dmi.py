@@ -1,0 +1,33 @@
+"""A node's hardware identity, by which a BMC is bound to it."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+from typing import ClassVar, Self
+
+from bot.core.action import CommandResult, ParseError
+from bot.core.hardware_id import HardwareId
+
+# Only root may read these files. A machine without SMBIOS has neither.
+_SCRIPT = """for name in uuid serial; do
+  file=/sys/class/dmi/id/product_$name
+  value=
+  if [ -e "$file" ]; then value=$(cat "$file") || exit 1; fi
+  printf '%s=%s\\n' "$name" "$value"
+done"""
+
+
+@dataclass(frozen=True)
+class Dmi:
+    """The UUID and serial number in the machine's SMBIOS tables."""
+
+    ARGV: ClassVar[tuple[str, ...]] = ("sh", "-c", _SCRIPT, "hardware-identity")
+
+    id: HardwareId
+
+    @classmethod
+    def parse(cls, output: CommandResult) -> Self:
+        values = {key: value for key, _, value in (line.partition("=") for line in output.stdout.splitlines())}
+        if output.exit != 0 or not {"uuid", "serial"} <= values.keys():
+            raise ParseError(f"exit {output.exit}, line 1: {(output.stderr or output.stdout).strip()[:200]!r}")
+        return cls(HardwareId(values["uuid"], values["serial"]))

@@ -1,0 +1,111 @@
+"""A node's baseboard management controller (BMC): its binding to the node, what it reports, and steps on it."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+from dataclasses import dataclass
+from enum import StrEnum
+from typing import ClassVar, Self
+
+from bot.core.action import Step
+from bot.core.i18n import UserError
+from bot.core.names import NodeName
+
+WAKE_ON_LAN = ("pvenode", "wakeonlan")
+
+
+class Power(StrEnum):
+    """A machine's power state. `CHANGING` is on its way up or down, and so is not off."""
+
+    ON = "on"
+    OFF = "off"
+    CHANGING = "changing"
+
+
+class BmcError(UserError):
+    """A BMC could not be used, and nothing was changed. The text names the cause and has a code `bmc.…`."""
+
+
+class BmcUnconfirmedError(BmcError):
+    """A power request was sent, or may have been, but the BMC did not answer it."""
+
+
+@dataclass(frozen=True)
+class Bmc:
+    """A configured BMC, without its login.
+
+    Attributes:
+        address: As in `https://HOST:PORT/redfish/v1/Systems/1` or `ipmi://HOST:PORT`.
+        identity: The machine that it must report, as `uuid:…` or `serial:…`.
+    """
+
+    address: str
+    identity: str
+
+
+class Bmcs(dict[NodeName, Bmc]):
+    """A facts field with the cluster's configured BMCs. It causes no read."""
+
+    __slots__ = ()
+
+
+@dataclass(frozen=True)
+class BmcEvent:
+    """An entry of a BMC's event log. `age_s` is measured by the BMC's own clock, and is None if that is unknown."""
+
+    message: str
+    age_s: int | None = None
+
+
+@dataclass(frozen=True)
+class BmcState:
+    """What a BMC reports, once its identity is verified. This follow-up fact is read from the bot's host.
+
+    A node without a BMC has neither a result nor an error.
+
+    Attributes:
+        faults: The hardware faults that it reports now, or None if they were not read.
+        events: The newest entries of its event log, newest first, or None if they were not read.
+        age_s: How long ago `power` was read.
+    """
+
+    POWER: ClassVar[tuple[str, ...]] = ("power",)  # the follow-up that reads the power state
+    DETAILS: ClassVar[tuple[str, ...]] = ("details",)  # also the faults and events
+
+    power: Power
+    faults: tuple[str, ...] | None = None
+    events: tuple[BmcEvent, ...] | None = None
+    age_s: int = 0
+
+
+@dataclass(frozen=True)
+class BmcCommand:
+    """The meaning of a BMC step's `argv`.
+
+    Attributes:
+        power: The state to switch to or, in a wait, to confirm.
+        boot_id: For a power-off, the boot in which the node responded to the plan's reads. A node that responds in
+            any other boot has come back.
+    """
+
+    power: Power
+    bmc: Bmc
+    boot_id: str = ""
+
+    def argv(self, *, is_wait: bool = False) -> tuple[str, ...]:
+        operation = f"{'confirm' if is_wait else 'power'}-{self.power}"
+        return ("bmc", operation, self.bmc.address, self.bmc.identity, *filter(None, [self.boot_id]))
+
+    @classmethod
+    def of(cls, step: Step) -> Self:
+        _, operation, address, identity, *boot_id = step.argv
+        return cls(Power(operation.partition("-")[2]), Bmc(address, identity), *boot_id)
+
+
+def powered_on(steps: Iterable[Step]) -> set[NodeName]:
+    """Return the nodes that the steps power on, through their BMC or with Wake-on-LAN."""
+    return {
+        step.on if step.on_bmc else NodeName(step.argv[-1])
+        for step in steps
+        if step.argv[:2] == WAKE_ON_LAN or (step.on_bmc and BmcCommand.of(step).power is Power.ON)
+    }

@@ -1,0 +1,162 @@
+"""Run a step on a node's BMC. A BMC has no ticket, so only the worker that recorded the start sends the request."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from dataclasses import dataclass, replace
+from typing import cast
+
+from bot.approvals.request import Progress, Request, StepRun
+from bot.commands.gather import BmcClient, Prober
+from bot.core.action import NodeUnreachableError, Step
+from bot.core.bmc import BmcCommand, BmcError, BmcUnconfirmedError, Power
+from bot.core.i18n import Text, UserError, join_texts
+from bot.core.names import ClusterName, NodeName, truncate
+from bot.core.silence import is_silence
+from bot.core.step_ticket import START_WITHIN_S
+from bot.core.units import SECOND_US
+from bot.services.execution.step_monitor import StepMonitor
+from bot.services.execution.stopping import RunStoppedError, StopCheck, read_unless_stopped
+
+_MAX_PAUSE_MIN = 15  # after a longer interruption, someone may be working on the machine
+
+
+@dataclass(frozen=True)
+class BmcStep:
+    """One started step.
+
+    Attributes:
+        clock_us: The clock of the request's stored times.
+    """
+
+    request: Request
+    number: int
+    monitor: StepMonitor
+    clock_us: Callable[[], int]
+    check_stop: StopCheck
+
+    def run(self, *, must_send: bool) -> StepRun:
+        """Return the ended step. After a takeover, `must_send` is false, and the power state alone decides."""
+        if self._step.wait:
+            return self._confirm()
+        if not must_send:
+            return self._await_state(max(self._left_s, self.monitor.pace.reconnect_s), _INTERRUPTED)
+        return self._switch()
+
+    def _switch(self) -> StepRun:
+        try:
+            was_sent = self._client.switch(self._step.on, self._command.bmc, self._command.power, self._check_guards)
+        except BmcUnconfirmedError as error:
+            return self._await_state(self._step.timeout_s, error.text)
+        except RunStoppedError:
+            return self._end(Progress.REFUSED, _STOPPED)
+        except UserError as error:
+            return self._end(Progress.REFUSED, error.text)
+        if not was_sent:
+            return self._end(Progress.DONE, _NOT_NEEDED, self._describe(self._command.power))
+        return self._await_state(self._step.timeout_s, _ACCEPTED)
+
+    def _check_guards(self) -> None:
+        """Raise `UserError` unless the request may be sent. The deadline comes last, because the others take time."""
+        if self._command.power is Power.OFF:
+            self._require_same_boot()
+        if self._step.guard:
+            self._run_guard(NodeName(self._step.guard_on))
+        self.check_stop()
+        previous_us = self.request.steps[self.number - 1].finished_us if self.number else None
+        if previous_us and self.clock_us() > previous_us + _MAX_PAUSE_MIN * 60 * SECOND_US:
+            raise UserError(_TOO_OLD.format(minutes=_MAX_PAUSE_MIN))
+        if self._step.timeout_s - self._left_s > START_WITHIN_S:
+            raise UserError(_TOO_LATE.format(seconds=START_WITHIN_S))
+
+    def _require_same_boot(self) -> None:
+        node, approved = self._step.on, self._command.boot_id
+        try:
+            boot_id = self.monitor.executors[ClusterName(self.request.cluster)].boot_id(node)
+        except NodeUnreachableError as error:
+            if not (is_silence(error.text) or self._step.guard):  # no member can tell whether it is back
+                raise
+        else:
+            if boot_id != approved:
+                raise UserError(_CAME_BACK.format(node=node))
+
+    def _run_guard(self, member: NodeName) -> None:
+        prober = cast("Prober", self.monitor.executors[ClusterName(self.request.cluster)])
+        result = prober.probe(member, ("sh", "-c", self._step.guard), self.request.plan.hosts[member].fingerprint)
+        if result.exit:
+            output = truncate(self.monitor.sanitize(self.request, result.stderr or result.stdout).strip(), 500)
+            raise UserError(_GUARD_FAILED.format(member=member, output=output))
+
+    def _await_state(self, limit_s: float, context: Text) -> StepRun:
+        """Poll, because an accepted request is not a result."""
+        until_us = self.monitor.now_us() + limit_s * SECOND_US
+        while True:
+            is_last, state = self.monitor.now_us() >= until_us, self._read()
+            if state is self._command.power:
+                return self._end(Progress.DONE, context, self._describe(state))
+            if is_last:
+                is_known = state in {Power.ON, Power.OFF}
+                return self._end(Progress.FAILED if is_known else Progress.UNKNOWN, context, self._describe(state))
+            self.monitor.sleep(self.monitor.pace.probe_s)
+
+    def _confirm(self) -> StepRun:
+        """Wait for a BMC that does not answer, but not for one that reports another state."""
+        until_us = self.monitor.now_us() + self._left_s * SECOND_US
+        try:
+            while True:
+                is_last, state = self.monitor.now_us() >= until_us, read_unless_stopped(self._read, self.check_stop)
+                if state is self._command.power:
+                    return self._end(Progress.DONE, self._describe(state))
+                if isinstance(state, Power) or is_last:
+                    return replace(self._end(Progress.FAILED, self._describe(state)), exit=1)
+                self.monitor.sleep(self.monitor.pace.probe_s)
+        except RunStoppedError:
+            return replace(self.request.steps[self.number], progress=Progress.FAILED)
+
+    def _read(self) -> Power | Text:
+        try:
+            return self._client.power(self._step.on, self._command.bmc)
+        except BmcError as error:
+            return error.text
+
+    def _describe(self, state: Power | Text) -> Text:
+        return _STATES[state].format(node=self._step.on) if isinstance(state, Power) else state
+
+    def _end(self, progress: Progress, *parts: Text) -> StepRun:
+        output = self.monitor.sanitize(self.request, join_texts(parts, ". ").render(self.monitor.language))
+        exit_ = 0 if progress is Progress.DONE else None
+        return replace(self.request.steps[self.number], progress=progress, exit=exit_, said=output)
+
+    @property
+    def _step(self) -> Step:
+        return self.request.plan.steps[self.number]
+
+    @property
+    def _command(self) -> BmcCommand:
+        return BmcCommand.of(self._step)
+
+    @property
+    def _left_s(self) -> float:
+        return self._step.timeout_s - (self.clock_us() - (self.request.steps[self.number].started_us or 0)) / SECOND_US
+
+    @property
+    def _client(self) -> BmcClient:
+        if client := self.monitor.bmcs.get(ClusterName(self.request.cluster)):
+            return client
+        raise BmcError(_REMOVED.format(node=self._step.on))
+
+
+_STATES = {
+    Power.ON: Text("The BMC reports that {node} is on"),
+    Power.OFF: Text("The BMC reports that {node} is off"),
+    Power.CHANGING: Text("The BMC reports that the power state of {node} is changing"),
+}
+_ACCEPTED = Text("The request was accepted")
+_NOT_NEEDED = Text("No request was needed")
+_INTERRUPTED = Text("The bot was interrupted during this step, and did not repeat it")
+_STOPPED = Text("The run was stopped")
+_REMOVED = Text("The BMC of {node} is no longer configured", code="bmc.removed")
+_CAME_BACK = Text("{node} has come back since the request was made")
+_GUARD_FAILED = Text("A precondition no longer holds on {member}: {output}")
+_TOO_LATE = Text("The request could not be sent within {seconds} s of the step's start")
+_TOO_OLD = Text("The run was interrupted for over {minutes} minutes, so someone may be working on the machine")
