@@ -219,6 +219,9 @@ class ApiTable(Table):
     fingerprints: dict[Node, Annotated[str, Field(pattern=r"^([0-9A-Fa-f]{2}:){31}[0-9A-Fa-f]{2}$")]] = {}
 
 
+BMC_PORTS = {"redfish": 443, "ipmi": 623}
+
+
 class BmcTable(Table):
     """`[clusters.<name>.bmc.<node>]`: a node's BMC, as `bmc add` writes it.
 
@@ -237,6 +240,10 @@ class BmcTable(Table):
     fingerprint: Annotated[str, Field(pattern=r"^([0-9A-Fa-f]{2}:){31}[0-9A-Fa-f]{2}$")] | None = None
     system: Annotated[str, Field(pattern=r"^/redfish/[!-~]+$")] | None = None
     identity: Annotated[str, Field(pattern=r"^(uuid|serial):[ -~]+$")]
+
+    @property
+    def effective_port(self) -> int:
+        return self.port or BMC_PORTS[self.protocol]
 
 
 class WatchTable(Table):

@@ -7,7 +7,7 @@ import socket
 from collections.abc import Callable, Iterator, Mapping
 from contextlib import contextmanager, suppress
 from dataclasses import dataclass
-from functools import cache
+from functools import cache, partial
 from pathlib import Path
 
 from sqlalchemy import Engine
@@ -20,7 +20,7 @@ from bot.commands.help import with_help
 from bot.commands.node_reads import NodeRead, list_node_reads
 from bot.commands.policy import Rule
 from bot.commands.processor import Cluster, CommandProcessor
-from bot.config.loader import Config, database_url, load, resolve_token
+from bot.config.loader import Config, database_url, load, resolve_secret, resolve_token
 from bot.config.logins import resolve_login
 from bot.config.schema import (
     ClusterSshTable,
@@ -32,6 +32,8 @@ from bot.config.schema import (
     PolicyTable,
     QnetdTable,
 )
+from bot.connectors.bmc.client import Binding, ClusterBmcs
+from bot.connectors.bmc.session import Endpoint
 from bot.connectors.host_zone import first_zone, host_zone
 from bot.connectors.ssh.cache import ReadCache
 from bot.connectors.ssh.nodes import Login, SshNodes, SshProbe
@@ -104,6 +106,7 @@ def open_clusters(config: Config, connect: Connect | None = None) -> Iterator[Ma
                 table.protected_guests,
                 BackupExemptions(**dict(table.backup_exempt)),
                 ReadCache(nodes[name].submit),
+                ClusterBmcs(bindings) if (bindings := bmc_bindings(config, table)) else None,
             )
             for name, table in config.clusters.items()
         }
@@ -116,6 +119,21 @@ def _nodes(config: Config, table: ClusterTable, connect: Connect | None) -> SshN
     return SshNodes(
         node_logins(config, table), beside=external_logins(config, table), now_us=system_time_us, connect=connect
     )
+
+
+def bmc_bindings(config: Config, cluster: ClusterTable) -> list[Binding]:
+    """Return the BMCs of the listed nodes. The table of a node that is no longer listed is ignored."""
+    return [
+        Binding(
+            Endpoint(NodeName(node.name), bmc.protocol, bmc.host, bmc.effective_port, bmc.fingerprint or ""),
+            bmc.user,
+            partial(resolve_secret, bmc.password, config.folder),
+            bmc.system or "",
+            bmc.identity,
+        )
+        for node in cluster.nodes
+        if (bmc := cluster.bmc.get(node.name))
+    ]
 
 
 def _secrets(table: ClusterTable) -> dict[str, str]:

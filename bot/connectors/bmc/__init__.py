@@ -1,0 +1,1 @@
+"""Redfish and IPMI access to the BMCs of the nodes, through pyghmi."""

@@ -1,0 +1,268 @@
+"""The `BmcClient`: verify the identity on every use, protect the account from a lockout, and bound the wait."""
+
+from __future__ import annotations
+
+import math
+import threading
+import time
+from collections.abc import Callable, Iterator, Mapping, Sequence
+from contextlib import closing, contextmanager, suppress
+from dataclasses import dataclass, replace
+from functools import partial
+from importlib.util import find_spec
+from typing import TypeVar
+
+from bot.connectors.bmc.session import LOGIN_REFUSED, MALFORMED, REJECTED, TIMEOUT, Endpoint, Login, Session, System
+from bot.core.action import PerNode
+from bot.core.bmc import Bmc, BmcError, BmcState, BmcUnconfirmedError, Power
+from bot.core.hardware_id import HardwareId
+from bot.core.i18n import Text, UserError
+from bot.core.names import NodeName, Secret
+
+_WAIT_S = 1.9
+_FRESH_WAIT_S = 15.0
+_RECENT_S = 90
+_LOGIN_PAUSE_S = 15 * 60
+
+_T = TypeVar("_T")
+
+
+@dataclass(frozen=True)
+class Binding:
+    """A node's configured BMC.
+
+    Attributes:
+        password: Reads the secret as it is now, or raises `UserError`.
+        system: The path of the Redfish system. If it is empty, the system is found by its identity.
+    """
+
+    endpoint: Endpoint
+    user: str
+    password: Callable[[], Secret]
+    system: str
+    identity: str
+
+    @property
+    def bmc(self) -> Bmc:
+        return Bmc(self.endpoint.address + self.system, self.identity)
+
+
+def require_library() -> None:
+    """Raise `BmcError` unless pyghmi is installed."""
+    if find_spec("pyghmi") is None:
+        raise BmcError(_NO_LIBRARY)
+
+
+def open_session(endpoint: Endpoint, login: Login) -> closing[Session]:
+    require_library()
+    if endpoint.protocol == "ipmi":
+        from bot.connectors.bmc.ipmi import IpmiSession
+
+        return closing(IpmiSession(endpoint, login))
+    from bot.connectors.bmc.redfish import RedfishSession
+
+    return closing(RedfishSession(endpoint, login))
+
+
+class ClusterBmcs:
+    """The BMCs of one cluster. `clock` is monotonic, in seconds."""
+
+    def __init__(self, bindings: Sequence[Binding], clock: Callable[[], float] = time.monotonic) -> None:
+        self._clock = clock
+        self._bmcs = {one.endpoint.node: _NodeBmc(one, bindings, clock) for one in bindings}
+        self.configured = {node: one.binding.bmc for node, one in self._bmcs.items()}
+
+    def start_reads(
+        self, reads: Mapping[NodeName, tuple[str, ...]], *, is_fresh: bool
+    ) -> Callable[[], PerNode[BmcState]]:
+        since = self._clock() - (0 if is_fresh else _RECENT_S)
+        until = time.monotonic() + (_FRESH_WAIT_S if is_fresh else _WAIT_S)
+        threads = [
+            self._bmcs[node].start_read(with_details=what == BmcState.DETAILS, is_fresh=is_fresh)
+            for node, what in reads.items()
+        ]
+
+        def collect() -> PerNode[BmcState]:
+            for thread in threads:
+                thread.join(max(until - time.monotonic(), 0))
+            found = {
+                node: self._bmcs[node].known(since, with_details=what == BmcState.DETAILS)
+                for node, what in reads.items()
+            }
+            return PerNode(
+                {node: state for node, state in found.items() if isinstance(state, BmcState)},
+                {node: error for node, error in found.items() if isinstance(error, Text)},
+            )
+
+        return collect
+
+    def power(self, node: NodeName, bmc: Bmc) -> Power:
+        with self._find(node, bmc).verified() as (_, _, power):
+            return power
+
+    def switch(self, node: NodeName, bmc: Bmc, power: Power, before_sending: Callable[[], None]) -> bool:
+        return self._find(node, bmc).switch(power, before_sending)
+
+    def _find(self, node: NodeName, bmc: Bmc) -> _NodeBmc:
+        if self.configured.get(node) != bmc:
+            raise BmcError(_RECONFIGURED.format(node=node))
+        return self._bmcs[node]
+
+
+class _NodeBmc:
+    """One BMC and its latest answers. The power state has the time at which its read began."""
+
+    def __init__(self, binding: Binding, cluster: Sequence[Binding], clock: Callable[[], float]) -> None:
+        self.binding, self._endpoint, self._clock = binding, binding.endpoint, clock
+        own = HardwareId.of(binding.identity)
+        self._twins = [one.endpoint.node for one in cluster if one is not binding and own.matches(one.identity)]
+        self._lock = threading.Lock()
+        self._thread: threading.Thread | None = None
+        self._wants_details = False
+        self._power: tuple[float, Power | Text | None] = (-math.inf, None)
+        self._details: tuple[float, BmcState | None] = (-math.inf, None)
+        self._refused: tuple[float, Secret | None] = (-math.inf, None)
+
+    def start_read(self, *, with_details: bool, is_fresh: bool) -> threading.Thread:
+        """Start a read, or join the one under way. A fresh read cannot join, and ends within its own time limits."""
+        if is_fresh:
+            return self._start(lambda: with_details)
+        with self._lock:
+            is_running = self._thread is not None and self._thread.is_alive()
+            self._wants_details = with_details or (is_running and self._wants_details)
+            if self._thread is None or not is_running:
+                self._thread = self._start(lambda: self._wants_details)
+            return self._thread
+
+    def _start(self, wants_details: Callable[[], bool]) -> threading.Thread:
+        thread = threading.Thread(target=partial(self._read, wants_details), name="bmc-read", daemon=True)
+        thread.start()
+        return thread
+
+    def known(self, since: float, *, with_details: bool) -> BmcState | Text:
+        (read_at, power), (details_at, details), now = self._power, self._details, self._clock()
+        if power is None or read_at < since:
+            return self._endpoint.describe(_SLOW)
+        if isinstance(power, Text):
+            return power
+        if not (with_details and details and details_at >= since and details.power is power):
+            return BmcState(power, age_s=int(now - read_at))
+        events = details.events and tuple(
+            event if event.age_s is None else replace(event, age_s=event.age_s + int(now - details_at))
+            for event in details.events
+        )
+        return BmcState(power, details.faults, events, int(now - read_at))
+
+    def _read(self, wants_details: Callable[[], bool]) -> None:
+        with suppress(BmcError), self.verified() as (session, system, power):
+            if wants_details():
+                faults = _unless_failed(partial(session.read_faults, system))
+                earlier = self._details[1] if self._details[0] > self._clock() - _RECENT_S else None
+                if earlier is None or earlier.events is None:  # the log is the slowest part
+                    self._details = (self._clock(), BmcState(power, faults))
+                events = _unless_failed(partial(session.read_events, system))
+                self._details = (self._clock(), BmcState(power, faults, events))
+
+    def switch(self, power: Power, before_sending: Callable[[], None]) -> bool:
+        with self.verified() as (session, system, before):
+            if before is power:
+                return False
+            send = session.prepare_switch(system, power)
+            before_sending()
+            try:
+                send()
+            except BmcError as error:
+                if error.text.code != REJECTED.code or not self._has_reached(session, power):
+                    raise
+            finally:
+                self._publish(self._clock(), None)
+                self._details = (-math.inf, None)
+            return True
+
+    def _has_reached(self, session: Session, power: Power) -> bool:
+        """Read the state again: some BMCs reject a request for a state that was reached meanwhile."""
+        _, now = self._identify(session)
+        if now is Power.CHANGING:
+            raise BmcUnconfirmedError(self._endpoint.describe(_ALREADY_CHANGING))
+        return now is power
+
+    @contextmanager
+    def verified(self) -> Iterator[tuple[Session, System, Power]]:
+        """Log in, verify the identity and publish the power state, or the reason why it is unknown."""
+        started, login, power = self._clock(), None, None
+        try:
+            login = self._login()
+            with open_session(self._endpoint, login) as session:
+                system, power = self._identify(session)
+                self._publish(started, power)
+                yield session, system, power
+        except BmcError as error:
+            if login and error.text.code == LOGIN_REFUSED.code:
+                self._refused = (self._clock(), login.password)
+            if power is None:
+                self._publish(started, error.text)
+            raise
+
+    def _publish(self, started: float, power: Power | Text | None) -> None:
+        with self._lock:
+            if started >= self._power[0]:
+                self._power = (started, power)
+
+    def _login(self) -> Login:
+        if not HardwareId.of(self.binding.identity).identities:
+            raise self._endpoint.error(_PLACEHOLDER)
+        if self._twins:
+            raise self._endpoint.error(_SHARED, other=self._twins[0])
+        try:
+            password = self.binding.password()
+        except UserError as error:
+            raise self._endpoint.error(_NO_PASSWORD, why=error.text) from None
+        refused_at, refused = self._refused
+        if password == refused and self._clock() < refused_at + _LOGIN_PAUSE_S:
+            raise self._endpoint.error(LOGIN_REFUSED)
+        return Login(self.binding.user, password)
+
+    def _identify(self, session: Session) -> tuple[System, Power]:
+        identity = self.binding.identity
+        kind = identity.partition(":")[0]
+        systems = session.read_systems(self.binding.system, with_serial=kind == "serial")
+        matching = [system for system in systems if system.id.matches(identity)]
+        if len(matching) > 1:
+            raise self._endpoint.error(_AMBIGUOUS)
+        if not matching:
+            is_reported = any(each.startswith(kind) for system in systems for each in system.id.identities)
+            raise self._endpoint.error(_OTHER_MACHINE if is_reported else _NO_IDENTITY)
+        if (power := matching[0].power) is None:
+            raise self._endpoint.error(MALFORMED, why="PowerState")
+        return matching[0], power
+
+
+def _unless_failed(read: Callable[[], _T]) -> _T | None:
+    """Return None for details that cannot be read. Ask nothing more of a BMC that refused the login or fell silent."""
+    try:
+        return read()
+    except BmcError as error:
+        if error.text.code in {LOGIN_REFUSED.code, TIMEOUT.code}:
+            raise
+        return None
+
+
+_NO_LIBRARY = Text(
+    "BMC access needs the `bmc` extra. Reinstall the bot with it, as in '.[bmc,postgres,pictures]'",
+    code="bmc.no-library",
+)
+_SLOW = Text("The BMC of {node} has not answered yet", code="bmc.slow")
+_RECONFIGURED = Text("The BMC settings of {node} have changed since the request was made", code="bmc.reconfigured")
+_NO_PASSWORD = Text("The BMC password of {node} is unavailable: {why}", code="bmc.no-password")
+_ALREADY_CHANGING = Text("The BMC of {node} rejected the request while the power state changed", code="bmc.changing")
+_PLACEHOLDER = Text(
+    "The configured identity of {node} is a placeholder, so its BMC is not used", code="bmc.identity-placeholder"
+)
+_SHARED = Text("{node} and {other} have the same identity, so their BMCs are not used", code="bmc.identity-shared")
+_AMBIGUOUS = Text("The BMC of {node} reports its identity for several systems", code="bmc.identity-ambiguous")
+_NO_IDENTITY = Text("The BMC of {node} reports no usable identity, so it is not used", code="bmc.identity-missing")
+_OTHER_MACHINE = Text(
+    "The BMC at {address} reports another machine than {node}. "
+    "If the address or mainboard changed, run `pve-cluster-bot bmc add {node}`",
+    code="bmc.identity-changed",
+)

@@ -1,0 +1,255 @@
+"""The client against a Redfish server that is slow, broken or has a vendor's habits."""
+
+import threading
+import time
+from dataclasses import replace
+
+import pytest
+
+from bot.config.loader import resolve_secret
+from bot.connectors.bmc import client as client_module
+from bot.connectors.bmc import session
+from bot.connectors.bmc.client import ClusterBmcs
+from bot.core.bmc import BmcError, BmcEvent, BmcState, BmcUnconfirmedError, Power
+from tests.connectors.bmc.servers import PASSWORD, RESET, SYSTEM, UUIDS, ScriptedBmc, binding, free_port
+
+pytestmark = pytest.mark.integration
+MANAGER, CHASSIS = "/redfish/v1/Managers/1", "/redfish/v1/Chassis/1"
+
+
+@pytest.fixture
+def bmc(tmp_path):
+    with ScriptedBmc(tmp_path) as server:
+        yield server
+
+
+class Clock:
+    now = 0.0
+
+    def __call__(self):
+        self.now += 0.001
+        return self.now
+
+
+def switch(one, power=Power.OFF, before=lambda: None):
+    return ClusterBmcs([one]).switch("pve01", one.bmc, power, before)
+
+
+def code_of(call, *args):
+    with pytest.raises(BmcError) as caught:
+        call(*args)
+    assert PASSWORD not in f"{caught.value} {caught.value.text!r}"
+    return caught.value.text.code
+
+
+def read(client, what=BmcState.DETAILS, *, is_fresh=True):
+    found = client.start_reads({"pve01": what}, is_fresh=is_fresh)()
+    return found.by_node.get("pve01") or found.errors["pve01"].code
+
+
+def link(path):
+    return {"@odata.id": path}
+
+
+def status(health, **more):
+    return {"Status": {"Health": health, **more}}
+
+
+def trickle(handler):
+    handler.wfile.write(b"HTTP/1.0 200 OK\r\n")
+    for _ in range(200):
+        handler.wfile.write(b"x")
+        time.sleep(0.05)
+
+
+@pytest.mark.parametrize(
+    ("changes", "code"),
+    [
+        ({"fingerprint": ":".join(["AB"] * 32)}, "bmc.certificate-changed"),
+        ({"password": lambda: resolve_secret("env:NO_SUCH_BMC_PASSWORD", None)}, "bmc.no-password"),
+        ({"identity": "uuid:03000200-0400-0500-0006-000700080009"}, "bmc.identity-placeholder"),
+    ],
+)
+def test_nothing_is_sent(bmc, changes, code):
+    assert (code_of(switch, bmc.binding(**changes)), bmc.requests) == (code, [])
+
+
+def test_unusable_setups(bmc, monkeypatch):
+    one = bmc.binding()
+    twins = ClusterBmcs([one, bmc.binding(node="pve02", identity=f"uuid:{UUIDS[0].upper()}")])
+    assert code_of(twins.power, "pve01", one.bmc) == "bmc.identity-shared"
+    assert code_of(ClusterBmcs([one]).power, "pve01", replace(one.bmc, identity="serial:X")) == "bmc.reconfigured"
+    assert code_of(switch, binding(free_port(), bmc.fingerprint)) == "bmc.connection-refused"
+    monkeypatch.setattr(client_module, "find_spec", lambda _name: None)
+    assert (read(ClusterBmcs([one])), bmc.requests) == ("bmc.no-library", [])
+
+
+@pytest.mark.parametrize(
+    ("answer", "code"),
+    [
+        ((200, b"<html>"), "bmc.malformed"),
+        ((200, b"[" * 100_000), "bmc.malformed"),
+        (lambda _handler: None, "bmc.malformed"),
+        ({"UUID": UUIDS[0], "PowerState": None}, "bmc.malformed"),
+        ({"UUID": 7, "PowerState": "On"}, "bmc.identity-missing"),
+        ({"UUID": "00000000-0000-0000-0000-000000000000", "PowerState": "Off"}, "bmc.identity-missing"),
+        ({"UUID": UUIDS[1], "PowerState": "Off"}, "bmc.identity-changed"),
+        ((503, {"error": {"message": f"busy with {PASSWORD}"}}), "bmc.rejected"),
+        ({"UUID": UUIDS[0], "PowerState": "On"}, "bmc.reset-not-allowed"),
+    ],
+)
+def test_bad_answer_switches_nothing(bmc, answer, code):
+    bmc.answers[SYSTEM] = answer
+    assert (code_of(switch, bmc.binding()), bmc.resets) == (code, [])
+
+
+def test_trickling_answer_times_out(bmc, monkeypatch):
+    monkeypatch.setattr(session, "ANSWER_S", 0.5)
+    bmc.answers[SYSTEM], started = trickle, time.monotonic()
+    assert code_of(switch, bmc.binding()) == "bmc.timeout"
+    assert time.monotonic() - started < 5
+
+
+def test_two_systems_with_one_identity_are_refused(bmc):
+    bmc.answers["/redfish/v1/Systems"]["Members"].append(link(f"{SYSTEM}b"))
+    bmc.answers[f"{SYSTEM}b"] = bmc.system
+    assert code_of(switch, bmc.binding(system="")) == "bmc.identity-ambiguous"
+
+
+def test_each_poll_is_one_request_that_verifies_the_identity(bmc):
+    one = bmc.binding()
+    client = ClusterBmcs([one])
+    for state in ("PoweringOff", "PoweringOn", "Paused"):
+        bmc.system["PowerState"] = state
+        assert client.power("pve01", one.bmc) is Power.CHANGING
+    bmc.system["UUID"] = UUIDS[1]
+    assert code_of(client.power, "pve01", one.bmc) == "bmc.identity-changed"
+    assert bmc.requests == [SYSTEM] * 4
+
+
+def test_refused_password_is_not_retried_until_it_changes_or_after_a_pause(bmc):
+    passwords, clock = ["wrong"], Clock()
+    one = bmc.binding(password=lambda: passwords[-1])
+    client = ClusterBmcs([one], clock)
+    assert {read(client), read(client, is_fresh=False), code_of(client.power, "pve01", one.bmc)} == {
+        "bmc.login-refused"
+    }
+    assert len(bmc.requests) == 1
+    clock.now += 16 * 60
+    assert (read(client), read(client), len(bmc.requests)) == ("bmc.login-refused", "bmc.login-refused", 2)
+    passwords.append(PASSWORD)
+    assert client.power("pve01", one.bmc) is Power.ON
+
+
+def test_reset_type_comes_from_the_allowed_values(bmc):
+    action = bmc.system["Actions"]["#ComputerSystem.Reset"]
+    action["ResetType@Redfish.AllowableValues"] = ["On", "GracefulShutdown", "PushPowerButton"]
+    assert code_of(switch, bmc.binding()) == "bmc.reset-not-allowed"
+
+    del action["ResetType@Redfish.AllowableValues"]
+    action["@Redfish.ActionInfo"], bmc.system["PowerState"] = f"{SYSTEM}/ResetActionInfo", "Off"
+    bmc.answers[f"{SYSTEM}/ResetActionInfo"] = {"Parameters": [{"Name": "ResetType", "AllowableValues": ["ForceOn"]}]}
+    assert switch(bmc.binding(), Power.ON)
+    assert bmc.resets == ["ForceOn"]
+
+
+def test_error_before_sending_propagates(bmc):
+    with pytest.raises(ZeroDivisionError):
+        switch(bmc.binding(), before=lambda: 1 / 0)
+    assert bmc.resets == []
+
+
+@pytest.mark.parametrize(
+    ("answer", "state", "outcome"),
+    [
+        ((409, b""), "Off", True),
+        ((400, b""), "Off", True),
+        ((409, b""), "PoweringOff", BmcUnconfirmedError),
+        ((409, b""), "On", "bmc.rejected"),
+        ((403, b""), "On", "bmc.forbidden"),
+        ((500, b""), "On", BmcUnconfirmedError),
+        (None, "On", BmcUnconfirmedError),
+        ((200, b"not JSON"), "On", True),
+    ],
+)
+def test_request_is_sent_once(bmc, answer, state, outcome):
+    bmc.answers[RESET] = lambda _handler: bmc.system.update(PowerState=state) or answer
+    try:
+        result = switch(bmc.binding())
+    except BmcError as error:
+        result = BmcUnconfirmedError if isinstance(error, BmcUnconfirmedError) else error.text.code
+    assert (result, bmc.resets) == (outcome, ["ForceOff"])
+
+
+def test_slow_bmc_is_read_in_the_background(bmc, monkeypatch):
+    monkeypatch.setattr(client_module, "_WAIT_S", 0.1)
+    one, clock, gate = bmc.binding(), Clock(), threading.Semaphore(0)
+    client = ClusterBmcs([one], clock)
+    bmc.answers[SYSTEM] = lambda _handler: gate.acquire(timeout=10) and bmc.system
+
+    def finish_read():
+        gate.release()
+        client._bmcs["pve01"]._thread.join()
+
+    assert [read(client, is_fresh=False) for _ in range(3)] == ["bmc.slow"] * 3
+    finish_read()
+    assert bmc.requests == [SYSTEM]
+    clock.now += 30
+    assert read(client, is_fresh=False) == BmcState(Power.ON, age_s=30)
+    clock.now += 70
+    assert read(client, is_fresh=False) == "bmc.slow"
+
+    bmc.answers[SYSTEM], held = dict(bmc.system), bmc.answers[SYSTEM]
+    assert client.switch("pve01", one.bmc, Power.OFF, lambda: None)
+    bmc.answers[SYSTEM] = held
+    finish_read()
+    assert read(client, is_fresh=False) == "bmc.slow"
+    finish_read()
+
+
+def test_power_state_is_known_before_the_details_and_within_two_seconds(bmc):
+    bmc.system["Links"], bmc.answers[CHASSIS] = {"Chassis": [link(CHASSIS)]}, trickle
+    started = time.monotonic()
+    state = read(ClusterBmcs([bmc.binding()]), is_fresh=False)
+    assert time.monotonic() - started < 2.5
+    assert (state.power, state.faults) == (Power.ON, None)
+
+
+def test_faults_name_the_failing_components(bmc):
+    client = ClusterBmcs([bmc.binding()])
+    assert read(client).faults is None
+
+    bmc.system |= status("OK") | {"Links": {"Chassis": [link(CHASSIS)]}}
+    assert read(client).faults is None
+
+    bmc.system |= status("OK", HealthRollup="Critical") | {"MemorySummary": status("Warning")}
+    supplies = [{"Name": "PS1", **status("OK")}, {"Name": "PS2\x1b\n", **status("Critical")}]
+    bmc.answers |= {
+        CHASSIS: {"Power": link(f"{CHASSIS}/Power"), "Thermal": link(f"{CHASSIS}/Thermal")},
+        f"{CHASSIS}/Power": {"PowerSupplies": supplies},
+        f"{CHASSIS}/Thermal": {"Fans": [{"Name": "Fan 7", **status("Critical", State="Absent")}, None]},
+    }
+    assert read(client).faults == ("System: Critical", "Memory: Warning", "PS2 : Critical")
+
+
+@pytest.mark.parametrize("order", [1, -1])
+def test_events_are_the_newest_of_a_paged_log_by_the_bmcs_clock(bmc, order):
+    log = f"{MANAGER}/LogServices/Sel"
+    entries = [{"Id": str(n), "Created": "2011-03-04T10:00:00-06:00", "Message": f"Entry {n}"} for n in range(30)]
+    entries[-1]["Message"] = "Successfully logged in using operator, from 192.0.2.1 and REDFISH."
+    entries[-2] |= {"Message": f"CPU 1\r\n\u202eIERR {PASSWORD} " + "x" * 500, "Created": "2011-03-04T10:58:00-06:00"}
+    entries[-3]["Created"] = "1970-01-01T00:00:09Z"
+    entries = entries[::order]
+    bmc.system["Links"] = {"ManagedBy": [link(MANAGER)]}
+    bmc.answers |= {
+        MANAGER: {"DateTime": "2011-03-04T17:00:00Z", "LogServices": link(f"{MANAGER}/LogServices")},
+        f"{MANAGER}/LogServices": {"Members": [link(f"{MANAGER}/LogServices/Lclog"), link(log)]},
+        log: {"Entries": link(f"{log}/Entries")},
+        f"{log}/Entries": {"Members": entries[:10], "Members@odata.count": 30},
+        f"{log}/Entries?$skip=20": {"Members": entries[20:]},
+    }
+
+    newest, *others = read(ClusterBmcs([bmc.binding()], Clock())).events
+
+    assert (newest.message[:17], len(newest.message), newest.age_s) == ("CPU 1 IERR *** xx", 160, 120)
+    assert others == [BmcEvent("Entry 27"), *(BmcEvent(f"Entry {n}", 3600) for n in (26, 25, 24))]
