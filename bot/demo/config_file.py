@@ -9,6 +9,7 @@ from typing import Any
 import tomlkit
 
 from bot.commands.policy import OPT_IN_ACTIONS
+from bot.demo.bmcs import SimulatedBmcs
 from bot.demo.cluster.model.state import QNETD
 from bot.demo.cluster.simulated import SimulatedCluster
 from bot.demo.nodes import SimulatedNodes
@@ -19,7 +20,9 @@ _CHANNELS = ("C0OPS", "C0NEW")
 _ALICE = "T0LOCAL/U0ALICE"
 
 
-def render_config(slack: Mapping[str, str], nodes: SimulatedNodes, login: str, policy: str) -> str:
+def render_config(
+    slack: Mapping[str, str], nodes: SimulatedNodes, login: str, policy: str, bmcs: SimulatedBmcs | None = None
+) -> str:
     """Return the file's text. The shell user `login` acts as alice, and `policy` is the user's own TOML."""
     config: dict[str, Any] = {
         "slack": {"bot_token": "file:bot_token", "app_token": "file:app_token", **slack},
@@ -27,7 +30,7 @@ def render_config(slack: Mapping[str, str], nodes: SimulatedNodes, login: str, p
         "audit": {"key": "file:audit.key"},  # no checkpoint file, so that deleting bot.db resets the demo
     }
     config["clusters"] = {
-        cluster.situation.layout.cluster: _cluster_table(cluster, channel, nodes)
+        cluster.situation.layout.cluster: _cluster_table(cluster, channel, nodes, bmcs)
         for cluster, channel in zip(nodes.clusters, _CHANNELS, strict=True)
     }
     config["http"] = {"port": 0}
@@ -39,7 +42,9 @@ def render_config(slack: Mapping[str, str], nodes: SimulatedNodes, login: str, p
     return f"{_HEADER}{tomlkit.dumps(config)}\n{opt_in}\n{policy}"
 
 
-def _cluster_table(cluster: SimulatedCluster, channel: str, nodes: SimulatedNodes) -> dict[str, object]:
+def _cluster_table(
+    cluster: SimulatedCluster, channel: str, nodes: SimulatedNodes, bmcs: SimulatedBmcs | None
+) -> dict[str, object]:
     listed = tomlkit.array().multiline(multiline=True)
     for node in cluster.situation.layout.nodes:
         entry = tomlkit.inline_table()
@@ -50,6 +55,7 @@ def _cluster_table(cluster: SimulatedCluster, channel: str, nodes: SimulatedNode
         **({"default": True} if cluster is nodes.clusters[0] else {}),
         "nodes": listed,
         "qnetd": {"name": QNETD, "host": _HOST, "port": nodes.qnetd_endpoint(cluster).port},
+        **({"bmc": {node: bmcs.table(node) for node in cluster.situation.layout.nodes}} if bmcs else {}),
     }
 
 

@@ -19,6 +19,7 @@ from bot.demo.sshd import CommandRunner, Endpoint, known_hosts, new_private_key,
 
 KEY, KNOWN_HOSTS, HOST_KEYS, PORTS = "id_ed25519", "known_hosts", "host_keys.json", "node_ports.json"
 SLOW, LAG_S = "slow", 3.0
+_FREEZE = "freeze"
 REBOOT_POLL_S = 0.1
 
 
@@ -89,12 +90,18 @@ class SimulatedNodes:
             cluster.close()
 
     def power(self, host: str, power: str) -> None:
-        """Set a host's power state; "slow" means on, with SSH lag. Raise `ValueError` for an unknown host or state."""
-        meant = Power.ON if power == SLOW else Power(power)
+        """Set a host's power state. Raise `ValueError` for an unknown host or state.
+
+        "slow" means on, with SSH lag. "freeze" looks like off, except to the host's BMC.
+        """
+        meant = Power({SLOW: Power.ON, _FREEZE: Power.OFF}.get(power, power))
         with self._power_lock:
             owner = self._cluster_of(host)
             for cluster in self.clusters if host == QNETD else (owner,):
-                cluster.power(host, meant)
+                if power == _FREEZE:
+                    cluster.freeze(host)
+                else:
+                    cluster.power(host, meant)
                 endpoint = self.qnetd_endpoint(cluster) if host == QNETD else self.endpoints[host]
                 endpoint.power(meant)
                 endpoint.lag_s = LAG_S if power == SLOW else 0.0
@@ -125,7 +132,7 @@ class SimulatedNodes:
         for host in cluster.hosts:
             cables = range(now.layout.links if host in now.layout.nodes else 0)
             links = {str(n): (host, n) not in now.cut for n in cables}
-            power = SLOW if self._sshd(host).lag_s else now.power_of(host).value
+            power = SLOW if self._sshd(host).lag_s else _FREEZE if host in now.frozen else now.power_of(host).value
             yield {"name": host, "power": power, "links": links, "cluster": now.layout.cluster}
 
     def _sshd(self, host: str) -> Endpoint:

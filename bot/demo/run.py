@@ -10,13 +10,15 @@ import sys
 import tempfile
 import webbrowser
 from collections.abc import Callable, Iterator
-from contextlib import ExitStack, contextmanager
+from contextlib import ExitStack, closing, contextmanager
 from dataclasses import dataclass
+from importlib.util import find_spec
 from pathlib import Path
 
 from bot.app.factories import base
 from bot.config.loader import load
-from bot.core.i18n import Text
+from bot.core.i18n import Language, Text
+from bot.demo.bmcs import SimulatedBmcs
 from bot.demo.bot_process import BotProcess
 from bot.demo.cluster.simulated import SimulatedCluster, pve_new, pve_prod
 from bot.demo.cluster.workloads import has_sample_guests
@@ -49,6 +51,7 @@ class DemoEnvironment:
     folder: Path
     slack: LocalSlack
     nodes: SimulatedNodes
+    bmcs: SimulatedBmcs | None = None
 
     def write(self) -> None:
         """Write the bot's configuration and secrets."""
@@ -67,7 +70,7 @@ class DemoEnvironment:
             "transport": "http" if wanted.http else "socket",
             "signing_secret": "file:signing_secret",
         }
-        return render_config(slack, self.nodes, wanted.login, policy) + self._watches(policy)
+        return render_config(slack, self.nodes, wanted.login, policy, self.bmcs) + self._watches(policy)
 
     def _watches(self, policy: str) -> str:
         """Turn on the watch for a cluster with the sample guests, unless the user has configured it."""
@@ -95,18 +98,21 @@ def demo(wanted: DemoOptions, say: Callable[[str], None]) -> None:
         (folder / "demo.json").unlink(missing_ok=True)  # left behind by a killed demo
         nodes = SimulatedNodes.start(folder, *_clusters(folder))
         stack.callback(nodes.close)
+        bmcs = stack.enter_context(closing(SimulatedBmcs(folder, nodes))) if find_spec("pyghmi") else None
 
         def add_guests(cluster: str) -> None:
             nodes.add_guests(cluster)
             environment.write()
             bot.reload()
 
-        switches = NodeControls(nodes.state, nodes.power, nodes.link, add_guests)
+        switches = NodeControls(
+            lambda: nodes.state() | {"has_bmcs": bmcs is not None}, nodes.power, nodes.link, add_guests
+        )
         state_file = folder / "slack.json"
         slack = stack.enter_context(
             LocalSlack(port=wanted.port, nodes=switches, file=state_file, commands=command_suggestions())
         )
-        environment = DemoEnvironment(wanted, folder, slack, nodes)
+        environment = DemoEnvironment(wanted, folder, slack, nodes, bmcs)
         environment.write()
         base.upgrade(load(folder / "config.toml"))
         slack.faults.on_switch.append(lambda name, _on: bot.kill() if name == "bot_killed" else None)
@@ -123,7 +129,10 @@ def _on_ready(environment: DemoEnvironment, port: int, say: Callable[[str], None
     if environment.wanted.browser:
         webbrowser.open(page)
     text = READY.format(page=page, folder=shlex.quote(str(environment.folder)), program=_program())
-    say(text.render("fr" if environment.wanted.language == "fr" else "en"))
+    language: Language = "fr" if environment.wanted.language == "fr" else "en"
+    if environment.bmcs is None:
+        say(_NO_BMCS.render(language))
+    say(text.render(language))
 
 
 def _program() -> str:
@@ -162,6 +171,7 @@ def _write(path: Path, text: str) -> None:
     path.write_text(text)
 
 
+_NO_BMCS = Text("The simulated nodes have no BMCs, because the extra `bmc` is not installed.")
 READY = Text(
     "The local Slack: {page}\n"
     "To try the CLI, in another terminal:\n"

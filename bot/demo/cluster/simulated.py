@@ -87,7 +87,20 @@ class SimulatedCluster:
     def power(self, host: str, power: str) -> None:
         """Set a host's power state; powering off kills its steps. Raise `ValueError` for an unknown host or state."""
         self.change(lambda state: state.with_power(host, Power(power)))
-        if power == Power.OFF and host in self._units:
+        if power == Power.OFF:
+            self._end_boot(host)
+
+    def freeze(self, host: str) -> None:
+        """Silence a host without cutting its power. Raise `ValueError` for an unknown host."""
+        self.change(lambda state: state.with_freeze(host, self._clock()))
+        self._end_boot(host)
+
+    def kill_guests(self, node: str) -> None:
+        """Make a node that is off start only its `onboot` guests and HA resources when it is powered on."""
+        self.change(lambda state: state.with_reboot(node, Reboot(RebootPhase.DOWN, self._clock(), is_poweroff=True)))
+
+    def _end_boot(self, host: str) -> None:
+        if host in self._units:
             self._units[host].power_off()
             self._boots[host] = str(uuid4())
             self._save()

@@ -8,6 +8,7 @@ const POWER = {
   on: () => say("on", "allumé"),
   slow: () => say("slow", "lent"),
   hang: () => say("hung", "figé"),
+  freeze: () => say("frozen", "planté"),
   off: () => say("off", "éteint"),
 };
 

@@ -1,9 +1,9 @@
-// The tour for the first visit, and a second one about a dead node. Each step explains an action and can perform it.
+// The tour for the first visit, and two about a dead and a frozen node. Each step explains an action and can perform it.
 
 import { send } from "./composer.js";
 import { element } from "./dom.js";
 import { say } from "./language.js";
-import { become, doing, go, onChange } from "./sim.js";
+import { become, doing, go, onChange, state } from "./sim.js";
 
 const panel = document.getElementById("tour");
 const [ASKS, APPROVES, OPS, SPARE] = ["U0ALICE", "U0CAROL", "C0OPS", "C0NEW"];
@@ -76,7 +76,7 @@ const approval = (text) => ({
   user: APPROVES,
   act: () => [...document.querySelectorAll('#messages [data-action$="approve"]')].at(-1)?.click(),
 });
-const power = (state) => doing(`new03 ${state}`, "/sim/node", { node: "new03", power: state });
+const power = (to) => doing(`new03 ${to}`, "/sim/node", { node: "new03", power: to });
 
 const RECOVERY = [
   {
@@ -133,7 +133,37 @@ const RECOVERY = [
   approval(() => say("After this, the cluster has three votes again. Nobody needed a shell.", "Le cluster retrouve ensuite ses trois votes. Personne n'a eu besoin d'un shell.")),
 ];
 
-const TOURS = { basics: { steps: BASICS, channel: OPS }, recovery: { steps: RECOVERY, channel: SPARE } };
+const FENCING = [
+  RECOVERY[0],
+  {
+    title: () => say("A node freezes", "Un nœud plante"),
+    text: () => say("A memory error stops new03. To the other nodes, it looks like a power loss. The alert arrives within seconds.", "Une erreur mémoire bloque new03. Pour les autres nœuds, cela ressemble à une coupure de courant. L'alerte arrive en quelques secondes."),
+    label: () => say("Freeze new03", "Faire planter new03"),
+    act: () => power("freeze"),
+  },
+  request(
+    () => say("Off or frozen?", "Éteint ou planté ?"),
+    () => say("The bot asks the node's BMC for its power state, hardware faults and recent events.", "Le bot demande au BMC du nœud son alimentation, ses pannes matérielles et ses événements récents."),
+    () => say("Show the status", "Afficher l'état"),
+    "status",
+  ),
+  request(
+    () => say("Fence it and recover the guests", "L'isoler et récupérer les invités"),
+    () => say("A node that is on may still write to shared storage. The bot cuts its power, verifies that, and only then moves the guests.", "Un nœud allumé peut encore écrire sur le stockage partagé. Le bot coupe son alimentation, le vérifie, puis déplace les invités."),
+    () => say("Request fencing and recovery", "Demander l'isolement et la récupération"),
+    "recover new03 --fence",
+  ),
+  approval(() => say("Type new03 and approve. Nobody has to state that it is off, because the BMC confirms it.", "Saisissez new03 et approuvez. Personne n'a à attester qu'il est éteint, car le BMC le confirme.")),
+  request(
+    () => say("The node is repaired", "Le nœud est réparé"),
+    () => say("Once the recovery is done, power new03 on. It rejoins, and its guests stay on the other nodes.", "Une fois la récupération terminée, rallumez new03. Il rejoint le cluster, et ses invités restent sur les autres nœuds."),
+    () => say("Request power-on", "Demander l'allumage"),
+    "power on new03",
+  ),
+  approval(() => say("The request ends when new03 is a member again.", "La demande se termine quand new03 est de nouveau membre.")),
+];
+
+const TOURS = { basics: { steps: BASICS, channel: OPS }, recovery: { steps: RECOVERY, channel: SPARE }, fencing: { steps: FENCING, channel: SPARE } };
 const tour = () => TOURS[localStorage.tourName] ?? TOURS.basics;
 
 function drawTour() {
@@ -184,4 +214,6 @@ function begin(name) {
 
 document.getElementById("again").addEventListener("click", () => begin("basics"));
 document.getElementById("recovery").addEventListener("click", () => begin("recovery"));
+document.getElementById("fencing").addEventListener("click", () => begin("fencing"));
+onChange(() => (document.getElementById("fencing").hidden = !state.cluster?.has_bmcs));
 onChange(drawTour);

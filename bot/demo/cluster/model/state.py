@@ -10,7 +10,7 @@ from bot.demo.cluster.model.conf import SimulatedConf
 from bot.demo.cluster.model.layout import Layout
 from bot.demo.cluster.model.packages import NodePackages
 from bot.demo.cluster.model.pve import PveFilesystem
-from bot.demo.cluster.model.reboot import Reboot, RebootFault
+from bot.demo.cluster.model.reboot import Reboot, RebootFault, RebootPhase
 
 DOWN_MS = 640  # until corosync marks a cut link as down
 
@@ -97,6 +97,8 @@ class ClusterState:
         lost: Unix time in seconds since which the quorate partition has missed each node. Kept only if HA fences.
         has_noout: Whether Ceph's cluster-wide noout flag is set.
         hung_guests: A fault: guests that do not shut down with the cluster.
+        frozen: Nodes that have power, but count as off in `power` because nothing runs on them.
+        freezes: The node and Unix time in seconds of each freeze, for the BMC's event log.
     """
 
     layout: Layout = field(default_factory=Layout)
@@ -128,6 +130,8 @@ class ClusterState:
     ceph_removed: frozenset[str] = frozenset()
     has_noout: bool = False
     hung_guests: frozenset[int] = frozenset()
+    frozen: frozenset[str] = frozenset()
+    freezes: tuple[tuple[str, float], ...] = ()
 
     def packages_of(self, node: str) -> NodePackages:
         return dict(self.packages).get(node, NodePackages())
@@ -153,6 +157,12 @@ class ClusterState:
     def power_of(self, host: str) -> Power:
         return dict(self.power).get(host, Power.ON)
 
+    def has_power(self, node: str) -> bool:
+        """Return what the node's BMC measures. A frozen or rebooting node is silent, but on."""
+        reboot = self.reboot_of(node)
+        is_rebooting = reboot is not None and reboot.phase is RebootPhase.DOWN and not reboot.is_poweroff
+        return self.power_of(node) is not Power.OFF or node in self.frozen or is_rebooting
+
     def with_power(self, host: str, power: Power) -> ClusterState:
         """Set a host's power state. Raise `ValueError` for an unknown host.
 
@@ -161,8 +171,15 @@ class ClusterState:
         if host not in (*self.layout.nodes, QNETD):
             raise ValueError(f"no host {host!r}")
         changed = {**dict(self.power), host: power}
-        state = replace(self, power=tuple(sorted(changed.items())), changes=self.changes + 1)
+        state = replace(
+            self, power=tuple(sorted(changed.items())), frozen=self.frozen - {host}, changes=self.changes + 1
+        )
         return state._clear_runtime_state(host) if power is Power.OFF else state
+
+    def with_freeze(self, host: str, clock: float) -> ClusterState:
+        """Freeze a host, which only a new boot ends. Raise `ValueError` for an unknown host."""
+        state = self.with_power(host, Power.OFF)
+        return replace(state, frozen=state.frozen | {host}, freezes=(*state.freezes, (host, clock)))
 
     def _clear_runtime_state(self, host: str) -> ClusterState:
         stopped = self.stopped - {(host, Service.COROSYNC)} if host in self.killed else self.stopped
