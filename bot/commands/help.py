@@ -141,7 +141,10 @@ GROUPS = (
     (Text("Guests and their data"), ("guests", "guest", "storage", "ceph", "backups", "replication", "ha", "recover")),
     (
         Text("Maintain"),
-        ("updates", "update", "reboot", "poweroff", "evacuate", "return", "maintenance", "daemon", "certs", "pmxcfs"),
+        (
+            *("updates", "update", "reboot", "poweroff", "power", "evacuate", "return"),
+            *("maintenance", "daemon", "certs", "pmxcfs"),
+        ),
     ),
     (
         Text("Quorum and membership"),
@@ -164,6 +167,7 @@ _HINTS: Mapping[str, Text] = {
     "recover": Text("rescue a dead node's guests"),
     "updates update": Text("list, install"),
     "reboot poweroff": Text("drain, then stop"),
+    "power": Text("on, off, cycle by BMC"),
     "evacuate return": Text("guests off, back"),
     "maintenance": Text("HA maintenance mode"),
     "daemon": Text("restart a Proxmox daemon"),

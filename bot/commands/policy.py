@@ -11,7 +11,7 @@ from bot.core.action import Risk
 from bot.core.i18n import Text, UserError
 from bot.core.identity import MembershipStatus, User, permanent_group_error
 from bot.core.names import ClusterName
-from bot.core.opt_in import enables
+from bot.core.opt_in import enables, needs_enabling
 
 # The risk of each (action, subcommand). Anything not listed is treated as destructive.
 RISKS: Mapping[tuple[str, str], Risk] = {
@@ -31,6 +31,9 @@ RISKS: Mapping[tuple[str, str], Risk] = {
     ("update", "update"): Risk.DESTRUCTIVE,
     ("reboot", "reboot"): Risk.DESTRUCTIVE,
     ("poweroff", "poweroff"): Risk.DESTRUCTIVE,
+    ("power", "on"): Risk.CHANGE,
+    ("power", "off"): Risk.DESTRUCTIVE,
+    ("power", "cycle"): Risk.DESTRUCTIVE,
     ("return", "return"): Risk.DESTRUCTIVE,  # like evacuate, it restarts containers
     ("requests", "list"): Risk.READ,
     # These change a request, never a cluster, and `decide` authorizes them.
@@ -111,7 +114,7 @@ RISKS: Mapping[tuple[str, str], Risk] = {
     ("daemon", "restart"): Risk.CHANGE,
     ("help", "help"): Risk.READ,
 }
-OPT_IN_ACTIONS = frozenset({"daemon", "guest", "poweroff", "recover"})
+OPT_IN_ACTIONS = frozenset({"daemon", "guest", "power", "poweroff", "recover"})
 """Their changes are off until a rule enables them, so that an upgrade does not open them to the whole workspace."""
 
 _ALSO_GOVERNED_BY = {"history": "audit"}  # it shows the same data
@@ -158,6 +161,11 @@ DEFAULTS: Mapping[Risk, ApprovalRequirements] = {
 
 def risk_of(command: Command) -> Risk:
     return RISKS.get((command.action.name, command.verb.name), Risk.DESTRUCTIVE)
+
+
+def governing_actions(command: Command) -> tuple[str, ...]:
+    """Return the actions whose rules apply. `--fence` cuts a node's power, so it also needs what `power off` needs."""
+    return (command.action.name, *(["power"] if getattr(command.args, "fence", False) else []))
 
 
 def requirements_for(command: Command, cluster: ClusterName | None, rules: Sequence[Rule]) -> ApprovalRequirements:
@@ -214,7 +222,8 @@ def authorize(who: User, command: Command, cluster: ClusterName | None, rules: S
 
     Every matching rule must be satisfied. One of `OPT_IN_ACTIONS` also needs a rule that enables it.
     """
-    _authorize(who, command.action.name, risk_of(command), cluster, rules)
+    for action in governing_actions(command):
+        _authorize(who, action, risk_of(command), cluster, rules)
 
 
 def authorize_as_read(who: User, command: Command, cluster: ClusterName | None, rules: Sequence[Rule]) -> None:
@@ -240,7 +249,7 @@ def is_enabled(action: str, risk: Risk, cluster: ClusterName | None, rules: Sequ
     One of `OPT_IN_ACTIONS` needs a matching rule that names it, or that restricts who may request it. See
     `enables` for the exception.
     """
-    if action not in OPT_IN_ACTIONS or risk is Risk.READ:
+    if not needs_enabling(action, risk, OPT_IN_ACTIONS):
         return True
     applicable = rules if cluster else [replace(rule, clusters=frozenset()) for rule in rules]
     return any(
@@ -275,7 +284,8 @@ def forbidden_clusters(who: User, command: Command, rules: Sequence[Rule]) -> di
 def requester_groups(action: str, verb: str, cluster: ClusterName | None, rules: Sequence[Rule]) -> set[str]:
     """Return the groups that `authorize` consults for a command."""
     risk = RISKS.get((action, verb), Risk.DESTRUCTIVE)
-    return {group for rule in rules if _matches(rule, action, risk, cluster) for group in rule.groups}
+    actions = (action, *(["power"] if action == "recover" else []))  # see `governing_actions`
+    return {group for rule in rules for one in actions if _matches(rule, one, risk, cluster) for group in rule.groups}
 
 
 def _not_in_group(user: User, rule: Rule) -> Text:
@@ -287,7 +297,7 @@ def _not_in_group(user: User, rule: Rule) -> Text:
 
 
 def _matches_command(rule: Rule, command: Command, cluster: ClusterName | None) -> bool:
-    return _matches(rule, command.action.name, risk_of(command), cluster)
+    return any(_matches(rule, action, risk_of(command), cluster) for action in governing_actions(command))
 
 
 def _matches(rule: Rule, action: str, risk: Risk, cluster: ClusterName | None) -> bool:

@@ -11,7 +11,7 @@ from collections.abc import Mapping, Sequence
 from dataclasses import replace
 
 from bot.commands.parser import SLASH, parse
-from bot.commands.policy import OPT_IN_ACTIONS, RISKS, Rule, is_enabled, risk_of
+from bot.commands.policy import OPT_IN_ACTIONS, RISKS, Rule, governing_actions, is_enabled, risk_of
 from bot.core.action import Action, Finding, Report, Risk
 from bot.core.i18n import Text, UserError
 from bot.core.names import ClusterName
@@ -35,7 +35,8 @@ def add_suggestions(
         if rules is None or line.partition(" ")[0] not in OPT_IN_ACTIONS or not _is_command(line, actions):
             return line
         command = parse(line, actions)
-        return line if is_enabled(command.action.name, risk_of(command), cluster, rules) else ""
+        is_on = all(is_enabled(action, risk_of(command), cluster, rules) for action in governing_actions(command))
+        return line if is_on else ""
 
     suggested = (_with_suggestion(found, actions) for found in report.findings)
     findings = tuple(replace(found, command=if_enabled(found.command)) for found in suggested)

@@ -128,6 +128,7 @@ FIELD_LABELS: Mapping[str, Text] = {
     "ceph": Text("Also remove the node from Ceph"),
     "cleanup": Text("Also clean up the node's leftovers"),
     "cluster": Text("Cluster"),
+    "fence": Text("First cut the node's power through its BMC"),
     "days": Text("Days"),
     "delete_replication": Text("Also delete the replication jobs that use the node"),
     "directory": Text("ACME directory"),

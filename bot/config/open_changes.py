@@ -9,7 +9,7 @@ from bot.config.loader import Config
 from bot.config.schema import PolicyTable
 from bot.core.action import Finding, Risk, Severity
 from bot.core.i18n import Text
-from bot.core.opt_in import enables
+from bot.core.opt_in import enables, needs_enabling
 
 MAX_LISTED = 4
 
@@ -31,7 +31,7 @@ def check_open_changes(
         for action, risk in changes:
             rules = [rule for rule in config.policy if _applies(rule, action, risk, cluster)]
             approvers = {approval.group for rule in rules for approval in rule.approvals}
-            if action in opt_in and not _is_enabled(action, rules):
+            if needs_enabling(action, risk, opt_in) and not _is_enabled(action, rules):
                 continue
             if not any(rule.groups for rule in rules):
                 open_requests.add(action)
@@ -57,7 +57,7 @@ def check_disabled_changes(
         off = [
             (action, subcommand)
             for (action, subcommand), risk in sorted(risks.items())
-            if action in opt_in
+            if needs_enabling(action, risk, opt_in)
             and not _is_enabled(action, (rule for rule in config.policy if _applies(rule, action, risk, cluster)))
         ]
         if off:

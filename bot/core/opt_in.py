@@ -4,8 +4,15 @@ from __future__ import annotations
 
 from collections.abc import Collection
 
+from bot.core.action import Risk
+
 # Configs older than these actions have rules that restrict every action to a group. An upgrade must not widen them.
-_BY_NAME_ONLY = frozenset({"poweroff"})
+_BY_NAME_ONLY = frozenset({"power", "poweroff"})
+
+
+def needs_enabling(action: str, risk: Risk, opt_in: Collection[str]) -> bool:
+    """Return whether the action's subcommands of this risk are off by default. `power on` is not."""
+    return action in opt_in and risk is not Risk.READ and (action, risk) != ("power", Risk.CHANGE)
 
 
 def enables(action: str, actions: Collection[str], groups: Collection[str]) -> bool:

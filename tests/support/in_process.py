@@ -73,6 +73,8 @@ class _PlanningExecutor:
     def host(self, node):
         return Host(f"root@{node}:22", f"SHA256:{node}")
 
+    trusted_host = host
+
 
 def run(nodes, line, **options):
     """Answer `line` from `nodes`. A change is planned but not executed."""

@@ -40,9 +40,16 @@ ACTION = Action(
         "The node must be powered off: a node that is only cut off keeps running its guests, and a second copy "
         "corrupts their disks. After an interruption, the same command finishes the rest.\n"
         "\n"
+        "--fence first cuts the node's power through its BMC, and moves nothing unless the BMC confirms it.\n"
+        "\n"
         "--disable-replication keeps replication from overwriting newer data on the node if it returns. "
         "--detach-missing recovers guests without the disks that have no replica. --abandon sets aside the configs of "
         "guests that cannot be recovered, so that you can restore them from a backup and remove the node."
     ),
-    examples=("recover pve03 --dry-run", "recover pve03 --start all", "recover pve03 --guests 300,302 --to pve01"),
+    examples=(
+        "recover pve03 --dry-run",
+        "recover pve03 --fence",
+        "recover pve03 --start all",
+        "recover pve03 --guests 300,302 --to pve01",
+    ),
 )

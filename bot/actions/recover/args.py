@@ -41,6 +41,7 @@ class Args:
     detach_missing: GuestIds | None = field(default=None, kw_only=True)
     abandon: GuestIds | None = field(default=None, kw_only=True)
     accept: AcceptedRisks | None = field(default=None, kw_only=True)
+    fence: bool = field(default=False, kw_only=True)
 
     @property
     def abandoned_ids(self) -> tuple[int, ...]:

@@ -3,18 +3,22 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
+from dataclasses import replace
 
 from bot.actions.recover import notes
 from bot.actions.recover.args import Args
 from bot.actions.recover.facts import Facts
 from bot.actions.recover.recovery import Recovery
 from bot.cluster.impact.storage import assess_ceph, check_manager
+from bot.cluster.operations.fencing import check_bmc, check_protected, describe_ceph
 from bot.cluster.placement.checks import check_memory
 from bot.cluster.placement.messages import format_guests
 from bot.cluster.pve.protected import UNPROTECT
 from bot.core import overrides
 from bot.core.action import Finding, Severity, blocker
+from bot.core.bmc import Power
 from bot.core.i18n import Text, join_texts
+from bot.core.introspect import format_command
 
 
 def check(args: Args, facts: Facts) -> list[Finding]:
@@ -42,13 +46,50 @@ def _check_node(recovery: Recovery) -> Iterator[Finding]:
 def _check_off(recovery: Recovery) -> Iterator[Finding]:
     node, absence = recovery.node, recovery.absence
     if absence.seen_by:
-        yield blocker(ONLINE.format(node=node), MIGRATE.format(node=node))
+        is_hung = recovery.args.fence and not recovery.facts.responds(node)
+        yield blocker(ONLINE.format(node=node), (_CUT_FIRST if is_hung else MIGRATE).format(node=node))
         yield from notes.describe_unstarted(recovery)
+    elif recovery.args.fence:
+        yield from _check_fence(recovery)
     elif signs := signs_of_life(recovery):
         yield blocker(ANSWERS.format(node=node, signs=join_texts(signs, "; ")), POWER_OFF.format(node=node))
+        yield from _offer_fence(recovery, blocks=False)
+    elif recovery.power in {Power.ON, Power.CHANGING}:
+        yield from _offer_fence(recovery, blocks=True)
     elif absence.addresses:
         for member, why in absence.probe_errors.items():
             yield blocker(PROBE_FAILED.format(node=node, member=member, why=why))
+
+
+def _offer_fence(recovery: Recovery, *, blocks: bool) -> Iterator[Finding]:
+    if recovery.power in {Power.ON, Power.CHANGING}:
+        fix = _FENCE.format(command=format_command("recover", replace(recovery.args, fence=True)))
+        text = _STILL_ON.format(node=recovery.node)
+        yield blocker(text, fix) if blocks else Finding(Severity.NOTE, text, fix)
+
+
+def _check_fence(recovery: Recovery) -> Iterator[Finding]:
+    """Accept signs of life, which the power-off ends, unless the BMC claims that the node is off already."""
+    node, signs = recovery.node, signs_of_life(recovery)
+    yield from check_bmc(node, recovery.facts.power, _WITHOUT_FENCE.format(node=node))
+    if recovery.power is Power.OFF and signs:
+        yield blocker(_OFF_BUT_ANSWERS.format(node=node, signs=join_texts(signs, "; ")), _FIND_OWNER)
+    elif recovery.absence.addresses:
+        for member, why in recovery.absence.probe_errors.items():
+            yield blocker(PROBE_FAILED.format(node=node, member=member, why=why))
+
+
+def _describe_fence(recovery: Recovery) -> Iterator[Finding]:
+    node, facts = recovery.node, recovery.facts
+    if recovery.power is Power.OFF:
+        yield Finding(Severity.NOTE, _IS_OFF.format(node=node))
+        return
+    guests = [guest for guest in recovery.guests if not recovery.entry(guest).is_template]
+    yield Finding(Severity.WARNING, (_KILLS if guests else _CUTS).format(node=node, guests=format_guests(guests)))
+    if signs := signs_of_life(recovery):
+        yield Finding(Severity.WARNING, _MAY_WORK.format(node=node, signs=join_texts(signs, "; ")))
+    yield from check_protected(node, facts)
+    yield from describe_ceph(node, facts)
 
 
 def signs_of_life(recovery: Recovery) -> list[Text]:
@@ -97,7 +138,11 @@ def _check_arguments(recovery: Recovery) -> Iterator[Finding]:
 
 def _warn_of_second_copy(recovery: Recovery) -> Iterator[Finding]:
     node, absence = recovery.node, recovery.absence
-    yield Finding(Severity.WARNING, MUST_BE_OFF.format(node=node), CONFIRM_OFF)
+    if recovery.args.fence or recovery.power is Power.OFF:
+        yield from _describe_fence(recovery)
+    else:
+        yield Finding(Severity.WARNING, MUST_BE_OFF.format(node=node), CONFIRM_OFF)
+        yield from (Finding(Severity.WARNING, why) for why in recovery.facts.power.states.errors.values())
     if recovery.is_quorum_forced:
         configured = recovery.configured_votes
         yield Finding(Severity.WARNING, FORCED.format(expected=absence.view.expected, configured=configured))
@@ -144,6 +189,21 @@ MUST_BE_OFF = Text(
     code="recover.must-be-off",
 )
 CONFIRM_OFF = Text("Check its power at the console or BMC before approving")
+_STILL_ON = Text("The BMC reports that {node} is not off, so it may be running its guests", code="recover.still-on")
+_FENCE = Text("To cut its power first: {command}")
+_CUT_FIRST = Text("If {node} hangs although it is a member, use `power off` first")
+_WITHOUT_FENCE = Text("Power {node} off by hand, and run `recover` without --fence")
+_OFF_BUT_ANSWERS = Text(
+    "The BMC reports that {node} is off, but its addresses respond: {signs}", code="recover.off-but-answers"
+)
+_FIND_OWNER = Text("Find out which machine responds. The BMC may belong to another one")
+_IS_OFF = Text("The BMC reports that {node} is off", code="recover.is-off")
+_KILLS = Text(
+    "The power of {node} is cut, which kills these guests if they still run there: {guests}",
+    code="recover.kills-guests",
+)
+_CUTS = Text("The power of {node} is cut", code="recover.cuts-power")
+_MAY_WORK = Text("{node} still responds, so its guests may be working: {signs}", code="recover.fences-live-node")
 FORCED = Text(
     "Expected votes were lowered from {configured} to {expected}. The missing nodes may be running, even with a "
     "quorum of their own",

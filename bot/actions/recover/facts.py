@@ -13,11 +13,19 @@ from bot.cluster.host.reachability import Paths
 from bot.cluster.impact import facts as impact
 from bot.cluster.impact.facts import ImpactFacts
 from bot.cluster.links.state import LinkStats
+from bot.cluster.operations.fencing import PowerFacts
 from bot.cluster.pve.api_status import ApiStatus
 from bot.cluster.pve.key_lists import KeyLists
 from bot.cluster.pve.onboot import Startup
 from bot.cluster.pve.recovery_state import RecoveryState
-from bot.core.action import NOT_QUERIED, ApprovedPreconditions, FollowupReads, PerNode, RecheckedPreconditions
+from bot.core.action import (
+    NOT_QUERIED,
+    ApprovedPreconditions,
+    FollowupReads,
+    PerNode,
+    RecheckedPreconditions,
+    followups_in,
+)
 
 TARGETS, TO_START, TO_ABANDON = "targets", "guests_to_start", "guests_to_abandon"
 TO_STOP, DETACHED, UNEVEN = "jobs_to_stop", "detached_disks", "uneven_guests"
@@ -34,6 +42,7 @@ class Facts(ImpactFacts):
     backups: BackupFacts = field(default_factory=BackupFacts)
     approved: ApprovedPreconditions = field(default_factory=ApprovedPreconditions)
     rechecked: RecheckedPreconditions = field(default_factory=RecheckedPreconditions)
+    power: PowerFacts = field(default_factory=PowerFacts)
 
 
 def followup_facts(args: Args, facts: Facts) -> FollowupReads:
@@ -45,6 +54,7 @@ def followup_facts(args: Args, facts: Facts) -> FollowupReads:
         **impact.followup_facts(facts, args.node),
         **address_probes(absence.ring, absence.addresses),
         **(backups.followup_facts(facts.backups) if _needs_listings(args, facts) else {}),
+        **followups_in("power", facts.power.followups(args.node, facts, switches=args.fence and not facts.approved)),
         "startup": {reader: Startup.ARGV},
         "progress": {reader: RecoveryState.argv(args.node)},
     }

@@ -14,12 +14,15 @@ from bot.actions.recover.args import Args
 from bot.actions.recover.facts import DETACHED, TARGETS, TO_ABANDON, TO_START, TO_STOP, UNEVEN, Facts
 from bot.actions.recover.recovery import Move, Recovery
 from bot.cluster.changes import guards
+from bot.cluster.changes.power import confirm_off_step
+from bot.cluster.operations.fencing import fence_step
 from bot.cluster.operations.reboot.guests.scripts import RUNNING, RUNNING_NAME
 from bot.cluster.placement.guest import Guest
 from bot.cluster.pve.recovery_state import note_path
 from bot.cluster.pve.replication import ReplicationJob
 from bot.cluster.quorum.votes import as_votes
 from bot.core.action import Json, Step, Votes
+from bot.core.bmc import Power
 from bot.core.i18n import Text, join_texts
 from bot.core.names import NodeName
 
@@ -30,14 +33,14 @@ def summary(args: Args, facts: Facts) -> Text:
     recovery = Recovery(args, facts)
     n, abandoned = sum(move.starts or not move.is_moved for move in recovery.moves), len(recovery.abandoned)
     text = RECOVER if not abandoned else RECOVER_AND_ABANDON if n else ABANDON_ONLY
-    if not (n or abandoned):
-        return _DISABLE_ONLY.format(node=args.node)
-    return text.format(n=n, abandoned=abandoned, node=args.node)
+    text = (text if n or abandoned else _DISABLE_ONLY).format(n=n, abandoned=abandoned, node=args.node)
+    return _AFTER_FENCING.format(summary=text) if args.fence else text
 
 
 def plan(args: Args, facts: Facts) -> tuple[Step, ...]:
     recovery = Recovery(args, facts)
     return (
+        *([replace(fence_step(args.node, facts, facts.power), phase=_FENCING)] if args.fence else []),
         *(_stop_job_step(recovery, job) for job in recovery.jobs_to_stop),
         *(replace(step, phase=RECOVERING) for move in recovery.moves for step in _guest_steps(recovery, move)),
         *(_abandon_step(recovery, guest) for guest in recovery.abandoned),
@@ -56,6 +59,8 @@ def _guest_steps(recovery: Recovery, move: Move) -> Iterator[Step]:
     guest, target = move.guest, move.target.node
     progress, note = recovery.progress, note_path(recovery.node, guest.id)
     pending = f"{target} {progress.notes[guest.id].digest if move.is_moved else progress.digests[guest.id]}"
+    if recovery.args.fence:
+        yield confirm_off_step(recovery.node, recovery.facts.power.bmcs[recovery.node])
     if not move.is_moved:
         yield _move_step(recovery, move, note, pending)
     if move.starts:
@@ -141,10 +146,17 @@ def preconditions(args: Args, facts: Facts) -> dict[str, Json]:
         "ring": [*sorted(view.member_ids)],
         "ring_id": view.ring,
         "expected": view.expected,
+        **({"power": _approved_power(recovery)} if args.fence else {}),
         TARGETS: {str(move.guest.id): move.target.node for move in recovery.moves},
         TO_START: [move.guest.id for move in recovery.moves if move.starts],
         TO_ABANDON: [guest.id for guest in recovery.abandoned],
     }
+
+
+def _approved_power(recovery: Recovery) -> Json:
+    """Keep the approval if someone has powered the node off meanwhile, but not if they have powered it on."""
+    now = str(recovery.power)
+    return recovery.facts.rechecked.get("power", now) if recovery.power is Power.OFF else now
 
 
 def votes(args: Args, facts: Facts) -> tuple[Votes, Votes]:
@@ -164,8 +176,8 @@ def undo(args: Args, _facts: Facts) -> Text:
     return join_texts(found or [_UNDO_DELETE], ". ")
 
 
-def attestation(args: Args, _facts: Facts) -> Text:
-    return ATTEST_OFF.format(node=args.node)
+def attestation(args: Args, _facts: Facts) -> Text | None:
+    return None if args.fence else ATTEST_OFF.format(node=args.node)
 
 
 RECOVER = Text("Recover {n} {n:guest|guests} from {node}")
@@ -186,6 +198,8 @@ _UNDO_ABANDON = Text("While an abandoned guest's ID is free, rename its ID.conf{
 _UNDO_DISABLE = Text("Enable the jobs again with pvesr enable")
 _UNDO_DELETE = Text("Create the jobs again")
 _DISABLE_ONLY = Text("Disable replication to {node}")
+_AFTER_FENCING = Text("{summary}, after cutting its power")
+_FENCING = Text("Fence the node")
 _STOPPING_JOBS = Text("Stop replication")
 _DELETE = Text("Delete replication job {job} without its cleanup")
 _MOVE_WITHOUT = Text("Move the config of {guest} to {target}, without {disks}")

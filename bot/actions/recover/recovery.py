@@ -20,6 +20,7 @@ from bot.cluster.pve.onboot import Startup
 from bot.cluster.pve.recovery_state import RecoveryState
 from bot.cluster.pve.replicas import Replica
 from bot.cluster.pve.replication import ReplicationJob
+from bot.core.bmc import Power
 from bot.core.i18n import Text
 from bot.core.names import NodeName
 
@@ -60,6 +61,11 @@ class Recovery:
     @cached_property
     def absence(self) -> Absence[Facts]:
         return Absence(self.node, self.facts)
+
+    @property
+    def power(self) -> Power | None:
+        """What the node's BMC reports, if it has one that answers."""
+        return self.facts.power.power(self.node)
 
     @property
     def progress(self) -> RecoveryState:

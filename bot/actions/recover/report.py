@@ -13,6 +13,7 @@ from bot.cluster.impact.reversal import warn_of_reversal
 from bot.cluster.placement.messages import format_guests
 from bot.cluster.pve.replication import ReplicationJob
 from bot.core.action import Finding, Json, Report, Severity, Table
+from bot.core.bmc import Power
 from bot.core.i18n import Text
 from bot.core.introspect import format_command
 
@@ -29,6 +30,8 @@ def report(args: Args, _before: Facts, after: Facts) -> Report:
     is_back = bool(recovery.absence.seen_by or checks.signs_of_life(recovery))
     findings = [*_failed_starts(recovery), *(_describe_return(recovery) if is_back else notes.describe_left(recovery))]
     flaws = [*_describe_flaws(recovery, outcomes)]
+    if recovery.power is Power.OFF and not is_back:
+        findings.append(Finding(Severity.NOTE, _STAYS_OFF.format(node=args.node), _POWER_ON.format(node=args.node)))
     findings = [*flaws, *findings, *_describe_replication(recovery, outcomes), *notes.describe_backup_jobs(recovery)]
     next_, commands = ((), ()) if is_back else _next_steps(recovery, is_done=is_done)
     places = {id_: after.model.guest(id_) for id_ in outcomes}
@@ -57,11 +60,22 @@ def report(args: Args, _before: Facts, after: Facts) -> Report:
 
 
 def failure_report(args: Args, before: Facts, after: Facts, _step: int) -> Report:
+    if args.fence and _step == 0:  # the power-off
+        return _report_unfenced(Recovery(args, after))
     found = report(args, before, after)
     if found.level in {Severity.UNKNOWN, Severity.BAD}:
         return found
     # Every start succeeded, so the final check failed: a guest has stopped again, or its node did not answer.
     return replace(found, level=Severity.BAD, headline=NOT_CONFIRMED, next=(), commands=("guests",))
+
+
+def _report_unfenced(recovery: Recovery) -> Report:
+    node = recovery.node
+    findings = [Finding(Severity.UNKNOWN, why) for why in recovery.facts.power.states.errors.values()]
+    if recovery.absence.seen_by:
+        findings.append(Finding(Severity.NOTE, IS_BACK.format(node=node)))
+    data: dict[str, Json] = {"node": node, "guests": [], "left": [guest.id for guest in recovery.guests]}
+    return Report(Severity.BAD, _NOT_FENCED.format(node=node), findings=tuple(findings), next=(_SEE_STATUS,), data=data)
 
 
 def _outcomes(recovery: Recovery) -> dict[int, str]:
@@ -149,6 +163,10 @@ _UNEVEN = Text(
     code="recover.uneven-disks",
 )
 _DISABLED = Text("These replication jobs are disabled: {jobs}", code="recover.replication-disabled")
+_NOT_FENCED = Text("No guest was moved, because the power-off of {node} was not confirmed")
+_SEE_STATUS = Text("Check the node: /pve-cluster status")
+_STAYS_OFF = Text("The BMC reports that {node} is off", code="recover.left-off")
+_POWER_ON = Text("Once it is repaired: /pve-cluster power on {node}")
 UNFINISHED = Text("The recovery from {node} is unfinished")
 NOT_CONFIRMED = Text("The guests were started, but not all of them were found running afterwards")
 GUEST, NODE, RESULT = Text("Guest"), Text("Node"), Text("Result")

@@ -37,9 +37,9 @@ groups = ["operators"]
 approvals = [{{ group = "operators" }}]
 approvals_except = ["updates refresh"]  # installs nothing, so the requester confirms it alone
 
-# `poweroff` is off unless a rule names it.
+# `poweroff`, `power off` and `power cycle` are off unless a rule names them.
 [[policy]]
-actions = ["poweroff"]
+actions = ["poweroff", "power"]
 groups = ["operators"]
 
 [clusters.{cluster}]

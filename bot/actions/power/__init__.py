@@ -1,0 +1,118 @@
+"""The `power` command: switch a node's power through its BMC, without draining it."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+
+from bot.actions.power import off, on, report
+from bot.actions.power.facts import Args, BootArgs, Facts, followup_facts, preconditions
+from bot.cluster.operations.fencing import fence_step
+from bot.cluster.operations.reboot.args import MAX_MINUTES
+from bot.cluster.operations.reboot.plan import BAD_MINUTES
+from bot.core.action import Action, Change, Finding, Subcommand, blocker
+from bot.core.i18n import Text
+
+_SETTLE_S = 30
+
+
+def _check_arguments(args: Args, facts: Facts) -> Iterator[Finding]:
+    if not facts.is_configured(args.node):
+        yield blocker(_UNKNOWN_NODE.format(node=args.node))
+    elif isinstance(args, BootArgs) and (args.minutes or 0) > MAX_MINUTES:
+        yield blocker(BAD_MINUTES.format(most=MAX_MINUTES))
+
+
+def _with_boot_warnings(args: Args, facts: Facts, found: list[Finding]) -> list[Finding]:
+    return found if any(finding.blocks for finding in found) else [*found, *on.warn_of_boot(args.node, facts)]
+
+
+def _check_on(args: BootArgs, facts: Facts) -> list[Finding]:
+    return [*_check_arguments(args, facts)] or _with_boot_warnings(args, facts, on.check_on(args.node, facts))
+
+
+def _check_off(args: Args, facts: Facts) -> list[Finding]:
+    return [*_check_arguments(args, facts)] or off.check_cut(args.node, facts, is_cycle=False)
+
+
+def _check_cycle(args: BootArgs, facts: Facts) -> list[Finding]:
+    return [*_check_arguments(args, facts)] or _with_boot_warnings(
+        args, facts, off.check_cut(args.node, facts, is_cycle=True)
+    )
+
+
+_ON = Subcommand(
+    name="on",
+    summary=Text("Power on a node, through its BMC or with Wake-on-LAN"),
+    args=BootArgs,
+    facts=Facts,
+    followup_reads=followup_facts,
+    report=report.report_on,
+    change=Change(
+        summary=lambda args, _facts: _POWER_ON.format(node=args.node),
+        check=_check_on,
+        plan=on.boot_steps,
+        preconditions=preconditions,
+        undo=lambda args, _facts: _UNDO_ON.format(node=args.node),
+        confirm=lambda args, facts: args.node if on.is_unlisted(args.node, facts) else "",
+        settle_s=_SETTLE_S,
+        failure_report=lambda args, _before, after, _step: report.report_failure(args, after),
+    ),
+)
+_OFF = Subcommand(
+    name="off",
+    summary=Text("Cut the power of a frozen node"),
+    args=Args,
+    facts=Facts,
+    followup_reads=followup_facts,
+    report=report.report_off,
+    change=Change(
+        summary=lambda args, _facts: _POWER_OFF.format(node=args.node),
+        check=_check_off,
+        plan=lambda args, facts: (fence_step(args.node, facts, facts.power),),
+        preconditions=preconditions,
+        undo=lambda args, _facts: _UNDO_OFF.format(node=args.node),
+        votes=off.predict_votes,
+        confirm=lambda args, _facts: args.node,
+        settle_s=_SETTLE_S,
+        failure_report=lambda args, _before, after, _step: report.report_failure(args, after),
+    ),
+)
+_CYCLE = Subcommand(
+    name="cycle",
+    summary=Text("Cut the power of a frozen node, and power it on again"),
+    args=BootArgs,
+    facts=Facts,
+    followup_reads=followup_facts,
+    report=report.report_on,
+    change=Change(
+        summary=lambda args, _facts: _POWER_CYCLE.format(node=args.node),
+        check=_check_cycle,
+        plan=lambda args, facts: (fence_step(args.node, facts, facts.power), *on.boot_steps(args, facts)),
+        preconditions=preconditions,
+        undo=lambda _args, _facts: _UNDO_CYCLE,
+        votes=off.predict_votes,
+        confirm=lambda args, _facts: args.node,
+        settle_s=_SETTLE_S,
+        failure_report=lambda args, _before, after, _step: report.report_failure(args, after),
+    ),
+)
+ACTION = Action(
+    name="power",
+    summary=Text("Switch a node's power through its BMC"),
+    subcommands=(_ON, _OFF, _CYCLE),
+    help=Text(
+        "`off` and `cycle` cut the power at once, which kills the node's guests. They are for a node that is frozen "
+        "or cut off. For a working node, use `poweroff` or `reboot`, which drain it first.\n"
+        "`on` and `cycle` end when the node has rejoined. Without a BMC, `on` uses `pvenode wakeonlan`.\n"
+        "To cut the power and move the guests on one approval, use `recover NODE --fence`."
+    ),
+    examples=("power on pve03", "power cycle pve03 --dry-run", "power off pve03"),
+)
+
+_UNKNOWN_NODE = Text("{node} is not a node in the bot's config", code="power.unknown-node")
+_POWER_ON: Text = Text("Power on {node}")
+_POWER_OFF: Text = Text("Cut the power of {node}")
+_POWER_CYCLE: Text = Text("Cut the power of {node}, and power it on again")
+_UNDO_ON: Text = Text("Shut {node} down with `poweroff`")
+_UNDO_OFF: Text = Text("Run /pve-cluster power on {node}. Data that its guests had not written to disk is lost")
+_UNDO_CYCLE: Text = Text("This cannot be undone. Data that the guests had not written to disk is lost")

@@ -1,0 +1,70 @@
+"""The arguments and facts of `power`."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass, field
+
+from bot.cluster.impact import facts as impact
+from bot.cluster.impact.facts import ImpactFacts
+from bot.cluster.operations.fencing import PowerFacts, find_witness
+from bot.cluster.operations.reboot.args import Minutes
+from bot.cluster.pve.run_record import RunRecord, RunRecords
+from bot.cluster.pve.wake_on_lan import WakeOnLan
+from bot.core.action import NOT_QUERIED, ApprovedPreconditions, FollowupReads, Json, OpenOutage, PerNode, followups_in
+from bot.core.names import NodeName
+
+
+@dataclass(frozen=True)
+class Args:
+    node: NodeName
+
+
+@dataclass(frozen=True)
+class BootArgs(Args):
+    """`minutes` limits the wait for the node."""
+
+    minutes: Minutes | None = field(default=None, kw_only=True)
+
+
+@dataclass(frozen=True)
+class Facts(ImpactFacts):
+    power: PowerFacts = field(default_factory=PowerFacts)
+    records: PerNode[RunRecords] = NOT_QUERIED
+    wake: PerNode[WakeOnLan] = NOT_QUERIED
+    outage: OpenOutage = field(default_factory=OpenOutage)
+    approved: ApprovedPreconditions = field(default_factory=ApprovedPreconditions)
+
+    def is_configured(self, node: NodeName) -> bool:
+        return node in self.quorum.by_node or node in self.quorum.errors
+
+    def has_output(self, node: NodeName) -> bool:
+        """Return whether the node runs the bot's commands."""
+        return any(node in read.by_node for read in (self.quorum, self.members, self.identity, self.clocks))
+
+    def record_of(self, node: NodeName) -> RunRecord | None:
+        return (self.records.any or RunRecords()).by_node.get(node)
+
+
+def followup_facts(args: Args, facts: Facts) -> FollowupReads:
+    node, witness = args.node, find_witness(args.node, facts)
+    reader = witness or (node if facts.has_output(node) else None)
+    return {
+        **impact.followup_facts(facts, node),
+        **followups_in("power", facts.power.followups(node, facts, switches=not facts.approved)),
+        "records": {reader: RunRecords.ARGV} if reader else {},
+        "wake": {witness: WakeOnLan.ARGV} if witness and node not in facts.power.bmcs else {},
+    }
+
+
+def preconditions(args: Args, facts: Facts) -> dict[str, Json]:
+    """Include the ring ID, which also changes if the node returns and fails again."""
+    witness = find_witness(args.node, facts)
+    view, power = facts.view(witness) if witness else None, facts.power.power(args.node)
+    return {
+        "cluster": facts.views.name,
+        "config_version": facts.version,
+        "node": args.node,
+        "ring": [*sorted(view.member_ids)] if view else [],
+        "ring_id": view.ring if view else None,
+        "power": str(power) if power else None,
+    }

@@ -1,0 +1,171 @@
+"""The checks of `power off` and `power cycle`, and what their approvers are told."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+
+from bot.actions.power.facts import Args, Facts
+from bot.cluster.impact.outage import Outage, assess_outages
+from bot.cluster.impact.storage import check_manager
+from bot.cluster.impact.verdicts import GuestImpact, Verdict
+from bot.cluster.operations.fencing import check_bmc, check_protected, describe_ceph, find_witness
+from bot.cluster.packages.summaries import abbreviate
+from bot.cluster.placement.messages import format_guests
+from bot.cluster.quorum.votes import as_votes
+from bot.core.action import Finding, Severity, Votes, blocker
+from bot.core.bmc import Power
+from bot.core.i18n import Text
+from bot.core.names import NodeName
+from bot.core.silence import is_silence
+
+
+def check_cut(node: NodeName, facts: Facts, *, is_cycle: bool) -> list[Finding]:
+    if refused := [*_check_health(node, facts, is_cycle=is_cycle)] or [*check_bmc(node, facts.power, _BY_HAND)]:
+        return refused
+    if facts.power.power(node) is Power.OFF:
+        return [Finding(Severity.NOTE, _ONLY_ON.format(node=node)) if is_cycle else blocker(_IS_OFF.format(node=node))]
+    if not facts.views.ring or node not in facts.nodes:
+        return [Finding(Severity.WARNING, _BLIND.format(node=node), _CHECK_NETWORK)]
+    outage = assess_outages(facts, [node])[0]
+    return [
+        *check_protected(node, facts),
+        *_warn_of_life(outage, facts),
+        *_describe_guests(outage, is_cycle=is_cycle),
+        *_describe_others(outage),
+        *describe_ceph(node, facts),
+        *check_manager(outage.ceph, node),
+    ]
+
+
+def _check_health(node: NodeName, facts: Facts, *, is_cycle: bool) -> Iterator[Finding]:
+    """Let the power be cut only to a node that does not respond, or that a quorate cluster has lost."""
+    views, error = facts.views, facts.quorum.errors.get(node)
+    is_quorate = bool(views.best and views.best.quorate)
+    instead = _DRAIN_FIRST.format(command=f"{'reboot' if is_cycle else 'poweroff'} {node}")
+    if views.is_unjoined(node) or (is_quorate and views.online(node) and facts.has_output(node)):
+        yield blocker(_HEALTHY.format(node=node), instead)
+    elif is_quorate and views.online(node):
+        # A member counts as online in /cluster/resources only while its pvestatd reports (pve-manager, API2Tools.pm).
+        if facts.resources.any is None or node in facts.resources.any.nodes:
+            yield blocker(_WORKS.format(node=node, why=error or ""), _RESTORE_ACCESS)
+    elif not (is_quorate and find_witness(node, facts)):
+        if facts.has_output(node):
+            yield blocker(_RESPONDS.format(node=node), _FROM_SHELL.format(node=node))
+        elif error and not is_silence(error):
+            yield blocker(_CANNOT_TELL.format(node=node, why=error))
+
+
+def _warn_of_life(outage: Outage, facts: Facts) -> Iterator[Finding]:
+    node = outage.node
+    if outage.is_member:
+        yield Finding(Severity.WARNING, _HUNG_MEMBER.format(node=node))
+    elif facts.responds(node):
+        yield Finding(Severity.WARNING, _ISOLATED.format(node=node), _FIND_CAUSE)
+    elif node in facts.views.unknown_nodes:
+        yield Finding(Severity.WARNING, _MAY_BE_QUORATE.format(node=node), _CHECK_NETWORK)
+
+
+def _describe_guests(outage: Outage, *, is_cycle: bool) -> Iterator[Finding]:
+    node, running = outage.node, [impact for impact in outage.guests if not impact.is_idle]
+    if outage.unread:
+        yield Finding(Severity.WARNING, _GUESTS_UNKNOWN.format(node=node, why=outage.unread))
+        return
+    if running:
+        yield Finding(Severity.WARNING, _KILLED.format(guests=_format(running)))
+    else:
+        yield Finding(Severity.NOTE, _NO_GUESTS.format(node=node))
+    managed = [impact for impact in running if impact.ha is not None]
+    restarting = [impact for impact in managed if impact.verdict is Verdict.RESTARTS]
+    if restarting:
+        text = _HA_RESTARTS_UNLESS_BACK if is_cycle else _HA_RESTARTS
+        yield Finding(Severity.NOTE, text.format(node=node, guests=_format(restarting)))
+    if doubtful := [impact for impact in managed if impact not in restarting]:
+        yield Finding(Severity.WARNING, _HA_MAY_NOT.format(guests=_format(doubtful)), _SEE_IMPACT.format(node=node))
+    if others := [impact for impact in running if impact.ha is None]:
+        text = _START_AT_BOOT if is_cycle else _STAY_DOWN
+        yield Finding(Severity.NOTE, text.format(node=node, guests=_format(others)))
+
+
+def _describe_others(outage: Outage) -> Iterator[Finding]:
+    if outage.fenced and outage.is_member:
+        text = _RESETS_OTHERS.format(nodes=abbreviate(outage.fenced), n=len(outage.fenced_guests))
+        yield Finding(Severity.BAD, text)
+    if outage.stalled_guests:
+        guests = abbreviate([*map(str, outage.stalled_guests)], 10)
+        yield Finding(Severity.BAD, _STALLS_OTHERS.format(node=outage.node, guests=guests))
+
+
+def _format(impacts: Sequence[GuestImpact]) -> str:
+    return format_guests(sorted((impact.guest for impact in impacts), key=lambda guest: guest.id))
+
+
+def predict_votes(args: Args, facts: Facts) -> tuple[Votes | None, Votes | None]:
+    """Return the votes now and while the node is off."""
+    best = facts.views.best
+    if best is None or args.node not in facts.nodes:
+        return None, None
+    return as_votes(best), assess_outages(facts, [args.node])[0].votes
+
+
+_BY_HAND = Text("Use the node's power button, or its BMC's own interface")
+_HEALTHY = Text("{node} is running normally, and cutting its power would kill its guests", code="power.node-healthy")
+_DRAIN_FIRST = Text("To move or shut down its guests first: /pve-cluster {command}")
+_WORKS = Text(
+    "{node} is a working member of the cluster. Only the bot cannot reach it: {why}", code="power.member-works"
+)
+_RESTORE_ACCESS = Text("Restore the bot's access, then use `reboot` or `poweroff`")
+_RESPONDS = Text(
+    "{node} responds, and no quorate cluster is running without it, so it may hold the only running guests",
+    code="power.node-responds",
+)
+_FROM_SHELL = Text("Shut {node} down from its own shell, or find the cause first: /pve-cluster diagnose")
+_CANNOT_TELL = Text("Cannot tell whether {node} is running normally: {why}", code="power.health-unknown")
+_IS_OFF = Text("The BMC reports that {node} is already off", code="power.already-off")
+_ONLY_ON = Text("The BMC reports that {node} is off, so it is only powered on", code="power.off-before-cycle")
+_BLIND = Text(
+    "No cluster member can report on {node}. Every guest that runs on it is killed, and the effect on quorum, Ceph "
+    "and HA is unknown",
+    code="power.effects-unknown",
+)
+_CHECK_NETWORK = Text("Before approving, make sure that the fault is not in the network between the bot and the node")
+_HUNG_MEMBER = Text(
+    "{node} is still a corosync member, but neither runs the bot's commands nor reports its status. Its guests may "
+    "be working",
+    code="power.hung-member",
+)
+_ISOLATED = Text("{node} has left the cluster, but still responds. Its guests may be working", code="power.isolated")
+_FIND_CAUSE = Text("A network or corosync fault needs no power cut. See /pve-cluster diagnose")
+_MAY_BE_QUORATE = Text(
+    "The nodes that respond have no quorum, so {node} may be working in another partition", code="power.may-be-quorate"
+)
+_GUESTS_UNKNOWN = Text(
+    "Every guest that runs on {node} is killed. They could not be listed: {why}", code="power.guests-unknown"
+)
+_KILLED = Text("These guests are killed without a shutdown, if they still run: {guests}", code="power.guests-killed")
+_NO_GUESTS = Text("The cluster knows of no running guest on {node}", code="power.no-guests")
+_HA_RESTARTS = Text(
+    "HA restarts {guests} on other nodes about 2 minutes after {node} left the cluster. Cutting the power does not "
+    "shorten that",
+    code="power.ha-restarts",
+)
+_HA_RESTARTS_UNLESS_BACK = Text(
+    "HA restarts {guests} on other nodes about 2 minutes after {node} left the cluster, or on {node} if it rejoins "
+    "before that",
+    code="power.ha-restarts-unless-back",
+)
+_HA_MAY_NOT = Text("HA may not restart {guests} on another node", code="power.ha-may-not-restart")
+_SEE_IMPACT = Text("See why: /pve-cluster impact {node}")
+_STAY_DOWN = Text(
+    "HA does not manage {guests}. They stay down until {node} is on again, or until `recover` moves them",
+    code="power.guests-stay-down",
+)
+_START_AT_BOOT = Text(
+    "HA does not manage {guests}. Only those with onboot start again with {node}", code="power.guests-need-onboot"
+)
+_RESETS_OTHERS = Text(
+    "Without quorum, the HA watchdog also resets {nodes} within a minute, which stops {n} more {n:guest|guests}",
+    code="power.resets-others",
+)
+_STALLS_OTHERS = Text(
+    "These guests on other nodes have disks on storage that fails without {node}: {guests}", code="power.stalls-others"
+)

@@ -1,0 +1,85 @@
+"""The results of `power`, from what the BMC and the cluster report afterwards."""
+
+from __future__ import annotations
+
+from bot.actions.power.facts import Args, Facts
+from bot.cluster.placement.messages import format_guests
+from bot.core.action import Finding, Json, Report, Severity
+from bot.core.bmc import Power
+from bot.core.i18n import Text
+from bot.core.names import NodeName
+
+
+def report_off(args: Args, _before: Facts, after: Facts) -> Report:
+    node, best = args.node, after.views.best
+    if after.power.power(node) is not Power.OFF:
+        return report_failure(args, after)
+    findings = (Finding(Severity.WARNING, _NO_QUORUM, command="diagnose quorum"),) if best and not best.quorate else ()
+    impact = (_SEE_IMPACT.format(node=node),) if after.guests_on(node) else ()
+    return Report(
+        Severity.WARNING if findings else Severity.GOOD,
+        _IS_OFF.format(node=node),
+        findings=findings,
+        next=(*impact, _POWER_ON.format(node=node)),
+        data=_data(node, after),
+    )
+
+
+def report_on(args: Args, _before: Facts, after: Facts) -> Report:
+    node, views = args.node, after.views
+    if not after.has_output(node):
+        return report_failure(args, after)
+    if views.is_unjoined(node):
+        level, headline = Severity.GOOD, _RESPONDS
+    elif node in views.ring and views.ring[node].quorate:
+        level, headline = Severity.GOOD, _REJOINED
+    else:
+        level, headline = Severity.WARNING, _NOT_QUORATE
+    findings = []
+    if level is Severity.GOOD and (stopped := [one for one in after.guests_on(node) if not one.runs]):
+        findings.append(Finding(Severity.NOTE, _STOPPED.format(node=node, guests=format_guests(stopped))))
+    command = "return --all" if after.outage else f"return {node}" if after.record_of(node) else ""
+    next_ = _RETURN.format(command=command) if command else _SEE_STATUS
+    return Report(level, headline.format(node=node), findings=tuple(findings), next=(next_,), data=_data(node, after))
+
+
+def report_failure(args: Args, after: Facts) -> Report:
+    """State the node's power now, whichever step failed."""
+    node, power = args.node, after.power.power(args.node)
+    if after.has_output(node):
+        level, headline, advice = Severity.BAD, _RESPONDS, _SEE_STATUS
+    elif power is Power.OFF:
+        level, headline, advice = Severity.BAD, _IS_OFF, _POWER_ON
+    elif power is Power.ON:
+        level, headline, advice = Severity.BAD, _ON_BUT_SILENT, _SEE_CONSOLE
+    else:
+        level, headline, advice = Severity.UNKNOWN, _UNKNOWN, _SEE_CONSOLE
+    findings = tuple(Finding(Severity.UNKNOWN, why) for why in after.power.states.errors.values())
+    return Report(
+        level, headline.format(node=node), findings=findings, next=(advice.format(node=node),), data=_data(node, after)
+    )
+
+
+def _data(node: NodeName, facts: Facts) -> dict[str, Json]:
+    power = facts.power.power(node)
+    return {
+        "node": node,
+        "power": str(power) if power else None,
+        "responds": facts.responds(node),
+        "online": facts.views.online(node),
+    }
+
+
+_IS_OFF = Text("The BMC reports that {node} is off")
+_RESPONDS = Text("{node} is on and responds")
+_REJOINED = Text("{node} is on and has rejoined the cluster")
+_NOT_QUORATE = Text("{node} is on and responds, but is not in a quorate cluster")
+_ON_BUT_SILENT = Text("{node} is on, but does not respond")
+_UNKNOWN = Text("{node} does not respond, and its power state is unknown")
+_NO_QUORUM = Text("The other nodes have no quorum", code="power.no-quorum")
+_STOPPED = Text("These guests on {node} are not reported as running: {guests}", code="power.guests-stopped")
+_SEE_IMPACT = Text("For its guests: /pve-cluster impact {node}")
+_POWER_ON = Text("To power it on: /pve-cluster power on {node}")
+_RETURN = Text("To put it back in service: /pve-cluster {command}")
+_SEE_STATUS = Text("Check the cluster: /pve-cluster status")
+_SEE_CONSOLE = Text("Look at the console of {node}")
