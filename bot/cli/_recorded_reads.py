@@ -32,7 +32,7 @@ PendingUpgrade PinnedUpgrade PmxcfsArchives PmxcfsLog Pressure Processor PveVers
 QdeviceStore Qnetd QnetdCertificates Quorum RecentTasks RecoveryState ReplicaSnapshots ReplicationStates
 RestartableDaemons RevertTimer RootDisk RootInodes RunRecords ServedCertificate Services ShutdownJobs Snippets
 SshClient SshLogin SshTrust StorageLog Subscription TaskHistory TaskLogTimes Tasks Tfa ThinPools
-UdpSockets UpgradeSize Writable ZfsDatasets ZfsErrors ZfsPools
+UdpSockets UpgradeSize WakeOnLan Writable ZfsDatasets ZfsErrors ZfsPools
 """
 
 _STORAGE: Keys = whole(STORAGE_KEYS)

@@ -20,6 +20,7 @@ from bot.commands.parser import Command, parse
 from bot.commands.planner import build_plan
 from bot.commands.policy import DEFAULTS, RISKS, requirements_for, risk_of
 from bot.core.action import Action, AnySubcommand, Change, Risk
+from bot.core.bmc import BmcCommand, Power
 from bot.core.i18n import Text
 from bot.core.names import ClusterName
 from bot.core.plan import Plan, parse_plan
@@ -38,6 +39,7 @@ from tests.actions.recover import helpers as recover_helpers
 from tests.actions.remove import helpers
 from tests.actions.reset import helpers as reset_helpers
 from tests.support import healthy_cluster
+from tests.support.fake_bmcs import FakeBmcs
 from tests.support.recorded_nodes import stopped
 
 ACTIONS = with_help(all_actions())
@@ -91,6 +93,12 @@ PATCH_LINES = (
     "updates refresh",
     "pmxcfs backup",
 )
+POWER_LINES = {
+    "power on new03 --minutes 15": Power.OFF,
+    "power off new03": Power.ON,
+    "power cycle new03 --minutes 15": Power.ON,
+    "recover new03 --fence": Power.ON,
+}
 REPAIR, OPENSSL = "updates repair pve02", frozenset({"openssl"})
 EXAMPLES = [
     Example("expected 2", expected_helpers.gather_facts()),
@@ -142,6 +150,10 @@ EXAMPLES = [
     Example(REPAIR, example_facts(REPAIR, updated=OPENSSL, unfinished=OPENSSL)),
     *(Example(line, guest_helpers.gather_facts(line)) for line in guest_helpers.LINES),
     Example(recover_helpers.LINE, recover_helpers.gather_facts(recover_helpers.LINE)),
+    *(
+        Example(line, recover_helpers.gather_facts(line, FakeBmcs({recover_helpers.DEAD: power})))
+        for line, power in POWER_LINES.items()
+    ),
     Example("ha add 101 --max_restart 2", ha_helpers.facts()),
     Example("ha remove vm:100", ha_helpers.facts(rules=ha_helpers.RULES)),
     Example("ha set 100 --state stopped", ha_helpers.facts()),
@@ -262,11 +274,13 @@ def test_every_step_is_guarded_by_a_script_that_knows_its_host(example: Example)
     for step in example.plan.steps:
         if step.wait or step.argv in UNGUARDED:  # a wait only reads
             continue
+        if step.on_bmc and BmcCommand.of(step).power is Power.ON:  # the BMC's identity is its guard
+            continue
         assert step.guard.startswith("set -eu\n"), step.argv
         if step.on == qdevice_helpers.QNETD:  # which is no node, and goes by any name
             assert f"| grep -qxF {qdevice_helpers.ADDRESS} || {{ echo 'not the host of' " in step.guard
         else:
-            assert f"is 'host name' \"$(hostname | cut -d. -f1)\" {step.on}\n" in step.guard
+            assert f"is 'host name' \"$(hostname | cut -d. -f1)\" {step.guard_on or step.on}\n" in step.guard
         assert step.guard.endswith("\n")
 
 

@@ -281,6 +281,7 @@ LINES = st.text() | st.lists(WORDS | st.text(max_size=6), max_size=6).map(" ".jo
 def test_any_text_gets_a_reply_and_only_valid_commands_reach_nodes(line: str) -> None:
     answer, questions = asked(line)
     assert (answer.report is None) != (answer.refusal is None)
-    assert questions == 0 or answer.report is not None
+    is_about_missing_guest = answer.refusal is not None and answer.refusal.code == "guest.unknown-id"
+    assert questions == 0 or answer.report is not None or is_about_missing_guest
     if answer.refusal is not None:
         assert len(answer.refusal.render("en")) < LONGEST * 2

@@ -6,8 +6,9 @@ from dataclasses import replace
 import pytest
 
 from bot.app.factories.base import load_config
+from bot.approvals.requirements import ApproverQuota
 from bot.commands.parser import parse
-from bot.commands.policy import OPT_IN_ACTIONS, RISKS, Rule, authorize, is_authorized
+from bot.commands.policy import OPT_IN_ACTIONS, RISKS, Rule, authorize, is_authorized, requirements_for
 from bot.commands.suggestions import add_suggestions
 from bot.config.open_changes import check_disabled_changes, check_open_changes
 from bot.core.action import Finding, Report, Risk, Severity
@@ -77,12 +78,37 @@ def test_refusal_gives_a_rule_that_works(tmp_path):
     [
         ("", True, False),
         ('[[policy]]\ngroups = ["operators"]', True, False),
-        ('[[policy]]\ngroups = ["operators"]\n[[policy]]\nactions = ["poweroff"]\nreason = true', False, False),
-        ('[[policy]]\nactions = ["daemon", "guest", "poweroff", "recover"]\nreason = true', False, True),
+        (
+            '[[policy]]\ngroups = ["operators"]\n[[policy]]\nactions = ["poweroff", "power"]\nreason = true',
+            False,
+            False,
+        ),
+        ('[[policy]]\nactions = ["daemon", "guest", "power", "poweroff", "recover"]\nreason = true', False, True),
     ],
 )
 def test_check_tells_off_from_open(tmp_path, policy, is_off, is_open):
     config = load_config(Shell(tmp_path).configure(SLACK, NODES, GROUP, policy).config)
-    risks = {key: risk for key, risk in RISKS.items() if key[0] in OPT_IN_ACTIONS}
+    risks = {key: risk for key, risk in RISKS.items() if key[0] in OPT_IN_ACTIONS and key != ("power", "on")}
     assert bool(list(check_disabled_changes(config, risks, OPT_IN_ACTIONS))) is is_off
     assert ("check.changes-open" in [f.code for f in check_open_changes(config, risks, OPT_IN_ACTIONS)]) is is_open
+
+
+@pytest.mark.parametrize("line", ["power off pve02", "power cycle pve02", "recover pve02 --fence"])
+@pytest.mark.parametrize(
+    ("named", "is_allowed"), [((), False), (("recover", "poweroff"), False), (("recover", "power"), True)]
+)
+def test_only_its_name_enables_a_power_cut(line, named, is_allowed):
+    rules = (OPERATORS, replace(OPERATORS, actions=frozenset(named)))
+    assert is_authorized(OPERATOR, parse(line, ACTIONS), "lab", rules) is is_allowed
+
+
+def test_power_on_needs_no_rule():
+    assert is_authorized(OPERATOR, parse("power on pve02", ACTIONS), "lab", ())
+
+
+def test_fencing_needs_the_approvals_of_power():
+    rules = (Rule(actions=frozenset({"power"}), approvals=(ApproverQuota("hardware", 2),)),)
+    fencing, plain = (
+        requirements_for(parse(f"recover pve02 {flag}", ACTIONS), "lab", rules) for flag in ("--fence", "")
+    )
+    assert (fencing.slots, plain.slots) == ((ApproverQuota("hardware", 2),), (ApproverQuota("*"),))

@@ -116,6 +116,7 @@ class RunnerHarness:
     action: Action = WORK
     sleep: Callable[[float], object] = lambda _s: None  # called by the runner between polls
     stamp: RowMac = NO_MAC
+    line: str = "work"
 
     def __post_init__(self) -> None:
         self.requests = SqlRequestRepository(self.engine, now_us, stamp=self.stamp)
@@ -145,9 +146,11 @@ class RunnerHarness:
 
     def asked(self, id_: str = "a1", **nodes: object) -> str:
         who = OpenDirectory().who(ALICE)
-        answer = self.workflow(**nodes).process("work", who)
+        answer = self.workflow(**nodes).process(self.line, who)
         assert answer.proposal is not None, answer
-        new = build_request(answer.proposal, InboundCommand(id_, "work", ALICE, "slack", 0), who, id_, "C1", now_us())
+        new = build_request(
+            answer.proposal, InboundCommand(id_, self.line, ALICE, "slack", 0), who, id_, "C1", now_us()
+        )
         with write_tx(self.engine) as connection:
             insert_request(connection, new, (), now_us(), self.stamp)
         return id_

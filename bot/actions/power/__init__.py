@@ -53,6 +53,7 @@ _ON = Subcommand(
         plan=on.boot_steps,
         preconditions=preconditions,
         undo=lambda args, _facts: _UNDO_ON.format(node=args.node),
+        votes=on.predict_votes,
         confirm=lambda args, facts: args.node if on.is_unlisted(args.node, facts) else "",
         settle_s=_SETTLE_S,
         failure_report=lambda args, _before, after, _step: report.report_failure(args, after),

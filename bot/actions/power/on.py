@@ -10,7 +10,8 @@ from bot.cluster.changes.power import power_on_step
 from bot.cluster.impact.reversal import find_reversed_jobs, warn_of_reversal
 from bot.cluster.operations.fencing import check_bmc, find_witness
 from bot.cluster.operations.reboot import boot
-from bot.core.action import Finding, Severity, Step, blocker
+from bot.cluster.quorum.votes import as_votes, votes_with
+from bot.core.action import Finding, Severity, Step, Votes, blocker
 from bot.core.bmc import WAKE_ON_LAN, Power
 from bot.core.i18n import Text
 from bot.core.names import NodeName
@@ -65,7 +66,7 @@ def is_unlisted(node: NodeName, facts: Facts) -> bool:
 def boot_steps(args: BootArgs, facts: Facts) -> tuple[Step, Step]:
     """Wait for quorum only if the node can have it. Otherwise, the request would hold up the next node's."""
     node, minutes = args.node, args.minutes or boot.DEFAULT_WAIT_MINUTES
-    if _brings_quorum(node, facts):
+    if (votes := votes_with(facts.views, node)) and votes.quorate:
         wait = boot.cold_start_step(node, minutes)
     else:
         wait = Step(node, _WAIT_SSH.format(node=node), ("true",), timeout_s=minutes * 60, wait=True, disrupts=(node,))
@@ -76,11 +77,9 @@ def boot_steps(args: BootArgs, facts: Facts) -> tuple[Step, Step]:
     return Step(sender, _WAKE.format(node=node), (*WAKE_ON_LAN, node), guard), wait
 
 
-def _brings_quorum(node: NodeName, facts: Facts) -> bool:
-    best, file = facts.views.best, facts.views.file
-    if not (best and file and node in file.nodes):
-        return False
-    return best.quorate or (node not in facts.online and best.total + file.nodes[node].votes >= best.needed)
+def predict_votes(args: BootArgs, facts: Facts) -> tuple[Votes | None, Votes | None]:
+    best, after = facts.views.best, votes_with(facts.views, args.node)
+    return (as_votes(best), after) if best and after else (None, None)
 
 
 _BY_HAND = Text("Power the node on by hand")

@@ -146,6 +146,19 @@ def votes_without(views: ClusterViews, node: NodeName) -> Votes | None:
     )
 
 
+def votes_with(views: ClusterViews, node: NodeName) -> Votes | None:
+    """Predict the votes once the listed `node` is a member; None if no node has a view. Joining undoes `expected`."""
+    best, file = views.best, views.file
+    if best is None or file is None or node not in file.nodes:
+        return None
+    if views.online(node):
+        return as_votes(best)
+    own = node_votes(views, node)
+    expected = max(best.expected, predict_reload(best, file).expected)
+    present, needed = best.total + own, best.needed if expected == best.expected else votes_needed(expected)
+    return Votes(present, expected, needed, present >= needed, count_tolerated_failures((*voters(best), own), needed))
+
+
 def unchanged_votes(quorum: PerNode[Quorum]) -> tuple[Votes | None, Votes | None]:
     """Return the votes before and after a change that does not affect them."""
     views = [answer.view for answer in quorum.by_node.values() if answer.view]

@@ -18,7 +18,7 @@ from bot.core.units import SECOND_US
 from bot.services.execution.step_monitor import StepMonitor
 from bot.services.execution.stopping import RunStoppedError, StopCheck, read_unless_stopped
 
-_MAX_PAUSE_MIN = 15  # after a longer interruption, someone may be working on the machine
+_MAX_PAUSE_MIN = 15  # since the previous step began; by then, someone may be working on the machine
 
 
 @dataclass(frozen=True)
@@ -63,7 +63,7 @@ class BmcStep:
         if self._step.guard:
             self._run_guard(NodeName(self._step.guard_on))
         self.check_stop()
-        previous_us = self.request.steps[self.number - 1].finished_us if self.number else None
+        previous_us = self.request.steps[self.number - 1].started_us if self.number else None
         if previous_us and self.clock_us() > previous_us + _MAX_PAUSE_MIN * 60 * SECOND_US:
             raise UserError(_TOO_OLD.format(minutes=_MAX_PAUSE_MIN))
         if self._step.timeout_s - self._left_s > START_WITHIN_S:
@@ -95,7 +95,7 @@ class BmcStep:
             if state is self._command.power:
                 return self._end(Progress.DONE, context, self._describe(state))
             if is_last:
-                is_known = state in {Power.ON, Power.OFF}
+                is_known = state is Power.ON or state is Power.OFF
                 return self._end(Progress.FAILED if is_known else Progress.UNKNOWN, context, self._describe(state))
             self.monitor.sleep(self.monitor.pace.probe_s)
 

@@ -80,9 +80,9 @@ def sample_site(cluster="pve-new", **changed):
     return site
 
 
-def gather_facts(line):
+def gather_facts(line, bmcs=None):
     command = parse(line, in_process.ACTIONS)
-    collector = FactCollector(sample_site("pve-lab"))
+    collector = FactCollector(sample_site("pve-lab"), bmcs=bmcs)
     return collector.gather(command.verb.facts, lambda facts: command.verb.followup_reads(command.args, facts))
 
 

@@ -16,6 +16,7 @@ from bot.commands.planner import stale_reason
 from bot.core.action import CommandResult, NodeUnreachableError, Severity
 from bot.core.i18n import Text
 from bot.demo.cluster.model import votes
+from tests.actions.recover import test_fence
 from tests.actions.recover.helpers import DEAD, FIRST, RECOVER, SECOND, outline, sample_site
 from tests.support import in_process
 from tests.support.refusals import refusal_codes
@@ -105,7 +106,7 @@ def test_too_little_memory_can_be_accepted():
 def test_every_refusal_is_tested():
     own = {code for code in refusal_codes("recover") if code.startswith("recover.")}
     warnings = {"recover.stranded", "recover.moved-not-started"}  # shown beside a refusal, so the scan finds them too
-    assert own - warnings == {code for code, _, _ in REFUSALS} | {"recover.unknown-node"}
+    assert own - warnings == {code for code, _, _ in REFUSALS} | {"recover.unknown-node"} | set(test_fence.REFUSALS)
 
 
 def test_guests_outside_ha_move_and_start():
