@@ -17,6 +17,7 @@ from bot.approvals.requirements import (
 from bot.cluster.health.headlines import lead_with_cause
 from bot.cluster.health.reads import reader_finding
 from bot.cluster.host.clock import Clock
+from bot.cluster.operations.outage.record import POWERED_OFF_KEY
 from bot.cluster.operations.rollout.child import ChildFacts
 from bot.cluster.operations.rollout.command import RolloutChange
 from bot.commands import link_owner, parser, planner, policy
@@ -139,6 +140,7 @@ class CommandProcessor:
         now_us: The clock against which a rollout's times are resolved. Only rollouts need it.
         zone_of: Returns the name of the time zone in which a user's times are read.
         outage_of: Returns the cluster's `poweroff --all` that has not been undone, if any.
+        power_offs_of: Returns the nodes that the bot has powered off, with what it stored of each.
         precheck: Raises `UserError` for a command that the caller does not accept, before it has any effect.
         is_read_only: Whether every change to a cluster is refused.
     """
@@ -154,6 +156,7 @@ class CommandProcessor:
     outage_of: Callable[[ClusterName], Request | None] = lambda _cluster: None
     precheck: Callable[[Command], None] = lambda _command: None
     is_read_only: bool = False
+    power_offs_of: Callable[[ClusterName], dict[str, Json]] = lambda _cluster: {}
 
     def process(self, line: str, who: User, channel: str | None = None, track: CollectorHook | None = None) -> Response:
         """Process a command line. Refusals are returned as responses; any exception is a bug."""
@@ -512,13 +515,16 @@ class CommandProcessor:
             missing_secrets=frozenset({ROOT_PASSWORD}).difference(cluster.secrets),
             backup_exemptions=cluster.backup_exemptions,
             cache=cluster.cache if command.verb.change is None else None,
-            outage=partial(self._outage, cluster.name),
+            outage=partial(self._outage, cluster, command),
             bmcs=cluster.bmcs,
         )
 
-    def _outage(self, cluster: ClusterName) -> dict[str, Json]:
-        request = self.outage_of(cluster)
-        return {**request.plan.preconditions, "request": request.id} if request else {}
+    def _outage(self, cluster: Cluster, command: Command) -> dict[str, Json]:
+        request = self.outage_of(cluster.name)
+        outage: dict[str, Json] = {**request.plan.preconditions, "request": request.id} if request else {}
+        if cluster.bmcs and getattr(command.verb.facts, "POWERS_ON", False):
+            outage[POWERED_OFF_KEY] = self.power_offs_of(cluster.name)
+        return outage
 
     def _hosts(self, observation: _Observation, steps: Sequence[Step]) -> dict[NodeName, Host]:
         """Return the logins and host keys. `return --all` awaits nodes that are off, as their power-off saw them."""

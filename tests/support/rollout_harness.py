@@ -35,7 +35,7 @@ from bot.services.execution.children import FreshPlans
 from bot.services.execution.runner import Runner
 from bot.services.execution.step_monitor import StepMonitor
 from bot.services.inbox_worker import CommandHandler
-from bot.services.outages import find_outage
+from bot.services.outages import find_outage, find_power_offs
 from bot.services.request_timers import GroupMembers, RequestTimers
 from bot.services.rollouts import RolloutService
 from bot.slack.outbound.notices import RequestNotices
@@ -102,6 +102,9 @@ class Nodes:
 
     def host(self, node: NodeName) -> Host:
         self.boot_id(node)
+        return self.trusted_host(node)
+
+    def trusted_host(self, node: NodeName) -> Host:
         return Host(f"root@{node}:22", self.keys.get(node, f"SHA256:{node}"))
 
     def boot_id(self, node: NodeName) -> str:
@@ -167,7 +170,7 @@ class RolloutHarness:
         clock: FakeClock | None = None,
         protected: frozenset[int] = frozenset(),
     ) -> None:
-        self.protected = protected
+        self.protected, self.bmcs = protected, None
         self.engine, self.rules, self.clock = engine, rules, clock or FakeClock()
         self.cluster = SimulatedCluster(state or three_nodes(), lambda: self.clock() / SECOND_US, Defects(), pace=0)
         self.nodes, self.people = Nodes(self.cluster, self.clock), People(ALICE, BOB, CAROL)
@@ -178,7 +181,12 @@ class RolloutHarness:
         """Build another replica, which shares only the database and the cluster."""
         clock, people, fresh = self.clock, self.people, FreshPlans()
         cluster = Cluster(
-            CLUSTER, self.nodes, frozenset({CHANNEL}), executor=self.nodes, protected_guests=self.protected
+            CLUSTER,
+            self.nodes,
+            frozenset({CHANNEL}),
+            executor=self.nodes,
+            protected_guests=self.protected,
+            bmcs=self.bmcs,
         )
         notices = RequestNotices(clock)
         requests = SqlRequestRepository(
@@ -186,9 +194,11 @@ class RolloutHarness:
         )
         outage_of = partial(find_outage, requests)
         flow = CommandProcessor({CLUSTER: cluster}, ACTIONS, self.rules, now_us=clock, outage_of=outage_of)
+        flow = replace(flow, power_offs_of=partial(find_power_offs, requests))
         record = SqlLedger(self.engine, clock).record
         approvals = ApprovalService(requests, people, record, notices.alarm, "ops", rules=flow, channels=people)
         monitor = StepMonitor({CLUSTER: self.nodes}, clock, clock.advance, lambda _name: None)
+        monitor = replace(monitor, bmcs={CLUSTER: self.bmcs} if self.bmcs else {})
         return Bot(
             requests,
             CommandHandler(flow, people, people, approvals, clock, self._new_id),

@@ -6,6 +6,7 @@ from collections.abc import Iterator
 from dataclasses import dataclass, field, replace
 from typing import ClassVar
 
+from bot.actions.return_node import power
 from bot.actions.return_node.left_out import LeftOut, StorageNames
 from bot.cluster.operations.maintenance.impact import format_list
 from bot.cluster.operations.outage.facts import Facts, find_leftovers, followup_facts
@@ -14,14 +15,17 @@ from bot.cluster.operations.outage.scripts import CEPH_ACTIVE_NAME
 from bot.cluster.operations.outage.steps import up_steps
 from bot.cluster.operations.reboot import boot
 from bot.cluster.operations.reboot.args import MAX_MINUTES, Minutes
+from bot.cluster.operations.reboot.gates import boot_id
 from bot.cluster.operations.reboot.leftovers import format_ids
 from bot.cluster.operations.reboot.plan import BAD_MINUTES
 from bot.cluster.operations.reboot.report import RETRY, SETTLE_S
 from bot.cluster.pve.args import GuestIds, NodeNames
 from bot.cluster.pveceph.health import check_health
-from bot.core.action import Change, Finding, Json, Report, Severity, Subcommand, blocker
+from bot.core.action import Change, Finding, FollowupReads, Json, Report, Severity, Step, Subcommand, blocker
+from bot.core.bmc import Power
 from bot.core.i18n import Text
 from bot.core.introspect import format_command
+from bot.core.names import NodeName
 
 
 @dataclass(frozen=True)
@@ -39,7 +43,7 @@ class _Args:
 
 
 @dataclass(frozen=True, kw_only=True)
-class _Facts(Facts):
+class _Facts(Facts, power.PowerFacts):
     AWAITS_NODES: ClassVar[bool] = True  # the plan may have steps on nodes that are still off
 
 
@@ -56,7 +60,55 @@ def _planned(args: _Args, facts: Facts) -> Outage:
     return _left_out(args, facts).rest
 
 
-def _check(args: _Args, facts: Facts) -> list[Finding]:
+def _nodes(outage: Outage, facts: Facts) -> list[NodeName]:
+    return [node for node in outage.boot_ids if node in facts.nodes]
+
+
+def _down(outage: Outage, facts: _Facts) -> list[NodeName]:
+    """Return the nodes that are silent, or that are still in the boot that the bot has told them to end."""
+    return [
+        node
+        for node in _nodes(outage, facts)
+        if facts.is_unreachable(node) or (facts.power_off_of(node) and boot_id(node, facts) == outage.boot_ids[node])
+    ]
+
+
+def _to_power_on(args: _Args, facts: _Facts) -> list[NodeName]:
+    """Include a node that is still on, since it may be shutting down. An approved plan keeps its nodes."""
+    if facts.rechecked:
+        return [node for node in power.planned_nodes(facts.rechecked) if node in facts.bmcs]
+    return [node for node in _down(_planned(args, facts), facts) if facts.power_off_of(node) and facts.power_of(node)]
+
+
+def _plan(args: _Args, facts: _Facts) -> tuple[Step, ...]:
+    outage = _planned(args, facts)
+    switches = (replace(step, disrupts=tuple(outage.boot_ids)) for step in facts.steps(_to_power_on(args, facts)))
+    return (*switches, *up_steps(outage, facts.nodes, args.minutes))
+
+
+def _followups(args: _Args, facts: _Facts) -> FollowupReads:
+    if facts.approved:
+        return {**followup_facts(facts), **power.reads(_down(Outage.of(facts.approved) or Outage(), facts))}
+    return {} if facts.rechecked else power.reads(_down(_planned(args, facts), facts))
+
+
+def _describe_power(args: _Args, facts: _Facts) -> Iterator[Finding]:
+    if not facts.bmcs:
+        return
+    switched, down = _to_power_on(args, facts), _down(_planned(args, facts), facts)
+    if switched:
+        yield Finding(Severity.WARNING, _POWERS_ON.format(nodes=format_list([*switched])), _STORAGE_FIRST)
+    if on := [node for node in switched if facts.power_of(node) is not Power.OFF]:
+        yield Finding(Severity.WARNING, _NOT_OFF.format(nodes=format_list([*on])), _IF_OFF_LATER)
+    others = [node for node in down if node not in switched and facts.is_unreachable(node)]
+    if without := [node for node in others if node not in facts.bmcs]:
+        yield Finding(Severity.WARNING, _NO_BMC.format(nodes=format_list([*without])))
+    for node in others:
+        if node in facts.bmc.errors or facts.power_of(node) is Power.OFF:
+            yield Finding(Severity.WARNING, *facts.why_not(node))
+
+
+def _check(args: _Args, facts: _Facts) -> list[Finding]:
     outage = Outage.of(facts.outage)
     if outage is None or outage.boot_ids.keys().isdisjoint(facts.nodes):
         return [blocker(_NO_OUTAGE, _BY_HAND)]
@@ -69,6 +121,7 @@ def _check(args: _Args, facts: Facts) -> list[Finding]:
     if refused := [*left_out.refusals(facts)]:
         return refused
     found, rest = [Finding(Severity.NOTE, _UNDOES.format(id=facts.outage["request"]))], left_out.rest
+    found += _describe_power(args, facts)
     if silent := [node for node in rest.boot_ids if node in facts.nodes and facts.is_unreachable(node)]:
         found.append(Finding(Severity.WARNING, _AWAITED.format(nodes=format_list([*silent])), _IF_NOT_BACK))
     if len(rest.guests) < len(outage.guests) and rest.disarmed:
@@ -76,10 +129,10 @@ def _check(args: _Args, facts: Facts) -> list[Finding]:
     return [*found, *left_out.warnings(facts)]
 
 
-def _preconditions(args: _Args, facts: Facts) -> dict[str, Json]:
+def _preconditions(args: _Args, facts: _Facts) -> dict[str, Json]:
     """Take everything from the record: nothing that the nodes report is stable while they boot."""
     kept = {key: facts.outage[key] for key in ("cluster", "config_version", "request")}
-    return {**kept, **_left_out(args, facts).preconditions()}
+    return {**kept, **_left_out(args, facts).preconditions(), **power.preconditions(_to_power_on(args, facts))}
 
 
 def _result(_args: _Args, _before: Facts, after: Facts) -> Report:
@@ -97,22 +150,24 @@ def _result(_args: _Args, _before: Facts, after: Facts) -> Report:
     return Report(level, headline, findings=(*left, *omitted, *ceph), next=tuple(left_out.advice(after)), data=data)
 
 
-def _failure(args: _Args, _before: Facts, after: Facts, step: int) -> Report:
-    outage = Outage.of(after.approved) or Outage()
+def _failure(args: _Args, _before: Facts, after: _Facts, step: int) -> Report:
+    outage, step = Outage.of(after.approved) or Outage(), step - len(power.planned_nodes(after.approved))
+    off = [node for node in _down(outage, after) if after.power_of(node) is Power.OFF and after.power_off_of(node)]
+    found = [Finding(Severity.WARNING, _OFF.format(nodes=format_list([*off])))] if off else []
     ways_out = [_GO_ON.format(command=format_command("return", one)) for one in _ways_out(args, outage, after, step)]
     advice = (RETRY.format(command=format_command("return", args)), *(ways_out or [_WAYS_OUT]))
-    return Report(Severity.BAD, _UNFINISHED, findings=tuple(find_leftovers(outage, after)), next=advice)
+    return Report(Severity.BAD, _UNFINISHED, findings=(*find_leftovers(outage, after), *found), next=advice)
 
 
 def _ways_out(args: _Args, outage: Outage, facts: Facts, number: int) -> Iterator[_Args]:
     """Yield the arguments that leave out what the run was waiting for, if the other nodes can do without it."""
-    nodes = [node for node in outage.boot_ids if node in facts.nodes]
+    nodes = _nodes(outage, facts)
     if not (nodes and facts.is_quorate):
         return
     if missing := [node for node in nodes if not facts.in_ring(node)]:
         yield replace(args, skip_nodes=NodeNames(",".join(filter(None, (args.skip_nodes, *missing)))))
         return
-    for step in up_steps(outage, facts.nodes, args.minutes)[number : number + 1]:
+    for step in up_steps(outage, facts.nodes, args.minutes)[number : number + 1] if number >= 0 else ():
         names = outage.ceph_storages if CEPH_ACTIVE_NAME in step.argv else ()
         inactive = sorted(set(boot.awaited_storages(step)) - set(boot.active_storages(step.on, facts)))
         working = {id_ for node in nodes for id_ in boot.active_storages(node, facts)}
@@ -125,14 +180,14 @@ WHOLE_CLUSTER = Subcommand(
     summary=Text("Put the cluster back in service after `poweroff --all`"),
     args=_Args,
     facts=_Facts,
-    followup_reads=lambda _args, facts: followup_facts(facts) if facts.approved else {},
+    followup_reads=_followups,
     report=_result,
     change=Change(
         summary=lambda args, facts: _SUMMARY.format(
             cluster=facts.outage["cluster"], n=len(_planned(args, facts).guests)
         ),
         check=_check,
-        plan=lambda args, facts: up_steps(_planned(args, facts), facts.nodes, args.minutes),
+        plan=_plan,
         preconditions=_preconditions,
         undo=lambda _args, _facts: _UNDO,
         settle_s=SETTLE_S,
@@ -159,4 +214,15 @@ _WAYS_OUT = Text(
 )
 _GO_ON = Text("To go on without the missing node or storage, and without its guests: {command}")
 _IF_NOT_BACK = Text("If a node will not come back, repeat the command with `--skip-nodes NODE`")
+_POWERS_ON = Text("The bot powers on these nodes through their BMCs: {nodes}", code="return.powers-on")
+_STORAGE_FIRST = Text("Approve only once the switches, external storage and any QDevice host are up")
+_NOT_OFF = Text(
+    "These nodes have power but are not back, so they may be booting or still shutting down: {nodes}",
+    code="return.nodes-not-off",
+)
+_IF_OFF_LATER = Text(
+    "The bot powers on only those that are off when the run begins. If one goes off later, press Stop and repeat"
+)
+_NO_BMC = Text("These nodes have no BMC, so someone must power them on: {nodes}", code="return.no-bmc")
+_OFF = Text("These nodes are off, and repeating the command powers them on: {nodes}", code="return.nodes-off")
 _PARTLY_BACK = Text("A part of the cluster is back in service, with {n} {n:guest|guests} running again")

@@ -47,7 +47,7 @@ from bot.services.monitoring.open_runs import mark_open_runs
 from bot.services.monitoring.post_run import INTERVAL_S, DriftCheck, Reminders, ReminderSchedule
 from bot.services.monitoring.snooze_handler import SnoozeHandler
 from bot.services.monitoring.snoozes import ACK, SNOOZE
-from bot.services.outages import find_outage
+from bot.services.outages import find_outage, find_power_offs
 from bot.services.periodic import InterruptibleSleep, ParallelTask, PeriodicTask
 from bot.services.request_timers import RequestTimers
 from bot.services.requests_command import CardPoster, RequestsHandler
@@ -369,8 +369,10 @@ def with_local_handlers(workflow: CommandProcessor, requests: RequestsHandler, a
         report = recovery_note.with_recoveries(requests.requests, command, cluster, report)
         return mark_open_runs(requests.requests, command, cluster, report)
 
-    outage_of = partial(find_outage, requests.requests)
-    return replace(workflow, own={**answers, **workflow.own}, mark=mark, outage_of=outage_of)
+    outage_of, power_offs_of = partial(find_outage, requests.requests), partial(find_power_offs, requests.requests)
+    return replace(
+        workflow, own={**answers, **workflow.own}, mark=mark, outage_of=outage_of, power_offs_of=power_offs_of
+    )
 
 
 def with_snoozes(workflow: CommandProcessor, engine: Engine, clock: Clock) -> CommandProcessor:

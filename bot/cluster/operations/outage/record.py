@@ -12,6 +12,8 @@ from bot.core.action import Json
 from bot.core.names import NodeName
 
 OUTAGE_KEY = "outage"
+POWERED_OFF_KEY = "powered_off"  # in `OpenOutage`, for facts with `POWERS_ON`: the result of `find_power_offs`
+RECOVERED_KEY = "recovered"
 # Records of 0.4.0 lack these. They are stored only if set, so that a `return --all` approved then keeps its plan.
 _OPTIONAL = frozenset({"other_storages", "ceph_nodes", "ceph_storages", "stops_in_background"})
 
