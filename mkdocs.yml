@@ -35,6 +35,7 @@ nav:
       - trial.md
       - slack.md
       - ssh.md
+      - bmc.md
       - compatibility.md
       - demo.md
   - Commands:

@@ -31,6 +31,9 @@ from bot.slack.api.check import NO_ANSWER, check_tokens
 from bot.slack.api.client import sync_client
 from bot.store.db.engine import parse_url
 
+with suppress(ImportError):  # needs the bmc extra; loaded now, because an upgrade replaces the files
+    import bot.connectors.bmc.redfish  # noqa: F401
+
 log = structlog.get_logger()
 RETRY_RELOAD_S = 60.0
 EXECUTOR_THREADS = 32  # default executor size; forms waiting on a hung node must not starve replies

@@ -32,6 +32,7 @@ with loading_code():
         serve,
         sudoers,
     )
+    from bot.cli._bmc import app as bmc_app
     from bot.cli.init.command import init as init_command
     from bot.cli.output import language, message_keys, print_json, print_stderr
     from bot.cli.progress import notice_if_slow
@@ -51,6 +52,7 @@ app = typer.Typer(
 )
 app.add_typer(db.app, name="db")
 app.add_typer(conf.app, name="conf")
+app.add_typer(bmc_app, name="bmc")
 app.add_typer(service_app, name="service")
 audit.app.command()(notice_if_slow()(audit_checkpoint.checkpoint))
 audit.app.command()(notice_if_slow()(audit_chart.chart))

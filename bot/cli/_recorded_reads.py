@@ -90,6 +90,12 @@ def _preconditions(line: str, hide: Hide) -> str:
     return document(_PRECONDITIONS)(line, hide) if line.startswith("{") else line
 
 
+def _hardware_identity(line: str, hide: Hide) -> str:
+    """Hide the UUID and serial number, with which anyone could look up the machine at its vendor."""
+    key, _, value = line.partition("=")
+    return f"{key}={value and hide(value)}" if key in {"uuid", "serial"} else hide(line)
+
+
 def _for(facts: str, reduce: Filter) -> dict[str, Filter]:
     return dict.fromkeys(facts.split(), reduce)
 
@@ -117,6 +123,7 @@ FILTERS: dict[str, Filter] = {
     ),
     "CephConf": config.ceph_conf,
     "ConfiguredPorts": each_line(config.interfaces),
+    "Dmi": each_line(_hardware_identity),
     "GuestFile": after({r"file /etc/pve/nodes/\S+$": _unchanged, "": setting(_GUEST)}),
     "HaResources": sections(_HA_RESOURCE),
     "HaRules": files(dict.fromkeys(("/etc/pve/ha/rules.cfg", "/etc/pve/ha/groups.cfg"), sections(_HA_RULE))),

@@ -13,6 +13,7 @@ import typer
 from bot.app.factories import base
 from bot.approvals.repository import CorruptRequestError
 from bot.approvals.request import OPEN, State
+from bot.cli._check_bmcs import check_bmcs
 from bot.cli._check_privileges import NO_CHANGES as NO_CHANGES  # noqa: PLC0414 - a released name
 from bot.cli._check_privileges import check_privileges
 from bot.cli.check_settings import check_audit_file, check_watches
@@ -57,7 +58,7 @@ def check(
     ] = None,
     as_json: AsJson = False,
 ) -> None:
-    """Test the config, database, Slack app and node access, and suggest fixes."""
+    """Test the config, database, Slack app, node access and BMCs, and suggest fixes."""
     if samples and not slack:
         raise typer.BadParameter(_NEEDS_SLACK.render(language()), param_hint="--samples")
     if not slack:
@@ -198,7 +199,9 @@ def _check_slack(config: Config) -> Iterator[Section]:
 
 
 def _check_nodes(config: Config) -> Iterator[Section]:
+    reached: dict[str, set[str]] = {name: set() for name in config.clusters}
     for name, probe, answers in base.probe_clusters(config):
+        reached[name] |= {probe.node} if probe.problem is None else set()
         table = config.clusters[name]
         login = {**base.node_logins(config, table), **base.external_logins(config, table)}[probe.node]
         for finding in (
@@ -209,6 +212,8 @@ def _check_nodes(config: Config) -> Iterator[Section]:
             *_check_shell_speed(probe),
         ):
             yield name, finding
+    for name, nodes in reached.items():
+        yield from ((name, finding) for finding in check_bmcs(config, name, nodes))
 
 
 def _check_sinks(config: Config) -> Iterator[Section]:

@@ -12,11 +12,13 @@ from difflib import get_close_matches
 from itertools import combinations
 from typing import Any
 
+from bot.core.hardware_id import HardwareId
 from bot.core.i18n import Text
 from bot.core.time_windows import windows_overlap
 
 ACCOUNT = re.compile(r"(?:(E\w+)/)?(T\w+)/([UW]\w+)")
 ANYONE = "*"
+BMC_PORTS = {"redfish": 443, "ipmi": 623}
 RESERVED_PREFIX = "@"  # as in the special group `@requester`
 # A rule must set at least one of these, or it has no effect.
 REQUIREMENT_KEYS = (
@@ -45,6 +47,7 @@ def cross_check(document: Mapping[str, Any]) -> Iterator[Text]:
         yield from _check_watch_mention(f"clusters.{name}.watch.mention", cluster, document)
     yield from _check_jump_hosts(document)
     yield from _check_shared_nodes(document)
+    yield from _check_bmcs(document)
     yield from _check_single_default(document)
     yield from _check_reserved_names(document)
     yield from _check_escalations(document)
@@ -157,6 +160,33 @@ def _check_shared_nodes(document: Mapping[str, Any]) -> Iterator[Text]:
             endpoint = _endpoint(node)
             if owners.setdefault(endpoint, name) != name:
                 yield SHARED.format(key=f"clusters.{name}.nodes", word=endpoint[0], other=owners[endpoint])
+
+
+def _check_bmcs(document: Mapping[str, Any]) -> Iterator[Text]:
+    """Reject a BMC without its certificate, and two nodes that would switch the same machine."""
+    listed = [
+        (f"clusters.{name}.bmc.{node}", node, bmc)
+        for name, cluster in _tables(document, "clusters")
+        for node, bmc in _tables(cluster, "bmc")
+        if any(isinstance(one, Mapping) and one.get("name") == node for one in _list(cluster, "nodes"))
+    ]
+    for key, node, bmc in listed:
+        if bmc.get("protocol", "redfish") == "redfish" and "fingerprint" not in bmc:
+            yield _NO_BMC_FINGERPRINT.format(key=key, node=node)
+        elif bmc.get("protocol") == "ipmi":
+            yield from (_NOT_FOR_IPMI.format(key=f"{key}.{name}") for name in ("fingerprint", "system") if name in bmc)
+    for (other, _, first), (key, _, second) in combinations(listed, 2):
+        if HardwareId.of(str(first.get("identity"))).matches(str(second.get("identity"))):
+            yield _SHARED_BMC.format(key=key, setting="identity", other=other)
+        elif (address := _bmc_address(first)) and address == _bmc_address(second):
+            yield _SHARED_BMC.format(key=key, setting="host", other=other)
+
+
+def _bmc_address(bmc: Mapping[str, Any]) -> tuple[object, ...]:
+    """Return what selects the machine. Nothing does for a Redfish BMC without `system`, which may have several."""
+    protocol, system = str(bmc.get("protocol", "redfish")), str(bmc.get("system", "")).rstrip("/")
+    address = (protocol, str(bmc.get("host")).lower(), bmc.get("port", BMC_PORTS.get(protocol)), system)
+    return address if system or protocol == "ipmi" else ()
 
 
 def _endpoint(host: Mapping[str, Any]) -> tuple[str, str]:
@@ -285,6 +315,15 @@ def _strings(table: Any, key: str) -> list[str]:
 
 
 TRANSPORT = Text("{key}: transport “{transport}” requires {needed}; add it")
+_NO_BMC_FINGERPRINT = Text(
+    "{key}: Redfish requires the fingerprint of the BMC's certificate; add it, or remove the table and run "
+    "`pve-cluster-bot bmc add {node}`"
+)
+_NOT_FOR_IPMI = Text("{key}: only Redfish uses this key; remove it")
+_SHARED_BMC = Text(
+    "{key}: {other} has the same {setting}, so both would switch one machine; remove the wrong table, then run "
+    "`pve-cluster-bot bmc add`"
+)
 NO_NODE = Text("{key}: empty; list at least one node")
 DUPLICATE_NODE = Text("{key}: node {name} is listed twice; keep one")
 QNETD_IS_NODE = Text(

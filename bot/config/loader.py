@@ -168,6 +168,7 @@ def secret_references(config: Config) -> Iterator[tuple[str, str]]:
             yield f"clusters.{name}.root_password", cluster.root_password
         for plugin, values in cluster.acme.items():
             yield from ((f"clusters.{name}.acme.{plugin}.{key}", value) for key, value in values.items())
+        yield from ((f"clusters.{name}.bmc.{node}.password", bmc.password) for node, bmc in cluster.listed_bmcs.items())
 
 
 NO_FILE = Text("{path}: {why}")

@@ -11,7 +11,7 @@ from pydantic import AfterValidator, BaseModel, ConfigDict, Field, ValidationInf
 from pydantic_core import PydanticCustomError
 
 from bot.approvals.requirements import ApprovalRequirements
-from bot.config.cross_checks import ACCOUNT
+from bot.config.cross_checks import ACCOUNT, BMC_PORTS
 from bot.core import time_windows
 from bot.core.action import Risk
 from bot.core.i18n import UserError
@@ -219,9 +219,6 @@ class ApiTable(Table):
     fingerprints: dict[Node, Annotated[str, Field(pattern=r"^([0-9A-Fa-f]{2}:){31}[0-9A-Fa-f]{2}$")]] = {}
 
 
-BMC_PORTS = {"redfish": 443, "ipmi": 623}
-
-
 class BmcTable(Table):
     """`[clusters.<name>.bmc.<node>]`: a node's BMC, as `bmc add` writes it.
 
@@ -308,6 +305,11 @@ class ClusterTable(Table):
     protected_guests: frozenset[Vmid] = frozenset()
     backup_exempt: BackupExemptTable = BackupExemptTable()
     bmc: dict[Node, BmcTable] = {}
+
+    @property
+    def listed_bmcs(self) -> dict[str, BmcTable]:
+        """The BMCs of the listed nodes. The table of a removed node is ignored, and `check` reports it."""
+        return {node.name: self.bmc[node.name] for node in self.nodes if node.name in self.bmc}
 
 
 class PersonTable(Table):

@@ -23,7 +23,7 @@ EVENT_DESCRIPTIONS: Mapping[str, Text] = {
     EventType.COMMAND_REFUSED: Text("command refused"),
     EventType.COMMAND_FAILED: Text("command failed with an internal error"),
     EventType.CONFIG_CHANGED: Text("config changed"),
-    EventType.CONFIG_EDITED: Text("config or host keys edited by init"),
+    EventType.CONFIG_EDITED: Text("config or host keys edited by a setup command"),
     EventType.CONFIG_REFUSED: Text("config reload failed; previous config kept"),
     EventType.POLICY_CHANGED: Text("policy, groups or audit log access changed"),
     EventType.PERSON_LINKED: Text("a user's linked accounts or logins changed"),

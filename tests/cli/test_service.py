@@ -136,6 +136,15 @@ def install_by_hand(home):
     (home / "config.toml").unlink()
 
 
+def test_install_moves_a_bmc_password(home, system):
+    values = 'host = "bmc1"\nprotocol = "ipmi"\nuser = "bot"\npassword = "file:pve01.bmc"\nidentity = "serial:5Q4Q7Y1"'
+    (home / "config.toml").write_text(f"{CONFIG}[clusters.pve-prod.bmc.pve01]\n{values}\n")
+    (home / "pve01.bmc").write_text("sesame\n")
+    installer.install(None, system)
+    reference = load(layout.config_file()).clusters["pve-prod"].bmc["pve01"].password
+    assert (resolve_secret(reference, layout.config_dir()), names(home)) == ("sesame", {"config.toml"})
+
+
 def test_install_moves_the_setup(home, system):
     before = hashes(live_database())
     installer.install(None, system)

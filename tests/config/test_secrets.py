@@ -68,6 +68,7 @@ def test_all_used_secret_references_are_listed(transport: str, needed: str) -> N
         "webhook.lake.authorization",
         "clusters.pve-prod.api.token_secret",
         "clusters.pve-prod.root_password",
+        "clusters.pve-prod.bmc.pve01.password",
         "clusters.pve-prod.acme.cloudflare.CF_Token",
         "clusters.pve-prod.acme.cloudflare.CF_Account_ID",
     }

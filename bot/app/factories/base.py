@@ -4,8 +4,8 @@ from __future__ import annotations
 
 import os
 import socket
-from collections.abc import Callable, Iterator, Mapping
-from contextlib import contextmanager, suppress
+from collections.abc import Callable, Iterable, Iterator, Mapping
+from contextlib import closing, contextmanager, suppress
 from dataclasses import dataclass
 from functools import cache, partial
 from pathlib import Path
@@ -15,6 +15,7 @@ from sqlalchemy import Engine
 from bot import store
 from bot.actions import load_actions
 from bot.approvals.requirements import ApproverQuota
+from bot.cluster.host.dmi import Dmi
 from bot.commands.gather import ApiReader
 from bot.commands.help import with_help
 from bot.commands.node_reads import NodeRead, list_node_reads
@@ -38,9 +39,18 @@ from bot.connectors.host_zone import first_zone, host_zone
 from bot.connectors.ssh.cache import ReadCache
 from bot.connectors.ssh.nodes import Login, SshNodes, SshProbe
 from bot.connectors.ssh.reader import Reader
-from bot.core.action import Action, BackupExemptions, CommandResult, Json, NodeUnreachableError, RemoteCommand
+from bot.core.action import (
+    Action,
+    BackupExemptions,
+    CommandResult,
+    Json,
+    NodeUnreachableError,
+    ParseError,
+    RemoteCommand,
+)
 from bot.core.events import Event, EventType
-from bot.core.i18n import Language, UserError
+from bot.core.hardware_id import HardwareId
+from bot.core.i18n import Language, Text, UserError, verbatim
 from bot.core.identity import Account, MembershipStatus, User
 from bot.core.names import ClusterName, NodeName
 from bot.ledger.config_events import FlatConfig, flatten
@@ -122,18 +132,30 @@ def _nodes(config: Config, table: ClusterTable, connect: Connect | None) -> SshN
 
 
 def bmc_bindings(config: Config, cluster: ClusterTable) -> list[Binding]:
-    """Return the BMCs of the listed nodes. The table of a node that is no longer listed is ignored."""
     return [
         Binding(
-            Endpoint(NodeName(node.name), bmc.protocol, bmc.host, bmc.effective_port, bmc.fingerprint or ""),
+            Endpoint(NodeName(node), bmc.protocol, bmc.host, bmc.effective_port, bmc.fingerprint or ""),
             bmc.user,
             partial(resolve_secret, bmc.password, config.folder),
             bmc.system or "",
             bmc.identity,
         )
-        for node in cluster.nodes
-        if (bmc := cluster.bmc.get(node.name))
+        for node, bmc in cluster.listed_bmcs.items()
     ]
+
+
+def read_hardware_ids(config: Config, cluster: ClusterTable, names: Iterable[str]) -> dict[str, HardwareId | Text]:
+    """Return the identity that each of these nodes reports, or why it is unknown."""
+    calls = [RemoteCommand(NodeName(name), Dmi.ARGV) for name in names]
+    with closing(_nodes(config, cluster, None)) as nodes:
+        return {call.node: _hardware_id(answer) for call, answer in zip(calls, nodes.ask(calls), strict=True)}
+
+
+def _hardware_id(answer: CommandResult | NodeUnreachableError) -> HardwareId | Text:
+    try:
+        return answer.text if isinstance(answer, NodeUnreachableError) else Dmi.parse(answer).id
+    except ParseError as error:
+        return verbatim(str(error))
 
 
 def _secrets(table: ClusterTable) -> dict[str, str]:

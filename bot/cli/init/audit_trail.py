@@ -1,4 +1,4 @@
-"""Record what `init` changed in the audit log, where every running bot notices it and reloads."""
+"""Record what a setup command changed in the audit log, where every running bot notices it and reloads."""
 
 from __future__ import annotations
 
@@ -17,6 +17,7 @@ def record_setup_change(
     cluster: str | None = None,
     hosts: Mapping[str, Mapping[str, str]] | None = None,
     settings: Sequence[str] = (),
+    command: str = "init",
 ) -> None:
     """Record a change once it is written to the config at `path` or its known_hosts file.
 
@@ -25,12 +26,13 @@ def record_setup_change(
         cluster: The cluster concerned, if only one is.
         hosts: By host name, what changed, with the address and host key fingerprints.
         settings: The config keys that were set. Their values are in the bot's `config.changed` event.
+        command: The setup command that made the change.
 
     Raises:
         UserError: The config is invalid or the database is unavailable.
     """
     detail: dict[str, Json] = {"hosts": {name: {**host} for name, host in (hosts or {}).items()}}
     detail["settings"] = [*settings]
-    event = Event(EventType.CONFIG_EDITED, str(shell_account()), cluster, "init", outcome="changed", detail=detail)
+    event = Event(EventType.CONFIG_EDITED, str(shell_account()), cluster, command, outcome="changed", detail=detail)
     with base.LedgerSession.open(base.load_config(path)) as session:
         session.ledger.record(event)

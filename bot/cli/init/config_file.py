@@ -145,6 +145,24 @@ def set_login(document: tomlkit.TOMLDocument, cluster: str, values: Mapping[str,
         inherited = after
 
 
+def set_bmc(document: tomlkit.TOMLDocument, cluster: str, node: str, values: Mapping[str, object]) -> None:
+    """Add a node's BMC, or change its keys in place."""
+    existing = document.unwrap()["clusters"][cluster].get("bmc", {}).get(node)
+    if existing is None:
+        _add_table(document, ("clusters", cluster, "bmc", node), values)
+        return
+    table = _table(document, "clusters", cluster, "bmc", node)
+    for key, value in values.items():
+        if existing.get(key) != value:
+            table[key] = value
+    for key in existing.keys() - values.keys():
+        del table[key]
+
+
+def remove_bmc(document: tomlkit.TOMLDocument, cluster: str, node: str) -> None:
+    del _table(document, "clusters", cluster, "bmc")[node]
+
+
 def _host_values(node: DiscoveredNode) -> dict[str, object]:
     return {"name": str(node.name), "host": node.host} | ({} if node.port == 22 else {"port": node.port})
 
@@ -158,12 +176,15 @@ def _table(document: tomlkit.TOMLDocument, *keys: str) -> Any:
 
 def _add_table(document: tomlkit.TOMLDocument, keys: Sequence[str], values: Mapping[str, object]) -> None:
     """Add a table at the end of the file, or inside its parent if that is an inline table."""
-    parent = _table(document, *keys[:-1])
+    *above, middle, last = keys
+    if middle not in (parent := _table(document, *above)) and isinstance(parent, InlineTable):
+        parent[middle] = tomlkit.inline_table()
+    parent = parent.get(middle)
     is_inline = isinstance(parent, InlineTable)
     table = tomlkit.inline_table() if is_inline else tomlkit.table()
     table.update(values)
     if is_inline:
-        parent[keys[-1]] = table
+        parent[last] = table
         return
     for key in reversed(keys[1:]):
         table = tomlkit.table(is_super_table=True).add(key, table)

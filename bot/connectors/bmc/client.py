@@ -12,6 +12,7 @@ from functools import partial
 from importlib.util import find_spec
 from typing import TypeVar
 
+from bot.connectors.bmc.ipmi import IpmiSession
 from bot.connectors.bmc.session import LOGIN_REFUSED, MALFORMED, REJECTED, TIMEOUT, Endpoint, Login, Session, System
 from bot.core.action import PerNode
 from bot.core.bmc import Bmc, BmcError, BmcState, BmcUnconfirmedError, Power
@@ -56,10 +57,8 @@ def require_library() -> None:
 def open_session(endpoint: Endpoint, login: Login) -> closing[Session]:
     require_library()
     if endpoint.protocol == "ipmi":
-        from bot.connectors.bmc.ipmi import IpmiSession
-
         return closing(IpmiSession(endpoint, login))
-    from bot.connectors.bmc.redfish import RedfishSession
+    from bot.connectors.bmc.redfish import RedfishSession  # needs pyghmi
 
     return closing(RedfishSession(endpoint, login))
 
