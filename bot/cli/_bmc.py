@@ -30,8 +30,8 @@ def add(
 ) -> None:
     """Add a node's BMC, after verifying that both report the same machine. Nothing is switched.
 
-    Run it again for a new address, certificate, password or mainboard. The password comes from a prompt, or from
-    BMC_PASSWORD.
+    Run it again for a new address, certificate, password or mainboard.
+    The password comes from a prompt, or from BMC_PASSWORD.
     """
     from bot.cli._bmc_setup import BmcSetup  # deferred for faster startup
 

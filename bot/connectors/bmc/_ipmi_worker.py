@@ -3,6 +3,8 @@
 from __future__ import annotations
 
 import json
+import math
+import select
 import signal
 import sys
 import time
@@ -16,19 +18,32 @@ from pyghmi.ipmi.private.util import decode_wireformat_uuid
 
 _OPERATOR = 3  # the lowest privilege that may switch the power
 _LIFETIME_S = 300
+_FIRST_ANSWER_S = 2
+_KEEPALIVE_S = 10
 _SWITCH_S = 5
+_TIMEOUT = "timeout"  # as pyghmi reports one
 
 
 class _Worker:
     bmc: Any = None
 
     def login(self, host: str, port: int, user: str, password: str) -> None:
-        self.bmc = Command(host, user, password, port, privlevel=_OPERATOR)
+        results: list[dict[str, str]] = []
+        bmc = Command(host, user, password, port, lambda result, _bmc: results.append(result), privlevel=_OPERATOR)
+        until = time.monotonic() + _FIRST_ANSWER_S
+        while not results:
+            if bmc.ipmi_session.sockaddr is None and until < time.monotonic():
+                raise IpmiException(_TIMEOUT)
+            until = math.inf if bmc.ipmi_session.sockaddr else until
+            bmc.wait_for_rsp(0.1)
+        if "error" in results[0]:
+            raise IpmiException(results[0]["error"])
+        self.bmc = bmc
 
     def system(self, *, with_serial: bool) -> tuple[str, str, str]:
         guid = self.bmc.raw_command(netfn=6, command=0x37)  # Get System GUID, which is optional
-        if guid.get("error") == "timeout":
-            raise IpmiException(guid["error"])
+        if guid.get("error") == _TIMEOUT:
+            raise IpmiException(_TIMEOUT)
         uuid = "" if "error" in guid else decode_wireformat_uuid(guid["data"])
         serial = ""
         if with_serial:
@@ -67,11 +82,18 @@ def _describe(entry: dict[str, Any]) -> str:
     return ": ".join(str(part) for part in (*parts, entry.get("event_data")) if part) if entry.get("event") else ""
 
 
+def _next_request(worker: _Worker) -> str:
+    """Keep the session alive while the bot checks a step's guards. A BMC may end an idle one after 30 s."""
+    while worker.bmc and not select.select([sys.stdin], [], [], _KEEPALIVE_S)[0]:
+        worker.bmc.get_power()
+    return sys.stdin.readline()
+
+
 def _main() -> None:
     answers, sys.stdout, worker = sys.stdout, sys.stderr, _Worker()  # pyghmi prints some errors
     signal.alarm(_LIFETIME_S)
     try:
-        for line in sys.stdin:
+        while line := _next_request(worker):
             name, arguments = json.loads(line)
             try:
                 answer = {"result": getattr(worker, name)(**arguments)}
