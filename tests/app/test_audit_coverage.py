@@ -42,6 +42,7 @@ WITHOUT = {
     "check": "compares what is there with what must be, and shows no event",
     "db check": "the same",
     "init": "creates the database as `db upgrade` does, then runs `status`",
+    "bmc add": "needs a BMC: tests/cli/test_bmc.py has its event",
     "db copy": "fills a new database; the old one is only read: tests of its own",
     "audit checkpoint": "a checkpoint has a table of its own, and a chain: tests/store/ledger/test_checkpoints.py",
     "audit chart": "needs a file to write: tests/cli/test_audit_chart.py has its event",

@@ -28,7 +28,9 @@ from bot.services.clock import now_us, system_time_us
 from bot.store.admin.backup import copy_verified
 from bot.store.db.engine import sqlite_path
 
-INSTALL_PACKAGE = "sudo env PIPX_HOME=/opt/pipx PIPX_BIN_DIR=/usr/local/bin pipx install --force '.[postgres,pictures]'"
+INSTALL_PACKAGE = (
+    "sudo env PIPX_HOME=/opt/pipx PIPX_BIN_DIR=/usr/local/bin pipx install --force '.[bmc,postgres,pictures]'"
+)
 
 
 def install(named: Path | None, system: System, *, backup: bool = True) -> None:
