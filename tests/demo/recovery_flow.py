@@ -52,16 +52,16 @@ class Team:
         where = {"channel": self.channel, "ts": ts}
         return _texts(self.site.sim("click", user=ALICE, action_id=action, value=value, wait_s=WITHIN_S, **where))
 
-    def run(self, command: str, typed: str = "", *, by_button: bool = True) -> Card:
+    def run(self, command: str, typed: str = "", *, by_button: bool = True, approver: str = BOB) -> Card:
         """Request a change, approve it, and wait until it is done. `typed` is the confirmation word."""
         before = {one["ts"] for one in request_cards(self.site, self.channel)}
         reply = self.press(command) if by_button else self.type(command)
         new = lambda: min({one["ts"] for one in request_cards(self.site, self.channel)} - before, default=None)  # noqa: E731
         card = Card(self.site, until(new, lambda: reply, 20), self.channel)
         if "approve" in card.buttons:
-            card.click(BOB, "approve")
+            card.click(approver, "approve")
         else:
-            assert card.approve(BOB, typed, "Its BMC shows that the power is off")["errors"] == {}
+            assert card.approve(approver, typed, "Its BMC shows that the power is off")["errors"] == {}
         until(lambda: not card.state.startswith(OPEN) or None, lambda: card.text)
         assert card.state == "done", "\n".join([card.text, *card.thread])
         return card

@@ -160,7 +160,12 @@ const FENCING = [
     () => say("Request power-on", "Demander l'allumage"),
     "power on new03",
   ),
-  approval(() => say("The request ends when new03 is a member again.", "La demande se termine quand new03 est de nouveau membre.")),
+  {
+    ...approval(() => say("Powering on needs no second person. The request ends when new03 is a member again.", "L'allumage ne demande pas de deuxième personne. La demande se termine quand new03 est de nouveau membre.")),
+    title: () => say("Confirm it yourself", "Confirmer vous-même"),
+    label: () => say("Review as alice", "Examiner en tant qu'alice"),
+    user: ASKS,
+  },
 ];
 
 const TOURS = { basics: { steps: BASICS, channel: OPS }, recovery: { steps: RECOVERY, channel: SPARE }, fencing: { steps: FENCING, channel: SPARE } };

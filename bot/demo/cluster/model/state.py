@@ -171,9 +171,8 @@ class ClusterState:
         if host not in (*self.layout.nodes, QNETD):
             raise ValueError(f"no host {host!r}")
         changed = {**dict(self.power), host: power}
-        state = replace(
-            self, power=tuple(sorted(changed.items())), frozen=self.frozen - {host}, changes=self.changes + 1
-        )
+        changes = self.changes + (Power.ON in {power, self.power_of(host)})  # fencing a silent node forms no new ring
+        state = replace(self, power=tuple(sorted(changed.items())), frozen=self.frozen - {host}, changes=changes)
         return state._clear_runtime_state(host) if power is Power.OFF else state
 
     def with_freeze(self, host: str, clock: float) -> ClusterState:
