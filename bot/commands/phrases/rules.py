@@ -38,7 +38,7 @@ def _unsupported(when: str, note: Text, *offers: str) -> PhraseRule:
 
 
 NO_POWER = Text(
-    "The bot does not power nodes on. After `poweroff`, power them on by hand or through their BMC, then use `return`."
+    "To power on one node, use `power on NODE`. After `poweroff`, use `return NODE` or `return --all`."
 )
 NO_RESTORE = Text("The bot does not restore backups. Use Proxmox VE for that.")
 NO_BACKUP = Text("The bot does not run, edit or delete guest backups. Use Proxmox VE for that.")
@@ -191,7 +191,8 @@ CHANGES = (
     _change(f"stop NODE {_NOT_A_PART}", "poweroff NODE", read="impact NODE"),
     PhraseRule("stop cluster|all mains", "help poweroff"),
     PhraseRule(f"stop node|cluster|all {_NOT_A_PART} !update !updates !create", "help poweroff"),  # never --all
-    _unsupported(f"start NODE|node|cluster|all {_NOT_A_PART} !update !updates !create", NO_POWER),
+    _change(f"start NODE {_NOT_A_PART} !update !updates !create", "power on NODE", read="nodes NODE"),
+    _unsupported(f"start node|cluster|all {_NOT_A_PART} !update !updates !create", NO_POWER),
     _unsupported("restart|start|stop daemon|link|pmxcfs|ha", NO_SERVICE),
     _unsupported("restart|start|stop object NODE", NO_SERVICE),
     _change(f"remove NODE|node {_NOT_A_PART} !updates !version", "remove [NODE]", read="impact [NODE]"),
