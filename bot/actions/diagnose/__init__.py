@@ -12,6 +12,7 @@ from bot.cluster.changes.join.facts import Facts as JoinFacts
 from bot.cluster.health import backups, registry
 from bot.cluster.health.declaration import with_reads
 from bot.cluster.health.facts import Facts, NodeArgs, followup_facts
+from bot.cluster.health.power import power_followups
 from bot.cluster.health.reads import NO_ANSWERS
 from bot.cluster.pve.config_digest import ConfigDigest
 from bot.core.action import Action, Brief, NoArgs, PerNode, Report, Subcommand
@@ -48,7 +49,11 @@ DIAGNOSE = Subcommand(
     summary=SUMMARY,
     args=_Args,
     facts=_AllFacts,
-    followup_reads=lambda args, facts: {**followup_facts(args, facts), **backups.followup_facts(facts)},
+    followup_reads=lambda args, facts: {
+        **followup_facts(args, facts),
+        **backups.followup_facts(facts),
+        **power_followups(facts),
+    },
     report=_report,
 )
 JOIN = Subcommand(
@@ -64,7 +69,7 @@ QUORUM = Subcommand(
     summary=Text("Why votes are missing and how to restore them"),
     args=NoArgs,
     facts=_PartFacts,
-    followup_reads=followup_facts,
+    followup_reads=lambda args, facts: {**followup_facts(args, facts), **power_followups(facts)},
     report=report.report_quorum,
 )
 COROSYNC = Subcommand(
@@ -72,7 +77,7 @@ COROSYNC = Subcommand(
     summary=Text("Why corosync is down or unreachable on a node"),
     args=NodeArgs,
     facts=_PartFacts,
-    followup_reads=followup_facts,
+    followup_reads=lambda args, facts: {**followup_facts(args, facts), **power_followups(facts, args.node)},
     report=report.report_corosync,
 )
 CERTS = Subcommand(

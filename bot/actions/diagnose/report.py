@@ -12,6 +12,7 @@ from bot.cluster.health.causes import group_by_cause
 from bot.cluster.health.coverage import check_names, not_checked
 from bot.cluster.health.evidence import ORDER, symptom_codes, without_evidence
 from bot.cluster.health.facts import Facts, NodeArgs
+from bot.cluster.health.power import explain_power, power_to_json, with_power_summary
 from bot.cluster.health.reads import Reads
 from bot.cluster.parsing.results import no_answer_finding
 from bot.cluster.quorum import views
@@ -85,16 +86,17 @@ def _report(chapter: str, facts: Facts, found: Iterable[Finding], only: NodeArgs
     findings = (*found, *failed_reads)
     if chapter != "certs":
         findings = tuple(one for one in explain_absences(facts, findings) if only is None or _concerns(one, only))
-    findings = group_by_cause(findings)
-    if not facts.services.by_node and not facts.quorum.by_node:
-        return (
-            build_report(chapter, findings, GOOD)
-            if findings and findings[0].level is Severity.BAD
-            else _report_no_answer(chapter, findings or tuple(_unreachable_findings(facts)))
-        )
-    nodes = Text("{n} {n:node|nodes}").format(n=len(facts.services.by_node))
-    report = build_report(chapter, findings, GOOD.format(nodes=nodes, all=len(facts.nodes)))
-    return _with_coverage(report, facts, reads)
+    findings = group_by_cause(explain_power(facts, findings))
+    if facts.services.by_node or facts.quorum.by_node:
+        nodes = Text("{n} {n:node|nodes}").format(n=len(facts.services.by_node))
+        report = build_report(chapter, findings, GOOD.format(nodes=nodes, all=len(facts.nodes)))
+        report = _with_coverage(report, facts, reads)
+    elif findings and findings[0].level is Severity.BAD:
+        report = build_report(chapter, findings, GOOD)
+    else:
+        report = _report_no_answer(chapter, findings or tuple(_unreachable_findings(facts)))
+        report = replace(report, headline=with_power_summary(report.headline, facts))
+    return replace(report, data={**report.data, **power_to_json(facts)})
 
 
 def _with_coverage(report: Report, facts: Facts, reads: Reads) -> Report:

@@ -17,6 +17,7 @@ from bot.cluster.pve.power_failures import explain_failures, failed_tasks
 from bot.cluster.pve.task_history import TaskHistory, TaskLogs
 from bot.cluster.quorum.views import check_views
 from bot.core.action import NOT_QUERIED, Action, FollowupReads, Json, PerNode, Report, Severity, Subcommand
+from bot.core.bmc import BmcState
 from bot.core.i18n import Text, UserError
 from bot.core.names import NodeName
 
@@ -36,13 +37,16 @@ class Facts(ImpactFacts):
     backups: BackupFacts = field(default_factory=BackupFacts)
     history: PerNode[TaskHistory] = field(default=NO_ANSWERS, kw_only=True)
     task_logs: PerNode[TaskLogs] = field(default=NOT_QUERIED, kw_only=True)
+    bmc: PerNode[BmcState] = field(default=NOT_QUERIED, kw_only=True)
 
 
 def followup_reads(args: Args, facts: Facts) -> FollowupReads:
     if not facts.views.ring or (args.node and args.node not in facts.nodes):
         return {}
     vmids = {int(sid[3:]) for sid in facts.scheduler.config.by_sid if sid[3:].isdecimal()}
+    down = (node for node in facts.nodes if facts.views.online(node) is False and not facts.responds(node))
     return {
+        "bmc": {node: BmcState.POWER for node in down if args.node in {None, node}},
         **impact.followup_facts(facts, args.node),
         **backups.followup_facts(facts.backups),
         "task_logs": {node: TaskLogs.argv(tasks) for node, tasks in failed_tasks(facts.history, vmids).items()},
@@ -66,9 +70,9 @@ def build_report(args: Args, facts: Facts, _after: Facts) -> Report:
     unstarted = {guest.id for outage in outages for guest in outage.unstarted}
     causes = [*explain_failures(facts.history, facts.task_logs, unstarted)][: None if args.all else _MAX_CAUSES]
     if args.node:
-        report = report_node(outages[0], facts, facts.backups, data, show_all=args.all)
+        report = report_node(outages[0], facts, facts.backups, data, show_all=args.all, bmc=facts.bmc)
     else:
-        report = report_all(outages, facts, facts.backups, data)
+        report = report_all(outages, facts, facts.backups, data, bmc=facts.bmc)
     at = max((at + 1 for at, one in enumerate(report.findings) if unstarted & {*one.subject.guests}), default=0)
     return replace(report, findings=(*report.findings[:at], *causes, *report.findings[at:]))
 

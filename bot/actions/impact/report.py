@@ -19,14 +19,22 @@ from bot.cluster.packages.summaries import abbreviate
 from bot.cluster.placement.checks import note_unread_hardware
 from bot.cluster.placement.guest import Guest
 from bot.cluster.quorum.checks import check_forced_quorum, check_margin
-from bot.core.action import Finding, Json, Report, Severity, Subject, Table
+from bot.core.action import NOT_QUERIED, Finding, Json, PerNode, Report, Severity, Subject, Table
 from bot.core.ages import format_age
+from bot.core.bmc import BmcState, Power
 from bot.core.i18n import Text, join_texts, verbatim
 
 _MAX_ROWS, _MAX_GROUPS, _MAX_REASONS, _MAX_BUTTONS = 12, 6, 3, 3
 
 
-def report_all(outages: Sequence[Outage], facts: ImpactFacts, backups: BackupFacts, data: Mapping[str, Json]) -> Report:
+def report_all(
+    outages: Sequence[Outage],
+    facts: ImpactFacts,
+    backups: BackupFacts,
+    data: Mapping[str, Json],
+    *,
+    bmc: PerNode[BmcState] = NOT_QUERIED,
+) -> Report:
     """Show one line per node. `outages` is ordered worst first."""
     worst, level = outages[0], severity(outages[0])
     troubled = [outage for outage in outages if severity(outage) is not Severity.GOOD]
@@ -43,7 +51,7 @@ def report_all(outages: Sequence[Outage], facts: ImpactFacts, backups: BackupFac
         ),
         findings=(
             *_common_findings(facts, backups),
-            *(one for outage in outages for one in _offer_recover(outage, facts)),
+            *(one for outage in outages for one in _offer_recover(outage, facts, bmc)),
         ),
         data=data,
         next=tuple(verbatim(f"/pve-cluster impact {outage.node}") for outage in troubled[:_MAX_BUTTONS]),
@@ -51,7 +59,13 @@ def report_all(outages: Sequence[Outage], facts: ImpactFacts, backups: BackupFac
 
 
 def report_node(
-    outage: Outage, facts: ImpactFacts, backups: BackupFacts, data: Mapping[str, Json], *, show_all: bool
+    outage: Outage,
+    facts: ImpactFacts,
+    backups: BackupFacts,
+    data: Mapping[str, Json],
+    *,
+    show_all: bool,
+    bmc: PerNode[BmcState] = NOT_QUERIED,
 ) -> Report:
     shown = outage.guests if show_all else outage.guests[:_MAX_ROWS]
     now_s = max(facts.now_s, backups.now_s)
@@ -75,7 +89,7 @@ def report_node(
             *report_old_volumes(facts, outage.node, {guest.id: guest.old_volumes for guest in outage.recovered}),
             *_recovery_findings(outage),
             *warn_of_old_volumes(outage.node, [(impact.guest, impact.old_volumes) for impact in outage.guests]),
-            *_offer_recover(outage, facts),
+            *_offer_recover(outage, facts, bmc),
             *warn_of_reversal(outage.node, outage.reversed_jobs),
             *(explained if show_all else explained[:_MAX_GROUPS]),
             *_common_findings(facts, backups),
@@ -204,15 +218,19 @@ def _explain_missing_disks(guest: RecoveredGuest) -> Finding:
     )
 
 
-def _offer_recover(outage: Outage, facts: ImpactFacts) -> Iterator[Finding]:
+def _offer_recover(outage: Outage, facts: ImpactFacts, bmc: PerNode[BmcState]) -> Iterator[Finding]:
+    state = bmc.by_node.get(outage.node)
+    is_on = state is not None and state.power is not Power.OFF
+    advice = (_FENCE if is_on else _IS_OFF if state else RECOVER).format(node=outage.node)
+    recover = f"recover {outage.node} --fence" if is_on else f"recover {outage.node}"
     yield from _warn_of_unstarted(outage, facts)
     if outage.can_recover:
         ids = tuple(impact.guest.id for impact in outage.guests if impact.is_recoverable)
         yield Finding(
             Severity.WARNING,
             RECOVERABLE.format(n=len(ids), node=outage.node),
-            RECOVER.format(node=outage.node),
-            command=f"recover {outage.node}",
+            advice,
+            command=recover,
             subject=Subject((outage.node,), ids),
         )
     if outage.allows_recover and (partial := [one.guest for one in outage.guests if one.is_partly_recoverable]):
@@ -220,8 +238,8 @@ def _offer_recover(outage: Outage, facts: ImpactFacts) -> Iterator[Finding]:
         yield Finding(
             Severity.WARNING,
             _PARTLY_RECOVERABLE.format(guests=abbreviate([guest.label for guest in partial])),
-            RECOVER.format(node=outage.node),
-            command=f"recover {outage.node} --detach-missing {','.join(map(str, ids))}",
+            advice,
+            command=f"{recover} --detach-missing {','.join(map(str, ids))}",
             subject=Subject((outage.node,), ids),
         )
 
@@ -386,6 +404,11 @@ _STAY_STOPPED = Text(
 )
 _CHOOSE_STARTS = Text("To choose which guests start, add `--start all` or `--start ID,ID`")
 RECOVER = Text("Make sure first that {node} is powered off")
+_IS_OFF = Text("The BMC of {node} reports that it is off")
+_FENCE = Text(
+    "The BMC of {node} does not report it as off, so its guests may still be running. `recover --fence` cuts its power "
+    "first, and needs a policy that names `power`"
+)
 _EXPLANATIONS = {
     Verdict.NO_COPY: (Severity.BAD, Text("No known copy of {guests}: {why}", code="impact.no-known-copy")),
     Verdict.BACKUP_ONLY: (Severity.WARNING, Text("Only a backup of {guests}: {why}", code="impact.backup-only")),

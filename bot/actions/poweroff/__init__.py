@@ -16,8 +16,9 @@ ACTION = Action(
     help=Text(
         "Runs the checks and the drain of `reboot`, sets noout on the node's OSDs and powers the node off. "
         "`--shutdown`, `--to` and `--minutes` work as in `reboot`. Guests that are shut down stay down.\n"
-        "The bot sees only that the node no longer responds: check its power light or BMC before touching it. "
-        "Once someone has powered it on, `return NODE` puts it back in service.\n"
+        "If the node has a BMC, the bot confirms that it is off, and `return NODE` powers it on and puts it back in "
+        "service. Otherwise the bot sees only that it no longer responds: check its power light before touching it, "
+        "and power it on before `return NODE`.\n"
         "`poweroff --all` shuts down every guest and powers off the whole cluster, and `return --all` brings it back. "
         "See docs/runbooks/power-off.md."
     ),

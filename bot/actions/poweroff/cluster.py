@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from dataclasses import dataclass, field
 
+from bot.actions.poweroff import confirmation
 from bot.actions.poweroff.cluster_checks import check_nodes, check_workloads, needs_disarming
 from bot.cluster.impact.storage_guests import serves
 from bot.cluster.operations.maintenance.impact import format_list
@@ -18,7 +19,20 @@ from bot.cluster.pve.guest_needs import GuestNeeds
 from bot.cluster.pve.onboot import Startup
 from bot.cluster.pve.resources import Resource
 from bot.cluster.pve.storages import Storage
-from bot.core.action import Change, Finding, Json, ReminderSpec, Report, Severity, Subcommand, blocker
+from bot.core.action import (
+    NOT_QUERIED,
+    Change,
+    Finding,
+    FollowupReads,
+    Json,
+    PerNode,
+    ReminderSpec,
+    Report,
+    Severity,
+    Subcommand,
+    blocker,
+)
+from bot.core.bmc import Bmcs, BmcState, Power
 from bot.core.i18n import Text
 from bot.core.introspect import format_command
 from bot.core.names import NodeName
@@ -30,6 +44,17 @@ class _Args:
 
     all: bool = field(kw_only=True)
     minutes: Minutes | None = field(default=None, kw_only=True)
+
+
+@dataclass(frozen=True, kw_only=True)
+class _Facts(Facts):
+    bmcs: Bmcs = field(default_factory=Bmcs)
+    bmc: PerNode[BmcState] = NOT_QUERIED
+
+
+def _followup_reads(_args: _Args, facts: _Facts) -> FollowupReads:
+    silent = filter(facts.is_silent, _approved(facts).boot_ids)
+    return {**followup_facts(facts), "bmc": dict.fromkeys(silent, BmcState.POWER)}
 
 
 def _record(facts: Facts) -> Outage:
@@ -116,52 +141,87 @@ def _responding(facts: Facts) -> list[NodeName]:
     return [node for node in _approved(facts).boot_ids if not facts.is_silent(node) or facts.in_ring(node)]
 
 
-def _result(args: _Args, before: Facts, after: Facts) -> Report:
+def _has_bmcs(facts: _Facts) -> bool:
+    """Return whether `return --all` can power every node on."""
+    nodes = {*_approved(facts).boot_ids, *facts.responding}
+    return bool(nodes) and nodes <= facts.bmcs.keys() - facts.bmc.errors.keys()
+
+
+def _bring_back(facts: _Facts) -> Text:
+    return _BRING_BACK_BY_BMC if _has_bmcs(facts) else _BRING_BACK
+
+
+def _report_silence(facts: _Facts, level: Severity, data: dict[str, Json]) -> Report:
+    """Say that a node is off only if its BMC does. The report has `level` unless a BMC reports power."""
+    power = {node: confirmation.power_of(node, facts.bmc) for node in _approved(facts).boot_ids}
+    off = [node for node, state in power.items() if state is Power.OFF]
+    unknown = [node for node, state in power.items() if state is None]
+    found = [Finding(Severity.NOTE, confirmation.describe_error(node, facts.bmc)) for node in facts.bmc.errors]
+    if len(unknown) == len(power):
+        found.insert(0, Finding(Severity.NOTE, _NO_PROOF))
+    elif unknown:
+        found.insert(0, Finding(Severity.NOTE, _NO_PROOF_FOR.format(nodes=format_list([*unknown]))))
+    is_all_off = bool(off) and len(off) == len(power)
+    if off and not is_all_off:
+        found.append(Finding(Severity.NOTE, _SOME_OFF.format(nodes=format_list([*off]))))
+    data = {**data, **confirmation.power_data(power, facts.bmc)}
+    if on := [node for node in power if node not in {*off, *unknown}]:
+        headline = _STILL_POWERED.format(nodes=format_list([*on]))
+        return Report(
+            Severity.BAD, headline, findings=tuple(found), next=(_CHECK_CONSOLES, _bring_back(facts)), data=data
+        )
+    headline = _ALL_OFF if is_all_off else _SILENT
+    return Report(level, headline, findings=tuple(found), next=(_bring_back(facts),), data=data)
+
+
+def _result(args: _Args, before: _Facts, after: _Facts) -> Report:
     if _responding(after):
         return _failure(args, before, after, 0)
     outage = _approved(after)
     data: dict[str, Json] = {"responding": [], "guests": [guest.id for guest in outage.guests]}
-    return Report(Severity.GOOD, _SILENT, findings=(Finding(Severity.NOTE, _NO_PROOF),), next=(_BRING_BACK,), data=data)
+    return _report_silence(after, Severity.GOOD, data)
 
 
-def _failure(args: _Args, _before: Facts, after: Facts, _step: int) -> Report:
+def _failure(args: _Args, _before: _Facts, after: _Facts, _step: int) -> Report:
     responding = _responding(after)
     if not after.outage:
         return Report(Severity.WARNING, _UNCHANGED, next=(_FINISH.format(command=format_command("poweroff", args)),))
     if not responding:
-        return Report(Severity.UNKNOWN, _SILENT, findings=(Finding(Severity.NOTE, _NO_PROOF),), next=(_BRING_BACK,))
+        return _report_silence(after, Severity.UNKNOWN, {})
     held = [finding for node in responding for finding in stalled.check(node, after)]
     finish = _FINISH.format(command=format_command("poweroff", args))
     is_under_way = all(stalled.is_stopping(node, after) or after.is_silent(node) for node in responding)
+    once_down, undo = (_ONCE_DOWN_BY_BMC, _UNDO_BY_BMC) if _has_bmcs(after) else (_ONCE_DOWN, _UNDO)
     return Report(
         Severity.BAD,
         _STILL_ON.format(nodes=format_list([*responding])),
         findings=(*held, *find_leftovers(_approved(after), after)),
-        next=(_ONCE_DOWN,) if is_under_way else (finish, _UNDO),
+        next=(once_down,) if is_under_way else (finish, undo),
         data={"responding": [*responding]},
     )
 
 
-def _remind(_args: _Args, facts: Facts) -> Report | None:
+def _remind(_args: _Args, facts: _Facts) -> Report | None:
     """Stay quiet about a cluster that was brought back by other means."""
     left = tuple(find_leftovers(Outage.of(facts.outage) or Outage(), facts))
-    return Report(Severity.WARNING, _REMINDER, findings=left, next=(_BRING_BACK,)) if left else None
+    return Report(Severity.WARNING, _REMINDER, findings=left, next=(_bring_back(facts),)) if left else None
 
 
 WHOLE_CLUSTER = Subcommand(
     name="poweroff",
     summary=Text("Shut down all guests and power off all nodes"),
     args=_Args,
-    facts=Facts,
-    followup_reads=lambda _args, facts: followup_facts(facts),
+    facts=_Facts,
+    followup_reads=_followup_reads,
     report=_result,
     change=Change(
         summary=_summarize,
         check=_check,
         plan=lambda args, facts: down_steps(_record(facts), facts, args.minutes),
         preconditions=_preconditions,
-        undo=lambda _args, _facts: _BRING_BACK,
+        undo=lambda _args, facts: _bring_back(facts),
         confirm=lambda _args, facts: facts.views.name,
+        settle_s=confirmation.SETTLE_S,
         failure_report=_failure,
         reminder=ReminderSpec(of=lambda _args: "--all", remind=_remind),
     ),
@@ -173,6 +233,20 @@ _NO_PROOF = Text(
     code="poweroff.silence-is-no-proof",
 )
 _BRING_BACK: Text = Text("Power on external storage and the nodes, then run /pve-cluster return --all")
+_BRING_BACK_BY_BMC: Text = Text("Once external storage is on, this powers the nodes on: /pve-cluster return --all")
+_ALL_OFF = Text("All nodes are off, as their BMCs confirm")
+_SOME_OFF = Text("Off, as their BMCs confirm: {nodes}", code="poweroff.confirmed")
+_NO_PROOF_FOR = Text(
+    "Silence is not proof that a node is off. Before you cut the power, check the power light of {nodes}"
+).with_code(_NO_PROOF.code)
+_STILL_POWERED = Text("Do not cut the power. No node responds, but these are not off according to their BMCs: {nodes}")
+_CHECK_CONSOLES = Text(
+    "Check their consoles: a shutdown may be slow or stuck. To see their power state again: /pve-cluster status"
+)
+_UNDO_BY_BMC = Text("To go back into service: /pve-cluster return --all")
+_ONCE_DOWN_BY_BMC = Text(
+    "These nodes have begun to shut down. To go back into service once they are off: /pve-cluster return --all"
+)
 _UNCHANGED = Text("Nothing was shut down")
 _STILL_ON = Text("Do not cut the power. These nodes still run: {nodes}")
 _FINISH = Text("To power off once the cause is fixed: {command}")

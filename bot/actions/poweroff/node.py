@@ -3,19 +3,31 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
-from dataclasses import replace
+from dataclasses import dataclass, field, replace
 
+from bot.actions.poweroff import confirmation
 from bot.cluster.operations.reboot import report
 from bot.cluster.operations.reboot.args import Args
 from bot.cluster.operations.reboot.facts import Facts, FactsWithoutUpdates, followup_facts
 from bot.cluster.operations.reboot.guests.drain import SHUT_DOWN
 from bot.cluster.operations.reboot.leftovers import AWAY, DOWN, IN_MAINTENANCE, NOOUT, Leftovers
 from bot.cluster.operations.reboot.plan import NodeRun, declare_change
-from bot.core.action import Finding, Json, Report, Severity, Subcommand
+from bot.core.action import NOT_QUERIED, Finding, FollowupReads, Json, PerNode, Report, Severity, Subcommand
+from bot.core.bmc import BmcState, Power
 from bot.core.i18n import Text
 from bot.core.introspect import format_command
 
 _INTENDED = frozenset({AWAY.code, DOWN.code, IN_MAINTENANCE.code, NOOUT.code})
+
+
+@dataclass(frozen=True, kw_only=True)
+class _Facts(FactsWithoutUpdates):
+    bmc: PerNode[BmcState] = field(default=NOT_QUERIED, kw_only=True)
+
+
+def _followup_reads(args: Args, facts: _Facts) -> FollowupReads:
+    is_silent = bool(facts.approved) and args.node not in facts.boots.by_node
+    return {**followup_facts(args.node, facts), "bmc": {args.node: BmcState.POWER} if is_silent else {}}
 
 
 def _run(args: Args, facts: Facts) -> NodeRun:
@@ -44,21 +56,28 @@ def _warn_of_absence(run: NodeRun) -> Iterator[Finding]:
         yield Finding(Severity.WARNING, text.format(node=node))
 
 
-def _result(args: Args, before: Facts, after: Facts) -> Report:
-    """Report silence, never that the node is off. Without a peer, nothing else can be read."""
+def _result(args: Args, before: _Facts, after: _Facts) -> Report:
+    """Say that the node is off only if its BMC does. Without a peer, nothing else can be read."""
     node, left = args.node, report.approved_changes(args.node, after)
     data: dict[str, Json] = {"node": node, "responds": bool(left.boot_id), "left": left.data()}
+    data |= confirmation.power_data([node], after.bmc)
     if left.boot_id or after.in_ring(node):
         headline = _BOOTED if left.has_rebooted else _STILL_PRESENT
         return replace(_failure(args, before, after, 0), headline=headline.format(node=node), data=data)
     members = after.approved.get("ring")
     found = [*_check_remaining_nodes(left)] if isinstance(members, list) and len(members) > 1 else []
+    power = confirmation.power_of(node, after.bmc)
+    if power in {Power.ON, Power.CHANGING}:
+        advice = (_CHECK_CONSOLE.format(node=node), _RETURN_IF_BACK.format(node=node))
+        return Report(Severity.BAD, _STILL_ON.format(node=node), findings=tuple(found), next=advice, data=data)
     levels = {finding.level for finding in found}
+    if node in after.bmc.errors:
+        found.insert(0, Finding(Severity.NOTE, confirmation.describe_error(node, after.bmc)))
     return Report(
         next((level for level in (Severity.BAD, Severity.UNKNOWN, Severity.WARNING) if level in levels), Severity.GOOD),
-        _SILENT.format(node=node),
+        (_IS_OFF if power else _SILENT).format(node=node),
         findings=tuple(found),
-        next=(_NO_PROOF.format(node=node), report.RETURN_ONCE_ON.format(node=node)),
+        next=tuple(text.format(node=node) for text in ((_RETURN,) if power else (_NO_PROOF, report.RETURN_ONCE_ON))),
         data=data,
     )
 
@@ -81,10 +100,10 @@ ONE_NODE = Subcommand(
     name="poweroff",
     summary=Text("Drain and power off a node"),
     args=Args,
-    facts=FactsWithoutUpdates,
-    followup_reads=lambda args, facts: followup_facts(args.node, facts),
+    facts=_Facts,
+    followup_reads=_followup_reads,
     report=_result,
-    change=replace(declare_change("poweroff", _run, _failure), check=_check),
+    change=replace(declare_change("poweroff", _run, _failure), check=_check, settle_s=confirmation.SETTLE_S),
 )
 
 _AGAIN = Text("{node} has booted since the last request. This powers it off again", code="poweroff.again")
@@ -105,6 +124,14 @@ _NO_MARGIN_WITH_HA = Text(
 )
 _SILENT = Text("{node} no longer responds")
 _NO_PROOF = Text("Silence is not proof that {node} is off. Check its power light or BMC before touching it")
+_IS_OFF = Text("{node} is off, as its BMC confirms")
+_RETURN = Text("To power it on and put it back in service: /pve-cluster return {node}")
+_STILL_ON = Text("{node} no longer responds, but its BMC does not report it as off")
+_CHECK_CONSOLE = Text(
+    "Do not touch {node} yet. Check its console: its shutdown may be slow or stuck. To cut its power, see "
+    "/pve-cluster help power"
+)
+_RETURN_IF_BACK = Text("To put it back in service once it is off, or responds again: /pve-cluster return {node}")
 _BOOTED = Text("{node} did not stay off")
 _STILL_PRESENT = Text("{node} still responds, or is still a cluster member")
 _NO_QUORUM = Text("Cannot confirm that the remaining nodes have quorum", code="poweroff.quorum-unconfirmed")

@@ -30,10 +30,11 @@ def absent_nodes(facts: Facts) -> tuple[NodeName, ...]:
     records = facts.from_member(facts.records)
     recorded = {node for node, record in records.by_node.items() if record.powers_off} if records else set()
     missing = facts.views.missing() if facts.views.best else ()
-    return tuple(node for node in missing if node in recorded and _is_silent(facts, node))
+    return tuple(node for node in missing if node in recorded and is_silent(facts, node))
 
 
-def _is_silent(facts: Facts, node: NodeName) -> bool:
+def is_silent(facts: Facts, node: NodeName) -> bool:
+    """Return whether the node could be off. One that refuses the login is not."""
     error = facts.quorum.errors.get(node)
     has_answered = any(node in fact.by_node for fact in (facts.members, facts.conf, facts.clocks))
     return error is not None and not has_answered and is_silence(error)

@@ -177,6 +177,8 @@ def fold(findings: Iterable[Finding]) -> list[Finding]:
         ]
         for symptom in [group for group in groups if _matches(group.cause, rule.symptoms)]:
             nodes = set() if rule.on_any_node else _subjects(symptom.cause)
+            if _has_power(symptom.cause):
+                continue
             if symptom.cause.code in _QDEVICE and nodes.difference(*(_subjects(group.cause) for group in causes)):
                 continue  # it also names a node that none of the causes explains
             owner = next((group for group in causes if not nodes or nodes & _subjects(group.cause)), symptom)
@@ -229,6 +231,11 @@ def _matches(finding: Finding, codes: AbstractSet[str]) -> bool:
     return finding.code in codes or f"{finding.code}:{values.get('unit') or values.get('check')}" in codes
 
 
+def _has_power(finding: Finding) -> bool:
+    """Return whether it states what a BMC reports, which must not be left to the evidence."""
+    return "bmc" in without_evidence(finding.text).values
+
+
 def _subjects(finding: Finding) -> set[str]:
     """Return the nodes at fault. The nodes that logged a corosync message may only be its witnesses."""
     return set() if finding.code.startswith("corosync.log-") else set(finding.subject.nodes)
@@ -250,7 +257,7 @@ def _merge(cause: Finding, symptoms: list[Finding]) -> Finding:
     # The advice to wait for fencing or for a master does not apply while the manager is stuck.
     prominent = CONSEQUENCES - _HA_WAITING if cause.code == "ha.config-moved" else CONSEQUENCES
     consequences = [symptom for symptom in symptoms if symptom.code in prominent]
-    is_restated = cause.code == "node.offline" and "ha.service-node-offline" in codes
+    is_restated = cause.code == "node.offline" and "ha.service-node-offline" in codes and not _has_power(cause)
     summary = join_texts(
         (without_evidence(finding.text) for finding in (consequences if is_restated else [cause, *consequences])), ". "
     )

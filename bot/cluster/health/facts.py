@@ -54,6 +54,7 @@ from bot.cluster.quorum.qdevice import QdeviceDaemon
 from bot.cluster.quorum.quorumtool import Quorum
 from bot.cluster.quorum.views import ClusterViews
 from bot.core.action import NOT_QUERIED, FactGroup, FollowupReads, PerNode, followups_in
+from bot.core.bmc import BmcState
 from bot.core.names import NodeName
 from bot.core.units import SECOND_US
 
@@ -85,6 +86,7 @@ class Facts(FactGroup):
         processes_again: A second read on the nodes concerned by `suspected_copies`.
         guest_index: The guests' owners and locks at the time of that second read.
         digests: A subclass that reads these gets each cluster-wide file from one member of each partition.
+        bmc: What the BMCs of silent nodes report. Only `power_followups` requests it.
     """
 
     quorum: PerNode[Quorum] = NO_ANSWERS
@@ -137,6 +139,7 @@ class Facts(FactGroup):
     guest_index: PerNode[GuestIndex] = field(default=NOT_QUERIED, kw_only=True)
     records: PerNode[RunRecords] = field(default=NO_ANSWERS, kw_only=True)
     digests: PerNode[ConfigDigest] = field(default=NOT_QUERIED, kw_only=True)
+    bmc: PerNode[BmcState] = field(default=NOT_QUERIED, kw_only=True)
 
     @property
     def health(self) -> NodeHealth:

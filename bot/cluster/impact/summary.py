@@ -107,7 +107,7 @@ def _recoveries(outage: Outage) -> Iterator[Text]:
         yield _STILL_STARTING.format(n=pending)
 
 
-def summarize_failure(outage: Outage, *, offers_recover: bool) -> Text:
+def summarize_failure(outage: Outage, *, offers_recover: bool, needs_fence: bool = False) -> Text:
     """Say how many guests of a dead node are down and how they come back. It needs no backup listing."""
     down = [impact for impact in outage.guests if not impact.is_idle]
     by_ha, doubtful = outage.counts[Verdict.RESTARTS], outage.counts[Verdict.MAY_FAIL]
@@ -117,7 +117,7 @@ def summarize_failure(outage: Outage, *, offers_recover: bool) -> Text:
     counts = (
         (COUNTS[Verdict.RESTARTS], by_ha),
         (COUNTS[Verdict.MAY_FAIL], doubtful),
-        (NEED_RECOVER, by_command),
+        (_NEED_FENCE.format(node=outage.node) if needs_fence else NEED_RECOVER, by_command),
         (_AFTER_QUORUM, waiting),
         (COUNTS[Verdict.MANUAL], outage.counts[Verdict.MANUAL] - by_command - waiting),
         (_SOME_DISKS_LOST, partial),
@@ -140,6 +140,7 @@ COUNTS = {
     Verdict.RESTARTS: Text("{n} {n:restarts by itself|restart by themselves}"),
 }
 NEED_RECOVER = Text("{n} {n:needs|need} manual recovery with /pve-cluster recover")
+_NEED_FENCE = Text("{n} {n:needs|need} manual recovery with /pve-cluster recover {node} --fence")
 NO_DISKS = Text("{n} {n:has|have} no disks elsewhere")
 GUESTS_DOWN = Text("{node} is down with {n} {n:guest|guests}: {parts}")
 NONE_DOWN = Text("{node} is down, with no guest waiting for recovery")

@@ -28,6 +28,7 @@ from bot.services.monitoring.incidents import (
     update_incidents,
 )
 from bot.services.monitoring.node_impact import add_impacts
+from bot.services.monitoring.node_power import add_power
 from bot.services.monitoring.open_runs import find_open_runs, find_planned_outage, find_power_offs
 from bot.services.monitoring.planned_outage import RETURNED
 from bot.services.monitoring.repository import MonitorLease, SnapshotRepository
@@ -130,7 +131,9 @@ class HealthMonitor:
             lease = replace(lease, memory=replace(lease.memory, meant=meant))
             if self.snapshots.keep(lease, now, [*transition_events(lease.cluster, before, lease.memory)]):
                 self.seen()
-                memory = add_impacts(lease.memory, now, self.clusters[ClusterName(lease.cluster)], self.rules)
+                memory = add_impacts(
+                    add_power(lease.memory, now), now, self.clusters[ClusterName(lease.cluster)], self.rules
+                )
                 self._notify(replace(lease, memory=_apply_snoozes(memory, self.snoozes(lease.cluster))), watched)
         finally:
             self.snapshots.release(lease)
@@ -148,6 +151,7 @@ class HealthMonitor:
         outage = find_planned_outage(self.requests, ClusterName(lease.cluster))
         if outage is None:
             return now, False, ()
+        outage = replace(outage, can_power_on=now.can_power_on)
         returned = outage.returned_keys(now.at_us, now.mute, lease.memory.meant)
         is_in_effect = outage.is_in_effect(now.mute, returned)
         return snapshot.with_outage(now, outage.finding, is_in_effect=is_in_effect), is_in_effect, returned

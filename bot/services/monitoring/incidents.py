@@ -24,6 +24,16 @@ _NIGHT_US = 12 * 60 * MINUTE_US
 
 
 @dataclass(frozen=True)
+class ShownPower:
+    """The reading of a BMC that an entry's text states. `state` is "" if unknown. The BMC last confirmed it `at_us`."""
+
+    state: str
+    faults: tuple[str, ...] | None = None
+    has_events: bool = False
+    at_us: int = field(default=0, compare=False)
+
+
+@dataclass(frozen=True)
 class IncidentEntry:
     """One issue in an incident.
 
@@ -45,6 +55,7 @@ class IncidentEntry:
     is_due: bool = field(default=False, kw_only=True)
     resolution: Resolution | None = field(default=None, kw_only=True)
     cleared: tuple[int, ...] = field(default=(), kw_only=True)
+    power: ShownPower | None = field(default=None, kw_only=True)
 
     @property
     def outcome(self) -> Resolution:
@@ -54,12 +65,19 @@ class IncidentEntry:
 
 @dataclass(frozen=True)
 class NodeImpact:
-    """What the failure of a node costs, as of `at_us`. `text` is None if that is unknown or not for the channel."""
+    """What the failure of a node costs, as of `at_us`. `text` is None if that is unknown or not for the channel.
+
+    Attributes:
+        offers_recover: Whether plain `recover` is offered. It refuses a node that `is_on` according to its BMC.
+        offers_fence: Whether `recover --fence` is offered instead.
+    """
 
     node: str
     text: Text | None = None
     offers_recover: bool = False
     at_us: int = field(default=0, compare=False)
+    is_on: bool = field(default=False, kw_only=True)
+    offers_fence: bool = field(default=False, kw_only=True)
 
 
 @dataclass(frozen=True)
@@ -377,11 +395,14 @@ def rank(level: Severity) -> int:
 
 
 def _decode_entry(document: dict[str, Any]) -> IncidentEntry:
-    note, resolution = document.get("note"), document.get("resolution")
+    note, resolution, power = document.get("note"), document.get("resolution"), document.get("power")
+    if power and power["faults"] is not None:
+        power = {**power, "faults": tuple(power["faults"])}
     decoded = {
         "trouble": decode_issue(document["trouble"]),
         "note": note and Text(**note),
         "resolution": resolution and Resolution(Text(**resolution["text"]), resolution["is_healthy"]),
+        "power": power and ShownPower(**power),
         "cleared": tuple(document.get("cleared", ())),
     }
     return IncidentEntry(**{**document, **decoded})

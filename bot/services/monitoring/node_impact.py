@@ -15,6 +15,7 @@ from bot.cluster.packages.summaries import abbreviate
 from bot.commands import policy
 from bot.commands.processor import Cluster
 from bot.core.action import Risk
+from bot.core.bmc import Power
 from bot.core.i18n import Text
 from bot.core.names import ClusterName, NodeName
 from bot.core.units import SECOND_US
@@ -34,7 +35,16 @@ def add_impacts(
     due = [node for incident, nodes in dead for node in nodes if _is_due(incident, node, current.at_us)]
     outages = _assess(cluster, due) if due and _is_public(cluster.name, rules) else {}
     is_enabled = policy.is_enabled("recover", Risk.DESTRUCTIVE, cluster.name, rules)
-    fresh = {node: _describe(node, outages.get(node), current.at_us, may_recover=is_enabled) for node in due}
+    may_fence = is_enabled and policy.is_enabled("power", Risk.DESTRUCTIVE, cluster.name, rules)
+    on = {node for incident, nodes in dead for node in nodes if _is_on(incident, node)}
+    fresh = {
+        node: _describe(
+            NodeImpact(node, at_us=current.at_us, is_on=node in on),
+            outages.get(node),
+            may_recover=may_fence if node in on else is_enabled,
+        )
+        for node in due
+    }
     return replace(memory, incidents=tuple(_update(incident, nodes, fresh, outages) for incident, nodes in dead))
 
 
@@ -44,9 +54,17 @@ def _dead_nodes(incident: Incident, current: HealthSnapshot) -> list[NodeName]:
     return [NodeName(node) for issue in issues for node in issue.subjects if node in current.mute]
 
 
+def _is_on(incident: Incident, node: NodeName) -> bool:
+    """Return whether the alert says that the node's BMC reports any state but off."""
+    shown = (line.power for line in incident.lines if line.over_us is None and line.trouble.about == f"{OFF} {node}")
+    return any(power and power.state in {Power.ON, Power.CHANGING} for power in shown)
+
+
 def _is_due(incident: Incident, node: NodeName, now_us: int) -> bool:
-    last_us = next((impact.at_us for impact in incident.impacts if impact.node == node), None)
-    return last_us is None or now_us - incident.began_us < _NEW_US or now_us - last_us >= _LATER_EVERY_US
+    last = next((impact for impact in incident.impacts if impact.node == node), None)
+    if last is None or last.is_on != _is_on(incident, node):
+        return True
+    return now_us - incident.began_us < _NEW_US or now_us - last.at_us >= _LATER_EVERY_US
 
 
 def _is_public(cluster: ClusterName, rules: Sequence[policy.Rule]) -> bool:
@@ -69,13 +87,12 @@ def _assess(cluster: Cluster, dead: Sequence[NodeName]) -> Mapping[NodeName, Out
         return {}
 
 
-def _describe(node: NodeName, outage: Outage | None, at_us: int, *, may_recover: bool) -> NodeImpact:
+def _describe(impact: NodeImpact, outage: Outage | None, *, may_recover: bool) -> NodeImpact:
     if outage is None or outage.unread or not outage.is_down:
-        return NodeImpact(node, at_us=at_us)
-    offers_recover = may_recover and outage.can_recover
-    return NodeImpact(
-        node, freeze_text(summarize_failure(outage, offers_recover=offers_recover)), offers_recover, at_us
-    )
+        return impact
+    is_offered, is_on = may_recover and outage.can_recover, impact.is_on
+    text = freeze_text(summarize_failure(outage, offers_recover=is_offered, needs_fence=is_on))
+    return replace(impact, text=text, offers_recover=is_offered and not is_on, offers_fence=is_offered and is_on)
 
 
 def _update(
@@ -86,9 +103,19 @@ def _update(
 ) -> Incident:
     known = {impact.node: impact for impact in incident.impacts}
     impacts = tuple(fresh.get(node) or known[node] for node in dead)
-    lines = tuple(_qualify(line, outages) for line in incident.lines)
+    lines = tuple(_offer_fence(_qualify(line, outages), impacts) for line in incident.lines)
     is_same = (impacts, lines) == (incident.impacts, incident.lines)
     return replace(incident, impacts=impacts, lines=lines, is_told=incident.is_told and is_same)
+
+
+def _offer_fence(line: IncidentEntry, impacts: Sequence[NodeImpact]) -> IncidentEntry:
+    issue = line.trouble
+    if issue.kind != OFF or line.over_us is not None:
+        return line
+    fence = f"recover {issue.subjects[0]} --fence"
+    is_offered = any(impact.offers_fence and impact.node == issue.subjects[0] for impact in impacts)
+    command = fence if is_offered else "" if issue.command == fence else issue.command
+    return replace(line, trouble=replace(issue, command=command))
 
 
 def _qualify(line: IncidentEntry, outages: Mapping[NodeName, Outage]) -> IncidentEntry:

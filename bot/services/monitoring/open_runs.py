@@ -12,11 +12,13 @@ from bot.cluster.health.absence import POWERED_OFF
 from bot.cluster.health.drained import DRAINED
 from bot.cluster.health.evidence import ORDER, evidence_of, with_evidence, without_evidence
 from bot.cluster.health.headlines import lead_with_cause
+from bot.cluster.health.power import can_power_on_all, reading_of, with_power
 from bot.cluster.parsing.results import worst_severity
 from bot.cluster.pve.run_record import record_path
 from bot.cluster.quorum.checks import OFFLINE, POWER
 from bot.commands.parser import Command
-from bot.core.action import Finding, Report, Severity
+from bot.core.action import Finding, Report, Severity, Step
+from bot.core.bmc import powered_on
 from bot.core.i18n import Text, UserError
 from bot.core.names import ClusterName
 from bot.core.units import SECOND_US
@@ -55,18 +57,22 @@ def find_planned_outage(requests: RequestRepository, cluster: ClusterName) -> Pl
 def mark_open_runs(requests: RequestRepository, command: Command, cluster: ClusterName, report: Report) -> Report:
     """Apply the cluster's open runs and power-offs to a report of `status` or `diagnose`. Others are unchanged."""
     is_diagnosis = command.action.name == "diagnose"
-    if any(finding.code in {DRAINED.code, POWERED_OFF.code} for finding in report.findings):
+    if any(finding.code in {DRAINED.code, POWERED_OFF.code} or reading_of(finding) for finding in report.findings):
         runs = [*find_open_runs(requests, cluster), *find_power_offs(requests, cluster)]
         report = _diagnosis_with_runs(report, runs) if is_diagnosis else status_with_runs(report, runs)
     shows_outage = command.verb.name not in {"join", "certs"} if is_diagnosis else command.action.name == "status"
     if not (shows_outage and (outage := find_planned_outage(requests, cluster))):
         return report
-    led = outage.lead(report)
+    led = replace(outage, can_power_on=can_power_on_all(report.data)).lead(report)
     if not is_diagnosis:
         return led
     rebuilt = build_report(str(report.data["chapter"]), led.findings, led.headline)
-    summary = report.headline if report.headline == NO_NODE_ANSWERED else None
+    summary = report.headline if _is_unanswered(report) else None
     return replace(led, summary=summary, data={**report.data, **rebuilt.data})
+
+
+def _is_unanswered(diagnosis: Report) -> bool:
+    return diagnosis.headline.render("en").startswith(NO_NODE_ANSWERED.render("en"))
 
 
 def _diagnosis_with_runs(report: Report, runs: Sequence[Request]) -> Report:
@@ -75,8 +81,9 @@ def _diagnosis_with_runs(report: Report, runs: Sequence[Request]) -> Report:
         return report
     ranked = tuple(sorted(findings, key=lambda finding: ORDER.index(finding.level)))
     rebuilt = build_report(str(report.data["chapter"]), ranked, ranked[0].text)
+    lead = report if _is_unanswered(report) else rebuilt
     return replace(
-        report, level=rebuilt.level, headline=rebuilt.headline, findings=ranked, data={**report.data, **rebuilt.data}
+        report, level=lead.level, headline=lead.headline, findings=ranked, data={**report.data, **rebuilt.data}
     )
 
 
@@ -99,7 +106,7 @@ def status_with_runs(report: Report, runs: Sequence[Request]) -> Report:
 
 def _with_run(finding: Finding, runs: Sequence[Request]) -> Finding:
     if finding.code not in {DRAINED.code, POWERED_OFF.code}:
-        return finding
+        return _without_record(finding, runs) if finding.command.startswith("power on ") else finding
     node = finding.subject.nodes[0]
     run = next((run for run in runs if any(record_path(node) in step.key_files for step in run.plan.steps)), None)
     if finding.code == POWERED_OFF.code:
@@ -111,19 +118,42 @@ def _with_run(finding: Finding, runs: Sequence[Request]) -> Finding:
     return Finding(Severity.NOTE, IN_PROGRESS.format(node=node, id=run.id), subject=finding.subject)
 
 
+def _without_record(finding: Finding, runs: Sequence[Request]) -> Finding:
+    """Point to `return` after a power-off whose record cannot be read, because no member responds."""
+    node = finding.subject.nodes[0]
+    run = next((run for run in runs if run.plan.preconditions.get("node") == node), None)
+    if finding.code == OFFLINE.code or run is None or run.plan.action != "poweroff" or not _has_powered_off(run):
+        return finding
+    return replace(finding, fix=_RETURN.format(node=node, id=run.id), command=f"return {node}")
+
+
+def _started_steps(run: Request) -> list[Step]:
+    return [run.plan.steps[one.number] for one in run.steps if one.progress not in NEVER_RAN]
+
+
+def _has_powered_off(run: Request) -> bool:
+    return any(step.until_silent for step in _started_steps(run))
+
+
 def _with_power_off(finding: Finding, run: Request) -> Finding:
     """Report a failure unless the node went down as planned. The record precedes the drain and outlasts the boot."""
-    if run.plan.action != "poweroff":  # `return` is running, so the node was back
-        reason = _WAS_BACK
-    elif not any(run.plan.steps[one.number].until_silent for one in run.steps if one.progress not in NEVER_RAN):
+    node, reading = finding.subject.nodes[0], reading_of(finding)
+    if run.plan.action != "poweroff":  # `return` is running, so the node was back, unless that run is to start it
+        is_starting = node in powered_on(run.plan.steps)
+        if is_starting and all(step.wait or powered_on([step]) for step in _started_steps(run)):
+            return replace(finding, fix=(_STARTING if run.state is State.RUNNING else _RESOLVE_FIRST).format(id=run.id))
+        reason = _CAME_BACK if is_starting else _WAS_BACK
+    elif not _has_powered_off(run):
         reason = _NOT_POWERED_OFF
     elif run.ended_us and _last_seen_s(finding) > run.ended_us // SECOND_US + _SHUTDOWN_S:
         reason = _RAN_AFTERWARDS
     else:
         return replace(finding, fix=_RESOLVE_FIRST.format(id=run.id)) if run.state is State.INDETERMINATE else finding
-    node = finding.subject.nodes[0]
     offline = Finding(Severity.BAD, OFFLINE.format(node=node), POWER.format(node=node), subject=finding.subject)
-    return with_evidence(offline, reason.format(node=node, id=run.id), *evidence_of(finding.text))
+    details = [*reading.details()] if reading else []
+    others = (text for text in evidence_of(finding.text) if text not in details)
+    offline = with_evidence(offline, reason.format(node=node, id=run.id), *others)
+    return with_power(offline, reading) if reading else offline
 
 
 def _last_seen_s(finding: Finding) -> int:
@@ -131,6 +161,9 @@ def _last_seen_s(finding: Finding) -> int:
 
 
 _WAS_BACK = Text("{node} had come back when request {id} began")
+_CAME_BACK = Text("{node} had come back during request {id}")
+_STARTING = Text("Request {id} is powering it on and returning it to service: /pve-cluster requests {id}")
+_RETURN = Text("Request {id} powered it off. To power it on and put it back in service: /pve-cluster return {node}")
 _NOT_POWERED_OFF = Text("Request {id} has not powered off {node}")
 _RAN_AFTERWARDS = Text("{node} was running after its power-off request {id} had ended")
 IN_PROGRESS = Text("{node} is drained for request {id}, which is still running", code="node.drained-for-run")

@@ -6,6 +6,7 @@ from collections.abc import Collection, Sequence
 from dataclasses import dataclass, replace
 
 from bot.approvals.request import NEVER_RAN, Request, State
+from bot.cluster.health.power import reading_of
 from bot.cluster.operations.outage.record import OUTAGE_KEY
 from bot.core.action import Finding, Report, Severity
 from bot.core.i18n import Text
@@ -20,10 +21,15 @@ _PLANNED_STATE = (
 
 @dataclass(frozen=True)
 class PlannedOutage:
-    """An open `poweroff --all`, and the runs that lock its cluster."""
+    """An open `poweroff --all`, and the runs that lock its cluster.
+
+    Attributes:
+        can_power_on: Whether `return --all` can power on every silent node.
+    """
 
     request: Request
     runs: Sequence[Request]
+    can_power_on: bool = False
 
     @property
     def active_run(self) -> Request | None:
@@ -40,7 +46,8 @@ class PlannedOutage:
     def finding(self) -> Finding:
         run, request = self.active_run, self.request
         text = _POWERED_OFF if request.state is State.SUCCEEDED or request.did else _UNFINISHED
-        fix = _RETURN
+        text = _POWERED_OFF_WITH_BMCS if self.can_power_on and text is _POWERED_OFF else text
+        fix = _POWER_ON_AND_RETURN if self.can_power_on else _RETURN
         if run and run.state is State.INDETERMINATE:
             fix = _RESOLVE_FIRST.format(id=run.id)
         elif run and run.plan.action == "return":
@@ -77,7 +84,8 @@ class PlannedOutage:
 
 
 def _without_remedy(finding: Finding) -> Finding:
-    return replace(finding, fix=None, command="") if is_planned_state(finding.code) else finding
+    is_planned = is_planned_state(finding.code) or reading_of(finding)
+    return replace(finding, fix=None, command="") if is_planned else finding
 
 
 def is_planned_state(code: str) -> bool:
@@ -90,10 +98,12 @@ _POWERED_OFF = Text(
     "Request {id} powered off the cluster as planned. Silence does not prove that a node is off",
     code="cluster.powered-off",
 )
+_POWERED_OFF_WITH_BMCS = Text("Request {id} powered off the cluster as planned")
 _POWERING_OFF = Text("Request {id} is powering off the cluster as planned")
 _UNFINISHED = Text("Request {id} began to power off the cluster, but did not finish")
 _RETURNING = Text("Request {run} is returning the cluster to service after the planned power-off {id}")
 _RETURN = Text("To return the cluster to service, power on all nodes and run `/pve-cluster return --all`")
+_POWER_ON_AND_RETURN = Text("To power the nodes on and return the cluster to service: /pve-cluster return --all")
 _FOLLOW = Text("`return --all` waits for every node. To follow it: /pve-cluster requests {id}")
 _RESOLVE_FIRST = Text(
     "The outcome of request {id} is unknown. Resolve it with `/pve-cluster requests {id}`, then run "

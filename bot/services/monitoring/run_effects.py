@@ -14,6 +14,7 @@ from bot.cluster.health.nodes import PMXCFS_ERROR
 from bot.cluster.operations.reboot import phases
 from bot.commands.parser import parse
 from bot.core.action import Step
+from bot.core.bmc import powered_on
 from bot.core.plan import Plan
 from bot.core.units import SECOND_US
 from bot.services.monitoring.snapshot import CEPH, MARGIN, OFF, QUORUM, HealthIssue, HealthSnapshot
@@ -49,6 +50,9 @@ class StepEffects:
         return self.plan.steps[self.number]
 
     def explains(self, issue: HealthIssue) -> bool:
+        if self.plan.action == "power":  # the node is out of the cluster at every step, or still starting
+            nodes = {*powered_on(self.plan.steps), *(node for step in self.plan.steps for node in step.disrupts)}
+            return any(self._by_outage(node, issue) for node in nodes)
         if any(step.disrupts for step in self.plan.steps):
             return self._by_ceph_restart(issue) if issue.kind == CEPH else self._by_disruption(issue)
         return (issue.kind == MARGIN and predicts_no_margin(self.plan)) or self._by_command(issue)

@@ -26,6 +26,7 @@ from bot.cluster.health.declaration import EVERYWHERE, Alert, InStatus, Observed
 from bot.cluster.health.evidence import impact_rank, without_evidence
 from bot.cluster.health.facts import quick_followups
 from bot.cluster.health.overview import OverviewFacts, check_overview
+from bot.cluster.health.power import PowerReading, can_power_on_all, power_followups, power_readings, reading_of
 from bot.cluster.health.reads import NO_ANSWERS, NO_READER, reader_finding
 from bot.cluster.links import state
 from bot.cluster.pveceph import health as ceph_health
@@ -77,7 +78,7 @@ class Facts(OverviewFacts, backups.FactsWithBackups, _ArgumentOrder):
 
 
 def followup_reads(facts: Facts) -> FollowupReads:
-    return {**quick_followups(facts), **backups.followup_facts(facts)}
+    return {**quick_followups(facts), **backups.followup_facts(facts), **power_followups(facts)}
 
 
 @dataclass(frozen=True)
@@ -165,6 +166,8 @@ class HealthSnapshot:
         observed: The state that resolutions describe. Not stored.
         affected_guests: By key, the guests of all its findings. Not stored.
         planned: The issues that a planned power-off explains. They neither alert nor count as gone. Not stored.
+        power: What the BMCs of the silent nodes report. Not stored.
+        can_power_on: Whether nodes are silent, all with a BMC that responds. Not stored.
     """
 
     at_us: int
@@ -177,6 +180,8 @@ class HealthSnapshot:
     observed: Observed | None = field(default=None, kw_only=True, compare=False)
     affected_guests: Mapping[str, set[int]] = field(default_factory=dict, kw_only=True, compare=False)
     planned: tuple[HealthIssue, ...] = field(default=(), kw_only=True, compare=False)
+    power: Mapping[str, PowerReading] = field(default_factory=dict, kw_only=True, compare=False)
+    can_power_on: bool = field(default=False, kw_only=True, compare=False)
 
     def may_still_have(self, about: str, nodes: Sequence[str] = ()) -> bool:
         """Return whether an issue persists, got worse or could not be checked. Missing data never resolves it.
@@ -222,8 +227,14 @@ class HealthSnapshot:
     @property
     def text(self) -> str:
         """The JSON form that `decode_snapshot` reads."""
-        document = asdict(replace(self, observed=None, affected_guests={}, planned=()))
-        del document["observed"], document["affected_guests"], document["planned"]
+        document = asdict(replace(self, observed=None, affected_guests={}, planned=(), power={}))
+        del (
+            document["observed"],
+            document["affected_guests"],
+            document["planned"],
+            document["power"],
+            document["can_power_on"],
+        )
         return json.dumps(document)
 
 
@@ -287,7 +298,7 @@ def build_snapshot(facts: Facts, at_us: int, runs: Sequence[Request] = ()) -> He
         problems = [finding for finding in findings[LINKS] if finding.level is Severity.BAD]
         if absences and problems and all(planned.intersection(issue_keys(finding)) for finding in problems):
             verdicts[LINKS] = Verdict(Severity.WARNING, freeze_text(without_evidence(absences[0].text)))
-    issues = _distinct_issues(findings, cluster)
+    issues = [_with_power(issue, findings[STATUS]) for issue in _distinct_issues(findings, cluster)]
     unchecked = tuple(dict.fromkeys(_unchecked(facts, findings[STATUS])))
     return HealthSnapshot(
         at_us,
@@ -300,7 +311,20 @@ def build_snapshot(facts: Facts, at_us: int, runs: Sequence[Request] = ()) -> He
         observed=_observe(facts),
         affected_guests=_affected_guests(findings[STATUS]),
         planned=tuple(issue for issue in issues if issue.about in planned),
+        power={str(node): reading for node, reading in power_readings(facts).items()},
+        can_power_on=can_power_on_all(reports[STATUS].data),
     )
+
+
+def _with_power(issue: HealthIssue, findings: Sequence[Finding]) -> HealthIssue:
+    """Word the issue of a silent node as `status` does. Without quorum, the issue comes from the links' report."""
+    if issue.kind not in SILENT_KINDS:
+        return issue
+    found = next((one for one in findings if one.subject.nodes == (*issue.subjects,) and reading_of(one)), None)
+    if found is None:
+        return issue
+    text = freeze_text(without_evidence(found.text)).with_code(issue.code)
+    return replace(issue, text=text, fix=freeze_text(found.fix) if found.fix else issue.fix, command=found.command)
 
 
 def with_reader_errors(snapshot: HealthSnapshot, errors: Mapping[NodeName, Text]) -> HealthSnapshot:
@@ -324,7 +348,7 @@ def with_outage(snapshot: HealthSnapshot, outage: Finding, *, is_in_effect: bool
     planned = tuple(issue for issue in snapshot.troubles if is_in_effect and follows_from_outage(issue))
     issues = tuple(
         replace(issue, fix=freeze_text(outage.fix), command="")
-        if outage.fix and is_planned_state(issue.code)
+        if outage.fix and (is_planned_state(issue.code) or issue.command.startswith("power on "))
         else issue
         for issue in snapshot.troubles
         if issue not in planned
@@ -471,6 +495,7 @@ def _worse(kind: str, names: list[str]) -> str:
 
 
 OFF, MARGIN, QUORUM, ENDS, CEPH = membership.OFF, membership.MARGIN, membership.QUORUM, certs_check.ENDS, ceph.CEPH
+SILENT_KINDS = frozenset({OFF, "unheard"})
 _ALERTS = {kind: alert for kind, (_, alert) in registry.ALERTS.items()}
 _UNDECLARED = Alert("", {})  # a kind that only another release knows
 # The names in `HealthSnapshot.unchecked` that keep each kind open.

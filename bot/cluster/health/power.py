@@ -1,0 +1,229 @@
+"""Add what its BMC reports to the finding about a silent node. The BMC's faults and events are never called a cause."""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Iterable, Iterator, Mapping
+from dataclasses import dataclass, replace
+
+from bot.cluster.health.absence import POWERED_OFF, is_silent
+from bot.cluster.health.evidence import evidence_of, with_evidence, without_evidence
+from bot.cluster.health.facts import Facts
+from bot.cluster.packages.summaries import abbreviate
+from bot.cluster.parsing.results import NO_ANSWER
+from bot.cluster.quorum.checks import OFFLINE
+from bot.cluster.quorum.views import UNREACHABLE
+from bot.core.action import Finding, FollowupReads, Json
+from bot.core.ages import format_age
+from bot.core.bmc import BmcState, Power
+from bot.core.i18n import Text, join_texts
+from bot.core.names import NodeName, truncate
+
+_SILENCE = (POWERED_OFF.code, OFFLINE.code, UNREACHABLE.code, NO_ANSWER.code)  # the most specific first
+_CURRENT_S = 10
+_MAX_FAULTS, _MAX_EVENTS, _MAX_FAULTY_NODES, _MAX_QUOTE = 5, 3, 2, 120
+
+
+@dataclass(frozen=True)
+class PowerReading:
+    """What a silent node's BMC reports, or the `error` of the read.
+
+    Attributes:
+        may_start: Whether powering it on is safe to suggest. A host outside the cluster may have been removed from it.
+    """
+
+    node: NodeName
+    state: BmcState | None
+    error: Text | None = None
+    may_start: bool = False
+
+    @property
+    def power(self) -> Power | None:
+        return self.state.power if self.state else None
+
+    @property
+    def label(self) -> Text:
+        """The power state in a few words."""
+        return self._with_age(_LABELS[self.power])
+
+    @property
+    def statement(self) -> Text:
+        return self._with_age(_STATEMENTS[self.power].format(node=self.node, why=self.error))
+
+    def _with_age(self, text: Text) -> Text:
+        is_old = self.state is not None and self.state.age_s > _CURRENT_S
+        return _READ_EARLIER.format(text=text, seconds=self.state.age_s) if self.state and is_old else text
+
+    def details(self) -> Iterator[Text]:
+        """Yield the faults and events. A list that was not read is never shown as empty."""
+        if self.state is None:
+            return
+        faults, events = self.state.faults, self.state.events
+        if faults:
+            yield _FAULTS.format(node=self.node, faults=_quote(faults, _MAX_FAULTS))
+        else:
+            yield _FAULTS_UNREAD if faults is None else _NO_FAULTS
+        if not events:
+            yield _EVENTS_UNREAD if events is None else _NO_EVENTS
+        for event in (events or ())[:_MAX_EVENTS]:
+            age = _UNDATED if event.age_s is None else format_age(event.age_s)
+            yield _EVENT.format(age=age, message=truncate(event.message, _MAX_QUOTE))
+
+    def to_json(self) -> Json:
+        state = self.state
+        faults, events = (state.faults, state.events) if state else (None, None)
+        return {
+            "state": str(self.power or "unknown"),
+            "age_s": state.age_s if state else None,
+            "error": self.error.render("en") if self.error else None,
+            "faults": None if faults is None else [*faults],
+            "events": None if events is None else [{"message": one.message, "age_s": one.age_s} for one in events],
+        }
+
+
+def _quote(faults: tuple[str, ...], limit: int) -> str:
+    return abbreviate([f"“{truncate(fault, _MAX_QUOTE)}”" for fault in faults], limit)
+
+
+def _silent_nodes(facts: Facts) -> list[NodeName]:
+    """A node that its peers see as a member is on, whether or not the bot reaches it."""
+    return [node for node in sorted(facts.quorum.errors) if is_silent(facts, node) and not facts.views.online(node)]
+
+
+def power_followups(facts: Facts, only: NodeName | None = None) -> FollowupReads:
+    return {"bmc": {node: BmcState.DETAILS for node in _silent_nodes(facts) if only in {None, node}}}
+
+
+def power_readings(facts: Facts) -> dict[NodeName, PowerReading]:
+    states, errors, members = facts.bmc.by_node, facts.bmc.errors, facts.views.ids
+    return {
+        node: PowerReading(node, states.get(node), errors.get(node), node in members or not members)
+        for node in sorted({*states, *errors})
+    }
+
+
+def power_to_json(facts: Facts) -> dict[str, Json]:
+    """Return the key `power` if a BMC was asked. A silent node whose BMC was not is null."""
+    readings: dict[str, Json] = {node: reading.to_json() for node, reading in power_readings(facts).items()}
+    return {"power": {**dict.fromkeys(_silent_nodes(facts)), **readings}} if readings else {}
+
+
+def can_power_on_all(data: Mapping[str, Json]) -> bool:
+    """Return whether a report's `data` shows silent nodes, all with a BMC that responds."""
+    nodes = data.get("power")
+    return isinstance(nodes, dict) and all(isinstance(one, dict) and not one["error"] for one in nodes.values())
+
+
+def explain_power(facts: Facts, findings: Iterable[Finding]) -> tuple[Finding, ...]:
+    """Restate the most specific finding about each silent node whose BMC was asked."""
+    found = [*findings]
+    for node, reading in power_readings(facts).items():
+        own = [
+            at for code in _SILENCE for at, one in enumerate(found) if (one.code, one.subject.nodes) == (code, (node,))
+        ]
+        if own:
+            found[own[0]] = with_power(found[own[0]], reading, is_clustered=facts.views.best is not None)
+    return tuple(found)
+
+
+def with_power(finding: Finding, reading: PowerReading, *, is_clustered: bool = True) -> Finding:
+    """Lead a finding about a silent node with its power state. It keeps its code and level."""
+    node, first = reading.node, without_evidence(finding.text)
+    evidence = [*reading.details(), *evidence_of(finding.text)]
+    if finding.code == POWERED_OFF.code:
+        text = _AS_PLANNED if reading.power is Power.OFF else _DESPITE_PLAN if reading.state else _PLANNED_UNKNOWN
+        advice = _RETURN if reading.power is Power.OFF else _RETURN_OR_LOOK if reading.state else finding.fix
+        fix, command = advice and join_texts([advice.format(node=node), *_further_advice(finding, reading)], ". "), ""
+    else:
+        text = _STATE if reading.state else _OFFLINE_UNKNOWN if finding.code == OFFLINE.code else _SILENT_UNKNOWN
+        fix, command = _advise(reading, is_clustered=is_clustered)
+        fix = fix or finding.fix
+        evidence += [] if finding.code == OFFLINE.code else [first]
+    text = text.format(**{**first.values, "node": node, "state": reading.statement, "bmc": reading})
+    text = text.format(reason=reading.error) if reading.error else text
+    return with_evidence(replace(finding, text=text.with_code(finding.code), fix=fix, command=command), *evidence)
+
+
+def _further_advice(finding: Finding, reading: PowerReading) -> list[Text]:
+    """Keep what follows the first sentence of a planned absence's advice, which is the one being replaced."""
+    parts = finding.fix.values.values() if finding.fix and reading.state else ()
+    return [part for part in parts if isinstance(part, Text)][1:]
+
+
+def _advise(reading: PowerReading, *, is_clustered: bool) -> tuple[Text | None, str]:
+    """Offer no power cycle: a node that is on may only be cut off, and still run its guests."""
+    if reading.state is None or not reading.may_start:
+        return None, ""
+    node, is_off = reading.node, reading.power is Power.OFF
+    parts = [_POWER_ON if is_off else _LOOK, *([_IMPACT] if is_clustered else []), *([] if is_off else [_IF_FROZEN])]
+    return join_texts((part.format(node=node) for part in parts), ". "), f"power on {node}" if is_off else ""
+
+
+def reading_of(finding: Finding) -> PowerReading | None:
+    """Return the reading that `with_power` added to a finding."""
+    reading = without_evidence(finding.text).values.get("bmc")
+    return reading if isinstance(reading, PowerReading) else None
+
+
+def summarize_power(readings: Collection[PowerReading]) -> Text:
+    """List the nodes by power state."""
+    groups: dict[str, list[PowerReading]] = {}
+    for reading in readings:
+        groups.setdefault(reading.label.render("en"), []).append(reading)
+    parts = (
+        _NODES_IN_STATE.format(nodes=abbreviate([one.node for one in alike]), state=alike[0].label)
+        for alike in groups.values()
+    )
+    return _BY_BMC.format(states=join_texts(parts, "; "))
+
+
+def summarize_faults(readings: Collection[PowerReading]) -> list[Text]:
+    """Name the first faults, for a report that leaves out the evidence."""
+    faulty = [(one.node, one.state.faults) for one in readings if one.state and one.state.faults]
+    lines = [_FAULTS.format(node=node, faults=_quote(faults, 2)) for node, faults in faulty[:_MAX_FAULTY_NODES]]
+    others = [node for node, _ in faulty[_MAX_FAULTY_NODES:]]
+    return [*lines, *([_FURTHER_FAULTS.format(nodes=abbreviate(others))] if others else [])]
+
+
+def with_power_summary(headline: Text, facts: Facts) -> Text:
+    """Add the power states to the headline that says that no node responded."""
+    readings = power_readings(facts).values()
+    return join_texts((headline, summarize_power(readings)), ". ") if readings else headline
+
+
+_LABELS = {
+    Power.OFF: Text("powered off"),
+    Power.ON: Text("on but silent"),
+    Power.CHANGING: Text("powering on or off"),
+    None: Text("power state unknown"),
+}
+_STATEMENTS = {
+    Power.OFF: Text("{node} is powered off, according to its BMC"),
+    Power.ON: Text("{node} is on but silent: its BMC reports that the power is on"),
+    Power.CHANGING: Text("{node} is silent, and its BMC reports that it is powering on or off"),
+    None: Text("The power state of {node} is unknown: {why}"),
+}
+_READ_EARLIER = Text("{text} (read {seconds} s ago)")
+_STATE = Text("{state}", "{state}")
+_OFFLINE_UNKNOWN = Text("{node} is offline, and its power state is unknown: {reason}")
+_SILENT_UNKNOWN = Text("{node} does not respond, and its power state is unknown: {reason}")
+_AS_PLANNED = Text("{state}. The power-off was planned")
+_DESPITE_PLAN = Text("{state}. It was shut down for a planned power-off")
+_PLANNED_UNKNOWN = Text("{node} was powered off as planned, but its BMC does not confirm that it is off: {reason}")
+_FAULTS = Text("Hardware faults that the BMC of {node} reports now: {faults}")
+_FURTHER_FAULTS = Text("Hardware faults are also reported on {nodes}")
+_NO_FAULTS = Text("The BMC reports no hardware fault now")
+_FAULTS_UNREAD = Text("Hardware faults were not read from the BMC")
+_NO_EVENTS = Text("The BMC's event log is empty")
+_EVENTS_UNREAD = Text("The BMC's event log was not read")
+_EVENT = Text("BMC event, {age}: “{message}”")
+_UNDATED = Text("age unknown")
+_BY_BMC = Text("By BMC: {states}")
+_NODES_IN_STATE = Text("{nodes} {state}", "{nodes} {state}")
+_POWER_ON = Text("To start it: /pve-cluster power on {node}")
+_LOOK = Text("Check the console and network of {node}: it may be starting, frozen, or cut off and still running guests")
+_IMPACT = Text("For its guests: /pve-cluster impact {node}")
+_IF_FROZEN = Text("If it is frozen: /pve-cluster help power")
+_RETURN = Text("To power it on and put it back in service: /pve-cluster return {node}")
+_RETURN_OR_LOOK = Text(
+    "Check the console of {node}: it may be shutting down or starting. Once it responds, run `/pve-cluster return {node}`"
+)

@@ -1,0 +1,61 @@
+"""Keep the power state in the alert for a silent node up to date. It never opens or resolves an incident. No I/O."""
+
+from __future__ import annotations
+
+from dataclasses import replace
+
+from bot.cluster.health.power import PowerReading
+from bot.core.i18n import Text, join_texts
+from bot.core.timeparse import format_timestamp
+from bot.core.units import MINUTE_US
+from bot.services.monitoring.incidents import Incident, IncidentEntry, MonitorState, ShownPower
+from bot.services.monitoring.snapshot import SILENT_KINDS, HealthIssue, HealthSnapshot, freeze_text
+
+_KEEP_US = 10 * MINUTE_US  # how long a reading stands in for a BMC that has stopped responding
+
+
+def add_power(memory: MonitorState, current: HealthSnapshot) -> MonitorState:
+    """Mark a message for an edit only if its BMC reports something new."""
+    return replace(memory, incidents=tuple(_update(incident, current) for incident in memory.incidents))
+
+
+def _update(incident: Incident, current: HealthSnapshot) -> Incident:
+    lines = tuple(_update_entry(line, current) for line in incident.lines)
+    return replace(incident, lines=lines, is_told=incident.is_told and lines == incident.lines)
+
+
+def _update_entry(line: IncidentEntry, current: HealthSnapshot) -> IncidentEntry:
+    if line.over_us is not None or line.trouble.kind not in SILENT_KINDS:
+        return line
+    node, shown = line.trouble.subjects[0], line.power
+    issue = next((one for one in current.troubles if one.kind in SILENT_KINDS and one.subjects == [node]), None)
+    reading = current.power.get(node)
+    if issue is None or (reading is None and shown is None):
+        return line
+    if reading is None:  # the node responds, but is not back in the cluster
+        return _restate(line, issue, issue.fix, None)
+    if shown and not _is_news(reading, shown, current.at_us):
+        return replace(line, power=replace(shown, at_us=current.at_us)) if reading.state else line
+    state, details = reading.state, [*reading.details()]
+    faults, has_events = (state.faults, state.events is not None) if state else (None, False)
+    # The ages of the events count from this time, because the message is not edited as they grow.
+    dated = _READ_AT.format(at=format_timestamp(current.at_us), details=join_texts(details, "\n• "))
+    fix = freeze_text(join_texts(filter(None, (issue.fix, dated)), "\n")) if details else issue.fix
+    return _restate(line, issue, fix, ShownPower(str(reading.power or ""), faults, has_events, current.at_us))
+
+
+def _is_news(reading: PowerReading, shown: ShownPower, at_us: int) -> bool:
+    state = reading.state
+    if state is None:
+        return bool(shown.state) and at_us - shown.at_us > _KEEP_US
+    has_other_faults = state.faults is not None and (shown.faults is None or {*state.faults} != {*shown.faults})
+    return state.power != shown.state or has_other_faults or (state.events is not None and not shown.has_events)
+
+
+def _restate(line: IncidentEntry, issue: HealthIssue, fix: Text | None, power: ShownPower | None) -> IncidentEntry:
+    """Keep the code and level, which decide whether a later issue is worse."""
+    text = issue.text.with_code(line.trouble.code)
+    return replace(line, trouble=replace(line.trouble, text=text, fix=fix, command=issue.command), power=power)
+
+
+_READ_AT = Text("As of {at}:\n• {details}")

@@ -1,0 +1,59 @@
+"""`poweroff` says that a node is off only if its BMC does."""
+
+from functools import cache
+
+import pytest
+
+from bot.core.action import Severity
+from bot.core.bmc import Power
+from tests.actions.patch_day.harness import NODES, PatchDay, codes, rendered
+from tests.actions.patch_day.test_poweroff import _advice, _powered_off
+from tests.services.monitoring.test_node_power import with_bmcs
+from tests.support.fake_bmcs import TIMEOUT
+
+
+@pytest.mark.parametrize(
+    ("state", "level", "name"),
+    [
+        (Power.OFF, Severity.GOOD, "off"),
+        (Power.ON, Severity.BAD, "on"),
+        (Power.CHANGING, Severity.BAD, "changing"),
+        (TIMEOUT, Severity.GOOD, "unknown"),
+    ],
+)
+def test_one_node(state, level, name):
+    day, plan = _powered_off()[0].copy(), _powered_off()[1]
+    bmcs = with_bmcs(day, pve01=Power.ON, pve02=state)
+    report = rendered(day.processor.final_report(plan, None))
+    assert (report.level, report.data["power"], bmcs.asked) == (level, {"pve02": name}, ["pve02"])
+    assert ("is off" in report.headline.render("en")) is (state is Power.OFF)
+    assert ("not proof" in _advice(report)) is ("poweroff.unconfirmed" in codes(report)) is (state is TIMEOUT)
+
+
+@cache
+def _all_off():
+    day = PatchDay()
+    bmcs = with_bmcs(day, **dict.fromkeys(NODES, Power.ON))
+    plan = day.plan("poweroff --all")
+    assert bmcs.asked == []
+    for node in NODES:
+        day.cluster.power(node, "off")
+    return day, plan
+
+
+@pytest.mark.parametrize(
+    ("third", "level", "headline", "found"),
+    [
+        ({"pve03": Power.OFF}, Severity.GOOD, "All nodes are off", set()),
+        ({"pve03": Power.ON}, Severity.BAD, "Do not cut the power", {"confirmed"}),
+        ({"pve03": TIMEOUT}, Severity.GOOD, "No node responds", {"confirmed", "unconfirmed", "silence-is-no-proof"}),
+        ({}, Severity.GOOD, "No node responds", {"confirmed", "silence-is-no-proof"}),
+    ],
+)
+def test_whole_cluster(third, level, headline, found):
+    day, plan = _all_off()
+    with_bmcs(day, pve01=Power.OFF, pve02=Power.OFF, **third)
+    report = rendered(day.processor.final_report(plan, None))
+    assert (report.level, codes(report)) == (level, {f"poweroff.{code}" for code in found})
+    assert report.headline.render("en").startswith(headline)
+    assert ("Power on external storage and the nodes" in _advice(report)) is ("silence-is-no-proof" in found)
