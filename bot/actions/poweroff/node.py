@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 from dataclasses import dataclass, field, replace
+from typing import Any
 
 from bot.actions.poweroff import confirmation
 from bot.cluster.operations.reboot import report
@@ -96,7 +97,7 @@ def _failure(args: Args, _before: Facts, after: Facts, _step: int) -> Report:
     return failure if left.boot_id else replace(failure, next=(_NO_PROOF.format(node=args.node), *failure.next))
 
 
-ONE_NODE = Subcommand(
+ONE_NODE: Subcommand[Args, Any] = Subcommand(
     name="poweroff",
     summary=Text("Drain and power off a node"),
     args=Args,

@@ -8,6 +8,7 @@ from dataclasses import dataclass, field
 
 from bot.cluster.health.causes import CONSEQUENCES
 from bot.cluster.health.evidence import is_not_broken_yet, rank_findings, symptom_codes
+from bot.cluster.health.power import reading_of
 from bot.core.action import Finding, Report, Severity
 
 _OFFLINE = "node.offline"
@@ -84,7 +85,8 @@ def select_findings(report: Report, findings: Iterable[Finding], limit: int | No
     first_offline = next((finding for finding in report.findings if finding.code == _OFFLINE), None)
     for finding in rank_findings(findings):
         if (is_risk := is_data_risk(finding)) or _is_not_checked(finding):
-            alike = by_kind.setdefault(_codes(finding), [])
+            reading = reading_of(finding)  # a node that is on is not "like" one that is off
+            alike = by_kind.setdefault((*_codes(finding), *([str(reading.power)] if reading else [])), [])
             if limit is None or len(alike) < (_SAME_RISK_MAX if is_risk else 1):
                 alike.append([])
                 selection.shown.append((finding, alike[-1]))

@@ -85,7 +85,7 @@ def _quote(faults: tuple[str, ...], limit: int) -> str:
 
 
 def _silent_nodes(facts: Facts) -> list[NodeName]:
-    """A node that its peers see as a member is on, whether or not the bot reaches it."""
+    """Leave out a node that its peers see as a member: it is on, whether or not the bot reaches it."""
     return [node for node in sorted(facts.quorum.errors) if is_silent(facts, node) and not facts.views.online(node)]
 
 
