@@ -15,7 +15,7 @@ from bot.cluster.quorum.views import UNREACHABLE
 from bot.core.action import Finding, FollowupReads, Json
 from bot.core.ages import format_age
 from bot.core.bmc import BmcState, Power
-from bot.core.i18n import Text, join_texts
+from bot.core.i18n import Text, join_texts, verbatim
 from bot.core.names import NodeName, truncate
 
 _SILENCE = (POWERED_OFF.code, OFFLINE.code, UNREACHABLE.code, NO_ANSWER.code)  # the most specific first
@@ -45,9 +45,10 @@ class PowerReading:
         """The power state in a few words."""
         return self._with_age(_LABELS[self.power])
 
-    @property
-    def statement(self) -> Text:
-        return self._with_age(_STATEMENTS[self.power].format(node=self.node, why=self.error))
+    def state_or(self, unknown: Text) -> Text:
+        """State the power in a sentence. `unknown` takes the node and the reason."""
+        text = _STATEMENTS[self.power] if self.power else unknown.format(reason=self.error)
+        return self._with_age(text.format(node=self.node))
 
     def _with_age(self, text: Text) -> Text:
         is_old = self.state is not None and self.state.age_s > _CURRENT_S
@@ -130,16 +131,16 @@ def with_power(finding: Finding, reading: PowerReading, *, is_clustered: bool = 
     node, first = reading.node, without_evidence(finding.text)
     evidence = [*reading.details(), *evidence_of(finding.text)]
     if finding.code == POWERED_OFF.code:
-        text = _AS_PLANNED if reading.power is Power.OFF else _DESPITE_PLAN if reading.state else _PLANNED_UNKNOWN
+        plan = [_AS_PLANNED if reading.power is Power.OFF else _DESPITE_PLAN] if reading.state else []
+        sentences = [reading.state_or(_PLANNED_UNKNOWN), *plan]
         advice = _RETURN if reading.power is Power.OFF else _RETURN_OR_LOOK if reading.state else finding.fix
         fix, command = advice and join_texts([advice.format(node=node), *_further_advice(finding, reading)], ". "), ""
     else:
-        text = _STATE if reading.state else _OFFLINE_UNKNOWN if finding.code == OFFLINE.code else _SILENT_UNKNOWN
+        sentences = [reading.state_or(_OFFLINE_UNKNOWN if finding.code == OFFLINE.code else _SILENT_UNKNOWN)]
         fix, command = _advise(reading, is_clustered=is_clustered)
         fix = fix or finding.fix
         evidence += [] if finding.code == OFFLINE.code else [first]
-    text = text.format(**{**first.values, "node": node, "state": reading.statement, "bmc": reading})
-    text = text.format(reason=reading.error) if reading.error else text
+    text = join_texts(sentences, ". ").format(**first.values, bmc=reading)
     return with_evidence(replace(finding, text=text.with_code(finding.code), fix=fix, command=command), *evidence)
 
 
@@ -170,7 +171,7 @@ def summarize_power(readings: Collection[PowerReading]) -> Text:
     for reading in readings:
         groups.setdefault(reading.label.render("en"), []).append(reading)
     parts = (
-        _NODES_IN_STATE.format(nodes=abbreviate([one.node for one in alike]), state=alike[0].label)
+        join_texts((verbatim(abbreviate([one.node for one in alike])), alike[0].label), " ")
         for alike in groups.values()
     )
     return _BY_BMC.format(states=join_texts(parts, "; "))
@@ -200,14 +201,12 @@ _STATEMENTS = {
     Power.OFF: Text("{node} is powered off, according to its BMC"),
     Power.ON: Text("{node} is on but silent: its BMC reports that the power is on"),
     Power.CHANGING: Text("{node} is silent, and its BMC reports that it is powering on or off"),
-    None: Text("The power state of {node} is unknown: {why}"),
 }
 _READ_EARLIER = Text("{text} (read {seconds} s ago)")
-_STATE = Text("{state}", "{state}")
 _OFFLINE_UNKNOWN = Text("{node} is offline, and its power state is unknown: {reason}")
 _SILENT_UNKNOWN = Text("{node} does not respond, and its power state is unknown: {reason}")
-_AS_PLANNED = Text("{state}. The power-off was planned")
-_DESPITE_PLAN = Text("{state}. It was shut down for a planned power-off")
+_AS_PLANNED = Text("The power-off was planned")
+_DESPITE_PLAN = Text("It was shut down for a planned power-off")
 _PLANNED_UNKNOWN = Text("{node} was powered off as planned, but its BMC does not confirm that it is off: {reason}")
 _FAULTS = Text("Hardware faults that the BMC of {node} reports now: {faults}")
 _FURTHER_FAULTS = Text("Hardware faults are also reported on {nodes}")
@@ -218,7 +217,6 @@ _EVENTS_UNREAD = Text("The BMC's event log was not read")
 _EVENT = Text("BMC event, {age}: “{message}”")
 _UNDATED = Text("age unknown")
 _BY_BMC = Text("By BMC: {states}")
-_NODES_IN_STATE = Text("{nodes} {state}", "{nodes} {state}")
 _POWER_ON = Text("To start it: /pve-cluster power on {node}")
 _LOOK = Text("Check the console and network of {node}: it may be starting, frozen, or cut off and still running guests")
 _IMPACT = Text("For its guests: /pve-cluster impact {node}")

@@ -113,7 +113,9 @@ def test_no_bmc_is_asked_unless_its_node_is_silent():
     class Refusing(SimulatedNodes):
         def ask(self, calls):
             answers = zip(calls, super().ask(calls), strict=True)
-            return [ssh_failure(messages.LOGIN_REFUSED, "pve02") if call.node == "pve02" else one for call, one in answers]
+            return [
+                ssh_failure(messages.LOGIN_REFUSED, "pve02") if call.node == "pve02" else one for call, one in answers
+            ]
 
     day, bmcs = PatchDay(), FakeBmcs(dict.fromkeys(NODES, Power.ON))
     assert "power" not in run(SimulatedNodes(day.cluster), "status", bmcs=bmcs).report.data
