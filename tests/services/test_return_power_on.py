@@ -1,9 +1,12 @@
 """`return` powers on, through their BMCs, the nodes that `poweroff` has shut down."""
 
+from dataclasses import replace
+
 from bot.approvals.request import State
+from bot.core.action import Severity
 from bot.core.bmc import Power, powered_on
 from bot.demo.cluster.model.state import Power as NodePower
-from tests.services.test_outage_runs import DOWN, NODES, UP, Site
+from tests.services.test_outage_runs import DOWN, GUESTS, NODES, UP, Site
 from tests.support.builders import ALICE
 from tests.support.fake_bmcs import TIMEOUT, FakeBmcs
 from tests.support.rollout_harness import CHANNEL
@@ -108,3 +111,50 @@ def test_a_failure_after_the_power_on_names_the_storage_of_its_own_step(engine):
     outage["storages"]["pve01"].append("tank")
     advice = [workflow.failure_report(plan, None, at).next[1].render("en") for at in (0, number)]
     assert [text.endswith("--skip-storages tank") for text in advice] == [False, True]
+
+
+def test_one_node_is_powered_on_and_returned_to_service(engine):
+    site = wire(Site(engine))
+    site.run("poweroff pve01")
+    site.tick(600)
+    assert {"return.powers-on-node": False, "return.fit-unchecked": False}.items() <= site.findings(
+        "return pve01"
+    ).items()
+    site.run("return pve01")
+    assert (switched(site), site.last_report()[0]) == (["pve01"], Severity.GOOD)
+    site.assert_restored()
+    site.cluster.power("pve01", "off")
+    assert site.findings("return pve01") == {"return.not-powered-off": True}
+
+
+def test_one_node_is_powered_on_only_if_its_bmc_says_off_and_also_without_quorum(engine):
+    site = wire(Site(engine, ceph=()))
+    site.run("poweroff pve01")
+    for state, code in ((Power.ON, "return.node-not-off"), (TIMEOUT, "return.bmc-unusable")):
+        site.bmcs.states["pve01"] = state
+        assert site.findings("return pve01") == {code: True}
+    site.bmcs.states["pve01"] = None
+    site.cluster.power("pve03", "off")
+    assert site.findings("return pve01")["return.awaits-quorum"] is False
+    assert powered_on(plan_of(site, "return pve01").steps) == {"pve01"}
+
+
+def test_without_any_answer_a_member_is_only_powered_on(engine):
+    site = wire(plain_site(engine))
+    site.run("poweroff pve01")
+    for node in NODES[1:]:
+        site.cluster.power(node, "off")
+    id_ = site.approved("return pve01")
+    assert [step.on_bmc or step.wait for step in site.get(id_).plan.steps] == [True, True]
+    site.bmcs.on_switch = lambda *_: site.power_on()
+    site.dispatch()
+    assert (site.last_report()[0], site.advice()) == (Severity.WARNING, ["return pve01"])
+
+
+def test_a_standalone_host_returns_from_the_stored_request(engine):
+    site = plain_site(engine, nodes=("pve01",), guests=GUESTS[:1])
+    site.cluster.change(lambda now: type(now)(replace(now.layout, standalone=True)))
+    wire(site).run("poweroff pve01 --shutdown 100")
+    assert site.findings("return pve01 --skip 7") == {"return.guests-not-recorded": True}
+    site.run("return pve01")
+    assert (site.running(), site.last_report()[0]) == ({100: "pve01"}, Severity.GOOD)

@@ -19,7 +19,8 @@ ACTION = Action(
         "It installs nothing, never reboots and does not wait for Ceph to recover.\n"
         "`--guests` brings back exactly the named guests, for example after `evacuate`. "
         "`--skip` leaves the named guests where and as they are.\n"
-        "After `poweroff NODE`, run it once the node is on again. After `poweroff --all`, `return --all` waits for every "
+        "After `poweroff`, it first powers on the nodes that have a BMC. Someone must power on the others. "
+        "After `poweroff --all`, `return --all` waits for every "
         "node, Ceph, the storages and an HA master, starts the recorded guests in order, and arms HA last. "
         "`--skip-nodes` and `--skip-storages` bring the rest back without those that do not return."
     ),

@@ -5,9 +5,11 @@ from __future__ import annotations
 from collections.abc import Iterator
 from dataclasses import dataclass, field, replace
 
+from bot.actions.return_node import power, while_off
+from bot.actions.return_node.while_off import ReturnFacts
 from bot.cluster.operations.outage.steps import ceph_active_step, is_hyperconverged
 from bot.cluster.operations.reboot import boot, gates, phases, record, report
-from bot.cluster.operations.reboot.facts import RECORD_KEY, Facts, FactsWithoutUpdates, followup_facts
+from bot.cluster.operations.reboot.facts import RECORD_KEY, Facts, followup_facts
 from bot.cluster.operations.reboot.leftovers import Leftovers, check_node, format_ids
 from bot.cluster.operations.reboot.phases import in_phase
 from bot.cluster.operations.reboot.plan import UNDO_RETURN, UNDO_SINGLE_NODE
@@ -16,7 +18,7 @@ from bot.cluster.pve.run_record import RunRecord
 from bot.cluster.pveceph.health import check_health, cluster_status
 from bot.cluster.pveceph.steps import unset_noout, wait_for_daemons
 from bot.core import overrides
-from bot.core.action import Change, Finding, Json, Report, Severity, Step, Subcommand, Votes, blocker
+from bot.core.action import Change, Finding, FollowupReads, Json, Report, Severity, Step, Subcommand, Votes, blocker
 from bot.core.i18n import Text, verbatim
 from bot.core.introspect import format_command
 from bot.core.names import NodeName
@@ -53,8 +55,12 @@ def _leftovers(args: Args, facts: Facts, recorded: RunRecord | None) -> Leftover
     return Leftovers(args.node, facts, narrowed, ran, is_recorded=recorded is not None)
 
 
-def _planned(args: Args, facts: Facts) -> Leftovers:
-    return _leftovers(args, facts, facts.record_of(args.node))
+def _record(args: Args, facts: ReturnFacts) -> RunRecord | None:
+    return facts.current_record(args.node) if facts.powers_on(args.node) else facts.record_of(args.node)
+
+
+def _planned(args: Args, facts: ReturnFacts) -> Leftovers:
+    return _leftovers(args, facts, _record(args, facts))
 
 
 def _approved(args: Args, facts: Facts) -> Leftovers:
@@ -65,14 +71,39 @@ def _approved(args: Args, facts: Facts) -> Leftovers:
     return replace(_leftovers(args, facts, recorded), ran=(*_recorded_guests(recorded or RunRecord()), *named))
 
 
-def _check(args: Args, facts: Facts) -> list[Finding]:
+def _followups(args: Args, facts: ReturnFacts) -> FollowupReads:
+    asks_bmc = facts.is_silent(args.node) and not facts.approved
+    return {**followup_facts(args.node, facts, drains=False), **(power.reads([args.node]) if asks_bmc else {})}
+
+
+def _check(args: Args, facts: ReturnFacts) -> list[Finding]:
+    if refused := [*while_off.refusals(args.node, facts)]:
+        return refused
+    if facts.powers_on(args.node) and facts.is_unseen(args.node):
+        return _check_unseen(args, facts)
+    return _check_seen(args, facts)
+
+
+def _check_unseen(args: Args, facts: ReturnFacts) -> list[Finding]:
+    recorded = _recorded_guests(_record(args, facts) or RunRecord())
+    named = {*(args.guests.ids if args.guests else ()), *(args.skip.ids if args.skip else ())}
+    if unknown := named - recorded:
+        return [blocker(_NOT_RECORDED.format(node=args.node, guests=format_ids([*unknown])))]
+    left = _planned(args, facts)
+    omitted = () if facts.only_powers_on(args.node) else recorded.difference(left.record.stopped)
+    warnings = [Finding(Severity.WARNING, OMITTED.format(guests=format_ids([*omitted])))] if omitted else []
+    return [*while_off.check(left, facts), *warnings]
+
+
+def _check_seen(args: Args, facts: ReturnFacts) -> list[Finding]:
     if refused := check_node(args.node, facts):
         is_silent = args.node in facts.boots.errors and args.node in facts.records.errors
         return [*refused, *([Finding(Severity.NOTE, _IF_OFF.format(node=args.node))] if is_silent else [])]
     left, recorded = _planned(args, facts), facts.record_of(args.node)
     if recorded is None and args.guests is None:
         return [blocker(NO_RUN.format(node=args.node), None if facts.views.is_unjoined(args.node) else NAME_GUESTS)]
-    found = [*overrides.apply(left.check_return(), args.accept)]
+    checks = while_off.check(left, facts) if facts.powers_on(args.node) else left.check_return()
+    found = [*overrides.apply(checks, args.accept)]
     if any(finding.blocks and not finding.override for finding in found):
         return found
     if refused := [*_check_ids(args, left, recorded)]:
@@ -123,9 +154,12 @@ def _warn_ceph(left: Leftovers) -> Iterator[Finding]:
             yield finding
 
 
-def _plan(args: Args, facts: Facts) -> tuple[Step, ...]:
+def _plan(args: Args, facts: ReturnFacts) -> tuple[Step, ...]:
     """Undo without waiting for Ceph: one failed disk must not keep the node out of service for good."""
     node, left = args.node, _planned(args, facts)
+    if facts.powers_on(node):
+        rest = while_off.unseen_steps(left, facts) if facts.is_unseen(node) else _plan_after_power_off(left)
+        return (*(replace(step, disrupts=(node,)) for step in facts.steps([node])), *rest)
     if not left.is_recorded:
         return (*_await_ceph(left), *left.displaced.steps())
     if left.record.powers_off:
@@ -170,8 +204,8 @@ def _awaited_storages(left: Leftovers) -> list[str]:
     return [id_ for id_ in left.record.storages if id_ in usable]
 
 
-def _preconditions(args: Args, facts: Facts) -> dict[str, Json]:
-    left, recorded = _planned(args, facts), facts.record_of(args.node)
+def _preconditions(args: Args, facts: ReturnFacts) -> dict[str, Json]:
+    left, recorded = _planned(args, facts), _record(args, facts)
     known = left.displaced.facts.inventory.guests
     unrecorded = (vmid for vmid in left.record.moved if vmid not in left.displaced.ran and vmid in known)
     return {
@@ -179,10 +213,17 @@ def _preconditions(args: Args, facts: Facts) -> dict[str, Json]:
         **left.preconditions(),
         _RUNNING_KEY: [vmid for vmid in unrecorded if known[vmid].is_running and vmid not in left.record.stopped],
         RECORD_KEY: recorded.to_json() if recorded else None,
+        **(_power_preconditions(args.node, facts) if facts.powers_on(args.node) else {}),
     }
 
 
-def _summarize(args: Args, facts: Facts) -> Text:
+def _power_preconditions(node: NodeName, facts: ReturnFacts) -> dict[str, Json]:
+    return {**power.preconditions([node]), "replication": [*while_off.overwriting_jobs(node, facts)]}
+
+
+def _summarize(args: Args, facts: ReturnFacts) -> Text:
+    if facts.powers_on(args.node):
+        return (_ONLY_POWER_ON if facts.only_powers_on(args.node) else _POWER_ON_AND_RETURN).format(node=args.node)
     if facts.record_of(args.node):
         return RETURN_NODE.format(node=args.node)
     return RETURN_GUESTS.format(node=args.node, n=len(_planned(args, facts).displaced.away))
@@ -200,6 +241,9 @@ def _predict_votes(args: Args, facts: Facts) -> tuple[Votes | None, Votes | None
 def _result(args: Args, before: Facts, after: Facts) -> Report:
     """Offer no next node: whoever abandons a run should choose how to go on."""
     result = report.result(_approved(args, after), before, is_undo=True)
+    if power.planned_nodes(after.approved) and after.record_of(args.node):
+        advice = (while_off.REPEAT.format(node=args.node),)
+        return replace(result, level=Severity.WARNING, headline=_ONLY_ON.format(node=args.node), next=advice)
     if after.approved.get(RECORD_KEY):
         return result
     ceph = tuple(_warn_ceph(_approved(args, after)))
@@ -226,8 +270,8 @@ RETURN = Subcommand(
     name="return",
     summary=Text("Put a node back in service"),
     args=Args,
-    facts=FactsWithoutUpdates,
-    followup_reads=lambda args, facts: followup_facts(args.node, facts, drains=False),
+    facts=ReturnFacts,
+    followup_reads=_followups,
     report=_result,
     change=Change(
         summary=_summarize,
@@ -260,4 +304,10 @@ _CEPH_UNKNOWN = Text("Cannot check the Ceph daemons of {node}", code="return.cep
 _RETRY_SOON = Text("Try again once Ceph responds")
 _IF_OSD_LOST = Text("If an OSD is lost for good, first let Ceph rebuild its data: `ceph osd out ID`")
 _IF_STORAGE_LOST = Text("If a storage is lost for good, first disable it or remove this node from its node list")
+_POWER_ON_AND_RETURN = Text("Power on {node} and return it to service")
+_ONLY_POWER_ON = Text("Power on {node}, without returning it to service")
+_ONLY_ON = Text("{node} is on, but not yet back in service")
+_NOT_RECORDED = Text(
+    "The power-off of {node} did not move or stop these guests: {guests}", code="return.guests-not-recorded"
+)
 _IF_OFF = Text("If {node} is powered off, someone must power it on first", code="return.may-be-off")

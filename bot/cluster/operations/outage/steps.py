@@ -163,6 +163,14 @@ def _start_guests(
     yield from (boot.storage_step(node, sorted(ids), minutes) for node, ids in pending.items() if ids)
 
 
+def start_guests_steps(node: NodeName, guests: Sequence[StoppedGuest], *storage_waits: Step) -> tuple[Step, ...]:
+    """Start one node's guests in the given order, and again after the waits: one of them may serve a storage."""
+    if not guests:
+        return storage_waits
+    first = _start(node, guests, scripts.TRY_TO_START, START_STOPPED, _BOOT_MINUTES)
+    return first, *storage_waits, _start(node, guests, guest_scripts.START_ALL, _RETRY, _BOOT_MINUTES)
+
+
 def _start(node: NodeName, guests: Sequence[StoppedGuest], script: str, title: Text, minutes: int) -> Step:
     return Step(
         node,

@@ -26,10 +26,12 @@ from bot.cluster.pve.storages import Storages
 from bot.cluster.pveceph import shutdown as ceph
 from bot.cluster.pveceph.health import CephStatus
 from bot.core.action import NOT_QUERIED, ApprovedPreconditions, FollowupReads, PerNode, ProtectedGuests, followups_in
+from bot.core.bmc import Bmcs
 from bot.core.introspect import project
 from bot.core.names import NodeName
 
 RECORD_KEY = "run_record"
+START_ORDER_KEY = "start_order"
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -53,6 +55,7 @@ class Facts(gates.Facts, PackageFacts):
     sdn: PerNode[PendingSdn] = field(default_factory=lambda: PerNode({}, {}))
     health: health_checks.CardFacts = field(default_factory=health_checks.CardFacts)
     placement: PlacementFacts = field(default_factory=PlacementFacts)
+    bmcs: Bmcs = field(default_factory=Bmcs)
 
     @cached_property
     def for_guests(self) -> guests.Facts:

@@ -114,7 +114,8 @@ class Leftovers:
     def describe_offline(self) -> tuple[Text, Text]:
         """Return the message and the advice for a node that is not online."""
         if self.record.powers_off and not self.boot_id:
-            return _STILL_OFF.format(node=self.node), _POWER_ON.format(node=self.node)
+            advice = POWER_ON_AND_RETURN if self.node in self.facts.bmcs else _POWER_ON
+            return _STILL_OFF.format(node=self.node), advice.format(node=self.node)
         return OFFLINE.format(node=self.node), CHECK_CONSOLE
 
     def check_return(self) -> Iterator[Finding]:
@@ -204,4 +205,5 @@ NOT_RUNNING = Text("Guests no longer running: {guests}", code="reboot.guests-sto
 DOWN = Text("Guests still shut down: {guests}", code="reboot.left-shut-down")
 _STILL_OFF = Text("{node} was taken out of service for a power-off and does not respond", code="poweroff.still-off")
 _POWER_ON = Text("Power it on and let it boot, then run /pve-cluster return {node}. If it is on, check its console")
+POWER_ON_AND_RETURN = Text("To power it on and put it back in service: /pve-cluster return {node}")
 _OTHER_OFF = Text("{node} is still drained for a power-off", code="poweroff.other-unfinished")

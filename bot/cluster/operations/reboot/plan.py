@@ -14,8 +14,9 @@ from bot.cluster.host.versions import PveVersion
 from bot.cluster.operations.evacuate.plan import quorum_guard
 from bot.cluster.operations.reboot import boot, gates, guests, phases, record, report, restarts
 from bot.cluster.operations.reboot.args import MAX_MINUTES, Args
-from bot.cluster.operations.reboot.facts import RECORD_KEY, Facts
-from bot.cluster.operations.reboot.leftovers import Leftovers, check_node, check_other_nodes
+from bot.cluster.operations.reboot.facts import RECORD_KEY, START_ORDER_KEY, Facts
+from bot.cluster.operations.reboot.guests.steps import TOOLS, in_start_order, startup_of
+from bot.cluster.operations.reboot.leftovers import POWER_ON_AND_RETURN, Leftovers, check_node, check_other_nodes
 from bot.cluster.operations.reboot.pending_sdn import check_pending_sdn
 from bot.cluster.operations.reboot.phases import in_phase
 from bot.cluster.packages.dpkg import check_dpkg, require_dpkg_clean
@@ -348,7 +349,20 @@ class NodeRun:
             **(self.installation.preconditions() if self.installation else {}),
             **(gates.preconditions(self.node, self.facts) if self.drain else self.earlier.preconditions()),
             RECORD_KEY: self.changes.to_json(),
+            **(self._start_order() if self.powers_off and self.node in self.facts.bmcs else {}),
         }
+
+    def _start_order(self) -> dict[str, Json]:
+        """Store what `return` needs to start the guests of a single host, which no other node can tell it."""
+        facts, changes = self.restore.facts, self.changes
+        stopped = [guest for guest in facts.inventory.on(self.node) if guest.id in changes.stopped]
+        if self.facts.peers(self.node) or changes.osds or changes.maintenance or any(map(facts.is_ha, stopped)):
+            return {}
+        order: list[Json] = [
+            {"id": one.id, "name": one.name, "tool": TOOLS[one.kind], "up_s": startup_of(facts).of(one.id).up_s}
+            for one in in_start_order(stopped, facts)
+        ]
+        return {START_ORDER_KEY: order}
 
     def summarize(self) -> Text:
         if self.powers_off:
@@ -363,7 +377,7 @@ class NodeRun:
 
     def describe_undo(self) -> Text:
         if self.powers_off:
-            return _UNDO_POWER_OFF.format(node=self.node)
+            return (POWER_ON_AND_RETURN if self.node in self.facts.bmcs else _UNDO_POWER_OFF).format(node=self.node)
         if self.only_finishes and not self.facts.peers(self.node):
             return UNDO_SINGLE_NODE
         text = UNDO_RETURN if self.only_finishes else UNDO_UPDATE if self.installation else UNDO_REBOOT

@@ -11,7 +11,13 @@ from bot.cluster.operations.maintenance.impact import format_list
 from bot.cluster.operations.reboot import gates, restarts, stalled
 from bot.cluster.operations.reboot.facts import Facts
 from bot.cluster.operations.reboot.guests.steps import label
-from bot.cluster.operations.reboot.leftovers import NOT_RUNNING, RECORDS_UNKNOWN, UNSET_NOOUT, Leftovers
+from bot.cluster.operations.reboot.leftovers import (
+    NOT_RUNNING,
+    POWER_ON_AND_RETURN,
+    RECORDS_UNKNOWN,
+    UNSET_NOOUT,
+    Leftovers,
+)
 from bot.cluster.packages.overview import describe_node, is_reboot_due, next_boot, next_request, pending_count
 from bot.cluster.pve.run_record import RunRecord
 from bot.core.action import Finding, Json, Report, Severity, Table
@@ -113,13 +119,17 @@ def remind(action: str, node: NodeName, facts: Facts) -> Report | None:
 
 def _advise_return(left: Leftovers) -> Text:
     is_up = left.is_online and left.boot_id and not left.facts.boots.by_node[left.node].is_rebooting
-    return (_RETURN_NOW if is_up else RETURN_ONCE_ON).format(node=left.node)
+    return _RETURN_NOW.format(node=left.node) if is_up else advise_power_on(left.node, left.facts)
+
+
+def advise_power_on(node: NodeName, facts: Facts) -> Text:
+    return (POWER_ON_AND_RETURN if node in facts.bmcs else RETURN_ONCE_ON).format(node=node)
 
 
 def _finish_or_undo(left: Leftovers, repeat: str) -> tuple[Text, ...]:
     if stalled.is_stopping(left.node, left.facts):
         later = FINISH_LATER.format(command=repeat), UNDO_LATER.format(node=left.node)
-        return (RETURN_ONCE_ON.format(node=left.node),) if left.record.powers_off else later
+        return (advise_power_on(left.node, left.facts),) if left.record.powers_off else later
     if left.record.powers_off:
         again = (_POWER_OFF_AGAIN if left.has_rebooted else RETRY).format(command=repeat)
         return (again, _advise_return(left)) if left.is_online and left.boot_id else (_advise_return(left),)

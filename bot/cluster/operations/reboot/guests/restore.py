@@ -197,14 +197,14 @@ class Restore:
         """The recorded guests that are down and that HA has given up on. They keep the run unfinished."""
         return self._find([vmid for vmid in self.down if self.is_recorded and self._stranded.get(vmid) is IN_ERROR])
 
-    def check(self) -> list[Finding]:
-        """Check what earlier runs left. The drain checks its own guests."""
+    def check(self, *, awaits_quorum: bool = False) -> list[Finding]:
+        """Check what earlier runs left. The drain checks its own guests. HA cannot be ready while quorum is awaited."""
         if (self.moved or self.stopped or self.ran) and not (self.is_known and self.facts.services.by_node):
             what = ha_labels.SERVICES_LABEL if self.is_known else ha_labels.GUESTS_LABEL
             return [blocker(ha_checks.NOT_KNOWN.format(what=what), ha_labels.RETRY_LATER)]
         away = self._find(self.away.keys() - self._stranded)
         found = [
-            *self._check_ha(away),
+            *self._check_ha(away, awaits_quorum=awaits_quorum),
             *self._check_protected(away),
             *self.warn_stranded(without=[guest.id for guest in self._in_error]),
             *self._warn_in_error(),
@@ -217,12 +217,12 @@ class Restore:
             found.append(Finding(Severity.WARNING, RESTARTS.format(guests=self.describe(stopped))))
         return found
 
-    def _check_ha(self, away: Sequence[Resource]) -> Iterator[Finding]:
+    def _check_ha(self, away: Sequence[Resource], *, awaits_quorum: bool) -> Iterator[Finding]:
         ha = self.facts.ha_facts
         involved = (*self._returning, *self._starting, *self._restarting) if self.drain is None else away
         is_involved = self.in_maintenance or any(map(self.facts.is_ha, (*involved, *self._find(self.down))))
         if is_involved and not ha.views.is_unjoined(self.node):
-            yield from ha_checks.check_ha_ready(maintenance.Args(self.node), ha)
+            yield from () if awaits_quorum else ha_checks.check_ha_ready(maintenance.Args(self.node), ha)
             if ha.state and ha.state.disarm:
                 yield blocker(ha_checks.DISARMED.format(state=ha.state.disarm), messages.ARM)
         if ha.is_requested(self.node) and not self.leave and any(map(self.facts.is_ha, (*away, *self._drained))):
