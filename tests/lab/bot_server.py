@@ -46,7 +46,7 @@ async def serve_bot(
                 config["clusters"][CLUSTER]["root_password"] = "file:root_password"
             if watch_s:
                 config["clusters"][CLUSTER]["watch"]["every_s"] = watch_s
-        _describe(folder, slack)
+        describe_site(folder, slack)
         port: asyncio.Future[int] = asyncio.get_running_loop().create_future()
         bot = asyncio.create_task(server.serve(load(path), port.set_result))
         try:
@@ -107,7 +107,7 @@ def serve_process(lab: Lab, folder: Path) -> Iterator[BotProcess]:
             (folder / name).write_text(getattr(slack, name))
         text = path.read_text().replace("[slack]\n", f'[slack]\nbase_url = "{slack.url}/api/"\n')
         path.write_text(f"{text}[http]\nport = 0\n")
-        _describe(folder, slack)
+        describe_site(folder, slack)
         bot = BotProcess(Site(folder))
         try:
             bot.start()
@@ -116,6 +116,6 @@ def serve_process(lab: Lab, folder: Path) -> Iterator[BotProcess]:
             bot.kill()
 
 
-def _describe(folder: Path, slack: LocalSlack) -> None:
+def describe_site(folder: Path, slack: LocalSlack) -> None:
     """Write the file through which `Site` finds Slack."""
     (folder / "demo.json").write_text(json.dumps({"url": slack.url, "token": slack.sim_token}))
