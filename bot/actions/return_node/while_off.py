@@ -50,7 +50,7 @@ class ReturnFacts(FactsWithoutUpdates, PowerFacts):
         return stored is not None and stored == self.current_record(node) and not self.was_removed(node)
 
     def powers_on(self, node: NodeName) -> bool:
-        """An approved plan stays valid while the node boots."""
+        """Return whether the plan powers the node on. An approved plan stays valid while the node boots."""
         is_off = self.power_of(node) is Power.OFF or (node in planned_nodes(self.rechecked) and node in self.bmcs)
         return is_off and self.is_silent(node) and self.is_out_for_power_off(node)
 
