@@ -5,6 +5,7 @@ import json
 import pytest
 
 from bot.cluster.host.dmi import Dmi
+from bot.cluster.pve.wake_on_lan import WakeOnLan
 from bot.core.action import NodeUnreachableError, Severity
 from bot.core.bmc import Power
 from bot.core.i18n import Text
@@ -13,6 +14,7 @@ from bot.demo.cluster.simulated import SimulatedCluster, pve_new, pve_prod
 from tests.actions.recover.helpers import DEAD, FIRST, SECOND, Site, sample_site
 from tests.support import in_process
 from tests.support.fake_bmcs import TIMEOUT, FakeBmcs
+from tests.support.recorded_host import recorded
 from tests.support.refusals import refusal_codes
 
 OFF, CYCLE, ON = (f"power {word} {DEAD}" for word in ("off", "cycle", "on"))
@@ -166,6 +168,11 @@ def test_power_on_warns_that_replication_overwrites_the_old_disks():
     site = sample_site()
     site.execute(site.ask_bot().plan.steps)
     assert "replication.overwrites-on-return" in ask(ON, Power.OFF, site=site).alarms
+
+
+def test_wake_on_lan_addresses_are_read_in_both_forms():
+    assert WakeOnLan.parse(recorded(WakeOnLan)).macs == {"pve01": "BC:24:11:00:00:01", "pve03": MAC}
+    assert WakeOnLan.parse(recorded(WakeOnLan, "unset")).macs == {}
 
 
 def test_wake_on_lan_is_sent_by_a_member():

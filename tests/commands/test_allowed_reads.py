@@ -16,6 +16,7 @@ from bot.commands.gather import FactCollector, declared_fields
 from bot.connectors.ssh import messages
 from bot.connectors.ssh.login import Login
 from bot.core.action import Severity
+from bot.core.bmc import BmcState
 from bot.demo.cluster.simulated import SimulatedCluster, pve_prod
 from bot.services.monitoring import snapshot
 from tests.field.states import healthy
@@ -48,7 +49,7 @@ def test_every_follow_up_fact_has_a_read():
     forms = [form for action in ACTIONS.values() for each in action.subcommands for form in each.forms]
     facts = {get_args(kind)[0] for form in forms for _, kind, is_followup in declared_fields(form.facts) if is_followup}
     variable = {fact for fact in facts if not hasattr(fact, "ARGV") and not hasattr(fact, "PATH")}
-    assert variable - {read.fact for read in list_allowed_reads(ACTIONS)} == set()
+    assert variable - {read.fact for read in list_allowed_reads(ACTIONS)} == {BmcState}  # not read on a node
 
 
 @pytest.mark.parametrize("line", ["backups", "impact pve02", "evacuate pve03 --dry-run", "reboot --all --dry-run"])

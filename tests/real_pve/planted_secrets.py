@@ -136,6 +136,7 @@ PLANTERS = {
         "# §\n[global] ; §\n\tfsid = 1 # §\n\tmon_host = 10.0.0.1 \\\n 10.0.0.2\n\t§ = § \\\n §\n\n[client]\n\tkey = §\n"
     ),
     "ConfiguredPorts": replacing("# §\niface vmbr0 inet §\n\tbridge-ports eno1\n\twpa-psk §\n\tpost-up § §\n§ §\n"),
+    "Dmi": replacing("uuid=§\nserial=§\n"),
     "GuestFile": appending("scsi7: nfs:131/a.raw,serial=§\nhostpci0: 01:00,romfile=§\n"),
     "HaResources": in_sections("vm: 133\n\tstate stopped\n"),
     "HaRules": in_files(

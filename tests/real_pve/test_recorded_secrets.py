@@ -33,6 +33,7 @@ MARKER = re.compile("q7mark")
 USED_PART = {
     "CephConf": lambda conf: (conf.fsid, conf.mon_hosts, [(one.name, one.lines) for one in conf.sections]),
     "CorosyncConf": lambda conf: replace(conf, root=None),
+    "Dmi": lambda dmi: bool(dmi.id.serial),
     "Identity": lambda identity: (identity.host, replace(identity.conf, root=None)),
     "KeyLists": lambda lists: (lists.logins_of("new01"), lists.names_of("nas"), len(lists.logins)),
     "LoadedTotem": lambda totem: (totem.version, totem.settings.keys(), totem.settings["cluster_name"]),

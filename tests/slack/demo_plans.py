@@ -14,6 +14,7 @@ from bot.approvals.request import Request
 from bot.cluster.conf.packed import PackedConf
 from bot.commands.processor import CommandProcessor
 from bot.commands.result import Response
+from bot.core.bmc import Power
 from bot.core.i18n import verbatim
 from bot.core.plan import Host
 from bot.demo.cluster.changes import resolve_program
@@ -24,6 +25,7 @@ from bot.demo.cluster.model.state import QNETD, ClusterState, Layout
 from bot.demo.cluster.simulated import SimulatedCluster, pve_new, pve_prod
 from bot.demo.cluster.workloads import sample_cluster
 from tests.support.builders import ALICE, make_request
+from tests.support.fake_bmcs import FakeBmcs
 from tests.support.in_process import OPT_IN_RULES
 from tests.support.simulated_nodes import SimulatedNodes
 
@@ -39,8 +41,12 @@ STATES = {
     "new": pve_new(),
     "sample": sample_cluster(pve_new()),
     "32": ClusterState(Layout(nodes=NODES_32, has_qdevice=False)),
+    "frozen": pve_prod(ceph=True),
+    "frozen-sample": sample_cluster(pve_new()),
+    "dark": pve_prod(ceph=True),
     "32-new": ClusterState(replace(pve_new().layout, nodes=NODES_32, empty=frozenset(NODES_32))),
 }
+BMCS = {"frozen": {"pve02": Power.ON}, "frozen-sample": {"new03": Power.ON}, "dark": {"pve02": Power.OFF}}
 ON, CREATE = "power pve04 on", "create pve-new --node new01 --link0 10.20.1.11 --link1 10.20.2.11"
 JOIN = "join new01 --node new02 --link0 10.20.1.12 --link1 10.20.2.12"
 ACCOUNT, DOMAIN = (
@@ -80,6 +86,10 @@ def _addresses(nodes: tuple[str, ...], pattern: str) -> str:
 # The cluster, what happens first, and the request.
 SCENARIOS = [
     ("sample", "power new03 off", "recover new03"),
+    ("frozen-sample", "power new03 off", "recover new03 --fence"),
+    ("frozen", ON, "ha add 200", OUTAGE[0], "power off pve02"),
+    ("frozen", ON, "ha add 200", OUTAGE[0], "power cycle pve02"),
+    ("dark", ON, OUTAGE[0], "power on pve02"),
     ("prod", "guest shutdown 100"),
     ("prod", "guest start 101"),
     ("prod", "guest reboot 100"),
@@ -150,7 +160,7 @@ def demo_request(scenario: tuple[str, ...]) -> Request:
         opened = _process(cluster, line).report.data
         edited = opened["text"].replace("totem {", "totem {\n  token: 5000")
         line = shlex.join(["corosync", "replace", PackedConf.pack(edited), "--since", opened["since"]])
-    return _request(cluster, line)
+    return _request(cluster, line, FakeBmcs(BMCS[name]) if name in BMCS else None)
 
 
 def _apply(cluster: SimulatedCluster, line: str) -> None:
@@ -165,8 +175,8 @@ def _apply(cluster: SimulatedCluster, line: str) -> None:
                 cluster._run_stage(step.on, stage)
 
 
-def _request(cluster: SimulatedCluster, line: str) -> Request:
-    response = _process(cluster, line)
+def _request(cluster: SimulatedCluster, line: str, bmcs: FakeBmcs | None = None) -> Request:
+    response = _process(cluster, line, bmcs)
     assert response.proposal, response.refusal.render("en") if response.refusal else response.report.data
     return make_request(
         made=response.proposal.plan,
@@ -176,12 +186,17 @@ def _request(cluster: SimulatedCluster, line: str) -> Request:
     )
 
 
-def _process(simulated: SimulatedCluster, line: str) -> Response:
+def _host(node: str) -> Host:
+    return Host(f"root@{node}:22", f"SHA256:{'k' * 43}")
+
+
+def _process(simulated: SimulatedCluster, line: str, bmcs: FakeBmcs | None = None) -> Response:
     layout = simulated.situation.layout
     cluster = replace(
         _NodesWithKey(simulated).as_cluster(layout.cluster),
-        executor=SimpleNamespace(host=lambda node: Host(f"root@{node}:22", f"SHA256:{'k' * 43}")),
+        executor=SimpleNamespace(host=_host, trusted_host=_host),
         secrets=dict.fromkeys(("acme.cloudflare", "root_password"), "env:SECRET"),
         beside=(QNETD,) if layout.has_qdevice else (),
+        bmcs=bmcs,
     )
     return CommandProcessor({cluster.name: cluster}, all_actions(), OPT_IN_RULES).process(line, ALICE)

@@ -75,5 +75,5 @@ def test_server_does_not_import_chart_library() -> None:
 def test_missing_library_error_names_package_to_install(monkeypatch: pytest.MonkeyPatch) -> None:
     """The package is installed for the tests, so simulate its absence."""
     monkeypatch.setattr(renderer, "find_spec", lambda _name: None)
-    with pytest.raises(UserError, match=r"reinstall the bot as '\.\[postgres,pictures\]'"):
+    with pytest.raises(UserError, match=r"reinstall the bot as '\.\[bmc,postgres,pictures\]'"):
         ChartRenderer().png(value())

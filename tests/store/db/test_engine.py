@@ -20,7 +20,7 @@ NOBODY = 65534
 def test_missing_postgresql_extra_names_package_to_install(monkeypatch: pytest.MonkeyPatch, module: str) -> None:
     """The package is installed for the tests, so simulate its absence."""
     monkeypatch.setitem(sys.modules, module, None)
-    with pytest.raises(UserError, match=r"the bot as '\.\[postgres,pictures\]'"):
+    with pytest.raises(UserError, match=r"the bot as '\.\[bmc,postgres,pictures\]'"):
         open_engine("postgresql://bot@127.0.0.1/bot")
 
 
