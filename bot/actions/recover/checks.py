@@ -102,7 +102,9 @@ def _check_cluster(recovery: Recovery) -> Iterator[Finding]:
     view = absence.view
     rivals = [node for node, own in absence.views.by_node.items() if own.quorate and node not in absence.ring]
     if not view.quorate:
-        yield blocker(NO_QUORUM.format(votes=view.total, needed=view.needed), RESTORE_QUORUM)
+        may_run = recovery.power in {Power.ON, Power.CHANGING} and not recovery.facts.responds(recovery.node)
+        fix = _CUT_BEFORE_FORCING.format(node=recovery.node) if may_run else RESTORE_QUORUM
+        yield blocker(NO_QUORUM.format(votes=view.total, needed=view.needed), fix)
     elif rivals:
         yield blocker(SPLIT.format(nodes=", ".join(rivals)), command="status")
     elif not recovery.hosts or len({own.ring for own in absence.ring.values()}) > 1:
@@ -192,6 +194,9 @@ CONFIRM_OFF = Text("Check its power at the console or BMC before approving")
 _STILL_ON = Text("The BMC reports that {node} is not off, so it may be running its guests", code="recover.still-on")
 _FENCE = Text("To cut its power first: {command}")
 _CUT_FIRST = Text("If {node} hangs although it is a member, use `power off` first")
+_CUT_BEFORE_FORCING = Text(
+    "If {node} is frozen, cut its power before you restore quorum with `expected`: /pve-cluster power off {node}"
+)
 _WITHOUT_FENCE = Text("Power {node} off by hand, and run `recover` without --fence")
 _OFF_BUT_ANSWERS = Text(
     "The BMC reports that {node} is off, but its addresses respond: {signs}", code="recover.off-but-answers"
@@ -199,10 +204,9 @@ _OFF_BUT_ANSWERS = Text(
 _FIND_OWNER = Text("Find out which machine responds. The BMC may belong to another one")
 _IS_OFF = Text("The BMC reports that {node} is off", code="recover.is-off")
 _KILLS = Text(
-    "The power of {node} is cut, which kills these guests if they still run there: {guests}",
-    code="recover.kills-guests",
+    "Cutting the power of {node} kills these guests, if they still run there: {guests}", code="recover.kills-guests"
 )
-_CUTS = Text("The power of {node} is cut", code="recover.cuts-power")
+_CUTS = Text("The bot will cut the power of {node}", code="recover.cuts-power")
 _MAY_WORK = Text("{node} still responds, so its guests may be working: {signs}", code="recover.fences-live-node")
 FORCED = Text(
     "Expected votes were lowered from {configured} to {expected}. The missing nodes may be running, even with a "

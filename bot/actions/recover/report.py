@@ -30,9 +30,9 @@ def report(args: Args, _before: Facts, after: Facts) -> Report:
     is_back = bool(recovery.absence.seen_by or checks.signs_of_life(recovery))
     findings = [*_failed_starts(recovery), *(_describe_return(recovery) if is_back else notes.describe_left(recovery))]
     flaws = [*_describe_flaws(recovery, outcomes)]
+    findings = [*flaws, *findings, *_describe_replication(recovery, outcomes), *notes.describe_backup_jobs(recovery)]
     if recovery.power is Power.OFF and not is_back:
         findings.append(Finding(Severity.NOTE, _STAYS_OFF.format(node=args.node), _POWER_ON.format(node=args.node)))
-    findings = [*flaws, *findings, *_describe_replication(recovery, outcomes), *notes.describe_backup_jobs(recovery)]
     next_, commands = ((), ()) if is_back else _next_steps(recovery, is_done=is_done)
     places = {id_: after.model.guest(id_) for id_ in outcomes}
     rows = tuple(

@@ -37,9 +37,7 @@ def _unsupported(when: str, note: Text, *offers: str) -> PhraseRule:
     return PhraseRule(when, "", offers, note)
 
 
-NO_POWER = Text(
-    "To power on one node, use `power on NODE`. After `poweroff`, use `return NODE` or `return --all`."
-)
+NO_POWER = Text("To power on one node, use `power on NODE`. After `poweroff`, use `return NODE` or `return --all`.")
 NO_RESTORE = Text("The bot does not restore backups. Use Proxmox VE for that.")
 NO_BACKUP = Text("The bot does not run, edit or delete guest backups. Use Proxmox VE for that.")
 NO_SNAPSHOT = Text("The bot does not handle snapshots. Use Proxmox VE for that.")

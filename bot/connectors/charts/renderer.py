@@ -53,5 +53,5 @@ def _render(value: str) -> bytes:
     return done.stdout
 
 
-NO_LIBRARY = Text("the `pictures` extra is not installed; reinstall the bot as '.[postgres,pictures]'")
+NO_LIBRARY = Text("the `pictures` extra is not installed; reinstall the bot as '.[bmc,postgres,pictures]'")
 RENDER_FAILED = Text("rendering failed; see the bot's log")

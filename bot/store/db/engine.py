@@ -191,4 +191,4 @@ NOT_A_URL = Text(
     "postgresql://user@host/name. If the URL contains a password, put it in the environment and use "
     "env:DATABASE_URL."
 )
-NO_DRIVER = Text("PostgreSQL needs the `postgres` extra. Reinstall the bot as '.[postgres,pictures]'.")
+NO_DRIVER = Text("PostgreSQL needs the `postgres` extra. Reinstall the bot as '.[bmc,postgres,pictures]'.")

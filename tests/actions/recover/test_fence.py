@@ -45,6 +45,16 @@ def test_fence_needs_a_bmc_that_answers():
     assert sample_site().ask_bot("--fence").codes == ["power.no-bmc"]
 
 
+def test_without_quorum_the_power_is_cut_before_quorum_is_forced():
+    site = sample_site()
+    site.cluster.power(SECOND, "off")
+    bmcs = FakeBmcs({DEAD: Power.ON})
+    assert [one.command for one in site.ask_bot("--fence", bmcs=bmcs).findings] == [f"power off {DEAD}"]
+    assert not in_process.run(site, f"power off {DEAD}", bmcs=bmcs).refused
+    bmcs.states[DEAD] = Power.OFF
+    assert [one.command for one in site.ask_bot("--fence", bmcs=bmcs).findings] == ["expected"]
+
+
 def test_fence_comes_first_and_is_confirmed_before_each_guest():
     plan = ask("--fence", Power.ON).plan
     kinds = [step.argv[1] if step.on_bmc else step.argv[3] for step in plan.steps]
