@@ -54,6 +54,7 @@ nav:
       - commands/updates.md
       - commands/rollouts.md
       - commands/poweroff.md
+      - commands/power.md
       - commands/maintenance.md
       - commands/ha.md
       - commands/certs.md
