@@ -208,6 +208,7 @@ class FactCollector:
         outage: Returns the value of an `OpenOutage` field.
         reader_errors: The nodes whose reader was missing or outdated for a read so far.
         bmcs: The source of `BmcState`. Like slow facts, it is read afresh only if there is no `cache`.
+        awaits_bmcs: Read them afresh all the same.
     """
 
     nodes: NodeReader
@@ -226,6 +227,7 @@ class FactCollector:
     outage: Callable[[], Mapping[str, Json]] = dict
     reader_errors: dict[NodeName, Text] = field(default_factory=dict)
     bmcs: BmcClient | None = None
+    awaits_bmcs: bool = False
 
     def gather(self, facts: type[Any], followup_reads: FollowupSelector = lambda _facts: {}) -> Any:
         """Read `PerNode` fields from all nodes, other fields from one node, then the follow-ups from `followup_reads`.
@@ -276,7 +278,7 @@ class FactCollector:
 
     def _start_bmc_reads(self, reads: Mapping[NodeName, tuple[str, ...]]) -> Callable[[], PerNode[BmcState]]:
         if self.bmcs and (wanted := {node: what for node, what in reads.items() if node in self.bmcs.configured}):
-            return self.bmcs.start_reads(wanted, is_fresh=self.cache is None)
+            return self.bmcs.start_reads(wanted, is_fresh=self.awaits_bmcs or self.cache is None)
         return lambda: NOT_QUERIED
 
     def _read_slow(self, kind: SlowFact, wholes: Sequence[RemoteCommand]) -> PerNode[Any]:

@@ -489,7 +489,10 @@ class CommandProcessor:
     def settle_s(self, approved: Plan) -> int:
         """Return how long the cluster may take to settle; 0 if the command or cluster no longer exists."""
         command = self._parse_if_valid(approved)
-        return planner.change_of(command).settle_s if command else 0
+        if command is None:
+            return 0
+        change, cluster = planner.change_of(command), self.clusters.get(ClusterName(approved.cluster))
+        return max(change.settle_s, change.bmc_settle_s if cluster and cluster.bmcs else 0)
 
     def _parse(self, approved: Plan) -> Command:
         return parser.parse(approved.line, self.actions)

@@ -366,6 +366,7 @@ class Change(Generic[A, F]):
         watch: Returns a report if there is drift. Only the first is sent.
         watch_followup_reads: Replaces `Subcommand.followup_reads` in drift checks, and also receives the approved preconditions.
         reminder: The reminders to send, if any.
+        bmc_settle_s: Extends `settle_s` on a cluster with BMCs, for a report that waits for a power state.
     """
 
     summary: Callable[[A, F], Text]
@@ -382,6 +383,7 @@ class Change(Generic[A, F]):
     watch: Callable[[A, F], Report | None] = lambda _args, _facts: None
     watch_followup_reads: Callable[[A, F, Mapping[str, Json]], FollowupReads] | None = None
     reminder: ReminderSpec[A, F] | None = None
+    bmc_settle_s: int = 0
 
 
 @dataclass(frozen=True, kw_only=True)

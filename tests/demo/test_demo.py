@@ -71,7 +71,7 @@ def test_the_hosts_of_the_second_cluster_can_be_switched_too(demo: Demo) -> None
     state = demo.sim("link", node="new02", link=1, up=False)["cluster"]["nodes"]
     shown = {one["name"]: (one["power"], one["links"].get("1")) for one in state}
     assert (shown["new03"], shown["new02"]) == (("off", True), ("on", False))
-    assert "new03 does not respond" in demo.send_command("status", channel="C0NEW")
+    assert "new03 is powered off" in demo.send_command("status", channel="C0NEW")
     demo.sim("node", node="new03", power="on")
     demo.sim("link", node="new02", link=1, up=True)
 

@@ -38,13 +38,13 @@ def becomes(demo: Demo, number: int, words: str) -> str:
 
 
 def test_node_power_loss_posts_one_incident_and_resolves_it(demo: Demo) -> None:
-    assert "pve04 is offline" in becomes(demo, 0, "pve04")
+    assert "pve04 is powered off" in becomes(demo, 0, "pve04")
     demo.sim("node", node="pve03", power="off")
-    assert "One more failure would lose quorum" in becomes(demo, 1, "pve03 is offline")
+    assert "One more failure would lose quorum" in becomes(demo, 1, "pve03 is powered off")
     demo.sim("node", node="pve03", power="on")
     assert "Tolerates 1 more failure" in becomes(demo, 1, "recovered after")
     assert "pve03 is online" in channel_texts(demo)[1]
-    assert "pve03 is offline" not in channel_texts(demo)[1]
+    assert "pve03 is powered off" not in channel_texts(demo)[1]
     assert len(channel_texts(demo)) == 2
 
 

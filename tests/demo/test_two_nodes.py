@@ -50,7 +50,8 @@ def test_config_matches_init_output(demo: Demo) -> None:
     assert config["audit"] == {"key": written["audit"]["key"]}
     assert config.keys().isdisjoint({"groups", "ssh"})  # policy.toml may define them
     # The rule enables them, and restricts nothing.
-    assert config["policy"] == [{"actions": ["daemon", "guest", "poweroff", "recover"], "execute_within_min": 15}]
+    opted_in = ["daemon", "guest", "power", "poweroff", "recover"]
+    assert config["policy"] == [{"actions": opted_in, "execute_within_min": 15}]
     assert "root_password" not in text
 
 

@@ -32,6 +32,7 @@ ACCEPTED = (
     (2015, r"&&($| .*\|\| (:$|fail |not_yet |break|continue|\{ rm -f ))", "the last part must run if either fails"),
     (2016, r"'(my |trap : |: <>|grep -sqxF |\$\(FILENAME\))|' \"\$2\" >>", "text for Perl, apt or an inner shell"),
     (2020, r"'\\n\\n' ", "both characters become newlines"),
+    (2034, r"members=\$\(printf", "shared with the waits that also count the links"),
     (2043, ANYWHERE, "the list is rendered from the plan, and may have one item"),
     (2046, r"\$\(date \+%s\)", "a number"),
     (2046, r"\$\((lines \||for change;)", "lists of OSDs and packages, split on purpose"),

@@ -1,11 +1,14 @@
 """`return` powers on, through their BMCs, the nodes that `poweroff` has shut down."""
 
 from dataclasses import replace
+from functools import partial
 
+from bot.approvals.messages import InteractionType
 from bot.approvals.request import State
 from bot.core.action import Severity
 from bot.core.bmc import Power, powered_on
 from bot.demo.cluster.model.state import Power as NodePower
+from bot.services.monitoring.open_runs import mark_open_runs
 from tests.services.test_outage_runs import DOWN, GUESTS, NODES, UP, Site
 from tests.support.builders import ALICE
 from tests.support.fake_bmcs import TIMEOUT, FakeBmcs
@@ -158,3 +161,50 @@ def test_a_standalone_host_returns_from_the_stored_request(engine):
     assert site.findings("return pve01 --skip 7") == {"return.guests-not-recorded": True}
     site.run("return pve01")
     assert (site.running(), site.last_report()[0]) == ({100: "pve01"}, Severity.GOOD)
+
+
+def power_on(site, node):
+    id_ = site.submit(f"power on {node}")
+    site.act(InteractionType.APPROVE, id_, ALICE)
+    site.finish(id_)
+
+
+def test_a_node_that_ceph_needs_is_powered_on_first(engine):
+    site = wire(Site(engine))
+    site.run("poweroff pve01")
+    site.cluster.power("pve03", "off")
+    site.tick(600)
+    refusal = site.bot.runner.workflow.process("return pve01", ALICE, CHANNEL).report.findings[0]
+    assert (refusal.code, refusal.command) == ("return.ceph-unknown", "power on pve01")
+    power_on(site, "pve01")
+    assert not any(site.findings("return pve01").values())
+
+
+def test_a_bmc_that_does_not_switch_is_named_with_a_way_on(engine):
+    site = wire(plain_site(engine))
+    site.run(DOWN)
+    site.bmcs.on_switch = lambda node, _: node == "pve01" or site.power_on(node)
+    site.run(UP, State.FAILED)
+    assert "return.not-switched" in site.last_report()[1]
+    site.run(site.advice()[-1])
+    assert site.powered() == ["pve02", "pve03"]
+
+
+def test_one_node_of_a_planned_outage_points_to_return_all(engine):
+    site = wire(plain_site(engine))
+    site.run(DOWN)
+    site.power_on("pve01", "pve02")
+    site.tick(300)
+    assert site.findings("return pve03") == {"return.cluster-off": True}
+
+
+def test_a_power_loss_after_power_on_is_not_the_planned_power_off(engine):
+    site = wire(plain_site(engine))
+    site.run("poweroff pve01")
+    site.tick(600)
+    power_on(site, "pve01")
+    site.cluster.power("pve01", "off")
+    site.tick(600)
+    workflow = replace(site.bot.runner.workflow, mark=partial(mark_open_runs, site.bot.requests))
+    first = workflow.process("status", ALICE, CHANNEL).report.findings[0]
+    assert (first.code, first.command) == ("node.offline", "power on pve01")

@@ -37,6 +37,8 @@ from bot.core.i18n import Text
 from bot.core.introspect import format_command
 from bot.core.names import NodeName
 
+_LEFT_OUT_KEY = "silent_nodes"
+
 
 @dataclass(frozen=True)
 class _Args:
@@ -53,7 +55,7 @@ class _Facts(Facts):
 
 
 def _followup_reads(_args: _Args, facts: _Facts) -> FollowupReads:
-    silent = filter(facts.is_silent, _approved(facts).boot_ids)
+    silent = filter(facts.is_silent, (*_approved(facts).boot_ids, *_left_out(facts)))
     return {**followup_facts(facts), "bmc": dict.fromkeys(silent, BmcState.POWER)}
 
 
@@ -122,9 +124,11 @@ def _check(args: _Args, facts: Facts) -> list[Finding]:
     return [finding for finding in found if finding.blocks] or found
 
 
-def _preconditions(_args: _Args, facts: Facts) -> dict[str, Json]:
-    version = facts.views.file.version if facts.views.file else None
-    return {"cluster": facts.views.name, "config_version": version, OUTAGE_KEY: _record(facts).to_json()}
+def _preconditions(_args: _Args, facts: _Facts) -> dict[str, Json]:
+    version, outage = facts.views.file.version if facts.views.file else None, _record(facts)
+    stored: dict[str, Json] = {"cluster": facts.views.name, "config_version": version, OUTAGE_KEY: outage.to_json()}
+    left_out = [node for node in facts.ids if node not in outage.boot_ids]
+    return {**stored, _LEFT_OUT_KEY: [*left_out]} if left_out and facts.bmcs else stored
 
 
 def _summarize(_args: _Args, facts: Facts) -> Text:
@@ -134,6 +138,12 @@ def _summarize(_args: _Args, facts: Facts) -> Text:
 
 def _approved(facts: Facts) -> Outage:
     return Outage.of(facts.approved) or Outage()
+
+
+def _left_out(facts: Facts) -> list[NodeName]:
+    """Return the nodes that were already silent. They may be frozen or cut off, and so still on."""
+    stored = facts.approved.get(_LEFT_OUT_KEY)
+    return [NodeName(str(node)) for node in stored] if isinstance(stored, list) else []
 
 
 def _responding(facts: Facts) -> list[NodeName]:
@@ -153,7 +163,8 @@ def _bring_back(facts: _Facts) -> Text:
 
 def _report_silence(facts: _Facts, level: Severity, data: dict[str, Json]) -> Report:
     """Say that a node is off only if its BMC does. The report has `level` unless a BMC reports power."""
-    power = {node: confirmation.power_of(node, facts.bmc) for node in _approved(facts).boot_ids}
+    left_out = _left_out(facts)
+    power = {node: confirmation.power_of(node, facts.bmc) for node in (*_approved(facts).boot_ids, *left_out)}
     off = [node for node, state in power.items() if state is Power.OFF]
     unknown = [node for node, state in power.items() if state is None]
     found = [Finding(Severity.NOTE, confirmation.describe_error(node, facts.bmc)) for node in facts.bmc.errors]
@@ -167,6 +178,8 @@ def _report_silence(facts: _Facts, level: Severity, data: dict[str, Json]) -> Re
     data = {**data, **confirmation.power_data(power, facts.bmc)}
     if on := [node for node in power if node not in {*off, *unknown}]:
         headline = _STILL_POWERED.format(nodes=format_list([*on]))
+        if untouched := [node for node in on if node in left_out]:
+            found.insert(0, Finding(Severity.WARNING, _NOT_SHUT_DOWN.format(nodes=format_list([*untouched]))))
         return Report(
             Severity.BAD, headline, findings=tuple(found), next=(_CHECK_CONSOLES, _bring_back(facts)), data=data
         )
@@ -221,7 +234,7 @@ WHOLE_CLUSTER = Subcommand(
         preconditions=_preconditions,
         undo=lambda _args, facts: _bring_back(facts),
         confirm=lambda _args, facts: facts.views.name,
-        settle_s=confirmation.SETTLE_S,
+        bmc_settle_s=confirmation.SETTLE_S,
         failure_report=_failure,
         reminder=ReminderSpec(of=lambda _args: "--all", remind=_remind),
     ),
@@ -240,6 +253,10 @@ _NO_PROOF_FOR = Text(
     "Silence is not proof that a node is off. Before you cut the power, check the power light of {nodes}"
 ).with_code(_NO_PROOF.code)
 _STILL_POWERED = Text("Do not cut the power. No node responds, but these are not off according to their BMCs: {nodes}")
+_NOT_SHUT_DOWN = Text(
+    "These nodes were already silent, so the bot did not shut them down. They may still run guests: {nodes}",
+    code="poweroff.left-on",
+)
 _CHECK_CONSOLES = Text(
     "Check their consoles: a shutdown may be slow or stuck. To see their power state again: /pve-cluster status"
 )

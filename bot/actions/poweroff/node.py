@@ -104,7 +104,7 @@ ONE_NODE: Subcommand[Args, Any] = Subcommand(
     facts=_Facts,
     followup_reads=_followup_reads,
     report=_result,
-    change=replace(declare_change("poweroff", _run, _failure), check=_check, settle_s=confirmation.SETTLE_S),
+    change=replace(declare_change("poweroff", _run, _failure), check=_check, bmc_settle_s=confirmation.SETTLE_S),
 )
 
 _AGAIN = Text("{node} has booted since the last request. This powers it off again", code="poweroff.again")

@@ -30,6 +30,8 @@ def report(args: Args, _before: Facts, after: Facts) -> Report:
     is_back = bool(recovery.absence.seen_by or checks.signs_of_life(recovery))
     findings = [*_failed_starts(recovery), *(_describe_return(recovery) if is_back else notes.describe_left(recovery))]
     flaws = [*_describe_flaws(recovery, outcomes)]
+    if recovery.power in {Power.ON, Power.CHANGING} and not is_back:
+        flaws.append(Finding(Severity.WARNING, _ON_AGAIN.format(node=args.node), _SEE_STATUS))
     findings = [*flaws, *findings, *_describe_replication(recovery, outcomes), *notes.describe_backup_jobs(recovery)]
     if recovery.power is Power.OFF and not is_back:
         findings.append(Finding(Severity.NOTE, _STAYS_OFF.format(node=args.node), _POWER_ON.format(node=args.node)))
@@ -166,6 +168,7 @@ _DISABLED = Text("These replication jobs are disabled: {jobs}", code="recover.re
 _NOT_FENCED = Text("No guest was moved, because the power-off of {node} was not confirmed")
 _SEE_STATUS = Text("Check the node: /pve-cluster status")
 _STAYS_OFF = Text("The BMC reports that {node} is off", code="recover.left-off")
+_ON_AGAIN = Text("{node} is silent, but its BMC no longer reports it as off", code="recover.on-again")
 _POWER_ON = Text("Once it is repaired: /pve-cluster power on {node}")
 UNFINISHED = Text("The recovery from {node} is unfinished")
 NOT_CONFIRMED = Text("The guests were started, but not all of them were found running afterwards")

@@ -151,12 +151,21 @@ def _result(_args: _Args, _before: Facts, after: Facts) -> Report:
 
 
 def _failure(args: _Args, _before: Facts, after: _Facts, step: int) -> Report:
-    outage, step = Outage.of(after.approved) or Outage(), step - len(power.planned_nodes(after.approved))
-    off = [node for node in _down(outage, after) if after.power_of(node) is Power.OFF and after.power_off_of(node)]
-    found = [Finding(Severity.WARNING, _OFF.format(nodes=format_list([*off])))] if off else []
-    ways_out = [_GO_ON.format(command=format_command("return", one)) for one in _ways_out(args, outage, after, step)]
+    outage, switched = Outage.of(after.approved) or Outage(), power.planned_nodes(after.approved)
+    down = _down(outage, after)
+    failed = [node for node in switched[step : step + 1] if node in down and after.power_of(node) is not Power.ON]
+    found = [Finding(Severity.BAD, _NOT_SWITCHED.format(node=node), _PRESS_BUTTON.format(node=node)) for node in failed]
+    off = [node for node in down if after.power_of(node) is Power.OFF and after.power_off_of(node)]
+    if off := [node for node in off if node not in failed]:
+        found.append(Finding(Severity.WARNING, _OFF.format(nodes=format_list([*off]))))
+    reduced = [_without(args, failed)] if failed else _ways_out(args, outage, after, step - len(switched))
+    ways_out = [_GO_ON.format(command=format_command("return", one)) for one in reduced]
     advice = (RETRY.format(command=format_command("return", args)), *(ways_out or [_WAYS_OUT]))
     return Report(Severity.BAD, _UNFINISHED, findings=(*find_leftovers(outage, after), *found), next=advice)
+
+
+def _without(args: _Args, nodes: list[NodeName]) -> _Args:
+    return replace(args, skip_nodes=NodeNames(",".join(filter(None, (args.skip_nodes, *nodes)))))
 
 
 def _ways_out(args: _Args, outage: Outage, facts: Facts, number: int) -> Iterator[_Args]:
@@ -165,7 +174,7 @@ def _ways_out(args: _Args, outage: Outage, facts: Facts, number: int) -> Iterato
     if not (nodes and facts.is_quorate):
         return
     if missing := [node for node in nodes if not facts.in_ring(node)]:
-        yield replace(args, skip_nodes=NodeNames(",".join(filter(None, (args.skip_nodes, *missing)))))
+        yield _without(args, missing)
         return
     for step in up_steps(outage, facts.nodes, args.minutes)[number : number + 1] if number >= 0 else ():
         names = outage.ceph_storages if CEPH_ACTIVE_NAME in step.argv else ()
@@ -225,4 +234,6 @@ _IF_OFF_LATER = Text(
 )
 _NO_BMC = Text("These nodes have no BMC, so someone must power them on: {nodes}", code="return.no-bmc")
 _OFF = Text("These nodes are off, and repeating the command powers them on: {nodes}", code="return.nodes-off")
+_NOT_SWITCHED = Text("The BMC of {node} did not power it on", code="return.not-switched")
+_PRESS_BUTTON = Text("Power on {node} by hand before you repeat the command")
 _PARTLY_BACK = Text("A part of the cluster is back in service, with {n} {n:guest|guests} running again")

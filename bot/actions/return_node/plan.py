@@ -113,7 +113,9 @@ def _check_seen(args: Args, facts: ReturnFacts) -> list[Finding]:
         warnings = (*_warn_maintenance(left), *_warn_ceph(left))
         return [*found, *warnings] if left.displaced.steps() else [blocker(text.format(node=args.node)), *found]
     if recorded.powers_off and recorded.osds and facts.for_ceph.is_unknown:
-        found.append(blocker(_CEPH_UNKNOWN.format(node=args.node), _RETRY_SOON, command="ceph"))
+        is_off, text = facts.powers_on(args.node), _CEPH_UNKNOWN.format(node=args.node)
+        advice, command = (_POWER_ON_FIRST, f"power on {args.node}") if is_off else (_RETRY_SOON, "ceph")
+        found.append(blocker(text, advice.format(node=args.node), command=command))
     displaced = Leftovers(args.node, facts, recorded).displaced
     if omitted := {*displaced.away, *displaced.down} - {*left.record.moved, *left.record.stopped, *left.displaced.ran}:
         found.append(Finding(Severity.WARNING, OMITTED.format(guests=displaced.describe(omitted))))
@@ -302,6 +304,7 @@ _STAYS_IN_MAINTENANCE = Text(
 )
 _CEPH_UNKNOWN = Text("Cannot check the Ceph daemons of {node}", code="return.ceph-unknown")
 _RETRY_SOON = Text("Try again once Ceph responds")
+_POWER_ON_FIRST = Text("Ceph may need {node}. Run `power on {node}` first, and then `return {node}`")
 _IF_OSD_LOST = Text("If an OSD is lost for good, first let Ceph rebuild its data: `ceph osd out ID`")
 _IF_STORAGE_LOST = Text("If a storage is lost for good, first disable it or remove this node from its node list")
 _POWER_ON_AND_RETURN = Text("Power on {node} and return it to service")

@@ -41,7 +41,8 @@ class PowerFacts:
         """Return the message and the advice for a node whose BMC failed, or that is off for another reason."""
         if why := self.bmc.errors.get(node):
             return _BMC_UNUSABLE.format(node=node, why=why), _BY_HAND.format(node=node)
-        return _NOT_BY_BOT.format(node=node), _POWER_ON.format(node=node)
+        text = _NOT_UNDOABLE.format(id=stored["request"]) if (stored := self.power_off_of(node)) else _NOT_BY_BOT
+        return text.format(node=node), _POWER_ON.format(node=node)
 
     def steps(self, nodes: Iterable[NodeName]) -> tuple[Step, ...]:
         return in_phase(POWER_ON, *(power_on_step(node, self.bmcs[node]) for node in nodes))
@@ -65,4 +66,5 @@ _BY_HAND = Text("If {node} is off, someone must power it on by hand")
 _NOT_BY_BOT = Text(
     "{node} is off, but not because of `poweroff`, so `return` does not power it on", code="return.not-powered-off"
 )
+_NOT_UNDOABLE = Text("Request {id} powered off {node}, but `return {node}` cannot undo it").with_code(_NOT_BY_BOT.code)
 _POWER_ON = Text("If nobody is working on it: /pve-cluster power on {node}")

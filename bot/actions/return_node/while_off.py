@@ -64,7 +64,7 @@ def refusals(node: NodeName, facts: ReturnFacts) -> Iterator[Finding]:
     if node not in facts.bmcs or not facts.is_silent(node):
         return
     is_quorate = facts.views.best is not None and facts.views.best.quorate
-    if facts.outage.get(OUTAGE_KEY) and not is_quorate:
+    if facts.outage.get(OUTAGE_KEY) and (not is_quorate or OUTAGE_KEY in facts.power_off_of(node)):
         yield blocker(_CLUSTER_OFF, command="return --all")
     elif facts.powers_on(node):
         return

@@ -43,6 +43,11 @@ class BmcStep:
             return self._await_state(max(self._left_s, self.monitor.pace.reconnect_s), _INTERRUPTED)
         return self._switch()
 
+    def doubt(self) -> Text | None:
+        """Return what the BMC reports now, unless that is still the state which this finished step reached."""
+        state = self._read()
+        return None if state is self._command.power else self._describe(state)
+
     def _switch(self) -> StepRun:
         try:
             was_sent = self._client.switch(self._step.on, self._command.bmc, self._command.power, self._check_guards)

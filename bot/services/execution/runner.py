@@ -28,6 +28,7 @@ from bot.commands.planner import stale_reason
 from bot.commands.processor import CommandProcessor
 from bot.core import progress
 from bot.core.action import NodeUnreachableError, Report, Severity
+from bot.core.bmc import powered_on
 from bot.core.errors import BotError
 from bot.core.i18n import Text, UserError
 from bot.core.time_windows import is_within
@@ -220,10 +221,12 @@ class Runner:
             if must_send:  # otherwise, following the step voids its ticket unless it was sent in time
                 return self._postpone(request, request.steps[number], NOT_RUN)
         elif must_send:
+            if why := self._doubt_fence(request, number):
+                return self._abort_before_step(request, number, before, why)
             request = self._record_start(request, number, before)
             if request.state is not State.RUNNING:
                 return request
-        elif request.plan.has_waits and not is_wait and self.step_monitor.is_unsent(request, number):
+        elif self._may_resend(request, number):
             request = self._renew_start(request, number)
             must_send = not request.stop_by
         if must_send and not is_wait and (start_error := self.step_monitor.start(request, number)):
@@ -231,13 +234,33 @@ class Runner:
         ended = self._wait(request, number) if is_wait else self._follow(request, number)
         return self._end_step(request, self.step_monitor.accept_silence(request, ended), before)
 
+    def _may_resend(self, request: Request, number: int) -> bool:
+        is_resumable = request.plan.has_waits and not request.plan.steps[number].wait
+        return is_resumable and self.step_monitor.is_unsent(request, number) and not self._doubt_fence(request, number)
+
+    def _doubt_fence(self, request: Request, number: int) -> Text | None:
+        """Return why a change must not be sent, if it relies on a power-off that an earlier worker confirmed."""
+        steps = request.plan.steps
+        last = next((at for at in reversed(range(number)) if steps[at].on_bmc), None)
+        if (
+            last is None
+            or steps[number].wait
+            or powered_on([steps[last]])
+            or request.steps[last].fence == request.fence
+        ):
+            return None
+        why = self._bmc_step(request, last).doubt()
+        return why and _FENCE_OUTDATED.format(node=steps[last].on, why=why)
+
+    def _bmc_step(self, request: Request, number: int) -> BmcStep:
+        return BmcStep(request, number, self.step_monitor, self.requests.clock_us, partial(self._check_stop, request))
+
     def _run_bmc_step(self, request: Request, number: int, before: Any) -> Request:
         if must_send := request.steps[number].progress is Progress.TODO:
             request = self._record_start(request, number, before)
             if request.state is not State.RUNNING:
                 return request
-        step = BmcStep(request, number, self.step_monitor, self.requests.clock_us, partial(self._check_stop, request))
-        return self._end_step(request, step.run(must_send=must_send), before)
+        return self._end_step(request, self._bmc_step(request, number).run(must_send=must_send), before)
 
     def _end_step(self, request: Request, ended: StepRun, before: Any) -> Request:
         if ended.progress is Progress.DONE:
@@ -573,5 +596,6 @@ CANNOT_START = Text("This step on {node} was never started: {why}")
 _WAITED_IN_VAIN = Text("This wait did not succeed: {title}")
 _NOT_MET = Text("A precondition of this step did not hold on {node}: {title}")
 _NOT_RECEIVED = Text("This step did not reach {node}: {title}")
+_FENCE_OUTDATED = Text("The run was interrupted, and cannot confirm that {node} is still off: {why}")
 LEFT_UNSEEN = Text("Cannot check the resulting state: {why}")
 NOT_SEEN = Text("All steps succeeded, but the cluster could not be checked afterwards: {why}")

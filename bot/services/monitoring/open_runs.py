@@ -20,7 +20,7 @@ from bot.commands.parser import Command
 from bot.core.action import Finding, Report, Severity, Step
 from bot.core.bmc import powered_on
 from bot.core.i18n import Text, UserError
-from bot.core.names import ClusterName
+from bot.core.names import ClusterName, NodeName
 from bot.core.units import SECOND_US
 from bot.services.monitoring.planned_outage import PlannedOutage
 from bot.services.outages import find_outage, find_started
@@ -37,12 +37,19 @@ def find_open_runs(requests: RequestRepository, cluster: ClusterName) -> list[Re
 
 
 def find_power_offs(requests: RequestRepository, cluster: ClusterName) -> list[Request]:
-    """Return the `poweroff` requests that have begun, newest first, or none if they cannot be read."""
+    """Return the `poweroff` requests that have begun, and the `power` requests that ended such an absence.
+
+    The newest comes first. There are none if they cannot be read.
+    """
     try:
-        found = find_started(requests, cluster, "poweroff")
+        found = find_started(requests, cluster, "poweroff", "power")
     except (UserError, CorruptRequestError):
         return []
-    return [request for request in found if request.may_have_begun]
+    return [one for one in found if (_brought_up(one) if one.plan.action == "power" else one.may_have_begun)]
+
+
+def _brought_up(run: Request) -> set[NodeName]:
+    return powered_on(run.plan.steps) if run.state is State.SUCCEEDED else set()
 
 
 def find_planned_outage(requests: RequestRepository, cluster: ClusterName) -> PlannedOutage | None:
@@ -108,7 +115,7 @@ def _with_run(finding: Finding, runs: Sequence[Request]) -> Finding:
     if finding.code not in {DRAINED.code, POWERED_OFF.code}:
         return _without_record(finding, runs) if finding.command.startswith("power on ") else finding
     node = finding.subject.nodes[0]
-    run = next((run for run in runs if any(record_path(node) in step.key_files for step in run.plan.steps)), None)
+    run = next((run for run in runs if node in _brought_up(run) or _has_record(run, node)), None)
     if finding.code == POWERED_OFF.code:
         return _with_power_off(finding, run) if run else finding
     if run is None or run.state not in BUSY:
@@ -116,6 +123,10 @@ def _with_run(finding: Finding, runs: Sequence[Request]) -> Finding:
     if run.state is State.INDETERMINATE:  # `return` would wait in the queue
         return replace(finding, fix=_RESOLVE_FIRST.format(id=run.id), command="")
     return Finding(Severity.NOTE, IN_PROGRESS.format(node=node, id=run.id), subject=finding.subject)
+
+
+def _has_record(run: Request, node: NodeName) -> bool:
+    return any(record_path(node) in step.key_files for step in run.plan.steps)
 
 
 def _without_record(finding: Finding, runs: Sequence[Request]) -> Finding:
@@ -138,7 +149,9 @@ def _has_powered_off(run: Request) -> bool:
 def _with_power_off(finding: Finding, run: Request) -> Finding:
     """Report a failure unless the node went down as planned. The record precedes the drain and outlasts the boot."""
     node, reading = finding.subject.nodes[0], reading_of(finding)
-    if run.plan.action != "poweroff":  # `return` is running, so the node was back, unless that run is to start it
+    if node in _brought_up(run):
+        reason = _CAME_BACK
+    elif run.plan.action != "poweroff":  # `return` is running, so the node was back, unless that run is to start it
         is_starting = node in powered_on(run.plan.steps)
         if is_starting and all(step.wait or powered_on([step]) for step in _started_steps(run)):
             return replace(finding, fix=(_STARTING if run.state is State.RUNNING else _RESOLVE_FIRST).format(id=run.id))

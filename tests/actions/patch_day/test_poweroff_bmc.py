@@ -57,3 +57,30 @@ def test_whole_cluster(third, level, headline, found):
     assert (report.level, codes(report)) == (level, {f"poweroff.{code}" for code in found})
     assert report.headline.render("en").startswith(headline)
     assert ("Power on external storage and the nodes" in _advice(report)) is ("silence-is-no-proof" in found)
+
+
+@pytest.mark.parametrize(
+    ("third", "headline", "code"),
+    [
+        ({"pve03": Power.OFF}, "All nodes are off", None),
+        ({"pve03": Power.ON}, "Do not cut the power", "poweroff.left-on"),
+        ({}, "No node responds", "poweroff.silence-is-no-proof"),
+    ],
+)
+def test_a_node_that_was_silent_before_counts_too(third, headline, code):
+    day = PatchDay()
+    with_bmcs(day, pve01=Power.OFF, pve02=Power.OFF, **third)
+    day.cluster.power("pve03", "off")
+    plan = day.plan("poweroff --all")
+    for node in NODES:
+        day.cluster.power(node, "off")
+    report = rendered(day.processor.final_report(plan, None))
+    assert report.headline.render("en").startswith(headline)
+    assert codes(report) - {"poweroff.confirmed"} == {code} - {None}
+
+
+def test_only_a_cluster_with_bmcs_waits_for_a_power_state():
+    day, plan = _powered_off()[0].copy(), _powered_off()[1]
+    without = day.processor.settle_s(plan)
+    with_bmcs(day, pve02=Power.ON)
+    assert (without, day.processor.settle_s(plan)) == (30, 180)

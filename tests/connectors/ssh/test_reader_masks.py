@@ -55,7 +55,7 @@ OUTPUTS = {
 UNMASKED = {
     *("BackupOptions", "GuestConfigs", "GuestFile", "GuestIndex", "OnBoot", "Startup", "UnfinishedSnapshots"),
     *("Addresses", "BootState", "Kernels", "LoadBalancer", "PinnedHostKeys", "Repositories", "Resources"),
-    *("MachinePins", "ShutdownPolicy", "SourceOrigins"),
+    *("Dmi", "MachinePins", "ShutdownPolicy", "SourceOrigins"),
 }
 FACTS = {read.fact.__name__: read.fact for read in list_allowed_reads(load_actions())}
 

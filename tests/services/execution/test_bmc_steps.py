@@ -18,6 +18,7 @@ from bot.services.clock import now_us
 from bot.services.execution.step_monitor import StepMonitor
 from bot.store import SqlRequestRepository
 from tests.actions.recover.helpers import DEAD, Site, sample_site
+from tests.services.test_return_power_on import plain_site, wire
 from tests.support import in_process
 from tests.support.fake_bmcs import TIMEOUT, FakeBmcs
 from tests.support.runner_harness import die, runner_env
@@ -192,3 +193,24 @@ def test_takeover_after_a_long_pause_leaves_the_node_off_and_says_how_to_go_on(f
     node.sleep(3600)
     assert node.run() == (State.ABORTED, [Progress.DONE, Progress.REFUSED, Progress.TODO])
     assert (node.bmcs.sent, node.harness.told[-1].commands) == ([SENT_OFF], (f"power on {DEAD}",))
+
+
+@pytest.mark.parametrize("dies_in", ["boot_id", "start"])
+@pytest.mark.parametrize(
+    ("state", "ended", "host"), [(Power.ON, State.ABORTED, "pve03"), (None, State.SUCCEEDED, "pve01")]
+)
+def test_takeover_reads_the_bmc_again_before_it_moves_a_guest(engine, monkeypatch, dies_in, state, ended, host):
+    site = wire(plain_site(engine))
+    site.cluster.power("pve03", "off")
+    site.tick(600)
+    id_ = site.approved("recover pve03 --fence")
+    original = getattr(site.nodes, dies_in)
+    monkeypatch.setattr(site.nodes, dies_in, lambda to, *rest: original(to, *rest) if to == "pve03" else die())
+    with pytest.raises(KeyboardInterrupt):
+        site.dispatch()
+    monkeypatch.setattr(site.nodes, dies_in, original)
+    site.bmcs.states["pve03"] = state
+    site.clock.advance(3 * 3600)
+    site.new_bot().runner.run(id_)
+    assert (site.get(id_).state, site.running()[300]) == (ended, host)
+    assert ("recover.on-again" in site.last_report()[1]) is (state is Power.ON)

@@ -2,6 +2,7 @@
 
 import json
 from dataclasses import dataclass, field, replace
+from unittest.mock import Mock
 
 import pytest
 
@@ -13,11 +14,13 @@ from bot.connectors.ssh import messages
 from bot.core.action import Severity
 from bot.core.bmc import BmcEvent, BmcState, Power
 from bot.demo.cluster.model.state import ClusterState, Layout
+from bot.services.monitoring.health_monitor import HealthMonitor, WatchSettings
 from bot.services.monitoring.incidents import MonitorState, update_incidents
 from bot.services.monitoring.run_effects import StepEffects
 from bot.services.monitoring.snapshot import Facts, build_snapshot, followup_reads
 from bot.services.read_tracker import ReadTracker
 from bot.slack.outbound.replies import render_report
+from bot.store import SqlRequestRepository, SqlSnapshotRepository
 from tests.actions.impact.site import Site
 from tests.actions.patch_day.harness import NODES, PatchDay, rendered
 from tests.real_pve.test_round_trip import record
@@ -257,3 +260,15 @@ def test_cutting_the_power_leaves_the_incident_open(engine, action):
     for _ in range(3):
         state = update_incidents(state, seen, (), effects.explains)
     assert (state.incidents, opened[0].has_open_issue("off pve03")) == (opened, True)
+
+
+@pytest.mark.parametrize(("every_s", "expected"), [(60, False), (120, True)])
+def test_a_watch_with_rare_polls_waits_for_the_bmc(watch, every_s, expected):
+    bmcs, waited = watch.site.bmcs, set()
+    start = bmcs.start_reads
+    bmcs.start_reads = lambda reads, *, is_fresh: waited.add(is_fresh) or start(reads, is_fresh=is_fresh)
+    cluster = replace(watch.site.as_cluster(), cache=Mock(ask=lambda calls, *_: watch.site.ask(calls)))
+    stores = (make(watch.engine, watch.now_us) for make in (SqlSnapshotRepository, SqlRequestRepository))
+    watched = {"pve-new": WatchSettings("C0OPS", every_s)}
+    HealthMonitor({"pve-new": cluster}, watched, *stores, watch.notify, watch.now_us).refresh("pve-new")
+    assert waited == {expected}
