@@ -205,7 +205,11 @@ def test_takeover_reads_the_bmc_again_before_it_moves_a_guest(engine, monkeypatc
     site.tick(600)
     id_ = site.approved("recover pve03 --fence")
     original = getattr(site.nodes, dies_in)
-    monkeypatch.setattr(site.nodes, dies_in, lambda to, *rest: original(to, *rest) if to == "pve03" else die())
+
+    def die_once_confirmed(*arguments):
+        return die() if site.get(id_).steps[1].progress is Progress.DONE else original(*arguments)
+
+    monkeypatch.setattr(site.nodes, dies_in, die_once_confirmed)
     with pytest.raises(KeyboardInterrupt):
         site.dispatch()
     monkeypatch.setattr(site.nodes, dies_in, original)
