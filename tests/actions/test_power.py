@@ -197,7 +197,9 @@ def test_result_is_what_the_bmc_and_the_cluster_report(line, before, after, is_b
     plan = ask(line, before, site=site).plan
     if is_back:
         site.cluster.power(DEAD, "on")
-    assert in_process.build_processor(site, bmcs=FakeBmcs({DEAD: after})).final_report(plan, None).level is level
+    report = in_process.build_processor(site, bmcs=FakeBmcs({DEAD: after})).final_report(plan, None)
+    assert report.level is level
+    assert ("power.guests-unchecked" in {finding.code for finding in report.findings}) is (is_back and line != OFF)
 
 
 def test_read_only_mode_switches_nothing():

@@ -123,8 +123,9 @@ def test_one_node_is_powered_on_and_returned_to_service(engine):
     assert {"return.powers-on-node": False, "return.fit-unchecked": False}.items() <= site.findings(
         "return pve01"
     ).items()
-    site.run("return pve01")
+    plan = site.run("return pve01").plan
     assert (switched(site), site.last_report()[0]) == (["pve01"], Severity.GOOD)
+    assert (plan.before.present, plan.after.present) == (2, 3)
     site.assert_restored()
     site.cluster.power("pve01", "off")
     assert site.findings("return pve01") == {"return.not-powered-off": True}

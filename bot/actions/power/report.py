@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 from bot.actions.power.facts import Args, Facts
-from bot.cluster.placement.messages import format_guests
 from bot.core.action import Finding, Json, Report, Severity
 from bot.core.bmc import Power
 from bot.core.i18n import Text
@@ -36,8 +35,8 @@ def report_on(args: Args, _before: Facts, after: Facts) -> Report:
     else:
         level, headline = Severity.WARNING, _NOT_QUORATE
     findings = []
-    if level is Severity.GOOD and (stopped := [one for one in after.guests_on(node) if not one.runs]):
-        findings.append(Finding(Severity.NOTE, _STOPPED.format(node=node, guests=format_guests(stopped))))
+    if level is Severity.GOOD and after.guests_on(node):  # their status may still be that from before the power cut
+        findings.append(Finding(Severity.NOTE, _GUESTS_UNCHECKED, _SEE_GUESTS.format(node=node)))
     command = "return --all" if after.outage else f"return {node}" if after.record_of(node) else ""
     next_ = _RETURN.format(command=command) if command else _SEE_STATUS
     return Report(level, headline.format(node=node), findings=tuple(findings), next=(next_,), data=_data(node, after))
@@ -77,7 +76,11 @@ _NOT_QUORATE = Text("{node} is on and responds, but is not in a quorate cluster"
 _ON_BUT_SILENT = Text("{node} is on, but does not respond")
 _UNKNOWN = Text("{node} does not respond, and its power state is unknown")
 _NO_QUORUM = Text("The other nodes have no quorum", code="power.no-quorum")
-_STOPPED = Text("These guests on {node} are not reported as running: {guests}", code="power.guests-stopped")
+_GUESTS_UNCHECKED = Text(
+    "Its guests were not checked. Only those with onboot or HA start by themselves, and HA can take two minutes",
+    code="power.guests-unchecked",
+)
+_SEE_GUESTS = Text("To see which run: /pve-cluster guests --node {node}")
 _SEE_IMPACT = Text("For its guests: /pve-cluster impact {node}")
 _POWER_ON = Text("To power it on: /pve-cluster power on {node}")
 _RETURN = Text("To put it back in service: /pve-cluster {command}")
