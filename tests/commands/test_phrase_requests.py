@@ -40,6 +40,10 @@ def test_request_is_offered(processor, phrase, offer):
     assert _interpret(processor, phrase).offers == (offer,)
 
 
+def test_a_hard_reset_is_a_power_cycle_and_not_a_cluster_reset(processor):
+    assert _interpret(processor, "hard reset pve3").offers == ("power cycle pve03",)
+
+
 def test_shell_suggests_no_change_for_a_description(processor):
     assert answer_script_line(processor, "pve2 keeps rebooting", ALICE).refusal.render("en").endswith("do nodes pve02")
 

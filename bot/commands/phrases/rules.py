@@ -183,6 +183,7 @@ CHANGES = (
         "update --all [--at AT]",
         read="updates",
     ),
+    _change(f"power_cycle NODE {_NOT_A_PART}", "power cycle NODE", read="impact NODE"),
     _change(f"restart NODE {_NOT_A_PART} !pmxcfs", "reboot NODES [--at AT]", read="impact NODE"),
     _change(f"restart all|cluster {_NOT_A_PART} !pmxcfs", "reboot --all [--at AT]", read="impact"),
     _change(f"restart node {_NOT_A_PART} !pmxcfs", "reboot", read="impact"),

@@ -26,7 +26,8 @@ VERBS: Mapping[str, str] = {
     "unlock": "unlock* unstick deverrouill* debloqu*",
     "remove": "remove removed delete deleted destroy drop delnode decommission* decom retire evict kick_out rm purge "
     "get_rid retirer supprim* enlev* detrui* virer vire efface*",
-    "reset": "reset reinitialis*",
+    "reset": "reset hard_reset reinitialis*",
+    "power_cycle": "power_cycle hard_reset",
     "add": "add added ajout*",
     "join": "join joined joining rejoin* addnode",
     "create": "create make build provision new clone creer cree creez nouveau nouvel nouvelle cloner construire",
