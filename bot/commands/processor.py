@@ -491,8 +491,9 @@ class CommandProcessor:
         command = self._parse_if_valid(approved)
         if command is None:
             return 0
-        change, cluster = planner.change_of(command), self.clusters.get(ClusterName(approved.cluster))
-        return max(change.settle_s, change.bmc_settle_s if cluster and cluster.bmcs else 0)
+        change = planner.change_of(command)
+        has_bmcs = approved.cluster and self.clusters[ClusterName(approved.cluster)].bmcs
+        return max(change.settle_s, change.bmc_settle_s if has_bmcs else 0)
 
     def _parse(self, approved: Plan) -> Command:
         return parser.parse(approved.line, self.actions)

@@ -141,8 +141,9 @@ class HealthMonitor:
 
     def _take_snapshot(self, name: ClusterName) -> HealthSnapshot:
         at_us = self.now_us()
-        is_rare = name in self.watched and self.watched[name].every_s > _MAX_BMC_CARRY_OVER_S
-        collector = replace(self.clusters[name].background_collector(), awaits_bmcs=is_rare)
+        collector = self.clusters[name].background_collector()
+        if name in self.watched and self.watched[name].every_s > _MAX_BMC_CARRY_OVER_S:
+            collector = replace(collector, awaits_bmcs=True)
         facts = collector.gather(snapshot.Facts, snapshot.followup_reads)
         runs = [*find_open_runs(self.requests, name), *find_power_offs(self.requests, name)]
         built = snapshot.with_reader_errors(snapshot.build_snapshot(facts, at_us, runs), collector.reader_errors)
