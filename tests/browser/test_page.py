@@ -102,7 +102,7 @@ def test_hosts_are_grouped_by_cluster_with_switches(page: Page, demo: Demo) -> N
     expect(page.locator("#status")).to_contain_text("new02 off")
     page.get_by_role("button", name="# pve-new").click()
     type_line(page, "/pve-cluster status")
-    expect(page.locator("#messages li").last).to_contain_text("new02 does not respond")
+    expect(page.locator("#messages li").last).to_contain_text("new02 is powered off")
     demo.sim("node", node="new02", power="on")
     demo.sim("link", node="new02", link=1, up=True)
 

@@ -116,9 +116,10 @@ def requests(draws: st.DrawFn) -> Request:
     ran = [
         StepRun(number, draws(st.sampled_from(Progress)), said=draws(LONG_WORDS)) for number in range(len(made.steps))
     ]
+    state = draws(st.sampled_from(State))
     return make_request(
         made=made,
-        state=draws(st.sampled_from(State)),
+        state=state,
         requirements=ApprovalRequirements(
             (ApproverQuota(ANYONE), ApproverQuota("ops", 2)), hours=("Mon-Fri 08:00-18:00 UTC",)
         ),
@@ -127,7 +128,7 @@ def requests(draws: st.DrawFn) -> Request:
         name=draws(WORDS),
         votes=tuple(draws(st.lists(CAST_VOTES, max_size=4))),
         steps=tuple(ran),
-        why=draws(st.none() | TEXTS),
+        why=None if state is State.ACTIVE else draws(st.none() | TEXTS),  # activation has no reason
         execute_by_us=NOON_US + 900_000_000,
         is_break_glass=draws(st.booleans()),
     )
