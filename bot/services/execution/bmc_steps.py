@@ -43,7 +43,7 @@ class BmcStep:
             return self._await_state(max(self._left_s, self.monitor.pace.reconnect_s), _INTERRUPTED)
         return self._switch()
 
-    def doubt(self) -> Text | None:
+    def recheck(self) -> Text | None:
         """Return what the BMC reports now, unless that is still the state which this finished step reached."""
         state = self._read()
         return None if state is self._command.power else self._describe(state)

@@ -221,7 +221,7 @@ class Runner:
             if must_send:  # otherwise, following the step voids its ticket unless it was sent in time
                 return self._postpone(request, request.steps[number], NOT_RUN)
         elif must_send:
-            if why := self._doubt_fence(request, number):
+            if why := self._fence_error(request, number):
                 return self._abort_before_step(request, number, before, why)
             request = self._record_start(request, number, before)
             if request.state is not State.RUNNING:
@@ -236,9 +236,9 @@ class Runner:
 
     def _may_resend(self, request: Request, number: int) -> bool:
         is_resumable = request.plan.has_waits and not request.plan.steps[number].wait
-        return is_resumable and self.step_monitor.is_unsent(request, number) and not self._doubt_fence(request, number)
+        return is_resumable and self.step_monitor.is_unsent(request, number) and not self._fence_error(request, number)
 
-    def _doubt_fence(self, request: Request, number: int) -> Text | None:
+    def _fence_error(self, request: Request, number: int) -> Text | None:
         """Return why a change must not be sent, if it relies on a power-off that an earlier worker confirmed."""
         steps = request.plan.steps
         last = next((at for at in reversed(range(number)) if steps[at].on_bmc), None)
@@ -249,7 +249,7 @@ class Runner:
             or request.steps[last].fence == request.fence
         ):
             return None
-        why = self._bmc_step(request, last).doubt()
+        why = self._bmc_step(request, last).recheck()
         return why and _FENCE_OUTDATED.format(node=steps[last].on, why=why)
 
     def _bmc_step(self, request: Request, number: int) -> BmcStep:

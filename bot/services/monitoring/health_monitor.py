@@ -43,7 +43,7 @@ ENDED = (State.SUCCEEDED, State.FAILED, State.ABORTED, State.RECONCILED)
 MAX_RECENT_REQUESTS = 20
 _EARLIER_MESSAGES_MAX = 5
 _LATE_MESSAGES_MAX = 5
-_MAX_BMC_CARRY_OVER_S = 60  # with rarer polls, the answer of a slow BMC expires before the next one
+_SLOW_POLL_S = 60  # with rarer polls, the answer of a slow BMC expires before the next one
 
 
 class MessageNotEditableError(UserError):
@@ -142,7 +142,7 @@ class HealthMonitor:
     def _take_snapshot(self, name: ClusterName) -> HealthSnapshot:
         at_us = self.now_us()
         collector = self.clusters[name].background_collector()
-        if name in self.watched and self.watched[name].every_s > _MAX_BMC_CARRY_OVER_S:
+        if name in self.watched and self.watched[name].every_s > _SLOW_POLL_S:
             collector = replace(collector, awaits_bmcs=True)
         facts = collector.gather(snapshot.Facts, snapshot.followup_reads)
         runs = [*find_open_runs(self.requests, name), *find_power_offs(self.requests, name)]
