@@ -41,7 +41,10 @@ def test_guest_that_does_not_shut_down_fails_the_step_and_is_never_forced(tmp_pa
     (tmp_path / "log.4").touch()
     result = run(tmp_path, scripts.SHUT_DOWN, "qm:1:60", "qm:2:60", "pct:3:90", "qm:4:60", qm=TOOL, pct=TOOL)
     assert result.returncode == 1
-    assert result.stderr == "ERROR: guest 2 did not shut down: VM quit/powerdown failed - got timeout\n"
+    assert result.stderr == (
+        "ERROR: guest 2 did not shut down: VM quit/powerdown failed - got timeout. "
+        "It was not forced off and may still stop. Check its console, then try again\n"
+    )
     assert {line for line in (tmp_path / "log").read_text().splitlines() if " status " not in line} == {
         "qm shutdown 1 --timeout 60 --forceStop 0",
         "qm shutdown 2 --timeout 60 --forceStop 0",

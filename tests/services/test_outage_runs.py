@@ -526,3 +526,8 @@ def test_a_storage_that_stays_inactive_is_named_with_the_way_out(site, dead, wor
     assert site.advice()[-1] == f"{UP} --skip-storages {word} --minutes 1"
     site.run(site.advice()[-1])
     assert (site.state.pve_of("pve01").ha.disarm, site.outage()) == ("", None)
+
+
+def test_shutdown_step_outlasts_the_double_wait_of_pct(site):
+    steps = site.get(site.submit(DOWN)).plan.steps
+    assert next(step for step in steps if f"pct:{SECOND}:300" in step.argv).timeout_s > 605

@@ -10,6 +10,7 @@ from collections.abc import Iterator
 from bot.actions.guest import binding, checks, outcome, scripts
 from bot.actions.guest.facts import Facts, PowerFacts, Selected, ShutdownArgs, boot_reads, select
 from bot.actions.guest.reads import RUNNING, STOPPED
+from bot.cluster.operations.reboot.guests.steps import longest_shutdown_s
 from bot.cluster.pve import protected
 from bot.cluster.pve.resources import LXC
 from bot.core.action import Finding, Json, Report, Severity, Step, Subcommand, blocker
@@ -54,7 +55,7 @@ def plan(args: ShutdownArgs, facts: Facts) -> tuple[Step, ...]:
         STEP.format(guest=guest.label),
         ("sh", "-c", scripts.REBOOT, scripts.REBOOT_NAME, *words),
         binding.guard(guest),
-        timeout_s=args.timeout_s + scripts.RESTART_TIMEOUT_S + _MARGIN_S,
+        timeout_s=longest_shutdown_s(guest.tool, args.timeout_s) + scripts.RESTART_TIMEOUT_S + _MARGIN_S,
         key_commands=(scripts.REBOOT_COMMAND,),
         kill_on_timeout=False,
     )

@@ -35,7 +35,11 @@ def _check_running(guest: Selected) -> Iterator[Finding]:
 
 
 def _describe(guest: Selected, timeout_s: int) -> Iterator[Finding]:
-    yield Finding(Severity.WARNING, DOWNTIME.format(guest=guest.label, seconds=timeout_s))
+    timeout_s = steps.shutdown_timeout_s(guest.resource, guest.facts, timeout_s)
+    longest_s = steps.longest_shutdown_s(guest.tool, timeout_s)
+    yield Finding(Severity.WARNING, DOWNTIME.format(guest=guest.label, seconds=longest_s))
+    if longest_s > timeout_s:
+        yield Finding(Severity.NOTE, _WAITS_TWICE.format(seconds=timeout_s))
     yield from checks.warn_of_rearming(guest, will_run=False)
     if guest.is_ha:
         yield Finding(Severity.NOTE, BY_HA)
@@ -68,6 +72,9 @@ KEEP_STOPPED = Text("HA is about to start it. To prevent that: /pve-cluster ha s
 DOWNTIME = Text(
     "{guest} is down until someone starts it. If it does not shut down within {seconds} s, the run fails; it is not powered off",
     code="guest.shutdown-downtime",
+)
+_WAITS_TWICE = Text(
+    "For a container, Proxmox VE waits twice the timeout of {seconds} s, plus 5 s", code="guest.container-timeout"
 )
 BY_HA = Text(
     "HA would force a power-off after its timeout, so it ignores the guest during the shutdown. The requested state then becomes stopped",

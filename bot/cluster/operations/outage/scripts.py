@@ -15,13 +15,13 @@ _UNIT, _RESULT = "pve-cluster-bot-guest-shutdown.service", "/run/pve-cluster-bot
 SHUTDOWN_STATE = ("systemctl", "is-active", _UNIT)
 
 # `pvenode stopall` would force a guest off and report success (API2/Nodes.pm).
-_STOP_ONE = r"""tool=${1%%:*} id=${1#*:} wait_s=${1##*:}
-id=${id%:*}
+_STOP_ONE = f"""tool=${{1%%:*}} id=${{1#*:}} wait_s=${{1##*:}}
+id=${{id%:*}}
 [ "$("$tool" status "$id")" != "status: stopped" ] || exit 0
 set -- "$id" --timeout "$wait_s" --forceStop 0
 if [ "$tool" = qm ]; then output=$(qm shutdown "$@" 2>&1); else output=$(pct shutdown "$@" 2>&1); fi
 [ "$("$tool" status "$id")" != "status: stopped" ] || exit 0
-echo "ERROR: guest $id did not shut down: $(printf '%s\n' "$output" | tail -n 1)" >&2
+{guests.REPORT_NOT_SHUT_DOWN}
 exit 1"""
 # Each argument is TOOL:VMID:TIMEOUT.
 SHUT_DOWN = rf"""set -u

@@ -15,7 +15,7 @@ from bot.cluster.operations.outage.facts import Facts
 from bot.cluster.operations.outage.record import Outage, StoppedGuest, in_batches
 from bot.cluster.operations.reboot import boot, gates
 from bot.cluster.operations.reboot.guests import scripts as guest_scripts
-from bot.cluster.operations.reboot.guests.steps import START_STOPPED, require_no_running_guests
+from bot.cluster.operations.reboot.guests.steps import START_STOPPED, longest_shutdown_s, require_no_running_guests
 from bot.cluster.operations.reboot.phases import PREPARE, RECOVER, in_phase
 from bot.cluster.pve.onboot import Startup
 from bot.cluster.pve.storages import Storage
@@ -76,12 +76,13 @@ def _shut_down(node: NodeName, guests: Sequence[StoppedGuest], guard: str, facts
     startup = facts.startup.any or Startup()
     limits = {guest: max((minutes or _SHUTDOWN_MINUTES) * 60, startup.of(guest.id).down_s) for guest in guests}
     words = (f"{guest.tool}:{guest.id}:{limit_s}" for guest, limit_s in limits.items())
+    longest_s = max(longest_shutdown_s(guest.tool, limit_s) for guest, limit_s in limits.items())
     return Step(
         node,
         _SHUT_DOWN.format(guests=format_list([guest.label for guest in guests])),
         ("sh", "-c", scripts.SHUT_DOWN, scripts.SHUT_DOWN_NAME, *words),
         guard,
-        timeout_s=max(limits.values()) * ceil(len(guests) / scripts.AT_ONCE) + _MARGIN_S,
+        timeout_s=longest_s * ceil(len(guests) / scripts.AT_ONCE) + _MARGIN_S,
         key_commands=tuple(dict.fromkeys(f"{guest.tool} shutdown" for guest in guests)),
         phase=_STOP_GUESTS,
     )

@@ -18,8 +18,20 @@ START_ALL_NAME, RUNNING_NAME = "start-stopped-guests", "guests-running"
 _STATUS = """is() { [ "$("$tool" status "$id")" = "status: $1" ]; }"""
 
 SHUTDOWN_COMMAND = '"$tool" shutdown "$id" --timeout "$wait_s" --forceStop 0'
-_SHUT_DOWN = f"""{_STATUS}
-is stopped || {SHUTDOWN_COMMAND}
+REPORT_NOT_SHUT_DOWN = r"""cause=$(printf '%s\n' "$output" | tail -n 1)
+case $cause in "container did not stop" | "VM quit/powerdown failed"*)
+  cause="$cause. It was not forced off and may still stop. Check its console, then try again" ;;
+esac
+echo "ERROR: guest $id did not shut down: $cause" >&2"""
+"""Shell lines that explain the failed shutdown of guest $id, from the command's $output."""
+_SHUT_DOWN = rf"""{_STATUS}
+code=0 output=
+is stopped || output=$({SHUTDOWN_COMMAND} 2>&1) || code=$?
+[ -z "$output" ] || printf '%s\n' "$output"
+if [ "$code" -ne 0 ] && ! is stopped; then
+{REPORT_NOT_SHUT_DOWN}
+exit "$code"
+fi
 is stopped || {{ echo "guest $id is still running" >&2; exit 1; }}"""
 SHUTDOWN = f"""set -eu
 tool=$1 id=$2 wait_s=$3

@@ -66,8 +66,21 @@ def labels(guests: Iterable[Resource]) -> list[str]:
     return [*map(label, guests)]
 
 
+def longest_shutdown_s(tool: str, timeout_s: int) -> int:
+    """Return how long `qm` or `pct` waits for a guest to stop, given its `--timeout`.
+
+    When `lxc-stop` has timed out, `pct` waits as long again, plus 5 s (pve-container 6.1.10, LXC.pm: vm_stop).
+    """
+    return 2 * timeout_s + 5 if tool == TOOLS[LXC] else timeout_s
+
+
+def shutdown_timeout_s(guest: Resource, facts: Facts, wait_s: int) -> int:
+    """Return the `--timeout` for the guest: `wait_s`, or its `down` delay if that is longer."""
+    return max(wait_s, startup_of(facts).of(guest.id).down_s)
+
+
 def shutdown_step(guest: Resource, facts: Facts, wait_s: int) -> Step:
-    wait_s = max(wait_s, startup_of(facts).of(guest.id).down_s)
+    wait_s = shutdown_timeout_s(guest, facts, wait_s)
     sid, words = service_id(guest), (TOOLS[guest.kind], str(guest.id), str(wait_s))
     by_ha = ("sh", "-c", scripts.HA_SHUTDOWN, scripts.HA_SHUTDOWN_NAME, *words, sid)
     return Step(
@@ -75,7 +88,7 @@ def shutdown_step(guest: Resource, facts: Facts, wait_s: int) -> Step:
         SHUT_DOWN.format(guest=label(guest)),
         by_ha if facts.is_ha(guest) else ("sh", "-c", scripts.SHUTDOWN, scripts.SHUTDOWN_NAME, *words),
         host_guard(guest.node, facts, plan.ha_unchanged_guard(sid, is_in_ha=sid in facts.ha_config.by_sid)),
-        timeout_s=wait_s + _SHUTDOWN_MARGIN_S,
+        timeout_s=longest_shutdown_s(TOOLS[guest.kind], wait_s) + _SHUTDOWN_MARGIN_S,
         key_commands=(scripts.SHUTDOWN_COMMAND,),
     )
 

@@ -1,0 +1,43 @@
+"""`pct shutdown` waits twice its timeout plus 5 s (pve-container 6.1.10, LXC.pm: vm_stop)."""
+
+import os
+import subprocess
+
+import pytest
+
+from bot.cluster.operations.outage.scripts import SHUT_DOWN
+from bot.cluster.operations.reboot.guests.scripts import SHUTDOWN
+from bot.core.failure_cause import find_cause
+from tests.actions.patch_day.harness import PatchDay
+
+VM, CONTAINER = 100, 102
+TIMED_OUT = "command 'lxc-stop -n 102 --nokill --timeout 10' failed: exit code 1\ncontainer did not stop"
+
+
+@pytest.mark.parametrize(("vmid", "seconds"), [(VM, 180), (CONTAINER, 365)])
+def test_card_states_the_whole_wait(vmid, seconds):
+    plan = PatchDay().plan(f"guest shutdown {vmid}")
+    downtime = next(finding for finding in plan.findings if finding.code == "guest.shutdown-downtime")
+    assert int(downtime.text.values["seconds"]) == seconds
+
+
+@pytest.mark.parametrize("subcommand", ["shutdown", "reboot"])
+def test_step_outlasts_pct(subcommand):
+    (step,) = PatchDay().plan(f"guest {subcommand} {CONTAINER} --timeout 3600").steps
+    assert step.timeout_s > 7205
+
+
+@pytest.mark.parametrize(
+    "argv", [(SHUTDOWN, "-", "pct", "102", "10"), (SHUT_DOWN, "-", "pct:102:10")], ids=["one", "all"]
+)
+@pytest.mark.parametrize(("error", "may_stop"), [(TIMED_OUT, True), ("CT is locked (backup)", False)])
+def test_failure_says_whether_the_container_may_still_stop(tmp_path, argv, error, may_stop):
+    pct = tmp_path / "pct"
+    pct.write_text('#!/bin/sh\n[ "$1" = status ] || { echo "$ERROR" >&2; exit 255; }\necho "status: running"\n')
+    pct.chmod(0o755)
+    env = {"PATH": f"{tmp_path}:{os.environ['PATH']}", "ERROR": error}
+    result = subprocess.run(["sh", "-c", *argv], env=env, capture_output=True, text=True, check=False)
+    cause = find_cause(result.stdout + result.stderr)
+    assert result.returncode != 0
+    assert cause.startswith(f"guest 102 did not shut down: {error.splitlines()[-1]}")
+    assert ("may still stop" in cause) is may_stop
