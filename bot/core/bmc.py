@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterable
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from enum import StrEnum
 from typing import ClassVar, Self
 
@@ -67,6 +67,7 @@ class BmcState:
         faults: The hardware faults that it reports now, or None if they were not read.
         events: The newest entries of its event log, newest first, or None if they were not read.
         age_s: How long ago `power` was read.
+        read_at_us: When `power` was read, in Unix microseconds; 0 if unknown.
     """
 
     POWER: ClassVar[tuple[str, ...]] = ("power",)  # the follow-up that reads the power state
@@ -76,6 +77,7 @@ class BmcState:
     faults: tuple[str, ...] | None = None
     events: tuple[BmcEvent, ...] | None = None
     age_s: int = 0
+    read_at_us: int = field(default=0, compare=False)
 
 
 @dataclass(frozen=True)

@@ -39,14 +39,17 @@ class Facts(ImpactFacts):
     task_logs: PerNode[TaskLogs] = field(default=NOT_QUERIED, kw_only=True)
     bmc: PerNode[BmcState] = field(default=NOT_QUERIED, kw_only=True)
 
+    @property
+    def bmc_states(self) -> PerNode[BmcState]:
+        return self.bmc
+
 
 def followup_reads(args: Args, facts: Facts) -> FollowupReads:
     if not facts.views.ring or (args.node and args.node not in facts.nodes):
         return {}
     vmids = {int(sid[3:]) for sid in facts.scheduler.config.by_sid if sid[3:].isdecimal()}
-    down = (node for node in facts.nodes if facts.views.online(node) is False and not facts.responds(node))
     return {
-        "bmc": {node: BmcState.POWER for node in down if args.node in {None, node}},
+        "bmc": facts.views.bmc_reads(),
         **impact.followup_facts(facts, args.node),
         **backups.followup_facts(facts.backups),
         "task_logs": {node: TaskLogs.argv(tasks) for node, tasks in failed_tasks(facts.history, vmids).items()},

@@ -11,6 +11,7 @@ from bot.cluster.operations.reboot.args import Minutes
 from bot.cluster.pve.run_record import RunRecord, RunRecords
 from bot.cluster.pve.wake_on_lan import WakeOnLan
 from bot.core.action import NOT_QUERIED, ApprovedPreconditions, FollowupReads, Json, OpenOutage, PerNode, followups_in
+from bot.core.bmc import BmcState
 from bot.core.names import NodeName
 
 
@@ -33,6 +34,10 @@ class Facts(ImpactFacts):
     wake: PerNode[WakeOnLan] = NOT_QUERIED
     outage: OpenOutage = field(default_factory=OpenOutage)
     approved: ApprovedPreconditions = field(default_factory=ApprovedPreconditions)
+
+    @property
+    def bmc_states(self) -> PerNode[BmcState]:
+        return self.power.states
 
     def is_configured(self, node: NodeName) -> bool:
         return node in self.quorum.by_node or node in self.quorum.errors

@@ -26,6 +26,7 @@ from bot.core.action import (
     RecheckedPreconditions,
     followups_in,
 )
+from bot.core.bmc import BmcState
 
 TARGETS, TO_START, TO_ABANDON = "targets", "guests_to_start", "guests_to_abandon"
 TO_STOP, DETACHED, UNEVEN = "jobs_to_stop", "detached_disks", "uneven_guests"
@@ -43,6 +44,10 @@ class Facts(ImpactFacts):
     approved: ApprovedPreconditions = field(default_factory=ApprovedPreconditions)
     rechecked: RecheckedPreconditions = field(default_factory=RecheckedPreconditions)
     power: PowerFacts = field(default_factory=PowerFacts)
+
+    @property
+    def bmc_states(self) -> PerNode[BmcState]:
+        return self.power.states
 
 
 def followup_facts(args: Args, facts: Facts) -> FollowupReads:

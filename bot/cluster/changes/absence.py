@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterable, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from functools import cached_property
 from shlex import join, quote
 from typing import Generic, Protocol, TypeVar
@@ -13,13 +13,14 @@ from bot.cluster.changes import guards
 from bot.cluster.conf.model import CorosyncConf, is_ip
 from bot.cluster.host.reachability import Paths, Ping, Port, PortState
 from bot.cluster.links.state import LinkStats
+from bot.cluster.node_verdict import NodeVerdict
 from bot.cluster.parsing.results import exclude_nodes
 from bot.cluster.pve.api_status import ApiStatus
 from bot.cluster.pve.key_lists import KeyLists
 from bot.cluster.pve.members import Members
 from bot.cluster.quorum.quorumtool import Quorum, QuorumView
 from bot.cluster.quorum.views import ClusterViews
-from bot.core.action import FollowupReads, PerNode
+from bot.core.action import NOT_QUERIED, FollowupReads, PerNode
 from bot.core.i18n import Text
 from bot.core.names import NodeName
 from bot.core.preconditions import precondition
@@ -27,8 +28,6 @@ from bot.core.preconditions import precondition
 PORTS = (22, 8006)
 PING = "ping -n -q -c 2 -i 0.3 -W 1"
 _HOST = re.compile(r"[A-Za-z0-9][A-Za-z0-9.-]*")  # no leading dash, which ping would parse as an option
-# Errors that only a running SSH server causes.
-SSH_ANSWERS = ("ssh.host-key-", "ssh.login-refused", "ssh.sudo-", "ssh.second-factor", "ssh.publickey-disabled")
 
 # A refused connection proves that a host is there, like an accepted one.
 CONNECT = """timeout 2 bash -c ': <>"/dev/tcp/$0/$1"' "$0" "$1" 2>&1 && echo connected"""
@@ -157,26 +156,30 @@ class Absence(Generic[F_co]):
                     found.setdefault(address, (member, _answered_probes(paths, address)))
         return found
 
+    def verdict(self, views: ClusterViews, link_stats: PerNode[LinkStats] = NOT_QUERIED) -> NodeVerdict:
+        """Add what the members know to the node's verdict in `views`. Only they decide whether it is a member."""
+        verdict = views.verdict(self.node)
+        signs = list(verdict.other_signs)
+        if linked := self._linked_members(link_stats):
+            signs.append(OVER_COROSYNC.format(members=", ".join(linked)))
+        for address, (member, ways) in self.responding_addresses.items():
+            if address in self.addresses:  # the same probes may cover other nodes
+                signs.append(TO_MEMBER.format(address=address, ways=", ".join(ways), member=member))
+        return replace(verdict, is_member=bool(self.seen_by), other_signs=tuple(signs))
+
+    def _linked_members(self, link_stats: PerNode[LinkStats]) -> list[NodeName]:
+        node_id = self.views.ids.get(self.node)
+        members = []
+        for member, stats in exclude_nodes(link_stats, self.node).by_node.items():
+            if any(peer == node_id and link.connected for (peer, _), link in (stats.links or {}).items()):
+                members.append(member)
+        return members
+
     def signs_of_life(self, api: PerNode[ApiStatus], link_stats: PerNode[LinkStats]) -> list[Text]:
         """Describe every answer that the bot or a member got from the node."""
-        node, facts, id_ = self.node, self.facts, self.views.ids.get(self.node)
-        error = facts.quorum.errors.get(node)
-        has_output = any(node in read.by_node for read in (facts.quorum, facts.members, facts.conf, facts.keys))
-        linked = [
-            member
-            for member, stats in link_stats.by_node.items()
-            if member != node and any(peer == id_ and link.connected for (peer, _), link in (stats.links or {}).items())
-        ]
-        return [
-            *([OVER_SSH] if has_output or (error and error.code.startswith(SSH_ANSWERS)) else []),
-            *([OVER_API] if node in api.by_node else []),
-            *([OVER_COROSYNC.format(members=", ".join(linked))] if linked else []),
-            *(
-                TO_MEMBER.format(address=address, ways=", ".join(ways), member=member)
-                for address, (member, ways) in self.responding_addresses.items()
-                if address in self.addresses  # the same probes may cover other nodes
-            ),
-        ]
+        facts = self.facts
+        views = ClusterViews(facts.quorum, facts.members, facts.conf, api=api, other_reads=(facts.keys,))
+        return list(self.verdict(views, link_stats).signs_of_life)
 
     @property
     def probe_errors(self) -> dict[NodeName, Text]:
@@ -229,6 +232,5 @@ NO_PING = Text("ping is not installed")
 UNRESOLVED = Text("cannot resolve {names}; add it to /etc/hosts or DNS")
 NO_ADDRESS = Text("no known address")
 SILENT = Text("{node} answers no probe")
-OVER_SSH, OVER_API = Text("the bot's SSH"), Text("the API on port 8006")
 OVER_COROSYNC = Text("a corosync link to {members}")
 TO_MEMBER = Text("{address} ({ways}), probed from {member}")

@@ -15,7 +15,6 @@ from bot.cluster.quorum.checks import NO_MARGIN, STOP_NO_NODE
 from bot.core.action import Finding, Severity, Subject
 from bot.core.i18n import Text, join_texts
 from bot.core.names import NodeName
-from bot.core.silence import is_silence
 from bot.core.units import SECOND_US
 
 _RESTATED = frozenset(
@@ -34,10 +33,7 @@ def absent_nodes(facts: Facts) -> tuple[NodeName, ...]:
 
 
 def is_silent(facts: Facts, node: NodeName) -> bool:
-    """Return whether the node could be off. One that refuses the login is not."""
-    error = facts.quorum.errors.get(node)
-    has_answered = any(node in fact.by_node for fact in (facts.members, facts.conf, facts.clocks))
-    return error is not None and not has_answered and is_silence(error)
+    return facts.views.verdict(node).is_silent
 
 
 def explain_absences(facts: Facts, findings: Sequence[Finding]) -> tuple[Finding, ...]:

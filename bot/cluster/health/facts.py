@@ -165,7 +165,7 @@ class Facts(FactGroup):
 
     @cached_property
     def views(self) -> ClusterViews:
-        return ClusterViews(self.quorum, self.members, self.conf)
+        return ClusterViews(self.quorum, self.members, self.conf, self.bmc, other_reads=(self.clocks,))
 
     @property
     def copies(self) -> ConfCopies:

@@ -5,9 +5,10 @@ from __future__ import annotations
 from collections.abc import Collection, Iterable, Iterator, Mapping
 from dataclasses import dataclass, replace
 
-from bot.cluster.health.absence import POWERED_OFF, is_silent
+from bot.cluster.health.absence import POWERED_OFF
 from bot.cluster.health.evidence import evidence_of, with_evidence, without_evidence
 from bot.cluster.health.facts import Facts
+from bot.cluster.node_verdict import POWER_STATEMENTS, POWER_UNKNOWN, with_reading_time
 from bot.cluster.packages.summaries import abbreviate
 from bot.cluster.parsing.results import NO_ANSWER
 from bot.cluster.quorum.checks import OFFLINE
@@ -47,12 +48,13 @@ class PowerReading:
 
     def state_or(self, unknown: Text) -> Text:
         """State the power in a sentence. `unknown` takes the node and the reason."""
-        text = _STATEMENTS[self.power] if self.power else unknown.format(reason=self.error)
+        text = POWER_STATEMENTS[self.power] if self.power else unknown.format(reason=self.error)
         return self._with_age(text.format(node=self.node))
 
     def _with_age(self, text: Text) -> Text:
-        is_old = self.state is not None and self.state.age_s > _CURRENT_S
-        return _READ_EARLIER.format(text=text, seconds=self.state.age_s) if self.state and is_old else text
+        if self.state and self.state.age_s > _CURRENT_S:
+            return with_reading_time(text, self.state)
+        return text
 
     def details(self) -> Iterator[Text]:
         """Yield the faults and events. A list that was not read is never shown as empty."""
@@ -86,8 +88,7 @@ def _quote(faults: tuple[str, ...], limit: int) -> str:
 
 
 def _silent_nodes(facts: Facts) -> list[NodeName]:
-    """Leave out a node that its peers see as a member: it is on, whether or not the bot reaches it."""
-    return [node for node in sorted(facts.quorum.errors) if is_silent(facts, node) and not facts.views.online(node)]
+    return [node for node in facts.views.bmc_reads() if facts.views.verdict(node).is_silent]
 
 
 def power_followups(facts: Facts, only: NodeName | None = None) -> FollowupReads:
@@ -136,7 +137,7 @@ def with_power(finding: Finding, reading: PowerReading, *, is_clustered: bool = 
         advice = _RETURN if reading.power is Power.OFF else _RETURN_OR_LOOK if reading.state else finding.fix
         fix, command = advice and join_texts([advice.format(node=node), *_further_advice(finding, reading)], ". "), ""
     else:
-        sentences = [reading.state_or(_OFFLINE_UNKNOWN if finding.code == OFFLINE.code else _SILENT_UNKNOWN)]
+        sentences = [reading.state_or(_OFFLINE_UNKNOWN if finding.code == OFFLINE.code else POWER_UNKNOWN)]
         fix, command = _advise(reading, is_clustered=is_clustered)
         fix = fix or finding.fix
         evidence += [] if finding.code == OFFLINE.code else [first]
@@ -197,14 +198,7 @@ _LABELS = {
     Power.CHANGING: Text("powering on or off"),
     None: Text("power state unknown"),
 }
-_STATEMENTS = {
-    Power.OFF: Text("{node} is powered off, according to its BMC"),
-    Power.ON: Text("{node} is on but silent: its BMC reports that the power is on"),
-    Power.CHANGING: Text("{node} is silent, and its BMC reports that it is powering on or off"),
-}
-_READ_EARLIER = Text("{text} (read {seconds} s ago)")
 _OFFLINE_UNKNOWN = Text("{node} is offline, and its power state is unknown: {reason}")
-_SILENT_UNKNOWN = Text("{node} does not respond, and its power state is unknown: {reason}")
 _AS_PLANNED = Text("The power-off was planned")
 _DESPITE_PLAN = Text("It was shut down for a planned power-off")
 _PLANNED_UNKNOWN = Text("{node} was powered off as planned, but its BMC does not confirm that it is off: {reason}")

@@ -6,11 +6,11 @@ from collections.abc import Mapping
 from dataclasses import dataclass, field, replace
 from functools import cached_property
 
-from bot.cluster.changes.absence import SSH_ANSWERS
 from bot.cluster.ha.facts import HaFacts, followup_guests
 from bot.cluster.ha.log import FenceLog
 from bot.cluster.health.reads import NO_ANSWERS
 from bot.cluster.host.addresses import Addresses
+from bot.cluster.node_verdict import NodeVerdict
 from bot.cluster.placement import facts as placement
 from bot.cluster.placement.facts import PlacementFacts
 from bot.cluster.placement.guest import Guest
@@ -28,7 +28,9 @@ from bot.cluster.pve.tasks import Tasks
 from bot.cluster.pveceph.crush import CephCrushMap
 from bot.cluster.pveceph.health import CephStatus
 from bot.cluster.pveceph.maps import CephOsdMap, CephPlacementGroups, CephQuorum
+from bot.cluster.quorum.views import ClusterViews
 from bot.core.action import NOT_QUERIED, FactGroup, FollowupReads, PerNode
+from bot.core.bmc import BmcState
 from bot.core.i18n import Text
 from bot.core.names import NodeName
 
@@ -102,11 +104,21 @@ class ImpactFacts(HaFacts, FactGroup):
         times = [read.asked_at_s for read in self.lrm.by_node.values()]
         return max([0, *times, *(read.asked_at_s for read in self.snapshots.by_node.values())])
 
+    @property
+    def bmc_states(self) -> PerNode[BmcState]:
+        """What the BMCs report. A subclass that reads them overrides this."""
+        return NOT_QUERIED
+
+    @cached_property
+    def views(self) -> ClusterViews:
+        other_reads = (self.identity, self.clocks)
+        return ClusterViews(self.quorum, self.members, self.conf, self.bmc_states, other_reads=other_reads)
+
+    def verdict(self, node: NodeName) -> NodeVerdict:
+        return self.views.verdict(node)
+
     def responds(self, node: NodeName) -> bool:
-        """Return whether the node's SSH server answers the bot, if only with a refusal."""
-        error = self.quorum.errors.get(node)
-        reads = (self.quorum, self.members, self.conf, self.identity, self.clocks)
-        return any(node in read.by_node for read in reads) or bool(error and error.code.startswith(SSH_ANSWERS))
+        return self.verdict(node).responds
 
     def addresses_of(self, node: NodeName) -> frozenset[str]:
         """Return the node's addresses. Of a dead node, only those in corosync.conf and .members are known."""

@@ -8,9 +8,12 @@ from functools import cached_property
 from typing import Any
 
 from bot.cluster.conf.model import CorosyncConf, newest_conf
+from bot.cluster.node_verdict import OVER_API, NodeVerdict
+from bot.cluster.pve.api_status import ApiStatus
 from bot.cluster.pve.members import Members
 from bot.cluster.quorum.quorumtool import QdeviceVotes, Quorum, QuorumView
-from bot.core.action import Finding, PerNode, Severity, Subject
+from bot.core.action import NOT_QUERIED, Finding, PerNode, Severity, Subject
+from bot.core.bmc import BmcState
 from bot.core.enrollment import ENROLL_MEMBER, init_command
 from bot.core.i18n import Text
 from bot.core.names import NodeName
@@ -18,11 +21,53 @@ from bot.core.names import NodeName
 
 @dataclass(frozen=True)
 class ClusterViews:
-    """Each node's quorum status, pmxcfs member list and corosync.conf."""
+    """Each node's quorum status, pmxcfs member list and corosync.conf.
+
+    Attributes:
+        bmc: What the BMCs report, as far as `bmc_reads` were made.
+        other_reads: Further SSH reads. They show that a node runs even if corosync and /etc/pve hang there.
+    """
 
     quorum: PerNode[Quorum]
     members: PerNode[Members]
     conf: PerNode[CorosyncConf]
+    bmc: PerNode[BmcState] = NOT_QUERIED
+    api: PerNode[ApiStatus] = NOT_QUERIED
+    other_reads: tuple[PerNode[Any], ...] = ()
+
+    def verdict(self, node: NodeName) -> NodeVerdict:
+        """Return the node's state, with its evidence."""
+        verdict = self._collect_evidence(node)
+        is_unobserved = self.best is None and not verdict.has_output and not verdict.is_off
+        return replace(verdict, may_be_quorate=is_unobserved or node in self.possible_majority)
+
+    def _collect_evidence(self, node: NodeName) -> NodeVerdict:
+        reads = (self.quorum, self.members, self.conf, *self.other_reads)
+        return NodeVerdict(
+            node=node,
+            is_member=self.best is not None and self.ids.get(node) in self.best.member_ids,
+            has_output=any(node in read.by_node for read in reads),
+            ssh_error=self.quorum.errors.get(node),
+            other_signs=(OVER_API,) if node in self.api.by_node else (),
+            bmc=self.bmc.by_node.get(node),
+            bmc_error=self.bmc.errors.get(node),
+        )
+
+    def bmc_reads(self, what: tuple[str, ...] = BmcState.POWER) -> dict[NodeName, tuple[str, ...]]:
+        """Return the follow-up reads for `bmc`: one for each node that is not seen to run."""
+        return {node: what for node in sorted(self.quorum.errors) if not self.verdict(node).is_running}
+
+    @cached_property
+    def possible_majority(self) -> tuple[NodeName, ...]:
+        """`unknown_nodes`, if together they have enough votes for a quorum that nobody forced; otherwise empty."""
+        if self.best is None or self.file is None:
+            return self.unknown_nodes
+        # These options of votequorum(5) grant quorum without a majority.
+        if any(flag in self.best.flags for flag in ("2Node", "LastManStanding", "AutoTieBreaker")):
+            return self.unknown_nodes
+        device_votes = self.file.device.votes if self.file.device else 0
+        votes = device_votes + sum(self.file.nodes[node].votes for node in self.unknown_nodes)
+        return self.unknown_nodes if 2 * votes > self.file.votes + device_votes else ()
 
     @cached_property
     def by_node(self) -> dict[NodeName, QuorumView]:
@@ -128,7 +173,9 @@ class ClusterViews:
         if best is None or best.quorate:
             return ()
         nodes = {name: id_ for name, id_ in self.ids.items() if id_ not in best.member_ids}
-        return tuple(name for name in nodes or ({} if self.ids else self.quorum.errors) if self._has_no_answer(name))
+        return tuple(
+            name for name in nodes or ({} if self.ids else self.quorum.errors) if self._is_quorum_unknown(name)
+        )
 
     @property
     def known_nodes(self) -> tuple[NodeName, ...]:
@@ -140,8 +187,8 @@ class ClusterViews:
         view = self.by_node.get(node) or self.best
         return next((m.cell for m in view.members if m.id == self.ids.get(node)), None) if view else None
 
-    def _has_no_answer(self, node: NodeName) -> bool:
-        return node not in self.quorum.by_node
+    def _is_quorum_unknown(self, node: NodeName) -> bool:
+        return node not in self.quorum.by_node and not self._collect_evidence(node).is_off
 
     def offline_nodes(self) -> tuple[NodeName, ...]:
         return tuple(node for node in self.ids if self.online(node) is False)

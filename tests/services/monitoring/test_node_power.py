@@ -73,9 +73,9 @@ def test_report_leads_with_the_power_state(line, state, name, headline, command)
 
 
 def test_faults_and_events_have_their_ages_and_slack_stays_short():
-    day = silent(pve02=replace(FROZEN, age_s=45))
+    day = silent(pve02=replace(FROZEN, age_s=45, read_at_us=1_800_000_000_000_000))
     full, short = (in_slack(day.ask(line).report) for line in ("diagnose", "status"))
-    for part in ("(read 45 s ago)", "PSU 2 failed", "40 days ago: “ECC error”", "age unknown: “Log cleared”"):
+    for part in ("(as of 2027-01-15 08:00", "PSU 2 failed", "40 days ago: “ECC error”", "age unknown: “Log cleared”"):
         assert part in full
     assert ("PSU 2 failed" in short, "ECC error" in short) == (True, False)
 
