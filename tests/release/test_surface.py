@@ -1,6 +1,7 @@
 """Everything that the releases offered still exists. Additions are allowed."""
 
 import os
+import re
 import subprocess
 import sys
 from collections.abc import Iterable
@@ -104,7 +105,8 @@ class Sample:
 def test_released_sudoers_lines_still_match_the_commands_sent(kind):
     """sudo compares every argument, so a node with the released list rejects a modified command."""
     current = {sudoers_line("pvebot", command.argv) for command in list_node_reads(load_actions())}
-    assert_unbroken(kind, (line for line in read_lines(kind) if line not in current))
+    rules = re.split(r"\n(?=pvebot ALL=)", "\n".join(read_lines(kind)))  # a script may have several lines
+    assert_unbroken(kind, (rule for rule in rules if rule not in current))
 
 
 @pytest.mark.parametrize(

@@ -1,6 +1,6 @@
 """The public surface of the releases, and collectors that read the same surface from the current code.
 
-KIND.txt describes b9b4cf0 (0.1.0). The files of 0.2.0, 0.3.0 and 0.4.0 have their commit in their names.
+KIND.txt describes b9b4cf0 (0.1.0). The files of later releases have their commit in their names.
 
 The files in data/ are frozen. When a test fails, restore the name or add an alias instead of editing them.
 The collectors may change with the code. To freeze a release, copy this package's modules into an export of its commit
@@ -13,7 +13,7 @@ from pathlib import Path
 
 DATA = Path(__file__).parent / "data"
 ROOT = Path(__file__).parents[3]
-RELEASES = ("", "-5407db70", "-07097cab", "-22e6e395")
+RELEASES = ("", "-5407db70", "-07097cab", "-22e6e395", "-5efb9eb9")
 
 Entries = Iterator[tuple[str, Iterable[str]]]
 """Pairs of a subject and its names, such as a command and its flags. A subject may occur more than once."""

@@ -47,7 +47,7 @@ READS = (
     *("diagnose", "diagnose join pve05", "diagnose quorum", "diagnose corosync pve01", "diagnose certs"),
     *("wizard --cluster pve-new", "help", "aide", "requests list mine", "requests list REQUEST"),
     *("audit list", "audit show REQUEST", "audit request REQUEST", "audit verify", "audit chart"),
-    *("history", "ack", "snooze", "pmxcfs list"),
+    *("history", "ack", "snooze", "pmxcfs list", "status --all", "power on pve04 --dry-run"),
 )
 WORKLOAD_READS = (
     "guests",
@@ -143,6 +143,9 @@ def _run_cluster_commands(cli: Cli, demo: Demo) -> None:
         cli.run(f"do {read} --cluster pve-new")
     demo.sim("node", node="new03", power="off")
     cli.run("do recover new03 --dry-run --cluster pve-new")
+    demo.sim("node", node="pve03", power="freeze")
+    for change in ("power off pve03", "power cycle pve03", "recover pve03 --fence"):
+        cli.run(f"do {change} --dry-run")
     for node in demo.sim("state")["cluster"]["nodes"]:
         demo.sim("node", node=node["name"], power="off")
     cli.run("do status", "nodes off")

@@ -7,7 +7,7 @@ import json
 import signal
 import socket
 from collections.abc import Iterator
-from contextlib import chdir, closing, contextmanager
+from contextlib import chdir, closing, contextmanager, nullcontext
 from dataclasses import dataclass, replace
 from hashlib import sha256
 from pathlib import Path
@@ -17,6 +17,7 @@ from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PrivateKey
 from cryptography.hazmat.primitives.serialization import Encoding, NoEncryption, PrivateFormat
 
 from bot.cli.do import shell_account
+from bot.demo.bmcs import SimulatedBmcs
 from bot.demo.cluster.simulated import SimulatedCluster, pve_new
 from bot.demo.cluster.workloads import sample_cluster
 from bot.demo.nodes import SimulatedNodes
@@ -31,6 +32,8 @@ from tests.support.program import Program
 PORTS = {"pve01": 29411, "new01": 29412}
 UPDATE_PORTS = PORTS | {"pve02": 29413, "pve03": 29414, "pve04": 29415}
 RECOVERY_PORTS = {"new02": 29416, "new03": 29417}
+BMC_PORTS = {"pve03": 29418}
+BMC_PASSWORD = "public-upgrade-fixture"
 # The audit log records these paths in absolute form. Going through /proc keeps temporary directory names out of it.
 SETTINGS = """
 [ssh]
@@ -81,21 +84,28 @@ class Deployment(Site):
 
 @contextmanager
 def deploy(
-    folder: Path, url: str, *, cooldown: bool = True, updating: bool = False, recovering: bool = False
+    folder: Path,
+    url: str,
+    *,
+    cooldown: bool = True,
+    updating: bool = False,
+    recovering: bool = False,
+    fencing: bool = False,
 ) -> Iterator[Deployment]:
     """Start the clusters and a Slack, and write a configuration for the database at *url*. The bot is not started.
 
     The clusters are fresh, except that with *updating*, pve-prod keeps its state in `nodes.json`. With
-    *recovering*, pve-new runs the sample guests and has lost new03.
+    *recovering*, pve-new runs the sample guests and has lost new03. With *fencing*, the nodes have BMCs.
     """
     ports = (UPDATE_PORTS if updating else PORTS) | (RECOVERY_PORTS if recovering else {})
     spare = _cluster_with_dead_node() if recovering else SimulatedCluster(pve_new())
     production = SimulatedCluster(file=folder / "nodes.json", pace=0.05) if updating else SimulatedCluster()
-    for name, secret in {"audit.key": _seed("audit").hex(), "database_url": url}.items():
+    for name, secret in {"audit.key": _seed("audit").hex(), "database_url": url, "bmc_password": BMC_PASSWORD}.items():
         (folder / name).touch(mode=0o600)
         (folder / name).write_text(secret)
     (folder / "host_keys.json").write_text(json.dumps({node: _host_key(node) for node in ports}))
     (folder / "node_ports.json").write_text(json.dumps(ports))
+    (folder / "bmc_ports.json").write_text(json.dumps(BMC_PORTS))
     people = f'[people.operator]\naccounts = ["T0LOCAL/U0CAROL"]\nlogins = ["{shell_account().user}"]\n'
     policy = '[[policy]]\nclusters = ["pve-prod"]\nactions = ["ha"]\ncooldown_min = 1\n' if cooldown else ""
     (folder / "policy.toml").write_text(SETTINGS + people + policy)
@@ -103,10 +113,11 @@ def deploy(
         chdir(folder),
         _port_lock(),
         closing(SimulatedNodes.start(folder, production, spare)) as nodes,
+        closing(SimulatedBmcs(folder, nodes)) if fencing else nullcontext() as bmcs,
         LocalSlack() as slack,
     ):
         assert {node: nodes.endpoints[node].port for node in ports} == ports, "A port that the fixture needs is in use"
-        around = DemoEnvironment(DemoOptions(), folder, slack, nodes)
+        around = DemoEnvironment(DemoOptions(), folder, slack, nodes, bmcs)
         around.write()
         around.connect(0)
         config = folder / "config.toml"
