@@ -8,7 +8,7 @@ import pytest
 from sqlalchemy import insert, select
 
 from bot.approvals.request import Progress, State
-from bot.cluster.ha.shutdown import ShutdownPolicy
+from bot.cluster.ha.shutdown import DONE_IF_KEEPING_QUORUM, ShutdownPolicy, keep_quorum
 from bot.cluster.host.addresses import Addresses
 from bot.cluster.host.ssh_client import SshClient, SshLogin
 from bot.cluster.operations.outage.scripts import BEGIN_SHUTDOWN_NAME, SHUT_DOWN_NAME, SHUTDOWN_DONE_NAME
@@ -531,3 +531,12 @@ def test_a_storage_that_stays_inactive_is_named_with_the_way_out(site, dead, wor
 def test_shutdown_step_outlasts_the_double_wait_of_pct(site):
     steps = site.get(site.submit(DOWN)).plan.steps
     assert next(step for step in steps if f"pct:{SECOND}:300" in step.argv).timeout_s > 605
+
+
+@pytest.mark.parametrize("has_ha", [True, False])
+def test_with_ha_every_node_keeps_quorum_for_the_lrms(engine, has_ha):
+    site = Site(engine, nodes=(*NODES, "pve04"), ha=has_ha)
+    steps = site.get(site.submit(f"{DOWN} --minutes 1")).plan.steps
+    assert [keep_quorum(600) in step.argv[2] for step in steps if ARM_POWEROFF_NAME in step.argv] == [has_ha] * 4
+    assert [step.on for step in steps if DONE_IF_KEEPING_QUORUM in step.argv[2]] == ["pve04"] * has_ha
+    assert [step.on for step in steps if "wait-lrm-idle" in step.argv] == ["pve01"] * has_ha

@@ -10,6 +10,9 @@ quorum takes its watchdog again when the node shuts down. Then the policy decide
     migrate      exits      exits
 
 It waits for a freeze that the disarmed master never applies. In manual maintenance mode it waits under every policy.
+
+Before it exits, it runs a stop job for each resource, even a stopped one: about 8 per worker in a round of 10 s. If
+quorum is lost between two rounds, it never exits, and its watchdog resets the node.
 """
 
 from __future__ import annotations
@@ -19,7 +22,9 @@ from dataclasses import dataclass
 from shlex import join
 from typing import ClassVar, Self
 
-from bot.cluster.ha.status import INACTIVE_STATES, Ha
+from bot.cluster.ha.status import INACTIVE_STATES, LRM_FILE, Ha
+from bot.cluster.host.shutdown_jobs import LIST_JOBS, WATCHDOG_MARKER
+from bot.cluster.pve.guest_config import NODES_DIR
 from bot.cluster.pve.guest_needs import require_grep_output
 from bot.core.action import CommandResult, Finding, ParseError, PerNode, blocker
 from bot.core.i18n import Text
@@ -28,7 +33,11 @@ from bot.core.preconditions import precondition
 
 DATACENTER_CFG = "/etc/pve/datacenter.cfg"
 _DEFAULT, _FREEZE = "conditional", "freeze"
-_ALLOW_POWER_OFF = (_DEFAULT, "failover", "migrate")
+_MIGRATE = "migrate"
+_ALLOW_POWER_OFF = (_DEFAULT, "failover", _MIGRATE)
+_MAX_STOPPED_PER_WORKER = 16
+_QUORUM_UNIT = "pve-cluster-bot-keep-quorum"
+_QUORUM_SCRIPT = "/run/pve-cluster-bot/keep-quorum.sh"
 
 
 @dataclass(frozen=True)
@@ -76,10 +85,43 @@ def require_released(node: NodeName) -> str:
     return precondition(_RELEASED.format(node=node), _read_active(node), _NOT_DISARMED)
 
 
+def require_idle_lrm(node: NodeName, ha: Ha, policy: ShutdownPolicy) -> str | None:
+    """Return the guard line that the node's LRM has released its watchdog, or None if that should not be awaited.
+
+    The master reports `disarmed` while the LRMs still work off their jobs, which may start a guest. An LRM queues a job
+    for each stopped resource in every round, so with many of them it never becomes idle. It still exits at shutdown,
+    except under the policy `migrate`.
+    """
+    states = [state for home, state in ha.services.values() if home == node]
+    if not states:
+        return None
+    if states.count("stopped") <= _MAX_STOPPED_PER_WORKER:
+        return _NO_WATCHDOG.replace("@FIX@", "See journalctl -u pve-ha-lrm")
+    if policy.name == _MIGRATE:
+        fix = "With many stopped HA resources, it may never release it. Then set the shutdown policy to conditional"
+        return _NO_WATCHDOG.replace("@FIX@", fix)
+    return None
+
+
+def keep_quorum(limit_s: int) -> str:
+    """Return shell lines that make the coming shutdown keep corosync running while any member's LRM needs quorum.
+
+    They start a unit that systemd stops before corosync, and whose stop job waits for up to `limit_s`. If no shutdown
+    follows, the unit ends by itself. The caller defines the shell function `refuse`.
+    """
+    return f"""cat >{_QUORUM_SCRIPT} <<'QUORUM'
+{_AWAIT_LRMS}QUORUM
+systemd-run --quiet --collect --unit="{_QUORUM_UNIT}-$$" --description="Keep quorum until all HA LRMs have exited" \\
+  -p After="corosync.service corosync-qdevice.service pve-cluster.service" -p TimeoutStopSec={limit_s} \\
+  -p ExecStop="/bin/sh {_QUORUM_SCRIPT}" sleep 120 || refuse "cannot start the unit that keeps quorum"
+"""
+
+
 def _read_active(node: NodeName | None) -> str:
     return _READ_ACTIVE.replace("@NODE@", node or "[^,}]*")
 
 
+_FIRST_ARGUMENT = "'\"$1\"'"  # for use between single quotes
 # The file is missing if HA was never used.
 _READ_ACTIVE = rf"""manager=$({join(Ha.ARGV)} 2>/dev/null | tr -d ' \n"')
 active=$(printf '%s\n' "$manager" | grep -o '{{[^{{}}]*}}' | grep -E '[{{,]node:@NODE@[,}}]' |
@@ -100,6 +142,40 @@ _POLICY = rf"""if [ -n "$active" ] && corosync-quorumtool -siH >/dev/null 2>&1; 
     *) echo "the HA shutdown policy is $policy" >&2; exit 1 ;;
   esac
 fi"""
+_NO_WATCHDOG = f"""[ -z "$(ls -d {WATCHDOG_MARKER} 2>/dev/null)" ] ||
+  {{ echo "HA still holds this node's watchdog. @FIX@" >&2; exit 1; }}"""
+
+# An LRM takes its lock before it opens the watchdog, and removes it after closing it. Without the lock, one that has
+# active services has either exited, with `active` as its last state, or has yet to take it. The status is read first,
+# so that an LRM that takes the lock meanwhile is seen. Locks expire after two minutes (Env/PVE2.pm: get_pve_lock).
+_AWAIT_LRMS = rf"""set -u
+[ "$(systemctl is-system-running)" = stopping ] || exit 0
+is_recent() {{ [ -n "$(find "$1" -maxdepth 0 -mmin -2 2>/dev/null)" ]; }}
+needs_quorum() {{
+  status=$(cat "{NODES_DIR}/$1/{LRM_FILE}" 2>/dev/null | tr -d ' \n"')
+  ! is_recent "/etc/pve/priv/lock/ha_agent_$1_lock" || return 0
+  case $status in *mode:disarm*) ;; *state:active*) return 1 ;; esac
+  {_READ_ACTIVE.replace("@NODE@", _FIRST_ARGUMENT)}
+  [ -n "$active" ] && is_recent "{NODES_DIR}/$1/{LRM_FILE}"
+}}
+shown=
+while corosync-quorumtool -siH >/dev/null 2>&1; do
+  members=$(sed -nE 's/^ *"([^"]+)":.*"online": *1.*/\1/p' /etc/pve/.members)
+  waiting=
+  for node in $members; do
+    ! needs_quorum "$node" || waiting="$waiting $node"
+  done
+  [ -n "$waiting" ] || break
+  [ "$waiting" = "$shown" ] || echo "keeping quorum for the HA LRM of:$waiting"
+  shown=$waiting
+  sleep 2
+done
+"""
+DONE_IF_KEEPING_QUORUM = f"""{join(LIST_JOBS)} 2>/dev/null |
+  awk '$4 == "running" {{ n++; unit = $2 }} END {{ exit !(n == 1 && unit ~ /^{_QUORUM_UNIT}-/) }}' &&
+  {{ echo "the node is shutting down, and only keeps quorum for the others"; exit 0; }}
+"""
+"""Ends the wait for a node that waits for later ones. Without pam_systemd, an open SSH connection outlives sshd."""
 
 _POLICY_FREEZES = Text(
     "HA's shutdown policy is `freeze`. With HA disarmed, nodes with HA resources would hang in their shutdown, with "

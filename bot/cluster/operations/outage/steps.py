@@ -8,7 +8,8 @@ from itertools import groupby
 from math import ceil
 
 from bot.cluster.changes import guards
-from bot.cluster.ha.shutdown import require_policy
+from bot.cluster.ha.shutdown import ShutdownPolicy, require_idle_lrm, require_policy
+from bot.cluster.ha.status import Ha
 from bot.cluster.operations.maintenance.impact import format_list
 from bot.cluster.operations.outage import scripts
 from bot.cluster.operations.outage.facts import Facts
@@ -58,6 +59,7 @@ def _stop_workloads(outage: Outage, facts: Facts, ignored: Sequence[str], minute
         yield Step(first, _DISARM, argv, guard(first, _HAS_MASTER, require_policy()), phase=PREPARE)
     if ignored:
         yield from in_phase(PREPARE, _wait(first, _WAIT_DISARMED, "wait-disarmed", _HA_S, *ignored))
+        yield from in_phase(PREPARE, *_await_idle_lrms(facts))
     running = [guest for guest in outage.guests if guest.id in facts.inventory and facts.inventory[guest.id].is_running]
     lines = (*ignored, require_policy()) if ignored else ()
     for _, batches in groupby(reversed(in_batches(running)), lambda batch: batch[1][0].group):
@@ -70,6 +72,12 @@ def _stop_workloads(outage: Outage, facts: Facts, ignored: Sequence[str], minute
     if outage.noout and not facts.has_noout:
         node = NodeName(outage.ceph_node)
         yield Step(node, _SET_NOOUT, ("ceph", "osd", "set", "noout"), guard(node), phase=_POWER_OFF)
+
+
+def _await_idle_lrms(facts: Facts) -> Iterator[Step]:
+    for node in facts.responding:
+        if line := require_idle_lrm(node, facts.ha_state or Ha(), facts.policy.any or ShutdownPolicy()):
+            yield _wait(node, _WAIT_LRM_IDLE.format(node=node), "wait-lrm-idle", _HA_S, line)
 
 
 def _shut_down(node: NodeName, guests: Sequence[StoppedGuest], guard: str, facts: Facts, minutes: int | None) -> Step:
@@ -110,7 +118,10 @@ def _power_off(facts: Facts, ignored: Sequence[str], minutes: int | None) -> Ite
         for node in (node for node in turns if turns[node] == turn):
             ha = (*ignored, require_policy(node)) if ignored else ()
             lines = (*gates.identity_lines(node, facts), *ha, require_no_running_guests(node))
-            pairs.append(boot.poweroff_steps(node, gates.boot_id(node, facts), guards.build_guard(*lines), minutes))
+            pair = boot.poweroff_steps(node, gates.boot_id(node, facts), guards.build_guard(*lines), minutes)
+            if ignored and facts.is_quorate:
+                pair = boot.keeping_quorum(*pair, others_follow=turn != max(turns.values()))
+            pairs.append(pair)
         yield from (arm for arm, _ in pairs)
         yield from (wait for _, wait in pairs)
 
@@ -211,6 +222,7 @@ _START_GUESTS = Text("Start the guests in order")
 _ARM = Text("Arm HA")
 _DISARM = Text("Disarm HA in mode ignore")
 _WAIT_DISARMED = Text("Wait until HA has released its watchdogs")
+_WAIT_LRM_IDLE = Text("Wait until the HA LRM of {node} is idle")
 _WAIT_ARMED = Text("Wait until HA is armed")
 _WAIT_MASTER = Text("Wait for an HA master")
 _WAIT_IDLE = Text("Wait until no guest runs on {node}")

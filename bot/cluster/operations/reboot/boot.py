@@ -12,7 +12,7 @@ from dataclasses import replace
 from shlex import join, split
 
 from bot.cluster.changes import guards
-from bot.cluster.ha.shutdown import require_released
+from bot.cluster.ha.shutdown import DONE_IF_KEEPING_QUORUM, keep_quorum, require_released
 from bot.cluster.ha.status import LRM_FILE
 from bot.cluster.host.boot_state import BOOT_ID, NEW_INTERFACES, REBOOT_STATUS, UPTIME
 from bot.cluster.host.shutdown_jobs import LIST_JOBS, WATCHDOG_MARKER
@@ -91,6 +91,20 @@ def poweroff_steps(node: NodeName, boot_id: str, guard: str, minutes: int | None
     probe = ("sh", "-c", _for_poweroff(_WAIT_OFF), WAIT_OFF_NAME, node, boot_id, "")
     title, timeout_s = _WAIT_SILENT.format(node=node), (minutes or _POWEROFF_MINUTES) * 60
     return arm, Step(node, title, probe, timeout_s=timeout_s, wait=True, disrupts=(node,), until_silent=True)
+
+
+def keeping_quorum(arm: Step, wait: Step, *, others_follow: bool) -> tuple[Step, Step]:
+    """Change a pair of `poweroff_steps`, so that the node keeps its vote until every member's HA LRM has exited.
+
+    `others_follow` means that more nodes are powered off only after this wait.
+    """
+    limit_s = max(wait.timeout_s, _POWEROFF_MINUTES * 60)
+    script = _ARM.replace(_REPORT_REQUEST, keep_quorum(limit_s) + _REPORT_REQUEST)
+    argv = ("sh", "-c", _for_poweroff(script), ARM_POWEROFF_NAME)
+    arm = replace(arm, title=_POWER_OFF_AFTER_LRMS.format(node=arm.on), argv=argv)
+    if others_follow:
+        wait = replace(wait, argv=("sh", "-c", DONE_IF_KEEPING_QUORUM + wait.argv[2], *wait.argv[3:]))
+    return arm, wait
 
 
 def _for_poweroff(script: str) -> str:
@@ -209,6 +223,7 @@ _NO_NEW_INTERFACES = (
 )
 _NOW = f"now() {{ cat {UPTIME} | cut -d. -f1; }}"
 _REPORT = f"""report() {{ printf '%s\\n' "$*" >{REBOOT_STATUS}.$$ && mv -f {REBOOT_STATUS}.$$ {REBOOT_STATUS}; }}"""
+_REPORT_REQUEST = f'report "$(($(now) + {SHUTDOWN_S}))" "{REQUESTED}"'
 # The uptime is read first: if it is past the deadline that is read next, the timer can no longer reboot.
 _IS_PENDING = f"""{_NOW}
 is_pending() {{
@@ -230,7 +245,7 @@ while [ ! -s "$1.result" ] && [ "$(now)" -lt "$2" ]; do sleep 1; done
 grep -qs '^success' "$1.result" || refuse "the step that armed the timer did not succeed"
 sync "$1.result" {NODE_STATE_DIR}
 output=$(sh "$1.guard" 2>&1) || refuse "{REFUSED}: $(printf '%s\\n' "$output" | tail -n 1)"
-report "$(($(now) + {SHUTDOWN_S}))" "{REQUESTED}"
+{_REPORT_REQUEST}
 [ "$(now)" -lt "$2" ] || refuse "the timer missed its {WINDOW_S} s deadline"
 export SYSTEMCTL_SKIP_AUTO_KEXEC=1 SYSTEMCTL_SKIP_AUTO_SOFT_REBOOT=1
 output=$({REBOOT_COMMAND} 2>&1) || refuse "systemd refused:" $output
@@ -332,5 +347,6 @@ WAIT_SERVICES = Text("Wait for quorum and services on {node}")
 WAIT_STORAGES = Text("Wait for the storages on {node}")
 NO_NETWORK_CHANGE = Text("no network change is pending")
 _POWER_OFF = Text("Check again and power off {node}")
+_POWER_OFF_AFTER_LRMS = Text("Check again and power off {node}, keeping quorum until all HA LRMs have exited")
 _WAIT_SILENT = Text("Wait until {node} stops responding")
 _WAIT_LEFT = Text("Wait until {node} has left the membership")
