@@ -7,6 +7,7 @@ from dataclasses import dataclass, field
 from bot.actions.poweroff import confirmation
 from bot.actions.poweroff.cluster_checks import check_nodes, check_workloads, needs_disarming
 from bot.cluster.impact.storage_guests import serves
+from bot.cluster.node_verdict import NodeState
 from bot.cluster.operations.maintenance.impact import format_list
 from bot.cluster.operations.outage.facts import Facts, find_leftovers, followup_facts
 from bot.cluster.operations.outage.record import OUTAGE_KEY, Outage, StoppedGuest
@@ -32,7 +33,7 @@ from bot.core.action import (
     Subcommand,
     blocker,
 )
-from bot.core.bmc import Bmcs, BmcState, Power
+from bot.core.bmc import Bmcs, BmcState
 from bot.core.i18n import Text
 from bot.core.introspect import format_command
 from bot.core.names import NodeName
@@ -55,7 +56,7 @@ class _Facts(Facts):
 
 
 def _followup_reads(_args: _Args, facts: _Facts) -> FollowupReads:
-    silent = filter(facts.is_silent, (*_approved(facts).boot_ids, *_left_out(facts)))
+    silent = filter(facts.is_silent, (*_approved(facts).boot_ids, *_left_out(facts), *facts.ids))
     return {**followup_facts(facts), "bmc": dict.fromkeys(silent, BmcState.POWER)}
 
 
@@ -117,10 +118,10 @@ def _describe(guest: Resource, remote: dict[str, Storage], facts: Facts) -> Stop
     return StoppedGuest(guest.id, guest.name, guest.node, TOOLS[guest.kind], group, option.up_s, storages, others)
 
 
-def _check(args: _Args, facts: Facts) -> list[Finding]:
+def _check(args: _Args, facts: _Facts) -> list[Finding]:
     if args.minutes is not None and args.minutes > MAX_MINUTES:
         return [blocker(BAD_MINUTES.format(most=MAX_MINUTES))]
-    found = [*check_nodes(facts)] or [*check_workloads(_record(facts), facts)]
+    found = [*check_nodes(facts)] or [*check_workloads(_record(facts), facts, facts.bmc)]
     return [finding for finding in found if finding.blocks] or found
 
 
@@ -147,8 +148,11 @@ def _left_out(facts: Facts) -> list[NodeName]:
 
 
 def _responding(facts: Facts) -> list[NodeName]:
-    """Include a member whose sshd has stopped."""
-    return [node for node in _approved(facts).boot_ids if not facts.is_silent(node) or facts.in_ring(node)]
+    """Include a member whose sshd has stopped, and a node that was left out and has come back."""
+    planned = _approved(facts).boot_ids
+    running = [node for node in (*planned, *_left_out(facts)) if gates.verdict_of(node, facts).is_running]
+    unchecked = [node for node in planned if not facts.is_silent(node)]
+    return sorted({*running, *unchecked})
 
 
 def _has_bmcs(facts: _Facts) -> bool:
@@ -164,19 +168,19 @@ def _bring_back(facts: _Facts) -> Text:
 def _report_silence(facts: _Facts, level: Severity, data: dict[str, Json]) -> Report:
     """Say that a node is off only if its BMC does. The report has `level` unless a BMC reports power."""
     left_out = _left_out(facts)
-    power = {node: confirmation.power_of(node, facts.bmc) for node in (*_approved(facts).boot_ids, *left_out)}
-    off = [node for node, state in power.items() if state is Power.OFF]
-    unknown = [node for node, state in power.items() if state is None]
+    states = {node: gates.verdict_of(node, facts, facts.bmc).state for node in (*_approved(facts).boot_ids, *left_out)}
+    off = [node for node, state in states.items() if state is NodeState.OFF]
+    unknown = [node for node, state in states.items() if state is NodeState.UNKNOWN]
     found = [Finding(Severity.NOTE, confirmation.describe_error(node, facts.bmc)) for node in facts.bmc.errors]
-    if len(unknown) == len(power):
+    if len(unknown) == len(states):
         found.insert(0, Finding(Severity.NOTE, _NO_PROOF))
     elif unknown:
         found.insert(0, Finding(Severity.NOTE, _NO_PROOF_FOR.format(nodes=format_list([*unknown]))))
-    is_all_off = bool(off) and len(off) == len(power)
+    is_all_off = bool(off) and len(off) == len(states)
     if off and not is_all_off:
         found.append(Finding(Severity.NOTE, _SOME_OFF.format(nodes=format_list([*off]))))
-    data = {**data, **confirmation.power_data(power, facts.bmc)}
-    if on := [node for node in power if node not in {*off, *unknown}]:
+    data = {**data, **confirmation.power_data(states, facts.bmc)}
+    if on := [node for node in states if node not in {*off, *unknown}]:
         headline = _STILL_POWERED.format(nodes=format_list([*on]))
         if untouched := [node for node in on if node in left_out]:
             found.insert(0, Finding(Severity.WARNING, _NOT_SHUT_DOWN.format(nodes=format_list([*untouched]))))

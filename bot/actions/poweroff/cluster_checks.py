@@ -9,6 +9,7 @@ from typing import Any
 from bot.cluster.ha.checks import master_problem
 from bot.cluster.ha.shutdown import check_policy
 from bot.cluster.ha.status import DISARMED, IGNORE_MODE, Ha
+from bot.cluster.node_verdict import NodeState
 from bot.cluster.operations.corosync_service import checks as corosync
 from bot.cluster.operations.maintenance.impact import format_list
 from bot.cluster.operations.outage.facts import Facts
@@ -20,7 +21,8 @@ from bot.cluster.pve import protected
 from bot.cluster.pve.onboot import OnBoot
 from bot.cluster.pve.tasks import Tasks
 from bot.cluster.pveceph.health import CHECK_MONITORS, SEE_DETAIL
-from bot.core.action import Finding, PerNode, Severity, blocker
+from bot.core.action import NOT_QUERIED, Finding, PerNode, Severity, blocker
+from bot.core.bmc import BmcState
 from bot.core.i18n import Text
 
 
@@ -54,15 +56,14 @@ def check_nodes(facts: Facts) -> Iterator[Finding]:
         yield blocker(gates.READ_FAILED.format(node=failed[0], why=failed[1]))
 
 
-def check_workloads(outage: Outage, facts: Facts) -> Iterator[Finding]:
+def check_workloads(outage: Outage, facts: Facts, bmc: PerNode[BmcState] = NOT_QUERIED) -> Iterator[Finding]:
     yield from _check_ha(facts)
     yield from _check_policy(facts)
     yield from _check_guests(outage, facts)
     if facts.is_quorate:
         yield from _check_ceph(facts)
         yield from _check_tasks(facts)
-    if silent := [node for node in facts.ids if facts.is_silent(node)]:
-        yield Finding(Severity.WARNING, _LEFT_OUT.format(nodes=format_list([*silent])))
+    yield from _describe_left_out(facts, bmc)
     for node in facts.responding:
         if facts.boots.by_node[node].has_new_interfaces:
             yield Finding(Severity.WARNING, _NETWORK_PENDING.format(node=node), gates.APPLY_NETWORK)
@@ -71,6 +72,19 @@ def check_workloads(outage: Outage, facts: Facts) -> Iterator[Finding]:
         yield Finding(Severity.UNKNOWN, _JUMP_HOST_UNKNOWN.format(why=why))
     if running := [label(guest) for _, guest in sorted(facts.inventory.items()) if guest.is_running]:
         yield Finding(Severity.WARNING, _ALL_GUESTS_STOP.format(guests=format_list(running)))
+
+
+def _describe_left_out(facts: Facts, bmc: PerNode[BmcState]) -> Iterator[Finding]:
+    """Refuse none of them: the power may not wait, and the result names a node that is still on."""
+    states = {node: gates.verdict_of(node, facts, bmc).state for node in facts.ids if facts.is_silent(node)}
+    off = [node for node, state in states.items() if state is NodeState.OFF]
+    unknown = [node for node, state in states.items() if state is NodeState.UNKNOWN]
+    if on := [node for node in states if node not in {*off, *unknown}]:
+        yield Finding(Severity.WARNING, _LEFT_ON.format(nodes=format_list([*on])))
+    if unknown:
+        yield Finding(Severity.WARNING, _LEFT_OUT.format(nodes=format_list([*unknown])))
+    if off:
+        yield Finding(Severity.NOTE, _LEFT_OFF.format(nodes=format_list([*off])))
 
 
 def _check_ha(facts: Facts) -> Iterator[Finding]:
@@ -146,6 +160,11 @@ _LEFT_OUT = Text(
     "These nodes do not respond and are left out: {nodes}. Silence is not proof that they are off",
     code="poweroff.nodes-left-out",
 )
+_LEFT_ON = Text(
+    "These nodes are on but silent, so the bot cannot shut them down. They may still run guests: {nodes}",
+    code="poweroff.nodes-on-but-silent",
+)
+_LEFT_OFF = Text("These nodes are already off, as their BMCs confirm: {nodes}", code="poweroff.nodes-off")
 _NETWORK_PENDING = Text(
     "{node} applies pending network changes at its next boot, which may cut it off", code="poweroff.network-pending"
 )

@@ -7,14 +7,14 @@ from dataclasses import dataclass, field, replace
 from typing import Any
 
 from bot.actions.poweroff import confirmation
-from bot.cluster.operations.reboot import report
+from bot.cluster.operations.reboot import gates, report
 from bot.cluster.operations.reboot.args import Args
 from bot.cluster.operations.reboot.facts import Facts, FactsWithoutUpdates, followup_facts
 from bot.cluster.operations.reboot.guests.drain import SHUT_DOWN
 from bot.cluster.operations.reboot.leftovers import AWAY, DOWN, IN_MAINTENANCE, NOOUT, Leftovers
 from bot.cluster.operations.reboot.plan import NodeRun, declare_change
 from bot.core.action import NOT_QUERIED, Finding, FollowupReads, Json, PerNode, Report, Severity, Subcommand
-from bot.core.bmc import BmcState, Power
+from bot.core.bmc import BmcState
 from bot.core.i18n import Text
 from bot.core.introspect import format_command
 
@@ -27,7 +27,7 @@ class _Facts(FactsWithoutUpdates):
 
 
 def _followup_reads(args: Args, facts: _Facts) -> FollowupReads:
-    is_silent = bool(facts.approved) and args.node not in facts.boots.by_node
+    is_silent = bool(facts.approved) and not gates.verdict_of(args.node, facts).has_output
     return {**followup_facts(args.node, facts), "bmc": {args.node: BmcState.POWER} if is_silent else {}}
 
 
@@ -62,13 +62,13 @@ def _result(args: Args, before: _Facts, after: _Facts) -> Report:
     node, left = args.node, report.approved_changes(args.node, after)
     data: dict[str, Json] = {"node": node, "responds": bool(left.boot_id), "left": left.data()}
     data |= confirmation.power_data([node], after.bmc)
-    if left.boot_id or after.in_ring(node):
+    verdict = gates.verdict_of(node, after, after.bmc)
+    if verdict.is_running:
         headline = _BOOTED if left.has_rebooted else _STILL_PRESENT
         return replace(_failure(args, before, after, 0), headline=headline.format(node=node), data=data)
     members = after.approved.get("ring")
     found = [*_check_remaining_nodes(left)] if isinstance(members, list) and len(members) > 1 else []
-    power = confirmation.power_of(node, after.bmc)
-    if power in {Power.ON, Power.CHANGING}:
+    if verdict.is_on_but_silent:
         advice = (_CHECK_CONSOLE.format(node=node), _RETURN_IF_BACK.format(node=node))
         return Report(Severity.BAD, _STILL_ON.format(node=node), findings=tuple(found), next=advice, data=data)
     levels = {finding.level for finding in found}
@@ -76,9 +76,11 @@ def _result(args: Args, before: _Facts, after: _Facts) -> Report:
         found.insert(0, Finding(Severity.NOTE, confirmation.describe_error(node, after.bmc)))
     return Report(
         next((level for level in (Severity.BAD, Severity.UNKNOWN, Severity.WARNING) if level in levels), Severity.GOOD),
-        (_IS_OFF if power else _SILENT).format(node=node),
+        (_IS_OFF if verdict.is_off else _SILENT).format(node=node),
         findings=tuple(found),
-        next=tuple(text.format(node=node) for text in ((_RETURN,) if power else (_NO_PROOF, report.RETURN_ONCE_ON))),
+        next=tuple(
+            text.format(node=node) for text in ((_RETURN,) if verdict.is_off else (_NO_PROOF, report.RETURN_ONCE_ON))
+        ),
         data=data,
     )
 

@@ -84,3 +84,12 @@ def test_only_a_cluster_with_bmcs_waits_for_a_power_state():
     without = day.processor.settle_s(plan)
     with_bmcs(day, pve02=Power.ON)
     assert (without, day.processor.settle_s(plan)) == (30, 180)
+
+
+@pytest.mark.parametrize(("state", "code"), [(Power.OFF, "off"), (Power.ON, "on-but-silent"), (TIMEOUT, "left-out")])
+def test_card_gives_the_verdict_on_a_silent_node(state, code):
+    day = PatchDay()
+    with_bmcs(day, pve03=state)
+    day.cluster.power("pve03", "off")
+    shown = [finding.code for finding in day.plan("poweroff --all").findings]
+    assert [name for name in shown if name.startswith("poweroff.nodes-")] == [f"poweroff.nodes-{code}"]

@@ -30,7 +30,6 @@ from bot.core.action import (
 )
 from bot.core.i18n import Text
 from bot.core.names import NodeName
-from bot.core.silence import is_silence
 
 _CEPH_TIMEOUT_S = 15
 
@@ -56,8 +55,8 @@ class Facts(gates.Facts):
 
     def is_silent(self, node: NodeName) -> bool:
         """Return whether the node could be off. One that refuses the login is not."""
-        error = self.identity.errors.get(node)
-        return self.is_unreachable(node) and (error is None or is_silence(error))
+        is_configured = node in self.quorum.by_node or node in self.quorum.errors
+        return not is_configured or gates.verdict_of(node, self).is_silent
 
     @property
     def responding(self) -> tuple[NodeName, ...]:

@@ -18,6 +18,7 @@ from bot.cluster.host.services import Daemons
 from bot.cluster.host.shutdown_jobs import ShutdownJobs
 from bot.cluster.host.ssh_client import SshClient, SshLogin
 from bot.cluster.links.state import LinkFacts, LinkPair, LinkStats, link_pairs
+from bot.cluster.node_verdict import NodeVerdict
 from bot.cluster.operations.corosync_service import checks as corosync
 from bot.cluster.operations.corosync_service import messages
 from bot.cluster.operations.corosync_service.facts import Facts as CorosyncFacts
@@ -41,6 +42,7 @@ from bot.core.action import (
     Votes,
     blocker,
 )
+from bot.core.bmc import BmcState
 from bot.core.i18n import Text
 from bot.core.names import NodeName
 from bot.core.preconditions import precondition
@@ -108,6 +110,11 @@ def followup_logins(facts: Facts) -> FollowupReads:
     """Request what `is_jump_host` needs under a sudo login."""
     unset = [node for node, client in facts.clients.by_node.items() if client.is_unset]
     return {"logins": dict.fromkeys(unset, SshLogin.ARGV)} if unset else {}
+
+
+def verdict_of(node: NodeName, facts: Facts, bmc: PerNode[BmcState] = NOT_QUERIED) -> NodeVerdict:
+    """Return the node's state, also from the reads that still work while it shuts down."""
+    return replace(facts.views, bmc=bmc, other_reads=(facts.identity, facts.boots)).verdict(node)
 
 
 def boot_id(node: NodeName, facts: Facts) -> str:
