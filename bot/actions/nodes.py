@@ -4,12 +4,13 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, field, replace
+from functools import cached_property
 
 from bot.cluster.corosync.pmxcfs_log import PmxcfsLog
 from bot.cluster.health import packages, registry
 from bot.cluster.health.coverage import not_checked
 from bot.cluster.health.declaration import with_reads
-from bot.cluster.health.evidence import rank_findings
+from bot.cluster.health.evidence import rank_findings, without_evidence
 from bot.cluster.health.facts import field_of, quick_followups
 from bot.cluster.health.headlines import lead_with_cause
 from bot.cluster.health.host.multipath import MultipathMaps
@@ -17,6 +18,7 @@ from bot.cluster.health.load import Load, with_load
 from bot.cluster.health.nodes import NodeHealth
 from bot.cluster.health.overview import OverviewFacts
 from bot.cluster.health.packages import check_major_versions, check_support
+from bot.cluster.health.power import PowerReading, with_power
 from bot.cluster.health.reads import NO_ANSWERS
 from bot.cluster.host.clock import Clock
 from bot.cluster.host.pressure import GuestIo, Pressure
@@ -44,6 +46,7 @@ from bot.core.action import (
     Table,
     followups_in,
 )
+from bot.core.bmc import Bmcs, BmcState
 from bot.core.i18n import Text, verbatim
 from bot.core.names import NodeName
 
@@ -83,6 +86,17 @@ class Facts:
     health: _HealthFacts = field(default_factory=_HealthFacts, kw_only=True)
     pressure: PerNode[Pressure] = field(default=NO_ANSWERS, kw_only=True)
     guest_io: PerNode[GuestIo] = field(default=NOT_QUERIED, kw_only=True)
+    bmcs: Bmcs = field(default_factory=Bmcs, kw_only=True)
+    bmc: PerNode[BmcState] = field(default=NOT_QUERIED, kw_only=True)
+    peer_quorum: PerNode[Quorum] = field(default=NOT_QUERIED, kw_only=True)
+    peer_members: PerNode[Members] = field(default=NOT_QUERIED, kw_only=True)
+
+    @cached_property
+    def views(self) -> ClusterViews:
+        """The peers' views are included, to tell whether a named node that is silent is still a member."""
+        quorum = PerNode({**self.quorum.by_node, **self.peer_quorum.by_node}, self.quorum.errors)
+        members = PerNode({**self.members.by_node, **self.peer_members.by_node}, self.members.errors)
+        return ClusterViews(quorum, members, NOT_QUERIED, self.bmc, other_reads=(self.booted,))
 
 
 def nodes_to_query(args: Args) -> tuple[NodeName, ...] | None:
@@ -96,7 +110,12 @@ def _followup_facts(args: Args, facts: Facts) -> FollowupReads:
     health = {**quick_followups(facts.health)}
     if args.node and any(own.maps for own in facts.health.read(MultipathMaps).by_node.values()):
         health[field_of(MultipathMaps)] = dict.fromkeys((args.node, *peers), MultipathMaps.ARGV)
+    bmc_reads = facts.views.bmc_reads(BmcState.DETAILS)
+    witnesses = [node for node in facts.bmcs if node != args.node] if args.node in bmc_reads else []
     return {
+        "bmc": bmc_reads,
+        "peer_quorum": dict.fromkeys(witnesses, Quorum.ARGV),
+        "peer_members": dict.fromkeys(witnesses, Members.ARGV),
         "peer_versions": dict.fromkeys(peers, PveVersion.ARGV),
         "guest_io": {args.node: GuestIo.ARGV} if args.node and _load(args.node, facts).waits_for_io else {},
         **followups_in("health", health),
@@ -126,7 +145,7 @@ def report(args: Args, facts: Facts, _after: Facts) -> Report:
         *check_support(facts.pve, facts.clock),
         *_check_clocks(facts),
         *_check_recent_boots(facts),
-        *silent,
+        *(_with_verdict(finding, facts) for finding in silent),
         *not_checked(health.reads, health.unavailable),
     )
     result = Report(
@@ -137,12 +156,25 @@ def report(args: Args, facts: Facts, _after: Facts) -> Report:
         next=tuple(verbatim(f"/pve-cluster {command}") for command in ("status", "links status", "certs status")),
         data={"nodes": [_data(node, facts) for node in nodes]},
     )
+    if args.node and not answered and (verdict := facts.views.verdict(args.node)).bmc and not verdict.is_running:
+        findings = tuple(_with_verdict(replace(finding, level=Severity.BAD), facts) for finding in silent[:1])
+        headline = without_evidence(findings[0].text)
+        return Report(Severity.BAD, headline, findings=findings, next=result.next[:1], data=result.data)
     if args.node and answered:
         result = with_load(result, _load(args.node, facts))
         causes = [finding for finding in result.findings if finding.level is result.level]
         if causes and all(finding in differences for finding in causes):  # they do not make a node slow
             return replace(result, headline=_AND_VERSIONS_DIFFER.format(load=result.headline))
     return lead_with_cause(result) if answered else result
+
+
+def _with_verdict(finding: Finding, facts: Facts) -> Finding:
+    """Lead the finding about a silent node with its power state, as `status` does."""
+    verdict = facts.views.verdict(NodeName(str(finding.text.values["node"])))
+    if verdict.is_running or not (verdict.bmc or verdict.bmc_error):
+        return finding
+    stated = with_power(finding, PowerReading(verdict.node, verdict.bmc, verdict.bmc_error))
+    return replace(stated, fix=_NEXT.format(command=verdict.next_command))
 
 
 def _check_hosts(args: Args, facts: Facts, answered: list[NodeName]) -> Iterator[Finding]:
@@ -344,3 +376,4 @@ ACTION = Action(
         "With a node's name, it also shows why that node is slow: CPU, memory, swap, I/O and the busiest guests."
     ),
 )
+_NEXT = Text("Next: /pve-cluster {command}")

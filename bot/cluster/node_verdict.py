@@ -88,14 +88,15 @@ class NodeVerdict:
     def signs_of_life(self) -> tuple[Text, ...]:
         return (OVER_SSH, *self.other_signs) if self.responds else self.other_signs
 
-    def describe(self) -> Text:
+    def describe(self, *, with_time: bool = True) -> Text:
         """State the verdict with its evidence. A reading has its time, because the text may be read much later."""
         if self.is_member:
             return _MEMBER.format(node=self.node)
         if self.signs_of_life:
             return _OUTSIDE.format(node=self.node, signs=join_texts(self.signs_of_life, "; "))
         if self.bmc:
-            return with_reading_time(POWER_STATEMENTS[self.bmc.power].format(node=self.node), self.bmc)
+            statement = POWER_STATEMENTS[self.bmc.power].format(node=self.node)
+            return with_reading_time(statement, self.bmc) if with_time else statement
         return POWER_UNKNOWN.format(node=self.node, reason=self.bmc_error or _NO_BMC)
 
     @property

@@ -93,6 +93,8 @@ def stale_reason(approved: Plan, now: Plan) -> Text | None:
     differing = _changed_keys(approved.preconditions, now.preconditions)
     if differing:
         return CHANGED.format(what=describe_changes(differing, approved.preconditions, now.preconditions))
+    if now.statement and not approved.statement:
+        return _NEEDS_STATEMENT
     if approved.hosts != now.hosts:
         return HOST_CHANGED.format(nodes=", ".join(_changed_keys(_logins(approved.hosts), _logins(now.hosts))))
     return STEPS_CHANGED if _untitled_steps(approved) != _untitled_steps(now) else None
@@ -184,3 +186,6 @@ READ_ONLY_SETUP = Text(
     code="policy.read-only",
 )
 POLICY_CHANGED = Text("The policy or the cluster's config has changed since the request was made. Submit it again.")
+_NEEDS_STATEMENT = Text(
+    "The bot can no longer verify a condition itself, so the approver has to. Submit the request again"
+)

@@ -284,7 +284,7 @@ def forbidden_clusters(who: User, command: Command, rules: Sequence[Rule]) -> di
 def requester_groups(action: str, verb: str, cluster: ClusterName | None, rules: Sequence[Rule]) -> set[str]:
     """Return the groups that `authorize` consults for a command."""
     risk = RISKS.get((action, verb), Risk.DESTRUCTIVE)
-    actions = (action, *(["power"] if action == "recover" else []))  # see `governing_actions`
+    actions = (action, *(["power"] if action in {"expected", "recover"} else []))  # see `governing_actions`
     return {group for rule in rules for one in actions if _matches(rule, one, risk, cluster) for group in rule.groups}
 
 

@@ -62,6 +62,7 @@ EVENTS: Mapping[str, Text] = {
     "outage": Text("the nodes, running guests or active storages have changed"),
     "digest": Text("corosync.conf was edited"),
     "by_ha": Text("the guest has joined or left HA"),
+    "fenced_nodes": Text("a node that was off has been powered on"),
     "guest_pid": Text("the guest has restarted"),
     "moves_along": Text("the guests that migrate along with it have changed"),
     "other_partition": Text("the other quorate partition has changed"),

@@ -32,17 +32,23 @@ def add_suggestions(
     """Fill in `Report.commands`, and `Finding.command` where it is empty. Omit commands that `rules` leave off."""
 
     def if_enabled(line: str) -> str:
-        if rules is None or line.partition(" ")[0] not in OPT_IN_ACTIONS or not _is_command(line, actions):
-            return line
-        command = parse(line, actions)
-        is_on = all(is_enabled(action, risk_of(command), cluster, rules) for action in governing_actions(command))
-        return line if is_on else ""
+        return line if rules is None or _is_line_enabled(line, actions, rules, cluster) else ""
 
     suggested = (_with_suggestion(found, actions) for found in report.findings)
     findings = tuple(replace(found, command=if_enabled(found.command)) for found in suggested)
     steps = dict.fromkeys(if_enabled(extract_command(step, actions)) for step in report.next)
     has_button = {"", *(found.command for found in findings)}
     return replace(report, findings=findings, commands=tuple(line for line in steps if line not in has_button))
+
+
+def _is_line_enabled(
+    line: str, actions: Mapping[str, Action], rules: Sequence[Rule], cluster: ClusterName | None
+) -> bool:
+    is_opt_in = line.partition(" ")[0] in OPT_IN_ACTIONS or "--fence" in line.split()
+    if not is_opt_in or not _is_command(line, actions):
+        return True
+    command = parse(line, actions)
+    return all(is_enabled(action, risk_of(command), cluster, rules) for action in governing_actions(command))
 
 
 def carry_reason_and_ticket(report: Report, action: str, reason: str, ticket: str) -> Report:

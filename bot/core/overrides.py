@@ -16,7 +16,8 @@ SPACE = "space"  # the estimated size of copied disks or of an update exceeds th
 DKMS = "dkms"  # the next kernel lacks a DKMS module
 BOOT = "boot"  # the boot loader or an ESP may not start the next kernel
 REPLICATION = "replication"  # a migration runs a disabled replication job, which overwrites the disks on its target
-RISKS = (MEMORY, SPACE, DKMS, BOOT, REPLICATION)
+POWERED_ON = "powered-on"  # a node that must be off has power, but runs nothing
+RISKS = (MEMORY, SPACE, DKMS, BOOT, REPLICATION, POWERED_ON)
 
 
 class AcceptedRisks(str):

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from bot.actions.expected import set_votes, show
-from bot.actions.expected.facts import Args, Facts
+from bot.actions.expected.facts import Args, Facts, followup_facts
 from bot.actions.expected.set_votes import check
 from bot.core.action import Action, Change, NoArgs, ReminderSpec, Subcommand
 from bot.core.i18n import Text
@@ -17,6 +17,7 @@ ACTION = Action(
             summary=Text("Show the votes and the effect of each value"),
             args=NoArgs,
             facts=show.Facts,
+            followup_reads=lambda _args, facts: {"bmc": facts.views.bmc_reads()},
             report=show.report,
         ),
         Subcommand(
@@ -25,6 +26,7 @@ ACTION = Action(
             is_bare=True,
             args=Args,
             facts=Facts,
+            followup_reads=followup_facts,
             report=set_votes.report,
             change=Change(
                 summary=set_votes.summarize,
@@ -46,8 +48,7 @@ ACTION = Action(
         "one that would lose quorum.\n"
         "\n"
         "With a number, runs `pvecm expected`. Use the number of votes present, which is not always 1. The "
-        "approver must state how they know that the missing nodes are powered off. The request is refused while "
-        "one runs in another partition.\n"
+        "missing nodes must be off: their BMCs confirm that, or else the approver. --fence first cuts their power.\n"
         "\n"
         "If a missing QDevice would still block quorum, the plan first suspends its votes; `qdevice restore` "
         "brings them back."

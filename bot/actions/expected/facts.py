@@ -3,20 +3,34 @@
 from __future__ import annotations
 
 from dataclasses import dataclass, field
+from functools import cached_property
 
 from bot.cluster.conf.model import CorosyncConf, Device
 from bot.cluster.ha.clock import NO_CLOCKS
 from bot.cluster.ha.status import Ha, Lrms
 from bot.cluster.host.clock import Clock
+from bot.cluster.node_verdict import NodeVerdict
+from bot.cluster.operations.fencing import PowerFacts
 from bot.cluster.pve.api_status import ApiStatus
+from bot.cluster.pve.ceph import Ceph
 from bot.cluster.pve.guests import Guests
 from bot.cluster.pve.members import Members
+from bot.cluster.pve.usage import ClusterUsage
 from bot.cluster.quorum import qdevice_votes
 from bot.cluster.quorum.qdevice import QdeviceDaemon
 from bot.cluster.quorum.quorumtool import Quorum, QuorumView
 from bot.cluster.quorum.views import ClusterViews
-from bot.core.action import PerNode
+from bot.core.action import (
+    NOT_QUERIED,
+    ApprovedPreconditions,
+    FollowupReads,
+    PerNode,
+    ProtectedGuests,
+    RecheckedPreconditions,
+    followups_in,
+)
 from bot.core.names import NodeName, Number
+from bot.core.overrides import AcceptedRisks
 
 
 @dataclass(frozen=True)
@@ -24,6 +38,8 @@ class Args:
     """Arguments of `expected N`. `n` is the new number of expected votes."""
 
     n: Number
+    fence: bool = field(default=False, kw_only=True)
+    accept: AcceptedRisks | None = field(default=None, kw_only=True)
 
 
 @dataclass(frozen=True)
@@ -39,10 +55,16 @@ class Facts:
     api: PerNode[ApiStatus]
     daemon: PerNode[QdeviceDaemon] = field(default_factory=lambda: PerNode({}, {}))
     clocks: PerNode[Clock] = NO_CLOCKS
+    power: PowerFacts = field(default_factory=PowerFacts)
+    usage: PerNode[ClusterUsage] = NOT_QUERIED
+    ceph: PerNode[Ceph] = NOT_QUERIED
+    protected: ProtectedGuests = field(default_factory=ProtectedGuests)
+    rechecked: RecheckedPreconditions = field(default_factory=RecheckedPreconditions)
+    approved: ApprovedPreconditions = field(default_factory=ApprovedPreconditions)
 
-    @property
+    @cached_property
     def views(self) -> ClusterViews:
-        return ClusterViews(self.quorum, self.members, self.conf)
+        return ClusterViews(self.quorum, self.members, self.conf, self.power.states, self.api, (self.guests, self.ha))
 
     @property
     def partition(self) -> dict[NodeName, QuorumView]:
@@ -94,8 +116,12 @@ class Facts:
 
     @property
     def unreachable(self) -> tuple[NodeName, ...]:
-        """The absent nodes that answer neither SSH nor the API. A person must confirm that they are off."""
+        """The absent nodes that the bot can read neither over SSH nor through the API."""
         return tuple(node for node in self.absent if not self.is_reachable(node))
+
+    @property
+    def must_be_off(self) -> list[NodeVerdict]:
+        return [self.views.verdict(node) for node in self.unreachable]
 
     @property
     def state_unknown(self) -> tuple[NodeName, ...]:
@@ -106,9 +132,19 @@ class Facts:
         return self.answers_over_ssh(node) or node in self.api.by_node
 
     def answers_over_ssh(self, node: NodeName) -> bool:
-        queried = (self.quorum, self.members, self.conf, self.guests, self.ha)
-        return any(node in each.by_node for each in queried)
+        return self.views.verdict(node).has_output
 
     def is_configured(self, node: NodeName) -> bool:
         """Return whether the node is in the bot's configuration."""
         return node in self.quorum.by_node or node in self.quorum.errors
+
+
+def followup_facts(args: Args, facts: Facts) -> FollowupReads:
+    if not facts.partition:
+        return {}
+    reads = dict(followups_in("power", facts.power.followups_for(facts.absent, facts.views, switches=args.fence)))
+    if args.fence:
+        readers = (facts.survivor, *filter(facts.answers_over_ssh, facts.absent))
+        reads["usage"] = dict.fromkeys(readers, ClusterUsage.ARGV)
+        reads["ceph"] = {facts.survivor: Ceph.ARGV}
+    return reads

@@ -2,14 +2,20 @@
 
 from __future__ import annotations
 
+from collections.abc import Iterator
 from dataclasses import replace
 
+from bot.actions.expected import fence
 from bot.actions.expected.facts import Args, Facts
-from bot.cluster.changes import guards
+from bot.cluster.changes import guards, off_proof
 from bot.cluster.ha.status import Ha
 from bot.cluster.ha.watchdog import armed_nodes
+from bot.cluster.node_verdict import NodeState
+from bot.cluster.parsing.results import worst_severity
 from bot.cluster.quorum import qdevice_votes
+from bot.cluster.quorum.forcing import advise_from_power
 from bot.cluster.quorum.quorumtool import QuorumView
+from bot.cluster.quorum.views import SPLIT_BRAIN, check_views
 from bot.cluster.quorum.views_json import votes_to_json
 from bot.cluster.quorum.votes import (
     as_votes,
@@ -18,8 +24,10 @@ from bot.cluster.quorum.votes import (
     suggest_expected,
     votes_needed,
 )
-from bot.core.action import Finding, Json, Report, Severity, Step, Votes, blocker
+from bot.core import overrides
+from bot.core.action import Finding, Json, RecheckedPreconditions, Report, Severity, Step, Votes, blocker
 from bot.core.i18n import Text, UserError, verbatim
+from bot.core.introspect import format_command
 from bot.core.names import NodeName
 from bot.core.preconditions import precondition
 
@@ -33,15 +41,20 @@ def check(args: Args, facts: Facts) -> list[Finding]:
     if facts.views.best is None:
         return [blocker(STANDALONE if facts.views.standalone else QUORUM_UNKNOWN)]
     refused = _check_number(int(args.n), facts.planned_view)
-    found = [
+    findings = [
         *refused,
         *_check_membership_known(facts),
-        *_check_absent_nodes(facts),
+        *_check_absent_nodes(facts, fences=args.fence),
         *_device_refusals(facts),
-        *_absent_node_warnings(facts),
     ]
-    # A refused number has no impact to describe.
-    return found if refused else [*found, *_describe_impact(facts)]
+    if not args.fence:
+        findings += _check_power(facts)
+        findings += _absent_node_warnings(facts)
+    elif not findings:
+        findings += fence.check(facts)
+    if not refused:  # a refused number has no impact to describe
+        findings += _describe_impact(facts, fences=args.fence)
+    return overrides.with_offer(findings, "expected", args)
 
 
 def _check_number(n: int, view: QuorumView) -> list[Finding]:
@@ -86,19 +99,31 @@ def _check_membership_known(facts: Facts) -> list[Finding]:
     return [*found, blocker(DISAGREE, RETRY)] if len(rings) > 1 else found
 
 
-def _check_absent_nodes(facts: Facts) -> list[Finding]:
-    """Refuse if a missing node may be running in another partition. No approval overrides this."""
+def _check_absent_nodes(facts: Facts, *, fences: bool) -> list[Finding]:
+    """Refuse if a missing node may be running in another partition. A fence ends that, but never hits a quorate one."""
     apart = [node for node in facts.views.by_node if node not in facts.partition]
-    found = [blocker(OTHER_PARTITION.format(node=node), LINKS) for node in apart]
+    if fences:
+        apart = [node for node in apart if facts.views.by_node[node].quorate or node not in facts.absent]
+    refusals = [blocker(OTHER_PARTITION.format(node=node), LINKS) for node in apart]
     for node in (node for node in facts.absent if node not in apart):
         if node in facts.api.by_node and facts.api.by_node[node].quorate:
-            found.append(blocker(QUORATE_BY_API.format(node=node), LINKS))
+            refusals.append(blocker(QUORATE_BY_API.format(node=node), LINKS))
         elif node in facts.members.by_node and facts.members.by_node[node].quorate:
-            found.append(blocker(QUORATE_BY_FILES.format(node=node), LINKS))
-        elif node in facts.state_unknown:
+            refusals.append(blocker(QUORATE_BY_FILES.format(node=node), LINKS))
+        elif node in facts.state_unknown and not fences:
             how = UNCLEAR if facts.answers_over_ssh(node) else ONLY_API
-            found.append(blocker(how.format(node=node), POWER_OFF.format(node=node)))
-    return found
+            refusals.append(blocker(how.format(node=node), POWER_OFF.format(node=node)))
+    return refusals
+
+
+def _check_power(facts: Facts) -> Iterator[Finding]:
+    advice = advise_from_power(facts.views, facts.daemon)
+    for verdict in facts.must_be_off:
+        if verdict.responds:
+            text = _REFUSES_LOGIN.format(node=verdict.node, why=verdict.ssh_error)
+            yield blocker(text, POWER_OFF.format(node=verdict.node), override=overrides.POWERED_ON)
+        else:
+            yield from off_proof.check_power(verdict, advice[0] if advice else None)
 
 
 def _device_refusals(facts: Facts) -> list[Finding]:
@@ -108,7 +133,8 @@ def _device_refusals(facts: Facts) -> list[Finding]:
 
 def _absent_node_warnings(facts: Facts) -> list[Finding]:
     stopped = [Finding(Severity.WARNING, _describe_stopped(facts, node), KEPT_STOPPED) for node in facts.stopped]
-    return [*stopped, *(Finding(Severity.WARNING, _describe_unreachable(facts, node)) for node in facts.unreachable)]
+    unknown = [verdict.node for verdict in facts.must_be_off if verdict.state is NodeState.UNKNOWN]
+    return [*stopped, *(Finding(Severity.WARNING, _describe_unreachable(facts, node)) for node in unknown)]
 
 
 def _describe_stopped(facts: Facts, node: NodeName) -> Text:
@@ -127,8 +153,9 @@ def _describe_unreachable(facts: Facts, node: NodeName) -> Text:
     return SSH_AND_API_UNREACHABLE.format(node=node, why=reason, api=facts.api.errors[node])
 
 
-def _describe_impact(facts: Facts) -> list[Finding]:
-    found = [Finding(Severity.WARNING, SPLIT_BRAIN_RISK.format(nodes=", ".join(facts.absent)))] if facts.absent else []
+def _describe_impact(facts: Facts, *, fences: bool) -> list[Finding]:
+    unverified = [] if fences else off_proof.unverified_nodes(map(facts.views.verdict, facts.absent))
+    found = [Finding(Severity.WARNING, SPLIT_BRAIN_RISK.format(nodes=", ".join(unverified)))] if unverified else []
     if device := facts.missing_device:
         found.append(Finding(Severity.WARNING, DEVICE.format(host=device.host)))
         if facts.suspends_device:
@@ -142,7 +169,12 @@ def _describe_impact(facts: Facts) -> list[Finding]:
 
 def summarize(args: Args, facts: Facts) -> Text:
     text = SUMMARY_SUSPENDING if facts.suspends_device else SUMMARY
-    return text.format(n=args.n, votes=_format_votes(facts.view.total), cluster=facts.views.name, node=facts.survivor)
+    summary = text.format(
+        n=args.n, votes=_format_votes(facts.view.total), cluster=facts.views.name, node=facts.survivor
+    )
+    if args.fence and (nodes := fence.nodes_to_cut(facts)):
+        return _AFTER_FENCING.format(summary=summary, nodes=", ".join(nodes))
+    return summary
 
 
 def plan(args: Args, facts: Facts) -> tuple[Step, ...]:
@@ -161,7 +193,13 @@ def plan(args: Args, facts: Facts) -> tuple[Step, ...]:
     ]
     unchanged = _state_guard(facts, facts.survivor, is_first=not suspend)
     lower = Step(facts.survivor, SET.format(n=args.n), ("pvecm", "expected", str(int(args.n))), unchanged, timeout_s=30)
-    return (*map(_mask_step, facts.stopped), *suspend, lower, *map(_unmask_step, facts.stopped))
+    confirm = (
+        fence.confirm_steps(facts) if args.fence else off_proof.confirm_off_steps(facts.must_be_off, facts.power.bmcs)
+    )
+    force = (*confirm, *suspend, *confirm, lower) if suspend else (*confirm, lower)
+    if args.fence:
+        return (*fence.cut_steps(facts, _state_guard(facts, facts.survivor, is_first=True)), *force)
+    return (*map(_mask_step, facts.stopped), *force, *map(_unmask_step, facts.stopped))
 
 
 def _mask_step(node: NodeName) -> Step:
@@ -198,6 +236,7 @@ def preconditions(_args: Args, facts: Facts) -> dict[str, Json]:
         "expected": view.expected,
         "quorate": view.quorate,
         "absent": absent,
+        **({fence.FENCED_KEY: [*fence.nodes_to_cut(facts)]} if _args.fence else {}),
     }
 
 
@@ -219,6 +258,8 @@ def _format_votes(n: int) -> Text:
 
 def describe_undo(_args: Args, facts: Facts) -> Text:
     climbs = (UNDO_SUSPENDED if facts.suspends_device else UNDO).format(expected=facts.view.expected)
+    if _args.fence:
+        return _UNDO_FENCED.format(climbs=climbs)
     return UNDO_MASKED.format(climbs=climbs, nodes=", ".join(facts.stopped)) if facts.stopped else climbs
 
 
@@ -227,9 +268,14 @@ def confirmation_word(_args: Args, facts: Facts) -> str:
 
 
 def attestation(_args: Args, facts: Facts) -> Text | None:
-    if facts.unreachable and (device := facts.missing_device):
-        return ATTEST_DEVICE.format(host=device.host, nodes=", ".join(facts.unreachable))
-    return ATTEST_OFF.format(nodes=", ".join(facts.unreachable)) if facts.unreachable else None
+    if _args.fence:
+        return fence.attestation(facts)
+    if question := off_proof.ask_about_accepted(facts.must_be_off):
+        return question
+    nodes = ", ".join(off_proof.unverified_nodes(facts.must_be_off))
+    if nodes and (device := facts.missing_device):
+        return ATTEST_DEVICE.format(host=device.host, nodes=nodes)
+    return ATTEST_OFF.format(nodes=nodes) if nodes else None
 
 
 def report(args: Args, _before: Facts, after: Facts) -> Report:
@@ -238,16 +284,42 @@ def report(args: Args, _before: Facts, after: Facts) -> Report:
     view = after.view
     level, text = _outcome(after)
     headline = text.format(votes=_format_votes(view.total), expected=view.expected, needed=view.needed, n=args.n)
-    found = tuple(qdevice_votes.restore_findings(after.views))
+    dangers = list(_check_other_side(args, after)) if view.quorate else []
     return Report(
-        level, headline, findings=found, next=(verbatim("/pve-cluster status"),), data=votes_to_json(after.views, view)
+        worst_severity([level, *(finding.level for finding in dangers)]),
+        headline,
+        findings=(*dangers, *qdevice_votes.restore_findings(after.views)),
+        next=(*_offer_recovery(after), verbatim("/pve-cluster status")),
+        data=votes_to_json(after.views, view),
     )
+
+
+def _check_other_side(args: Args, after: Facts) -> Iterator[Finding]:
+    """Report a second quorum, and a missing node that has been powered on during the run."""
+    yield from (finding for finding in check_views(after.views) if finding.code == SPLIT_BRAIN.code)
+    if overrides.accepts(args.accept, overrides.POWERED_ON):
+        return
+    for verdict in map(after.views.verdict, after.absent):
+        if verdict.is_on_but_silent or verdict.node in after.views.by_node:
+            yield Finding(Severity.WARNING, _ON_AGAIN.format(node=verdict.node), command="diagnose quorum")
+
+
+def _offer_recovery(after: Facts) -> list[Text]:
+    guests = after.guests.by_node.get(after.survivor)
+    if guests is None or not after.view.quorate:
+        return []
+    return [_SEE_IMPACT.format(node=node) for node in after.unreachable if guests.on(node).total]
 
 
 def failure_report(args: Args, before: Facts, after: Facts, number: int) -> Report:
     """Report what remains after step `number` (counted from 0) failed."""
-    result, steps = report(args, before, after), plan(args, before)
+    result = report(args, before, after)
+    steps = plan(args, replace(before, rechecked=RecheckedPreconditions(after.approved)))
     found = list(result.findings)
+    if after.partition and not after.view.quorate:
+        votes = {"votes": _format_votes(after.view.total), "expected": after.view.expected}
+        result = replace(result, headline=_NOT_FORCED.format(**votes, needed=after.view.needed))
+        found += _describe_power(after)
     attempted = [step.on for step in steps[: number + 1] if step.argv == qdevice_votes.SUSPEND_ARGV]
     if unseen := [node for node in attempted if node not in after.partition or after.partition[node].qdevice is None]:
         found.append(Finding(Severity.UNKNOWN, MAYBE_SUSPENDED.format(nodes=", ".join(unseen))))
@@ -255,15 +327,23 @@ def failure_report(args: Args, before: Facts, after: Facts, number: int) -> Repo
         node for node in before.stopped if _mask_step(node) in steps[:number] and _unmask_step(node) in steps[number:]
     ]:
         found.append(Finding(Severity.WARNING, STILL_MASKED.format(nodes=", ".join(masked)), UNMASK))
-    can_retry = not any(finding.blocks for finding in check(args, after))
+    can_retry = not args.accept and not any(finding.blocks for finding in check(args, after))
     return replace(
         result,
         level=Severity.WARNING if result.level is Severity.GOOD else result.level,
         headline=INTERRUPTED.format(step=number + 1, steps=len(steps), state=result.headline),
         findings=tuple(found),
-        next=(verbatim(f"/pve-cluster expected {args.n}" if can_retry else "/pve-cluster diagnose"),),
+        next=(verbatim(format_command("expected", args) if can_retry else "/pve-cluster diagnose"),),
         data={**result.data, "step": number + 1},
     )
+
+
+def _describe_power(after: Facts) -> Iterator[Finding]:
+    """Say which nodes an interrupted run leaves off, and which it could not confirm."""
+    for verdict in after.must_be_off:
+        if verdict.bmc or verdict.bmc_error:
+            level = Severity.NOTE if verdict.is_off else Severity.WARNING
+            yield Finding(level, verdict.describe(with_time=False).with_code("expected.power-state"))
 
 
 def remind(_args: Args, facts: Facts) -> Report | None:
@@ -406,3 +486,9 @@ STILL_MASKED = Text("corosync was masked on {nodes} and has not been unmasked", 
 UNMASK = Text("On each of these nodes: systemctl unmask --runtime corosync")
 NOT_RESTORED = Text("The QDevice's votes in {cluster} have not been restored yet")
 QNETD_DISCONNECTED = Text("the QDevice is still disconnected")
+_REFUSES_LOGIN = Text("{node} is running, but the bot cannot check it: {why}", code="expected.node-refuses-login")
+_AFTER_FENCING = Text("{summary}, after cutting the power of {nodes}")
+_UNDO_FENCED = Text("{climbs}. Start the nodes with `power on`. Data that their guests had not written to disk is lost")
+_ON_AGAIN = Text("{node} is powered on, but outside this partition", code="expected.node-on-again")
+_SEE_IMPACT = Text("To recover the guests of {node}: /pve-cluster impact {node}")
+_NOT_FORCED = Text("Still no quorum: {votes} of {expected} expected, {needed} needed")

@@ -3,18 +3,21 @@
 from __future__ import annotations
 
 from dataclasses import dataclass, field
+from functools import cached_property
 
 from bot.cluster.conf.model import CorosyncConf
 from bot.cluster.health.headlines import lead_with_cause
 from bot.cluster.pve.members import Members
 from bot.cluster.quorum import qdevice_votes
 from bot.cluster.quorum.checks import check_forced_quorum
+from bot.cluster.quorum.forcing import advise_from_power
 from bot.cluster.quorum.qdevice import QdeviceDaemon
 from bot.cluster.quorum.quorumtool import Quorum, QuorumView
 from bot.cluster.quorum.views import ClusterViews, check_views
 from bot.cluster.quorum.views_json import votes_to_json
 from bot.cluster.quorum.votes import ExpectedOutcome, failure_tolerance, predict_expected_range, suggest_expected
-from bot.core.action import Cell, Finding, Json, NoArgs, PerNode, Report, Severity, Table
+from bot.core.action import NOT_QUERIED, Cell, Finding, Json, NoArgs, PerNode, Report, Severity, Table
+from bot.core.bmc import BmcState
 from bot.core.i18n import Text, verbatim
 
 _MAX_ROWS = 12
@@ -26,10 +29,15 @@ class Facts:
     members: PerNode[Members]
     conf: PerNode[CorosyncConf]
     daemon: PerNode[QdeviceDaemon] = field(default_factory=lambda: PerNode({}, {}))
+    bmc: PerNode[BmcState] = NOT_QUERIED
+
+    @cached_property
+    def views(self) -> ClusterViews:
+        return ClusterViews(self.quorum, self.members, self.conf, self.bmc)
 
 
 def report(_args: NoArgs, facts: Facts, _after: Facts) -> Report:
-    views = ClusterViews(facts.quorum, facts.members, facts.conf)
+    views = facts.views
     found = check_views(views)
     if views.best is None:
         level = Severity.NOTE if views.standalone else Severity.UNKNOWN
@@ -40,10 +48,10 @@ def report(_args: NoArgs, facts: Facts, _after: Facts) -> Report:
     forced = check_forced_quorum(views, view)
     level = Severity.BAD if not view.quorate else Severity.WARNING if forced else Severity.GOOD
     result = Report(
-        level=Severity.UNKNOWN if views.unknown_nodes else level,
+        level=Severity.UNKNOWN if views.is_quorum_unknown else level,
         headline=_headline(views, view),
         pairs=_summary_fields(views, view),
-        findings=(*forced, *device, *_risk_findings(views, view), *found),
+        findings=(*forced, *device, *_risk_findings(facts, view), *found),
         tables=(_table(view),),
         next=tuple(verbatim(f"/pve-cluster {command}") for command in ("status", "nodes")),
         data=_data(views, view),
@@ -53,7 +61,7 @@ def report(_args: NoArgs, facts: Facts, _after: Facts) -> Report:
 
 def _headline(views: ClusterViews, view: QuorumView) -> Text:
     n = suggest_expected(view)
-    if views.unknown_nodes:
+    if views.is_quorum_unknown:
         return (ONE_SIDE if n else ONLY_ONE_SIDE).format(
             heard=", ".join(views.known_nodes), unheard=", ".join(views.unknown_nodes), n=n
         )
@@ -61,6 +69,8 @@ def _headline(views: ClusterViews, view: QuorumView) -> Text:
         return FORCED.format(votes=view.total, expected=view.expected, configured=views.file.votes)
     if n is None:
         return (NOTHING_TO_DO if view.quorate else NOTHING_HELPS).format(votes=view.total, expected=view.expected)
+    if views.unknown_nodes:
+        return _STILL_ON.format(votes=view.total, needed=view.needed, nodes=", ".join(views.unknown_nodes))
     votes = Text("{n} {n:vote|votes}").format(n=view.total)
     return PROPOSED.format(n=n, votes=votes, needed=view.needed)
 
@@ -91,15 +101,25 @@ def _row(each: ExpectedOutcome, view: QuorumView) -> tuple[Cell, ...]:
     return (name, answer, str(each.needed), YES if each.quorate else NO, str(each.survives))
 
 
-def _risk_findings(views: ClusterViews, view: QuorumView) -> tuple[Finding, ...]:
+def _risk_findings(facts: Facts, view: QuorumView) -> list[Finding]:
     if view.quorate:
-        return (Finding(Severity.NOTE, RAISING, None),) if view.expected >= view.total else ()
-    answering = [n for n in views.missing() if n in views.quorum.by_node or n in views.members.by_node]
-    return (
-        *(Finding(Severity.BAD, STILL_ALIVE.format(node=node), POWER_OFF.format(node=node)) for node in answering),
-        Finding(Severity.WARNING, LAST_RESORT, PROVE_OFF.format(nodes=", ".join(views.missing()) or "—")),
+        return [Finding(Severity.NOTE, RAISING, None)] if view.expected >= view.total else []
+    views = facts.views
+    findings = []
+    for node in views.missing():
+        verdict = views.verdict(node)
+        if verdict.is_running:
+            findings.append(Finding(Severity.BAD, STILL_ALIVE.format(node=node), POWER_OFF.format(node=node)))
+        elif verdict.bmc or verdict.bmc_error:
+            level = Severity.NOTE if verdict.is_off else Severity.WARNING
+            findings.append(Finding(level, verdict.describe().with_code("expected.missing-node-power")))
+    prove_off = PROVE_OFF.format(nodes=", ".join(views.missing()) or "—")
+    fix, command = advise_from_power(views, facts.daemon) or (prove_off, "")
+    return [
+        *findings,
+        Finding(Severity.WARNING, LAST_RESORT, fix, command=command),
         Finding(Severity.NOTE, NOT_PERSISTENT),
-    )
+    ]
 
 
 def _data(views: ClusterViews, view: QuorumView) -> dict[str, Json]:
@@ -156,3 +176,4 @@ NOT_PERSISTENT = Text(
     "The value is temporary: it rises as nodes return, and reloading corosync.conf resets it",
     code="expected.not-persistent",
 )
+_STILL_ON = Text("No quorum: {votes} of {needed} votes needed. Not confirmed as off: {nodes}")

@@ -8,6 +8,7 @@ from bot.actions.ha import messages, missing_nodes, steps
 from bot.actions.ha.checks import NOT_DISARMED, check_disarm_supported, check_prerequisites, failure_count
 from bot.actions.ha.facts import Facts
 from bot.actions.ha.reporting import build_report
+from bot.cluster.changes.off_proof import confirm_off_steps
 from bot.cluster.ha import checks
 from bot.cluster.ha.status import Ha
 from bot.cluster.quorum.votes import as_votes
@@ -21,7 +22,8 @@ def summarize(_args: NoArgs, facts: Facts) -> Text:
 
 def plan(_args: NoArgs, facts: Facts) -> tuple[Step, ...]:
     still_off = missing_nodes.guard_lines(facts, steps.require_executor(facts))
-    return (steps.crm_step(facts, ARM, "arm-ha", also_require=still_off),)
+    confirm = confirm_off_steps((node.verdict for node in missing_nodes.find(facts)), facts.bmcs)
+    return (*confirm, steps.crm_step(facts, ARM, "arm-ha", also_require=still_off))
 
 
 def preconditions(args: NoArgs, facts: Facts) -> dict[str, Json]:

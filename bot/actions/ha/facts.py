@@ -27,6 +27,7 @@ from bot.cluster.pve.node_metrics import NodeMetrics
 from bot.cluster.pve.resources import Resource, Resources
 from bot.cluster.pve.task_history import TaskHistory, TaskLogs
 from bot.core.action import NOT_QUERIED, Finding, FollowupReads, PerNode
+from bot.core.bmc import Bmcs, BmcState
 from bot.core.names import NodeName
 
 
@@ -66,6 +67,8 @@ class Facts(HaFacts):
     keys: PerNode[KeyLists] = field(default=NOT_QUERIED, kw_only=True)
     api: PerNode[ApiStatus] = field(default=NOT_QUERIED, kw_only=True)
     link_stats: PerNode[LinkStats] = field(default=NOT_QUERIED, kw_only=True)
+    bmcs: Bmcs = field(default_factory=Bmcs, kw_only=True)
+    bmc: PerNode[BmcState] = field(default=NOT_QUERIED, kw_only=True)
     paths: PerNode[Paths] = field(default=NOT_QUERIED, kw_only=True)
     tasks: PerNode[TaskHistory] = field(default=NOT_QUERIED, kw_only=True)
     task_logs: PerNode[TaskLogs] = field(default=NOT_QUERIED, kw_only=True)

@@ -8,14 +8,16 @@ it takes the watchdog again (pve-ha-manager 5.2.0, Manager.pm, manage; LRM.pm, w
 from __future__ import annotations
 
 from collections.abc import Iterator, Mapping
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 
 from bot.actions.ha.checks import NOT_KNOWN
 from bot.actions.ha.facts import Facts
+from bot.cluster.changes import off_proof
 from bot.cluster.changes.absence import Absence, address_probes, require_same_ring, require_silence
 from bot.cluster.ha import checks
 from bot.cluster.ha.config import HaResources
 from bot.cluster.ha.status import IGNORE_MODE, Ha
+from bot.cluster.node_verdict import NodeVerdict
 from bot.cluster.packages.summaries import abbreviate
 from bot.core.action import Finding, FollowupReads, NoArgs, Severity, blocker
 from bot.core.i18n import Text, join_texts
@@ -32,6 +34,12 @@ class MissingNode:
     @property
     def name(self) -> NodeName:
         return self.absence.node
+
+    @property
+    def verdict(self) -> NodeVerdict:
+        facts = self.absence.facts
+        views = replace(facts.views, bmc=facts.bmc, api=facts.api, other_reads=(facts.keys,))
+        return self.absence.verdict(views, facts.link_stats)
 
 
 def find(facts: Facts) -> list[MissingNode]:
@@ -77,21 +85,23 @@ def _owners(facts: Facts) -> Mapping[int, str] | None:
 
 def followup_probes(_args: NoArgs, facts: Facts) -> FollowupReads:
     addresses = {address for node in find(facts) for address in node.absence.addresses}
-    return address_probes(facts.views.ring, sorted(addresses))
+    return {**address_probes(facts.views.ring, sorted(addresses)), "bmc": facts.views.bmc_reads()}
 
 
 def check(facts: Facts) -> Iterator[Finding]:
-    """Refuse while such a node answers, and warn if it is silent."""
+    """Refuse while such a node answers or has power, and warn unless it is verified as off."""
     if facts.views.missing() and _owners(facts) is None:
         yield blocker(NOT_KNOWN.format(what=checks.GUESTS_LABEL), checks.RETRY_LATER)
     for node in find(facts):
         absence, values = node.absence, {"node": node.name, "services": abbreviate(node.sids, _MAX_LISTED)}
-        if signs := absence.signs_of_life(facts.api, facts.link_stats):
+        if signs := node.verdict.signs_of_life:
             yield blocker(_ANSWERS.format(**values, signs=join_texts(signs, "; ")), _POWER_OFF.format(**values))
         elif absence.addresses and (errors := absence.probe_errors):
             yield from (blocker(_PROBE_FAILED.format(**values, member=name, why=why)) for name, why in errors.items())
         else:
-            yield Finding(Severity.WARNING, _MUST_BE_OFF.format(**values), _CONFIRM_OFF)
+            yield from off_proof.check_power(node.verdict)
+            if not node.verdict.is_off:
+                yield Finding(Severity.WARNING, _MUST_BE_OFF.format(**values), _CONFIRM_OFF)
             yield from _note_frozen(node, facts)
 
 
@@ -109,7 +119,7 @@ def guard_lines(facts: Facts, on: NodeName) -> tuple[str, ...]:
 
 
 def statement(_args: NoArgs, facts: Facts) -> Text | None:
-    names = [node.name for node in find(facts)]
+    names = off_proof.unverified_nodes(node.verdict for node in find(facts))
     return _ATTEST_OFF.format(nodes=", ".join(names)) if names else None
 
 

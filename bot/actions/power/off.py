@@ -8,7 +8,14 @@ from bot.actions.power.facts import Args, Facts
 from bot.cluster.impact.outage import Outage, assess_outages
 from bot.cluster.impact.storage import check_manager
 from bot.cluster.impact.verdicts import GuestImpact, Verdict
-from bot.cluster.operations.fencing import check_bmc, check_protected, describe_ceph, find_witness
+from bot.cluster.operations.fencing import (
+    ATTEST_NOT_WORKING,
+    check_bmc,
+    check_protected,
+    check_protected_guests,
+    describe_ceph,
+    find_witness,
+)
 from bot.cluster.packages.summaries import abbreviate
 from bot.cluster.placement.messages import format_guests
 from bot.cluster.quorum.votes import as_votes
@@ -25,7 +32,11 @@ def check_cut(node: NodeName, facts: Facts, *, is_cycle: bool) -> list[Finding]:
     if facts.power.power(node) is Power.OFF:
         return [Finding(Severity.NOTE, _ONLY_ON.format(node=node)) if is_cycle else blocker(_IS_OFF.format(node=node))]
     if not facts.views.ring or node not in facts.nodes:
-        return [Finding(Severity.WARNING, _BLIND.format(node=node), _CHECK_NETWORK)]
+        # Any protected guest could be on a node that no member reports on.
+        protected = check_protected_guests(
+            facts.verdict(node), facts.protected, () if facts.views.ring else facts.protected
+        )
+        return [Finding(Severity.WARNING, _BLIND.format(node=node), _CHECK_NETWORK), *protected]
     outage = assess_outages(facts, [node])[0]
     return [
         *check_protected(node, facts),
@@ -35,6 +46,11 @@ def check_cut(node: NodeName, facts: Facts, *, is_cycle: bool) -> list[Finding]:
         *describe_ceph(node, facts),
         *check_manager(outage.ceph, node),
     ]
+
+
+def attestation(args: Args, facts: Facts) -> Text | None:
+    """Ask the approver if the node may be working where neither the bot nor a quorate member would see it."""
+    return ATTEST_NOT_WORKING.format(nodes=args.node) if facts.verdict(args.node).may_be_quorate else None
 
 
 def _check_health(node: NodeName, facts: Facts, *, is_cycle: bool) -> Iterator[Finding]:
@@ -61,7 +77,7 @@ def _warn_of_life(outage: Outage, facts: Facts) -> Iterator[Finding]:
         yield Finding(Severity.WARNING, _HUNG_MEMBER.format(node=node))
     elif facts.responds(node):
         yield Finding(Severity.WARNING, _ISOLATED.format(node=node), _FIND_CAUSE)
-    elif node in facts.views.unknown_nodes:
+    elif facts.verdict(node).may_be_quorate:
         yield Finding(Severity.WARNING, _MAY_BE_QUORATE.format(node=node), _CHECK_NETWORK)
 
 

@@ -14,6 +14,7 @@ from bot.cluster.operations.fencing import check_bmc, check_protected, describe_
 from bot.cluster.placement.checks import check_memory
 from bot.cluster.placement.messages import format_guests
 from bot.cluster.pve.protected import UNPROTECT
+from bot.cluster.quorum.forcing import advise_from_power
 from bot.core import overrides
 from bot.core.action import Finding, Severity, blocker
 from bot.core.bmc import Power
@@ -54,15 +55,15 @@ def _check_off(recovery: Recovery) -> Iterator[Finding]:
     elif signs := signs_of_life(recovery):
         yield blocker(ANSWERS.format(node=node, signs=join_texts(signs, "; ")), POWER_OFF.format(node=node))
         yield from _offer_fence(recovery, blocks=False)
-    elif recovery.power in {Power.ON, Power.CHANGING}:
-        yield from _offer_fence(recovery, blocks=True)
+    elif recovery.facts.verdict(node).is_on_but_silent:
+        yield from list(_check_cluster(recovery)) or _offer_fence(recovery, blocks=True)
     elif absence.addresses:
         for member, why in absence.probe_errors.items():
             yield blocker(PROBE_FAILED.format(node=node, member=member, why=why))
 
 
 def _offer_fence(recovery: Recovery, *, blocks: bool) -> Iterator[Finding]:
-    if recovery.power in {Power.ON, Power.CHANGING}:
+    if recovery.power in {Power.ON, Power.CHANGING} and recovery.absence.view.quorate:
         fix = _FENCE.format(command=format_command("recover", replace(recovery.args, fence=True)))
         text = _STILL_ON.format(node=recovery.node)
         yield blocker(text, fix) if blocks else Finding(Severity.NOTE, text, fix)
@@ -81,8 +82,9 @@ def _check_fence(recovery: Recovery) -> Iterator[Finding]:
 
 def _describe_fence(recovery: Recovery) -> Iterator[Finding]:
     node, facts = recovery.node, recovery.facts
-    if recovery.power is Power.OFF:
-        yield Finding(Severity.NOTE, _IS_OFF.format(node=node))
+    verdict = facts.verdict(node)
+    if verdict.is_off:
+        yield Finding(Severity.NOTE, verdict.describe().with_code("recover.is-off"))
         return
     guests = [guest for guest in recovery.guests if not recovery.entry(guest).is_template]
     yield Finding(Severity.WARNING, (_KILLS if guests else _CUTS).format(node=node, guests=format_guests(guests)))
@@ -94,7 +96,7 @@ def _describe_fence(recovery: Recovery) -> Iterator[Finding]:
 
 def signs_of_life(recovery: Recovery) -> list[Text]:
     """Describe every answer that the bot or a member got from the node."""
-    return recovery.absence.signs_of_life(recovery.facts.api, recovery.facts.link_stats)
+    return list(recovery.facts.probed_verdict(recovery.node).signs_of_life)
 
 
 def _check_cluster(recovery: Recovery) -> Iterator[Finding]:
@@ -102,8 +104,7 @@ def _check_cluster(recovery: Recovery) -> Iterator[Finding]:
     view = absence.view
     rivals = [node for node, own in absence.views.by_node.items() if own.quorate and node not in absence.ring]
     if not view.quorate:
-        may_run = recovery.power in {Power.ON, Power.CHANGING} and not recovery.facts.responds(recovery.node)
-        fix = _CUT_BEFORE_FORCING.format(node=recovery.node) if may_run else RESTORE_QUORUM
+        fix, _ = advise_from_power(recovery.facts.views) or (RESTORE_QUORUM, "")
         yield blocker(NO_QUORUM.format(votes=view.total, needed=view.needed), fix)
     elif rivals:
         yield blocker(SPLIT.format(nodes=", ".join(rivals)), command="status")
@@ -140,15 +141,18 @@ def _check_arguments(recovery: Recovery) -> Iterator[Finding]:
 
 def _warn_of_second_copy(recovery: Recovery) -> Iterator[Finding]:
     node, absence = recovery.node, recovery.absence
-    if recovery.args.fence or recovery.power is Power.OFF:
+    verdict = recovery.facts.verdict(node)
+    if recovery.args.fence or verdict.is_off:
         yield from _describe_fence(recovery)
     else:
         yield Finding(Severity.WARNING, MUST_BE_OFF.format(node=node), CONFIRM_OFF)
-        yield from (Finding(Severity.WARNING, why) for why in recovery.facts.power.states.errors.values())
-    if recovery.is_quorum_forced:
+        if verdict.bmc_error:
+            yield Finding(Severity.WARNING, verdict.bmc_error)
+    views = recovery.facts.views
+    if recovery.is_quorum_forced and not all(views.verdict(other).is_off for other in views.missing()):
         configured = recovery.configured_votes
         yield Finding(Severity.WARNING, FORCED.format(expected=absence.view.expected, configured=configured))
-    if node not in recovery.facts.quorum.errors:
+    if not verdict.has_output and verdict.ssh_error is None:
         yield Finding(Severity.WARNING, NOT_CONFIGURED.format(node=node))
     if not absence.addresses:
         yield Finding(Severity.WARNING, NO_ADDRESS.format(node=node))
@@ -194,15 +198,11 @@ CONFIRM_OFF = Text("Check its power at the console or BMC before approving")
 _STILL_ON = Text("The BMC reports that {node} is not off, so it may be running its guests", code="recover.still-on")
 _FENCE = Text("To cut its power first: {command}")
 _CUT_FIRST = Text("If {node} hangs although it is a member, use `power off` first")
-_CUT_BEFORE_FORCING = Text(
-    "If {node} is frozen, cut its power before you restore quorum with `expected`: /pve-cluster power off {node}"
-)
 _WITHOUT_FENCE = Text("Power {node} off by hand, and run `recover` without --fence")
 _OFF_BUT_ANSWERS = Text(
     "The BMC reports that {node} is off, but its addresses respond: {signs}", code="recover.off-but-answers"
 )
 _FIND_OWNER = Text("Find out which machine responds. The BMC may belong to another one")
-_IS_OFF = Text("The BMC reports that {node} is off", code="recover.is-off")
 _KILLS = Text(
     "Cutting the power of {node} kills these guests, if they still run there: {guests}", code="recover.kills-guests"
 )

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 
 from bot.actions.recover.args import Args
 from bot.cluster.backups import facts as backups
@@ -13,6 +13,7 @@ from bot.cluster.host.reachability import Paths
 from bot.cluster.impact import facts as impact
 from bot.cluster.impact.facts import ImpactFacts
 from bot.cluster.links.state import LinkStats
+from bot.cluster.node_verdict import NodeVerdict
 from bot.cluster.operations.fencing import PowerFacts
 from bot.cluster.pve.api_status import ApiStatus
 from bot.cluster.pve.key_lists import KeyLists
@@ -27,6 +28,7 @@ from bot.core.action import (
     followups_in,
 )
 from bot.core.bmc import BmcState
+from bot.core.names import NodeName
 
 TARGETS, TO_START, TO_ABANDON = "targets", "guests_to_start", "guests_to_abandon"
 TO_STOP, DETACHED, UNEVEN = "jobs_to_stop", "detached_disks", "uneven_guests"
@@ -48,6 +50,10 @@ class Facts(ImpactFacts):
     @property
     def bmc_states(self) -> PerNode[BmcState]:
         return self.power.states
+
+    def probed_verdict(self, node: NodeName) -> NodeVerdict:
+        """Return the node's verdict, with the answers to the members' probes."""
+        return Absence(node, self).verdict(replace(self.views, api=self.api), self.link_stats)
 
 
 def followup_facts(args: Args, facts: Facts) -> FollowupReads:

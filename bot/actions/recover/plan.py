@@ -59,7 +59,7 @@ def _guest_steps(recovery: Recovery, move: Move) -> Iterator[Step]:
     guest, target = move.guest, move.target.node
     progress, note = recovery.progress, note_path(recovery.node, guest.id)
     pending = f"{target} {progress.notes[guest.id].digest if move.is_moved else progress.digests[guest.id]}"
-    if recovery.args.fence:
+    if recovery.args.fence or recovery.facts.verdict(recovery.node).is_off:
         yield confirm_off_step(recovery.node, recovery.facts.power.bmcs[recovery.node])
     if not move.is_moved:
         yield _move_step(recovery, move, note, pending)
@@ -177,7 +177,7 @@ def undo(args: Args, _facts: Facts) -> Text:
 
 
 def attestation(args: Args, _facts: Facts) -> Text | None:
-    return None if args.fence else ATTEST_OFF.format(node=args.node)
+    return None if args.fence or _facts.verdict(args.node).is_off else ATTEST_OFF.format(node=args.node)
 
 
 RECOVER = Text("Recover {n} {n:guest|guests} from {node}")

@@ -5,13 +5,16 @@ from __future__ import annotations
 from bot.actions.remove import ceph_checks, cleanup, offline, quorum, refusals, resources
 from bot.actions.remove.ceph import CephRemoval
 from bot.actions.remove.facts import Args, Facts, Removal
+from bot.cluster.changes import off_proof
+from bot.core import overrides
 from bot.core.action import Finding, Severity, blocker
 from bot.core.i18n import Text
 
 
 def check(args: Args, facts: Facts) -> list[Finding]:
     removal = facts.for_node(args.node)
-    return _check_cleanup(removal, args) if args.cleanup else _check_removal(removal, args)
+    findings = _check_cleanup(removal, args) if args.cleanup else _check_removal(removal, args)
+    return overrides.with_offer(findings, "remove", args)
 
 
 def _check_cleanup(removal: Removal, args: Args) -> list[Finding]:
@@ -23,6 +26,8 @@ def _check_cleanup(removal: Removal, args: Args) -> list[Finding]:
         notes = [each for each in found if not each.blocks]
         only_ceph = [blocker(_ONLY_CEPH.format(node=args.node))] if notes != found and not args.ceph else []
         found = [*only_ceph, *notes]
+    if args.ceph and CephRemoval(removal).names:
+        found += off_proof.check_power(removal.verdict(removal.facts.views))
     return [*found, *in_ceph]
 
 

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from dataclasses import dataclass, field
+from functools import cached_property
 
 from bot.cluster.changes.absence import Absence
 from bot.cluster.changes.conf_lock import ConfChange
@@ -28,8 +29,11 @@ from bot.cluster.pveceph.health import CephStatus
 from bot.cluster.pveceph.maps import CephMdsMap, CephMonMap, CephOsdMap, CephPlacementGroups
 from bot.cluster.pveceph.remains import CephDaemonKeys
 from bot.cluster.quorum.quorumtool import Quorum
+from bot.cluster.quorum.views import ClusterViews
 from bot.core.action import NOT_QUERIED, FactGroup, PerNode, RecheckedPreconditions
+from bot.core.bmc import Bmcs, BmcState
 from bot.core.names import NodeName
+from bot.core.overrides import AcceptedRisks
 
 
 @dataclass(frozen=True)
@@ -38,6 +42,7 @@ class Args:
     cleanup: bool = field(default=False, kw_only=True)
     delete_replication: bool = field(default=False, kw_only=True)
     ceph: bool = field(default=False, kw_only=True)
+    accept: AcceptedRisks | None = field(default=None, kw_only=True)
 
 
 @dataclass(frozen=True)
@@ -78,6 +83,13 @@ class Facts:
     backups: PerNode[BackupJobConfig] = field(default_factory=lambda: PerNode({}, {}))
     ceph_maps: CephMaps = field(default_factory=CephMaps)
     rechecked: RecheckedPreconditions = field(default_factory=RecheckedPreconditions)
+    bmcs: Bmcs = field(default_factory=Bmcs)
+    bmc: PerNode[BmcState] = NOT_QUERIED
+
+    @cached_property
+    def views(self) -> ClusterViews:
+        other_reads = (self.files, self.ha, self.storages, self.folders)
+        return ClusterViews(self.quorum, self.members, self.conf, self.bmc, self.api, other_reads)
 
     def for_node(self, node: NodeName) -> Removal:
         return Removal(node, self)
@@ -99,7 +111,4 @@ class Removal(Absence[Facts]):
         return ha is not None and self.node in ha.asked
 
     def answers_over_ssh(self, node: NodeName) -> bool:
-        """Return whether any SSH read succeeded on the given node."""
-        facts = self.facts
-        queried = (facts.quorum, facts.members, facts.conf, facts.files, facts.ha, facts.storages, facts.folders)
-        return any(node in each.by_node for each in queried)
+        return self.facts.views.verdict(node).has_output

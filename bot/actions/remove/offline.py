@@ -4,23 +4,36 @@ from __future__ import annotations
 
 from bot.actions.remove import quorum, refusals
 from bot.actions.remove.facts import Removal
+from bot.cluster.changes import off_proof
+from bot.cluster.node_verdict import NodeVerdict
 from bot.cluster.quorum.votes import votes_without
 from bot.core.action import Finding, Severity, blocker
 from bot.core.i18n import Text
 
 
 def check(removal: Removal) -> list[Finding]:
-    """Refuse if the node responds in any way."""
-    return [*_check_membership(removal), *_check_bot_probes(removal), *_check_member_probes(removal)]
+    """Refuse if the node responds in any way, or if a node that must be off has power."""
+    findings = [*_check_membership(removal), *_check_bot_probes(removal), *_check_member_probes(removal)]
+    for verdict in must_be_off(removal):
+        findings += off_proof.check_power(verdict)
+    return findings
+
+
+def must_be_off(removal: Removal) -> list[NodeVerdict]:
+    facts = removal.facts
+    nodes = quorum.required_offline(removal) if removal.is_listed else (removal.node,)
+    return [facts.for_node(node).verdict(facts.views) for node in nodes]
 
 
 def probe_warnings(removal: Removal) -> list[Finding]:
     """List the unanswered probes, for the approvers who attest that the node is off."""
     node, facts = removal.node, removal.facts
-    if removal.answers_over_ssh(node) or node in facts.api.by_node or node not in facts.quorum.errors:
+    if facts.views.verdict(node).is_running or node not in facts.quorum.errors:
         return []
     if _check_member_probes(removal):  # a probe was answered or could not run
         return []
+    if facts.views.verdict(node).is_off:
+        return [Finding(Severity.WARNING, MUST_STAY_OFF.format(node=node))]
     addresses = ", ".join(removal.addresses) or "—"
     message = UNREACHABLE.format(node=node, why=facts.quorum.errors[node], addresses=addresses)
     return [Finding(Severity.WARNING, message), Finding(Severity.WARNING, MUST_STAY_OFF.format(node=node))]
@@ -40,7 +53,9 @@ def _check_bot_probes(removal: Removal) -> list[Finding]:
         if name not in queried
     ]
     over_ssh = (
-        [blocker(refusals.ANSWERS_SSH.format(node=node), _power_off(removal))] if removal.answers_over_ssh(node) else []
+        [blocker(refusals.ANSWERS_SSH.format(node=node), _power_off(removal))]
+        if facts.views.verdict(node).responds
+        else []
     )
     by_api = [blocker(refusals.ANSWERS_API.format(node=node), _power_off(removal))] if node in facts.api.by_node else []
     return [*unconfigured, *over_ssh, *by_api]

@@ -4,10 +4,10 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Mapping
 
-from bot.actions.remove import ceph, ceph_plan, cleanup, quorum, resources, scripts
+from bot.actions.remove import ceph, ceph_plan, cleanup, offline, quorum, resources, scripts
 from bot.actions.remove.facts import Args, Facts, Removal
 from bot.actions.remove.scripts import ARCHIVES
-from bot.cluster.changes import guards
+from bot.cluster.changes import guards, off_proof
 from bot.cluster.changes.absence import address_probes
 from bot.core.action import FollowupReads, Json, Step, Votes
 from bot.core.i18n import Text, join_texts
@@ -16,10 +16,10 @@ TIMEOUT_S = 120  # 10 s for the lock, 60 s of work under it (Cluster.pm, cfs_loc
 
 
 def followup_facts(args: Args, facts: Facts) -> FollowupReads:
-    """Probe the node's addresses from every member, and read Ceph's maps."""
+    """Probe the node's addresses from every member, and read the BMCs and Ceph's maps."""
     removal = facts.for_node(args.node)
     probes = {} if args.cleanup else address_probes(removal.ring, removal.addresses)
-    return {**probes, **ceph.followup_facts(args, removal)}
+    return {**probes, **ceph.followup_facts(args, removal), "bmc": facts.views.bmc_reads()}
 
 
 def watch_followup_facts(args: Args, facts: Facts, preconditions: Mapping[str, Json]) -> FollowupReads:
@@ -46,11 +46,14 @@ def plan(args: Args, facts: Facts) -> tuple[Step, ...]:
     removal = facts.for_node(args.node)
     node_guards = (scripts.not_listed_guard(args.node),) if args.cleanup else _absence_guards(removal)
     in_ceph = ceph_plan.plan(removal, (*scripts.conf_guards(removal), *node_guards)) if args.ceph else ()
+    confirm = off_proof.confirm_off_steps(offline.must_be_off(removal), facts.bmcs)
+    if in_ceph:
+        in_ceph = (*confirm, *in_ceph)
     if args.cleanup:
         return (*in_ceph, *cleanup.plan(removal))
     delnode = _delnode_step(removal)
     before = (_end_maintenance_step(removal, delnode.guard),) if removal.in_maintenance else ()
-    return (*before, *in_ceph, delnode, *(_job_steps(removal) if args.delete_replication else ()))
+    return (*before, *in_ceph, *confirm, delnode, *(_job_steps(removal) if args.delete_replication else ()))
 
 
 def _job_steps(removal: Removal) -> Iterator[Step]:
@@ -146,12 +149,16 @@ def confirmation_word(args: Args, _facts: Facts) -> str:
 
 def attestation(args: Args, facts: Facts) -> Text | None:
     removal = facts.for_node(args.node)
-    if args.cleanup:
-        return ATTEST_OFF.format(node=args.node) if _changes_ceph(args, removal) else None
-    if quorum.lowered_votes(removal) is None:
+    verdicts = offline.must_be_off(removal)
+    unverified = off_proof.unverified_nodes(verdicts)
+    if not unverified or (args.cleanup and not _changes_ceph(args, removal)):
+        return None
+    if any(verdict.is_on_but_silent for verdict in verdicts):
+        return off_proof.ask_about_accepted(verdicts)
+    if args.cleanup or quorum.lowered_votes(removal) is None:
         return ATTEST_OFF.format(node=args.node)
     question = ATTEST_WITH_QDEVICE if quorum.suspends_qdevice(removal) else ATTEST_ALL_OFF
-    return question.format(nodes=", ".join(quorum.required_offline(removal)))
+    return question.format(nodes=", ".join(unverified))
 
 
 REMOVE = Text("Remove {node} from {cluster}")

@@ -199,7 +199,7 @@ def _check_partitioned(removal: Removal) -> list[Finding]:
 
 
 def _partitioned_nodes(removal: Removal) -> list[NodeName]:
-    return [other for other in removal.absent if removal.answers_over_ssh(other) or other in removal.facts.api.by_node]
+    return [other for other in removal.absent if removal.facts.views.verdict(other).is_running]
 
 
 def check_conf_idle(removal: Removal, text: Text) -> list[Finding]:

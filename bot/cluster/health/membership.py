@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
+from dataclasses import replace
 from typing import Any
 
 from bot.cluster.health.declaration import NODE, Alert, InRollout, InStatus, Topic, declare, without_ha_view
@@ -20,6 +21,7 @@ from bot.cluster.quorum.checks import (
     check_qdevice_vote,
     check_wait_for_all,
 )
+from bot.cluster.quorum.forcing import advise_from_power
 from bot.cluster.quorum.views import check_views
 from bot.core.action import Finding, PerNode
 from bot.core.i18n import Text
@@ -29,7 +31,9 @@ def check(facts: Facts) -> Iterator[Finding]:
     views = facts.views
     yield from check_views(views)
     if best := views.best:
-        yield from check_margin(views, best)
+        advice = advise_from_power(views, facts.daemon)
+        for finding in check_margin(views, best):
+            yield replace(finding, fix=advice[0], command=advice[1]) if advice else finding
         yield from check_forced_quorum(views, best)
         yield from check_wait_for_all(best)
         yield from check_offline_nodes(views)

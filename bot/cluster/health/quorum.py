@@ -22,11 +22,11 @@ from bot.cluster.quorum.checks import (
     check_wait_for_all,
     describe_sides,
 )
+from bot.cluster.quorum.forcing import advise_from_power
 from bot.cluster.quorum.quorumtool import QuorumView
 from bot.cluster.quorum.views import ClusterViews
 from bot.cluster.quorum.votes import suggest_expected
 from bot.core.action import Finding, Severity
-from bot.core.bmc import Power
 from bot.core.i18n import Text, verbatim
 from bot.core.names import NodeName
 from bot.core.units import SECOND_US
@@ -74,14 +74,15 @@ def explain_lost_quorum(facts: Facts, best: QuorumView) -> Iterator[Finding]:
 def _suggest_fix(facts: Facts, best: QuorumView) -> tuple[Text, str]:
     """Return (fix, command). Suggest `expected`, which runs its own checks, only if no missing node is seen to run."""
     missing = facts.views.missing()
-    alive = [node for node in missing if node in facts.quorum.by_node]
+    alive = [node for node in missing if facts.views.verdict(node).is_running]
     if alive:
         return REPAIR.format(nodes=", ".join(alive)), ""
+    if advice := advise_from_power(facts.views, facts.daemon):
+        return advice
     wanted = suggest_expected(facts.views.with_configured_qdevice(best))
     unreachable = describe_sides(facts.views)["unheard"] or ", ".join(missing)
     find_out = FIND_OUT.format(unheard=unreachable)
-    is_any_on = any(state.power is not Power.OFF for node, state in facts.bmc.by_node.items() if node in missing)
-    if is_any_on or qdevice_votes.vote_denied(facts.views, facts.daemon):
+    if qdevice_votes.vote_denied(facts.views, facts.daemon):
         return find_out, ""
     if blocked := qdevice_votes.blocking_findings(facts.views, facts.daemon):
         return find_out, blocked[0].command

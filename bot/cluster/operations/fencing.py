@@ -1,8 +1,8 @@
-"""What `power` and `recover --fence` share: the proof that a BMC is the node's, and the guarded power-off."""
+"""What `power` and `--fence` share: the proof that a BMC is the node's, and the guarded power-off."""
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Collection, Iterable, Iterator
 from dataclasses import dataclass, field
 
 from bot.cluster.changes import absence, guards
@@ -11,8 +11,10 @@ from bot.cluster.host.boot_state import BootState
 from bot.cluster.host.dmi import Dmi
 from bot.cluster.impact.facts import ImpactFacts
 from bot.cluster.impact.storage import assess_ceph
+from bot.cluster.node_verdict import NodeVerdict
 from bot.cluster.packages.summaries import abbreviate
 from bot.cluster.pve.protected import check_shutdown
+from bot.cluster.quorum.views import ClusterViews
 from bot.core.action import NOT_QUERIED, FactGroup, Finding, FollowupReads, PerNode, Severity, Step, blocker
 from bot.core.bmc import Bmcs, BmcState, Power
 from bot.core.i18n import Text
@@ -32,15 +34,20 @@ class PowerFacts(FactGroup):
         return self.states.by_node[node].power if node in self.states.by_node else None
 
     def followups(self, node: NodeName, facts: ImpactFacts, *, switches: bool) -> FollowupReads:
-        """Request the power state and, before a switch, the identity of every node that responds."""
-        if node not in self.bmcs:
-            return {}
-        asked = [*facts.quorum.by_node, *facts.quorum.errors] if switches else []
-        responding = [other for other in asked if facts.responds(other)]
+        return self.followups_for((node,), facts.views, switches=switches)
+
+    def followups_for(self, nodes: Collection[NodeName], views: ClusterViews, *, switches: bool) -> FollowupReads:
+        """Request the power state of `nodes` and of all silent nodes.
+
+        Before a switch, also request the identity of every node that responds.
+        """
+        targets = [node for node in nodes if node in self.bmcs]
+        asked = [*views.quorum.by_node, *views.quorum.errors] if switches and targets else []
+        responding = [node for node in asked if views.verdict(node).responds]
         return {
-            "states": {node: BmcState.POWER},
+            "states": views.bmc_reads() | dict.fromkeys(targets, BmcState.POWER),
             "hardware": dict.fromkeys(responding, Dmi.ARGV),
-            "boots": {node: BootState.ARGV} if node in responding else {},
+            "boots": {node: BootState.ARGV for node in targets if node in responding},
         }
 
 
@@ -59,12 +66,16 @@ def check_bmc(node: NodeName, power: PowerFacts, instead: Text) -> Iterator[Find
 
 
 def check_protected(node: NodeName, facts: ImpactFacts) -> Iterator[Finding]:
-    """Refuse to kill a protected guest on a node that shows signs of life. On a dead one, it could never be recovered."""
     ids = [guest.id for guest in facts.guests_on(node) if not guest.resource or guest.resource.status != "stopped"]
-    if facts.responds(node) or facts.views.online(node):
-        yield from check_shutdown(facts.protected, ids)
-    elif protected := sorted(facts.protected.intersection(ids)):
-        yield Finding(Severity.WARNING, _PROTECTED.format(node=node, guests=", ".join(map(str, protected))))
+    return check_protected_guests(facts.verdict(node), facts.protected, ids)
+
+
+def check_protected_guests(verdict: NodeVerdict, protected: frozenset[int], ids: Iterable[int]) -> Iterator[Finding]:
+    """Refuse to kill a protected guest on a node that shows signs of life. On a dead one, it could never be recovered."""
+    if verdict.is_running:
+        yield from check_shutdown(protected, ids)
+    elif at_risk := sorted(protected.intersection(ids)):
+        yield Finding(Severity.WARNING, _PROTECTED.format(node=verdict.node, guests=", ".join(map(str, at_risk))))
 
 
 def describe_ceph(node: NodeName, facts: ImpactFacts) -> Iterator[Finding]:
@@ -105,6 +116,9 @@ def fence_step(node: NodeName, facts: ImpactFacts, power: PowerFacts) -> Step:
     )
 
 
+ATTEST_NOT_WORKING = Text(
+    "How do you know that these nodes have failed, and are not working out of the bot's reach: {nodes}?"
+)
 _NO_BMC = Text("No BMC is configured for {node}", code="power.no-bmc")
 _ADD_BMC = Text("{instead}. While {node} is up, the bot's administrator can run: pve-cluster-bot bmc add {node}")
 _OTHER_NODE = Text("The BMC that is configured for {node} controls {other}", code="power.bmc-of-other-node")

@@ -120,7 +120,8 @@ def blocking_findings(views: ClusterViews, daemons: PerNode[QdeviceDaemon]) -> l
         return []
     text = BLOCKS_QUORUM.format(needed=votes_needed(min_expected_votes(view)), votes=view.total)
     obstacles = [replace(found, blocks=False) for found in (*vote_denied(views, daemons), *unreachable_members(views))]
-    if obstacles or any(node in views.quorum.by_node or node in views.members.by_node for node in views.missing()):
+    verdicts = map(views.verdict, views.missing())
+    if obstacles or any(verdict.is_running or verdict.is_on_but_silent for verdict in verdicts):
         return [Finding(Severity.BAD, text, BRING_BACK), *obstacles]
     return [Finding(Severity.BAD, text, FORCE_QUORUM.format(n=view.total), command=f"expected {view.total}")]
 

@@ -173,9 +173,12 @@ class ClusterViews:
         if best is None or best.quorate:
             return ()
         nodes = {name: id_ for name, id_ in self.ids.items() if id_ not in best.member_ids}
-        return tuple(
-            name for name in nodes or ({} if self.ids else self.quorum.errors) if self._is_quorum_unknown(name)
-        )
+        return tuple(name for name in nodes or ({} if self.ids else self.quorum.errors) if self._is_unobserved(name))
+
+    @property
+    def is_quorum_unknown(self) -> bool:
+        """Whether a report must leave open that the silent nodes have quorum. Without a BMC's reading, it always must."""
+        return bool(self.possible_majority if self.bmc.by_node else self.unknown_nodes)
 
     @property
     def known_nodes(self) -> tuple[NodeName, ...]:
@@ -187,7 +190,7 @@ class ClusterViews:
         view = self.by_node.get(node) or self.best
         return next((m.cell for m in view.members if m.id == self.ids.get(node)), None) if view else None
 
-    def _is_quorum_unknown(self, node: NodeName) -> bool:
+    def _is_unobserved(self, node: NodeName) -> bool:
         return node not in self.quorum.by_node and not self._collect_evidence(node).is_off
 
     def offline_nodes(self) -> tuple[NodeName, ...]:

@@ -26,7 +26,7 @@ def views_to_json(views: ClusterViews, view: QuorumView) -> dict[str, Json]:
 def votes_to_json(views: ClusterViews, view: QuorumView) -> dict[str, Json]:
     """Serialize the votes. `quorate` is null if unreachable nodes may have quorum."""
     return {
-        "quorate": None if views.unknown_nodes else view.quorate,
+        "quorate": None if views.is_quorum_unknown else view.quorate,
         "votes": view.total,
         "needed": view.needed,
         "expected": view.expected,
@@ -42,6 +42,7 @@ def _node_to_json(views: ClusterViews, node: NodeName) -> dict[str, Json]:
         "name": node,
         "id": views.ids[node],
         "online": views.online(node),
+        "verdict": views.verdict(node).to_json(),
         "votes": listed.votes if listed else None,
         "addresses": {str(link): address for link, address in listed.addresses.items()} if listed else {},
     }

@@ -5,6 +5,7 @@ from __future__ import annotations
 from dataclasses import replace
 
 from bot.cluster.health.coverage import FAILED, REFUSED
+from bot.cluster.health.power import reading_of
 from bot.core.action import Report
 from bot.core.ages import format_age
 from bot.core.i18n import Text, join_texts
@@ -25,7 +26,7 @@ def lead_with_node(report: Report, *, is_about_restart: bool) -> Report:
         return report
     node, uptime_s = str(nodes[0]["name"]), nodes[0]["uptime_s"]
     if not isinstance(uptime_s, int):
-        is_silent = any(finding.code == "nodes.no-answer" for finding in report.findings)
+        is_silent = any(finding.code == "nodes.no-answer" and not reading_of(finding) for finding in report.findings)
         return replace(report, headline=_SILENT.format(node=node), summary=None) if is_silent else report
     lead = [_RESPONDS.format(node=node, age=format_age(uptime_s))]
     codes = {finding.code for finding in report.findings}

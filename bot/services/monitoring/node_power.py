@@ -9,7 +9,7 @@ from bot.core.i18n import Text, join_texts
 from bot.core.timeparse import format_timestamp
 from bot.core.units import MINUTE_US
 from bot.services.monitoring.incidents import Incident, IncidentEntry, MonitorState, ShownPower
-from bot.services.monitoring.snapshot import SILENT_KINDS, HealthIssue, HealthSnapshot, freeze_text
+from bot.services.monitoring.snapshot import QUORUM, SILENT_KINDS, HealthIssue, HealthSnapshot, freeze_text
 
 _KEEP_US = 10 * MINUTE_US  # how long a reading stands in for a BMC that has stopped responding
 
@@ -25,6 +25,8 @@ def _update(incident: Incident, current: HealthSnapshot) -> Incident:
 
 
 def _update_entry(line: IncidentEntry, current: HealthSnapshot) -> IncidentEntry:
+    if line.over_us is None and line.trouble.kind == QUORUM:
+        return _update_advice(line, current)
     if line.over_us is not None or line.trouble.kind not in SILENT_KINDS:
         return line
     node, shown = line.trouble.subjects[0], line.power
@@ -42,6 +44,14 @@ def _update_entry(line: IncidentEntry, current: HealthSnapshot) -> IncidentEntry
     dated = _READ_AT.format(at=format_timestamp(current.at_us), details=join_texts(details, "\n• "))
     fix = freeze_text(join_texts(filter(None, (issue.fix, dated)), "\n")) if details else issue.fix
     return _restate(line, issue, fix, ShownPower(str(reading.power or ""), faults, has_events, current.at_us))
+
+
+def _update_advice(line: IncidentEntry, current: HealthSnapshot) -> IncidentEntry:
+    """Follow the safe way back to quorum, which depends on the missing nodes' power."""
+    for issue in current.troubles:
+        if issue.about == line.trouble.about and (current.power or line.trouble.command):
+            return replace(line, trouble=replace(line.trouble, fix=issue.fix, command=issue.command))
+    return line
 
 
 def _is_news(reading: PowerReading, shown: ShownPower, at_us: int) -> bool:

@@ -52,6 +52,8 @@ CAUTIONS = frozenset(
         "power.ha-restarts-unless-back",
         "remove.only-node-of-storage",
         "remove.qdevice-configured",
+        "node.verified-off",
+        "recover.is-off",
         "reset.services-paused",
         "reset.still-listed",
         "reset.storage-config-kept",

@@ -49,10 +49,12 @@ def test_without_quorum_the_power_is_cut_before_quorum_is_forced():
     site = sample_site()
     site.cluster.power(SECOND, "off")
     bmcs = FakeBmcs({DEAD: Power.ON})
-    assert [one.command for one in site.ask_bot("--fence", bmcs=bmcs).findings] == [f"power off {DEAD}"]
-    assert not in_process.run(site, f"power off {DEAD}", bmcs=bmcs).refused
+    assert [one.command for one in site.ask_bot("--fence", bmcs=bmcs).findings] == [""]  # the two may have quorum
+    bmcs.states[SECOND] = Power.OFF
+    assert [one.command for one in site.ask_bot("--fence", bmcs=bmcs).findings] == ["expected 1 --fence"]
+    assert not in_process.run(site, "expected 1 --fence", bmcs=bmcs).refused
     bmcs.states[DEAD] = Power.OFF
-    assert [one.command for one in site.ask_bot("--fence", bmcs=bmcs).findings] == ["expected"]
+    assert [one.command for one in site.ask_bot("--fence", bmcs=bmcs).findings] == ["expected 1"]
 
 
 def test_fence_comes_first_and_is_confirmed_before_each_guest():

@@ -93,7 +93,7 @@ def test_power_is_shown_without_quorum_or_any_response(line, count):
     day = silent(**dict(zip(NODES[:count], (Power.OFF, FROZEN, TIMEOUT), strict=False)))
     text = in_slack(day.ask(line).report)
     assert ("powered off" in text, "on but silent" in text) == (True, True)
-    assert ("like the above" in text, "expected 1" in text) == (False, False)
+    assert ("like the above" in text, "expected 1" in text.replace("expected 1 --fence", "")) == (False, False)
 
 
 def test_diagnosis_of_one_node_asks_only_its_bmc():

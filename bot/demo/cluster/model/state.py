@@ -171,7 +171,8 @@ class ClusterState:
         if host not in (*self.layout.nodes, QNETD):
             raise ValueError(f"no host {host!r}")
         changed = {**dict(self.power), host: power}
-        changes = self.changes + (Power.ON in {power, self.power_of(host)})  # fencing a silent node forms no new ring
+        has_peers = self.power_of(host) is Power.ON and (host == QNETD or len(self.members(host)) > 1)
+        changes = self.changes + (power is Power.ON or has_peers)  # fencing a lone node gives the others no new ring
         state = replace(self, power=tuple(sorted(changed.items())), frozen=self.frozen - {host}, changes=changes)
         return state._clear_runtime_state(host) if power is Power.OFF else state
 

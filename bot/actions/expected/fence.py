@@ -1,0 +1,95 @@
+"""`expected N --fence`: cut the power of the missing nodes before quorum is forced."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+
+from bot.actions.expected.facts import Facts
+from bot.cluster.changes.off_proof import check_power
+from bot.cluster.changes.power import confirm_off_step, power_off_step
+from bot.cluster.operations.fencing import ATTEST_NOT_WORKING, check_bmc, check_protected_guests
+from bot.cluster.packages.summaries import abbreviate
+from bot.core.action import Finding, Severity, Step, blocker
+from bot.core.bmc import Power
+from bot.core.i18n import Text
+from bot.core.names import NodeName
+
+FENCED_KEY = "fenced_nodes"
+_MAX_GUESTS = 12
+
+
+def nodes_to_cut(facts: Facts) -> list[NodeName]:
+    """Return the missing nodes that are not off. An approval stays valid if someone powers one off meanwhile."""
+    stored = facts.rechecked.get(FENCED_KEY)
+    approved = stored if isinstance(stored, list) else []
+    return [node for node in facts.absent if node in approved or not facts.views.verdict(node).is_off]
+
+
+def check(facts: Facts) -> Iterator[Finding]:
+    if majority := facts.views.possible_majority:
+        yield Finding(Severity.BAD, _MAY_BE_MAJORITY.format(nodes=", ".join(majority)), _CHECK_CONSOLE)
+    for node in facts.absent:
+        verdict = facts.views.verdict(node)
+        if refusals := list(check_bmc(node, facts.power, _WITHOUT_FENCE.format(node=node))):
+            yield from refusals
+        elif verdict.is_off:
+            yield from check_power(verdict)
+        elif verdict.power is Power.OFF:
+            yield blocker(_OFF_BUT_ANSWERS.format(node=node), _FIND_OWNER)
+        else:
+            yield from _describe_cut(node, facts)
+
+
+def _describe_cut(node: NodeName, facts: Facts) -> Iterator[Finding]:
+    verdict = facts.views.verdict(node)
+    usage = facts.usage.by_node.get(node) or facts.usage.by_node.get(facts.survivor)
+    if usage is None:
+        yield blocker(_GUESTS_UNKNOWN.format(node=node), command="diagnose")
+        return
+    labels = {}
+    for vmid, guest in sorted(usage.guests.items()):
+        if guest.node == node and not guest.is_template and guest.state != "stopped":
+            labels[vmid] = f"{vmid} {guest.name}".strip()
+    text = _KILLS_GUESTS if labels else _CUTS_POWER
+    guests = abbreviate(list(labels.values()), _MAX_GUESTS)
+    yield Finding(Severity.WARNING, text.format(evidence=verdict.describe(), guests=guests))
+    yield from check_protected_guests(verdict, facts.protected, labels)
+    if facts.ceph.any and (daemons := facts.ceph.any.on(node)):
+        yield Finding(Severity.WARNING, _STOPS_CEPH.format(node=node, daemons=abbreviate(daemons)))
+
+
+def cut_steps(facts: Facts, guard: str) -> Iterator[Step]:
+    """Yield the power cuts. Each is refused if `guard` fails on the survivor, or if its node has come back."""
+    for node in nodes_to_cut(facts):
+        boot = facts.power.boots.by_node.get(node)
+        boot_id = boot.boot_id if boot else ""
+        yield power_off_step(node, facts.power.bmcs[node], boot_id=boot_id, guard=guard, guard_on=facts.survivor)
+
+
+def confirm_steps(facts: Facts) -> tuple[Step, ...]:
+    return tuple(confirm_off_step(node, facts.power.bmcs[node]) for node in facts.absent)
+
+
+def attestation(facts: Facts) -> Text | None:
+    majority = facts.views.possible_majority
+    return ATTEST_NOT_WORKING.format(nodes=", ".join(majority)) if majority else None
+
+
+_MAY_BE_MAJORITY = Text(
+    "The silent side ({nodes}) could be a working majority that the bot cannot reach. Cutting its power would then "
+    "stop a working cluster",
+    code="expected.may-be-majority",
+)
+_CHECK_CONSOLE = Text("Look at the consoles before approving")
+_WITHOUT_FENCE = Text("Power {node} off by hand, and run `expected` without --fence")
+_OFF_BUT_ANSWERS = Text("The BMC reports that {node} is off, but the node responds", code="expected.off-but-answers")
+_FIND_OWNER = Text("Find out which machine responds. The BMC may belong to another one")
+_GUESTS_UNKNOWN = Text("Cannot list the guests that a power cut of {node} would kill", code="expected.guests-unknown")
+_KILLS_GUESTS = Text(
+    "{evidence}. Cutting its power kills these guests, if they still run: {guests}", code="expected.kills-guests"
+)
+_CUTS_POWER = Text("{evidence}. The cluster knows of no running guest there", code="expected.cuts-power")
+_STOPS_CEPH = Text(
+    "Ceph loses these daemons on {node}, which can block I/O. Forcing quorum does not affect Ceph: {daemons}",
+    code="expected.stops-ceph",
+)

@@ -1,0 +1,46 @@
+"""The way back to quorum that is safe to offer, given the verdicts on the missing nodes."""
+
+from __future__ import annotations
+
+from bot.cluster.node_verdict import NodeState
+from bot.cluster.quorum import qdevice_votes
+from bot.cluster.quorum.qdevice import QdeviceDaemon
+from bot.cluster.quorum.views import ClusterViews
+from bot.core.action import NOT_QUERIED, PerNode
+from bot.core.i18n import Text
+
+
+def advise_from_power(views: ClusterViews, daemons: PerNode[QdeviceDaemon] = NOT_QUERIED) -> tuple[Text, str] | None:
+    """Return the fix for a lost quorum and its command, or None if the BMCs' readings do not decide it."""
+    view = views.best
+    verdicts = [views.verdict(node) for node in views.missing()]
+    if view is None or view.quorate or not verdicts or any(verdict.is_running for verdict in verdicts):
+        return None
+    powered = [verdict.node for verdict in verdicts if verdict.is_on_but_silent]
+    is_any_unknown = any(verdict.state is NodeState.UNKNOWN for verdict in verdicts)
+    if is_any_unknown and not powered:
+        return None
+
+    obstacles = qdevice_votes.vote_denied(views, daemons)
+    if qdevice_votes.blocks_quorum(views.with_configured_qdevice(view)):
+        obstacles += qdevice_votes.unreachable_members(views)
+    if obstacles:
+        return obstacles[0].fix or obstacles[0].text, ""
+
+    force = f"expected {view.total}"
+    if not powered:
+        return _ALL_OFF.format(command=force), force
+    # --fence needs the BMC of every missing node.
+    command = f"power off {powered[0]}" if is_any_unknown else f"{force} --fence"
+    if views.possible_majority:
+        return _MAY_BE_MAJORITY.format(nodes=", ".join(views.possible_majority), command=command), ""
+    advice = _POWER_OFF if is_any_unknown else _FENCE
+    return advice.format(nodes=", ".join(powered), command=command), command
+
+
+_ALL_OFF = Text("All missing nodes are off. Power them on, or continue without them: /pve-cluster {command}")
+_FENCE = Text("To cut the power of {nodes} and restore quorum: /pve-cluster {command}")
+_POWER_OFF = Text("Reconnect or power off {nodes} before you force quorum: /pve-cluster {command}")
+_MAY_BE_MAJORITY = Text(
+    "First check {nodes} at the console: that side may be quorate and running guests. Only if it is frozen, use `{command}`"
+)
