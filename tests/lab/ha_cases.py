@@ -100,7 +100,7 @@ REFUSALS: Mapping[str, Refusal] = {
     "ha.already-managed": Refusal("ha add 300"),
     "ha.not-managed": Refusal("ha remove 301"),
     "ha.state-unchanged": Refusal("ha set 300 --state started"),
-    "ha.error-not-cleared": Refusal(SET, in_error),
+    "ha.error-not-cleared": Refusal("ha set vm:300 --state ignored", in_error),
     "ha.disarm-unsupported": Refusal(DISARM, ha_package("4.0.6")),
     "ha.nothing-to-disarm": Refusal(DISARM, no_resources),
     "ha.already-disarmed": Refusal(DISARM, disarmed),

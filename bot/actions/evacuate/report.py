@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
+from bot.cluster.operations import failed_moves
 from bot.cluster.operations.evacuate.checks import COMMAND, KEPT_GUESTS, suggest_maintenance
 from bot.cluster.operations.evacuate.facts import Args, Evacuation, Facts, Guest
 from bot.cluster.operations.evacuate.messages import format_guests, guest_count
@@ -31,6 +32,7 @@ def report(args: Args, before: Facts, after: Facts) -> Report:
         )
     moves = place_guests(before.of(args)).moves
     level, headline = _outcome(before.of(args), evac, moves)
+    causes = () if level is Severity.GOOD else _explain_moves(evac)
     return Report(
         level,
         headline.format(
@@ -39,11 +41,17 @@ def report(args: Args, before: Facts, after: Facts) -> Report:
             stopped=", ".join(_stopped_guests(before.of(args), evac)),
             left=format_guests(_unmoved_guests(evac, moves)),
         ),
-        findings=(*_warn_remaining(evac, moves), *suggest_maintenance(evac), *_offer_return(evac, moves)),
+        findings=(*causes, *_warn_remaining(evac, moves), *suggest_maintenance(evac), *_offer_return(evac, moves)),
         tables=(guest_table(evac, moves),) if moves else (),
         next=(verbatim("/pve-cluster nodes"),),
         data=report_data(evac, moves),
     )
+
+
+def _explain_moves(evac: Evacuation) -> Iterator[Finding]:
+    kept = evac.args.keep.ids if evac.args.keep else ()
+    ran = set(approved_guests(evac.facts, running=True)).difference(kept)
+    return failed_moves.explain(evac.model, evac.facts.task_history, ran)
 
 
 def _offer_return(evac: Evacuation, moves: Moves) -> tuple[Finding, ...]:
@@ -131,7 +139,7 @@ def failure_report(args: Args, before: Facts, after: Facts, number: int) -> Repo
     return Report(
         Severity.WARNING,
         headline.format(node=args.node, number=number + 1, moved=", ".join(gone), left=format_guests(stay)),
-        findings=(*causes, *_offer_return(evac, moves)),
+        findings=(*_explain_moves(evac), *causes, *_offer_return(evac, moves)),
         tables=(guest_table(evac, moves),) if moves else (),
         next=(verbatim(format_command("evacuate", args)),) if evac.leaving else (verbatim("/pve-cluster nodes"),),
         data=report_data(evac, moves),

@@ -140,7 +140,8 @@ _HA_WILL_STOP = Text(
 )
 HA_ERROR = Text("{guest} is in HA's error state", code="guest.ha-error")
 CLEAR_ERROR = Text(
-    "Fix the cause, then clear the error on {node}, which stops the guest: ha-manager set {sid} --state disabled"
+    "Fix the cause on {node}, then clear the error: `/pve-cluster ha set {sid} --state started` restarts the guest, "
+    "and `--state stopped` leaves it off"
 )
 HA_BUSY = Text("HA is still working on {guest} (state: {state})", code="guest.ha-busy")
 LRM_STALE = Text("HA manages {guest}, but pve-ha-lrm on {node} is not reporting", code="guest.ha-lrm-stale")

@@ -10,6 +10,7 @@ from bot.actions.guest import binding, checks, outcome
 from bot.actions.guest.facts import Facts, MigrateArgs, Selected, select, state_reads
 from bot.actions.guest.reads import STOPPED
 from bot.cluster.health.changes import Dependencies, check_dependencies
+from bot.cluster.operations import failed_moves
 from bot.cluster.operations.evacuate import checks as evacuate
 from bot.cluster.operations.evacuate import refusals
 from bot.cluster.operations.evacuate.facts import Args, Evacuation, Guest, all_followup_facts
@@ -51,7 +52,7 @@ def followup_reads(args: MigrateArgs, facts: Facts) -> FollowupReads:
     guest, own = select(args, facts), state_reads(args, facts)
     if not facts.approved:
         return {**own, **all_followup_facts(Args(guest.node), facts)}
-    return {**own, "resources": {guest.node: Resources.ARGV}} if own and facts.approved.get("moves_along") else own
+    return {**own, "resources": {guest.node: Resources.ARGV}, **failed_moves.task_reads(guest.views)} if own else {}
 
 
 def check(args: MigrateArgs, facts: Facts) -> list[Finding]:
@@ -125,6 +126,38 @@ def describe_undo(args: MigrateArgs, facts: Facts) -> Text:
 
 def report(args: MigrateArgs, before: Facts, after: Facts) -> Report:
     guest = select(args, after)
+    result = _conclude(guest, before)
+    return result if result.level is Severity.GOOD else _with_causes(result, guest)
+
+
+def _failure_report(args: MigrateArgs, before: Facts, after: Facts, number: int) -> Report:
+    return _with_causes(outcome.failure_report(args, before, after, number), select(args, after))
+
+
+def _with_causes(result: Report, guest: Selected) -> Report:
+    facts = guest.facts
+    vmids = _guests_that_ran(guest)
+    causes = failed_moves.explain(facts.model, facts.task_history, vmids)
+    result = replace(result, findings=(*causes, *result.findings))
+    target = facts.approved.get("target")
+    for vmid in vmids:
+        failure = failed_moves.failed_start(facts.task_history, vmid)
+        if failure and target in failure.subject.nodes and guest.state:
+            values = {"guest": guest.label, "node": guest.node, "status": guest.status}
+            return replace(result, headline=_START_FAILED.format(**values, vmid=vmid, target=str(target)))
+    return result
+
+
+def _guests_that_ran(guest: Selected) -> list[int]:
+    approved = guest.facts.approved
+    vmids = [] if approved.get("guest_status") == STOPPED else [guest.id]
+    if isinstance(partners := approved.get("moves_along"), dict):
+        vmids += [int(vmid) for vmid, ran in partners.items() if ran]
+    return vmids
+
+
+def _conclude(guest: Selected, before: Facts) -> Report:
+    after = guest.facts
     if guest.node != after.approved.get("target"):
         return outcome.conclude(guest, DONE, is_done=False, failure=NOT_MOVED)
     if guest.status in {STOPPED, *FAILED_STATES} and after.approved.get("guest_status") != STOPPED:
@@ -144,6 +177,7 @@ def _partners_arrived(guest: Selected, before: Facts) -> bool:
 SUMMARY = Text("Migrate {guest} from {node} to {target}")
 DONE = Text("{guest} has migrated to {node}")
 NOT_MOVED = Text("{guest} did not reach its target: it is on {node}")
+_START_FAILED = Text("Guest {vmid} failed to start on {target}. {guest} is on {node} with status {status}")
 PARTNERS_MISSING = Text("{guest} is on {node}, but not all guests of its HA affinity rule are running there")
 ALREADY_THERE = Text("{guest} is already on {node}", code="guest.already-on-node")
 STANDALONE = Text("{node} is not in a cluster, so its guests cannot migrate", code="guest.standalone")
@@ -173,5 +207,6 @@ SUBCOMMAND = Subcommand(
         plan=plan,
         preconditions=preconditions,
         undo=describe_undo,
+        failure_report=_failure_report,
     ),
 )

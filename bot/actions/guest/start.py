@@ -8,6 +8,7 @@ from dataclasses import dataclass, replace
 from bot.actions.guest import binding, checks, outcome
 from bot.actions.guest.facts import HIBERNATED_LOCK, Args, Facts, PowerFacts, Selected, select, start_reads
 from bot.actions.guest.reads import RUNNING
+from bot.cluster.ha.checks import check_service_errors
 from bot.cluster.ha.status import MAINTENANCE
 from bot.cluster.health.reads import NO_ANSWERS
 from bot.cluster.operations.evacuate.plan import RUN
@@ -103,7 +104,9 @@ def _with_cause(result: Report, guest: Selected) -> Report:
     facts = guest.facts
     if not (guest.is_ha and isinstance(facts, _StartFacts)):
         return result
-    return replace(result, findings=(*explain_failures(facts.history, facts.task_logs, {guest.id}), *result.findings))
+    causes = explain_failures(facts.history, facts.task_logs, {guest.id})
+    errors = (error for error in check_service_errors(facts.model.ha.status) if guest.id in error.subject.guests)
+    return replace(result, findings=(*causes, *errors, *result.findings))
 
 
 SUMMARY = Text("Start {guest} on {node}")

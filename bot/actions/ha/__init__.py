@@ -82,7 +82,7 @@ SET = Subcommand(
     summary=Text("Set the requested state of an HA resource"),
     args=SetArgs,
     facts=Facts,
-    followup_reads=followup_facts,
+    followup_reads=set_state.followup_reads,
     report=set_state.report,
     change=Change(
         summary=set_state.summarize,
@@ -137,8 +137,8 @@ HELP = Text(
     "`add SID` has HA restart the guest elsewhere if its node fails. A node with HA resources self-fences "
     "(resets) 60 s after losing quorum. SID is vm:100, ct:101 or a VMID.\n"
     "`set`: `stopped` shuts the guest down, and HA still relocates it after a node failure; `ignored` allows "
-    "manual control. `disabled` is refused: it stops the guest and its recovery, and is only for clearing an "
-    "error manually. To empty a node, use `maintenance enter NODE`.\n"
+    "manual control. `started` and `stopped` also clear an error state. `disabled` is refused: it stops the guest "
+    "and its recovery. To empty a node, use `maintenance enter NODE`.\n"
     "`remove` does not stop the guest. From pve-ha-manager 5.0.7, it also removes it from HA rules. The bot "
     "waits up to 3 minutes for HA to apply a change.\n"
     "`disarm` releases all watchdogs until `arm` (pve-ha-manager 5.1.3 or later), and the bot sends "

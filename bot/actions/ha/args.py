@@ -72,8 +72,8 @@ NOT_A_SID = Text("“{word}” is not an HA resource ID. Use vm:100, ct:101 or a
 NOT_A_STATE = Text("“{word}” is not a valid state. Use started, stopped or ignored")
 REJECTED_STATES = {
     "disabled": Text(
-        "`disabled` stops the guest, and HA no longer recovers it. Use it only on a node, to clear an error "
-        "state. To empty a node: maintenance enter NODE. To stop the guest and keep it protected: --state "
+        "`disabled` stops the guest, and HA no longer recovers it. To clear an error state: --state started or "
+        "stopped. To empty a node: maintenance enter NODE. To stop the guest and keep it protected: --state "
         "stopped. To manage it manually: --state ignored"
     ),
     "enabled": Text("`enabled` is a legacy alias of `started`. Use --state started"),

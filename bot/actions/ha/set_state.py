@@ -1,12 +1,11 @@
-"""`ha set SID --state STATE`: have HA start, stop or ignore a managed guest."""
+"""`ha set SID --state STATE`: have HA start, stop or ignore a managed guest, also one in error."""
 
 from __future__ import annotations
 
 from collections.abc import Iterator
 
-from bot.actions.ha import steps
+from bot.actions.ha import _clear_error, steps
 from bot.actions.ha.checks import (
-    IN_ERROR,
     STARTS,
     STATE_UNCHANGED,
     UNPROTECTED,
@@ -19,13 +18,27 @@ from bot.actions.ha.checks import (
     warn_watchdog_armed,
     watchdog_release_note,
 )
-from bot.actions.ha.facts import Facts, SetArgs
+from bot.actions.ha.facts import Facts, SetArgs, followup_facts
 from bot.actions.ha.reporting import build_report, state_outcome
 from bot.cluster.ha import checks
-from bot.cluster.ha.checks import CLEAR_ERROR
 from bot.cluster.ha.status import ERROR
-from bot.core.action import Finding, Report, Severity, Step, blocker
+from bot.cluster.pve.guest_processes import GuestProcesses
+from bot.cluster.pve.power_failures import explain_failures
+from bot.cluster.pve.task_history import TaskHistory
+from bot.core.action import Finding, FollowupReads, Report, Severity, Step, blocker
 from bot.core.i18n import Text
+
+
+def followup_reads(args: SetArgs, facts: Facts) -> FollowupReads:
+    """For a resource in error, also request the tasks, which say what failed, and where the guest really runs."""
+    if args.sid.id not in facts.failed_guests:
+        return followup_facts(args, facts)
+    hosts = [node for node in facts.quorum.by_node if not facts.views.is_unjoined(node)]
+    return {
+        **followup_facts(args, facts),
+        "tasks": dict.fromkeys(facts.views.ring, TaskHistory.ARGV),
+        "processes": dict.fromkeys(hosts, GuestProcesses.ARGV),
+    }
 
 
 def summarize(args: SetArgs, facts: Facts) -> Text:
@@ -34,12 +47,15 @@ def summarize(args: SetArgs, facts: Facts) -> Text:
 
 def plan(args: SetArgs, facts: Facts) -> tuple[Step, ...]:
     title = SET.format(state=args.state)
-    return (steps.resource_step(args, facts, title, "set", facts.full_sid(args.sid), "--state", str(args.state)),)
+    request = steps.resource_step(args, facts, title, "set", facts.full_sid(args.sid), "--state", str(args.state))
+    return _clear_error.plan(args, facts, request) if args.sid.id in facts.failed_guests else (request,)
 
 
 def describe_undo(args: SetArgs, facts: Facts) -> Text:
     config = facts.service_config(args.sid)
     before = config.state if config else steps.DEFAULT_STATE
+    if args.sid.id in facts.failed_guests:  # the error itself cannot be restored
+        before = "stopped" if args.state == "started" else "started"
     if before in {"started", "stopped", "ignored"}:
         return steps.undo_command(f"ha set {facts.full_sid(args.sid)} --state {before}")
     return steps.manual_undo("set", facts.full_sid(args.sid), "--state", before)
@@ -64,9 +80,11 @@ def check(args: SetArgs, facts: Facts) -> list[Finding]:
     if bad := check_prerequisites(facts, (facts.resources, checks.GUESTS_LABEL)) or [*check_managed(args, facts)]:
         return bad
     config, status, sid = facts.service_config(args.sid), facts.service_status(args.sid), facts.full_sid(args.sid)
-    # Only `disabled` is accepted then (pve-ha-manager 5.2.0, API2/HA/Resources.pm, check_service_state).
     if status and status[1] == ERROR:
-        return [blocker(IN_ERROR.format(sid=sid), CLEAR_ERROR.format(sid=sid, node=status[0]))]
+        findings = [*_clear_error.check(args, facts, status[0])]
+        if blockers := [finding for finding in findings if finding.blocks]:
+            return blockers
+        return [*findings, *describe_impact(args, facts)]
     if config and config.state == args.state:
         return [blocker(STATE_UNCHANGED.format(sid=sid, state=config.state))]
     if args.state != "ignored" and (bad := [*facts.require_master(), *check_protected(args.sid, args.state, facts)]):
@@ -76,7 +94,8 @@ def check(args: SetArgs, facts: Facts) -> list[Finding]:
 
 def report(args: SetArgs, _before: Facts, after: Facts) -> Report:
     level, text = state_outcome(after, args, str(args.state))
-    return build_report(after, level, text.format(sid=after.full_sid(args.sid), state=args.state))
+    headline = text.format(sid=after.full_sid(args.sid), state=args.state)
+    return build_report(after, level, headline, *explain_failures(after.tasks, after.task_logs, {args.sid.id}))
 
 
 SUMMARY = Text("Set HA resource {sid} to {state} on {cluster}")

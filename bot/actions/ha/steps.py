@@ -23,11 +23,12 @@ DEFAULT_STATE = "started"  # HA's default requested state (HA/Resources.pm)
 
 def resource_step(args: ResourceArgs, facts: Facts, title: Text, *words: str) -> Step:
     argv = ("ha-manager", *words)
+    config = facts.service_config(args.sid)
     return Step(
         require_executor(facts),
         title.format(sid=facts.full_sid(args.sid)),
         argv,
-        _resource_guard(args, facts),
+        resource_guard(args, facts, config.state if config else None),
         timeout_s=COMMAND_TIMEOUT_S,
     )
 
@@ -43,9 +44,10 @@ def require_executor(facts: Facts) -> NodeName:
     return facts.executor
 
 
-def _resource_guard(args: ResourceArgs, facts: Facts) -> str:
-    """Require the approved cluster, membership, guest location and requested state."""
-    node, config, name = require_executor(facts), facts.service_config(args.sid), facts.full_sid(args.sid)
+def resource_guard(args: ResourceArgs, facts: Facts, state: str | None) -> str:
+    """Require the approved cluster, membership and guest location, and the requested `state`, or None for no resource."""
+    node = require_executor(facts)
+    name = facts.full_sid(args.sid)
     return guards.build_guard(
         guards.require_hostname(node),
         *guards.require_conf(facts.views.name, facts.version),
@@ -53,8 +55,8 @@ def _resource_guard(args: ResourceArgs, facts: Facts) -> str:
         guards.require_output(
             "what HA is told of it",
             _configured_state_command(name),
-            config.state if config else "nothing",
-            (HAS_STATE if config else NOT_IN_HA).format(sid=name),
+            state or "nothing",
+            (HAS_STATE if state else NOT_IN_HA).format(sid=name),
         ),
         *_guest_location_guard(args, facts),
     )

@@ -208,7 +208,11 @@ def _remaining_findings(args: Args, after: Facts) -> Iterator[Finding]:
 def failure_report(args: Args, before: Facts, after: Facts) -> Report:
     """Report the state after a failed step. Nothing is rolled back, and HA carries out any queued request."""
     level, text = _enter_outcome(args, after)
-    found = (*_moved_findings(args, before, after), *_remaining_findings(args, after))
+    if level is Severity.GOOD and _down_services(args, before, after):
+        text = ENTERED_WITH_GUESTS_DOWN
+    moved = (sid for sid in after.approved_services("services") if after.node_of(sid) != args.node)
+    causes = after.explain_moves((*before.movable_services(args.node), *moved))
+    found = (*causes, *_moved_findings(args, before, after), *_remaining_findings(args, after))
     if after.is_requested(args.node) or after.is_in_maintenance(args.node):
         found = (
             Finding(

@@ -76,7 +76,7 @@ def describe_undo(args: Args, _facts: Facts) -> Text:
 def failure_report(args: Args, before: Facts, after: Facts) -> Report:
     """Report the state after a failed step, and offer a retry if HA did not get the request."""
     level, text = _leave_outcome(args, before, after)
-    found = tuple(_failback_findings(args, before, after))
+    found = (*after.explain_moves(after.approved_services("back")), *_failback_findings(args, before, after))
     if level is Severity.BAD:
         found = (
             Finding(

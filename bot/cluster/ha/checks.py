@@ -39,7 +39,7 @@ def check_ha(
     if state is None:
         return []
     if views.best is None or not views.best.quorate:
-        return [*check_service_errors(state)]
+        return _errors_without_commands(state)
     configured = from_main_partition(views, resources)
     master = master_problem(views, ha, lrm, clocks, resources=resources, pmxcfs=pmxcfs)
     has_master = master is None or master.code in {MASTER_OFFLINE.code, MASTER_STARTING.code}
@@ -47,7 +47,7 @@ def check_ha(
         *([master] if master else []),
         *_check_recovery(views, state, configured or HaResources(), from_main_partition(views, rules) or HaRules()),
         *_check_lost_nodes(views, state, has_master=has_master),
-        *check_service_errors(state),
+        *(_errors_without_commands(state) if master else check_service_errors(state, configured)),
     ]
     if (lrms := from_main_partition(views, lrm)) and _is_in_use(state, configured):
         lrms = lrms.with_clocks(clocks)
@@ -204,15 +204,25 @@ def _format_duration(seconds: int) -> str:
     return f"{minutes} min" if minutes < 120 else f"{minutes // 60} h"
 
 
-def check_service_errors(ha: Ha) -> Iterator[Finding]:
+def check_service_errors(ha: Ha, configured: HaResources | None = None) -> Iterator[Finding]:
+    """Report the services in error, each with the command that restores its requested state, by default `started`."""
     for sid, (node, state) in sorted(ha.services.items()):
-        if state == ERROR:
-            yield Finding(
-                Severity.BAD,
-                IN_ERROR.format(sid=sid, node=node),
-                CLEAR_ERROR.format(sid=sid, node=node),
-                subject=ha_subject(node, [sid]),
-            )
+        if state != ERROR:
+            continue
+        finding = Finding(Severity.BAD, IN_ERROR.format(sid=sid, node=node), subject=ha_subject(node, [sid]))
+        resource = configured.by_sid.get(sid) if configured else None
+        stays_off = resource is not None and resource.state in Ha.AT_REST
+        is_node_lost = ha.nodes.get(node, "online") not in {"online", MAINTENANCE}
+        if ha.disarm:
+            yield replace(finding, fix=_CLEAR_LATER)
+        elif stays_off or is_node_lost:
+            yield replace(finding, fix=_CLEAR_AND_STOP.format(sid=sid), command=f"ha set {sid} --state stopped")
+        else:
+            yield replace(finding, fix=CLEAR_ERROR.format(sid=sid, node=node), command=f"ha set {sid} --state started")
+
+
+def _errors_without_commands(ha: Ha) -> list[Finding]:
+    return [replace(finding, fix=_CLEAR_LATER, command="") for finding in check_service_errors(ha)]
 
 
 def check_active_lrms(views: ClusterViews, ha: Ha, lrms: Lrms) -> Iterator[Finding]:
@@ -231,10 +241,11 @@ def check_active_lrms(views: ClusterViews, ha: Ha, lrms: Lrms) -> Iterator[Findi
 
 IN_ERROR = Text("{sid} on {node} is in error state: HA has stopped trying to recover it", code="ha.service-error")
 CLEAR_ERROR = Text(
-    "Check journalctl -u pve-ha-crm -u pve-ha-lrm on {node} and fix the cause. Then, on a quorate node, run "
-    "`ha-manager set {sid} --state disabled`, which stops the guest if it still runs. Once HA shows it as disabled, "
-    "restore its state: `ha-manager set {sid} --state started`"
+    "Fix the cause on {node}, then clear the error and start the guest: `/pve-cluster ha set {sid} --state started`. "
+    "To move it to another node first, use `--state stopped`"
 )
+_CLEAR_AND_STOP = Text("To clear the error and keep the guest stopped: /pve-cluster ha set {sid} --state stopped")
+_CLEAR_LATER = Text("The error can be cleared once the cluster has quorum, and HA is armed and has a master")
 LRM_STALE = Text(
     "pve-ha-lrm on {node} has not updated its status for over a minute, and its watchdog is armed", code="ha.lrm-stale"
 )

@@ -144,7 +144,7 @@ def _check_ha(facts: Facts) -> Iterator[Finding]:
         if found.code in {checks.MASTER_STALE.code, checks.MASTER_MISSING.code}:
             yield _with_master_cause(facts, found, ha)
         elif found.code == checks.IN_ERROR.code and (copied := strays.keys() & found.subject.guests):
-            yield replace(found, fix=_END_COPY_FIRST.format(node=strays[min(copied)]))
+            yield replace(found, fix=_END_COPY_FIRST.format(node=strays[min(copied)]), command="")
         else:
             yield _with_lrm_age(found, ha, lrms.with_clocks(facts.clocks)) if lrms else found
     no_master = checks.master_problem(views, states, facts.lrm, facts.clocks, resources=resources)
@@ -153,6 +153,8 @@ def _check_ha(facts: Facts) -> Iterator[Finding]:
         disarmed = Finding(Severity.WARNING, DISARMED.format(state=ha.disarm))
         yield checks.suggest_arming(disarmed, views, ha) if takes_commands and not strays else disarmed
         yield from _check_stopped_resources(facts, checks.from_main_partition(views, resources), strays.keys())
+    elif takes_commands:
+        yield from _check_awaiting_start(facts, ha, checks.from_main_partition(views, resources) or HaResources())
     for node in sorted(node for node in views.ids if node in ha.asked and not is_in_run_maintenance(facts, node)):
         can_leave = takes_commands and not ha.disarm and views.online(node)
         yield Finding(
@@ -161,6 +163,24 @@ def _check_ha(facts: Facts) -> Iterator[Finding]:
             command=f"maintenance leave {node}" if can_leave else "",
             subject=Subject((node,)),
         )
+
+
+def _check_awaiting_start(facts: Facts, ha: Ha, configured: HaResources) -> Iterator[Finding]:
+    """Name the guests that are down in HA's state `started`, which they keep if their node boots before it is fenced."""
+    running = {vmid for processes in facts.processes.by_node.values() for vmid in processes.kinds}
+    down: dict[str, int] = {}
+    for sid, (node, state) in sorted(ha.services.items()):
+        resource = configured.by_sid.get(sid)
+        if state != "started" or resource is None or resource.state in Ha.AT_REST:
+            continue
+        if node not in facts.processes.by_node:  # the published status alone can be 10 s old
+            continue
+        for vmid in checks.ha_subject(node, [sid]).guests:
+            if vmid not in running and facts.cluster_usage.current_state(vmid) == "stopped":
+                down[sid] = vmid
+    if down:
+        text = _AWAITING_START.format(n=len(down), services=abbreviate([*down], 12))
+        yield Finding(Severity.WARNING, text, _AWAIT_START, subject=Subject(guests=tuple(sorted(down.values()))))
 
 
 def _check_stopped_resources(facts: Facts, configured: HaResources | None, strays: Container[int]) -> Iterator[Finding]:
@@ -272,6 +292,8 @@ _STOPPED_RESOURCES = Text(
     "{n} HA {n:guest is|guests are} stopped but should run, and disarmed HA starts no guest: {services}",
     code="ha.guests-stopped",
 )
+_AWAITING_START = Text("{n} HA {n:guest is|guests are} stopped but should run: {services}", code="ha.awaiting-start")
+_AWAIT_START = Text("HA normally starts a guest within three minutes. If it does not, check /pve-cluster tasks")
 _END_COPY_FIRST = Text("The guest still runs on {node}. Do not clear the error until that copy has stopped")
 IN_MAINTENANCE = Text("{node} is in maintenance mode: HA places no guests on it", code="ha.left-in-maintenance")
 LRM_EVIDENCE = Text("{node}: {written}; HA resources: {sids}")
@@ -406,7 +428,7 @@ HA_CHECK = declare(
     rollout_for={
         text.code: InRollout.WAIT
         for text in (
-            *(checks.LRM_STALE, checks.STANDBY_STALE),
+            *(checks.LRM_STALE, checks.STANDBY_STALE, _AWAITING_START),
             *(checks.MASTER_STALE, checks.MASTER_MISSING, checks.MASTER_OFFLINE, checks.MASTER_STARTING),
         )
     },
@@ -464,6 +486,7 @@ HA_CHECK = declare(
         ONE_LINK.code,
         DISARMED.code,
         _STOPPED_RESOURCES.code,
+        _AWAITING_START.code,
         IN_MAINTENANCE.code,
         OLD_COROSYNC.code,
         *(checks.MASTER_STARTING.code, "ha.idle-master-offline", "ha.idle-master-stopped"),

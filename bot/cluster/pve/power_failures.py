@@ -36,13 +36,14 @@ def explain_failures(
 ) -> Iterator[Finding]:
     for vmid, (node, task) in sorted(last_failures(histories).items()):
         if vmid in vmids:
-            text = _FAILED.format(
-                task=f"{task.type} {vmid}",
-                node=node,
-                age=format_age(histories.by_node[node].asked_at_s - (task.ended_s or 0)),
-                error=logs.by_node.get(node, TaskLogs()).explain(task),
-            )
-            yield Finding(Severity.WARNING, text, subject=Subject((node,), (vmid,)))
+            yield describe_failure(node, task, histories.by_node[node], logs.by_node.get(node, TaskLogs()))
+
+
+def describe_failure(node: NodeName, task: TaskEntry, history: TaskHistory, logs: TaskLogs) -> Finding:
+    """Quote a guest's failed task from the `history` of `node`."""
+    age = format_age(history.asked_at_s - (task.ended_s or 0))
+    text = _FAILED.format(task=f"{task.type} {task.id}", node=node, age=age, error=logs.explain(task))
+    return Finding(Severity.WARNING, text, subject=Subject((node,), (int(task.id),)))
 
 
 _FAILED = Text("{task} failed on {node} {age}: “{error}”", code="guest.task-failed")

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable, Mapping
 from dataclasses import replace
 
+from bot.cluster.operations.outage.scripts import TRY_TO_START
 from bot.demo.cluster.handlers import (
     acme,
     ceph,
@@ -12,6 +13,7 @@ from bot.demo.cluster.handlers import (
     cleanup,
     corosync_service,
     create,
+    guest_power,
     guests,
     ha_manager,
     join,
@@ -72,6 +74,8 @@ def resolve_program(argv: tuple[str, ...], secret: str = "") -> Program:
         case ("sh", "-c", _, "record-and-run", path, record, *words):
             write = SCRIPTS["write-run-record"](Invocation((path, record)))
             return Program((*write.stages, *resolve_program(tuple(words), secret).stages))
+        case ("sh", "-c", script, _, *words) if script == TRY_TO_START:
+            return guest_power.try_to_start(Invocation(tuple(words)))
         case ("sh", "-c", _, name, *words) if name in SCRIPTS:
             return SCRIPTS[name](Invocation(tuple(words), secret))
         case (tool, *words) if tool in TOOLS:

@@ -97,3 +97,8 @@ def test_a_migration_that_ends_between_two_polls_succeeds(tmp_path: Path) -> Non
 def test_a_removed_arrived_or_migrating_service_is_not_requested(tmp_path: Path, states: tuple[str, ...]) -> None:
     code, _, asked = run(tmp_path, *states)
     assert (code, asked) == (0, [])
+
+
+@pytest.mark.parametrize(("last", "code"), [("pve02, starting", NOT_YET), ("pve02, error", 1), (HERE, 1), (THERE, 0)])
+def test_arrived_service_must_have_started(tmp_path: Path, last: str, code: int) -> None:
+    assert run(tmp_path, HERE, GOES, "pve02, starting", last)[0] == code

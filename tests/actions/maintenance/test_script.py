@@ -76,7 +76,7 @@ def host(tmp_path: Path) -> Host:
 def test_wait_reports_pending_services_until_none_remain(host: Host) -> None:
     both = service("ct:302", "pve03", "relocate") + service("vm:300", "pve03", "migrate")
     one = service("ct:302", "pve01") + service("vm:300", "pve03", "migrate")
-    none = service("ct:302", "pve01", "starting") + service("vm:300", "pve02")
+    none = service("ct:302", "pve01") + service("vm:300", "pve02")
     done = host.wait(IN, ACTIVE + both, MAINTAINED + both, MAINTAINED + one, MAINTAINED + none)
     assert (done.exit, done.error) == (0, "")
     assert done.lines == [
@@ -129,3 +129,9 @@ def test_failed_service_is_not_awaited_once_others_settle(host: Host) -> None:
 def test_a_manager_that_gives_no_answer_for_a_while_is_asked_again(host: Host) -> None:
     done = host.wait(IN, None, MAINTAINED, sids=())
     assert (done.exit, done.lines) == (0, ["ha-manager gives no answer", scripts.DONE_MARKER])
+
+
+@pytest.mark.parametrize(("way", "mode", "node"), [(IN, MAINTAINED, "pve01"), (OUT, ACTIVE, "pve03")])
+@pytest.mark.parametrize(("state", "code"), [("starting", NOT_YET), ("error", 1), ("started", 0), ("stopped", 0)])
+def test_arrived_service_must_have_started(host: Host, way: str, mode: str, node: str, state: str, code: int) -> None:
+    assert host.wait(way, mode + service("ct:302", node, state)).exit == code

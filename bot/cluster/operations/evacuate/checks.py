@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator
 from dataclasses import replace
 
+from bot.cluster.ha.checks import check_service_errors
 from bot.cluster.health.changes import Dependencies, check_dependencies
 from bot.cluster.operations.evacuate import refusals
 from bot.cluster.operations.evacuate.facts import Args, Evacuation, Facts, Guest
@@ -299,7 +300,12 @@ def _blocked_finding(evac: Evacuation, text: Text, found: list[_BlockedGuest]) -
         id=str(guests[0].id) if len(guests) == 1 else "ID",
         kind=guests[0].kind if len(guests) == 1 else "TYPE",
     )
-    return blocker(text.format(node=evac.node, guests=join_texts(named, ", ")), fix)
+    refusal = blocker(text.format(node=evac.node, guests=join_texts(named, ", ")), fix)
+    if text.code == refusals.HA_ERROR.code:
+        for error in check_service_errors(evac.ha, evac.services):
+            if guests[0].id in error.subject.guests:
+                return replace(refusal, fix=error.fix, command=error.command)
+    return refusal
 
 
 def _suggest_keep(evac: Evacuation, stuck: list[Guest]) -> Iterator[Finding]:

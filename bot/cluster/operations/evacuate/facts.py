@@ -17,6 +17,7 @@ from bot.cluster.health import changes
 from bot.cluster.health.changes import CardFacts
 from bot.cluster.host.clock import Clock
 from bot.cluster.host.versions import PveVersion
+from bot.cluster.operations import failed_moves
 from bot.cluster.placement import facts as placement
 from bot.cluster.placement.facts import PlacementFacts
 from bot.cluster.placement.guest import Guest
@@ -29,6 +30,7 @@ from bot.cluster.pve.migration_settings import MigrationSettings
 from bot.cluster.pve.replication import Replication
 from bot.cluster.pve.resources import Resources
 from bot.cluster.pve.storages import Storage, Storages
+from bot.cluster.pve.task_history import TaskHistory
 from bot.cluster.quorum.quorumtool import Quorum, QuorumView
 from bot.cluster.quorum.views import ClusterViews
 from bot.core.action import (
@@ -74,6 +76,7 @@ class Facts:
     approved: ApprovedPreconditions = field(default_factory=ApprovedPreconditions)
     placement: PlacementFacts = field(default_factory=PlacementFacts)
     health: CardFacts = field(default_factory=CardFacts)
+    task_history: PerNode[TaskHistory] = field(default=NOT_QUERIED, kw_only=True)
 
     def of(self, args: Args) -> Evacuation:
         return Evacuation(args, self)
@@ -93,8 +96,10 @@ def followup_facts(args: Args, facts: Facts) -> FollowupReads:
 
 
 def all_followup_facts(args: Args, facts: Facts) -> FollowupReads:
-    """Add the reads of the health checks, which a drain makes by itself."""
-    health = {} if facts.approved else changes.followup_facts(facts.health)
+    """Add the reads of the health checks or of the report, which a drain makes by itself."""
+    if facts.approved:
+        return {**followup_facts(args, facts), **failed_moves.task_reads(facts.of(args).views)}
+    health = changes.followup_facts(facts.health)
     return {**followup_facts(args, facts), **followups_in("health", health)}
 
 

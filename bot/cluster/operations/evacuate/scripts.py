@@ -13,6 +13,9 @@ NAME, PROBE_NAME = "move-by-ha", "arrived-by-ha"
 MIGRATE = "ha-manager migrate"
 # Prints "pve01 started" for $sid, or nothing if it is no longer an HA resource.
 SERVICE_STATE = r"""state() { printf '%s\n' "$ha" | sed -n "s/^service $sid (\([^,]*\), \([^,)]*\).*/\1 \2/p"; }"""
+NOT_STARTED_YET = '*" starting" | *" request_start"* | *" queued" | *" freeze"'
+"""A `case` pattern for a service that HA has yet to see running. A container starts only after its move, and HA shows
+`started` only once that has succeeded (pve-ha-manager 5.2.0, Tools.pm: get_verbose_service_state)."""
 # This ends only once HA has begun, so that the probe can take a service at rest elsewhere for a failed migration.
 _REQUEST = f"""set -eu
 target=$1; shift
@@ -38,17 +41,19 @@ _PROBE = f"""set -eu
 target=$1; shift
 {SERVICE_STATE}
 ha=$(ha-manager status) || exit {NOT_YET}
-moving= failed=
+moving= starting= failed=
 for sid; do
   now=$(state)
   case $now in
     *" migrate" | *" relocate") moving="$moving $sid" ;;
+    {NOT_STARTED_YET}) starting="$starting $sid ($now)" ;;
     *" error" | *" fence" | *" recovery") failed="$failed $sid ($now)" ;;
     "" | "$target "*) ;;
     *) failed="$failed $sid ($now)" ;;
   esac
 done
 [ -z "$moving" ] || {{ echo "migrating:$moving"; exit {NOT_YET}; }}
+[ -z "$starting" ] || {{ echo "not running yet:$starting"; exit {NOT_YET}; }}
 [ -z "$failed" ] || {{ echo "HA migration to $target failed:$failed" >&2; exit 1; }}
 echo "arrived on $target"
 """

@@ -12,6 +12,7 @@ from bot.cluster.ha.status import Ha
 from bot.cluster.health.reads import NO_ANSWERS
 from bot.cluster.host.services import Daemons
 from bot.cluster.host.versions import PveVersion
+from bot.cluster.operations import failed_moves
 from bot.cluster.operations.maintenance import failback
 from bot.cluster.placement import facts as placement
 from bot.cluster.placement.facts import PlacementFacts
@@ -22,9 +23,10 @@ from bot.cluster.pve.migration_settings import MigrationSettings
 from bot.cluster.pve.replication import Replication
 from bot.cluster.pve.resources import Resource, Resources
 from bot.cluster.pve.storages import Storages
+from bot.cluster.pve.task_history import TaskHistory
 from bot.cluster.pveceph import shutdown
 from bot.cluster.pveceph.health import CephStatus
-from bot.core.action import NOT_QUERIED, ApprovedPreconditions, FollowupReads, PerNode
+from bot.core.action import NOT_QUERIED, ApprovedPreconditions, Finding, FollowupReads, PerNode
 from bot.core.names import NodeName, Number
 from bot.core.overrides import AcceptedRisks
 
@@ -58,6 +60,7 @@ class Facts(HaFacts):
     settings: PerNode[MigrationSettings] = NOT_QUERIED
     placement: PlacementFacts = field(default_factory=PlacementFacts)
     approved: ApprovedPreconditions = field(default_factory=ApprovedPreconditions)
+    task_history: PerNode[TaskHistory] = field(default=NOT_QUERIED, kw_only=True)
 
     @cached_property
     def model(self) -> ClusterModel:
@@ -101,6 +104,10 @@ class Facts(HaFacts):
         """Return a list of services from the approved preconditions, which survive a bot restart."""
         listed = self.approved.get(key)
         return tuple(map(str, listed)) if isinstance(listed, list) else ()
+
+    def explain_moves(self, sids: Iterable[str]) -> tuple[Finding, ...]:
+        """Say why these services failed to move or start."""
+        return tuple(failed_moves.explain(self.model, self.task_history, [*map(_vmid, sids)]))
 
     def is_requested(self, node: NodeName) -> bool:
         """Return whether HA has recorded a maintenance request for the node."""
@@ -187,7 +194,9 @@ def _followup_migration(args: Args, facts: Facts) -> FollowupReads:
     """Request the guest list and, while planning, what the placement model needs."""
     configured, known = facts.resource_config or HaResources(), facts.state or Ha()
     is_unplaced = any(configured.manages(sid) and sid not in known.services for sid in configured.by_sid)
-    if facts.approved or not (facts.movable_services(args.node) or is_unplaced):
+    if facts.approved:
+        return _followup_report(args, facts)
+    if not (facts.movable_services(args.node) or is_unplaced):
         return followup_guests(args, facts)
     here = {"conditions": {args.node: MoveConditions.argv(args.node)}} if args.node in facts.views.ring else {}
     return {**followup_guests(args, facts), **here, **placement.followup_facts(facts.views, guests_of=args.node)}
@@ -195,7 +204,13 @@ def _followup_migration(args: Args, facts: Facts) -> FollowupReads:
 
 def followup_return(args: Args, facts: Facts) -> FollowupReads:
     """Request the guest list and, while planning, the configurations of the guests that may return."""
-    return {**followup_guests(args, facts), **({} if facts.approved else placement.followup_facts(facts.views))}
+    if facts.approved:
+        return _followup_report(args, facts)
+    return {**followup_guests(args, facts), **placement.followup_facts(facts.views)}
+
+
+def _followup_report(args: Args, facts: Facts) -> FollowupReads:
+    return {**followup_guests(args, facts), **failed_moves.task_reads(facts.views)}
 
 
 def _vmid(sid: str) -> int:

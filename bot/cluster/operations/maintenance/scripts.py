@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
+from bot.cluster.operations.evacuate.scripts import NOT_STARTED_YET
 from bot.core.action import NOT_YET
 
 DONE_MARKER, ERROR_MARKER = "HA has done it", "HA gave up on"
@@ -27,7 +28,9 @@ for sid; do
   now=$(printf '%s\\n' "$said" | sed -n "s/^service $sid (\\(.*\\))$/\\1/p")
   case $way:$now in
     *", migrate"|*", relocate") ;;
-    *:|{OUT}:"$node, "*) continue ;;
+    *:|{SETTLED}:*) continue ;;
+    {NOT_STARTED_YET}|*", fence"|*", recovery"|*", error") ;;
+    {OUT}:"$node, "*) continue ;;
     {IN}:"$node, "*|{OUT}:*) ;;
     *) continue ;;
   esac
@@ -43,5 +46,8 @@ exit {NOT_YET}
 
 
 def probe(node: str, way: str, sids: Sequence[str]) -> tuple[str, ...]:
-    """Return a probe for maintenance with `sids` gone (IN), or its end with them back (OUT) or at rest (SETTLED)."""
+    """Return a probe for maintenance with `sids` gone (IN), or its end with them back (OUT) or at rest (SETTLED).
+
+    A service that should run counts as gone or back only once it runs.
+    """
     return ("sh", "-c", _PROBE, NAME, node, way, *sids)

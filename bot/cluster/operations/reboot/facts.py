@@ -10,6 +10,7 @@ from typing import ClassVar
 from bot.cluster.ha.config import HaRules
 from bot.cluster.health import changes as health_checks
 from bot.cluster.host.versions import PveVersion
+from bot.cluster.operations import failed_moves
 from bot.cluster.operations.reboot import gates, guests, stalled
 from bot.cluster.operations.reboot.pending_sdn import PendingSdn
 from bot.cluster.packages.facts import PackageFacts, subscription_reads
@@ -23,6 +24,7 @@ from bot.cluster.pve.onboot import OnBoot, Startup
 from bot.cluster.pve.replication import Replication
 from bot.cluster.pve.run_record import RunRecord, RunRecords
 from bot.cluster.pve.storages import Storages
+from bot.cluster.pve.task_history import TaskHistory
 from bot.cluster.pveceph import shutdown as ceph
 from bot.cluster.pveceph.health import CephStatus
 from bot.core.action import NOT_QUERIED, ApprovedPreconditions, FollowupReads, PerNode, ProtectedGuests, followups_in
@@ -56,6 +58,7 @@ class Facts(gates.Facts, PackageFacts):
     health: health_checks.CardFacts = field(default_factory=health_checks.CardFacts)
     placement: PlacementFacts = field(default_factory=PlacementFacts)
     bmcs: Bmcs = field(default_factory=Bmcs)
+    task_history: PerNode[TaskHistory] = NOT_QUERIED
 
     @cached_property
     def for_guests(self) -> guests.Facts:
@@ -108,6 +111,7 @@ def followup_facts(node: NodeName, facts: Facts, *, drains: bool = True) -> Foll
         **(gates.followup_facts(node, facts) if drains else {}),
         **({} if facts.approved else followups_in("health", health_checks.followup_facts(facts.health))),
         **(stalled.followup_facts((node,), facts) if facts.approved else {}),
+        **(failed_moves.task_reads(facts.views) if facts.approved else {}),
         **_update_reads(facts),
         **guests.followup_facts(node, facts.for_guests, drains=drains),
         "ceph_node": ceph.followup_facts(node, facts.for_ceph).get("node", {}),

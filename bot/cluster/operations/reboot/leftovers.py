@@ -6,6 +6,7 @@ from collections.abc import Collection, Iterator
 from dataclasses import dataclass, replace
 from functools import cached_property
 
+from bot.cluster.operations import failed_moves
 from bot.cluster.operations.maintenance.impact import format_list
 from bot.cluster.operations.reboot import boot, gates, guests
 from bot.cluster.operations.reboot.facts import Facts
@@ -91,6 +92,23 @@ class Leftovers:
         """The guests that should run and are known to be stopped."""
         known = self.displaced.facts.inventory.guests
         return [vmid for vmid in self.displaced.down if known[vmid].status == "stopped"]
+
+    @property
+    def down_elsewhere(self) -> list[int]:
+        """The guests that ran before, and are stopped on the node that they were moved to."""
+        return [vmid for vmid in self.failed if vmid in self.displaced.away and vmid not in self.record.stopped]
+
+    def explain_moves(self) -> Iterator[Finding]:
+        """Say why guests failed to move or start."""
+        vmids = {*self.displaced.ran, *self.record.stopped}
+        return failed_moves.explain(self.displaced.facts.model, self.facts.task_history, vmids)
+
+    def check_moves_ended(self) -> Iterator[Finding]:
+        """Refuse to take the node down while it may be the only one on which a guest can run."""
+        if vmids := self.down_elsewhere:
+            text = _DOWN_ELSEWHERE.format(node=self.node, guests=self.displaced.describe(vmids))
+            yield blocker(text, _START_OR_RETURN.format(node=self.node))
+            yield from self.explain_moves()
 
     @property
     def osds(self) -> tuple[int, ...]:
@@ -207,3 +225,7 @@ _STILL_OFF = Text("{node} was taken out of service for a power-off and does not 
 _POWER_ON = Text("Power it on and let it boot, then run /pve-cluster return {node}. If it is on, check its console")
 POWER_ON_AND_RETURN = Text("To power it on and put it back in service: /pve-cluster return {node}")
 _OTHER_OFF = Text("{node} is still drained for a power-off", code="poweroff.other-unfinished")
+_DOWN_ELSEWHERE = Text(
+    "These guests were moved off {node} and are not running: {guests}", code="reboot.moved-guests-down"
+)
+_START_OR_RETURN = Text("Start them first, or put the node back in service: /pve-cluster return {node}")

@@ -197,7 +197,8 @@ class NodeRun:
             return [*self.earlier.check_return()]
         found = self.packages.findings() if self.packages else check_dpkg(facts.dpkg, node, facts.last_install)
         if self.drain:
-            return [*check_other_nodes(node, facts)] or self._check_outage(self.drain, found)
+            refused = [*check_other_nodes(node, facts), *self.earlier.check_moves_ended()]
+            return refused or self._check_outage(self.drain, found)
         return self._check_in_place(found) if self.installation else self._check_idle(found)
 
     def _check_idle(self, packages: list[Finding]) -> list[Finding]:

@@ -53,7 +53,7 @@ def result(left: Leftovers, before: Facts, packages: Sequence[Finding] = (), *, 
     return Report(
         level,
         headline.format(node=node),
-        findings=(*problems, *packages, *notes),
+        findings=(*problems, *(left.explain_moves() if problems else ()), *packages, *notes),
         tables=(_progress_table(facts),),
         next=tuple(advice),
         data=_data(left) | {"next": upcoming or None},
@@ -77,7 +77,7 @@ def failure(left: Leftovers, repeat: str, packages: Sequence[Finding] = (), *, c
     remaining = [*left.findings()]
     held = [*stalled.check(node, facts)] if left.record.reboots else []
     state = held or [*_check_online(left), *_describe_reboot(left)]
-    found = (*state, *packages, *remaining, *_warn_locked(left))
+    found = (*state, *packages, *left.explain_moves(), *remaining, *_warn_locked(left))
     is_undone = all(finding.code == NOT_RUNNING.code for finding in remaining)  # as when no step changed anything
     if is_undone and facts.records_for(node) is not None and facts.record_of(node) is None:
         retry = () if left.has_rebooted or (remaining and not can_undo) else (RETRY.format(command=repeat),)
@@ -130,6 +130,8 @@ def _finish_or_undo(left: Leftovers, repeat: str) -> tuple[Text, ...]:
     if stalled.is_stopping(left.node, left.facts):
         later = FINISH_LATER.format(command=repeat), UNDO_LATER.format(node=left.node)
         return (advise_power_on(left.node, left.facts),) if left.record.powers_off else later
+    if left.down_elsewhere and left.is_online and not left.has_rebooted:
+        return _FINISH_ONCE_RUNNING.format(command=repeat), UNDO.format(node=left.node)
     if left.record.powers_off:
         again = (_POWER_OFF_AGAIN if left.has_rebooted else RETRY).format(command=repeat)
         return (again, _advise_return(left)) if left.is_online and left.boot_id else (_advise_return(left),)
@@ -273,6 +275,7 @@ NEXT = Text("Continue with /pve-cluster {line}")
 BRING_BACK = Text("To bring the guests back: /pve-cluster return {node} --guests {ids}")
 RETRY = Text("To try again: {command}")
 FINISH = Text("To finish: {command}")
+_FINISH_ONCE_RUNNING = Text("To finish once the guests run again: {command}")
 FINISH_REBOOTED = Text("To finish without another reboot: {command}")
 FINISH_LATER = Text("To finish once the node is back (it never reboots twice): {command}")
 UNDO = Text("To skip the rest and put the node back in service: /pve-cluster return {node}")

@@ -3,9 +3,11 @@
 from __future__ import annotations
 
 from bot.actions.guest import scripts
+from bot.demo.cluster.handlers import ha
 from bot.demo.cluster.handlers.guest_power import POWER_S
 from bot.demo.cluster.host import Argv, HostContext, ReadHandler
 from bot.demo.cluster.model import pmxcfs
+from bot.demo.cluster.model.guest_starts import start_guest
 from bot.demo.cluster.model.state import ClusterState
 from bot.demo.cluster.output.files import guests
 from bot.demo.cluster.program import Invocation, ProcessOutput, Program, Scripts, single_stage
@@ -38,9 +40,13 @@ def _state(host: HostContext, vmid: int, file: str) -> ProcessOutput:
 def _reboot(invocation: Invocation) -> Program:
     vmid = int(invocation.words[1])
 
-    def effect(state: ClusterState, node: str, _clock: float) -> tuple[ProcessOutput, ClusterState]:
+    def effect(state: ClusterState, node: str, clock: float) -> tuple[ProcessOutput, ClusterState]:
         if not _runs(state, node, vmid):
             return ProcessOutput("", f"guest {vmid} is not running\n", 1), state
+        error, state = start_guest(state, vmid, node, clock)
+        if error:
+            sid = f"{ha.KINDS[state.layout.guest(vmid).kind]}:{vmid}"
+            return ProcessOutput("", f"{error}\n", 255), ha.start_service(state, node, sid, clock)
         counts = dict(state.pve_of(node).reboots)
         counts[vmid] = counts.get(vmid, 0) + 1
         rebooted = pmxcfs.write(state, node, reboots=tuple(sorted(counts.items())))

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Collection
 from dataclasses import replace
 from functools import partial
 
@@ -11,6 +12,7 @@ from bot.demo.cluster.handlers import ha, ha_manager
 from bot.demo.cluster.handlers.guests import MOVE_S, TOOLS, move
 from bot.demo.cluster.host import Argv, HostContext, ReadHandler
 from bot.demo.cluster.model import pmxcfs
+from bot.demo.cluster.model.guest_starts import start_guest
 from bot.demo.cluster.model.guests import MEMORY
 from bot.demo.cluster.model.reboot import Reboot
 from bot.demo.cluster.model.state import ClusterState
@@ -51,10 +53,13 @@ def _list(host: HostContext, tool: str) -> ProcessOutput:
 def _power(invocation: Invocation, *, runs: bool) -> Program:
     id_ = int(invocation.words[1])
 
-    def effect(state: ClusterState, node: str, _clock: float) -> tuple[ProcessOutput, ClusterState]:
+    def effect(state: ClusterState, node: str, clock: float) -> tuple[ProcessOutput, ClusterState]:
         if not any(guest[:2] == (id_, node) for guest in guests(state, node)):
             return ProcessOutput("", f"Configuration file '{id_}.conf' does not exist\n", 2), state
-        return ProcessOutput(), pmxcfs.write(state, node, power=state.pve_of(node).power_with({id_: runs}))
+        if runs:
+            output, state = _start_stopped({id_}, state, node, clock)
+            return replace(output, exit=0) if "retried" in invocation.words else output, state
+        return ProcessOutput(), pmxcfs.write(state, node, power=state.pve_of(node).power_with({id_: False}))
 
     return single_stage(effect, POWER_S)
 
@@ -80,13 +85,30 @@ def shutdown_result(host: HostContext, words: tuple[str, ...]) -> ProcessOutput:
 
 
 def _start_all(invocation: Invocation) -> Program:
-    ids = {int(word.split(":")[1]) for word in invocation.words}
+    return single_stage(partial(_start_stopped, {int(word.split(":")[1]) for word in invocation.words}))
 
-    def effect(state: ClusterState, node: str, _clock: float) -> tuple[ProcessOutput, ClusterState]:
-        stopped = {id_: True for id_, home, _, runs in guests(state, node) if id_ in ids and home == node and not runs}
-        return ProcessOutput(), pmxcfs.write(state, node, power=state.pve_of(node).power_with(stopped))
+
+def try_to_start(invocation: Invocation) -> Program:
+    """Simulate the variant of the script that leaves its failures to a later step."""
+    (stage,) = _start_all(invocation).stages
+
+    def effect(state: ClusterState, node: str, clock: float) -> tuple[ProcessOutput, ClusterState]:
+        output, state = stage.effect(state, node, clock)
+        return replace(output, exit=0), state
 
     return single_stage(effect)
+
+
+def _start_stopped(
+    vmids: Collection[int], state: ClusterState, node: str, clock: float
+) -> tuple[ProcessOutput, ClusterState]:
+    stopped = [vmid for vmid, home, _, runs in guests(state, node) if vmid in vmids and home == node and not runs]
+    errors = ""
+    for vmid in stopped:
+        error, state = start_guest(state, vmid, node, clock)
+        if error:
+            errors += f"ERROR: guest {vmid} did not start: {error}\n"
+    return ProcessOutput("", errors, int(bool(errors))), state
 
 
 def start_at_boot(node: str, reboot: Reboot, state: ClusterState) -> ClusterState:
@@ -98,7 +120,12 @@ def start_at_boot(node: str, reboot: Reboot, state: ClusterState) -> ClusterStat
         if home == node and f"{ha.KINDS[kind]}:{id_}" not in managed
     }
     state = state.with_reboot(node, replace(reboot, is_poweroff=False))
-    return pmxcfs.write(state, node, power=state.pve_of(node).power_with(power))
+    state = pmxcfs.write(state, node, power=state.pve_of(node).power_with(dict.fromkeys(power, False)))
+    _, state = _start_stopped([vmid for vmid, onboot in power.items() if onboot], state, node, reboot.since_s)
+    for sid, (place, _) in managed.items():
+        if place == node and not state.pve_of(node).ha.disarm:
+            state = ha.start_service(state, node, sid, reboot.since_s)
+    return state
 
 
 def _start_by_ha(invocation: Invocation) -> Program:

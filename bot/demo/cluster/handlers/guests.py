@@ -16,6 +16,7 @@ from bot.demo.cluster.handlers import ha
 from bot.demo.cluster.handlers.disk import FOLDERS, NODES
 from bot.demo.cluster.host import Argv, Files, HostContext, ReadHandler
 from bot.demo.cluster.model import pmxcfs
+from bot.demo.cluster.model.guest_starts import run_start_task, start_guest
 from bot.demo.cluster.model.guests import MEMORY, GuestSpec
 from bot.demo.cluster.model.state import ClusterState
 from bot.demo.cluster.output.files import guest_config, guests
@@ -37,6 +38,7 @@ NFS = {"status": "available", "shared": 1, "maxdisk": 2048 * _GIB, "disk": 512 *
 _LOCAL_TYPES = {"tank": "zfspool", "local-lvm": "lvmthin"}
 TOOLS = {"qm": (QEMU, "VM"), "pct": (LXC, "CT")}
 MOVE_S = 20 * PACE
+_WITH_PROBLEMS = "ERROR: migration finished with problems (duration 00:00:20)\n"
 
 
 @dataclass(frozen=True)
@@ -153,9 +155,23 @@ def move(state: ClusterState, node: str, clock: float, id_: int, target: str) ->
     if not state.can_write(node, clock) or target not in state.members(node):
         output = "ERROR: migration aborted (duration 00:00:20): Can't connect to destination address using public key\n"
         raise ProgramExitError(ProcessOutput(output, "migration aborted\n", 255))
+    guest = next((guest for guest in _guests(state, node) if guest.id == id_), None)
+    starts = guest.kind if guest and guest.runs and guest.node != target else ""
+    if starts == QEMU:  # a live migration starts the VM on the target first, and leaves it running if that fails
+        error, state = run_start_task(state, id_, target, clock)
+        if error:
+            output = f"[{target}] {error}\nERROR: online migrate failure - remote command failed with exit code 255\n"
+            return ProcessOutput(output + _WITH_PROBLEMS, "migration problems\n", 255), state
     homes = dict(state.pve_of(node).homes) | {id_: target}
-    moved = pmxcfs.write(state, node, homes=tuple(sorted(homes.items())))
-    return ProcessOutput("migration finished successfully (duration 00:00:20)\n"), moved
+    state = pmxcfs.write(state, node, homes=tuple(sorted(homes.items())))
+    if starts == LXC and f"ct:{id_}" in ha.services(state, node):
+        state = ha.start_service(state, node, f"ct:{id_}", clock)
+    elif starts == LXC:
+        error, state = start_guest(state, id_, target, clock)
+        if error:
+            output = f"start container on target node\nERROR: {error}\n"
+            return ProcessOutput(output + _WITH_PROBLEMS, "migration problems\n", 255), state
+    return ProcessOutput("migration finished successfully (duration 00:00:20)\n"), state
 
 
 def _migrate_by_ha(invocation: Invocation) -> Program:
@@ -166,11 +182,13 @@ def _migrate_by_ha(invocation: Invocation) -> Program:
 def _move_by_ha(
     sid: str, target: str, state: ClusterState, node: str, clock: float
 ) -> tuple[ProcessOutput, ClusterState]:
+    if sid in state.pve_of(node).ha.errors and ha.services(state, node)[sid][0] != target:
+        return ProcessOutput("", f"service '{sid}' in error state, must be disabled and fixed first\n", 1), state
     _, moved = move(state, node, clock, int(sid.partition(":")[2]), target)
     manager = moved.pve_of(node).ha
     homes = tuple(entry for entry in manager.homes if entry != (sid, target))
     moved = pmxcfs.write(moved, node, ha=replace(manager, homes=homes))
-    return ProcessOutput(f"pve-cluster-bot: {sid} is on {target}\n"), moved
+    return ProcessOutput(), moved
 
 
 def _files(host: HostContext) -> Files:

@@ -16,6 +16,7 @@ from bot.cluster.parsing.section_config import parse_sections
 from bot.demo.cluster.handlers.etc_pve import ROOT
 from bot.demo.cluster.host import Argv, Files, HostContext, ReadHandler
 from bot.demo.cluster.model import pmxcfs
+from bot.demo.cluster.model.guest_starts import run_start_task
 from bot.demo.cluster.model.pve import HaManagerState
 from bot.demo.cluster.model.state import ClusterState
 from bot.demo.cluster.output.files import guests, journal_entry
@@ -42,6 +43,7 @@ def _configured(state: ClusterState, node: str) -> dict[str, Mapping[str, str]]:
 def services(now: ClusterState, node: str) -> dict[str, tuple[str, str]]:
     """Return the node and state of each service that is not ignored."""
     wanted = {sid: keys.get("state", "started") for sid, keys in _configured(now, node).items()}
+    wanted |= {sid: "error" for sid in now.pve_of(node).ha.errors if sid in wanted}
     places = {f"{KINDS[kind]}:{id_}": place for id_, place, kind, _ in guests(now, node)}
     return {sid: (places[sid], state) for sid, state in wanted.items() if sid in places and state != "ignored"}
 
@@ -174,7 +176,28 @@ def fence(state: ClusterState, clock: float) -> ClusterState:
             logged = ((clock, _RECOVERED.format(sid=sid, source=name, target=to)) for sid, to in moves.items())
             manager = replace(manager, recoveries=(*manager.recoveries, *logged))
             state = pmxcfs.write(state, node, homes=tuple(sorted(homes.items())), ha=manager)
+            for sid in moves:
+                state = start_service(state, node, sid, clock)
     return state
+
+
+def start_service(state: ClusterState, node: str, sid: str, clock: float) -> ClusterState:
+    """Start a service that should run. After a failure, try `max_relocate` other nodes, then give up (Manager.pm)."""
+    place, wanted = services(state, node).get(sid, ("", ""))
+    if wanted != "started":
+        return state
+    vmid = int(sid.partition(":")[2])
+    others = [name for name, mode in _states(state, node).items() if mode == "online" and name != place]
+    relocations = int(_configured(state, node)[sid].get("max_relocate", 1))
+    for target in (place, *others[:relocations]):
+        error, state = run_start_task(state, vmid, target, clock)
+        pve = state.pve_of(node)
+        homes = pve.homes if target == place else tuple(sorted((dict(pve.homes) | {vmid: target}).items()))
+        state = pmxcfs.write(state, node, homes=homes, power=pve.power_with({vmid: not error}))
+        if not error:
+            return state
+    manager = state.pve_of(node).ha
+    return pmxcfs.write(state, node, ha=replace(manager, errors=(*manager.errors, sid)))
 
 
 def node_maintenance(words: tuple[str, ...]) -> Program:
@@ -197,9 +220,15 @@ def _set_maintenance(
     states = ("online", MAINTENANCE) if is_in else (MAINTENANCE, "online")
     turns = kept.turns if invocation == kept.asked else (*kept.turns, (clock, name, *states))
     updated = pmxcfs.write(state, node, ha=replace(kept, asked=invocation, turns=turns))
-    return ProcessOutput(), _apply_moves(
-        updated, node, _plan_moves_away(updated, node, name) if is_in else _plan_moves_back(updated, node, name)
-    )
+    moves = _plan_moves_away(updated, node, name) if is_in else _plan_moves_back(updated, node, name)
+    for sid, target in moves.items():
+        if sid.startswith("ct:"):
+            updated = start_service(_apply_moves(updated, node, {sid: target}), node, sid, clock)
+            continue
+        error, updated = run_start_task(updated, int(sid.partition(":")[2]), target, clock)
+        if not error:  # otherwise the VM keeps running where it is
+            updated = _apply_moves(updated, node, {sid: target})
+    return ProcessOutput(), updated
 
 
 def _plan_moves_away(
@@ -223,6 +252,7 @@ def _plan_moves_back(state: ClusterState, node: str, name: str) -> Mapping[str, 
     back = {
         sid for sid, keys in configured if keys.get("state", "started") == "started" and keys.get("failback") != "0"
     }
+    back -= set(state.pve_of(node).ha.errors)
     return {sid: name for sid, home in state.pve_of(node).ha.homes if home == name and is_there and sid in back}
 
 

@@ -47,9 +47,21 @@ def _edit_resources(
     if problem := change(known, state, node):
         return ProcessOutput("", f"{problem}\n", 255), state
     files[ha.RESOURCES] = "".join(_section(sid, keys) for sid, keys in sorted(known.items()))
-    wanted = {int(sid.partition(":")[2]): keys.get("state", "started") for sid, keys in known.items()}
-    power = state.pve_of(node).power_with({id_: word == "started" for id_, word in wanted.items() if word != "ignored"})
-    return ProcessOutput(), pmxcfs.write(state, node, files=tuple(sorted(files.items())), power=power)
+    manager = state.pve_of(node).ha
+    errors = tuple(sid for sid in manager.errors if sid in known and known[sid].get("state") != "disabled")
+    state = pmxcfs.write(state, node, files=tuple(sorted(files.items())), ha=replace(manager, errors=errors))
+    return ProcessOutput(), _apply_requested_states(state, node, clock)
+
+
+def _apply_requested_states(state: ClusterState, node: str, clock: float) -> ClusterState:
+    running = {vmid for vmid, _, _, runs in guests(state, node) if runs}
+    for sid, (_, wanted) in ha.services(state, node).items():
+        vmid = int(sid.partition(":")[2])
+        if wanted in {"stopped", "disabled"}:
+            state = pmxcfs.write(state, node, power=state.pve_of(node).power_with({vmid: False}))
+        elif vmid not in running:
+            state = ha.start_service(state, node, sid, clock)
+    return state
 
 
 def _section(sid: str, keys: Mapping[str, str]) -> str:
@@ -72,9 +84,11 @@ def _remove(sid: str, known: Resources, _state: ClusterState, _node: str) -> str
     return None
 
 
-def _set(sid: str, options: Sequence[str], known: Resources, _state: ClusterState, _node: str) -> str | None:
+def _set(sid: str, options: Sequence[str], known: Resources, state: ClusterState, node: str) -> str | None:
     if sid not in known:
         return f"no such resource '{sid}'"
+    if sid in state.pve_of(node).ha.errors and _options(options).get("state") != "disabled":
+        return f"service '{sid}' in error state, must be disabled and fixed first"
     known[sid] |= _options(options)
     return None
 
@@ -86,9 +100,8 @@ def _options(words: Sequence[str]) -> dict[str, str]:
 def _set_disarm_mode(mode: str, state: ClusterState, node: str, clock: float) -> tuple[ProcessOutput, ClusterState]:
     if not state.can_write(node, clock):
         return NO_QUORUM, state
-    pve, managed = state.pve_of(node), {} if mode else ha.services(state, node)
-    power = pve.power_with({int(sid.partition(":")[2]): word == "started" for sid, (_, word) in managed.items()})
-    return ProcessOutput(), pmxcfs.write(state, node, ha=replace(pve.ha, disarm=mode), power=power)
+    state = pmxcfs.write(state, node, ha=replace(state.pve_of(node).ha, disarm=mode))
+    return ProcessOutput(), state if mode else _apply_requested_states(state, node, clock)
 
 
 def _answer(host: HostContext, argv: Argv) -> ProcessOutput | None:

@@ -16,6 +16,7 @@ from bot.demo.cluster.handlers.etc_pve import ROOT
 from bot.demo.cluster.handlers.guest_power import POWER_S
 from bot.demo.cluster.host import Argv, HostContext, ReadHandler
 from bot.demo.cluster.model import networks, pmxcfs
+from bot.demo.cluster.model.guest_starts import start_guest
 from bot.demo.cluster.model.layout import MANAGEMENT
 from bot.demo.cluster.model.state import ClusterState
 from bot.demo.cluster.output.files import guest_config, guests
@@ -90,13 +91,16 @@ def _move_without_disks(invocation: Invocation) -> Program:
 
 
 def _start(invocation: Invocation) -> Program:
-    _tool, id_, note, _pending, _up_s, unlock = invocation.words
+    _tool, id_, note, pending, _up_s, unlock = invocation.words
 
-    def effect(state: ClusterState, node: str, _clock: float) -> tuple[ProcessOutput, ClusterState]:
+    def effect(state: ClusterState, node: str, clock: float) -> tuple[ProcessOutput, ClusterState]:
         pve = state.pve_of(node)
         locks = tuple(lock for lock in pve.locks if not (unlock and lock[0] == int(id_)))
-        power, files = pve.power_with({int(id_): True}), _with_note(state, node, note, "")
-        started = pmxcfs.write(state, node, power=power, locks=locks, files=files)
+        error, started = start_guest(state, int(id_), node, clock)
+        files = _with_note(state, node, note, f"{pending} {error}" if error else "")
+        started = pmxcfs.write(started, node, locks=locks, files=files)
+        if error:
+            return ProcessOutput(f"{error}\n", f"ERROR: guest {id_} did not start\n"), started
         return ProcessOutput(f"pve-cluster-bot: guest {id_} is running\n"), replace(started, changes=state.changes)
 
     return single_stage(effect, POWER_S)

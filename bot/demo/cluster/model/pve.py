@@ -61,6 +61,7 @@ class HaManagerState:
         turns: Node state changes, as (Unix time in seconds, node, old state, new state).
         disarm: The resource mode while disarmed, or empty while armed.
         recoveries: The Unix time in seconds and the log message of each recovery from a fenced node.
+        errors: The services in the error state.
     """
 
     asked: tuple[str, ...] = ()
@@ -68,6 +69,7 @@ class HaManagerState:
     turns: tuple[tuple[float, str, str, str], ...] = ()
     disarm: str = ""
     recoveries: tuple[tuple[float, str], ...] = ()
+    errors: tuple[str, ...] = ()
 
 
 BOT = "bot"

@@ -99,6 +99,8 @@ class ClusterState:
         hung_guests: A fault: guests that do not shut down with the cluster.
         frozen: Nodes that have power, but count as off in `power` because nothing runs on them.
         freezes: The node and Unix time in seconds of each freeze, for the BMC's event log.
+        unstartable: A fault: the (VMID, node) pairs where a guest cannot start.
+        start_tasks: The VMID, node, Unix time in seconds and status of the starts of such guests.
     """
 
     layout: Layout = field(default_factory=Layout)
@@ -132,6 +134,8 @@ class ClusterState:
     hung_guests: frozenset[int] = frozenset()
     frozen: frozenset[str] = frozenset()
     freezes: tuple[tuple[str, float], ...] = ()
+    unstartable: frozenset[tuple[int, str]] = frozenset()
+    start_tasks: tuple[tuple[int, str, int, str], ...] = ()
 
     def packages_of(self, node: str) -> NodePackages:
         return dict(self.packages).get(node, NodePackages())

@@ -1,0 +1,28 @@
+"""Start a simulated guest. On a node that `ClusterState.unstartable` names for it, its hook script fails."""
+
+from __future__ import annotations
+
+from dataclasses import replace
+
+from bot.demo.cluster.model import pmxcfs
+from bot.demo.cluster.model.state import ClusterState
+
+# As recorded on pve-container 6.1.10.
+_HOOK_ERROR = (
+    "hookscript error for {vmid} on pre-start: command '/var/lib/vz/snippets/hook.sh {vmid} pre-start' failed: "
+    "exit code 1"
+)
+
+
+def run_start_task(state: ClusterState, vmid: int, node: str, clock: float) -> tuple[str, ClusterState]:
+    """Return the task's error, or "". A guest's tasks are logged from its first failure on."""
+    error = _HOOK_ERROR.format(vmid=vmid) if (vmid, node) in state.unstartable else ""
+    if error or any(task[0] == vmid for task in state.start_tasks):
+        state = replace(state, start_tasks=(*state.start_tasks, (vmid, node, int(clock), error or "OK")))
+    return error, state
+
+
+def start_guest(state: ClusterState, vmid: int, node: str, clock: float) -> tuple[str, ClusterState]:
+    """Start or restart a guest on `node`. With an error, it is left stopped."""
+    error, state = run_start_task(state, vmid, node, clock)
+    return error, pmxcfs.write(state, node, power=state.pve_of(node).power_with({vmid: not error}))

@@ -1,0 +1,162 @@
+"""A move ends only when the guest runs. Otherwise the run stops, quotes the task and offers a way on."""
+
+from dataclasses import replace
+
+import pytest
+
+from bot.cluster.pve.guest_processes import GuestProcesses
+from bot.core.action import Severity
+from bot.demo.cluster.model.guests import NFS, GuestSpec
+from tests.actions.patch_day.harness import NODES, PatchDay, codes
+from tests.actions.patch_day.test_guest_outcomes import guest, rewrite, set_running
+from tests.support.rollout_harness import three_nodes
+
+pytestmark = pytest.mark.integration
+CLEAR, CLEAR_STOPPED = "ha set ct:201 --state started", "ha set ct:201 --state stopped"
+
+
+def cluster(*broken, ha=True, kind="lxc"):
+    """Guest 201 runs on pve02, and cannot start on the `broken` nodes."""
+    day = PatchDay(three_nodes(guests=(GuestSpec(201, kind, "proxy", "pve02", storage=NFS),)))
+    if ha:
+        day.run("ha add 201")
+    day.change(unstartable=frozenset((201, node) for node in broken))
+    return day
+
+
+def in_error():
+    day = cluster(*NODES)
+    day.run("guest shutdown 201")
+    assert CLEAR in offers(day.run("guest start 201"))
+    assert guest(day, 201) == ("pve01", False)
+    return day
+
+
+def offers(report):
+    return {finding.command for finding in report.findings}
+
+
+def failed_task(report):
+    (finding,) = (finding for finding in report.findings if finding.code == "guest.task-failed")
+    assert "hookscript error for 201" in finding.text.values["error"]
+    return finding.text.values["task"]
+
+
+@pytest.mark.parametrize(
+    ("line", "ha"),
+    [
+        *((line, True) for line in ("update pve02", "poweroff pve02", "maintenance enter pve02")),
+        *((line, ha) for line in ("evacuate pve02", "guest migrate 201 pve01") for ha in (True, False)),
+    ],
+)
+def test_failed_start_is_quoted_and_the_offer_starts_the_guest(line, ha):
+    day = cluster(*NODES, ha=ha)
+    report = day.run(line)
+    assert not day.cluster.situation.reboots
+    assert failed_task(report) == "vzstart 201"
+    command = CLEAR if ha else "guest start 201"
+    assert command in offers(report)
+    day.change(unstartable=frozenset())
+    assert day.run(command).level is Severity.GOOD
+    assert guest(day, 201)[1]
+
+
+@pytest.mark.parametrize(("ha", "repair"), [(True, CLEAR), (False, "guest start 201")])
+def test_node_reboots_only_after_the_repair(ha, repair):
+    day = cluster("pve01", "pve03", ha=ha)
+    began = day.service_state()
+    assert repair in offers(day.run("reboot pve02"))
+    assert day.blockers("reboot pve02") == ["reboot.moved-guests-down"]
+    assert not day.cluster.situation.reboots
+    day.change(unstartable=frozenset())
+    day.run(repair)
+    assert day.run("reboot pve02").data["rebooted"]
+    assert day.service_state() == began
+
+
+@pytest.mark.parametrize("ha", [True, False])
+def test_guest_returns_without_a_repair(ha):
+    day = cluster("pve01", "pve03", ha=ha)
+    began = day.service_state()
+    day.run("reboot pve02")
+    if ha:
+        day.run(CLEAR_STOPPED)
+    assert day.run("return pve02").level is Severity.GOOD
+    assert day.service_state() == began
+
+
+@pytest.mark.parametrize(
+    ("away", "back"),
+    [("maintenance enter pve02", "maintenance leave pve02"), ("evacuate pve02", "return pve02 --guests 201")],
+)
+def test_failed_start_on_the_way_back_is_quoted(away, back):
+    day = cluster("pve02")
+    assert day.run(away).level is Severity.GOOD
+    assert failed_task(day.run(back)) == "vzstart 201"
+
+
+def test_headline_names_the_failed_start_after_ha_moved_the_guest_back():
+    day = cluster("pve01")
+    values = day.run("guest migrate 201 pve01").headline.values
+    assert (values["vmid"], values["target"], values["node"], values["status"]) == (201, "pve01", "pve02", "running")
+
+
+@pytest.mark.parametrize("ha", [True, False])
+def test_vm_keeps_running_if_it_cannot_start_on_the_target(ha):
+    day = cluster("pve01", "pve03", ha=ha, kind="qemu")
+    assert failed_task(day.run("reboot pve02")) == "qmstart 201"
+    assert guest(day, 201) == ("pve02", True)
+
+
+def test_drain_continues_if_ha_starts_the_guest_on_a_third_node():
+    assert cluster("pve01").run("reboot pve02").level is Severity.GOOD
+
+
+def test_earlier_error_does_not_halt_a_reboot():
+    assert in_error().run("reboot pve01").level is Severity.GOOD
+
+
+def test_stopped_guest_moves_without_starting():
+    day = cluster(*NODES)
+    day.run("guest shutdown 201")
+    assert day.run("evacuate pve02").level is Severity.GOOD
+
+
+def test_findings_about_the_error_offer_to_clear_it():
+    day = in_error()
+    for line in ("status", "ha", "guests", "evacuate pve01"):
+        assert CLEAR in offers(day.ask(line).report), line
+
+
+def test_clearing_without_a_repair_quotes_the_next_failure():
+    report = in_error().run(CLEAR)
+    assert (report.level, failed_task(report)) == (Severity.BAD, "vzstart 201")
+
+
+def test_clearing_starts_no_second_copy():
+    day = in_error()
+    undo = rewrite(day, GuestProcesses.ARGV, lambda node, text: "lxc 201\n" if node == "pve03" else text)
+    assert day.blockers(CLEAR) == ["ha.error-runs-elsewhere"]
+    assert CLEAR not in offers(day.ask("status").report)
+    undo()
+    day.cluster.power("pve01", "off")
+    assert day.blockers(CLEAR) == ["ha.error-node-offline"]
+    assert CLEAR_STOPPED in offers(day.ask("ha").report)
+    assert day.run(CLEAR_STOPPED).level is Severity.GOOD
+
+
+def test_clearing_stops_no_protected_guest():
+    day = in_error()
+    clusters = {name: replace(site, protected_guests=frozenset({201})) for name, site in day.processor.clusters.items()}
+    day.processor = replace(day.processor, clusters=clusters)
+    assert not day.ask(CLEAR).blocked
+    set_running(day, 201, True)
+    assert day.ask(CLEAR).blocked
+
+
+@pytest.mark.parametrize("line", ["status", "guests"])
+def test_stopped_guest_that_ha_lists_as_started_is_reported(line):
+    day = cluster()
+    assert "ha.awaiting-start" not in codes(day.ask(line).report)
+    set_running(day, 201, False)
+    assert "ha.awaiting-start" in codes(day.ask(line).report)
