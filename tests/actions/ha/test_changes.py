@@ -17,6 +17,7 @@ from bot.cluster.ha.config import HaResource, HaResources, HaRule, HaRules
 from bot.cluster.ha.package import HaPackage
 from bot.cluster.ha.status import Ha, Lrms
 from bot.cluster.pve.guest_config import GuestFile
+from bot.cluster.pve.guest_processes import GuestProcesses
 from bot.cluster.pve.writable import Writable
 from bot.core.action import CommandResult, Finding, NoArgs, PerNode, ProtectedGuests, Severity
 from bot.core.i18n import Text, verbatim
@@ -60,6 +61,7 @@ def protecting(**other: object) -> Facts:
 
 
 ELSEWHERE = HaRules((HaRule("node-affinity", "far", {PVE02: ""}, ("vm:100", "ct:101")),))
+IN_ERROR = service_in_state("error")
 CASES: dict[str, list[list[Finding]]] = {
     "guests.protected-shutdown": [
         set_state.check(STOP, protecting()),
@@ -98,9 +100,15 @@ CASES: dict[str, list[list[Finding]]] = {
         set_state.check(STOP, facts(**service_in_state("stopped", "stopped"))),
     ],
     "ha.error-not-cleared": [
-        set_state.check(STOP, facts(**service_in_state("error"))),
-        set_state.check(START, facts(**service_in_state("error", "stopped"))),
+        set_state.check(replace(STOP, state=RequestedState("ignored")), facts(**IN_ERROR)),
     ],
+    "ha.error-node-offline": [
+        set_state.check(START, facts(powered_off("pve03"), ha=replace(HA, services={"vm:100": ("pve03", "error")}))),
+    ],
+    "ha.error-runs-elsewhere": [
+        set_state.check(START, replace(facts(**IN_ERROR), processes=everywhere(GuestProcesses({100: "qemu"})))),
+    ],
+    "ha.disarmed": [set_state.check(START, facts(ha=replace(IN_ERROR["ha"], disarm="disarmed")))],
     "ha.disarm-unsupported": [
         disarm.check(DisarmArgs(), facts(ha_package=OLD)),
         arm.check(NoArgs(), facts(ha_package=OLD, **disarmed())),

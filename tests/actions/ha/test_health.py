@@ -222,8 +222,11 @@ def test_managing_an_ignored_guest_arms_its_node(state):
     assert result.finding("ha.arms-watchdog").text.values["node"] == "pve01"
 
 
-def test_a_service_in_error_offers_no_command():
-    assert ask("healthy", service={"state": "error"}).finding("ha.service-error").command == ""
+def test_a_service_in_error_offers_to_clear_it():
+    assert (
+        ask("healthy", service={"state": "error"}).finding("ha.service-error").command
+        == "ha set vm:100 --state started"
+    )
 
 
 @pytest.mark.parametrize("line", ["maintenance enter pve02", "ha disarm"])

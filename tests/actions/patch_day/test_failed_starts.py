@@ -4,6 +4,7 @@ from dataclasses import replace
 
 import pytest
 
+from bot.cluster.operations.reboot.guests.scripts import RUNNING_NAME
 from bot.cluster.pve.guest_processes import GuestProcesses
 from bot.core.action import Severity
 from bot.demo.cluster.model.guests import NFS, GuestSpec
@@ -106,6 +107,12 @@ def test_vm_keeps_running_if_it_cannot_start_on_the_target(ha):
     day = cluster("pve01", "pve03", ha=ha, kind="qemu")
     assert failed_task(day.run("reboot pve02")) == "qmstart 201"
     assert guest(day, 201) == ("pve02", True)
+
+
+def test_container_that_exits_after_its_start_prevents_the_reboot():
+    day = cluster(ha=False)
+    report = day.run("reboot pve02", lambda step: RUNNING_NAME in step.argv and set_running(day, 201, False))
+    assert {"reboot.not-happened", "reboot.guests-stopped"} <= codes(report)
 
 
 def test_drain_continues_if_ha_starts_the_guest_on_a_third_node():

@@ -88,14 +88,16 @@ def staleness(day, line):
     return lambda: stale_reason(proposal.plan, day.processor.replan(proposal.plan, proposal.requirements).plan)
 
 
-@pytest.mark.parametrize("line", [REBOOT, UNDO])
-@pytest.mark.parametrize("phase", [phases.DRAIN, phases.RETURN])
-def test_a_guest_that_stopped_in_a_migration_is_listed_and_started(phase, line):
+@pytest.mark.parametrize(
+    ("phase", "line", "offered"),
+    [(phases.DRAIN, UNDO, (UNDO,)), (phases.RETURN, REBOOT, (REBOOT, UNDO)), (phases.RETURN, UNDO, (REBOOT, UNDO))],
+)
+def test_a_guest_that_stopped_in_a_migration_is_listed_and_started(phase, line, offered):
     day = PatchDay()
     report = fail_after_migration(day, 102, phase)
     assert "102 lxc102" in text_of(report, "reboot.guests-stopped")
     assert "102 lxc102" in text_of(report, "request.ended-at-step")
-    assert (report.data["left"]["shut_down"], report.commands) == ([102], (REBOOT, UNDO))
+    assert (report.data["left"]["shut_down"], report.commands) == ([102], offered)
     assert day.blockers("update pve02") == ["reboot.other-unfinished"]
     assert "guests.restart" in codes(day.plan(line))
     assert day.run(line).level is Severity.GOOD, day.output

@@ -131,7 +131,7 @@ def _finish_or_undo(left: Leftovers, repeat: str) -> tuple[Text, ...]:
         later = FINISH_LATER.format(command=repeat), UNDO_LATER.format(node=left.node)
         return (advise_power_on(left.node, left.facts),) if left.record.powers_off else later
     if left.down_elsewhere and left.is_online and not left.has_rebooted:
-        return _FINISH_ONCE_RUNNING.format(command=repeat), UNDO.format(node=left.node)
+        return _FINISH_ONCE_RUNNING, UNDO.format(node=left.node)
     if left.record.powers_off:
         again = (_POWER_OFF_AGAIN if left.has_rebooted else RETRY).format(command=repeat)
         return (again, _advise_return(left)) if left.is_online and left.boot_id else (_advise_return(left),)
@@ -275,7 +275,7 @@ NEXT = Text("Continue with /pve-cluster {line}")
 BRING_BACK = Text("To bring the guests back: /pve-cluster return {node} --guests {ids}")
 RETRY = Text("To try again: {command}")
 FINISH = Text("To finish: {command}")
-_FINISH_ONCE_RUNNING = Text("To finish once the guests run again: {command}")
+_FINISH_ONCE_RUNNING = Text("To finish, repeat the request once the guests run again")
 FINISH_REBOOTED = Text("To finish without another reboot: {command}")
 FINISH_LATER = Text("To finish once the node is back (it never reboots twice): {command}")
 UNDO = Text("To skip the rest and put the node back in service: /pve-cluster return {node}")

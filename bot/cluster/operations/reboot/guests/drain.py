@@ -32,6 +32,7 @@ from bot.core.i18n import Text
 from bot.core.introspect import format_command
 from bot.core.names import NodeName
 
+_CHECK_S = 120
 # Obstacles to a migration that also prevent a clean shutdown.
 _PREVENT_SHUTDOWN = frozenset(
     text.code
@@ -325,6 +326,9 @@ class Drain:
         for group, target in self._placement.steps:
             if not group[0].is_ha:
                 planned = plan.migration_steps(self._placement.evac, group, target)
+                guest = group[0]
+                if guest.kind == LXC and guest.runs and guest.resource:  # its init can exit right after a good start
+                    planned += (steps.running_check(target, [guest.resource], _CHECK_S),)
                 yield [replace(step, timeout_s=max(step.timeout_s, least_s)) for step in planned]
 
     def _shutdowns(self, in_start_order: list[Resource]) -> Iterator[list[Step]]:

@@ -417,8 +417,8 @@ STAYS_UNFINISHED = Text(
     code="guests.ha-error",
 )
 CLEAR_ERROR = Text(
-    "Fix the cause, clear each error on a node as in `ha-manager set {sid} --state disabled`, which stops the guest, "
-    "and repeat. To go on without them, add `--skip {ids}` to `return {node}`"
+    "Clear each error first, as in `/pve-cluster ha set {sid} --state stopped`. `return {node}` then starts them there. "
+    "To go on without them, add `--skip {ids}` to `return {node}`"
 )
 SEE_HA = Text("Check /pve-cluster ha status")
 LATER = Text("Once that is fixed: /pve-cluster {line}")
