@@ -108,6 +108,8 @@ REFUSALS: Mapping[str, Refusal] = {
     "ha.missing-node-answers": Refusal(ARM, disarmed_and_cut_off),
     "ha.probe-failed": Refusal(ARM, off_and_no_ping),
 }
+# The lab's HA never gives up on a guest, so tests/actions/ha/test_changes.py covers these.
+TESTED_WITHOUT_LAB = ("ha.disarmed", "ha.error-node-offline", "ha.error-runs-elsewhere")
 
 
 @contextmanager

@@ -37,7 +37,7 @@ TABLES = {
     "corosync stop": (service_cases.STOP_REFUSALS, service_cases.TESTED_SEPARATELY),
     "create": (create_cases.REFUSALS,),
     "evacuate": (evacuate_cases.REFUSALS,),
-    "ha": (ha_cases.REFUSALS,),
+    "ha": (ha_cases.REFUSALS, ha_cases.TESTED_WITHOUT_LAB),
     "join": (join_cases.CASES,),
     "links add remove priority": (links_cases.REFUSALS, links_cases.TESTED_SEPARATELY),
     "links test": (failover_cases.REFUSALS, failover_cases.TESTED_SEPARATELY),
