@@ -14,6 +14,7 @@ from bot.cluster.health.listing import ListingFacts, with_problems, with_table
 from bot.cluster.health.reads import NO_ANSWERS
 from bot.cluster.health.replication import NEVER, OVERDUE
 from bot.cluster.host.versions import Booted
+from bot.cluster.operations import replication_jobs
 from bot.cluster.pve.guest_index import GuestIndex
 from bot.cluster.pve.guest_selector import GuestSelector, resolve_guest
 from bot.cluster.pve.replication import JobState, Replication, ReplicationJob, ReplicationStates
@@ -207,7 +208,7 @@ ACTION = Action(
     name="replication",
     summary=SUMMARY,
     help=HELP,
-    examples=("replication", "replication 101", "replication --node pve02"),
+    examples=("replication", "replication 101", "replication --node pve02", "replication disable 101-0"),
     subcommands=(
         Subcommand(
             name="replication",
@@ -217,5 +218,7 @@ ACTION = Action(
             followup_reads=followup_reads,
             report=report,
         ),
+        replication_jobs.DISABLE,
+        replication_jobs.ENABLE,
     ),
 )

@@ -31,7 +31,8 @@ RISKS: Mapping[tuple[str, str], Risk] = {
     ("update", "update"): Risk.DESTRUCTIVE,
     ("reboot", "reboot"): Risk.DESTRUCTIVE,
     ("poweroff", "poweroff"): Risk.DESTRUCTIVE,
-    ("power", "on"): Risk.CHANGE,
+    ("power", "status"): Risk.READ,
+    ("power", "on"): Risk.CHANGE,  # but see `risk_of`
     ("power", "off"): Risk.DESTRUCTIVE,
     ("power", "cycle"): Risk.DESTRUCTIVE,
     ("return", "return"): Risk.DESTRUCTIVE,  # like evacuate, it restarts containers
@@ -102,6 +103,8 @@ RISKS: Mapping[tuple[str, str], Risk] = {
     ("storage", "storage"): Risk.READ,
     ("backups", "backups"): Risk.READ,
     ("replication", "replication"): Risk.READ,
+    ("replication", "disable"): Risk.DESTRUCTIVE,
+    ("replication", "enable"): Risk.DESTRUCTIVE,
     ("tasks", "tasks"): Risk.READ,
     ("ceph", "ceph"): Risk.READ,
     ("impact", "impact"): Risk.READ,
@@ -117,6 +120,7 @@ RISKS: Mapping[tuple[str, str], Risk] = {
 OPT_IN_ACTIONS = frozenset({"daemon", "guest", "power", "poweroff", "recover"})
 """Their changes are off until a rule enables them, so that an upgrade does not open them to the whole workspace."""
 
+_POWER_ON = ("power", "on")
 _ALSO_GOVERNED_BY = {"history": "audit"}  # it shows the same data
 VISIBILITY_ACTION = "requests"  # seeing a cluster's requests takes permission to list them
 
@@ -160,6 +164,13 @@ DEFAULTS: Mapping[Risk, ApprovalRequirements] = {
 
 
 def risk_of(command: Command) -> Risk:
+    """Return the command's risk. `power on` refuses a harmful boot without `--accept`, and is destructive with it."""
+    if (command.action.name, command.verb.name) == _POWER_ON and getattr(command.args, "accept", None):
+        return Risk.DESTRUCTIVE
+    return _listed_risk(command)
+
+
+def _listed_risk(command: Command) -> Risk:
     return RISKS.get((command.action.name, command.verb.name), Risk.DESTRUCTIVE)
 
 
@@ -223,7 +234,8 @@ def authorize(who: User, command: Command, cluster: ClusterName | None, rules: S
     Every matching rule must be satisfied. One of `OPT_IN_ACTIONS` also needs a rule that enables it.
     """
     for action in governing_actions(command):
-        _authorize(who, action, risk_of(command), cluster, rules)
+        _authorize(who, action, _listed_risk(command), cluster, rules)
+        _require_groups(who, action, risk_of(command), cluster, rules)
 
 
 def authorize_as_read(who: User, command: Command, cluster: ClusterName | None, rules: Sequence[Rule]) -> None:
@@ -236,11 +248,15 @@ def _authorize(who: User, action: str, risk: Risk, cluster: ClusterName | None, 
         raise UserError(STATUS_REFUSALS[who.standing].format(name=who.name))
     if who.standing is MembershipStatus.UNMAPPED and risk is not Risk.READ:
         raise UserError(STATUS_REFUSALS[MembershipStatus.UNMAPPED].format(name=who.name))
+    _require_groups(who, action, risk, cluster, rules)
+    if not is_enabled(action, risk, cluster, rules):
+        raise UserError(NOT_ENABLED.format(action=action, rule=_enabling_rule(action)))
+
+
+def _require_groups(who: User, action: str, risk: Risk, cluster: ClusterName | None, rules: Sequence[Rule]) -> None:
     for rule in rules:
         if rule.groups and _matches(rule, action, risk, cluster) and not who.groups & rule.groups:
             raise UserError(_not_in_group(who, rule).format(action=action))
-    if not is_enabled(action, risk, cluster, rules):
-        raise UserError(NOT_ENABLED.format(action=action, rule=_enabling_rule(action)))
 
 
 def is_enabled(action: str, risk: Risk, cluster: ClusterName | None, rules: Sequence[Rule]) -> bool:
@@ -285,7 +301,8 @@ def requester_groups(action: str, verb: str, cluster: ClusterName | None, rules:
     """Return the groups that `authorize` consults for a command."""
     risk = RISKS.get((action, verb), Risk.DESTRUCTIVE)
     actions = (action, *(["power"] if action in {"expected", "recover"} else []))  # see `governing_actions`
-    return {group for rule in rules for one in actions if _matches(rule, one, risk, cluster) for group in rule.groups}
+    risks = (risk, Risk.DESTRUCTIVE) if (action, verb) == _POWER_ON else (risk,)
+    return {group for rule in rules if _matches_any(rule, actions, risks, cluster) for group in rule.groups}
 
 
 def _not_in_group(user: User, rule: Rule) -> Text:
@@ -297,7 +314,12 @@ def _not_in_group(user: User, rule: Rule) -> Text:
 
 
 def _matches_command(rule: Rule, command: Command, cluster: ClusterName | None) -> bool:
-    return any(_matches(rule, action, risk_of(command), cluster) for action in governing_actions(command))
+    """Keep the rules for the listed risk, so that `--accept` never loosens a policy."""
+    return _matches_any(rule, governing_actions(command), (_listed_risk(command), risk_of(command)), cluster)
+
+
+def _matches_any(rule: Rule, actions: Sequence[str], risks: Sequence[Risk], cluster: ClusterName | None) -> bool:
+    return any(_matches(rule, action, risk, cluster) for action in actions for risk in risks)
 
 
 def _matches(rule: Rule, action: str, risk: Risk, cluster: ClusterName | None) -> bool:

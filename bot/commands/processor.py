@@ -496,6 +496,11 @@ class CommandProcessor:
         return max(change.settle_s, change.bmc_settle_s if has_bmcs else 0)
 
     def _parse(self, approved: Plan) -> Command:
+        if (approved.action, approved.verb) == ("power", "on"):
+            # Up to 0.5.0, `on` was the default subcommand, so a stored line may lack it.
+            power = self.actions["power"]
+            only_on = tuple(subcommand for subcommand in power.subcommands if subcommand.name == "on")
+            return parser.parse(approved.line, {"power": replace(power, subcommands=only_on)})
         return parser.parse(approved.line, self.actions)
 
     def _parse_if_valid(self, approved: Plan) -> Command | None:

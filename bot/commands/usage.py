@@ -143,6 +143,7 @@ FIELD_LABELS: Mapping[str, Text] = {
     "guest": Text("Guest"),
     "guests": Text("Only these guests"),
     "id": Text("Request"),
+    "jobs": Text("Replication jobs"),
     "keep": Text("Guests to leave on the node"),
     "link": Text("Link"),
     "mail": Text("Email address"),

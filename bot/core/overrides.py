@@ -15,9 +15,12 @@ MEMORY = "memory"  # the guests' estimated memory use exceeds what a node has fr
 SPACE = "space"  # the estimated size of copied disks or of an update exceeds the free space
 DKMS = "dkms"  # the next kernel lacks a DKMS module
 BOOT = "boot"  # the boot loader or an ESP may not start the next kernel
-REPLICATION = "replication"  # a migration runs a disabled replication job, which overwrites the disks on its target
+REPLICATION = "replication"  # a replication job overwrites disks that may hold newer data
 POWERED_ON = "powered-on"  # a node that must be off has power, but runs nothing
-RISKS = (MEMORY, SPACE, DKMS, BOOT, REPLICATION, POWERED_ON)
+REMOVED = "removed"  # a node boots that the cluster does not list
+QUORUM = "quorum"  # a node boots while quorum is forced
+UNCHECKED = "unchecked"  # a node boots although no member can tell whether that is safe
+RISKS = (MEMORY, SPACE, DKMS, BOOT, REPLICATION, POWERED_ON, REMOVED, QUORUM, UNCHECKED)
 
 
 class AcceptedRisks(str):

@@ -86,6 +86,15 @@ def test_refusal(case):
 
 def test_every_refusal_is_tested():
     own = {code for code in refusal_codes("power") if code.startswith("power.")}
+    in_test_power_boot = {
+        "boot-unchecked",
+        "failback-overwrites",
+        "not-a-member",
+        "quorum-forced",
+        "second-quorum",
+        "second-quorum-alone",
+    }
+    own -= {f"power.{name}" for name in in_test_power_boot}
     assert own == {code for code, *_ in REFUSALS} - {TIMEOUT.code}
 
 
@@ -151,7 +160,7 @@ def test_cycle_works_when_no_node_responds():
 
 @pytest.mark.parametrize(("also_off", "awaits_quorum"), [((), True), ((SECOND,), True), ((FIRST, SECOND), False)])
 def test_power_on_waits_for_quorum_only_if_the_node_can_have_it(also_off, awaits_quorum):
-    wait = ask(ON, Power.OFF, switched("off", *also_off)).plan.steps[-1]
+    wait = ask(f"{ON} --accept unchecked", Power.OFF, switched("off", *also_off)).plan.steps[-1]
     assert (wait.wait, "wait-ready" in wait.argv) == (True, awaits_quorum)
 
 
@@ -159,15 +168,9 @@ def test_power_on_warns_after_expected_votes_were_lowered():
     def force(site):
         site.cluster.change(lambda now: votes.force(now, FIRST, 1))
 
-    result = ask(ON, Power.OFF, switched("off", SECOND), force)
+    result = ask(f"{ON} --accept quorum", Power.OFF, switched("off", SECOND), force)
     assert "power.quorum-forced" in result.alarms
     assert (result.plan.after.present, result.plan.after.expected) == (2, 3)
-
-
-def test_power_on_warns_that_replication_overwrites_the_old_disks():
-    site = sample_site()
-    site.execute(site.ask_bot().plan.steps)
-    assert "replication.overwrites-on-return" in ask(ON, Power.OFF, site=site).alarms
 
 
 def test_wake_on_lan_addresses_are_read_in_both_forms():

@@ -99,6 +99,7 @@ POWER_LINES = {
     "power cycle new03 --minutes 15": Power.ON,
     "recover new03 --fence": Power.ON,
 }
+PAUSE_JOB, RESUME_JOB = "replication disable 133-0", "replication enable 133-0 --accept replication"
 REPAIR, OPENSSL = "updates repair pve02", frozenset({"openssl"})
 EXAMPLES = [
     Example("expected 2", expected_helpers.gather_facts()),
@@ -154,6 +155,8 @@ EXAMPLES = [
         Example(line, recover_helpers.gather_facts(line, FakeBmcs({recover_helpers.DEAD: power})))
         for line, power in POWER_LINES.items()
     ),
+    Example(PAUSE_JOB, recover_helpers.gather_facts(PAUSE_JOB)),
+    Example(RESUME_JOB, recover_helpers.gather_facts(RESUME_JOB, after=PAUSE_JOB)),
     Example("ha add 101 --max_restart 2", ha_helpers.facts()),
     Example("ha remove vm:100", ha_helpers.facts(rules=ha_helpers.RULES)),
     Example("ha set 100 --state stopped", ha_helpers.facts()),

@@ -95,6 +95,17 @@ def test_guests_move_and_start(site: RemovalLab) -> None:
     assert "remove.has-guests" not in blocking_codes(site.bot.ask(f"remove {NODE}"))
 
 
+def test_replication_is_disabled_and_resumed_after_a_plain_recovery(site: RemovalLab) -> None:
+    add_guests(site.lab, vm103=REPLICATED)
+    replicate(site.lab, 103)
+    assert_state(site.bot.change(RECOVER), State.SUCCEEDED)
+    (warning,) = (finding for finding in site.told.findings if finding.code == "replication.overwrites-on-return")
+    assert_state(site.bot.change(warning.command), State.SUCCEEDED)
+    assert site.told.data["jobs"] == [{"id": "103-0", "enabled": False}]
+    assert_state(site.bot.change("replication enable 103-0 --accept replication"), State.SUCCEEDED)
+    assert site.told.data["jobs"] == [{"id": "103-0", "enabled": True}]
+
+
 def test_a_failed_start_strands_no_other_guest(site: RemovalLab) -> None:
     add_guests(site.lab, vm101=SHARED, vm102=SHARED)
     qm = run(site.lab, OTHER, "command -v qm").strip()

@@ -19,6 +19,7 @@ SERVICE = "test_corosync_service.py::test_stopped_node_leaves_ring_and_rejoins_o
 PATCH_DAY = "test_patch_day.py::test_three_nodes_are_updated_and_rebooted_in_turn"
 RECOVERY = "test_patch_recovery.py"
 GUEST_POWER = "test_guest.py::test_guests_are_started_rebooted_and_shut_down"
+REPLICATION = "test_recover.py::test_replication_is_disabled_and_resumed_after_a_plain_recovery"
 GOOD_PATHS = {
     ("build", "build"): "test_build.py::test_three_empty_hosts_become_a_cluster_of_two_links",
     ("certs", "update"): "test_certs_change.py::test_update_runs_on_every_node_and_changes_no_certificate",
@@ -71,6 +72,8 @@ GOOD_PATHS = {
     ("daemon", "restart"): "test_daemon.py::test_stopped_pvestatd_publishes_again",
     ("recover", "recover"): "test_recover.py::test_guests_move_and_start",
     ("remove", "remove"): "test_remove.py::test_dead_node_is_removed_and_leftovers_are_reported",
+    ("replication", "disable"): REPLICATION,
+    ("replication", "enable"): REPLICATION,
     ("reset", "reset"): "test_reset.py::test_a_node_is_separated_and_joins_again_by_hand",
     (
         "reboot",

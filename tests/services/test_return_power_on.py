@@ -3,10 +3,14 @@
 from dataclasses import replace
 from functools import partial
 
+import pytest
+
 from bot.approvals.messages import InteractionType
 from bot.approvals.request import State
 from bot.core.action import Severity
 from bot.core.bmc import Power, powered_on
+from bot.core.i18n import UserError
+from bot.demo.cluster.model import votes
 from bot.demo.cluster.model.state import Power as NodePower
 from bot.services.monitoring.open_runs import mark_open_runs
 from tests.services.test_outage_runs import DOWN, GUESTS, NODES, UP, Site
@@ -209,3 +213,40 @@ def test_a_power_loss_after_power_on_is_not_the_planned_power_off(engine):
     workflow = replace(site.bot.runner.workflow, mark=partial(mark_open_runs, site.bot.requests))
     first = workflow.process("status", ALICE, CHANNEL).report.findings[0]
     assert (first.code, first.command) == ("node.offline", "power on pve01")
+
+
+def force_quorum(site, node):
+    site.cluster.change(lambda now: votes.force(now, node, 1))
+
+
+def test_a_confirmed_boot_does_not_run_once_quorum_is_forced(engine):
+    site = wire(plain_site(engine))
+    for node in NODES[1:]:
+        site.cluster.power(node, "off")
+    id_ = site.submit("power on pve02")
+    site.act(InteractionType.APPROVE, id_, ALICE)
+    force_quorum(site, "pve01")
+    site.dispatch()
+    assert (site.get(id_).state, switched(site)) == (State.SUPERSEDED, [])
+    id_ = site.submit("power on pve02 --accept quorum")
+    with pytest.raises(UserError, match="Someone else must approve"):
+        site.act(InteractionType.APPROVE, id_, ALICE)
+
+
+def test_return_checks_the_boot_under_a_forced_quorum(engine):
+    site = wire(plain_site(engine))
+    site.run("poweroff pve01")
+    site.cluster.power("pve03", "off")
+    force_quorum(site, "pve02")
+    assert site.findings("return pve01")["power.quorum-forced"] is True
+    assert site.findings("return pve01 --accept quorum")["power.quorum-forced"] is False
+    site.bmcs.states["pve03"] = Power.ON
+    assert site.findings("return pve01 --accept quorum")["power.second-quorum"] is True
+
+
+def test_a_planned_outage_needs_no_accept_until_quorum_is_forced(engine):
+    site = wire(plain_site(engine))
+    site.run(DOWN)
+    power_on(site, "pve01")
+    force_quorum(site, "pve01")
+    assert site.findings(UP) == {"power.quorum-forced": True}

@@ -86,6 +86,8 @@ def _addresses(nodes: tuple[str, ...], pattern: str) -> str:
 # The cluster, what happens first, and the request.
 SCENARIOS = [
     ("sample", "power new03 off", "recover new03"),
+    ("sample", "replication disable 133-0"),
+    ("sample", "replication disable 133-0", "replication enable 133-0"),
     ("frozen-sample", "power new03 off", "recover new03 --fence"),
     ("frozen", ON, "ha add 200", OUTAGE[0], "power off pve02"),
     ("frozen", ON, "ha add 200", OUTAGE[0], "power cycle pve02"),

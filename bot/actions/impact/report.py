@@ -90,7 +90,7 @@ def report_node(
             *_recovery_findings(outage),
             *warn_of_old_volumes(outage.node, [(impact.guest, impact.old_volumes) for impact in outage.guests]),
             *_offer_recover(outage, facts, bmc),
-            *warn_of_reversal(outage.node, outage.reversed_jobs),
+            *warn_of_reversal(outage.node, outage.reversed_jobs, is_quorate=not outage.loses_quorum),
             *(explained if show_all else explained[:_MAX_GROUPS]),
             *_common_findings(facts, backups),
         ),
@@ -222,7 +222,7 @@ def _offer_recover(outage: Outage, facts: ImpactFacts, bmc: PerNode[BmcState]) -
     state = bmc.by_node.get(outage.node)
     is_on = state is not None and state.power is not Power.OFF
     advice = (_FENCE if is_on else _IS_OFF if state else RECOVER).format(node=outage.node)
-    recover = f"recover {outage.node} --fence" if is_on else f"recover {outage.node}"
+    recover = outage.recover_command(fence=is_on)
     yield from _warn_of_unstarted(outage, facts)
     if outage.can_recover:
         ids = tuple(impact.guest.id for impact in outage.guests if impact.is_recoverable)

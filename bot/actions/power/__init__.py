@@ -3,13 +3,16 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
+from dataclasses import replace
 
 from bot.actions.power import off, on, report
 from bot.actions.power.facts import Args, BootArgs, Facts, followup_facts, preconditions
+from bot.actions.power.status import STATUS, UNKNOWN_NODE
 from bot.cluster.operations.fencing import fence_step
 from bot.cluster.operations.reboot.args import MAX_MINUTES
 from bot.cluster.operations.reboot.plan import BAD_MINUTES
-from bot.core.action import Action, Change, Finding, Subcommand, blocker
+from bot.core import overrides
+from bot.core.action import Action, Change, Finding, Json, Severity, Subcommand, blocker
 from bot.core.i18n import Text
 
 _SETTLE_S = 30
@@ -17,17 +20,16 @@ _SETTLE_S = 30
 
 def _check_arguments(args: Args, facts: Facts) -> Iterator[Finding]:
     if not facts.is_configured(args.node):
-        yield blocker(_UNKNOWN_NODE.format(node=args.node))
+        yield blocker(UNKNOWN_NODE.format(node=args.node))
     elif isinstance(args, BootArgs) and (args.minutes or 0) > MAX_MINUTES:
         yield blocker(BAD_MINUTES.format(most=MAX_MINUTES))
 
 
-def _with_boot_warnings(args: Args, facts: Facts, found: list[Finding]) -> list[Finding]:
-    return found if any(finding.blocks for finding in found) else [*found, *on.warn_of_boot(args.node, facts)]
-
-
 def _check_on(args: BootArgs, facts: Facts) -> list[Finding]:
-    return [*_check_arguments(args, facts)] or _with_boot_warnings(args, facts, on.check_on(args.node, facts))
+    findings = [*_check_arguments(args, facts)] or on.check_on(args.node, facts)
+    if any(finding.blocks for finding in findings):
+        return findings
+    return overrides.with_offer([*findings, *on.warn_of_boot(args.node, facts)], "power on", args)
 
 
 def _check_off(args: Args, facts: Facts) -> list[Finding]:
@@ -35,9 +37,24 @@ def _check_off(args: Args, facts: Facts) -> list[Finding]:
 
 
 def _check_cycle(args: BootArgs, facts: Facts) -> list[Finding]:
-    return [*_check_arguments(args, facts)] or _with_boot_warnings(
-        args, facts, off.check_cut(args.node, facts, is_cycle=True)
-    )
+    findings = [*_check_arguments(args, facts)] or off.check_cut(args.node, facts, is_cycle=True)
+    if any(finding.blocks for finding in findings):
+        return findings
+    for finding in on.warn_of_boot(args.node, facts):
+        if finding.override == overrides.UNCHECKED:  # no harm is known, and a cycle always has a second person
+            findings.append(replace(finding, level=Severity.WARNING, blocks=False, override=""))
+        else:
+            findings.append(finding)
+    return overrides.with_offer(findings, "power cycle", args)
+
+
+def _boot_preconditions(args: BootArgs, facts: Facts) -> dict[str, Json]:
+    """Bind `--accept` to the harms that the approver saw."""
+    conditions = preconditions(args, facts)
+    if args.accept:
+        conditions["expected"] = facts.views.best.expected if facts.views.best else None
+        conditions["replication"] = [job.id for job in on.endangering_jobs(args.node, facts) if job.will_run]
+    return conditions
 
 
 _ON = Subcommand(
@@ -51,10 +68,10 @@ _ON = Subcommand(
         summary=lambda args, _facts: _POWER_ON.format(node=args.node),
         check=_check_on,
         plan=on.boot_steps,
-        preconditions=preconditions,
-        undo=lambda args, _facts: _UNDO_ON.format(node=args.node),
+        preconditions=_boot_preconditions,
+        undo=lambda args, _facts: (_UNDO_HARMFUL if args.accept else _UNDO_ON).format(node=args.node),
         votes=on.predict_votes,
-        confirm=lambda args, facts: args.node if on.is_unlisted(args.node, facts) else "",
+        confirm=lambda args, _facts: args.node if args.accept else "",
         settle_s=_SETTLE_S,
         failure_report=lambda args, _before, after, _step: report.report_failure(args, after),
     ),
@@ -90,7 +107,7 @@ _CYCLE = Subcommand(
         summary=lambda args, _facts: _POWER_CYCLE.format(node=args.node),
         check=_check_cycle,
         plan=lambda args, facts: (fence_step(args.node, facts, facts.power), *on.boot_steps(args, facts)),
-        preconditions=preconditions,
+        preconditions=_boot_preconditions,
         undo=lambda _args, _facts: _UNDO_CYCLE,
         votes=off.predict_votes,
         confirm=lambda args, _facts: args.node,
@@ -102,20 +119,20 @@ _CYCLE = Subcommand(
 ACTION = Action(
     name="power",
     summary=Text("Switch a node's power through its BMC"),
-    subcommands=(_ON, _OFF, _CYCLE),
+    subcommands=(STATUS, _ON, _OFF, _CYCLE),
     help=Text(
         "`off` and `cycle` cut the power at once, which kills the node's guests. They are for a node that is frozen "
         "or cut off. For a working node, use `poweroff` or `reboot`, which drain it first.\n"
         "`on` and `cycle` end when the node has rejoined. Without a BMC, `on` uses `pvenode wakeonlan`.\n"
         "To cut the power and move the guests on one approval, use `recover NODE --fence`."
     ),
-    examples=("power on pve03", "power cycle pve03 --dry-run", "power off pve03"),
+    examples=("power status", "power on pve03", "power cycle pve03 --dry-run", "power off pve03"),
 )
 
-_UNKNOWN_NODE = Text("{node} is not a node in the bot's config", code="power.unknown-node")
 _POWER_ON: Text = Text("Power on {node}")
 _POWER_OFF: Text = Text("Cut the power of {node}")
 _POWER_CYCLE: Text = Text("Cut the power of {node}, and power it on again")
 _UNDO_ON: Text = Text("Shut {node} down with `poweroff`")
+_UNDO_HARMFUL: Text = Text("Shutting {node} down again does not bring back data that its boot has destroyed")
 _UNDO_OFF: Text = Text("Run /pve-cluster power on {node}. Data that its guests had not written to disk is lost")
 _UNDO_CYCLE: Text = Text("This cannot be undone. Data that the guests had not written to disk is lost")

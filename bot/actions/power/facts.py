@@ -13,6 +13,7 @@ from bot.cluster.pve.wake_on_lan import WakeOnLan
 from bot.core.action import NOT_QUERIED, ApprovedPreconditions, FollowupReads, Json, OpenOutage, PerNode, followups_in
 from bot.core.bmc import BmcState
 from bot.core.names import NodeName
+from bot.core.overrides import AcceptedRisks
 
 
 @dataclass(frozen=True)
@@ -25,6 +26,7 @@ class BootArgs(Args):
     """`minutes` limits the wait for the node."""
 
     minutes: Minutes | None = field(default=None, kw_only=True)
+    accept: AcceptedRisks | None = field(default=None, kw_only=True)
 
 
 @dataclass(frozen=True)
@@ -56,6 +58,7 @@ def followup_facts(args: Args, facts: Facts) -> FollowupReads:
     return {
         **impact.followup_facts(facts, node),
         **followups_in("power", facts.power.followups(node, facts, switches=not facts.approved)),
+        "power.states": dict.fromkeys([node, *facts.views.bmc_reads()], BmcState.POWER),
         "records": {reader: RunRecords.ARGV} if reader else {},
         "wake": {witness: WakeOnLan.ARGV} if witness and node not in facts.power.bmcs else {},
     }

@@ -7,9 +7,12 @@ from collections.abc import Iterator
 from bot.actions.power.facts import BootArgs, Facts
 from bot.cluster.changes import guards
 from bot.cluster.changes.power import power_on_step
-from bot.cluster.impact.reversal import find_reversed_jobs, warn_of_reversal
+from bot.cluster.impact.reversal import find_jobs_reversed_by_ha, find_reversed_jobs
+from bot.cluster.operations.boot_check import check_boot
 from bot.cluster.operations.fencing import check_bmc, find_witness
+from bot.cluster.operations.outage.record import Outage
 from bot.cluster.operations.reboot import boot
+from bot.cluster.pve.replication import ReplicationJob
 from bot.cluster.quorum.votes import as_votes, votes_with
 from bot.core.action import Finding, Severity, Step, Votes, blocker
 from bot.core.bmc import WAKE_ON_LAN, Power
@@ -18,15 +21,16 @@ from bot.core.names import NodeName
 
 
 def check_on(node: NodeName, facts: Facts) -> list[Finding]:
-    if facts.responds(node) or facts.views.online(node):
+    verdict = facts.verdict(node)
+    if verdict.is_running:
         return [blocker(_RUNS.format(node=node))]
     if node not in facts.power.bmcs:
         return [*_check_wake_on_lan(node, facts)]
     if refused := [*check_bmc(node, facts.power, _BY_HAND)]:
         return refused
-    if facts.power.power(node) is Power.ON:
+    if verdict.power is Power.ON:
         return [blocker(_IS_ON.format(node=node), _MAY_BOOT)]
-    if facts.power.power(node) is Power.CHANGING:
+    if verdict.power is Power.CHANGING:
         return [blocker(_IS_CHANGING.format(node=node), _TRY_AGAIN)]
     return []
 
@@ -44,19 +48,24 @@ def _check_wake_on_lan(node: NodeName, facts: Facts) -> Iterator[Finding]:
 
 
 def warn_of_boot(node: NodeName, facts: Facts) -> Iterator[Finding]:
-    """Name what the node's return can damage, and the command that does more than power it on."""
-    views, record = facts.views, facts.record_of(node)
-    if is_unlisted(node, facts):
-        yield Finding(Severity.BAD, _UNLISTED.format(node=node, cluster=views.name))
-    if views.best and views.file and views.best.expected < views.file.votes:
-        yield Finding(Severity.WARNING, _FORCED, _ONE_AT_A_TIME)
-    if views.ring:
-        yield from warn_of_reversal(node, [*find_reversed_jobs(facts, node)])
-    else:
-        yield Finding(Severity.NOTE, _UNCHECKED.format(node=node))
+    """Yield a blocker for each harm of the node's return, and name the command that does more than power it on."""
+    outage = Outage.of(facts.outage)
+    is_planned = outage is not None and node in outage.boot_ids
+    yield from check_boot(
+        node, facts.views, endangering_jobs(node, facts), facts.scheduler, is_planned=is_planned, unread=facts.unread
+    )
+    record = facts.record_of(node)
     if facts.outage or (record and record.powers_off):
         command = "return --all" if facts.outage else f"return {node}"
         yield Finding(Severity.NOTE, _PLANNED.format(node=node), _RETURN.format(command=command))
+
+
+def endangering_jobs(node: NodeName, facts: Facts) -> list[ReplicationJob]:
+    """Return the jobs that would overwrite the node's newer disks if they ran."""
+    if not facts.views.ring or is_unlisted(node, facts):
+        return []
+    jobs = [*find_reversed_jobs(facts, node), *find_jobs_reversed_by_ha(facts, node)]
+    return sorted(jobs, key=lambda job: job.id)
 
 
 def is_unlisted(node: NodeName, facts: Facts) -> bool:
@@ -101,20 +110,6 @@ _WAKES = Text(
     "{node} has no BMC, so the bot cannot tell whether it is off. The packet goes to {mac}, and works only if "
     "Wake-on-LAN is enabled there",
     code="power.wake-on-lan",
-)
-_UNLISTED = Text(
-    "{node} is not a node of {cluster}. If it was removed and not reinstalled, it can damage the cluster when it boots",
-    code="power.not-a-member",
-)
-_FORCED = Text(
-    "Expected votes were lowered. Nodes that boot together could form a second quorum and start guests twice",
-    code="power.quorum-forced",
-)
-_ONE_AT_A_TIME = Text("Let each node rejoin before you power on the next")
-_UNCHECKED = Text(
-    "No member responds, so it was not checked whether {node} was removed from the cluster, or whether replication "
-    "will overwrite its disks",
-    code="power.boot-unchecked",
 )
 _PLANNED = Text("The bot powered {node} off, and booting it does not undo the rest of that", code="power.planned-off")
 _RETURN = Text("To put it back in service: /pve-cluster {command}")

@@ -2,7 +2,12 @@
 
 from __future__ import annotations
 
+from bot.actions.power import on
 from bot.actions.power.facts import Args, Facts
+from bot.cluster.operations.boot_check import with_split
+from bot.cluster.operations.replication_jobs import CHECK_BOOT, RESUME
+from bot.cluster.pve.replication import format_job_ids
+from bot.cluster.quorum.votes import suggest_expected
 from bot.core.action import Finding, Json, Report, Severity
 from bot.core.bmc import Power
 from bot.core.i18n import Text
@@ -11,17 +16,31 @@ from bot.core.names import NodeName
 
 def report_off(args: Args, _before: Facts, after: Facts) -> Report:
     node, best = args.node, after.views.best
-    if after.power.power(node) is not Power.OFF:
+    if after.verdict(node).power is not Power.OFF:
         return report_failure(args, after)
-    findings = (Finding(Severity.WARNING, _NO_QUORUM, command="diagnose quorum"),) if best and not best.quorate else ()
+    findings = (_describe_lost_quorum(after),) if best and not best.quorate else ()
     impact = (_SEE_IMPACT.format(node=node),) if after.guests_on(node) else ()
     return Report(
         Severity.WARNING if findings else Severity.GOOD,
         _IS_OFF.format(node=node),
         findings=findings,
-        next=(*impact, _POWER_ON.format(node=node)),
+        next=(*impact, _advise_boot(node, after)),
         data=_data(node, after),
     )
+
+
+def _describe_lost_quorum(facts: Facts) -> Finding:
+    """Offer to force quorum only once every missing node is verified off. `expected` alone is a read."""
+    views = facts.views
+    votes = suggest_expected(views.best) if views.best else None
+    if votes and all(facts.verdict(node).is_off for node in views.missing()):
+        return Finding(Severity.WARNING, _NO_QUORUM, _FORCE_QUORUM.format(n=str(votes)))
+    return Finding(Severity.WARNING, _NO_QUORUM, _SEE_EXPECTED)
+
+
+def _advise_boot(node: NodeName, facts: Facts) -> Text:
+    is_harmful = any(finding.blocks for finding in on.warn_of_boot(node, facts))
+    return (CHECK_BOOT if is_harmful else _POWER_ON).format(node=node)
 
 
 def report_on(args: Args, _before: Facts, after: Facts) -> Report:
@@ -37,26 +56,31 @@ def report_on(args: Args, _before: Facts, after: Facts) -> Report:
     findings = []
     if level is Severity.GOOD and after.guests_on(node):  # their status may still be that from before the power cut
         findings.append(Finding(Severity.NOTE, _GUESTS_UNCHECKED, _SEE_GUESTS.format(node=node)))
+    if paused := [job for job in after.model.replication.jobs if job.target == node and not job.will_run]:
+        findings.append(Finding(Severity.NOTE, _PAUSED.format(node=node), RESUME.format(jobs=format_job_ids(paused))))
     command = "return --all" if after.outage else f"return {node}" if after.record_of(node) else ""
     next_ = _RETURN.format(command=command) if command else _SEE_STATUS
-    return Report(level, headline.format(node=node), findings=tuple(findings), next=(next_,), data=_data(node, after))
+    result = Report(level, headline.format(node=node), findings=tuple(findings), next=(next_,), data=_data(node, after))
+    return with_split(result, views)
 
 
 def report_failure(args: Args, after: Facts) -> Report:
     """State the node's power now, whichever step failed."""
-    node, power = args.node, after.power.power(args.node)
-    if after.has_output(node):
+    node = args.node
+    verdict = after.verdict(node)
+    if verdict.has_output:
         level, headline, advice = Severity.BAD, _RESPONDS, _SEE_STATUS
-    elif power is Power.OFF:
-        level, headline, advice = Severity.BAD, _IS_OFF, _POWER_ON
-    elif power is Power.ON:
+    elif verdict.power is Power.OFF:
+        level, headline, advice = Severity.BAD, _IS_OFF, _advise_boot(node, after)
+    elif verdict.power is Power.ON:
         level, headline, advice = Severity.BAD, _ON_BUT_SILENT, _SEE_CONSOLE
     else:
         level, headline, advice = Severity.UNKNOWN, _UNKNOWN, _SEE_CONSOLE
-    findings = tuple(Finding(Severity.UNKNOWN, why) for why in after.power.states.errors.values())
-    return Report(
+    findings = (Finding(Severity.UNKNOWN, verdict.bmc_error),) if verdict.bmc_error else ()
+    result = Report(
         level, headline.format(node=node), findings=findings, next=(advice.format(node=node),), data=_data(node, after)
     )
+    return with_split(result, after.views)
 
 
 def _data(node: NodeName, facts: Facts) -> dict[str, Json]:
@@ -76,6 +100,9 @@ _NOT_QUORATE = Text("{node} is on and responds, but is not in a quorate cluster"
 _ON_BUT_SILENT = Text("{node} is on, but does not respond")
 _UNKNOWN = Text("{node} does not respond, and its power state is unknown")
 _NO_QUORUM = Text("The other nodes have no quorum", code="power.no-quorum")
+_FORCE_QUORUM = Text("All missing nodes are off. To restore quorum without them: /pve-cluster expected {n}")
+_SEE_EXPECTED = Text("To see how quorum can be restored: /pve-cluster expected")
+_PAUSED = Text("Replication to {node} is still disabled", code="power.replication-disabled")
 _GUESTS_UNCHECKED = Text(
     "Its guests were not checked. Only those with onboot or HA start by themselves, and HA can take two minutes",
     code="power.guests-unchecked",

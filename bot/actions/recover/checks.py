@@ -64,7 +64,7 @@ def _check_off(recovery: Recovery) -> Iterator[Finding]:
 
 def _offer_fence(recovery: Recovery, *, blocks: bool) -> Iterator[Finding]:
     if recovery.power in {Power.ON, Power.CHANGING} and recovery.absence.view.quorate:
-        fix = _FENCE.format(command=format_command("recover", replace(recovery.args, fence=True)))
+        fix = _FENCE.format(command=format_command("recover", replace(recovery.args_keeping_data, fence=True)))
         text = _STILL_ON.format(node=recovery.node)
         yield blocker(text, fix) if blocks else Finding(Severity.NOTE, text, fix)
 

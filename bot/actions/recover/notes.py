@@ -180,10 +180,12 @@ def _describe_stranded(recovery: Recovery) -> Iterator[Finding]:
         ids = GuestIds(
             ",".join(map(str, sorted({*partial, *(args.detach_missing.ids if args.detach_missing else ())})))
         )
-        command = format_command("recover", replace(args, detach_missing=ids))
+        command = format_command("recover", replace(recovery.args_keeping_data, detach_missing=ids))
         yield Finding(Severity.NOTE, _CAN_DETACH.format(ids=", ".join(map(str, partial))), verbatim(command))
     if lost:
         fix = GIVE_UP.format(node=node, ids=",".join(lost))
+        if recovery.args_keeping_data.disable_replication:  # the command also recovers the other guests
+            fix = join_texts((fix, verbatim("--disable-replication")), " ")
         yield Finding(Severity.NOTE, REPAIR_OR_RESTORE.format(node=node), fix)
 
 

@@ -17,9 +17,10 @@ from bot.cluster.changes import guards
 from bot.cluster.changes.power import confirm_off_step
 from bot.cluster.operations.fencing import fence_step
 from bot.cluster.operations.reboot.guests.scripts import RUNNING, RUNNING_NAME
+from bot.cluster.operations.replication_jobs import DISABLE_JOB, RESUME, stop_job_step
 from bot.cluster.placement.guest import Guest
 from bot.cluster.pve.recovery_state import note_path
-from bot.cluster.pve.replication import ReplicationJob
+from bot.cluster.pve.replication import ReplicationJob, format_job_ids
 from bot.cluster.quorum.votes import as_votes
 from bot.core.action import Json, Step, Votes
 from bot.core.bmc import Power
@@ -50,9 +51,8 @@ def plan(args: Args, facts: Facts) -> tuple[Step, ...]:
 
 def _stop_job_step(recovery: Recovery, job: ReplicationJob) -> Step:
     executor = next((move.target.node for move in recovery.moves if move.guest.id == job.guest), recovery.hosts[0])
-    title, words = (_DELETE, ("delete", job.id, "--force")) if job.is_being_removed else (DISABLE, ("disable", job.id))
     guard = guards.build_guard(*_node_guards(recovery, executor))
-    return Step(executor, title.format(job=job.id), ("pvesr", *words), guard, phase=_STOPPING_JOBS)
+    return replace(stop_job_step(job, executor, guard), phase=_STOPPING_JOBS)
 
 
 def _guest_steps(recovery: Recovery, move: Move) -> Iterator[Step]:
@@ -167,10 +167,11 @@ def votes(args: Args, facts: Facts) -> tuple[Votes, Votes]:
 def undo(args: Args, _facts: Facts) -> Text:
     recovery = Recovery(args, _facts)
     has_replicas = any(recovery.reversed_jobs(move) for move in recovery.moves)
+    disabled = [job for job in recovery.jobs_to_stop if not job.is_being_removed]
     parts = (
         (_UNDO_REPLICATED if has_replicas else UNDO, recovery.moves),
         (_UNDO_ABANDON, recovery.abandoned),
-        (_UNDO_DISABLE, any(not job.is_being_removed for job in recovery.jobs_to_stop)),
+        (RESUME.format(jobs=format_job_ids(disabled)), disabled),
     )
     found = [text.format(node=args.node, suffix=scripts.ABANDONED) for text, applies in parts if applies]
     return join_texts(found or [_UNDO_DELETE], ". ")
@@ -184,7 +185,7 @@ RECOVER = Text("Recover {n} {n:guest|guests} from {node}")
 RECOVER_AND_ABANDON = Text("Recover {n} {n:guest|guests} from {node}, and abandon {abandoned}")
 ABANDON_ONLY = Text("Abandon {abandoned} {abandoned:guest|guests} of {node}")
 RECOVERING, ABANDONING, VERIFYING = Text("Recover the guests"), Text("Abandon guests"), Text("Check the result")
-DISABLE = Text("Disable replication job {job}")
+DISABLE = DISABLE_JOB
 MOVE = Text("Move the config of {guest} to {target}")
 START = Text("Start {guest}")
 ABANDON = Text("Set the config of {guest} aside")
@@ -195,12 +196,10 @@ _UNDO_REPLICATED = Text(
     "overwrites its disks, even if the job is disabled"
 )
 _UNDO_ABANDON = Text("While an abandoned guest's ID is free, rename its ID.conf{suffix} back to ID.conf")
-_UNDO_DISABLE = Text("Enable the jobs again with pvesr enable")
 _UNDO_DELETE = Text("Create the jobs again")
 _DISABLE_ONLY = Text("Disable replication to {node}")
 _AFTER_FENCING = Text("{summary}, after cutting its power")
 _FENCING = Text("Fence the node")
 _STOPPING_JOBS = Text("Stop replication")
-_DELETE = Text("Delete replication job {job} without its cleanup")
 _MOVE_WITHOUT = Text("Move the config of {guest} to {target}, without {disks}")
 ATTEST_OFF = Text("How do you know that {node} is powered off, and not just cut off from the network?")

@@ -213,6 +213,14 @@ class Recovery:
         planned = (job for move in self.moves for job in self.reversed_jobs(move))
         return _due([*planned, *by_ha, *find_reversed_jobs(self.facts, self.node)])
 
+    @property
+    def args_keeping_data(self) -> Args:
+        """The arguments from which to derive a command that the bot suggests."""
+        ids = {guest.id for guest in self.guests}
+        ids.update(job.guest for job in self.overwriting_jobs)
+        is_replicated = any(job.will_run and job.guest in ids for job in self.facts.model.replication.jobs)
+        return replace(self.args, disable_replication=True) if is_replicated else self.args
+
     @cached_property
     def jobs_to_stop(self) -> tuple[ReplicationJob, ...]:
         """The jobs that the plan disables, or deletes if they are marked for removal.

@@ -10,11 +10,11 @@ from bot.actions.recover.args import Args
 from bot.actions.recover.facts import DETACHED, TARGETS, TO_ABANDON, TO_START, TO_STOP, UNEVEN, Facts
 from bot.actions.recover.recovery import Recovery
 from bot.cluster.impact.reversal import warn_of_reversal
+from bot.cluster.operations.replication_jobs import CHECK_BOOT, RESUME
 from bot.cluster.placement.messages import format_guests
-from bot.cluster.pve.replication import ReplicationJob
+from bot.cluster.pve.replication import ReplicationJob, format_job_ids
 from bot.core.action import Finding, Json, Report, Severity, Table
-from bot.core.bmc import Power
-from bot.core.i18n import Text
+from bot.core.i18n import Text, join_texts
 from bot.core.introspect import format_command
 
 _DONE = frozenset({"started", "moved", "abandoned"})
@@ -30,11 +30,11 @@ def report(args: Args, _before: Facts, after: Facts) -> Report:
     is_back = bool(recovery.absence.seen_by or checks.signs_of_life(recovery))
     findings = [*_failed_starts(recovery), *(_describe_return(recovery) if is_back else notes.describe_left(recovery))]
     flaws = [*_describe_flaws(recovery, outcomes)]
-    if recovery.power in {Power.ON, Power.CHANGING} and not is_back:
+    if after.verdict(args.node).is_on_but_silent and not is_back:
         flaws.append(Finding(Severity.WARNING, _ON_AGAIN.format(node=args.node), _SEE_STATUS))
     findings = [*flaws, *findings, *_describe_replication(recovery, outcomes), *notes.describe_backup_jobs(recovery)]
-    if recovery.power is Power.OFF and not is_back:
-        findings.append(Finding(Severity.NOTE, _STAYS_OFF.format(node=args.node), _POWER_ON.format(node=args.node)))
+    if after.verdict(args.node).is_off and not is_back:
+        findings.append(Finding(Severity.NOTE, _STAYS_OFF.format(node=args.node), CHECK_BOOT.format(node=args.node)))
     next_, commands = ((), ()) if is_back else _next_steps(recovery, is_done=is_done)
     places = {id_: after.model.guest(id_) for id_ in outcomes}
     rows = tuple(
@@ -119,8 +119,9 @@ def _describe_replication(recovery: Recovery, outcomes: Mapping[int, str]) -> It
     by_ha = (job for job in recovery.overwriting_jobs if job.guest not in outcomes)
     if recovery.absence.is_listed:
         yield from warn_of_reversal(node, [*own, *by_ha])
-    if jobs := ", ".join(job.id for job in _jobs_to_stop(recovery) if not job.is_enabled):
-        yield Finding(Severity.NOTE, _DISABLED.format(jobs=jobs), notes.KEEP_DISABLED.format(node=node))
+    if jobs := format_job_ids(job for job in _jobs_to_stop(recovery) if not job.is_enabled):
+        advice = join_texts((notes.KEEP_DISABLED.format(node=node), RESUME.format(jobs=jobs)), ". ")
+        yield Finding(Severity.NOTE, _DISABLED.format(jobs=jobs), advice)
     if "abandoned" in outcomes.values():
         yield Finding(Severity.WARNING, notes.ID_IS_FREE, notes.PROTECT_BACKUPS)
 
@@ -144,7 +145,7 @@ def _describe_return(recovery: Recovery) -> list[Finding]:
 def _next_steps(recovery: Recovery, *, is_done: bool) -> tuple[tuple[Text, ...], tuple[str, ...]]:
     node = recovery.node
     if not is_done:
-        command = format_command("recover", recovery.args)
+        command = format_command("recover", recovery.args_keeping_data)
         return (FINISH.format(command=command),), (command.removeprefix("/pve-cluster "),)
     restore = (RESTORE, notes.configs_kept(recovery)) if recovery.facts.approved.get(TO_ABANDON) else ()
     if not recovery.absence.is_listed:
@@ -169,7 +170,6 @@ _NOT_FENCED = Text("No guest was moved, because the power-off of {node} was not 
 _SEE_STATUS = Text("Check the node: /pve-cluster status")
 _STAYS_OFF = Text("The BMC reports that {node} is off", code="recover.left-off")
 _ON_AGAIN = Text("{node} is silent, but its BMC no longer reports it as off", code="recover.on-again")
-_POWER_ON = Text("Once it is repaired: /pve-cluster power on {node}")
 UNFINISHED = Text("The recovery from {node} is unfinished")
 NOT_CONFIRMED = Text("The guests were started, but not all of them were found running afterwards")
 GUEST, NODE, RESULT = Text("Guest"), Text("Node"), Text("Result")

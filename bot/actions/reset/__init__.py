@@ -36,7 +36,8 @@ ACTION = Action(
         "authkey under `pmxcfs -l`, and restarts pve-cluster. This runs as one script, because root cannot log in "
         "over SSH while /etc/pve is unmounted.\n"
         "\n"
-        "Refused on a healthy member, or a node with guests, shared storage or HA resources. Reinstalling is "
-        "cleaner."
+        "Refused on a healthy member, or a node with guests, HA resources or mounted shared storage. On a removed "
+        "node, it disables and unmounts shared file storages instead. Other shared storage stays enabled, and the "
+        "result names it. Reinstalling is cleaner."
     ),
 )

@@ -171,13 +171,8 @@ def _require_fact(node: NodeName, queried: PerNode[Any], what: Text) -> list[Fin
 
 def _kept_storages(node: NodeName, facts: Facts) -> Finding:
     """Name the shared storages that stay usable. Block storage has no mount that would refuse the reset."""
-    config, detached = facts.storages.by_node.get(node), stale.storages(node, facts).values()
-    shared = [
-        id_
-        for id_, storage in (config.by_id.items() if config else ())
-        if storage.is_shared and not storage.is_disabled and id_ not in detached
-        if not storage.nodes or node in storage.nodes
-    ]
+    detached = stale.storages(node, facts).values()
+    shared = [id_ for id_ in stale.shared_storages(node, facts) if id_ not in detached]
     if not shared or _is_only_node(node, facts):
         return Finding(Severity.NOTE, STORAGES.format(node=node))
     return Finding(
@@ -262,7 +257,7 @@ STOP_GUESTS = Text(
     "cut the power of {node} and boot it again: without quorum it starts no guest. Then try again"
 )
 STALE_STORAGES = Text(
-    "{node} still mounts the cluster's shared storage: {storages}. The plan disables and unmounts it on {node} only",
+    "{node} still uses the cluster's shared storage: {storages}. The plan disables and unmounts it on {node} only",
     code="reset.storage-detached",
 )
 AWAIT_RECOVERY = Text("Wait until the quorate cluster has recovered them on another node: /pve-cluster ha status")

@@ -6,6 +6,7 @@ from collections.abc import Iterable
 from shlex import quote
 
 from bot.actions.reset import stale
+from bot.actions.reset.checks import DISABLE, SHARED_KEPT
 from bot.actions.reset.facts import Args, Facts
 from bot.actions.reset.scripts import BACKUPS, KEY_COMMANDS, separation_argv
 from bot.cluster.certs.facts import NODE
@@ -154,10 +155,16 @@ def report(args: Args, before: Facts, after: Facts) -> Report:
     if mounts and mounts.shared:
         level, text = Severity.WARNING, STILL_MOUNTED.format(mounts=", ".join(mount.target for mount in mounts.shared))
     listed = node in after.other_views(node).ids
+    findings = list(_removal_findings(node, after) if listed else ())
+    had_peers = bool(after.other_views(node).ids or after.identity.errors)
+    if had_peers and (shared := stale.shared_storages(node, after)):
+        level = Severity.WARNING
+        kept = SHARED_KEPT.format(node=node, storages=", ".join(shared))
+        findings.insert(0, Finding(Severity.WARNING, kept, DISABLE.format(node=node)))
     return Report(
         level,
         text.format(node=node, keys=_key_count(node, after), before=_key_count(node, before)),
-        findings=_removal_findings(node, after) if listed else (),
+        findings=tuple(findings),
         next=(*(_removal_commands(node) if listed else _join_command(node, after)), verbatim("/pve-cluster status")),
         data={"standalone": True, "keys": _key_count(node, after), "still_listed": listed},
     )

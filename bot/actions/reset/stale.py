@@ -49,7 +49,7 @@ def services_on(node: NodeName, facts: Facts, *sources: NodeName) -> set[str]:
 
 
 def storages(node: NodeName, facts: Facts) -> dict[str, str]:
-    """Return, by mount point, the shared storages that a removed node mounted from its outdated storage.cfg.
+    """Return, by mount point, the shared storages that a removed node mounts from its outdated storage.cfg.
 
     The administrator cannot detach them: the file is read-only there, and pvestatd mounts them again.
     """
@@ -57,7 +57,19 @@ def storages(node: NodeName, facts: Facts) -> dict[str, str]:
     if config is None or mounts is None or not quorate_members(node, facts) or node in facts.other_views(node).ids:
         return {}
     known = {f"{MOUNT_ROOT}/{id_}": id_ for id_, storage in config.by_id.items() if storage.type in _AUTOMOUNTED}
-    return {target: known[target] for target in sorted(known.keys() & {mount.target for mount in mounts.shared})}
+    mounted = {mount.target for mount in mounts.shared}
+    enabled = shared_storages(node, facts)
+    return {target: id_ for target, id_ in sorted(known.items()) if target in mounted or id_ in enabled}
+
+
+def shared_storages(node: NodeName, facts: Facts) -> list[str]:
+    """Return the shared storages that the node's own storage.cfg lets it use."""
+    config = facts.storages.by_node.get(node)
+    return [
+        id_
+        for id_, storage in (config.by_id.items() if config else ())
+        if storage.is_shared and not storage.is_disabled and (not storage.nodes or node in storage.nodes)
+    ]
 
 
 def _moved_guests(node: NodeName, facts: Facts) -> dict[int, str]:

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from dataclasses import replace
 
+from bot.actions.return_node._cluster_boot import with_boot_check
 from bot.actions.return_node.cluster import WHOLE_CLUSTER
 from bot.actions.return_node.plan import RETURN
 from bot.core.action import Action
@@ -12,7 +13,7 @@ from bot.core.i18n import Text
 ACTION = Action(
     name="return",
     summary=RETURN.summary,
-    subcommands=(replace(RETURN, whole_cluster=WHOLE_CLUSTER),),
+    subcommands=(replace(RETURN, whole_cluster=with_boot_check(WHOLE_CLUSTER)),),
     help=Text(
         "Undoes what an unfinished `reboot` or `update` has left: unsets noout, leaves maintenance mode, starts "
         "every guest that ran before and migrates the moved ones back. Flags and modes that you set yourself stay. "

@@ -177,4 +177,6 @@ _ARM = Text(
 )
 _START = Text("Once a guest's node and storages are back, start it with `guest start ID`")
 _DIAGNOSE = Text("To follow up on what was left out: /pve-cluster diagnose")
-_RECOVER = Text("If {node} stays off, move the guests that HA does not manage: /pve-cluster recover {node}")
+_RECOVER = Text(
+    "If {node} stays off, move the guests that HA does not manage: /pve-cluster recover {node} --disable-replication"
+)

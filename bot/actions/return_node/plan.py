@@ -7,6 +7,7 @@ from dataclasses import dataclass, field, replace
 
 from bot.actions.return_node import power, while_off
 from bot.actions.return_node.while_off import ReturnFacts
+from bot.cluster.operations.boot_check import with_split
 from bot.cluster.operations.outage.steps import ceph_active_step, is_hyperconverged
 from bot.cluster.operations.reboot import boot, gates, phases, record, report
 from bot.cluster.operations.reboot.facts import RECORD_KEY, Facts, followup_facts
@@ -74,7 +75,10 @@ def _approved(args: Args, facts: Facts) -> Leftovers:
 
 def _followups(args: Args, facts: ReturnFacts) -> FollowupReads:
     asks_bmc = facts.is_silent(args.node) and not facts.approved
-    return {**followup_facts(args.node, facts, drains=False), **(power.reads([args.node]) if asks_bmc else {})}
+    return {
+        **followup_facts(args.node, facts, drains=False),
+        **(power.reads([args.node, *facts.views.bmc_reads()]) if asks_bmc else {}),
+    }
 
 
 def _check(args: Args, facts: ReturnFacts) -> list[Finding]:
@@ -275,7 +279,7 @@ RETURN = Subcommand(
     args=Args,
     facts=ReturnFacts,
     followup_reads=_followups,
-    report=_result,
+    report=lambda args, before, after: with_split(_result(args, before, after), after.views),
     change=Change(
         summary=_summarize,
         check=lambda args, facts: overrides.with_offer(_check(args, facts), "return", args),
@@ -284,7 +288,7 @@ RETURN = Subcommand(
         undo=_describe_undo,
         votes=_predict_votes,
         settle_s=report.SETTLE_S,
-        failure_report=_failure,
+        failure_report=lambda args, before, after, step: with_split(_failure(args, before, after, step), after.views),
     ),
 )
 NO_RUN = Text("{node} has no unfinished update or reboot", code="return.no-run")

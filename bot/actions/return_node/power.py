@@ -67,4 +67,4 @@ _NOT_BY_BOT = Text(
     "{node} is off, but not because of `poweroff`, so `return` does not power it on", code="return.not-powered-off"
 )
 _NOT_UNDOABLE = Text("Request {id} powered off {node}, but `return {node}` cannot undo it").with_code(_NOT_BY_BOT.code)
-_POWER_ON = Text("If nobody is working on it: /pve-cluster power on {node}")
+_POWER_ON = Text("If nobody is working on it, see whether it can boot safely: /pve-cluster power status {node}")

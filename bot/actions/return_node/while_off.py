@@ -4,9 +4,11 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 from dataclasses import dataclass, replace
+from functools import cached_property
 
 from bot.actions.return_node.power import PowerFacts, planned_nodes
 from bot.cluster.changes import guards
+from bot.cluster.operations.boot_check import check_boot
 from bot.cluster.operations.maintenance.impact import format_list
 from bot.cluster.operations.outage.record import OUTAGE_KEY, RECOVERED_KEY, StoppedGuest
 from bot.cluster.operations.outage.steps import start_guests_steps
@@ -16,9 +18,10 @@ from bot.cluster.operations.reboot.leftovers import Leftovers
 from bot.cluster.operations.reboot.phases import in_phase
 from bot.cluster.placement.checks import check_moves
 from bot.cluster.placement.risks import RUNS_DISABLED_JOB
+from bot.cluster.pve.replication import ReplicationJob
 from bot.cluster.pve.run_record import RunRecord, record_path
-from bot.core.action import Finding, Severity, Step, blocker
-from bot.core.bmc import Power
+from bot.cluster.quorum.views import ClusterViews
+from bot.core.action import Finding, Severity, Step, Subject, blocker
 from bot.core.i18n import Text
 from bot.core.names import NodeName
 
@@ -27,8 +30,12 @@ from bot.core.names import NodeName
 class ReturnFacts(FactsWithoutUpdates, PowerFacts):
     """While no node can show the record in /etc/pve, the stored request of the power-off stands in for it."""
 
+    @cached_property
+    def views(self) -> ClusterViews:
+        return ClusterViews(self.quorum, self.members, self.conf, self.bmc, other_reads=(self.boots, self.identity))
+
     def is_silent(self, node: NodeName) -> bool:
-        return node not in self.boots.by_node and node not in self.identity.by_node
+        return not self.views.verdict(node).has_output
 
     def stored_record(self, node: NodeName) -> RunRecord | None:
         stored = self.power_off_of(node).get(RECORD_KEY)
@@ -51,7 +58,7 @@ class ReturnFacts(FactsWithoutUpdates, PowerFacts):
 
     def powers_on(self, node: NodeName) -> bool:
         """Return whether the plan powers the node on. An approved plan stays valid while the node boots."""
-        is_off = self.power_of(node) is Power.OFF or (node in planned_nodes(self.rechecked) and node in self.bmcs)
+        is_off = self.views.verdict(node).is_off or (node in planned_nodes(self.rechecked) and node in self.bmcs)
         return is_off and self.is_silent(node) and self.is_out_for_power_off(node)
 
     def only_powers_on(self, node: NodeName) -> bool:
@@ -70,7 +77,7 @@ def refusals(node: NodeName, facts: ReturnFacts) -> Iterator[Finding]:
         return
     elif facts.was_removed(node):
         yield blocker(_REMOVED.format(node=node))
-    elif node in facts.bmc.errors or facts.power_of(node) is Power.OFF:
+    elif node in facts.bmc.errors or facts.views.verdict(node).is_off:
         yield blocker(*facts.why_not(node))
     else:
         yield blocker(_NOT_OFF.format(node=node), _RETRY_LATER)
@@ -78,17 +85,35 @@ def refusals(node: NodeName, facts: ReturnFacts) -> Iterator[Finding]:
 
 def overwriting_jobs(node: NodeName, facts: ReturnFacts) -> list[str]:
     """Return the replication jobs that will write to the node for a guest that has left it since it went off."""
+    return [job.id for job in _reversed_jobs(node, facts) if job.will_run]
+
+
+def _reversed_jobs(node: NodeName, facts: ReturnFacts) -> list[ReplicationJob]:
     taken = {*facts.power_off_of(node).get(RECOVERED_KEY, ()), *(facts.current_record(node) or RunRecord()).stopped}
     known = facts.for_guests
     hosts = {id_: guest.node for id_, guest in known.inventory.guests.items() if id_ in taken and guest.node != node}
-    jobs = (job for job in known.model.replication.jobs if job.guest in hosts and job.will_run)
-    return [job.id for job in jobs if job.target_from(hosts[job.guest]) == node]
+    jobs = (job for job in known.model.replication.jobs if job.guest in hosts)
+    return [job for job in jobs if job.target_from(hosts[job.guest]) == node]
+
+
+def _check_boot(node: NodeName, facts: ReturnFacts) -> Iterator[Finding]:
+    stored = facts.power_off_of(node)
+    if not stored.get("ring"):  # a standalone host
+        return
+    jobs = _reversed_jobs(node, facts)
+    scheduler = facts.for_guests.ha_facts.scheduler
+    for finding in check_boot(node, facts.views, jobs, scheduler, is_planned=not stored[RECOVERED_KEY]):
+        text = finding.text.with_code(_OWN_CODES.get(finding.code, finding.code))
+        yield replace(
+            finding, text=text, subject=Subject((node,))
+        )  # without its guests, for which --skip is no way out
 
 
 def check(left: Leftovers, facts: ReturnFacts) -> Iterator[Finding]:
     """Check what can be checked without the node, and name the rest."""
     node, stored = left.node, facts.power_off_of(left.node)
     yield Finding(Severity.WARNING, _POWERS_ON.format(node=node, id=stored["request"]), _HANDS_OFF)
+    yield from _check_boot(node, facts)
     if facts.is_unseen(node):
         if facts.only_powers_on(node):
             yield Finding(Severity.WARNING, _NO_PEER.format(node=node), REPEAT.format(node=node))
@@ -100,9 +125,6 @@ def check(left: Leftovers, facts: ReturnFacts) -> Iterator[Finding]:
         yield Finding(Severity.WARNING, _NO_QUORUM.format(node=node))
     if not facts.replication.by_node:
         yield blocker(_REPLICATION_UNKNOWN.format(node=node), next(iter(facts.replication.errors.values()), None))
-    if jobs := overwriting_jobs(node, facts):
-        text = _OVERWRITES.format(node=node, jobs=format_list([*jobs]))
-        yield Finding(Severity.WARNING, text, _KEEP_DATA.format(node=node))
     found, model = left.displaced.check(awaits_quorum=not is_quorate), left.displaced.facts.model
     yield from found
     if all(finding.code != RUNS_DISABLED_JOB.code for finding in found):
@@ -155,12 +177,7 @@ _NO_QUORUM = Text(
 _REPLICATION_UNKNOWN = Text(
     "Cannot check whether replication would overwrite data on {node}", code="return.replication-unknown"
 )
-_OVERWRITES = Text(
-    "Guests were recovered from their replicas. Once {node} is on, these replication jobs overwrite their newer data "
-    "on it: {jobs}",
-    code="return.replication-overwrites",
-)
-_KEEP_DATA = Text("To keep that data, first run /pve-cluster recover {node} --disable-replication")
+_OWN_CODES = {"replication.overwrites-on-return": "return.replication-overwrites"}
 _UNCHECKED = Text(
     "While {node} is off, the bot cannot check its free memory and space, bridges, devices or version for the guests "
     "that return",

@@ -8,10 +8,12 @@ from dataclasses import dataclass, replace
 from bot.cluster.health.absence import POWERED_OFF
 from bot.cluster.health.evidence import evidence_of, with_evidence, without_evidence
 from bot.cluster.health.facts import Facts
+from bot.cluster.health.replication import may_overwrite
 from bot.cluster.node_verdict import POWER_STATEMENTS, POWER_UNKNOWN, with_reading_time
 from bot.cluster.packages.summaries import abbreviate
 from bot.cluster.parsing.results import NO_ANSWER
 from bot.cluster.quorum.checks import OFFLINE
+from bot.cluster.quorum.forced import forced_views
 from bot.cluster.quorum.views import UNREACHABLE
 from bot.core.action import Finding, FollowupReads, Json
 from bot.core.ages import format_age
@@ -30,12 +32,14 @@ class PowerReading:
 
     Attributes:
         may_start: Whether powering it on is safe to suggest. A host outside the cluster may have been removed from it.
+        may_harm: Whether its boot may do harm, so that `power status` has to check it first.
     """
 
     node: NodeName
     state: BmcState | None
     error: Text | None = None
     may_start: bool = False
+    may_harm: bool = False
 
     @property
     def power(self) -> Power | None:
@@ -95,10 +99,16 @@ def power_followups(facts: Facts, only: NodeName | None = None) -> FollowupReads
     return {"bmc": {node: BmcState.DETAILS for node in _silent_nodes(facts) if only in {None, node}}}
 
 
+def _may_harm(facts: Facts, node: NodeName) -> bool:
+    return bool(forced_views(facts.views)) or may_overwrite(facts, node)
+
+
 def power_readings(facts: Facts) -> dict[NodeName, PowerReading]:
     states, errors, members = facts.bmc.by_node, facts.bmc.errors, facts.views.ids
     return {
-        node: PowerReading(node, states.get(node), errors.get(node), node in members or not members)
+        node: PowerReading(
+            node, states.get(node), errors.get(node), node in members or not members, _may_harm(facts, node)
+        )
         for node in sorted({*states, *errors})
     }
 
@@ -156,6 +166,8 @@ def _advise(reading: PowerReading, *, is_clustered: bool) -> tuple[Text | None, 
     if reading.state is None or not reading.may_start:
         return None, ""
     node, is_off = reading.node, reading.power is Power.OFF
+    if is_off and reading.may_harm:
+        return join_texts((_CHECK_BOOT.format(node=node), _IMPACT.format(node=node)), ". "), f"power status {node}"
     parts = [_POWER_ON if is_off else _LOOK, *([_IMPACT] if is_clustered else []), *([] if is_off else [_IF_FROZEN])]
     return join_texts((part.format(node=node) for part in parts), ". "), f"power on {node}" if is_off else ""
 
@@ -212,6 +224,9 @@ _EVENT = Text("BMC event, {age}: “{message}”")
 _UNDATED = Text("age unknown")
 _BY_BMC = Text("By BMC: {states}")
 _POWER_ON = Text("To start it: /pve-cluster power on {node}")
+_CHECK_BOOT = Text(
+    "Powering it on may overwrite data or split the cluster. Check first: /pve-cluster power status {node}"
+)
 _LOOK = Text("Check the console and network of {node}: it may be starting, frozen, or cut off and still running guests")
 _IMPACT = Text("For its guests: /pve-cluster impact {node}")
 _IF_FROZEN = Text("If it is frozen: /pve-cluster help power")

@@ -58,7 +58,7 @@ def check(facts: Facts) -> Iterator[Finding]:
         finding = _finding(source, target, sorted(lags, key=lambda lag: lag.state.last_sync_s))
         has_restarted = any(facts.started_within(node, CATCH_UP_S) for node in (source, target))
         if unsynced := [lag.job.id for lag in lags if not lag.state.last_sync_s]:  # as after a recovery from `target`
-            fix = _MAY_OVERWRITE.format(source=source, target=target, job=unsynced[0])
+            fix = _MAY_OVERWRITE.format(source=source, target=target, job=",".join(unsynced))
             finding = replace(finding, fix=fix)
         elif has_restarted and finding.level is Severity.WARNING and all(map(_may_catch_up, lags)):
             is_unexplained = any(lag.state.error.strip().endswith("exit code 255") for lag in lags)
@@ -70,6 +70,22 @@ def check(facts: Facts) -> Iterator[Finding]:
             is_all = len(diverged) == len(lags) and not unsynced
             finding = replace(finding, fix=fix if is_all else join_texts(filter(None, (fix, finding.fix)), ". "))
         yield finding
+
+
+def may_overwrite(facts: Facts, node: NodeName) -> bool:
+    """Return whether a job may overwrite newer disks on the offline node, now or once HA has recovered its guest."""
+    config = facts.from_member(facts.replication)
+    ha = facts.from_member(facts.ha)
+    for job in config.jobs if config else ():
+        guest = facts.cluster_usage.guests.get(job.guest)
+        if guest is None or not job.will_run:
+            continue
+        if guest.node == node and ha and {f"vm:{job.guest}", f"ct:{job.guest}"} & ha.services.keys():
+            return True
+        states = facts.replication_states.by_node.get(NodeName(guest.node))
+        if job.target_from(guest.node) == node and not job.has_synced_from(guest.node, states):
+            return True
+    return False
 
 
 def _remedies(source: NodeName, target: NodeName, lags: list[_Lag]) -> list[Text]:
@@ -166,7 +182,7 @@ _CHECK_OLD_VOLUMES = Text(
 READ_LOG = Text("Read the job's log under {source} → Replication. To retry, on {source}: pvesr schedule-now {job}")
 _MAY_OVERWRITE = Text(
     "Read the job's log under {source} → Replication. If the guest was recovered from {target}, the job's first success "
-    "overwrites the newer data there. To keep that data: pvesr disable {job}"
+    "overwrites the newer data there. To keep that data: /pve-cluster replication disable {job}"
 )
 OVERDUE = Text(
     "Replication {n:job|jobs} {jobs} from {source} to {target} {n:is|are} overdue. Last success: {last}",

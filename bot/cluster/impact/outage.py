@@ -82,6 +82,7 @@ class Outage:
         crowded: The HA candidates whose memory suffices only if HA spreads the guests.
         unread: Why the guests could not be assessed, if so.
         reversed_jobs: The replication jobs that now replicate the node's former guests to it.
+        is_replicated: Whether a job of its present or former guests would overwrite its disks after a recovery.
     """
 
     node: NodeName
@@ -98,6 +99,12 @@ class Outage:
     crowded: tuple[NodeName, ...]
     unread: Text | None
     reversed_jobs: tuple[ReplicationJob, ...] = ()
+    is_replicated: bool = False
+
+    def recover_command(self, *, fence: bool = False) -> str:
+        """Return the `recover` command that keeps the node's newer data, without /pve-cluster."""
+        command = f"recover {self.node} --fence" if fence else f"recover {self.node}"
+        return f"{command} --disable-replication" if self.is_replicated else command
 
     @property
     def unstarted(self) -> tuple[RecoveredGuest, ...]:
@@ -145,6 +152,9 @@ def _assess(facts: ImpactFacts, node: NodeName, backups: BackupFacts | None, arm
         if vmid in facts.model.needs
         and any(disk.storage in failing for disk in facts.model.needs[vmid].disks if disk.is_attached)
     )
+    reversed_jobs = () if node in facts.online else tuple(find_reversed_jobs(facts, node))
+    residents = {guest.id for guest in facts.model.residents(node)}
+    outgoing_jobs = [job for job in facts.model.replication.jobs if job.guest in residents]
     return Outage(
         node,
         is_member=node in facts.online,
@@ -159,7 +169,8 @@ def _assess(facts: ImpactFacts, node: NodeName, backups: BackupFacts | None, arm
         recovered=() if node in facts.online else tuple(find_recovered(facts, node)),
         crowded=assessor.crowded_nodes(),
         unread=facts.unread,
-        reversed_jobs=() if node in facts.online else tuple(find_reversed_jobs(facts, node)),
+        reversed_jobs=reversed_jobs,
+        is_replicated=any(job.will_run for job in (*outgoing_jobs, *reversed_jobs)),
     )
 
 

@@ -4,11 +4,14 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
 
+from bot.cluster.ha.recovery import expects_master, forecast_recovery
 from bot.cluster.impact.facts import ImpactFacts
-from bot.cluster.pve.replication import JobState, ReplicationJob
+from bot.cluster.pve.replication import ReplicationJob, format_job_ids
 from bot.core.action import Finding, Severity, Subject
 from bot.core.i18n import Text
 from bot.core.names import NodeName
+
+_MAX_JOBS = 100  # a button holds 2,000 characters. The remaining jobs are offered afterwards
 
 
 def find_reversed_jobs(facts: ImpactFacts, lost: NodeName) -> Iterator[ReplicationJob]:
@@ -21,31 +24,41 @@ def find_reversed_jobs(facts: ImpactFacts, lost: NodeName) -> Iterator[Replicati
             yield job
 
 
+def find_jobs_reversed_by_ha(facts: ImpactFacts, lost: NodeName) -> list[ReplicationJob]:
+    """Return the jobs of the guests that HA has yet to take from `lost`. It is usually faster than a boot."""
+    guests = {guest.sid: guest.id for guest in facts.guests_on(lost)}
+    best = facts.views.best
+    if best is None or not best.quorate:
+        return []
+    has_master = expects_master(facts.master_problem)
+    forecast = forecast_recovery(facts.scheduler, lost, guests, facts.online, has_master=has_master)
+    moving = {guests[sid] for sid, recovery in forecast.items() if recovery.candidates}
+    return [job for job in facts.model.replication.jobs if job.guest in moving]
+
+
 def _was_taken(facts: ImpactFacts, job: ReplicationJob, home: NodeName) -> bool:
     """Return whether the job has synced, but not from `home`, as far as that could be read.
 
     A migration takes the job's state along. A recovery cannot.
     """
     states, listing = facts.replication_states.by_node.get(home), facts.snapshots.by_node.get(home)
-    if home not in facts.online or (states and states.by_job.get((job.guest, job.target), JobState()).last_sync_s):
+    if home not in facts.online or job.has_synced_from(home, states):
         return False
     return listing is None or any(
         f"{one.guest}-{one.job}" == job.id for own in listing.by_dataset.values() for one in own
     )
 
 
-def warn_of_reversal(lost: NodeName, jobs: Sequence[ReplicationJob]) -> Iterator[Finding]:
+def warn_of_reversal(lost: NodeName, jobs: Sequence[ReplicationJob], *, is_quorate: bool = True) -> Iterator[Finding]:
     """Warn of those `jobs` that will run."""
     if not (due := [job for job in jobs if job.will_run]):
         return
-    by_hand = "; ".join(
-        f"pvesr delete {job.id} --force" if job.is_being_removed else f"pvesr disable {job.id}" for job in due
-    )
+    fix = _KEEP_DATA if is_quorate else _QUORUM_FIRST
     guests = tuple(dict.fromkeys(job.guest for job in due))
     yield Finding(
         Severity.WARNING,
         _OVERWRITES.format(node=lost, jobs=", ".join(job.id for job in due)),
-        _KEEP_DATA.format(node=lost, commands=by_hand),
+        fix.format(node=lost, jobs=format_job_ids(due[:_MAX_JOBS])),
         subject=Subject((lost,), guests),
     )
 
@@ -55,4 +68,5 @@ _OVERWRITES = Text(
     "Jobs: {jobs}",
     code="replication.overwrites-on-return",
 )
-_KEEP_DATA = Text("To keep that data, run this on a member before {node} returns: {commands}")
+_KEEP_DATA = Text("To keep that data, run this before {node} returns: /pve-cluster replication disable {jobs}")
+_QUORUM_FIRST = Text("To keep that data, restore quorum without {node}, then run `replication disable {jobs}`")

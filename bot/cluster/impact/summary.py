@@ -114,10 +114,11 @@ def summarize_failure(outage: Outage, *, offers_recover: bool, needs_fence: bool
     by_command = sum(impact.is_recoverable for impact in down) if offers_recover else 0
     partial, waiting = sum(bool(impact.surviving) for impact in down), sum(one.waits_for_quorum for one in down)
     no_disks = sum(not impact.has_data and not impact.is_unchecked for impact in down) - partial
+    command = outage.recover_command(fence=needs_fence)
     counts = (
         (COUNTS[Verdict.RESTARTS], by_ha),
         (COUNTS[Verdict.MAY_FAIL], doubtful),
-        (_NEED_FENCE.format(node=outage.node) if needs_fence else NEED_RECOVER, by_command),
+        (_NEED_COMMAND.format(command=command) if needs_fence or outage.is_replicated else NEED_RECOVER, by_command),
         (_AFTER_QUORUM, waiting),
         (COUNTS[Verdict.MANUAL], outage.counts[Verdict.MANUAL] - by_command - waiting),
         (_SOME_DISKS_LOST, partial),
@@ -140,7 +141,7 @@ COUNTS = {
     Verdict.RESTARTS: Text("{n} {n:restarts by itself|restart by themselves}"),
 }
 NEED_RECOVER = Text("{n} {n:needs|need} manual recovery with /pve-cluster recover")
-_NEED_FENCE = Text("{n} {n:needs|need} manual recovery with /pve-cluster recover {node} --fence")
+_NEED_COMMAND = Text("{n} {n:needs|need} manual recovery with /pve-cluster {command}")
 NO_DISKS = Text("{n} {n:has|have} no disks elsewhere")
 GUESTS_DOWN = Text("{node} is down with {n} {n:guest|guests}: {parts}")
 NONE_DOWN = Text("{node} is down, with no guest waiting for recovery")

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Mapping
+from collections.abc import Iterable, Mapping
 from dataclasses import dataclass, field
 from typing import ClassVar, Self
 
@@ -11,7 +11,8 @@ from bot.cluster.parsing.json_output import read_json
 from bot.cluster.parsing.section_config import ConfigSection, parse_config_output, parse_node_name
 from bot.cluster.pve.schedule import max_interval_s
 from bot.core.action import CommandResult, ParseError
-from bot.core.names import NodeName
+from bot.core.i18n import Text, UserError
+from bot.core.names import NodeName, truncate
 from bot.core.redact import redact
 
 _ID = re.compile(r"(\d{1,9})-\d{1,9}")
@@ -45,6 +46,30 @@ class ReplicationJob:
     def target_from(self, node: str) -> str:
         """Return its target with the guest on `node`. It reverses if that is its target (ReplicationState.pm: job_status)."""
         return self.source if self.target == node else self.target
+
+    def has_synced_from(self, node: str, states: ReplicationStates | None) -> bool:
+        """Return whether the `states` of `node` show a success. A migration takes the state along; a recovery cannot."""
+        state = states.by_job.get((self.guest, self.target)) if states else None
+        return self.source in {node, ""} and state is not None and state.last_sync_s > 0
+
+
+class JobIds(str):
+    """Comma-separated replication job IDs: `101-0,105-0`. Raises `UserError` if invalid."""
+
+    SHOWN: ClassVar = "JOB,JOB…"
+    ids: tuple[str, ...]
+
+    def __new__(cls, word: str) -> Self:
+        self = super().__new__(cls, word)
+        self.ids = tuple(dict.fromkeys(word.split(",")))
+        if not all(_ID.fullmatch(id_) for id_ in self.ids):
+            raise UserError(_INVALID_IDS.format(word=truncate(word)))
+        return self
+
+
+def format_job_ids(jobs: Iterable[ReplicationJob]) -> str:
+    """Return the IDs as `JobIds` accepts them."""
+    return ",".join(job.id for job in jobs)
 
 
 @dataclass(frozen=True)
@@ -131,3 +156,6 @@ class ReplicationStates:
     @property
     def is_busy(self) -> bool:
         return any(state.is_running for state in self.by_job.values())
+
+
+_INVALID_IDS = Text("“{word}” is not a list of replication jobs. Use comma-separated job IDs, as in 101-0,105-0")

@@ -47,7 +47,10 @@ NO_FIREWALL = Text("The bot does not manage the firewall or network interfaces. 
 NO_HARDWARE = Text("The bot does not manage hardware, images or subscriptions.")
 NO_GUEST_EDIT = Text("The bot does not create, clone, edit or delete guests. Use Proxmox VE for that.")
 NO_FORCED_STOP = Text("The bot does not stop or reset a guest by force. It can ask the guest to shut down or reboot.")
-NO_STORAGE_EDIT = Text("The bot does not change storage, Ceph or replication. Use Proxmox VE for that.")
+NO_STORAGE_EDIT = Text("The bot does not change storage or Ceph. Use Proxmox VE for that.")
+_NO_JOB_EDIT = Text(
+    "To pause or resume a job, use `replication disable JOB` or `replication enable JOB`. For other changes, use Proxmox VE."
+)
 NO_SERVICE = Text(
     "The bot restarts only corosync, pvestatd, pveproxy, pvedaemon, pvescheduler and spiceproxy, and stops only corosync."
 )
@@ -149,12 +152,12 @@ CHANGES = (
     _change("repair updates|update", "updates repair [NODE]", read="updates"),
     _unsupported(f"backup run|start|stop|cancel|{_ALTER} !problem", NO_BACKUP, "backups [GUEST]"),
     _unsupported(f"ceph restart|start|stop|leave|repair|{_ALTER}", NO_STORAGE_EDIT, "ceph"),
-    _unsupported(f"replication run|start|stop|{_ALTER}", NO_STORAGE_EDIT, "replication [GUEST]"),
+    _unsupported(f"replication run|start|stop|{_ALTER}", _NO_JOB_EDIT, "replication [GUEST]"),
     _change(f"unlock {_GUEST}", "guest unlock [GUEST]", read="guests [GUEST]"),
     _change(f"lock remove|repair {_GUEST}", "guest unlock [GUEST]", read="guests [GUEST]"),
-    _change("recover NODE", "recover NODE", read="impact NODE"),
+    _change("recover NODE", "recover NODE --disable-replication", read="impact NODE"),
     _change("recover guest|node|down !GUEST", "recover", read="impact"),
-    _change("start NODE guest down|problem !GUEST", "recover NODE", read="impact NODE"),
+    _change("start NODE guest down|problem !GUEST", "recover NODE --disable-replication", read="impact NODE"),
     _change("enter GUEST NODE !maintenance", "guest migrate GUEST [TARGET]", read="guests GUEST"),
     _change("return NODE !GUEST", "return NODE", read="nodes NODE"),
     _change("return all|cluster !NODE !GUEST", "return --all", read="status"),

@@ -104,7 +104,7 @@ const RECOVERY = [
     () => say("Recover the guests", "Récupérer les invités"),
     () => say("HA restarts its own guest. The bot moves the others to nodes that have their disks or replicas, and starts them.", "HA redémarre son propre invité. Le bot déplace les autres vers des nœuds qui ont leurs disques ou leurs répliques, puis les démarre."),
     () => say("Request recovery", "Demander la récupération"),
-    "recover new03",
+    "recover new03 --disable-replication",
   ),
   approval(() => say("Check the replica's age. Type new03 and state how you know it is off: a guest must never run twice.", "Vérifiez l'âge de la réplique. Saisissez new03 et indiquez comment vous savez qu'il est éteint : un invité ne doit jamais tourner deux fois.")),
   request(
@@ -151,7 +151,7 @@ const FENCING = [
     () => say("Fence it and recover the guests", "L'isoler et récupérer les invités"),
     () => say("A node that is on may still write to shared storage. The bot cuts its power, verifies that, and only then moves the guests.", "Un nœud allumé peut encore écrire sur le stockage partagé. Le bot coupe son alimentation, le vérifie, puis déplace les invités."),
     () => say("Request fencing and recovery", "Demander l'isolement et la récupération"),
-    "recover new03 --fence",
+    "recover new03 --fence --disable-replication",
   ),
   approval(() => say("Type new03 and approve. Nobody has to state that it is off, because the BMC confirms it.", "Saisissez new03 et approuvez. Personne n'a à attester qu'il est éteint, car le BMC le confirme.")),
   request(

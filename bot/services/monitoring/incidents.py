@@ -70,6 +70,7 @@ class NodeImpact:
     Attributes:
         offers_recover: Whether plain `recover` is offered. It refuses a node that `is_on` according to its BMC.
         offers_fence: Whether `recover --fence` is offered instead.
+        command: The offered command with its options. It is empty in an impact that an older version stored.
     """
 
     node: str
@@ -78,6 +79,12 @@ class NodeImpact:
     at_us: int = field(default=0, compare=False)
     is_on: bool = field(default=False, kw_only=True)
     offers_fence: bool = field(default=False, kw_only=True)
+    command: str = field(default="", kw_only=True)
+
+    @property
+    def recover_command(self) -> str:
+        fence = " --fence" if self.offers_fence else ""
+        return self.command or f"recover {self.node}{fence} --disable-replication"
 
 
 @dataclass(frozen=True)

@@ -92,7 +92,13 @@ def _describe(impact: NodeImpact, outage: Outage | None, *, may_recover: bool) -
         return impact
     is_offered, is_on = may_recover and outage.can_recover, impact.is_on
     text = freeze_text(summarize_failure(outage, offers_recover=is_offered, needs_fence=is_on))
-    return replace(impact, text=text, offers_recover=is_offered and not is_on, offers_fence=is_offered and is_on)
+    return replace(
+        impact,
+        text=text,
+        offers_recover=is_offered and not is_on,
+        offers_fence=is_offered and is_on,
+        command=outage.recover_command(fence=is_on),
+    )
 
 
 def _update(
@@ -112,9 +118,10 @@ def _offer_fence(line: IncidentEntry, impacts: Sequence[NodeImpact]) -> Incident
     issue = line.trouble
     if issue.kind != OFF or line.over_us is not None:
         return line
-    fence = f"recover {issue.subjects[0]} --fence"
-    is_offered = any(impact.offers_fence and impact.node == issue.subjects[0] for impact in impacts)
-    command = fence if is_offered else "" if issue.command == fence else issue.command
+    command = "" if issue.command.startswith("recover ") else issue.command
+    for impact in impacts:
+        if impact.offers_fence and impact.node == issue.subjects[0]:
+            command = impact.recover_command
     return replace(line, trouble=replace(issue, command=command))
 
 

@@ -36,7 +36,8 @@ def _update_entry(line: IncidentEntry, current: HealthSnapshot) -> IncidentEntry
         return line
     if reading is None:  # the node responds, but is not back in the cluster
         return _restate(line, issue, issue.fix, None)
-    if shown and not _is_news(reading, shown, current.at_us):
+    has_new_offer = issue.command.startswith("power ") and issue.command != line.trouble.command
+    if shown and not has_new_offer and not _is_news(reading, shown, current.at_us):
         return replace(line, power=replace(shown, at_us=current.at_us)) if reading.state else line
     state, details = reading.state, [*reading.details()]
     faults, has_events = (state.faults, state.events is not None) if state else (None, False)

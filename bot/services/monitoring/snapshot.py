@@ -348,7 +348,7 @@ def with_outage(snapshot: HealthSnapshot, outage: Finding, *, is_in_effect: bool
     planned = tuple(issue for issue in snapshot.troubles if is_in_effect and follows_from_outage(issue))
     issues = tuple(
         replace(issue, fix=freeze_text(outage.fix), command="")
-        if outage.fix and (is_planned_state(issue.code) or issue.command.startswith("power on "))
+        if outage.fix and (is_planned_state(issue.code) or issue.command.startswith(("power on ", "power status ")))
         else issue
         for issue in snapshot.troubles
         if issue not in planned

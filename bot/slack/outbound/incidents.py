@@ -137,7 +137,7 @@ def _buttons(cluster: str, incident: Incident, ongoing: list[IncidentEntry]) -> 
     fixes = [*dict.fromkeys(line.trouble.command for line in ongoing if line.trouble.command)][:_FIXES_MAX]
     commands = [
         *((IMPACT.format(node=one.node), f"impact {one.node}") for one in dead),
-        *((RECOVER.format(node=one.node), f"recover {one.node}") for one in dead if one.offers_recover),
+        *((RECOVER.format(node=one.node), one.recover_command) for one in dead if one.offers_recover),
         *((block_kit.COMMAND_LABEL.format(line=fix), fix) for fix in fixes),
         (DIAGNOSE, "diagnose"),
     ]

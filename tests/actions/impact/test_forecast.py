@@ -112,7 +112,10 @@ def test_surviving_disks_are_named_and_offered(site, line):
     result, guest = site.impact(), site.guest(REPLICATED)
     assert (guest["lost_disks"], guest["surviving_disks"]) == (["scsi1"], ["scsi0"])
     assert "scsi0: replica" in result.text
-    assert result.finding("impact.partly-recoverable").command == f"recover new03 --detach-missing {REPLICATED}"
+    assert (
+        result.finding("impact.partly-recoverable").command
+        == f"recover new03 --disable-replication --detach-missing {REPLICATED}"
+    )
 
 
 def test_excluded_disk_does_not_hide_an_unreadable_replica(site):
@@ -214,7 +217,7 @@ def test_reversed_job_is_a_warning_while_the_node_is_down(site, job, state, jobs
     site.edit(Replication.ARGV, lambda _: f"local: 133-0\n{job}")
     site.edit(ReplicationStates.ARGV, lambda _: json.dumps({"133": {"local/new03": state}}))
     found = [one.fix.render("en") for one in site.impact().findings if one.code == "replication.overwrites-on-return"]
-    assert [fix.rpartition("pvesr disable ")[2] for fix in found] == ([jobs] if jobs else [])
+    assert [fix.rpartition("replication disable ")[2] for fix in found] == ([jobs] if jobs else [])
 
 
 def test_failed_listing_does_not_hide_a_reversed_job(site):

@@ -75,7 +75,7 @@ def test_run_that_began_before_the_boot_is_over(uptime_s, expected):
     assert ask("replication", changes).report.data["jobs"][0]["state"] == expected
 
 
-@pytest.mark.parametrize(("last_sync", "advice"), [(0, "pvesr disable 101-0"), (NOW - 600, "should catch up")])
+@pytest.mark.parametrize(("last_sync", "advice"), [(0, "replication disable 101-0"), (NOW - 600, "should catch up")])
 def test_job_that_may_have_reversed_is_not_encouraged(last_sync, advice):
     states = json.dumps({"101": {"local/pve01": {"last_sync": last_sync, "fail_count": 1}}})
     result = ask("replication", {Replication: JOB, ReplicationStates: states})

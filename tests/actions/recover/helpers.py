@@ -80,9 +80,12 @@ def sample_site(cluster="pve-new", **changed):
     return site
 
 
-def gather_facts(line, bmcs=None):
+def gather_facts(line, bmcs=None, after=""):
+    site = sample_site("pve-lab")
+    if after:
+        site.execute(in_process.run(site, after).plan.steps)
     command = parse(line, in_process.ACTIONS)
-    collector = FactCollector(sample_site("pve-lab"), bmcs=bmcs)
+    collector = FactCollector(site, bmcs=bmcs)
     return collector.gather(command.verb.facts, lambda facts: command.verb.followup_reads(command.args, facts))
 
 

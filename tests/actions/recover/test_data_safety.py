@@ -140,7 +140,7 @@ def test_detach_missing_changes_nothing_for_a_complete_guest():
 def test_guest_without_any_disk_cannot_be_detached(name, vmid):
     result = sample_site(**{name: {"storage": "local-lvm"}}).ask_bot(f"--guests {vmid} --detach-missing {vmid}")
     assert result.refused
-    assert suggested(result, "recover.repair-or-restore") == f"{RECOVER} --abandon {vmid}"
+    assert suggested(result, "recover.repair-or-restore") == f"{RECOVER} --abandon {vmid} --disable-replication"
 
 
 def test_detach_script_removes_only_the_lost_volumes(tmp_path):

@@ -171,7 +171,7 @@ def test_the_same_command_finishes_an_interrupted_run(done):
     plan = site.ask_bot(options).plan
     site.execute(plan.steps[:done])
     report = site.report(plan, failed_at=done)
-    assert (report.level, report.commands) == (Severity.BAD, (f"{RECOVER} {options}",))
+    assert (report.level, report.commands) == (Severity.BAD, (f"{RECOVER} {options} --disable-replication",))
     rest = site.ask_bot(options).plan
     assert [step[1:] for step in outline(rest)] == [step[1:] for step in outline(plan)[done:]]
     site.execute(rest.steps)

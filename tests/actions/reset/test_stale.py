@@ -133,3 +133,14 @@ def test_shared_storage_that_stays_usable_is_named_in_a_warning() -> None:
     findings = check(Args(PVE05), recovered({**NAS, ("pve05", STORAGES): config}))
     (kept,) = (found for found in findings if found.code == "reset.shared-storage-kept")
     assert (kept.level, kept.text.values["storages"]) == (Severity.WARNING, "ceph, san, backups")
+
+
+def test_file_storage_that_is_not_mounted_now_is_disabled_too() -> None:
+    (step,) = plan.plan(Args(PVE05), recovered({**NAS, ("pve05", STORAGES): "nfs: nas\n\ncifs: share\n"}))
+    assert step.argv[step.argv.index("--detach-storages") + 1] == "nas share"
+
+
+def test_result_repeats_the_shared_storage_that_is_still_enabled() -> None:
+    after = recovered({**STANDALONE, ("pve05", STORAGES): "rbd: ceph\n"})
+    report = plan.report(Args(PVE05), recovered(NAS), after)
+    assert (report.level, report.findings[0].code) == (Severity.WARNING, "reset.shared-storage-kept")

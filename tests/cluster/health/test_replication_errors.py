@@ -87,4 +87,4 @@ def test_no_retry_is_advised_without_a_common_snapshot(last_sync):
     fix = advice(finding(failing(REJOINED, last_sync)))
     assert "copy off what you need" in fix
     assert "schedule-now" not in fix
-    assert ("pvesr disable" in fix) is (last_sync == 0)
+    assert ("replication disable" in fix) is (last_sync == 0)

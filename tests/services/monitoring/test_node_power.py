@@ -159,7 +159,7 @@ def test_impact_offers_the_recovery_that_works(state, option):
     site = Site()
     site.cluster.power("new03", "off")
     result = run(site, "impact new03", bmcs=FakeBmcs({"new03": state}))
-    assert result.finding("impact.recoverable").command == f"recover new03{option}"
+    assert result.finding("impact.recoverable").command == f"recover new03{option} --disable-replication"
 
 
 def test_planned_absence_points_to_return(engine):
@@ -219,7 +219,10 @@ def test_alert_is_edited_only_for_a_real_change(watch):
     states = watch.site.bmcs.states
     headline, buttons = watch.poll(RECOVER, POWER)
     assert "recover new03 --fence" in headline
-    assert ("recover new03 --fence --cluster" in _shown(watch), buttons.count("recover new03")) == (True, 1)
+    assert (
+        "recover new03 --fence --disable-replication --cluster" in _shown(watch),
+        buttons.count("recover new03"),
+    ) == (True, 1)
     assert ("on but silent" in _shown(watch), "ECC error" in _shown(watch)) == (True, True)
     for state in (TIMEOUT, Power.ON, replace(FROZEN, age_s=50, events=(BmcEvent("Login", 0),))):
         states["new03"] = state

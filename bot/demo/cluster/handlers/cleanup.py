@@ -61,9 +61,14 @@ def _forget_hosts(invocation: Invocation) -> Program:
 
 
 def pvesr(words: tuple[str, ...]) -> Program:
-    """Simulate `pvesr disable JOB` and `pvesr delete JOB`. With --keep, a real job lasts until the scheduler runs."""
+    """Simulate `pvesr disable`, `enable` and `delete`. With --keep, a real job lasts until the scheduler runs."""
     subcommand, job, *_options = words
-    edited = r"\1\tdisable 1\n\2" if subcommand == "disable" else ""
+
+    def edited(section: re.Match[str]) -> str:
+        if subcommand == "delete":
+            return ""
+        flag = "\tdisable 1\n" if subcommand == "disable" else ""
+        return section[1] + flag + re.sub(r"\tdisable.*\n", "", section[2])
 
     def effect(state: ClusterState, here: str, _clock: float) -> tuple[ProcessOutput, ClusterState]:
         files = dict(state.pve_of(here).files)

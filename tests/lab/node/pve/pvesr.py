@@ -15,8 +15,8 @@ def run(args: list[str]) -> None:
         _list()
     elif subcommand == "status":
         _status()
-    elif subcommand == "disable" and len(args) == 2:
-        change(FILE, args[1], {"disable": "1"}, f"no such job '{args[1]}'")
+    elif subcommand in {"disable", "enable"} and len(args) == 2:
+        change(FILE, args[1], {"disable": "1" if subcommand == "disable" else None}, f"no such job '{args[1]}'")
     elif subcommand == "delete":
         words, options = split(args[1:])
         name = words[0] if words else ""

@@ -1,0 +1,206 @@
+"""`replication disable` and `replication enable`. `recover` shares the step that stops a job."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from dataclasses import dataclass, field
+from typing import ClassVar
+
+from bot.cluster.changes import guards
+from bot.cluster.ha.checks import from_main_partition
+from bot.cluster.ha.facts import HaFacts, followup_guests
+from bot.cluster.health.reads import NO_ANSWERS
+from bot.cluster.pve.replication import JobIds, Replication, ReplicationJob, ReplicationStates, format_job_ids
+from bot.cluster.quorum.votes import unchanged_votes
+from bot.core import overrides
+from bot.core.action import Change, Finding, Json, PerNode, Report, Severity, Step, Subcommand, blocker
+from bot.core.i18n import Text
+from bot.core.names import NodeName
+from bot.core.overrides import AcceptedRisks
+
+
+@dataclass(frozen=True)
+class _Args:
+    ENABLES: ClassVar[bool] = False
+
+    jobs: JobIds
+
+
+@dataclass(frozen=True)
+class _EnableArgs(_Args):
+    ENABLES: ClassVar[bool] = True
+
+    accept: AcceptedRisks | None = field(default=None, kw_only=True)
+
+
+@dataclass(frozen=True)
+class _Facts(HaFacts):
+    replication: PerNode[Replication] = NO_ANSWERS
+    states: PerNode[ReplicationStates] = NO_ANSWERS
+
+    @property
+    def is_read(self) -> bool:
+        return self.resources.any is not None and any(node in self.replication.by_node for node in self.views.ring)
+
+    def selected(self, args: _Args) -> list[ReplicationJob]:
+        config = from_main_partition(self.views, self.replication) or Replication()
+        return [job for job in config.jobs if job.id in args.jobs.ids]
+
+    def home(self, job: ReplicationJob) -> NodeName | None:
+        """Return the node of the job's guest. An abandoned guest has none."""
+        guest = self.resources.any.guests.get(job.guest) if self.resources.any else None
+        return NodeName(guest.node) if guest else None
+
+    def target(self, job: ReplicationJob) -> NodeName:
+        return NodeName(job.target_from(self.home(job) or "") or job.target)
+
+    def may_overwrite(self, job: ReplicationJob) -> bool:
+        home = self.home(job)
+        return home is None or not job.has_synced_from(home, self.states.by_node.get(home))
+
+
+def stop_job_step(job: ReplicationJob, on: NodeName, guard: str) -> Step:
+    """Disable the job. One that is marked for removal would still run, so it is deleted, which touches no disk."""
+    if job.is_being_removed:
+        return Step(on, _DELETE_JOB.format(job=job.id), ("pvesr", "delete", job.id, "--force"), guard)
+    return Step(on, DISABLE_JOB.format(job=job.id), ("pvesr", "disable", job.id), guard)
+
+
+def _check_jobs(args: _Args, facts: _Facts) -> Iterator[Finding]:
+    if not facts.command_nodes:
+        yield blocker(_NOT_WRITABLE, command="diagnose quorum")
+    elif not facts.is_read:
+        yield blocker(_UNREAD, command="status")
+    elif unknown := set(args.jobs.ids).difference(job.id for job in facts.selected(args)):
+        yield blocker(_UNKNOWN.format(jobs=", ".join(sorted(unknown))), command="replication")
+
+
+def _check_disable(args: _Args, facts: _Facts) -> list[Finding]:
+    if refusals := list(_check_jobs(args, facts)):
+        return refusals
+    jobs = [job for job in facts.selected(args) if job.will_run]
+    if not jobs:
+        return [blocker(_ALREADY_DISABLED.format(jobs=args.jobs))]
+    return [Finding(Severity.WARNING, _REPLICAS_AGE.format(jobs=format_job_ids(jobs)))]
+
+
+def _check_enable(args: _EnableArgs, facts: _Facts) -> list[Finding]:
+    if refusals := list(_check_jobs(args, facts)):
+        return refusals
+    if removed := [job for job in facts.selected(args) if job.is_being_removed]:
+        return [blocker(_BEING_REMOVED.format(jobs=format_job_ids(removed)))]
+    jobs = [job for job in facts.selected(args) if not job.is_enabled]
+    if not jobs:
+        return [blocker(_ALREADY_ENABLED.format(jobs=args.jobs))]
+    harmful = [job for job in jobs if facts.may_overwrite(job)]
+    if not harmful:
+        return []
+    targets = ", ".join(sorted({facts.target(job) for job in harmful}))
+    text = _OVERWRITES.format(jobs=format_job_ids(harmful), nodes=targets)
+    refusal = blocker(text, _COPY_FIRST, override=overrides.REPLICATION)
+    return overrides.with_offer([refusal], "replication enable", args)
+
+
+def _plan(args: _Args, facts: _Facts) -> tuple[Step, ...]:
+    member = facts.command_nodes[0]
+    guard = guards.build_guard(guards.require_hostname(member), guards.require_cluster_name(facts.views.name))
+    steps = []
+    for job in facts.selected(args):
+        if args.ENABLES and not job.is_enabled:
+            steps.append(Step(member, _ENABLE_JOB.format(job=job.id), ("pvesr", "enable", job.id), guard))
+        elif not args.ENABLES and job.will_run:
+            steps.append(stop_job_step(job, member, guard))
+    return tuple(steps)
+
+
+def _preconditions(args: _Args, facts: _Facts) -> dict[str, Json]:
+    """Bind only `enable` to each job's direction. A recovery by HA must not void a request that keeps its data."""
+    jobs: list[Json] = [f"{job.id} → {facts.target(job)}" if args.ENABLES else job.id for job in facts.selected(args)]
+    return {"cluster": facts.views.name, "config_version": facts.version, "replication": jobs}
+
+
+def _report(args: _Args, _before: _Facts, after: _Facts) -> Report:
+    if not after.is_read:
+        return Report(Severity.UNKNOWN, _UNREAD)
+    jobs = after.selected(args)
+    data: dict[str, Json] = {"jobs": [{"id": job.id, "enabled": job.is_enabled} for job in jobs]}
+    if unchanged := [job for job in jobs if job.will_run != args.ENABLES]:
+        return Report(Severity.BAD, _UNCHANGED.format(jobs=format_job_ids(unchanged)), data=data)
+    if args.ENABLES:
+        return Report(Severity.GOOD, _ENABLED.format(jobs=args.jobs), next=(_SEE_JOBS,), data=data)
+    ends = {job.source for job in jobs} | {job.target for job in jobs}
+    advice = [CHECK_BOOT.format(node=node) for node in after.views.offline_nodes() if node in ends]
+    if jobs:
+        advice.append(RESUME.format(jobs=format_job_ids(jobs)))
+    return Report(Severity.GOOD, _DISABLED.format(jobs=args.jobs), next=tuple(advice), data=data)
+
+
+def _undo_disable(args: _Args, facts: _Facts) -> Text:
+    kept = [job for job in facts.selected(args) if not job.is_being_removed]
+    return RESUME.format(jobs=format_job_ids(kept)) if kept else _CREATE_AGAIN
+
+
+DISABLE = Subcommand(
+    name="disable",
+    summary=Text("Disable replication jobs, to keep the disks on their targets"),
+    args=_Args,
+    facts=_Facts,
+    followup_reads=followup_guests,
+    report=_report,
+    change=Change(
+        summary=lambda args, _facts: _DISABLE.format(jobs=args.jobs),
+        check=_check_disable,
+        plan=_plan,
+        preconditions=_preconditions,
+        votes=lambda _args, facts: unchanged_votes(facts.quorum),
+        undo=_undo_disable,
+    ),
+)
+ENABLE = Subcommand(
+    name="enable",
+    summary=Text("Resume disabled replication jobs"),
+    args=_EnableArgs,
+    facts=_Facts,
+    followup_reads=followup_guests,
+    report=_report,
+    change=Change(
+        summary=lambda args, _facts: _ENABLE.format(jobs=args.jobs),
+        check=_check_enable,
+        plan=_plan,
+        preconditions=_preconditions,
+        votes=lambda _args, facts: unchanged_votes(facts.quorum),
+        undo=lambda args, _facts: _UNDO_ENABLE.format(jobs=args.jobs),
+    ),
+)
+
+DISABLE_JOB = Text("Disable replication job {job}")
+CHECK_BOOT = Text("To see whether {node} can be powered on safely: /pve-cluster power status {node}")
+# Without /pve-cluster, so that it gets no button.
+RESUME = Text("Once the old disks hold nothing that you need, resume with `replication enable {jobs}`")
+_ENABLE_JOB = Text("Enable replication job {job}")
+_DELETE_JOB = Text("Delete replication job {job} without its cleanup")
+_DISABLE: Text = Text("Disable replication: {jobs}")
+_ENABLE: Text = Text("Resume replication: {jobs}")
+_UNDO_ENABLE: Text = Text("Run `replication disable {jobs}`. Overwritten data does not come back")
+_CREATE_AGAIN = Text("Create the jobs again")
+_NOT_WRITABLE = Text("No member that responds can write to /etc/pve", code="replication.not-writable")
+_UNREAD = Text("Cannot read the replication jobs and their guests", code="replication.jobs-unread")
+_UNKNOWN = Text("No such replication jobs: {jobs}", code="replication.unknown-job")
+_ALREADY_DISABLED = Text("These jobs are already disabled: {jobs}", code="replication.already-disabled")
+_ALREADY_ENABLED = Text("These jobs are already enabled: {jobs}", code="replication.already-enabled")
+_BEING_REMOVED = Text("These jobs are marked for removal: {jobs}", code="replication.being-removed")
+_REPLICAS_AGE = Text(
+    "These jobs stop updating their replicas: {jobs}. A sync in progress continues, and a migration to the target "
+    "still runs a disabled job",
+    code="replication.replicas-age",
+)
+_OVERWRITES = Text(
+    "These jobs are not known to have synced from their guests' present nodes: {jobs}. Their next run overwrites or "
+    "deletes disks on {nodes}, which after a recovery hold the only copy of newer data",
+    code="replication.enable-overwrites",
+)
+_COPY_FIRST = Text("Copy what you need from those disks first")
+_UNCHANGED = Text("These replication jobs did not change: {jobs}")
+_ENABLED = Text("These replication jobs are enabled: {jobs}")
+_DISABLED = Text("These replication jobs no longer run: {jobs}")
+_SEE_JOBS = Text("To follow their next sync: /pve-cluster replication")
