@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import os
 import re
+import time
 from collections.abc import Iterator, Mapping
 from contextlib import ExitStack, suppress
 from dataclasses import replace
@@ -18,6 +19,7 @@ from bot.cli.init.prompts import Prompts, tell, warn
 from bot.cluster.conf.model import is_ip
 from bot.config.cross_checks import BMC_PORTS
 from bot.config.loader import Config, secret_references
+from bot.connectors.bmc._refusals import LoginRefusals
 from bot.connectors.bmc.client import Binding, open_session, require_library
 from bot.connectors.bmc.session import LOGIN_REFUSED, TIMEOUT, Endpoint, Login, System
 from bot.core.bmc import BmcError
@@ -54,6 +56,8 @@ class BmcSetup:
                 systems = session.read_systems("", with_serial=True)
         except BmcError as error:
             raise UserError(_explain(error.text)) from None
+        if old:  # the account may have been repaired on the BMC, with the same password
+            LoginRefusals(endpoint.address, old.state_folder, time.monotonic).record_success(login)
         system, identity = self._bind(own, systems, endpoint)
         wrong = list(self._find_wrong_tables(endpoint, system, identity))
         try:

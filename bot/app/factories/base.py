@@ -62,6 +62,7 @@ from bot.services.audit.service import AuditSettings
 from bot.services.clock import advance_to, now_us, system_time_us
 from bot.services.monitoring import snooze_actions
 from bot.slack.api.settings import Group, SlackSettings
+from bot.store.db.engine import sqlite_path
 
 SHELL_TEAM = "os"
 
@@ -139,9 +140,18 @@ def bmc_bindings(config: Config, cluster: ClusterTable) -> list[Binding]:
             partial(resolve_secret, bmc.password, config.folder),
             bmc.system or "",
             bmc.identity,
+            _state_folder(config),
         )
         for node, bmc in cluster.listed_bmcs.items()
     ]
+
+
+def _state_folder(config: Config) -> Path:
+    """Return the folder of the SQLite database, which every process can write to, or else that of the config."""
+    with suppress(UserError):  # reported when the database is opened
+        if database := sqlite_path(database_url(config)):
+            return database.parent
+    return config.folder
 
 
 def read_hardware_ids(config: Config, cluster: ClusterTable, names: Iterable[str]) -> dict[str, HardwareId | Text]:

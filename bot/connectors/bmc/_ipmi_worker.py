@@ -8,7 +8,6 @@ import select
 import signal
 import sys
 import time
-from contextlib import suppress
 from typing import Any
 
 from pyghmi.exceptions import IpmiException
@@ -21,6 +20,7 @@ _LIFETIME_S = 300
 _FIRST_ANSWER_S = 2
 _KEEPALIVE_S = 10
 _SWITCH_S = 5
+_BUSY_CODES = (0xC0, 0xC3, 0xD2)  # these do not mean that the BMC lacks a command
 _TIMEOUT = "timeout"  # as pyghmi reports one
 
 
@@ -42,13 +42,16 @@ class _Worker:
 
     def system(self, *, with_serial: bool) -> tuple[str, str, str]:
         guid = self.bmc.raw_command(netfn=6, command=0x37)  # Get System GUID, which is optional
-        if guid.get("error") == _TIMEOUT:
-            raise IpmiException(_TIMEOUT)
+        if guid.get("error") == _TIMEOUT or guid.get("code") in _BUSY_CODES:
+            raise IpmiException(guid["error"])
         uuid = "" if "error" in guid else decode_wireformat_uuid(guid["data"])
         serial = ""
         if with_serial:
-            with suppress(IpmiException):
+            try:
                 serial = (fru.FRU(ipmicmd=self.bmc).info or {}).get("Serial Number") or ""
+            except IpmiException as error:
+                if error.ipmicode in _BUSY_CODES:
+                    raise
         return uuid, str(serial), self.bmc.get_power()["powerstate"]
 
     def switch(self, power: str) -> int | None:

@@ -10,10 +10,23 @@ from contextlib import closing, contextmanager, suppress
 from dataclasses import dataclass, replace
 from functools import partial
 from importlib.util import find_spec
+from pathlib import Path
 from typing import TypeVar
 
+from bot.connectors.bmc import _sockets  # noqa: F401 - a thread could register its exit handler too late
+from bot.connectors.bmc._refusals import LoginRefusals
 from bot.connectors.bmc.ipmi import IpmiSession
-from bot.connectors.bmc.session import LOGIN_REFUSED, MALFORMED, REJECTED, TIMEOUT, Endpoint, Login, Session, System
+from bot.connectors.bmc.session import (
+    LOGIN_REFUSED,
+    MALFORMED,
+    REJECTED,
+    TIMEOUT,
+    BmcBusyError,
+    Endpoint,
+    Login,
+    Session,
+    System,
+)
 from bot.core.action import PerNode
 from bot.core.bmc import Bmc, BmcError, BmcState, BmcUnconfirmedError, Power
 from bot.core.hardware_id import HardwareId
@@ -23,7 +36,8 @@ from bot.core.names import NodeName, Secret
 _WAIT_S = 1.9
 _FRESH_WAIT_S = 15.0
 _RECENT_S = 90
-_LOGIN_PAUSE_S = 15 * 60
+_RETRY_LOGIN_S = 1.0
+_RETRY_READ_S = (0.5, 1.0, 2.0, 4.0, 5.0)  # together within _FRESH_WAIT_S
 
 _T = TypeVar("_T")
 
@@ -35,6 +49,7 @@ class Binding:
     Attributes:
         password: Reads the secret as it is now, or raises `UserError`.
         system: The path of the Redfish system. If it is empty, the system is found by its identity.
+        state_folder: Where the processes of this host share their count of refused logins.
     """
 
     endpoint: Endpoint
@@ -42,6 +57,7 @@ class Binding:
     password: Callable[[], Secret]
     system: str
     identity: str
+    state_folder: Path | None = None
 
     @property
     def bmc(self) -> Bmc:
@@ -96,8 +112,7 @@ class ClusterBmcs:
         return collect
 
     def power(self, node: NodeName, bmc: Bmc) -> Power:
-        with self._find(node, bmc).verified() as (_, _, power):
-            return power
+        return self._find(node, bmc).read_power()
 
     def switch(self, node: NodeName, bmc: Bmc, power: Power, before_sending: Callable[[], None]) -> bool:
         return self._find(node, bmc).switch(power, before_sending)
@@ -120,7 +135,7 @@ class _NodeBmc:
         self._wants_details = False
         self._power: tuple[float, Power | Text | None] = (-math.inf, None)
         self._details: tuple[float, BmcState | None] = (-math.inf, None)
-        self._refused: tuple[float, Secret | None] = (-math.inf, None)
+        self._refusals = LoginRefusals(binding.endpoint.address, binding.state_folder, clock)
 
     def start_read(self, *, with_details: bool, is_fresh: bool) -> threading.Thread:
         """Start a read, or join the one under way. A fresh read cannot join, and ends within its own time limits."""
@@ -153,7 +168,17 @@ class _NodeBmc:
         return BmcState(power, details.faults, events, int(now - read_at))
 
     def _read(self, wants_details: Callable[[], bool]) -> None:
-        with suppress(BmcError), self.verified() as (session, system, power):
+        read = partial(self._repeat_refused, partial(self._read_once, wants_details))
+        with suppress(BmcError):  # it was published
+            for pause_s in _RETRY_READ_S:
+                with suppress(BmcBusyError):
+                    read()
+                    return
+                time.sleep(pause_s)
+            read()
+
+    def _read_once(self, wants_details: Callable[[], bool]) -> None:
+        with self.verified() as (session, system, power):
             if wants_details():
                 faults = _unless_failed(partial(session.read_faults, system))
                 earlier = self._details[1] if self._details[0] > self._clock() - _RECENT_S else None
@@ -162,7 +187,27 @@ class _NodeBmc:
                 events = _unless_failed(partial(session.read_events, system))
                 self._details = (self._clock(), BmcState(power, faults, events))
 
+    def read_power(self) -> Power:
+        def read() -> Power:
+            with self.verified() as (_, _, power):
+                return power
+
+        return self._repeat_refused(read)
+
     def switch(self, power: Power, before_sending: Callable[[], None]) -> bool:
+        return self._repeat_refused(partial(self._switch_once, power, before_sending))
+
+    def _repeat_refused(self, use: Callable[[], _T]) -> _T:
+        """Start over once after a refused login, which changes nothing. Some BMCs refuse a valid one now and then."""
+        try:
+            return use()
+        except BmcError as error:
+            if error.text.code != LOGIN_REFUSED.code or not self._refusals.may_repeat(self._login()):
+                raise
+        time.sleep(_RETRY_LOGIN_S)
+        return use()
+
+    def _switch_once(self, power: Power, before_sending: Callable[[], None]) -> bool:
         with self.verified() as (session, system, before):
             if before is power:
                 return False
@@ -193,11 +238,12 @@ class _NodeBmc:
             login = self._login()
             with open_session(self._endpoint, login) as session:
                 system, power = self._identify(session)
+                self._refusals.record_success(login)
                 self._publish(started, power)
                 yield session, system, power
         except BmcError as error:
             if login and error.text.code == LOGIN_REFUSED.code:
-                self._refused = (self._clock(), login.password)
+                self._refusals.record_refusal(login)
             if power is None:
                 self._publish(started, error.text)
             raise
@@ -216,10 +262,10 @@ class _NodeBmc:
             password = self.binding.password()
         except UserError as error:
             raise self._endpoint.error(_NO_PASSWORD, why=error.text) from None
-        refused_at, refused = self._refused
-        if password == refused and self._clock() < refused_at + _LOGIN_PAUSE_S:
+        login = Login(self.binding.user, password)
+        if self._refusals.is_paused(login):
             raise self._endpoint.error(LOGIN_REFUSED)
-        return Login(self.binding.user, password)
+        return login
 
     def _identify(self, session: Session) -> tuple[System, Power]:
         identity = self.binding.identity

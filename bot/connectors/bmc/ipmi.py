@@ -18,7 +18,7 @@ from pathlib import Path
 from typing import Any
 
 from bot.connectors.bmc import session
-from bot.connectors.bmc.session import Endpoint, Login, System
+from bot.connectors.bmc.session import BmcBusyError, Endpoint, Login, System
 from bot.core.bmc import BmcError, BmcEvent, BmcUnconfirmedError, Power
 from bot.core.hardware_id import HardwareId
 
@@ -26,6 +26,8 @@ _DETAILS_S = 60  # each sensor and log entry takes its own request
 _CLOCK_SET = range(0x20000000, 0xFFFFFFFF)  # lower times count from the BMC's start
 _NO_PRIVILEGE = 0xD4
 _SILENCE = re.compile(r"timeout|no longer connected|^None$")
+# pyghmi's texts for the completion codes C0, C3, D2 and D5, and for a BMC that has no free session.
+_BUSY = re.compile(r"Node Busy|Timeout while|initialization in progress|in present state|Insufficient resources")
 _REFUSAL = re.compile(r"password|RAKP4 integrity|unauthorized|invalid role|privelege|name length", re.IGNORECASE)
 
 
@@ -76,7 +78,8 @@ class IpmiSession:
         code = None
         with suppress(BmcError):
             code = self._call("switch", power=power)
-        if code in {None, 0xC3, 0xCE, 0xFF}:  # a timeout within the BMC, no response available, an unspecified error
+        # A timeout within the BMC, no response available, a duplicate of an earlier request, an unspecified error.
+        if code in {None, 0xC3, 0xCE, 0xCF, 0xFF, 0xFFFF}:
             raise BmcUnconfirmedError(self._endpoint.describe(session.UNCONFIRMED))
         if code:
             raise self._endpoint.error(session.FORBIDDEN if code == _NO_PRIVILEGE else session.REJECTED, why=hex(code))
@@ -95,6 +98,8 @@ class IpmiSession:
         answer = json.loads(line)
         if (error := answer.get("error")) is None:
             return answer["result"]
+        if _BUSY.search(error):
+            raise BmcBusyError(self._endpoint.describe(session.REJECTED, why=self._login.clean(error)))
         if _SILENCE.search(error):
             raise self._endpoint.error(session.TIMEOUT)
         is_refused = name == "login" and _REFUSAL.search(error)

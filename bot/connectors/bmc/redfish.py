@@ -13,15 +13,15 @@ import socket
 import ssl
 import threading
 from collections.abc import Callable, Iterator
-from contextlib import closing, contextmanager, suppress
+from contextlib import ExitStack, closing, contextmanager, suppress
 from datetime import datetime
 from typing import Any
 
-from pyghmi.exceptions import UnrecognizedCertificate
 from pyghmi.util.webclient import SecureHTTPConnection
 
 from bot.connectors.bmc import session
-from bot.connectors.bmc.session import MALFORMED, MAX_EVENTS, TIMEOUT, Endpoint, Login, System
+from bot.connectors.bmc._sockets import closed_before_exit
+from bot.connectors.bmc.session import MALFORMED, MAX_EVENTS, TIMEOUT, BmcBusyError, Endpoint, Login, System
 from bot.core.bmc import BmcError, BmcEvent, BmcUnconfirmedError, Power
 from bot.core.hardware_id import HardwareId
 from bot.core.i18n import Text
@@ -29,6 +29,9 @@ from bot.core.i18n import Text
 _CONNECT_S = 2.0
 _MAX_BYTES = 8 << 20
 _MAX_MEMBERS = 64
+_SEGMENT_BYTES = 1456  # as pyghmi sets it, for BMC networks with a smaller MTU
+# "Not ready" from iDRAC and iLO (sushy, connector.py), and in DMTF's Base registry.
+_NOT_READY = re.compile(rb"SYS518|InvalidOperationForSystemState|ServiceTemporarilyUnavailable")
 _PATH = re.compile(r"/redfish/[!-~]{1,500}")
 _POWER = {"on": Power.ON, "off": Power.OFF} | dict.fromkeys(("poweringon", "poweringoff", "paused"), Power.CHANGING)
 # The other types ask the operating system, or toggle the power.
@@ -79,9 +82,10 @@ class RedfishSession:
         status, body = self._request("POST", target, json.dumps({"ResetType": kind}))
         if status in {401, 403}:
             raise self._endpoint.error(session.LOGIN_REFUSED if status == 401 else session.FORBIDDEN)
-        if 300 <= status < 500:
+        is_not_ready = status >= 500 and _NOT_READY.search(body)
+        if 400 <= status < 500 or status in {301, 307, 308} or is_not_ready:
             raise self._endpoint.error(session.REJECTED, why=self._describe_status(status, body))
-        if not 200 <= status < 300:  # a server error does not show that nothing happened
+        if not 200 <= status < 300:  # another server error or redirect does not show that nothing happened
             raise BmcUnconfirmedError(self._endpoint.describe(session.UNCONFIRMED))
 
     def read_faults(self, system: System) -> tuple[str, ...] | None:
@@ -149,7 +153,9 @@ class RedfishSession:
         if status == 401 or (status == 403 and is_login):
             raise self._endpoint.error(session.LOGIN_REFUSED)
         if status != 200:
-            raise self._endpoint.error(session.REJECTED, why=self._describe_status(status, body))
+            text = self._endpoint.describe(session.REJECTED, why=self._describe_status(status, body))
+            is_busy = status >= 500 or status in {409, 429} or _NOT_READY.search(body)
+            raise BmcBusyError(text) if is_busy else BmcError(text)
         if not isinstance(document := _parse(body), dict):
             raise self._endpoint.error(MALFORMED, why="JSON")
         return document
@@ -169,6 +175,8 @@ class RedfishSession:
             except Exception as error:  # noqa: BLE001 - pyghmi also parses the cookies
                 if body:
                     raise BmcUnconfirmedError(self._endpoint.describe(session.UNCONFIRMED)) from None
+                if isinstance(error, ConnectionError):
+                    raise BmcBusyError(self._endpoint.describe(MALFORMED, why=type(error).__name__)) from None
                 text = TIMEOUT if isinstance(error, TimeoutError) else MALFORMED
                 raise self._endpoint.error(text, why=type(error).__name__) from None
 
@@ -193,18 +201,33 @@ def _reach(endpoint: Endpoint) -> str:
 
 @contextmanager
 def _connect(endpoint: Endpoint, ip: str, accepts: Callable[[bytes], bool]) -> Iterator[Any]:
-    with closing(SecureHTTPConnection(ip, endpoint.port, verifycallback=accepts, timeout=session.ANSWER_S)) as tls:
+    tls = SecureHTTPConnection(ip, endpoint.port, verifycallback=accepts, timeout=session.ANSWER_S)
+    with ExitStack() as stack, closing(tls):
         try:
-            tls.connect()
-        except UnrecognizedCertificate:
-            raise endpoint.error(_CERTIFICATE_CHANGED) from None
+            tls.sock = _handshake(ip, endpoint.port, stack)
         except TimeoutError:
             raise endpoint.error(TIMEOUT) from None
         except ssl.SSLError as error:
             raise endpoint.error(_NO_TLS, why=error.reason or type(error).__name__) from None
         except OSError as error:
             raise endpoint.error(_NO_TLS, why=type(error).__name__) from None
+        if not accepts(tls.sock.getpeercert(binary_form=True)):
+            raise endpoint.error(_CERTIFICATE_CHANGED)
         yield tls
+
+
+def _handshake(ip: str, port: int, stack: ExitStack) -> ssl.SSLSocket:
+    """Connect without verification, which the caller's pin replaces. pyghmi's own handshake cannot be interrupted."""
+    plain = stack.enter_context(socket.socket(socket.AF_INET6 if ":" in ip else socket.AF_INET))
+    plain.settimeout(session.ANSWER_S)
+    with suppress(OSError):
+        plain.setsockopt(socket.IPPROTO_TCP, socket.TCP_MAXSEG, _SEGMENT_BYTES)
+    plain.connect(socket.getaddrinfo(ip, port)[0][4])  # keeps the zone of a link-local address
+    stack.enter_context(closed_before_exit(plain))
+    context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
+    context.check_hostname = False
+    context.verify_mode = ssl.CERT_NONE
+    return context.wrap_socket(plain)
 
 
 @contextmanager

@@ -19,6 +19,10 @@ _MAX_FAULTS = 10
 _LOGIN_NOISE = re.compile(r"\blog(ged|s)?[ -]?(in|out|on|off)\b|\bsession\b", re.IGNORECASE)
 
 
+class BmcBusyError(BmcError):
+    """A read failed in a way that usually passes within seconds."""
+
+
 @dataclass(frozen=True)
 class Endpoint:
     """The address of a node's BMC. `fingerprint` is the SHA-256 of its certificate, with colons."""

@@ -19,6 +19,12 @@ from bot.services.execution.step_monitor import StepMonitor
 from bot.services.execution.stopping import RunStoppedError, StopCheck, read_unless_stopped
 
 _MAX_PAUSE_MIN = 15  # since the previous step began; by then, someone may be working on the machine
+_RETRY_S = 5
+_POWER_ON_WITHIN_S = 90  # iDRAC 10 rejects it for up to 60 s after a power-off. A takeover waits for 120 s
+# These can pass, as when the BMC is busy or restarts. The client alone decides on repeating a refused login.
+_PASSING_ERRORS = frozenset(
+    {"bmc.rejected", "bmc.timeout", "bmc.unreachable", "bmc.connection-refused", "bmc.tls-failed", "bmc.malformed"}
+)
 
 
 @dataclass(frozen=True)
@@ -45,12 +51,16 @@ class BmcStep:
 
     def recheck(self) -> Text | None:
         """Return what the BMC reports now, unless that is still the state which this finished step reached."""
+        until_us = self.monitor.now_us() + self.monitor.pace.reconnect_s * SECOND_US
         state = self._read()
+        while isinstance(state, Text) and state.code in _PASSING_ERRORS and self.monitor.now_us() < until_us:
+            self.monitor.sleep(self.monitor.pace.probe_s)
+            state = self._read()
         return None if state is self._command.power else self._describe(state)
 
     def _switch(self) -> StepRun:
         try:
-            was_sent = self._client.switch(self._step.on, self._command.bmc, self._command.power, self._check_guards)
+            was_sent = self._send()
         except BmcUnconfirmedError as error:
             return self._await_state(self._step.timeout_s, error.text)
         except RunStoppedError:
@@ -60,6 +70,21 @@ class BmcStep:
         if not was_sent:
             return self._end(Progress.DONE, _NOT_NEEDED, self._describe(self._command.power))
         return self._await_state(self._step.timeout_s, _ACCEPTED)
+
+    def _send(self) -> bool:
+        """Repeat an attempt that changed nothing. Each one verifies the identity, the state and the guards anew."""
+        until_us = self.monitor.now_us() + self._left_to_send_s * SECOND_US
+        while True:
+            try:
+                return self._client.switch(self._step.on, self._command.bmc, self._command.power, self._check_guards)
+            except BmcUnconfirmedError:
+                raise
+            except BmcError as error:
+                has_time = self.monitor.now_us() + 2 * _RETRY_S * SECOND_US < until_us  # for a pause and an attempt
+                if error.text.code not in _PASSING_ERRORS or not has_time:
+                    raise
+            self.monitor.sleep(_RETRY_S)
+            self.check_stop()
 
     def _check_guards(self) -> None:
         """Raise `UserError` unless the request may be sent. The deadline comes last, because the others take time."""
@@ -71,8 +96,8 @@ class BmcStep:
         previous_us = self.request.steps[self.number - 1].started_us if self.number else None
         if previous_us and self.clock_us() > previous_us + _MAX_PAUSE_MIN * 60 * SECOND_US:
             raise UserError(_TOO_OLD.format(minutes=_MAX_PAUSE_MIN))
-        if self._step.timeout_s - self._left_s > START_WITHIN_S:
-            raise UserError(_TOO_LATE.format(seconds=START_WITHIN_S))
+        if self._left_to_send_s < 0:
+            raise UserError(_TOO_LATE.format(seconds=self._send_within_s))
 
     def _require_same_boot(self) -> None:
         node, approved = self._step.on, self._command.boot_id
@@ -143,6 +168,15 @@ class BmcStep:
     @property
     def _left_s(self) -> float:
         return self._step.timeout_s - (self.clock_us() - (self.request.steps[self.number].started_us or 0)) / SECOND_US
+
+    @property
+    def _send_within_s(self) -> int:
+        return _POWER_ON_WITHIN_S if self._command.power is Power.ON else START_WITHIN_S
+
+    @property
+    def _left_to_send_s(self) -> float:
+        elapsed_s = self._step.timeout_s - self._left_s
+        return self._send_within_s - elapsed_s
 
     @property
     def _client(self) -> BmcClient:

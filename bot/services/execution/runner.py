@@ -241,16 +241,15 @@ class Runner:
     def _fence_error(self, request: Request, number: int) -> Text | None:
         """Return why a change must not be sent, if it relies on a power-off that an earlier worker confirmed."""
         steps = request.plan.steps
-        last = next((at for at in reversed(range(number)) if steps[at].on_bmc), None)
-        if (
-            last is None
-            or steps[number].wait
-            or powered_on([steps[last]])
-            or request.steps[last].fence == request.fence
-        ):
+        if steps[number].wait:
             return None
-        why = self._bmc_step(request, last).recheck()
-        return why and _FENCE_OUTDATED.format(node=steps[last].on, why=why)
+        last_bmc_steps = {step.on: at for at, step in enumerate(steps[:number]) if step.on_bmc}
+        for node, at in last_bmc_steps.items():
+            if powered_on([steps[at]]) or request.steps[at].fence == request.fence:
+                continue
+            if why := self._bmc_step(request, at).recheck():
+                return _FENCE_OUTDATED.format(node=node, why=why)
+        return None
 
     def _bmc_step(self, request: Request, number: int) -> BmcStep:
         return BmcStep(request, number, self.step_monitor, self.requests.clock_us, partial(self._check_stop, request))

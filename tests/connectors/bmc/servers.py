@@ -80,6 +80,12 @@ from pyghmi.ipmi.bmc import Bmc
 
 class Server(Bmc):
     power = "on"
+    busy = set(map(int, sys.argv[5:]))
+    def handle_raw_request(self, request, session):
+        if request["command"] not in self.busy or (request["netfn"], request["command"]) == (6, 1):
+            return super().handle_raw_request(request, session)
+        self.busy.remove(request["command"])
+        session.send_ipmi_response(code=0xC0)
     def get_system_guid(self): return uuid.UUID(sys.argv[4])
     def get_power_state(self): return self.power
     def power_off(self): self.power = "off"
@@ -95,10 +101,15 @@ server.listen()
 
 
 @contextmanager
-def ipmi_server():
-    """Yield the port, and a function that stops the server and returns the power requests that it received."""
+def ipmi_server(*busy):
+    """Yield the port, and a function that stops the server and returns the power requests that it received.
+
+    The first use of each command in `busy` gets "Node Busy".
+    """
     port = free_port(socket.SOCK_DGRAM)
-    with _running("-c", _IPMI_SERVER, str(port), USER, PASSWORD, UUIDS[0], stdout=subprocess.PIPE, text=True) as server:
+    with _running(
+        "-c", _IPMI_SERVER, str(port), USER, PASSWORD, UUIDS[0], *map(str, busy), stdout=subprocess.PIPE, text=True
+    ) as server:
         assert server.stdout.readline() == "ready\n"
         yield port, lambda: server.kill() or server.stdout.read().splitlines()
 

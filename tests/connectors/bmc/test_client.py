@@ -1,5 +1,7 @@
 """The client against a Redfish server that is slow, broken or has a vendor's habits."""
 
+import subprocess
+import sys
 import threading
 import time
 from dataclasses import replace
@@ -21,6 +23,17 @@ MANAGER, CHASSIS = "/redfish/v1/Managers/1", "/redfish/v1/Chassis/1"
 def bmc(tmp_path):
     with ScriptedBmc(tmp_path) as server:
         yield server
+
+
+@pytest.fixture(autouse=True)
+def no_pauses(monkeypatch):
+    monkeypatch.setattr(client_module, "_RETRY_LOGIN_S", 0)
+    monkeypatch.setattr(client_module, "_RETRY_READ_S", (0, 0))
+
+
+def fail_first(bmc, path, *failures):
+    answers, usual = iter(failures), bmc.answers[path]
+    bmc.answers[path] = lambda _handler: next(answers, usual)
 
 
 class Clock:
@@ -127,18 +140,68 @@ def test_each_poll_is_one_request_that_verifies_the_identity(bmc):
     assert bmc.requests == [SYSTEM] * 4
 
 
-def test_refused_password_is_not_retried_until_it_changes_or_after_a_pause(bmc):
+def test_twice_refused_password_is_not_retried_until_it_changes_or_after_a_pause(bmc):
     passwords, clock = ["wrong"], Clock()
     one = bmc.binding(password=lambda: passwords[-1])
     client = ClusterBmcs([one], clock)
     assert {read(client), read(client, is_fresh=False), code_of(client.power, "pve01", one.bmc)} == {
         "bmc.login-refused"
     }
-    assert len(bmc.requests) == 1
+    assert len(bmc.requests) == 2
     clock.now += 16 * 60
-    assert (read(client), read(client), len(bmc.requests)) == ("bmc.login-refused", "bmc.login-refused", 2)
+    assert (read(client), read(client), len(bmc.requests)) == ("bmc.login-refused", "bmc.login-refused", 3)
     passwords.append(PASSWORD)
     assert client.power("pve01", one.bmc) is Power.ON
+
+
+@pytest.mark.parametrize(("folder", "logins"), [(".", 2), ("absent", 4)])
+def test_shell_commands_share_two_tries_or_else_make_one_each(bmc, tmp_path, folder, logins):
+    wrong = replace(bmc.binding(password=lambda: "wrong"), state_folder=tmp_path / folder)
+    assert {read(ClusterBmcs([wrong])) for _ in range(4)} == {"bmc.login-refused"}
+    assert len(bmc.requests) == logins
+    assert read(ClusterBmcs([replace(wrong, password=bmc.binding().password)])).power is Power.ON
+
+
+@pytest.mark.parametrize("failure", [(401, b""), (503, b""), (400, b"iLO.2.15.InvalidOperationForSystemState"), None])
+def test_first_read_of_a_process_survives_a_passing_error(bmc, tmp_path, failure):
+    fail_first(bmc, SYSTEM, failure, bmc.system, failure)
+    for _ in range(2):
+        assert read(ClusterBmcs([replace(bmc.binding(), state_folder=tmp_path)])).power is Power.ON
+    assert not list(tmp_path.glob("bmc-refusals-*"))
+
+
+def test_refused_details_do_not_disable_fencing(bmc):
+    bmc.system["Links"] = {"Chassis": [link(CHASSIS)]}
+    bmc.answers[CHASSIS] = (401, b"")
+    client = ClusterBmcs([bmc.binding()])
+    assert read(client).power is Power.ON
+    assert client.switch("pve01", bmc.binding().bmc, Power.OFF, lambda: None)
+
+
+def test_refused_request_is_repeated_once_after_its_guards(bmc):
+    bmc.answers[RESET] = (401, b"")
+    assert code_of(switch, bmc.binding(), Power.OFF, lambda: bmc.resets.append("guards")) == "bmc.login-refused"
+    assert bmc.resets == ["guards", "ForceOff"] * 2
+
+
+EXIT_DURING_READ = """
+import atexit, sys
+atexit.register(lambda: print(collect().errors["pve01"].code))  # runs after the connector's handler
+from bot.connectors.bmc import client, session
+from tests.connectors.bmc.servers import binding
+session.ANSWER_S = 60
+client._RETRY_READ_S = ()
+collect = client.ClusterBmcs([binding(int(sys.argv[1]), sys.argv[2])]).start_reads({"pve01": ()}, is_fresh=True)
+sys.stdin.read()
+sys.exit(7)
+"""
+
+
+def test_exit_ends_a_read_before_openssl_is_unloaded(bmc):
+    argv = (sys.executable, "-c", EXIT_DURING_READ, str(bmc.server_port), bmc.fingerprint)
+    bmc.answers["/redfish/v1/"] = lambda handler: process.stdin.close() or handler.rfile.read()
+    with subprocess.Popen(argv, stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True) as process:
+        assert (process.wait(60), process.stdout.read()) == (7, "bmc.malformed\n")
 
 
 def test_reset_type_comes_from_the_allowed_values(bmc):
@@ -168,6 +231,9 @@ def test_error_before_sending_propagates(bmc):
         ((409, b""), "On", "bmc.rejected"),
         ((403, b""), "On", "bmc.forbidden"),
         ((500, b""), "On", BmcUnconfirmedError),
+        ((503, b""), "On", BmcUnconfirmedError),
+        ((303, b""), "On", BmcUnconfirmedError),
+        ((503, {"error": {"@Message.ExtendedInfo": [{"MessageId": "IDRAC.2.8.SYS518"}]}}), "On", "bmc.rejected"),
         (None, "On", BmcUnconfirmedError),
         ((200, b"not JSON"), "On", True),
     ],

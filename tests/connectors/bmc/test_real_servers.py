@@ -71,3 +71,13 @@ def test_ipmi_sends_each_request_once_and_a_dead_bmc_delays_no_other():
         codes = [error.code for error in collect().errors.values()]
         assert codes == ["bmc.identity-changed", "bmc.login-refused", "bmc.timeout"]
         assert stop() == ["control 0", "control 1"]
+
+
+def test_busy_ipmi_bmc_is_read_again_and_its_rejection_is_definite():
+    get_guid, chassis_status, chassis_control = 0x37, 1, 2
+    with ipmi_server(get_guid, chassis_status, chassis_control) as (port, stop):
+        client = ClusterBmcs([binding(port)])
+        assert client.start_reads({"pve01": BmcState.POWER}, is_fresh=True)().errors == {}
+        with pytest.raises(BmcError) as caught:
+            client.switch("pve01", client.configured["pve01"], Power.OFF, lambda: None)
+        assert (caught.value.text.code, stop()) == ("bmc.rejected", [])

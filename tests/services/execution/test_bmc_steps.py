@@ -2,12 +2,14 @@
 
 from dataclasses import dataclass, replace
 from functools import partial
+from types import SimpleNamespace
 
 import pytest
 
-from bot.approvals.request import Progress, State
+from bot.approvals.request import Progress, State, StepRun
+from bot.cluster.changes.power import confirm_off_step, power_off_step
 from bot.commands.processor import Cluster, CommandProcessor
-from bot.core.action import CommandResult, NodeUnreachableError
+from bot.core.action import CommandResult, NodeUnreachableError, Step
 from bot.core.bmc import BmcError, BmcUnconfirmedError, Power
 from bot.core.i18n import verbatim
 from bot.core.names import ClusterName, Secret
@@ -20,12 +22,13 @@ from bot.store import SqlRequestRepository
 from tests.actions.recover.helpers import DEAD, Site, sample_site
 from tests.services.test_return_power_on import plain_site, wire
 from tests.support import in_process
-from tests.support.fake_bmcs import TIMEOUT, FakeBmcs
+from tests.support.fake_bmcs import TIMEOUT, FakeBmcs, bmc_of
 from tests.support.runner_harness import die, runner_env
 
 __all__ = ["runner_env"]
 OFF, CYCLE, FENCE = f"power off {DEAD}", f"power cycle {DEAD}", f"recover {DEAD} --fence"
 SENT_OFF, SENT_ON = (DEAD, Power.OFF), (DEAD, Power.ON)
+REJECTED = verbatim("HTTP 409").with_code("bmc.rejected")
 
 
 @dataclass
@@ -87,11 +90,13 @@ class Frozen:
 
         setattr(self.bmcs, method, wrapped)
 
-    def run(self):
+    def runner(self):
         executors = {"a": self.processor.clusters["a"].executor}
         monitor = StepMonitor(executors, self.now_us, self.sleep, Secret, bmcs={"a": self.bmcs})
-        runner = replace(self.harness.runner_of(self.processor, executors), step_monitor=monitor, sleep=self.sleep)
-        assert runner.run("a1")
+        return replace(self.harness.runner_of(self.processor, executors), step_monitor=monitor, sleep=self.sleep)
+
+    def run(self):
+        assert self.runner().run("a1")
         return self.harness.request().state, self.harness.progress()
 
     def crash(self):
@@ -148,12 +153,12 @@ def test_stalled_worker_sends_nothing_late(frozen):
     assert node.bmcs.sent == []
 
 
-def test_error_before_the_request_changes_nothing_and_is_shown(frozen):
-    def refuse():
+def test_lasting_error_before_the_request_changes_nothing_and_is_shown(frozen):
+    def refuse(*_arguments):
         raise BmcError(TIMEOUT)
 
     node = frozen(CYCLE)
-    node.before("switch", refuse)
+    node.bmcs.switch = refuse
     assert node.run() == (State.ABORTED, [Progress.REFUSED, Progress.TODO, Progress.TODO])
     assert (node.harness.request().steps[0].said, node.bmcs.sent) == (TIMEOUT.render("en"), [])
 
@@ -167,6 +172,60 @@ def test_lost_answer_is_settled_by_reading_and_never_by_repeating(frozen, afterw
     node = frozen(OFF)
     node.bmcs.on_switch = lose_answer
     assert (node.run()[0], node.bmcs.sent) == (ended, [SENT_OFF])
+
+
+def test_cycle_outlasts_a_minute_of_rejected_power_ons(frozen):
+    def switch(name, power):
+        if power is Power.ON and node.skipped_s <= 60:
+            raise BmcError(REJECTED)
+        node.switch(name, power)
+
+    node = frozen(CYCLE)
+    node.bmcs.on_switch = switch
+    assert node.run() == (State.SUCCEEDED, [Progress.DONE] * 3)
+    assert node.bmcs.sent.count(SENT_OFF) == 1
+
+
+def reject(_node, _power):
+    raise BmcError(REJECTED)
+
+
+def test_rejected_power_off_is_repeated_until_its_deadline(frozen):
+    node = frozen(OFF)
+    node.bmcs.on_switch = reject
+    assert node.run() == (State.ABORTED, [Progress.REFUSED])
+    assert 30 < node.skipped_s < 60
+    assert node.harness.request().steps[0].said == "HTTP 409"
+
+
+def test_rejected_power_off_is_not_repeated_once_the_node_is_back(frozen):
+    node = frozen(OFF)
+    node.bmcs.on_switch = reject
+    node.before("switch", lambda: node.site.cluster.power(DEAD, "on"), times=2)
+    assert (node.run()[0], node.bmcs.sent) == (State.ABORTED, [SENT_OFF])
+
+
+def test_step_does_not_repeat_a_refused_login(frozen):
+    node = frozen(OFF)
+    node.before("switch", lambda: node.bmcs.states.update({DEAD: REJECTED.with_code("bmc.login-refused")}))
+    assert (node.run()[0], node.skipped_s) == (State.ABORTED, 0)
+
+
+@pytest.mark.parametrize("last_fence", [1, 2], ids=["after the confirmations", "between them"])
+@pytest.mark.parametrize("state", [Power.ON, Power.OFF])
+def test_takeover_reads_every_fenced_node_again_despite_a_passing_error(frozen, last_fence, state):
+    node = frozen(OFF)
+    node.bmcs.states = {"first": TIMEOUT, "second": Power.OFF}
+    node.before("power", lambda: node.bmcs.states.update(first=state), times=2)
+    fencing = [build(name, bmc_of(name)) for build in (power_off_step, confirm_off_step) for name in node.bmcs.states]
+    request = SimpleNamespace(
+        cluster="a",
+        fence=2,
+        plan=SimpleNamespace(steps=[*fencing, Step("third", verbatim("Force quorum"), ("pvecm", "expected", "1"))]),
+        steps=[StepRun(number, Progress.DONE, fence) for number, fence in enumerate((1, 1, 1, last_fence))],
+    )
+    error = node.runner()._fence_error(request, len(fencing))
+    assert (error and error.values["node"]) == ("first" if state is Power.ON else None)
 
 
 def test_takeover_does_not_power_off_a_node_that_came_back(frozen):
