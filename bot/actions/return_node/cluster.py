@@ -21,6 +21,7 @@ from bot.cluster.operations.reboot.plan import BAD_MINUTES
 from bot.cluster.operations.reboot.report import RETRY, SETTLE_S
 from bot.cluster.pve.args import GuestIds, NodeNames
 from bot.cluster.pveceph.health import check_health
+from bot.cluster.quorum.checks import check_qdevice_after_boot
 from bot.core.action import Change, Finding, FollowupReads, Json, Report, Severity, Step, Subcommand, blocker
 from bot.core.bmc import Power
 from bot.core.i18n import Text
@@ -137,7 +138,7 @@ def _preconditions(args: _Args, facts: _Facts) -> dict[str, Json]:
 
 def _result(_args: _Args, _before: Facts, after: Facts) -> Report:
     outage = Outage.of(after.approved) or Outage()
-    left = tuple(find_leftovers(outage, after))
+    left = (*find_leftovers(outage, after), *check_qdevice_after_boot(after.views))
     running = [one.id for one in outage.guests if one.id in after.inventory and after.inventory[one.id].is_running]
     ceph = tuple(check_health(after.ceph_retry if after.ceph_retry.any else after.ceph_status))
     is_back = not left and all(finding.level is not Severity.BAD for finding in ceph)

@@ -44,7 +44,7 @@ from bot.cluster.host.clock import Clock
 from bot.cluster.pve.members import Members
 from bot.cluster.quorum.quorumtool import Quorum, QuorumView
 from bot.cluster.quorum.views import ClusterViews, errors_by_node
-from bot.cluster.quorum.votes import failure_tolerance
+from bot.cluster.quorum.votes import as_votes
 from bot.core.action import NOT_QUERIED, Finding, Json, ParseError, PerNode, Severity, Step, Votes, blocker
 from bot.core.i18n import Text, UserError
 from bot.core.names import NodeName
@@ -189,8 +189,7 @@ class ConfUpdate:
     @property
     def votes(self) -> tuple[Votes, Votes]:
         """The votes before and after, which are equal because no permitted update affects them."""
-        view = self.ring[self.executor]
-        current = Votes(view.total, view.expected, view.needed, view.quorate, failure_tolerance(view))
+        current = as_votes(self.ring[self.executor])
         return current, current
 
     @property

@@ -66,7 +66,21 @@ def check_qdevice_vote(views: ClusterViews, view: QuorumView) -> list[Finding]:
         return suspended
     if not views.unknown_nodes and (view.qdevice is None or view.qdevice.cast == 0):
         return [Finding(Severity.WARNING, QDEVICE_NOT_VOTING, SEE_QDEVICE)]
+    lacking_ids = {member.id for member in view.members if member.lacks_qdevice_vote}
+    nodes = tuple(node for node, node_id in views.ids.items() if node_id in lacking_ids)
+    if nodes and not views.unknown_nodes:
+        text = _NOT_VOTING_FOR.format(nodes=", ".join(nodes))
+        return [Finding(Severity.WARNING, text, SEE_QDEVICE, subject=Subject(nodes))]
     return []
+
+
+def check_qdevice_after_boot(views: ClusterViews) -> list[Finding]:
+    """Report a QDevice vote that has not come back with the nodes, and whether that leaves no failure tolerated."""
+    best = views.best
+    if best is None or not best.quorate:
+        return []
+    missing = check_qdevice_vote(views, best)
+    return [*missing, *check_margin(views, best)] if missing else []
 
 
 def check_qdevice_blocking(view: QuorumView) -> list[Finding]:
@@ -112,6 +126,7 @@ ONE_MORE_VOTE = Text("All nodes are online. Add a QDevice or a node to tolerate 
 OFFLINE = Text("{node} is offline: it is not in the corosync membership", code="node.offline")
 POWER = Text("Check power and network on {node}. For its guests: /pve-cluster impact {node}")
 QDEVICE_NOT_VOTING = Text("The QDevice is not voting", code="quorum.qdevice-vote-missing")
+_NOT_VOTING_FOR = Text("The QDevice is not voting for {nodes}").with_code(QDEVICE_NOT_VOTING.code)
 SEE_QDEVICE = Text("See why: /pve-cluster qdevice status")
 WAITS_FOR_ALL = Text(
     "After a start, corosync waits for all nodes to be online once before it grants quorum (wait_for_all, implied by two_node)",

@@ -58,6 +58,8 @@ def restored(view: QuorumView, conf: CorosyncConf) -> QuorumView:
     worth = conf.device.votes if conf.device else 0
     cast = worth if is_voting(view) else 0
     after = replace(view, qdevice=QdeviceVotes(cast, worth), total=suspended(view).total + cast)
+    if cast:  # qnetd votes for this partition, so it will for each member whose daemon starts
+        after = replace(after, members=tuple(replace(member, cell=_own_flags(view)) for member in view.members))
     expected = max(conf.votes, min_expected_votes(after))
     return replace(
         after, expected=expected, needed=votes_needed(expected), quorate=after.total >= votes_needed(expected)

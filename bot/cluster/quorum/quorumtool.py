@@ -27,6 +27,11 @@ class Member:
     cell: str = ""
     local: bool = False
 
+    @property
+    def lacks_qdevice_vote(self) -> bool:
+        """Whether its flags show no vote. Members announce their flags, so every view of the ring has them."""
+        return bool(self.cell) and ",V," not in self.cell
+
 
 @dataclass(frozen=True)
 class QdeviceVotes:
@@ -38,7 +43,7 @@ class QdeviceVotes:
 
 @dataclass(frozen=True)
 class QuorumView:
-    """The quorum as one node sees it."""
+    """The quorum as one node sees it. `ClusterViews` sets `qnetd_node_id` if qnetd runs on a cluster node."""
 
     quorate: bool
     ring: str
@@ -50,6 +55,7 @@ class QuorumView:
     flags: tuple[str, ...]
     members: tuple[Member, ...]
     qdevice: QdeviceVotes | None = None
+    qnetd_node_id: int | None = None
 
     @cached_property
     def member_ids(self) -> frozenset[int]:

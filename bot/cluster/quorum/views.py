@@ -72,7 +72,20 @@ class ClusterViews:
     @cached_property
     def by_node(self) -> dict[NodeName, QuorumView]:
         """The view of each node whose corosync runs."""
-        return {node: quorum.view for node, quorum in self.quorum.by_node.items() if quorum.view}
+        views = {node: quorum.view for node, quorum in self.quorum.by_node.items() if quorum.view}
+        if node_id := self._find_qnetd_node_id():
+            return {node: replace(view, qnetd_node_id=node_id) for node, view in views.items()}
+        return views
+
+    def _find_qnetd_node_id(self) -> int | None:
+        if self.file is None or self.file.device is None:
+            return None
+        host = self.file.device.host
+        for name, node in self.file.nodes.items():
+            listed = [members.nodes[name].address for members in self.members.by_node.values() if name in members.nodes]
+            if host and (host in (*node.addresses.values(), *listed) or host.partition(".")[0] == name):
+                return node.id
+        return None
 
     @cached_property
     def best(self) -> QuorumView | None:
@@ -328,10 +341,12 @@ def _check_pmxcfs(views: ClusterViews) -> list[Finding]:
 def _check_agreement(views: ClusterViews) -> list[Finding]:
     best = views.best
     ring = {n: v for n, v in views.by_node.items() if best and v.node_id in best.member_ids}
+    # The totals then differ for a reason that `check_qdevice_vote` names.
+    lacks_qdevice_vote = best is not None and any(member.lacks_qdevice_vote for member in best.members)
     compared: list[tuple[Text, Mapping[NodeName, object], Text]] = [
         (QUORATE, {n: v.quorate for n, v in ring.items()}, ASK_AGAIN),
         (EXPECTED, {n: v.expected for n, v in ring.items()}, ASK_AGAIN),
-        (VOTES, {n: v.total for n, v in ring.items()}, ASK_AGAIN),
+        (VOTES, {} if lacks_qdevice_vote else {n: v.total for n, v in ring.items()}, ASK_AGAIN),
         (MEMBERS, {n: ",".join(map(str, sorted(v.member_ids))) for n, v in ring.items()}, ASK_AGAIN),
         (VERSION, {n: conf.version for n, conf in views.conf.by_node.items()}, OLD_VERSION),
     ]

@@ -31,9 +31,15 @@ def votes_needed(expected: int) -> int:
 
 
 def voters(view: QuorumView) -> tuple[int, ...]:
-    """Return the votes of each current voter, including the QDevice."""
-    cast = view.qdevice.cast if view.qdevice else 0
-    return tuple(votes for votes in (*(member.votes for member in view.members), cast) if votes)
+    """Return the votes that each single failure would take away. Every count of tolerated failures starts here.
+
+    The QDevice counts only if it votes for all members, because any of them may be the survivor. If qnetd runs on a
+    member, the two fail together.
+    """
+    votes_by_id: dict[int | None, int] = {member.id: member.votes for member in view.members}
+    if view.qdevice and not any(member.lacks_qdevice_vote for member in view.members):
+        votes_by_id[view.qnetd_node_id] = votes_by_id.get(view.qnetd_node_id, 0) + view.qdevice.cast
+    return tuple(votes for votes in votes_by_id.values() if votes)
 
 
 def count_tolerated_failures(votes: Iterable[int], needed: int) -> int:
@@ -107,14 +113,22 @@ def as_votes(view: QuorumView) -> Votes:
 def weakest_peer_view(views: ClusterViews, node: NodeName) -> QuorumView | None:
     """Return the current view of the other member that counts the fewest votes.
 
-    A QDevice vote counts only on the nodes it serves, so an unreachable member is assumed to lack it.
+    A QDevice vote counts only on the nodes it serves, and not at all if qnetd runs on `node`.
     """
     best, ring = views.best, views.ring
     if best is None:
         return None
     bare = replace(best, total=sum(member.votes for member in best.members), qdevice=None)
-    others = (ring.get(item, bare) for item, id_ in views.ids.items() if item != node and id_ in best.member_ids)
-    return min(others, key=lambda view: view.total, default=bare)
+    node_id = views.ids.get(node)
+    if node_id and node_id == best.qnetd_node_id:
+        return bare
+    reported = {view.node_id: view for view in ring.values()}
+    peer_views = []
+    for member in best.members:
+        if member.id != node_id:
+            inferred = bare if member.lacks_qdevice_vote else best  # for a member that the bot cannot reach
+            peer_views.append(reported.get(member.id, inferred))
+    return min(peer_views, key=lambda view: view.total, default=bare)
 
 
 def node_votes(views: ClusterViews, node: NodeName) -> int:
@@ -136,14 +150,9 @@ def votes_without(views: ClusterViews, node: NodeName) -> Votes | None:
     view = weakest_peer_view(views, node)
     if view is None:
         return None
-    own, others = node_votes(views, node), [*voters(view)]
-    if own in others:
-        others.remove(own)
-    left = view.total - own
-    quorate = view.quorate and left >= view.needed
-    return replace(
-        as_votes(view), present=left, quorate=quorate, survives=count_tolerated_failures(others, view.needed)
-    )
+    survivors = tuple(member for member in view.members if member.id != views.ids.get(node))
+    left = view.total - node_votes(views, node)
+    return as_votes(replace(view, members=survivors, total=left, quorate=view.quorate and left >= view.needed))
 
 
 def votes_with(views: ClusterViews, node: NodeName) -> Votes | None:

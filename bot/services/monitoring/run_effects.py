@@ -33,6 +33,11 @@ def active_steps(request: Request, snapshot: HealthSnapshot) -> Iterator[StepEff
             yield StepEffects(request.plan, run.number, snapshot)
 
 
+def _awaits_qdevice(node: str, issue: HealthIssue) -> bool:
+    """Match the time between a node's joining and the connection of its corosync-qdevice."""
+    return issue.kind == "qdevice" and issue.subject is not None and issue.subject.nodes == (node,)
+
+
 def predicts_no_margin(plan: Plan) -> bool:
     return plan.after is not None and plan.after.quorate and plan.after.survives == 0
 
@@ -97,13 +102,18 @@ class StepEffects:
     def _by_leaving(self, node: str, issue: HealthIssue) -> bool:
         """Match the effects of the node leaving or entering the corosync membership."""
         if issue.kind == MARGIN or issue.text.code == ha_checks.MASTER_OFFLINE.code:
-            return self._has_lost_only(f"{OFF} {node}")
+            return all(loss.about == f"{OFF} {node}" or _awaits_qdevice(node, loss) for loss in self._lost_voters())
+        if _awaits_qdevice(node, issue):
+            return True
         if issue.kind == "mtu":  # discovery restarts with each connection, and the issue names no node
             return True
         return node in issue.subjects and (issue.kind in _MEMBERSHIP_KINDS or issue.text.code == PMXCFS_ERROR.code)
 
     def _has_lost_only(self, voter: str) -> bool:
-        return all(issue.about == voter for issue in self.snapshot.troubles if issue.kind in {OFF, "qdevice"})
+        return all(issue.about == voter for issue in self._lost_voters())
+
+    def _lost_voters(self) -> list[HealthIssue]:
+        return [issue for issue in self.snapshot.troubles if issue.kind in {OFF, "qdevice"}]
 
     def _by_joining(self, issue: HealthIssue) -> bool:
         listed = self.plan.preconditions.get("members")

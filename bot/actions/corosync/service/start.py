@@ -70,7 +70,7 @@ def _votes_after_join(args: Args, facts: Facts) -> Votes:
     """Predict the votes once the node has joined. A join never lowers the expected votes."""
     best, own = facts.views.best, node_votes(facts.views, args.node)
     others = voters(best) if best else ()
-    present = sum(others) + own
+    present = (best.total if best else 0) + own
     expected = max(_expected_votes(best, facts.views.file), present)
     needed = votes_needed(expected)
     return Votes(present, expected, needed, present >= needed, count_tolerated_failures((*others, own), needed))
