@@ -18,7 +18,7 @@ from bot.core.events import EventType
 from bot.core.hardware_id import HardwareId
 from bot.core.i18n import verbatim
 from tests.cli.shell import SLACK, Shell
-from tests.connectors.bmc.servers import PASSWORD, USER, UUIDS, ScriptedBmc
+from tests.connectors.bmc.servers import PASSWORD, SYSTEM, USER, UUIDS, ScriptedBmc
 from tests.support.recorded_host import recorded
 
 pytestmark = pytest.mark.integration
@@ -224,3 +224,18 @@ def test_recorded_identity_is_parsed_and_hidden_in_bug_reports():
     with pytest.raises(ParseError, match="Permission denied"):
         Dmi.parse(recorded(Dmi, "unprivileged"))
     assert FILTERS["Dmi"](output.stdout, numbered_placeholders()) == "uuid=hidden1\nserial=hidden2\n"
+
+
+def test_commands_share_the_pause_after_refused_logins_until_bmc_add(add, bmcs, tmp_path):
+    def check():
+        return [finding.code for finding in check_bmcs(load(tmp_path / "config.toml"), "prod", ["pve01"])]
+
+    bmc = bmcs["pve01"]
+    add("pve01")
+    bmc.answers[SYSTEM] = (401, b"")
+    bmc.requests.clear()
+    assert check() == check() == check() == ["bmc.login-refused"]
+    assert len(bmc.requests) == 2
+    bmc.answers[SYSTEM] = bmc.system
+    add("pve01")
+    assert check() == ["check.bmc-ready"]

@@ -41,7 +41,9 @@ def test_a_daemon_that_does_not_run_on_one_node(lab_reader: LabReader) -> None:
     try:
         lab_reader.lab.wait_for("pve01", command="corosync-quorumtool -s | grep -q ' NR '")
         assert "NR" in lab_reader.ask("qdevice")
-        assert "pve02" in lab_reader.ask("status")
+        status = lab_reader.ask("status")
+        assert "The QDevice is not voting for pve02" in status
+        assert "Tolerates no more failures" in status
     finally:
         lab_reader.lab.exec("pve02", "systemctl", "start", "corosync-qdevice", check=True)
         lab_reader.lab.wait_for("pve01", "pve02", command=READY)

@@ -208,7 +208,8 @@ def test_rejected_power_off_is_not_repeated_once_the_node_is_back(frozen):
 def test_step_does_not_repeat_a_refused_login(frozen):
     node = frozen(OFF)
     node.before("switch", lambda: node.bmcs.states.update({DEAD: REJECTED.with_code("bmc.login-refused")}))
-    assert (node.run()[0], node.skipped_s) == (State.ABORTED, 0)
+    node.before("switch", lambda: node.bmcs.states.update({DEAD: Power.ON}), times=2)
+    assert (node.run()[0], node.bmcs.sent) == (State.ABORTED, [])
 
 
 @pytest.mark.parametrize("last_fence", [1, 2], ids=["after the confirmations", "between them"])
