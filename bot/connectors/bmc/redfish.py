@@ -205,13 +205,14 @@ def _connect(endpoint: Endpoint, ip: str, accepts: Callable[[bytes], bool]) -> I
     with ExitStack() as stack, closing(tls):
         try:
             tls.sock = _handshake(ip, endpoint.port, stack)
+            certificate = tls.sock.getpeercert(binary_form=True)
         except TimeoutError:
             raise endpoint.error(TIMEOUT) from None
         except ssl.SSLError as error:
             raise endpoint.error(_NO_TLS, why=error.reason or type(error).__name__) from None
         except OSError as error:
             raise endpoint.error(_NO_TLS, why=type(error).__name__) from None
-        if not accepts(tls.sock.getpeercert(binary_form=True)):
+        if not accepts(certificate):
             raise endpoint.error(_CERTIFICATE_CHANGED)
         yield tls
 
