@@ -41,7 +41,7 @@ _PROBE = f"""set -eu
 target=$1; shift
 {SERVICE_STATE}
 ha=$(ha-manager status) || exit {NOT_YET}
-moving= starting= failed=
+starting="" moving= failed=
 for sid; do
   now=$(state)
   case $now in
