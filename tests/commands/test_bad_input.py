@@ -17,6 +17,7 @@ from bot.cluster.conf.packed import Digest, PackedConf
 from bot.cluster.links.args import LinkNumber
 from bot.cluster.links.node_args import LinkPriority, NodeAddress, NodeLinks
 from bot.cluster.pve.guest_selector import GuestSelector
+from bot.cluster.pve.replication import JobIds
 from bot.cluster.quorum.qdevice_args import DeviceAddress
 from bot.commands.help import with_help
 from bot.commands.policy import Rule
@@ -219,6 +220,7 @@ EXAMPLES = {
     NodeLinks: "pve01=10.0.1.11",
     LinkPriority: "1=10",
     ServiceId: "vm:100",
+    JobIds: "100-0",
     GuestSelector: "web01",
     RequestedState: "stopped",
     DaemonName: "pvestatd",

@@ -10,7 +10,7 @@ from bot.approvals.request import State
 from bot.core.action import Severity
 from bot.core.bmc import Power, powered_on
 from bot.core.i18n import UserError
-from bot.demo.cluster.model import votes
+from bot.demo.cluster.model import pmxcfs, votes
 from bot.demo.cluster.model.state import Power as NodePower
 from bot.services.monitoring.open_runs import mark_open_runs
 from tests.services.test_outage_runs import DOWN, GUESTS, NODES, UP, Site
@@ -250,3 +250,15 @@ def test_a_planned_outage_needs_no_accept_until_quorum_is_forced(engine):
     power_on(site, "pve01")
     force_quorum(site, "pve01")
     assert site.findings(UP) == {"power.quorum-forced": True}
+
+
+def test_return_refuses_until_the_job_of_a_recovered_guest_is_disabled(engine):
+    site = wire(plain_site(engine))
+    site.run("poweroff pve01 --shutdown 100")
+    site.tick(600)
+    site.run("recover pve01 --to pve02")
+    files = (*site.state.pve_of("pve02").files, ("replication.cfg", "local: 100-0\n\ttarget pve01\n\tsource pve02\n"))
+    site.cluster.change(lambda now: pmxcfs.write(now, "pve02", files=files))
+    assert site.findings("return pve01")["return.replication-overwrites"] is True
+    site.run("replication disable 100-0")
+    assert not any(site.findings("return pve01").values())

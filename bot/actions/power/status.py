@@ -8,6 +8,7 @@ from dataclasses import dataclass, replace
 from bot.actions.power import on
 from bot.actions.power.facts import Args, BootArgs, Facts, followup_facts
 from bot.cluster.node_verdict import NodeState, NodeVerdict
+from bot.cluster.quorum.views import UNREACHABLE
 from bot.core import overrides
 from bot.core.action import Finding, FollowupReads, Json, Report, Severity, Subcommand
 from bot.core.bmc import BmcState, Power
@@ -34,7 +35,7 @@ def _report(args: _Args, facts: Facts, _after: Facts) -> Report:
     if args.node and not facts.is_configured(args.node):
         raise UserError(UNKNOWN_NODE.format(node=args.node))
     verdicts = [facts.verdict(node) for node in _nodes(args, facts)]
-    findings = [finding for verdict in verdicts for finding in _check_bmc(verdict)]
+    findings = [finding for verdict in verdicts for finding in _check_reads(verdict)]
     absent = [verdict for verdict in verdicts if not verdict.is_running]
     level = Severity.WARNING if absent or findings else Severity.GOOD
     if any(verdict.state is NodeState.UNKNOWN for verdict in absent):
@@ -59,9 +60,11 @@ def _describe(verdict: NodeVerdict) -> Text:
     return (_ON_AND_MEMBER if verdict.is_member else _ON_OUTSIDE).format(node=verdict.node)
 
 
-def _check_bmc(verdict: NodeVerdict) -> Iterator[Finding]:
-    """Report the BMC of a running node, on which its verdict does not depend."""
-    if verdict.is_running and verdict.bmc_error:
+def _check_reads(verdict: NodeVerdict) -> Iterator[Finding]:
+    """Report what the verdict's own sentence leaves out."""
+    if verdict.state is NodeState.UNKNOWN and verdict.ssh_error:
+        yield Finding(Severity.UNKNOWN, UNREACHABLE.format(node=verdict.node, why=verdict.ssh_error))
+    elif verdict.is_running and verdict.bmc_error:
         yield Finding(Severity.WARNING, _BMC_UNREAD.format(node=verdict.node, why=verdict.bmc_error))
     elif verdict.is_running and verdict.power is Power.OFF:
         yield Finding(Severity.WARNING, _BMC_DISAGREES.format(node=verdict.node))

@@ -23,6 +23,7 @@ from bot.slack.outbound.replies import render_report
 from bot.store import SqlRequestRepository, SqlSnapshotRepository
 from tests.actions.impact.site import Site
 from tests.actions.patch_day.harness import NODES, PatchDay, rendered
+from tests.actions.recover import helpers as recover_helpers
 from tests.real_pve.test_round_trip import record
 from tests.services.monitoring.test_node_impact import RECOVER, Watch
 from tests.services.monitoring.test_planned_absence import ALL, ONE, advice, before_power_off, power_off
@@ -235,6 +236,16 @@ def test_alert_is_edited_only_for_a_real_change(watch):
     states["new03"], watch.at_us = TIMEOUT, watch.at_us + 600_000_000
     watch.poll(RECOVER, POWER, times=1)
     assert "power state is unknown" in _shown(watch)
+
+
+def test_alert_withdraws_power_on_after_a_plain_recovery(watch):
+    watch.site.bmcs.states["new03"] = Power.OFF
+    assert "power on new03" in watch.poll(RECOVER, POWER)[1]
+    assert "recover new03 --disable-replication --cluster" in _shown(watch)
+    site = recover_helpers.Site(watch.site.cluster)
+    site.execute(site.ask_bot().plan.steps)
+    _, buttons = watch.poll(RECOVER, POWER, times=1)
+    assert buttons == ["impact new03", "power status new03", "diagnose"]
 
 
 def test_alert_offers_no_recovery_that_the_policy_refuses(watch):
