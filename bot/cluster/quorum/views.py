@@ -42,7 +42,7 @@ class ClusterViews:
         return replace(verdict, may_be_quorate=is_unobserved or node in self.possible_majority)
 
     def _collect_evidence(self, node: NodeName) -> NodeVerdict:
-        reads = (self.quorum, self.members, self.conf, *self.other_reads)
+        reads: tuple[PerNode[Any], ...] = (self.quorum, self.members, self.conf, *self.other_reads)
         return NodeVerdict(
             node=node,
             is_member=self.best is not None and self.ids.get(node) in self.best.member_ids,

@@ -32,6 +32,8 @@ from bot.core.bmc import Bmc, BmcError, BmcState, BmcUnconfirmedError, Power
 from bot.core.hardware_id import HardwareId
 from bot.core.i18n import Text, UserError
 from bot.core.names import NodeName, Secret
+from bot.core.units import SECOND_US
+from bot.services.clock import now_us
 
 _WAIT_S = 1.9
 _FRESH_WAIT_S = 15.0
@@ -159,13 +161,14 @@ class _NodeBmc:
             return self._endpoint.describe(_SLOW)
         if isinstance(power, Text):
             return power
+        reading = BmcState(power, age_s=int(now - read_at), read_at_us=now_us() - int((now - read_at) * SECOND_US))
         if not (with_details and details and details_at >= since and details.power is power):
-            return BmcState(power, age_s=int(now - read_at))
+            return reading
         events = details.events and tuple(
             event if event.age_s is None else replace(event, age_s=event.age_s + int(now - details_at))
             for event in details.events
         )
-        return BmcState(power, details.faults, events, int(now - read_at))
+        return replace(reading, faults=details.faults, events=events)
 
     def _read(self, wants_details: Callable[[], bool]) -> None:
         read = partial(self._repeat_refused, partial(self._read_once, wants_details))
