@@ -11,7 +11,7 @@ quorum takes its watchdog again when the node shuts down. Then the policy decide
 
 It waits for a freeze that the disarmed master never applies. In manual maintenance mode it waits under every policy.
 
-Before it exits, it runs a stop job for each resource, even a stopped one: about 8 per worker in a round of 10 s. If
+Before it exits, it runs a stop job for each resource, even a stopped one, in rounds of 10 s. If
 quorum is lost between two rounds, it never exits, and its watchdog resets the node.
 """
 
@@ -35,7 +35,7 @@ DATACENTER_CFG = "/etc/pve/datacenter.cfg"
 _DEFAULT, _FREEZE = "conditional", "freeze"
 _MIGRATE = "migrate"
 _ALLOW_POWER_OFF = (_DEFAULT, "failover", _MIGRATE)
-_MAX_STOPPED_PER_WORKER = 16
+_FEW_STOPPED = 16  # one worker finishes these in a round, even at a job per second
 _QUORUM_UNIT = "pve-cluster-bot-keep-quorum"
 _QUORUM_SCRIPT = "/run/pve-cluster-bot/keep-quorum.sh"
 
@@ -89,13 +89,13 @@ def require_idle_lrm(node: NodeName, ha: Ha, policy: ShutdownPolicy) -> str | No
     """Return the guard line that the node's LRM has released its watchdog, or None if that should not be awaited.
 
     The master reports `disarmed` while the LRMs still work off their jobs, which may start a guest. An LRM queues a job
-    for each stopped resource in every round, so with many of them it never becomes idle. It still exits at shutdown,
-    except under the policy `migrate`.
+    for each stopped resource in every round, so with many of them it may never become idle. It still exits at
+    shutdown, except under the policy `migrate`.
     """
     states = [state for home, state in ha.services.values() if home == node]
     if not states:
         return None
-    if states.count("stopped") <= _MAX_STOPPED_PER_WORKER:
+    if states.count("stopped") <= _FEW_STOPPED:
         return _NO_WATCHDOG.replace("@FIX@", "See journalctl -u pve-ha-lrm")
     if policy.name == _MIGRATE:
         fix = "With many stopped HA resources, it may never release it. Then set the shutdown policy to conditional"
