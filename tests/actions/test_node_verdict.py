@@ -90,7 +90,7 @@ def test_silent_bmc_needs_a_statement(line):
     assert CHANGES[line][1] in request(line, TIMEOUT)[2].plan.statement.render("en")
 
 
-@pytest.mark.parametrize("line", ["expected 1", "remove pve04"])
+@pytest.mark.parametrize("line", CHANGES)
 def test_accepted_node_needs_a_statement_that_can_be_true(line):
     result = request(line, Power.ON, "--accept powered-on")[2]
     assert "node.on-but-silent" in result.alarms
@@ -130,9 +130,9 @@ def test_fence_needs_every_bmc():
 
 def test_fence_takes_an_isolated_node_unless_it_is_quorate():
     site = isolated_second_node()
-    assert outline(ask(site, FENCE, Power.ON).plan)[0] == (SECOND, "power-off")
+    assert outline(ask(site, f"{FENCE} --accept powered-on", Power.ON).plan)[0] == (SECOND, "power-off")
     site.cluster.change(lambda state: votes.force(state, SECOND, 1))
-    assert ask(site, FENCE, Power.ON).refused
+    assert ask(site, f"{FENCE} --accept powered-on", Power.ON).refused
 
 
 def test_fence_needs_the_guest_list():
@@ -208,3 +208,24 @@ def test_fencing_an_isolated_node_keeps_the_guards_of_the_recovery_valid():
     assert "recover.not-configured" not in result.codes
     site.cluster.power(DEAD, "off")
     assert site.guard(next(step for step in result.plan.steps if not step.on_bmc)).exit == 0
+
+
+def test_fence_spares_the_guests_of_a_node_that_responds():
+    site = Site(SimulatedCluster(ClusterState(Layout(nodes=("pve01", "pve02"), has_qdevice=False))))
+    for link in (0, 1):
+        site.cluster.link("pve02", link, up=False)
+    with_serial("pve02", "SN-pve02")(site)
+    bmcs = FakeBmcs({"pve02": Power.ON})
+    assert blockers(in_process.run(site, FENCE, bmcs=bmcs)) == ["expected.kills-guests"]
+    assert not in_process.run(site, f"{FENCE} --accept powered-on", bmcs=bmcs).refused
+
+
+def test_forced_quorum_does_not_rule_out_a_silent_majority():
+    site = lone_survivor()
+    site.cluster.change(lambda state: votes.force(state, FIRST, 1))
+    assert ask(site, f"power off {DEAD}", Power.ON, Power.ON).plan.statement
+    assert blockers(ask(site, f"recover {DEAD} --fence", Power.ON, Power.ON)) == ["node.on-but-silent"]
+    assert ask(site, f"recover {DEAD} --fence", TIMEOUT, Power.ON).plan.statement
+    assert ask(site, f"recover {DEAD} --fence", Power.OFF, Power.ON).plan.statement is None
+    assert "impact.may-be-majority" in ask(site, f"impact {DEAD}", Power.ON, Power.ON).codes
+    assert ask(site, f"power on {DEAD}", TIMEOUT).finding("power.quorum-forced").text.values["others"] == SECOND

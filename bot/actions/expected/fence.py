@@ -9,6 +9,7 @@ from bot.cluster.changes.off_proof import check_power
 from bot.cluster.changes.power import confirm_off_step, power_off_step
 from bot.cluster.operations.fencing import ATTEST_NOT_WORKING, check_bmc, check_protected_guests
 from bot.cluster.packages.summaries import abbreviate
+from bot.core import overrides
 from bot.core.action import Finding, Severity, Step, blocker
 from bot.core.bmc import Power
 from bot.core.i18n import Text
@@ -52,7 +53,11 @@ def _describe_cut(node: NodeName, facts: Facts) -> Iterator[Finding]:
             labels[vmid] = f"{vmid} {guest.name}".strip()
     text = _KILLS_GUESTS if labels else _CUTS_POWER
     guests = abbreviate(list(labels.values()), _MAX_GUESTS)
-    yield Finding(Severity.WARNING, text.format(evidence=verdict.describe(), guests=guests))
+    text = text.format(evidence=verdict.describe(), guests=guests)
+    if verdict.is_running and labels:
+        yield blocker(text, _REPAIR_INSTEAD, override=overrides.POWERED_ON)
+    else:
+        yield Finding(Severity.WARNING, text)
     yield from check_protected_guests(verdict, facts.protected, labels)
     if facts.ceph.any and (daemons := facts.ceph.any.on(node)):
         yield Finding(Severity.WARNING, _STOPS_CEPH.format(node=node, daemons=abbreviate(daemons)))
@@ -80,6 +85,7 @@ _MAY_BE_MAJORITY = Text(
     "stop a working cluster",
     code="expected.may-be-majority",
 )
+_REPAIR_INSTEAD = Text("A network or corosync fault needs no power cut. See /pve-cluster diagnose")
 _CHECK_CONSOLE = Text("Look at the consoles before approving")
 _WITHOUT_FENCE = Text("Power {node} off by hand, and run `expected` without --fence")
 _OFF_BUT_ANSWERS = Text("The BMC reports that {node} is off, but the node responds", code="expected.off-but-answers")

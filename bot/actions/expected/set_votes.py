@@ -488,7 +488,9 @@ NOT_RESTORED = Text("The QDevice's votes in {cluster} have not been restored yet
 QNETD_DISCONNECTED = Text("the QDevice is still disconnected")
 _REFUSES_LOGIN = Text("{node} is running, but the bot cannot check it: {why}", code="expected.node-refuses-login")
 _AFTER_FENCING = Text("{summary}, after cutting the power of {nodes}")
-_UNDO_FENCED = Text("{climbs}. Start the nodes with `power on`. Data that their guests had not written to disk is lost")
+_UNDO_FENCED = Text(
+    "{climbs}. `power status` shows how to start each node safely. Data that their guests had not written to disk is lost"
+)
 _ON_AGAIN = Text("{node} is powered on, but outside this partition", code="expected.node-on-again")
 _SEE_IMPACT = Text("To recover the guests of {node}: /pve-cluster impact {node}")
 _NOT_FORCED = Text("Still no quorum: {votes} of {expected} expected, {needed} needed")

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Mapping, Sequence
+from dataclasses import replace
 
 from bot.cluster.backups.facts import BackupFacts
 from bot.cluster.backups.latest import listing_age_note
@@ -21,7 +22,7 @@ from bot.cluster.placement.guest import Guest
 from bot.cluster.quorum.checks import check_forced_quorum, check_margin
 from bot.core.action import NOT_QUERIED, Finding, Json, PerNode, Report, Severity, Subject, Table
 from bot.core.ages import format_age
-from bot.core.bmc import BmcState, Power
+from bot.core.bmc import BmcState
 from bot.core.i18n import Text, join_texts, verbatim
 
 _MAX_ROWS, _MAX_GROUPS, _MAX_REASONS, _MAX_BUTTONS = 12, 6, 3, 3
@@ -219,9 +220,14 @@ def _explain_missing_disks(guest: RecoveredGuest) -> Finding:
 
 
 def _offer_recover(outage: Outage, facts: ImpactFacts, bmc: PerNode[BmcState]) -> Iterator[Finding]:
-    state = bmc.by_node.get(outage.node)
-    is_on = state is not None and state.power is not Power.OFF
-    advice = (_FENCE if is_on else _IS_OFF if state else RECOVER).format(node=outage.node)
+    views = replace(facts.views, bmc=bmc)
+    if outage.allows_recover and any(views.verdict(node).is_on_but_silent for node in views.possible_majority):
+        text = _MAY_BE_MAJORITY.format(nodes=", ".join(views.possible_majority))
+        yield Finding(Severity.BAD, text, _CHECK_MAJORITY)
+        return
+    verdict = views.verdict(outage.node)
+    is_on = verdict.is_on_but_silent
+    advice = (_FENCE if is_on else _IS_OFF if verdict.is_off else RECOVER).format(node=outage.node)
     recover = outage.recover_command(fence=is_on)
     yield from _warn_of_unstarted(outage, facts)
     if outage.can_recover:
@@ -437,3 +443,7 @@ SHARED = Text("current, on shared storage")
 REPLICA = Text("replica, {age}")
 BACKUP = Text("backup on {storage}, {age}")
 NO_DATA = Text("none found")
+_MAY_BE_MAJORITY = Text(
+    "Quorum is forced here, and the silent side ({nodes}) could have a quorum of its own", code="impact.may-be-majority"
+)
+_CHECK_MAJORITY = Text("Check those nodes at the console, and power them off before you recover any guest")

@@ -2,14 +2,18 @@
 
 from __future__ import annotations
 
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
+from functools import cached_property
 
+from bot.cluster.health.reads import NO_ANSWERS
 from bot.cluster.impact import facts as impact
 from bot.cluster.impact.facts import ImpactFacts
 from bot.cluster.operations.fencing import PowerFacts, find_witness
 from bot.cluster.operations.reboot.args import Minutes
+from bot.cluster.pve.api_status import ApiStatus
 from bot.cluster.pve.run_record import RunRecord, RunRecords
 from bot.cluster.pve.wake_on_lan import WakeOnLan
+from bot.cluster.quorum.views import ClusterViews
 from bot.core.action import NOT_QUERIED, ApprovedPreconditions, FollowupReads, Json, OpenOutage, PerNode, followups_in
 from bot.core.bmc import BmcState
 from bot.core.names import NodeName
@@ -36,6 +40,11 @@ class Facts(ImpactFacts):
     wake: PerNode[WakeOnLan] = NOT_QUERIED
     outage: OpenOutage = field(default_factory=OpenOutage)
     approved: ApprovedPreconditions = field(default_factory=ApprovedPreconditions)
+    api: PerNode[ApiStatus] = field(default=NO_ANSWERS, kw_only=True)
+
+    @cached_property
+    def views(self) -> ClusterViews:
+        return replace(super().views, api=self.api)
 
     @property
     def bmc_states(self) -> PerNode[BmcState]:
@@ -46,7 +55,7 @@ class Facts(ImpactFacts):
 
     def has_output(self, node: NodeName) -> bool:
         """Return whether the node runs the bot's commands."""
-        return any(node in read.by_node for read in (self.quorum, self.members, self.identity, self.clocks))
+        return self.verdict(node).has_output
 
     def record_of(self, node: NodeName) -> RunRecord | None:
         return (self.records.any or RunRecords()).by_node.get(node)

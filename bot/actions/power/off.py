@@ -65,7 +65,7 @@ def _check_health(node: NodeName, facts: Facts, *, is_cycle: bool) -> Iterator[F
         if facts.resources.any is None or node in facts.resources.any.nodes:
             yield blocker(_WORKS.format(node=node, why=error or ""), _RESTORE_ACCESS)
     elif not (is_quorate and find_witness(node, facts)):
-        if facts.has_output(node):
+        if facts.has_output(node) or node in facts.api.by_node:
             yield blocker(_RESPONDS.format(node=node), _FROM_SHELL.format(node=node))
         elif error and not is_silence(error):
             yield blocker(_CANNOT_TELL.format(node=node, why=error))
@@ -75,7 +75,7 @@ def _warn_of_life(outage: Outage, facts: Facts) -> Iterator[Finding]:
     node = outage.node
     if outage.is_member:
         yield Finding(Severity.WARNING, _HUNG_MEMBER.format(node=node))
-    elif facts.responds(node):
+    elif facts.verdict(node).is_running:
         yield Finding(Severity.WARNING, _ISOLATED.format(node=node), _FIND_CAUSE)
     elif facts.verdict(node).may_be_quorate:
         yield Finding(Severity.WARNING, _MAY_BE_QUORATE.format(node=node), _CHECK_NETWORK)
@@ -152,7 +152,8 @@ _HUNG_MEMBER = Text(
 _ISOLATED = Text("{node} has left the cluster, but still responds. Its guests may be working", code="power.isolated")
 _FIND_CAUSE = Text("A network or corosync fault needs no power cut. See /pve-cluster diagnose")
 _MAY_BE_QUORATE = Text(
-    "The nodes that respond have no quorum, so {node} may be working in another partition", code="power.may-be-quorate"
+    "The nodes that respond have no majority, so {node} may be working in another partition",
+    code="power.may-be-quorate",
 )
 _GUESTS_UNKNOWN = Text(
     "Every guest that runs on {node} is killed. They could not be listed: {why}", code="power.guests-unknown"

@@ -9,6 +9,7 @@ from bot.actions.recover import notes
 from bot.actions.recover.args import Args
 from bot.actions.recover.facts import Facts
 from bot.actions.recover.recovery import Recovery
+from bot.cluster.changes.off_proof import check_power
 from bot.cluster.impact.storage import assess_ceph, check_manager
 from bot.cluster.operations.fencing import check_bmc, check_protected, describe_ceph
 from bot.cluster.placement.checks import check_memory
@@ -55,7 +56,9 @@ def _check_off(recovery: Recovery) -> Iterator[Finding]:
     elif signs := signs_of_life(recovery):
         yield blocker(ANSWERS.format(node=node, signs=join_texts(signs, "; ")), POWER_OFF.format(node=node))
         yield from _offer_fence(recovery, blocks=False)
-    elif recovery.facts.verdict(node).is_on_but_silent:
+    elif recovery.facts.verdict(node).is_on_but_silent and not overrides.accepts(
+        recovery.args.accept, overrides.POWERED_ON
+    ):
         yield from list(_check_cluster(recovery)) or _offer_fence(recovery, blocks=True)
     elif absence.addresses:
         for member, why in absence.probe_errors.items():
@@ -144,11 +147,16 @@ def _warn_of_second_copy(recovery: Recovery) -> Iterator[Finding]:
     verdict = recovery.facts.verdict(node)
     if recovery.args.fence or verdict.is_off:
         yield from _describe_fence(recovery)
+    elif verdict.is_on_but_silent:
+        yield from check_power(verdict)
     else:
         yield Finding(Severity.WARNING, MUST_BE_OFF.format(node=node), CONFIRM_OFF)
         if verdict.bmc_error:
             yield Finding(Severity.WARNING, verdict.bmc_error)
     views = recovery.facts.views
+    for other in views.possible_majority:  # that side would recover the same guests
+        if other != node:
+            yield from check_power(views.verdict(other))
     if recovery.is_quorum_forced and not all(views.verdict(other).is_off for other in views.missing()):
         configured = recovery.configured_votes
         yield Finding(Severity.WARNING, FORCED.format(expected=absence.view.expected, configured=configured))

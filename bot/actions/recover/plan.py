@@ -14,8 +14,9 @@ from bot.actions.recover.args import Args
 from bot.actions.recover.facts import DETACHED, TARGETS, TO_ABANDON, TO_START, TO_STOP, UNEVEN, Facts
 from bot.actions.recover.recovery import Move, Recovery
 from bot.cluster.changes import guards
+from bot.cluster.changes.off_proof import ask_about_accepted
 from bot.cluster.changes.power import confirm_off_step
-from bot.cluster.operations.fencing import fence_step
+from bot.cluster.operations.fencing import ATTEST_NOT_WORKING, fence_step
 from bot.cluster.operations.reboot.guests.scripts import RUNNING, RUNNING_NAME
 from bot.cluster.operations.replication_jobs import DISABLE_JOB, RESUME, stop_job_step
 from bot.cluster.placement.guest import Guest
@@ -178,7 +179,11 @@ def undo(args: Args, _facts: Facts) -> Text:
 
 
 def attestation(args: Args, _facts: Facts) -> Text | None:
-    return None if args.fence or _facts.verdict(args.node).is_off else ATTEST_OFF.format(node=args.node)
+    verdict = _facts.verdict(args.node)
+    if not (args.fence or verdict.is_off):
+        return ask_about_accepted([verdict]) or ATTEST_OFF.format(node=args.node)
+    majority = _facts.views.possible_majority
+    return ATTEST_NOT_WORKING.format(nodes=", ".join(majority)) if majority else None
 
 
 RECOVER = Text("Recover {n} {n:guest|guests} from {node}")

@@ -255,7 +255,7 @@ class Recovery:
 
     @property
     def is_quorum_forced(self) -> bool:
-        return self.absence.view.expected < self.configured_votes
+        return self.absence.view in self.absence.views.forced
 
     @property
     def has_work(self) -> bool:

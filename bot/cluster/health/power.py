@@ -13,7 +13,6 @@ from bot.cluster.node_verdict import POWER_STATEMENTS, POWER_UNKNOWN, with_readi
 from bot.cluster.packages.summaries import abbreviate
 from bot.cluster.parsing.results import NO_ANSWER
 from bot.cluster.quorum.checks import OFFLINE
-from bot.cluster.quorum.forced import forced_views
 from bot.cluster.quorum.views import UNREACHABLE
 from bot.core.action import Finding, FollowupReads, Json
 from bot.core.ages import format_age
@@ -100,7 +99,7 @@ def power_followups(facts: Facts, only: NodeName | None = None) -> FollowupReads
 
 
 def _may_harm(facts: Facts, node: NodeName) -> bool:
-    return bool(forced_views(facts.views)) or may_overwrite(facts, node)
+    return bool(facts.views.forced) or may_overwrite(facts, node)
 
 
 def power_readings(facts: Facts) -> dict[NodeName, PowerReading]:

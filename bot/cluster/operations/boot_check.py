@@ -12,7 +12,7 @@ from dataclasses import replace
 from bot.cluster.ha.selection import HaScheduler
 from bot.cluster.impact.reversal import warn_of_reversal
 from bot.cluster.pve.replication import ReplicationJob
-from bot.cluster.quorum.forced import can_gain_quorum, forced_views
+from bot.cluster.quorum.forced import can_gain_quorum
 from bot.cluster.quorum.views import SPLIT_BRAIN, STOP_GUESTS, ClusterViews
 from bot.core import overrides
 from bot.core.action import Finding, Report, Severity, blocker
@@ -51,20 +51,27 @@ def check_boot(
 
 
 def _check_quorum(node: NodeName, views: ClusterViews) -> Iterator[Finding]:
-    forced = forced_views(views)
     partners = _find_second_quorum(node, views)
     if partners:
         text = _SECOND_QUORUM.format(node=node, others=", ".join(partners))
         yield blocker(text, _RECONNECT.format(others=", ".join(partners)), command="diagnose quorum")
     elif partners is not None:
         yield blocker(_QUORUM_ALONE.format(node=node), _VERIFY_NETWORK.format(node=node))
-    elif forced:
-        yield blocker(_FORCED, _ONE_AT_A_TIME, override=overrides.QUORUM)
+    elif views.forced:
+        yield _describe_forced(node, views)
+
+
+def _describe_forced(node: NodeName, views: ClusterViews) -> Finding:
+    unverified = [other for other in views.missing() if other != node and not views.verdict(other).is_off]
+    if views.file and unverified and can_gain_quorum([node, *unverified], views.file):
+        text = _FORCED_BESIDE_UNKNOWN.format(node=node, others=", ".join(unverified)).with_code(_FORCED.code)
+        return blocker(text, _ONE_AT_A_TIME, override=overrides.QUORUM)
+    return blocker(_FORCED.format(node=node), _CHECK_LINKS.format(node=node), override=overrides.QUORUM)
 
 
 def _find_second_quorum(node: NodeName, views: ClusterViews) -> list[NodeName] | None:
     """Return the other nodes with which `node` could be quorate beside the cluster, or None if it cannot be."""
-    for view in forced_views(views):
+    for view in views.forced:
         outside = [other for other, id_ in views.ids.items() if other != node and id_ not in view.member_ids]
         partners = [other for other in outside if _has_power(other, views)]
         if views.file and node in views.ids and can_gain_quorum([node, *partners], views.file):
@@ -132,8 +139,15 @@ _UNLISTED = Text(
     code="power.not-a-member",
 )
 _FORCED = Text(
-    "Expected votes were lowered. Nodes that boot together could form a second quorum and start guests twice",
+    "Quorum is forced. If {node} cannot reach the members, it runs outside the cluster with outdated guest configs",
     code="power.quorum-forced",
+)
+_FORCED_BESIDE_UNKNOWN = Text(
+    "Quorum is forced. {node} could form a second quorum, and start guests twice, with these nodes that are not "
+    "verified as off: {others}"
+)
+_CHECK_LINKS = Text(
+    "Make sure that the cluster network of {node} works. Let it rejoin before you power on another node"
 )
 _ONE_AT_A_TIME = Text("Make sure that the other missing nodes are off. Let each rejoin before you power on the next")
 _SECOND_QUORUM = Text(

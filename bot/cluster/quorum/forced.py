@@ -6,20 +6,11 @@ from collections.abc import Iterable
 
 from bot.cluster.conf.model import CorosyncConf
 from bot.cluster.quorum.quorumtool import QuorumView
-from bot.cluster.quorum.views import ClusterViews
-from bot.cluster.quorum.votes import votes_needed
 from bot.core.names import NodeName
 
 
-def forced_views(views: ClusterViews) -> list[QuorumView]:
-    """Return the quorate views that expect fewer votes than corosync.conf grants."""
-    conf = views.file
-    if conf is None:
-        return []
-    return [view for view in views.by_node.values() if view.quorate and _is_lowered(view, conf)]
-
-
-def _is_lowered(view: QuorumView, conf: CorosyncConf) -> bool:
+def is_lowered(view: QuorumView, conf: CorosyncConf) -> bool:
+    """Return whether the view expects fewer votes than corosync.conf grants."""
     # After a reload, corosync may leave the QDevice out of the expected votes. Only a lower threshold matters then.
     return view.expected < conf.votes or (conf.device is not None and view.needed < _majority(conf))
 
@@ -31,7 +22,7 @@ def can_gain_quorum(nodes: Iterable[NodeName], conf: CorosyncConf) -> bool:
 
 
 def _majority(conf: CorosyncConf) -> int:
-    return votes_needed(conf.votes + _device_votes(conf))
+    return (conf.votes + _device_votes(conf)) // 2 + 1
 
 
 def _device_votes(conf: CorosyncConf) -> int:

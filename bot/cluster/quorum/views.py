@@ -11,6 +11,7 @@ from bot.cluster.conf.model import CorosyncConf, newest_conf
 from bot.cluster.node_verdict import OVER_API, NodeVerdict
 from bot.cluster.pve.api_status import ApiStatus
 from bot.cluster.pve.members import Members
+from bot.cluster.quorum.forced import can_gain_quorum, is_lowered
 from bot.cluster.quorum.quorumtool import QdeviceVotes, Quorum, QuorumView
 from bot.core.action import NOT_QUERIED, Finding, PerNode, Severity, Subject
 from bot.core.bmc import BmcState
@@ -59,15 +60,18 @@ class ClusterViews:
 
     @cached_property
     def possible_majority(self) -> tuple[NodeName, ...]:
-        """`unknown_nodes`, if together they have enough votes for a quorum that nobody forced; otherwise empty."""
+        """The nodes that the bot cannot see, if together they could have quorum. Only a true quorum here rules that out."""
         if self.best is None or self.file is None:
             return self.unknown_nodes
+        unseen = tuple(filter(self._is_unobserved, self.missing())) if self.best in self.forced else self.unknown_nodes
         # These options of votequorum(5) grant quorum without a majority.
-        if any(flag in self.best.flags for flag in ("2Node", "LastManStanding", "AutoTieBreaker")):
-            return self.unknown_nodes
-        device_votes = self.file.device.votes if self.file.device else 0
-        votes = device_votes + sum(self.file.nodes[node].votes for node in self.unknown_nodes)
-        return self.unknown_nodes if 2 * votes > self.file.votes + device_votes else ()
+        needs_majority = {"2Node", "LastManStanding", "AutoTieBreaker"}.isdisjoint(self.best.flags)
+        return unseen if not needs_majority or can_gain_quorum(unseen, self.file) else ()
+
+    @cached_property
+    def forced(self) -> list[QuorumView]:
+        """The views that are quorate with lowered expected votes."""
+        return [view for view in self.by_node.values() if self.file and view.quorate and is_lowered(view, self.file)]
 
     @cached_property
     def by_node(self) -> dict[NodeName, QuorumView]:
@@ -191,7 +195,7 @@ class ClusterViews:
     @property
     def is_quorum_unknown(self) -> bool:
         """Whether a report must leave open that the silent nodes have quorum. Without a BMC's reading, it always must."""
-        return bool(self.possible_majority if self.bmc.by_node else self.unknown_nodes)
+        return bool(self.unknown_nodes) and (bool(self.possible_majority) or not self.bmc.by_node)
 
     @property
     def known_nodes(self) -> tuple[NodeName, ...]:
