@@ -229,3 +229,13 @@ def test_forced_quorum_does_not_rule_out_a_silent_majority():
     assert ask(site, f"recover {DEAD} --fence", Power.OFF, Power.ON).plan.statement is None
     assert "impact.may-be-majority" in ask(site, f"impact {DEAD}", Power.ON, Power.ON).codes
     assert ask(site, f"power on {DEAD}", TIMEOUT).finding("power.quorum-forced").text.values["others"] == SECOND
+
+
+def test_result_of_a_boot_names_the_missing_qdevice_vote():
+    site = Site(SimulatedCluster(pve_prod()))
+    bmcs = FakeBmcs({"pve04": Power.OFF})
+    plan = in_process.run(site, "power on pve04", bmcs=bmcs).plan
+    site.cluster.power("pve04", "on")
+    site.cluster.power("qnetd", "off")
+    report = in_process.build_processor(site, bmcs=bmcs).final_report(plan, None)
+    assert "quorum.qdevice-vote-missing" in [finding.code for finding in report.findings]

@@ -7,6 +7,7 @@ from bot.actions.power.facts import Args, Facts
 from bot.cluster.operations.boot_check import with_split
 from bot.cluster.operations.replication_jobs import CHECK_BOOT, RESUME
 from bot.cluster.pve.replication import format_job_ids
+from bot.cluster.quorum.checks import check_qdevice_after_boot
 from bot.cluster.quorum.votes import suggest_expected
 from bot.core.action import Finding, Json, Report, Severity
 from bot.core.bmc import Power
@@ -53,7 +54,7 @@ def report_on(args: Args, _before: Facts, after: Facts) -> Report:
         level, headline = Severity.GOOD, _REJOINED
     else:
         level, headline = Severity.WARNING, _NOT_QUORATE
-    findings = []
+    findings = check_qdevice_after_boot(views)
     if level is Severity.GOOD and after.guests_on(node):  # their status may still be that from before the power cut
         findings.append(Finding(Severity.NOTE, _GUESTS_UNCHECKED, _SEE_GUESTS.format(node=node)))
     if paused := [job for job in after.model.replication.jobs if job.target == node and not job.will_run]:

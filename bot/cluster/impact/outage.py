@@ -18,7 +18,7 @@ from bot.cluster.impact.verdicts import GuestAssessor, GuestImpact, Verdict
 from bot.cluster.placement.guest import Guest
 from bot.cluster.pve.replicas import dataset_of
 from bot.cluster.pve.replication import ReplicationJob
-from bot.cluster.quorum.votes import as_votes, votes_without, weakest_peer_view
+from bot.cluster.quorum.votes import as_votes, votes_without
 from bot.core.action import Votes
 from bot.core.i18n import Text
 from bot.core.names import NodeName
@@ -184,12 +184,8 @@ def _votes_left(facts: ImpactFacts, node: NodeName) -> Votes | None:
         return None
     if node not in facts.online:
         return as_votes(views.best)
-    votes, device = votes_without(views, node), views.file.device if views.file else None
-    if votes and device and (device.host in facts.addresses_of(node) or device.host.partition(".")[0] == node):
-        view = weakest_peer_view(views, node)
-        left = votes.present - (view.qdevice.cast if view and view.qdevice else 0)  # qnetd runs on the node itself
-        return replace(votes, present=left, quorate=votes.quorate and left >= votes.needed, survives=0)
-    return votes
+    device = views.file.device if views.file else None
+    return votes_without(views, node, runs_qnetd=device is not None and device.host in facts.addresses_of(node))
 
 
 def find_recovered(facts: ImpactFacts, node: NodeName) -> Iterator[RecoveredGuest]:

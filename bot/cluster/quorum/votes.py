@@ -145,11 +145,16 @@ def votes_left(views: ClusterViews, node: NodeName) -> int:
     return view.total - node_votes(views, node) if view else 0
 
 
-def votes_without(views: ClusterViews, node: NodeName) -> Votes | None:
-    """Predict the votes if the member `node` went offline; None if no node has a view."""
+def votes_without(views: ClusterViews, node: NodeName, *, runs_qnetd: bool = False) -> Votes | None:
+    """Predict the votes if the member `node` went offline; None if no node has a view.
+
+    `runs_qnetd` is for a QDevice at an address of the node that the cluster's own files do not list.
+    """
     view = weakest_peer_view(views, node)
     if view is None:
         return None
+    if runs_qnetd:
+        view = replace(view, total=sum(member.votes for member in view.members), qdevice=None)
     survivors = tuple(member for member in view.members if member.id != views.ids.get(node))
     left = view.total - node_votes(views, node)
     return as_votes(replace(view, members=survivors, total=left, quorate=view.quorate and left >= view.needed))

@@ -20,6 +20,7 @@ from bot.cluster.operations.reboot.leftovers import (
 )
 from bot.cluster.packages.overview import describe_node, is_reboot_due, next_boot, next_request, pending_count
 from bot.cluster.pve.run_record import RunRecord
+from bot.cluster.quorum.checks import check_qdevice_after_boot
 from bot.core.action import Finding, Json, Report, Severity, Table
 from bot.core.i18n import Text, UserError
 from bot.core.names import NodeName
@@ -48,6 +49,7 @@ def result(left: Leftovers, before: Facts, packages: Sequence[Finding] = (), *, 
     advice = [NEXT.format(line=upcoming)] if upcoming else []
     if away := sorted(left.displaced.away.keys() - {*placed, *left.displaced.stranded}):
         advice.append(BRING_BACK.format(node=node, ids=",".join(map(str, away))))
+    notes += check_qdevice_after_boot(facts.views)
     if placed:
         notes.append(Finding(Severity.NOTE, PLACED_BY_HA.format(guests=left.displaced.describe(placed))))
     return Report(
