@@ -152,6 +152,9 @@ def _find_by_name(tokens: list[str], actions: Mapping[str, Action]) -> tuple[Act
     bare = next((subcommand for subcommand in action.subcommands if subcommand.is_bare), None)
     if bare is not None and any(not word.startswith("-") for word in rest):
         return action, bare, rest
+    if action.name == "power" and not any(word.startswith("-") for word in rest):
+        # `power pve04` is a question. With an option of a change, it remains short for `power on`.
+        return action, subcommands.get("status", first), rest
     if action.name == "guest":  # its first subcommand is a change, which `guest web01` must not request
         raise UserError(_guest_subcommand_message(rest, subcommands))
     if rest and not rest[0].startswith("-") and not positionals(first) and first.name != action.name:

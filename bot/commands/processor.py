@@ -497,7 +497,7 @@ class CommandProcessor:
 
     def _parse(self, approved: Plan) -> Command:
         if (approved.action, approved.verb) == ("power", "on"):
-            # Up to 0.5.0, `on` was the default subcommand, so a stored line may lack it.
+            # Up to 0.5.0, `power NODE` meant `on`, so a stored line may lack that word.
             power = self.actions["power"]
             only_on = tuple(subcommand for subcommand in power.subcommands if subcommand.name == "on")
             return parser.parse(approved.line, {"power": replace(power, subcommands=only_on)})

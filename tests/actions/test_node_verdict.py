@@ -239,3 +239,8 @@ def test_result_of_a_boot_names_the_missing_qdevice_vote():
     site.cluster.power("qnetd", "off")
     report = in_process.build_processor(site, bmcs=bmcs).final_report(plan, None)
     assert "quorum.qdevice-vote-missing" in [finding.code for finding in report.findings]
+
+
+def test_power_without_a_subcommand_reads_unless_it_has_an_option_of_a_change():
+    assert ask(sample_site(), f"power {DEAD}").answer.proposal is None
+    assert ask(sample_site(), f"power {DEAD} --minutes 5").plan.verb == "on"

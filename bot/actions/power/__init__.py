@@ -119,7 +119,7 @@ _CYCLE = Subcommand(
 ACTION = Action(
     name="power",
     summary=Text("Switch a node's power through its BMC"),
-    subcommands=(STATUS, _ON, _OFF, _CYCLE),
+    subcommands=(_ON, _OFF, _CYCLE, STATUS),
     help=Text(
         "`off` and `cycle` cut the power at once, which kills the node's guests. They are for a node that is frozen "
         "or cut off. For a working node, use `poweroff` or `reboot`, which drain it first.\n"
