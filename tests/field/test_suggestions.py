@@ -183,7 +183,7 @@ def dead_node(state, requested, **status):
     [
         ("started", "started", {}, "ha status"),
         ("recovery", "started", {}, "HA rules"),
-        ("error", "started", {}, "--state disabled"),
+        ("error", "started", {}, "--state stopped"),
         ("stopped", "disabled", {}, "ha set vm:100 --state stopped"),
         ("freeze", "started", {}, "ha set vm:100 --state ignored"),
         ("freeze", "started", {"disarm": {"state": "disarmed", "mode": "freeze"}}, "ha arm"),

@@ -267,10 +267,7 @@ _RELEASE = Text("For each, run /pve-cluster ha set {sid} --state ignored, then r
 _HA_OBSTACLES = {
     HaOutcome.ERROR: (
         Text("the resource is in the error state"),
-        Text(
-            "For each, run `ha-manager set {sid} --state disabled` on a member, which stops the guest, then "
-            "`ha set {sid} --state stopped` here. HA then moves the guest without starting it"
-        ),
+        Text("For each, run `ha set {sid} --state stopped`. HA then moves the guest without starting it"),
     ),
     HaOutcome.DISABLED: (
         Text("the resource is disabled"),

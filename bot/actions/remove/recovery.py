@@ -117,8 +117,8 @@ ARM = Text(
     "then: /pve-cluster ha arm"
 )
 CLEAR_ERROR = Text(
-    "HA does not recover a resource in the error state. Confirm that {node} is powered off, then run on a member: "
-    "`ha-manager set {sid} --state disabled`, which stops the guest. Then try again"
+    "HA does not recover a resource in the error state. Confirm that {node} is powered off, then run "
+    "`ha set {sid} --state stopped` and try again"
 )
 NO_TARGET = Text(
     "HA has fenced {node}, but found no node for them. Allow another node in their HA rules or groups, "

@@ -177,7 +177,7 @@ def test_saved_state_without_a_replica_is_a_warning():
 
 
 @pytest.mark.parametrize(
-    ("state", "advice"), [("error", "ha-manager set vm:130 --state disabled"), ("freeze", "vm:130 --state ignored")]
+    ("state", "advice"), [("error", "ha set vm:130 --state stopped"), ("freeze", "vm:130 --state ignored")]
 )
 def test_guest_that_ha_will_not_recover_is_not_left_to_it(state, advice):
     site = sample_site()

@@ -150,7 +150,12 @@ def test_a_guest_without_a_copy_blocks_no_other_and_can_be_abandoned():
     assert "local-lvm" in result.finding("recover.stranded").text.render("en")
     site.execute(result.plan.steps)
     assert site.report(result.plan).commands == ()
-    assert site.ask_bot().finding("recover.repair-or-restore").fix.render("en").endswith(f"{RECOVER} --abandon 131")
+    assert (
+        site.ask_bot()
+        .finding("recover.repair-or-restore")
+        .fix.render("en")
+        .endswith(f"{RECOVER} --abandon 131 --disable-replication")
+    )
     plan = site.ask_bot("--abandon 131").plan
     site.execute(plan.steps)
     assert site.report(plan).commands == (f"remove {DEAD}",)
