@@ -126,8 +126,12 @@ def _answered(_fact: object) -> Plain:
 
 
 def _quorum(fact: Quorum) -> Plain:
-    """Drop the ring ID, which varies between runs."""
-    return to_plain(fact.view) and {**to_plain(fact.view), "ring": ""}
+    """Drop the ring ID, which varies between runs, and the field that is not parsed from the output."""
+    view = to_plain(fact.view)
+    if view:
+        view["ring"] = ""
+        del view["qnetd_node_id"]
+    return view
 
 
 def _links(fact: LinkStats) -> Plain:

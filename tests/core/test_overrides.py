@@ -40,7 +40,7 @@ def test_nothing_is_offered_without_a_refusal():
     assert check([]) == []
 
 
-@pytest.mark.parametrize("word", ["quorum", "", "memory,", "memory;id"])
+@pytest.mark.parametrize("word", ["everything", "", "memory,", "memory;id"])
 def test_an_unknown_risk_lists_the_known_ones(word):
     with pytest.raises(UserError, match="memory, space, dkms, boot"):
         AcceptedRisks(word)

@@ -31,12 +31,12 @@ def homes(now: ClusterState) -> dict[int, str]:
     [
         (("qm", "migrate", "100", "pve02", "--online"), 100, "migration finished successfully"),
         (("pct", "migrate", "102", "pve02", "--restart"), 102, "migration finished successfully"),
-        (request_migration("pve02", ["vm:100"]), 100, "vm:100 is on pve02"),
+        (request_migration("pve02", ["vm:100"]), 100, ""),
     ],
 )
 def test_every_node_sees_migrated_guest_on_target(argv: tuple[str, ...], id_: int, expected: str) -> None:
     output, now = done(ClusterState(), *argv)
-    assert expected in output
+    assert (expected in output) if expected else (output == "")  # the request to HA prints nothing
     assert homes(now) == homes(ClusterState()) | {id_: "pve02"}
 
 

@@ -11,6 +11,7 @@ from bot.cluster.host.reachability import Paths
 from bot.cluster.pve.api_status import ApiStatus
 from bot.cluster.pve.guest_processes import GuestProcesses
 from bot.connectors.ssh import messages
+from bot.core import bmc
 from bot.core.action import CommandResult, NoArgs, PerNode
 from bot.core.i18n import verbatim
 from bot.core.names import NodeName
@@ -19,6 +20,7 @@ from bot.demo.cluster.model.defects import NONE
 from bot.demo.cluster.model.state import Power
 from bot.demo.cluster.simulated import SimulatedCluster
 from tests.actions.patch_day.harness import PLAIN, PatchDay
+from tests.support.fake_bmcs import FakeBmcs
 from tests.support.healthy_cluster import everywhere, gather_facts, with_answer
 from tests.support.in_process import ACTIONS, run, ssh_failure
 from tests.support.simulated_nodes import SimulatedNodes
@@ -72,6 +74,7 @@ MISSING_NODE_REFUSALS = {
         lambda facts: replace(facts, api=PerNode({PVE03: ApiStatus(quorate=False)}, {})),
         lambda facts: probed(facts, "tcp {} 22 1|Connection refused\n"),
     ],
+    "node.on-but-silent": [lambda facts: replace(facts, bmc=PerNode({PVE03: bmc.BmcState(bmc.Power.ON)}, {}))],
     "ha.probe-failed": [lambda facts: probed(facts, "ping {} 56 127|not found\n")],
 }
 
@@ -90,6 +93,11 @@ def test_a_node_that_is_only_cut_off_is_named_with_its_resources(mode):
     assert (refusal.blocks, refusal.text.values["node"], refusal.text.values["services"]) == (True, "pve03", "vm:300")
     for line in ("status", "ha"):
         assert "ha arm" not in [finding.command for finding in run(cluster, line).findings]
+
+
+def test_a_node_that_is_verified_as_off_is_confirmed_instead_of_attested():
+    plan = run(nodes(disarmed(), off=["pve03"]), "ha arm", bmcs=FakeBmcs({PVE03: bmc.Power.OFF})).plan
+    assert (plan.statement, plan.steps[0].argv[1]) == (None, "confirm-off")
 
 
 def test_a_silent_node_needs_a_statement(silent):

@@ -151,13 +151,19 @@ def test_a_zfs_pool_is_reported_once(state, codes):
         ("io-error", ["guest.io-error"]),
         ("internal-error", ["guest.failed"]),
         ("guest-panicked", ["guest.failed"]),
-        *((state, []) for state in ("running", "paused", "stopped", "prelaunch", "inmigrate")),
+        *((state, []) for state in ("running", "paused", "prelaunch", "inmigrate")),
     ],
 )
 def test_guest_states(state, codes):
     changes = edited("fenced-and-back", RRD, "vm100:running", f"vm100:{state}")
     changes["pve01"]["journal"] = {"pve-ha-crm": []}
     assert alarms(changes, "fenced-and-back") == [(code, BAD, ("pve03",)) for code in codes]
+
+
+def test_stopped_guest_that_ha_lists_as_started_is_a_warning():
+    changes = edited("fenced-and-back", RRD, "vm100:running", "vm100:stopped")
+    changes["pve01"]["journal"] = {"pve-ha-crm": []}
+    assert alarms(changes, "fenced-and-back") == [("ha.awaiting-start", Severity.WARNING, ())]
 
 
 def replication(options="", node="pve01", **state):
