@@ -8,10 +8,11 @@ from enum import StrEnum
 from typing import ClassVar, Self
 
 from bot.core.action import Step
-from bot.core.i18n import UserError
+from bot.core.i18n import Text, UserError
 from bot.core.names import NodeName
 
 WAKE_ON_LAN = ("pvenode", "wakeonlan")
+NOT_NEEDED = Text("No request was needed")  # stored outputs start with it, so keep both wordings
 
 
 class Power(StrEnum):
@@ -111,3 +112,8 @@ def powered_on(steps: Iterable[Step]) -> set[NodeName]:
         for step in steps
         if step.argv[:2] == WAKE_ON_LAN or (step.on_bmc and BmcCommand.of(step).power is Power.ON)
     }
+
+
+def was_not_needed(output: str) -> bool:
+    """Return whether a BMC step's stored output says that the node already had the requested power state."""
+    return output.startswith((NOT_NEEDED.render("en"), NOT_NEEDED.render("fr")))

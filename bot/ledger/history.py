@@ -11,6 +11,7 @@ from bot.ledger.entries import AuditQuery
 INCIDENT, BEGAN, RESOLVED = "incident", "began", "resolved"
 INCIDENT_OUTCOMES = (BEGAN, RESOLVED, "warning", "bad")  # the last two select by severity
 REBOOT, BREAK_GLASS, CHANGE, RUN = "reboot", "breakglass", "change", "run"
+POWER = "power"
 
 
 class Position(NamedTuple):
@@ -59,6 +60,7 @@ class HistoryRow:
         not_before_us: The earliest start of an approved change.
         resolution: What was observed when an incident ended. Earlier releases did not record it.
         omits_guests: Whether an incident's event names only the first of its guests.
+        switched_nodes: The nodes for which a step that switches their power was started, in lowercase.
     """
 
     position: Position
@@ -85,6 +87,7 @@ class HistoryRow:
     not_before_us: int | None = None
     resolution: Text | None = None
     omits_guests: bool = False
+    switched_nodes: frozenset[str] = frozenset()
 
 
 @dataclass(frozen=True)
@@ -119,9 +122,11 @@ class HistoryQuery:
         )
 
     def _is_kind(self, row: HistoryRow) -> bool:
+        node = self.audit.node.lower()
         special = {
             "": True,
             REBOOT: row.has_rebooted or row.verb == REBOOT,
+            POWER: node in row.switched_nodes if node else bool(row.switched_nodes),
             BREAK_GLASS: row.approval.is_break_glass,
             CHANGE: row.action != INCIDENT,
             RUN: row.has_run,

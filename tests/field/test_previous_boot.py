@@ -144,3 +144,11 @@ def test_recordings():
     )
     assert [one.is_unclean for one in (first, clean, panic)] == [False, False, True]
     assert panic.signs[0].text == "Kernel panic - not syncing: sysrq triggered crash"
+
+
+def test_watchdog_reset_is_named_with_its_expiry(tmp_path):
+    """The last lines of the real watchdog-mux of pve-ha-manager 5.2.0."""
+    exited = (7319, 6, "watchdog-mux[801]: exit watchdog-mux with active connections")
+    headline = alarms(tmp_path, [EXPIRING, EXPIRED, exited], "status")[RESTART].text.render("en").partition("\n")[0]
+    assert "HA's watchdog had expired" in headline
+    assert "watchdog expired - disable watchdog updates" in headline

@@ -39,6 +39,7 @@ def test_power_cycle_is_verified_and_read(site):
     released = expected(site.folder)
     site.cli("audit", "verify", "--pubkey", released["checkpoint"]["public_key"])
     assert released["events"].items() <= {(event["event_id"], event["kind"]) for event in site.events()}
+    assert released["cycle"] in site.cli("history", "pve03", "what:power")
     plan = parse_plan(upgrade.load_request(site, released["cycle"]).plan_text)
     switches = [BmcCommand.of(step) for step in plan.steps if step.on_bmc and not step.wait]
     assert [switch.power for switch in switches] == [Power.OFF, Power.ON]

@@ -33,6 +33,7 @@ _SIGNS = (
 )
 _CRASH = re.compile("|".join(_SIGNS[:6]))  # pstore also holds older lines, without their date
 _HA_WATCHDOG = re.compile("client |exit watchdog-mux")
+_HA_EXPIRED = re.compile("client .*watchdog expired")
 _ENTRY = re.compile(r"(\d{1,10})\.(\d{6}) \S+ [^ ]+: (.*)")
 _NO_JOURNAL = re.compile("No journal boot entry|no persistent journal|No such boot ID|Data from the specified boot")
 
@@ -87,6 +88,10 @@ class PreviousBoot:
         """Whether HA's watchdog was expiring at the end."""
         return any(_HA_WATCHDOG.match(sign.text) for sign in self.signs)
 
+    @property
+    def has_ha_watchdog_expired(self) -> bool:
+        return any(_HA_EXPIRED.match(sign.text) for sign in self.signs)
+
     @classmethod
     def parse(cls, output: CommandResult) -> Self:
         records: dict[str, list[str]] = {}
@@ -114,9 +119,10 @@ class PreviousBoot:
 
 def _select_signs(lines: list[LogLine], last_us: int) -> tuple[LogLine, ...]:
     """Return the last recent line of each kind. For HA's watchdog, that may be the one that calls the reset off."""
+    # An expiry is final, and says more than the exit of watchdog-mux that follows it.
     by_rank = {
         next((rank for rank, sign in enumerate(_SIGNS) if re.match(rf"(\{{\d+}})?({sign})", line.text)), None): line
-        for line in sorted(lines, key=lambda line: line.at_us)
+        for line in sorted(lines, key=lambda line: (bool(_HA_EXPIRED.match(line.text)), line.at_us))
         if last_us - line.at_us < _EVIDENCE_US
     }
     ranked = (by_rank[rank] for rank in range(len(_SIGNS)) if rank in by_rank)

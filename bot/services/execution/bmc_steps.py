@@ -9,7 +9,7 @@ from typing import cast
 from bot.approvals.request import Progress, Request, StepRun
 from bot.commands.gather import BmcClient, Prober
 from bot.core.action import NodeUnreachableError, Step
-from bot.core.bmc import BmcCommand, BmcError, BmcUnconfirmedError, Power
+from bot.core.bmc import NOT_NEEDED, BmcCommand, BmcError, BmcUnconfirmedError, Power
 from bot.core.i18n import Text, UserError, join_texts
 from bot.core.names import ClusterName, NodeName, truncate
 from bot.core.silence import is_silence
@@ -68,7 +68,7 @@ class BmcStep:
         except UserError as error:
             return self._end(Progress.REFUSED, error.text)
         if not was_sent:
-            return self._end(Progress.DONE, _NOT_NEEDED, self._describe(self._command.power))
+            return self._end(Progress.DONE, NOT_NEEDED, self._describe(self._command.power))
         return self._await_state(self._step.timeout_s, _ACCEPTED)
 
     def _send(self) -> bool:
@@ -191,7 +191,6 @@ _STATES = {
     Power.CHANGING: Text("The BMC reports that the power state of {node} is changing"),
 }
 _ACCEPTED = Text("The request was accepted")
-_NOT_NEEDED = Text("No request was needed")
 _INTERRUPTED = Text("The bot was interrupted during this step, and did not repeat it")
 _STOPPED = Text("The run was stopped")
 _REMOVED = Text("The BMC of {node} is no longer configured", code="bmc.removed")

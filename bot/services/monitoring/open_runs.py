@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
 from dataclasses import replace
 
 from bot.actions.diagnose.report import NO_NODE_ANSWERED, build_report
@@ -12,13 +12,14 @@ from bot.cluster.health.absence import POWERED_OFF
 from bot.cluster.health.drained import DRAINED
 from bot.cluster.health.evidence import ORDER, evidence_of, with_evidence, without_evidence
 from bot.cluster.health.headlines import lead_with_cause
+from bot.cluster.health.host.previous_boot import unclean_boot_of, with_power_cut
 from bot.cluster.health.power import can_power_on_all, reading_of, with_power
 from bot.cluster.parsing.results import worst_severity
 from bot.cluster.pve.run_record import record_path
 from bot.cluster.quorum.checks import OFFLINE, POWER
 from bot.commands.parser import Command
 from bot.core.action import Finding, Report, Severity, Step
-from bot.core.bmc import powered_on
+from bot.core.bmc import BmcCommand, Power, powered_on, was_not_needed
 from bot.core.i18n import Text, UserError
 from bot.core.names import ClusterName, NodeName
 from bot.core.units import SECOND_US
@@ -39,13 +40,23 @@ def find_open_runs(requests: RequestRepository, cluster: ClusterName) -> list[Re
 def find_power_offs(requests: RequestRepository, cluster: ClusterName) -> list[Request]:
     """Return the `poweroff` requests that have begun, and the `power` requests that ended such an absence.
 
-    The newest comes first. There are none if they cannot be read.
+    The newest comes first. The requests that cut a node's power follow. There are none if they cannot be read.
     """
     try:
-        found = find_started(requests, cluster, "poweroff", "power")
+        runs = find_started(requests, cluster, "poweroff", "power", "recover", "expected")
     except (UserError, CorruptRequestError):
         return []
-    return [one for one in found if (_brought_up(one) if one.plan.action == "power" else one.may_have_begun)]
+    planned = [run for run in runs if (run.may_have_begun if run.plan.action == "poweroff" else _brought_up(run))]
+    return planned + [run for run in runs if run not in planned and any(_power_cuts(run))]
+
+
+def _power_cuts(run: Request) -> Iterator[tuple[NodeName, int]]:
+    """Yield each node whose power the run has cut through its BMC, with the time."""
+    for record in run.steps:
+        step = run.plan.steps[record.number]
+        is_cut = step.on_bmc and not step.wait and BmcCommand.of(step).power is Power.OFF
+        if is_cut and record.exit == 0 and record.started_us and not was_not_needed(record.said):
+            yield step.on, record.started_us
 
 
 def _brought_up(run: Request) -> set[NodeName]:
@@ -64,7 +75,7 @@ def find_planned_outage(requests: RequestRepository, cluster: ClusterName) -> Pl
 def mark_open_runs(requests: RequestRepository, command: Command, cluster: ClusterName, report: Report) -> Report:
     """Apply the cluster's open runs and power-offs to a report of `status` or `diagnose`. Others are unchanged."""
     is_diagnosis = command.action.name == "diagnose"
-    if any(finding.code in {DRAINED.code, POWERED_OFF.code} or reading_of(finding) for finding in report.findings):
+    if any(map(_depends_on_runs, report.findings)):
         runs = [*find_open_runs(requests, cluster), *find_power_offs(requests, cluster)]
         report = _diagnosis_with_runs(report, runs) if is_diagnosis else status_with_runs(report, runs)
     shows_outage = command.verb.name not in {"join", "certs"} if is_diagnosis else command.action.name == "status"
@@ -76,6 +87,10 @@ def mark_open_runs(requests: RequestRepository, command: Command, cluster: Clust
     rebuilt = build_report(str(report.data["chapter"]), led.findings, led.headline)
     summary = report.headline if _is_unanswered(report) else None
     return replace(led, summary=summary, data={**report.data, **rebuilt.data})
+
+
+def _depends_on_runs(finding: Finding) -> bool:
+    return finding.code in {DRAINED.code, POWERED_OFF.code} or bool(reading_of(finding) or unclean_boot_of(finding))
 
 
 def _is_unanswered(diagnosis: Report) -> bool:
@@ -112,6 +127,8 @@ def status_with_runs(report: Report, runs: Sequence[Request]) -> Report:
 
 
 def _with_run(finding: Finding, runs: Sequence[Request]) -> Finding:
+    if unclean_boot_of(finding):
+        return _explain_restart(finding, runs)
     if finding.code not in {DRAINED.code, POWERED_OFF.code}:
         return _without_record(finding, runs) if finding.command.startswith("power on ") else finding
     node = finding.subject.nodes[0]
@@ -123,6 +140,14 @@ def _with_run(finding: Finding, runs: Sequence[Request]) -> Finding:
     if run.state is State.INDETERMINATE:  # `return` would wait in the queue
         return replace(finding, fix=_RESOLVE_FIRST.format(id=run.id), command="")
     return Finding(Severity.NOTE, IN_PROGRESS.format(node=node, id=run.id), subject=finding.subject)
+
+
+def _explain_restart(finding: Finding, runs: Sequence[Request]) -> Finding:
+    cuts = [(at_us, run.id) for run in runs for node, at_us in _power_cuts(run) if (node,) == finding.subject.nodes[:1]]
+    for at_us, request_id in sorted(cuts):
+        if explained := with_power_cut(finding, request_id, at_us):
+            return explained
+    return finding
 
 
 def _has_record(run: Request, node: NodeName) -> bool:

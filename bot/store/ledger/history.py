@@ -12,6 +12,7 @@ from typing import Any, NamedTuple
 from sqlalchemy import ColumnElement, Connection, Row, false, func, or_, select, tuple_
 
 from bot.approvals.request import Progress, State, Verdict
+from bot.core.bmc import was_not_needed
 from bot.core.events import EventType
 from bot.core.i18n import verbatim
 from bot.core.units import SECOND_US
@@ -165,12 +166,13 @@ def _load_changes(connection: Connection, query: HistoryQuery, ids: list[str]) -
     stored = {row.id: row for row in connection.execute(select(*_SHOWN, *_RESULT).where(_r.id.in_(ids)))}
     plans = {id_: outline_plan(row.plan_text) for id_, row in stored.items() if may_match(row.plan_text, query)}
     voted_on = {id_: stored[id_].parent_id or id_ for id_ in plans}
-    approvers, rebooted = _approvers(connection, [*voted_on.values()]), _rebooted(connection, plans)
+    approvers = _approvers(connection, [*voted_on.values()])
+    sent_steps = _sent_steps(connection, plans)
     for id_ in ids:
         if id_ not in plans:
             yield _Examined(Position(stored[id_].created_us, id_), (ROW_COST + len(stored[id_].plan_text)) // 2, None)
             continue
-        row = _change_row(stored[id_], plans[id_], tuple(approvers[voted_on[id_]]), has_rebooted=id_ in rebooted)
+        row = _change_row(stored[id_], plans[id_], tuple(approvers[voted_on[id_]]), sent_steps)
         yield _Examined(row.position, ROW_COST + len(stored[id_].plan_text), row)
 
 
@@ -184,21 +186,23 @@ def _approvers(connection: Connection, ids: list[str]) -> Mapping[str, list[Part
     return found
 
 
-def _rebooted(connection: Connection, plans: Mapping[str, PlanOutline]) -> set[str]:
+def _sent_steps(connection: Connection, plans: Mapping[str, PlanOutline]) -> set[tuple[str, int]]:
+    """Return the request and number of each started step that reboots a node or switches its power."""
     wanted = {(id_, number) for id_, plan in plans.items() for number in plan.reboot_steps}
+    wanted |= {(id_, number) for id_, plan in plans.items() for number, _ in plan.power_steps}
     if not wanted:
         return set()
     step = request_step.c
-    sent = select(step.request_id, step.number).where(
+    sent = select(step.request_id, step.number, step.said).where(
         step.request_id.in_({id_ for id_, _ in wanted}),
         step.number.in_({number for _, number in wanted}),
         step.progress.in_([one.value for one in _SENT]),
     )
-    return {id_ for id_, number in connection.execute(sent) if (id_, number) in wanted}
+    return {(id_, number) for id_, number, output in connection.execute(sent) if not was_not_needed(output)} & wanted
 
 
 def _change_row(
-    row: Row[*tuple[Any, ...]], plan: PlanOutline, approvers: tuple[Participant, ...], *, has_rebooted: bool
+    row: Row[*tuple[Any, ...]], plan: PlanOutline, approvers: tuple[Participant, ...], sent_steps: set[tuple[str, int]]
 ) -> HistoryRow:
     return HistoryRow(
         Position(row.created_us, row.id),
@@ -218,7 +222,8 @@ def _change_row(
         ticket=row.ticket,
         ended_us=row.ended_us,
         has_run=bool(row.fence) and not plan.is_skip,
-        has_rebooted=has_rebooted,
+        has_rebooted=any((row.id, number) in sent_steps for number in plan.reboot_steps),
+        switched_nodes=frozenset(node for number, node in plan.power_steps if (row.id, number) in sent_steps),
         is_rollout=plan.is_rollout,
         not_before_us=row.not_before_us,
     )

@@ -9,17 +9,21 @@ from dataclasses import dataclass
 from typing import Any
 
 from bot.core.i18n import Text, literal
-from bot.ledger.history import BREAK_GLASS, CHANGE, REBOOT, RUN, HistoryQuery
+from bot.ledger.history import BREAK_GLASS, CHANGE, POWER, REBOOT, RUN, HistoryQuery
 
 # As stored plans spell them, so these must not follow later renames.
 _REBOOT_COMMAND = "systemctl reboot"
+_WAKE_ON_LAN = ["pvenode", "wakeonlan"]
+_STEP_HINTS = {REBOOT: (REBOOT,), POWER: ('"on_bmc"', '"until_silent"', '"wakeonlan"')}
 _NODE_ACTIONS = frozenset(
-    {"evacuate", "maintenance", "poweroff", "reboot", "recover", "remove", "reset", "return", "update"}
+    {"evacuate", "maintenance", "power", "poweroff", "reboot", "recover", "remove", "reset", "return", "update"}
 )
 _NODE_KEYS = ("node", "guest_node", "target")
 _GUEST_OPTIONS = frozenset({"--guests", "--shutdown"})
 _FREE_TEXT_OPTIONS = frozenset({"--reason", "--ticket"})
-_FLAGS = frozenset({"--ceph", "--cleanup", "--delete-replication", "--drain", "--force", "--no-reboot", "--reboot"})
+_FLAGS = frozenset(
+    {"--ceph", "--cleanup", "--delete-replication", "--drain", "--fence", "--force", "--no-reboot", "--reboot"}
+)
 _WORD = re.compile(r"""(?:"[^"]*"|(?<!\w)'[^']*'|“[^”]*”|\S)+""")
 _HA_RESOURCE = re.compile(r"(?:vm:|ct:)?([0-9]{3,9})")
 _GUEST_IN_COMMAND = re.compile(
@@ -48,6 +52,7 @@ class PlanOutline:
     reboot_steps: tuple[int, ...] = ()
     is_skip: bool = False  # a rollout found its node done
     is_rollout: bool = False
+    power_steps: tuple[tuple[int, str], ...] = ()  # the number of each step that switches power, and its node
 
 
 def outline_plan(text: str) -> PlanOutline:
@@ -61,7 +66,8 @@ def outline_plan(text: str) -> PlanOutline:
 def may_match(text: str, query: HistoryQuery) -> bool:
     """Rule out most plans by their text alone, which is several times faster than decoding them."""
     is_any_action = query.what in {"", BREAK_GLASS, CHANGE, RUN}
-    has_action = is_any_action or f'"action":"{query.what}"' in text or (query.what == REBOOT and REBOOT in text)
+    has_step = any(hint in text for hint in _STEP_HINTS.get(query.what, ()))
+    has_action = is_any_action or f'"action":"{query.what}"' in text or has_step
     return has_action and query.guest in text and (not query.audit.node or query.audit.node.lower() in text.lower())
 
 
@@ -71,6 +77,8 @@ def _outline(plan: Mapping[str, Any]) -> PlanOutline:
     guests = _guests(plan, arguments)
     nodes = _nodes(plan, arguments)
     involves = {*nodes, *map(str, guests), *_affected_guests(plan)}
+    power_steps = tuple(_power_steps(plan))
+    involves.update(node for _, node in power_steps)
     involves.update(rests_on[key] for key in _NODE_KEYS if isinstance(rests_on.get(key), str))
     involves.update(node for step in steps for node in step.get("disrupts", ()))
     involves.update(word for option, word in arguments if option == "--to" or option in _GUEST_OPTIONS)
@@ -87,7 +95,18 @@ def _outline(plan: Mapping[str, Any]) -> PlanOutline:
         tuple(number for number, step in enumerate(steps) if _REBOOT_COMMAND in step.get("key_commands", ())),
         is_skip="parent" in plan and not steps,
         is_rollout="scope" in plan,
+        power_steps=power_steps,
     )
+
+
+def _power_steps(plan: Mapping[str, Any]) -> Iterator[tuple[int, str]]:
+    for number, step in enumerate(plan["steps"]):
+        if step.get("wait"):
+            continue
+        if step.get("on_bmc") or step.get("until_silent"):
+            yield number, step["on"].lower()
+        elif step["argv"][:2] == _WAKE_ON_LAN:
+            yield number, step["argv"][-1].lower()
 
 
 def _arguments(plan: Mapping[str, Any]) -> Iterator[tuple[str, str]]:

@@ -3,22 +3,25 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
+from dataclasses import replace
 
 from bot.cluster.health.declaration import InRollout, declare_per_node
-from bot.cluster.health.evidence import log_evidence, with_evidence
+from bot.cluster.health.evidence import evidence_of, log_evidence, with_evidence, without_evidence
 from bot.cluster.health.facts import Facts
 from bot.cluster.health.restarts import loss_lines
 from bot.cluster.host.previous_boot import PreviousBoot
 from bot.core.action import Finding, Severity
 from bot.core.ages import format_age
-from bot.core.i18n import Text
+from bot.core.i18n import Text, join_texts
 from bot.core.names import NodeName
 from bot.core.timeparse import format_timestamp
+from bot.core.units import MINUTE_US
 
 UNCLEAN_RESTART = "unclean-restart"
 """The kind of its alert."""
 _WARN_S, _NOTE_S = 86_400, 7 * 86_400
 _FURTHER_SIGNS = 3
+_CLOCK_MARGIN_US = MINUTE_US  # between the clocks of the bot and the node
 
 
 def _check(facts: Facts, node: NodeName, boot: PreviousBoot) -> Iterator[Finding]:
@@ -26,7 +29,11 @@ def _check(facts: Facts, node: NodeName, boot: PreviousBoot) -> Iterator[Finding
         return
     # The quotation is part of the text, because alerts omit the evidence.
     cause = _LOGGED.format(line=boot.signs[0].text[:200]) if boot.signs else _NO_CAUSE
-    text = _RESTARTED.format(node=node, age=format_age(boot.uptime_s), at=format_timestamp(boot.booted_us), cause=cause)
+    if boot.has_ha_watchdog_expired:
+        cause = _HA_EXPIRED.format(line=boot.signs[0].text[:200])
+    text = _RESTARTED.format(
+        node=node, age=format_age(boot.uptime_s), at=format_timestamp(boot.booted_us), cause=cause, boot=boot
+    )
     fix = _FIND_STALL if boot.was_reset_by_ha else _READ_JOURNAL if boot.signs else _CHECK_POWER
     evidence = [log_evidence(node, sign) for sign in boot.signs[1 : 1 + _FURTHER_SIGNS]]
     losses = sorted(loss_lines(facts, node).items())[:1]
@@ -35,6 +42,38 @@ def _check(facts: Facts, node: NodeName, boot: PreviousBoot) -> Iterator[Finding
     yield with_evidence(Finding(level, text, fix.format(node=node)), *evidence)
 
 
+def unclean_boot_of(finding: Finding) -> PreviousBoot | None:
+    """Return the boot that a finding about an unclean restart describes."""
+    boot = without_evidence(finding.text).values.get("boot")
+    return boot if isinstance(boot, PreviousBoot) else None
+
+
+def with_power_cut(finding: Finding, request_id: str, cut_us: int) -> Finding | None:
+    """Name the request that cut the node's power. Return None unless that was between its last two boots."""
+    boot = unclean_boot_of(finding)
+    if boot is None or boot.last_entry_us is None:
+        return None
+    if not boot.last_entry_us - _CLOCK_MARGIN_US <= cut_us <= boot.booted_us + _CLOCK_MARGIN_US:
+        return None
+    cause = _CUT_BY_REQUEST.format(id=request_id)
+    if boot.signs:
+        cause = join_texts((cause, _LOGGED.format(line=boot.signs[0].text[:200])), ". ")
+    fix = _READ_REQUEST.format(id=request_id, node=finding.subject.nodes[0])
+    return replace(finding, text=_with_cause(finding.text, cause), fix=fix)
+
+
+def _with_cause(text: Text, cause: Text) -> Text:
+    statement = text.values.get("what")
+    if evidence_of(text) and isinstance(statement, Text):
+        return text.format(what=_with_cause(statement, cause))
+    return text.format(cause=cause)
+
+
+_HA_EXPIRED = Text("HA's watchdog had expired, which resets a node that loses quorum or stalls. It logged “{line}”")
+_CUT_BY_REQUEST = Text("Request {id} had cut its power")
+_READ_REQUEST = Text(
+    "On {node}, journalctl -b -1 -e shows what preceded the power cut. For the request: /pve-cluster requests {id}"
+)
 _RESTARTED = Text("{node} restarted {age} ({at}) without shutting down. {cause}", code="node.unclean-restart")
 _LOGGED = Text("Before that, it logged “{line}”")
 _NO_CAUSE = Text("Its journal shows no cause, as after a power cut, a hardware reset or a sudden crash")

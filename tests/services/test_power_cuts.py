@@ -1,0 +1,84 @@
+"""`history` and the health reports name the request that cut a node's power."""
+
+import pytest
+
+from bot import store
+from bot.approvals.request import Progress, Request, State, StepRun
+from bot.approvals.requirements import ApprovalRequirements
+from bot.cluster.host.previous_boot import PreviousBoot
+from bot.commands.parser import parse
+from bot.core.action import Risk, Step
+from bot.core.bmc import BmcCommand, Power
+from bot.core.i18n import verbatim
+from bot.core.plan import Plan
+from bot.core.units import SECOND_US
+from bot.ledger.history import HistoryQuery
+from bot.ledger.query import AuditQuery
+from bot.services.clock import now_us
+from bot.services.monitoring.open_runs import mark_open_runs
+from bot.store.db.engine import write_tx
+from bot.store.repositories.requests import insert_request
+from tests.field.journal import logging
+from tests.field.node import NOW
+from tests.field.player import play
+from tests.field.test_previous_boot import ORDINARY, RESTART
+from tests.support.builders import ALICE
+from tests.support.fake_bmcs import bmc_of
+from tests.support.in_process import ACTIONS
+
+RECOVER = "recover pve02 --fence"
+ALREADY_OFF = "No request was needed. The BMC reports that it is off"
+
+
+def store_cut(engine, line, *, age_s=7250, output="", progress=Progress.DONE):
+    title = verbatim(line)
+    action = line.split()[0]
+    steps = (
+        Step("pve02", title, BmcCommand(Power.OFF, bmc_of("pve02")).argv(), on_bmc=True),
+        Step("pve01", title, ("true",)),
+    )
+    plan = Plan("prod", line, action, action, Risk.DESTRUCTIVE, title, steps, title, {})
+    cut = StepRun(0, progress, exit=0, said=output, started_us=(NOW - age_s) * SECOND_US)
+    request = Request(
+        "r1", State.FAILED, 1, "prod", ALICE.account, "alice", "alice", "C1", plan.text, "0" * 64,
+        ApprovalRequirements(()), 1, 2, steps=(cut, StepRun(1)),
+    )  # fmt: skip
+    with write_tx(engine) as connection:
+        insert_request(connection, request, (), 1)
+
+
+def count_switches(engine, node):
+    return len(store.SqlRecords(engine).history(HistoryQuery(AuditQuery(node=node), "power")).rows)
+
+
+@pytest.mark.parametrize("line", [RECOVER, "expected 1 --fence", "power off pve02"])
+def test_history_lists_a_cut_only_for_its_node(engine, line):
+    store_cut(engine, line)
+    assert [count_switches(engine, node) for node in ("", "pve02", "pve01")] == [1, 1, 0]
+
+
+@pytest.mark.parametrize("step", [{"output": ALREADY_OFF}, {"progress": Progress.REFUSED}])
+def test_history_omits_a_fence_that_switched_nothing(engine, step):
+    store_cut(engine, RECOVER, **step)
+    assert count_switches(engine, "pve02") == 0
+
+
+@pytest.mark.parametrize(
+    ("line", "step", "is_named"),
+    [
+        ("status", {}, True),
+        ("diagnose", {}, True),
+        ("nodes pve02", {}, True),
+        ("status", {"age_s": 9000}, False),
+        ("status", {"output": ALREADY_OFF}, False),
+    ],
+)
+def test_unclean_restart_names_the_cut_that_ended_the_boot(engine, tmp_path, line, step, is_named):
+    store_cut(engine, RECOVER, **step)
+    pve02 = logging(PreviousBoot, tmp_path, previous=ORDINARY, uptime_s=7200)
+    report = play("0-control", line, {"pve02": pve02}).report
+    report = mark_open_runs(store.SqlRequestRepository(engine, now_us), parse(line, ACTIONS), "prod", report)
+    (finding,) = (finding for finding in report.findings if finding.code == RESTART)
+    assert ("Request r1 had cut its power" in finding.text.render("en")) == is_named
+    assert ("shows no cause" in report.headline.render("en")) != is_named
+    assert ("power supply" in finding.fix.render("en")) != is_named
