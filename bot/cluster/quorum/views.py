@@ -292,7 +292,7 @@ def _unreachable_finding(views: ClusterViews, node: NodeName, reason: Text) -> F
     known_from_peers = is_member is not None and node not in views.quorum.by_node
     text = MEMBER_UNREACHABLE if is_member and known_from_peers else UNREACHABLE
     return Finding(
-        Severity.WARNING,
+        Severity.NOTE if _is_idle_spare(views, node) else Severity.WARNING,
         text.format(node=node, why=reason),
         REPORTED_BY_PEERS if known_from_peers else None,
         subject=Subject((node,)),
@@ -370,6 +370,14 @@ def format_by_value(said: Mapping[NodeName, object]) -> str:
     return " · ".join(f"{', '.join(nodes)}: {value}" for value, nodes in groups)
 
 
+def _is_idle_spare(views: ClusterViews, node: NodeName) -> bool:
+    """Return whether a host outside the cluster shows no sign of running, as is expected after `remove`."""
+    if not views.ids or node in views.ids:
+        return False
+    verdict = views.verdict(node)
+    return verdict.is_silent and not verdict.is_on_but_silent
+
+
 def _check_inventory(views: ClusterViews) -> list[Finding]:
     if not views.ids:
         return []
@@ -395,7 +403,7 @@ def _check_inventory(views: ClusterViews) -> list[Finding]:
         ),
         *(
             Finding(
-                Severity.WARNING,
+                Severity.NOTE if _is_idle_spare(views, node) else Severity.WARNING,
                 NOT_IN_CLUSTER.format(node=node, cluster=views.name),
                 UNCONFIGURE,
                 subject=Subject((node,)),
