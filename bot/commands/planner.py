@@ -14,7 +14,7 @@ from bot.commands.plan_format import abridge_packages, describe_timeout, format_
 from bot.commands.policy import risk_of
 from bot.commands.rollout_plan import show_scope
 from bot.commands.stale_preconditions import describe_changes
-from bot.commands.usage import positionals
+from bot.commands.usage import options, positionals
 from bot.core.action import Cell, Change, Finding, Json, Report, Severity, Step
 from bot.core.i18n import Text
 from bot.core.introspect import argument_tokens
@@ -27,7 +27,7 @@ class DryRunReport(Report):
     """The complete report of a dry run, with what Slack needs to summarize it.
 
     Attributes:
-        subject: The command without its options.
+        subject: The command with its flags, but without options that take a value.
         plan: The plan, or None if a check blocks the change.
         needs: The approvals that a request would need.
     """
@@ -119,7 +119,7 @@ def blocked_report(command: Command, found: tuple[Finding, ...]) -> Report:
     action, subcommand = command.action, command.verb
     named = [action.name] if subcommand.is_bare or subcommand.name == action.name else [action.name, subcommand.name]
     given = [getattr(command.args, word.name) for word in positionals(subcommand)]
-    given += ["--all"] if getattr(command.args, "all", False) else []
+    given += [flag.option for flag in options(subcommand) if flag.is_flag and getattr(command.args, flag.name)]
     what = " ".join([*named, *(word for value in given for word in argument_tokens(value))])
     data: dict[str, Json] = {"refused": [f.text.render("en") for f in found if f.blocks]}
     kind = partial(DryRunReport, subject=what) if command.dry_run else Report

@@ -190,3 +190,15 @@ def test_reinterpreted_input_is_reported() -> None:
     assert [found.text.render("en") for found in run_checks(asked, Facts())][-1].startswith(
         "Using --link0 instead of --ring0_addr"
     )
+
+
+@dataclass(frozen=True, kw_only=True)
+class FlagArgs:
+    cleanup: bool = True
+    force: bool = False
+
+
+def test_a_refusal_names_the_given_flags() -> None:
+    typed = command()
+    named = replace(typed, verb=replace(typed.verb, args=FlagArgs), args=FlagArgs())
+    assert blocked_report(named, ()).headline.render("en") == "Cannot run turn --cleanup. No request was created."
