@@ -25,6 +25,7 @@ from bot.commands.parser import Command
 from bot.commands.processor import Cluster, CommandProcessor, LocalHandler
 from bot.commands.result import Response
 from bot.config.loader import Config, resolve_secret
+from bot.connectors.charts.renderer import why_unavailable
 from bot.core.action import Json, Report
 from bot.core.events import Event, EventType
 from bot.core.i18n import Language, Text
@@ -241,7 +242,13 @@ def _build_audit_service(
 ) -> AuditService:
     setting, record = base.audit_settings(config, processor), store.SqlLedger(engine, clock).record
     return AuditService(
-        store.SqlRecords(engine), record, setting, clock, slack.require_internal, build_verifier(config, engine)
+        store.SqlRecords(engine),
+        record,
+        setting,
+        clock,
+        slack.require_internal,
+        build_verifier(config, engine),
+        why_unavailable(),
     )
 
 
@@ -327,6 +334,7 @@ def run_shell_command(
             now_us,
             approvers.require_internal,
             build_verifier(config, engine),
+            why_unavailable(),
         )
         requests = RequestsHandler(
             repository,

@@ -33,9 +33,14 @@ class ChartRenderer:
         return drawn
 
 
+def why_unavailable() -> Text | None:
+    """Return why this installation cannot draw charts, or None if it can."""
+    return NO_LIBRARY if find_spec("matplotlib") is None else None
+
+
 def _render(value: str) -> bytes:
-    if find_spec("matplotlib") is None:
-        raise UserError(NO_LIBRARY)
+    if reason := why_unavailable():
+        raise UserError(reason)
     environment = {name: os.environ[name] for name in INHERITED_ENV if name in os.environ}
     try:
         done = subprocess.run(

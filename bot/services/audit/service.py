@@ -90,6 +90,7 @@ class AuditService:
         record: Appends an event to the ledger, or raises.
         require_ours: Raises if a channel is shared with another organization.
         verify: Verifies the whole ledger.
+        why_no_charts: Why this installation cannot draw charts, if it cannot.
     """
 
     records: LedgerReader
@@ -98,6 +99,7 @@ class AuditService:
     now_us: Callable[[], int]
     require_ours: Callable[[str], None]
     verify: Callable[[], Report]
+    why_no_charts: Text | None = None
 
     def answer(self, command: Command, who: User, channel: str | None) -> Report:
         """Run a subcommand. Raise `UserError` if it is forbidden or invalid, or its subject does not exist."""
@@ -196,6 +198,8 @@ class AuditService:
         report = self._with_hidden(chart_report.build_report(chart, activity, reader), who, query)
         if chart is None:
             return report
+        if self.why_no_charts:
+            return replace(report, next=(_NO_CHART.format(why=self.why_no_charts),))
         if not who.is_member:  # at the server's shell
             return replace(report, next=(chart_report.AT_SHELL,))
         return chart_report.with_picture(report, chart, line, (channel or "") if which.public else "")
@@ -261,3 +265,4 @@ NO_CHANNEL = Text("--public only works in a channel. Remove it.")
 NO_SUCH_EVENT = Text("The audit log has no event {seq}. List recent events: /pve-cluster audit")
 NO_SUCH_REQUEST = Text("The audit log has no request {id}. List requests: /pve-cluster audit what:request")
 NOT_YOURS = Text("You are not allowed to read {what}. Access is set by [audit.reading] and [[policy]] in the config.")
+_NO_CHART = Text("No chart can be drawn: {why}")

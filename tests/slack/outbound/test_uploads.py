@@ -122,6 +122,18 @@ async def test_upload_goes_to_user_if_channel_is_shared_or_bot_absent(slack: Sla
     assert len(files(slack, ALICE)) == 1
 
 
+async def test_missing_extra_is_named_in_the_reply(
+    local_slack: LocalSlack, engine: Engine, threads: ThreadPoolExecutor, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr("bot.connectors.charts.renderer.find_spec", lambda _name: None)
+    slack = SlackHarness(local_slack, engine, threads)
+    record_events(slack, "pve-prod")
+    async with slack.open():
+        reply = await slack.send_command("audit chart")
+    assert "No chart can be drawn: the" in reply
+    assert "Cannot create the image" not in reply
+
+
 async def test_disabled_uploads_are_reported_to_user(slack: SlackHarness) -> None:
     record_events(slack, "pve-prod")
     slack.server.on_loop(lambda: setattr(slack.server.workspace, "takes_files", False))
