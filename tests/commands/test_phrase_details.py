@@ -135,9 +135,9 @@ def test_time_taken_for_a_name_opens_no_form(processor, line):
 @pytest.mark.parametrize(
     ("phrase", "unused"),
     [
-        ("list stopped vms", ("stopped",)),
-        ("liste les VM arrêtées", ("arrêtées",)),
-        ("show running containers on pve02", ("running containers",)),
+        ("list stopped vms", ()),
+        ("are all vms running?", ("running",)),
+        ("show running containers on pve02", ("containers",)),
         ("what did alice do", ("alice",)),
         ("what happened before monday", ("before monday",)),
         ("errors on pve02", ("pve02",)),
@@ -151,7 +151,7 @@ def test_unused_words(processor, phrase, unused):
     assert _interpret(processor, phrase).unused == unused
 
 
-@pytest.mark.parametrize("phrase", ["what did alice do", "restart 101 for alice"])
+@pytest.mark.parametrize("phrase", ["what did alice do", "start 101 for alice", "restart 101 alice"])
 def test_slack_and_the_shell_name_unused_words(processor, phrase):
     assert unused_words(phrase, processor) == ["alice"]
     assert answer_script_line(processor, phrase, ALICE).refusal.render("en").endswith("not used: “alice”")

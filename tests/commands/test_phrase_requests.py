@@ -30,7 +30,7 @@ def _interpret(processor, phrase):
 @pytest.mark.parametrize("phrase", [phrase for phrase, offer in PHRASES if offer == "-"])
 def test_no_disruptive_change_without_a_clear_request(processor, phrase):
     meaning = _interpret(processor, phrase)
-    lines = (*meaning.reads, *meaning.offers) if meaning else ()
+    lines = filter(None, (*meaning.reads, *meaning.offers, meaning.order)) if meaning else ()
     assert [line for line in lines if is_disruptive(line, processor.actions)] == []
     assert meaning or not processor.process(phrase, ALICE).is_incomplete
 
@@ -100,3 +100,41 @@ def test_report_on_a_description_has_no_disruptive_button(processor):
 @pytest.mark.parametrize("phrase", ["snapshot 101", "run a backup of 101", "don't reboot pve1"])
 def test_polite_refusal_is_no_problem(processor, phrase):
     assert "💬" in _render_response(answer_line(processor, phrase, ALICE), None, "en")[0].text
+
+
+@pytest.mark.parametrize(
+    ("phrase", "order"),
+    [
+        ("drain pve03, I need to swap a dimm", "evacuate pve03"),
+        ("évacue pve03 pour remplacer la carte réseau", "evacuate pve03"),
+        ("shut down pve03 so I can replace a fan", "poweroff pve03"),
+    ],
+)
+def test_order_with_a_remark_is_named_without_a_button(processor, phrase, order):
+    answer = answer_line(processor, phrase, ALICE)
+    assert answer.report.headline.render("en").endswith(f"/pve-cluster {order}")
+    assert order not in (*answer.offers, *answer.report.commands)
+
+
+@pytest.mark.parametrize(
+    ("phrase", "level"),
+    [
+        ("where is vm 100?", Severity.GOOD),
+        ("vm 100 has no network", Severity.NOTE),
+        ("vm 100 is frozen", Severity.NOTE),
+        ("restart 100 anon", Severity.NOTE),
+    ],
+)
+def test_only_a_full_answer_is_ok(processor, phrase, level):
+    assert answer_line(processor, phrase, ALICE).report.level is level
+
+
+def test_dry_run_warns_of_unused_words(processor):
+    finding = answer_line(processor, "can I restart vm 100 at 2am?", ALICE).report.findings[-1]
+    assert (finding.code, finding.level) == ("phrase.unused-words", Severity.WARNING)
+
+
+@pytest.mark.parametrize("state", ["running", "stopped"])
+def test_guests_are_filtered_by_state(processor, state):
+    guests = answer_line(processor, f"show me {state} vms", ALICE).report.data["guests"]
+    assert {guest["state"] for guest in guests} == {state}

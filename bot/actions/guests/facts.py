@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 from dataclasses import KW_ONLY, dataclass, replace
 from functools import cached_property
+from typing import Self
 
 from bot.cluster.backups.guest_files import ChangeTimes
 from bot.cluster.backups.jobs import PoolMembers
@@ -25,9 +26,27 @@ from bot.cluster.pve.replication import Replication
 from bot.cluster.pve.task_activity import RecentTasks
 from bot.cluster.pve.usage import ClusterUsage, GuestStatus
 from bot.core.action import NOT_QUERIED, FollowupReads, PerNode
-from bot.core.names import NodeName
+from bot.core.i18n import Text, UserError
+from bot.core.names import NodeName, truncate
 
 UNKNOWN = "unknown"
+_BAD_STATE = Text("“{word}” is not a state. Use running or stopped")
+
+
+class _StateFilter(str):
+    """The value of `--state`. Invalid input raises `UserError`."""
+
+    SHOWN = "running|stopped"
+
+    def __new__(cls, word: str) -> Self:
+        if word.lower() not in cls.SHOWN.split("|"):
+            raise UserError(_BAD_STATE.format(word=truncate(word)))
+        return super().__new__(cls, word.lower())
+
+    def admits(self, guest: ListedGuest) -> bool:
+        """Hide only templates and the opposite state, so that a paused or unknown guest is always listed."""
+        opposite = "stopped" if self == "running" else "running"
+        return not guest.is_template and guest.state != opposite
 
 
 @dataclass(frozen=True)
@@ -38,6 +57,7 @@ class GuestsArgs:
     pool: str | None = None
     node: NodeName | None = None
     all: bool = False
+    state: _StateFilter | None = None
 
 
 @dataclass(frozen=True, slots=True)

@@ -62,6 +62,7 @@ def _select(args: GuestsArgs, guests: Sequence[ListedGuest]) -> list[ListedGuest
         if args.node in {None, guest.node}
         and (not tag or tag in map(str.casefold, guest.tags))
         and (not pool or pool == guest.pool.casefold())
+        and (args.state is None or args.state.admits(guest))
     ]
     if args.guest is None:
         return kept

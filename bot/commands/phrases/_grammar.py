@@ -32,11 +32,11 @@ _IMPERATIVES = frozenset(
     if not _INFLECTED.search(form.replace("_", " "))
 ) | {"maintenance"}
 # Verbs that get their meaning from a word after their object: `turn 101 off`.
-_SPLIT_VERBS = _set("turn switch power take bring get put kick shut move mets mettre mettez met")
-_PARTICLES = _set("off down offline online up back out of a jour")
+_SPLIT_VERBS = _set("turn switch power take bring get put kick shut move mets mettre mettez met remets remettre")
+_PARTICLES = _set("off down offline online up back out of a jour sous hors tension")
 _PLEASE = r"please|pls|plz|kindly|thanks|thank you|merci|stp|svp|s il (?:te|vous) plait|bot|and|et"
 _COURTESY = rf"{_PLEASE}|ok|okay|yes|oui|hey|hi|hello|bonjour|salut|just|so|then|puis|alors|donc|CLUSTER"
-_MANNER = r"force|hard|gracefully|cleanly|quickly|rolling|live|proprement|vite"
+_MANNER = r"force|hard|gracefully|cleanly|quickly|rolling|live|proprement|vite|ipmi|idrac|ilo|bmc"
 _ASKING = (
     r"(?:can|could|would|will) you|(?:i|we) (?:would )?(?:want|need|like|have)(?: you)? to|(?:need|want|time) to|"
     r"i wanna|we (?:should|must)|lets|let us|go ahead|go|try to|help me|how (?:do i|do we|can i|to)|"
@@ -64,8 +64,9 @@ _LINKS = (
     )
 )
 # An order cannot end in a link, but it can in one of these.
-_LAST_WORDS = _PRONOUNS | _set("all tout tous again away mode elsewhere ailleurs standalone")
+_LAST_WORDS = _PRONOUNS | _set("all tout tous again away mode standalone")
 _POLITE = re.compile(rf"{_PLEASE}|{_MANNER}|thank|you|then|puis")
+_BY_MEANS_OF = _set("via through with using par avec son")
 _ALWAYS_FITTING = _set("node cluster daemon in_turn")
 _NEVER_FITTING = _set("past not why who when condition progress down problem")
 _BEFORE_SUBJECT = _set("because car parce que qu the le la l ok so and et")
@@ -158,7 +159,7 @@ class Sentence:
 
     def _is_imperative(self, at: int) -> bool:
         word = self._word(at)
-        if word in {fold(one) for one in re.findall(r"\w+ée?s?\b", self.reading.text.lower())}:
+        if word.partition(" ")[0] in {fold(one) for one in re.findall(r"\w+ée?s?\b", self.reading.text.lower())}:
             return False
         if word in _IMPERATIVES or word in self.keywords:
             return True
@@ -176,7 +177,10 @@ class Sentence:
             is_noun = bool(opening["noun"]) and self._means(verb, {*VERBS, "updates"})
             if not (is_noun or self._is_imperative(verb)):
                 continue
-            if self._word(verb + 1) in _NOUN_MARKS and not (is_noun or opening["asks"] or "jour" in self._word(verb)):
+            ends_in_noun = (
+                "jour" in self._word(verb) or self._means(verb, {"power_cut"}) or self._word(verb).endswith(" lock")
+            )
+            if self._word(verb + 1) in _NOUN_MARKS and not (is_noun or opening["asks"] or ends_in_noun):
                 continue  # `reboot of pve02` may be news
             if self._word(verb) == "update" and self._word(verb + 1) == "on":
                 continue  # `I need an update on pve02` asks for news
@@ -198,6 +202,8 @@ class Sentence:
         word = self._word(at)
         if word in {"me", "us", "moi"}:
             return word == "moi" or self._word(at - 1) == "for"
+        if word in _BY_MEANS_OF and "via_bmc" in self.concepts:
+            return True
         if word[-1:].isdecimal() and self.lines[0].startswith("join"):
             return True  # a new node, whose name the bot cannot know
         if word.isupper() or word in _LINKS | _LAST_WORDS or word in self.keywords or _POLITE.fullmatch(word):
@@ -223,8 +229,9 @@ class Sentence:
         while _BEFORE_SUBJECT.issuperset(self._word(at).split() or "-") or self._means(at, {"node", "guest"}):
             at += 1
         is_target = self._word(at) in _NAMES and self._is_argument(at)
+        names = {term.value for term in self._terms if term.value}
         if (
-            len(self.lines) > 1
+            (len(self.lines) > 1 and len(names) != 1)
             or "--all" in self.lines[0]
             or not (is_target or (start and self._word(at) in {"it", "its", "il", "elle"}))
         ):

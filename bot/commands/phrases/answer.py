@@ -11,10 +11,11 @@ from bot.commands.gather import OutputDigest
 from bot.commands.phrases._claims import lead_with, lead_with_node
 from bot.commands.phrases._grammar import is_disruptive
 from bot.commands.phrases.matcher import Interpretation, has_word_as_name, interpret
+from bot.commands.planner import DryRunReport
 from bot.commands.processor import CollectorHook, CommandProcessor
 from bot.commands.result import Response, describe_unused
 from bot.commands.suggestions import extract_command
-from bot.core.action import Report
+from bot.core.action import Finding, Report, Severity
 from bot.core.i18n import Text, UserError, join_texts
 from bot.core.identity import User
 from bot.core.names import ClusterName
@@ -107,6 +108,10 @@ class _Asker:
             report = _without_buttons(report)
         if meaning.claim:
             report = lead_with_node(report, is_about_restart=meaning.claim == "restart")
+        if meaning.unused or meaning.note or meaning.is_complaint:
+            report = _without_ok(report, meaning.unused)
+        if meaning.order and not self._denial(meaning.order):
+            return lead_with(report, _ORDER_ALONE.format(words=meaning.unused[0], line=meaning.order))
         return lead_with(report, meaning.note) if meaning.note else report
 
     def _without_disruption(self, report: Report) -> Report:
@@ -147,9 +152,18 @@ def _choose(count: int, unused: tuple[str, ...]) -> Text:
     return join_texts((question, describe_unused(unused)), " ") if unused else question
 
 
+def _without_ok(report: Report, unused: tuple[str, ...]) -> Report:
+    """Withhold the OK of a report that answers only part of what was typed."""
+    if isinstance(report, DryRunReport) and unused:  # its answer is a green Yes unless it has a warning
+        warning = Finding(Severity.WARNING, describe_unused(unused).with_code("phrase.unused-words"))
+        return replace(report, findings=(*report.findings, warning))
+    return replace(report, level=Severity.NOTE) if report.level is Severity.GOOD else report
+
+
 def _without_buttons(report: Report) -> Report:
     return replace(report, commands=(), findings=tuple(replace(one, command="") for one in report.findings))
 
 
 CHOOSE = Text("Nothing was run. Did you mean {n:this command|one of these commands}?")
 CLOSEST = Text("Closest command: pve-cluster-bot do {line}")
+_ORDER_ALONE = Text("“{words}” was not understood. If that changes nothing, run: /pve-cluster {line}")

@@ -18,9 +18,7 @@ _WORDING = frozenset(
     ["ask", "polite", "whatif", "howto", "why", "need", "who", "when", "status", "cluster", "node", "daemon"]
 )
 # A report on one subject answers all of these. A list or a change would have to filter by them.
-_ANSWERED_BY_REPORT = frozenset(
-    ["all", "problem", "down", "past", "not", "where", "progress", "verify", "load", "slow"]
-)
+_ANSWERED_BY_REPORT = frozenset(["all", "problem", "down", "past", "not", "where", "progress", "verify", "load"])
 # With a named node or guest, these only describe it: `vm 101 is down, restart it`.
 _ABOUT_NAMED = frozenset({"guest", "down", "problem"})
 _LISTS = frozenset({"guests", "history", "audit", "requests"})
@@ -36,11 +34,12 @@ _IMPLIED = {
     "updates": "install",
     "update": "updates install version in_turn restart",
     "reboot": "in_turn",
-    "evacuate": "guest all down migrate",
-    "recover": "guest all down",
+    "evacuate": "guest all down migrate elsewhere",
+    "recover": "guest all down back elsewhere",
+    "power": "bmc via_bmc mains back force power_state",
     "return": "guest all back migrate start",
     "ha": "guest",
-    "ceph": "storage",
+    "ceph": "storage slow",
     "corosync": "config",
     "maintenance": "run",
     "daemon": "down problem",
@@ -69,6 +68,8 @@ def _covered_concepts(rule: PhraseRule, line: str) -> set[str]:
     covered = {*_WORDING, *rule_concepts(rule, line)}
     if action == "history" and "what:" not in line:
         return covered - VERBS.keys()
+    if "what:power" in line:
+        return covered | {"stopped", "via_bmc"}
     if rule.offers or action in _LISTS:
         return covered
     return covered | _ANSWERED_BY_REPORT | _CONCEPTS_BY_READ[action]
@@ -76,7 +77,8 @@ def _covered_concepts(rule: PhraseRule, line: str) -> set[str]:
 
 def rule_concepts(rule: PhraseRule, line: str) -> set[str]:
     """Return the concepts that a rule asks for, and those that its command implies."""
-    return {*_terms(rule), *_IMPLIED.get(line.split(maxsplit=1)[0], "").split()}
+    concepts = {*_terms(rule), *_IMPLIED.get(line.split(maxsplit=1)[0], "").split()}
+    return concepts | {"elsewhere"} if "migrate" in concepts else concepts
 
 
 def _terms(rule: PhraseRule) -> set[str]:
@@ -97,6 +99,8 @@ def _is_used(term: Term, covered: set[str], arguments: set[str], reading: Readin
     if term.value:
         return term.value in arguments
     if reading.has("STORAGE") and arguments.issuperset(term.words):
+        return True
+    if "--state" in arguments and not term.concepts.isdisjoint({"running", "stopped"}):
         return True
     if "subset" in term.concepts and "guests" in arguments and not reading.has("GUEST"):
         return False

@@ -40,6 +40,9 @@ _OPTION = re.compile(r"(?<!\S)[-–—]{1,2}([a-z][\w-]*)", re.IGNORECASE)
 _TIMES = {"AT": " --at ", "DURATION": " --duration ", "SINCE": " since:", "UNTIL": " until:"}
 _SCHEDULING = frozenset({"schedule", "planifie", "planifier", "planifiez", "programme", "programmer", "programmez"})
 _SYNTAX = re.compile(r"(?<!\S)(?:--|[–—])\w|\w=|\b[a-z]+ ?:|\"")
+_REMARK_START = re.compile(r"[,.!:] +| [-–—] | (?=\(|(?:because|since|so|to|for|car|parce|pour|afin) )", re.IGNORECASE)
+_UNKNOWN_NAME = re.compile(r"[a-z][a-z-]{1,30}[0-9]{1,3}")
+_CONDITIONS = frozenset({"if", "unless", "only", "first", "abord", "but", "si", "seulement", "mais"})
 _NOT_CLUSTERS = frozenset({"guest", "snapshot", "user", "backup", "storage", "ceph", "firewall", "replication"})
 _ONE_OR_MORE = ("GUEST", "VMID", "SID", "SOURCE", "NODE", "DAEMON")
 _NAME_KINDS = {NodeName: "NODE", GuestSelector: "GUEST"}
@@ -57,6 +60,8 @@ class Interpretation:
         is_later: Whether an unused word may put a change off or limit it, so that the report must not offer one.
         is_description: Whether the phrase tells of a symptom or an event, so that the report offers nothing disruptive.
         claim: What the phrase says about a node, which the report must answer first.
+        is_complaint: Whether the phrase states a fault, which a report without findings does not disprove.
+        order: The command for the phrase without its `unused` remark. It is named, but gets no button.
     """
 
     reads: tuple[str, ...] = ()
@@ -66,6 +71,8 @@ class Interpretation:
     is_later: bool = False
     is_description: bool = False
     claim: Literal["", "state", "restart"] = ""
+    is_complaint: bool = False
+    order: str = ""
 
 
 def interpret(
@@ -94,7 +101,32 @@ def interpret(
         return None  # the parser has named them
     is_prose = is_plain and (bool(others) or "?" in text)
     is_hopeless = is_prose and not has_action and action_hint(first, actions) is None
-    return _Matcher(reading, actions, tuple(tail), known).match(has_fallback=is_hopeless)
+    matcher = _Matcher(reading, actions, tuple(tail), known)
+    meaning = matcher.match(has_fallback=is_hopeless)
+    if meaning is None or meaning.note or not meaning.offers:
+        meaning = matcher.match_without_remark(text, guest_names) or meaning
+    return meaning
+
+
+def _split_remark(text: str) -> Iterator[tuple[str, str]]:
+    """Yield each way to read the text as an order and a remark, the longest order first."""
+    for boundary in reversed([*_REMARK_START.finditer(text)]):
+        before = text[: boundary.start()]
+        after = text[boundary.end() :]
+        yield before, after
+        if boundary[0].strip():  # only punctuation can end a leading remark
+            yield after, before
+
+
+def _may_be_reason(remark: str) -> bool:
+    """Rule out an unknown name, and news about the change itself: `reboot pve02, did not help`."""
+    words = split_words(remark)
+    if len(words) < 2 or any(map(_UNKNOWN_NAME.fullmatch, words)):
+        return False
+    concepts = {concept for word in words for concept in concepts_of(word) or ()}
+    if words[0] in {"because", "car", "parce"}:
+        return True
+    return concepts.isdisjoint({"past", "not", "progress", "leave", "problem"})
 
 
 def _has_own_option(tokens: Sequence[str], words: list[str], actions: Mapping[str, Action]) -> bool:
@@ -169,6 +201,27 @@ class _Matcher:
                 return (self._unknown_name() if rule.note is None else None) or self._guard(rule, found)
         return self._unknown_name() or (self._fallback() if has_fallback else None)
 
+    def match_without_remark(self, text: str, guest_names: GuestNames) -> Interpretation | None:
+        """Find the order in `drain pve03, I need to swap a DIMM`, whose other words would mislead the rules."""
+        whole = self.reading
+        is_limited = self._time or whole.exception or not _CONDITIONS.isdisjoint(whole.words)
+        if is_limited or is_prohibition(whole) or not self._fits("NODE|GUEST !whatif !howto"):
+            return None
+        cluster = whole.values.get("CLUSTER", [""])[0]
+        for order, remark in _split_remark(text):
+            reading = read_phrase(f"{order} {cluster}", self.known, guest_names)
+            has_all_names = all(reading.values.get(kind) == whole.values.get(kind) for kind in ("NODE", "GUEST"))
+            if not has_all_names or not _may_be_reason(remark) or not Sentence(reading).opens_with_order:
+                continue
+            meaning = replace(self, reading=reading).match(has_fallback=False)
+            if meaning is None or meaning.note or meaning.reads or meaning.unused or len(meaning.offers) != 1:
+                continue
+            words = truncate(remark.strip(), 60)
+            reads = self._lines(("guests GUEST", "impact NODE"))[:1]
+            note = _NOT_UNDERSTOOD.format(words=words)
+            return Interpretation(reads, note=note, unused=(words,), is_description=True, order=meaning.offers[0])
+        return None
+
     def _fallback(self) -> Interpretation:
         return Interpretation(offers=self._lines(("status", "diagnose", "help")), note=rules.NO_MATCH)
 
@@ -222,7 +275,9 @@ class _Matcher:
         is_description = not is_question and self._fits(
             "|".join((*VERBS, "down", "problem", "slow", "back", "mains", "not", "progress"))
         )
-        found = replace(found, is_description=is_description)
+        opens_as_question = any("ask" in term.concepts for term in self.reading.sequence[:1])
+        is_complaint = not opens_as_question and self._fits("down|problem|slow|not|lock !QUESTION")
+        found = replace(found, is_description=is_description, is_complaint=is_complaint or self._fits("why"))
         if not (self.reading.has("NODE") and "".join(found.reads).startswith("nodes ")):
             return found
         if self._fits("restart|stop|start"):
@@ -237,7 +292,7 @@ class _Matcher:
 
     def _unknown_name(self) -> Interpretation | None:
         """Do not answer about the whole cluster when asked about a name that it does not have."""
-        names = [word for word in self.reading.unknown if re.fullmatch(r"[a-z][a-z-]{1,30}[0-9]{1,3}", word)]
+        names = [word for word in self.reading.unknown if _UNKNOWN_NAME.fullmatch(word)]
         if not names or self._fits("NODE|GUEST|storage|ceph|link|version|join|add|create|backup|updates"):
             return None
         return Interpretation(
@@ -422,6 +477,8 @@ def _time_refusal(rule: PhraseRule) -> Text:
         return _UNCLEAR_TIME
     if "--duration" in rule.offers[0]:
         return _UNCLEAR_DURATION
+    if "since:" in rule.offers[0]:
+        return _UNCLEAR_PERIOD
     return _NO_SCHEDULE
 
 
@@ -448,6 +505,7 @@ _TIME_OF_EVENT = Text(
     "Nothing was run: “{words}” seems to say when something happened, not when to start. Write only what to do."
 )
 _UNCLEAR_DURATION = Text("Nothing was run: “{words}” is not a duration. Give one such as “for 2 hours”.")
+_UNCLEAR_PERIOD = Text("Nothing was run: “{words}” was not understood as a period. Give one such as “last week”.")
 _NO_SCHEDULE = Text(
     "Nothing was run: this command cannot take “{words}”. Only the update or reboot of named nodes, or of all nodes, "
     "can be scheduled."

@@ -49,7 +49,7 @@ _INTENTIONS = _words("need needed scheduled planned agreed allowed planifie prog
 # The prepositions that each kind of value can do without.
 _BEFORE_START = _words("at a on for pour")
 _BEFORE_DURATION = _words("for pour pendant durant during")
-_BEFORE_PERIOD = _BEFORE_DURATION | _words("at on in dans over since depuis of from de d du the")
+_BEFORE_PERIOD = _BEFORE_DURATION | _words("at on in dans over since depuis of from de d du des the")
 
 
 @dataclass(frozen=True)
@@ -84,6 +84,7 @@ def split_qualifiers(text: str, is_name: Callable[[str], bool]) -> Qualifiers:
 
 def time_values(time: str) -> dict[str, str]:
     """Return the placeholders that the words can fill as a whole: AT, DURATION, SINCE and UNTIL."""
+    time = re.sub(r"['’]s$", "", time)  # `this month's`
     starts = [one for one in _shortened(time, _BEFORE_START) if one == time or parse_duration_s(one) is None]
     fitting = {
         "AT": [one for one in starts if is_schedule(one)],  # `à 2h` is a time, but `2h` may be a delay

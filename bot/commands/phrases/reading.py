@@ -9,7 +9,7 @@ from dataclasses import dataclass, field, replace
 from bot.commands.aliases import fold
 from bot.commands.phrases.lexicon import concepts_of, concepts_of_typo, is_verb, split_parts, split_words
 from bot.commands.phrases.qualifiers import split_qualifiers, time_values
-from bot.commands.phrases.vocabulary import VERBS
+from bot.commands.phrases.vocabulary import TOPICS, VERBS
 from bot.commands.resolver import KnownNames
 from bot.commands.spelling import closest
 from bot.core.durations import NUMBER_WORDS
@@ -43,6 +43,9 @@ _MAX_EXPRESSION = 5
 _BEFORE_BACK_UP = frozenset(
     ["NODE", "GUEST", "is", "are", "came", "its", "it", "them", "all", "everything", "cluster", "nodes", "vms"]
 )
+# What the parts of a split expression no longer mean.
+_OVERRIDDEN = {"remove": {"restart"}, "drain": {"ask"}, "via_bmc": {"object"}}
+_BMC = "|".join(TOPICS["bmc"].split())
 _STORAGE = re.compile(r"local(?:-[a-z0-9]+)?|[a-z0-9]+-(?:lvm|zfs|nfs|thin|pool)")
 
 
@@ -311,7 +314,22 @@ def _add_split_verbs(words: list[str], reading: Reading) -> None:
     text = " ".join(words)
     for pattern, concept in (
         (r"\b(turn|switch|power) .+ off\b|\b(take|bring) .+ (down|offline)\b", "stop"),
-        (r"\b(turn|switch|power) .+ on$|\b(bring|spin|fire) .+ up\b", "start"),
+        (r"\b(turn|switch|power) .+ on( again| please| pls)?$|\b(bring|spin|fire|power) .+ up\b", "start"),
+        (r"\b(turn|switch|power) (.+ )?back on\b|\b(mettre|mets|mettez|remettre|remets) (.+ )?sous tension\b", "start"),
+        (r"\b(mettre|mets|mettez) (.+ )?hors tension\b", "stop"),
+        (
+            r"\b(is NODE|NODE is) (still |really |actually |turned |switched |back )*(on|off)( or \w+| yet)?$",
+            "power_state",
+        ),
+        (
+            r"\b(has|have|got) power\b|\bNODE est (il |bien |encore |toujours |vraiment )*(allume|eteint)\b",
+            "power_state",
+        ),
+        (r"^(are|is|est ce que|les) ", "yes_or_no"),
+        (r"\bNODE (is |has |est |a )?(dead|died|down|crashed|frozen|froze|mort|hs|plante|fige|tombe)\b", "dead_node"),
+        # Without these words, the BMC itself is meant: `reset the idrac of pve02`.
+        (rf"\b(via|through|with|using|over|from|par|avec|depuis) (the |its |l |le |la |son )?({_BMC})\b", "via_bmc"),
+        (rf"^({_BMC}) (chassis )?(power|reset|reboot|restart)\b", "via_bmc"),
         (r"\b(bring|put) .+ back\b", "return"),
         (r"\b(mettre|mets|met|mettez) .+ a jour\b", "update"),
         (r"\b(get|take) .+ off NODE", "drain"),
@@ -327,7 +345,7 @@ def _add_split_verbs(words: list[str], reading: Reading) -> None:
                 replace(term, concepts=term.concepts | {concept}) if own.intersection(term.words) else term
                 for term in reading.terms
             ]
-            reading.concepts -= {"remove": {"restart"}, "drain": {"ask"}}.get(concept, set())
+            reading.concepts -= _OVERRIDDEN.get(concept, set())
 
 
 def _longest_expression(words: list[str]) -> tuple[int, frozenset[str] | None]:

@@ -70,7 +70,10 @@ _NO_RESCHEDULING = Text(
     "A scheduled rollout cannot be changed. Stop it with /pve-cluster requests stop ID, then request it again with the "
     "nodes and the --at that you want."
 )
-_ONE_GUEST = Text("The bot takes one guest at a time: name it. To empty a node, use /pve-cluster evacuate.")
+_ONE_GUEST = Text(
+    "The bot takes one guest at a time: name it. To empty a node, use /pve-cluster evacuate. "
+    "If the node is dead, use /pve-cluster recover."
+)
 
 _ALTER = "create|add|remove|edit|reset"
 _GUEST = "guest|GUEST"
@@ -80,17 +83,23 @@ _ONLY_THE_NODE = (
     "!updates !history !request !migrate !drain !impact !join"
 )
 
+_ONLY_POWER = _ONLY_THE_NODE.replace(" !history", "")
+_POWER_HISTORY = "history what:power [node:NODE] [since:SINCE] [until:UNTIL]"
+_EXPORT = "audit export [node:NODE] [since:SINCE] [until:UNTIL]"
+
 # Apply however the phrase is worded.
 ALWAYS = (
-    _unsupported("snapshot", NO_SNAPSHOT),
-    _unsupported("console !cert !DAEMON !problem", NO_CONSOLE),
+    _unsupported("snapshot !config_lock", NO_SNAPSHOT),
+    _unsupported("console !cert !DAEMON !problem !down", NO_CONSOLE),
     _unsupported("user !acme !history !audit !who", NO_USERS),
     _unsupported("firewall !link !corosync", NO_FIREWALL),
     _unsupported("hardware !updates", NO_HARDWARE),
+    _unsupported(f"bmc restart|start|stop|power_cycle|update|install|{_ALTER} !via_bmc !power_state", NO_HARDWARE),
     _unsupported("restore !quorum !qdevice !expected !maintenance !NODE", NO_RESTORE, "backups [GUEST]"),
     _unsupported("restore backup|guest|GUEST", NO_RESTORE, "backups [GUEST]"),
     _unsupported("hostname !guest !GUEST", CHECK_HOSTNAME, "diagnose join [NODE]"),
     PhraseRule("audit verify", "audit verify"),
+    _change("export audit|history !who !why !not !problem", _EXPORT),
     PhraseRule("mains back|restore|restart !NODE !GUEST", "status", note=_AFTER_POWER_CUT),
     PhraseRule("postpone update|updates|restart|rollout", "requests", note=_NO_RESCHEDULING),
     PhraseRule("migrate update|updates|restart|rollout AT !GUEST !guest", "requests", note=_NO_RESCHEDULING),
@@ -107,6 +116,9 @@ CHANGES = (
     _change("unsnooze", "snooze end NODE", "snooze end GUEST"),
     _change("snooze !ha !unsnooze", "snooze NODE [--duration DURATION]", "snooze GUEST [--duration DURATION]"),
     _change("ack", "ack NODE [--duration DURATION]", "ack GUEST [--duration DURATION]"),
+    PhraseRule("snooze DURATION !ha !unsnooze", "snooze list --duration DURATION"),
+    PhraseRule("stop|leave|disarm alert DURATION", "snooze list --duration DURATION"),
+    PhraseRule("ack DURATION", "ack list --duration DURATION"),
     PhraseRule("snooze|unsnooze !ha", "snooze"),  # lists the problems, each with its button
     PhraseRule("stop|leave alert", "snooze"),
     PhraseRule("ack", "ack"),
@@ -116,7 +128,7 @@ CHANGES = (
     _change("cancel ID", "requests cancel ID", "requests stop ID"),
     _unsupported("cancel|deny !maintenance !backup !task", WHICH_REQUEST, "requests"),
     _unsupported("stop request|update|updates|migrate|drain|restart", WHICH_REQUEST, "requests"),
-    _change("export audit|history|log", "audit export"),
+    _change("export audit|history|log", _EXPORT),
     _change("maintenance leave|stop|remove|return|cancel|down|back", "maintenance leave [NODE]", read="maintenance"),
     _change("maintenance enter|start|edit|install|run|drain", "maintenance enter [NODE]", read="maintenance"),
     _change("maintenance NODE", "maintenance enter NODE", read="maintenance"),
@@ -150,13 +162,36 @@ CHANGES = (
     _unsupported("DAEMON|webui stop !GUEST", NO_SERVICE),
     _change("refresh updates|update", "updates refresh [--node NODE]", read="updates"),
     _change("repair updates|update", "updates repair [NODE]", read="updates"),
-    _unsupported(f"backup run|start|stop|cancel|{_ALTER} !problem", NO_BACKUP, "backups [GUEST]"),
+    _change("config_lock backup|snapshot unlock|remove|repair GUEST", "guest unlock GUEST", read="guests GUEST"),
+    _unsupported(f"backup run|start|stop|cancel|{_ALTER} !problem !config_lock", NO_BACKUP, "backups [GUEST]"),
     _unsupported(f"ceph restart|start|stop|leave|repair|{_ALTER}", NO_STORAGE_EDIT, "ceph"),
     _unsupported(f"replication run|start|stop|{_ALTER}", _NO_JOB_EDIT, "replication [GUEST]"),
     _change(f"unlock {_GUEST}", "guest unlock [GUEST]", read="guests [GUEST]"),
     _change(f"lock remove|repair {_GUEST}", "guest unlock [GUEST]", read="guests [GUEST]"),
+    _change("fence recover NODE !GUEST", "recover NODE --fence --disable-replication", read="impact NODE"),
+    _change("fence NODE !GUEST", "recover NODE --fence --disable-replication", "power cycle NODE", read="impact NODE"),
+    _change(f"power_cut NODE {_NOT_A_PART}", "power off NODE", read="impact NODE"),
+    _change(
+        f"force restart NODE {_NOT_A_PART} !pmxcfs !via_bmc !power_cycle",
+        "reboot NODE",
+        "power cycle NODE",
+        read="impact NODE",
+    ),
+    _change(f"via_bmc|force restart|reset NODE {_NOT_A_PART} !pmxcfs", "power cycle NODE", read="impact NODE"),
+    _change(f"via_bmc stop NODE {_NOT_A_PART}", "power off NODE", read="impact NODE"),
+    _change(f"start power_state|via_bmc|mains NODE {_NOT_A_PART}", "power on NODE", read="power status NODE"),
+    _change(f"start back NODE {_NOT_A_PART} !return", "power on NODE", read="power status NODE"),
+    _change("restart|start guest|all elsewhere NODE !GUEST", "recover NODE --disable-replication", read="impact NODE"),
+    _change(
+        "restart|start guest SOURCE OTHER !GUEST",
+        "recover SOURCE --to OTHER --disable-replication",
+        read="impact SOURCE",
+    ),
     _change("recover NODE", "recover NODE --disable-replication", read="impact NODE"),
     _change("recover guest|node|down !GUEST", "recover", read="impact"),
+    _change(
+        "restart|migrate NODE guest dead_node !GUEST !OTHER", "recover NODE --disable-replication", read="impact NODE"
+    ),
     _change("start NODE guest down|problem !GUEST", "recover NODE --disable-replication", read="impact NODE"),
     _change("enter GUEST NODE !maintenance", "guest migrate GUEST [TARGET]", read="guests GUEST"),
     _change("return NODE !GUEST", "return NODE", read="nodes NODE"),
@@ -212,6 +247,14 @@ READS = (
     PhraseRule("audit", "audit [node:NODE] [since:SINCE] [until:UNTIL]"),
     PhraseRule("snooze|unsnooze", "snooze"),
     PhraseRule("ack", "ack"),
+    PhraseRule("config_lock backup|snapshot|migrate", "guests [GUEST] [--node NODE]"),
+    PhraseRule(
+        f"who switched|power_state|power_cycle|power_cut|mains|fence|stop|start|reset NODE {_ONLY_POWER}",
+        _POWER_HISTORY,
+    ),
+    PhraseRule(f"who|when|history power_state|power_cycle|power_cut|via_bmc {_ONLY_POWER}", _POWER_HISTORY),
+    PhraseRule(f"power_state|bmc {_ONLY_THE_NODE} !why !restart !reset", "power status [NODE]"),
+    PhraseRule("bmc NODE", "nodes NODE"),
     PhraseRule("progress update|restart|drain !GUEST", "requests"),
     PhraseRule(f"NODE restart|stop|start {_ONLY_THE_NODE} !who !when !need", "nodes NODE"),
     PhraseRule(f"NODE down|back {_ONLY_THE_NODE} !why !who !when", "nodes NODE"),
@@ -261,6 +304,8 @@ READS = (
     PhraseRule("updates|update|version !GUEST", "updates [--node NODE]"),
     PhraseRule("GUEST why start|restart|stop|problem", "tasks GUEST"),
     PhraseRule("GUEST", "guests GUEST"),
+    PhraseRule("guest stopped !running !not", "guests [--node NODE] --state stopped"),
+    PhraseRule("guest running !stopped !not !all !yes_or_no !dead_node", "guests [--node NODE] --state running"),
     PhraseRule("guest|lock", "guests [--node NODE]"),
     PhraseRule("where NODE !status", "guests --node NODE"),
     PhraseRule("DAEMON|webui|daemon|pmxcfs", "diagnose"),

@@ -23,11 +23,15 @@ VERBS: Mapping[str, str] = {
     "refresh": "refresh apt_update apt_get_update pveupdate rafraich* actualis* updatecerts",
     "reload": "reload recharg*",
     "renew": "renew* regenerat* reissue rotate renouvel* regener*",
-    "unlock": "unlock* unstick deverrouill* debloqu*",
+    "unlock": "clear_lock clear_the_lock clear_the_backup_lock unlock* unstick deverrouill* debloqu*",
     "remove": "remove removed delete deleted destroy drop delnode decommission* decom retire evict kick_out rm purge "
     "get_rid retirer supprim* enlev* detrui* virer vire efface*",
     "reset": "reset hard_reset reinitialis*",
-    "power_cycle": "power_cycle hard_reset",
+    "power_cycle": "power_cycle powercycle hard_reset cold_boot cold_reboot cold_reset cycle_power cycle_the_power",
+    "power_cut": "cut_power cut_the_power kill_power kill_the_power pull_the_plug pull_the_power force_off "
+    "force_power_off hard_power_off coupe_le_courant couper_le_courant coupez_le_courant coupe_l_alimentation "
+    "couper_l_alimentation coupez_l_alimentation coupe_l_alim couper_l_alim",
+    "fence": "fence stonith fencer",
     "add": "add added ajout*",
     "join": "join joined joining rejoin* addnode",
     "create": "create make build provision new clone creer cree creez nouveau nouvel nouvelle cloner construire",
@@ -51,7 +55,7 @@ VERBS: Mapping[str, str] = {
     "silencieux ignorer",
     "unsnooze": "unsnooze unmute unsilence",
     "test": "test tester teste",
-    "export": "export* csv download telecharg*",
+    "export": "export* extract extrais extraire csv download telecharg*",
     "copy": "cp tar copy archive copier",
     "verify": "verify validate lint integrity tamper* valid verifi* integrite syntax",
     "run": "run take trigger do_a faire fais fait_une back_up sauvegarder",
@@ -66,7 +70,7 @@ TOPICS: Mapping[str, str] = {
     "not_working probleme souci erreur panne echec echou* casse cloche ne_va_pas va_pas marche_pas se_passe anomalie "
     "lent rame depann* avertissement rouge ko",
     "down": "down dead die died dying offline unreachable crash* gone lost lose losing loss missing stopped off grey "
-    "gray question_mark not_running not_responding unresponsive hung hang* frozen fenced mort meurt hors_ligne hs "
+    "gray question_mark not_running not_responding unresponsive hung hang* frozen locked_up wedged freezes gele no_ssh no_ping fenced mort meurt hors_ligne hs "
     "injoignable tomb* perd* perte plant* en_panne froze fige* eteint eteinte arretee repond_pas repond_plus ko",
     "alert": "alert alarm incident notification page paged paging alerte alarme",
     "node": "node which_node which_host what_node host server member membership hypervisor box noeud hote serveur membre hyperviseur",
@@ -121,7 +125,14 @@ TOPICS: Mapping[str, str] = {
     "mains": "power electricity blackout courant electricite coupure",
     "postpone": "postpon* reschedul* defer push_back put_off reporte reporter reportez repouss* decal* replanifi*",
     "rollout": "rollout deploiement",
-    "lock": "lock locked stuck verrou* bloque*",
+    "lock": "lock locked stuck verrou* bloque* coince*",
+    "config_lock": "lock locked verrou*",
+    "bmc": "ipmi ipmitool idrac drac ilo bmc redfish",
+    "power_state": "powered power_state power_status sous_tension hors_tension alimente alimentation",
+    "switched": "turned switched cycled fenced killed unplugged pulled_the_plug cut booted stopped eteint",
+    "elsewhere": "elsewhere somewhere_else on_another_node on_another_host on_other_node on_the_other_node "
+    "to_another_node to_another_host to_other_node to_the_other_node ailleurs autre_part sur_un_autre_noeud "
+    "sur_les_autres_noeuds sur_d_autres_noeuds vers_un_autre_noeud",
     "hostname": "hostname hostnamectl",
     "wizard": "wizard assistant",
     "picture": "picture diagram topology map graph draw schema topologie dessin",
@@ -131,7 +142,7 @@ TOPICS: Mapping[str, str] = {
     "user": "user password passwd permission acl role pveum 2fa tfa ldap api_token account utilisateur mot_de_passe "
     "droit compte",
     "firewall": "firewall iptables nftables port vlan bridge sdn pare_feu parefeu",
-    "hardware": "ipmi idrac ilo bmc temperature fan bios firmware iso template subscription license licence",
+    "hardware": "temperature fan bios firmware iso template subscription license licence",
 }
 # How it is said.
 MOODS: Mapping[str, str] = {
@@ -154,6 +165,8 @@ MOODS: Mapping[str, str] = {
     "need": "need needing needed require* pending besoin doit doivent necessaire faut_il requis",
     "not": "dont do_not never cant cannot wont not doesnt didnt unable ne pas jamais impossible",
     "subset": "running stopped paused started container ct lxc conteneur tourne tournent arretee eteinte en_marche",
+    "stopped": "stopped not_running arent_running off offline down arretee arretes eteint eteinte a_l_arret tournent_pas",
+    "running": "running started tournent en_marche demarree allumee",
     "in_turn": "one_at_a_time one_by_one un_par_un in_turn rolling un_a_la_fois",
     "condition": "if unless first other only because si seulement autre car parce_que parce_qu",
     "all": "all everything every everyone whole entire everywhere tout tous toute partout",
@@ -163,11 +176,11 @@ MOODS: Mapping[str, str] = {
 }
 # Words that carry no meaning here, and so are neither names nor typos.
 FILLER = (
-    "a an the of on in at to for from into onto with without and or but so as by about be been being am it its this "
+    "via a an the of on in at to for from into onto with without and or but so as by about be been being am it its this "
     "that these those there theres here i im me we us our you your they them do doing now right currently current just "
     "still again yet too very really some someone something much many more most how up over than then no yes can "
     "could should would will want wanna like let lets go give got gimme thanks thank quick quickly "
-    "schedule planifie planifier programme programmer both standalone gracefully cleanly proprement vite must try alors puis oui elsewhere ailleurs peut left used use using mode sudo pve proxmox bot one each per "
+    "schedule planifie planifier programme programmer both standalone gracefully cleanly proprement vite must try alors puis oui peut left used use using mode sudo pve proxmox bot one each per "
     "damn stupid bloody open next long old latest work working worked seem keep away live_migration "
     "le la les l un une des du de d au aux en sur dans pour par avec sans et ou mais donc ce cet cette ces c ca cela "
     "est sont suis a ai as ont ete il elle ils elles on je j tu nous vous me moi te t se s y n qu que qui comment "

@@ -5,7 +5,7 @@ from __future__ import annotations
 from dataclasses import dataclass, field
 from typing import Self
 
-from bot.core.action import Action, NoArgs, NoFacts, Report, Subcommand
+from bot.core.action import Action, NoFacts, Report, Subcommand
 from bot.core.i18n import Text, UserError
 from bot.core.names import truncate
 from bot.core.redact import redact
@@ -43,6 +43,13 @@ class Reason(str):
 
 
 @dataclass(frozen=True)
+class _ListArgs:
+    """`duration` is passed on to the list's buttons."""
+
+    duration: Duration | None = field(default=None, kw_only=True)
+
+
+@dataclass(frozen=True)
 class ProblemArgs:
     """`problem` holds finding codes, each followed by its subjects, or subjects alone."""
 
@@ -72,7 +79,7 @@ def _action(name: str, summary: Text, help_: Text, args: type[ProblemArgs], set_
         summary=summary,
         help=help_.format(default=DEFAULT_DURATIONS[name], days=MAX_DAYS),
         subcommands=(
-            Subcommand(name="list", summary=LIST, args=NoArgs, facts=NoFacts, report=_handled_by_service),
+            Subcommand(name="list", summary=LIST, args=_ListArgs, facts=NoFacts, report=_handled_by_service),
             Subcommand(name="set", summary=set_, args=args, facts=NoFacts, report=_handled_by_service, is_bare=True),
             Subcommand(name="end", summary=end, args=ProblemArgs, facts=NoFacts, report=_handled_by_service),
         ),

@@ -60,7 +60,9 @@ class SnoozeHandler:
         if command.verb.name == "end":
             return self._end(command, who, cluster.name)
         issues = self._current_issues(who, cluster)
-        return _list_report(command.action.name, cluster.name, issues, self.snoozes.active(cluster.name))
+        return _list_report(
+            command.action.name, cluster.name, issues, self.snoozes.active(cluster.name), command.args.duration
+        )
 
     def mark(self, command: Command, cluster: ClusterName, report: Report) -> Report:
         """Add who, why and until when to the findings of a health report. Nothing else in it changes."""
@@ -222,7 +224,9 @@ def _as_note(text: Text) -> Finding:
     return Finding(Severity.NOTE, text.with_code("snooze.problem"))
 
 
-def _list_report(kind: str, cluster: str, issues: Sequence[HealthIssue], active: Sequence[Snooze]) -> Report:
+def _list_report(
+    kind: str, cluster: str, issues: Sequence[HealthIssue], active: Sequence[Snooze], duration: Duration | None
+) -> Report:
     """List the current problems, then the snoozes whose problem is absent or has worsened."""
     idle = [one for one in active if not any(one.covers(issue.about, issue.level) for issue in issues)]
     findings = [
@@ -233,7 +237,11 @@ def _list_report(kind: str, cluster: str, issues: Sequence[HealthIssue], active:
     unmarked = [issue for issue in issues if note_for(issue, own) is None]
     label, has_form = (SNOOZE_ONE, True) if kind == SNOOZE else (ACK_ONE, False)  # a snooze needs a reason
     buttons = tuple(
-        NavButton(label.format(name=_name(one)), f"{command_for(kind, [one])} --cluster {cluster}", has_form=has_form)
+        NavButton(
+            label.format(name=_name(one)),
+            f"{command_for(kind, [one], duration)} --cluster {cluster}",
+            has_form=has_form,
+        )
         for one in unmarked[:MAX_BUTTONS]
     )
     counts = {name: sum(one.kind == name for one in active) for name in (SNOOZE, ACK)}

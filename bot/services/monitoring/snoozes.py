@@ -99,7 +99,7 @@ def code_of(issue: HealthIssue) -> str:
     return codes[0] if codes and issue.text.code not in codes else issue.text.code
 
 
-def command_for(kind: str, issues: Collection[HealthIssue]) -> str:
+def command_for(kind: str, issues: Collection[HealthIssue], duration: str | None = None) -> str:
     """Return the command `kind`, such as `ack` or `ack end`, for the issues, or the first that fit its form or button."""
     limit = MAX_PROBLEMS_LENGTH if kind == SNOOZE else _MAX_BUTTON_PROBLEMS_LENGTH
     words: list[str] = []
@@ -108,8 +108,8 @@ def command_for(kind: str, issues: Collection[HealthIssue]) -> str:
         if words and len(shlex.join(more)) > limit:
             break
         words = more
-    duration = ["--duration", DEFAULT_DURATIONS[kind]] if kind in DEFAULT_DURATIONS else []
-    return shlex.join([*kind.split(), *words, *duration])
+    options = ["--duration", duration or DEFAULT_DURATIONS[kind]] if kind in DEFAULT_DURATIONS else []
+    return shlex.join([*kind.split(), *words, *options])
 
 
 SNOOZED = Text("Snoozed by {name} until {until}")

@@ -211,3 +211,14 @@ def test_bad_duration_is_refused(word: str) -> None:
 def test_bad_reason_is_refused(text: str) -> None:
     with pytest.raises(UserError):
         Reason(text)
+
+
+def test_list_passes_its_duration_to_the_buttons(site: Site) -> None:
+    button = site.report('snooze list --duration "2 hours"').buttons[0]
+    assert "--duration '2 hours'" in button.line
+    assert site.report(f"{button.line} --reason repair").data["snoozes"]
+
+
+def test_duration_before_the_problem_still_sets_a_mark(site: Site) -> None:
+    site.report("ack --duration 2h node.offline pve04")
+    assert site.active() == [("ack", "off pve04")]
