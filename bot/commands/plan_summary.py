@@ -17,6 +17,7 @@ UNFOLDED_MAX = 300  # characters of titles and commands; beyond that, repeated s
 COMMAND_MAX = 240
 LISTED_MAX = 4
 SHORT_FINDING = 100  # characters
+_NEVER_MERGED = frozenset({"expected.kills-guests", "power.evidence"})  # merging would mix up the nodes' lists
 _WORD = re.compile(r"[\w-]+")
 _VALUE = re.compile(r"([\w-]+(?:[.,:]\d+)*)")
 _FINGERPRINT = re.compile(r"((?:[0-9A-F]{2}:){4})(?:[0-9A-F]{2}:){27}[0-9A-F]{2}")
@@ -95,6 +96,8 @@ def fold_findings(plan: Plan, level: Severity, language: Language) -> list[Findi
 
 
 def _merge(group: list[Finding], language: Language) -> list[Finding]:
+    if group[0].code in _NEVER_MERGED:
+        return group
     text = _columns([finding.text for finding in group], language)
     fix = _columns([finding.fix for finding in group if finding.fix], language)
     is_many = len(group) > LISTED_MAX
@@ -134,7 +137,7 @@ def _shape(step: Step, names: set[str]) -> str:
     shown = (*main_commands(step), *changed_files(step))
     # Scripts with opposite effects, such as granting and revoking a login, can share their key commands and files.
     script = step.argv[2:3] if is_scripted(step) else ()
-    commands = "\n".join((*script, *shown)) if shown else shlex.join(step.argv)
+    commands = "\n".join((*script, *shown)) if shown else shlex.join(step.argv[:2] if step.on_bmc else step.argv)
     return _IPV6_OR_NUMBER.sub("#", _WORD.sub(lambda word: "#" if word[0] in names else word[0], commands))
 
 

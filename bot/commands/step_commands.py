@@ -6,6 +6,7 @@ import re
 import shlex
 
 from bot.core.action import Step
+from bot.core.bmc import BmcCommand, Power
 
 _VARIABLE = re.compile(r"'[^'\"]*'|\$(?:\{(\w+)\}|([0-9*@]|[A-Za-z_]\w*))")
 _ARGUMENT_ALIAS = re.compile(r'(?<![^\s;])(\w+)="?\$([1-9])"?(?=[\s;]|$)')
@@ -16,6 +17,10 @@ _NEEDLESS_QUOTES = re.compile(r'(?<!\S)"([\w@%+=:,./-]+)"(?!\S)')
 
 def is_scripted(step: Step) -> bool:
     return len(step.argv) > 2 and step.argv[0] in {"sh", "bash"} and step.argv[1] == "-c"
+
+
+def cuts_power(step: Step) -> bool:
+    return step.on_bmc and not step.wait and BmcCommand.of(step).power is Power.OFF
 
 
 def missing_commands(step: Step) -> list[str]:
@@ -31,8 +36,10 @@ def missing_commands(step: Step) -> list[str]:
 def main_commands(step: Step) -> tuple[str, ...]:
     """Return a plain step's command, or a script's key commands with its arguments filled in.
 
-    Key commands are ignored unless the script contains all of them.
+    Key commands are ignored unless the script contains all of them. A BMC's address and identity are left out.
     """
+    if step.on_bmc:
+        return () if step.wait else (shlex.join(step.argv[:2]),)
     if step.key_commands and not missing_commands(step):
         values = _arguments(step) if is_scripted(step) else {}
         return tuple(_expand(command, values) for command in step.key_commands)

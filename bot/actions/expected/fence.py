@@ -12,7 +12,7 @@ from bot.cluster.packages.summaries import abbreviate
 from bot.core import overrides
 from bot.core.action import Finding, Severity, Step, blocker
 from bot.core.bmc import Power
-from bot.core.i18n import Text
+from bot.core.i18n import Text, join_texts
 from bot.core.names import NodeName
 
 FENCED_KEY = "fenced_nodes"
@@ -53,7 +53,9 @@ def _describe_cut(node: NodeName, facts: Facts) -> Iterator[Finding]:
             labels[vmid] = f"{vmid} {guest.name}".strip()
     text = _KILLS_GUESTS if labels else _CUTS_POWER
     guests = abbreviate(list(labels.values()), _MAX_GUESTS)
-    text = text.format(evidence=verdict.describe(), guests=guests)
+    text = text.format(node=node, guests=guests)
+    if verdict.is_running:
+        text = join_texts((verdict.describe(), text), ". ").with_code(text.code)
     if verdict.is_running and labels:
         yield blocker(text, _REPAIR_INSTEAD, override=overrides.POWERED_ON)
     else:
@@ -92,9 +94,9 @@ _OFF_BUT_ANSWERS = Text("The BMC reports that {node} is off, but the node respon
 _FIND_OWNER = Text("Find out which machine responds. The BMC may belong to another one")
 _GUESTS_UNKNOWN = Text("Cannot list the guests that a power cut of {node} would kill", code="expected.guests-unknown")
 _KILLS_GUESTS = Text(
-    "{evidence}. Cutting its power kills these guests, if they still run: {guests}", code="expected.kills-guests"
+    "Cutting the power of {node} kills these guests, if they still run there: {guests}", code="expected.kills-guests"
 )
-_CUTS_POWER = Text("{evidence}. The cluster knows of no running guest there", code="expected.cuts-power")
+_CUTS_POWER = Text("The cluster knows of no running guest on {node}", code="expected.cuts-power")
 _STOPS_CEPH = Text(
     "Ceph loses these daemons on {node}, which can block I/O. Forcing quorum does not affect Ceph: {daemons}",
     code="expected.stops-ceph",

@@ -173,7 +173,7 @@ def summarize(args: Args, facts: Facts) -> Text:
         n=args.n, votes=_format_votes(facts.view.total), cluster=facts.views.name, node=facts.survivor
     )
     if args.fence and (nodes := fence.nodes_to_cut(facts)):
-        return _AFTER_FENCING.format(summary=summary, nodes=", ".join(nodes))
+        return _AFTER_FENCING.format(n=args.n, cluster=facts.views.name, nodes=", ".join(nodes))
     return summary
 
 
@@ -487,10 +487,8 @@ UNMASK = Text("On each of these nodes: systemctl unmask --runtime corosync")
 NOT_RESTORED = Text("The QDevice's votes in {cluster} have not been restored yet")
 QNETD_DISCONNECTED = Text("the QDevice is still disconnected")
 _REFUSES_LOGIN = Text("{node} is running, but the bot cannot check it: {why}", code="expected.node-refuses-login")
-_AFTER_FENCING = Text("{summary}, after cutting the power of {nodes}")
-_UNDO_FENCED = Text(
-    "{climbs}. `power status` shows how to start each node safely. Data that their guests had not written to disk is lost"
-)
+_AFTER_FENCING = Text("Cut the power of {nodes}, then set the expected votes of {cluster} to {n}")
+_UNDO_FENCED = Text("Unwritten data is lost\n{climbs}. `power status` shows how to start each node safely")
 _ON_AGAIN = Text("{node} is powered on, but outside this partition", code="expected.node-on-again")
 _SEE_IMPACT = Text("To recover the guests of {node}: /pve-cluster impact {node}")
 _NOT_FORCED = Text("Still no quorum: {votes} of {expected} expected, {needed} needed")

@@ -29,6 +29,7 @@ from bot.core.i18n import Text, join_texts
 from bot.core.names import NodeName
 
 _VERIFY_S = 120
+_LISTED_GUESTS_MAX = 12
 
 
 def summary(args: Args, facts: Facts) -> Text:
@@ -44,10 +45,21 @@ def plan(args: Args, facts: Facts) -> tuple[Step, ...]:
     return (
         *([replace(fence_step(args.node, facts, facts.power), phase=_FENCING)] if args.fence else []),
         *(_stop_job_step(recovery, job) for job in recovery.jobs_to_stop),
-        *(replace(step, phase=RECOVERING) for move in recovery.moves for step in _guest_steps(recovery, move)),
+        *(
+            replace(step, phase=_phase(recovery, move))
+            for move in recovery.moves
+            for step in _guest_steps(recovery, move)
+        ),
         *(_abandon_step(recovery, guest) for guest in recovery.abandoned),
         *_verify_steps(recovery),
     )
+
+
+def _phase(recovery: Recovery, move: Move) -> Text:
+    """Give each guest its own line on the card of a power cut, which shows only the phases."""
+    if not recovery.args.fence or len(recovery.moves) > _LISTED_GUESTS_MAX:
+        return RECOVERING
+    return (_START_ON if move.starts else _MOVE_TO).format(guest=move.guest.label, target=move.target.node)
 
 
 def _stop_job_step(recovery: Recovery, job: ReplicationJob) -> Step:
@@ -175,7 +187,10 @@ def undo(args: Args, _facts: Facts) -> Text:
         (RESUME.format(jobs=format_job_ids(disabled)), disabled),
     )
     found = [text.format(node=args.node, suffix=scripts.ABANDONED) for text, applies in parts if applies]
-    return join_texts(found or [_UNDO_DELETE], ". ")
+    details = join_texts(found or [_UNDO_DELETE], ". ")
+    if args.fence and has_replicas:  # the card shows only the first line
+        return join_texts((_UNDO_OVERWRITES.format(node=args.node), details), "\n")
+    return details
 
 
 def attestation(args: Args, _facts: Facts) -> Text | None:
@@ -201,6 +216,9 @@ _UNDO_REPLICATED = Text(
     "overwrites its disks, even if the job is disabled"
 )
 _UNDO_ABANDON = Text("While an abandoned guest's ID is free, rename its ID.conf{suffix} back to ID.conf")
+_UNDO_OVERWRITES = Text("Migrating back, also by HA, overwrites the newer data on {node}")
+_START_ON = Text("Start {guest} on {target}")
+_MOVE_TO = Text("Move {guest} to {target}")
 _UNDO_DELETE = Text("Create the jobs again")
 _DISABLE_ONLY = Text("Disable replication to {node}")
 _AFTER_FENCING = Text("{summary}, after cutting its power")

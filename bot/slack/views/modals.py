@@ -17,6 +17,7 @@ from bot.core.i18n import Language, Text, UserError
 from bot.core.plan import Plan
 from bot.core.timeparse import format_timestamp
 from bot.slack.views import block_kit
+from bot.slack.views._power_cut import is_power_cut, render_power_cut
 from bot.slack.views.block_kit import Block, Object, plain
 from bot.slack.views.plan import render_plan, render_preconditions
 from bot.slack.views.progress import render_progress
@@ -173,16 +174,21 @@ def _approval_blocks(request: Request, language: Language) -> list[Json]:
     """Render the card's summary and then all its notes, its packages and a button for the full plan."""
     plan = request.plan
     button = request_button(request, f"form/{PLAN}", TITLES[PLAN].render(language))
-    sections = (
-        [*block_kit.title(plan.summary, language), *block_kit.pairs(tuple(requester_rows(request)), language)],
+    header = [*block_kit.title(plan.summary, language), *block_kit.pairs(tuple(requester_rows(request)), language)]
+    footer = [Block({"type": "actions", "elements": [button]}, ""), render_reference(request, language)]
+    sections = (header, *_summary_sections(plan, language), footer)
+    return [part.block for section in sections for part in block_kit.merge_rich_text(section)]
+
+
+def _summary_sections(plan: Plan, language: Language) -> tuple[list[Block], ...]:
+    if is_power_cut(plan):
+        return (render_power_cut(plan, language),)
+    return (
         [*render_scope(plan, language), *render_risks(plan, language)],
         [*render_diff(plan, language), *render_effects(plan, language)],
         render_steps(plan, language, with_preconditions=False, fold_above=_UNFOLDED_STEPS),
         [*render_notes(plan, language), *render_packages(plan, language)],
-        [Block({"type": "actions", "elements": [button]}, ""), render_reference(request, language)],
     )
-    blocks = [part for section in sections for part in block_kit.merge_rich_text(section)]
-    return [part.block for part in blocks]
 
 
 def _full_plan_blocks(request: Request, language: Language) -> list[Json]:

@@ -23,6 +23,7 @@ from bot.core.timeparse import format_timestamp
 from bot.core.units import SECOND_US
 from bot.services.inbox_worker import TOO_LONG
 from bot.slack.views import block_kit
+from bot.slack.views._power_cut import is_power_cut, render_power_cut
 from bot.slack.views.block_kit import Block, Object
 from bot.slack.views.modals import fits_in_modal
 from bot.slack.views.notification import shorten
@@ -265,6 +266,8 @@ def render_card(
         body = _render_rollout_body(request, children, language, PHASED_LENGTH - used)
     elif request.state in _AFTER_RUN and plan.steps:  # the warnings of an audit export, which has none, remain true
         body = _render_finished_body(request, language)
+    elif is_power_cut(plan) and all(step.progress is Progress.TODO for step in request.steps):
+        body = render_power_cut(plan, language)
     elif has_phases:
         body = _render_phased_body(request, language, PHASED_LENGTH - used)
     else:

@@ -104,6 +104,7 @@ def test_a_long_reason_does_not_displace_cautions():
 
 def test_listed_finding_codes_exist():
     source = "".join(path.read_text() for path in Path(bot.__file__).parent.rglob("*.py"))
+    source = source.replace("with_code(", "code=")
     assert [code for code in CAUTIONS | OPTIONAL_ADVICE if f'code="{code}"' not in source] == []
 
 
