@@ -8,13 +8,14 @@ from dataclasses import dataclass, replace
 from bot.cluster.health.absence import POWERED_OFF
 from bot.cluster.health.evidence import evidence_of, with_evidence, without_evidence
 from bot.cluster.health.facts import Facts
+from bot.cluster.health.headlines import split_lead
 from bot.cluster.health.replication import may_overwrite
 from bot.cluster.node_verdict import POWER_STATEMENTS, POWER_UNKNOWN, with_reading_time
 from bot.cluster.packages.summaries import abbreviate
 from bot.cluster.parsing.results import NO_ANSWER
 from bot.cluster.quorum.checks import OFFLINE
 from bot.cluster.quorum.views import UNREACHABLE
-from bot.core.action import Finding, FollowupReads, Json
+from bot.core.action import Finding, FollowupReads, Json, Report
 from bot.core.ages import format_age
 from bot.core.bmc import BmcState, Power
 from bot.core.i18n import Text, join_texts, verbatim
@@ -22,6 +23,7 @@ from bot.core.names import NodeName, truncate
 
 _SILENCE = (POWERED_OFF.code, OFFLINE.code, UNREACHABLE.code, NO_ANSWER.code)  # the most specific first
 _CURRENT_S = 10
+_RECENT_EVENT_S = 86_400
 _MAX_FAULTS, _MAX_EVENTS, _MAX_FAULTY_NODES, _MAX_QUOTE = 5, 3, 2, 120
 
 
@@ -86,6 +88,15 @@ class PowerReading:
         }
 
 
+def describe_hardware(state: BmcState) -> list[Text]:
+    """Name the faults, and the newest event if it is recent. `PowerReading.details` has the rest."""
+    parts = [_BRIEF_FAULTS.format(faults=_quote(state.faults, 3))] if state.faults else []
+    event = state.events[0] if state.events else None
+    if event and event.age_s is not None and event.age_s <= _RECENT_EVENT_S:
+        parts.append(_BRIEF_EVENT.format(age=format_age(event.age_s), message=truncate(event.message, _MAX_QUOTE)))
+    return parts
+
+
 def _quote(faults: tuple[str, ...], limit: int) -> str:
     return abbreviate([f"“{truncate(fault, _MAX_QUOTE)}”" for fault in faults], limit)
 
@@ -127,16 +138,21 @@ def can_power_on_all(data: Mapping[str, Json]) -> bool:
 def explain_power(facts: Facts, findings: Iterable[Finding]) -> tuple[Finding, ...]:
     """Restate the most specific finding about each silent node whose BMC was asked."""
     found = [*findings]
+    is_quorate = bool(facts.views.best and facts.views.best.quorate)
     for node, reading in power_readings(facts).items():
         own = [
             at for code in _SILENCE for at, one in enumerate(found) if (one.code, one.subject.nodes) == (code, (node,))
         ]
         if own:
-            found[own[0]] = with_power(found[own[0]], reading, is_clustered=facts.views.best is not None)
+            found[own[0]] = with_power(
+                found[own[0]], reading, is_clustered=facts.views.best is not None, is_quorate=is_quorate
+            )
     return tuple(found)
 
 
-def with_power(finding: Finding, reading: PowerReading, *, is_clustered: bool = True) -> Finding:
+def with_power(
+    finding: Finding, reading: PowerReading, *, is_clustered: bool = True, is_quorate: bool = False
+) -> Finding:
     """Lead a finding about a silent node with its power state. It keeps its code and level."""
     node, first = reading.node, without_evidence(finding.text)
     evidence = [*reading.details(), *evidence_of(finding.text)]
@@ -147,7 +163,7 @@ def with_power(finding: Finding, reading: PowerReading, *, is_clustered: bool = 
         fix, command = advice and join_texts([advice.format(node=node), *_further_advice(finding, reading)], ". "), ""
     else:
         sentences = [reading.state_or(_OFFLINE_UNKNOWN if finding.code == OFFLINE.code else POWER_UNKNOWN)]
-        fix, command = _advise(reading, is_clustered=is_clustered)
+        fix, command = _advise(reading, is_clustered=is_clustered, is_quorate=is_quorate)
         fix = fix or finding.fix
         evidence += [] if finding.code == OFFLINE.code else [first]
     text = join_texts(sentences, ". ").format(**first.values, bmc=reading)
@@ -160,14 +176,16 @@ def _further_advice(finding: Finding, reading: PowerReading) -> list[Text]:
     return [part for part in parts if isinstance(part, Text)][1:]
 
 
-def _advise(reading: PowerReading, *, is_clustered: bool) -> tuple[Text | None, str]:
-    """Offer no power cycle: a node that is on may only be cut off, and still run its guests."""
+def _advise(reading: PowerReading, *, is_clustered: bool, is_quorate: bool) -> tuple[Text | None, str]:
+    """Give a power cut no button: a node that is on may only be cut off, and still run its guests."""
     if reading.state is None or not reading.may_start:
         return None, ""
     node, is_off = reading.node, reading.power is Power.OFF
     if is_off and reading.may_harm:
         return join_texts((_CHECK_BOOT.format(node=node), _IMPACT.format(node=node)), ". "), f"power status {node}"
-    parts = [_POWER_ON if is_off else _LOOK, *([_IMPACT] if is_clustered else []), *([] if is_off else [_IF_FROZEN])]
+    parts = [_POWER_ON] if is_off else [_LOOK, _CYCLE_OR_FENCE if is_quorate else _CYCLE]
+    if is_clustered:
+        parts.append(_IMPACT)
     return join_texts((part.format(node=node) for part in parts), ". "), f"power on {node}" if is_off else ""
 
 
@@ -175,6 +193,15 @@ def reading_of(finding: Finding) -> PowerReading | None:
     """Return the reading that `with_power` added to a finding."""
     reading = without_evidence(finding.text).values.get("bmc")
     return reading if isinstance(reading, PowerReading) else None
+
+
+def dated_headline(report: Report) -> Text:
+    """Return the headline for a view that is read later. If it states a node's power, it has the reading's time."""
+    lead, _ = split_lead(report, "en")
+    reading = reading_of(lead.finding) if lead else None
+    if reading is None or reading.state is None or reading.state.age_s > _CURRENT_S:  # an older one has it already
+        return report.headline
+    return with_reading_time(report.headline, reading.state).with_code(report.headline.code)
 
 
 def summarize_power(readings: Collection[PowerReading]) -> Text:
@@ -228,7 +255,10 @@ _CHECK_BOOT = Text(
 )
 _LOOK = Text("Check the console and network of {node}: it may be starting, frozen, or cut off and still running guests")
 _IMPACT = Text("For its guests: /pve-cluster impact {node}")
-_IF_FROZEN = Text("If it is frozen: /pve-cluster help power")
+_CYCLE = Text("If it is frozen, use `power cycle`")
+_CYCLE_OR_FENCE = Text("If it is frozen, use `power cycle` or `recover --fence`")
+_BRIEF_FAULTS = Text("Faults: {faults}")
+_BRIEF_EVENT = Text("Log, {age}: “{message}”")
 _RETURN = Text("To power it on and put it back in service: /pve-cluster return {node}")
 _RETURN_OR_LOOK = Text(
     "Check the console of {node}: it may be shutting down or starting. Once it responds, run `/pve-cluster return {node}`"

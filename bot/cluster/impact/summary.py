@@ -128,7 +128,9 @@ def summarize_failure(outage: Outage, *, offers_recover: bool, needs_fence: bool
     parts = join_texts([text.format(n=count) for text, count in counts if count], ", ")
     guests = GUESTS_DOWN.format(node=outage.node, n=len(down), parts=parts) if down else NONE_DOWN
     guests = _DOWN if (outage.unstarted or outage.on_old_volumes) and not down else guests
-    further = [*_cluster_effects(outage), *_recoveries(outage)]
+    # The alert has a line that names the guests that HA has restarted.
+    setbacks = (text for text in _recoveries(outage) if text.en != RESTARTED.en)
+    further = [*_cluster_effects(outage), *setbacks]
     return join_texts([guests.format(node=outage.node), *further], "; ")
 
 

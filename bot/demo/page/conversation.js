@@ -16,7 +16,8 @@ let shown = ""; // the user and channel currently displayed
 function drawConversation() {
   const place = `${here.user} ${here.channel}`;
   const known = new Set([...list.children].map((node) => node.dataset.key));
-  const wasAtEnd = place !== shown || list.scrollHeight - list.scrollTop - list.clientHeight < 80;
+  // The last message may be taller than the screen, so seeing any of it counts.
+  const wasAtEnd = list.lastElementChild?.getBoundingClientRect().top < list.getBoundingClientRect().bottom + 80;
   keep(list, here.channel === HOME ? [home()] : rows());
   const fresh = [...list.children].filter((node) => !known.has(node.dataset.key));
   if (place !== shown) show([list.lastElementChild]);

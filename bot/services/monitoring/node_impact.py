@@ -91,7 +91,7 @@ def _describe(impact: NodeImpact, outage: Outage | None, *, may_recover: bool) -
     if outage is None or outage.unread or not outage.is_down:
         return impact
     is_offered, is_on = may_recover and outage.can_recover, impact.is_on
-    text = freeze_text(summarize_failure(outage, offers_recover=is_offered, needs_fence=is_on))
+    text = freeze_text(summarize_failure(outage, offers_recover=False))  # the button names the command
     return replace(
         impact,
         text=text,

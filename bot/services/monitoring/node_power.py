@@ -4,7 +4,8 @@ from __future__ import annotations
 
 from dataclasses import replace
 
-from bot.cluster.health.power import PowerReading
+from bot.cluster.health.power import PowerReading, describe_hardware
+from bot.core.bmc import Power
 from bot.core.i18n import Text, join_texts
 from bot.core.timeparse import format_timestamp
 from bot.core.units import MINUTE_US
@@ -39,12 +40,24 @@ def _update_entry(line: IncidentEntry, current: HealthSnapshot) -> IncidentEntry
     has_new_offer = issue.command.startswith("power ") and issue.command != line.trouble.command
     if shown and not has_new_offer and not _is_news(reading, shown, current.at_us):
         return replace(line, power=replace(shown, at_us=current.at_us)) if reading.state else line
-    state, details = reading.state, [*reading.details()]
+    state = reading.state
     faults, has_events = (state.faults, state.events is not None) if state else (None, False)
-    # The ages of the events count from this time, because the message is not edited as they grow.
-    dated = _READ_AT.format(at=format_timestamp(current.at_us), details=join_texts(details, "\n• "))
-    fix = freeze_text(join_texts(filter(None, (issue.fix, dated)), "\n")) if details else issue.fix
+    fix = issue.fix
+    if state:
+        # An event's age counts from this time, because the message is not edited as it grows.
+        read_at = _READ_AT.format(at=format_timestamp(state.read_at_us or current.at_us))
+        parts = (_shorten_advice(issue, reading), read_at, *describe_hardware(state))
+        fix = freeze_text(join_texts(filter(None, parts), ". "))
     return _restate(line, issue, fix, ShownPower(str(reading.power or ""), faults, has_events, current.at_us))
+
+
+def _shorten_advice(issue: HealthIssue, reading: PowerReading) -> Text | None:
+    """Keep only the warning of the usual advice, whose commands are the alert's buttons."""
+    if issue.fix is None or f"impact {reading.node}" not in issue.fix.render("en"):
+        return issue.fix
+    if reading.power is not Power.OFF:
+        return _MAY_RUN_GUESTS
+    return _BOOT_MAY_HARM if reading.may_harm else None
 
 
 def _update_advice(line: IncidentEntry, current: HealthSnapshot) -> IncidentEntry:
@@ -69,4 +82,6 @@ def _restate(line: IncidentEntry, issue: HealthIssue, fix: Text | None, power: S
     return replace(line, trouble=replace(line.trouble, text=text, fix=fix, command=issue.command), power=power)
 
 
-_READ_AT = Text("As of {at}:\n• {details}")
+_READ_AT = Text("Read {at}")
+_MAY_RUN_GUESTS = Text("Its guests may still run")
+_BOOT_MAY_HARM = Text("Powering it on may overwrite data or split the cluster")

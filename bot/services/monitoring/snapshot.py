@@ -26,7 +26,14 @@ from bot.cluster.health.declaration import EVERYWHERE, Alert, InStatus, Observed
 from bot.cluster.health.evidence import impact_rank, without_evidence
 from bot.cluster.health.facts import quick_followups
 from bot.cluster.health.overview import OverviewFacts, check_overview
-from bot.cluster.health.power import PowerReading, can_power_on_all, power_followups, power_readings, reading_of
+from bot.cluster.health.power import (
+    PowerReading,
+    can_power_on_all,
+    dated_headline,
+    power_followups,
+    power_readings,
+    reading_of,
+)
 from bot.cluster.health.reads import NO_ANSWERS, NO_READER, reader_finding
 from bot.cluster.links import state
 from bot.cluster.pveceph import health as ceph_health
@@ -279,7 +286,7 @@ def build_snapshot(facts: Facts, at_us: int, runs: Sequence[Request] = ()) -> He
     cluster = facts.views
     verdicts = {
         line: Verdict(
-            report.level, freeze_text(report.headline), summary=report.summary and freeze_text(report.summary)
+            report.level, freeze_text(dated_headline(report)), summary=report.summary and freeze_text(report.summary)
         )
         for line, report in reports.items()
     }

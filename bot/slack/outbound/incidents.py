@@ -3,11 +3,12 @@
 from __future__ import annotations
 
 from collections.abc import Callable
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 
 from slack_sdk import WebClient
 from slack_sdk.errors import SlackApiError, SlackClientError
 
+from bot.cluster.ha.checks import AWAIT_FENCING
 from bot.cluster.packages.summaries import abbreviate
 from bot.core.action import Finding, Severity
 from bot.core.attachments import NavButton
@@ -71,7 +72,8 @@ def render_incident(cluster: str, incident: Incident, language: Language) -> Obj
     lines, is_open = _ranked(incident), incident.over_us is None
     impacts = [impact.text for impact in incident.impacts if impact.text] if is_open else []
     leading = impacts if lines[0].trouble.kind == OFF else []
-    rest = lines if leading else lines[1:]  # otherwise the first is the headline
+    ongoing = [line for line in lines if line.over_us is None]
+    states_margin = bool(leading) and any(line.trouble.kind == MARGIN for line in ongoing)
     shown = block_kit.merge_rich_text(
         [
             *(
@@ -79,12 +81,11 @@ def render_incident(cluster: str, incident: Incident, language: Language) -> Obj
                 for text in ([] if leading else impacts[:DEAD_NODES_MAX])
                 for part in block_kit.title(text, language)
             ),
-            *_render_issues(rest, language),
-            *block_kit.pairs(((CLUSTER_LABEL, incident.verdict),), language),
+            *(_render_below_impact(lines, language) if leading else _render_issues(lines[1:], language)),
+            *([] if states_margin else block_kit.pairs(((CLUSTER_LABEL, incident.verdict),), language)),
             *_render_replacement_note(incident, language),
         ]
     )
-    ongoing = [line for line in lines if line.over_us is None]
     head = _render_impacts(cluster, leading, lines[0], language) or _render_headline(
         cluster, incident, lines[0], language
     )
@@ -98,6 +99,26 @@ def render_incident(cluster: str, incident: Incident, language: Language) -> Obj
     words = block_kit.escape("\n".join(part.text for part in (*head, *shown, *buttons)))
     text = shorten(words, max(NOTIFICATION_MAX - len(markup), NOTIFICATION_MAX // 2)) + markup
     return {"text": text, "blocks": [part.block for part in (*head, *shown, *mentions, *buttons)]}
+
+
+def _render_below_impact(lines: list[IncidentEntry], language: Language) -> list[Block]:
+    """Render the issues without what the headline about a dead node has said."""
+    shown = []
+    for line in lines:
+        if line.trouble.kind == MARGIN:
+            shown.append(replace(line, trouble=replace(line.trouble, fix=None)))
+        elif not _only_awaits_ha(line):
+            shown.append(line)
+    advice = (_LEAVE_TO_HA,) if len(shown) < len(lines) else ()
+    return [*block_kit.next_steps(advice, language), *_render_issues(shown, language)]
+
+
+def _only_awaits_ha(line: IncidentEntry) -> bool:
+    """Return whether nothing obstructs HA's recovery. Only the advice tells, and it is stored without a code."""
+    issue = line.trouble
+    if issue.kind != "ha-fence" or line.over_us is not None or issue.fix is None:
+        return False
+    return any(issue.fix.render("en") == AWAIT_FENCING.format(node=node).render("en") for node in issue.subjects)
 
 
 def _render_replacement_note(incident: Incident, language: Language) -> list[Block]:
@@ -135,10 +156,12 @@ def _buttons(cluster: str, incident: Incident, ongoing: list[IncidentEntry]) -> 
     """Each runs with the permissions of the user who clicks it."""
     dead = incident.impacts[:DEAD_NODES_MAX]
     fixes = [*dict.fromkeys(line.trouble.command for line in ongoing if line.trouble.command)][:_FIXES_MAX]
+    fences = {impact.recover_command: impact.node for impact in dead if impact.offers_fence}
     commands = [
+        *((_FENCE.format(node=fences[fix]), fix) for fix in fixes if fix in fences),
         *((IMPACT.format(node=one.node), f"impact {one.node}") for one in dead),
         *((RECOVER.format(node=one.node), one.recover_command) for one in dead if one.offers_recover),
-        *((block_kit.COMMAND_LABEL.format(line=fix), fix) for fix in fixes),
+        *((block_kit.COMMAND_LABEL.format(line=fix), fix) for fix in fixes if fix not in fences),
         (DIAGNOSE, "diagnose"),
     ]
     return tuple(NavButton(label, f"{line} --cluster {cluster}") for label, line in commands)
@@ -220,6 +243,8 @@ ACKNOWLEDGE = Text("Acknowledge")
 SNOOZE_LABEL = Text("Snooze")
 IMPACT = Text("Impact of {node}")
 RECOVER = Text("Recover {node}")
+_FENCE = Text("Fence and recover {node}")
+_LEAVE_TO_HA = Text("HA needs 2 to 3 min. Do not start or move HA guests by hand")
 ONGOING = Text("{cluster}: {what}")
 RECOVERED = Text("recovered after {minutes} min")
 CLUSTER_LABEL = Text("Cluster")

@@ -8,6 +8,7 @@ from itertools import chain
 from bot.approvals.labels import with_severity
 from bot.approvals.messages import InteractionType
 from bot.cluster.health.headlines import states
+from bot.cluster.parsing.results import NO_ANSWER
 from bot.commands.parser import SLASH
 from bot.commands.rollout_status import label_state
 from bot.core.action import Cell, Finding, Json, Severity
@@ -78,6 +79,7 @@ def _render_cluster(health: ClusterOverview, calendar: Calendar, language: Langu
             not own
             or any(states(own.text, text) for text in stated)
             or (line == LINKS and _repeats_offline_node(snapshot))
+            or (own.text.code == NO_ANSWER.code and any(issue.kind == OFF for issue in issues))
         ):
             continue
         judged = with_severity(own.level, _shorten(own.text))

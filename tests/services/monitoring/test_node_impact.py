@@ -19,7 +19,7 @@ from tests.demo.request_cards import blocks_text
 
 OPERATORS = frozenset({"operators"})
 RECOVER = Rule(actions=frozenset({"recover"}), groups=OPERATORS)
-IMPACT = "new03 is down with 4 guests: 1 restarts by itself, 3 need manual recovery with /pve-cluster recover"
+IMPACT = "new03 is down with 4 guests: 1 restarts by itself, 3 need manual recovery"
 
 
 @dataclass
@@ -65,10 +65,7 @@ def test_alert_leads_with_the_impact_and_follows_the_recovery(watch):
     watch.poll(RECOVER, times=1)
     assert len(watch.messages) == 1
     watch.site.elapsed_s = 30
-    assert (
-        "new03 is down with 3 guests: 3 need manual recovery with /pve-cluster recover"
-        in watch.poll(RECOVER, times=1)[0]
-    )
+    assert "new03 is down with 3 guests: 3 need manual recovery" in watch.poll(RECOVER, times=1)[0]
 
 
 def test_recover_is_not_offered_unless_the_policy_enables_it(watch):

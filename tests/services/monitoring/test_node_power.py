@@ -70,7 +70,7 @@ def test_report_leads_with_the_power_state(line, state, name, headline, command)
     first = report.findings[0]
     assert (report.level, first.code, first.command) == (Severity.BAD, "node.offline", command)
     assert report.data["power"]["pve02"]["state"] == name
-    assert "power cycle" not in advice(report)
+    assert ("`power cycle` or `recover --fence`" in advice(report)) is (name in {"on", "changing"})
 
 
 def test_faults_and_events_have_their_ages_and_slack_stays_short():
@@ -102,6 +102,12 @@ def test_diagnosis_of_one_node_asks_only_its_bmc():
     report = rendered(day.ask("diagnose corosync pve02").report)
     assert "pve02 is powered off" in in_slack(report)
     assert day.processor.clusters["pve-prod"].bmcs.asked == ["pve02"]
+
+
+def test_stored_headline_has_the_time_of_a_fresh_reading():
+    day = silent(pve02=replace(FROZEN, read_at_us=1_800_000_000_000_000))
+    facts = day.processor.clusters["pve-prod"].background_collector().gather(Facts, followup_reads)
+    assert "(as of 2027-01-15 08:00" in build_snapshot(facts, 0).verdicts["status"].text.render("en")
 
 
 def test_standalone_host():
@@ -219,12 +225,13 @@ def _shown(watch):
 def test_alert_is_edited_only_for_a_real_change(watch):
     states = watch.site.bmcs.states
     headline, buttons = watch.poll(RECOVER, POWER)
-    assert "recover new03 --fence" in headline
+    assert "3 need manual recovery" in headline
     assert (
         "recover new03 --fence --disable-replication --cluster" in _shown(watch),
         buttons.count("recover new03"),
     ) == (True, 1)
-    assert ("on but silent" in _shown(watch), "ECC error" in _shown(watch)) == (True, True)
+    assert ("on but silent" in _shown(watch), "PSU 2 failed" in _shown(watch)) == (True, True)
+    assert "ECC error" not in _shown(watch)  # 40 days old
     for state in (TIMEOUT, Power.ON, replace(FROZEN, age_s=50, events=(BmcEvent("Login", 0),))):
         states["new03"] = state
         watch.poll(RECOVER, POWER, times=1)
