@@ -157,14 +157,13 @@ def report(args: Args, facts: Facts, _after: Facts) -> Report:
         data={"nodes": [_data(node, facts) for node in nodes]},
     )
     if args.node and not answered and (verdict := facts.views.verdict(args.node)).bmc and not verdict.is_running:
-        findings = tuple(_with_verdict(replace(finding, level=Severity.BAD), facts) for finding in silent[:1])
-        headline = without_evidence(findings[0].text)
-        return Report(Severity.BAD, headline, findings=findings, next=result.next[:1], data=result.data)
+        finding = _with_verdict(replace(silent[0], level=Severity.BAD), facts)
+        if verdict.is_on_but_silent:  # the reply about a named node gets the power cuts themselves
+            finding = replace(finding, fix=None)
+        headline = without_evidence(finding.text)
+        return Report(Severity.BAD, headline, findings=(finding,), next=result.next[:1], data=result.data)
     if args.node and answered:
         result = with_load(result, _load(args.node, facts))
-        causes = [finding for finding in result.findings if finding.level is result.level]
-        if causes and all(finding in differences for finding in causes):  # they do not make a node slow
-            return replace(result, headline=_AND_VERSIONS_DIFFER.format(load=result.headline))
     return lead_with_cause(result) if answered else result
 
 
@@ -174,7 +173,9 @@ def _with_verdict(finding: Finding, facts: Facts) -> Finding:
     if verdict.is_running or not (verdict.bmc or verdict.bmc_error):
         return finding
     stated = with_power(finding, PowerReading(verdict.node, verdict.bmc, verdict.bmc_error))
-    return replace(stated, fix=_NEXT.format(command=verdict.next_command))
+    # A power cut is offered only after its checks, which `power status` runs.
+    command = f"power status {verdict.node}" if verdict.is_on_but_silent else verdict.next_command
+    return replace(stated, fix=_NEXT.format(command=command))
 
 
 def _check_hosts(args: Args, facts: Facts, answered: list[NodeName]) -> Iterator[Finding]:
@@ -326,7 +327,6 @@ def _data(node: NodeName, facts: Facts) -> dict[str, Json]:
 
 SAME_VERSIONS = Text("{answered} of {nodes} {nodes:node|nodes} responded; versions match")
 DIFFER = Text("{answered} of {nodes} {nodes:node|nodes} responded; versions differ")
-_AND_VERSIONS_DIFFER = Text("{load}. The nodes' versions differ")
 NO_NODE_ANSWERED = Text("No node responded")
 DIFFERENT = Text("{what} differs: {views}", code="nodes.versions-differ")
 PVE = Text("The Proxmox VE version")

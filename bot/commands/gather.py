@@ -42,6 +42,7 @@ from bot.core.i18n import Text, UserError
 from bot.core.introspect import field_types
 from bot.core.names import NodeName
 from bot.core.plan import Host
+from bot.core.silence import is_silence
 from bot.core.step_ticket import StepStatus, StepTicket
 from bot.core.units import SECOND_US
 
@@ -209,6 +210,7 @@ class FactCollector:
         reader_errors: The nodes whose reader was missing or outdated for a read so far.
         bmcs: The source of `BmcState`. Like slow facts, it is read afresh only if there is no `cache`.
         awaits_bmcs: Read them afresh all the same.
+        read_errors: Each node's latest failed read.
     """
 
     nodes: NodeReader
@@ -228,6 +230,13 @@ class FactCollector:
     reader_errors: dict[NodeName, Text] = field(default_factory=dict)
     bmcs: BmcClient | None = None
     awaits_bmcs: bool = False
+    read_errors: dict[NodeName, NodeUnreachableError] = field(default_factory=dict)
+
+    def silent_nodes(self) -> dict[NodeName, NodeUnreachableError]:
+        """Return the nodes that have answered no read so far, not even with a refusal."""
+        answered = {digest.node for digest in self.seen if digest.exit is not None}
+        errors = self.read_errors.items()
+        return {node: error for node, error in errors if node not in answered and is_silence(error.text)}
 
     def gather(self, facts: type[Any], followup_reads: FollowupSelector = lambda _facts: {}) -> Any:
         """Read `PerNode` fields from all nodes, other fields from one node, then the follow-ups from `followup_reads`.
@@ -399,8 +408,10 @@ class FactCollector:
     def _note(self, calls: Sequence[RemoteCommand], outputs: Sequence[CommandResult | NodeUnreachableError]) -> None:
         for call, output in zip(calls, outputs, strict=True):
             self.seen.append(_digest(call, output))
-            if isinstance(output, NodeUnreachableError) and is_reader_error(output.text):
-                self.reader_errors[call.node] = output.text
+            if isinstance(output, NodeUnreachableError):
+                self.read_errors[call.node] = output
+                if is_reader_error(output.text):
+                    self.reader_errors[call.node] = output.text
 
 
 def declared_fields(facts: type[Any]) -> Iterator[tuple[str, Any, bool]]:

@@ -21,6 +21,8 @@ from bot.cluster.operations.outage.record import POWERED_OFF_KEY
 from bot.cluster.operations.rollout.child import ChildFacts
 from bot.cluster.operations.rollout.command import RolloutChange
 from bot.commands import link_owner, parser, planner, policy
+from bot.commands._cut_evidence import with_cut_evidence
+from bot.commands._way_out import add_way_out, find_silent_subject, point_to_impact
 from bot.commands.gather import (
     BACKGROUND,
     ApiReader,
@@ -269,7 +271,45 @@ class CommandProcessor:
         answer_from = partial(self._gather_and_respond, base, command, cluster)
         if track and command.verb.change is None:
             collector = track(collector, answer_from)
-        return answer_from(collector)
+        return self._with_way_out(answer_from(collector), command, user, cluster, collector)
+
+    def _with_way_out(
+        self, response: Response, command: Command, user: User, cluster: Cluster, collector: FactCollector
+    ) -> Response:
+        """Complete a read or a refusal that is about a silent node. Any other reply costs no further read."""
+        report = response.report
+        if report is None or (command.verb.change and not response.blocked):
+            return response
+        node = find_silent_subject(command.args, report, collector)
+        if node is None or not self._may_run("status", user, cluster):  # the verdict is part of `status`
+            return response
+        report = add_suggestions(report, self.actions, self.rules, cluster.name)
+        if cluster.bmcs is None:
+            is_needless = command.action.name in {"impact", "recover", *_TAKE_NEW_HOSTS}
+            return response if is_needless else replace(response, report=point_to_impact(report, node))
+        collector = replace(collector, nodes=cluster.nodes, api=cluster.api, cache=cluster.cache)
+        report = add_way_out(report, node, collector, partial(self._passes_checks, user, cluster))
+        findings = tuple(finding for finding in report.findings if not _repeats(finding, command))
+        return replace(response, report=replace(report, findings=findings), outputs=tuple(collector.seen))
+
+    def _may_run(self, line: str, user: User, cluster: Cluster) -> bool:
+        try:
+            self._authorize(user, parser.parse(line, self.actions), cluster.name)
+        except UserError:
+            return False
+        return True
+
+    def _passes_checks(self, user: User, cluster: Cluster, collector: FactCollector, line: str) -> bool:
+        if not self._may_run(line, user, cluster):
+            return False
+        command = parser.parse(line, self.actions)
+        if command.verb.change is None:
+            return True
+        try:
+            facts = _gather(replace(collector, outage=partial(self._outage, cluster, command)), command)
+            return cluster.executor is not None and not _has_blocker(planner.run_checks(command, facts))
+        except UserError:
+            return False
 
     def check_window(self, command: Command, user: User, channel: str | None) -> None:
         """Raise `UserError` if the command is a rollout whose times would be refused."""
@@ -323,6 +363,8 @@ class CommandProcessor:
         plan = make_plan(requirements, findings)
         if _has_blocker(plan.findings):
             return replace(base, report=planner.blocked_report(command, plan.findings), blocked=True)
+        if cluster:
+            plan = with_cut_evidence(plan, self.clusters[cluster].bmcs)
         if command.dry_run:
             return replace(base, report=planner.dry_run_report(plan, describe_approvers(requirements)))
         return replace(base, proposal=Proposal(plan, requirements, command.reason, command.ticket))
@@ -584,6 +626,11 @@ def _with_reader_errors(report: Report, errors: Mapping[NodeName, Text]) -> Repo
     if report.level in {Severity.GOOD, Severity.NOTE}:
         return lead_with_cause(replace(report, level=Severity.UNKNOWN))
     return report
+
+
+def _repeats(finding: Finding, command: Command) -> bool:
+    """Return whether a way out only points to the command that is being answered."""
+    return finding.code == f"way-out.{command.verb.name}" and command.verb.change is None
 
 
 def _has_blocker(findings: Sequence[Finding]) -> bool:

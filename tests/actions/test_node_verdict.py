@@ -69,8 +69,10 @@ def request(line, power, options=""):
 def test_node_with_power_is_refused_with_a_button_that_works(line, power):
     site, bmcs, result = request(line, power)
     assert result.refused
-    (command,) = [finding.command for finding in result.findings if finding.command]
-    assert outline(in_process.run(site, command, bmcs=bmcs).plan)[0] == (CHANGES[line][1], "power-off")
+    commands = [finding.command for finding in result.findings if finding.command]
+    assert commands
+    for command in commands:
+        assert outline(in_process.run(site, command, bmcs=bmcs).plan)[0] == (CHANGES[line][1], "power-off")
 
 
 @pytest.mark.parametrize("line", CHANGES)

@@ -109,8 +109,9 @@ def test_standalone_host_that_responds_is_healthy():
 
 def test_card_names_the_guests_and_what_ha_does():
     result = ask(OFF, Power.ON)
-    guests = {finding.code: finding.text.values["guests"] for finding in result.findings}
+    guests = {finding.code: finding.text.values.get("guests") for finding in result.findings}
     assert guests == {
+        "power.evidence": None,
         "power.guests-killed": "130 web2, 131 wiki, 132 dns2, 133 db",
         "power.ha-restarts": "130 web2",
         "power.guests-stay-down": "131 wiki, 132 dns2, 133 db",

@@ -157,10 +157,11 @@ def test_lost_multipath_path_is_shown(line, paths):
     assert play("0-control", "nodes pve01", changes).alarms == []
 
 
-def test_different_versions_do_not_displace_the_conclusion():
+def test_warning_leads_with_its_cause_and_keeps_the_conclusion():
     report = node().with_package("pve-manager", "9.0.3", ["pve03"]).run("nodes pve02").report
     assert report.level is Severity.WARNING
-    assert report.headline.render("en").startswith("pve02 is not overloaded")
+    assert report.headline.code == "nodes.versions-differ"
+    assert report.summary.render("en").startswith("pve02 is not overloaded")
 
 
 def test_recorded_reads():

@@ -12,7 +12,7 @@ from bot.cluster.quorum.views import UNREACHABLE
 from bot.core import overrides
 from bot.core.action import Finding, FollowupReads, Json, Report, Severity, Subcommand
 from bot.core.bmc import BmcState, Power
-from bot.core.i18n import Text, UserError, verbatim
+from bot.core.i18n import Text, UserError, join_texts, verbatim
 from bot.core.names import NodeName
 
 
@@ -47,7 +47,7 @@ def _report(args: _Args, facts: Facts, _after: Facts) -> Report:
     return Report(
         level,
         _RUNNING.format(n=len(verdicts) - len(absent), total=len(verdicts)),
-        pairs=tuple((verbatim(verdict.node), _describe(verdict)) for verdict in verdicts),
+        summary=join_texts(map(_describe, verdicts), "\n"),
         findings=tuple(findings),
         next=tuple(verbatim(f"/pve-cluster power status {verdict.node}") for verdict in absent),
         data=data,

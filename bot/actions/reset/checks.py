@@ -11,8 +11,9 @@ from bot.cluster.host.identity import Identity
 from bot.cluster.quorum.views import ClusterViews
 from bot.cluster.quorum.votes import votes_needed
 from bot.core.action import Finding, PerNode, Severity, blocker
-from bot.core.i18n import Text
+from bot.core.i18n import Text, join_texts
 from bot.core.names import NodeName
+from bot.core.silence import is_silence
 
 
 def check(args: Args, facts: Facts) -> list[Finding]:
@@ -37,7 +38,10 @@ def _unreachable(node: NodeName, facts: Facts) -> Finding:
     why = facts.identity.errors[node]
     may_be_locked_out = why.code == "ssh.login-refused" and not facts.other_views(node).online(node)
     fix = lockout.restore_login(node, facts.keys) if may_be_locked_out else None
-    return blocker(UNREACHABLE.format(node=node, why=why), fix or REPAIR_ACCESS.format(node=node))
+    text = UNREACHABLE.format(node=node, why=why)
+    if is_silence(why):
+        text = join_texts((text, _NO_HARDWARE_RESET), ". ").format(node=node).with_code(text.code)
+    return blocker(text, fix or REPAIR_ACCESS.format(node=node))
 
 
 def _check_identity(node: NodeName, identity: Identity, rest: ClusterViews) -> list[Finding]:
@@ -210,6 +214,7 @@ def _describe_impact(node: NodeName, facts: Facts) -> list[Finding]:
 
 NO_SUCH_NODE = Text("This cluster has no node “{node}”. Nodes: {known}", code="reset.unknown-node")
 UNREACHABLE = Text("{node} does not respond: {why}", code="reset.node-unreachable")
+_NO_HARDWARE_RESET = Text("`reset` is no hardware reset: it makes a running node standalone")
 REPAIR_ACCESS = Text("Restore the bot's access to {node} first")
 ALREADY_STANDALONE = Text("{node} is already standalone", code="reset.already-standalone")
 HOSTNAME_MISMATCH = Text("The host configured as {node} is named {host}", code="reset.hostname-mismatch")

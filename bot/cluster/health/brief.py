@@ -138,6 +138,8 @@ def _is_outage(report: Report) -> bool:
 
 
 def _is_minor(finding: Finding) -> bool:
+    if finding.code.startswith("way-out."):
+        return False
     if finding.level is Severity.WARNING:
         return all(code.startswith(_MINOR_WARNINGS) for code in _codes(finding))
     return finding.level is Severity.NOTE or is_not_broken_yet(finding.code)

@@ -4,13 +4,14 @@ from __future__ import annotations
 
 from dataclasses import dataclass, replace
 from hashlib import sha256
+from itertools import zip_longest
 
 from bot.approvals.messages import DRY_RUN_KEY, SHARE_KEY, SLASH_COMMAND, InboundCommand, OutboundMessage
 from bot.cluster.health.headlines import split_lead
 from bot.commands.parser import SLASH
 from bot.commands.planner import DryRunReport
 from bot.commands.result import Response
-from bot.core.action import Json, Report, Severity
+from bot.core.action import Finding, Json, Report, Severity
 from bot.core.i18n import Language, Text
 from bot.core.identity import User
 from bot.core.names import truncate
@@ -161,8 +162,8 @@ def render_report(told: Report, language: Language, cluster: str) -> list[Block]
         blocks += block_kit.paragraph(told.summary.render(language))
     pairs = block_kit.pairs(told.pairs, language)
     findings: list[Block] = []
-    for found in others:
-        findings += [*block_kit.finding(found, language), *block_kit.suggestion_button(found, cluster, language)]
+    for finding, following in zip_longest(others, others[1:]):
+        findings += _render_finding(finding, following, cluster, language)
     blocks += findings + pairs if told.findings_first else pairs + findings
     for number, one in enumerate(told.tables):
         blocks += (block_kit.plain_table if number else block_kit.table)(one, language)
@@ -173,6 +174,19 @@ def render_report(told: Report, language: Language, cluster: str) -> list[Block]
     blocks += block_kit.next_steps(tuple(step for step in told.next if step.render("en") not in in_full), language)
     blocks += [block for button in buttons.values() for block in button]
     return blocks + block_kit.navigation_buttons(told.buttons, language)
+
+
+def _render_finding(finding: Finding, following: Finding | None, cluster: str, language: Language) -> list[Block]:
+    """Give the same advice once for consecutive refusals, and leave a bare command to its button."""
+    fix = finding.fix.render(language) if finding.fix else ""
+    without_fix = block_kit.finding(replace(finding, fix=None), language)
+    is_repeated = following and following.fix and following.fix.render(language) == fix
+    if finding.blocks and following and is_repeated and following.command == finding.command:
+        return without_fix
+    button = block_kit.suggestion_button(finding, cluster, language)
+    if button and fix == f"{SLASH} {finding.command}" and button[0].text.endswith(finding.command):
+        return [*without_fix, *button]
+    return [*block_kit.finding(finding, language), *button]
 
 
 def render_refusal(why: Text | None, language: Language) -> list[Block]:

@@ -41,7 +41,7 @@ def test_silent_bmc_leaves_the_decision_to_the_approver():
 
 
 def test_fence_needs_a_bmc_that_answers():
-    assert ask("--fence", TIMEOUT).codes == [TIMEOUT.code]
+    assert ask("--fence", TIMEOUT).codes == [TIMEOUT.code, "way-out.impact"]
     assert sample_site().ask_bot("--fence").codes == ["power.no-bmc"]
 
 
@@ -49,9 +49,13 @@ def test_without_quorum_the_power_is_cut_before_quorum_is_forced():
     site = sample_site()
     site.cluster.power(SECOND, "off")
     bmcs = FakeBmcs({DEAD: Power.ON})
-    assert [one.command for one in site.ask_bot("--fence", bmcs=bmcs).findings] == [""]  # the two may have quorum
+
+    def offered():
+        return [finding.command for finding in site.ask_bot("--fence", bmcs=bmcs).findings if finding.command]
+
+    assert offered() == ["diagnose quorum"]  # the two may have quorum
     bmcs.states[SECOND] = Power.OFF
-    assert [one.command for one in site.ask_bot("--fence", bmcs=bmcs).findings] == ["expected 1 --fence"]
+    assert offered() == ["expected 1 --fence", "power cycle new03"]
     assert not in_process.run(site, "expected 1 --fence", bmcs=bmcs).refused
     bmcs.states[DEAD] = Power.OFF
     assert [one.command for one in site.ask_bot("--fence", bmcs=bmcs).findings] == ["expected 1"]

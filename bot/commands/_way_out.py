@@ -1,0 +1,193 @@
+"""Add the way out to any reply about a node that does not respond.
+
+A power cut is offered only after its own checks have passed, so its button is not refused.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterator, Mapping, Sequence
+from dataclasses import dataclass, field, replace
+from functools import cache, partial
+from typing import Any
+
+from bot.cluster.health.power import describe_hardware, reading_of
+from bot.cluster.impact.facts import ImpactFacts, followup_facts
+from bot.cluster.impact.outage import assess_outages
+from bot.cluster.node_verdict import NodeVerdict
+from bot.cluster.quorum.forcing import advise_from_power
+from bot.commands.gather import BACKGROUND, FactCollector, NodeReader
+from bot.commands.parser import SLASH
+from bot.core.action import (
+    NOT_QUERIED,
+    CommandResult,
+    Finding,
+    FollowupReads,
+    NodeUnreachableError,
+    PerNode,
+    RemoteCommand,
+    Report,
+    Severity,
+)
+from bot.core.bmc import BmcState, Power
+from bot.core.i18n import Text, join_texts, verbatim
+from bot.core.names import NodeName
+
+Trial = Callable[[FactCollector, str], bool]
+"""Return whether the user may request a command line, and its checks pass on the collector's facts."""
+
+
+@dataclass(frozen=True)
+class _Facts(ImpactFacts):
+    bmc: PerNode[BmcState] = NOT_QUERIED
+
+    @property
+    def bmc_states(self) -> PerNode[BmcState]:
+        return self.bmc
+
+
+@dataclass
+class _CachingReader:
+    """Makes each read once for all trials, and does not wait for a silent node again."""
+
+    nodes: NodeReader
+    silent: Mapping[NodeName, NodeUnreachableError]
+    answers: dict[RemoteCommand, CommandResult | NodeUnreachableError] = field(default_factory=dict)
+
+    @property
+    def names(self) -> tuple[NodeName, ...]:
+        return self.nodes.names
+
+    def ask(self, calls: Sequence[RemoteCommand]) -> list[CommandResult | NodeUnreachableError]:
+        new_calls = [call for call in calls if call.node not in self.silent and call not in self.answers]
+        self.answers.update(zip(new_calls, self.nodes.ask(new_calls), strict=True))
+        return [self.silent.get(call.node) or self.answers[call] for call in calls]
+
+
+def find_silent_subject(args: Any, report: Report, collector: FactCollector) -> NodeName | None:
+    """Return the silent node that a command names, or that its reply about a guest names."""
+    silent = collector.silent_nodes()
+    names = [getattr(args, "node", None)]
+    if getattr(args, "guest", None) or getattr(args, "sid", None):
+        texts = (report.headline, *(finding.text for finding in report.findings if finding.blocks))
+        names += [text.values.get("node") for text in texts]
+    return next((node for node in silent if node in names), None)
+
+
+def point_to_impact(report: Report, node: NodeName) -> Report:
+    """Name the way out in a cluster without BMCs, where further reads could not tell why the node is silent."""
+    if _leads_on(report):
+        return report
+    return replace(report, next=(_IF_DOWN.format(node=node), *report.next))
+
+
+def add_way_out(report: Report, node: NodeName, collector: FactCollector, passes: Trial) -> Report:
+    """Add the node's verdict and the commands that lead on, as far as the report lacks them."""
+    readings = filter(None, map(reading_of, report.findings))
+    if any(reading.node == node and reading.power in {Power.OFF, None} for reading in readings):
+        return report  # it has the verdict, and there is no power cut to offer
+
+    reader = _CachingReader(collector.nodes, collector.silent_nodes())
+    collector = replace(collector, nodes=reader, on=None, cache_policy=BACKGROUND)
+    facts: _Facts = collector.gather(_Facts, partial(_followups, node))
+    verdict = facts.verdict(node)
+    if verdict.is_running or (facts.views.ids and node not in facts.views.ids):
+        return report
+    if not verdict.is_on_but_silent:
+        if _leads_on(report):
+            return report
+        return _insert(report, [*_state_verdict(report, verdict), _next_command(verdict)])
+
+    works = cache(partial(passes, collector))
+    offers = list(_offer_power_cuts(verdict, facts, works))
+    findings = tuple(_without_stale_advice(finding, node, works) for finding in report.findings)
+    additions = [*_state_verdict(report, verdict), *(offers or [_advise_check(report, verdict, facts)])]
+    return _insert(replace(report, findings=findings), additions)
+
+
+def _leads_on(report: Report) -> bool:
+    """Return whether the report already has a button towards getting a node that is down, or its guests, back."""
+    commands = (*report.commands, *(finding.command for finding in report.findings))
+    return any(command.startswith(("impact", "recover", "expected", "power ", "return")) for command in commands)
+
+
+def _followups(node: NodeName, facts: _Facts) -> FollowupReads:
+    return {**followup_facts(facts, node), "bmc": facts.views.bmc_reads(BmcState.DETAILS)}
+
+
+def _offer_power_cuts(verdict: NodeVerdict, facts: _Facts, passes: Callable[[str], bool]) -> Iterator[Finding]:
+    """Offer none for a node that may be working in a quorate partition."""
+    node = verdict.node
+    if verdict.may_be_quorate:
+        return
+    _, force_quorum = advise_from_power(facts.views) or (None, "")
+    if "--fence" in force_quorum and passes(force_quorum):
+        yield _offer(_RESTORE_QUORUM, node, force_quorum)
+    outage = assess_outages(facts, [node])[0]
+    recover = outage.recover_command(fence=True)
+    if outage.can_recover and passes(recover):
+        yield _offer(_RECOVER, node, recover)
+    if passes(f"power cycle {node}"):
+        yield _offer(_CYCLE, node, f"power cycle {node}")
+    elif passes(verdict.next_command):
+        yield _offer(_POWER_OFF, node, verdict.next_command)
+
+
+def _offer(text: Text, node: NodeName, command: str) -> Finding:
+    return Finding(Severity.NOTE, text.format(node=node), verbatim(f"{SLASH} {command}"), command=command)
+
+
+def _next_command(verdict: NodeVerdict) -> Finding:
+    return _offer(_FIND_QUORUM if verdict.may_be_quorate else _SEE_GUESTS, verdict.node, verdict.next_command)
+
+
+def _advise_check(report: Report, verdict: NodeVerdict, facts: _Facts) -> Finding:
+    """Name what a person has to do where no power cut is offered."""
+    if not verdict.may_be_quorate:
+        return Finding(Severity.NOTE, _BY_HAND.format(node=verdict.node))
+    fix, _ = advise_from_power(facts.views) or (_CONSOLE_FIRST.format(node=verdict.node), "")
+    is_given = any(finding.fix and finding.fix.render("en") == fix.render("en") for finding in report.findings)
+    return replace(_next_command(verdict), fix=None if is_given else fix)
+
+
+def _state_verdict(report: Report, verdict: NodeVerdict) -> Iterator[Finding]:
+    if verdict.bmc is None or any(reading_of(finding) for finding in report.findings):
+        return
+    statement = verdict.describe(with_time=False).render("en")
+    texts = (report.headline, *(finding.text for finding in report.findings))
+    parts = describe_hardware(verdict.bmc)
+    if not any(statement in text.render("en") for text in texts):
+        parts.insert(0, verdict.describe())
+    if parts:
+        yield Finding(Severity.NOTE, join_texts(parts, ". ").with_code("way-out.evidence"))
+
+
+def _without_stale_advice(finding: Finding, node: NodeName, passes: Callable[[str], bool]) -> Finding:
+    """Drop the advice of a refusal that knew only that the node is absent, and any that would be refused."""
+    is_absence = (
+        finding.code.endswith(("unreachable", "offline", "not-back")) and finding.text.values.get("node") == node
+    )
+    would_be_refused = bool(finding.command) and not passes(finding.command)
+    if would_be_refused or (finding.blocks and is_absence):
+        return replace(finding, fix=None, command="")
+    return finding
+
+
+def _insert(report: Report, additions: Sequence[Finding]) -> Report:
+    """Put the additions below the first finding, where a phone still shows them."""
+    offered = [set(finding.command.split()) for finding in report.findings if finding.command]
+    new = [finding for finding in additions if set(finding.command.split()) not in offered]
+    return replace(report, findings=(*report.findings[:1], *new, *report.findings[1:]))
+
+
+_RECOVER = Text("If {node} is frozen, cut its power and start its guests elsewhere", code="way-out.recover")
+_RESTORE_QUORUM = Text("If {node} is frozen, cut its power and restore quorum", code="way-out.expected")
+_CYCLE = Text("To restart a frozen {node}, which kills any guest that still runs there", code="way-out.power-cycle")
+_POWER_OFF = Text("If {node} is frozen, cut its power", code="way-out.power-off")
+_BY_HAND = Text(
+    "The bot cannot offer you a power cut of {node}. If it is frozen, use its BMC or its power button",
+    code="way-out.by-hand",
+)
+_SEE_GUESTS = Text("To see which guests are down with {node}, and how to recover them", code="way-out.impact")
+_FIND_QUORUM = Text("{node} may be working out of the bot's reach", code="way-out.diagnose")
+_CONSOLE_FIRST = Text("First check its console. Only if it is frozen, use `power cycle {node}`")
+_IF_DOWN = Text("If {node} is down or frozen, see how to recover its guests: /pve-cluster impact")

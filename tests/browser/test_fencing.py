@@ -1,0 +1,85 @@
+"""A frozen node on a phone: the tour, and the height of its alerts and approvals."""
+
+import re
+
+import pytest
+from playwright.sync_api import expect
+
+from tests.browser.test_gallery import layout_problems
+from tests.demo.demo_process import running_demo
+from tests.demo.recovery_flow import Team
+
+ALERT_PX = 600
+APPROVAL_PX = 1_000
+RUN_MS = 120_000
+READERS = {"en": "U0CAROL", "fr": "U0BOB"}
+
+
+def test_tour_fences_recovers_and_powers_on(windows, tmp_path):
+    with running_demo(tmp_path) as demo:
+        page = windows(demo.about["page"], viewport={"width": 390, "height": 844})
+        tour, messages, form = page.locator("#tour"), page.locator("#messages"), page.locator("#modal")
+
+        def step(label, shown):
+            tour.get_by_role("button", name=label).click()
+            expect(messages).to_contain_text(shown, timeout=RUN_MS)
+
+        page.locator("#fencing").click()
+        step("Create it and list the guests", "wiki")
+        step("Freeze new03", "new03 is down with")
+        expect(messages.get_by_text("new03 is down with")).to_be_in_viewport()
+        step("Show the status", "power cycle")
+        step("Request fencing and recovery", "waiting for approval")
+        tour.get_by_role("button", name="Review as carol").click()
+        form.get_by_label("new03").first.fill("new03")
+        form.get_by_role("button", name="Approve").click()
+        expect(messages).to_contain_text("Recovered 3 guests", timeout=RUN_MS)
+        step("Request power-on", "waiting for approval")
+        tour.get_by_role("button", name="Review as alice").click()
+        form.get_by_role("button", name="Approve").click()
+        expect(messages).to_contain_text("has rejoined the cluster", timeout=RUN_MS)
+        page.close()
+
+
+@pytest.mark.parametrize("language", READERS)
+def test_alert_and_approvals_fit_a_phone(windows, picture, tmp_path, language):
+    with running_demo(tmp_path, "--lang", language) as demo:
+        team = Team(demo, "C0NEW")
+        demo.sim("guests", cluster="pve-new")
+        page = windows(demo.about["page"], viewport={"width": 390, "height": 2000})
+        page.select_option("#person", READERS[language])
+        page.locator("#channels button", has_text="pve-new").click()
+        messages, form = page.locator("#messages > li"), page.locator("#modal")
+        review = page.locator('[data-action="form/approve"]')
+        too_tall = {}
+
+        def measure(view, name, limit_px):
+            expect(view).to_contain_text("DIMM A1")
+            picture(view, f"fence-{language}-{name}")
+            assert not re.search(r"https://|uuid:|log was cleared", view.inner_text())
+            assert layout_problems(view) == []
+            if (height := view.bounding_box()["height"]) > limit_px:
+                too_tall[name] = height
+
+        def measure_request(line):
+            earlier = review.count()
+            team.type(line)
+            expect(review).to_have_count(earlier + 1)
+            measure(messages.filter(has=review).last, f"{line.split()[0]}-card", APPROVAL_PX)
+            review.last.click()
+            expect(form).to_be_visible()
+            measure(form, f"{line.split()[0]}-form", APPROVAL_PX)
+            form.locator("footer button").first.click()
+            expect(form).to_be_hidden()
+
+        demo.sim("node", node="new03", power="freeze")
+        alert = messages.filter(has_text="DIMM A1").first
+        measure(alert, "alert", ALERT_PX)
+        measure_request("recover new03 --fence --disable-replication")
+        expect(alert).to_contain_text("✅", timeout=RUN_MS)  # HA has restarted its guest
+        measure(alert, "alert-later", ALERT_PX)
+        measure_request("power cycle new03")
+        demo.sim("node", node="new02", power="off")
+        measure_request("expected 1 --fence")
+        page.close()
+        assert too_tall == {}

@@ -1,0 +1,109 @@
+"""Every command about a frozen node names the way out, with buttons that are not refused."""
+
+from dataclasses import replace
+
+import pytest
+
+from bot.commands import parser
+from bot.commands.policy import Rule
+from bot.core.bmc import BmcState, Power
+from bot.core.introspect import field_types
+from bot.slack.outbound.replies import render_report
+from tests.actions.recover.helpers import DEAD, SECOND, sample_site
+from tests.support.builders import ALICE
+from tests.support.fake_bmcs import TIMEOUT, FakeBmcs
+from tests.support.in_process import ACTIONS, Result, build_processor, run
+
+pytestmark = pytest.mark.integration
+
+FROZEN = BmcState(Power.ON, ("DIMM A1 failed",))
+CYCLE = "power cycle new03"
+RECOVER = "recover new03 --fence --disable-replication"
+WITH_ARGUMENT = (
+    *("corosync log", "diagnose corosync", "diagnose join", "evacuate", "guest migrate 110", "impact", "nodes"),
+    *("maintenance enter", "maintenance leave", "power on", "power status", "poweroff", "reboot", "recover"),
+    *("remove", "reset", "return", "update", "updates repair"),
+)
+WITH_OPTION = (
+    *("backups", "certs acme domain a.example.com", "certs acme order", "certs renew", "certs update"),
+    *("corosync restart", "corosync start", "corosync stop", "create other", "daemon restart pveproxy", "guests"),
+    *("join new01", "links test 0", "pmxcfs backup", "pmxcfs list", "replication", "storage", "tasks"),
+    *("updates", "updates refresh"),
+)
+LINES = (
+    *(f"{command} {DEAD}" for command in WITH_ARGUMENT),
+    *(f"{command} --node {DEAD}" for command in WITH_OPTION),
+    *(f"guest {subcommand} 131" for subcommand in ("start", "shutdown", "reboot", "migrate", "unlock")),
+    "guests 131",
+)
+
+
+def changes_offered(result):
+    lines = {*result.report.commands, *(finding.command for finding in result.findings)} - {""}
+    commands = {line for line in lines if parser.parse(line, ACTIONS).verb.change}
+    return {RECOVER if set(line.split()) == set(RECOVER.split()) else line for line in commands}
+
+
+def test_sweep_covers_every_command_that_takes_a_node():
+    swept = [parser.parse(line, ACTIONS).verb for line in (*LINES, CYCLE, "power off new03")]
+    for action in ACTIONS.values():
+        for subcommand in action.subcommands:
+            assert "node" not in field_types(subcommand.args) or subcommand in swept, (action.name, subcommand.name)
+
+
+@pytest.mark.parametrize("line", LINES)
+def test_reply_has_the_evidence_and_the_buttons(line):
+    result = run(sample_site(), line, bmcs=FakeBmcs({DEAD: FROZEN}))
+    assert changes_offered(result) - {"power off new03"} == {CYCLE, RECOVER}
+    shown = "\n".join(block.text for block in render_report(result.report, "en", "lab"))
+    for part in ("on but silent", "DIMM A1 failed", f"Run: {CYCLE}", "Run: recover new03"):
+        assert part in shown
+
+
+@pytest.mark.parametrize("line", [CYCLE, RECOVER, "power off new03"])
+def test_button_leads_to_a_plan_with_the_evidence(line):
+    result = run(sample_site(), line, bmcs=FakeBmcs({DEAD: FROZEN}))
+    assert result.plan.steps[0].on_bmc
+    assert "DIMM A1 failed" in result.finding("power.evidence").text.render("en")
+
+
+@pytest.mark.parametrize(
+    ("second", "offered"), [(Power.OFF, {"expected 1 --fence", CYCLE}), (Power.ON, set()), (TIMEOUT, set())]
+)
+def test_without_quorum_a_possible_majority_gets_no_power_cut(second, offered):
+    site = sample_site()
+    site.cluster.power(SECOND, "off")
+    bmcs = FakeBmcs({DEAD: FROZEN, SECOND: second})
+    result = run(site, "reboot new03", bmcs=bmcs)
+    assert changes_offered(result) == offered
+    assert ("way-out.diagnose" in result.codes) is not bool(offered)
+    assert all(run(site, line, bmcs=bmcs).plan for line in offered)
+
+
+def test_boot_that_would_overwrite_data_is_not_offered():
+    site = sample_site()
+    site.execute(site.ask_bot().plan.steps)
+    assert changes_offered(run(site, "nodes new03", bmcs=FakeBmcs({DEAD: FROZEN}))) == {"power off new03"}
+
+
+@pytest.mark.parametrize("limit", [{"is_read_only": True}, {"rules": (Rule(actions=frozenset({"recover"})),)}])
+def test_forbidden_power_cut_becomes_a_manual_step(limit):
+    processor = replace(build_processor(sample_site(), bmcs=FakeBmcs({DEAD: FROZEN})), **limit)
+    result = Result(processor.process("nodes new03", ALICE))
+    assert changes_offered(result) == set()
+    assert "way-out.by-hand" in result.codes
+
+
+@pytest.mark.parametrize("bmcs", [None, FakeBmcs({DEAD: Power.OFF}), FakeBmcs({DEAD: TIMEOUT})])
+def test_node_that_is_not_known_to_be_on_leads_to_impact(bmcs):
+    result = run(sample_site(), "evacuate new03", bmcs=bmcs)
+    assert "/pve-cluster impact" in result.text
+    assert changes_offered(result) == set()
+
+
+@pytest.mark.parametrize("line", ["nodes new01", "guests 110", "guest start 110"])
+def test_command_about_a_working_node_costs_nothing(line):
+    bmcs = FakeBmcs({DEAD: FROZEN})
+    reads = run(sample_site(), line, bmcs=bmcs).answer.outputs
+    assert len(reads) == len(run(sample_site(), line).answer.outputs)
+    assert bmcs.asked == []
