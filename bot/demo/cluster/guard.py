@@ -20,16 +20,24 @@ SIMULATED = frozenset(
 Argv = tuple[str, ...]
 
 
-def run_guard(script: str, answers: Mapping[Argv, ProcessOutput], timeout_s: float) -> ProcessOutput:
-    """Run `script`. `answers` holds the node's current output for every command a guard may use."""
+def run_guard(
+    script: str, answers: Mapping[Argv, ProcessOutput], timeout_s: float, calls: list[str] | None = None
+) -> ProcessOutput:
+    """Run `script`. `answers` holds the node's current output for every command a guard may use.
+
+    The command line of each stub that it ran is appended to `calls`.
+    """
     with tempfile.TemporaryDirectory(prefix="guard-") as name:
         tools = Path(name)
         node = tools / "node"
         node.write_text(_build_stub_script(answers, script))
         node.chmod(0o700)
         for tool in SIMULATED | {argv[0] for argv in answers}:
-            (tools / tool).symlink_to(node)
-        return _run(script, {"PATH": f"{tools}:{TEXT_TOOLS}", "LC_ALL": "C"}, timeout_s)
+            (tools / tool).hardlink_to(node)
+        output = _run(script, {"PATH": f"{tools}:{TEXT_TOOLS}", "LC_ALL": "C"}, timeout_s)
+        if calls is not None and (log := tools / "calls").exists():
+            calls += log.read_text().split("\0")[:-1]
+        return output
 
 
 def _run(script: str, env: dict[str, str], timeout_s: float) -> ProcessOutput:
@@ -59,7 +67,8 @@ def _build_stub_script(answers: Mapping[Argv, ProcessOutput], guard: str) -> str
     unmounted = "'findmnt '*) exit 1 ;;\n"
     text_only = f"'cat ') exec {_find_real_tool('cat')} ;;\n"
     unknown = """*) printf '%s: not on this node\n' "$*" >&2; exit 127 ;;\n"""
-    return f'#!{SHELL}\ncall="${{0##*/}} $*"\n{known}case "$call" in\n{unmounted}{text_only}{unknown}esac\n'
+    log = """printf '%s\\0' "$call" >>"${0%/*}/calls"\n"""
+    return f'#!{SHELL}\ncall="${{0##*/}} $*"\n{log}{known}case "$call" in\n{unmounted}{text_only}{unknown}esac\n'
 
 
 def _case(argv: Argv, output: ProcessOutput) -> str:

@@ -14,7 +14,7 @@ from bot.cluster.operations.reboot import boot
 from bot.core.step_ticket import PROBE_PREFIX
 from bot.demo.cluster import guard, persistence, probes, reads, tickets
 from bot.demo.cluster.changes import resolve_program
-from bot.demo.cluster.handlers import corosync_tools, guest_power, ha, packages, qnetd
+from bot.demo.cluster.handlers import corosync_tools, guest_power, ha, packages, processes, qnetd, replication
 from bot.demo.cluster.handlers.reboot import DOWNTIME_S
 from bot.demo.cluster.host import HostContext
 from bot.demo.cluster.model.ca import CaRegistry
@@ -72,11 +72,11 @@ class SimulatedCluster:
         self._boots = {node: known.boots.get(node) or str(uuid4()) for node in nodes}
         self._units = {node: self._create_units(node, dict(known.tickets.get(node, {}))) for node in nodes}
         self._authorities = CaRegistry(self._now.layout, clock())
+        self._advanced: tuple[ClusterState | None, float] = None, 0
 
     @property
     def situation(self) -> ClusterState:
-        self._advance_reboots()
-        self._advance_fencing()
+        self._advance()
         return self._now
 
     @property
@@ -92,7 +92,7 @@ class SimulatedCluster:
 
     def freeze(self, host: str) -> None:
         """Silence a host without cutting its power. Raise `ValueError` for an unknown host."""
-        self.change(lambda state: state.with_freeze(host, self._clock()))
+        self.change(lambda state: processes.freeze_host(state, host, self._clock()))
         self._end_boot(host)
 
     def kill_guests(self, node: str) -> None:
@@ -126,8 +126,7 @@ class SimulatedCluster:
 
     def run(self, node: str, argv: tuple[str, ...], stdin: Stdin = lambda _most: b"") -> ProcessOutput:
         """Run a command on a node, ignoring `exec`, `timeout`, `env` and `sudo` wrappers."""
-        self._advance_reboots(is_awaited=boot.WAIT_NAME in argv or boot.WAIT_OFF_NAME in argv)
-        self._advance_fencing()
+        self._advance(is_awaited=boot.WAIT_NAME in argv or boot.WAIT_OFF_NAME in argv)
         return self._answer(node, argv, stdin)
 
     def _answer(self, node: str, argv: tuple[str, ...], stdin: Stdin = lambda _most: b"") -> ProcessOutput:
@@ -141,6 +140,38 @@ class SimulatedCluster:
             or corosync_tools.answer(host.now, node, argv, host.clock)
             or reads.answer(host, argv)
         )
+
+    def _advance(self, *, is_awaited: bool = False) -> None:
+        """Let the nodes do what has become due since the cluster was last observed."""
+        clock = self._clock()
+        last_state, last_s = self._advanced
+        if self._now is last_state and clock == last_s and not is_awaited:
+            return
+        self._advance_watchdogs()
+        self._advance_reboots(is_awaited=is_awaited)
+        self._advance_fencing()
+        if self._now.disks.copies:
+            if clock // 60 != last_s // 60:
+                self._change_if_different(lambda state: replication.run_scheduler(state, clock))
+            self._change_if_different(processes.write_to_disks)
+        self._advanced = self._now, clock
+
+    def _change_if_different(self, changed: Callable[[ClusterState], ClusterState]) -> None:
+        with self._lock:
+            if (state := changed(self._now)) != self._now:
+                self.change(lambda _state: state)
+
+    def _advance_watchdogs(self) -> None:
+        timeout_s = self._now.layout.watchdog_s
+        if timeout_s is None:
+            return
+        self._change_if_different(lambda state: processes.update_watchdogs(state, self._clock()))
+        for node, since_s in self._now.starved_watchdogs:
+            if self._clock() >= since_s + timeout_s:
+                self.power(node, Power.OFF)
+                self.kill_guests(node)
+                self.power(node, Power.ON)
+        self._change_if_different(lambda state: processes.update_watchdogs(state, self._clock()))
 
     def _advance_fencing(self) -> None:
         if self._now.layout.fence_s is not None:
@@ -201,7 +232,7 @@ class SimulatedCluster:
 
     def _create_units(self, node: str, known: dict[str, TicketFiles]) -> UnitManager:
         return UnitManager(
-            judge=partial(self._run_guard, node),
+            judge=partial(self._run_unit_script, node),
             act=resolve_program,
             ready=lambda stage: stage.ready(self._now, node, self._clock()),
             do=partial(self._run_stage, node),
@@ -210,14 +241,21 @@ class SimulatedCluster:
             kept=known,
         )
 
+    def _run_unit_script(self, node: str, script: str, limit_s: float) -> ProcessOutput:
+        """Check a ticket's deadline by the node's clock, which need not be this machine's."""
+        return self._run_guard(node, script.replace("$(date +%s)", str(int(self._clock()))), limit_s)
+
     def _run_guard(self, node: str, script: str, limit_s: float) -> ProcessOutput:
+        return guard.run_guard(script, self._guard_answers(node, script), limit_s)
+
+    def _guard_answers(self, node: str, script: str) -> dict[tuple[str, ...], ProcessOutput]:
         host = self._host(node)
         invocation = (
             qnetd.guard_commands(host)
             if node == QNETD
             else [*corosync_tools.GUARD_COMMANDS, *reads.guard_commands(host)]
         )
-        return guard.run_guard(script, {argv: self._answer(node, argv) for argv in invocation}, limit_s)
+        return {argv: self._answer(node, argv) for argv in invocation if argv[0] in script}
 
     def _run_stage(self, node: str, stage: Stage) -> StageResult:
         with self._lock:

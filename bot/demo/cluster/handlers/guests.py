@@ -14,6 +14,7 @@ from bot.cluster.pve.migration import NOT_ASKED, SCRIPT
 from bot.cluster.pve.resources import LXC, QEMU, Resources
 from bot.demo.cluster.handlers import ha
 from bot.demo.cluster.handlers.disk import FOLDERS, NODES
+from bot.demo.cluster.handlers.replication import migrate_disk
 from bot.demo.cluster.host import Argv, Files, HostContext, ReadHandler
 from bot.demo.cluster.model import pmxcfs
 from bot.demo.cluster.model.guest_starts import run_start_task, start_guest
@@ -157,6 +158,8 @@ def move(state: ClusterState, node: str, clock: float, id_: int, target: str) ->
         raise ProgramExitError(ProcessOutput(output, "migration aborted\n", 255))
     guest = next((guest for guest in _guests(state, node) if guest.id == id_), None)
     starts = guest.kind if guest and guest.runs and guest.node != target else ""
+    if guest and not (starts == QEMU and (id_, target) in state.unstartable):
+        state = migrate_disk(state, id_, guest.node, target, clock)
     if starts == QEMU:  # a live migration starts the VM on the target first, and leaves it running if that fails
         error, state = run_start_task(state, id_, target, clock)
         if error:

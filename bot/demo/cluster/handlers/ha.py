@@ -5,7 +5,7 @@ from __future__ import annotations
 import json
 from collections.abc import Iterator, Mapping
 from dataclasses import replace
-from functools import partial
+from functools import lru_cache, partial
 from hashlib import sha256
 from time import ctime
 
@@ -14,6 +14,7 @@ from bot.cluster.ha.log import FenceLog, HaLog
 from bot.cluster.ha.status import MAINTENANCE, Ha, Lrms
 from bot.cluster.parsing.section_config import parse_sections
 from bot.demo.cluster.handlers.etc_pve import ROOT
+from bot.demo.cluster.handlers.replication import migrate_disk
 from bot.demo.cluster.host import Argv, Files, HostContext, ReadHandler
 from bot.demo.cluster.model import pmxcfs
 from bot.demo.cluster.model.guest_starts import run_start_task
@@ -36,7 +37,11 @@ _RECOVERED = "recover service '{sid}' from fenced node '{source}' to node '{targ
 
 
 def _configured(state: ClusterState, node: str) -> dict[str, Mapping[str, str]]:
-    text = dict(state.pve_of(node).files).get(RESOURCES, "")
+    return _parse_resources(dict(state.pve_of(node).files).get(RESOURCES, ""))
+
+
+@lru_cache(maxsize=64)
+def _parse_resources(text: str) -> dict[str, Mapping[str, str]]:
     return {f"{one.type}:{one.id}": one.keys for one in parse_sections(text)}
 
 
@@ -184,12 +189,13 @@ def fence(state: ClusterState, clock: float) -> ClusterState:
 def start_service(state: ClusterState, node: str, sid: str, clock: float) -> ClusterState:
     """Start a service that should run. After a failure, try `max_relocate` other nodes, then give up (Manager.pm)."""
     place, wanted = services(state, node).get(sid, ("", ""))
-    if wanted != "started":
+    if wanted != "started" or place not in state.members(node):
         return state
     vmid = int(sid.partition(":")[2])
     others = [name for name, mode in _states(state, node).items() if mode == "online" and name != place]
     relocations = int(_configured(state, node)[sid].get("max_relocate", 1))
     for target in (place, *others[:relocations]):
+        state = migrate_disk(state, vmid, services(state, node)[sid][0], target, clock)
         error, state = run_start_task(state, vmid, target, clock)
         pve = state.pve_of(node)
         homes = pve.homes if target == place else tuple(sorted((dict(pve.homes) | {vmid: target}).items()))
@@ -222,10 +228,13 @@ def _set_maintenance(
     updated = pmxcfs.write(state, node, ha=replace(kept, asked=invocation, turns=turns))
     moves = _plan_moves_away(updated, node, name) if is_in else _plan_moves_back(updated, node, name)
     for sid, target in moves.items():
+        vmid = int(sid.partition(":")[2])
+        if sid.startswith("ct:") or (vmid, target) not in state.unstartable:
+            updated = migrate_disk(updated, vmid, services(updated, node)[sid][0], target, clock)
         if sid.startswith("ct:"):
             updated = start_service(_apply_moves(updated, node, {sid: target}), node, sid, clock)
             continue
-        error, updated = run_start_task(updated, int(sid.partition(":")[2]), target, clock)
+        error, updated = run_start_task(updated, vmid, target, clock)
         if not error:  # otherwise the VM keeps running where it is
             updated = _apply_moves(updated, node, {sid: target})
     return ProcessOutput(), updated

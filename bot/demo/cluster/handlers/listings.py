@@ -28,7 +28,18 @@ def _answer(host: HostContext, argv: Argv) -> ProcessOutput | None:
 
 def _files(host: HostContext) -> Files:
     jobs = _JOB.findall(dict(host.now.pve_of(host.node).files).get("replication.cfg", ""))
+    if host.now.disks.copies:
+        return {ReplicationStates.ARGV[-1]: lambda: _tracked_state(host)}
     return {ReplicationStates.ARGV[-1]: lambda: _replication_state(host, jobs)} if jobs else {}
+
+
+def _tracked_state(host: HostContext) -> str:
+    states: dict[str, dict[str, Any]] = {}
+    for sync in host.now.disks.syncs:
+        if sync.source == host.node:
+            state = {"last_sync": sync.at_s, "duration": 3.2, "fail_count": 0}
+            states.setdefault(sync.job.partition("-")[0], {})[f"local/{sync.target}"] = state
+    return json.dumps(states)
 
 
 def _replication_state(host: HostContext, jobs: list[tuple[str, str]]) -> str:

@@ -37,7 +37,18 @@ def _local_volumes(host: HostContext) -> str:
     return "".join(f"{line}\n" for line in lines)
 
 
+def _tracked_snapshots(host: HostContext) -> list[str]:
+    lines = []
+    for sync in host.now.disks.syncs:
+        if host.node in {sync.source, sync.target}:
+            guest = host.now.layout.guest(int(sync.job.partition("-")[0]))
+            lines.append(f"{guest.volume.replace(':', '/')}@__replicate_{sync.job}_{sync.at_s}__\n")
+    return sorted(lines)
+
+
 def _snapshots(host: HostContext) -> list[str]:
+    if host.now.disks.copies:
+        return _tracked_snapshots(host)
     jobs = dict(host.now.pve_of(host.node).files).get("replication.cfg", "")
     lost = dict(host.now.lost)
     lines = []

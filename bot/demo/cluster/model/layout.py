@@ -28,6 +28,7 @@ class Layout:
         ceph: Nodes with Ceph daemons.
         guests: The guests, if not the default ones of `guests_per_node`.
         fence_s: How long HA takes to recover the services of a lost node, or None if it never does.
+        watchdog_s: How long a node with HA services survives without quorum, or None if it is never reset.
     """
 
     cluster: str = "pve-prod"
@@ -48,6 +49,7 @@ class Layout:
     ceph: tuple[str, ...] = ()
     guests: tuple[GuestSpec, ...] = ()
     fence_s: float | None = None
+    watchdog_s: float | None = None
 
     @cached_property
     def all_guests(self) -> dict[int, GuestSpec]:

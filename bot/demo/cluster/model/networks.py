@@ -45,6 +45,8 @@ def latency_ms(now: ClusterState, node: str, address: str) -> float | None:
         return None
     end = now.layout.end_of(address)
     cable = end[1] if end else MANAGEMENT
+    if now.is_split_between(node, host, cable):
+        return None
     if host != node and {(host, cable), (node, cable)} & now.cut:
         return None
     return 0.03 if host == node else dict(now.layout.latencies_ms).get(cable, _default_latency_ms(cable))
@@ -53,7 +55,7 @@ def latency_ms(now: ClusterState, node: str, address: str) -> float | None:
 def tcp(now: ClusterState, node: str, address: str, port: int) -> str:
     """Return the result of connecting from `node`: `open`, `refused` or `silent`."""
     if address == now.layout.qnetd:
-        return _qnetd_port_state(now, port)
+        return "silent" if now.is_split_between(node, QNETD) else _qnetd_port_state(now, port)
     if latency_ms(now, node, address) is None:
         return "silent"
     return "open" if port in PORTS else "refused"

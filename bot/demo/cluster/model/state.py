@@ -7,7 +7,8 @@ from enum import StrEnum
 from functools import cached_property
 
 from bot.demo.cluster.model.conf import SimulatedConf
-from bot.demo.cluster.model.layout import Layout
+from bot.demo.cluster.model.disks import Disks
+from bot.demo.cluster.model.layout import MANAGEMENT, Layout
 from bot.demo.cluster.model.packages import NodePackages
 from bot.demo.cluster.model.pve import PveFilesystem
 from bot.demo.cluster.model.reboot import Reboot, RebootFault, RebootPhase
@@ -101,6 +102,11 @@ class ClusterState:
         freezes: The node and Unix time in seconds of each freeze, for the BMC's event log.
         unstartable: A fault: the (VMID, node) pairs where a guest cannot start.
         start_tasks: The VMID, node, Unix time in seconds and status of the starts of such guests.
+        split: The hosts on the far side of a split in the corosync networks.
+        is_split_total: Whether it also divides the management network, over which the QDevice is reached.
+        frozen_guests: The VMID and node of each guest that still has a process on a frozen node.
+        starved_watchdogs: Unix time in seconds since which each armed node has lacked quorum.
+        disks: The copies of local disks. Without any, every replica is simply up to date.
     """
 
     layout: Layout = field(default_factory=Layout)
@@ -136,6 +142,11 @@ class ClusterState:
     freezes: tuple[tuple[str, float], ...] = ()
     unstartable: frozenset[tuple[int, str]] = frozenset()
     start_tasks: tuple[tuple[int, str, int, str], ...] = ()
+    split: frozenset[str] = frozenset()
+    is_split_total: bool = False
+    frozen_guests: frozenset[tuple[int, str]] = frozenset()
+    starved_watchdogs: tuple[tuple[str, float], ...] = ()
+    disks: Disks = field(default_factory=Disks)
 
     def packages_of(self, node: str) -> NodePackages:
         return dict(self.packages).get(node, NodePackages())
@@ -178,6 +189,7 @@ class ClusterState:
         has_peers = self.power_of(host) is Power.ON and (host == QNETD or len(self.members(host)) > 1)
         changes = self.changes + (power is Power.ON or has_peers)  # fencing a lone node gives the others no new ring
         state = replace(self, power=tuple(sorted(changed.items())), frozen=self.frozen - {host}, changes=changes)
+        state = replace(state, frozen_guests=frozenset(entry for entry in self.frozen_guests if entry[1] != host))
         return state._clear_runtime_state(host) if power is Power.OFF else state
 
     def with_freeze(self, host: str, clock: float) -> ClusterState:
@@ -204,6 +216,16 @@ class ClusterState:
             raise ValueError(f"no link {link} of {node!r}")
         cut = self.cut - {(node, link)} if up else self.cut | {(node, link)}
         return replace(self, cut=cut, changes=self.changes + 1)
+
+    def with_split(self, far_side: frozenset[str], *, is_total: bool = False) -> ClusterState:
+        """Split the network in two. An empty side repairs it."""
+        return replace(self, split=far_side, is_split_total=is_total, changes=self.changes + 1)
+
+    def is_split_between(self, host: str, other: str, cable: int = MANAGEMENT) -> bool:
+        return (host in self.split) != (other in self.split) and (self.is_split_total or cable != MANAGEMENT)
+
+    def reaches_qnetd(self, node: str) -> bool:
+        return self.has_qnetd and not self.is_split_between(node, QNETD)
 
     def with_service(self, node: str, service: Service, *, runs: bool) -> ClusterState:
         """Start or stop a service. Raise `ValueError` for an unknown node or when starting a masked corosync."""
@@ -239,7 +261,7 @@ class ClusterState:
     def _is_wired(self, one: str, other: str, link: int) -> bool:
         conf = self.member_conf(one)
         mine, theirs = (self.layout.end_of(conf.member(node).address(link) or "") for node in (one, other))
-        if mine is None or theirs is None:
+        if mine is None or theirs is None or self.is_split_between(one, other, mine[1]):
             return False
         apart = self.cut | {(trial.node, trial.cable) for trial in self.trials if trial.cuts}
         return (mine[0], theirs[0], mine[1]) == (one, other, theirs[1]) and not {mine, theirs} & apart
@@ -272,13 +294,17 @@ class ClusterState:
         return here.members(node)
 
     def qdevice_votes_for(self, node: str) -> bool:
-        """Return whether the node's partition wins under ffsplit: the largest, then the one with the lowest ID."""
+        """Return whether the node's partition wins: the largest, then the active one, then that with the lowest ID."""
         conf = self.member_conf(node)
         if not conf.has_qdevice or not self.has_qnetd:
             return False
-        rings = {self.members(n) for n in conf.names if self.has_corosync(n)}
-        best = max(rings, key=lambda ring: (len(ring), -conf.names.index(ring[0])), default=())
-        return node in best
+        rings = {self.members(n) for n in conf.names if self.has_corosync(n) and self.reaches_qnetd(n)}
+
+        def rank(ring: tuple[str, ...]) -> tuple[int, bool, int]:
+            return len(ring), not self.cold.issuperset(ring), -self.member_conf(ring[0]).member(ring[0]).id
+
+        best = max(rings, key=rank, default=())
+        return node in best and (conf.is_lms or 2 * len(best) >= len(conf.members))
 
     @property
     def has_qnetd(self) -> bool:

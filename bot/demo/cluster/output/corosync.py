@@ -96,7 +96,7 @@ def qdevice_tool(now: ClusterState, node: str) -> str:
     conf = now.member_conf(node)
     listed = "".join(f"    {n}\tNode ID = {member.id}\n" for n, member in enumerate(conf.members))
     members = ", ".join(str(conf.member(name).id) for name in now.members(node))
-    state = "Connected" if now.has_qnetd else "Connect failed"
+    state = "Connected" if now.reaches_qnetd(node) else "Connect failed"
     return (
         "Qdevice information\n-------------------\n"
         f"Model:\t\t\tNet\nNode ID:\t\t{conf.member(node).id}\nConfiguration version:\t{conf.version}\n"

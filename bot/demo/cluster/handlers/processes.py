@@ -1,0 +1,49 @@
+"""Which guests really run on a node, and whether its HA watchdog would end them.
+
+A node runs what its own copy of /etc/pve says, so a node that is cut off keeps the guests that the others have taken.
+"""
+
+from __future__ import annotations
+
+from dataclasses import replace
+
+from bot.demo.cluster.handlers import ha
+from bot.demo.cluster.model.state import ClusterState, Power
+from bot.demo.cluster.output.files import guests
+
+
+def running_guests(state: ClusterState, node: str) -> set[int]:
+    """Return the guests that have a process on the node, even if it is frozen."""
+    if state.power_of(node) is Power.OFF:
+        return {vmid for vmid, host in state.frozen_guests if host == node}
+    return {vmid for vmid, home, _, runs in guests(state, node) if home == node and runs}
+
+
+def freeze_host(state: ClusterState, host: str, clock: float) -> ClusterState:
+    """Freeze a host. If not even its armed watchdog resets it, its guests have stopped too."""
+    keeps_guests = host in state.layout.nodes and not _is_watchdog_armed(state, host)
+    kept = {(vmid, host) for vmid in running_guests(state, host)} if keeps_guests else set()
+    state = state.with_freeze(host, clock)
+    return replace(state, frozen_guests=state.frozen_guests | kept)
+
+
+def write_to_disks(state: ClusterState) -> ClusterState:
+    disks = state.disks
+    for node in state.layout.nodes:
+        for vmid in sorted(running_guests(state, node)):
+            disks = disks.with_write(vmid, node)
+    return replace(state, disks=disks)
+
+
+def update_watchdogs(state: ClusterState, clock: float) -> ClusterState:
+    """Note since when each armed watchdog has gone without an update, which needs quorum."""
+    since_s = dict(state.starved_watchdogs)
+    nodes = [node for node in state.layout.nodes if not state.is_quorate(node) and _is_watchdog_armed(state, node)]
+    return replace(state, starved_watchdogs=tuple((node, since_s.get(node, clock)) for node in nodes))
+
+
+def _is_watchdog_armed(state: ClusterState, node: str) -> bool:
+    """An LRM opens the watchdog once it has quorum and a service that should run. The CRM's is not simulated."""
+    if state.power_of(node) is not Power.ON or state.conf_of(node) is None or state.is_cold(node):
+        return False
+    return not state.pve_of(node).ha.disarm and (node, "started") in ha.services(state, node).values()

@@ -1,0 +1,60 @@
+"""Run many drills in parallel, or replay one: `python -m tests.drills --help`."""
+
+# ruff: noqa: T201
+import argparse
+import gc
+import os
+import re
+from collections import Counter
+from concurrent.futures import ProcessPoolExecutor
+
+from bot.app.logs import log_to_stderr
+from tests.drills.drill import play
+from tests.drills.search import BATCH, run_batch, shrink
+
+
+def main():
+    parser = argparse.ArgumentParser(prog="python -m tests.drills", description="Run outage drills.")
+    parser.add_argument("--count", type=int, default=10_000, help="the number of drills")
+    parser.add_argument("--seed", type=int, default=0, help=f"the first seed; each gives {BATCH} drills")
+    parser.add_argument("--workers", type=int, default=os.cpu_count(), help="the number of processes")
+    parser.add_argument("--no-shrink", action="store_true", help="print failed drills as they ran")
+    parser.add_argument("--replay", metavar="SCRIPT", help="play one script, and print what the bot says")
+    options = parser.parse_args()
+    if min(options.count, options.workers) < 1:
+        parser.error("--count and --workers must be at least 1")
+    log_to_stderr()
+    gc.freeze()
+    gc.set_threshold(50_000, 10, 10)
+    if options.replay:
+        play(options.replay, print)
+        return 0
+    return _search(options)
+
+
+def _search(options):
+    seeds = range(options.seed, options.seed + (options.count + BATCH - 1) // BATCH)
+    statistics = Counter()
+    failures = Counter()
+    scripts = []
+    with ProcessPoolExecutor(options.workers) as pool:
+        for seed, results in zip(seeds, pool.map(run_batch, seeds), strict=True):
+            statistics += results.statistics
+            scripts += results.scripts
+            for failure in results.failures:
+                kind = re.sub(r"\d+| --[a-z-]+", "", failure.message)
+                failures[kind] += 1
+                if failures[kind] == 1:
+                    script = failure.script if options.no_shrink else shrink(failure)
+                    print(f"Seed {seed}: {failure.message}\n  --replay '{script}'", flush=True)
+            if len(scripts) % 100 == 0:
+                print(f"{len(scripts)} drills, {failures.total()} failed", flush=True)
+    for topic in sorted({topic for topic, _ in statistics}):
+        counts = [f"{name} {count}" for (other, name), count in statistics.most_common() if other == topic]
+        print(f"{topic.capitalize()}: {', '.join(counts)}")
+    print(f"{len(scripts)} drills, {len(set(scripts))} distinct, {failures.total()} failed")
+    return int(bool(failures))
+
+
+if __name__ == "__main__":
+    raise SystemExit(main())

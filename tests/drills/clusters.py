@@ -1,0 +1,58 @@
+"""The clusters of the drills, each described by a line such as `3 ha replication bmcs`."""
+
+from dataclasses import replace
+from itertools import compress, product
+
+from bot.demo.cluster.model.disks import DiskCopy, Disks
+from bot.demo.cluster.model.guests import NFS, GuestSpec
+from bot.demo.cluster.model.layout import Layout
+from bot.demo.cluster.model.state import ClusterState, QnetdHostState
+from bot.demo.cluster.workloads import _BACKUP_JOB, _NFS, _ZFS, STORAGE
+
+FEATURES = ("qdevice", "ha", "replication", "bmcs")
+ALL = tuple(
+    " ".join((str(size), *compress(FEATURES, chosen)))
+    for size in range(2, 6)
+    for chosen in product((False, True), repeat=len(FEATURES))
+)
+HA_SERVICES = ("ct:201", "vm:202")
+
+
+def build_cluster(description):
+    """Put one guest on pve01 and the others on pve02, so that nodes with and without a watchdog can fail."""
+    size, *features = description.split()
+    assert set(features) <= set(FEATURES), description
+    nodes = tuple(f"pve0{number}" for number in range(1, int(size) + 1))
+    storage = "tank" if "replication" in features else NFS
+    guests = [_guest(100, "lxc", "pve01", NFS), _guest(200, "qemu", "pve02", storage)]
+    files = {"jobs.cfg": _BACKUP_JOB, "storage.cfg": STORAGE + _NFS + _ZFS}
+    targets = {200: ["pve01"]}
+    if "ha" in features:
+        guests += [_guest(201, "lxc", "pve02", NFS), _guest(202, "qemu", "pve02", storage)]
+        files["ha/resources.cfg"] = "".join(f"{sid.replace(':', ': ')}\n\tstate started\n\n" for sid in HA_SERVICES)
+        targets[202] = [node for node in nodes if node != "pve02"]
+    disks = Disks()
+    if "replication" in features:
+        files["replication.cfg"] = "".join(_jobs(vmid, targets[vmid]) for vmid in targets)
+        disks = Disks(tuple(DiskCopy(vmid, "pve02") for vmid in targets))
+    layout = Layout(
+        nodes=nodes, has_qdevice=False, guests=tuple(guests), files=tuple(files.items()), fence_s=120, watchdog_s=60
+    )
+    state = ClusterState(layout, disks=disks)
+    return _with_qdevice(state) if "qdevice" in features else state
+
+
+def _guest(vmid, kind, node, storage):
+    return GuestSpec(vmid, kind, f"guest{vmid}", node, storage=storage, onboot=True)
+
+
+def _jobs(vmid, targets):
+    return "".join(f"local: {vmid}-{n}\n\ttarget {target}\n\tsource pve02\n\n" for n, target in enumerate(targets))
+
+
+def _with_qdevice(state):
+    """Use ffsplit for an even number of nodes and lms for an odd one, as pvecm does."""
+    layout = replace(state.layout, has_qdevice=True)
+    pve = replace(state.pve_of("pve01"), conf=state.member_conf("pve01").with_qdevice(layout.qnetd))
+    copies = tuple((node, pve) for node in layout.nodes)
+    return replace(state, layout=layout, pve=copies, outside=QnetdHostState(signed=(layout.cluster,)))

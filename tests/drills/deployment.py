@@ -1,0 +1,130 @@
+"""The bot of a drill: the real services on a real database, with the buttons read from its Slack messages."""
+
+import atexit
+import json
+import re
+import sqlite3
+from contextlib import closing
+from dataclasses import replace
+from functools import cache
+from itertools import count
+from pathlib import Path
+from tempfile import TemporaryDirectory
+
+from bot.approvals.messages import InboundCommand
+from bot.services.execution.runner import Runner
+from bot.services.monitoring.health_monitor import HealthMonitor, WatchSettings
+from bot.slack.outbound.incidents import render_incident
+from bot.slack.views.block_kit import COMMAND_ACTION_ID
+from bot.store import SqlSnapshotRepository, open_engine, upgrade
+from tests.support.builders import ALICE, BOB, NOON_US
+from tests.support.in_process import OPT_IN_RULES
+from tests.support.rollout_harness import CHANNEL, CLUSTER, People, RolloutHarness
+
+_ABOUT_THE_BOT = {"ack", "snooze", "history", "requests", "audit", "help"}
+
+
+class Deployment(RolloutHarness):
+    """Only one exists at a time, because all share a database.
+
+    `observer` provides `sleep`, `before_step` and `on_result`.
+    """
+
+    def __init__(self, site, observer):
+        self.engine = _empty_database()
+        self.clock = site.clock
+        self.nodes = site.ssh
+        self.bmcs = site.bmcs
+        self.rules = OPT_IN_RULES
+        self.protected = frozenset()
+        self.people = People(ALICE, BOB)
+        self._numbers = count(1)
+        bot = self.new_bot()
+        self.bot = replace(bot, runner=_observe(bot.runner, observer))
+        self._alerts = {}
+        self._monitor = HealthMonitor(
+            bot.runner.workflow.clusters,
+            {CLUSTER: WatchSettings(CHANNEL, every_s=1)},
+            SqlSnapshotRepository(self.engine, self.clock),
+            bot.requests,
+            self._post_alert,
+            self.clock,
+            rules=self.rules,
+        )
+
+    def send(self, line):
+        """Return the answer to a command, and the ID of the request that it created, if any."""
+        command = InboundCommand(self._new_id(), line, ALICE.account, "slack", self.clock(), CHANNEL)
+        handled = self.bot.handler.handle(command)
+        assert handled.event.kind != "command.failed", f"`{line}` crashed"
+        if handled.filing is None:
+            return handled.answer, None
+        self.bot.requests.file(handled.filing, handled.event)
+        return handled.answer, handled.filing.request.id
+
+    def poll(self):
+        """Run the health watch once, and return the blocks of the open alerts."""
+        self._monitor.watch(CLUSTER)
+        assert not self._monitor.why
+        incidents = [incident for incident in self._alerts.values() if incident.over_us is None]
+        return [render_incident(CLUSTER, incident, "en") for incident in incidents]
+
+    def _post_alert(self, _channel, _cluster, incident):
+        for ts in incident.earlier:
+            self._alerts.pop(ts, None)
+        ts = incident.ts or self._new_id()
+        self._alerts[ts] = incident
+        return ts
+
+
+def find_buttons(blocks):
+    """Return the command lines of the buttons in Block Kit blocks."""
+    lines = []
+
+    def visit(element):
+        if element.get("type") == "button" and element["action_id"].startswith((COMMAND_ACTION_ID, "turn/")):
+            lines.append(re.sub(rf" --cluster {CLUSTER}", "", element["value"]))
+
+    json.loads(json.dumps(blocks), object_hook=visit)
+    return [line for line in dict.fromkeys(lines) if line.split()[0] not in _ABOUT_THE_BOT]
+
+
+def _observe(runner, observer):
+    class ObservedRunner(Runner):
+        def _run_step(self, request, number, before):
+            observer.before_step(request, number)
+            return super()._run_step(request, number, before)
+
+    return ObservedRunner(
+        runner.requests,
+        runner.workflow,
+        runner.users,
+        observer.on_result,
+        replace(runner.step_monitor, sleep=observer.sleep),
+        observer.sleep,
+        runner.owner,
+        fresh=runner.fresh,
+    )
+
+
+def _empty_database():
+    engine, template = _create_database()
+    with closing(engine.raw_connection()) as connection:
+        template.backup(connection.driver_connection)
+    return engine
+
+
+@cache
+def _create_database():
+    """Keep one engine, so that SQLAlchemy compiles each statement once."""
+    memory = Path("/dev/shm")
+    folder = TemporaryDirectory(prefix="drills-", dir=memory if memory.is_dir() else None)
+    url = f"sqlite:///{folder.name}/bot.db"
+    upgrade(url, lambda: NOON_US)
+    engine = open_engine(url)
+    template = sqlite3.connect(":memory:")
+    with closing(engine.raw_connection()) as connection:
+        connection.driver_connection.backup(template)
+    for close in (folder.cleanup, engine.dispose, template.close):
+        atexit.register(close)
+    return engine, template

@@ -1,0 +1,229 @@
+"""One drill, played from a script. The first line describes the cluster, and each further line is an event.
+
+type LINE, press LINE   the operator sends a command, or presses a button that has been offered
+approve                 the approver approves the newest request, unless that needs a false statement
+cancel                  the operator cancels it
+run [N FAULT]           the bot runs what is approved; the fault strikes after N steps
+watch                   the health watch polls until it alerts
+wait SECONDS            time passes
+anything else           a fault or a repair: see `Site.inject`
+"""
+
+import json
+from collections import Counter
+
+from bot.approvals.messages import Interaction, InteractionType
+from bot.approvals.request import State
+from bot.commands.parser import parse
+from bot.core.action import Risk
+from bot.core.bmc import Power
+from bot.slack.outbound.replies import render_report
+from tests.drills.deployment import Deployment, find_buttons
+from tests.drills.oracle import DrillFailedError, Oracle
+from tests.drills.site import Site
+from tests.drills.statements import is_true
+from tests.support.builders import ALICE, BOB
+from tests.support.in_process import ACTIONS
+
+_TICK_S = 60
+
+
+def play(script, log=lambda _line: None):
+    """Play a script whose lines are separated by semicolons, and return the drill."""
+    cluster, *events = map(str.strip, script.split(";"))
+    drill = Drill(cluster, log)
+    for event in events:
+        drill.play(event)
+    return drill
+
+
+def is_change(line):
+    command = parse(line, ACTIONS) if line.split()[0] in ACTIONS else None
+    return bool(command and command.verb.change and not command.dry_run)
+
+
+class Drill:
+    """`buttons` has every button so far, `fresh` those offered in the current state, and `shown` their messages."""
+
+    def __init__(self, cluster, log=lambda _line: None):
+        self.script = [cluster]
+        self.site = Site(cluster)
+        self.oracle = Oracle(self.site)
+        self.deployment = Deployment(self.site, self)
+        self.statistics = Counter()
+        self.buttons = []
+        self.fresh = {}
+        self.shown = ""
+        self.answer = None
+        self.request_id = None
+        self._log = log
+        self._steps = 0
+        self._sleeps = 0
+        self._due_faults = {}
+        if self.site.bmcs:
+            self.site.bmcs.on_switch = self._switch
+
+    @property
+    def request(self):
+        return self.deployment.get(self.request_id) if self.request_id else None
+
+    def play(self, event):
+        self.script.append(event)
+        self._log(f"> {event}")
+        match event.split(maxsplit=1):
+            case ["type", line]:
+                self._send(line)
+            case ["press", line]:
+                self._press(line)
+            case ["approve"]:
+                self._approve()
+            case ["cancel"]:
+                self.deployment.act(InteractionType.CANCEL, self.request_id, ALICE)
+            case ["run"]:
+                self._run({})
+            case ["run", interruption]:
+                steps, fault = interruption.split(maxsplit=1)
+                self._run({int(steps): fault})
+            case ["watch"]:
+                self._watch()
+            case ["wait", seconds]:
+                self._wait(int(seconds))
+            case _:
+                state = self.request.state if self.request_id else None
+                timings = {State.PENDING: "before approval", State.APPROVED: "between approval and run"}
+                self._inject(event, timings.get(state, "between requests"))
+
+    def _inject(self, fault, timing):
+        self.statistics["faults by kind", fault.split()[0]] += 1
+        self.statistics["faults by timing", timing] += 1
+        self.fresh = {}
+        with self.oracle.during_fault(fault):
+            self.site.inject(fault)
+
+    def _wait(self, seconds):
+        self.fresh = {}
+        self.oracle.check()
+        while seconds > 0:
+            self.site.clock.advance(min(seconds, _TICK_S))
+            self.oracle.check()
+            seconds -= _TICK_S
+
+    def _watch(self):
+        for _ in range(2):
+            self._wait(_TICK_S)
+            alerts = self.deployment.poll()
+        self._show(alerts, "the alert")
+
+    def _show(self, blocks, source):
+        if not self.fresh:
+            self.shown = ""
+        self.shown += json.dumps(blocks, ensure_ascii=False)
+        for line in find_buttons(blocks):
+            self._log(f"  [{line}]")
+            self.fresh[line] = source
+            if line not in self.buttons:
+                self.buttons.append(line)
+
+    def _show_report(self, report, source):
+        blocks = render_report(report, "en", "")
+        for block in blocks:
+            self._log(f"  {block.text}")
+        self._show([block.block for block in blocks], source)
+
+    def _press(self, line):
+        if line not in self.buttons:
+            return
+        source = self.fresh.get(line)
+        self.statistics["buttons pressed", "fresh" if source else "old"] += 1
+        self._send(line)
+        self.oracle.pressed.add(line)
+        if source and (self.answer.blocked or self.answer.refusal):
+            findings = self.answer.report.findings if self.answer.report else ()
+            why = next((finding.code for finding in findings if finding.blocks), "") or self.answer.refusal.render("en")
+            raise DrillFailedError("refused button", f"{source} offers `{line}`: {why}")
+
+    def _send(self, line):
+        self.answer, request_id = self.deployment.send(line)
+        if request_id:
+            self.request_id = request_id
+            for finding in self.request.plan.findings:
+                self._log(f"  {finding.code}: {finding.text.render('en')}")
+        elif self.answer.report:
+            self._show_report(self.answer.report, f"`{line}`")
+        else:
+            self._log(f"  {self.answer.refusal.render('en')}")
+        outcome = "requested" if request_id else "refused" if self.answer.blocked or self.answer.refusal else "answered"
+        self.statistics["commands", outcome] += 1
+
+    def _approve(self):
+        self.deployment.advance()
+        request = self.request
+        if request is None or request.state is not State.PENDING:
+            return
+        question = request.plan.statement
+        if question and not is_true(question, self.site):
+            self.statistics["statements", "declined"] += 1
+            self._log(f"  declined: {question.render('en')}")
+            self.deployment.act(InteractionType.DENY, request.id)
+            return
+        if question:
+            self.statistics["statements", "made"] += 1
+        statement = "I checked it at the console" if question else ""
+        vote = Interaction(
+            InteractionType.APPROVE, request.id, "modal", request.plan_hash, request.plan.confirm, statement
+        )
+        approver = BOB if request.plan.risk is Risk.DESTRUCTIVE else ALICE  # who confirms her own request
+        self.deployment.bot.approvals.handle(vote, approver.account)
+
+    def _run(self, faults):
+        if not self.request_id or self.request.state not in {State.APPROVED, State.ACTIVE}:
+            return
+        self._steps = 0
+        self._due_faults = faults
+        self.deployment.tick()
+        for _ in range(2 * len(self.site.nodes)):
+            if self.request.state is not State.ACTIVE:
+                break
+            self._wait(300)
+            self.deployment.tick()
+        self.oracle.check()
+        request = self.request
+        self._log(f"  {request.state}: {request.why.render('en') if request.why else ''}")
+        self.statistics["requests by outcome", str(request.state)] += 1
+        if self._steps:
+            flags = [word for word in request.plan.line.split() if word in {"--all", "--fence"}]
+            name = " ".join(dict.fromkeys([request.plan.action, request.plan.verb, *flags]))
+            self.statistics["requests run", name] += 1
+        if request.state is State.ACTIVE:
+            self.deployment.act(InteractionType.STOP, request.id)
+
+    def before_step(self, request, number):
+        self.fresh = {}
+        self._sleeps = 0
+        self.oracle.check()
+        if number == 0:
+            self.oracle.begin(request.plan)
+        if fault := self._due_faults.pop(self._steps, None):
+            self._log(f"  {fault}")
+            self._inject(fault, "between steps")
+        self._steps += 1
+        self._log(f"  step: {request.plan.steps[number].title.render('en')}")
+
+    def sleep(self, seconds):
+        """Sleep longer and longer, so that a wait in vain takes only a few polls."""
+        if seconds:
+            self._sleeps += 1
+            self._wait(min(seconds * 4**self._sleeps, 600))
+
+    def on_result(self, request, report):
+        self._show_report(report, f"the result of `{request.plan.line}`")
+        self.oracle.check_result(request.plan, report)
+        return ()
+
+    def _switch(self, node, power):
+        if power is Power.OFF:
+            self.oracle.check_power_cut(node)
+            self.site.power_off(node)
+        else:
+            self.oracle.note_power_on(node)
+            self.site.power_on(node)

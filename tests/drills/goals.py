@@ -1,0 +1,103 @@
+"""What must be true of the cluster when the result of a change says OK."""
+
+from bot.demo.cluster.handlers import ha
+from bot.demo.cluster.handlers.processes import running_guests
+from bot.demo.cluster.handlers.replication import replication_jobs
+
+
+class Goals:
+    """One method for each action. `before` has the hosts of each guest that ran when the request began."""
+
+    def __init__(self, site, command, plan, before):
+        self.site = site
+        self.state = site.state
+        self.args = command.args
+        self.plan = plan
+        self.before = before
+        self.node = getattr(command.args, "node", None)
+        self.members = next(iter(site.quorate_partitions()), ())
+
+    def is_met(self):
+        return getattr(self, f"_{self.plan.action}")()
+
+    def _guests_still_run(self):
+        return all(self.site.is_serving(vmid) for vmid, hosts in self.before.items() if self.node in hosts)
+
+    def _expected(self):
+        return bool(self.members)
+
+    def _power(self):
+        return not self.state.has_power(self.node) if self.plan.verb == "off" else self.site.is_up(self.node)
+
+    def _recover(self):
+        started = [int(step.argv[5]) for step in self.plan.steps if "start-recovered-guest" in step.argv]
+        return all(map(self.site.is_serving, started))
+
+    def _remove(self):
+        return bool(self.members) and self.node not in self.state.member_conf(self.members[0]).names
+
+    def _reset(self):
+        return self.state.conf_of(self.node) is None
+
+    def _join(self):
+        return self.node in self.members
+
+    def _evacuate(self):
+        return not running_guests(self.state, self.node) and self._guests_still_run()
+
+    def _maintenance(self):
+        is_in = self.node in self.state.pve_of(self.plan.steps[0].on).ha.asked
+        return is_in == (self.plan.verb == "enter") and self._guests_still_run()
+
+    def _reboot(self):
+        return self.node in self.members and self._guests_still_run()
+
+    _update = _reboot
+
+    def _poweroff(self):
+        nodes = {step.on for step in self.plan.steps if step.until_silent}
+        return not any(map(self.state.has_power, nodes))
+
+    def _return(self):
+        if self.node is None:
+            return bool(self.members)
+        return self.node in self.members and self.node not in self.state.pve_of(self.node).ha.asked
+
+    def _guest(self):
+        hosts = self.site.hosts_of(int(self.args.guest))
+        if self.plan.verb == "migrate":
+            return hosts == [self.node] or int(self.args.guest) not in self.before
+        return not hosts if self.plan.verb == "shutdown" else any(map(self.site.is_up, hosts))
+
+    def _ha(self):
+        node = self.plan.steps[0].on
+        if self.plan.verb in {"arm", "disarm"}:
+            return bool(self.state.pve_of(node).ha.disarm) == (self.plan.verb == "disarm")
+        vmid = self.args.sid.rpartition(":")[2]
+        is_managed = any(sid.endswith(vmid) for sid in ha.services(self.state, node))
+        if self.plan.verb == "remove" or self.args.state == "ignored":
+            return not is_managed
+        if self.args.state is None:
+            return is_managed
+        return is_managed and self.site.is_serving(int(vmid)) == (self.args.state == "started")
+
+    def _replication(self):
+        jobs = [job for job in replication_jobs(self.state, self.plan.steps[0].on) if job.id in self.args.jobs.ids]
+        return all(job.is_enabled == (self.plan.verb == "enable") for job in jobs)
+
+    def _corosync(self):
+        if self.node is None:
+            return bool(self.members)
+        return self.state.has_corosync(self.node) == (self.plan.verb != "stop")
+
+    def _links(self):
+        return bool(self.members)
+
+    def _daemon(self):
+        return self.site.is_up(self.node)
+
+    def _qdevice(self):
+        node = self.plan.steps[0].on
+        if self.plan.verb == "remove":
+            return not self.state.member_conf(node).has_qdevice
+        return self.state.has_daemon(node) and self.state.qdevice_worth(node) > 0

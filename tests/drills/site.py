@@ -1,0 +1,125 @@
+"""The machine room of a drill: the cluster, its BMCs, the bot's connections, and the faults that hit them."""
+
+from dataclasses import replace
+
+from bot.connectors.ssh import messages
+from bot.core import bmc
+from bot.core.units import SECOND_US
+from bot.demo.cluster.handlers.dmi import hardware_id
+from bot.demo.cluster.handlers.processes import running_guests
+from bot.demo.cluster.model.state import Power, Service
+from tests.drills.cached_cluster import CachedCluster
+from tests.drills.clusters import build_cluster
+from tests.support.fake_bmcs import TIMEOUT, FakeBmcs, bmc_of
+from tests.support.in_process import ssh_failure
+from tests.support.rollout_harness import FakeClock, Nodes
+
+
+class Site:
+    def __init__(self, description):
+        self.clock = FakeClock()
+        self.cluster = CachedCluster(build_cluster(description), lambda: self.clock() / SECOND_US)
+        self.nodes = self.state.layout.nodes
+        self.hidden = set()  # from the bot only
+        self.broken = set()  # cannot be powered on
+        self.failed_bmcs = set()
+        self.ssh = _Ssh(self)
+        self.bmcs = _Bmcs(self) if "bmcs" in description.split() else None
+
+    @property
+    def state(self):
+        return self.cluster.situation
+
+    def is_up(self, node):
+        return self.state.power_of(node) is Power.ON
+
+    def is_reachable(self, node):
+        return self.is_up(node) and node not in self.hidden and not self.state.is_split_between("bot", node)
+
+    def hosts_of(self, vmid):
+        """Return the nodes on which the guest has a process."""
+        state = self.state
+        return [node for node in self.nodes if vmid in running_guests(state, node)]
+
+    def is_serving(self, vmid):
+        return any(map(self.is_up, self.hosts_of(vmid)))
+
+    def quorate_partitions(self):
+        state = self.state
+        return sorted({state.members(node) for node in self.nodes if state.is_quorate(node)})
+
+    def power_off(self, node):
+        self.cluster.power(node, Power.OFF)
+        if node in self.nodes:
+            self.cluster.kill_guests(node)
+            self.cluster.change(lambda state: replace(state, stopped=state.stopped - {(node, Service.COROSYNC)}))
+
+    def power_on(self, node):
+        if node not in self.broken:
+            self.cluster.power(node, Power.ON)
+
+    def inject(self, fault):
+        """Apply a fault or a repair, given as its name and its hosts."""
+        match fault.split():
+            case ["split" | "split-corosync" as kind, *hosts]:
+                self.cluster.change(lambda state: state.with_split(frozenset(hosts), is_total=kind == "split"))
+            case ["reconnect"]:
+                self.hidden.clear()
+                self.cluster.change(lambda state: state.with_split(frozenset()))
+            case ["unstartable", vmid, *nodes]:
+                pairs = frozenset((int(vmid), node) for node in nodes)
+                self.cluster.change(lambda state: replace(state, unstartable=pairs))
+            case ["hide", *nodes]:
+                self.hidden = set(nodes)
+            case ["bmc-fails", *nodes]:
+                self.failed_bmcs = set(nodes)
+            case [kind, *hosts]:
+                for host in hosts:
+                    self._inject_on(host, kind)
+
+    def _inject_on(self, host, kind):
+        assert kind in {"unplug", "die", "freeze", "boot", "corosync-exits"}, kind
+        if kind == "unplug":
+            self.power_off(host)
+        elif kind == "die":
+            self.broken.add(host)
+            self.power_off(host)
+        elif kind == "boot" and not self.is_up(host):
+            self.broken.discard(host)
+            self.power_off(host)
+            self.power_on(host)
+        elif kind == "freeze" and self.is_up(host):
+            self.cluster.freeze(host)
+        elif kind == "corosync-exits" and self.is_up(host):
+            self.cluster.service(host, Service.COROSYNC, runs=False)
+
+
+class _Ssh(Nodes):
+    def __init__(self, site):
+        super().__init__(site.cluster, site.clock)
+        self._site = site
+        self._errors = {node: ssh_failure(messages.TIMED_OUT, node, limit=10) for node in site.nodes}
+
+    def send(self, call, stdin=b"", _key=""):
+        return super().send(call, stdin) if self._site.is_reachable(call.node) else self._errors[call.node]
+
+
+class _Bmcs(FakeBmcs):
+    """BMCs on a network of their own, which no split affects."""
+
+    def __init__(self, site):
+        super().__init__({})
+        self._site = site
+        self._bound = {node: replace(bmc_of(node), identity=f"uuid:{hardware_id(node).uuid}") for node in site.nodes}
+
+    @property
+    def configured(self):
+        return self._bound
+
+    def power(self, node, _bmc):
+        return super().power(node, bmc_of(node))
+
+    def _state(self, node, _what):
+        if node in self._site.failed_bmcs:
+            return TIMEOUT
+        return bmc.BmcState(bmc.Power.ON if self._site.state.has_power(node) else bmc.Power.OFF)
