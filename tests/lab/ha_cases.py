@@ -109,7 +109,13 @@ REFUSALS: Mapping[str, Refusal] = {
     "ha.probe-failed": Refusal(ARM, off_and_no_ping),
 }
 # The lab's HA never gives up on a guest, so tests/actions/ha/test_changes.py covers these.
-TESTED_WITHOUT_LAB = ("ha.disarmed", "ha.error-node-offline", "ha.error-runs-elsewhere", "node.on-but-silent")
+TESTED_WITHOUT_LAB = (
+    "ha.disarmed",
+    "ha.guest-node-answers",
+    "ha.error-node-offline",
+    "ha.error-runs-elsewhere",
+    "node.on-but-silent",
+)
 
 
 @contextmanager

@@ -8,7 +8,7 @@ from __future__ import annotations
 from collections.abc import Callable
 from typing import TypeAlias, TypeVar
 
-from bot.actions.ha import add, arm, disarm, missing_nodes, remove, reporting, set_state, status, steps
+from bot.actions.ha import _takeover, add, arm, disarm, missing_nodes, remove, reporting, set_state, status, steps
 from bot.actions.ha.facts import (
     AddArgs,
     ArmFacts,
@@ -54,6 +54,7 @@ ADD = Subcommand(
         plan=add.plan,
         preconditions=steps.resource_preconditions,
         undo=add.describe_undo,
+        statement=_takeover.statement,
         votes=steps.predict_votes,
         settle_s=reporting.SETTLE_S,
         failure_report=_failure_report(add.report),
@@ -90,6 +91,7 @@ SET = Subcommand(
         plan=set_state.plan,
         preconditions=steps.resource_preconditions,
         undo=set_state.describe_undo,
+        statement=_takeover.statement,
         votes=steps.predict_votes,
         settle_s=reporting.SETTLE_S,
         failure_report=_failure_report(set_state.report),

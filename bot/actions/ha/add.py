@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from bot.actions.ha import messages, steps
+from bot.actions.ha import _takeover, messages, steps
 from bot.actions.ha.args import ServiceId
 from bot.actions.ha.checks import (
     ALREADY_MANAGED,
@@ -38,6 +38,7 @@ def plan(args: AddArgs, facts: Facts) -> tuple[Step, ...]:
     given = (("--max_restart", args.max_restart), ("--max_relocate", args.max_relocate))
     options = [word for name, value in given if value is not None for word in (name, str(int(value)))]
     return (
+        *_takeover.confirm_steps(args, facts),
         steps.resource_step(
             args, facts, ADD, "add", facts.full_sid(args.sid), "--state", requested_state(args), *options
         ),
@@ -90,7 +91,7 @@ def check(args: AddArgs, facts: Facts) -> list[Finding]:
         *facts.offerable(_check_guest(args, facts)),
     ]:
         return bad
-    return [*warn_disarmed(facts), *describe_impact(args, facts)]
+    return [*_takeover.check(args, facts), *warn_disarmed(facts), *describe_impact(args, facts)]
 
 
 def _check_guest(args: AddArgs, facts: Facts) -> Iterator[Finding]:

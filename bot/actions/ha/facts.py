@@ -174,4 +174,5 @@ def followup_facts(args: RemoveArgs | AddArgs | SetArgs, facts: Facts) -> Follow
     if not facts.views.ring:
         return {}
     node = facts.views.lowest_node
-    return {"resources": {node: Resources.ARGV}, "file": {node: GuestFile.argv(args.sid.id)}}
+    power = {"bmc": facts.views.bmc_reads()} if facts.bmcs else {}
+    return {"resources": {node: Resources.ARGV}, "file": {node: GuestFile.argv(args.sid.id)}, **power}

@@ -88,6 +88,9 @@ def state_outcome(after: Facts, args: AddArgs | SetArgs, state: str) -> tuple[Se
     shown = after.state.display_state(after.full_sid(args.sid))
     if shown == ERROR:
         return Severity.BAD, FAILED
+    status = after.service_status(args.sid)
+    if status and status[0] in after.views.offline_nodes():  # HA has yet to fence that node
+        return Severity.WARNING, STATE_PENDING
     is_so = shown == state or (state == IGNORED and not shown)
     return (Severity.GOOD, STATE_REACHED) if is_so else (Severity.WARNING, STATE_PENDING)
 

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from bot.actions.ha import _clear_error, steps
+from bot.actions.ha import _clear_error, _takeover, steps
 from bot.actions.ha.checks import (
     STARTS,
     STATE_UNCHANGED,
@@ -48,7 +48,8 @@ def summarize(args: SetArgs, facts: Facts) -> Text:
 def plan(args: SetArgs, facts: Facts) -> tuple[Step, ...]:
     title = SET.format(state=args.state)
     request = steps.resource_step(args, facts, title, "set", facts.full_sid(args.sid), "--state", str(args.state))
-    return _clear_error.plan(args, facts, request) if args.sid.id in facts.failed_guests else (request,)
+    changes = _clear_error.plan(args, facts, request) if args.sid.id in facts.failed_guests else (request,)
+    return (*_takeover.confirm_steps(args, facts), *changes)
 
 
 def describe_undo(args: SetArgs, facts: Facts) -> Text:
@@ -84,12 +85,12 @@ def check(args: SetArgs, facts: Facts) -> list[Finding]:
         findings = [*_clear_error.check(args, facts, status[0])]
         if blockers := [finding for finding in findings if finding.blocks]:
             return blockers
-        return [*findings, *describe_impact(args, facts)]
+        return [*_takeover.check(args, facts), *findings, *describe_impact(args, facts)]
     if config and config.state == args.state:
         return [blocker(STATE_UNCHANGED.format(sid=sid, state=config.state))]
     if args.state != "ignored" and (bad := [*facts.require_master(), *check_protected(args.sid, args.state, facts)]):
         return bad
-    return [*warn_no_master(facts), *warn_disarmed(facts), *describe_impact(args, facts)]
+    return [*_takeover.check(args, facts), *warn_no_master(facts), *warn_disarmed(facts), *describe_impact(args, facts)]
 
 
 def report(args: SetArgs, _before: Facts, after: Facts) -> Report:
