@@ -4,11 +4,12 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from bot.actions.corosync.service import scripts
+from bot.actions.corosync.service import _second_quorum, scripts
 from bot.actions.corosync.service.table import node_table, report_data
 from bot.cluster.conf.files import config_version
 from bot.cluster.conf.lint.engine import lint
 from bot.cluster.conf.model import CorosyncConf
+from bot.cluster.operations.boot_check import with_split
 from bot.cluster.operations.corosync_service import checks, messages
 from bot.cluster.operations.corosync_service.checks import LINT_ERROR
 from bot.cluster.operations.corosync_service.facts import Args, Facts
@@ -102,6 +103,7 @@ def check(args: Args, facts: Facts) -> list[Finding]:
         *checks.check_loaded_conf([peer for peer in facts.ids if peer != node], facts),
         *checks.require_conf_facts(node, facts.change),
         *checks.check_no_pending_change(facts),
+        *_second_quorum.check(args, facts),
         *_notes(args, facts),
     ]
 
@@ -198,13 +200,14 @@ def _build_report(args: Args, level: Severity, text: Text, after: Facts) -> Repo
     counts = {"count": len(best.members), "present": best.total, "needed": best.needed} if best else {}
     log = () if level is Severity.GOOD else (messages.log_command(args.node),)
     again = (messages.start_command(args.node),) if after.runs(args.node) is False else ()
-    return Report(
+    result = Report(
         level,
         text.format(node=args.node, **counts),
         tables=(node_table(after),),
         next=(*log, *again, messages.STATUS),
         data=report_data(after),
     )
+    return with_split(result, after.views)
 
 
 ALREADY_RUNNING = Text("corosync is already running on {node}", code="corosync.start-already-running")

@@ -18,6 +18,7 @@ from bot.cluster.ha.status import Ha, Lrms
 from bot.cluster.ha.watchdog import WatchdogState
 from bot.cluster.host.clock import Clock
 from bot.cluster.host.identity import Identity
+from bot.cluster.host.reachability import Paths
 from bot.cluster.host.udp_sockets import UdpSockets
 from bot.cluster.pve.guests import Guests
 from bot.cluster.pve.members import Members
@@ -25,7 +26,7 @@ from bot.cluster.pve.writable import Writable
 from bot.cluster.quorum.quorumtool import Quorum, QuorumView
 from bot.cluster.quorum.views import ClusterViews
 from bot.cluster.quorum.votes import votes_left, weakest_peer_view
-from bot.core.action import Json, PerNode
+from bot.core.action import NOT_QUERIED, Json, PerNode
 from bot.core.names import NodeName
 
 
@@ -67,6 +68,7 @@ class Facts:
     ha_package: PerNode[HaPackage]
     lrm: PerNode[Lrms]
     clocks: PerNode[Clock] = field(default=NO_CLOCKS, kw_only=True)
+    paths: PerNode[Paths] = field(default=NOT_QUERIED, kw_only=True)
 
     @property
     def nodes(self) -> tuple[NodeName, ...]:

@@ -1,0 +1,43 @@
+"""Keep `corosync start` from forming a second quorum beside a forced one."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+
+from bot.cluster.changes.absence import address_probes
+from bot.cluster.operations.corosync_service.facts import Args, Facts
+from bot.cluster.quorum.forced import can_gain_quorum
+from bot.core.action import Finding, FollowupReads, blocker
+from bot.core.i18n import Text
+
+
+def _member_addresses(facts: Facts) -> list[str]:
+    """Return the link addresses of one member of the forced partition."""
+    views = facts.views
+    if not (views.forced and views.ring and views.file and views.lowest_node in views.file.nodes):
+        return []
+    return list(views.file.nodes[views.lowest_node].addresses.values())
+
+
+def followup_reads(args: Args, facts: Facts) -> FollowupReads:
+    return address_probes([args.node], _member_addresses(facts)) if facts.runs(args.node) is False else {}
+
+
+def check(args: Args, facts: Facts) -> Iterator[Finding]:
+    views = facts.views
+    if not (views.forced and views.file):
+        return
+    paths = facts.paths.by_node.get(args.node)
+    reaches_members = paths is not None and any(map(paths.reaches, _member_addresses(facts)))
+    partners = [node for node in views.missing() if node != args.node and facts.runs(node) is not False]
+    # A corosync that runs outside the membership shows a split that a ping may pass, such as a firewall's.
+    is_split = not reaches_members or any(node in views.by_node for node in partners)
+    if is_split and can_gain_quorum([args.node, *partners], views.file):
+        yield blocker(_SECOND_QUORUM.format(node=args.node), _REPAIR)
+
+
+_SECOND_QUORUM = Text(
+    "Quorum is forced, and the cluster network may be split. {node} could form a second quorum and start guests twice",
+    code="corosync.start-second-quorum",
+)
+_REPAIR = Text("Repair the cluster network first: /pve-cluster links status")
