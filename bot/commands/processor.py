@@ -420,6 +420,22 @@ class CommandProcessor:
             self._build_plan(command, _Observation(cluster, collector, facts), approved.line, requirements, findings),
         )
 
+    def would_refuse(self, line: str, cluster: str) -> bool:
+        """Return whether the checks of a change refuse it now. A rollout, or a change without facts, gets no verdict."""
+        try:
+            command = parser.parse(line, self.actions)
+            if command.verb.change is None or command.action.name in self.own or is_rollout(command):
+                return False
+            collector = self._collector(self.cluster_for(ClusterName(cluster), None), command)
+            if command.action.name == "recover":  # as in a recheck, skip the backup listing that only its card shows
+                collector = replace(collector, rechecked={"node": command.args.node})
+            facts = _gather(collector, command)
+            if isinstance(command.verb.change, RolloutChange):
+                facts = command.verb.change.prepare(command.args, facts)
+            return _has_blocker(planner.run_checks(command, facts))
+        except UserError:
+            return False
+
     def plan_child(
         self, parent: Plan, parent_id: str, position: int, requirements: ApprovalRequirements
     ) -> Ready | Skip | Wait | Halt:

@@ -21,6 +21,7 @@ from bot.approvals.requirements import (
     describe_approvers,
     missing_approvals,
 )
+from bot.commands._button_check import without_refused_buttons
 from bot.commands.gather import OutputDigest
 from bot.commands.phrases.answer import answer_line, answer_script_line
 from bot.commands.plan_format import package_changes
@@ -173,6 +174,9 @@ class CommandHandler:
                 answer = answer_script_line(self.workflow, command.line, who, command.channel, track)
             else:
                 answer = answer_line(self.workflow, command.line, who, command.channel, track)
+                if answer.blocked and answer.report and answer.cluster:
+                    report = without_refused_buttons(answer.report, self.workflow, answer.cluster)
+                    answer = replace(answer, report=report)
         except Exception:
             log.exception("command failed", **command.names)
             return _internal_error(command), who, EventType.COMMAND_FAILED

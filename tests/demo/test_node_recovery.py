@@ -24,7 +24,7 @@ def test_buttons_lead_from_the_alert_to_a_whole_cluster(tmp_path: Path) -> None:
             assert "wiki" in team.press("impact new03")
             team.run("recover new03 --disable-replication", "new03")
             until(lambda: "has HA resources" not in team.type("remove new03 --dry-run") or None)
-            assert "111-0, 133-0" in team.press("remove new03")
+            assert "111-0, 133-0" in team.type("remove new03")
             team.run("remove new03 --delete-replication", "new03")
 
             demo.sim("node", node="new03", power="on")

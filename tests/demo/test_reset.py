@@ -32,7 +32,7 @@ def test_a_stuck_node_is_separated_after_its_name_was_typed(demo: Demo) -> None:
     card.send(form, "U0BOB", typed="pve04")
     done = card.becomes("done")
     assert "stands alone; 5 keys may log in again" in done
-    card.tells("Run: remove pve04")
+    card.tells("/pve-cluster remove pve04")
     assert "pve04 responds, but corosync is not running" in demo.send_command("status")
 
 

@@ -75,7 +75,7 @@ def recover_and_rejoin(lab: Lab, team: Team) -> None:
     team.run(f"recover {LOST} --disable-replication", LOST)
     recovered = until(lambda: nodes if sorted(nodes := running(lab)) == GUESTS else None, lambda: f"{running(lab)}")
     assert recovered[103] == "pve02"
-    assert "103-0, 104-0" in team.press(f"remove {LOST}")
+    assert "103-0, 104-0" in team.type(f"remove {LOST}")
     team.run(f"remove {LOST} --delete-replication", LOST)
 
     removal.plug_in(lab)

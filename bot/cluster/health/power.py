@@ -11,6 +11,7 @@ from bot.cluster.health.facts import Facts
 from bot.cluster.health.headlines import split_lead
 from bot.cluster.health.replication import may_overwrite
 from bot.cluster.node_verdict import POWER_STATEMENTS, POWER_UNKNOWN, with_reading_time
+from bot.cluster.operations.boot_check import check_boot
 from bot.cluster.packages.summaries import abbreviate
 from bot.cluster.parsing.results import NO_ANSWER
 from bot.cluster.quorum.checks import OFFLINE
@@ -110,7 +111,7 @@ def power_followups(facts: Facts, only: NodeName | None = None) -> FollowupReads
 
 
 def _may_harm(facts: Facts, node: NodeName) -> bool:
-    return bool(facts.views.forced) or may_overwrite(facts, node)
+    return may_overwrite(facts, node) or any(finding.blocks for finding in check_boot(node, facts.views))
 
 
 def power_readings(facts: Facts) -> dict[NodeName, PowerReading]:

@@ -83,6 +83,7 @@ class Outage:
         unread: Why the guests could not be assessed, if so.
         reversed_jobs: The replication jobs that now replicate the node's former guests to it.
         is_replicated: Whether a job of its present or former guests would overwrite its disks after a recovery.
+        has_silent_majority: Whether silent nodes, of which one is on, may have a quorum of their own.
     """
 
     node: NodeName
@@ -100,6 +101,7 @@ class Outage:
     unread: Text | None
     reversed_jobs: tuple[ReplicationJob, ...] = ()
     is_replicated: bool = False
+    has_silent_majority: bool = False
 
     def recover_command(self, *, fence: bool = False) -> str:
         """Return the `recover` command that keeps the node's newer data, without /pve-cluster."""
@@ -171,6 +173,7 @@ def _assess(facts: ImpactFacts, node: NodeName, backups: BackupFacts | None, arm
         unread=facts.unread,
         reversed_jobs=reversed_jobs,
         is_replicated=any(job.will_run for job in (*outgoing_jobs, *reversed_jobs)),
+        has_silent_majority=any(facts.verdict(other).is_on_but_silent for other in facts.views.possible_majority),
     )
 
 

@@ -24,6 +24,7 @@ from bot.approvals.repository import (
 )
 from bot.approvals.request import Progress, Request, State, StepRun, Transition, Trigger
 from bot.approvals.timers import NOT_RUN, transition_for_missed_start
+from bot.commands._button_check import FOR_LATER, without_refused_buttons
 from bot.commands.planner import stale_reason
 from bot.commands.processor import CommandProcessor
 from bot.core import progress
@@ -432,7 +433,18 @@ class Runner:
             ended = end(None)
             self._report_after_stop(ended, query)
             return ended
-        return end(report)
+        return end(report and self._check_buttons(request, report))
+
+    def _check_buttons(self, request: Request, report: Report) -> Report:
+        """Drop the buttons that would be refused. A Stop skips that, to free the cluster."""
+        if not (report.commands or any(finding.command for finding in report.findings)):
+            return report
+        try:
+            return self._read(
+                request, partial(without_refused_buttons, report, self.workflow, request.cluster, FOR_LATER)
+            )
+        except RunStoppedError:
+            return report
 
     def _query_failure_report(self, request: Request, number: int, before: Any) -> Report | None:
         try:
@@ -462,6 +474,7 @@ class Runner:
             ended = self._record_end(request, Transition(Trigger.ABORT, why), None)
             self._report_after_stop(ended, query)
         else:
+            report = self._check_buttons(request, report)
             self.step_monitor.retry_write(
                 partial(self._record_end, request, outcomes.transition_for_report(report), report)
             )

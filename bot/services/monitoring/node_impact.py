@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
-from dataclasses import replace
+from dataclasses import dataclass, replace
 
 import structlog
 
@@ -14,8 +14,8 @@ from bot.cluster.impact.summary import summarize_failure
 from bot.cluster.packages.summaries import abbreviate
 from bot.commands import policy
 from bot.commands.processor import Cluster
-from bot.core.action import Risk
-from bot.core.bmc import Power
+from bot.core.action import NOT_QUERIED, PerNode, Risk
+from bot.core.bmc import BmcState, Power
 from bot.core.i18n import Text
 from bot.core.names import ClusterName, NodeName
 from bot.core.units import SECOND_US
@@ -27,13 +27,22 @@ log = structlog.get_logger()
 _NEW_US, _LATER_EVERY_US = 3600 * SECOND_US, 600 * SECOND_US
 
 
+@dataclass(frozen=True)
+class _Facts(ImpactFacts):
+    bmc: PerNode[BmcState] = NOT_QUERIED
+
+    @property
+    def bmc_states(self) -> PerNode[BmcState]:
+        return self.bmc
+
+
 def add_impacts(
     memory: MonitorState, current: HealthSnapshot, cluster: Cluster, rules: Sequence[policy.Rule]
 ) -> MonitorState:
     """Bring each incident's impacts up to date. After a failed read, a node has only its Impact button."""
     dead = [(incident, _dead_nodes(incident, current)) for incident in memory.incidents]
     due = [node for incident, nodes in dead for node in nodes if _is_due(incident, node, current.at_us)]
-    outages = _assess(cluster, due) if due and _is_public(cluster.name, rules) else {}
+    outages = _assess(cluster, due, current) if due and _is_public(cluster.name, rules) else {}
     is_enabled = policy.is_enabled("recover", Risk.DESTRUCTIVE, cluster.name, rules)
     may_fence = is_enabled and policy.is_enabled("power", Risk.DESTRUCTIVE, cluster.name, rules)
     on = {node for incident, nodes in dead for node in nodes if _is_on(incident, node)}
@@ -76,11 +85,13 @@ def _is_public(cluster: ClusterName, rules: Sequence[policy.Rule]) -> bool:
     )
 
 
-def _assess(cluster: Cluster, dead: Sequence[NodeName]) -> Mapping[NodeName, Outage]:
+def _assess(cluster: Cluster, dead: Sequence[NodeName], current: HealthSnapshot) -> Mapping[NodeName, Outage]:
     """List no backups, so that the alert never waits for a storage."""
     try:
         only = dead[0] if len(dead) == 1 else None
-        facts = cluster.background_collector().gather(ImpactFacts, lambda facts: followup_facts(facts, only))
+        facts = cluster.background_collector().gather(_Facts, lambda facts: followup_facts(facts, only))
+        states = {reading.node: reading.state for reading in current.power.values() if reading.state}
+        facts = replace(facts, bmc=PerNode(states, {}))
         return {outage.node: outage for outage in assess_outages(facts, dead)}
     except Exception:
         log.exception("impact of a dead node not assessed", cluster=cluster.name)
@@ -90,7 +101,8 @@ def _assess(cluster: Cluster, dead: Sequence[NodeName]) -> Mapping[NodeName, Out
 def _describe(impact: NodeImpact, outage: Outage | None, *, may_recover: bool) -> NodeImpact:
     if outage is None or outage.unread or not outage.is_down:
         return impact
-    is_offered, is_on = may_recover and outage.can_recover, impact.is_on
+    is_offered = may_recover and outage.can_recover and not outage.has_silent_majority
+    is_on = impact.is_on
     text = freeze_text(summarize_failure(outage, offers_recover=False))  # the button names the command
     return replace(
         impact,

@@ -65,7 +65,7 @@ def _update_advice(line: IncidentEntry, current: HealthSnapshot) -> IncidentEntr
     for issue in current.troubles:
         if issue.about == line.trouble.about and (current.power or line.trouble.command):
             return replace(line, trouble=replace(line.trouble, fix=issue.fix, command=issue.command))
-    return line
+    return replace(line, trouble=replace(line.trouble, command=""))  # this poll did not confirm it
 
 
 def _is_news(reading: PowerReading, shown: ShownPower, at_us: int) -> bool:

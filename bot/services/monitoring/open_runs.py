@@ -130,7 +130,9 @@ def _with_run(finding: Finding, runs: Sequence[Request]) -> Finding:
     if unclean_boot_of(finding):
         return _explain_restart(finding, runs)
     if finding.code not in {DRAINED.code, POWERED_OFF.code}:
-        return _without_record(finding, runs) if finding.command.startswith("power on ") else finding
+        # Without a quorate member, a boot cannot be checked. `return` does not need that after a planned power-off.
+        is_unchecked = finding.command.startswith("power status ") and finding.code != OFFLINE.code
+        return _without_record(finding, runs) if is_unchecked or finding.command.startswith("power on ") else finding
     node = finding.subject.nodes[0]
     run = next((run for run in runs if node in _brought_up(run) or _has_record(run, node)), None)
     if finding.code == POWERED_OFF.code:
