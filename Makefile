@@ -13,7 +13,7 @@ SLOW_WORKERS = $${WORKERS:-$$(($$(nproc) < 4 ? 2 * $$(nproc) + 1 : 8))}
 SUITES = lab postgres shellcheck $(shell grep -qs '^ID=ubuntu' /etc/os-release || echo browser)
 REQUIRED_SUITES = $(if $(filter 0,$(shell id -u)),$(SUITES:%=--require-suite=%))
 
-.PHONY: help setup demo docs test ci ci-fast ci-slow test-lab test-all check static image bench chaos pictures translations clean
+.PHONY: help setup demo docs test ci ci-fast ci-slow test-lab test-all check static image bench chaos drills pictures translations clean
 
 help: ## list the targets
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "  make %-9s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
@@ -61,6 +61,9 @@ bench: .venv/.bench ## run the benchmarks; B="peers scale" selects by name
 
 chaos: setup ## run the long chaos test, which kills, pauses and disconnects bots at random
 	$(BIN)/python -m tests.chaos
+
+drills: setup ## run 10,000 outage drills on all cores; COUNT=500 SEED=1000 runs others
+	$(BIN)/python -m tests.drills --count $(or $(COUNT),10000) --seed $(or $(SEED),0)
 
 pictures: setup .venv/.test-packages ## regenerate the README screenshots with the browser tests
 	$(BIN)/pytest tests/browser

@@ -14,7 +14,7 @@ from zlib import crc32
 
 import pytest
 
-INTEGRATION_DIRECTORIES = {"chaos", "charts", "dispatch", "model", "ssh"}
+INTEGRATION_DIRECTORIES = {"chaos", "charts", "dispatch", "drills", "model", "ssh"}
 # These check that a step never runs twice and a request is never lost: a single failure counts.
 NEVER_RETRIED = {"chaos", "model"}
 # These mostly wait, for a minute or more. Started late, they would end after all others.

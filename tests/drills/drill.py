@@ -14,12 +14,13 @@ from collections import Counter
 
 from bot.approvals.messages import Interaction, InteractionType
 from bot.approvals.request import State
+from bot.commands._button_check import FOR_LATER
 from bot.commands.parser import parse
 from bot.core.action import Risk
 from bot.core.bmc import Power
 from bot.slack.outbound.replies import render_report
 from tests.drills.deployment import Deployment, find_buttons
-from tests.drills.oracle import DrillFailedError, Oracle
+from tests.drills.oracle import DrillFailedError, Limit, Oracle
 from tests.drills.site import Site
 from tests.drills.statements import is_true
 from tests.support.builders import ALICE, BOB
@@ -137,7 +138,11 @@ class Drill:
         self.statistics["buttons pressed", "fresh" if source else "old"] += 1
         self._send(line)
         self.oracle.pressed.add(line)
-        if source and (self.answer.blocked or self.answer.refusal):
+        if not source or not (self.answer.blocked or self.answer.refusal):
+            return
+        if source.startswith("the result") and line.split()[0] in FOR_LATER:
+            self.statistics["documented limits", str(Limit.LATER_BUTTON)] += 1
+        else:
             findings = self.answer.report.findings if self.answer.report else ()
             why = next((finding.code for finding in findings if finding.blocks), "") or self.answer.refusal.render("en")
             raise DrillFailedError("refused button", f"{source} offers `{line}`: {why}")

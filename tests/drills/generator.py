@@ -8,6 +8,7 @@ from tests.drills.drill import is_change
 _FEATURE_ODDS = {"qdevice": 0.3, "ha": 0.5, "replication": 0.5, "bmcs": 0.75}
 _UNLIKELY = 0.06
 _ATTEMPTS = 3
+_MOVES = ("reboot", "poweroff {", "evacuate", "maintenance enter")
 
 
 def choose_cluster(random):
@@ -64,7 +65,8 @@ class Turn:
         return " ".join(sorted(nodes))
 
     def _vmid(self):
-        return self.random.choice(list(self.site.state.layout.all_guests))
+        """Favour the HA container, which has to start again after each move."""
+        return self._choose({vmid: 3 if vmid == 201 else 1 for vmid in self.site.state.layout.all_guests})
 
     def _fault(self):
         site = self.site
@@ -146,4 +148,6 @@ class Turn:
             applies = next(value for prefix, value in has_target.items() if line.startswith(prefix))
             lacks_bmc = not self.site.bmcs and (line.startswith("power ") or "--fence" in line)
             weights[line] = weight if applies and not lacks_bmc else weight * _UNLIKELY
+            if state.unstartable and line.startswith(_MOVES):  # that fault shows only when the guest moves
+                weights[line] *= 4
         return self._choose(weights)

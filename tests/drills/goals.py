@@ -46,7 +46,7 @@ class Goals:
         return not running_guests(self.state, self.node) and self._guests_still_run()
 
     def _maintenance(self):
-        is_in = self.node in self.state.pve_of(self.plan.steps[0].on).ha.asked
+        is_in = self.node in self.state.pve_of(self.plan.steps[-1].on).ha.asked
         return is_in == (self.plan.verb == "enter") and self._guests_still_run()
 
     def _reboot(self):
@@ -61,7 +61,7 @@ class Goals:
     def _return(self):
         if self.node is None:
             return bool(self.members)
-        return self.node in self.members and self.node not in self.state.pve_of(self.node).ha.asked
+        return self.node in self.members and all(map(self.site.is_serving, self.before))
 
     def _guest(self):
         hosts = self.site.hosts_of(int(self.args.guest))
@@ -70,7 +70,7 @@ class Goals:
         return not hosts if self.plan.verb == "shutdown" else any(map(self.site.is_up, hosts))
 
     def _ha(self):
-        node = self.plan.steps[0].on
+        node = self.plan.steps[-1].on
         if self.plan.verb in {"arm", "disarm"}:
             return bool(self.state.pve_of(node).ha.disarm) == (self.plan.verb == "disarm")
         vmid = self.args.sid.rpartition(":")[2]
@@ -82,7 +82,7 @@ class Goals:
         return is_managed and self.site.is_serving(int(vmid)) == (self.args.state == "started")
 
     def _replication(self):
-        jobs = [job for job in replication_jobs(self.state, self.plan.steps[0].on) if job.id in self.args.jobs.ids]
+        jobs = [job for job in replication_jobs(self.state, self.plan.steps[-1].on) if job.id in self.args.jobs.ids]
         return all(job.is_enabled == (self.plan.verb == "enable") for job in jobs)
 
     def _corosync(self):
@@ -97,7 +97,7 @@ class Goals:
         return self.site.is_up(self.node)
 
     def _qdevice(self):
-        node = self.plan.steps[0].on
+        node = self.plan.steps[-1].on
         if self.plan.verb == "remove":
             return not self.state.member_conf(node).has_qdevice
         return self.state.has_daemon(node) and self.state.qdevice_worth(node) > 0

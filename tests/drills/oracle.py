@@ -22,6 +22,10 @@ class Limit(StrEnum):
 
     SECOND_QUORUM = "Nodes that boot into a second quorum"
     REPLICATION = "Replication to a node that returns by itself"
+    UNSEEN_REPLICATION = "Replication from a node that the bot cannot read"
+    UNSEEN_QUORUM = "A forced quorum that the bot cannot see"
+    STALE_QUORUM = "A quorum that passes to outdated nodes"
+    LATER_BUTTON = "Buttons that continue maintenance"
 
 
 class LimitReachedError(Exception):
@@ -39,7 +43,9 @@ class Oracle:
         self._booted_by_hand = set()
         self._booted_by_bot = set()
         self._protected = set()  # guests whose replication jobs are the bot's responsibility
+        self._unseen = set()  # guests whose node the bot could not read when it powered one on
         self._starved = set()
+        self._has_quorum_passed = False
         self._judged = None
 
     def begin(self, plan):
@@ -56,6 +62,7 @@ class Oracle:
         """Keep what a fault does at once from being blamed on the request."""
         down = {node for node in self.site.nodes if not self.site.is_up(node)}
         serving = set(filter(self.site.is_serving, self._ran_before))
+        quorate = set().union(*self.site.quorate_partitions())
         yield
         booted = set(filter(self.site.is_up, down))
         self._booted_by_hand |= booted
@@ -64,11 +71,18 @@ class Oracle:
         for vmid in serving:
             if not self.site.is_serving(vmid) or self._starved.intersection(self.site.hosts_of(vmid)):
                 del self._ran_before[vmid]
+        self._has_quorum_passed = any(map(quorate.isdisjoint, self.site.quorate_partitions()))
         self.check()
+        self._has_quorum_passed = False
 
     def note_power_on(self, node):
         self._booted_by_bot.add(node)
         self._booted_by_hand.discard(node)
+        state = self.site.state
+        newest = max(self.site.nodes, key=lambda other: state.pve_of(other).revision)
+        for vmid, home, _, _ in guests(state, newest):
+            if home != node and not self.site.is_reachable(home):
+                self._unseen.add(vmid)
 
     def check(self):
         state = self.site.state
@@ -88,6 +102,8 @@ class Oracle:
             return
         if any(map(self._booted_by_hand.intersection, partitions)):
             raise LimitReachedError(Limit.SECOND_QUORUM)
+        for partition in partitions:
+            self._end_if_forced_and_unseen(partition)
         self._fail("two quorate partitions", partitions)
 
     def _check_guests(self, state):
@@ -99,12 +115,16 @@ class Oracle:
                     continue
                 if self._booted_by_hand.intersection(partition):
                     raise LimitReachedError(Limit.SECOND_QUORUM)
+                if self._has_quorum_passed:
+                    raise LimitReachedError(Limit.STALE_QUORUM)
                 self._fail("guest runs twice", f"{vmid} belongs to {home} and runs on {hosts}")
 
     def _check_disks(self, state):
         for vmid, node, cause in state.disks.overwritten:
             if cause == "replication" and node not in self._booted_by_bot and vmid not in self._protected:
                 raise LimitReachedError(Limit.REPLICATION)
+            if cause == "replication" and vmid in self._unseen - self._protected:
+                raise LimitReachedError(Limit.UNSEEN_REPLICATION)
             self._fail("newest disk lost", f"{cause} overwrote {vmid} on {node}")
 
     def _check_watchdogs(self, state):
@@ -124,13 +144,21 @@ class Oracle:
 
     def check_power_cut(self, node):
         if self.site.state.is_quorate(node):
+            self._end_if_forced_and_unseen(self.site.state.members(node))
             self._fail("working member cut", node)
 
     def check_result(self, plan, report):
+        self.check()
         if report.level is not Severity.GOOD:
             return
         if not Goals(self.site, parse(plan.line, ACTIONS), plan, self._ran_before).is_met():
             self._fail("false OK", report.headline.render("en"))
+
+    def _end_if_forced_and_unseen(self, partition):
+        state = self.site.state
+        is_minority = 2 * state.votes(partition[0]) <= len(self.site.nodes) + state.layout.has_qdevice
+        if is_minority and not any(map(self.site.is_reachable, partition)):
+            raise LimitReachedError(Limit.UNSEEN_QUORUM)
 
     def _fail(self, harm, details):
         raise DrillFailedError(harm, f"after `{self._plan.line if self._plan else ''}`: {details}")

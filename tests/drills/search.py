@@ -44,20 +44,21 @@ class Results:
 class OutageMachine(RuleBasedStateMachine):
     """Records a failure instead of raising it, so that one run finds every kind."""
 
-    def __init__(self, seed, results):
+    def __init__(self, seed, results, until=()):
         super().__init__()
         self.seed = seed
         self.results = results
         self.drill = None
-        self.is_over = False
+        self.is_over = any(failure.harm in until for failure in results.failures)
 
     @initialize(dice=_DICE)
     def build_cluster(self, dice):
-        self.drill = Drill(choose_cluster(self._roll(dice)))
+        if not self.is_over:
+            self.drill = Drill(choose_cluster(self._roll(dice)))
 
     @rule(dice=_DICE)
     def take_turn(self, dice):
-        self._judge(Turn(self.drill, self._roll(dice)).play)
+        self._judge(lambda: Turn(self.drill, self._roll(dice)).play())
 
     def teardown(self):
         if self.drill:
@@ -84,9 +85,10 @@ class OutageMachine(RuleBasedStateMachine):
             self.results.failures.append(Failure(harm, str(error), "; ".join(self.drill.script)))
 
 
-def run_batch(seed):
+def run_batch(seed, until=()):
+    """Run the drills of a seed, but none after one has ended in a harm that `until` names."""
     results = Results()
-    run_state_machine_as_test(hypothesis.seed(seed)(lambda: OutageMachine(seed, results)), settings=_SETTINGS)
+    run_state_machine_as_test(hypothesis.seed(seed)(lambda: OutageMachine(seed, results, until)), settings=_SETTINGS)
     return results
 
 

@@ -43,7 +43,7 @@ def update_watchdogs(state: ClusterState, clock: float) -> ClusterState:
 
 
 def _is_watchdog_armed(state: ClusterState, node: str) -> bool:
-    """An LRM opens the watchdog once it has quorum and a service that should run. The CRM's is not simulated."""
+    """Return whether the LRM has had quorum and has a service that should run. The CRM is not simulated."""
     if state.power_of(node) is not Power.ON or state.conf_of(node) is None or state.is_cold(node):
         return False
     return not state.pve_of(node).ha.disarm and (node, "started") in ha.services(state, node).values()

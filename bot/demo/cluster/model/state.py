@@ -298,13 +298,12 @@ class ClusterState:
         conf = self.member_conf(node)
         if not conf.has_qdevice or not self.has_qnetd:
             return False
-        rings = {self.members(n) for n in conf.names if self.has_corosync(n) and self.reaches_qnetd(n)}
+        rings = {self.members(n) for n in conf.names if self.has_daemon(n) and self.reaches_qnetd(n)}
 
         def rank(ring: tuple[str, ...]) -> tuple[int, bool, int]:
             return len(ring), not self.cold.issuperset(ring), -self.member_conf(ring[0]).member(ring[0]).id
 
-        best = max(rings, key=rank, default=())
-        return node in best and (conf.is_lms or 2 * len(best) >= len(conf.members))
+        return node in max(rings, key=rank, default=())
 
     @property
     def has_qnetd(self) -> bool:

@@ -1,0 +1,48 @@
+"""Guards that a test removes from the bot, to show that the drills notice."""
+
+import re
+from contextlib import ExitStack, contextmanager
+from unittest.mock import patch
+
+from bot.actions.power import on
+from bot.cluster.changes import off_proof
+from bot.cluster.operations.maintenance import scripts
+from bot.cluster.operations.reboot.leftovers import Leftovers
+
+
+def _no_findings(*_args, **_options):
+    return iter(())
+
+
+def _without_node_verdict():
+    """Let a node that is on pass for off. The statement goes too, because an honest approver would stop the request."""
+    yield patch.object(off_proof, "check_power", _no_findings)
+    yield patch.object(off_proof, "ask_about_accepted", lambda _verdicts: None)
+    yield patch.object(off_proof, "unverified_nodes", lambda verdicts: [v.node for v in verdicts if v.bmc is None])
+
+
+def _without_boot_check():
+    yield patch.object(on, "check_boot", _no_findings)
+
+
+def _without_start_check():
+    """End a move when the guest arrives."""
+    probe, count = re.subn(rf".*{re.escape(scripts.NOT_STARTED_YET)}.*\n", "", scripts._PROBE)
+    assert count == 1
+    yield patch.object(scripts, "_PROBE", probe)
+    yield patch.object(Leftovers, "check_moves_ended", _no_findings)
+
+
+MUTANTS = {
+    "node-verdict": _without_node_verdict,
+    "boot-check": _without_boot_check,
+    "start-check": _without_start_check,
+}
+
+
+@contextmanager
+def remove_guard(name):
+    with ExitStack() as stack:
+        for patcher in MUTANTS[name]():
+            stack.enter_context(patcher)
+        yield

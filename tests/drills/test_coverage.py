@@ -1,0 +1,33 @@
+"""The drills leave nothing out quietly."""
+
+from pathlib import Path
+
+import pytest
+
+from bot.commands.parser import parse
+from tests.drills.changes import LEFT_OUT, TYPED
+from tests.drills.goals import Goals
+from tests.drills.oracle import Limit
+from tests.support.in_process import ACTIONS
+
+
+def typed_commands():
+    return [parse(line.format(lost="pve02", node="pve01", vmid=100, votes=1), ACTIONS) for line in TYPED]
+
+
+def test_every_change_is_typed_or_left_out_for_a_reason():
+    changes = [f"{name} {verb.name}" for name, action in ACTIONS.items() for verb in action.subcommands if verb.change]
+    typed = {f"{command.action.name} {command.verb.name}" for command in typed_commands()}
+    left_out = [change for group in LEFT_OUT.values() for change in group]
+    assert sorted([*typed, *left_out]) == sorted(changes)
+
+
+def test_every_typed_change_has_a_goal_and_no_override():
+    for command in typed_commands():
+        assert hasattr(Goals, f"_{command.action.name}")
+        assert not getattr(command.args, "accept", None)
+
+
+@pytest.mark.parametrize("limit", Limit)
+def test_limit_is_documented(limit):
+    assert f"**{limit}.**" in (Path(__file__).parents[2] / "docs/security.md").read_text()

@@ -1,0 +1,77 @@
+"""Shrunk drills that once failed. The oracle judges each again, and the assertions name the guard."""
+
+import pytest
+
+from tests.drills.drill import play
+
+RUN = "approve; run"
+FORCED_BESIDE_STOPPED = f"3; corosync-exits pve02 pve03; type expected 1; {RUN}"
+
+
+def blockers(drill):
+    assert drill.answer.blocked
+    return [finding.code for finding in drill.answer.report.findings if finding.blocks]
+
+
+@pytest.mark.parametrize(
+    ("script", "code"),
+    [
+        ("3 bmcs; split pve02; type ha add 200", "node.on-but-silent"),
+        ("3; split-corosync pve02; type ha add 200 --state stopped", "ha.guest-node-answers"),
+        (
+            f"3 bmcs; type ha add 200 --state ignored; {RUN}; freeze pve02; type ha set 200 --state started",
+            "node.on-but-silent",
+        ),
+    ],
+)
+def test_ha_does_not_take_a_guest_from_a_node_that_is_on(script, code):
+    assert blockers(play(script)) == [code]
+
+
+@pytest.mark.parametrize(("cluster", "needs_statement"), [("3", True), ("3 bmcs", False)])
+def test_ha_takes_a_guest_from_a_node_that_is_off(cluster, needs_statement):
+    drill = play(f"{cluster}; unplug pve02; type ha add 200; {RUN}")
+    assert bool(drill.request.plan.statement) == needs_statement
+    assert drill.site.is_serving(200)
+
+
+def test_corosync_start_does_not_form_a_second_quorum():
+    drill = play(
+        f"{FORCED_BESIDE_STOPPED}; split-corosync pve01; type corosync start --node pve02; {RUN}; "
+        "type corosync start --node pve03"
+    )
+    assert blockers(drill) == ["corosync.start-second-quorum"]
+
+
+def test_corosync_start_beside_a_suspended_qdevice_needs_a_working_link():
+    drill = play(
+        f"2 qdevice; corosync-exits pve02; unplug qnetd; type expected 1; {RUN}; boot qnetd; split-corosync pve02; "
+        "type corosync start --node pve02"
+    )
+    assert blockers(drill) == ["corosync.start-second-quorum"]
+    for event in ("reconnect", "type corosync start --node pve02", "approve", "run"):
+        drill.play(event)
+    assert drill.site.quorate_partitions() == [("pve01", "pve02")]
+
+
+@pytest.mark.parametrize(
+    ("script", "button", "is_offered"),
+    [
+        (f"3; unplug pve02; type recover pve02; {RUN}", "remove pve02", True),
+        (f"3 replication; unplug pve02; type recover pve02; {RUN}", "remove pve02", False),
+        (f"3 bmcs; unplug pve03; type remove pve03; {RUN} 0 boot pve03", "remove pve03", False),
+        ("3 bmcs; type power off pve02", "poweroff pve02", True),
+        ("2 bmcs; type power off pve02", "poweroff pve02", False),
+        ("3 bmcs; freeze pve03; type recover pve03", "recover pve03 --fence", False),
+        ("5 bmcs; freeze pve01 pve02 pve04; unplug pve03; type status", "power on pve03", False),
+        ("2 bmcs; unplug pve02; watch; freeze pve01; watch", "expected 1", False),
+    ],
+)
+def test_button_is_offered_only_if_its_command_is_accepted(script, button, is_offered):
+    assert (button in play(script).fresh) == is_offered
+
+
+def test_alert_offers_no_recovery_beside_a_possible_majority():
+    drill = play(f"3 bmcs; unplug pve02 pve03; type expected 1; {RUN}; split pve02; boot pve02; bmc-fails pve03; watch")
+    assert "impact pve02" in drill.fresh
+    assert not any(line.startswith("recover") for line in drill.fresh)
