@@ -4,6 +4,7 @@ from dataclasses import replace
 
 import pytest
 
+from bot.commands.phrases.answer import answer_line
 from bot.commands.planner import stale_reason
 from bot.commands.policy import Rule
 from bot.core.action import Severity
@@ -246,3 +247,13 @@ def test_result_of_a_boot_names_the_missing_qdevice_vote():
 def test_power_without_a_subcommand_reads_unless_it_has_an_option_of_a_change():
     assert ask(sample_site(), f"power {DEAD}").answer.proposal is None
     assert ask(sample_site(), f"power {DEAD} --minutes 5").plan.verb == "on"
+
+
+@pytest.mark.parametrize("power", [Power.ON, Power.OFF])
+def test_phrase_offers_only_the_recovery_that_works(power):
+    processor = in_process.build_processor(sample_site(), bmcs=FakeBmcs({DEAD: power}))
+    reply = in_process.Result(answer_line(processor, f"relance les VM de {DEAD} ailleurs", in_process.ALICE))
+    buttons = [*reply.answer.offers, *(finding.command for finding in reply.findings if finding.command)]
+    assert reply.answer.proposal is None
+    assert buttons[0].startswith(f"recover {DEAD}")
+    assert all(processor.process(button, in_process.ALICE).proposal for button in buttons)

@@ -85,7 +85,20 @@ class _Asker:
             return self._run(refused, meaning, offers, track)
         if not offers:
             return Response(refused.line, refusal=meaning.note or denial)
+        if blocked := self._find_better_recovery(offers):
+            return replace(blocked, is_resolved=True, unused=meaning.unused)
         return Response(refused.line, refusal=meaning.note or _choose(len(offers), meaning.unused), offers=offers)
+
+    def _find_better_recovery(self, offers: tuple[str, ...]) -> Response | None:
+        """Return the refusal of the offered `recover`, if that leads on with a fence or a forced quorum."""
+        if not offers[0].startswith("recover "):
+            return None
+        response = self.processor.process(f"{offers[0]} --dry-run", self.who, self.channel)
+        findings = response.report.findings if response.blocked and response.report else ()
+        if any("--fence" in finding.command or finding.command.startswith("expected") for finding in findings):
+            return response
+        self.outputs.extend(response.outputs)
+        return None
 
     def _run(
         self, refused: Response, meaning: Interpretation, offers: tuple[str, ...], track: CollectorHook | None
