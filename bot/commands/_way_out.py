@@ -64,13 +64,21 @@ class _CachingReader:
 
 
 def find_silent_subject(args: Any, report: Report, collector: FactCollector) -> NodeName | None:
-    """Return the silent node that a command names, or that its reply about a guest names."""
+    """Return the silent node that a command names, that its reply about a guest names, or whose vote it lacks."""
     silent = collector.silent_nodes()
     names = [getattr(args, "node", None)]
     if getattr(args, "guest", None) or getattr(args, "sid", None):
         texts = (report.headline, *(finding.text for finding in report.findings if finding.blocks))
         names += [text.values.get("node") for text in texts]
-    return next((node for node in silent if node in names), None)
+    named = [node for node in silent if node in names]
+    if named:
+        return named[0]
+    lacks_quorum = any(finding.blocks and finding.code.endswith(".no-quorum") for finding in report.findings)
+    if not (lacks_quorum and collector.bmcs):
+        return None
+    reads = {node: BmcState.POWER for node in silent if node in collector.bmcs.configured}
+    states = collector.bmcs.start_reads(reads, is_fresh=False)().by_node
+    return next((node for node, state in states.items() if state.power is Power.ON), None)
 
 
 def point_to_impact(report: Report, node: NodeName) -> Report:
@@ -92,16 +100,18 @@ def add_way_out(report: Report, node: NodeName, collector: FactCollector, passes
     verdict = facts.verdict(node)
     if verdict.is_running or (facts.views.ids and node not in facts.views.ids):
         return report
+    works = cache(partial(passes, collector))
+    if any(facts.verdict(silent).is_on_but_silent for silent in reader.silent):
+        findings = tuple(_without_stale_advice(finding, node, works) for finding in report.findings)
+        report = replace(report, findings=findings)
     if not verdict.is_on_but_silent:
         if _leads_on(report):
             return report
         return _insert(report, [*_state_verdict(report, verdict), _next_command(verdict)])
 
-    works = cache(partial(passes, collector))
     offers = list(_offer_power_cuts(verdict, facts, works))
-    findings = tuple(_without_stale_advice(finding, node, works) for finding in report.findings)
     additions = [*_state_verdict(report, verdict), *(offers or [_advise_check(report, verdict, facts)])]
-    return _insert(replace(report, findings=findings), additions)
+    return _insert(report, additions)
 
 
 def _leads_on(report: Report) -> bool:
@@ -158,7 +168,7 @@ def _state_verdict(report: Report, verdict: NodeVerdict) -> Iterator[Finding]:
     if not any(statement in text.render("en") for text in texts):
         parts.insert(0, verdict.describe())
     if parts:
-        yield Finding(Severity.NOTE, join_texts(parts, ". ").with_code("way-out.evidence"))
+        yield Finding(Severity.NOTE, join_texts(parts, ". ").with_code("remedy.evidence"))
 
 
 def _without_stale_advice(finding: Finding, node: NodeName, passes: Callable[[str], bool]) -> Finding:
@@ -179,15 +189,15 @@ def _insert(report: Report, additions: Sequence[Finding]) -> Report:
     return replace(report, findings=(*report.findings[:1], *new, *report.findings[1:]))
 
 
-_RECOVER = Text("If {node} is frozen, cut its power and start its guests elsewhere", code="way-out.recover")
-_RESTORE_QUORUM = Text("If {node} is frozen, cut its power and restore quorum", code="way-out.expected")
-_CYCLE = Text("To restart a frozen {node}, which kills any guest that still runs there", code="way-out.power-cycle")
-_POWER_OFF = Text("If {node} is frozen, cut its power", code="way-out.power-off")
+_RECOVER = Text("If {node} is frozen, cut its power and start its guests elsewhere", code="remedy.recover")
+_RESTORE_QUORUM = Text("If {node} is frozen, cut its power and restore quorum", code="remedy.expected")
+_CYCLE = Text("To restart a frozen {node}, which kills any guest that still runs there", code="remedy.power-cycle")
+_POWER_OFF = Text("If {node} is frozen, cut its power", code="remedy.power-off")
 _BY_HAND = Text(
     "The bot cannot offer you a power cut of {node}. If it is frozen, use its BMC or its power button",
-    code="way-out.by-hand",
+    code="remedy.by-hand",
 )
-_SEE_GUESTS = Text("To see which guests are down with {node}, and how to recover them", code="way-out.impact")
-_FIND_QUORUM = Text("{node} may be working out of the bot's reach", code="way-out.diagnose")
+_SEE_GUESTS = Text("To see which guests are down with {node}, and how to recover them", code="remedy.impact")
+_FIND_QUORUM = Text("{node} may be working out of the bot's reach", code="remedy.diagnose")
 _CONSOLE_FIRST = Text("First check its console. Only if it is frozen, use `power cycle {node}`")
 _IF_DOWN = Text("If {node} is down or frozen, see how to recover its guests: /pve-cluster impact")

@@ -646,7 +646,7 @@ def _with_reader_errors(report: Report, errors: Mapping[NodeName, Text]) -> Repo
 
 def _repeats(finding: Finding, command: Command) -> bool:
     """Return whether a way out only points to the command that is being answered."""
-    return finding.code == f"way-out.{command.verb.name}" and command.verb.change is None
+    return finding.code == f"remedy.{command.verb.name}" and command.verb.change is None
 
 
 def _has_blocker(findings: Sequence[Finding]) -> bool:

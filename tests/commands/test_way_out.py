@@ -10,6 +10,7 @@ from bot.core.bmc import BmcState, Power
 from bot.core.introspect import field_types
 from bot.slack.outbound.replies import render_report
 from tests.actions.recover.helpers import DEAD, SECOND, sample_site
+from tests.real_pve.test_round_trip import record
 from tests.support.builders import ALICE
 from tests.support.fake_bmcs import TIMEOUT, FakeBmcs
 from tests.support.in_process import ACTIONS, Result, build_processor, run
@@ -70,13 +71,14 @@ def test_button_leads_to_a_plan_with_the_evidence(line):
 @pytest.mark.parametrize(
     ("second", "offered"), [(Power.OFF, {"expected 1 --fence", CYCLE}), (Power.ON, set()), (TIMEOUT, set())]
 )
-def test_without_quorum_a_possible_majority_gets_no_power_cut(second, offered):
+@pytest.mark.parametrize("command", ["reboot new03", "guest start 131"])
+def test_without_quorum_a_possible_majority_gets_no_power_cut(command, second, offered):
     site = sample_site()
     site.cluster.power(SECOND, "off")
     bmcs = FakeBmcs({DEAD: FROZEN, SECOND: second})
-    result = run(site, "reboot new03", bmcs=bmcs)
+    result = run(site, command, bmcs=bmcs)
     assert changes_offered(result) == offered
-    assert ("way-out.diagnose" in result.codes) is not bool(offered)
+    assert ("remedy.diagnose" in result.codes) is not bool(offered)
     assert all(run(site, line, bmcs=bmcs).plan for line in offered)
 
 
@@ -91,7 +93,7 @@ def test_forbidden_power_cut_becomes_a_manual_step(limit):
     processor = replace(build_processor(sample_site(), bmcs=FakeBmcs({DEAD: FROZEN})), **limit)
     result = Result(processor.process("nodes new03", ALICE))
     assert changes_offered(result) == set()
-    assert "way-out.by-hand" in result.codes
+    assert "remedy.by-hand" in result.codes
 
 
 @pytest.mark.parametrize("bmcs", [None, FakeBmcs({DEAD: Power.OFF}), FakeBmcs({DEAD: TIMEOUT})])
@@ -107,3 +109,31 @@ def test_command_about_a_working_node_costs_nothing(line):
     reads = run(sample_site(), line, bmcs=bmcs).answer.outputs
     assert len(reads) == len(run(sample_site(), line).answer.outputs)
     assert bmcs.asked == []
+
+
+def test_no_power_cut_is_offered_if_no_node_responds():
+    site = sample_site()
+    for node in site.names:
+        site.cluster.power(node, "off")
+    result = run(site, "nodes new03", bmcs=FakeBmcs(dict.fromkeys(site.names, FROZEN)))
+    assert changes_offered(result) == set()
+    assert "console" in result.finding("remedy.diagnose").fix.render("en")
+
+
+def test_recording_holds_nothing_of_the_bmc(tmp_path):
+    path = tmp_path / "bug.json"
+    assert record(path, sample_site(), "nodes new03", bmcs=FakeBmcs({DEAD: FROZEN})).report
+    assert "DIMM" not in path.read_text()
+
+
+def test_refused_button_is_dropped_beside_a_frozen_node():
+    site = sample_site()
+    site.cluster.power(SECOND, "off")
+    assert changes_offered(run(site, "reboot new02", bmcs=FakeBmcs({DEAD: FROZEN, SECOND: Power.OFF}))) == set()
+
+
+def test_advice_for_two_frozen_nodes_is_shown_once():
+    site = sample_site()
+    site.cluster.power(SECOND, "off")
+    report = run(site, "expected 1", bmcs=FakeBmcs({DEAD: FROZEN, SECOND: FROZEN})).report
+    assert sum("expected 1 --fence" in block.text for block in render_report(report, "en", "lab")) == 1

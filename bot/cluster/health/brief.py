@@ -138,7 +138,7 @@ def _is_outage(report: Report) -> bool:
 
 
 def _is_minor(finding: Finding) -> bool:
-    if finding.code.startswith("way-out."):
+    if finding.code.startswith("remedy."):
         return False
     if finding.level is Severity.WARNING:
         return all(code.startswith(_MINOR_WARNINGS) for code in _codes(finding))

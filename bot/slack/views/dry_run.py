@@ -116,7 +116,7 @@ def _select_findings(findings: Sequence[Finding], language: Language, room: int)
     """Choose the first risk of each kind, then the other findings while they fit."""
     first: dict[object, int] = {}
     for number, found in enumerate(findings):
-        if found.level in RISKS or found.code in CAUTIONS or found.code.startswith("way-out."):
+        if found.level in RISKS or found.code in CAUTIONS or found.code.startswith("remedy."):
             first.setdefault((found.code or number, found.level), number)
     sizes = [length(block_kit.finding(found, language)) for found in findings]
     chosen = set(first.values())

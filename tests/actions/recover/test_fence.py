@@ -41,7 +41,7 @@ def test_silent_bmc_leaves_the_decision_to_the_approver():
 
 
 def test_fence_needs_a_bmc_that_answers():
-    assert ask("--fence", TIMEOUT).codes == [TIMEOUT.code, "way-out.impact"]
+    assert ask("--fence", TIMEOUT).codes == [TIMEOUT.code, "remedy.impact"]
     assert sample_site().ask_bot("--fence").codes == ["power.no-bmc"]
 
 
