@@ -35,6 +35,19 @@ def test_ha_takes_a_guest_from_a_node_that_is_off(cluster, needs_statement):
     assert drill.site.is_serving(200)
 
 
+def test_quorum_is_not_forced_on_a_node_that_missed_a_recovery():
+    drill = play(f"3; unplug pve02; type recover pve02; {RUN}; corosync-exits pve01 pve03; boot pve02; type expected 1")
+    assert blockers(drill) == ["expected.guests-run-elsewhere"]
+    for event in ("press corosync start --node pve03", "approve", "run"):
+        drill.play(event)
+    assert drill.site.quorate_partitions() == [("pve02", "pve03")]
+
+
+def test_cycle_of_a_node_that_is_off_is_checked_like_power_on():
+    drill = play("2 qdevice ha replication bmcs; unplug pve02; wait 180; hide pve01; type power cycle pve02")
+    assert blockers(drill) == ["power.boot-unchecked"]
+
+
 def test_corosync_start_does_not_form_a_second_quorum():
     drill = play(
         f"{FORCED_BESIDE_STOPPED}; split-corosync pve01; type corosync start --node pve02; {RUN}; "

@@ -13,6 +13,7 @@ from bot.cluster.node_verdict import NodeVerdict
 from bot.cluster.operations.fencing import PowerFacts
 from bot.cluster.pve.api_status import ApiStatus
 from bot.cluster.pve.ceph import Ceph
+from bot.cluster.pve.guest_processes import GuestProcesses
 from bot.cluster.pve.guests import Guests
 from bot.cluster.pve.members import Members
 from bot.cluster.pve.usage import ClusterUsage
@@ -61,6 +62,7 @@ class Facts:
     protected: ProtectedGuests = field(default_factory=ProtectedGuests)
     rechecked: RecheckedPreconditions = field(default_factory=RecheckedPreconditions)
     approved: ApprovedPreconditions = field(default_factory=ApprovedPreconditions)
+    processes: PerNode[GuestProcesses] = NOT_QUERIED
 
     @cached_property
     def views(self) -> ClusterViews:
@@ -147,4 +149,7 @@ def followup_facts(args: Args, facts: Facts) -> FollowupReads:
         readers = (facts.survivor, *filter(facts.answers_over_ssh, facts.absent))
         reads["usage"] = dict.fromkeys(readers, ClusterUsage.ARGV)
         reads["ceph"] = {facts.survivor: Ceph.ARGV}
+    elif facts.stopped:
+        reads["usage"] = {facts.survivor: ClusterUsage.ARGV}
+        reads["processes"] = dict.fromkeys(facts.stopped, GuestProcesses.ARGV)
     return reads

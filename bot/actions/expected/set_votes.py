@@ -11,6 +11,7 @@ from bot.cluster.changes import guards, off_proof
 from bot.cluster.ha.status import Ha
 from bot.cluster.ha.watchdog import armed_nodes
 from bot.cluster.node_verdict import NodeState
+from bot.cluster.packages.summaries import abbreviate
 from bot.cluster.parsing.results import worst_severity
 from bot.cluster.quorum import qdevice_votes
 from bot.cluster.quorum.forcing import advise_from_power
@@ -49,6 +50,7 @@ def check(args: Args, facts: Facts) -> list[Finding]:
     ]
     if not args.fence:
         findings += _check_power(facts)
+        findings += _check_guests_of_stopped(facts)
         findings += _absent_node_warnings(facts)
     elif not findings:
         findings += fence.check(facts)
@@ -124,6 +126,16 @@ def _check_power(facts: Facts) -> Iterator[Finding]:
             yield blocker(text, POWER_OFF.format(node=verdict.node), override=overrides.POWERED_ON)
         else:
             yield from off_proof.check_power(verdict, advice[0] if advice else None)
+
+
+def _check_guests_of_stopped(facts: Facts) -> Iterator[Finding]:
+    """Refuse if this side has missed a recovery. With quorum, it would start the recovered guests again."""
+    usage = facts.usage.by_node.get(facts.survivor)
+    owners = {vmid: guest.node for vmid, guest in usage.guests.items()} if usage else {}
+    for node, processes in facts.processes.by_node.items():
+        if vmids := [str(vmid) for vmid in sorted(processes.kinds) if owners.get(vmid, node) != node]:
+            text = _GUESTS_ELSEWHERE.format(node=node, guests=abbreviate(vmids))
+            yield blocker(text, _REJOIN_INSTEAD.format(node=node))
 
 
 def _device_refusals(facts: Facts) -> list[Finding]:
@@ -492,3 +504,8 @@ _UNDO_FENCED = Text("Unwritten data is lost\n{climbs}. `power status` shows how 
 _ON_AGAIN = Text("{node} is powered on, but outside this partition", code="expected.node-on-again")
 _SEE_IMPACT = Text("To recover the guests of {node}: /pve-cluster impact {node}")
 _NOT_FORCED = Text("Still no quorum: {votes} of {expected} expected, {needed} needed")
+_GUESTS_ELSEWHERE = Text(
+    "{node} runs guests that this partition places on other nodes, and could start again: {guests}",
+    code="expected.guests-run-elsewhere",
+)
+_REJOIN_INSTEAD = Text("Let {node} rejoin instead: /pve-cluster corosync start --node {node}")

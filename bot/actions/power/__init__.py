@@ -41,7 +41,8 @@ def _check_cycle(args: BootArgs, facts: Facts) -> list[Finding]:
     if any(finding.blocks for finding in findings):
         return findings
     for finding in on.warn_of_boot(args.node, facts):
-        if finding.override == overrides.UNCHECKED:  # no harm is known, and a cycle always has a second person
+        # No harm is known, and a cycle always has a second person. For a node that is off, it is only a `power on`.
+        if finding.override == overrides.UNCHECKED and not facts.verdict(args.node).is_off:
             findings.append(replace(finding, level=Severity.WARNING, blocks=False, override=""))
         else:
             findings.append(finding)
