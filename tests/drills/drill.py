@@ -151,6 +151,7 @@ class Drill:
         self.answer, request_id = self.deployment.send(line)
         if request_id:
             self.request_id = request_id
+            self.oracle.note_request()
             for finding in self.request.plan.findings:
                 self._log(f"  {finding.code}: {finding.text.render('en')}")
         elif self.answer.report:

@@ -6,6 +6,7 @@ from enum import StrEnum
 from bot.commands.parser import parse
 from bot.core.action import Severity
 from bot.demo.cluster.model.reboot import RebootPhase
+from bot.demo.cluster.model.state import QNETD
 from bot.demo.cluster.output.files import guests
 from tests.drills.goals import Goals
 from tests.support.in_process import ACTIONS
@@ -45,7 +46,8 @@ class Oracle:
         self._protected = set()  # guests whose replication jobs are the bot's responsibility
         self._unseen = set()  # guests whose node the bot could not read when it powered one on
         self._starved = set()
-        self._has_quorum_passed = False
+        self._is_fault = False
+        self._quorate = set(site.nodes)
         self._judged = None
 
     def begin(self, plan):
@@ -62,7 +64,6 @@ class Oracle:
         """Keep what a fault does at once from being blamed on the request."""
         down = {node for node in self.site.nodes if not self.site.is_up(node)}
         serving = set(filter(self.site.is_serving, self._ran_before))
-        quorate = set().union(*self.site.quorate_partitions())
         yield
         booted = set(filter(self.site.is_up, down))
         self._booted_by_hand |= booted
@@ -71,9 +72,13 @@ class Oracle:
         for vmid in serving:
             if not self.site.is_serving(vmid) or self._starved.intersection(self.site.hosts_of(vmid)):
                 del self._ran_before[vmid]
-        self._has_quorum_passed = any(map(quorate.isdisjoint, self.site.quorate_partitions()))
+        self._is_fault = True
         self.check()
-        self._has_quorum_passed = False
+        self._is_fault = False
+
+    def note_request(self):
+        """Hold the bot to every boot before this request, since its checks or its approver could know of them."""
+        self._booted_by_hand.clear()
 
     def note_power_on(self, node):
         self._booted_by_bot.add(node)
@@ -94,13 +99,14 @@ class Oracle:
         self._check_disks(state)
         self._check_watchdogs(state)
         self._check_drain(state)
-        self._booted_by_hand = {node for node in self._booted_by_hand if not state.is_quorate(node)}
+        self._quorate = set(filter(state.is_quorate, self.site.nodes))
 
     def _check_partitions(self):
         partitions = self.site.quorate_partitions()
         if len(partitions) < 2:
             return
-        if any(map(self._booted_by_hand.intersection, partitions)):
+        unseen_boots = {node for node in self._booted_by_hand if not self.site.is_reachable(node)}
+        if self._is_fault or any(map(unseen_boots.intersection, partitions)):
             raise LimitReachedError(Limit.SECOND_QUORUM)
         for partition in partitions:
             self._end_if_forced_and_unseen(partition)
@@ -113,9 +119,9 @@ class Oracle:
                 hosts = self.site.hosts_of(vmid)
                 if set(hosts) <= {home}:
                     continue
-                if self._booted_by_hand.intersection(partition):
-                    raise LimitReachedError(Limit.SECOND_QUORUM)
-                if self._has_quorum_passed:
+                is_new_quorum = self._quorate.isdisjoint(partition)
+                has_hidden_qdevice = state.has_qdevice_vote(partition[0]) and not self.site.is_reachable(QNETD)
+                if is_new_quorum and (self._is_fault or has_hidden_qdevice):
                     raise LimitReachedError(Limit.STALE_QUORUM)
                 self._fail("guest runs twice", f"{vmid} belongs to {home} and runs on {hosts}")
 

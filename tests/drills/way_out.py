@@ -1,4 +1,4 @@
-"""After one fault, start at the alert and follow only buttons until every guest runs."""
+"""After one fault, start at the alert or the failed run, and follow only buttons until every guest runs."""
 
 import re
 
@@ -23,19 +23,22 @@ def single_faults(cluster):
         faults.append("unplug qnetd")
     if "bmcs" in cluster:
         faults.append("bmc-fails pve02")
+    for vmid, node in [(100, "pve01"), (201, "pve02")] if "ha" in cluster else [(100, "pve01")]:
+        others = [f"pve0{number}" for number in range(1, int(cluster[0]) + 1) if f"pve0{number}" != node]
+        faults.append(f"unstartable {vmid} {' '.join(others)}; type evacuate {node}; approve; run")
     return faults
 
 
 def find_way_out(cluster, fault):
     """Return the script that gets the guests back. Raise `DrillFailedError` at a dead end or a refused button."""
-    drill = play(f"{cluster}; {fault}; watch")
+    drill = play(f"{cluster}; {fault}" if fault.endswith("run") else f"{cluster}; {fault}; watch")
     changes = _try_buttons(drill)
     script = "; ".join(drill.script)
     step = _physical_step(drill, fault)
     way = _follow(drill, changes, _APPROVALS)
     if way is None and step:
         drill = play(f"{script}; {step}; watch")
-        way = _follow(drill, _try_buttons(drill), _APPROVALS)
+        way = _follow(drill, list(dict.fromkeys([*_try_buttons(drill), *changes])), _APPROVALS)
     if way is None:
         raise DrillFailedError("dead end", script)
     return way
@@ -48,6 +51,8 @@ def _physical_step(drill, fault):
         return f"die {nodes}"
     if kind.startswith("split") and _RECONNECT.search(drill.shown):
         return "reconnect"
+    if kind == "unstartable" and "hookscript error" in drill.shown:
+        return f"unstartable {nodes.split()[0]}"
     return None
 
 
@@ -63,7 +68,7 @@ def _try_buttons(drill):
             if is_change(line) or depth < _READS_IN_A_ROW:
                 pressed.append(line)
                 drill.play(f"press {line}")
-            if is_change(line):
+            if is_change(line) and drill.answer.proposal:
                 drill.play("cancel")
     return list(filter(is_change, pressed))
 
@@ -76,7 +81,7 @@ def _follow(drill, changes, approvals):
         branch = play(script) if number else drill
         for event in (f"press {line}", "approve", "run"):
             branch.play(event)
-        if branch.request.state is not State.SUCCEEDED:
+        if not branch.answer.proposal or branch.request.state is not State.SUCCEEDED:
             continue
         _try_buttons(branch)
         branch.play("watch")
