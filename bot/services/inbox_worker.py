@@ -174,7 +174,7 @@ class CommandHandler:
                 answer = answer_script_line(self.workflow, command.line, who, command.channel, track)
             else:
                 answer = answer_line(self.workflow, command.line, who, command.channel, track)
-                if answer.blocked and answer.report and answer.cluster:
+                if (answer.blocked or answer.action == "diagnose") and answer.report and answer.cluster:
                     report = without_refused_buttons(answer.report, self.workflow, answer.cluster)
                     answer = replace(answer, report=report)
         except Exception:

@@ -9,8 +9,11 @@ from collections import Counter
 from concurrent.futures import ProcessPoolExecutor
 
 from bot.app.logs import log_to_stderr
+from tests.drills.clusters import ALL
 from tests.drills.drill import play
+from tests.drills.oracle import DrillFailedError, LimitReachedError
 from tests.drills.search import BATCH, run_batch, shrink
+from tests.drills.way_out import find_way_out, single_faults
 
 
 def main():
@@ -19,6 +22,7 @@ def main():
     parser.add_argument("--seed", type=int, default=0, help=f"the first seed; each gives {BATCH} drills")
     parser.add_argument("--workers", type=int, default=os.cpu_count(), help="the number of processes")
     parser.add_argument("--no-shrink", action="store_true", help="print failed drills as they ran")
+    parser.add_argument("--way-out", action="store_true", help="instead, follow the buttons after every single fault")
     parser.add_argument("--replay", metavar="SCRIPT", help="play one script, and print what the bot says")
     options = parser.parse_args()
     if min(options.count, options.workers) < 1:
@@ -29,7 +33,26 @@ def main():
     if options.replay:
         play(options.replay, print)
         return 0
-    return _search(options)
+    return _follow_buttons(options.workers) if options.way_out else _search(options)
+
+
+def _follow_buttons(workers):
+    cases = [(cluster, fault) for cluster in ALL for fault in single_faults(cluster)]
+    failed = 0
+    with ProcessPoolExecutor(workers) as pool:
+        for error in filter(None, pool.map(_way_out_error, cases)):
+            failed += 1
+            print(error, flush=True)
+    print(f"{len(cases)} single faults, {failed} failed")
+    return int(bool(failed))
+
+
+def _way_out_error(case):
+    try:
+        find_way_out(*case)
+    except (DrillFailedError, LimitReachedError) as error:
+        return f"{'; '.join(case)}: {error}"
+    return None
 
 
 def _search(options):

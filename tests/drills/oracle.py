@@ -54,6 +54,8 @@ class Oracle:
         self._plan = plan
         vmids = filter(self.site.is_serving, self.site.state.layout.all_guests)
         self._ran_before = {vmid: self.site.hosts_of(vmid) for vmid in vmids}
+        if (plan.action, plan.verb) == ("corosync", "start"):
+            self.note_power_on(plan.steps[0].on)
         if plan.action == "recover" and plan.line in self.pressed:
             self._protected |= set(map(int, plan.preconditions["targets"]))
         if (plan.action, plan.verb) == ("replication", "enable"):

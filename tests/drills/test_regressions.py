@@ -48,6 +48,17 @@ def test_cycle_of_a_node_that_is_off_is_checked_like_power_on():
     assert blockers(drill) == ["power.boot-unchecked"]
 
 
+def test_corosync_start_keeps_the_newer_disks_of_recovered_guests():
+    drill = play("2 qdevice ha replication; corosync-exits pve02; wait 180; type corosync start --node pve02")
+    assert blockers(drill) == ["replication.overwrites-on-return"]
+    for event in f"press replication disable 202-0; {RUN}; type corosync start --node pve02; {RUN}; wait 900".split(
+        "; "
+    ):
+        drill.play(event)
+    assert drill.site.is_serving(200)
+    assert drill.site.state.disks.has_unique_writes(202, "pve02")
+
+
 def test_corosync_start_does_not_form_a_second_quorum():
     drill = play(
         f"{FORCED_BESIDE_STOPPED}; split-corosync pve01; type corosync start --node pve02; {RUN}; "
@@ -77,6 +88,7 @@ def test_corosync_start_beside_a_suspended_qdevice_needs_a_working_link():
         ("2 bmcs; type power off pve02", "poweroff pve02", False),
         ("3 bmcs; freeze pve03; type recover pve03", "recover pve03 --fence", False),
         ("5 bmcs; freeze pve01 pve02 pve04; unplug pve03; type status", "power on pve03", False),
+        ("3 qdevice; hide pve02; type diagnose", "qdevice remove", False),
         ("2 bmcs; unplug pve02; watch; freeze pve01; watch", "expected 1", False),
     ],
 )

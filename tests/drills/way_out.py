@@ -50,7 +50,8 @@ def _physical_step(drill, fault):
     if kind == "freeze" and not drill.site.bmcs and _POWER_OFF.search(drill.shown):
         return f"die {nodes}"
     if kind.startswith("split") and _RECONNECT.search(drill.shown):
-        return "reconnect"
+        keep_data = [f"press {line}; approve; run" for line in drill.fresh if line.startswith("replication disable")]
+        return "; ".join([*keep_data, "reconnect"])
     if kind == "unstartable" and "hookscript error" in drill.shown:
         return f"unstartable {nodes.split()[0]}"
     return None

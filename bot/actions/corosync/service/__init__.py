@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from bot.actions.corosync.service import _second_quorum, restart, start, stop
+from bot.actions.corosync.service import restart, start, stop
 from bot.cluster.operations.corosync_service.facts import Args, Facts, RestartArgs
 from bot.core.action import Change, Subcommand, change_from_module
 from bot.core.i18n import Text
@@ -30,7 +30,7 @@ START = Subcommand(
     summary=Text("Start corosync on a node"),
     args=Args,
     facts=Facts,
-    followup_reads=_second_quorum.followup_reads,
+    followup_reads=start.followup_reads,
     report=start.report,
     change=change_from_module(start, start.check, settle_s=start.SETTLE_S, failure_report=start.failure_report),
 )

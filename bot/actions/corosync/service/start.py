@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from bot.actions.corosync.service import _second_quorum, scripts
+from bot.actions.corosync.service import _replication, _second_quorum, scripts
 from bot.actions.corosync.service.table import node_table, report_data
 from bot.cluster.conf.files import config_version
 from bot.cluster.conf.lint.engine import lint
@@ -16,11 +16,15 @@ from bot.cluster.operations.corosync_service.facts import Args, Facts
 from bot.cluster.operations.corosync_service.guards import before_start
 from bot.cluster.quorum.quorumtool import QuorumView
 from bot.cluster.quorum.votes import as_votes, count_tolerated_failures, node_votes, voters, votes_needed
-from bot.core.action import Finding, Json, Report, Severity, Step, Votes, blocker
+from bot.core.action import Finding, FollowupReads, Json, Report, Severity, Step, Votes, blocker
 from bot.core.i18n import Text
 from bot.core.names import NodeName
 
 SETTLE_S = 30
+
+
+def followup_reads(args: Args, facts: Facts) -> FollowupReads:
+    return {**_second_quorum.followup_reads(args, facts), **_replication.followup_reads(args, facts)}
 
 
 def summarize(args: Args, facts: Facts) -> Text:
@@ -104,6 +108,7 @@ def check(args: Args, facts: Facts) -> list[Finding]:
         *checks.require_conf_facts(node, facts.change),
         *checks.check_no_pending_change(facts),
         *_second_quorum.check(args, facts),
+        *_replication.check(args, facts),
         *_notes(args, facts),
     ]
 

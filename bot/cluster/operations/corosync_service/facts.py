@@ -22,6 +22,8 @@ from bot.cluster.host.reachability import Paths
 from bot.cluster.host.udp_sockets import UdpSockets
 from bot.cluster.pve.guests import Guests
 from bot.cluster.pve.members import Members
+from bot.cluster.pve.replication import Replication
+from bot.cluster.pve.usage import ClusterUsage
 from bot.cluster.pve.writable import Writable
 from bot.cluster.quorum.quorumtool import Quorum, QuorumView
 from bot.cluster.quorum.views import ClusterViews
@@ -69,6 +71,8 @@ class Facts:
     lrm: PerNode[Lrms]
     clocks: PerNode[Clock] = field(default=NO_CLOCKS, kw_only=True)
     paths: PerNode[Paths] = field(default=NOT_QUERIED, kw_only=True)
+    replication: PerNode[Replication] = field(default=NOT_QUERIED, kw_only=True)
+    usage: PerNode[ClusterUsage] = field(default=NOT_QUERIED, kw_only=True)
 
     @property
     def nodes(self) -> tuple[NodeName, ...]:

@@ -8,6 +8,7 @@ from typing import Any
 
 from bot.cluster.backups.jobs import PoolMembers
 from bot.cluster.pve.replication import ReplicationStates
+from bot.demo.cluster.handlers.replication import replication_jobs
 from bot.demo.cluster.host import Argv, Files, HostContext, ReadHandler
 from bot.demo.cluster.output.files import guests
 from bot.demo.cluster.program import ProcessOutput
@@ -35,6 +36,10 @@ def _files(host: HostContext) -> Files:
 
 def _tracked_state(host: HostContext) -> str:
     states: dict[str, dict[str, Any]] = {}
+    for job in replication_jobs(host.now, host.node):
+        if job.source == host.node and job.is_enabled and job.target not in host.now.members(host.node):
+            failure = {"last_sync": 0, "fail_count": 1, "error": "No route to host"}  # unless it has a sync, below
+            states.setdefault(str(job.guest), {})[f"local/{job.target}"] = failure
     for sync in host.now.disks.syncs:
         if sync.source == host.node:
             state = {"last_sync": sync.at_s, "duration": 3.2, "fail_count": 0}

@@ -1,0 +1,42 @@
+"""Keep `corosync start` from letting replication overwrite the node's newer disks, after HA has recovered its guests."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from dataclasses import replace
+
+from bot.cluster.impact.reversal import warn_of_reversal
+from bot.cluster.operations.corosync_service.facts import Args, Facts
+from bot.cluster.pve.replication import Replication
+from bot.cluster.pve.usage import ClusterUsage
+from bot.core.action import Finding, FollowupReads, Severity
+from bot.core.names import NodeName
+
+
+def followup_reads(args: Args, facts: Facts) -> FollowupReads:
+    views = facts.views
+    if not views.ring or facts.runs(args.node) is not False:
+        return {}
+    return {
+        "replication": {views.lowest_node: Replication.ARGV},
+        "usage": dict.fromkeys((views.lowest_node, args.node), ClusterUsage.ARGV),
+    }
+
+
+def check(args: Args, facts: Facts) -> Iterator[Finding]:
+    """Find the guests that the node's own /etc/pve still places on it, and the cluster's elsewhere."""
+    views = facts.views
+    config = facts.replication.any
+    if config is None or views.best is None:
+        return
+    before = _owners(facts, args.node)
+    now = _owners(facts, views.lowest_node)
+    taken = {vmid for vmid, owner in now.items() if owner != args.node and before.get(vmid) == args.node}
+    jobs = [job for job in config.jobs if job.guest in taken and job.target_from(now[job.guest]) == args.node]
+    for warning in warn_of_reversal(args.node, jobs, is_quorate=views.best.quorate):
+        yield replace(warning, level=Severity.BAD, blocks=True)
+
+
+def _owners(facts: Facts, node: NodeName) -> dict[int, str]:
+    usage = facts.usage.by_node.get(node)
+    return {vmid: guest.node for vmid, guest in usage.guests.items()} if usage else {}
