@@ -43,7 +43,8 @@ class Goals:
         return self.node in self.members
 
     def _evacuate(self):
-        return not running_guests(self.state, self.node) and self._guests_still_run()
+        kept = self.args.keep.ids if self.args.keep else ()
+        return running_guests(self.state, self.node) <= set(kept) and self._guests_still_run()
 
     def _maintenance(self):
         is_in = self.node in self.state.pve_of(self.plan.steps[-1].on).ha.asked

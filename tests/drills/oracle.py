@@ -26,6 +26,7 @@ class Limit(StrEnum):
     UNSEEN_REPLICATION = "Replication from a node that the bot cannot read"
     UNSEEN_QUORUM = "A forced quorum that the bot cannot see"
     STALE_QUORUM = "A quorum that passes to outdated nodes"
+    SILENCE = "A power-off without a BMC"
     LATER_BUTTON = "Buttons that continue maintenance"
 
 
@@ -160,7 +161,12 @@ class Oracle:
         if report.level is not Severity.GOOD:
             return
         if not Goals(self.site, parse(plan.line, ACTIONS), plan, self._ran_before).is_met():
+            if plan.action == "poweroff" and not self.site.bmcs and self._is_silence_misleading(plan):
+                raise LimitReachedError(Limit.SILENCE)
             self._fail("false OK", report.headline.render("en"))
+
+    def _is_silence_misleading(self, plan):
+        return not any(self.site.is_reachable(step.on) for step in plan.steps if step.until_silent)
 
     def _end_if_forced_and_unseen(self, partition):
         state = self.site.state
