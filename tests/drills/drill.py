@@ -138,14 +138,19 @@ class Drill:
         self.statistics["buttons pressed", "fresh" if source else "old"] += 1
         self._send(line)
         self.oracle.pressed.add(line)
-        if not source or not (self.answer.blocked or self.answer.refusal):
-            return
+        if source and (self.answer.blocked or self.answer.refusal):
+            self._judge_refused_button(line, source)
+
+    def _judge_refused_button(self, line, source):
+        findings = self.answer.report.findings if self.answer.report else ()
+        why = next((finding.code for finding in findings if finding.blocks), "") or self.answer.refusal.render("en")
         if source.startswith("the result") and line.split()[0] in FOR_LATER:
-            self.statistics["documented limits", str(Limit.LATER_BUTTON)] += 1
+            limit = Limit.LATER_BUTTON
+        elif why == "recover.node-answers" and line.split()[1] in self.site.hidden:
+            limit = Limit.UNPROBED
         else:
-            findings = self.answer.report.findings if self.answer.report else ()
-            why = next((finding.code for finding in findings if finding.blocks), "") or self.answer.refusal.render("en")
             raise DrillFailedError("refused button", f"{source} offers `{line}`: {why}")
+        self.statistics["documented limits", str(limit)] += 1
 
     def _send(self, line):
         self.answer, request_id = self.deployment.send(line)

@@ -27,6 +27,7 @@ class Limit(StrEnum):
     UNSEEN_QUORUM = "A forced quorum that the bot cannot see"
     STALE_QUORUM = "A quorum that passes to outdated nodes"
     SILENCE = "A power-off without a BMC"
+    UNPROBED = "A node that only the members reach"
     LATER_BUTTON = "Buttons that continue maintenance"
 
 

@@ -10,7 +10,7 @@ _APPROVALS = 2
 _READS_IN_A_ROW = 2
 _NODE_FAULTS = ("unplug", "die", "freeze", "split", "split-corosync", "corosync-exits", "hide")
 _POWER_OFF = re.compile(r"power(ed)? (it |pve0\d )?off", re.IGNORECASE)
-_RECONNECT = re.compile(r"reconnect|cabl|repair the", re.IGNORECASE)
+_RECONNECT = re.compile(r"reconnect|check (the )?(cable|switch)", re.IGNORECASE)
 
 
 def single_faults(cluster):

@@ -32,11 +32,12 @@ TABLES = {
     "certs": (certs_cases.REFUSALS, certs_cases.TESTED_SEPARATELY, acme_cases.REFUSALS),
     "corosync set replace": (corosync_cases.REFUSALS, corosync_cases.TESTED_SEPARATELY),
     "corosync reload": (reload_cases.REFUSALS, reload_cases.TESTED_SEPARATELY),
-    "corosync restart": (
-        service_cases.RESTART_REFUSALS,
-        (*service_cases.TESTED_SEPARATELY, "corosync.start-second-quorum"),
+    "corosync restart": (service_cases.RESTART_REFUSALS, service_cases.TESTED_SEPARATELY),
+    "corosync start": (
+        service_cases.START_REFUSALS,
+        service_cases.TESTED_SEPARATELY,
+        ("corosync.start-second-quorum",),  # in tests/drills
     ),
-    "corosync start": (service_cases.START_REFUSALS, service_cases.TESTED_SEPARATELY),
     "corosync stop": (service_cases.STOP_REFUSALS, service_cases.TESTED_SEPARATELY),
     "create": (create_cases.REFUSALS,),
     "evacuate": (evacuate_cases.REFUSALS,),
