@@ -10,7 +10,7 @@ _APPROVALS = 2
 _READS_IN_A_ROW = 2
 _NODE_FAULTS = ("unplug", "die", "freeze", "split", "split-corosync", "corosync-exits", "hide")
 _POWER_OFF = re.compile(r"power(ed)? (it |pve0\d )?off", re.IGNORECASE)
-_RECONNECT = re.compile(r"reconnect|check (the )?(cable|switch)", re.IGNORECASE)
+_RECONNECT = re.compile(r"reconnect|check [^.]*(cable|switch|network)", re.IGNORECASE)
 
 
 def single_faults(cluster):
@@ -47,11 +47,11 @@ def find_way_out(cluster, fault):
 def _physical_step(drill, fault):
     """Return what the bot has told a person to do, if the fault is one that it cannot deal with itself."""
     kind, nodes = fault.split(maxsplit=1)
-    if kind == "freeze" and not drill.site.bmcs and _POWER_OFF.search(drill.shown):
-        return f"die {nodes}"
     if kind.startswith("split") and _RECONNECT.search(drill.shown):
         keep_data = [f"press {line}; approve; run" for line in drill.fresh if line.startswith("replication disable")]
         return "; ".join([*keep_data, "reconnect"])
+    if kind in {"freeze", "split"} and not drill.site.bmcs and _POWER_OFF.search(drill.shown):
+        return f"die {nodes}"
     if kind == "unstartable" and "hookscript error" in drill.shown:
         return f"unstartable {nodes.split()[0]}"
     return None
