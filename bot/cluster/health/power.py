@@ -11,7 +11,6 @@ from bot.cluster.health.facts import Facts
 from bot.cluster.health.headlines import split_lead
 from bot.cluster.health.replication import may_overwrite
 from bot.cluster.node_verdict import POWER_STATEMENTS, POWER_UNKNOWN, with_reading_time
-from bot.cluster.operations.boot_check import check_boot
 from bot.cluster.packages.summaries import abbreviate
 from bot.cluster.parsing.results import NO_ANSWER
 from bot.cluster.quorum.checks import OFFLINE
@@ -111,7 +110,10 @@ def power_followups(facts: Facts, only: NodeName | None = None) -> FollowupReads
 
 
 def _may_harm(facts: Facts, node: NodeName) -> bool:
-    return may_overwrite(facts, node) or any(finding.blocks for finding in check_boot(node, facts.views))
+    views = facts.views
+    others = {*views.quorum.by_node, *views.quorum.errors} - {node}
+    is_cluster_unseen = not views.ring and not all(map(views.is_unjoined, others))
+    return bool(views.forced or views.possible_majority) or is_cluster_unseen or may_overwrite(facts, node)
 
 
 def power_readings(facts: Facts) -> dict[NodeName, PowerReading]:
