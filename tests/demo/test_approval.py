@@ -31,6 +31,7 @@ from tests.support.builders import MINUTE_US
 
 pytestmark = pytest.mark.integration
 
+STEPS = 4  # three BMCs confirm, then `pvecm expected`
 STORY = [
     "request.created",
     "vote.refused",
@@ -93,7 +94,9 @@ def test_expected_below_current_votes_is_refused_without_request(any_demo: Demo)
 def test_approved_request_restores_quorum(any_demo: Demo) -> None:
     lose_quorum(any_demo)
     assert "expected 2" in any_demo.send_command("expected").splitlines()[0]
-    card = submit_request(any_demo)
+    for node in ("pve02", "pve03", "pve04"):  # nodes that are verified as off would need no statement
+        any_demo.sim("node", node=node, power="freeze")
+    card = submit_request(any_demo, "expected 2 --accept powered-on")
     assert "waiting for approval" in card.text
     card.click("U0ALICE", "form/approve")
     assert "Someone else must approve" in until(lambda: _refusal(any_demo, "U0ALICE"))
@@ -155,7 +158,7 @@ def test_simultaneous_approvals_run_request_once(card: Card) -> None:
     for user, form in forms.items():
         assert card.send(form, user)["errors"] == {}
     card.becomes("done")
-    assert event_kinds(card.demo).count("run.started") == before + 1
+    assert event_kinds(card.demo).count("run.started") == before + STEPS
 
 
 def test_stopped_approved_request_never_runs(tmp_path: Path) -> None:
@@ -194,7 +197,7 @@ def test_an_approval_survives_a_kill_and_runs_exactly_once(tmp_path: Path) -> No
     cooled_down(first)
     with running_demo(tmp_path) as second:
         Card(second, card.ts).becomes("done")
-        assert event_kinds(second).count("run.started") == 1
+        assert event_kinds(second).count("run.started") == STEPS
         assert [ticket["result"] for ticket in tickets(second).values()] == ["success exited 0"]
         assert len(cards(second)) == 1
 
@@ -208,7 +211,7 @@ def test_bot_killed_mid_run_restarts_and_finds_outcome(tmp_path: Path) -> None:
         demo.sim("fault", name="bot_killed", on=True)
         card.becomes("done")
         found = event_kinds(demo)
-        assert (found.count("bot.started"), found.count("bot.stopped"), found.count("run.started")) == (2, 0, 1)
+        assert (found.count("bot.started"), found.count("bot.stopped"), found.count("run.started")) == (2, 0, STEPS)
 
 
 def test_a_card_from_before_a_kill_can_still_be_approved(tmp_path: Path) -> None:

@@ -15,7 +15,7 @@ from bot.actions.remove import scripts as remove_scripts
 from bot.cli.init._node_login import _REPLACE_LINES, NodeLogin
 from bot.cli.init.bot_key import SURVEY
 from bot.cluster.changes.guards import build_guard
-from bot.cluster.ha.shutdown import require_policy
+from bot.cluster.ha.shutdown import _NO_WATCHDOG, require_policy
 from bot.cluster.host.apt import AptTrial
 from bot.cluster.host.reachability import Paths
 from bot.cluster.host.ssh_trust import SshTrust
@@ -141,6 +141,7 @@ def rare_scripts():
     online = outage_scripts.NODES_ONLINE.replace("@NODES@", NODE)
     yield Script(build_guard(outage_scripts.HA_IGNORES, outage_scripts.HA_ARMED, online), origin="outage")
     yield Script(build_guard(require_policy(NODE), outage_scripts.NO_SHUTDOWN), origin="shutdown policy")
+    yield Script(build_guard(_NO_WATCHDOG), origin="released watchdog")
     yield Script(recover_scripts.CONNECT, "bash", "recover, connection probe")
     values = "kernel=6.17.4-1-pve running=6.17.2-1-pve planned=zfs"
     yield Script(build_guard(values, next_boot._REQUIRE_MODULES, next_boot._REQUIRE_MENU_ENTRY), origin="next boot")

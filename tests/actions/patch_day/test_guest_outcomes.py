@@ -117,7 +117,8 @@ def test_a_stopped_ha_guest_is_started():
 @pytest.mark.parametrize("line", [REBOOT, f"{REBOOT} --shutdown 102"])
 def test_a_guest_that_stops_before_the_end_fails_the_run_and_keeps_its_record(line):
     day = PatchDay()
-    report = day.run(line, lambda step: set_running(day, 102, False) if scripts.RUNNING_NAME in step.argv else None)
+    last_check = [step for step in day.plan(line).steps if scripts.RUNNING_NAME in step.argv][-1]
+    report = day.run(line, lambda step: set_running(day, 102, False) if step == last_check else None)
     assert (report.level, report.commands, report.data["left"]["shut_down"]) == (Severity.WARNING, (line, UNDO), [102])
     assert "guests are not running: 102" in day.output
     assert day.blockers("update pve02") == ["reboot.other-unfinished"]
