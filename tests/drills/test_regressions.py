@@ -2,6 +2,7 @@
 
 import pytest
 
+from bot.cluster.placement.risks import RUNS_DISABLED_JOB
 from tests.drills.drill import play
 
 RUN = "approve; run"
@@ -57,6 +58,14 @@ def test_corosync_start_keeps_the_newer_disks_of_recovered_guests():
         drill.play(event)
     assert drill.site.is_serving(200)
     assert drill.site.state.disks.has_unique_writes(202, "pve02")
+
+
+def test_drain_does_not_migrate_onto_newer_disks():
+    drill = play(
+        f"2 qdevice replication; unplug pve02; type recover pve02 --disable-replication; {RUN}; wait 60; boot pve02; "
+        "wait 180; type reboot pve01"
+    )
+    assert blockers(drill) == [RUNS_DISABLED_JOB.code]
 
 
 def test_corosync_start_does_not_form_a_second_quorum():

@@ -18,15 +18,15 @@ def followup_reads(args: Args, facts: Facts) -> FollowupReads:
     if not views.ring or facts.runs(args.node) is not False:
         return {}
     return {
-        "replication": {views.lowest_node: Replication.ARGV},
-        "usage": dict.fromkeys((views.lowest_node, args.node), ClusterUsage.ARGV),
+        "start_replication": {views.lowest_node: Replication.ARGV},
+        "start_usage": dict.fromkeys((views.lowest_node, args.node), ClusterUsage.ARGV),
     }
 
 
 def check(args: Args, facts: Facts) -> Iterator[Finding]:
     """Find the guests that the node's own /etc/pve still places on it, and the cluster's elsewhere."""
     views = facts.views
-    config = facts.replication.any
+    config = facts.start_replication.any
     if config is None or views.best is None:
         return
     before = _owners(facts, args.node)
@@ -38,5 +38,5 @@ def check(args: Args, facts: Facts) -> Iterator[Finding]:
 
 
 def _owners(facts: Facts, node: NodeName) -> dict[int, str]:
-    usage = facts.usage.by_node.get(node)
+    usage = facts.start_usage.by_node.get(node)
     return {vmid: guest.node for vmid, guest in usage.guests.items()} if usage else {}

@@ -20,14 +20,15 @@ def _member_addresses(facts: Facts) -> list[str]:
 
 
 def followup_reads(args: Args, facts: Facts) -> FollowupReads:
-    return address_probes([args.node], _member_addresses(facts)) if facts.runs(args.node) is False else {}
+    probes = address_probes([args.node], _member_addresses(facts))
+    return {"start_paths": probes["paths"]} if probes and facts.runs(args.node) is False else {}
 
 
 def check(args: Args, facts: Facts) -> Iterator[Finding]:
     views = facts.views
     if not (views.forced and views.file):
         return
-    paths = facts.paths.by_node.get(args.node)
+    paths = facts.start_paths.by_node.get(args.node)
     reaches_members = paths is not None and any(map(paths.reaches, _member_addresses(facts)))
     partners = [node for node in views.missing() if node != args.node and facts.runs(node) is not False]
     # A corosync that runs outside the membership shows a split that a ping may pass, such as a firewall's.

@@ -70,9 +70,10 @@ class Facts:
     ha_package: PerNode[HaPackage]
     lrm: PerNode[Lrms]
     clocks: PerNode[Clock] = field(default=NO_CLOCKS, kw_only=True)
-    paths: PerNode[Paths] = field(default=NOT_QUERIED, kw_only=True)
-    replication: PerNode[Replication] = field(default=NOT_QUERIED, kw_only=True)
-    usage: PerNode[ClusterUsage] = field(default=NOT_QUERIED, kw_only=True)
+    # Follow-ups of `corosync start`. A subclass's field of the same name would inherit the default, and not be read.
+    start_paths: PerNode[Paths] = field(default=NOT_QUERIED, kw_only=True)
+    start_replication: PerNode[Replication] = field(default=NOT_QUERIED, kw_only=True)
+    start_usage: PerNode[ClusterUsage] = field(default=NOT_QUERIED, kw_only=True)
 
     @property
     def nodes(self) -> tuple[NodeName, ...]:
