@@ -14,6 +14,7 @@ from bot.cluster.health.power import describe_hardware, reading_of
 from bot.cluster.impact.facts import ImpactFacts, followup_facts
 from bot.cluster.impact.outage import assess_outages
 from bot.cluster.node_verdict import NodeVerdict
+from bot.cluster.pve.run_record import RunRecords
 from bot.cluster.quorum.forcing import advise_from_power
 from bot.commands.gather import BACKGROUND, FactCollector, NodeReader
 from bot.commands.parser import SLASH
@@ -39,6 +40,7 @@ Trial = Callable[[FactCollector, str], bool]
 @dataclass(frozen=True)
 class _Facts(ImpactFacts):
     bmc: PerNode[BmcState] = NOT_QUERIED
+    records: PerNode[RunRecords] = NOT_QUERIED
 
     @property
     def bmc_states(self) -> PerNode[BmcState]:
@@ -100,6 +102,11 @@ def add_way_out(report: Report, node: NodeName, collector: FactCollector, passes
     verdict = facts.verdict(node)
     if verdict.is_running or (facts.views.ids and node not in facts.views.ids):
         return report
+    has_open_run = facts.records.any is not None and node in facts.records.any.by_node
+    if has_open_run or verdict.power is Power.CHANGING:
+        may_boot = Finding(Severity.NOTE, _MAY_BOOT.format(node=node), _CONSOLE_FIRST.format(node=node))
+        return _insert(report, [*_state_verdict(report, verdict), may_boot])
+
     works = cache(partial(passes, collector))
     if any(facts.verdict(silent).is_on_but_silent for silent in reader.silent):
         findings = tuple(_without_stale_advice(finding, node, works) for finding in report.findings)
@@ -121,7 +128,8 @@ def _leads_on(report: Report) -> bool:
 
 
 def _followups(node: NodeName, facts: _Facts) -> FollowupReads:
-    return {**followup_facts(facts, node), "bmc": facts.views.bmc_reads(BmcState.DETAILS)}
+    records = {facts.views.lowest_node: RunRecords.ARGV} if facts.views.ring else {}
+    return {**followup_facts(facts, node), "records": records, "bmc": facts.views.bmc_reads(BmcState.DETAILS)}
 
 
 def _offer_power_cuts(verdict: NodeVerdict, facts: _Facts, passes: Callable[[str], bool]) -> Iterator[Finding]:
@@ -199,5 +207,6 @@ _BY_HAND = Text(
 )
 _SEE_GUESTS = Text("To see which guests are down with {node}, and how to recover them", code="remedy.impact")
 _FIND_QUORUM = Text("{node} may be working out of the bot's reach", code="remedy.diagnose")
+_MAY_BOOT = Text("{node} may be starting or shutting down", code="remedy.may-boot")
 _CONSOLE_FIRST = Text("First check its console. Only if it is frozen, use `power cycle {node}`")
 _IF_DOWN = Text("If {node} is down or frozen, see how to recover its guests: /pve-cluster impact")

@@ -288,7 +288,10 @@ class CommandProcessor:
             is_needless = command.action.name in {"impact", "recover", *_TAKE_NEW_HOSTS}
             return response if is_needless else replace(response, report=point_to_impact(report, node))
         collector = replace(collector, nodes=cluster.nodes, api=cluster.api, cache=cluster.cache)
-        report = add_way_out(report, node, collector, partial(self._passes_checks, user, cluster))
+        try:
+            report = add_way_out(report, node, collector, partial(self._passes_checks, user, cluster))
+        except UserError:
+            return response
         findings = tuple(finding for finding in report.findings if not _repeats(finding, command))
         return replace(response, report=replace(report, findings=findings), outputs=tuple(collector.seen))
 
@@ -303,7 +306,7 @@ class CommandProcessor:
         if not self._may_run(line, user, cluster):
             return False
         command = parser.parse(line, self.actions)
-        if command.verb.change is None:
+        if command.verb.change is None or isinstance(command.verb.change, RolloutChange):
             return True
         try:
             facts = _gather(replace(collector, outage=partial(self._outage, cluster, command)), command)

@@ -6,6 +6,7 @@ from collections.abc import Callable, Sequence
 from concurrent.futures import Executor, Future
 from contextlib import closing
 from dataclasses import dataclass, field, replace
+from functools import partial
 from threading import Lock
 from typing import Protocol
 
@@ -36,6 +37,7 @@ from bot.core.identity import Account, MembershipStatus, User
 from bot.core.redact import redact
 from bot.core.units import SECOND_US
 from bot.services.approval_service import ApprovalService
+from bot.services.execution.stopping import refine_or_keep
 from bot.services.interim_messages import InterimMessages
 
 log = structlog.get_logger()
@@ -175,8 +177,8 @@ class CommandHandler:
             else:
                 answer = answer_line(self.workflow, command.line, who, command.channel, track)
                 if (answer.blocked or answer.action == "diagnose") and answer.report and answer.cluster:
-                    report = without_refused_buttons(answer.report, self.workflow, answer.cluster)
-                    answer = replace(answer, report=report)
+                    check = partial(without_refused_buttons, answer.report, self.workflow, answer.cluster)
+                    answer = replace(answer, report=refine_or_keep(check, answer.report))
         except Exception:
             log.exception("command failed", **command.names)
             return _internal_error(command), who, EventType.COMMAND_FAILED

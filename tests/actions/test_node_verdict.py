@@ -257,3 +257,9 @@ def test_phrase_offers_only_the_recovery_that_works(power):
     assert reply.answer.proposal is None
     assert buttons[0].startswith(f"recover {DEAD}")
     assert all(processor.process(button, in_process.ALICE).proposal for button in buttons)
+
+
+def test_no_power_cut_is_offered_while_the_power_state_changes():
+    result = ask(sample_site(), f"reboot {DEAD}", third=Power.CHANGING)
+    assert "remedy.may-boot" in result.codes
+    assert not any("--fence" in finding.command or "power" in finding.command for finding in result.findings)

@@ -34,6 +34,7 @@ def test_ha_takes_a_guest_from_a_node_that_is_off(cluster, needs_statement):
     drill = play(f"{cluster}; unplug pve02; type ha add 200; {RUN}")
     assert bool(drill.request.plan.statement) == needs_statement
     assert drill.site.is_serving(200)
+    assert "ha.takes-from-missing-node" in [finding.code for finding in drill.request.plan.findings]
 
 
 def test_quorum_is_not_forced_on_a_node_that_missed_a_recovery():
@@ -109,3 +110,9 @@ def test_alert_offers_no_recovery_beside_a_possible_majority():
     drill = play(f"3 bmcs; unplug pve02 pve03; type expected 1; {RUN}; split pve02; boot pve02; bmc-fails pve03; watch")
     assert "impact pve02" in drill.fresh
     assert not any(line.startswith("recover") for line in drill.fresh)
+
+
+def test_corosync_start_can_accept_the_loss_of_newer_disks():
+    line = "corosync start --node pve02 --accept replication"
+    drill = play(f"2 qdevice ha replication; corosync-exits pve02; wait 180; type {line}")
+    assert [finding.override for finding in drill.answer.proposal.plan.findings if finding.override] == ["replication"]

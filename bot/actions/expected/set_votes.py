@@ -130,6 +130,9 @@ def _check_power(facts: Facts) -> Iterator[Finding]:
 
 def _check_guests_of_stopped(facts: Facts) -> Iterator[Finding]:
     """Refuse if this side has missed a recovery. With quorum, it would start the recovered guests again."""
+    for node in facts.stopped:
+        if why := facts.processes.errors.get(node) or facts.usage.errors.get(facts.survivor):
+            yield Finding(Severity.WARNING, _GUESTS_UNCHECKED.format(node=node, why=why))
     usage = facts.usage.by_node.get(facts.survivor)
     owners = {vmid: guest.node for vmid, guest in usage.guests.items()} if usage else {}
     for node, processes in facts.processes.by_node.items():
@@ -509,3 +512,6 @@ _GUESTS_ELSEWHERE = Text(
     code="expected.guests-run-elsewhere",
 )
 _REJOIN_INSTEAD = Text("Let {node} rejoin instead: /pve-cluster corosync start --node {node}")
+_GUESTS_UNCHECKED = Text(
+    "Cannot rule out that {node} runs guests that this side would start again: {why}", code="expected.guests-unchecked"
+)

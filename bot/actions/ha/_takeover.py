@@ -13,7 +13,7 @@ from bot.actions.ha.facts import AddArgs, Facts, SetArgs
 from bot.cluster.changes import off_proof
 from bot.cluster.ha.status import ERROR
 from bot.cluster.node_verdict import NodeVerdict
-from bot.core.action import Finding, Step, blocker
+from bot.core.action import Finding, Severity, Step, blocker
 from bot.core.i18n import Text
 from bot.core.names import NodeName
 
@@ -35,6 +35,7 @@ def check(args: AddArgs | SetArgs, facts: Facts) -> Iterator[Finding]:
             yield blocker(text, _POWER_OFF.format(node=verdict.node))
         else:
             yield from off_proof.check_power(verdict)
+            yield Finding(Severity.WARNING, _MOVES.format(sid=facts.full_sid(args.sid), node=verdict.node), _KEEP_DISKS)
 
 
 def confirm_steps(args: AddArgs | SetArgs, facts: Facts) -> tuple[Step, ...]:
@@ -49,5 +50,11 @@ def statement(args: AddArgs | SetArgs, facts: Facts) -> Text | None:
 _STILL_RUNS = Text(
     "{evidence}. HA would take {sid} from it, and a second copy corrupts the disks", code="ha.guest-node-answers"
 )
+_MOVES = Text(
+    "{node} is missing, so HA moves {sid} to another node. A replicated guest then lacks its changes since the last "
+    "sync, and replication overwrites them on {node} when that node returns",
+    code="ha.takes-from-missing-node",
+)
+_KEEP_DISKS = Text("To keep them, run `replication disable` before the node boots")
 _POWER_OFF = Text("Reconnect {node} to the cluster, or power it off and try again. Stopping corosync is not enough")
 _ATTEST_OFF = Text("How do you know that {node} is powered off, and not just cut off from the network?")

@@ -60,7 +60,7 @@ def describe_impact(args: AddArgs, facts: Facts) -> Iterator[Finding]:
     # A new stopped service passes through request_stop, which activates the LRM (5.2.0, Tools.pm, count_active_services).
     if state != "ignored":
         yield from warn_watchdog_armed(guest.node, facts)
-    if state == "started" and not guest.is_running:
+    if state == "started" and not guest.is_running and guest.node not in facts.views.missing():
         yield Finding(Severity.WARNING, STARTS.format(sid=sid, node=guest.node))
     elif state == "stopped" and guest.is_running:
         yield from warn_shutdown(sid, guest.node)

@@ -39,7 +39,7 @@ from bot.services.execution.authorization import approval_error
 from bot.services.execution.bmc_steps import BmcStep
 from bot.services.execution.children import OUTDATED_CODE, RETRY_US, ChildCheck, FreshPlans, scope_error
 from bot.services.execution.step_monitor import StepMonitor, UnreadableStatusError
-from bot.services.execution.stopping import RunStoppedError, finish_or_detach, read_unless_stopped
+from bot.services.execution.stopping import RunStoppedError, finish_or_detach, read_unless_stopped, refine_or_keep
 from bot.services.periodic import ShutdownRequestedError
 
 log = structlog.get_logger()
@@ -436,13 +436,12 @@ class Runner:
         return end(report and self._check_buttons(request, report))
 
     def _check_buttons(self, request: Request, report: Report) -> Report:
-        """Drop the buttons that would be refused. A Stop skips that, to free the cluster."""
+        """Drop the buttons that would be refused. The cluster is still locked, so that has a time limit."""
         if not (report.commands or any(finding.command for finding in report.findings)):
             return report
+        check = partial(without_refused_buttons, report, self.workflow, request.cluster, FOR_LATER)
         try:
-            return self._read(
-                request, partial(without_refused_buttons, report, self.workflow, request.cluster, FOR_LATER)
-            )
+            return self._read(request, partial(refine_or_keep, check, report))
         except RunStoppedError:
             return report
 

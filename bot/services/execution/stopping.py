@@ -32,6 +32,15 @@ def read_unless_stopped(read: Callable[[], T], check_stop: StopCheck) -> T:
     return result.result()
 
 
+def refine_or_keep(refine: Callable[[], T], original: T, timeout_s: float = 15) -> T:
+    """Return the result of optional work, or `original` if that fails or is slow. It must never cost a reply."""
+    try:
+        return _start(refine).result(timeout_s)
+    except Exception as error:  # noqa: BLE001 - see the docstring
+        log.warning("optional check skipped", why=repr(error))
+        return original
+
+
 def finish_or_detach(work: Callable[[], object], must_detach: Callable[[], bool]) -> None:
     """Wait for `work`, or leave it running in the background once `must_detach` returns true."""
     result = _start(work)

@@ -55,6 +55,7 @@ CAUTIONS = frozenset(
         "remove.qdevice-configured",
         "node.verified-off",
         "recover.is-off",
+        "recover.not-selected",
         "recover.unlocks",
         "reset.services-paused",
         "reset.still-listed",

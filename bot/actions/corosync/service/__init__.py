@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from bot.actions.corosync.service import restart, start, stop
+from bot.actions.corosync.service._replication import StartArgs
 from bot.cluster.operations.corosync_service.facts import Args, Facts, RestartArgs
 from bot.core.action import Change, Subcommand, change_from_module
 from bot.core.i18n import Text
@@ -28,7 +29,7 @@ RESTART = Subcommand(
 START = Subcommand(
     name="start",
     summary=Text("Start corosync on a node"),
-    args=Args,
+    args=StartArgs,
     facts=Facts,
     followup_reads=start.followup_reads,
     report=start.report,

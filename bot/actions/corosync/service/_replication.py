@@ -3,14 +3,22 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
-from dataclasses import replace
+from dataclasses import dataclass, field, replace
 
 from bot.cluster.impact.reversal import warn_of_reversal
 from bot.cluster.operations.corosync_service.facts import Args, Facts
 from bot.cluster.pve.replication import Replication
 from bot.cluster.pve.usage import ClusterUsage
+from bot.core import overrides
 from bot.core.action import Finding, FollowupReads, Severity
+from bot.core.i18n import Text
 from bot.core.names import NodeName
+from bot.core.overrides import AcceptedRisks
+
+
+@dataclass(frozen=True)
+class StartArgs(Args):
+    accept: AcceptedRisks | None = field(default=None, kw_only=True)
 
 
 def followup_reads(args: Args, facts: Facts) -> FollowupReads:
@@ -27,6 +35,9 @@ def check(args: Args, facts: Facts) -> Iterator[Finding]:
     """Find the guests that the node's own /etc/pve still places on it, and the cluster's elsewhere."""
     views = facts.views
     config = facts.start_replication.any
+    errors = [*facts.start_replication.errors.values(), *facts.start_usage.errors.values()]
+    if errors and (config is None or config.jobs):
+        yield Finding(Severity.WARNING, _UNCHECKED.format(node=args.node, why=errors[0]))
     if config is None or views.best is None:
         return
     before = _owners(facts, args.node)
@@ -34,9 +45,15 @@ def check(args: Args, facts: Facts) -> Iterator[Finding]:
     taken = {vmid for vmid, owner in now.items() if owner != args.node and before.get(vmid) == args.node}
     jobs = [job for job in config.jobs if job.guest in taken and job.target_from(now[job.guest]) == args.node]
     for warning in warn_of_reversal(args.node, jobs, is_quorate=views.best.quorate):
-        yield replace(warning, level=Severity.BAD, blocks=True)
+        yield replace(warning, level=Severity.BAD, blocks=True, override=overrides.REPLICATION)
 
 
 def _owners(facts: Facts, node: NodeName) -> dict[int, str]:
     usage = facts.start_usage.by_node.get(node)
     return {vmid: guest.node for vmid, guest in usage.guests.items()} if usage else {}
+
+
+_UNCHECKED = Text(
+    "Cannot rule out that replication will overwrite newer disks on {node}: {why}",
+    code="corosync.replication-unchecked",
+)

@@ -16,6 +16,7 @@ from bot.cluster.operations.corosync_service.facts import Args, Facts
 from bot.cluster.operations.corosync_service.guards import before_start
 from bot.cluster.quorum.quorumtool import QuorumView
 from bot.cluster.quorum.votes import as_votes, count_tolerated_failures, node_votes, voters, votes_needed
+from bot.core import overrides
 from bot.core.action import Finding, FollowupReads, Json, Report, Severity, Step, Votes, blocker
 from bot.core.i18n import Text
 from bot.core.names import NodeName
@@ -99,7 +100,7 @@ def check(args: Args, facts: Facts) -> list[Finding]:
         return [blocker(NO_CONF.format(node=node), JOIN.format(node=node))]
     if facts.runs(node):
         return [blocker(ALREADY_RUNNING.format(node=node), RESTART.format(node=node))]
-    return [
+    findings = [
         *checks.check_can_start(node, facts),
         *checks.require_fact(node, facts.local, messages.FACT_FILE),
         *_check_conf_matches(args, facts),
@@ -111,6 +112,9 @@ def check(args: Args, facts: Facts) -> list[Finding]:
         *_replication.check(args, facts),
         *_notes(args, facts),
     ]
+    if isinstance(args, _replication.StartArgs):
+        return overrides.with_offer(findings, "corosync start", args)
+    return findings
 
 
 def suggest_start(node: NodeName, facts: Facts) -> Text:
