@@ -103,7 +103,7 @@ def add_way_out(report: Report, node: NodeName, collector: FactCollector, passes
     if verdict.is_running or (facts.views.ids and node not in facts.views.ids):
         return report
     has_open_run = facts.records.any is not None and node in facts.records.any.by_node
-    if has_open_run or verdict.power is Power.CHANGING:
+    if verdict.is_on_but_silent and (has_open_run or verdict.power is Power.CHANGING):
         may_boot = Finding(Severity.NOTE, _MAY_BOOT.format(node=node), _CONSOLE_FIRST.format(node=node))
         return _insert(report, [*_state_verdict(report, verdict), may_boot])
 
@@ -112,7 +112,7 @@ def add_way_out(report: Report, node: NodeName, collector: FactCollector, passes
         findings = tuple(_without_stale_advice(finding, node, works) for finding in report.findings)
         report = replace(report, findings=findings)
     if not verdict.is_on_but_silent:
-        if _leads_on(report):
+        if _leads_on(report) or (verdict.is_off and not facts.views.ring):  # `impact` needs a member
             return report
         return _insert(report, [*_state_verdict(report, verdict), _next_command(verdict)])
 

@@ -170,7 +170,6 @@ REFUSALS_CLEANUP: Mapping[str, Refusal] = {
 
 # The lab has no Ceph daemons. tests/actions/remove/test_ceph.py has these cases, on recordings of the real ones.
 TESTED_ON_RECORDINGS: Mapping[str, Refusal] = {
-    "node.on-but-silent": Refusal(REMOVE),  # tests/actions/test_node_verdict.py
     "remove.ceph-below-min-size": Refusal(f"{REMOVE} --ceph"),
     "remove.ceph-daemons-running": Refusal(f"{REMOVE} --ceph"),
     "remove.ceph-data-inactive": Refusal(f"{REMOVE} --ceph"),
@@ -211,3 +210,5 @@ FAILURES_CLEANUP: Mapping[int, StepFailure] = {
         )
     )
 }
+
+TESTED_WITH_FAKE_BMCS = ("node.on-but-silent",)  # in tests/actions/test_node_verdict.py

@@ -56,7 +56,12 @@ TABLES = {
         prepare_cases.REFUSALS_SERVER,
         prepare_cases.TESTED_SEPARATELY,
     ),
-    "remove": (remove_cases.REFUSALS, remove_cases.REFUSALS_CLEANUP, remove_cases.TESTED_ON_RECORDINGS),
+    "remove": (
+        remove_cases.REFUSALS,
+        remove_cases.REFUSALS_CLEANUP,
+        remove_cases.TESTED_ON_RECORDINGS,
+        remove_cases.TESTED_WITH_FAKE_BMCS,
+    ),
 }
 DIRECT, INDIRECT, KEYWORD, METHOD, WARNING, FIX = (
     Text(en=name, fr=name, code=f"sample.{name}")

@@ -138,9 +138,12 @@ def test_one_node_is_powered_on_and_returned_to_service(engine):
 def test_one_node_is_powered_on_only_if_its_bmc_says_off_and_also_without_quorum(engine):
     site = wire(Site(engine, ceph=()))
     site.run("poweroff pve01")
-    for state, code in ((Power.ON, "return.node-not-off"), (TIMEOUT, "return.bmc-unusable")):
+    for state, code, notes in (
+        (Power.ON, "return.node-not-off", ("remedy.evidence", "remedy.may-boot")),
+        (TIMEOUT, "return.bmc-unusable", ("remedy.impact",)),
+    ):
         site.bmcs.states["pve01"] = state
-        assert site.findings("return pve01") == {code: True}
+        assert site.findings("return pve01") == {code: True, **dict.fromkeys(notes, False)}
     site.bmcs.states["pve01"] = None
     site.cluster.power("pve03", "off")
     assert site.findings("return pve01")["return.awaits-quorum"] is False

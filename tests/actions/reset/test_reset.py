@@ -57,7 +57,10 @@ def test_a_stuck_node_with_nothing_on_it_may_be_separated() -> None:
 @pytest.mark.parametrize(
     ("more", "why"),
     [
-        ({("pve05", IDENTITY): verbatim("timed out")}, "pve05 does not respond: timed out"),
+        (
+            {("pve05", IDENTITY): verbatim("timed out")},
+            "pve05 does not respond: timed out. `reset` is no hardware reset: it makes a running node standalone",
+        ),
         (STANDALONE, "pve05 is already standalone"),
         ({("pve05", IDENTITY): identity("pve07")}, "The host configured as pve05 is named pve07"),
         (
