@@ -14,11 +14,15 @@ MOST_STEPS = 40
 
 
 @pytest.fixture
-def pending_card(page: Page, demo: Demo) -> Iterator[Locator]:
-    """Return the card of alice's request on a cluster without quorum."""
+def pending_card(page: Page, demo: Demo, request) -> Iterator[Locator]:
+    """Return the card of alice's request on a cluster without quorum. A node that is still on needs a statement."""
     lose_quorum(demo)
+    line = "/pve-cluster expected 2"
+    if stuck_node := getattr(request, "param", None):
+        demo.sim("node", node=stuck_node, power="freeze")
+        line += " --accept powered-on"
     page.get_by_role("button", name="# ops").click()
-    page.fill("#line", "/pve-cluster expected 2")
+    page.fill("#line", line)
     page.press("#line", "Enter")
     card = page.locator("#messages > li", has=page.get_by_role("button", name="Review and approve")).last
     card.wait_for()
@@ -30,6 +34,7 @@ def pending_card(page: Page, demo: Demo) -> Iterator[Locator]:
 
 
 @pytest.mark.smoke
+@pytest.mark.parametrize("pending_card", ["pve02"], indirect=True)
 def test_request_approved_in_second_browser_shows_as_done(
     page: Page, pending_card: Locator, demo: Demo, windows: Windows
 ) -> None:
@@ -39,10 +44,10 @@ def test_request_approved_in_second_browser_shows_as_done(
     form = his.locator("#modal")
     expect(form.locator("pre").last).to_have_text("pve01: pvecm expected 2")
     form.get_by_label("pve-prod").fill("pve-prd")
-    form.locator("textarea").fill("All three are unplugged.\nI stand before the rack.")
+    form.locator("textarea").fill("It is stuck in its firmware.\nI stand before the rack.")
     form.locator("footer button.primary").click()
     expect(form.locator(".input .error").first).to_contain_text("pve-prod")
-    assert form.locator("textarea").input_value().startswith("All three are unplugged.")
+    assert form.locator("textarea").input_value().startswith("It is stuck in its firmware.")
     form.locator("label.input input").fill("pve-prod")
     form.locator("footer button.primary").click()
     expect(form).to_be_hidden()
@@ -103,7 +108,7 @@ def test_closing_form_changes_nothing(page: Page, pending_card: Locator, picture
     page.select_option("#person", "U0CAROL")
     page.get_by_role("button", name="Review and approve").last.click()
     page.locator("#modal label.input input").fill("pve-prod")
-    page.locator("#modal textarea").fill("I checked the rack: all three are unplugged.")
+    expect(page.locator("#modal textarea")).to_have_count(0)  # the BMCs verify that the nodes are off
     picture(page, "approval")
     page.locator("#modal footer button").first.click()
     expect(page.locator("#modal")).to_be_hidden()

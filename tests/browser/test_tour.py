@@ -19,7 +19,7 @@ def test_tour_covers_status_removal_failure_and_rollout(disposable_demo: Demo, w
     expect(messages).to_contain_text("Someone else must approve your request")
     tour.get_by_role("button", name="Review as carol").click()
     form.get_by_label("pve04").fill("pve04")
-    form.locator("textarea").fill("It lies on my desk")
+    expect(form.locator("textarea")).to_have_count(0)  # the BMC verifies that the node is off
     form.get_by_role("button", name="Approve").click()
     expect(messages).to_contain_text("— done", timeout=RUN_MS)
     tour.get_by_role("button", name="Power off pve03").click()

@@ -149,7 +149,8 @@ def test_clearing_starts_no_second_copy():
     day.cluster.power("pve01", "off")
     assert day.blockers(CLEAR) == ["ha.error-node-offline"]
     assert CLEAR_STOPPED in offers(day.ask("ha").report)
-    assert day.run(CLEAR_STOPPED).level is Severity.GOOD
+    assert day.run(CLEAR_STOPPED).level is Severity.WARNING  # HA has yet to fence pve01
+    assert day.cluster.situation.pve_of("pve02").ha.errors == ()
 
 
 def test_clearing_stops_no_protected_guest():

@@ -165,9 +165,10 @@ async def test_corrupt_request_keeps_its_card_and_clicks_are_answered(
 async def test_running_request_is_redrawn_promptly(slack: SlackHarness) -> None:
     """The sync loop must wake without a notification."""
     async with slack.open():
+        await slack.asks()  # before the loop starts, so that the two do not draw the card at once
         running = asyncio.create_task(slack.card_sync.run())
         try:
-            await slack.asks()
+            await asyncio.sleep(0.2)  # let the loop go idle
             slack.requests.change(
                 "req1", lambda _now, _at: RequestUpdate(moved=Transition(Trigger.CANCEL, verbatim("gone")))
             )
