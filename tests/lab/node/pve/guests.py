@@ -66,6 +66,8 @@ def move(vmid: int, kind: str, source: str, target: str) -> None:
     os.makedirs(os.path.dirname(new), exist_ok=True)
     os.rename(file_of(vmid, source, kind), new)
     write(status_file(vmid, target), read(status_file(vmid, source), "stopped"))
+    if source != target:
+        write(status_file(vmid, source), "stopped")
 
 
 def set_guests(wanted: list[str]) -> None:
