@@ -67,7 +67,7 @@ drills: setup ## run 10,000 outage drills on all cores; COUNT=500 SEED=1000 runs
 
 pictures: setup .venv/.test-packages ## regenerate the README screenshots with the browser tests
 	$(BIN)/pytest tests/browser
-	cp dist/pictures/{status,approval}.png docs/
+	cp dist/pictures/{status,approval,audit}.png docs/
 
 translations: setup ## update, check and compile the French catalog
 	$(BIN)/python -m scripts.translations

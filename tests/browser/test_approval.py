@@ -1,5 +1,6 @@
 """Approval in the browser: alice requests, bob approves, and the card shows success."""
 
+import re
 from collections.abc import Iterator
 
 import pytest
@@ -57,6 +58,23 @@ def test_request_approved_in_second_browser_shows_as_done(
     expect(replies.filter(has_text="Quorum")).to_be_visible(timeout=RUN_MS)
     expect(replies.filter(has_text="Receipt for request")).to_be_visible(timeout=RUN_MS)
     expect(done.get_by_role("button")).to_have_text(["Full plan"])
+
+
+def test_audit_shows_requester_approver_and_steps(page: Page, pending_card: Locator, picture: Picture) -> None:
+    page.select_option("#person", "U0CAROL")
+    page.get_by_role("button", name="Review and approve").last.click()
+    form = page.locator("#modal")
+    form.locator("label.input input").fill("pve-prod")
+    request_id = re.search(r"Request (\w+) · plan", form.inner_text())[1]
+    form.locator("footer button.primary").click()
+    receipt = page.locator("#messages > li.reply", has_text=f"Receipt for request {request_id}")
+    expect(receipt).to_be_visible(timeout=RUN_MS)
+    page.fill("#line", f"/pve-cluster audit request {request_id}")
+    page.press("#line", "Enter")
+    entry = page.locator("#messages > li:not(.reply)", has_text="Only visible to you").filter(has_text=request_id).last
+    for text in ("alice created the request", "carol approved it", "pve01: pvecm expected 2"):
+        expect(entry).to_contain_text(text)
+    picture(entry, "audit")
 
 
 def test_requester_cannot_approve(page: Page, pending_card: Locator) -> None:
