@@ -38,6 +38,7 @@ def ask_combined(ask: _Ask, calls: Sequence[RemoteCommand]) -> list[_Answer]:
     for call, parts in combined.items():
         answers.update(_split(answers[call], parts))
 
+    # After a timeout too: only one of the parts may hang, and the findings of the others would be lost.
     unanswered = [call for call in calls if call not in answers]
     if unanswered:
         answers.update(zip(unanswered, ask(unanswered), strict=True))

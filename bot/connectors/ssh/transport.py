@@ -16,6 +16,7 @@ from io import BytesIO
 from typing import cast
 
 import paramiko
+from cryptography.exceptions import InvalidTag
 from paramiko.common import cMSG_CHANNEL_CLOSE
 
 ERRORS = (paramiko.SSHException, EOFError, OSError)
@@ -96,6 +97,11 @@ class Transport(paramiko.Transport):
     @property
     def preferred_keys(self) -> tuple[str, ...]:
         return self._host_key_algorithms
+
+    def get_exception(self) -> Exception | None:
+        """Report a corrupt AES-GCM packet as paramiko does for the other ciphers, so that it is one of `ERRORS`."""
+        error = super().get_exception()
+        return paramiko.SSHException("Mismatched MAC") if isinstance(error, InvalidTag) else error
 
     def responds(self, timeout_s: float) -> bool:
         """Return whether the server answers a request for a session. A refusal is an answer too."""

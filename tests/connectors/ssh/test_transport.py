@@ -8,6 +8,7 @@ from contextlib import closing
 import pytest
 
 from bot.connectors.ssh.connection import close_transport, open_connection
+from bot.connectors.ssh.transport import ERRORS
 from tests.connectors.ssh.sshd import RecordingConnector, running_sshd, until
 
 
@@ -74,6 +75,27 @@ def test_gcm_is_preferred_and_output_survives_rekeying(tmp_path, settings, ciphe
         assert channel.makefile().read().decode() == "".join(f"{number}\n" for number in range(50_000))
         assert transport.local_cipher == transport.remote_cipher == cipher
         assert transport.session_id != transport.H  # the hashes of the first and the latest key exchange
+
+
+class CorruptingSocket(socket.socket):
+    is_corrupting = False
+
+    def recv(self, size):
+        data = bytearray(super().recv(size))
+        if data and self.is_corrupting:
+            data[-1] ^= 1
+        return bytes(data)
+
+
+def test_corrupt_packet_is_a_connection_error(sshd):
+    sock = CorruptingSocket()
+    sock.connect(("127.0.0.1", sshd.port))
+    with closing(open_connection(sshd.login(), lambda *_: sock)) as transport:
+        transport.global_request("keepalive@openssh.com")  # receive all that sshd sends after the login
+        sock.is_corrupting = True
+
+        with pytest.raises(ERRORS, match="Mismatched MAC"):
+            transport.open_session(timeout=60)
 
 
 class CountingSocket(socket.socket):
