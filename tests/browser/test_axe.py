@@ -32,8 +32,10 @@ def serious_violations(page: Page) -> list[str]:
 @pytest.fixture(scope="module")
 def card(demo: Demo) -> Iterator[Card]:
     node.require_package("axe-core")
-    yield submit_request(demo, "remove pve04")
+    demo.sim("node", node="pve04", power="freeze")  # so that the form also asks for a statement
+    yield submit_request(demo, "remove pve04 --accept powered-on")
     withdraw(demo)
+    demo.sim("node", node="pve04", power="off")
 
 
 @pytest.fixture
