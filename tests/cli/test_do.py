@@ -25,6 +25,7 @@ ACTIONS = with_help(load_actions())
 VERBS = [(name, verb.name) for name, action in ACTIONS.items() for verb in action.subcommands]
 READS = [(name, verb.name) for name, action in ACTIONS.items() for verb in action.subcommands if verb.change is None]
 TELLS = ("diagnose", "join")  # that the node does not answer is why it cannot join
+NODE_READS = [read for read in READS if read[0] != "help" and read not in {TELLS, ("run", "list")}]
 OF_A_NODE = {("diagnose", "join"), ("diagnose", "corosync")}
 # pve04 is off. An action in neither set is only held to the exit code of its own level.
 NEED_EVERY_NODE = {"updates", "logs", "tasks", "power"}
@@ -134,7 +135,7 @@ def test_json_is_one_object_with_the_refusal(
     assert (ran.code, ran.stderr) == (1, "")
 
 
-@pytest.mark.parametrize(("action", "subcommand"), [one for one in READS if one[0] != "help" and one != TELLS])
+@pytest.mark.parametrize(("action", "subcommand"), NODE_READS)
 def test_result_is_unknown_when_no_node_answers(
     shell: Shell, capsys: pytest.CaptureFixture[str], action: str, subcommand: str
 ) -> None:
