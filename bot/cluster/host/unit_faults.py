@@ -112,7 +112,7 @@ if (@failed || @idle) {
 
 # Read each unit's last run backwards. The second pass is for those that a talkative unit crowded out.
 my %pending = map { $_ => 1 } grep { defined } @failed[0 .. 23];
-my (%scanned, %printed);
+my (%scanned, %printed, %started_us);
 for (1, 2) {
     delete @pending{keys %scanned};
     last if !%pending;
@@ -120,14 +120,23 @@ for (1, 2) {
         my ($entry) = @_;
         my $unit = unit_of($entry);
         my $message = field($entry, "MESSAGE");
+        my $at_us = field($entry, "__REALTIME_TIMESTAMP");
         return 1 if !$pending{$unit};
-        return 1 if $last_failure_us{$unit} && field($entry, "__REALTIME_TIMESTAMP") > $last_failure_us{$unit};
+        return 1 if $last_failure_us{$unit} && $at_us > $last_failure_us{$unit};
         my $kind = field($entry, "PRIORITY") =~ /[0-3]/ || $message =~ /@ERROR_WORDS@/i ? "error" : "output";
         $kind = "systemd" if field($entry, "SYSLOG_IDENTIFIER") eq "systemd";
-        my $is_start = $kind eq "systemd" && $message =~ /^(?:Starting|Started|Mounting) /;
+        my $is_start = $kind eq "systemd" && $message =~ /^(?:Starting|Mounting) /;
+        # A program that fails at once can log its error just before systemd logs "Started".
+        if ($started_us{$unit}) {
+            $is_start = $kind eq "systemd" || $started_us{$unit} - $at_us > 1e6;
+        } elsif ($kind eq "systemd" && $message =~ /^Started /) {
+            $started_us{$unit} = $at_us;
+            return 1;
+        }
         delete $pending{$unit} if ++$scanned{$unit} > 300 || $is_start;
         # Blank lines, stack frames and resource accounting.
         my $is_noise = $message =~ /^\s*(?:$|\d+: )|: Consumed /;
+        $is_noise = 1 if $started_us{$unit} && $kind eq "output";
         my $limit = $kind eq "output" ? 1 : 8;
         print_entry($kind, $unit, $entry) if !$is_start && !$is_noise && $printed{$unit}{$kind}++ < $limit;
         return scalar %pending;

@@ -54,14 +54,43 @@ def test_restart_loop_is_found_while_the_unit_runs(tmp_path, failed_ago_s, resta
         for second, (program, message) in enumerate([*attempt, ("systemd", "Started frr.service.")]):
             fields = {"UNIT": "frr.service", "SYSLOG_IDENTIFIER": program, "MESSAGE": message}
             entries.append(json.dumps({"__REALTIME_TIMESTAMP": f"{now_s - age_s + second}000000", **fields}))
-    (tmp_path / "journal").write_text("\n".join(reversed(entries)))
-    (tmp_path / "list-units").write_text("frr.service loaded active running FRRouting\n")
-    (tmp_path / "show").write_text(f"Id=frr.service\nActiveState=active\nResult=success\nNRestarts={restarts}\n")
-    for program, file in {"systemctl": "$1", "journalctl": "journal"}.items():
-        (tmp_path / program).write_text(f"#!/bin/sh\nexec cat {file}\n")
-        (tmp_path / program).chmod(0o755)
 
-    output = subprocess.check_output(UnitFaults.ARGV, cwd=tmp_path, env={"PATH": f"{tmp_path}:/usr/bin"}, text=True)
+    units = read_unit(tmp_path, entries, "active", f"Result=success\nNRestarts={restarts}")
 
-    units = UnitFaults.parse(CommandResult(NodeName("pve01"), 0, output))
     assert [fault.quote for fault in units.faults] == quotes
+
+
+@pytest.mark.parametrize(
+    ("earlier_lines", "quote"),
+    [
+        ([(2, "(frr)", "Failed at step EXEC")], "Failed at step EXEC"),
+        ([(2, "echo", "prepared")], "Main process exited"),
+        ([(5000, "frr", "cannot open port")], "Main process exited"),
+        ([(200, "frr", "cannot open port"), (100, "systemd", "Stopped frr.service.")], "Main process exited"),
+    ],
+    ids=["failed at once", "output of ExecStartPre", "survived", "previous run"],
+)
+def test_error_that_is_logged_just_before_started_is_quoted(tmp_path, earlier_lines, quote):
+    """On a busy node, systemd 252 logged "Started" up to 36 ms after the program's error."""
+    lines = [*earlier_lines, (0, "systemd", "Started frr.service."), (-2, "systemd", "Main process exited")]
+    entries = []
+    for lead_ms, program, message in lines:
+        fields = {"UNIT": "frr.service", "SYSLOG_IDENTIFIER": program, "MESSAGE": message}
+        entries.append(json.dumps({"__REALTIME_TIMESTAMP": f"{1_798_000_000_000 - lead_ms}000", **fields}))
+
+    units = read_unit(tmp_path, entries, "failed", "Result=exit-code")
+
+    assert [fault.quote for fault in units.faults] == [quote]
+
+
+def read_unit(folder, entries, state, properties):
+    """Run the script on a node whose only unit is frr.service."""
+    (folder / "journal").write_text("\n".join(reversed(entries)))
+    sub_state = "running" if state == "active" else state
+    (folder / "list-units").write_text(f"frr.service loaded {state} {sub_state} FRRouting\n")
+    (folder / "show").write_text(f"Id=frr.service\nActiveState={state}\n{properties}\n")
+    for program, file in {"systemctl": "$1", "journalctl": "journal"}.items():
+        (folder / program).write_text(f"#!/bin/sh\nexec cat {file}\n")
+        (folder / program).chmod(0o755)
+    output = subprocess.check_output(UnitFaults.ARGV, cwd=folder, env={"PATH": f"{folder}:/usr/bin"}, text=True)
+    return UnitFaults.parse(CommandResult(NodeName("pve01"), 0, output))
