@@ -9,6 +9,7 @@ from bot.actions.logs._report import build_report
 from bot.actions.logs.facts import Args, Facts
 from bot.actions.logs.journal import Journal
 from bot.cluster.host.clock import Clock
+from bot.cluster.host.unit_kinds import SPAWN_FAILED_ID
 from bot.commands.allowed_reads import AllowedRead
 from bot.commands.phrases.answer import answer_line
 from bot.commands.policy import Rule
@@ -53,6 +54,16 @@ def test_only_covered_units_leave_the_node(node_with):
     )
     assert texts(run(nodes, "logs pve01")) == ["disk error", "chrony failed", "start VM 101"]
     assert "private" not in nodes.outputs[0].stdout
+
+
+def test_failed_exec_is_shown_although_journald_lost_its_unit(node_with):
+    spawn = {"_SYSTEMD_UNIT": "", "MESSAGE_ID": SPAWN_FAILED_ID}
+    nodes = node_with(
+        entry(3, "No such file", "(upsmon)", UNIT="nut-monitor.service", **spawn),
+        entry(2, "private", "(app)", UNIT="app.service", **spawn),
+        entry(1, "private", "(upsmon)", UNIT="nut-monitor.service", _UID=1000, **spawn),
+    )
+    assert texts(run(nodes, "logs pve01")) == ["No such file"]
 
 
 @pytest.mark.parametrize("unit", ["ssh", "pve*", "ceph-osd@*", "--directory=/tmp", "corosync\nssh"])

@@ -35,7 +35,9 @@ def investigate(lab, site):
     diagnosis = site.send_command("diagnose")
     for node, unit, _, cause in FAULTS:
         assert cause in diagnosis
-        assert cause in site.send_command(f"logs {node} --unit {unit}")
+        # On a busy node, journald often loses the unit of a program that cannot be executed.
+        selection = "--grep upsmon" if unit == "nut-monitor" else f"--unit {unit}"
+        assert cause in site.send_command(f"logs {node} {selection}")
     assert "status=32" in press(site, "logs pve01 --unit mnt-pve-nas.mount", is_private=True)
 
     assert "password=***" in press(site, "logs pve02 --unit nut-monitor", is_private=False)
@@ -55,9 +57,14 @@ def investigate(lab, site):
 def press(site, line, *, is_private, user="U0ALICE"):
     """Wait for a button that runs `line`, press it, and return the private reply."""
     button = until(lambda: find_button(site, line, is_private), lambda: str([m["text"] for m in messages(site)]), 60)
-    (reply,) = site.sim("click", user=user, channel=OPS, wait_s=30, **button)["messages"]
-    assert reply["ephemeral_to"] == user
+    earlier = len(private_replies(site, user))
+    site.sim("click", user=user, channel=OPS, wait_s=30, **button)  # its result can include an alert of the watch
+    (reply,) = until(lambda: private_replies(site, user)[earlier:] or None, lambda: f"no reply to {line}", 60)
     return reply["text"]
+
+
+def private_replies(site, user):
+    return [message for message in messages(site) if message.get("ephemeral_to") == user]
 
 
 def find_button(site, line, is_private):

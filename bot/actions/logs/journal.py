@@ -9,7 +9,7 @@ import re
 from dataclasses import dataclass
 from typing import ClassVar, NamedTuple, Self
 
-from bot.cluster.host.unit_kinds import IDENTIFIERS, UNIT_PATTERN
+from bot.cluster.host.unit_kinds import IDENTIFIERS, SPAWN_FAILED_ID, UNIT_PATTERN
 from bot.cluster.parsing._perl_read import perl_read
 from bot.core.action import CommandResult, ParseError
 from bot.core.masks import Masks
@@ -20,7 +20,7 @@ _SCRIPT = r"""
 my ($source, $boot, $since, $until, $limit) = @ARGV[1 .. 5];
 my $covered = qr'\A@UNITS@\z';
 my @options = qw(--reverse --all --quiet --no-pager --output=export);
-push @options, "--output-fields=MESSAGE,SYSLOG_IDENTIFIER,UNIT,_SYSTEMD_UNIT,_TRANSPORT,_PID,_UID";
+push @options, "--output-fields=MESSAGE,MESSAGE_ID,SYSLOG_IDENTIFIER,UNIT,_SYSTEMD_UNIT,_TRANSPORT,_PID,_UID";
 push @options, "--boot=-1" if $boot eq "previous";
 push @options, sprintf "--until=\@%d", $until / 1e6 + 1 if $until;
 if ($source eq "kernel") { push @options, "_TRANSPORT=kernel" }
@@ -49,6 +49,7 @@ sub covered_unit {
     my ($entry) = @_;
     return "-" if $entry->{_TRANSPORT} eq "kernel";
     my $unit = $entry->{_PID} eq "1" ? $entry->{UNIT} || "-" : $entry->{_SYSTEMD_UNIT};
+    $unit ||= $entry->{UNIT} if $entry->{_UID} eq "0" and $entry->{MESSAGE_ID} eq "@SPAWN_FAILED@";
     return $unit if $unit =~ $covered or $unit =~ /\A(-|\d+\.scope|[\w-]+\.target)\z/;
     return if $entry->{_PID} eq "1" or $entry->{_UID} ne "0" or $unit !~ /\A(|session-\w+\.scope|cron\.service)\z/;
     my $program = $entry->{SYSLOG_IDENTIFIER};
@@ -119,7 +120,9 @@ class Journal:
         has_boot: False if the previous boot was requested and the journal has none.
     """
 
-    COMMAND: ClassVar = perl_read("logs", _SCRIPT, UNITS=UNIT_PATTERN, IDENTIFIERS="|".join(IDENTIFIERS))
+    COMMAND: ClassVar = perl_read(
+        "logs", _SCRIPT, UNITS=UNIT_PATTERN, IDENTIFIERS="|".join(IDENTIFIERS), SPAWN_FAILED=SPAWN_FAILED_ID
+    )
     ARGUMENTS: ClassVar = (f"all|kernel|{UNIT_PATTERN}", "any|previous", "[0-9]{1,19}", "[0-9]{1,16}", "[0-9]{1,4}")
     MASKS: ClassVar[Masks] = Masks(free_text=(r"^\d+ \d+ \S+ \S+ >\K.+",))
     MAX_BYTES: ClassVar[int] = 4 << 20

@@ -8,7 +8,7 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, replace
 from typing import ClassVar, Self
 
-from bot.cluster.host.unit_kinds import UNIT_PATTERN
+from bot.cluster.host.unit_kinds import SPAWN_FAILED_ID, UNIT_PATTERN
 from bot.cluster.parsing._perl_read import perl_read
 from bot.cluster.parsing.journal import LogLine, parse_journal
 from bot.core.action import CommandResult, ParseError
@@ -110,6 +110,13 @@ if (@failed || @idle) {
     print "unit", $_ for split /\t\t/, $shown;
 }
 
+# journald can lose the unit of a process that exits at once. --unit then misses why systemd could not execute it.
+sub unit_matches {
+    my @about = map { "UNIT=$_" } @_;
+    my @own_lines = map { "_SYSTEMD_UNIT=$_" } @_;
+    return @own_lines, "+", @about, "_PID=1", "+", @about, "_UID=0", "MESSAGE_ID=@SPAWN_FAILED@";
+}
+
 # Read each unit's last run backwards. The second pass is for those that a talkative unit crowded out.
 my %pending = map { $_ => 1 } grep { defined } @failed[0 .. 23];
 my (%scanned, %printed, %started_us);
@@ -140,7 +147,7 @@ for (1, 2) {
         my $limit = $kind eq "output" ? 1 : 8;
         print_entry($kind, $unit, $entry) if !$is_start && !$is_noise && $printed{$unit}{$kind}++ < $limit;
         return scalar %pending;
-    }, "--reverse", map { "--unit=$_" } sort keys %pending);
+    }, "--reverse", unit_matches(sort keys %pending));
 }
 """
 
@@ -191,7 +198,12 @@ class UnitFaults:
     """
 
     ARGV: ClassVar[tuple[str, ...]] = perl_read(
-        "unit-faults", _SCRIPT, COVERED=UNIT_PATTERN, PROPERTIES=_PROPERTIES, ERROR_WORDS=_ERROR_WORDS
+        "unit-faults",
+        _SCRIPT,
+        COVERED=UNIT_PATTERN,
+        PROPERTIES=_PROPERTIES,
+        ERROR_WORDS=_ERROR_WORDS,
+        SPAWN_FAILED=SPAWN_FAILED_ID,
     )
     MASKS: ClassVar[Masks] = JOURNAL_JSON
 

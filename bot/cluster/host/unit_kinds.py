@@ -51,6 +51,9 @@ IDENTIFIERS = (
 )
 """The programs that also log from outside a covered unit, such as root's shell or a VM's scope."""
 
+SPAWN_FAILED_ID = "641257651c1b4ec9a8624d7a40a9e1e7"
+"""The MESSAGE_ID with which a child of systemd logs that it cannot execute a unit's program."""
+
 
 def is_covered_unit(name: str) -> bool:
     return re.fullmatch(UNIT_PATTERN, name) is not None
