@@ -119,7 +119,7 @@ def test_following_the_guide_passes_the_project_tests(tmp_path):
     _run(tree, ".venv/bin/python -m pytest -q tests/commands/test_unparsable_output.py -k swappiness-swappiness")
     _run(
         tree,
-        f".venv/bin/python -m pytest -q --tb=short --tier ci -k swappiness tests/cli/test_do.py {' '.join(SWEEPS)}",
+        f".venv/bin/python -m pytest -q --tb=short -k swappiness tests/cli/test_do.py {' '.join(SWEEPS)}",
     )
     _run(tree, f".venv/bin/python -m pytest -q --tb=short --tier fast {' '.join(SWEEPS)}")
 
