@@ -54,7 +54,11 @@ def running_postgres() -> Iterator[Server]:
     found = sorted(Path("/usr/lib/postgresql").glob("*/bin"))
     if not found:
         pytest.skip("PostgreSQL is not installed (apt-get install postgresql)")
-    server = Server(found[-1], Path(mkdtemp(prefix="pve-pg-")), free_port())
+    # Keep other tests from being given the port during initdb or a restart. PostgreSQL can bind it as well.
+    reservation = socket.socket()
+    reservation.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
+    reservation.bind(("127.0.0.1", 0))
+    server = Server(found[-1], Path(mkdtemp(prefix="pve-pg-")), reservation.getsockname()[1])
     if os.geteuid() == 0:
         os.chown(server.root, pwd.getpwnam("postgres").pw_uid, -1)
     try:
@@ -66,6 +70,7 @@ def running_postgres() -> Iterator[Server]:
         finally:
             server.control("-m", "immediate", "-w", "stop")
     finally:
+        reservation.close()
         shutil.rmtree(server.root)
 
 
