@@ -176,10 +176,12 @@ def _record_refused(engine: Engine, why: list[str]) -> None:
 async def _replace(old: Instance, new: Instance, signals: ProcessSignals) -> None:
     """Hand over to a new instance.
 
-    Both accept commands briefly, so none is lost. Only one runs requests at a time, and the new one checks late
-    approvals against its own policy.
+    If the socket cannot be reused, both accept commands briefly. Only one runs requests at a time, and the new one
+    checks late approvals against its own policy.
     """
     try:
+        if new.parts.slack and old.parts.slack:
+            new.parts.slack.take_over(old.parts.slack)
         new.open()
         await old.stop_background_tasks()
         await start_when_database_ready(new.run, signals.stop)

@@ -125,7 +125,10 @@ def test_reload_applies_config_without_losing_commands(shell: Shell, outside: En
         while "config reloaded" not in server_log(shell):
             answers += [people.submit(outside.send_command, "help") for _ in range(3)]
             wait(answers)
-        assert all("'ok': True" in one.result() and "--cluster NAME" in one.result() for one in answers)
+        for answer in answers:
+            assert "'ok': True" in answer.result()
+            assert "--cluster NAME" in answer.result()
+        assert outside.slack.socket_mode.greeted == 1
         waiting.click("U0BOB", "approve")
         waiting.becomes(STATE_LABELS[State.SUCCEEDED].fr, 30)
     assert "check.changes-open" in server_log(shell)
@@ -161,6 +164,7 @@ def test_reloaded_rules_apply_to_runs_during_slack_outage(shell: Shell, outside:
         waiting = submit_request(Site(shell.folder), "ha add 100")
         outside.slack.faults.switch("refuse_upgrade", on=True)
         rewrite(shell, "U0BOB", "U0CAROL")
+        rewrite(shell, "http://127.0.0.1", "http://localhost")  # needs a new connection
         bot.process.send_signal(signal.SIGHUP)
         until(lambda: kinds(shell).count(EventType.CONFIG_CHANGED) == 2, READY_S)
         waiting.click("U0BOB", "approve")

@@ -42,6 +42,7 @@ class SocketConnection:
     _alive_at: float = 0.0
     _is_alive: bool = False
     _why: str = ""
+    _is_handed_over: bool = False
 
     def health_error(self) -> str | None:
         """Return why commands cannot be received, or None."""
@@ -58,7 +59,24 @@ class SocketConnection:
         finally:
             await asyncio.shield(self._close())
 
+    def take_over(self, previous: SocketConnection) -> None:
+        """Keep using the previous socket if it is alive and has the same settings. Call this before `run`.
+
+        Slack uses a socket until it is closed, so closing one can lose a command that is on its way.
+        """
+        handler = previous._handler
+        if handler is None or not previous._is_alive or previous._settings() != self._settings():
+            return
+        previous._is_handed_over = True
+        handler.app = self.app
+        self._use(handler)
+
+    def _settings(self) -> tuple[str, str, str | None]:
+        return self.app_token.reveal(), self.app.client.base_url, self.app.client.proxy
+
     async def _watch(self) -> None:
+        if self._is_handed_over:
+            return
         if self._handler is None:
             await self._open()
             return
@@ -88,6 +106,9 @@ class SocketConnection:
             self._why = parse_failure(error).reason
             log.warning("Slack cannot be reached", why=self._why)
             return
+        self._use(handler)
+
+    def _use(self, handler: _Handler) -> None:
         self._why = ""
         self._handler, self._alive_at, self._is_alive = handler, self.monotonic(), True
         self.connected.set()
@@ -96,7 +117,8 @@ class SocketConnection:
         self._is_alive = False
         if self._handler is not None:
             await self._handler.drain(self.drain_s)
-            await self._handler.close_async()  # type: ignore[no-untyped-call]  # Bolt's
+            if not self._is_handed_over:
+                await self._handler.close_async()  # type: ignore[no-untyped-call]  # Bolt's
             self._handler = None  # cleared last, so that `run` still closes it after a cancellation
 
 
@@ -125,4 +147,4 @@ class _Handler(AsyncSocketModeHandler):
                 while self._under_way:
                     await asyncio.wait({*self._under_way})
         except TimeoutError:
-            log.warning("closing the socket with unacknowledged events", not_acknowledged=len(self._under_way))
+            log.warning("timeout while waiting for events to be acknowledged", not_acknowledged=len(self._under_way))

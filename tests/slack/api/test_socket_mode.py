@@ -4,13 +4,14 @@ from __future__ import annotations
 
 import asyncio
 from concurrent.futures import ThreadPoolExecutor
-from contextlib import AbstractAsyncContextManager
+from contextlib import AbstractAsyncContextManager, AsyncExitStack
 from typing import Any
 
 import pytest
 from slack_bolt.async_app import AsyncAck
 from sqlalchemy import Engine
 
+from bot.core.names import Secret
 from bot.demo.slack.server import LocalSlack
 from bot.services.clock import now_us
 from bot.slack.api.socket_mode import SocketConnection
@@ -228,6 +229,40 @@ async def test_shutdown_has_time_limit(local_slack: LocalSlack, engine: Engine, 
         assert not (await typing)[0]["ok"]
     finally:
         held.gate.set()
+
+
+async def test_successor_answers_on_the_same_socket_and_closes_it(local_slack, command_receiver):
+    app = app_on(local_slack)
+
+    @app.command("/pve-cluster")
+    async def answer(ack):
+        await ack(text="successor")
+
+    async with AsyncExitStack() as stack:
+        async with open_socket(local_slack, command_receiver) as previous:
+            await connected(previous)
+            successor = await stack.enter_async_context(over_socket(local_slack, app))
+            successor.take_over(previous)
+        (ack,) = await send_concurrently(local_slack, 1)
+        assert ack["body"]["text"] == "successor"
+        assert local_slack.socket_mode.greeted == 1
+        assert successor.health_error() is None
+    await until(lambda: not local_slack.socket_mode.sockets)
+
+
+@pytest.mark.parametrize("setting", ["app_token", "base_url", "proxy"])
+async def test_successor_with_other_settings_leaves_the_socket_alone(local_slack, command_receiver, setting):
+    successor = SocketConnection(app_on(local_slack), Secret(local_slack.app_token))
+    if setting == "app_token":
+        successor.app_token = Secret("xapp-other")
+    else:
+        setattr(successor.app.client, setting, f"{local_slack.url}/other/")
+    async with open_socket(local_slack, command_receiver) as previous:
+        await connected(previous)
+        successor.take_over(previous)
+        assert not successor.connected.is_set()
+        await is_answered(local_slack)
+    await until(lambda: not local_slack.socket_mode.sockets)
 
 
 def _section(number: int) -> dict[str, Any]:
