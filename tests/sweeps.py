@@ -99,6 +99,21 @@ SWEEPS = {
     "store/repositories/test_corrupt_requests.py",
     "store/repositories/test_rollouts.py",
 }
+# Path prefixes of costly files, of whose integration and PostgreSQL tests CI runs a sample. Their fast tests all run.
+# Do not list the tests of approvals, running a step once, recovery, the server, stored data or compatibility.
+SAMPLED_FILES = (
+    "cli/test_check",
+    "cli/test_identities.py",
+    "cli/test_init",
+    "connectors/charts/",
+    "demo/test_demo.py",
+    "project/test_scripts.py",
+    "project/test_tiers.py",
+    "slack/outbound/",
+    "slack/test_audit",
+    "slack/views/test_home.py",
+    "slack/views/test_request_card.py",
+)
 _TESTS_A_REFUSAL = re.compile(r"refus|block")
 
 
@@ -113,6 +128,20 @@ def mark_unsampled_cases(items) -> None:
         if not any(case.get_closest_marker("exhaustive") for case in cases):
             for case in _unsampled(cases):
                 case.add_marker(pytest.mark.exhaustive)
+    _mark_unsampled_tests(items)
+
+
+def _mark_unsampled_tests(items):
+    tests_by_file = defaultdict(list)
+    for item in items:
+        file, _, name = item.nodeid.removeprefix("tests/").partition("::")
+        if not file.startswith(SAMPLED_FILES) or _TESTS_A_REFUSAL.search(name):
+            continue
+        if tier_of({marker.name for marker in item.iter_markers()}) == "ci":
+            tests_by_file[file].append(item)
+    for tests in tests_by_file.values():
+        for test in _unsampled(tests):
+            test.add_marker(pytest.mark.exhaustive)
 
 
 def _is_sweep(test):

@@ -41,6 +41,19 @@ def test_refusals_and_chosen_samples_are_left_alone(sample):
     assert sample("test_card", {1: (), 2: (), 3: ("exhaustive",)}) == {1, 2}
 
 
+def test_a_sampled_file_keeps_its_fast_tests_and_refusals(sample, monkeypatch):
+    monkeypatch.setattr(sweeps, "SWEEPS", set())
+    monkeypatch.setattr(sweeps, "SAMPLED_FILES", ("project/",))
+    slow = dict.fromkeys(range(8), ("integration",))
+    assert len(sample("test_card", slow)) == 2
+    assert len(sample("test_refusal", slow)) == 8
+    assert len(sample("test_card", dict.fromkeys(range(8), ()))) == 8
+
+
+def test_sampled_files_exist():
+    assert [prefix for prefix in sweeps.SAMPLED_FILES if not any(TESTS.glob(f"{prefix}*"))] == []
+
+
 def test_listed_sweeps_exist_and_cover_neither_compatibility_nor_refusal_codes():
     for sweep in sweeps.SWEEPS:
         file, _, name = sweep.partition("::")
