@@ -22,9 +22,7 @@ from bot.store import open_engine, upgrade
 from tests.support import declared_checks, reader_coverage
 from tests.support.finding_codes import record_uncoded
 from tests.support.guard_cache import cache_guards
-from tests.support.sampling import SAMPLED_PERCENT
 from tests.support.statement_cache import share_compiled_statements
-from tests.sweeps import mark_unsampled_cases
 from tests.tiers import INTEGRATION_DIRECTORIES, tier_of
 
 # With the default thresholds, the collector scans the growing heap of modules and tests again and again.
@@ -57,12 +55,9 @@ def pytest_configure() -> None:
         raise pytest.UsageError(f"{layout.config_dir()} exists. Run the tests on another machine or in a container.")
 
 
-def pytest_sessionstart(session: pytest.Session) -> None:
+def pytest_sessionstart() -> None:
     share_compiled_statements()
     cache_guards()
-    if session.config.getoption("tier") in {"fast", "ci"}:
-        settings.register_profile("sample", settings(), max_examples=SAMPLED_PERCENT)
-        settings.load_profile("sample")
 
 
 def pytest_ignore_collect(collection_path: Path, config: pytest.Config) -> bool | None:
@@ -87,7 +82,6 @@ def _may_have_ci_tests(path: Path) -> bool:
 
 @pytest.hookimpl(tryfirst=True)
 def pytest_collection_modifyitems(items: list[pytest.Item]) -> None:
-    mark_unsampled_cases(items)
     for item in items:
         if not _may_have_ci_tests(item.path) and tier_of({marker.name for marker in item.iter_markers()}) == "ci":
             raise pytest.UsageError(f"CI would not collect {item.nodeid}. Write its marker in its own file.")

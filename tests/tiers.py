@@ -4,7 +4,7 @@ fast  needs only Python; `make test`
 ci    marked `integration`, `postgres` or `smoke`; `make ci`
 full  marked `lab`, `browser`, `peer` or `exhaustive`, unless also marked `smoke`; `make test-all`
 
-Property tests try a sample of their examples in the first two tiers, so the full tier repeats them with all.
+Only the long model and chaos runs may be marked `exhaustive`.
 `--require-suite MARKER` fails the run if no test with that marker ran.
 After a failure outside the fast tier, the file's next test gets new fixtures: a new lab, demo or bot.
 """
@@ -15,6 +15,7 @@ from zlib import crc32
 import pytest
 
 INTEGRATION_DIRECTORIES = {"chaos", "charts", "dispatch", "drills", "model", "ssh"}
+LONG_RUN_DIRECTORIES = {"chaos", "model"}
 # These check that a step never runs twice and a request is never lost: a single failure counts.
 NEVER_RETRIED = {"chaos", "model"}
 # These mostly wait, for a minute or more. Started late, they would end after all others.
@@ -29,7 +30,7 @@ _HAS_FAILED = pytest.StashKey[bool]()
 
 
 def pytest_configure(config):
-    config.addinivalue_line("markers", "exhaustive: the rest of a wide sweep, of which CI runs a sample")
+    config.addinivalue_line("markers", "exhaustive: a long model or chaos run, which CI leaves out")
 
 
 def pytest_addoption(parser):
@@ -56,11 +57,12 @@ def pytest_collection_modifyitems(config, items):
     wanted, selected, deselected = config.getoption("tier"), [], []
     for item in items:
         markers = {marker.name for marker in item.iter_markers()}
+        if "exhaustive" in markers and item.path.parent.name not in LONG_RUN_DIRECTORIES:
+            raise pytest.UsageError(f"CI would not run {item.nodeid}. Mark it `integration` instead of `exhaustive`.")
         if markers & {"lab", "browser"} and item.path.parent.name not in NEVER_RETRIED:
             item.user_properties.append(("may_retry", True))
         item.user_properties += [("suite", name) for name in config.getoption("require_suite") if name in markers]
-        is_repeated = wanted == "full" and "hypothesis" in markers
-        (selected if is_repeated or wanted in {None, tier_of(markers)} else deselected).append(item)
+        (selected if wanted in {None, tier_of(markers)} else deselected).append(item)
     config.hook.pytest_deselected(items=deselected)
     if wanted == "full":
         selected.sort(key=lambda item: not item.nodeid.startswith(START_FIRST_IN_FULL))

@@ -22,8 +22,6 @@ from bot.store import SqlLedger
 from bot.store.admin.recover import close_open_requests
 from tests.support.rollout_harness import RolloutHarness
 
-pytestmark = pytest.mark.exhaustive  # simulated guards run in a real shell
-
 
 class PassthroughGuest(GuestSpec):
     @property

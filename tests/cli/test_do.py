@@ -17,7 +17,6 @@ from bot.demo.nodes import SimulatedNodes
 from tests.cli.shell import NODES, ROOT, SLACK, Shell
 from tests.connectors.ssh.sshd import free_port
 from tests.support import program
-from tests.support.sampling import sampled
 
 pytestmark = pytest.mark.integration
 
@@ -124,7 +123,7 @@ def test_unmapped_login_cannot_request_changes(unready: Shell, capsys: pytest.Ca
     assert "is not in [people]" in ran.json["said"]
 
 
-@pytest.mark.parametrize(("action", "subcommand"), sampled(VERBS, every=4))
+@pytest.mark.parametrize(("action", "subcommand"), VERBS)
 def test_json_is_one_object_with_the_refusal(
     shell: Shell, capsys: pytest.CaptureFixture[str], action: str, subcommand: str
 ) -> None:

@@ -81,7 +81,6 @@ def nodes(shell, name="pve-prod"):
     return {node.name: (node.host, node.port) for node in load(shell.config).clusters[name].nodes}
 
 
-@pytest.mark.smoke
 def test_interactive_setup_gives_a_bot_that_only_operators_can_use_for_changes(init, cluster, slack, shell):
     tokens = [slack.app_token, "xoxb-wrong", slack.bot_token, slack.app_token]
     result = init(answers=["y", "y", *tokens, "opps", "#ops", "alice, dave", "@alice, Bob Dupont"])

@@ -119,7 +119,6 @@ def test_a_wrong_password_is_blamed_on_the_proxy_and_not_shown(site):
     assert "s3cret" not in result.stdout + result.stderr
 
 
-@pytest.mark.exhaustive
 def test_the_workspace_test_uses_the_proxy(site):
     result = site.shell(site.proxy_url()).run("check", "--slack", "--samples")
     assert result.code == 0, result

@@ -11,7 +11,6 @@ from bot.commands.phrases.answer import answer_line, answer_script_line
 from bot.commands.policy import Rule
 from tests.commands.phrase_helpers import demo_processor, outcome
 from tests.support.builders import ALICE
-from tests.support.sampling import sampled
 
 _LINES = (Path(__file__).parents[1] / "data" / "phrases.txt").read_text(encoding="utf-8").splitlines()
 PHRASES = [tuple(line.split(" => ")) for line in _LINES if not line.startswith("#")]
@@ -23,7 +22,7 @@ def processor():
 
 
 @pytest.mark.integration
-@pytest.mark.parametrize(("phrase", "expected"), sampled(PHRASES, every=4))
+@pytest.mark.parametrize(("phrase", "expected"), PHRASES)
 def test_model_labelled_phrase(processor, phrase, expected):
     found = outcome(phrase, processor)
     if expected.startswith("say "):

@@ -21,7 +21,6 @@ from bot.commands.usage import options
 from bot.core.action import Step
 from bot.core.i18n import UserError
 from tests.actions.test_registry import ACTIONS, EXAMPLES
-from tests.support.sampling import examples
 
 KEEPERS = ("remove", "qdevice", "certs", "corosync", "links", "maintenance", "ha", "evacuate", "build")
 OURS = [one for one in EXAMPLES if one.line.split()[0] in KEEPERS]
@@ -127,9 +126,7 @@ def assert_plain(word: str, known: set[str]) -> None:
 
 
 @pytest.mark.parametrize("number", range(len(OURS)), ids=[one.line for one in OURS])
-@settings(
-    max_examples=examples(80), deadline=None, suppress_health_check=[HealthCheck.too_slow, HealthCheck.filter_too_much]
-)
+@settings(max_examples=80, deadline=None, suppress_health_check=[HealthCheck.too_slow, HealthCheck.filter_too_much])
 @given(slip=slips)
 def test_plan_words_come_only_from_grammar_or_node_output(number: int, slip: Mutation) -> None:
     example, known = OURS[number], known_words(number)

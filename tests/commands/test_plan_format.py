@@ -9,13 +9,12 @@ from bot.commands.plan_format import MIN_ABBREVIATED_LENGTH, find_repeats, forma
 from bot.core.action import Step
 from bot.core.i18n import Text, verbatim
 from tests.support.builders import PVE01, PVE02
-from tests.support.sampling import examples
 
 LINE = st.sampled_from(["", "a", "b", "x" * MIN_ABBREVIATED_LENGTH, "line 2: a"])
 SCRIPTS = st.lists(st.lists(LINE, min_size=1, max_size=4).map("\n".join), max_size=9)
 
 
-@settings(max_examples=examples(100), deadline=None)
+@settings(max_examples=100, deadline=None)
 @given(SCRIPTS)
 def test_each_script_can_be_put_together_again_from_what_is_shown(scripts: list[str]) -> None:
     found = find_repeats(scripts)

@@ -20,7 +20,6 @@ from bot.core.action import CommandResult, Fact, NodeUnreachableError, ParseErro
 from bot.core.identity import Account, MembershipStatus, User
 from bot.core.names import ClusterName, NodeName
 from bot.demo.cluster.simulated import SimulatedCluster
-from tests.support.sampling import examples
 
 ACTIONS = load_actions()
 FACTS = tuple(dict.fromkeys(fact for one in list_node_reads(ACTIONS) for fact in one.facts))
@@ -101,7 +100,7 @@ class CorruptedNodes:
 
 
 @pytest.mark.parametrize(("action", "subcommand"), VERBS)
-@settings(max_examples=examples(60), deadline=None, suppress_health_check=[HealthCheck.too_slow])
+@settings(max_examples=60, deadline=None, suppress_health_check=[HealthCheck.too_slow])
 @given(damage=DAMAGE, exit_=st.none() | st.integers(0, 255))
 @example(damage=(3, 40, ""), exit_=None)  # leaves a corosync.conf without a node list
 def test_every_subcommand_tolerates_arbitrary_node_output(

@@ -11,7 +11,7 @@ import pytest
 from tests.demo.demo_process import Demo, running_demo
 from tests.demo.request_cards import Card, submit_request, until
 
-pytestmark = pytest.mark.exhaustive
+pytestmark = pytest.mark.integration
 
 NEW = "C0NEW"
 LINE = " ".join(["build pve-new", *(f"new0{n}=10.20.1.1{n},10.20.2.1{n}" for n in (1, 2, 3))])

@@ -8,7 +8,7 @@ from bot.ledger.checkpoint import parse_checkpoint
 from tests.demo.demo_process import running_demo
 from tests.demo.request_cards import blocks_text, is_public, messages, submit_request, until
 
-pytestmark = pytest.mark.exhaustive
+pytestmark = pytest.mark.integration
 
 
 def test_update_messages_and_shared_report(tmp_path):

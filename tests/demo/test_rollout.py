@@ -6,7 +6,7 @@ from bot.demo.cluster.model.packages import NEW_KERNEL
 from tests.demo.demo_process import running_demo
 from tests.demo.request_cards import request_cards, submit_request
 
-pytestmark = pytest.mark.exhaustive
+pytestmark = pytest.mark.integration
 
 ORDER = ("pve03", "pve01", "pve02")  # pve03 has the oldest version, and pve04 is off
 RUN_S = 400  # allows for a busy machine

@@ -9,7 +9,7 @@ import pytest
 from tests.demo.demo_process import Demo, running_demo
 from tests.demo.request_cards import Card, submit_request, until
 
-pytestmark = pytest.mark.exhaustive
+pytestmark = pytest.mark.integration
 
 NEW = "C0NEW"
 LINKS = "--link0 10.20.1.{n} --link1 10.20.2.{n}"

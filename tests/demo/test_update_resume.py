@@ -5,7 +5,7 @@ import pytest
 from tests.demo.demo_process import running_demo
 from tests.demo.request_cards import submit_request, until
 
-pytestmark = pytest.mark.exhaustive
+pytestmark = pytest.mark.integration
 
 
 def test_stop_and_finish(tmp_path):

@@ -20,7 +20,6 @@ def test_buttons_get_the_guests_back(cluster, fault, approvals):
     assert find_way_out(cluster, fault).count("; approve") == approvals
 
 
-@pytest.mark.exhaustive
 @pytest.mark.parametrize("cluster", ["2 ha", "2 qdevice ha replication bmcs", "4 ha bmcs"])
 def test_no_single_fault_is_a_dead_end(cluster):
     """`python -m tests.drills --way-out` does this for all clusters."""

@@ -106,7 +106,7 @@ def test_each_insertion_of_the_example_has_one_place():
     assert set(places.values()) == {1}, places
 
 
-@pytest.mark.exhaustive
+@pytest.mark.integration
 def test_following_the_guide_passes_the_project_tests(tmp_path):
     tree = tmp_path / "tree"
     shutil.copytree(

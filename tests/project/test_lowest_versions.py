@@ -10,7 +10,7 @@ import pytest
 
 from tests.support.wheel import ROOT, UV
 
-pytestmark = pytest.mark.exhaustive
+pytestmark = pytest.mark.integration
 
 TOOLS = ("pytest", "pytest-asyncio", "hypothesis", "jsonschema", "responses")
 # Together, these use every direct dependency.

@@ -12,7 +12,7 @@ import pytest
 from tests.support.doc_commands import commands
 from tests.support.wheel import ROOT, UV
 
-pytestmark = pytest.mark.exhaustive
+pytestmark = pytest.mark.integration
 
 PIPX = "pipx==1.1.0"  # as in Debian 12
 SOURCES = ("bot", "migrations", "deploy", "config.example.toml", "pyproject.toml", "README.md", ".gitignore")

@@ -57,13 +57,11 @@ def test_every_test_is_in_exactly_one_tier(project):
     assert run(project, "--tier", "full")[1] == fast | ci | {"test_lab": 1, "test_sweep": 1}
 
 
-def test_the_full_tier_repeats_property_tests(project):
-    add(project, "test_property")
-    path = project / "tests/test_property.py"
-    given = "from hypothesis import given, strategies\n@given(strategies.none())\ndef test_it(_):"
-    path.write_text(path.read_text().replace("def test_it():", given))
-    assert run(project, "--tier", "fast")[1] == {"test_property": 1}
-    assert run(project, "--tier", "full")[1] == {"test_property": 2}
+def test_only_model_and_chaos_runs_can_opt_out_of_ci(project):
+    add(project, "test_costly", "exhaustive")
+    result, _ = run(project, "--tier", "ci")
+    assert result.returncode == pytest.ExitCode.USAGE_ERROR
+    assert "CI would not run tests/test_costly.py::test_it" in result.stderr
 
 
 def add_skipped(project, name, *markers):
@@ -139,7 +137,7 @@ def test_a_second_failure_fails_the_run(project):
 
 @pytest.mark.parametrize(
     ("name", "markers", "workers"),
-    [("test_strict", (), 0), ("test_strict", ("exhaustive",), 0), ("chaos/test_strict", ("lab",), 2)],
+    [("test_strict", (), 0), ("model/test_strict", ("exhaustive",), 0), ("chaos/test_strict", ("lab",), 2)],
 )
 def test_other_failures_are_never_retried(project, name, markers, workers):
     add(project, name, *markers, failures=1)

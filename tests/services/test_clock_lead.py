@@ -16,7 +16,7 @@ from bot.store import SqlLedger, open_engine
 from bot.store.admin.clock_reset import ClockReset, announced_lead_us, reset_clock
 from tests.support.rollout_harness import RolloutHarness
 
-pytestmark = pytest.mark.smoke
+pytestmark = pytest.mark.integration
 HOUR_S, DAY_S = 3600, 86_400
 TONIGHT = 'reboot pve01 --at "in 3h" --until "in 5h"'
 CHANGE = "reboot pve03"

@@ -161,7 +161,6 @@ def test_the_cluster_goes_down_and_comes_back_in_order(engine):
     assert site.findings(UP) == {"return.no-outage": True}
 
 
-@pytest.mark.exhaustive
 def test_the_bot_is_replaced_around_every_call_to_a_node_each_way(site, monkeypatch):
     deaths, current = set(), []
 
@@ -197,7 +196,6 @@ def test_the_bot_is_replaced_around_every_call_to_a_node_each_way(site, monkeypa
     site.assert_restored()
 
 
-@pytest.mark.exhaustive
 def test_a_bot_that_is_away_while_the_nodes_power_off_finishes_the_run(site):
     id_, start = site.approved(DOWN), site.nodes.start
 
@@ -218,7 +216,7 @@ def test_a_bot_that_is_away_while_the_nodes_power_off_finishes_the_run(site):
     assert site.powered() == []
 
 
-@pytest.mark.parametrize("is_repeated", [pytest.param(True, marks=pytest.mark.exhaustive), False])
+@pytest.mark.parametrize("is_repeated", [True, False])
 def test_a_guest_that_does_not_stop_leaves_every_node_on(site, is_repeated):
     site.change(hung_guests=frozenset({SECOND}))
     failed = site.run(DOWN, State.FAILED)
@@ -236,7 +234,6 @@ def test_a_guest_that_does_not_stop_leaves_every_node_on(site, is_repeated):
     site.assert_restored()
 
 
-@pytest.mark.exhaustive
 def test_return_is_approved_while_the_nodes_are_off_and_changes_nothing_before_the_last_is_back(site, monkeypatch):
     site.run(DOWN)
     site.changes()
@@ -257,7 +254,6 @@ def test_return_is_approved_while_the_nodes_are_off_and_changes_nothing_before_t
     site.assert_restored()
 
 
-@pytest.mark.exhaustive
 def test_a_node_that_stays_off_fails_the_return_and_a_repeat_finishes_it(site):
     site.run(DOWN)
     site.power_on("pve01", "pve02")
@@ -271,7 +267,6 @@ def test_a_node_that_stays_off_fails_the_return_and_a_repeat_finishes_it(site):
     site.assert_restored()
 
 
-@pytest.mark.exhaustive
 def test_a_skipped_guest_stays_stopped(engine):
     site = Site(engine, ceph=(), ha=False)
     site.run(DOWN)
@@ -282,7 +277,6 @@ def test_a_skipped_guest_stays_stopped(engine):
     assert {name for name, *_ in site.changes()} == {SHUT_DOWN_NAME, ARM_POWEROFF_NAME, START_ALL_NAME}
 
 
-@pytest.mark.exhaustive
 def test_the_noout_flag_and_the_disarming_of_an_operator_are_left_alone(site):
     site.disarm("ignore")
     site.change(has_noout=True)
@@ -294,7 +288,6 @@ def test_the_noout_flag_and_the_disarming_of_an_operator_are_left_alone(site):
     assert {name for name, *_ in site.changes()} == {SHUT_DOWN_NAME, ARM_POWEROFF_NAME, START_ALL_NAME}
 
 
-@pytest.mark.exhaustive
 def test_a_node_that_was_already_off_is_not_awaited(engine):
     site = Site(engine, nodes=(*NODES, "pve04"))
     site.cluster.power("pve04", "off")
@@ -342,7 +335,6 @@ def test_a_guest_that_serves_a_storage_stops_last_and_starts_before_that_storage
     assert starts < min(number for number, step in enumerate(steps) if step.wait and NFS in step.argv[2])
 
 
-@pytest.mark.exhaustive
 def test_reminders_end_when_the_cluster_is_back(site):
     plan = site.run(DOWN).plan
     remind = site.bot.runner.workflow.reminder_report
@@ -385,7 +377,7 @@ def test_the_policy_matters_only_with_active_ha_resources(engine, site):
 
 @pytest.mark.parametrize(
     "step",
-    [("disarm-ha ignore",), pytest.param((ARM_POWEROFF_NAME, "pve01"), marks=pytest.mark.exhaustive)],
+    [("disarm-ha ignore",), (ARM_POWEROFF_NAME, "pve01")],
     ids=["disarm", "power-off"],
 )
 def test_a_policy_that_changes_after_the_approval_stops_the_step(site, step):
@@ -397,7 +389,6 @@ def test_a_policy_that_changes_after_the_approval_stops_the_step(site, step):
     assert bool(site.running()) == (step == ("disarm-ha ignore",))
 
 
-@pytest.mark.exhaustive
 def test_a_node_that_hangs_is_reported_with_its_job_and_watchdog(site):
     site.change(reboot_faults=(("pve01", RebootFault.HANGS),))
     failed = site.run(f"{DOWN} --minutes 1", State.FAILED)
@@ -432,7 +423,6 @@ def test_guests_of_one_order_stop_on_all_nodes_at_once_and_before_the_next_order
     ]
 
 
-@pytest.mark.exhaustive
 def test_a_guest_that_does_not_stop_in_the_background_keeps_the_next_order_running(engine):
     site = Site(engine, guests=UNORDERED)
     site.change(hung_guests=frozenset({502}))
@@ -466,7 +456,6 @@ def test_the_rest_returns_without_a_node_that_stays_off(site):
     assert site.outage() is None
 
 
-@pytest.mark.exhaustive
 def test_the_rest_returns_without_a_storage(site):
     site.run(DOWN)
     site.power_on()
@@ -476,7 +465,6 @@ def test_the_rest_returns_without_a_storage(site):
     assert site.advice() == ["diagnose"]
 
 
-@pytest.mark.exhaustive
 def test_a_return_with_nothing_to_change_ends_the_outage(engine):
     site = Site(engine, ceph=(), ha=False, guests=GUESTS[:1])
     site.run(DOWN)
@@ -503,7 +491,6 @@ def test_the_record_outlasts_any_number_of_later_requests(engine, monkeypatch):
     assert site.outage() is None
 
 
-@pytest.mark.exhaustive
 @pytest.mark.parametrize(("dead", "word"), [(("pve03",), f"pve03/{NFS}"), (NODES, NFS)])
 def test_a_storage_that_stays_inactive_is_named_with_the_way_out(site, dead, word):
     site.run(DOWN)

@@ -99,7 +99,6 @@ def test_a_planned_node_of_a_rollout_does_not_start(site):
     assert site.nodes.started == []
 
 
-@pytest.mark.exhaustive
 def test_a_rollout_halts_before_its_next_node(site):
     id_ = site.approved(ROLLOUT)
     site.tick()

@@ -110,7 +110,6 @@ def test_a_request_approved_without_bmcs_keeps_its_plan(engine):
     assert not powered_on(site.finish(id_).plan.steps)
 
 
-@pytest.mark.exhaustive
 def test_a_failure_after_the_power_on_names_the_storage_of_its_own_step(engine):
     site = wire(plain_site(engine))
     site.run(DOWN)
@@ -166,7 +165,6 @@ def test_without_any_answer_a_member_is_only_powered_on(engine):
     assert (site.last_report()[0], site.advice()) == (Severity.WARNING, ["return pve01"])
 
 
-@pytest.mark.exhaustive
 def test_a_standalone_host_returns_from_the_stored_request(engine):
     site = plain_site(engine, nodes=("pve01",), guests=GUESTS[:1])
     site.cluster.change(lambda now: type(now)(replace(now.layout, standalone=True)))
@@ -182,7 +180,6 @@ def power_on(site, node):
     site.finish(id_)
 
 
-@pytest.mark.exhaustive
 def test_a_node_that_ceph_needs_is_powered_on_first(engine):
     site = wire(Site(engine))
     site.run("poweroff pve01")
@@ -194,7 +191,6 @@ def test_a_node_that_ceph_needs_is_powered_on_first(engine):
     assert not any(site.findings("return pve01").values())
 
 
-@pytest.mark.exhaustive
 def test_a_bmc_that_does_not_switch_is_named_with_a_way_on(engine):
     site = wire(plain_site(engine))
     site.run(DOWN)
@@ -205,7 +201,6 @@ def test_a_bmc_that_does_not_switch_is_named_with_a_way_on(engine):
     assert site.powered() == ["pve02", "pve03"]
 
 
-@pytest.mark.exhaustive
 def test_one_node_of_a_planned_outage_points_to_return_all(engine):
     site = wire(plain_site(engine))
     site.run(DOWN)

@@ -28,7 +28,7 @@ from bot.store import verify_database
 from bot.store.db.tables import request as request_table
 from tests.support.rollout_harness import RolloutHarness, three_nodes
 
-pytestmark = pytest.mark.exhaustive  # simulated guards run in a real shell
+pytestmark = pytest.mark.integration  # simulated guards run in a real shell
 
 TWO = "reboot pve01,pve02"
 BACKUP = (("pve01", "vzdump", "100"),)
@@ -93,7 +93,7 @@ def hold_up_by_backup(site, line=TWO):
 @pytest.mark.parametrize(
     ("line", "vmid", "target"),
     [
-        pytest.param("reboot pve01", 151, "pve01", id="HA guest arrives", marks=pytest.mark.smoke),
+        pytest.param("reboot pve01", 151, "pve01", id="HA guest arrives"),
         pytest.param("update pve01", 150, "pve02", id="HA guest leaves"),
         pytest.param("reboot pve01", 152, "pve01", id="other guest arrives"),
         pytest.param("reboot pve01", 100, "pve02", id="other guest leaves"),

@@ -17,7 +17,7 @@ from tests.demo.request_cards import blocks_text
 from tests.support.builders import ALICE
 from tests.support.rollout_harness import CHANNEL, RolloutHarness
 
-pytestmark = pytest.mark.exhaustive  # simulated guards run in a real shell
+pytestmark = pytest.mark.integration  # simulated guards run in a real shell
 
 
 @pytest.fixture

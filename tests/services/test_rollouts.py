@@ -32,7 +32,7 @@ from bot.store.db.tables import outbox
 from tests.support.builders import ALICE, BOB, CAROL
 from tests.support.rollout_harness import RolloutHarness
 
-pytestmark = pytest.mark.exhaustive  # simulated guards run in a real shell
+pytestmark = pytest.mark.integration  # simulated guards run in a real shell
 
 HOUR_S, SOAK_S = 3600, 600
 TWO = "reboot pve01,pve02"
@@ -100,7 +100,6 @@ def kill():
     raise ShutdownRequestedError
 
 
-@pytest.mark.smoke
 def test_ordinary_night_updates_every_node(site):
     id_ = site.approved('update --all --at "in 3h"')
     site.tick(2 * HOUR_S)
@@ -206,7 +205,6 @@ def test_last_soak_is_checked_after_the_window(site):
     assert site.run_to_end(id_).state is State.SUCCEEDED
 
 
-@pytest.mark.smoke
 def test_backup_is_waited_for_without_the_lock(site):
     id_ = site.approved(TWO)
     site.change(tasks=BACKUP)
@@ -337,7 +335,6 @@ def test_scheduled_hours_gate_the_start_and_hours_the_vote(site):
     assert states(site, id_) == [State.SUCCEEDED]
 
 
-@pytest.mark.smoke
 def test_no_node_starts_outside_the_policys_hours(site, monkeypatch):
     monkeypatch.setattr(rollout_window, "windows_close_at", lambda _hours, _start_us, until_us: until_us)
     site.restart([Rule(hours="Mon-Sun 08:00-13:00 UTC")])
@@ -353,7 +350,6 @@ def fall_behind(site, host_s, nodes_s):
     site.cluster._clock = lambda: site.clock() / SECOND_US - nodes_s
 
 
-@pytest.mark.smoke
 @pytest.mark.parametrize(("host_s", "clock"), [(HOUR_S, "the bot's host"), (0, "pve01")], ids=["lead", "host-ahead"])
 def test_bot_that_is_ahead_starts_at_the_real_time(site, host_s, clock):
     id_ = site.approved(TONIGHT)
@@ -461,7 +457,6 @@ def test_emergency_that_runs_just_before_the_claim_halts(site, monkeypatch):
     assert (site.get(id_).state, site.children(id_)[1].may_have_begun) == (State.FAILED, False)
 
 
-@pytest.mark.smoke
 def test_stop_during_a_node_starts_no_further_step(site):
     id_ = site.approved("update pve01,pve02")
     once(site, lambda: site.act(Deed.STOP, id_), at_step=1)

@@ -21,12 +21,11 @@ from bot.core.names import NodeName
 from bot.core.plan import Host, Plan
 from bot.slack.views.block_kit import clean
 from tests.support.builders import NOON_US, make_plan, make_request
-from tests.support.sampling import examples
 
 LANGUAGES: tuple[Language, ...] = ("en", "fr")
 
 
-MANY = settings(max_examples=examples(150), deadline=None)
+MANY = settings(max_examples=150, deadline=None)
 
 
 MARKUP = [

@@ -14,7 +14,6 @@ from bot.commands.parser import parse
 from bot.core.i18n import UserError
 from tests.actions.create.test_fuzz import odd
 from tests.actions.evacuate.helpers import default_facts
-from tests.support.sampling import examples
 
 OWN = frozenset({"qm", "pct", "migrate", "--online", "--restart", "--with-local-disks", "sh", "-c", scripts.NAME})
 NODES, IDS = frozenset({"pve01", "pve02", "pve03"}), frozenset({"100", "101", "102"})
@@ -23,7 +22,7 @@ lists = st.lists(st.sampled_from(sorted(NODES | IDS)) | st.integers(0, 10**12).m
 options = st.dictionaries(st.sampled_from(["--to", "--keep", "--too", "--force"]), odd | lists, max_size=3)
 
 
-@settings(max_examples=examples(300), deadline=None)
+@settings(max_examples=300, deadline=None)
 @given(st.sampled_from(["pve01", "pve02", "pve1;id", "-x"]) | odd, options)
 def test_plan_words_come_only_from_grammar_or_node_output(node: str, given_: dict[str, str]) -> None:
     typed = [f"{option}={value}" for option, value in given_.items()]

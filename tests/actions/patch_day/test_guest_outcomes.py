@@ -228,7 +228,6 @@ def test_a_resumed_run_is_not_superseded_by_recovery(line):
     assert "the node has rebooted" in why().render("en")
 
 
-@pytest.mark.exhaustive
 @pytest.mark.parametrize("line", ["reboot pve02", "return pve02"])
 def test_a_ceph_read_that_works_again_does_not_supersede_a_resumed_run(line):
     day = with_ha_and_ceph()
@@ -267,7 +266,6 @@ def test_a_guest_in_ha_error_keeps_the_run_unfinished_unless_it_is_skipped(line)
     assert guest(day, 100) == ("pve01", True)
 
 
-@pytest.mark.exhaustive
 def test_a_member_that_comes_back_does_not_supersede_a_return():
     day = PatchDay()
     day.run(f"{REBOOT} --to pve02", stop_at(phases.RECOVER))

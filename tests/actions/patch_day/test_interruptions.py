@@ -65,13 +65,13 @@ def assert_buttons_work(interrupted, report):
 @pytest.mark.parametrize(
     ("phase", "offset", "left"),
     [
-        pytest.param(phases.DRAIN, 0, set(), marks=pytest.mark.exhaustive),
+        (phases.DRAIN, 0, set()),
         (phases.INSTALL, 0, DRAINED),
-        pytest.param(phases.RECHECK, 0, DRAINED, marks=pytest.mark.exhaustive),
+        (phases.RECHECK, 0, DRAINED),
         (phases.REBOOT, 1, FLAGGED),
         (phases.RECOVER, 0, FLAGGED),
         (phases.RETURN, -4, {"reboot.left-guests"}),
-        pytest.param(phases.RETURN, -1, set(), marks=pytest.mark.exhaustive),
+        (phases.RETURN, -1, set()),
     ],
 )
 def test_stop(phase, offset, left):
@@ -149,7 +149,6 @@ def test_a_repeat_remembers_a_reboot_that_no_kernel_calls_for():
     assert phases.REBOOT in [step.phase for step in day.plan("update pve02").steps]
 
 
-@pytest.mark.exhaustive
 def test_a_reboot_by_hand_counts_as_the_planned_one():
     day, _ = reach(phases.INSTALL)
     for power in ("off", "on"):
@@ -182,7 +181,6 @@ def test_a_record_is_not_a_lock():
     assert day.plan("update pve03")
 
 
-@pytest.mark.exhaustive
 def test_guests_can_be_left_where_they_are():
     day, _ = reach(phases.RETURN)
     assert "return.guests-omitted" in codes(day.plan(f"{UNDO} --guests 200,202"))
@@ -190,7 +188,6 @@ def test_guests_can_be_left_where_they_are():
     assert day.plan("update pve03")
 
 
-@pytest.mark.exhaustive
 def test_reminders_last_until_the_node_is_back_in_service():
     (day, _), plan = reach(phases.RETURN), recorded_run()[0]
     assert rendered(day.processor.reminder_report(plan)).commands == (LINE, UNDO)

@@ -77,7 +77,6 @@ class Upgrade(PatchDay):
         self.cluster.power(node, "on")
 
 
-@pytest.mark.exhaustive
 def test_preparation_works_on_version_8():
     day = Upgrade()
     diagnose, backups, refresh, update, archive = commands(1)
@@ -113,7 +112,6 @@ def test_every_guest_ends_where_and_as_it_began():
     assert [day.warnings(line) for line in commands(5)] == [set()] * 3
 
 
-@pytest.mark.exhaustive
 def test_return_needs_the_guests_and_does_not_end_maintenance():
     day = Upgrade()
     offered = day.empty("pve01")
@@ -125,7 +123,6 @@ def test_return_needs_the_guests_and_does_not_end_maintenance():
     assert "ha.left-in-maintenance" in codes(day.ask("status").report)
 
 
-@pytest.mark.exhaustive
 def test_guest_of_a_restricted_group_stays_and_starts_again():
     day = Upgrade(RESOURCES + PINNED)
     before = day.service_state()
@@ -142,7 +139,6 @@ def test_guest_of_a_restricted_group_stays_and_starts_again():
     assert day.service_state() == before
 
 
-@pytest.mark.exhaustive
 def test_every_live_migration_from_9_to_8_warns():
     day = Upgrade("vm: 100\n\tstate started\n\n" + RESOURCES)
     day.upgrade("pve01")

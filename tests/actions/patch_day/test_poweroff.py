@@ -129,7 +129,6 @@ def test_unfinished_reboot_does_not_replace_the_power_off():
     assert boot.ARM_POWEROFF_NAME in _names(day.plan("poweroff pve02"))
 
 
-@pytest.mark.exhaustive
 def test_reminders_offer_only_the_return():
     day, plan, _ = _powered_off()
     off, on = (rendered(each.processor.reminder_report(plan)) for each in (day, _powered_on()))
@@ -137,7 +136,6 @@ def test_reminders_offer_only_the_return():
     assert on.commands == ("return pve02",)
 
 
-@pytest.mark.exhaustive
 def test_failure_says_what_repeating_does():
     stopped = _Day().run("poweroff pve02", stop_at(phases.POWER_OFF))
     assert "poweroff.not-happened" in codes(stopped)
@@ -181,7 +179,6 @@ def test_a_node_that_hangs_is_reported_with_its_job(action):
     assert {"reboot.shutdown-held", "reboot.watchdog-armed"} <= codes(report)
 
 
-@pytest.mark.exhaustive
 def test_return_of_named_guests_warns_of_maintenance_mode_and_of_ceph():
     day = _in_service()
     day.run("maintenance enter pve02")
@@ -193,7 +190,6 @@ def test_return_of_named_guests_warns_of_maintenance_mode_and_of_ceph():
     assert {"reboot.own-maintenance", "ceph.warning"} <= codes(day.run(line))
 
 
-@pytest.mark.exhaustive
 def test_return_of_named_guests_awaits_ceph_only_for_a_guest_on_it():
     guest = GuestSpec(201, "qemu", "web", "pve01", storage=NFS)
     day = _Day(three_nodes(ceph=NODES, guests=(guest,)))

@@ -159,7 +159,6 @@ def test_a_node_is_updated_while_another_is_off(ceph):
     assert (report.level, report.commands) == (Severity.GOOD, ("update pve02",)), day.output
 
 
-@pytest.mark.exhaustive
 def test_a_stopped_run_with_ha_is_finished_or_undone_while_a_member_is_off():
     day = cluster(nodes=FIVE)
     day.run("ha add 100")
@@ -174,7 +173,6 @@ def test_a_stopped_run_with_ha_is_finished_or_undone_while_a_member_is_off():
         assert other.service_state() == initial
 
 
-@pytest.mark.exhaustive
 def test_the_demo_can_be_updated_as_it_starts():
     assert "reboot.offline-tolerated" in codes(PatchDay(pve_prod(ceph=True)).plan("update pve01"))
 

@@ -23,7 +23,6 @@ from tests.actions.evacuate.test_checks import HA
 from tests.demo.hosts import Hosts
 from tests.demo.steps import run_step
 from tests.support.healthy_cluster import THREE, HealthyNodes
-from tests.support.sampling import sampled
 
 NODE = NodeName("pve01")
 GPU = FakeGuest(100, answer={"local_resources": ["hostpci0"]})
@@ -86,7 +85,7 @@ def test_every_guest_ends_as_it_began(resources, shutdown):
 
 @pytest.mark.integration
 @pytest.mark.parametrize("repeats", [False, True])
-@pytest.mark.parametrize("done", sampled([0, 1, 2, 4, 5, 8, 10], every=2))
+@pytest.mark.parametrize("done", [0, 1, 2, 4, 5, 8, 10])
 def test_an_interrupted_run_is_undone_or_finished_from_live_facts(done, repeats):
     """kubereboot/kured#63 and #955 left nodes drained."""
     hosts = simulate(MIXED)

@@ -14,7 +14,6 @@ from PIL import Image
 from bot.connectors.charts import renderer
 from bot.connectors.charts.renderer import ChartRenderer
 from bot.core.i18n import UserError
-from tests.support.sampling import sampled
 
 PEOPLE = [
     {"name": "alice 🌴", "is_rest": False},
@@ -38,7 +37,7 @@ def drawn(png: bytes) -> Image.Image:
     return Image.open(BytesIO(png))
 
 
-@pytest.mark.parametrize("columns", sampled([120, 48, 1], every=3))
+@pytest.mark.parametrize("columns", [120, 48, 1])
 def test_image_is_opaque(columns: int) -> None:
     picture = drawn(ChartRenderer().png(value(columns)))
     assert (picture.format, picture.width) == ("PNG", 1600)

@@ -48,7 +48,6 @@ def explanations(slack):
     return [one for one in slack.private_messages("U0ALICE") if "could not be sent" in one]
 
 
-@pytest.mark.exhaustive
 async def test_card_and_alarms_arrive_once_after_a_day_of_outage(break_glass_slack):
     slack = break_glass_slack
     await file_without_cards(slack)

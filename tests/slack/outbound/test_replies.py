@@ -15,11 +15,10 @@ from bot.demo.slack.kit.lint import lint_blocks
 from bot.slack.outbound.replies import MESSAGES_MAX, build_replies
 from bot.slack.views.block_kit import escape, finding, merge_rich_text
 from tests.slack.report_strategies import REPORTS, WORDS, asked, blocks_of, replies_for, who
-from tests.support.sampling import examples
 
 pytestmark = pytest.mark.integration
 
-often = settings(max_examples=examples(200), deadline=None)  # a busy machine is no failure
+often = settings(max_examples=200, deadline=None)  # a busy machine is no failure
 
 
 def strings(value: object) -> list[str]:
