@@ -13,7 +13,7 @@ SLOW_WORKERS = $${WORKERS:-$$(($$(nproc) < 4 ? 2 * $$(nproc) + 1 : 8))}
 SUITES = lab postgres shellcheck $(shell grep -qs '^ID=ubuntu' /etc/os-release || echo browser)
 REQUIRED_SUITES = $(if $(filter 0,$(shell id -u)),$(SUITES:%=--require-suite=%))
 
-.PHONY: help setup demo docs test ci ci-fast ci-slow test-lab test-all check static image bench chaos drills pictures translations clean
+.PHONY: help setup demo docs quick test ci ci-fast ci-slow test-lab test-all check static lint image bench chaos drills pictures translations clean
 
 help: ## list the targets
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "  make %-9s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
@@ -25,6 +25,9 @@ demo: setup ## start the demo: simulated nodes and a local Slack
 
 docs: .venv/.docs ## build the documentation in site/; to serve it: python3 -m http.server --directory site
 	$(BIN)/mkdocs build --strict
+
+quick: lint ## run ruff and the tests of the uncommitted changes; BASE=main includes the commits since
+	$(BIN)/python -m scripts.quick $(or $(BASE),HEAD)
 
 test: setup ## run the fast tests: no root, system packages or retries
 	WORKERS=$${WORKERS:-$$(($$(nproc) < 8 ? $$(nproc) : 8))} scripts/test --tier fast
@@ -76,9 +79,11 @@ clean: ## remove the virtual environment, build output and caches
 	rm -rf .venv site .pytest_cache .ruff_cache .mypy_cache .hypothesis .import_linter_cache tests/peers/node_modules
 	find . -name __pycache__ -type d -prune -exec rm -rf {} +
 
-static: setup ## run ruff, mypy and the import contracts
+lint: setup
 	$(BIN)/ruff check .
 	$(BIN)/ruff format --check .
+
+static: lint ## run ruff, mypy and the import contracts
 	$(BIN)/mypy
 	$(BIN)/lint-imports
 

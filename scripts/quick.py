@@ -1,0 +1,133 @@
+"""Run the tests that belong to the files changed since a commit: `make quick`."""
+
+# ruff: noqa: T201
+
+import re
+import subprocess
+import sys
+from collections.abc import Iterable
+from functools import cache
+from pathlib import Path
+
+_ROOT = Path(__file__).resolve().parents[1]
+_MARKERS = "not (lab or browser or peer or exhaustive or postgres)"
+_SLOW_SUITES = {"browser", "chaos", "lab", "model", "peers"}
+# A module that more test files import is a building block of their setup, not their subject.
+_MAX_IMPORTERS = 12
+_NO_TESTS_COLLECTED = 5
+_FROM_IMPORT = re.compile(r"^\s*from ([\w.]+) import (\([^)]*\)|.*)", re.MULTILINE)
+_TESTS_BY_PATTERN = {
+    "*.md": ("project/test_docs.py", "project/test_doc_examples.py", "project/test_generated_docs.py"),
+    "*.[pm]o": ("project/test_translations.py",),
+    "config.example.toml": ("config/test_*.py",),
+}
+
+
+def _changed_files(root: Path, base: str) -> list[Path]:
+    names = []
+    for arguments in (("diff", "-z", "--name-only", base, "--"), ("ls-files", "-z", "--others", "--exclude-standard")):
+        git = subprocess.run(["git", *arguments], cwd=root, capture_output=True, text=True, check=False)
+        if git.returncode:
+            sys.exit(f"Cannot list the changes since {base}: {git.stderr.strip()}")
+        names += git.stdout.split("\0")
+    return [Path(name) for name in names if name]
+
+
+@cache
+def _sources(root: Path) -> dict[Path, str]:
+    paths = [*root.glob("bot/**/*.py"), *root.glob("tests/**/*.py")]
+    return {path.relative_to(root): path.read_text(encoding="utf-8") for path in paths}
+
+
+@cache
+def _imported_modules(source: str) -> set[str]:
+    modules = set()
+    for package, names in _FROM_IMPORT.findall(source):
+        modules.add(package)
+        modules.update(f"{package}.{name}" for name in re.findall(r"\w+", names))
+    return modules
+
+
+def _users(root: Path, path: Path) -> set[Path]:
+    """Return the Python files that import a module, or that name any other file."""
+    sources = _sources(root).items()
+    if path.suffix != ".py":
+        return {user for user, source in sources if path.name in source}
+    module = ".".join(path.with_suffix("").parts).removesuffix(".__init__")
+    return {user for user, source in sources if module in _imported_modules(source)}
+
+
+def _test_files(paths: Iterable[Path]) -> set[Path]:
+    tests = (path for path in paths if path.parts[0] == "tests" and path.match("test_*.py"))
+    return {test for test in tests if test.parts[1] not in _SLOW_SUITES}
+
+
+def _matching_tests(root: Path, patterns: Iterable[str]) -> set[Path]:
+    return {test.relative_to(root) for pattern in patterns for test in (root / "tests").glob(pattern)}
+
+
+def _mirrored_tests(root: Path, path: Path) -> set[Path]:
+    """Return the tests named after a module of the bot, or after the command that it is part of."""
+    if path.parts[0] != "bot":
+        return set()
+    parts = path.with_suffix("").parts[1:]
+    if parts[0] == "actions":
+        return _command_tests(root, parts[1].removesuffix("_node"))
+    prefix = Path(*parts[:-1], f"test_{parts[-1].lstrip('_')}")
+    return _matching_tests(root, (f"{prefix}.py", f"{prefix}_*.py"))
+
+
+def _command_tests(root: Path, command: str) -> set[Path]:
+    """Return the tests named after a command or, if there are none, the tests of actions that type it."""
+    names = (f"**/test_{command}.py", f"**/test_{command}_*.py", f"{command}/test_*.py", f"{command}_*/test_*.py")
+    if named := _matching_tests(root, (f"actions/{name}" for name in names)):
+        return named
+    typed = re.compile(rf'"{command}[ "]')
+    return {test for test in _matching_tests(root, ["actions/**/test_*.py"]) if typed.search(_sources(root)[test])}
+
+
+def _direct_tests(root: Path, path: Path) -> set[Path]:
+    mirrored = _mirrored_tests(root, path)
+    importers = _test_files(_users(root, path))
+    if mirrored and len(importers) > _MAX_IMPORTERS:
+        return mirrored
+    return mirrored | importers
+
+
+def _tests_of(root: Path, path: Path) -> set[Path]:
+    """Return a file's own tests or, if it has none, those of the nearest modules that use it."""
+    if path.match("test_*.py"):
+        return {path} if (root / path).exists() else set()
+    if path.name == "conftest.py":
+        return _test_files(test for test in _sources(root) if path.parent in test.parents)
+    for pattern, test_patterns in _TESTS_BY_PATTERN.items():
+        if path.match(pattern):
+            return _matching_tests(root, test_patterns)
+    tests: set[Path] = set()
+    visited: set[Path] = set()
+    modules = {path}
+    while modules and not tests:
+        visited |= modules
+        users: set[Path] = set()
+        for module in modules:
+            tests |= _direct_tests(root, module)
+            users |= _users(root, module)
+        modules = users - visited
+    return tests
+
+
+def _main(base: str) -> int:
+    tests: set[Path] = set()
+    for path in _changed_files(_ROOT, base):
+        related = _tests_of(_ROOT, path)
+        print(f"{path}: {len(related)} test file(s)", flush=True)
+        tests |= related
+    if not tests:
+        print(f"No test belongs to the changes since {base}. To include the last commit: make quick BASE=HEAD~")
+        return 0
+    status = subprocess.call(["scripts/test", "-m", _MARKERS, *sorted(tests)], cwd=_ROOT)
+    return 0 if status == _NO_TESTS_COLLECTED else status
+
+
+if __name__ == "__main__":
+    sys.exit(_main(sys.argv[1]))
