@@ -79,9 +79,9 @@ def _mirrored_tests(root: Path, path: Path) -> set[Path]:
 
 def _command_tests(root: Path, command: str) -> set[Path]:
     """Return the tests named after a command or, if there are none, the tests of actions that type it."""
-    names = (f"**/test_{command}.py", f"**/test_{command}_*.py", f"{command}/test_*.py", f"{command}_*/test_*.py")
-    if named := _matching_tests(root, (f"actions/{name}" for name in names)):
-        return named
+    patterns = (f"actions/test_{command}.py", f"actions/{command}/test_*.py", f"actions/{command}_*/test_*.py")
+    if named := _matching_tests(root, patterns):
+        return named | _matching_tests(root, [f"actions/test_{command}_*.py"])
     typed = re.compile(rf'"{command}[ "]')
     return {test for test in _matching_tests(root, ["actions/**/test_*.py"]) if typed.search(_sources(root)[test])}
 
