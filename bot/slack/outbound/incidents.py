@@ -26,6 +26,7 @@ from bot.slack.views.notification import NOTIFICATION_MAX, shorten
 LINES_MAX = 20
 DEAD_NODES_MAX = 3
 _FIXES_MAX = 3
+_TEXT_MAX_BYTES = 4_000  # of chat.update
 
 
 @dataclass(frozen=True)
@@ -53,7 +54,7 @@ class IncidentPublisher:
             except SlackApiError as error:
                 if parse_failure(error).reason not in BAD_BLOCKS:
                     raise
-                return self._send({**message, "blocks": []}, incident.ts)
+                return self._send({"channel": channel, **_render_plain(cluster, incident, self.language)}, incident.ts)
         except (SlackApiError, SlackClientError, OSError) as error:
             text = NOT_POSTED.format(channel=channel, reason=parse_failure(error).reason)
             if incident.ts and isinstance(classify_error(error), PermanentError):
@@ -69,6 +70,32 @@ class IncidentPublisher:
 
 def render_incident(cluster: str, incident: Incident, language: Language) -> Object:
     """Return the text and blocks of an incident's message."""
+    is_open = incident.over_us is None
+    ongoing = [line for line in _ranked(incident) if line.over_us is None]
+    report = _render_report(cluster, incident, language)
+    buttons = [
+        *block_kit.navigation_buttons(_buttons(cluster, incident, ongoing) if is_open else (), language),
+        *block_kit.navigation_buttons(_snooze_buttons(cluster, ongoing), language),
+    ]
+    mentions = _render_mentions(incident.mentions if is_open else ())
+    # Mentions are the only markup. They come from the configuration, and are added after escaping.
+    markup = "".join(f"\n{part.text}" for part in mentions)
+    words = block_kit.escape("\n".join(part.text for part in (*report, *buttons)))
+    text = shorten(words, max(NOTIFICATION_MAX - len(markup), NOTIFICATION_MAX // 2)) + markup
+    return {"text": text, "blocks": [part.block for part in (*report, *mentions, *buttons)]}
+
+
+def _render_plain(cluster: str, incident: Incident, language: Language) -> Object:
+    """Return the message without blocks. Its text is then all that Slack shows."""
+    mentions = _render_mentions(incident.mentions if incident.over_us is None else ())
+    markup = "".join(f"\n{part.text}" for part in mentions)
+    words = block_kit.escape("\n".join(part.text for part in _render_report(cluster, incident, language)))
+    room_bytes = _TEXT_MAX_BYTES - len(f" …{markup}".encode())
+    fitting = words.encode()[:room_bytes].decode(errors="ignore")
+    return {"text": shorten(words, len(fitting)) + markup, "blocks": [], "mrkdwn": bool(mentions)}
+
+
+def _render_report(cluster: str, incident: Incident, language: Language) -> list[Block]:
     lines, is_open = _ranked(incident), incident.over_us is None
     impacts = [impact.text for impact in incident.impacts if impact.text] if is_open else []
     leading = impacts if lines[0].trouble.kind == OFF else []
@@ -89,16 +116,7 @@ def render_incident(cluster: str, incident: Incident, language: Language) -> Obj
     head = _render_impacts(cluster, leading, lines[0], language) or _render_headline(
         cluster, incident, lines[0], language
     )
-    buttons = [
-        *block_kit.navigation_buttons(_buttons(cluster, incident, ongoing) if is_open else (), language),
-        *block_kit.navigation_buttons(_snooze_buttons(cluster, ongoing), language),
-    ]
-    mentions = _render_mentions(incident.mentions if is_open else ())
-    # Mentions are the only markup. They come from the configuration, and are added after escaping.
-    markup = "".join(f"\n{part.text}" for part in mentions)
-    words = block_kit.escape("\n".join(part.text for part in (*head, *shown, *buttons)))
-    text = shorten(words, max(NOTIFICATION_MAX - len(markup), NOTIFICATION_MAX // 2)) + markup
-    return {"text": text, "blocks": [part.block for part in (*head, *shown, *mentions, *buttons)]}
+    return [*head, *shown]
 
 
 def _render_below_impact(lines: list[IncidentEntry], language: Language) -> list[Block]:

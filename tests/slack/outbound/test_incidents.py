@@ -94,6 +94,29 @@ def test_only_the_replacement_says_that_it_is_one(ts: str, *, is_marked: bool) -
     assert ("replaces an earlier alert" in str(message["blocks"])) is is_marked
 
 
+def plain_fallback(alert):
+    rejection = SlackApiError("", {"status": 200, "data": {"error": "invalid_blocks"}})
+    client = Mock(**{"api_call.side_effect": [rejection, {"ts": "1.0"}]})
+    IncidentPublisher(client, ours).publish("C0OPS", "pve-prod", replace(alert, mentions=("U0BOB",)))
+    message = client.api_call.call_args.kwargs["json"]
+    assert message["blocks"] == []
+    return message["text"]
+
+
+@pytest.mark.parametrize("ts", ["", "1.0"])
+def test_plain_fallback_has_every_issue_and_the_mentions(ts):
+    text = plain_fallback(incident(20, ts=ts))
+    assert text.count("is off") == 20
+    assert text.endswith("no quorum &lt;!here&gt;\n<@U0BOB>")
+
+
+def test_plain_fallback_fits_an_update():
+    issues = [HealthIssue(f"off pve{number}", Severity.BAD, verbatim("é" * 150)) for number in range(20)]
+    text = plain_fallback(replace(incident(ts="1.0"), lines=tuple(IncidentEntry(issue, 1) for issue in issues)))
+    assert 3_500 < len(text.encode()) <= 4_000
+    assert text.endswith("…\n<@U0BOB>")
+
+
 def test_slack_rejection_raises_with_reason(local_slack: LocalSlack) -> None:
     with pytest.raises(UserError, match="channel_not_found"):
         IncidentPublisher(sync_client(settings_of(local_slack)), ours).publish("C0NONE", "pve-prod", incident())
