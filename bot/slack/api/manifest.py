@@ -43,7 +43,7 @@ def manifest(url: str | None, action_names: Iterable[str] = ()) -> dict[str, Jso
     return {
         "display_information": {
             "name": "pve-cluster-bot",
-            "description": "Operates Proxmox VE clusters",
+            "description": f"Operates Proxmox VE clusters. Type {SLASH} help to start. The bot cannot read messages or mentions.",
             "long_description": ABOUT,
             "background_color": "#2c2d30",
         },
@@ -104,5 +104,7 @@ HINT = (
 ABOUT = (
     "Reports the health of Proxmox VE clusters in Slack: quorum, corosync links, QDevice, HA and certificates. "
     "Destructive changes need a second person's approval and run at most once. Every command is recorded in a "
-    "tamper-evident audit log."
+    "tamper-evident audit log.\n\n"
+    f"Start every command with {SLASH}, also in the bot's Messages tab: try {SLASH} status or {SLASH} help. "
+    "The bot cannot read messages or mentions. In a thread, use the buttons: Slack does not accept the command there."
 )

@@ -42,6 +42,13 @@ def test_every_action_is_suggested_while_the_command_is_typed(app_manifest: dict
     assert sorted(suggested) == sorted(with_help(all_actions()))
 
 
+@pytest.mark.parametrize("key", ["description", "long_description"])
+def test_description_says_how_to_talk_to_the_bot(key):
+    description = manifest(None)["display_information"][key]
+    assert "/pve-cluster help" in description
+    assert "cannot read messages" in description
+
+
 def test_socket_mode_manifest_has_no_urls() -> None:
     app_manifest = cast(dict[str, Any], manifest(None))
     assert app_manifest["settings"]["socket_mode_enabled"] is True
