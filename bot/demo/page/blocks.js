@@ -64,7 +64,9 @@ function input(block, context) {
 function table(block, context) {
   const cell = (one, row, column) => {
     const inside = one.type === "rich_text" ? one.elements.map((part) => rich(part, context)) : [String(one.text ?? one.value)];
-    return element(row === 0 ? "th" : "td", { className: block.column_settings?.[column]?.align ?? "" }, ...inside);
+    const settings = block.column_settings?.[column];
+    const className = [settings?.align, !settings?.is_wrapped && "unwrapped"].filter(Boolean).join(" ");
+    return element(row === 0 ? "th" : "td", { className }, ...inside);
   };
   const rows = block.rows.map((row, number) => element("tr", {}, ...row.map((one, column) => cell(one, number, column))));
   return element("div", { tabIndex: 0, role: "group", ariaLabel: say("Table", "Tableau") }, element("table", {}, ...rows));

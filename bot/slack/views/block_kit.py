@@ -194,7 +194,8 @@ def table(drawn: Table, language: Language) -> list[Block]:
     """Render a native table, or fixed-width text if it exceeds Slack's limits."""
     rows = _rows(drawn, language)
     cells: list[Json] = [[_cell(cell) for cell in row] for row in rows]
-    native = Block({"type": "table", "rows": cells}, align_columns(rows))
+    settings: list[Json] = [{"is_wrapped": True} for _ in drawn.columns]  # by default, Slack keeps a cell on one line
+    native = Block({"type": "table", "rows": cells, "column_settings": settings}, align_columns(rows))
     if len(rows) > ROWS_MAX or len(drawn.columns) > COLUMNS_MAX or native.size > CELLS_MAX:
         return plain_table(drawn, language)
     return [*title(drawn.title, language), native]

@@ -72,6 +72,13 @@ def test_a_message_has_one_native_table_and_the_other_as_lines() -> None:
     assert str(message.payload["text"]).count("pve003") == 2
 
 
+def test_every_column_of_a_native_table_wraps():
+    table = Table((verbatim("Node"), verbatim("Link")), (("pve01", "up"),))
+    (message,) = replies_for(Report(Severity.GOOD, verbatim("x"), tables=(table,)))
+    (native,) = (block for block in blocks_of(message) if block["type"] == "table")
+    assert native["column_settings"] == [{"is_wrapped": True}, {"is_wrapped": True}]
+
+
 def test_a_table_too_long_for_slack_is_lines_and_whole() -> None:
     sent = replies_for(rows(150))
     assert all(block["type"] != "table" for message in sent for block in blocks_of(message))
