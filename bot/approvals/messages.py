@@ -20,6 +20,7 @@ DRY_RUN_KEY = "dry_run"  # the details that a dry run's button opens
 CARD_LINK_KEY = "card_link"  # the request whose card the message links to, with its channel and the link's label
 AMENDMENT_KEY = "amendment"  # blocks to append to the thread's last message, instead of posting this one
 POSTED_KEY = "posted"  # the channel and ts that Slack gave a message in a request's thread
+THREAD_KEY = "thread"  # the ts of the thread that a reply belongs in
 
 
 class InteractionType(StrEnum):
@@ -68,6 +69,7 @@ class InboundCommand:
         act: The interaction, if this is not a typed command.
         replaces: Whether the reply replaces the message whose button was pressed.
         shares: The ID of the report to share, if this is a press of its Share button.
+        thread: The ts of the thread in which the button was pressed, if any.
     """
 
     key: str
@@ -81,6 +83,7 @@ class InboundCommand:
     act: Interaction | None = None
     replaces: bool = False
     shares: str = ""
+    thread: str = ""
 
     @property
     def interim_id(self) -> str:

@@ -82,6 +82,10 @@ def test_wizard_rechecks_fixed_blockers_and_offers_qdevice_for_two_nodes(demo: D
     assert "or 1 with a QDevice" in blocks_text(device["blocks"])
     assert sends(demo, device, address="qnetd").keys() == {"address"}
     assert sends(demo, device, address="10.20.1.100") == {}
+    reply = until(
+        lambda: next((m for m in messages(demo) if m.get("ephemeral_to") and "setup 10.20.1.100" in m["text"]), None)
+    )
+    assert reply["thread_ts"] == card.ts
 
 
 def presses(demo: Demo, card: Card) -> View:

@@ -15,7 +15,9 @@ from bot.core.i18n import verbatim
 from bot.core.identity import Account, MembershipStatus, User
 from bot.slack.outbound import delivery
 from bot.slack.outbound.replies import build_replies
+from bot.slack.views.block_kit import COMMAND_ACTION_ID
 from bot.store.db.tables import outbox
+from tests.demo.slack.helpers import post_thread_button
 from tests.slack import harness
 from tests.slack.gear_action import GEAR
 from tests.slack.harness import OPS, SlackHarness
@@ -59,6 +61,37 @@ async def test_share_posts_the_report_as_seen_and_is_audited(slack):
         "share gear show",
         OPS,
     )
+
+
+@pytest.mark.parametrize(("channel", "url_uses"), [(OPS, 0), ("C0RANDOM", 1)])
+async def test_share_uses_the_response_url_only_where_the_bot_is_no_member(slack, channel, url_uses):
+    async with slack.open():
+        await slack.told("U0ALICE", "share", await read(slack, channel))
+    assert len(public(slack, channel)) == 1
+    assert list(slack.server.response_urls.urls.values())[-1].uses == url_uses
+
+
+async def test_share_is_withheld_if_the_channel_becomes_external_before_delivery(slack):
+    async with slack.open():
+        await slack.clicks("U0ALICE", "share", await read(slack))
+        await slack.work()
+        slack.channel(OPS, is_ext_shared=True)
+        await slack.settle()
+    assert public(slack) == []
+    assert "The report was not shared" in slack.private_messages("U0ALICE")[-1]
+
+
+@pytest.mark.parametrize("is_member", [True, False])
+async def test_report_in_a_thread_is_shared_in_that_thread(slack, is_member):
+    async with slack.open():
+        button = await post_thread_button(slack.server, COMMAND_ACTION_ID, "gear show")
+        await slack.told("U0ALICE", COMMAND_ACTION_ID, button)
+        if not is_member:
+            slack.channel(OPS, members=frozenset({"U0ALICE"}))
+        await slack.told("U0ALICE", "share", slack.messages()[-1])
+    shared = public(slack)[-1]
+    assert shared["text"].startswith("Shared by alice")
+    assert shared["thread_ts"] == button["thread_ts"]
 
 
 async def test_share_is_refused_in_an_externally_shared_channel(slack):
@@ -126,8 +159,10 @@ async def test_share_that_slack_refuses_is_reported_and_not_shown_as_shared(slac
 
     async with slack.open():
         reply = await read(slack)
+        slack.channel(OPS, members=frozenset({"U0ALICE"}))
         monkeypatch.setattr(delivery.OutboxSender, "_respond", refuse)
-        answer = await slack.told("U0ALICE", "share", reply)
+        await slack.told("U0ALICE", "share", reply)
+    answer = slack.messages("D0ALICE")[-1]["text"]
     assert "The report was not shared" in answer
     assert "Shared by" not in answer
     assert public(slack) == []

@@ -61,7 +61,7 @@ function message(one) {
   const body = one.blocks?.length ? blocks(one.blocks, acting({ ts: one.ts })) : one.text ? [element("div", { className: "block" }, ...mrkdwn(one.text, names))] : [];
   return element(
     "li",
-    { className: one.ephemeral_to ? "ephemeral" : one.isReply ? "reply" : "" },
+    { className: [one.ephemeral_to && "ephemeral", one.isReply && "reply"].filter(Boolean).join(" ") },
     element("span", { className: `avatar ${one.user}`, ariaHidden: true, textContent: name[0].toUpperCase() }),
     by(one, name),
     ...body,
@@ -76,6 +76,7 @@ function by(one, name) {
     { className: "by" },
     element("strong", { textContent: name }),
     element("time", { textContent: when }),
+    one.isReply && element("span", { textContent: say("In thread", "Dans le fil") }),
     one.ephemeral_to && element("span", { textContent: say("Only visible to you", "Visible de vous seul") }),
     one.edited && element("span", { textContent: say("(edited)", "(modifié)") }),
   );

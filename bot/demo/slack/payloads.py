@@ -52,6 +52,8 @@ def click_in_message(person: Person, channel: Channel, message: Message, action:
         "channel_id": channel.id,
         "is_ephemeral": message.ephemeral_to is not None,
     }
+    if message.thread_ts:  # also for an ephemeral message (slackapi/java-slack-sdk#1200)
+        container["thread_ts"] = message.thread_ts
     payload = _interaction("block_actions", person) | {
         "container": container,
         "channel": {"id": channel.id, "name": "privategroup" if channel.is_private else channel.name},

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from typing import Any
 
 from bot.approvals.messages import INTERIM
@@ -14,6 +14,7 @@ from bot.demo.slack.methods.call import App, MethodError
 from bot.demo.slack.people import SLACKBOT, Channel, Object, Person
 from bot.demo.slack.response_urls import ResponseUrls, check_message, post_reply
 from bot.demo.slack.workspace import Message, View, Workspace
+from bot.slack.views.block_kit import SHARE_ACTION_ID
 
 WAIT_S = 10.0
 SETTLE_S = 0.1  # a card or a modal may follow the reply
@@ -24,12 +25,30 @@ class ImpossibleActionError(BotError):
     """The action refers to a user, channel, message or view that does not exist."""
 
 
+@dataclass(frozen=True)
+class _Click:
+    user: str
+    source: Message
+    action_id: str
+    ts: str
+
+    def is_answered_by(self, message: Message) -> bool:
+        """Recognize a reply through the Web API: a shared report, or a private message in the button's thread."""
+        is_same_place = (message.channel, message.thread_ts) == (self.source.channel, self.source.thread_ts)
+        if message.ts < self.ts or not is_same_place:
+            return False
+        if message.ephemeral_to is None:
+            return self.action_id == SHARE_ACTION_ID
+        return bool(message.thread_ts) and message.ephemeral_to == self.user
+
+
 @dataclass
 class UserActions:
     workspace: Workspace
     post: DeliveryDispatcher
     urls: ResponseUrls
     app: App
+    _clicks: dict[str, _Click] = field(default_factory=dict, init=False)  # by response URL
 
     async def slash(self, user: str, channel: str, text: str, wait_s: float = WAIT_S) -> Object:
         """Send a slash command. Wait for the ack, then up to `wait_s` for the reply."""
@@ -60,6 +79,7 @@ class UserActions:
         payload = payloads.click_in_message(person, channel, message, action)
         payload["trigger_id"] = self.workspace.new_trigger(person.id)
         payload["response_url"] = self.urls.new(person.id, channel.id, message)
+        self._clicks[payload["response_url"]] = _Click(person.id, message, action_id, action["action_ts"])
         return await self._interact(person, channel, payload, wait_s)
 
     async def submit(self, user: str, view_id: str, values: Object) -> Object:
@@ -133,7 +153,7 @@ class UserActions:
         return ack
 
     async def _wait_for_own_reply(self, person: Person, url: str, before: Object, wait_s: float) -> None:
-        """Wait for a final reply through `url`, or a new modal. Cards and alerts can change at any time."""
+        """Wait for the final reply to the action with `url`, or a new modal. Cards and alerts can change at any time."""
 
         def has_come() -> bool:
             own = (one for one in self.workspace.views.values() if (one.user, one.type) == (person.id, "modal"))
@@ -142,7 +162,10 @@ class UserActions:
         await self.workspace.changes.until(has_come, wait_s)
 
     def _final_replies(self, url: str) -> list[Message]:
-        return [one for one in self.urls.replies(url) if not is_interim(one.blocks)] if url else []
+        replies = list(self.urls.replies(url)) if url else []
+        if click := self._clicks.get(url):
+            replies += filter(click.is_answered_by, self.workspace.messages)
+        return [reply for reply in replies if not is_interim(reply.blocks)]
 
     def _is_partial(self, url: str) -> bool:
         """Return whether more messages follow. The bot ends its reply with a footer that repeats the command."""
@@ -173,9 +196,9 @@ class UserActions:
         return messages | {one.id: one.hash for one in self.workspace.views.values() if one.user == person.id}
 
     def _screen_changes(self, person: Person, channel: Channel, before: Object, url: str) -> Object:
-        """Describe what changed on the user's screen. The replies through `url` come first."""
+        """Describe what changed on the user's screen. The action's own replies come first, also from a thread."""
         now, own = self._screen(person, channel), {one.ts for one in self._final_replies(url)}
-        fresh = {key for key, version in now.items() if before.get(key, "") != version}
+        fresh = {key for key, version in now.items() if before.get(key, "") != version} | own
         messages = [
             message_json(one) for one in self.workspace.messages if one.channel == channel.id and one.ts in fresh
         ]

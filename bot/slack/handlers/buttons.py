@@ -27,13 +27,16 @@ from bot.slack.handlers.modal_window import Modal
 from bot.slack.handlers.payloads import (
     account_of,
     channel_of,
+    metadata_of,
     parse_click,
     parse_command_button,
     parse_page_button,
     parse_resubmit,
     parse_share_button,
     parse_submission,
+    thread_of,
     value_of,
+    with_thread,
 )
 from bot.slack.outbound.plan_files import PlanFiles
 from bot.slack.views import modals
@@ -59,8 +62,8 @@ AGAIN = "again"
 DATABASE_TIMEOUT_S = 1.0  # spent before the acknowledgement
 Body = dict[str, Any]
 UserLookup = Callable[[Account], User]
-ModalOpener = Callable[[str, str, Account, str], Awaitable[None]]
-"""A callback that takes a trigger ID, a command line, the account and the channel."""
+ModalOpener = Callable[..., Awaitable[None]]
+"""A callback that takes a trigger ID, a command line, the account, the channel and, in a thread, `thread`."""
 
 
 @dataclass(frozen=True)
@@ -97,7 +100,8 @@ class ButtonHandler:
             self.app.client, body["trigger_id"], partial(self.receiver.user_language, account.user), is_stacked
         )
         try:
-            await modal.show(await modal.load(partial(self._build_modal, kind, value, account, channel_of(body))))
+            view = await modal.load(partial(self._build_modal, kind, value, account, channel_of(body)))
+            await modal.show(with_thread(view, thread_of(body)))
         except CALL_ERRORS as error:
             log.warning("failed to open a modal", request=value.partition(" ")[0], kind=kind, error=str(error)[:200])
             raise UserError(NOT_OPENED) from None
@@ -167,6 +171,10 @@ async def reply_privately(
     """Answer a button press so that only the user who pressed sees it."""
     user = account_of(body).user
     message = escape(text.render(await receiver.user_language(user, AFTER_ACK_TIMEOUT_S)))
+    if thread := thread_of(body):
+        with suppress(*CALL_ERRORS):  # the response_url also works where the bot is not a member
+            await app.client.chat_postEphemeral(channel=channel_of(body), user=user, thread_ts=thread, text=message)
+            return
     try:
         if body.get("response_url"):
             await respond(text=message, response_type="ephemeral", replace_original=False)
@@ -235,8 +243,9 @@ def _register_reply_buttons(app: AsyncApp, handler: ButtonHandler) -> None:
         if problem:
             await handler.reply(body, respond, problem)
         else:
+            in_thread = {"thread": command.thread} if command.thread else {}
             for opens in handler.opens:
-                await opens(body["trigger_id"], command.line, command.account, channel_of(body))
+                await opens(body["trigger_id"], command.line, command.account, channel_of(body), **in_thread)
 
 
 def _register_detail_buttons(app: AsyncApp, handler: ButtonHandler) -> None:
@@ -286,7 +295,7 @@ async def _handle_submission(receiver: CommandReceiver, body: Body, view: Body) 
     """Record a submitted modal. Return the ack's arguments: empty on success, otherwise the errors to show."""
     values = read_inputs(view)
     try:
-        metadata = RequestMetadata.read(view.get("private_metadata") or "")
+        metadata = RequestMetadata.read(metadata_of(view))
         command = parse_submission(body, view, metadata, values, receiver.now_us())
     except (ValueError, TypeError):
         return await _error_response(values, NO_SUCH_REQUEST, receiver, body)

@@ -24,7 +24,7 @@ from bot.slack.handlers.buttons import NOT_OPENED, reply_privately
 from bot.slack.handlers.commands import LANGUAGE_TIMEOUT_S, CommandReceiver
 from bot.slack.handlers.conf_editor import UserLookup
 from bot.slack.handlers.modal_window import Modal
-from bot.slack.handlers.payloads import account_of, channel_of, command_from_form
+from bot.slack.handlers.payloads import account_of, channel_of, command_from_form, metadata_of, thread_of, with_thread
 from bot.slack.views.block_kit import FORM_ACTION_IDS
 from bot.slack.views.command_form import (
     ADDRESS_TYPES,
@@ -66,14 +66,14 @@ class CommandFormHandler:
 
     async def on_button(self, body: Body, value: str) -> Text | None:
         """Open the form to complete or edit a button's command. Return an error message on failure."""
-        return await self._open(body["trigger_id"], value, account_of(body), channel_of(body))
+        return await self._open(body["trigger_id"], value, account_of(body), channel_of(body), thread_of(body))
 
-    async def open(self, trigger_id: str, line: str, account: Account, channel: str) -> None:
+    async def open(self, trigger_id: str, line: str, account: Account, channel: str, thread: str = "") -> None:
         """Open the form if `line` is incomplete."""
         if self.parse_error(self.workflow.resolve_line(line, channel)):
-            await self._open(trigger_id, line, account, channel)
+            await self._open(trigger_id, line, account, channel, thread)
 
-    async def _open(self, trigger_id: str, line: str, account: Account, channel: str) -> Text | None:
+    async def _open(self, trigger_id: str, line: str, account: Account, channel: str, thread: str) -> Text | None:
         """Return why the form did not open. After a typed command, its answer already has the reason or a button."""
         resolved = self.workflow.resolve_line(line, channel)
         command = self.parse_partial(resolved) if resolved else None
@@ -93,7 +93,7 @@ class CommandFormHandler:
             render = partial(
                 render_command_form, _with_link_owner(command, choices), choices, channel=channel, language=who.language
             )
-            await modal.show(await modal.load(render))
+            await modal.show(with_thread(await modal.load(render), thread))
         except UserError as error:
             return error.text
         except CALL_ERRORS as error:
@@ -175,7 +175,7 @@ async def _handle_submission(handler: CommandFormHandler, body: Body, view: Body
     receiver, values = handler.receiver, read_inputs(view)
     language = await receiver.user_language(account_of(body).user, LANGUAGE_TIMEOUT_S)
     try:
-        metadata = CommandMetadata.read(view.get("private_metadata") or "")
+        metadata = CommandMetadata.read(metadata_of(view))
     except (ValueError, TypeError):
         return replace_modal(render_error_modal(OUTDATED_FORM, language))
     command = handler.parse_partial(metadata.words)

@@ -21,7 +21,7 @@ from bot.core.identity import Account, User
 from bot.core.names import ClusterName
 from bot.slack.api.errors import CALL_ERRORS
 from bot.slack.handlers.commands import LANGUAGE_TIMEOUT_S, CommandReceiver
-from bot.slack.handlers.payloads import account_of, command_from_form
+from bot.slack.handlers.payloads import account_of, command_from_form, metadata_of, with_thread
 from bot.slack.views.block_kit import Object, plain
 from bot.slack.views.modals import ModalMetadata, render_error_modal, replace_modal
 
@@ -69,7 +69,7 @@ class ConfEditor:
         """Open the editor if a slash command asks for it. The command is also recorded and answered as usual."""
         await self.open(body["trigger_id"], body.get("text") or "", _command_account(body), body["channel_id"])
 
-    async def open(self, trigger_id: str, line: str, account: Account, channel: str) -> None:
+    async def open(self, trigger_id: str, line: str, account: Account, channel: str, thread: str = "") -> None:
         """Open the editor if `line` is `corosync edit`."""
         if not self._is_edit_command(self.workflow.resolve_line(line, channel)):
             return
@@ -77,7 +77,7 @@ class ConfEditor:
         try:
             shown = await self.app.client.views_open(trigger_id=trigger_id, view=_render_loading(language))
             view = await asyncio.to_thread(self._build_view, line, account, channel, language)
-            await self.app.client.views_update(view_id=shown["view"]["id"], view=view)
+            await self.app.client.views_update(view_id=shown["view"]["id"], view=with_thread(view, thread))
         except CALL_ERRORS as error:  # the command's reply shows the file and an alternative
             log.warning("cannot open the corosync.conf editor", error=str(error)[:200])
 
@@ -110,7 +110,7 @@ def register_editor_handlers(editor: ConfEditor) -> None:
 async def _handle_submission(receiver: CommandReceiver, body: Body, view: Body) -> Body:
     """Record the edit. Return the ack's arguments: empty on success, otherwise the error to show."""
     try:
-        metadata, (conf, reason) = EditorMetadata.read(view.get("private_metadata") or ""), _read_inputs(view)
+        metadata, (conf, reason) = EditorMetadata.read(metadata_of(view)), _read_inputs(view)
         line = metadata.line(conf, reason)
         problem = await receiver.receive(command_from_form(body, view, line, receiver.now_us(), metadata.channel))
     except UserError as error:

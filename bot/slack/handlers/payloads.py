@@ -48,7 +48,20 @@ def command_from_form(
 ) -> InboundCommand:
     """Build the command for a submitted form. A redelivery gets the same key."""
     key = _dedup_key("form", body["user"]["id"], view["id"], view["hash"])
-    return _build_command(body, key, line, now_us, act, channel=channel)
+    thread = str(view.get("private_metadata") or "").partition("\n")[2]
+    return replace(_build_command(body, key, line, now_us, act, channel=channel), thread=thread)
+
+
+def with_thread(view: dict[str, Any], thread: str) -> dict[str, Any]:
+    """Add the thread that a form was opened from as a second line of its metadata. A submission names no thread."""
+    if not thread or "private_metadata" not in view:
+        return view
+    return {**view, "private_metadata": f"{view['private_metadata']}\n{thread}"}
+
+
+def metadata_of(view: dict[str, Any]) -> str:
+    """Return a form's own metadata, without the thread."""
+    return str(view.get("private_metadata") or "").partition("\n")[0]
 
 
 def parse_resubmit(body: dict[str, Any], action: dict[str, Any], request: Request, now_us: int) -> InboundCommand:
@@ -113,11 +126,23 @@ def _build_command(
         channel=channel or channel_of(body),
         reply_url=body.get("response_url") or "",
         act=act,
+        thread=thread_of(body),
     )
 
 
 def channel_of(body: dict[str, Any]) -> str:
     return str((body.get("channel") or {}).get("id") or body.get("container", {}).get("channel_id") or "")
+
+
+def thread_of(body: dict[str, Any]) -> str:
+    """Return the ts of the thread that holds the pressed button, or "".
+
+    For an ephemeral message, only the container names it (slackapi/java-slack-sdk#1200). A thread's parent has a
+    thread_ts too, but is shown in the channel.
+    """
+    container = body.get("container") or {}
+    thread = container.get("thread_ts") or (body.get("message") or {}).get("thread_ts") or ""
+    return "" if thread == container.get("message_ts") else str(thread)
 
 
 def _dedup_key(*words: str) -> str:

@@ -21,6 +21,7 @@ from bot.approvals.messages import (
     POSTED_KEY,
     SET_ASIDE,
     SHARE_KEY,
+    THREAD_KEY,
     OutboundMessage,
 )
 from bot.core.action import Json
@@ -54,10 +55,13 @@ POST_TIMEOUT_S = 8
 LEASE_RENEWAL_S = 8.0  # a lease lasts 25 s
 RESPONSE_URL_US = 29 * 60 * SECOND_US  # Slack: 30 minutes
 ATTEMPTS_MAX = 7 * 24 * 60  # a week, at one a minute
-RESPONSE_ATTEMPTS = 5  # then the Web API is tried too: a proxy may block only hooks.slack.com
+RESPONSE_ATTEMPTS = 5  # then a reply's other route is tried too: a proxy may block only one of Slack's hosts
 AMENDMENT_ATTEMPTS = 3  # of waiting for the message to amend
 IF_PRIVATE_KEY = "if_private"  # what the user gets instead of a reply that cannot be posted in the channel
-_STORED_KEYS = frozenset({ALARM_KEY, AMENDMENT_KEY, CARD_LINK_KEY, DRY_RUN_KEY, IF_PRIVATE_KEY, POSTED_KEY, SHARE_KEY})
+_STORED_KEYS = frozenset(
+    {ALARM_KEY, AMENDMENT_KEY, CARD_LINK_KEY, DRY_RUN_KEY, IF_PRIVATE_KEY, POSTED_KEY, SHARE_KEY, THREAD_KEY}
+)
+_RESPONSE_URL_KEYS = frozenset({"response_type", "replace_original"})
 SLACK_HOSTS = frozenset({"hooks.slack.com", "hooks.slack-gov.com"})
 
 
@@ -235,11 +239,15 @@ class OutboxSender:
         return message
 
     async def _reply(self, message: OutboundMessage, web: aiohttp.ClientSession) -> None:
+        """Send a reply by the first route that works. The last resort is always private."""
         url, _, place = message.to.rpartition(" ")
+        channel, _, user = place.partition("/")
         notice = message.payload.get(IF_PRIVATE_KEY)
         try:
             if message.way == "response":
-                await self._respond(url, message, web)
+                is_posted = _prefers_web_api(message) and await self._try_web_api(channel, user, message)
+                if not is_posted:
+                    await self._respond(url, message, web)
                 return
         except ResponseUrlExpiredError:
             log.info("response_url expired", **message.names)
@@ -247,11 +255,30 @@ class OutboxSender:
             if message.attempts < RESPONSE_ATTEMPTS:
                 raise
         except PermanentError as error:
-            if notice is None or (str(error) in BAD_BLOCKS and message.payload.get("blocks")):
+            has_fallback = notice is not None or str(error) in CHANNEL_ERRORS | {SHARED}
+            if not has_fallback or (str(error) in BAD_BLOCKS and message.payload.get("blocks")):
                 raise
-        channel, _, user = place.partition("/")
         private = replace(message, payload=notice) if isinstance(notice, dict) else message
-        await self._post_ephemeral(channel, user, private)
+        await self._post_ephemeral(channel, user, private, _reply_thread(message))
+
+    async def _try_web_api(self, channel: str, user: str, message: OutboundMessage) -> bool:
+        """Post a reply as a member of the channel. Return False if the response_url must take over."""
+        thread = _reply_thread(message)
+        try:
+            if _is_public(message):
+                await self._sharing.require_internal(channel)
+                await self._call("chat.postMessage", channel=channel, message=message, **thread)
+            else:
+                await self._call("chat.postEphemeral", channel=channel, user=user, message=message, **thread)
+        except PermanentError as error:
+            if str(error) not in CHANNEL_ERRORS:
+                raise
+            return False
+        except RetryableError:
+            if message.attempts < RESPONSE_ATTEMPTS:
+                raise
+            return False
+        return True
 
     @asynccontextmanager
     async def _keep_leased(self, message: OutboundMessage) -> AsyncIterator[None]:
@@ -297,8 +324,9 @@ class OutboxSender:
             raise ResponseUrlExpiredError
         if not self._is_slack_url(url):
             raise PermanentError("response_url is not a Slack URL")
-        is_public = message.payload.get("response_type") == "in_channel"
-        payload = with_short_text(message.payload) if is_public else message.payload
+        payload = message.payload
+        if _is_public(message):  # Slack documents thread_ts only for a public response
+            payload = {**with_short_text(payload), **_reply_thread(message)}
         body = {"response_type": "ephemeral", "replace_original": False, **_for_slack(payload)}
         proxy = proxy_for(url, self.client.proxy)
         try:
@@ -315,10 +343,10 @@ class OutboxSender:
             own.hostname != "slack.com" and parts.scheme == own.scheme and parts.netloc == own.netloc
         )
 
-    async def _post_ephemeral(self, channel: str, user: str, message: OutboundMessage) -> None:
+    async def _post_ephemeral(self, channel: str, user: str, message: OutboundMessage, thread: dict[str, str]) -> None:
         """Post an ephemeral message, or a direct message if the user or the bot is not in the channel."""
         try:
-            await self._call("chat.postEphemeral", channel=channel, user=user, message=message)
+            await self._call("chat.postEphemeral", channel=channel, user=user, message=message, **thread)
         except PermanentError as error:
             if str(error) not in CHANNEL_ERRORS:
                 raise
@@ -335,7 +363,8 @@ async def send_message(
     """Post or update a message with one call, and raise the SDK's error if that fails."""
     # An ephemeral answer needs no notification, so it keeps its whole text for screen readers.
     payload = payload if method == "chat.postEphemeral" else with_short_text(payload)
-    return await client.api_call(method, json={**where, **_for_slack(payload)})
+    content = {key: value for key, value in _for_slack(payload).items() if key not in _RESPONSE_URL_KEYS}
+    return await client.api_call(method, json={**where, **content})
 
 
 def with_link(payload: Mapping[str, Json], url: str, label: str) -> Mapping[str, Json]:
@@ -343,6 +372,25 @@ def with_link(payload: Mapping[str, Json], url: str, label: str) -> Mapping[str,
     blocks = payload["blocks"] if isinstance(payload["blocks"], list) else []
     link = rich({"type": "link", "url": url, "text": label}, text=label)
     return {**payload, "blocks": [*blocks, link.block], "unfurl_links": False}
+
+
+def _prefers_web_api(reply: OutboundMessage) -> bool:
+    """Return whether the response_url could misplace a reply.
+
+    It answers outside the thread, and the shared copy of a private message may stay private.
+    But nothing else can replace a private message.
+    """
+    if reply.payload.get("replace_original"):
+        return False
+    return THREAD_KEY in reply.payload or IF_PRIVATE_KEY in reply.payload
+
+
+def _is_public(reply: OutboundMessage) -> bool:
+    return reply.payload.get("response_type") == "in_channel"
+
+
+def _reply_thread(reply: OutboundMessage) -> dict[str, str]:
+    return {"thread_ts": str(reply.payload[THREAD_KEY])} if THREAD_KEY in reply.payload else {}
 
 
 def _for_slack(payload: Mapping[str, Json]) -> dict[str, Json]:

@@ -6,7 +6,7 @@ from dataclasses import dataclass, replace
 from hashlib import sha256
 from itertools import zip_longest
 
-from bot.approvals.messages import DRY_RUN_KEY, SHARE_KEY, SLASH_COMMAND, InboundCommand, OutboundMessage
+from bot.approvals.messages import DRY_RUN_KEY, SHARE_KEY, SLASH_COMMAND, THREAD_KEY, InboundCommand, OutboundMessage
 from bot.cluster.health.headlines import split_lead
 from bot.commands.parser import SLASH
 from bot.commands.planner import DryRunReport
@@ -241,6 +241,8 @@ def _build_message(message: list[Block], route: _ReplyRoute) -> OutboundMessage:
 def _address(payload: dict[str, Json], route: _ReplyRoute) -> OutboundMessage:
     command = route.asked
     here = f"{command.channel or command.account.user}/{command.account.user}"
+    if command.thread:
+        payload = {**payload, THREAD_KEY: command.thread}
     if command.reply_url:
         return OutboundMessage("response", f"{command.reply_url} {here}", payload | route.flags, command.at_us)
     return OutboundMessage("ephemeral", here, payload, command.at_us)

@@ -93,6 +93,14 @@ async def call(slack: LocalSlack, method: str, *, token: str | None = None, **ar
         return found | {"status": answer.status, "retry_after": answer.headers.get("Retry-After")}
 
 
+async def post_thread_button(slack: LocalSlack, action_id: str, value: str, channel: str = "C0OPS") -> dict[str, Any]:
+    """Start a thread, and return its reply with one button."""
+    parent = await call(slack, "chat.postMessage", channel=channel, text="card")
+    blocks = [{"type": "actions", "elements": [{**BUTTON, "action_id": action_id, "value": value}]}]
+    reply = await call(slack, "chat.postMessage", channel=channel, thread_ts=parent["ts"], text="result", blocks=blocks)
+    return {**reply["message"], "channel": channel}
+
+
 def client_of(slack: LocalSlack) -> AsyncWebClient:
     return AsyncWebClient(slack.bot_token, base_url=f"{slack.url}/api/", retry_handlers=[])
 

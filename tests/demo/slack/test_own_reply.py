@@ -5,7 +5,7 @@ import asyncio
 import pytest
 
 from bot.demo.slack.user_actions import SETTLE_S
-from tests.demo.slack.helpers import BUTTON, SECTION, Person, app_of, connected
+from tests.demo.slack.helpers import BUTTON, SECTION, Person, app_of, call, connected, post_thread_button
 
 pytestmark = pytest.mark.integration
 PAUSE_S = 3 * SETTLE_S
@@ -33,6 +33,36 @@ async def test_an_edited_card_or_an_alert_is_not_taken_for_the_reply(local_slack
         else:
             seen = await asyncio.to_thread(person.clicks, "go", ts=card["ts"])
     assert [one["text"] for one in seen["messages"]] == ["reply", "edited", "alert"]
+
+
+@pytest.mark.parametrize("names_thread", [True, False])
+async def test_a_reply_is_threaded_only_if_it_names_the_thread(local_slack, names_thread):
+    app = app_of(local_slack)
+    button = await post_thread_button(local_slack, "go", "1")
+
+    @app.action("go")
+    async def answer(ack, respond, body):
+        await ack()
+        await asyncio.sleep(PAUSE_S)
+        if names_thread:
+            thread = body["container"]["thread_ts"]
+            await app.client.chat_postEphemeral(channel="C0OPS", user="U0ALICE", thread_ts=thread, text="reply")
+        else:
+            await respond("reply")
+
+    async with connected(local_slack, app, "socket"):
+        seen = await asyncio.to_thread(Person(local_slack).clicks, "go", ts=button["ts"])
+    [reply] = seen["messages"]
+    assert reply.get("thread_ts") == (button["thread_ts"] if names_thread else None)
+
+
+async def test_a_private_reply_cannot_start_a_thread(local_slack):
+    card = await call(local_slack, "chat.postMessage", channel="C0OPS", text="card")
+    answer = await call(
+        local_slack, "chat.postEphemeral", channel="C0OPS", user="U0ALICE", thread_ts=card["ts"], text="reply"
+    )
+    assert answer["ok"]
+    assert [message.text for message in local_slack.workspace.messages] == ["card"]
 
 
 async def test_a_long_reply_is_awaited_up_to_its_footer(local_slack):

@@ -21,7 +21,10 @@ def post_ephemeral(call: MethodCall) -> Object:
         raise MethodError("user_not_in_channel")
     if len(call.text("text")) > TRUNCATED_AT:
         raise MethodError("msg_too_long")
-    message = call.workspace.post_as_bot(channel.id, validate_message(call), ephemeral_to=call.text("user"))
+    body = validate_message(call)
+    if body["thread_ts"] and not _has_replies(call, channel, body["thread_ts"]):
+        return {"message_ts": call.workspace.new_ts()}  # Slack shows it only in a thread that is already active
+    message = call.workspace.post_as_bot(channel.id, body, ephemeral_to=call.text("user"))
     return {"message_ts": message.ts}
 
 
@@ -72,6 +75,13 @@ def _check_thread(call: MethodCall, channel: Channel) -> None:
     parent = call.workspace.find(channel.id, thread) if thread else None
     if parent is not None and parent.ephemeral_to:
         raise MethodError("cannot_reply_to_message")
+
+
+def _has_replies(call: MethodCall, channel: Channel, thread: str) -> bool:
+    return any(
+        message.channel == channel.id and message.thread_ts == thread and not message.ephemeral_to
+        for message in call.workspace.messages
+    )
 
 
 def _own_message(call: MethodCall, not_ours: str) -> Message:

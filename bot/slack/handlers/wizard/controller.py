@@ -52,12 +52,14 @@ class Wizard:
         account = Account(body["team_id"], body["user_id"], body.get("enterprise_id") or "")
         await self.open(body["trigger_id"], body.get("text") or "", account, body["channel_id"])
 
-    async def open(self, trigger_id: str, line: str, account: Account, channel: str) -> None:
+    async def open(self, trigger_id: str, line: str, account: Account, channel: str, thread: str = "") -> None:
         """Open a placeholder within the trigger's three seconds, and fill it once the hosts have responded."""
         if not self._is_wizard_command(self.resolve_line(line, channel)):
             return
         language = await self.receiver.user_language(account.user, LANGUAGE_TIMEOUT_S)
-        command = InboundCommand(f"wizard/{trigger_id}", line, account, "slack", self.receiver.now_us(), channel)
+        command = InboundCommand(
+            f"wizard/{trigger_id}", line, account, "slack", self.receiver.now_us(), channel, thread=thread
+        )
         try:
             shown = await self.app.client.views_open(trigger_id=trigger_id, view=pages.render_loading(language))
             await self.update_view(shown["view"]["id"], lambda: self._render_first_page(command, language), language)
@@ -86,7 +88,13 @@ class Wizard:
         try:
             if draft.channel:
                 with suppress(SlackApiError):
-                    await client.chat_postEphemeral(channel=draft.channel, user=account.user, text=text, blocks=blocks)
+                    await client.chat_postEphemeral(
+                        channel=draft.channel,
+                        user=account.user,
+                        thread_ts=draft.thread or None,
+                        text=text,
+                        blocks=blocks,
+                    )
                     return
             await client.chat_postMessage(channel=account.user, text=text, blocks=blocks)
         except CALL_ERRORS as error:  # typed again, it goes on there all the same
@@ -107,6 +115,7 @@ class Wizard:
         offer, saved = Inventory.of(report.data), self.load_draft(command.account, answer.cluster)
         new = Draft(answer.cluster, command.channel or "", offer, name=offer.default_name(answer.cluster))
         draft = replace(saved.with_inventory(offer), channel=new.channel) if saved else new
+        draft = replace(draft, thread=command.thread)
         self.save_draft(command.account, draft)
         return self.render_page(draft, command.account, language)
 

@@ -134,10 +134,7 @@ async def _advance(wizard: Wizard, sender: Sender, draft: Draft, ack: AsyncAck, 
 
 async def _submit_build(wizard: Wizard, sender: Sender, draft: Draft, body: Body) -> Body:
     """Record the `build` command as if it were typed. The draft is kept in case the run fails."""
-    receiver = wizard.receiver
-    problem = await receiver.receive(
-        command_from_form(body, body["view"], draft.line, receiver.now_us(), draft.channel)
-    )
+    problem = await _record(wizard, draft, body, draft.line)
     return _error_response(InvalidInputError(pages.REASON, problem), sender.language) if problem else {}
 
 
@@ -151,9 +148,14 @@ async def _submit_qdevice(wizard: Wizard, sender: Sender, body: Body, view: Body
     async with asyncio.timeout(DATABASE_TIMEOUT_S):
         draft = await asyncio.to_thread(_require_draft, wizard, sender)
     line = shlex.join(["qdevice", "setup", address, "--cluster", sender.cluster])
-    receiver = wizard.receiver
-    problem = await receiver.receive(command_from_form(body, view, line, receiver.now_us(), draft.channel))
+    problem = await _record(wizard, draft, body, line)
     return _error_response(InvalidInputError(pages.ADDRESS, problem), sender.language) if problem else {}
+
+
+async def _record(wizard: Wizard, draft: Draft, body: Body, line: str) -> Text | None:
+    """Record a command, to be answered where the wizard was opened. Return an error message on failure."""
+    command = command_from_form(body, body["view"], line, wizard.receiver.now_us(), draft.channel)
+    return await wizard.receiver.receive(replace(command, thread=draft.thread))
 
 
 def _error_response(error: InvalidInputError, language: Language) -> Body:

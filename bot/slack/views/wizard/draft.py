@@ -68,6 +68,7 @@ class Draft:
         cluster: The cluster's name in the configuration.
         hosts: The selected hosts. The first one creates the cluster.
         links: The selected networks, link 0 first.
+        thread: The ts of the thread that the wizard was last opened from, if any.
     """
 
     cluster: str
@@ -79,6 +80,7 @@ class Draft:
     reason: str = ""
     ticket: str = ""
     page: Page = Page.HOSTS
+    thread: str = ""
 
     @property
     def text(self) -> str:
