@@ -9,6 +9,7 @@ from bot.connectors.bmc._resources import list_at, text_at
 from bot.connectors.bmc.session import Login
 
 _RAW_DATA = re.compile(r"[0-9a-fx. ]*", re.IGNORECASE)
+_BARE_REGISTRY = re.compile(r"\w+(\.\d+)+\.?")  # a MessageId without its key, such as OpenBMC.0.1
 _IDENTIFIER = re.compile(r"\w+(\.\w+)+|([A-Z][a-z]+){2,}")
 _NAMESPACE = re.compile(r"^(\w+(\.\d+)+|(xyz|org|com)\.\w+)\.")  # a message registry, or a D-Bus domain on OpenBMC
 _WORD_BREAK = re.compile(r"[._]|(?<=[a-z])(?=[A-Z])|(?<=[A-Z])(?=[A-Z][a-z])")
@@ -22,7 +23,7 @@ def describe_entry(entry: Any, login: Login) -> str:
     if not message and not _RAW_DATA.fullmatch(text_at(entry, "MessageId")):
         message = text_at(entry, "MessageId")
 
-    if fields or _RAW_DATA.fullmatch(message):
+    if fields or _RAW_DATA.fullmatch(message) or _BARE_REGISTRY.fullmatch(message):
         message = _describe_sensor_event(entry, fields) or message
     elif _IDENTIFIER.fullmatch(message):
         identifier = login.clean(message)  # a secret would not be recognized once it is split into words
