@@ -28,6 +28,7 @@ from tests.support.fake_bmcs import bmc_of
 from tests.support.in_process import ACTIONS
 
 RECOVER = "recover pve02 --fence"
+FENCED = (7210, "fencing: acknowledged - got agent lock for node 'pve02'")
 ALREADY_OFF = "No request was needed. The BMC reports that it is off"
 
 
@@ -74,14 +75,17 @@ def test_history_omits_a_fence_that_switched_nothing(engine, step):
         ("status", {"output": ALREADY_OFF}, False),
     ],
 )
-def test_unclean_restart_names_the_cut_that_ended_the_boot(engine, tmp_path, line, step, is_named):
+@pytest.mark.parametrize("ha_log", [[], [FENCED]], ids=["without HA", "fenced"])
+def test_unclean_restart_names_the_cut_that_ended_the_boot(engine, tmp_path, line, step, is_named, ha_log):
     store_cut(engine, RECOVER, **step)
     pve02 = logging(PreviousBoot, tmp_path, previous=ORDINARY, uptime_s=7200)
-    report = play("0-control", line, {"pve02": pve02}).report
+    report = play("0-control", line, {"pve01": {"journal": {"pve-ha-crm": ha_log}}, "pve02": pve02}).report
     report = mark_open_runs(store.SqlRequestRepository(engine, now_us), parse(line, ACTIONS), "prod", report)
     (finding,) = (finding for finding in report.findings if finding.code == RESTART)
     assert ("Request r1 had cut its power" in finding.text.render("en")) == is_named
     assert ("shows no cause" in report.headline.render("en")) != is_named
+    if line != "nodes pve02":  # which does not read the journal of HA
+        assert ("was fenced" in finding.text.render("en")) == bool(ha_log)
     assert ("power supply" in finding.fix.render("en")) != is_named
 
 

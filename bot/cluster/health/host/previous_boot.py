@@ -7,7 +7,7 @@ from dataclasses import replace
 
 from bot.cluster.health._past_outages import WAS_OFF, check_outage
 from bot.cluster.health.declaration import Alert, InRollout, declare_per_node
-from bot.cluster.health.evidence import evidence_of, log_evidence, with_evidence, without_evidence
+from bot.cluster.health.evidence import log_evidence, with_evidence, without_evidence
 from bot.cluster.health.facts import Facts
 from bot.cluster.health.restarts import loss_lines
 from bot.cluster.host.previous_boot import REPORTED_S, PreviousBoot
@@ -84,10 +84,11 @@ def with_power_cut(finding: Finding, request_id: str, cut_us: int) -> Finding | 
 
 
 def _with_cause(text: Text, cause: Text) -> Text:
-    statement = text.values.get("what")
-    if evidence_of(text) and isinstance(statement, Text):
-        return text.format(what=_with_cause(statement, cause))
-    return text.format(cause=cause)
+    """Replace the cause at any depth: evidence wraps the statement, and so does a symptom such as the fencing."""
+    for name, part in text.values.items():
+        if isinstance(part, Text):
+            text = text.format(**{name: _with_cause(part, cause)})
+    return text.format(cause=cause) if text.code == _RESTARTED.code else text
 
 
 _HA_EXPIRED = Text("HA's watchdog had expired, which resets a node that loses quorum or stalls. It logged “{line}”")
