@@ -474,7 +474,9 @@ def _with_field(facts: Any, path: str, value: object) -> Any:
 
 def _call(kind: Any, node: NodeName, argv: tuple[str, ...]) -> RemoteCommand:
     max_bytes = getattr(kind, "MAX_BYTES", MAX_OUTPUT_BYTES)
-    return RemoteCommand(node, argv, max_bytes=max_bytes, replacement=replacement_of(kind, argv))
+    replacement = replacement_of(kind, argv)
+    earlier = getattr(kind, "EARLIER_REPLACEMENTS", ()) if replacement else ()
+    return RemoteCommand(node, argv, max_bytes=max_bytes, replacement=replacement, earlier_replacements=earlier)
 
 
 def _needs_fallback(brief: Read, answers: Mapping[Read, Answer]) -> bool:

@@ -70,7 +70,8 @@ class CommandResult:
 class RemoteCommand:
     """A read-only command for one node. The timeout is also enforced there. Each stream is cut at `max_bytes`.
 
-    A `replacement` runs instead of `argv`, unless the node's reader or sudo rules refuse it.
+    A `replacement` runs instead of `argv`, unless the node's reader or sudo rules refuse it. The
+    `earlier_replacements` are then tried in their order.
     """
 
     node: NodeName
@@ -78,6 +79,7 @@ class RemoteCommand:
     timeout_s: int = READ_TIMEOUT_S
     max_bytes: int = field(default=MAX_OUTPUT_BYTES, compare=False)
     replacement: tuple[str, ...] = field(default=(), compare=False)
+    earlier_replacements: tuple[tuple[str, ...], ...] = field(default=(), compare=False)
 
 
 class NodeUnreachableError(UserError):
@@ -100,7 +102,8 @@ class Fact(Protocol):
     In any command, equal outputs of a cluster-wide fact are parsed once, so `parse` must not depend on the node.
 
     A released `ARGV` never changes, because installed readers know only that command. Add a `REPLACEMENT_ARGV`, which
-    runs instead wherever the node allows it. `parse` must accept the output of both.
+    runs instead wherever the node allows it. To change a released replacement, keep its command in
+    `EARLIER_REPLACEMENTS`, newest first. `parse` must accept the output of each.
     """
 
     ARGV: ClassVar[tuple[str, ...]]

@@ -1,4 +1,4 @@
-"""Send a read's newer command, and fall back to the released one if the node's reader or sudo rules lack it."""
+"""Send a read's newest command, and fall back to older ones if the node's reader or sudo rules lack it."""
 
 from __future__ import annotations
 
@@ -25,20 +25,31 @@ class Replacements:
 
     def substitute(self, read: PendingRead) -> PendingRead:
         """Return the read to send in order to answer `read`."""
-        argv = read.call.replacement
-        if not argv or time.monotonic() < self._retry_at.get(argv, 0):
+        if not read.call.replacement:
             return read
-        attempt = PendingRead(replace(read.call, argv=argv))
-        attempt.answer.add_done_callback(partial(self._finish, read))
+        commands = (read.call.replacement, *read.call.earlier_replacements)
+        now = time.monotonic()
+        return self._attempt(read, [argv for argv in commands if now >= self._retry_at.get(argv, 0)])
+
+    def _attempt(self, read: PendingRead, commands: Sequence[tuple[str, ...]]) -> PendingRead:
+        if not commands:
+            return read
+        attempt = PendingRead(replace(read.call, argv=commands[0]))
+        attempt.answer.add_done_callback(partial(self._finish, read, commands))
         return attempt
 
-    def _finish(self, read: PendingRead, attempt: Future[CommandResult | NodeUnreachableError]) -> None:
+    def _finish(
+        self,
+        read: PendingRead,
+        commands: Sequence[tuple[str, ...]],
+        attempt: Future[CommandResult | NodeUnreachableError],
+    ) -> None:
         if error := attempt.exception():
             read.answer.set_exception(error)
             return
         answer = attempt.result()
         if isinstance(answer, NodeUnreachableError) and answer.text.code in _REFUSALS:
-            self._retry_at[read.call.replacement] = time.monotonic() + RETRY_REFUSED_S
-            self._send([read])
+            self._retry_at[commands[0]] = time.monotonic() + RETRY_REFUSED_S
+            self._send([self._attempt(read, commands[1:])])
         else:
             read.answer.set_result(answer)

@@ -95,7 +95,8 @@ def _with_replacements(reads: Iterable[AllowedRead]) -> Iterator[AllowedRead]:
     for read in reads:
         yield read
         if replacement := replacement_of(read.fact, read.command):
-            yield replace(read, command=replacement)
+            for command in (replacement, *getattr(read.fact, "EARLIER_REPLACEMENTS", ())):
+                yield replace(read, command=command)
 
 
 def _secret_patterns() -> Iterator[str]:

@@ -14,6 +14,7 @@ from bot.cluster.host.root_disk import RootDisk
 from bot.cluster.packages.dpkg import DpkgState
 from bot.cluster.pve.snippets import Snippets
 from bot.commands.allowed_reads import AllowedRead
+from bot.commands.gather import _call
 from bot.connectors.ssh.command_line import wrap_with_timeout
 from bot.connectors.ssh.nodes import SshNodes
 from bot.connectors.ssh.reader import READER_PATH, Reader, sudoers_rule
@@ -141,3 +142,17 @@ def test_replacement_runs_if_the_node_allows_it_and_the_released_command_if_not(
             assert disk.stdout.startswith("replaced" if is_current else "Filesystem")
             assert clock.exit == 0
     assert log.read_text().count("COMMAND=") == (1 if is_current else 2)  # refused calls are not repeated
+
+
+@pytest.mark.parametrize("installed", [0, 1, 2])
+def test_newest_command_that_the_reader_knows_runs(node, monkeypatch, installed):
+    commands = [RootDisk.ARGV, ("echo", "earlier"), ("echo", "newest")]
+    node.install(Reader([AllowedRead(RootDisk, argv) for argv in commands[: installed + 1]]))
+    node.allow(sudoers_rule(USER))
+    monkeypatch.setattr(RootDisk, "REPLACEMENT_ARGV", commands[2], raising=False)
+    monkeypatch.setattr(RootDisk, "EARLIER_REPLACEMENTS", (commands[1],), raising=False)
+    login = node.sshd.login(user=USER, sudo=True, reader=Reader([AllowedRead(RootDisk, RootDisk.ARGV)]))
+    with closing(SshNodes({PVE01: login}, now_us=now_us)) as nodes:
+        for _round in range(2):
+            (disk,) = nodes.ask([_call(RootDisk, PVE01, RootDisk.ARGV)])
+            assert disk.stdout.startswith(("Filesystem", "earlier", "newest")[installed])
