@@ -2,6 +2,7 @@
 
 import pytest
 
+from bot.app.factories.base import node_reader
 from bot.cluster.host.kernel_log import KernelLog
 from bot.services.monitoring.snapshot import issue_keys
 from tests.field.journal import logging
@@ -15,6 +16,8 @@ OOPS = "Oops: Oops: 0002 [#1] PREEMPT SMP NOPTI"
 SOFT_LOCKUP = "watchdog: BUG: soft lockup - CPU#3 stuck for 26s! [kvm:4711]"
 DEAD_NVME = "nvme nvme1: Device not ready; aborting initialisation, CSTS=0x0"
 FAILED_PROBE = "ixgbe 0000:03:00.0: probe with driver ixgbe failed with error -5"
+DETACHED_NIC = "igc 0000:03:00.0 eno1: PCIe link lost, device now detached"
+REMOVED_NIC = "ixgbe 0000:03:00.0: Adapter removed"
 AER = "pcieport 0000:00:1c.0: PCIe Bus Error: severity={}, type=Transaction Layer, (Receiver ID)"
 FIRMWARE = ("event severity: corrected", "  section_type: PCIe error", "  device_id: 0000:41:00.0")
 READ_ONLY = "EXT4-fs ({}): Remounting filesystem read-only"
@@ -44,6 +47,8 @@ def damage(root, entries=(), files=None, **options):
         ([AER.format("Uncorrected (Non-Fatal)")], ("pcie", "0000:00:1c.0", 1, False)),
         (["{1}[Hardware Error]: " + line for line in FIRMWARE], ("pcie", "0000:41:00.0", 1, False)),
         (["md/raid1:md0: Disk failure on dm-4, disabling device."], ("disk", "dm-4", 1, True)),
+        ([DETACHED_NIC], ("nic", "eno1", 1, True)),
+        ([REMOVED_NIC], ("lost-device", "0000:03:00.0", 1, True)),
         ([DEAD_NVME], ("disk", "nvme1", 1, True)),
     ],
 )
@@ -57,6 +62,7 @@ def test_fault_is_counted_once(tmp_path, lines, fault):
     [
         ([OOPS], "oops", "kernel"),
         ([DEAD_NVME], "lost-device", "nvme1"),
+        ([REMOVED_NIC], "lost-device", "0000:03:00.0"),
         ([FAILED_PROBE], "lost-device", "0000:03:00.0"),
         (["ata4.00: revalidation failed (errno=-5)", "ata4.00: disable device"], "lost-device", "ata4"),
         (["mpt3sas_cm0: diag reset: FAILED"], "lost-device", "mpt3sas_cm0"),
@@ -64,6 +70,25 @@ def test_fault_is_counted_once(tmp_path, lines, fault):
 )
 def test_damage_during_the_boot_lasts(tmp_path, lines, kind, device, uptime_s):
     assert damage(tmp_path, kernel(*lines, age_s=uptime_s - 20), uptime_s=uptime_s) == [(kind, device, 1, True)]
+
+
+@pytest.mark.parametrize(("line", "device"), [(DETACHED_NIC, "eno1"), (REMOVED_NIC, "0000:03:00.0")])
+@pytest.mark.parametrize(
+    ("operstate", "speed", "is_back"), [("up", "", False), ("down", "-1", False), ("up", "2500", True)]
+)
+def test_lost_nic_is_back_only_with_a_link_and_a_speed(tmp_path, line, device, operstate, speed, is_back):
+    files = {
+        "sys/bus/pci/devices/0000:03:00.0/driver": "",
+        "sys/bus/pci/devices/0000:03:00.0/net/eno1": "",
+        "sys/class/net/eno1/operstate": operstate,
+        "sys/class/net/eno1/speed": speed,
+    }
+    expected = [] if is_back else [("lost-device", device, 1, True)]
+    assert damage(tmp_path, kernel(line, age_s=90_000), files) == expected
+
+
+def test_reader_of_0_6_is_asked_for_its_own_script():
+    assert "KernelLog.c1b7659c9b9c" in node_reader().command(KernelLog.EARLIER_REPLACEMENTS[-1], 20)
 
 
 def test_harmless_lines_and_cured_faults_are_quiet(tmp_path):

@@ -1,5 +1,7 @@
 """The scripts that summarize the kernel log on a node."""
 
+from functools import partial
+
 from bot.cluster.host import _kernel_messages as messages
 from bot.cluster.parsing._perl_read import perl_read
 
@@ -47,9 +49,7 @@ echo end"""
     .replace("@WANTED@", messages.RELEASED_WANTED)
 )  # fmt: skip
 
-PERL_READ = perl_read(
-    "kernel-log",
-    r"""
+_PERL_SCRIPT = r"""
 # Return whether a limit was reached, then the newest lines in their order. With --since, journalctl 252 needs
 # --reverse to return the newest.
 sub journal {
@@ -148,7 +148,7 @@ for my $device (sort keys %mentioned) {
         print "name", $device, value_of("/sys/bus/rbd/devices/$id/name") unless $is_snapshot;
     }
     print "working", $device if value_of("/sys/class/nvme/$device/state") eq "live"
-        or value_of("/sys/class/net/$device/operstate") eq "up";
+        or @NIC_WORKS@;
     print "bound", $device if -e "/sys/bus/pci/devices/$device/driver";
 }
 if (%count) {
@@ -158,13 +158,32 @@ if (%count) {
     }
 }
 print "end";
-""",
+"""
+# igc detaches a dead NIC and leaves its operstate up, but a detached device has no speed. Reading the speed takes the
+# RTNL lock, which a hung driver can hold, so only lost NICs are asked.
+_NIC_WORKS = r"""
+sub nic_works {
+    my ($device) = @_;
+    return 0 unless grep / \Q$device\E: (?:PCIe link lost|Adapter removed)/, map keys %$_, values %latest;
+    for my $name ($device, names_in("/sys/bus/pci/devices/$device/net")) {
+        return 1 if value_of("/sys/class/net/$name/operstate") eq "up" and length value_of("/sys/class/net/$name/speed");
+    }
+    return 0;
+}"""
+_build_read = partial(
+    perl_read,
+    "kernel-log",
     HOURS=HOURS,
     MAX_KILLS=MAX_KILLS,
     VOLATILE="; ".join(f"s~{old}~{new}~" for old, new in messages.VOLATILE),
     NOISE=messages.NOISE,
     REFUSED_COMMAND=messages.REFUSED_COMMAND,
     WANTED=messages.WANTED,
-    LASTING=messages.LASTING,
     EXT4_UNREPAIRED=messages.EXT4_UNREPAIRED,
+)
+PERL_READ = _build_read(
+    _PERL_SCRIPT + _NIC_WORKS, LASTING=f"{messages.LASTING}|{messages.NIC_REMOVED}", NIC_WORKS="nic_works($device)"
+)
+PERL_READ_0_6 = _build_read(
+    _PERL_SCRIPT, LASTING=messages.LASTING, NIC_WORKS='value_of("/sys/class/net/$device/operstate") eq "up"'
 )

@@ -84,7 +84,9 @@ LOST = (
     rf"|{_DISK_OR_NIC_DRIVER}: probe of ({_PCI_ADDRESS}) failed"
     rf"|\w+ {_PCI_ADDRESS} ([\w.-]+): (?:PCIe link lost|Adapter removed)"
 )
+NIC_REMOVED = rf"\w+ ({_PCI_ADDRESS}): Adapter removed"  # ixgbe does not name the interface
 
+# The script of 0.6.0 contains the following patterns and their parts, so they never change either.
 LASTING = f"{OOPS}|{LOST}|{ATA_DISABLED}|{ATA_UNRESPONSIVE}"
 """Logged once, although the damage stays."""
 # The first alternative that matches wins, and some of these extend a released one.

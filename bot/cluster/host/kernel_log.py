@@ -130,6 +130,7 @@ class KernelLog:
 
     ARGV: ClassVar[tuple[str, ...]] = ("sh", "-c", scripts.RELEASED_SCRIPT, "kernel-log")
     REPLACEMENT_ARGV: ClassVar[tuple[str, ...]] = scripts.PERL_READ
+    EARLIER_REPLACEMENTS: ClassVar[tuple[tuple[str, ...], ...]] = (scripts.PERL_READ_0_6,)
 
     hardware_faults: tuple[HardwareFault, ...] = ()
     oom_kills: tuple[OomKill, ...] = ()
@@ -282,7 +283,7 @@ def _lost_devices(records: _Records, lines: _CountedLines, devices: _Devices) ->
     unresponsive = _devices_in(messages.ATA_UNRESPONSIVE, lines)
     for _, line in lines:
         port = _device_in(messages.ATA_DISABLED, line)
-        device = port if port in unresponsive else _device_in(messages.LOST, line)
+        device = port if port in unresponsive else _device_in(f"{messages.LOST}|{messages.NIC_REMOVED}", line)
         # A controller that dies after its probe keeps its driver.
         was_probed_again = ": probe " in line.text and device in records.get("bound", ())
         if device and device not in working and not was_probed_again:
