@@ -8,11 +8,13 @@ from __future__ import annotations
 import re
 import shlex
 
+from bot.actions.logs.journal import Journal, drop_note_lines
 from bot.cli import _config_filters as config
 from bot.cli._config_filters import Filter, Hide, Keys, after, document, each_line, files, sections, setting, whole
 from bot.cluster.backups.jobs import CRON_FILE, JOBS_FILE
 from bot.cluster.host import boot_state, identity
 from bot.cluster.pve import key_lists
+from bot.cluster.pve.task_history import TaskLogs
 from bot.commands._reader_masks import BACKUP_KEYS, STORAGE_KEYS, declared_masks
 
 
@@ -67,7 +69,7 @@ def _task_log(text: str, hide: Hide) -> str:
         except ValueError:
             return match[1] + hide(match[2])
 
-    return re.sub(r"(starting new backup job: )(.*)", reduce, text)
+    return TaskLogs.MASKS.apply(re.sub(r"(starting new backup job: )(.*)", reduce, text))
 
 
 def _preconditions(line: str, hide: Hide) -> str:
@@ -110,6 +112,7 @@ FILTERS: dict[str, Filter] = {
     "HaResources": sections(_HA_RESOURCE),
     "HaRules": files(dict.fromkeys(("/etc/pve/ha/rules.cfg", "/etc/pve/ha/groups.cfg"), sections(_HA_RULE))),
     "Identity": files({"/proc/sys/kernel/hostname": _unchanged, identity.CONF: config.corosync_conf}),
+    "Journal": lambda text, _hide: Journal.MASKS.apply(drop_note_lines(text)),
     "Kernels": lambda text, _hide: re.sub(r"(?m)^(GRUB_DEFAULT=[^#\n]*)#.*", r"\1", text),
     "KeyLists": files(
         {key_lists.LOGINS: each_line(config.authorized_key), key_lists.HOSTS: each_line(config.known_host)}

@@ -216,6 +216,11 @@ def _redact(text: str) -> str:
     return redact_log(_INVALID_VALUE.sub(rf"\1 {MASK}", text))
 
 
+def _redact_lines(text: str) -> str:
+    """Mask a list of messages, in which only a private key spans lines."""
+    return "\n".join(map(_redact, redact(text).split("\n")))
+
+
 def _redact_output(output: str) -> str:
     """Mask secrets, but keep JSON and task lists parsable: a plain mask can reach the end of its line."""
     if _redact(output) == output:
@@ -223,7 +228,7 @@ def _redact_output(output: str) -> str:
     output = _HIDDEN_BYTES.sub(rf'\1"{MASK}"', output)
     with suppress(ValueError):
         return "".join(f"{json.dumps(_redact_json(json.loads(line)))}\n" for line in output.splitlines())
-    return "".join(part if _TASK.fullmatch(part) else _redact(part) for part in _TASK.split(output))
+    return "".join(part if _TASK.fullmatch(part) else _redact_lines(part) for part in _TASK.split(output))
 
 
 def _redact_json(value: Json, key: str = "") -> Json:

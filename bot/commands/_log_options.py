@@ -25,6 +25,8 @@ def find_log_options(line: str) -> Iterator[FreeTextSpan]:
     for option in _OPTION.finditer(line):
         name = option[1].lower()
         value = free_text._unquote(option[2])
+        if option[2].startswith(("\u00ab", "\u2039")):  # a French keyboard adds spaces inside guillemets
+            value = value.strip()
         end = option.end()
         if name in {"since", "until"}:
             value, end = time_options._value(line, option.start(2), _is_time)

@@ -55,6 +55,9 @@ _RELEASED_HASHES = {
     "TaskLogs.29eeb7549b58": "000cef262471",
     "Tasks.e533f4e54255": "cb8b0d9e4fae",
     "VzdumpJobs.4ba29fe3bb6f": "c3b6cf4e9101",
+    # The script of 0.6.0 returns guests' notes, so it must not stay in a new reader beside a replacement. Its successor
+    # has the same arguments and format, and takes over its name.
+    "Journal.031d2af5e58f": "35eb8dd89a8f",
 }
 
 

@@ -90,7 +90,7 @@ MASKS: dict[str, Masks] = {
     **_for("CephQuorum CephStatus", free_text=rf'"message" ?: ?"\K{JSON_STRING}'),
     **_for("GuestIndex", r"\.conf:smbios1:[ \t]*+\K.+"),  # can hold a cloud-init seed URL, in base64
     **_for("BondPorts Kernels", r"#\K.+"),
-    **_for("RunningBackups TaskLogs", _JOB_NOTES, free_text=r"^[^:\n]*(?::[^:\n]*){7}:[:-]\K.+"),
+    **_for("RunningBackups", _JOB_NOTES, free_text=r"^[^:\n]*(?::[^:\n]*){7}:[:-]\K.+"),
     **dict.fromkeys(("KernelLog", "LastInstall", "PreviousBoot", "SshTrust"), LOG_TEXT),
     **_for("MoveConditions", free_text=r"^\+(?!\{)\K.+"),
 }

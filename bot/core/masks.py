@@ -40,7 +40,9 @@ def _as_byte_list(word: str) -> str:
 
 
 # journalctl prints a message with a control character as a list of bytes, which the patterns for text cannot search.
-_SUSPECT_WORDS = "|".join(map(_as_byte_list, ("auth", "key", "pass", "secret", "token", "@")))
+_SUSPECT_WORDS = "|".join(
+    map(_as_byte_list, ("auth", "key", "pass", "secret", "token", "@", "update VM", "kvm", "://"))
+)
 _SUSPECT_BYTES = rf'"MESSAGE" ?: ?\[(?=[\d, ]*\b(?:{_SUSPECT_WORDS})\b)\K[\d, ]+'
 
 NO_SECRETS = Masks()

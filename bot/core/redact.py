@@ -24,10 +24,18 @@ def redact(text: str, known: Iterable[Secret] = ()) -> str:
 
 
 def redact_log(text: str) -> str:
-    """Mask a node's log text as the reader does. This masks more than `redact`, whose matches also refuse a plan."""
+    """Mask a node's log text as the reader does. This masks more than `redact`, whose matches also refuse a plan.
+
+    Pass one whole message. Nothing marks the end of a guest's notes, so all text that follows them is masked too.
+    """
     for secret in _SECRETS:
         text = secret.sub(_mask, text)
     return text
+
+
+def has_credential(command: str) -> bool:
+    """Return whether a command holds a password, token or key. It may hold the settings that only logs withhold."""
+    return any(secret.sub(_mask, command) != command for secret in _CERTAIN_SECRETS + _LIKELY_SECRETS)
 
 
 def _encodings(known: Iterable[Secret]) -> Iterator[str]:
@@ -119,4 +127,40 @@ _LIKELY_SECRETS = tuple(
         r"(?P<before>unable[ ]to[ ]parse[ ](?:config|config[ ]line|line):[ ])[^\r\n]+",
     )
 )
-_SECRETS = _CERTAIN_SECRETS + _LIKELY_SECRETS  # the reader has these too
+# The options of a guest that hold no free text. Proxmox VE hides cipassword itself.
+_PLAIN_OPTION = r"""(?:acpi|affinity|agent|allow-ksm|balloon|bios|boot|bootdisk|cicustom|cipassword|citype|ciupgrade
+    |cores|cpu|cpulimit|cpuunits|delete|force|hookscript|hostname|hotplug|hugepages|kvm|localtime|lock|machine|memory
+    |migrate_downtime|migrate_speed|name|onboot|ostype|protection|revert|rootfs|scsihw|shares|skiplock|sockets|startup
+    |swap|tablet|tags|template|vcpus|vga|vmgenid|vmstatestorage|watchdog
+    |(?:audio|dev|efidisk|hostpci|ide|ipconfig|mp|net|numa|parallel|rng|sata|scsi|serial|tpmstate|unused|usb|virtio
+    |virtiofs)\d*)"""
+_OTHER_OPTIONS = r"(?:(?:(?<=-description[ ])|(?=[^\n]*[ ]-description[ ]))[\s\S]+|[^\n]+)"  # notes span lines
+_REST_OF_COMMAND = r"(?:[^\n]+(?='[ ]failed)|[^\n]+)"
+_URL_PATH = r"[^\s\"'\\]*[^\s\"'\\:,)]"
+# What the reads of configuration files withhold, where a log repeats it.
+_WITHHELD_SETTINGS = tuple(
+    re.compile(pattern, re.VERBOSE)
+    for pattern in (
+        # Every changed option is logged, without quotes (qemu-server 9.2.6, API2/Qemu.pm: update_vm_api).
+        rf"(?P<before>update[ ]VM[ ]\d+:[^\n]*?[ ]-(?!{_PLAIN_OPTION}[ ])[a-z][\w-]*[ ]){_OTHER_OPTIONS}",
+        rf"(?P<before>vm[ ]\d+[ ]-[ ]unable[ ]to[ ]parse[ ]value[ ]of[ ]'(?!{_PLAIN_OPTION}')[\w.-]+'[ ]-[ ])[^\n]+",
+        # A start that times out quotes QEMU's command line, which has `args` and the decoded `smbios1`.
+        rf"(?P<before>/(?:kvm|qemu-system-\w+)[ ])-id[ ]\d{_REST_OF_COMMAND}",
+        # QEMU quotes an option that it rejects. Those that name a missing disk, bridge or device stay.
+        r"(?P<before>(?:kvm|qemu-system-\w+):[ ](?:warning:[ ])?--?(?:append|fw_cfg|smbios)[ ])(?:[^\n]+(?=:[ ])|[^\n]+)",
+        r"""(?P<before>(?:kvm|qemu-system-\w+):[ ]--?(?!blockdev|chardev|drive|netdev|device[ ](?:usb-host|vfio-pci))
+        \w[\w-]*[ ](?![\w.-]+:[ ])(?:[\w.-]+,)?)(?:(?!:[ ])[^\n])+""",
+        r"(?P<before>at[ ]line[ ]\\?[\"']lxc\.[\w.]+[ ]?=[ ]?)[^\n]+",
+        # The options of a backup job. A quoted value can hold quotes, so it ends only at the next option.
+        r"""(?P<before>--(?:comment|description|mailto|notes-template)[ =])
+        (?:\\*'[^\n]*?(?:'(?=[ ]--[a-z]|'[ ]failed)|(?![^\n])) | (?![-<])\S+)""",
+        rf"(?P<before>(?:up|down)[ ]cmd[ ]'(?:[\w./-]+[ ])?+)(?![\w./-]+'[ ]failed){_REST_OF_COMMAND}",  # ifupdown2
+        # A webhook's path or query is its password. Proxmox VE 8 logs the URL when a notification fails.
+        rf"(?P<before>ould[ ]not[ ](?:notify|test[ ]target)[^\n]{{0,500}}?://[^\s/?]+[/?]){_URL_PATH}",
+        rf"(?P<before>redirected[ ]from[ ]https?://[^\s/?]+[/?]){_URL_PATH}",
+        rf"""(?P<before>://(?:hooks\.slack\.com/|api\.telegram\.org/|hc-ping\.com/|ntfy\.sh/
+        |[^\s/]{{1,255}}/(?:api/)?(?:web)?hook(?:s|b2)?/)){_URL_PATH}""",
+    )
+)
+# The reader has these too. Settings come first, because another mask could hide the words that identify one.
+_SECRETS = _WITHHELD_SETTINGS + _CERTAIN_SECRETS + _LIKELY_SECRETS

@@ -13,12 +13,15 @@ from bot.cluster.host.unit_kinds import SPAWN_FAILED_ID
 from bot.commands.allowed_reads import AllowedRead
 from bot.commands.phrases.answer import answer_line
 from bot.commands.policy import Rule
+from bot.connectors.ssh import messages
 from bot.core.action import PerNode, Severity
 from bot.core.identity import MembershipStatus
-from bot.demo.cluster.simulated import SimulatedCluster
+from bot.core.step_ticket import unit_name
+from bot.demo.cluster.simulated import SimulatedCluster, pve_new
+from bot.demo.cluster.workloads import sample_cluster
 from bot.services.sharing import is_shareable
 from tests.support.builders import ALICE
-from tests.support.in_process import Result, build_processor, run
+from tests.support.in_process import Result, build_processor, run, ssh_failure
 from tests.support.journal_files import JournalNodes, entry, write_journal
 from tests.support.recorded_host import recorded
 from tests.support.simulated_nodes import SimulatedNodes
@@ -54,6 +57,55 @@ def test_only_covered_units_leave_the_node(node_with):
     )
     assert texts(run(nodes, "logs pve01")) == ["disk error", "chrony failed", "start VM 101"]
     assert "private" not in nodes.outputs[0].stdout
+
+
+@pytest.mark.parametrize("unit", [f"{unit_name('62w7tc2bxa-1')}.service", "run-r0a1b.scope", "run-p71-i371.scope"])
+def test_proxmox_tools_are_shown_from_a_step_of_the_bot(node_with, unit):
+    tools = ["qm", "pvesh", "pveceph", "pvenode", "qmrestore"]
+    nodes = node_with(
+        *(entry(3, f"VM 100 {program}", program, _SYSTEMD_UNIT=unit) for program in [*tools, "app"]),
+        entry(2, "VM 100 private", "qm", _SYSTEMD_UNIT=unit, _UID=1000),
+        entry(1, "VM 100 private", "systemd", _PID=1, UNIT=unit),
+    )
+    assert texts(run(nodes, "logs --guest 100")) == [f"VM 100 {tool}" for tool in tools]
+
+
+@pytest.mark.parametrize(
+    "typed",
+    [
+        "“can\u2019t lock”",
+        "“storage \u2018nfs\u2019”",
+        "« I/O error »",
+        "«\u00a0I/O error\u202f»",
+        "“storage « nfs »”",
+        "“qm —force…”",
+    ],
+)
+def test_grep_accepts_the_punctuation_of_a_phone(node_with, typed):
+    message = "qm --force... can't lock storage 'nfs': I/O error"
+    nodes = node_with(entry(2, message), entry(1, "other"))
+    result = run(nodes, f"logs --grep {typed}")
+    assert texts(result) == texts(run(nodes, result.report.buttons[0].line)) == [message]
+
+
+@pytest.mark.parametrize(("typed", "codes"), [("error|Started", ["logs.literal-search"]), ("a|b", []), ("error", [])])
+def test_pattern_without_a_match_is_explained(node_with, typed, codes):
+    assert run(node_with(entry(1, "Started a|b")), f'logs --grep "{typed}"').codes == codes
+
+
+@pytest.mark.parametrize("line", ["logs", "storage", "guests", "tasks"])
+def test_removed_node_does_not_make_a_report_unknown(line):
+    class WithRemovedNode:
+        members = SimulatedNodes(SimulatedCluster(sample_cluster(pve_new())))
+        names = (*members.names, "old04")
+
+        def ask(self, calls):
+            silence = ssh_failure(messages.REFUSED, "old04")
+            return [silence if call.node == "old04" else self.members.ask([call])[0] for call in calls]
+
+    report = run(WithRemovedNode(), line).report
+    assert report.level == run(WithRemovedNode.members, line).report.level
+    assert Severity.UNKNOWN not in [finding.level for finding in report.findings]
 
 
 def test_failed_exec_is_shown_although_journald_lost_its_unit(node_with):
@@ -256,6 +308,11 @@ def test_missing_previous_boot_is_recognized(version):
         ("--unit ceph-osd", "osd failed"),
         ("--unit ceph-osd@2.service --until 3m", "osd"),
         ("--unit ceph-mon", ""),
+        ("--unit ceph", "osd failed"),
+        ("--unit zfs", "import"),
+        ("--unit pvesr", "replication"),
+        ("--unit pve-dbus-vmstate", "conntrack"),
+        ("--guest 100", "conntrack"),
         (r"--unit mnt-nas\x2d1.mount", "denied"),
         ("--unit pvestatd --until now", "old"),
         ("--since 6m --until 3m", "booted osd"),
@@ -270,6 +327,9 @@ def test_selection_with_real_journalctl(node_with, options, expected):
         entry(200, "osd", "ceph-osd@2"),
         entry(100, "failed", "systemd", _PID=1, _SYSTEMD_CGROUP="/init.scope", UNIT="ceph-osd@2.service"),
         entry(50, "denied", "mount", _SYSTEMD_UNIT=r"mnt-nas\x2d1.mount"),
+        entry(40, "import", "zfs-import@tank"),
+        entry(30, "replication", "pvescheduler"),
+        entry(20, "conntrack", "pve-dbus-vmstate@100"),
         write=write_journal,
     )
     assert texts(run(nodes, f"logs pve01 {options}")) == expected.split()

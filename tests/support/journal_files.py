@@ -61,19 +61,23 @@ def _install(folder, command):
 
 
 class JournalNodes:
-    """Each node has its entries, oldest first. The read runs in the reader, unless `as_root`."""
+    """Each node has its entries, oldest first. The read runs in the reader, unless `as_root`.
 
-    def __init__(self, folder, entries_by_node, *, write=write_export, as_root=False):
+    `program` is an installed reader of another version.
+    """
+
+    def __init__(self, folder, entries_by_node, *, write=write_export, as_root=False, program=""):
         self.names = tuple(map(NodeName, entries_by_node))
         self.outputs = []
         self._folder = folder
         self._as_root = as_root
         self._reader = Reader([AllowedRead(Journal, Journal.COMMAND, Journal.ARGUMENTS)])
+        program = program or self._reader.program
         for node, entries in entries_by_node.items():
             home = folder / node
             home.mkdir()
             write(home, entries)
-            (home / "reader").write_text(self._reader.program.replace('PATH => "', f'PATH => "{home}:'))
+            (home / "reader").write_text(program.replace('PATH => "', f'PATH => "{home}:'))
 
     def ask(self, calls):
         return [replace(self._answer(call), sent_at_us=NOW_S * 10**6) for call in calls]

@@ -22,9 +22,11 @@ from bot.core.units import SECOND_US
 # A VMID in messages, HA resources, volumes, interfaces, paths, units and task IDs.
 _GUEST = (
     r"(?:\b(?:vm|ct|vmid|guest|container)[ :=-]'?|\b(?:subvol|base|lxc)-|\b(?:qemu-server|qemu|lxc|images)/"
-    r"|\bcleanup for |\bpve-container(?:-debug)?@|\b(?:tap|veth|fwbr|fwln|fwpr)){id}(?!\d)"
+    r"|\bcleanup for |\bpve-(?:container|container-debug|dbus-vmstate)@|\b(?:tap|veth|fwbr|fwln|fwpr)){id}(?!\d)"
     r"|(?<![\w-]){id}\.scope|UPID(?::[^:\s]+){{5}}:{id}:|^{id}-\d+: "
 )
+_QUOTE = re.compile('[\u00ab\u2039] ?| ?[\u00bb\u203a]|["`\u2018-\u201f\u2032\u2033]')
+_PATTERN_SYNTAX = re.compile(r"[|*?\\]|\.\+|\[\w-\w|^\^|\$$")
 
 
 def build_report(args: Args, facts: Facts, _after: Facts) -> Report:
@@ -36,7 +38,9 @@ def build_report(args: Args, facts: Facts, _after: Facts) -> Report:
     page = build_page(journals, _build_filter(args, facts), shown)
     if page.unread_us is not None:
         findings.append(Finding(Severity.NOTE, _NOT_SEARCHED.format(time=format_timestamp(page.unread_us))))
-    is_incomplete = facts.clocks.errors or facts.journals.errors or (page.cursor and not page.lines)
+    if not page.lines and _PATTERN_SYNTAX.search(args.grep or ""):
+        findings.append(Finding(Severity.NOTE, _LITERAL_SEARCH))
+    is_incomplete = any(finding.level is Severity.UNKNOWN for finding in findings) or (page.cursor and not page.lines)
     return Report(
         Severity.UNKNOWN if is_incomplete else Severity.NOTE,
         _headline(args, page, args.node or _NODES.format(n=len(journals))),
@@ -52,8 +56,14 @@ def build_report(args: Args, facts: Facts, _after: Facts) -> Report:
 
 
 def _check_nodes(facts: Facts) -> Iterator[Finding]:
+    members: set[str] = set()
+    for identity in facts.identities.by_node.values():
+        members.update(identity.conf.nodes if identity.conf else ())
     for node, why in {**facts.clocks.errors, **facts.journals.errors}.items():
-        yield Finding(Severity.UNKNOWN, _NODE_NOT_READ.format(node=node, why=why))
+        if members and node not in members and node in facts.clocks.errors:
+            yield Finding(Severity.NOTE, _NOT_A_MEMBER.format(node=node))
+        else:
+            yield Finding(Severity.UNKNOWN, _NODE_NOT_READ.format(node=node, why=why))
     for node, journal in facts.journals.by_node.items():
         if not journal.has_boot:
             yield Finding(Severity.NOTE, _NO_PREVIOUS_BOOT.format(node=node))
@@ -65,16 +75,21 @@ def _check_nodes(facts: Facts) -> Iterator[Finding]:
 
 
 def _build_filter(args: Args, facts: Facts) -> Callable[[Message], bool]:
-    search_text = re.sub(r"\s+", " ", args.grep or "").casefold()
+    search_text = _fold(re.sub(r"\s+", " ", args.grep or ""))
     vmid = _resolve_vmid(args, facts)
     guest = re.compile("" if vmid is None else _GUEST.format(id=vmid), re.IGNORECASE)
 
     @cache
     def is_wanted(message: Message) -> bool:
-        has_text = search_text in f"{message.program}: {message.text}".casefold()
+        has_text = search_text in _fold(f"{message.program}: {message.text}")
         return has_text and guest.search(f"{message.text} {message.unit}") is not None
 
     return is_wanted
+
+
+def _fold(text: str) -> str:
+    """Ignore case, and the punctuation that a phone substitutes. Masking also changes a line's quotes."""
+    return _QUOTE.sub("'", text).replace("\N{EM DASH}", "--").replace("…", "...").casefold()
 
 
 def _resolve_vmid(args: Args, facts: Facts) -> int | None:
@@ -164,6 +179,11 @@ _OLDER = Text("Older lines")
 _NEWEST = Text("Newest lines")
 _NAMES_UNKNOWN = Text("Cannot look up “{name}”, because /etc/pve could not be read. Use the VMID.")
 _NODE_NOT_READ = Text("The journal of {node} was not read: {why}", code="logs.not-read")
+_NOT_A_MEMBER = Text("Skipped {node}, which is not a cluster member and did not respond", code="logs.not-a-member")
+_LITERAL_SEARCH = Text(
+    "--grep searches for literal text, without wildcards or alternatives. Search for one word or phrase at a time.",
+    code="logs.literal-search",
+)
 _NO_PREVIOUS_BOOT = Text("The journal of {node} has no previous boot", code="logs.no-previous-boot")
 _NOT_SEARCHED = Text(
     "Lines before {time} were not searched. Continue with the older lines, or use --unit, --kernel or --until.",

@@ -9,7 +9,8 @@ from zoneinfo import ZoneInfo
 
 from bot.actions.logs.journal import Journal
 from bot.cluster.host.clock import Clock
-from bot.cluster.host.unit_kinds import is_covered_unit
+from bot.cluster.host.identity import Identity
+from bot.cluster.host.unit_kinds import LOG_UNIT_PATTERN
 from bot.cluster.operations.rollout.args import Zone
 from bot.cluster.pve.guest_index import GuestIndex
 from bot.cluster.pve.guest_selector import GuestSelector
@@ -23,7 +24,13 @@ _PAGE_LINES = 200  # distinct lines to read from each node
 _SEARCH_LINES = 6000  # from all nodes together, because the bot masks each line before it searches
 _GREP_MAX = 200
 _LATEST_US = 4_102_444_800 * SECOND_US  # 2100
-_UNIT_OF_PROGRAM = {"pmxcfs": "pve-cluster", "chronyd": "chrony", "smartd": "smartmontools", "zed": "zfs-zed"}
+_UNIT_OF_PROGRAM = {
+    "pmxcfs": "pve-cluster",
+    "chronyd": "chrony",
+    "smartd": "smartmontools",
+    "zed": "zfs-zed",
+    "pvesr": "pvescheduler",
+}
 
 
 class _Unit(str):
@@ -32,7 +39,7 @@ class _Unit(str):
     def __new__(cls, word: str) -> Self:
         name = word.removesuffix(".service")
         name = _UNIT_OF_PROGRAM.get(name, name)
-        if not is_covered_unit(name):
+        if not re.fullmatch(LOG_UNIT_PATTERN, name):
             raise UserError(_NOT_COVERED.format(word=truncate(word)))
         return super().__new__(cls, name)
 
@@ -95,6 +102,7 @@ class Facts:
     clocks: PerNode[Clock]
     journals: PerNode[Journal] = NOT_QUERIED
     guests: PerNode[GuestIndex] = NOT_QUERIED
+    identities: PerNode[Identity] = NOT_QUERIED
 
 
 def followup_reads(args: Args, facts: Facts) -> FollowupReads:
@@ -109,7 +117,11 @@ def followup_reads(args: Args, facts: Facts) -> FollowupReads:
     source = args.unit or ("kernel" if args.kernel else "all")
     argv = Journal.argv(source, since_us, until_us, limit, previous_boot=args.previous_boot)
     index_nodes = nodes[:2] if args.guest and args.guest.id is None else []
-    return {"journals": dict.fromkeys(nodes, argv), "guests": dict.fromkeys(index_nodes, GuestIndex.ARGV)}
+    return {
+        "journals": dict.fromkeys(nodes, argv),
+        "guests": dict.fromkeys(index_nodes, GuestIndex.ARGV),
+        "identities": dict.fromkeys(nodes if facts.clocks.errors else [], Identity.ARGV),
+    }
 
 
 def resolve_period(args: Args, facts: Facts) -> tuple[int, int]:

@@ -9,13 +9,14 @@ import re
 from dataclasses import dataclass
 from typing import ClassVar, NamedTuple, Self
 
-from bot.cluster.host.unit_kinds import IDENTIFIERS, SPAWN_FAILED_ID, UNIT_PATTERN
+from bot.cluster.host.unit_kinds import IDENTIFIERS, LOG_UNIT_PATTERN, SPAWN_FAILED_ID
 from bot.cluster.parsing._perl_read import perl_read
 from bot.core.action import CommandResult, ParseError
 from bot.core.masks import Masks
 from bot.core.redact import redact_log
 
 # It prints "TIME NUMBER" for each line, newest first. A line's first occurrence adds "UNIT PROGRAM >TEXT".
+# An installed reader answers with its own version of this script (see `_read_names.py`), so keep that format.
 _SCRIPT = r"""
 my ($source, $boot, $since, $until, $limit) = @ARGV[1 .. 5];
 my $covered = qr'\A@UNITS@\z';
@@ -25,7 +26,8 @@ push @options, "--boot=-1" if $boot eq "previous";
 push @options, sprintf "--until=\@%d", $until / 1e6 + 1 if $until;
 if ($source eq "kernel") { push @options, "_TRANSPORT=kernel" }
 elsif ($source ne "all") { push @options, "--unit=$source" }
-push @options, "--unit=$source\@*" if $source =~ /^(ceph-|zfs-|nut-|systemd-|pve-container|ifup|dnsmasq)[a-z-]*$/;
+push @options, "--unit=$source\@*" if $source =~ /^(ceph-|zfs-|nut-|systemd-|pve-container|pve-dbus|ifup|dnsmasq)[a-z-]*$/;
+push @options, "--unit=$source-*", "--unit=$source.target" if $source =~ /^(ceph|nut|zfs)$/;
 my $pid = open my $journal, "-|", "journalctl", @options or die "journalctl: $!\n";
 
 # See systemd's "Journal Export Format".
@@ -51,7 +53,8 @@ sub covered_unit {
     my $unit = $entry->{_PID} eq "1" ? $entry->{UNIT} || "-" : $entry->{_SYSTEMD_UNIT};
     $unit ||= $entry->{UNIT} if $entry->{_UID} eq "0" and $entry->{MESSAGE_ID} eq "@SPAWN_FAILED@";
     return $unit if $unit =~ $covered or $unit =~ /\A(-|\d+\.scope|[\w-]+\.target)\z/;
-    return if $entry->{_PID} eq "1" or $entry->{_UID} ne "0" or $unit !~ /\A(|session-\w+\.scope|cron\.service)\z/;
+    return if $entry->{_PID} eq "1" or $entry->{_UID} ne "0";
+    return if $unit !~ /\A(|(session|run)-[\w-]+\.scope|(cron|pve-cluster-bot-[\w.-]+)\.service)\z/;
     my $program = $entry->{SYSLOG_IDENTIFIER};
     return $program =~ $covered || $program =~ /\A(@IDENTIFIERS@)\z/ ? "-" : "";
 }
@@ -61,6 +64,10 @@ my %in_key;
 sub lines_of {
     my ($message, $unit) = @_;
     $message =~ s/\e\[[\d;]*[A-Za-z]//g;
+    # The masks see one line at a time, and would not recognize the later lines of a guest's notes.
+    $message =~ s/@SETTINGS@[^\r\n]*\K[\r\n]\s*\S.*/ ***/s;
+    # The reason for a failed start follows QEMU's command line, and would be cut off.
+    $message =~ s{/(?:kvm|qemu-system-\w+) \K-id \d.*(?=' failed: )}{***}s;
     my @lines = reverse grep /\S/, split /[\r\n]+/, $message;
     splice @lines, 50, -50, "[...]" if @lines > 100;
     for (@lines) {
@@ -96,10 +103,35 @@ while (my $entry = next_entry()) {
 close $journal or exit 1;
 print "end";
 """
+_SETTINGS = re.compile(r"(?:update VM \d+|starting new backup job): ")
 _ROW = re.compile(r"(\d{1,16}) (\d+)(?: (\S+) (\S+) >(.*))?")
 _LAST_ROW = re.compile(r"end|more (\d{1,16})")
 # systemd 252, then 257.
 _NO_BOOT = re.compile(r"Data from the specified boot|Specifying boot ID or boot offset|No journal boot entry found")
+
+
+def drop_note_lines(output: str) -> str:
+    """Remove all but the first line of each entry that quotes settings. The reader of 0.6.0 returns them.
+
+    The lines of an entry share their time, and come last line first.
+    """
+    if not _SETTINGS.search(output):
+        return output
+    rows = output.split("\n")
+    matches = [_ROW.fullmatch(row) for row in rows]
+    definitions: dict[str, str] = {}  # by the number of the line
+    first_rows: dict[str, int] = {}  # by the time of the entry
+    for index, match in enumerate(matches):
+        if match and _SETTINGS.search(definitions.setdefault(match[2], match.string[match.end(2) :])):
+            first_rows[match[1]] = index
+    kept = []
+    for index, match in enumerate(matches):
+        if match is None:
+            kept.append(rows[index])
+        elif index >= first_rows.get(match[1], 0):
+            # A removed row may have defined a line that another entry repeats.
+            kept.append(f"{match[1]} {match[2]}{definitions.pop(match[2], '')}")
+    return "\n".join(kept)
 
 
 class Message(NamedTuple):
@@ -121,9 +153,14 @@ class Journal:
     """
 
     COMMAND: ClassVar = perl_read(
-        "logs", _SCRIPT, UNITS=UNIT_PATTERN, IDENTIFIERS="|".join(IDENTIFIERS), SPAWN_FAILED=SPAWN_FAILED_ID
+        "logs",
+        _SCRIPT,
+        UNITS=LOG_UNIT_PATTERN,
+        IDENTIFIERS="|".join(IDENTIFIERS),
+        SPAWN_FAILED=SPAWN_FAILED_ID,
+        SETTINGS=_SETTINGS.pattern,
     )
-    ARGUMENTS: ClassVar = (f"all|kernel|{UNIT_PATTERN}", "any|previous", "[0-9]{1,19}", "[0-9]{1,16}", "[0-9]{1,4}")
+    ARGUMENTS: ClassVar = (f"all|kernel|{LOG_UNIT_PATTERN}", "any|previous", "[0-9]{1,19}", "[0-9]{1,16}", "[0-9]{1,4}")
     MASKS: ClassVar[Masks] = Masks(free_text=(r"^\d+ \d+ \S+ \S+ >\K.+",))
     MAX_BYTES: ClassVar[int] = 4 << 20
 
@@ -141,7 +178,9 @@ class Journal:
         """Errors quote no log line, because they may be logged."""
         if _NO_BOOT.search(output.stderr):
             return cls(has_boot=False)
-        *rows, last_row = output.stdout.removesuffix("\n").split("\n")
+        if "reader: invalid arguments" in output.stderr:
+            raise ParseError("the reader lacks this unit. Update it: pve-cluster-bot init root@NODE --read-only")
+        *rows, last_row = drop_note_lines(output.stdout).removesuffix("\n").split("\n")
         ending = _LAST_ROW.fullmatch(last_row)
         if output.exit != 0 or ending is None:
             raise ParseError(f"line {len(rows) + 1}: incomplete, exit code {output.exit}. {output.stderr}".strip())

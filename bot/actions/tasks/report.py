@@ -33,7 +33,9 @@ _HOUR_S = 3600
 
 def report(args: Args, facts: Facts, _after: Facts) -> Report:
     args, facts = read_as_node(args, facts)
-    silent = [no_answer_finding(node, why) for node, why in facts.history.errors.items()]
+    silent = [
+        no_answer_finding(node, why) for node, why in facts.history.errors.items() if not _is_outside(node, facts)
+    ]
     if not facts.history.by_node:
         return Report(Severity.UNKNOWN, UNREADABLE, findings=tuple(silent), data=_data(args, facts, None, [], []))
     vmid = selected_vmid(args, facts)
@@ -104,6 +106,12 @@ def _pairs(args: Args, facts: Facts, resolved: int) -> Iterator[tuple[Text, Text
     yield PERIOD, period
     if resolved:
         yield RESOLVED, SUCCEEDED_LATER.format(n=resolved)
+
+
+def _is_outside(node: NodeName, facts: Facts) -> bool:
+    """Return whether a host is silent and no member lists it, as after `remove`."""
+    node_lists = [members.nodes for members in facts.members.by_node.values() if members.nodes]
+    return node in facts.members.errors and bool(node_lists) and all(node not in nodes for nodes in node_lists)
 
 
 def _shorter_periods(args: Args, facts: Facts) -> dict[NodeName, int]:

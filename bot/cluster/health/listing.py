@@ -113,8 +113,10 @@ class ListingFacts(FactGroup):
             yield Finding(Severity.UNKNOWN, text, command="status", subject=Subject(silent))
 
     def check_reads(self, **reads: Sequence[PerNode[Any]]) -> Iterator[Finding]:
-        """Report the failed reads of each topic, except on offline nodes."""
-        return not_checked(reads, [NodeName(node) for node in self._offline], Severity.UNKNOWN)
+        """Report the failed reads of each topic, except on offline nodes and on silent hosts outside the cluster."""
+        members = self.base.views.ids
+        outsiders = [node for node in self.members.errors if members and node not in members]
+        return not_checked(reads, [*map(NodeName, self._offline), *outsiders], Severity.UNKNOWN)
 
     def unreadable_report(self, headline: Text, key: str, *reads: PerNode[Any]) -> Report:
         """Report that there is nothing to list from, with the reason for each node."""

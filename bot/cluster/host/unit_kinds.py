@@ -36,6 +36,9 @@ UNIT_PATTERN = (
 )
 """A covered unit. `.service` may be left out."""
 
+LOG_UNIT_PATTERN = rf"(?:{UNIT_PATTERN}|pve-dbus-vmstate(?:@[0-9]{{1,9}})?(?:\.service)?)"
+"""A unit that `logs` shows. A VM's migration helper is no service of the node, so the health checks do not cover it."""
+
 IDENTIFIERS = (
     "kernel",
     "systemd",
@@ -48,8 +51,11 @@ IDENTIFIERS = (
     "ha-manager",
     "pvecm",
     "pvesm",
+    "pveceph",
+    "pvenode",
+    "qmrestore",
 )
-"""The programs that also log from outside a covered unit, such as root's shell or a VM's scope."""
+"""The programs that also log from outside a covered unit, such as root's shell, a step of the bot or a VM's scope."""
 
 SPAWN_FAILED_ID = "641257651c1b4ec9a8624d7a40a9e1e7"
 """The MESSAGE_ID with which a child of systemd logs that it cannot execute a unit's program."""

@@ -13,6 +13,7 @@ from typing import ClassVar, Self
 from bot.cluster.pve.guest_needs import require_grep_output
 from bot.core.action import CommandResult, ParseError
 from bot.core.failure_cause import CONTEXT_LINES, find_cause, shorten
+from bot.core.masks import Masks
 from bot.core.units import SECOND_US
 
 DIRECTORY = "/var/log/pve/tasks"
@@ -30,6 +31,13 @@ _LOG_PATTERN = "ERROR: |^INFO: (Finished Backup of VM|starting new backup job:) 
 _BACKUP_COMMAND = re.compile(r"INFO: starting new backup job: (.*)")
 _WARNINGS = re.compile(r"WARNINGS: \d+")
 _MAX_LOG_LINES = 1000
+_LOG_PATH = r"[^:\n]*(?::[^:\n]*){7}:"
+_NOTE_LINES = (
+    # The log of a change to a VM quotes its notes, and grep can start among them. The task's status has the error.
+    r"^[^:\n]*(?::[^:\n]*){4}:qmconfig(?::[^:\n]*){2}:[:-]\K.+",
+    # In another task, a hook script can set notes. They end at the next error at the latest.
+    rf"update VM \d+:.*? -description \K.*(?:\n{_LOG_PATH}-.*)*",
+)
 
 
 @dataclass(frozen=True)
@@ -145,6 +153,7 @@ class TaskLogs:
     """The errors in some tasks' logs, by UPID. A log that was deleted has no entry."""
 
     MAX_BYTES: ClassVar[int] = 32 << 20
+    MASKS: ClassVar[Masks] = Masks(hidden=_NOTE_LINES, free_text=(rf"^{_LOG_PATH}[:-]\K.+",))
 
     by_upid: Mapping[str, TaskErrors] = field(default_factory=dict)
 
@@ -158,7 +167,8 @@ class TaskLogs:
     def parse(cls, output: CommandResult) -> Self:
         require_grep_output(output)
         logs: dict[str, list[str]] = {}
-        for number, line in enumerate(output.stdout.split("\n"), 1):
+        without_notes = Masks(hidden=_NOTE_LINES).apply(output.stdout)
+        for number, line in enumerate(without_notes.split("\n"), 1):
             if match := _LOG_LINE.fullmatch(line):
                 logs.setdefault(match[1], []).append(match[7])
             elif line not in {"", "--"}:

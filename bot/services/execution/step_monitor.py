@@ -13,7 +13,6 @@ from bot.approvals.step_output import last_message, tail, with_first_error_last
 from bot.commands.gather import BmcClient, Prober, StepExecutor
 from bot.core.action import NOT_YET, NodeUnreachableError, ParseError
 from bot.core.backoff import backoff_s
-from bot.core.declared_command import RUN_ACTION
 from bot.core.i18n import Language, Text, UserError, replace_surrogates
 from bot.core.names import ClusterName, Secret
 from bot.core.redact import redact, redact_log
@@ -156,7 +155,7 @@ class StepMonitor:
             status, error = self._poll(request, ticket)
             result = self._outcome(request, ticket, status, run.boot_id)
             if status is not None:
-                printed, lost_at_us = _combined_output(status), self._deadline(self.pace.grace_s)
+                printed, lost_at_us = self._combined_output(request, status), self._deadline(self.pace.grace_s)
             elif self.now_us() >= lost_at_us:
                 try:
                     check_stop()
@@ -165,15 +164,17 @@ class StepMonitor:
             if result is None and self.now_us() >= until_us:
                 result = StepResult(StepOutcome.UNKNOWN)
             is_lasting = error and (result is not None or failures >= _ROUTINE_FAILURES)
-            latest = f"{(printed or run.said).rstrip()}\n{error}".lstrip() if is_lasting else printed
+            latest = printed
+            if is_lasting:
+                latest = f"{(printed or run.said).rstrip()}\n{self.sanitize(request, error)}".lstrip()
             if result is not None and result.fate is not StepOutcome.ACTIVE:
-                output = self.sanitize(request, latest) or run.said
+                output = latest or run.said
                 return _finished_run(replace(run, said=output), result, status, request.plan.steps[number].marker)
             if result is not None:
                 until_us = max(until_us, self._deadline(grace_s))
             if latest != shown or (status is not None and not ticket.kill_on_timeout):
                 shown = latest
-                heard(self.sanitize(request, shown))
+                heard(shown)
             retry_s = backoff_s(failures, first_s=self.pace.silent_s, max_s=self.pace.silent_max_s)
             self.sleep(min(retry_s if status is None else wait_s, self._seconds_until(until_us)))
             wait_s = min(wait_s * 1.5, self.pace.look_max_s)
@@ -343,10 +344,14 @@ class StepMonitor:
             given = [self.secret(step.secret) for step in request.plan.steps if step.secret]
         except UserError as reason:
             return NOT_READ.format(why=reason.text).render(self.language) if printed else ""
-        output = redact(replace_surrogates(printed), given)
-        if request.plan.action == RUN_ACTION:  # a team's command can print anything, like a log
-            output = redact_log(output)
+        output = redact_log(redact(replace_surrogates(printed), given))  # qm, pct and pvesh print their task's log
         return _NO_TEXT.sub("\N{REPLACEMENT CHARACTER}", output)
+
+    def _combined_output(self, request: Request, status: StepStatus) -> str:
+        """Sanitize each stream alone: the mask for a VM's notes reaches the end of its text, and would hide the error."""
+        stdout = self.sanitize(request, status.out)
+        stderr = self.sanitize(request, status.err)
+        return stdout if stderr in {"", stdout} else f"{stdout}\n{stderr}"
 
     def _secret(self, request: Request, number: int) -> Secret | None:
         reference = request.plan.steps[number].secret
@@ -359,10 +364,6 @@ def _finished_run(run: StepRun, result: StepResult, status: StepStatus | None, m
     progress = PROGRESS[result.fate]
     output = with_first_error_last(run.said) if progress is Progress.FAILED else run.said
     return replace(run, progress=progress, exit=result.exit, said=output)
-
-
-def _combined_output(status: StepStatus | None) -> str:
-    return "" if status is None else status.out + (f"\n{status.err}" if status.err else "")
 
 
 NO_ANSWER = Text("{node} did not acknowledge this step. The bot reads the outcome from the node.")

@@ -1,0 +1,156 @@
+"""Settings that other reads withhold do not come back through the journal or a task log."""
+
+import gzip
+import json
+from pathlib import Path
+from types import SimpleNamespace
+
+import pytest
+
+from bot.actions.logs.journal import Journal
+from bot.cluster.parsing.journal import parse_journal
+from bot.cluster.pve.task_history import DIRECTORY, TaskLogs
+from bot.core.action import CommandResult
+from bot.core.redact import has_credential, redact_log
+from bot.services.execution.step_monitor import StepMonitor
+from tests.actions.test_logs import texts
+from tests.connectors.ssh.test_reader_masks import recorded, through_reader
+from tests.support.in_process import run
+from tests.support.journal_files import JournalNodes, entry
+
+TESTS = Path(__file__).parents[1]
+LOGINS = ["root", "reader", "released reader"]
+UPDATE = "<root@pam> update VM 100:"
+# Each message, with the text that is masked between « and ».
+MESSAGES = [
+    f"{UPDATE} -cores 2 -description «**Password:** hunter -memory hunter»",
+    f"{UPDATE} -description «# Login\nroot / hunter\n\nERROR: hunter\n»",
+    f"{UPDATE} -description «# Login\nroot / hunter again»",
+    f"{UPDATE} -description «***\r\nhunter\r\nupdate VM 1: hunter»",
+    f"{UPDATE} -args «-fw_cfg name=opt/a,string=hunter»",
+    f"{UPDATE} -cipassword <hidden> -name web -smbios1 «base64=1,serial=hunter»",
+    f"{UPDATE} -delete ide2 net1 -future-option «hunter»",
+    "vm 100 - unable to parse value of 'smbios1' - «got 'hunter'»",
+    "start failed: command '/usr/bin/kvm «-id 100 -smbios 'type=1,serial=hunter' -x hunter»' failed: got timeout",
+    "kvm: -fw_cfg «string=pin: hunter»: name is required",
+    "kvm: -object secret,«data=hunter»: Parameter 'id' is missing",
+    "kvm: -spice «pin=hunter»: Invalid parameter 'pin'",
+    "Failed to parse config file 'config' at line 'lxc.environment = «PIN hunter'»",
+    "INFO: starting new backup job: vzdump 100 --notes-template «'it'\\''s hunter'» --storage nfs --mailto «hunter@a.example»",
+    "warning: vmbr0: post-up cmd 'login «'a' hunter»' failed: returned 1",
+    "could not notify via endpoint(s): chat: https://chat.example/«a/hunter?b=hunter»: status code 404",
+    "Could not test target: https://chat.example?«hunter»: status code 404 (redirected from https://a.example/«hunter»)",
+    "POST https://hooks.slack.com/«services/T0/B0/hunter» https://discord.com/api/webhooks/«1/hunter»",
+    "POST https://api.telegram.org/«bot1:hunter/sendMessage»",
+]
+
+
+def logged(message):
+    return message.replace("«", "").replace("»", "")
+
+
+def shown(message):
+    return "***".join(message.replace("»", "«").split("«")[::2])
+
+
+def journal_nodes(folder, login, entries):
+    program = ""
+    if login == "released reader":
+        reader = TESTS / "release/upgrade_fixture/1cdcae78/reader.json.gz"
+        program = json.loads(gzip.decompress(reader.read_bytes()))["program"]
+    return JournalNodes(folder, {"pve01": entries}, as_root=login == "root", program=program)
+
+
+def lines_in(stdout):
+    return [message.text for _, message in reversed(Journal.parse(CommandResult("pve01", 0, stdout)).entries)]
+
+
+@pytest.mark.parametrize("login", LOGINS)
+def test_logs_and_its_recording_withhold_settings(tmp_path, login):
+    nodes = journal_nodes(tmp_path, login, [entry(99 - n, logged(text)) for n, text in enumerate(MESSAGES)])
+    assert texts(run(nodes, "logs --grep hunter")) == []
+    stdout = nodes.outputs[0].stdout
+    recording = recorded("Journal", stdout)
+    assert lines_in(stdout) == [*map(shown, MESSAGES)]
+    assert len(lines_in(recording)) == len(MESSAGES)
+    assert "hunter" not in recording
+    assert login != "reader" or "hunter" not in stdout
+
+
+@pytest.mark.parametrize("login", LOGINS)
+def test_long_note_takes_no_line_of_another_entry(tmp_path, login):
+    note = f"{UPDATE} -description \nstarted" + "".join(f"\nhunter {n}" for n in range(150))
+    nodes = journal_nodes(tmp_path, login, [entry(3, "started"), entry(2, note), entry(1, "first\nsecond")])
+    lines = [line.removesuffix(" ***") for line in texts(run(nodes, "logs"))]
+    assert lines == ["started", f"{UPDATE} -description", "first", "second"]
+
+
+def test_reason_survives_a_long_qemu_command(tmp_path):
+    message = f"start failed: command '/usr/bin/kvm «-id 100{' -device a' * 400}»' failed: got timeout"
+    assert texts(run(journal_nodes(tmp_path, "reader", [entry(1, logged(message))]), "logs")) == [shown(message)]
+
+
+def test_unit_that_the_released_reader_lacks_names_the_update(tmp_path):
+    result = run(journal_nodes(tmp_path, "released reader", []), "logs --unit pve-dbus-vmstate")
+    assert "--read-only" in result.finding("logs.not-read").text.render("en")
+
+
+def test_journal_lines_of_findings_withhold_settings(tmp_path):
+    messages = [list(text.encode()) if "\r" in text else text for text in map(logged, MESSAGES)]
+    journal = "".join(json.dumps({"MESSAGE": text, "__REALTIME_TIMESTAMP": "1"}) + "\n" for text in messages)
+    assert [line.text for line in parse_journal(journal)] == [*map(shown, MESSAGES)]
+    for output in (through_reader(tmp_path, "DaemonLog", journal), recorded("DaemonLog", journal)):
+        assert "hunter" not in output
+        assert "104, 117" not in output
+        assert len(parse_journal(output)) == len(MESSAGES)
+
+
+@pytest.mark.parametrize("message", MESSAGES)
+def test_step_output_withholds_settings(message):
+    request = SimpleNamespace(plan=SimpleNamespace(action="guest", steps=()))
+    status = SimpleNamespace(out=logged(message), err="VM is locked")
+    assert object.__new__(StepMonitor)._combined_output(request, status) == f"{shown(message)}\nVM is locked"
+
+
+def test_only_notes_hide_later_lines():
+    assert redact_log(f"{UPDATE} -args hunter\nstarted") == f"{UPDATE} -args ***\nstarted"
+    assert redact_log(f"{UPDATE} -args a -description b\nhunter") == f"{UPDATE} -args ***"
+
+
+@pytest.mark.parametrize(
+    ("task_type", "lines"),
+    [
+        ("qmconfig", ["-if login failed: hunter", ":ERROR: hunter"]),
+        ("qmstart", ["-update VM 100: -description hunter", "-if login failed: hunter"]),
+    ],
+)
+def test_task_log_withholds_notes(tmp_path, task_type, lines):
+    upid = f"UPID:pve01:0000A1B2:0001C3D4:65A1B2C0:{task_type}:100:root@pam:"
+    status = "command 'tool' failed: exit code 1"
+    log = "".join(f"{DIRECTORY}/0/{upid}{line}\n" for line in [*lines, f":TASK ERROR: {status}"])
+    masked = [through_reader(tmp_path, "TaskLogs", log), recorded("TaskLogs", log)]
+    assert "hunter" not in "".join(masked)
+    for output in (log, *masked):
+        explanation = TaskLogs.parse(CommandResult("pve01", 0, output)).by_upid[upid].after_status(status)
+        assert explanation.endswith(status)
+        assert "hunter" not in explanation
+
+
+@pytest.mark.parametrize(
+    "message",
+    [
+        f"{UPDATE} -delete description -lock backup -net0 virtio,bridge=vmbr0 -scsi0 local-lvm:32",
+        "vm 100 - unable to parse value of 'cores' - type check ('integer') failed - got 'x'",
+        "kvm: -device vfio-pci,host=0000:01:00.0,id=hostpci0: vfio 0000:01:00.0: failed to open /dev/vfio/1",
+        "kvm: -nope: invalid option",
+        "post-up cmd '/root/routes' failed: returned 1",
+        "E: Failed to fetch https://enterprise.proxmox.com/debian/pve/dists/trixie/InRelease 401",
+    ],
+)
+def test_other_settings_stay(message):
+    assert redact_log(message) == message
+
+
+def test_withheld_setting_in_a_command_is_no_credential():
+    assert not has_credential("vzdump 100 --notes-template nightly --mailto ops@a.example")
+    assert has_credential("tool --api-key hunter")
