@@ -29,10 +29,13 @@ ASSERTION = "./src/osd/osd_types.cc: 5888: FAILED ceph_assert(clone_overlap.coun
 READ = " ".join(UnitFaults.ARGV)
 
 
-def with_failed(state, unit, error="no such device", node="pve02", system="running 4000", file_state="enabled"):
+def with_failed(state, unit, error="no such device", node="pve02", system="running 4000", file_state="enabled", **more):
     entry = json.dumps({"__REALTIME_TIMESTAMP": "@NOW-30000@000000", "MESSAGE": error})
     properties = f"Id={unit}\tActiveState=failed\tResult=exit-code\tUnitFileState={file_state}"
-    output = f"system {system}\nunit {properties}\nlog error {unit} 1 {entry}\n"
+    properties += "".join(f"\t{name}={value}" for name, value in more.items())
+    output = f"system {system}\nunit {properties}\n"
+    if error:
+        output += f"log error {unit} 1 {entry}\n"
     return state.set("commands", {READ: [0, output, ""]}, [node])
 
 
@@ -175,13 +178,17 @@ def test_failed_import_explains_the_inactive_storage():
 @pytest.mark.parametrize(
     ("unit", "options", "alarms"),
     [
-        ("zfs-import@other", {}, ["unit.failed"]),
+        ("zfs-import@other", {}, []),
+        ("zfs-import-scan", {"error": None}, []),
         (r"zfs-import@tank\x2d1", {}, []),
         ("zfs-import-cache", {"error": "cannot import 'tank-1': pool already exists"}, []),
-        ("zfs-import-cache", {"error": "cannot import 'other': no such pool or dataset"}, ["unit.failed"]),
+        ("zfs-import-cache", {"error": "cannot import 'other': no such pool or dataset"}, []),
         ("zfs-import-scan", {"error": "cannot import 'nas': pool was previously in use from another system."}, []),
         ("smartmontools", {"error": "Unable to monitor any SMART enabled devices. Exiting..."}, []),
         ("smartmontools", {}, ["unit.failed"]),
+        ("smartmontools", {"error": None, "ExecMainStatus": 17}, []),
+        ("smartmontools", {"error": None, "ExecMainStatus": 2}, ["unit.failed"]),
+        ("frr", {"ExecMainStatus": 17}, ["unit.failed"]),
         ("pve-daily-update", {}, []),
         ("corosync-qdevice", {}, []),
         ("frr", {"file_state": "disabled"}, []),
@@ -196,6 +203,70 @@ def test_only_a_needed_unit_of_a_running_node_warns(unit, options, alarms):
     assert state.run("status").alarms == alarms
 
 
+@pytest.mark.parametrize("unit", ["zfs-import@tank", "zfs-import-cache", "zfs-import-scan"])
+@pytest.mark.parametrize(
+    ("storage", "is_needed"),
+    [
+        ("zfspool: data\n\tpool tank/vms", True),
+        ("dir: data\n\tpath /tank/backups", True),
+        ("zfspool: data\n\tpool tank\n\tdisable", False),
+        ("zfspool: data\n\tpool tank\n\tnodes pve01", False),
+        ("zfspool: data\n\tpool tank2", False),
+    ],
+)
+def test_failed_import_alerts_only_if_a_storage_uses_the_pool(unit, storage, is_needed):
+    state = healthy().substitute("files", "/etc/pve/storage.cfg", r"\Z", f"{storage}\n")
+    with_failed(state, f"{unit}.service", "cannot import 'tank': no such pool available")
+    assert any(unit in text for text in alerts(state).values()) == is_needed
+
+
+@pytest.mark.parametrize(
+    ("unit", "file_state", "is_advised"),
+    [
+        ("zfs-import@gone.service", "enabled", True),
+        ("zfs-import@tank.service", "enabled", False),
+        ("zfs-import-cache.service", "enabled", False),
+        ("mnt-pve-usb.mount", "enabled", True),
+        ("mnt-pve-usb.mount", "generated", False),
+        ("networking.service", "enabled", False),
+    ],
+)
+def test_disabling_is_advised_only_for_a_possible_leftover(unit, file_state, is_advised):
+    pools = {" ".join(ZfsPools.ARGV): [0, "/proc/spl/kstat/zfs/tank/state:ONLINE\n", ""]}
+    result = with_failed(healthy().set("commands", pools), unit, file_state=file_state).run()
+    assert (f"systemctl disable {unit.removesuffix('.service')}" in result.text) == is_advised
+
+
+@pytest.mark.parametrize(
+    ("osd", "down", "is_alerted"),
+    [(9, {}, False), (9, {3: "in"}, False), (0, {}, False), (0, {0: "in"}, True), (3, {}, True)],
+    ids=["destroyed", "another is down", "ID reused on pve01", "disk moved here", "not marked down yet"],
+)
+def test_failed_osd_alerts_only_while_it_exists(osd, down, is_alerted):
+    state = with_osds(healthy(), down, [("OSD_DOWN", "1 osds down", False)] if down else [])
+    with_failed(state, f"ceph-osd@{osd}.service", ASSERTION, file_state="enabled-runtime")
+    assert any(ASSERTION in text for text in alerts(state).values()) == is_alerted
+    assert ("unit.others-failed" in state.run().codes) != is_alerted
+
+
+@pytest.mark.parametrize(
+    ("unit", "properties", "can_start"),
+    [
+        ("pve-guests", {}, False),
+        ("frr", {"RefuseManualStart": "yes"}, False),
+        ("frr", {"RefuseManualStart": "no"}, True),
+    ],
+)
+def test_start_is_not_advised_if_systemd_refuses_it(unit, properties, can_start):
+    finding = with_failed(healthy(), f"{unit}.service", **properties).run().finding("unit.failed")
+    assert ("start the unit" in advice(finding)) == can_start
+
+
+def test_start_of_pve_guests_is_not_advised_after_an_ordering_cycle():
+    state = recording(healthy(), UnitFaults, "cycle-257", ("qmeventd", "pve-guests"))
+    assert "refuses a manual start" in advice(state.run().finding("unit.not-started"))
+
+
 @pytest.mark.parametrize("answer", [[1, "", "Failed to connect to bus"], [0, "", ""]])
 def test_failed_read_is_not_checked(answer):
     assert "units" in healthy().set("commands", {READ: answer}, ["pve02"]).run().report.data["not_checked"]
@@ -208,6 +279,7 @@ def test_rollout_tells_a_standing_failure_from_a_new_one():
     assert baseline("frr.service", "before") == baseline("frr.service", "after")
     assert baseline("frr.service", "before") != baseline("multipathd.service", "before")
     assert baseline("corosync-qdevice.service", "unused") == []
+    assert baseline("zfs-import@gone.service", "no such pool available") == []
 
 
 def test_simulated_failure_is_reported_and_refuses_no_reboot():

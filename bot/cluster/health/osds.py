@@ -9,6 +9,7 @@ from dataclasses import dataclass
 from bot.cluster.health.declaration import EVERYWHERE, Alert, InRollout, InStatus, Read, Topic, declare
 from bot.cluster.health.facts import Facts
 from bot.cluster.health.nodes import STARTUP_S
+from bot.cluster.host.unit_faults import UnitFaults
 from bot.cluster.packages.summaries import abbreviate
 from bot.cluster.pve.ceph import Ceph
 from bot.cluster.pveceph.health import CephStatus, cluster_status
@@ -94,7 +95,15 @@ def _unknown(facts: Facts) -> Iterator[str]:
 
 
 def _query(argv: tuple[str, ...]) -> Callable[[Facts], dict[NodeName, tuple[str, ...]]]:
-    return lambda facts: dict.fromkeys([node for node, own in facts.ceph.by_node.items() if _unreported(own)][:1], argv)
+    return lambda facts: dict.fromkeys(_nodes_to_ask(facts)[:1], argv)
+
+
+def _nodes_to_ask(facts: Facts) -> list[NodeName]:
+    # The check of the units also needs the OSD map, to tell whether a failed OSD still exists.
+    faults = [fault for units in facts.read(UnitFaults).by_node.values() for fault in units.faults]
+    if any(fault.name.startswith("ceph-osd@") for fault in faults):
+        return [node for node, status in facts.ceph.by_node.items() if status.health]
+    return [node for node, status in facts.ceph.by_node.items() if _unreported(status)]
 
 
 def _reads(facts: Facts) -> tuple[PerNode[CephStatus], PerNode[OsdStates], PerNode[OsdHosts]] | tuple[()]:

@@ -10,7 +10,8 @@ import shlex
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
 
-from bot.cluster.health._unit_effects import alert_keys_of_effects, find_effect, unescape_unit
+from bot.cluster.health._needless_units import is_destroyed_osd, is_leftover_import, is_needless_import
+from bot.cluster.health._unit_effects import alert_keys_of_effects, find_effect
 from bot.cluster.health.declaration import Alert, InRollout, InStatus, Read, Topic, declare, unread
 from bot.cluster.health.evidence import evidence_of, with_evidence, without_evidence
 from bot.cluster.health.facts import Facts
@@ -24,6 +25,7 @@ from bot.core.names import NodeName
 from bot.core.units import SECOND_US
 
 _QDEVICE = "corosync-qdevice"
+_GUESTS = "pve-guests"
 _MAX_QUOTED = 3
 _MAX_NAMED = 6
 _NEEDS_PMXCFS = re.compile(r"pve(?!-cluster|netcommit|banner|fw-logger|-lxc)|spiceproxy|proxmox-firewall")
@@ -31,6 +33,11 @@ _NEEDS_PMXCFS = re.compile(r"pve(?!-cluster|netcommit|banner|fw-logger|-lxc)|spi
 _HARMLESS = re.compile(
     r"systemd-networkd-wait-online|chrony-wait|systemd-coredump@|pve-daily-update|fstrim|systemd-tmpfiles-clean"
 )
+# Units that can outlive their disk, UPS or network. The bot never suggests disabling any other.
+_OPTIONAL = re.compile(
+    r"mnt-.+\.mount|nut-.+|apcupsd|smartmontools|multipathd|iscsid|open-iscsi|nfs-server|frr|dnsmasq"
+)
+_NO_SMART_DISKS_STATUS = 17  # smartd(8)
 _NO_SMART_DISKS = "Unable to monitor any SMART enabled devices"  # as behind many RAID controllers
 _BAD_CERTIFICATE_STORE = "Can't init nss"
 
@@ -52,7 +59,7 @@ def _check(facts: Facts) -> Iterator[Finding]:
                 minor.append(fault.name)
         if minor:
             text = _OTHERS.format(node=node, n=len(minor), units=abbreviate(sorted(minor), _MAX_NAMED))
-            yield Finding(Severity.NOTE, text, subject=subject)
+            yield Finding(Severity.NOTE, text, _fix_leftovers(facts, node, units), subject=subject)
 
 
 def _is_consequence(facts: Facts, node: NodeName, fault: UnitFault) -> bool:
@@ -78,24 +85,16 @@ def _is_minor(facts: Facts, node: NodeName, fault: UnitFault) -> bool:
         return facts.views.is_unjoined(node)
     if fault.name == _QDEVICE:
         return not (facts.views.file and facts.views.file.device)
-    if _is_needless_import(facts, node, fault) or _NO_SMART_DISKS in fault.quote:
+    if is_needless_import(facts, node, fault) or is_destroyed_osd(facts, node, fault) or _has_no_smart_disks(fault):
         return True
     is_required = any(_holds_up(fault, other) for other in facts.read(UnitFaults).by_node[node].faults)
     return not is_required and (fault.is_disabled or _HARMLESS.match(fault.name) is not None)
 
 
-def _is_needless_import(facts: Facts, node: NodeName, fault: UnitFault) -> bool:
-    """Several units and pvestatd race to import a pool, and the losers fail."""
-    pools = facts.zfs_pools.by_node.get(node)
-    if pools is None or not fault.name.startswith("zfs-import"):
-        return False
-    if instance := fault.name.partition("@")[2]:
-        return unescape_unit(instance) in pools.states
-    # The scan also finds the pools on disks that are passed to a VM. Importing one would corrupt it.
-    if fault.name == "zfs-import-scan" and "in use from another system" in fault.quote:
-        return all(storage.type != "zfspool" for storage in facts.inactive_storages.get(node, {}).values())
-    refused = re.findall(r"cannot import '([^']+)'", fault.quote)
-    return bool(refused) and all(pool in pools.states for pool in refused)
+def _has_no_smart_disks(fault: UnitFault) -> bool:
+    # The exit status outlasts the journal, but an older reader returns only the quote.
+    is_smartd = fault.name in {"smartd", "smartmontools"}
+    return is_smartd and (fault.exit_status == _NO_SMART_DISKS_STATUS or _NO_SMART_DISKS in fault.quote)
 
 
 def _describe(facts: Facts, node: NodeName, fault: UnitFault) -> Text:
@@ -121,13 +120,25 @@ def _extend(text: Text, *sentences: Text) -> Text:
 
 def _fix(node: NodeName, fault: UnitFault) -> Text:
     """Give no command that starts the unit: starting networking, chrony or pve-guests can disrupt a node."""
+    only_at_boot = fault.refuses_manual_start or fault.name == _GUESTS
     if fault.is_in_cycle:
-        fix = _REMOVE_CYCLE
+        advice = [_REMOVE_CYCLE_BEFORE_BOOT if only_at_boot else _REMOVE_CYCLE]
     elif _has_bad_certificate_store(fault):
-        fix = _REPLACE_STORE
+        advice = [_REPLACE_STORE]
+    elif not fault.has_failed:
+        advice = [_CHECK_DEPENDENCIES]
     else:
-        fix = _READ_LOG if fault.has_failed else _CHECK_DEPENDENCIES
-    return fix.format(node=node, unit=shlex.quote(fault.name))
+        advice = [_FIX_BEFORE_BOOT if only_at_boot else _READ_LOG]
+    if fault.name == _GUESTS:
+        advice.append(_START_GUESTS)
+    elif fault.has_failed and fault.is_enabled and _OPTIONAL.fullmatch(fault.name):
+        advice.append(_DISABLE)
+    return _extend(*(sentence.format(node=node, unit=shlex.quote(fault.name)) for sentence in advice))
+
+
+def _fix_leftovers(facts: Facts, node: NodeName, units: UnitFaults) -> Text | None:
+    names = [fault.name for fault in units.faults if is_leftover_import(facts, node, fault)]
+    return _DISABLE_IMPORTS.format(node=node, n=len(names), units=shlex.join(names)) if names else None
 
 
 def _has_bad_certificate_store(fault: UnitFault) -> bool:
@@ -183,7 +194,9 @@ def _unknown(facts: Facts) -> Iterator[str]:
     for node, units in read.by_node.items():
         # The finding of a storage may have taken over a unit's, under a key that does not follow from the unit.
         may_be_merged = node in facts.inactive_storages and bool(units.faults)
-        if may_be_merged or not units.is_settled:
+        has_failed_import = any(fault.name.startswith("zfs-import") for fault in units.faults)
+        may_need_pool = has_failed_import and facts.from_member(facts.storages, node) is None
+        if may_be_merged or may_need_pool or not units.is_settled:
             yield node
 
 
@@ -199,12 +212,26 @@ _READ_LOG = Text(
     "On {node}: journalctl -u {unit}. Fix the cause before you start the unit. If the failure no longer matters: "
     "systemctl reset-failed {unit}"
 )
+_FIX_BEFORE_BOOT = Text(
+    "On {node}: journalctl -u {unit}. This unit refuses a manual start, so fix the cause before the next boot. "
+    "To clear the warning: systemctl reset-failed {unit}"
+)
+_START_GUESTS = Text("Guests with onboot may not have started. Start those that should run")
+_DISABLE = Text("If {node} no longer needs the unit, keep it from failing at the next boot: systemctl disable {unit}")
+_DISABLE_IMPORTS = Text(
+    "No enabled storage uses the missing ZFS {n:pool|pools}. If {n:it is|they are} gone for good, run on {node}: "
+    "systemctl disable {units}; systemctl reset-failed {units}"
+)
 _CHECK_DEPENDENCIES = Text(
     "On {node}: journalctl -u {unit}. Look for a failed dependency with systemctl list-dependencies {unit}, and for an "
     "ordering cycle with systemd-analyze verify default.target"
 )
 _REMOVE_CYCLE = Text(
     "Besides starting {unit}, remove the ordering cycle, or any boot can repeat this. On {node}, "
+    "systemd-analyze verify default.target shows the cycle, and systemd-delta the local changes to units"
+)
+_REMOVE_CYCLE_BEFORE_BOOT = Text(
+    "{unit} refuses a manual start, so remove the ordering cycle before the next boot. On {node}, "
     "systemd-analyze verify default.target shows the cycle, and systemd-delta the local changes to units"
 )
 _REPLACE_STORE = Text(

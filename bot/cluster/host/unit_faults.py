@@ -152,6 +152,17 @@ for (1, 2) {
 """
 
 
+def _build_read(properties: str) -> tuple[str, ...]:
+    return perl_read(
+        "unit-faults",
+        _SCRIPT,
+        COVERED=UNIT_PATTERN,
+        PROPERTIES=properties,
+        ERROR_WORDS=_ERROR_WORDS,
+        SPAWN_FAILED=SPAWN_FAILED_ID,
+    )
+
+
 @dataclass(frozen=True)
 class UnitFault:
     """A covered unit that should run and does not.
@@ -163,6 +174,9 @@ class UnitFault:
         at_us: When that was logged, by the node's clock.
         requires: The units without which it cannot start.
         is_disabled: Whether nothing is set up to start it again.
+        is_enabled: Whether `systemctl enable` has set it up. A static or generated unit is neither.
+        exit_status: That of its main process. It is 0 under an older reader.
+        refuses_manual_start: Whether systemd starts it only as a dependency. It is False under an older reader.
     """
 
     name: str
@@ -171,6 +185,9 @@ class UnitFault:
     at_us: int = 0
     requires: frozenset[str] = frozenset()
     is_disabled: bool = False
+    is_enabled: bool = False
+    exit_status: int = 0
+    refuses_manual_start: bool = False
 
     @property
     def has_failed(self) -> bool:
@@ -197,14 +214,8 @@ class UnitFaults:
         is_settled: False while the node boots or shuts down.
     """
 
-    ARGV: ClassVar[tuple[str, ...]] = perl_read(
-        "unit-faults",
-        _SCRIPT,
-        COVERED=UNIT_PATTERN,
-        PROPERTIES=_PROPERTIES,
-        ERROR_WORDS=_ERROR_WORDS,
-        SPAWN_FAILED=SPAWN_FAILED_ID,
-    )
+    ARGV: ClassVar[tuple[str, ...]] = _build_read(_PROPERTIES)
+    REPLACEMENT_ARGV: ClassVar[tuple[str, ...]] = _build_read(f"{_PROPERTIES},ExecMainStatus,RefuseManualStart")
     MASKS: ClassVar[Masks] = JOURNAL_JSON
 
     faults: tuple[UnitFault, ...] = ()
@@ -253,6 +264,9 @@ def _parse_unit(row: str, entries: Mapping[str, list[_Entry]], loop_results: Map
         _short_name(properties["Id"]),
         requires=frozenset(map(_short_name, required.replace("\\\\", "\\").split())),
         is_disabled=properties.get("UnitFileState") == "disabled" and not properties.get("TriggeredBy"),
+        is_enabled=properties.get("UnitFileState") == "enabled",
+        exit_status=int(properties.get("ExecMainStatus", 0)),
+        refuses_manual_start=properties.get("RefuseManualStart") == "yes",
     )
     log = entries.get(properties["Id"], [])
     if properties["ActiveState"] == "inactive":
@@ -268,8 +282,7 @@ def _if_not_started(unit: UnitFault, properties: Mapping[str, str], log: Sequenc
     for entry in log:
         if entry.kind == "dropped" and entry.monotonic_us >= tried_us and not unit.is_disabled:
             return replace(unit, quote=_shorten(entry.line.text), at_us=entry.line.at_us)
-    is_enabled = properties.get("UnitFileState") == "enabled"
-    starts_at_boot = is_enabled and "multi-user.target" in properties.get("WantedBy", "").split()
+    starts_at_boot = unit.is_enabled and "multi-user.target" in properties.get("WantedBy", "").split()
     # A package can install a oneshot for the next boot, or a daemon that its socket starts.
     can_wait = properties.get("Type") == "oneshot" or bool(properties.get("TriggeredBy"))
     return unit if starts_at_boot and not tried_us and not can_wait else None
