@@ -48,6 +48,7 @@ READS = (
     *("wizard --cluster pve-new", "help", "aide", "requests list mine", "requests list REQUEST"),
     *("audit list", "audit show REQUEST", "audit request REQUEST", "audit verify", "audit chart"),
     *("history", "ack", "snooze", "pmxcfs list", "status --all", "power on pve04 --dry-run"),
+    *("power status", "logs pve01", "run list", "run restart-unit pve01 chrony --dry-run"),
 )
 WORKLOAD_READS = (
     "guests",
@@ -59,6 +60,7 @@ WORKLOAD_READS = (
     "tasks",
     "impact",
     "impact new03",
+    "replication disable 133-0 --dry-run",
 )
 # Keys that are data rather than field names: hosts, guests, link numbers and addresses.
 DATA_KEY = re.compile(r"(pve|new)\d+|(vm|ct):\d+|[\d./]+")

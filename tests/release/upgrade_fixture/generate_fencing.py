@@ -7,6 +7,7 @@ import json
 import sqlite3
 import sys
 import tomllib
+from collections.abc import Callable
 from contextlib import closing
 from pathlib import Path
 from tempfile import TemporaryDirectory
@@ -19,6 +20,8 @@ from tests.release.upgrade_fixture.deployment import Deployment, deploy
 from tests.release.upgrade_fixture.generate import OUTBOX_EMPTY, START_US, dump_postgres, wait_for
 from tests.release.upgrade_fixture.generate_outage import run_request
 from tests.store.postgres import running_postgres
+
+Populate = Callable[[Deployment], dict[str, object]]
 
 
 def populate(site: Deployment) -> dict[str, object]:
@@ -35,7 +38,7 @@ def populate(site: Deployment) -> dict[str, object]:
     return {"binding": config["clusters"]["pve-prod"]["bmc"]["pve03"], "cycle": cycle, "recover": recover}
 
 
-def generate(url: str, target: Path) -> None:
+def generate(url: str, target: Path, populate: Populate) -> None:
     target.mkdir(parents=True)
     with TemporaryDirectory() as name, deploy(Path(name), url, cooldown=False, updating=True, fencing=True) as site:
         store.upgrade(url, lambda: START_US)
@@ -48,19 +51,19 @@ def generate(url: str, target: Path) -> None:
         (target / "nodes.json").write_text(json.dumps(nodes | {"tickets": {}}))  # no step is running
 
 
-def main(target: Path) -> None:
+def main(target: Path, populate: Populate) -> None:
     assert Path(store.__file__).is_relative_to(Path.cwd()), "bot must be imported from the exported release"
     with TemporaryDirectory() as name:
-        generate(f"sqlite:///{name}/bot.db", target / "sqlite")
+        generate(f"sqlite:///{name}/bot.db", target / "sqlite", populate)
         with closing(sqlite3.connect(f"{name}/bot.db")) as database:
             (target / "sqlite/dump.sql").write_text("\n".join(database.iterdump()) + "\n")
     with running_postgres() as server:
         url = server.new("fixture")
-        generate(url, target / "postgresql")
+        generate(url, target / "postgresql", populate)
         (target / "postgresql/dump.sql").write_text(dump_postgres(server, url))
     installed = {"program": node_reader().program, "sudoers": sudoers_rule("pvebot")}
     (target / "reader.json.gz").write_bytes(gzip.compress(json.dumps(installed).encode(), mtime=0))
 
 
 if __name__ == "__main__":
-    main(Path(sys.argv[1]).resolve())
+    main(Path(sys.argv[1]).resolve(), populate)
