@@ -10,6 +10,7 @@ from typing import Annotated
 
 import typer
 
+from bot.actions.run import check_commands
 from bot.app.factories import base
 from bot.app.factories._paced_reads import is_timeout
 from bot.approvals.repository import CorruptRequestError
@@ -102,6 +103,8 @@ def _collect(config: Path, *, slack: bool, ssh: bool) -> list[Section]:
         read = base.load_config(config)
         lines += [("config", Finding(Severity.GOOD, READ.format(path=config)))]
         lines += [("config", finding) for finding in check_watches(read, config)]
+        commands = [table.declare(name) for name, table in read.commands.items()]
+        lines += [("config", finding) for finding in check_commands(commands)]
         lines += [("policy", finding) for finding in check_open_changes(read, RISKS, OPT_IN_ACTIONS)]
         lines += _check_empty_groups(read)
         lines += [("policy", finding) for finding in check_disabled_changes(read, RISKS, OPT_IN_ACTIONS)]

@@ -287,6 +287,12 @@ def _parse_option_value(option: Parameter, value: str, subcommand: AnySubcommand
 def _convert(parameter: Parameter, word: str, subcommand: AnySubcommand, action: Action) -> Any:
     try:
         return parameter.kind(word)
+    except UserError as error:
+        if action.name != RUN_ACTION:
+            raise
+        # The value may only be in the wrong place, and no manual shows the order of a team's command.
+        text = _WITH_USAGE.format(error=error.text, usage=_usage(action, subcommand))
+        raise UserError(text.with_code(error.text.code)) from error
     except ValueError as error:
         raise UserError(
             BAD_VALUE.format(word=truncate(word), name=parameter.name.upper(), usage=_usage(action, subcommand))
@@ -320,6 +326,7 @@ TOO_MANY = Text("Unexpected argument “{word}”. Usage: {usage}")
 TOO_MANY_NODES = Text("Unexpected argument “{word}”. Separate several nodes with commas, or use --all. Usage: {usage}")
 MISSING = Text("{name} is missing. Usage: {usage}")
 BAD_VALUE = Text("“{word}” is not a valid {name}. Usage: {usage}")
+_WITH_USAGE = Text("{error}\nUsage: {usage}")
 _USE_RENEW = Text("`certs update` keeps certificates. To force a new one, run /pve-cluster certs renew --node NODE")
 _AFTER_REASON = Text(
     "Unexpected argument “{word}”. If it is part of the reason, put the reason in quotes. Usage: {usage}"

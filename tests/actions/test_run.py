@@ -9,6 +9,7 @@ from bot.approvals.messages import InteractionType
 from bot.approvals.request import State
 from bot.commands.parser import IncompleteCommandError, parse
 from bot.commands.phrases.answer import answer_line
+from bot.commands.phrases.rules import NO_SERVICE
 from bot.commands.planner import READ_ONLY_SETUP
 from bot.commands.policy import Rule, requester_groups
 from bot.core.action import Risk, Severity
@@ -140,11 +141,46 @@ def test_run_before_a_built_in_read_is_still_a_phrase(harness):
         assert not ask(harness, phrase).refused
 
 
-def test_no_phrase_offers_a_command(harness):
+def test_phrase_offers_the_list_but_no_command(harness):
     for phrase in ("restart chrony on pve01", "restart-unit pve01 chrony", "please run restart-unit on pve01"):
         answer = ask(harness, phrase).answer
         assert answer.proposal is None
-        assert not any(line.startswith("run") for line in answer.offers)
+        assert [line for line in answer.offers if line.startswith("run")] == ["run list"], phrase
+
+
+def test_phrase_offers_no_list_that_cannot_help(harness):
+    for phrase in ("restart pveproxy on pve01", "is chrony ok on pve01"):
+        assert "run list" not in ask(harness, phrase).answer.offers
+    harness.actions = ACTIONS | {"run": build_action([])}
+    harness.restart()
+    result = ask(harness, "restart chrony on pve01")
+    assert (result.answer.refusal, result.answer.offers) == (NO_SERVICE, ())
+
+
+def test_swapped_values_show_the_order(harness):
+    assert "run restart-unit NODE chrony|cron" in ask(harness, "run restart-unit chrony pve01").text
+    for line in ("run rescan 200 pve02", "run rescan web pve02"):
+        assert "run rescan NODE GUEST" in ask(harness, line).text
+
+
+def test_script_that_loses_its_argument_is_refused(harness):
+    declare(harness, replace(RESTART, argv=("sh", "-c", 'systemctl restart "$1"', "{unit}")))
+    result = ask(harness, LINE)
+    assert (result.answer.proposal, result.codes) == (None, ["run.argument-lost"])
+    assert ask(harness, "run list").codes == ["run.commands-refused"]
+    assert ask(harness, "run kill pve02 200").plan
+
+
+def test_unread_shell_syntax_is_a_warning_on_the_card(harness):
+    declare(harness, replace(RESTART, argv=(*RESTART.argv, "&&", "sync")))
+    assert ask(harness, LINE).plan.findings[0].code == "run.shell-syntax"
+
+
+def test_only_the_choice_that_can_fence_needs_the_node_typed(harness):
+    declare(harness, replace(RESTART, parameters=(replace(UNIT, choices=("chrony", "watchdog-mux")),)))
+    plan = ask(harness, "run restart-unit pve02 watchdog-mux").plan
+    assert (plan.confirm, plan.findings[0].code) == ("pve02", "run.can-fence")
+    assert not ask(harness, LINE).plan.confirm
 
 
 def test_policy_must_name_the_command(harness):

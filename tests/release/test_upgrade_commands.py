@@ -46,6 +46,19 @@ def test_commands_load_and_pending_request_runs(site):
     upgrade.assert_ran_only_as_approved(site, request)
 
 
+@pytest.mark.integration
+@pytest.mark.parametrize("site", ["sqlite"], indirect=True)
+def test_script_that_loses_its_argument_is_reported_and_its_request_never_runs(site):
+    assert """'ls /srv/scratch/"$1"', "sh", "{folder}"]""" in site.cli("check", "--slack")
+    request_id = expected(site.folder)["requests"]["lost_argument"]
+    with site.serving():
+        upgrade.approve_unless_ended(site, request_id)
+        request = upgrade.wait_for_end(site, request_id)
+    assert request.state == "superseded"
+    assert "commands.list-folder.argv" in request.why
+    upgrade.assert_ran_only_as_approved(site, request)
+
+
 def test_released_reads_keep_their_names():
     released = read_names(READER["program"])
     assert len(released) > 100

@@ -2,15 +2,16 @@
 
 from __future__ import annotations
 
-from collections.abc import Collection, Sequence
+from collections.abc import Collection, Iterable, Iterator, Sequence
 
-from bot.actions.run._arguments import describe_values
+from bot.actions.run._arguments import describe_usage
 from bot.actions.run._change import build_subcommand, report_result
+from bot.actions.run._declaration import check_declaration
 from bot.core.action import Action, Finding, Json, NoArgs, NoFacts, Report, Severity, Subcommand
 from bot.core.declared_command import LIST_SUBCOMMAND, RUN_ACTION, DeclaredCommand
 from bot.core.i18n import Text, join_texts, verbatim
 
-__all__ = ["ACTION", "build_action", "report_result"]
+__all__ = ["ACTION", "build_action", "check_commands", "report_result"]
 
 
 def build_action(commands: Sequence[DeclaredCommand], disabled: Collection[str] = ()) -> Action:
@@ -32,6 +33,16 @@ def build_action(commands: Sequence[DeclaredCommand], disabled: Collection[str] 
     )
 
 
+def check_commands(commands: Iterable[DeclaredCommand]) -> Iterator[Finding]:
+    """Warn about mistakes in the declarations, and say which of them make the bot refuse a command."""
+    for command in commands:
+        for mistake in check_declaration(command):
+            text = mistake.text
+            if mistake.blocks:
+                text = _REFUSED.format(mistake=text, name=command.name).with_code(mistake.code)
+            yield Finding(Severity.WARNING, text, mistake.fix)
+
+
 def _example(command: DeclaredCommand) -> str:
     words = [RUN_ACTION, command.name, "pve01"]
     for parameter in command.parameters:
@@ -42,20 +53,26 @@ def _example(command: DeclaredCommand) -> str:
     return " ".join(words)
 
 
+def _is_refused(command: DeclaredCommand) -> bool:
+    return any(mistake.blocks for mistake in check_declaration(command))
+
+
 def _list_commands(commands: Sequence[DeclaredCommand], disabled: Collection[str]) -> Report:
     if not commands:
         return Report(Severity.NOTE, _NONE, next=(_DECLARE,), data={"commands": []})
     pairs = []
     entries: list[Json] = []
     for command in commands:
-        usage = " ".join((RUN_ACTION, command.name, "NODE", *map(describe_values, command.parameters)))
+        usage = describe_usage(command)
         pairs.append((verbatim(command.name), join_texts(map(verbatim, (command.description, f"`{usage}`")), "\n")))
         is_enabled = command.name not in disabled
         entries.append(
             {"name": command.name, "description": command.description, "usage": usage, "enabled": is_enabled}
         )
-    findings = (Finding(Severity.NOTE, _OFF.format(names=", ".join(disabled))),) if disabled else ()
-    return Report(Severity.NOTE, _HEADLINE, pairs=tuple(pairs), findings=findings, data={"commands": entries})
+    findings = [Finding(Severity.NOTE, _OFF.format(names=", ".join(disabled)))] if disabled else []
+    if refused := [command.name for command in commands if _is_refused(command)]:
+        findings.append(Finding(Severity.NOTE, _MISDECLARED.format(names=", ".join(refused))))
+    return Report(Severity.NOTE, _HEADLINE, pairs=tuple(pairs), findings=tuple(findings), data={"commands": entries})
 
 
 _SUMMARY = Text("Run one of your team's commands on a node")
@@ -67,6 +84,10 @@ _HELP = Text(
 _HEADLINE = Text("Your team's commands")
 _NONE = Text("Your team has declared no commands")
 _DECLARE = Text("The bot's administrator can add them to config.toml. See docs/commands/run.md")
+_REFUSED = Text("{mistake}. Requests for {name} are refused")
+_MISDECLARED = Text(
+    "Refused until config.toml is corrected, as `pve-cluster-bot check` shows: {names}", code="run.commands-refused"
+)
 _OFF = Text("Off until a policy names them: {names}", code="run.commands-off")
 
 ACTION = build_action(())

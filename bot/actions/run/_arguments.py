@@ -7,7 +7,7 @@ from dataclasses import dataclass, fields, make_dataclass
 from typing import ClassVar, Self
 
 from bot.cluster.pve.guest_selector import GuestSelector
-from bot.core.declared_command import DeclaredCommand, DeclaredParameter
+from bot.core.declared_command import RUN_ACTION, DeclaredCommand, DeclaredParameter
 from bot.core.i18n import Text, UserError, verbatim
 from bot.core.names import NodeName, truncate
 
@@ -52,6 +52,10 @@ def build_args(command: DeclaredCommand) -> type[Args]:
     """Use numbered fields, because shared code gives a meaning to names such as `reason`, `at` and `fence`."""
     numbered = [(f"value{number}", _value_type(parameter)) for number, parameter in enumerate(command.parameters, 1)]
     return make_dataclass("Args", numbered, bases=(Args,), frozen=True)
+
+
+def describe_usage(command: DeclaredCommand) -> str:
+    return " ".join((RUN_ACTION, command.name, "NODE", *map(describe_values, command.parameters)))
 
 
 def describe_values(parameter: DeclaredParameter) -> str:

@@ -9,7 +9,9 @@ from dataclasses import dataclass
 from functools import cache, partial
 from itertools import pairwise
 
-from bot.actions.run._arguments import Args, build_args
+from bot.actions.run._arguments import Args, build_args, describe_usage
+from bot.actions.run._declaration import check_declaration
+from bot.actions.run._fencing import find_fencing_services
 from bot.cluster.changes.guards import build_guard, require_hostname
 from bot.cluster.changes.guest_guards import require_guest
 from bot.cluster.host.clock import Clock
@@ -73,6 +75,7 @@ def build_subcommand(command: DeclaredCommand) -> AnySubcommand:
             plan=partial(_plan, command),
             preconditions=partial(_preconditions, command),
             undo=lambda _args, _facts: _NO_UNDO,
+            confirm=lambda args, facts: args.node if _fencing_services(command, args, facts) else "",
             declaration=command.digest,
         ),
     )
@@ -119,23 +122,37 @@ def _summarize(command: DeclaredCommand, args: Args, facts: _Facts) -> Text:
 
 
 def _check(command: DeclaredCommand, args: Args, facts: _Facts) -> list[Finding]:
+    mistakes = list(check_declaration(command))
+    if any(mistake.blocks for mistake in mistakes):
+        return mistakes
+    if refusals := _check_targets(command, args, facts):
+        return refusals
+    findings = []
+    if services := _fencing_services(command, args, facts):
+        findings.append(Finding(Severity.WARNING, _CAN_FENCE.format(services=", ".join(services), node=args.node)))
+    findings += [*mistakes, Finding(Severity.WARNING, _TEAM_DEFINED.format(seconds=command.timeout_s))]
+    if not command.check:
+        findings.append(Finding(Severity.NOTE, _NO_CHECK))
+    return findings
+
+
+def _check_targets(command: DeclaredCommand, args: Args, facts: _Facts) -> list[Finding]:
     node = args.node
     if why := facts.clocks.errors.get(node):
         return [blocker(_NO_RESPONSE.format(node=node, why=why))]
     if node not in facts.clocks.by_node:
-        return [blocker(_UNKNOWN_NODE.format(node=node))]
+        return [blocker(_UNKNOWN_NODE.format(node=node), _ORDER.format(usage=describe_usage(command)))]
     if facts.index.errors:
         return [blocker(_GUESTS_UNREAD.format(node=other, why=why)) for other, why in facts.index.errors.items()]
     try:
-        refusals = list(_check_guests(command, args, facts))
+        return list(_check_guests(command, args, facts))
     except UserError as error:  # as a finding, it also supersedes a request whose guest is gone
         return [blocker(error.text.with_code("run.guest-not-found"))]
-    if refusals:
-        return refusals
-    findings = [Finding(Severity.WARNING, _TEAM_DEFINED.format(seconds=command.timeout_s))]
-    if not command.check:
-        findings.append(Finding(Severity.NOTE, _NO_CHECK))
-    return findings
+
+
+def _fencing_services(command: DeclaredCommand, args: Args, facts: _Facts) -> list[str]:
+    values = _values(command, args, facts)
+    return find_fencing_services(fill_in(command.argv, values)) or find_fencing_services(fill_in(command.check, values))
 
 
 def _check_guests(command: DeclaredCommand, args: Args, facts: _Facts) -> Iterator[Finding]:
@@ -202,6 +219,12 @@ _TEAM_DEFINED = Text(
     "{seconds} s",
     code="run.team-defined",
 )
+_CAN_FENCE = Text(
+    "Stopping or restarting {services} can fence {node}: if HA is armed, the node resets with all its guests. "
+    "The bot has not checked HA or quorum",
+    code="run.can-fence",
+)
+_ORDER = Text("The node comes first: `{usage}`")
 _NO_CHECK = Text("The command has no check, so the result reports only its exit code", code="run.no-check")
 _NO_RESPONSE = Text("Cannot run a command on {node}: {why}", code="run.node-unreachable")
 _UNKNOWN_NODE = Text("{node} is not a configured node of this cluster", code="run.node-unknown")

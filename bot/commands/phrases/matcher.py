@@ -26,8 +26,8 @@ from bot.commands.spelling import action_hint
 from bot.commands.tokenizer import tokenize
 from bot.commands.usage import common_options, options, positionals
 from bot.core.action import Action, AnySubcommand
-from bot.core.declared_command import RUN_ACTION
-from bot.core.i18n import Text, UserError
+from bot.core.declared_command import LIST_SUBCOMMAND, RUN_ACTION
+from bot.core.i18n import Text, UserError, join_texts
 from bot.core.names import ClusterName, NodeName, truncate
 
 MAX_PHRASE_LENGTH = 300
@@ -109,7 +109,21 @@ def interpret(
     meaning = matcher.match(has_fallback=is_hopeless)
     if meaning is None or meaning.note or not meaning.offers:
         meaning = matcher.match_without_remark(text, guest_names) or meaning
+    if named[0] != RUN_ACTION and _may_mean_declared_command(text, meaning, actions):
+        meaning = matcher.point_to_run_list(meaning or Interpretation())
     return meaning
+
+
+def _may_mean_declared_command(text: str, meaning: Interpretation | None, actions: Mapping[str, Action]) -> bool:
+    """Return whether a phrase asks for something that the bot lacks, and the team may have declared."""
+    subcommands = actions[RUN_ACTION].subcommands if RUN_ACTION in actions else ()
+    names = [subcommand.name for subcommand in subcommands if subcommand.change]
+    if meaning and meaning.note == rules.NO_SERVICE:
+        return bool(names)
+    if meaning and not meaning.note and not meaning.unused:
+        return False
+    words = set(re.findall(r"[a-z0-9]+", text.lower()))
+    return any(words.issuperset(re.split(r"[-_]", name)) for name in names if name not in actions)
 
 
 def _names_declared_command(text: str, actions: Mapping[str, Action], known: KnownNames) -> bool:
@@ -240,6 +254,12 @@ class _Matcher:
             note = _NOT_UNDERSTOOD.format(words=words)
             return Interpretation(reads, note=note, unused=(words,), is_description=True, order=meaning.offers[0])
         return None
+
+    def point_to_run_list(self, meaning: Interpretation) -> Interpretation:
+        """Offer the list, never a command from it: the bot does not know what those do."""
+        offers = (*self._lines((f"{RUN_ACTION} {LIST_SUBCOMMAND}",)), *meaning.offers)[:MAX_OFFERS]
+        note = join_texts((meaning.note, _SEE_RUN_LIST), " ") if meaning.note else None
+        return replace(meaning, offers=offers, note=note)
 
     def _fallback(self) -> Interpretation:
         return Interpretation(offers=self._lines(("status", "diagnose", "help")), note=rules.NO_MATCH)
@@ -515,6 +535,7 @@ def _template(action: Action, subcommand: AnySubcommand) -> str:
 
 
 NO_SUCH_NAME = Text("No node or guest is named “{word}”.")
+_SEE_RUN_LIST = Text("`run list` shows your team's own commands.")
 _PROHIBITED = Text("Nothing was run, as you asked. To cancel or stop an earlier request, list the open ones:")
 _NOT_UNDERSTOOD = Text("No change is offered, because “{words}” was not understood. Write only what to do.")
 _UNCLEAR_TIME = Text(

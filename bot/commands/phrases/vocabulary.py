@@ -112,7 +112,7 @@ TOPICS: Mapping[str, str] = {
     "config": "config conf configuration setting parametre",
     "pmxcfs": "pmxcfs etc_pve config_db cluster_config cluster_configuration config_du_cluster",
     "maintenance": "maintenance maint cordon node_maintenance",
-    "daemon": "daemon service systemctl demon",
+    "daemon": "daemon service systemctl demon chrony chronyd",
     "webui": "gui ui webui web_ui web_interface webgui web_gui interface_web interface 8006 proxy",
     "request": "request my_approval my_review sign_off_on approval pending waiting awaiting queue queued outstanding open_request to_approve approver "
     "demande approbation attente validation a_valider a_approuver",
