@@ -29,13 +29,21 @@ _VAGUE = re.compile(
     r"(?:exit code|exit status|exited with (?:code|status)|failed with status|returned error:) -?\d+\W*$|check log$"
     r"|Can't connect to destination address using public key$|startup for container '\d+' failed$"
     r"|unable to parse option$|(?:job errors|migration (?:aborted|problems))$|Error is not recoverable"
-    r"|Failed to (?:run lxc\.hook|initialize container|spawn container)"
+    r"|Failed to (?:run lxc\.hook|initialize container|spawn container)|unable to add node: command failed \("
 )
+# Vague too, but they tell at which stage a container's start failed.
+_LXC_STAGE = re.compile(r"Script exited with status \d+|Failed to run lxc\.hook\.[\w-]+")
+# A join lists its reasons ahead of these summaries (pve-cluster 9.1.6, Cluster/Setup.pm).
+_JOIN_REASONS = {
+    "Check if node may join a cluster failed!": re.compile(r"\* (.+)"),
+    "Cluster join aborted!": re.compile(r"(?:An error occurred on the cluster node:|!) (.+)"),
+}
 _PROGRESS = re.compile(
     r"(?:\[[\w-]+\] |[\w-]+: )?(?:(?!missing|nothing)[a-z]+ing|found|use|start|include|exclude|successfully|transferred)\b"
     r"(?!.*\b(?:failed|error)(?:$|[ :]))"
     r"|[#/]|\d|status = |(?:backup mode|ionice priority|bandwidth limit|(?:VM|CT) Name|Total bytes written): "
     r"|(?:Backup|Finished Backup|Failed) (?:started|finished|contains|job|of|at) |ssh tunnel ver|volume '.*' is '"
+    r"|No cluster network links passed explicitly"
     r"|filesystem type on|started backup task|create storage snapshot|migration (?:active|status)|Logical volume .* created",
     re.IGNORECASE,
 )
@@ -77,8 +85,13 @@ def explain_line(lines: Sequence[str], at: int) -> str:
     # dpkg gives the reason on the next line, and DKMS the module's build log.
     if lines[at].endswith(":") or "".join(lines[at + 1 : at + 2]).startswith("Consult "):
         return shorten(" ".join(lines[at : at + 2]))
+    context = lines[max(0, at - CONTEXT_LINES) : at]
+    if pattern := _JOIN_REASONS.get(without_label(lines[at])):
+        return _with_details([match[1] for match in map(pattern.match, context) if match], lines[at])
+    if not _VAGUE.search(lines[at]):
+        return shorten(lines[at])
     messages: list[str] = []
-    for line in reversed(lines[max(0, at - CONTEXT_LINES) : at]) if _VAGUE.search(lines[at]) else ():
+    for line in reversed(context):
         if _HARMLESS.search(line) or _VAGUE.search(line):
             continue
         if _PROGRESS.match(line):
@@ -87,7 +100,11 @@ def explain_line(lines: Sequence[str], at: int) -> str:
     if complaint := next(filter(_COMPLAINT.search, reversed(messages)), None):
         return shorten(complaint)
     # Any other message may be unrelated, so the error stays.
-    return f"{shorten(messages[0])} · {shorten(without_label(lines[at]))}" if messages else shorten(lines[at])
+    return _with_details(messages[:1] or _LXC_STAGE.findall("\n".join(context)), lines[at])
+
+
+def _with_details(details: Sequence[str], error: str) -> str:
+    return f"{shorten('; '.join(details))} · {shorten(without_label(error))}" if details else shorten(error)
 
 
 def is_labelled(line: str) -> bool:

@@ -12,10 +12,17 @@ from bot.core.failure_cause import find_cause
 
 DATA = Path(__file__).parents[1] / "data" / "tasks"
 TASK = TaskEntry("UPID:pve01:00000001:00000001:00000000:qmigrate:470:root@pam:", "pve01", "qmigrate", "470", "", 0)
+NO_LINKS = "no links given but multiple links found on other nodes, fallback only supported on single-link clusters"
 RECORDED = {
     "backup-hook": "mount: /mnt/x: special device does not exist",
     "backup-long-command": "vma: write error - No space left on device",
     "backup-storage-full": "tar: -: Cannot write: No space left on device",
+    "join-api": f"{NO_LINKS} · Cluster join aborted!",
+    "join-checks": "authentication key '/etc/corosync/authkey' already exists; "
+    "cluster config '/etc/pve/corosync.conf' already exists; "
+    "corosync is already running, is this node already in a cluster?! · Check if node may join a cluster failed!",
+    "join-ssh": f"{NO_LINKS} · unable to add node: command failed "
+    "(ssh 10.88.0.11 -o BatchMode=yes pvecm addnode pve03 --force 1 --new_node_ip 10.88.0.13)",
     "migrate-local-disk": "can't migrate local disk 'local:102/vm-102-disk-0.raw': "
     "can't live migrate attached local disks without with-local-disks option",
     "migrate-local-iso": "can't migrate local disk 'local:iso/setup.iso': local cdrom image",
@@ -24,6 +31,8 @@ RECORDED = {
     "Could not open '/root/only': No such file or directory",
     "migrate-ssh-refused": "ssh: connect to host 10.77.0.12 port 22: Connection refused",
     "start-container": "unable to get PID for CT 200 (not running?)",
+    "start-container-hook": "Script exited with status 127; Failed to run lxc.hook.pre-start"
+    " · startup for container '200' failed",
     "start-missing-volume": "volume 'local:iso/x.iso' does not exist",
     "start-qemu-option": "kvm: -object nope: Parameter 'qom-type' does not accept value 'nope'",
     "vzdump": "Backup of VM 201 failed - CT is locked (snapshot)",
