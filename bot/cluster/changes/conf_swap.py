@@ -49,6 +49,34 @@ BACKUPS = f"{NODE_STATE_DIR}/corosync.conf-"
 SWAP_COMMAND = f'mv {STAGING_PATH} "$conf"'
 TIMEOUT_S = 300  # covers all waits in the script, plus cleanup after SIGTERM
 
+# fault LINK… prints why `holds` fails. It must run before the rollback, which removes a new link and its state.
+# `corosync-cfgtool -n` lists only the peers that some link reaches.
+_FAULT_FUNCTION = r"""fault() {
+  running=$(corosync-cmapctl -g totem.config_version 2>/dev/null) || { echo "corosync did not answer"; return; }
+  [ "${running##* }" = "$version" ] || { echo "corosync did not load version $version"; return; }
+  { corosync-cmapctl nodelist.node.; corosync-cfgtool -n; } | awk -v links="$*" '
+    function report(subject, link,    i, peers) {
+      for (i = 0; i in id; i++) {
+        if (id[i] == self) here = name[i]
+        else if (!((id[i], link) in up)) peers = peers (peers ? ", " : "") name[i]
+      }
+      if (peers) faults = faults (faults ? "; " : "") subject " did not connect " here " to " peers
+    }
+    { split($1, key, ".") }
+    key[4] == "name" { name[key[3]] = $NF }
+    key[4] == "nodeid" { id[key[3]] = $NF }
+    /^Local node ID/ { self = $4 + 0 }
+    /^nodeid:/ { peer = $2 }
+    /LINK: .* connected / { up[peer, $2] = up[peer, "any"] = 1 }
+    END {
+      count = split(links, wanted)
+      for (n = 1; n <= count; n++) report("link " wanted[n], wanted[n])
+      if (!count) report("corosync", "any")
+      if (self) print faults
+    }'
+}
+"""
+
 # Notes on the script, kept here because the request card would show them as commands:
 # mkdir     takes pvecm's lock (Cluster.pm, cfs_lock), which expires after 120 s, so the rest must be faster
 # disarm    runs before locking because it can take a minute
@@ -100,7 +128,7 @@ put() {{
   printf %s "$1" | cmp - {STAGING_PATH}
   {SWAP_COMMAND}
 }}
-{VERIFY_FUNCTIONS}again() {{
+{VERIFY_FUNCTIONS}{_FAULT_FUNCTION}again() {{
   [ "$twice" = {TWICE} ] || return 0
   corosync-cfgtool -R || return 1
   say "loaded a second time, for the timers of the links"
@@ -110,11 +138,12 @@ at="writing the new file; the old one is in its place"
 put "$new"
 at="looking whether it holds: version $version is in its place on all nodes, the old one in $copy"
 if loaded "$@"; then say "version $version {IN_FORCE}"; exit 0; fi
-say "version $version does not hold after {WAIT_S} s: the old content goes back, as version $((version + 1))" >&2
+why=$(fault "$@") || why=""
+say "version $version does not hold after {WAIT_S} s${{why:+ ($why)}}: the old content goes back, as version $((version + 1))" >&2
 at="putting the old content back; if it is not there, it is in $copy"
 put "$back"
 if waited "$((version + 1))"; then
-  say "the old content {IN_FORCE} again, as version $((version + 1))" >&2
+  say "${{why:+$why: }}the old content {IN_FORCE} again, as version $((version + 1))" >&2
   at="looking whether it held; it did not, and the old content is back"
 fi
 again || :

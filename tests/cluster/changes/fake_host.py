@@ -13,7 +13,8 @@ from bot.cluster.changes.conf_swap import SwapScript
 OLD, NEW, BACK = (f"totem {{\n  config_version: {number}\n}}\n" for number in (3, 4, 5))
 # The fake tools report a healthy cluster unless a control file in the directory overrides that.
 TOOLS = {
-    "corosync-cmapctl": """v=$(sed -n 's/.*config_version: //p' pve/corosync.conf)
+    "corosync-cmapctl": """[ "$1" != nodelist.node. ] || exec cat nodelist
+v=$(sed -n 's/.*config_version: //p' pve/corosync.conf)
 [ -e deaf ] && grep -qx "$v" deaf && exit 1
 echo "totem.config_version (u64) = $v\"""",
     "corosync-quorumtool": """echo "Nodes:            $(cat nodes 2>/dev/null || echo 3)"; echo 'Quorate:          Yes'""",
@@ -29,6 +30,10 @@ later 1""",
     "later": """read -r up rest <uptime; echo "$((${up%.*} + $1)).00 $rest" >uptime""",
 }
 CONNECTED = "LINK: 0 udp (10.0.0.1->10.0.0.2) enabled connected mtu: 1397\n" * 2
+NODELIST = "".join(
+    f"nodelist.node.{index}.name (str) = pve0{index + 1}\nnodelist.node.{index}.nodeid (u32) = {node_id}\n"
+    for index, node_id in enumerate((1, 2, 7))
+)
 
 
 @dataclass(frozen=True)
@@ -115,6 +120,7 @@ def make_host(tmp_path: Path) -> FakeHost:
     one = FakeHost(tmp_path)
     one.put("pve/corosync.conf", OLD)
     one.put("links", CONNECTED)
+    one.put("nodelist", NODELIST)
     one.put("uptime", "1000.00 1.00\n")
     one.put("fencing", "armed\n")
     return one

@@ -9,6 +9,7 @@ from pathlib import Path
 
 import pytest
 
+from bot.approvals.step_output import last_message
 from bot.cluster.changes.conf_lock import EXPIRES_S
 from bot.cluster.changes.conf_swap import IN_FORCE
 from tests.cluster.changes.fake_host import BACK, CONNECTED, NEW, OLD, FakeHost, make_host
@@ -86,6 +87,45 @@ def test_failed_change_rolls_back_with_new_version(host: FakeHost, name: str, te
     assert (code, host.conf, host.is_clean) == (1, BACK, True)
     assert "version 4 does not hold" in output
     assert IN_FORCE + "\n" not in output.splitlines()
+
+
+def link_status(peers):
+    """Render `corosync-cfgtool -n` from the connected links of each peer."""
+    lines = ["Local node ID 1, transport knet"]
+    for peer, connected in peers.items():
+        lines.append(f"nodeid: {peer} reachable")
+        for link in (0, 1):
+            state = "enabled connected" if link in connected else "enabled"
+            lines.append(f"   LINK: {link} udp (10.0.{link}.1->10.0.{link}.{peer}) {state} mtu: 1397")
+    return "\n".join(lines) + "\n"
+
+
+@pytest.mark.parametrize(
+    ("peers", "cause"),
+    [
+        ({2: [0, 1], 7: [0]}, "link 1 did not connect pve01 to pve03"),
+        ({2: [0], 7: [0]}, "link 1 did not connect pve01 to pve02, pve03"),
+        ({7: [0, 1]}, "link 0 did not connect pve01 to pve02; link 1 did not connect pve01 to pve02"),
+    ],
+)
+def test_rollback_names_the_unconnected_nodes(host, peers, cause):
+    host.put("links", link_status(peers))
+    code, output = host.run(links=[0, 1])
+    assert (code, host.conf) == (1, BACK)
+    assert last_message(output).startswith(f"pve-cluster-bot: {cause}: ")
+
+
+def test_rollback_names_a_lost_member(host):
+    host.put("nodes", "2\n")
+    host.put("links", link_status({2: [0]}))
+    assert "(corosync did not connect pve01 to pve03)" in last_message(host.run()[1])
+
+
+def test_rollback_does_not_depend_on_finding_the_cause(host):
+    host.put("links", "")
+    host.put("bin/awk", "#!/bin/sh\nexit 2\n")
+    (host.root / "bin/awk").chmod(0o755)
+    assert (host.run(links=[0])[0], host.conf, host.is_clean) == (1, BACK, True)
 
 
 def test_a_link_that_connects_late_is_waited_for(host: FakeHost) -> None:

@@ -54,13 +54,24 @@ def _install(new: str, approved: str, version: int) -> Effect:
 def _verify_or_roll_back(version: int, back: str, links: list[str]) -> Effect:
     def effect(state: ClusterState, node: str, _clock: float) -> tuple[ProcessOutput, ClusterState]:
         conf = state.member_conf(node)
-        peers = [name for name in conf.names if name != node]
-        if state.is_quorate(node) and all(state.connected(node, peer, int(link)) for peer in peers for link in links):
+        faults = _describe_link_faults(state, node, links)
+        if state.is_quorate(node) and not faults:
             return ProcessOutput(f"pve-cluster-bot: version {version} {IN_FORCE}\n"), state
         old = pmxcfs.write(state, node, conf=with_text(conf, back, version + 1))
-        raise ProgramExitError(ProcessOutput("", ROLLED_BACK.format(version=version, next=version + 1), 1), old)
+        output = (_ROLLED_BACK_FOR if faults else ROLLED_BACK).format(version=version, next=version + 1, why=faults)
+        raise ProgramExitError(ProcessOutput("", output, 1), old)
 
     return effect
+
+
+def _describe_link_faults(state: ClusterState, node: str, links: list[str]) -> str:
+    peers = [name for name in state.member_conf(node).names if name != node]
+    faults = []
+    for link in links:
+        unconnected = [peer for peer in peers if not state.connected(node, peer, int(link))]
+        if unconnected:
+            faults.append(f"link {link} did not connect {node} to {', '.join(unconnected)}")
+    return "; ".join(faults)
 
 
 def _reload(invocation: Invocation) -> Program:
@@ -100,4 +111,8 @@ NOT_LOADED = "pve-cluster-bot: STOPPED with exit code 1 while looking whether it
 ROLLED_BACK = (
     "pve-cluster-bot: version {version} does not hold after 35 s: the old content goes back, as version {next}\n"
     f"pve-cluster-bot: the old content {IN_FORCE} again, as version {{next}}\n"
+)
+_ROLLED_BACK_FOR = (
+    "pve-cluster-bot: version {version} does not hold after 35 s ({why}): the old content goes back, as version {next}\n"
+    f"pve-cluster-bot: {{why}}: the old content {IN_FORCE} again, as version {{next}}\n"
 )
