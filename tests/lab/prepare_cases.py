@@ -160,8 +160,9 @@ FAILURES_PREPARE: Mapping[tuple[int, str], StepFailure] = {
 # For a cluster with a QDevice.
 FAILURES_SERVER: Mapping[int, StepFailure] = {
     0: StepFailure(conf_version_bumped, State.ABORTED, (remove.STILL_CONFIGURED, remove.QNETD_RUNNING)),
-    1: StepFailure(signed, State.ABORTED, (remove.REMOVED, remove.QNETD_RUNNING)),
-    2: StepFailure(
+    **qdevice_cases.FAILURES_CLEANUP,
+    3: StepFailure(signed, State.ABORTED, (remove.REMOVED, remove.QNETD_RUNNING)),
+    4: StepFailure(
         packages.interrupted(QNETD),
         State.FAILED,
         (remove.REMOVED, remove.QNETD_STOPPED, remove.QNETD_DPKG_INTERRUPTED),

@@ -24,7 +24,10 @@ SETUP, REMOVE = f"qdevice setup {ADDRESS}", "qdevice remove"
 KNOWN, LOGINS = "/root/.ssh/known_hosts", "/root/.ssh/authorized_keys"
 CONF = "/etc/pve/corosync.conf"
 MAKE_STORE = f"mkdir -p {NSS_DB}"
-FORGET = f"systemctl disable --now corosync-qdevice; rm -rf /etc/corosync/qdevice {' '.join(TRANSFER_FILES)}"
+FORGET = (
+    "systemctl disable --now corosync-qdevice; systemctl reset-failed corosync-qdevice; "
+    f"rm -rf /etc/corosync/qdevice {' '.join(TRANSFER_FILES)}"
+)
 
 
 def run(lab: Lab, node: str, script: str) -> str:
@@ -228,7 +231,9 @@ def daemon_fails(node: str) -> Scenario:
 def store_busy(node: str) -> Scenario:
     """Mount over the certificate directory so that it cannot be removed."""
     folder = "/etc/corosync/qdevice/net"
-    return lambda lab: temporary_change(lab, node, f"mount -t tmpfs held {folder}", f"umount {folder}")
+    return lambda lab: temporary_change(
+        lab, node, f"mkdir -p {NSS_DB}; mount -t tmpfs held {folder}", f"umount {folder}"
+    )
 
 
 @contextmanager
@@ -288,4 +293,9 @@ FAILURES_REMOVE: Mapping[str, StepFailure] = {
 FAILURES_UNDO: Mapping[int, StepFailure] = {
     0: StepFailure(conf_version_bumped, State.ABORTED, (remove.PARTLY_REMOVED,)),
     1: StepFailure(store_busy(OTHER), tells=(remove.PARTLY_REMOVED, remove.FILES_LEFT)),
+}
+# The steps that follow pvecm.
+FAILURES_CLEANUP: Mapping[int, StepFailure] = {
+    1: StepFailure(store_busy(NODE), tells=(remove.PARTLY_REMOVED, remove.FILES_LEFT)),
+    2: StepFailure(store_busy(OTHER), tells=(remove.PARTLY_REMOVED, remove.FILES_LEFT)),
 }

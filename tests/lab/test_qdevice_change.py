@@ -82,6 +82,7 @@ def test_qdevice_is_set_up_and_removed_on_two_nodes(lab: Lab, bot: ChangeDriver)
     assert bot.reports[-1].level is Severity.GOOD, (bot.reports[-1], describe_run(away))
     for node in (NODE, OTHER):
         assert run(lab, node, f"ls -d {NSS_DB} 2>/dev/null || true") == ""
+        assert run(lab, node, "systemctl is-active corosync-qdevice || true") == "inactive\n"
         assert "Expected votes:   2\n" in run(lab, node, "corosync-quorumtool -s")
 
 
@@ -129,7 +130,8 @@ def test_qnetd_host_is_queried_when_login_is_configured(lab: Lab, tmp_path: Path
 def test_every_step_has_a_failure_case(lab: Lab, bot: ChangeDriver) -> None:
     assert matrix.step_gaps(bot.file(SETUP), {0: next(iter(FAILURES_SETUP.values()))}) == []
     with qdevice_cases.set_up(lab):
-        assert matrix.step_gaps(bot.file(REMOVE), {0: next(iter(FAILURES_REMOVE.values()))}) == []
+        cases = {0: next(iter(FAILURES_REMOVE.values())), **qdevice_cases.FAILURES_CLEANUP}
+        assert matrix.step_gaps(bot.file(REMOVE), cases) == []
     leave_partial_setup(lab)
     assert matrix.step_gaps(bot.file(REMOVE), FAILURES_UNDO) == []
 

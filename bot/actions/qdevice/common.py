@@ -24,6 +24,9 @@ CLEANUP_SCRIPT = f"""set -eu
 if systemctl cat corosync-qdevice >/dev/null 2>&1; then
   systemctl disable --now corosync-qdevice
 fi
+if systemctl is-failed --quiet corosync-qdevice; then
+  systemctl reset-failed corosync-qdevice
+fi
 rm -rf {QDEVICE_DIR}
 rm -f {" ".join(TRANSFER_FILES)}
 echo "pve-cluster-bot: removed {QDEVICE_DIR}"
@@ -145,15 +148,24 @@ def conf_change_refusals(found: ConfChange | None) -> Iterator[Finding]:
 
 def cleanup_steps(standing: QdeviceState) -> tuple[Step, ...]:
     """Return the steps that undo, on each affected node, a setup that failed before it changed corosync.conf."""
-    nodes = sorted({*standing.leftovers, *standing.running_daemons})
+    nodes = sorted({*standing.leftovers, *standing.running_daemons, *standing.failed_daemons})
     return tuple(_cleanup_step(standing, node) for node in nodes)
 
 
-def _cleanup_step(standing: QdeviceState, node: NodeName) -> Step:
+def steps_after_removal(standing: QdeviceState) -> tuple[Step, ...]:
+    """Return the steps that clean up after `pvecm qdevice remove`.
+
+    pvecm changes corosync.conf before it stops the daemons. They exit and restart meanwhile, and stay failed
+    wherever they reach systemd's start limit (observed with pve-cluster 9.1.6).
+    """
+    return tuple(_cleanup_step(standing, node, conf_changes=1) for node in sorted(standing.nodes))
+
+
+def _cleanup_step(standing: QdeviceState, node: NodeName, *, conf_changes: int = 0) -> Step:
     conf = standing.conf
     lines = (
         guards.require_hostname(node),
-        *(guards.require_conf(conf.name, conf.version) if conf else ()),
+        *(guards.require_conf(conf.name, conf.version + conf_changes) if conf else ()),
         precondition(NO_QDEVICE, _NO_DEVICE),
     )
     return Step(

@@ -17,7 +17,7 @@ from bot.cluster.host.ssh_keys import HostKeys, OwnKey
 from bot.cluster.host.ssh_trust import SshTrust
 from bot.cluster.host.temporary_login import BriefLogins
 from bot.cluster.pve.members import Members
-from bot.cluster.quorum.qdevice import QdeviceDaemon, QdeviceStore
+from bot.cluster.quorum.qdevice import QdeviceDaemon, QdeviceStore, QdeviceUnit
 from bot.cluster.quorum.qdevice_args import Cidr, DeviceAddress
 from bot.cluster.quorum.qnetd import Qnetd, QnetdCertificates
 from bot.cluster.quorum.quorumtool import Quorum, QuorumView
@@ -70,6 +70,7 @@ class Facts:
         qnetd: The state of its daemon.
         certificates: The cluster certificates that it has signed.
         apt: Dry runs on the hosts where a package is to be installed or removed.
+        unit: Only `qdevice remove` reads it, because a failed unit does not hinder a setup.
     """
 
     quorum: PerNode[Quorum]
@@ -89,6 +90,7 @@ class Facts:
     qnetd: PerNode[Qnetd] = NOT_QUERIED
     certificates: PerNode[QnetdCertificates] = NOT_QUERIED
     apt: PerNode[AptTrial] = NOT_QUERIED
+    unit: PerNode[QdeviceUnit] = NOT_QUERIED
 
 
 @dataclass(frozen=True)
@@ -145,6 +147,11 @@ class QdeviceState:
         """The nodes on which corosync-qdevice runs."""
         daemons = sorted(self.facts.daemon.by_node.items())
         return tuple(node for node, daemon in daemons if daemon.running and node in self.nodes)
+
+    @property
+    def failed_daemons(self) -> tuple[NodeName, ...]:
+        """The nodes on which systemd lists corosync-qdevice as failed."""
+        return tuple(sorted(node for node, unit in self.facts.unit.by_node.items() if unit.has_failed))
 
     @cached_property
     def failing_nodes(self) -> tuple[NodeName, ...]:

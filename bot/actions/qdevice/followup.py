@@ -10,6 +10,7 @@ from bot.cluster.host.reachability import Paths, Port
 from bot.cluster.host.ssh_keys import HostKeys
 from bot.cluster.host.ssh_trust import SshTrust
 from bot.cluster.host.temporary_login import BriefLogins
+from bot.cluster.quorum.qdevice import QdeviceUnit
 from bot.cluster.quorum.qnetd import Qnetd, QnetdCertificates
 from bot.core.action import FollowupReads
 from bot.core.names import NodeName
@@ -37,6 +38,7 @@ def remove_followup_facts(args: RemoveArgs, facts: Facts) -> FollowupReads:
         return {}
     return {
         "trust": {standing.executor: SshTrust.argv(standing.ssh_addresses)} if standing.device else {},
+        "unit": {node: QdeviceUnit.ARGV for node in standing.nodes if node in facts.daemon.by_node},
         **_qnetd_host_reads(standing.qnetd_host),
         "apt": {standing.qnetd_host: AptTrial.argv("remove", QNETD_PACKAGE)}
         if args.server and standing.qnetd_host

@@ -1,7 +1,7 @@
 """`qdevice remove [--server]`: checks, plan and reports.
 
-pvecm removes a configured QDevice; the leftovers of an interrupted setup are deleted node by node. `--server` then
-stops and uninstalls qnetd, unless another cluster uses it.
+pvecm removes a configured QDevice; its leftovers, or those of an interrupted setup, are cleared node by node.
+`--server` then stops and uninstalls qnetd, unless another cluster uses it.
 """
 
 from __future__ import annotations
@@ -137,9 +137,10 @@ def _check_removal(args: RemoveArgs, standing: QdeviceState) -> Iterator[Finding
                 Severity.WARNING, NOT_WORKING.format(host=device.host, nodes=", ".join(standing.failing_nodes))
             )
         yield Finding(Severity.NOTE, SLOW)
-    elif standing.leftovers or standing.running_daemons:
+    elif _has_node_state(standing):
         for node, paths in standing.leftovers.items():
             yield Finding(Severity.WARNING, LEFTOVERS.format(node=node, paths=", ".join(paths)))
+        yield from (Finding(Severity.NOTE, _DAEMON_FAILED.format(node=node)) for node in standing.failed_daemons)
     elif not (args.server and _has_qnetd(standing)):
         yield blocker(NOTHING_TO_REMOVE, messages.STATUS)
 
@@ -176,7 +177,7 @@ def _cluster_summary(standing: QdeviceState) -> Text:
 
 def _has_node_state(standing: QdeviceState) -> bool:
     """Return whether there is anything to remove on the nodes."""
-    return bool(standing.device or standing.leftovers or standing.running_daemons)
+    return bool(standing.device or standing.leftovers or standing.running_daemons or standing.failed_daemons)
 
 
 def plan(args: RemoveArgs, facts: Facts) -> tuple[Step, ...]:
@@ -185,7 +186,9 @@ def plan(args: RemoveArgs, facts: Facts) -> tuple[Step, ...]:
 
 
 def node_steps(standing: QdeviceState) -> tuple[Step, ...]:
-    return (_remove_step(standing),) if standing.device else common.cleanup_steps(standing)
+    if standing.device is None:
+        return common.cleanup_steps(standing)
+    return (_remove_step(standing), *common.steps_after_removal(standing))
 
 
 def _remove_step(standing: QdeviceState) -> Step:
@@ -311,6 +314,9 @@ def _leftover_findings(now: QdeviceState) -> Iterator[Finding]:
         )
     if now.device is None:
         yield from (Finding(Severity.WARNING, DAEMON_RUNNING.format(node=node)) for node in now.running_daemons)
+        for node in now.failed_daemons:
+            text = _DAEMON_FAILED.format(node=node)
+            yield Finding(Severity.WARNING, text, _RESET_FAILED.format(node=node), command="qdevice remove")
     for node, view in now.ring.items():
         own = now.facts.conf.by_node.get(node)
         nodes = sum(each.votes for each in own.nodes.values()) if own else None
@@ -320,7 +326,7 @@ def _leftover_findings(now: QdeviceState) -> Iterator[Finding]:
 
 def _unanswered_findings(now: QdeviceState) -> Iterator[Finding]:
     facts = now.facts
-    for node in now.unanswered(facts.quorum, facts.conf, facts.daemon, facts.store):
+    for node in now.unanswered(facts.quorum, facts.conf, facts.daemon, facts.store, facts.unit):
         yield Finding(Severity.WARNING, NODE_STATE_UNKNOWN.format(node=node))
 
 
@@ -398,6 +404,10 @@ PARTLY_REMOVED = Text("corosync.conf has no QDevice, but cleanup is incomplete; 
 STILL_CONFIGURED = Text("The QDevice on {host} is still configured: {present} of {expected} votes, {needed} needed")
 FILES_LEFT = Text("{node} has {paths}", code="qdevice.remove-files-left")
 DAEMON_RUNNING = Text("corosync-qdevice is still running on {node}", code="qdevice.daemon-still-running")
+_DAEMON_FAILED = Text("systemd still lists corosync-qdevice as failed on {node}", code="qdevice.daemon-left-failed")
+_RESET_FAILED = Text(
+    "Quorum is not affected. To clear it, repeat `qdevice remove`, or run on {node}: systemctl reset-failed corosync-qdevice"
+)
 VOTES_STILL_EXPECTED = Text(
     "{node} still counts the QDevice and expects {expected} votes", code="qdevice.votes-still-expected"
 )

@@ -9,10 +9,12 @@ from typing import ClassVar, Self
 from bot.cluster.parsing.journal import parse_journal
 from bot.core.action import CommandResult, ParseError, PerNode
 from bot.core.i18n import Text
+from bot.core.masks import NO_SECRETS, Masks
 from bot.core.names import NodeName
 
 _NOT_RUNNING = "Can't connect to QDevice socket"
 _NOT_INSTALLED = 127
+_UNIT_STATE_EXITS = (0, 3, 4)  # systemctl(1): active, not active, no such unit
 # corosync-qdevice 3.0.3. The first message was recorded after the certificate database of qnetd had been recreated.
 _DROPPED = re.compile(r"Unhandled error when reading from server|Server certificate verification failure")
 _NOT_CONNECTED = re.compile(r"Can't connect to qnetd host|Connect timeout")
@@ -62,6 +64,23 @@ class QdeviceDaemon:
     @property
     def connected(self) -> bool:
         return self.state == "Connected"
+
+
+@dataclass(frozen=True)
+class QdeviceUnit:
+    """Whether systemd lists corosync-qdevice as failed. Stopping and disabling the unit does not clear that."""
+
+    ARGV: ClassVar[tuple[str, ...]] = ("systemctl", "is-active", "corosync-qdevice")
+    MASKS: ClassVar[Masks] = NO_SECRETS
+
+    has_failed: bool
+
+    @classmethod
+    def parse(cls, output: CommandResult) -> Self:
+        state = output.stdout.strip()
+        if output.exit not in _UNIT_STATE_EXITS or not re.fullmatch("[a-z-]+", state):
+            raise ParseError(f"exit {output.exit}, line 1: {(output.stderr or state).strip()[:200]!r}")
+        return cls(state == "failed")
 
 
 @dataclass(frozen=True)

@@ -35,7 +35,7 @@ def run_qnetd_guard(folder: Path, step: Step, **tool_outputs: tuple[str, int]) -
     return run_guard(folder, guard, {name.replace("_", "-"): one for name, one in all_of_it.items()})
 
 
-@pytest.mark.parametrize("number", [1, 2])
+@pytest.mark.parametrize("number", [-2, -1])
 def test_qnetd_without_other_clusters_can_be_removed(tmp_path: Path, number: int) -> None:
     step = plan(SERVER, serving_answers(), WITH_QDEVICE)[number]
     (tmp_path / "cluster-pve-lab.crt").touch()
@@ -58,12 +58,12 @@ def test_qnetd_without_other_clusters_can_be_removed(tmp_path: Path, number: int
     ],
 )
 def test_shared_or_unresponsive_qnetd_is_kept(tmp_path: Path, tool_output: tuple[str, int], why: str) -> None:
-    for step in plan(SERVER, serving_answers(), WITH_QDEVICE)[1:]:
+    for step in plan(SERVER, serving_answers(), WITH_QDEVICE)[-2:]:
         assert run_qnetd_guard(tmp_path, step, corosync_qnetd_tool=tool_output) == (1, why)
 
 
 def test_certificates_of_others_or_a_store_that_cannot_be_read_keep_qnetd(tmp_path: Path) -> None:
-    stop = plan(SERVER, serving_answers(), WITH_QDEVICE)[1]
+    stop = plan(SERVER, serving_answers(), WITH_QDEVICE)[-2]
     code, _ = run_qnetd_guard(tmp_path, stop, find=("", 1))
     assert code == 1
     (tmp_path / "find").unlink()
@@ -78,7 +78,7 @@ def test_a_name_that_would_be_a_pattern_hides_no_certificate_of_others(tmp_path:
         SERVER,
         serving_answers(tool=connected_clusters(name), signed=signed_clusters(name)),
         replace(WITH_QDEVICE, cluster=name),
-    )[1]
+    )[-2]
     (tmp_path / f"cluster-{name}.crt").touch()
     assert run_qnetd_guard(tmp_path, stop) == (0, "")
     (tmp_path / f"cluster-{other}.crt").touch()

@@ -205,7 +205,7 @@ def test_a_typed_line_is_repeated_whole() -> None:
 
 
 def test_qnetd_is_stopped_and_removed_after_the_device() -> None:
-    first, stop, remove = plan(SERVER, serving_answers(), WITH_QDEVICE)
+    first, _, _, stop, remove = plan(SERVER, serving_answers(), WITH_QDEVICE)
     assert first.argv == ("pvecm", "qdevice", "remove")
     assert (stop.on, stop.argv) == (QNETD, ("systemctl", "disable", "--now", "corosync-qnetd"))
     assert (remove.on, remove.argv[-2:]) == (QNETD, ("remove", "corosync-qnetd"))
@@ -218,7 +218,7 @@ def test_qnetd_can_be_removed_after_device_is_gone() -> None:
     assert [step.on for step in plan(SERVER, serving_answers(tool=connected_clusters()))] == [QNETD, QNETD]
     gone = serving_answers(tool=NOT_INSTALLED)
     assert blockers_for(SERVER, gone) == ["No QDevice is configured, and no node has leftovers"]
-    assert [step.argv[0] for step in plan(SERVER, gone, WITH_QDEVICE)] == ["pvecm"], "there is nothing to remove"
+    assert [step.on for step in plan(SERVER, gone, WITH_QDEVICE)] == ["pve01", "pve01", "pve02"]
 
 
 @pytest.mark.parametrize(

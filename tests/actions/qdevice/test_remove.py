@@ -13,12 +13,13 @@ import pytest
 from bot.actions import load_actions
 from bot.actions.qdevice import common, remove
 from bot.actions.qdevice.facts import QdeviceState
-from bot.cluster.quorum.qdevice import NSS_DB, QdeviceDaemon, QdeviceStore
+from bot.cluster.quorum.qdevice import NSS_DB, QdeviceDaemon, QdeviceStore, QdeviceUnit
 from bot.commands.parser import parse
 from bot.core.action import Change, PerNode, Severity
 from bot.core.names import NodeName
 from bot.demo.cluster.model.state import ClusterState, Power
 from tests.actions.qdevice.helpers import REMOVE, WITH_QDEVICE, RawAnswer, blocker_texts, findings, gather_facts, pair
+from tests.support.recorded_host import recorded
 
 ARGS: Any = parse(REMOVE, load_actions()).args
 
@@ -36,7 +37,8 @@ def traces(now: ClusterState) -> ClusterState:
 def test_plan_runs_pvecm_on_one_node_and_restores_votes() -> None:
     facts = gather_facts(REMOVE, pair(WITH_QDEVICE))
     assert blocker_texts(REMOVE, pair(WITH_QDEVICE)) == []
-    (step,) = change().plan(ARGS, facts)
+    step, *cleanups = change().plan(ARGS, facts)
+    assert [(each.on, each.argv[-1]) for each in cleanups] == [("pve01", "undo-qdevice"), ("pve02", "undo-qdevice")]
     assert (step.on, step.argv) == ("pve01", ("pvecm", "qdevice", "remove"))
     assert step.timeout_s > 2 * 90
     before, after = change().votes(ARGS, facts)
@@ -133,3 +135,20 @@ def test_qdevice_files_on_non_member_are_untouched() -> None:
     assert standing.leftovers == {}
     assert standing.running_daemons == ()
     assert common.cleanup_steps(standing) == ()
+
+
+def test_failed_unit_is_a_leftover_that_another_removal_clears() -> None:
+    failed = recorded(QdeviceUnit, "failed")
+    nodes = pair(instead={("pve02", "=is-active"): (failed.exit, failed.stdout, failed.stderr)})
+    after = gather_facts(REMOVE, nodes)
+    report = remove.report(ARGS, gather_facts(REMOVE, pair(WITH_QDEVICE)), after)
+    assert (report.level, report.data["clean"]) == (Severity.WARNING, False)
+    assert (report.findings[0].code, report.findings[0].command) == ("qdevice.daemon-left-failed", REMOVE)
+    assert blocker_texts(REMOVE, nodes) == []
+    assert [step.on for step in change().plan(ARGS, after)] == ["pve02"]
+
+
+def test_unread_unit_is_not_reported_as_clean() -> None:
+    nodes = pair(instead={("pve02", "=is-active"): (1, "", "Failed to connect to bus\n")})
+    report = remove.report(ARGS, gather_facts(REMOVE, pair(WITH_QDEVICE)), gather_facts(REMOVE, nodes))
+    assert (report.findings[0].code, report.data["clean"]) == ("qdevice.remove-state-unknown", False)
