@@ -6,6 +6,7 @@ from collections.abc import Iterator
 from dataclasses import replace
 from typing import Any
 
+from bot.cluster.health._guests_without_quorum import with_guest_state
 from bot.cluster.health.declaration import NODE, Alert, InRollout, InStatus, Topic, declare, without_ha_view
 from bot.cluster.health.facts import Facts
 from bot.cluster.health.reads import NO_READER
@@ -32,7 +33,8 @@ def check(facts: Facts) -> Iterator[Finding]:
     yield from check_views(views)
     if best := views.best:
         advice = advise_from_power(views, facts.daemon)
-        for finding in check_margin(views, best):
+        for margin in check_margin(views, best):
+            finding = margin if best.quorate else with_guest_state(margin, facts)
             yield replace(finding, fix=advice[0], command=advice[1]) if advice else finding
         yield from check_forced_quorum(views, best)
         yield from check_wait_for_all(best)

@@ -102,13 +102,9 @@ def describe_sides(views: ClusterViews) -> dict[str, str]:
     return {"heard": ", ".join(views.known_nodes), "unheard": ", ".join(views.unknown_nodes)}
 
 
-BLOCKED = Text(
-    "/etc/pve is read-only, so guests cannot be started or changed. Guests keep running unless HA is armed",
-    code="quorum.blocked",
-)
+BLOCKED = Text("/etc/pve is read-only, so guests cannot be started or changed", code="quorum.blocked")
 BLOCKED_ON_REACHABLE = Text(
-    "Without quorum on {heard}, /etc/pve is read-only there, so guests cannot be started or changed. Guests "
-    "keep running unless HA is armed",
+    "Without quorum on {heard}, /etc/pve is read-only there, so guests cannot be started or changed",
     code="quorum.blocked-on-reachable-nodes",
 )
 FIND_OUT = Text("First check {unheard} at the console: unreachable nodes may still be quorate and running guests")
