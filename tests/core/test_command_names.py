@@ -1,0 +1,22 @@
+"""A message names a read, and never prints its script."""
+
+import pytest
+
+from bot.cluster.host.bridges import Bridges
+from bot.cluster.host.unit_faults import UnitFaults
+from bot.cluster.pve.guest_processes import GuestProcesses
+from bot.core._command_names import name_command
+
+
+@pytest.mark.parametrize(
+    ("argv", "name"),
+    [
+        (UnitFaults.ARGV, "unit-faults"),
+        (GuestProcesses.ARGV, "guest-processes"),
+        (Bridges.ARGV, "bridge-vlans"),
+        (("cat", "/etc/pve/.members"), "cat /etc/pve/.members"),
+        (("sh", "-c", "true\n" * 100, "sh"), "sh -c true true true true…"),
+    ],
+)
+def test_name_of_a_command(argv, name):
+    assert name_command(argv, 26) == name
