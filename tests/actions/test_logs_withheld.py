@@ -19,6 +19,7 @@ from tests.support.in_process import run
 from tests.support.journal_files import JournalNodes, entry
 
 TESTS = Path(__file__).parents[1]
+REAL = json.loads((TESTS / "data/logged-settings.json").read_text())
 LOGINS = ["root", "reader", "released reader"]
 UPDATE = "<root@pam> update VM 100:"
 # Each message, with the text that is masked between « and ».
@@ -154,3 +155,23 @@ def test_other_settings_stay(message):
 def test_withheld_setting_in_a_command_is_no_credential():
     assert not has_credential("vzdump 100 --notes-template nightly --mailto ops@a.example")
     assert has_credential("tool --api-key hunter")
+
+
+@pytest.mark.parametrize("login", LOGINS)
+def test_real_journal_gives_no_password(tmp_path, login):
+    entries = []
+    for number, fields in enumerate(map(dict, REAL["journal"])):
+        entries.append(entry(99 - number, fields.pop("MESSAGE"), **fields))
+    nodes = journal_nodes(tmp_path, login, entries)
+    assert "<root@pam> update VM 810: -cores 1 -description ***" in texts(run(nodes, "logs"))
+    stdout = nodes.outputs[0].stdout
+    assert len(lines_in(stdout)) == len(entries)
+    assert "hunter" not in "".join(lines_in(stdout)) + recorded("Journal", stdout)
+    assert ("hunter" in stdout) == (login != "reader")
+
+
+def test_real_task_logs_give_no_password(tmp_path):
+    log = "\n".join(REAL["task_logs"])
+    causes = [errors.cause for errors in TaskLogs.parse(CommandResult("pve01", 0, log)).by_upid.values()]
+    assert "start failed: command '/usr/bin/kvm ***' failed: got timeout" in causes
+    assert "hunter" not in "".join(causes) + through_reader(tmp_path, "TaskLogs", log) + recorded("TaskLogs", log)
