@@ -13,6 +13,7 @@ from typing import Any, Protocol, get_args, get_origin
 from bot.cluster.health.reads import is_reader_error
 from bot.commands.shared_reads import Answer, Read, SharedReader, can_share, has_timed_out, is_answer
 from bot.core import progress
+from bot.core._command_names import name_command
 from bot.core._fallback_reads import FallbackReads
 from bot.core.action import (
     MAX_OUTPUT_BYTES,
@@ -528,10 +529,7 @@ def _parse_once(kind: Any, output: CommandResult, distinct: dict[Hashable, Any])
 def _describe_source(kind: Any) -> str:
     """Name a fact by its API path, script name or command, or by its class if the command varies."""
     argv = getattr(kind, "ARGV", (kind.__name__,))
-    match argv:
-        case ("sh" | "bash" as shell, "-c", _, name, *_) if name != shell:
-            return str(name)
-    return str(kind.PATH) if hasattr(kind, "PATH") else " ".join(argv)
+    return str(kind.PATH) if hasattr(kind, "PATH") else name_command(argv)
 
 
 def _digest(call: RemoteCommand, output: CommandResult | NodeUnreachableError) -> OutputDigest:

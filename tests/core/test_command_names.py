@@ -6,6 +6,7 @@ from bot.cluster.host.bridges import Bridges
 from bot.cluster.host.unit_faults import UnitFaults
 from bot.cluster.pve.guest_processes import GuestProcesses
 from bot.core._command_names import name_command
+from tests.field.states import healthy
 
 
 @pytest.mark.parametrize(
@@ -20,3 +21,10 @@ from bot.core._command_names import name_command
 )
 def test_name_of_a_command(argv, name):
     assert name_command(argv, 26) == name
+
+
+@pytest.mark.parametrize("line", ["status", "diagnose"])
+def test_failed_perl_read_shows_only_its_name_and_error(line):
+    error = "Failed to list units: Connection timed out"
+    state = healthy().set("commands", {" ".join(UnitFaults.ARGV): [1, "", error]}, ["pve02"])
+    assert f"`unit-faults`: exit 1: '{error}'" in state.run(line).text
