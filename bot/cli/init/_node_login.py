@@ -19,6 +19,7 @@ from bot.core.i18n import Text, UserError
 
 USER = "pvebot"
 _APT_TIMEOUT_S = 300
+_ARGUMENT_CHARS = 30_000  # Linux limits one argument to 128 KiB, and the reader is larger
 # An account with another description is the administrator's, and is never deleted.
 _DESCRIPTION = "pve-cluster-bot read-only login"
 
@@ -108,7 +109,7 @@ _INSTALL_READER = r"""
 mkdir -p "${reader%/*}"
 staged=$(mktemp "$reader.XXXXXX")
 trap 'rm -f "$staged"' EXIT
-printf %s "$1" >"$staged"
+printf %s "$@" >"$staged"
 chmod 755 "$staged"
 sync "$staged"
 mv -fT "$staged" "$reader"
@@ -273,7 +274,8 @@ class NodeLogin:
             self._run(_CREATE_USER)
             yield "user created"
         if not state.has_reader(program):
-            self._run(_CHECK_DIRECTORY + _INSTALL_READER, program)
+            parts = [program[start : start + _ARGUMENT_CHARS] for start in range(0, len(program), _ARGUMENT_CHARS)]
+            self._run(_CHECK_DIRECTORY + _INSTALL_READER, *parts)
             yield "reader installed"
         if lines != state.lines:
             self._run(_SET_USER_KEY, _REPLACE_LINES, "\n".join(lines))
