@@ -30,9 +30,10 @@ from bot.config.loader import Config, ConfigError, resolve_secret, secret_refere
 from bot.config.open_changes import check_disabled_changes, check_open_changes
 from bot.connectors.ssh.messages import ADDRESS_FAILURES, SUDO_REFUSED, reader_command
 from bot.connectors.ssh.nodes import Login, SshProbe
+from bot.core._command_names import name_command
 from bot.core.action import CommandResult, Finding, Json, NodeUnreachableError, Severity
 from bot.core.i18n import Text, UserError, verbatim
-from bot.core.names import NodeName, truncate
+from bot.core.names import NodeName
 from bot.core.units import SECOND_US
 from bot.services.clock import system_time_us
 from bot.services.clock_lead import LEAD_FIX
@@ -307,7 +308,7 @@ def _refused_reads(
 
 
 def _name_commands(reads: list[NodeRead]) -> Text:
-    named = ", ".join(f"`{truncate(' '.join(read.argv), 100)}`" for read in reads[:_MAX_NAMED])
+    named = ", ".join(f"`{name_command(read.argv)}`" for read in reads[:_MAX_NAMED])
     return _AND_MORE.format(commands=named, n=len(reads) - _MAX_NAMED) if len(reads) > _MAX_NAMED else verbatim(named)
 
 
@@ -316,7 +317,8 @@ def _sudo_fix(login: Login, why: Text) -> Text | None:
 
 
 def _unparsable_read(node: NodeName, login: Login, read: NodeRead, exit_: int, why: str) -> Finding:
-    values = {"node": node, "command": " ".join(read.argv), "actions": ", ".join(read.actions), "why": why}
+    command = name_command(read.argv, 300)  # the fix asks the user to run it
+    values = {"node": node, "command": command, "actions": ", ".join(read.actions), "why": why}
     level = Severity.BAD if read.is_required else Severity.WARNING
     if exit_ == EXIT_NOT_FOUND:
         fix = INSTALL.format(program=read.argv[0], host=login.host, user=login.user)

@@ -136,7 +136,9 @@ def _finding(failure: Failure, vmid: int | None, now_s: int) -> Finding:
     subject = Subject((failure.node,), guests)
     if failure.is_resolved:
         text = join_texts((text, HAS_SUCCEEDED), ". ").with_code("tasks.resolved")
-    return Finding(Severity.NOTE if failure.is_resolved else Severity.WARNING, text, subject=subject)
+        return Finding(Severity.NOTE, text, subject=subject)
+    command = f"diagnose join {failure.node}" if task.type == "clusterjoin" else ""
+    return Finding(Severity.WARNING, text, command=command, subject=subject)
 
 
 def _check_logs(args: Args, facts: Facts, vmid: int | None) -> Iterator[Finding]:

@@ -77,6 +77,18 @@ def test_guest_sees_the_backup_of_several_guests_only_if_it_failed_there(recorde
     assert "CT is locked (snapshot)" in run(recorded, "tasks 201").text
 
 
+@pytest.mark.parametrize(
+    ("later", "code", "command"),
+    [("", "tasks.failed", "diagnose join pve03"), (entry("clusterjoin", "", 1, "OK"), "tasks.resolved", "")],
+)
+def test_failed_join_offers_a_diagnosis_until_a_join_succeeds(tmp_path, later, code, command):
+    files = {"index": entry("clusterjoin", "", 2, "Cluster join aborted!") + later}
+    logs = {upid("clusterjoin", "", 2): (DATA / "join-api.log").read_text()}
+    finding = run(TaskNodes(tmp_path, files, logs), "tasks --all").finding(code)
+    assert "no links given" in finding.text.render("en")
+    assert finding.command == command
+
+
 def test_backup_without_a_log_leaves_the_guest_unknown(tmp_path):
     result = run(TaskNodes(tmp_path, {"index": entry("vzdump", "", 1, "job errors")}), "tasks 300")
     assert (result.report.level, result.codes) == (Severity.UNKNOWN, ["tasks.guests-unknown"])
