@@ -14,7 +14,7 @@ from pydantic_core import PydanticCustomError
 from bot.config.schema import Table
 from bot.core.declared_command import LIST_SUBCOMMAND, PLACEHOLDER, RUN_ACTION, DeclaredCommand, DeclaredParameter
 from bot.core.i18n import Text
-from bot.core.redact import redact_log
+from bot.core.redact import has_credential
 
 _NAME = re.compile(r"[a-z][a-z0-9_-]{0,31}")
 _CHOICE = re.compile(r"[\w/][\w@+:./-]{0,74}", re.ASCII)  # never an option, and the same word to any shell
@@ -60,7 +60,7 @@ def _validate_argv(argv: tuple[str, ...], parameters: Collection[str] | None) ->
     if not _PROGRAM.fullmatch(argv[0]):
         raise _error(_BAD_PROGRAM)
     line = " ".join(argv)
-    if redact_log(line) != line:
+    if has_credential(line):
         raise _error(_HAS_SECRET)
     for name in PLACEHOLDER.findall(line):
         if parameters is not None and name not in {"node", *parameters}:

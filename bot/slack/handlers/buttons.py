@@ -8,6 +8,7 @@ from collections.abc import Awaitable, Callable
 from contextlib import suppress
 from dataclasses import dataclass, replace
 from functools import partial
+from inspect import signature
 from typing import Any
 
 import structlog
@@ -63,7 +64,7 @@ DATABASE_TIMEOUT_S = 1.0  # spent before the acknowledgement
 Body = dict[str, Any]
 UserLookup = Callable[[Account], User]
 ModalOpener = Callable[..., Awaitable[None]]
-"""A callback that takes a trigger ID, a command line, the account, the channel and, in a thread, `thread`."""
+"""A callback that takes a trigger ID, a command line, the account, the channel and, optionally, `thread`."""
 
 
 @dataclass(frozen=True)
@@ -243,8 +244,8 @@ def _register_reply_buttons(app: AsyncApp, handler: ButtonHandler) -> None:
         if problem:
             await handler.reply(body, respond, problem)
         else:
-            in_thread = {"thread": command.thread} if command.thread else {}
             for opens in handler.opens:
+                in_thread = {"thread": command.thread} if "thread" in signature(opens).parameters else {}
                 await opens(body["trigger_id"], command.line, command.account, channel_of(body), **in_thread)
 
 
