@@ -56,6 +56,8 @@ PACKAGES = ("bot.actions.", "bot.cluster.", "bot.connectors.ssh.")
 PERL = {
     "bot.actions.logs.journal._SCRIPT",
     "bot.cluster.backups.listing._REDUCE",
+    "bot.cluster.host._kernel_log_scripts._NIC_WORKS",
+    "bot.cluster.host._kernel_log_scripts._PERL_SCRIPT",
     "bot.cluster.host.unit_faults._SCRIPT",
     "bot.cluster.pve._combined_reads._SCRIPT",
 }
