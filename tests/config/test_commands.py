@@ -127,3 +127,8 @@ def test_example_of_the_manual_loads():
     page = (Path(__file__).parents[2] / "docs/commands/run.md").read_text()
     example = tomllib.loads(re.search(r"```toml\n(.*?)```", page, re.DOTALL)[1])
     assert list(parse(BASE | example, Path(), all_actions()).commands) == ["restart-unit", "fsck"]
+
+
+@pytest.mark.parametrize("option", ["--notes-template", "--mailto", "--comment", "--description"])
+def test_option_that_only_logs_withhold_still_loads(option):
+    assert option in load(argv=["vzdump", "{unit}", option, "nightly"]).commands["fix"].argv
