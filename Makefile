@@ -13,7 +13,7 @@ SLOW_WORKERS = $${WORKERS:-$$(($$(nproc) < 4 ? 2 * $$(nproc) + 1 : 8))}
 SUITES = lab postgres shellcheck $(shell grep -qs '^ID=ubuntu' /etc/os-release || echo browser)
 REQUIRED_SUITES = $(if $(filter 0,$(shell id -u)),$(SUITES:%=--require-suite=%))
 
-.PHONY: help setup demo docs quick test ci ci-fast ci-slow test-lab test-all check static lint image bench chaos drills pictures translations clean
+.PHONY: help setup demo docs quick test ci ci-fast ci-slow test-lab test-all acceptance check static lint image bench chaos drills pictures translations clean
 
 help: ## list the targets
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "  make %-9s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
@@ -55,6 +55,10 @@ test-lab: setup .venv/.test-packages ## run the lab tests; K=remove selects by n
 
 test-all: ci .venv/.peers ## run every test this machine supports
 	WORKERS=$(SLOW_WORKERS) scripts/test --tier full
+
+acceptance: setup ## run the bot against disposable Proxmox VE hosts: HOSTS=hosts.toml; S="links certs" selects scenarios
+	$(if $(and $(HOSTS),$(filter command,$(origin HOSTS))),,$(error Name the inventory: make acceptance HOSTS=hosts.toml. See docs/acceptance.md))
+	$(BIN)/python -m tests.acceptance "$(HOSTS)" $(S)
 
 image: setup .venv/.test-packages ## build the container image on Debian and test it read-only
 	$(BIN)/pytest tests/lab/test_image.py

@@ -37,6 +37,7 @@ nav:
       - ssh.md
       - bmc.md
       - compatibility.md
+      - acceptance.md
       - demo.md
   - Commands:
       - commands/index.md

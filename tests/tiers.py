@@ -18,9 +18,10 @@ INTEGRATION_DIRECTORIES = {"chaos", "charts", "dispatch", "drills", "model", "ss
 LONG_RUN_DIRECTORIES = {"chaos", "model"}
 # These check that a step never runs twice and a request is never lost: a single failure counts.
 NEVER_RETRIED = {"chaos", "model"}
-# These mostly wait, for a minute or more. Started late, they would end after all others.
+# These take minutes. Started late, they would end after all others.
 START_FIRST = (
-    "tests/lab/test_whole_story.py",
+    "tests/lab/test_acceptance_suite.py",
+    "tests/project/test_contributing.py",
     "tests/demo/test_approval.py",
     "tests/chaos/test_kill.py",
     "tests/chaos/test_frozen.py",

@@ -15,7 +15,7 @@ from tests.lab.bot_server import serve_bot
 from tests.lab.lab import Lab
 from tests.lab.story import GOOD, STATEMENT, CompletedRequest, Story
 
-pytestmark = [pytest.mark.smoke, pytest.mark.parametrize("booted", [story.NODES], indirect=True)]
+pytestmark = pytest.mark.parametrize("booted", [story.NODES], indirect=True)
 ALICE, BOB, BOT = "T0LOCAL/U0ALICE", "T0LOCAL/U0BOB", "bot"
 DECIDED = [("request.created", ALICE), ("vote.recorded", BOB), ("request.approved", BOB), ("run.claimed", BOT)]
 STEP = [("run.started", BOT), ("run.finished", BOT)]

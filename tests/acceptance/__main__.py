@@ -1,0 +1,60 @@
+"""`make acceptance`. Exits with 1 if a scenario failed, and with 2 if the inventory or a host was refused."""
+
+# ruff: noqa: T201
+
+import argparse
+import signal
+import sys
+import time
+from pathlib import Path
+
+from tests.acceptance import cluster_scenarios, guest_scenarios
+from tests.acceptance.hosts import HostError
+from tests.acceptance.inventory import InventoryError, load_inventory
+from tests.acceptance.results import FAILED, describe_hosts, render_table
+from tests.acceptance.runner import Runner
+from tests.acceptance.safety import UnsafeHostError, require_disposable
+from tests.acceptance.testbed import Testbed
+
+SCENARIOS = (*cluster_scenarios.SCENARIOS, *guest_scenarios.SCENARIOS)
+
+
+def _parse_arguments(argv: list[str]) -> argparse.Namespace:
+    names = [scenario.name for scenario in SCENARIOS]
+    parser = argparse.ArgumentParser(prog="python -m tests.acceptance", description="See docs/acceptance.md.")
+    parser.add_argument("inventory", type=Path)
+    parser.add_argument("scenarios", nargs="*", default=names, help=f"default: {' '.join(names)}")
+    parser.add_argument("--output", type=Path, default=Path("dist/acceptance"), help="gets a folder for each run")
+    arguments = parser.parse_args(argv)
+    for name in arguments.scenarios:
+        if name not in names:
+            parser.error(f"unknown scenario {name}. Choose from: {' '.join(names)}")
+    return arguments
+
+
+def _print_progress(message: str) -> None:
+    print(time.strftime("%H:%M:%S"), message, file=sys.stderr, flush=True)
+
+
+def main(argv: list[str]) -> int:
+    arguments = _parse_arguments(argv)
+    try:
+        bed = Testbed(load_inventory(arguments.inventory), _print_progress)
+        require_disposable(bed.nodes, bed.qdevice)
+        heading = describe_hosts(bed)
+    except (InventoryError, UnsafeHostError, HostError) as error:
+        print(f"Cannot use {arguments.inventory}. Nothing was changed.\n{error}", file=sys.stderr)
+        return 2
+    folder = arguments.output / time.strftime("%Y%m%d-%H%M%S")
+    folder.mkdir(mode=0o700, parents=True)
+    results = Runner(bed, folder).run([scenario for scenario in SCENARIOS if scenario.name in arguments.scenarios])
+    table = render_table(heading, results)
+    (folder / "result.md").write_text(table)
+    print(f"\n{table}", flush=True)
+    _print_progress(f"saved in {folder}")
+    return int(any(result.outcome == FAILED for result in results))
+
+
+if __name__ == "__main__":
+    signal.signal(signal.SIGTERM, signal.default_int_handler)
+    sys.exit(main(sys.argv[1:]))

@@ -1,0 +1,81 @@
+"""What must hold after every scenario. The hosts are read without the bot's parsers."""
+
+import json
+import re
+from collections.abc import Iterator
+from dataclasses import dataclass
+
+from tests.acceptance.hosts import Node, on_each
+from tests.acceptance.team import Team
+from tests.acceptance.testbed import Testbed
+
+
+@dataclass(frozen=True)
+class Baseline:
+    boots: set[str]
+    planned_boots: int
+    failed_units: set[str]
+
+
+def read_baseline(node: Node) -> Baseline:
+    boots = node.run("tr -d - </proc/sys/kernel/random/boot_id; journalctl --field=_BOOT_ID")
+    units = node.run("systemctl list-units --failed --plain --no-legend")
+    return Baseline(set(boots.split()), node.planned_boots, {line.split()[0] for line in units.splitlines()})
+
+
+def audit(bed: Testbed, baselines: list[Baseline]) -> list[str]:
+    """Return the violations."""
+    violations = [*_check_quorum(bed.nodes), *_check_confs(bed.nodes), *_check_guests(bed)]
+    for node, baseline in zip(bed.nodes, baselines, strict=True):
+        violations += _check_node(node, baseline)
+    return violations + list(_check_audit_log(bed.team))
+
+
+def read_quorum(node: Node) -> dict[str, str]:
+    status = node.run("corosync-quorumtool -s || true")  # it fails without quorum
+    return dict(re.findall(r"^(\w[\w ]*): +(\S+)", status, re.MULTILINE))
+
+
+def _check_quorum(nodes: list[Node]) -> Iterator[str]:
+    views = on_each(nodes, read_quorum)
+    for node, view in zip(nodes, views, strict=True):
+        if view.get("Quorate") != "Yes":
+            yield f"{node} has no quorum"
+        elif view["Nodes"] != str(len(nodes)) or view["Total votes"] != view["Expected votes"]:
+            yield f"{node} sees {view['Nodes']} nodes, with {view['Total votes']} of {view['Expected votes']} votes"
+    if len({view.get("Ring ID") for view in views}) > 1:
+        yield "the nodes are not in one membership"
+
+
+def _check_confs(nodes: list[Node]) -> Iterator[str]:
+    reference = nodes[0].run("cat /etc/pve/corosync.conf")
+    for node in nodes:
+        for path in ("/etc/pve/corosync.conf", "/etc/corosync/corosync.conf"):
+            if node.run(f"cat {path}") != reference:
+                yield f"{path} on {node} differs from /etc/pve/corosync.conf on {nodes[0]}"
+
+
+def _check_guests(bed: Testbed) -> Iterator[str]:
+    for vmid in sorted(bed.containers):
+        if len(nodes := bed.nodes_running(vmid)) != 1:
+            yield f"container {vmid} runs on {nodes or 'no node'}"
+
+
+def _check_node(node: Node, before: Baseline) -> Iterator[str]:
+    after = read_baseline(node)
+    boots = len(after.boots - before.boots)
+    planned = after.planned_boots - before.planned_boots
+    if boots != planned:
+        yield f"{node} booted {boots} time(s) instead of {planned}"
+    for unit in sorted(after.failed_units - before.failed_units):
+        yield f"{unit} has failed on {node}"
+
+
+def _check_audit_log(team: Team) -> Iterator[str]:
+    team.shell("audit", "verify")
+    events = json.loads(team.shell("audit", "list", "--json", "--limit", "10000"))["events"]
+    for request_id in team.request_ids:
+        actors = {event["kind"]: event["actor"] for event in events if event["request_id"] == request_id}
+        people = {actors.get("request.created"), actors.get("request.approved")} - {None}
+        if len(people) != 2:
+            yield f"the audit log lacks the requester or the second person of request {request_id}"

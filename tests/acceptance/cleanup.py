@@ -1,0 +1,67 @@
+"""Make the hosts standalone again without the bot, whatever a scenario has left behind."""
+
+from collections.abc import Sequence
+from operator import methodcaller
+
+from tests.acceptance.hosts import Host, Node, on_each
+from tests.acceptance.safety import GUEST_TAG
+
+SHARED_STORAGE = "acceptance-shared"
+ZFS_STORAGE = "acceptance-zfs"
+
+_HA_SERVICES = ("pve-ha-lrm", "pve-ha-crm")
+_END_STEPS = """# end the bot's steps
+systemctl stop 'pve-cluster-bot-*'
+# HA can only release its watchdog with quorum.
+test ! -e /etc/corosync/corosync.conf || systemctl start corosync || true"""
+# See "Separate a Node Without Reinstalling" in the Proxmox VE manual.
+_SEPARATE = """# leave the cluster
+systemctl disable --now corosync-qdevice || true
+systemctl stop pve-cluster corosync
+trap 'pkill -x pmxcfs || true; while pgrep -x pmxcfs; do sleep 0.2; done; systemctl start pve-cluster' EXIT
+rm -rf /etc/corosync/authkey /etc/corosync/qdevice/net/nssdb /var/lib/corosync/*
+pmxcfs -l
+rm -f /etc/pve/corosync.conf* /etc/corosync/corosync.conf /etc/pve/ha/* /etc/pve/replication.cfg
+rm -rf /etc/pve/local/pve-cluster-bot* /etc/pve/local/lrm_status /etc/pve/priv/lock/*
+find /etc/pve/nodes -mindepth 1 -maxdepth 1 ! -name "$(uname -n | cut -d. -f1)" -exec rm -r {} +"""
+_REMOVE_GUESTS = f"""# remove the suite's guests and storages
+for config in $(grep -slx 'tags: {GUEST_TAG}' /etc/pve/local/lxc/*.conf /etc/pve/local/qemu-server/*.conf); do
+  id=$(basename "$config" .conf)
+  case $config in
+    */lxc/*) ! grep -q ^lock: "$config" || pct unlock "$id"; pct destroy "$id" --force 1 --purge 1 ;;
+    *) qm destroy "$id" ;;
+  esac
+done
+for storage in {SHARED_STORAGE} {ZFS_STORAGE}; do
+  ! grep -sqx "[a-z]*: $storage" /etc/pve/storage.cfg || pvesm remove $storage
+  ! mountpoint -q /mnt/pve/$storage || umount /mnt/pve/$storage
+done"""
+
+
+def make_standalone(nodes: Sequence[Node]) -> None:
+    """Finish each phase on all nodes before the next, so that no watchdog is armed when quorum ends."""
+    on_each(nodes, methodcaller("run", _END_STEPS))
+    members = [node for node in nodes if node.run("ls /etc/pve/corosync.conf /etc/corosync/authkey || true")]
+    for unit in _HA_SERVICES:
+        on_each(members, methodcaller("run", _systemctl("stop", unit)))
+    on_each(members, methodcaller("run", _SEPARATE))
+    on_each(nodes, _restart_services)
+    on_each(nodes, methodcaller("run", _REMOVE_GUESTS))
+
+
+def _restart_services(node: Node) -> None:
+    node.run("systemctl reset-failed 'corosync*'; pvecm updatecerts")
+    for unit in reversed(_HA_SERVICES):
+        node.run(_systemctl("start", unit))
+
+
+def _systemctl(action: str, unit: str) -> str:
+    return f"! systemctl -q is-enabled {unit} || systemctl {action} {unit}"
+
+
+def revoke_key(host: Host, key: str) -> None:
+    """Write the file in place, because on Proxmox VE it is a link into /etc/pve."""
+    host.run(f"""# revoke the bot's key
+cd /root/.ssh
+others=$(grep -vF '{key}' authorized_keys) || test $? = 1
+printf '%s\\n' "$others" >authorized_keys""")

@@ -1,0 +1,115 @@
+"""Scenarios with running containers, one under HA and one outside it."""
+
+import json
+import shlex
+import time
+
+from tests.acceptance.cleanup import ZFS_STORAGE
+from tests.acceptance.hosts import Node, on_each
+from tests.acceptance.scenario import Scenario
+from tests.acceptance.testbed import HA_CT, PLAIN_CT, Stage, Testbed
+from tests.demo.request_cards import until
+
+_REPLICATED_CT = 99903
+_HA_RECOVERY_TIMEOUT_S = 420
+_SHUTDOWN_S = 120  # from the end of sshd to the power-off, which only a BMC can observe
+
+
+def _expect_guests_on(bed: Testbed, node: Node) -> None:
+    for vmid in (PLAIN_CT, HA_CT):
+        running = bed.nodes_running(vmid)
+        assert running == [node], f"container {vmid} runs on {running} instead of {node}"
+
+
+def _migrate(bed: Testbed) -> None:
+    _, other, home = bed.nodes
+    for target in (other, home):
+        for vmid in (PLAIN_CT, HA_CT):
+            bed.team.change(f"guest migrate {vmid} {target}")
+        _expect_guests_on(bed, target)
+
+
+def _maintenance(bed: Testbed) -> None:
+    *others, home = bed.nodes
+    bed.team.change(f"maintenance enter {home}")
+    assert bed.nodes_running(HA_CT, others), f"container {HA_CT} does not run on another node"
+    bed.team.change(f"maintenance leave {home}")
+    bed.wait_for_ha(home)
+    _expect_guests_on(bed, home)
+
+
+def _reboot(bed: Testbed) -> None:
+    *others, home = bed.nodes
+    started = home.run("date +%s")
+    home.planned_boots += 1
+    bed.team.change(f"reboot {home}")
+    _expect_guests_on(bed, home)
+    journals = "".join(node.run(f"journalctl --since @{started}") for node in others)
+    for vmid in (PLAIN_CT, HA_CT):
+        assert f":vzstart:{vmid}:" in journals, f"container {vmid} did not run on another node meanwhile"
+
+
+def _rollout(bed: Testbed) -> None:
+    for node in bed.nodes:
+        node.planned_boots += 1
+    bed.team.change("reboot --all --soak 10s")
+    _expect_guests_on(bed, bed.nodes[2])
+
+
+def _poweroff(bed: Testbed) -> None:
+    bed.team.change("poweroff --all")
+    assert not any(on_each(bed.nodes, Node.responds)), "a node still responds"
+    if not bed.inventory.has("bmc"):
+        time.sleep(_SHUTDOWN_S)
+    for node in bed.nodes:
+        if node.bmc:
+            node.planned_boots += 1
+        else:
+            node.power_on()
+    bed.team.change("return --all")
+    bed.wait_for_ha(bed.nodes[2])
+    _expect_guests_on(bed, bed.nodes[2])
+
+
+def _replication(bed: Testbed) -> None:
+    source, target, _ = bed.nodes
+    job = f"{_REPLICATED_CT}-0"
+    source.run(f"pvesm add zfspool {ZFS_STORAGE} --pool {shlex.quote(bed.inventory.zfs_pool)} --content rootdir")
+    bed.create_container(source, _REPLICATED_CT, ZFS_STORAGE)
+    source.run(f"pvesr create-local-job {job} {target}")
+    source.wait_for(f"pvesr status | grep -qE '^{job} +Yes +[^ ]+ +[0-9].* OK$'", 300)
+    for action in ("disable", "enable"):
+        bed.team.change(f"replication {action} {job}")
+        settings = json.loads(source.run(f"pvesh get /cluster/replication/{job} --output-format json"))
+        assert bool(settings.get("disable")) == (action == "disable"), f"job {job} was not {action}d"
+    source.run(f"pvesr delete {job}")  # which also deletes the replica
+    source.wait_for(f"! grep -qw {job} /etc/pve/replication.cfg", 300)
+    source.run(f"pct destroy {_REPLICATED_CT} --force 1")
+    bed.containers.remove(_REPLICATED_CT)
+
+
+def _recovery(bed: Testbed) -> None:
+    *survivors, dead = bed.nodes
+    bed.stage = None  # the guests will not be where other scenarios expect them
+    died = time.time()
+    dead.cut_power()
+    bed.team.change_from_alert(f"recover {dead}", since=died)
+    assert bed.nodes_running(PLAIN_CT, survivors), f"container {PLAIN_CT} was not recovered"
+    failure = f"HA did not recover container {HA_CT}"
+    until(lambda: bed.nodes_running(HA_CT, survivors) or None, lambda: failure, _HA_RECOVERY_TIMEOUT_S)
+    if dead.bmc:
+        dead.planned_boots += 1
+        bed.team.change(f"power on {dead}")
+    else:
+        dead.power_on()
+
+
+SCENARIOS = (
+    Scenario(_migrate, Stage.GUESTS, "`ha add`; `guest migrate`, in and outside HA"),
+    Scenario(_maintenance, Stage.GUESTS, "`maintenance enter` and `leave`"),
+    Scenario(_reboot, Stage.GUESTS, "`reboot` of the node with the containers"),
+    Scenario(_rollout, Stage.GUESTS, "`reboot --all`"),
+    Scenario(_poweroff, Stage.GUESTS, "`poweroff --all` and `return --all`", needs=("power",)),
+    Scenario(_replication, Stage.GUESTS, "`replication disable` and `enable`", needs=("zfs_pool",)),
+    Scenario(_recovery, Stage.GUESTS, "A dead node's alert, its `recover` button and the power-on", needs=("power",)),
+)

@@ -1,0 +1,158 @@
+"""The real bot on the local Slack, and its two users: Alice requests, and Bob approves."""
+
+import os
+import re
+import subprocess
+import sys
+from collections.abc import Callable
+from contextlib import ExitStack
+from pathlib import Path
+from tempfile import TemporaryDirectory
+
+import tomlkit
+
+from bot.demo.slack.server import LocalSlack
+from tests.acceptance.inventory import Inventory
+from tests.acceptance.safety import CLUSTER
+from tests.demo.demo_process import ENGLISH, Site
+from tests.demo.request_cards import OPS, Card, blocks_text, cards, messages, request_cards, until
+from tests.lab.bot_server import BotProcess, describe_site
+
+_ALICE = "U0ALICE"
+_BOB = "U0BOB"
+_OPEN_STATES = ("waiting for approval", "approved and queued", "running", "in progress", "scheduled")
+_CONFIRMATION = re.compile(r"(\S+) pour confirmer")  # Bob's Slack is in French
+_PROBLEM = "⛔"
+_RESULT_ICONS = ("✅", "ℹ️", "⚠️", "❔", _PROBLEM)
+_REPLY_TIMEOUT_S = 120
+_ALERT_TIMEOUT_S = 420
+_RUN_TIMEOUT_S = 2400
+
+
+class Team:
+    def __init__(self, inventory: Inventory, progress: Callable[[str], None]) -> None:
+        self._inventory = inventory
+        self._progress = progress
+        self._resources = ExitStack()
+        self._folder = Path(self._resources.enter_context(TemporaryDirectory(prefix="acceptance-")))
+        self._slack = self._resources.enter_context(LocalSlack())
+        self._site = Site(self._folder)
+        self.request_ids: list[str] = []
+        describe_site(self._folder, self._slack)
+
+    def start_bot(self) -> None:
+        """Set the bot up as the quick start does, and start it."""
+        inventory = self._inventory
+        self._progress("pve-cluster-bot init")
+        init = ["init", "--yes", "--name", CLUSTER]
+        if inventory.ssh_config:
+            init += ["--ssh-config", str(inventory.ssh_config)]
+        slack = (f"--slack-url={self._slack.url}/api/", "--channel=ops", "--operator=alice", "--operator=bob")
+        self.shell(*init, *slack, *(f"root@{host.address}" for host in inventory.hosts))
+        if inventory.qdevice:
+            self.shell(*init, "--qdevice", f"root@{inventory.qdevice}")
+        for host in inventory.hosts:
+            if bmc := host.bmc:
+                options = ["--yes", "--address", bmc.address, "--user", bmc.user]
+                if bmc.fingerprint:
+                    options += ["--fingerprint", bmc.fingerprint]
+                self.shell("bmc", "add", host.name, *options, BMC_PASSWORD=os.environ[bmc.password_env])
+        path = self._folder / "config.toml"
+        config = tomlkit.parse(path.read_text())
+        config["http"] = {"port": 0}  # the default port may be in use on this machine
+        if inventory.root_password_env:
+            config["clusters"][CLUSTER]["root_password"] = f"env:{inventory.root_password_env}"
+        path.write_text(tomlkit.dumps(config))
+        bot = BotProcess(self._site)
+        self._resources.callback(bot.kill)
+        bot.start()
+
+    def close(self) -> None:
+        self._resources.close()
+
+    @property
+    def public_keys(self) -> list[str]:
+        return [path.read_text().split()[1] for path in self._folder.glob("id_*.pub")]
+
+    @property
+    def bot_log(self) -> str:
+        log = self._folder / "serve.log"
+        return log.read_text() if log.exists() else ""
+
+    @property
+    def transcript(self) -> list[str]:
+        return [blocks_text(message["blocks"]) or message["text"] for message in messages(self._site)]
+
+    def shell(self, *words: str, **variables: str) -> str:
+        """Run `pve-cluster-bot`, and require exit code 0."""
+        argv = [sys.executable, "-m", "bot", *words, "--config", str(self._folder / "config.toml")]
+        tokens = {"SLACK_BOT_TOKEN": self._slack.bot_token, "SLACK_APP_TOKEN": self._slack.app_token}
+        options = {"stdin": subprocess.DEVNULL, "capture_output": True, "text": True, "timeout": 600}
+        process = subprocess.run(argv, env=ENGLISH | tokens | variables, check=False, **options)
+        assert process.returncode == 0, f"`pve-cluster-bot {words[0]}` failed\n{process.stdout}{process.stderr}"
+        return process.stdout
+
+    def ask(self, line: str) -> str:
+        """Type a slash command, and return the reply."""
+        self._progress(f"/pve-cluster {line}")
+        return self._act("slash", text=line)
+
+    def change(self, line: str) -> None:
+        """Request a change, approve it and wait until it has succeeded."""
+        self._complete(line, lambda: self.ask(line))
+
+    def wait_until_allowed(self, line: str) -> None:
+        """Repeat a dry run while it is refused, as it is for a moment after a node has failed or booted."""
+        dry_run = lambda: self._act("slash", text=f"{line} --dry-run")  # noqa: E731
+        until(lambda: not dry_run().startswith(_PROBLEM) or None, lambda: f"`{line}` stays refused\n{dry_run()}")
+
+    def change_from_alert(self, command: str, since: float) -> None:
+        """Wait for an alert after the Unix time `since` whose button runs `command`, and complete that request."""
+        self._progress(f"waiting for an alert that offers `{command}`")
+        failure = f"no alert offers `{command}`"
+        ts, button = until(lambda: self._find_button(command, since), lambda: failure, _ALERT_TIMEOUT_S)
+        self._progress(f"[{button['text']['text']}]")
+        self._complete(command, lambda: self._act("click", ts=ts, action_id=button["action_id"], value=button["value"]))
+
+    def _find_button(self, command: str, since: float):
+        for message in reversed(cards(self._site)):
+            if float(message["ts"]) < since:
+                break
+            for block in message["blocks"]:
+                for element in block.get("elements", ()):
+                    if element["type"] == "button" and element.get("value", "").startswith(command):
+                        return message["ts"], element
+        return None
+
+    def _act(self, action: str, **details) -> str:
+        answer = self._site.sim(action, user=_ALICE, channel=OPS, wait_s=_REPLY_TIMEOUT_S, **details)
+        assert answer["ack"]["ok"], f"the bot did not acknowledge {details}"
+        return "\n".join(blocks_text(message["blocks"]) for message in answer["messages"])
+
+    def _complete(self, line: str, request: Callable[[], str]) -> None:
+        earlier = len(request_cards(self._site))
+        reply = request()
+        assert not reply.startswith(_PROBLEM), f"`{line}` was refused\n{reply}"
+        posted = until(lambda: request_cards(self._site)[earlier:] or None, lambda: f"`{line}` got no card\n{reply}")
+        card = Card(self._site, posted[0]["ts"])
+        self.request_ids.append(card.request_id)
+        self._approve(card)
+        until(lambda: not card.state.startswith(_OPEN_STATES) or None, lambda: card.text, _RUN_TIMEOUT_S)
+        assert card.state == "done", f"`{line}` ended as {card.state}\n{card.text}"
+        result = until(lambda: _result_of(card), lambda: f"`{line}` has no result")
+        assert not result.startswith(_PROBLEM), f"`{line}` reported a problem\n{result}"
+
+    def _approve(self, card: Card) -> None:
+        if "approve" in card.buttons:
+            card.click(_BOB, "approve")
+        else:
+            form_id = card.open_form(_BOB)
+            (form,) = (view for view in self._site.sim("state")["views"] if view["id"] == form_id)
+            prompt = _CONFIRMATION.search(blocks_text(form["blocks"]))
+            errors = card.send(form_id, _BOB, prompt[1] if prompt else "", "The suite controls the power")["errors"]
+            assert not errors, f"the approval was rejected: {errors}"
+        until(lambda: card.state != _OPEN_STATES[0] or None, lambda: f"the approval did not count\n{card.text}")
+
+
+def _result_of(card: Card) -> str | None:
+    return next((message for message in reversed(card.thread) if message.startswith(_RESULT_ICONS)), None)

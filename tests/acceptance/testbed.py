@@ -1,0 +1,100 @@
+"""The hosts and the bot that scenarios work with, and the states from which they start."""
+
+import shlex
+from collections.abc import Callable
+from contextlib import suppress
+from enum import IntEnum
+
+from tests.acceptance import cleanup
+from tests.acceptance.hosts import Host, HostError, Node, on_each
+from tests.acceptance.inventory import Inventory
+from tests.acceptance.safety import CLUSTER, GUEST_TAG, require_disposable
+from tests.acceptance.team import Team
+
+PLAIN_CT = 99901
+HA_CT = 99902
+
+
+class Stage(IntEnum):
+    STANDALONE = 1
+    CLUSTER = 2  # three nodes on two links, without guests
+    GUESTS = 3  # also PLAIN_CT and HA_CT, both running on the third node
+
+
+class Testbed:
+    __test__ = False  # for pytest
+
+    def __init__(self, inventory: Inventory, progress: Callable[[str], None]) -> None:
+        self.inventory = inventory
+        self.progress = progress
+        self.nodes = [Node(entry, inventory.ssh_config) for entry in inventory.hosts]
+        self.qdevice = Host("qdevice", inventory.qdevice, inventory.ssh_config) if inventory.qdevice else None
+        self.hosts = list(filter(None, [*self.nodes, self.qdevice]))
+        self.team: Team | None = None
+        self.stage: Stage | None = None  # None while the state of the hosts is unknown
+        self.containers: set[int] = set()  # those that must be running
+        self._bot_keys: list[str] = []
+
+    def prepare(self, stage: Stage) -> None:
+        if self.stage is None or self.stage > stage:
+            self.clean_up()
+            self.team = Team(self.inventory, self.progress)
+            self.team.start_bot()
+            self.stage = Stage.STANDALONE
+        if self.stage < Stage.CLUSTER <= stage:
+            self.build()
+        if self.stage < Stage.GUESTS <= stage:
+            self._add_guests()
+
+    def clean_up(self) -> None:
+        self.progress("making the hosts standalone")
+        self.stage = None
+        if self.team:
+            self._bot_keys += self.team.public_keys
+            self.team.close()
+            self.team = None
+        on_each(self.nodes, _revive)
+        require_disposable(self.nodes, self.qdevice)
+        cleanup.make_standalone(self.nodes)
+        self.containers.clear()
+        for key in self._bot_keys:
+            for host in self.hosts:
+                cleanup.revoke_key(host, key)
+        self._bot_keys.clear()
+
+    def build(self) -> None:
+        hosts = " ".join(f"{node}={','.join(node.links)}" for node in self.nodes)
+        self.team.change(f"build {CLUSTER} {hosts} --use-ssh")
+        self.stage = Stage.CLUSTER
+
+    def create_container(self, node: Node, vmid: int, storage: str) -> None:
+        self.progress(f"creating container {vmid} on {node}")
+        options = f"--rootfs {storage}:1 --memory 128 --ostype unmanaged --unprivileged 1 --onboot 1 --tags {GUEST_TAG}"
+        node.run(f"pct create {vmid} {shlex.quote(self.inventory.template)} {options} --start 1")
+        self.containers.add(vmid)
+
+    def nodes_running(self, vmid: int, among: list[Node] | None = None) -> list[Node]:
+        """Look for the process, because a second copy has no configuration on its node."""
+        search = f"pgrep -f '^[^ ]*lxc-start .*-n {vmid}$' || test $? = 1"
+        return [node for node in among or self.nodes if node.run(search)]
+
+    def wait_for_ha(self, node: Node) -> None:
+        node.wait_for(f"ha-manager status | grep -qF 'ct:{HA_CT} ({node}, started)'", 300)
+
+    def _add_guests(self) -> None:
+        node = self.nodes[2]
+        options = {"content": "rootdir", **self.inventory.storage}
+        argv = ["pvesm", "add", options.pop("type"), cleanup.SHARED_STORAGE]
+        node.run(shlex.join(argv + [f"--{key}={value}" for key, value in options.items()]))
+        for vmid in (PLAIN_CT, HA_CT):
+            self.create_container(node, vmid, cleanup.SHARED_STORAGE)
+        self.team.change(f"ha add ct:{HA_CT}")
+        self.wait_for_ha(node)
+        self.stage = Stage.GUESTS
+
+
+def _revive(node: Node) -> None:
+    if node.power and not node.responds():
+        with suppress(HostError):  # the command may refuse a node that is already booting
+            node.power_on()
+    node.wait_for_login()
