@@ -5,7 +5,6 @@ from __future__ import annotations
 import re
 from collections.abc import Iterator
 from dataclasses import dataclass, field
-from pathlib import PurePosixPath
 
 # In fish and csh, the first argument after the script is no `$0`.
 SHELLS = frozenset({"sh", "ash", "bash", "rbash", "dash", "ksh", "ksh93", "mksh", "zsh"})
@@ -53,7 +52,7 @@ class ArgumentUse:
 
 def program_names(argv: tuple[str, ...]) -> list[str]:
     """Return each argument as a program's name, because a wrapper such as `timeout` may start any of them."""
-    return ["" if " " in argument or "=" in argument else PurePosixPath(argument).name for argument in argv]
+    return ["" if " " in argument or "=" in argument else argument.rpartition("/")[2] for argument in argv]
 
 
 def find_shell_call(argv: tuple[str, ...]) -> ShellCall | None:
