@@ -40,6 +40,7 @@ def _maintenance(bed: Testbed) -> None:
 
 def _reboot(bed: Testbed) -> None:
     *others, home = bed.nodes
+    bed.team.wait_until_allowed(f"reboot {home}")
     started = home.run("date +%s")
     home.planned_boots += 1
     bed.team.change(f"reboot {home}")
@@ -52,6 +53,7 @@ def _reboot(bed: Testbed) -> None:
 def _rollout(bed: Testbed) -> None:
     for node in bed.nodes:
         node.planned_boots += 1
+    bed.team.wait_until_allowed("reboot --all")
     bed.team.change("reboot --all --soak 10s")
     _expect_guests_on(bed, bed.nodes[2])
 

@@ -66,7 +66,10 @@ class Inventory(_Table):
     @property
     def passwords(self) -> list[str]:
         variables = [self.root_password_env, *(host.bmc.password_env for host in self.hosts if host.bmc)]
-        return [os.environ[name] for name in variables if name]
+        passwords = [os.environ[name] for name in variables if name]
+        if "password" in self.storage:
+            passwords.append(self.storage["password"])
+        return passwords
 
 
 def load_inventory(path: Path) -> Inventory:

@@ -4,6 +4,7 @@ import os
 import re
 import subprocess
 import sys
+import time
 from collections.abc import Callable
 from contextlib import ExitStack
 from pathlib import Path
@@ -25,6 +26,7 @@ _CONFIRMATION = re.compile(r"(\S+) pour confirmer")  # Bob's Slack is in French
 _PROBLEM = "⛔"
 _RESULT_ICONS = ("✅", "ℹ️", "⚠️", "❔", _PROBLEM)
 _REPLY_TIMEOUT_S = 120
+_SETTLE_TIMEOUT_S = 360  # after power cuts, the bot distrusts the membership for five minutes
 _ALERT_TIMEOUT_S = 420
 _RUN_TIMEOUT_S = 2400
 
@@ -102,9 +104,11 @@ class Team:
         self._complete(line, lambda: self.ask(line))
 
     def wait_until_allowed(self, line: str) -> None:
-        """Repeat a dry run while it is refused, as it is for a moment after a node has failed or booted."""
-        dry_run = lambda: self._act("slash", text=f"{line} --dry-run")  # noqa: E731
-        until(lambda: not dry_run().startswith(_PROBLEM) or None, lambda: f"`{line}` stays refused\n{dry_run()}")
+        """Repeat a dry run while it is refused, as it is for a while after a node has failed or booted."""
+        deadline = time.monotonic() + _SETTLE_TIMEOUT_S
+        while (reply := self.ask(f"{line} --dry-run")).startswith(_PROBLEM):
+            assert time.monotonic() < deadline, f"`{line}` stays refused\n{reply}"
+            time.sleep(10)
 
     def change_from_alert(self, command: str, since: float) -> None:
         """Wait for an alert after the Unix time `since` whose button runs `command`, and complete that request."""

@@ -1,0 +1,54 @@
+"""What the runner does after a failure."""
+
+import json
+from unittest.mock import Mock
+
+import pytest
+
+from tests.acceptance.hosts import HostError
+from tests.acceptance.inventory import load_inventory
+from tests.acceptance.results import FAILED, PASSED, SKIPPED, render_table
+from tests.acceptance.runner import Runner
+from tests.acceptance.scenario import Scenario
+from tests.acceptance.test_inventory import VALID
+from tests.acceptance.testbed import Stage, Testbed
+
+PASSWORD = "correct-horse"
+
+
+@pytest.fixture
+def bed(tmp_path):
+    (tmp_path / "hosts.toml").write_text(VALID.replace("shared = 1", f'password = "{PASSWORD}"'))
+    bed = Testbed(load_inventory(tmp_path / "hosts.toml"), print)
+    bed.prepare = Mock()
+    bed.clean_up = Mock()
+    bed.team = Mock(transcript=[f"reply {PASSWORD}"], bot_log=f"log {PASSWORD}")
+    entry = {"__REALTIME_TIMESTAMP": "1", "MESSAGE": "update VM 100: -description login\nhunter2"}
+    for host in bed.hosts:
+        host.run = Mock(return_value=json.dumps(entry))
+    return bed
+
+
+def failing(name, error):
+    return Scenario(Mock(side_effect=error, __name__=name), Stage.CLUSTER, "")
+
+
+def test_failure_saves_masked_evidence_and_the_run_continues(bed, tmp_path):
+    bed.nodes[2].run.side_effect = ["", "", HostError("off")] * 2
+    error = HostError(f"a | b {PASSWORD}")
+    results = Runner(bed, tmp_path).run([failing("first", error), failing("second", error)])
+    assert [result.outcome for result in results] == [FAILED, FAILED, PASSED]
+    evidence = {path.name: path.read_text() for path in (tmp_path / "first").iterdir()}
+    assert evidence["slack.txt"].startswith("reply ")
+    assert "update VM 100" in evidence["journal-a.txt"]
+    assert evidence["journal-c.txt"] == "Not read: off\n"
+    table = render_table("", results)
+    assert r"failed: a \| b" in table
+    for secret in (PASSWORD, "hunter2"):
+        assert secret not in table + "".join(evidence.values())
+
+
+def test_interruption_skips_the_rest_and_cleans_up(bed, tmp_path):
+    results = Runner(bed, tmp_path).run([failing("first", KeyboardInterrupt), failing("second", HostError)])
+    assert [result.outcome for result in results] == [FAILED, SKIPPED, PASSED]
+    bed.clean_up.assert_called_once_with()
