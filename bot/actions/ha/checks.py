@@ -8,8 +8,7 @@ from typing import Any
 
 from bot.actions.ha import messages
 from bot.actions.ha.args import ServiceId
-from bot.actions.ha.facts import Facts
-from bot.actions.ha.steps import ResourceArgs
+from bot.actions.ha.facts import Facts, ResourceArgs
 from bot.cluster.ha import checks
 from bot.cluster.ha.package import DISARM_SINCE
 from bot.cluster.ha.relocation import would_relocate

@@ -50,6 +50,9 @@ class SetArgs:
     state: RequestedState = field(kw_only=True)
 
 
+ResourceArgs = RemoveArgs | AddArgs | SetArgs
+
+
 @dataclass(frozen=True)
 class DisarmArgs:
     mode: DisarmMode | None = field(default=None, kw_only=True)

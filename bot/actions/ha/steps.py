@@ -5,7 +5,7 @@ from __future__ import annotations
 from shlex import join, quote
 
 from bot.actions.ha import _takeover
-from bot.actions.ha.facts import AddArgs, Facts, RemoveArgs, SetArgs
+from bot.actions.ha.facts import Facts, ResourceArgs
 from bot.cluster.changes import guards
 from bot.cluster.ha.checks import HA_NOT_DISARMED, MASTER_CURRENT
 from bot.cluster.ha.config import HaResources
@@ -17,7 +17,6 @@ from bot.core.i18n import Text
 from bot.core.names import NodeName
 from bot.core.preconditions import precondition
 
-ResourceArgs = RemoveArgs | AddArgs | SetArgs
 COMMAND_TIMEOUT_S = 60
 DEFAULT_STATE = "started"  # HA's default requested state (HA/Resources.pm)
 
