@@ -4,43 +4,15 @@ from __future__ import annotations
 
 from collections.abc import Iterable
 
+from bot.core._script_files import load_script
 from bot.core.step_ticket import NODE_STATE_DIR
 
 CA_FILES = ("pve-root-ca.pem", "priv/pve-root-ca.key")
 ARCHIVE_PREFIX = f"{NODE_STATE_DIR}/ca-"
 
-# The script is explained here because its own comments would appear on the approval card:
-# umask     the archive holds the CA's private key
-# -d        verifies the archive byte by byte before anything is removed
-# mv, sync  an archive without the .part suffix is complete, even after a power failure
-_ARCHIVE_SCRIPT = f"""set -eu
-umask 077
-archive={ARCHIVE_PREFIX}$(date -u +%Y%m%dT%H%M%SZ).tar
-at="archiving; nothing was removed"
-ended() {{
-  code=$?
-  trap - EXIT
-  trap '' TERM
-  rm -f "$archive.part"
-  [ "$code" -eq 0 ] || echo "pve-cluster-bot: STOPPED with exit code $code while $at" >&2
-  exit "$code"
-}}
-trap ended EXIT
-trap 'exit 143' TERM
-cd /etc/pve
-for file in {" ".join(CA_FILES)}; do
-  [ ! -e "$file" ] || set -- "$@" "$file"
-done
-tar -cf "$archive.part" -- "$@"
-tar -df "$archive.part"
-sync "$archive.part"
-mv "$archive.part" "$archive"
-sync {NODE_STATE_DIR}
-echo "pve-cluster-bot: archive $archive"
-at="removing; all of it is in $archive"
-rm -f -- "$@"
-echo "pve-cluster-bot: removed $*"
-"""
+_ARCHIVE_SCRIPT = load_script(
+    __name__, "remove_ca.sh", ARCHIVE_PREFIX=ARCHIVE_PREFIX, CA_FILES=" ".join(CA_FILES), NODE_STATE_DIR=NODE_STATE_DIR
+)
 
 
 def restore_commands(files: Iterable[str]) -> tuple[str, ...]:

@@ -21,6 +21,7 @@ from bot.cluster.quorum.qdevice_votes import SUSPEND_LINES
 from bot.cluster.quorum.quorumtool import QuorumView
 from bot.cluster.quorum.views import format_by_value
 from bot.cluster.quorum.votes import as_votes, min_expected_votes, predict_expected, suggest_expected
+from bot.core._script_files import load_script
 from bot.core.action import Finding, Severity, Votes, blocker
 from bot.core.i18n import Text
 from bot.core.names import NodeName
@@ -30,42 +31,7 @@ QDEVICE_SCRIPT_NAME = "delnode-suspend-and-expect"
 _WAIT_S = 30
 LOWERING_TIMEOUT_S = 2 * _WAIT_S  # beyond `pvecm delnode`: the reload, then the lock
 
-# The script is shown on the request card, so its comments are kept here:
-# while     waits for the reload, which would discard expected votes set earlier
-# sleep 1   every member recalculates the expected votes, and the last update wins
-# own_lock  quorum goes before pvecm can release its lock. The lock is ours only if it was taken after this step began
-#           and no later than our write, which must still be the latest. pmxcfs blocks that write for 1 s, so the next
-#           holder's lock is newer (pve-cluster 9.1.6: Cluster.pm, cfs_lock; dcdb.c, dcdb_sync_corosync_conf)
-# rmdir     is retried: pmxcfs rejected writes for 4 s after quorum returned (recorded on Proxmox VE 9.2)
-_SCRIPT = f"""set -eu
-conf=/etc/pve/corosync.conf lock={LOCK}
-version() {{ awk '$1 == "config_version:" {{ print $2 }}' "$conf"; }}
-own_lock() {{
-  taken=$(stat -c %Y "$lock" 2>/dev/null) && [ "$taken" -ge "$started" ] &&
-    [ "$taken" -le "$(stat -c %Y "$conf")" ] && [ "$(version)" = "$next_version" ]
-}}
-started=$(date +%s) next_version=$(($(version) + 1))
-pvecm delnode "$1"
-deadline=$(($(date +%s) + {_WAIT_S}))
-while corosync-quorumtool -s | grep -q '^Quorate: *Yes'; do
-  [ "$(date +%s)" -lt "$deadline" ] || {{ echo "pve-cluster-bot: after {_WAIT_S} s corosync has not taken the new list" >&2; exit 1; }}
-  sleep 1
-done
-sleep 1
-pvecm expected "$2"
-deadline=$(($(date +%s) + {_WAIT_S}))
-while own_lock; do
-  if rmdir "$lock" 2>/dev/null; then
-    echo "pve-cluster-bot: released the lock left by pvecm delnode"
-    break
-  fi
-  if [ "$(date +%s)" -ge "$deadline" ]; then
-    echo "pve-cluster-bot: could not release $lock in {_WAIT_S} s; it blocks changes for up to {HELD_S} s" >&2
-    break
-  fi
-  sleep 1
-done
-"""
+_SCRIPT = load_script(__name__, "delnode_and_lower_votes.sh", LOCK=LOCK, WAIT_S=_WAIT_S, HELD_S=HELD_S)
 
 
 def votes_before(removal: Removal) -> Votes:

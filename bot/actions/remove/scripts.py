@@ -11,6 +11,7 @@ from bot.cluster.changes.absence import PING
 from bot.cluster.conf.model import CorosyncConf
 from bot.cluster.pve.guest_config import NODES_DIR, LocalGuests
 from bot.cluster.pve.key_lists import HOSTS, LOGINS
+from bot.core._script_files import load_script
 from bot.core.action import NOT_YET
 from bot.core.i18n import Text
 from bot.core.names import NodeName
@@ -33,35 +34,9 @@ _KNOWN_HOSTS_FILTER = (
     """own && !want && rest != "" { print rest substr($0, index($0, $1) + length($1)) }'"""
 )
 
-# The script is shown on the request card, so its comments are kept here:
-# -d        compares the archive with the directory, byte for byte, before anything is deleted
-# mv, sync  an archive without the .part suffix is complete, even after a power cut
-_ARCHIVE = f"""set -eu
-umask 077
-node=$1
-archive={ARCHIVES}$node-$(date -u +%Y%m%dT%H%M%SZ).tar
-at="archiving; nothing was removed"
-ended() {{
-  code=$?
-  trap - EXIT
-  trap '' TERM
-  rm -f "$archive.part"
-  [ "$code" -eq 0 ] || echo "pve-cluster-bot: STOPPED with exit code $code while $at" >&2
-  exit "$code"
-}}
-trap ended EXIT
-trap 'exit 143' TERM
-cd {NODES_DIR}
-tar -cf "$archive.part" -- "$node"
-tar -df "$archive.part"
-sync "$archive.part"
-mv "$archive.part" "$archive"
-sync {NODE_STATE_DIR}
-echo "pve-cluster-bot: archive $archive"
-at="removing; all of it is in $archive"
-rm -rf -- "{NODES_DIR}/$node"
-echo "pve-cluster-bot: removed {NODES_DIR}/$node"
-"""
+_ARCHIVE = load_script(
+    __name__, "archive_node.sh", ARCHIVES=ARCHIVES, NODES_DIR=NODES_DIR, NODE_STATE_DIR=NODE_STATE_DIR
+)
 
 # A rename is atomic in /etc/pve. Deleted lines are printed so that they can be restored.
 _REMOVE_LINES = """set -eu

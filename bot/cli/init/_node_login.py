@@ -15,6 +15,7 @@ from bot.connectors.ssh.admin import TIMEOUT_S, RootShell
 from bot.connectors.ssh.login import Login
 from bot.connectors.ssh.reader import READER_PATH, sudoers_rule
 from bot.connectors.ssh.sudoers import parse_sudo_rules
+from bot.core._script_files import load_script
 from bot.core.i18n import Text, UserError
 
 USER = "pvebot"
@@ -23,65 +24,8 @@ _ARGUMENT_CHARS = 30_000  # Linux limits one argument to 128 KiB, and the reader
 # An account with another description is the administrator's, and is never deleted.
 _DESCRIPTION = "pve-cluster-bot read-only login"
 
-# Every script starts with this. The user may control its home, so root follows no path there: see as_owner.
-_PRELUDE = rf"""set -eu
-PATH=/usr/sbin:/usr/bin:/sbin:/bin
-umask 022
-cd /
-export user="$1" blob="$2" rule="$3" reader={READER_PATH}
-shift 3
-home=$(getent passwd "$user" | cut -d : -f 6)
-keys="$home/.ssh/authorized_keys"
-rule_file=/etc/sudoers.d/pve-cluster-bot-"$(printf %s "$user" | tr -c 'A-Za-z0-9_-' _)"
-export rule_file
-fail() {{ echo "$*" >&2; exit 1; }}
-if [ -n "$home" ] && {{ [ "$(id -u "$user")" = 0 ] || [ "$home" = /root ]; }}; then
-  fail "$user has the user ID or the home of root"
-fi
-# Print the first part of a path that root does not own, or that the user or everyone can write.
-exposed() {{
-  for part in "$1" "$(readlink -m "$1")"; do
-    while [ "$part" != . ]; do
-      if [ -e "$part" ] && {{ [ -n "$(find -H "$part" -maxdepth 0 ! -user 0 -o -perm -002)" ] ||
-        {{ [ -n "$home" ] && runuser -u "$user" -- test -w "$part"; }}; }}; then
-        echo "$part"
-        return 0
-      fi
-      [ "$part" != / ] || break
-      part=$(dirname "$part")
-    done
-  done
-  return 1
-}}
-as_owner() {{ if exposed "$keys" >/dev/null; then runuser -u "$user" -- "$@"; else "$@"; fi; }}
-# The per-command rules of releases up to 0.4.0.
-old_rule() {{ printf '^%s ALL=(root) NOPASSWD: /usr/bin/timeout -k [0-9]* [0-9]* env LC_ALL\\\\=C ' "$user"; }}
-"""
-# Proxmox VE merges authorized_keys.org back into the shared file (PVE::Cluster::Setup, ssh_merge_keys).
-_INSPECT = r"""
-if [ -n "$home" ]; then
-  echo "description $(getent passwd "$user" | cut -d : -f 5)"
-  id -nG "$user" | tr ' ' '\n' | sed '1d; s/^/group /'
-  exposed "$keys" | sed 's/^/exposed /'
-  as_owner find -L "$keys" -maxdepth 0 -type f -exec head -c 1000000 {} \; 2>/dev/null | awk '{ print "key " $0 }'
-  sudo -n -l -U "$user" 2>/dev/null | sed 's/^/listing /'
-fi
-if command -v visudo >/dev/null; then echo "sudo installed"; fi
-if [ -f "$reader" ] && [ "$(stat -c %a "$reader")" = 755 ] && ! exposed "$reader" >/dev/null; then
-  echo "reader $(sha256sum <"$reader" | cut -d ' ' -f 1)"
-fi
-grep -sxF -e "$rule" "$rule_file" | sed 's/^/rule /'
-grep -sl -e "$(old_rule)" /etc/sudoers /etc/sudoers.d/* | sed 's/^/old /'
-{
-  printf '%s\n' /etc/pve/priv/authorized_keys .ssh/authorized_keys .ssh/authorized_keys2 .ssh/authorized_keys.org
-  sshd -T -C user=root,host=localhost,addr=127.0.0.1 2>/dev/null | sed -n 's/^authorizedkeysfile //p' | tr ' ' '\n'
-} | sed 's|%h|/root|; s|%u|root|; s|%U|0|; s|^[^/]|/root/&|' | xargs -d '\n' readlink -m | sort -u |
-  while read -r file; do
-    [ -e "$file" ] || continue
-    lines=$(grep -aF -e "$blob" "$file") || [ $? = 1 ] || fail "cannot read $file"
-    printf '%s\n' "$lines" | awk -v file="$file" 'NF { print "root " file " " $0 }'
-  done
-"""
+_PRELUDE = load_script(__name__, "login_prelude.sh", READER_PATH=READER_PATH)
+_INSPECT = load_script(__name__, "inspect_login.sh")
 # Package lists may be missing or stale. apt-get update fails if one repository does, such as the enterprise
 # repository without a subscription, but still fetches the others.
 _INSTALL_SUDO = r"""

@@ -7,6 +7,7 @@ from collections.abc import Mapping
 from dataclasses import dataclass, field
 from typing import ClassVar, Self
 
+from bot.core._script_files import load_script
 from bot.core.action import CommandResult, ParseError
 from bot.core.failure_cause import find_cause
 from bot.core.i18n import Text, verbatim
@@ -18,38 +19,7 @@ LIMIT_S = 130  # a listing of Proxmox Backup Server may take 120 s (pve-storage,
 _ROW = re.compile(r"(\d{1,9}) (qemu|lxc) (\d{1,12}) (\d{1,12})")
 _STORAGE_FAILED = 3
 
-# pvesh gets its own pipe and is never waited for after the limit, since a dead NFS server can make it unkillable.
-# An unfinished snapshot on Proxmox Backup Server has size 1 (PBSPlugin.pm).
-_REDUCE = r"""
-my ($limit, $node, $storage) = @ARGV;
-sub fail { print STDERR "$_[0]\n"; exit 3 }
-pipe my $reader, my $writer or die "pipe: $!";
-my $pid = fork // die "fork: $!";
-unless ($pid) {
-    open STDOUT, ">&", $writer and open STDERR, ">&", $writer or exit 126;
-    exec "pvesh", "get", "/nodes/$node/storage/$storage/content", "--content", "backup", "--output-format", "json";
-    die "cannot start the API client: $!\n";
-}
-close $writer;
-$SIG{ALRM} = sub { kill "KILL", $pid; fail "no answer within $limit s" };
-alarm $limit;
-my @lines = grep /\S/, <$reader>;
-waitpid $pid, 0;
-alarm 0;
-my ($json) = grep /^\[[{\]]/, @lines;
-fail join("", map { s/^(.{500}).*(.{500})$/$1 $2/r } @lines > 10 ? @lines[-10 .. -1] : @lines) || "no output"
-    if $? or not $json;
-my $decoder = eval { require JSON::XS; JSON::XS->new } || do { require JSON::PP; JSON::PP->new };
-my %newest;
-for my $item (@{$decoder->decode($json)}) {
-    my ($vmid, $type, $time) = map { $_ // "" } @$item{"vmid", "subtype", "ctime"};
-    next unless "$vmid $type $time" =~ /^\d{1,9} (qemu|lxc) \d{1,12}$/ and ($item->{size} // 0) > 1;
-    my $is_corrupt = ($item->{verification}{state} // "") eq "failed" ? 1 : 0;
-    my $times = $newest{"$vmid $type"} //= [0, 0];
-    $times->[$is_corrupt] = $time if $time > $times->[$is_corrupt];
-}
-print "$_ @{$newest{$_}}\n" for sort keys %newest;
-"""
+_REDUCE = load_script(__name__, "newest_backups.pl")
 _COMMAND = ("sh", "-c", 'exec perl -e "$@"', NAME, _REDUCE, str(LIMIT_S))
 
 

@@ -6,36 +6,21 @@ from dataclasses import dataclass
 
 from bot.cluster.changes.conf_swap import IN_FORCE, VERIFY_FUNCTIONS, WAIT_S
 from bot.cluster.ha.disarm_script import DISARM_FUNCTIONS, FREEZE, KEEP, MAX_HA_WAIT_S
+from bot.core._script_files import load_script
 
 RELOAD_COMMAND = "corosync-cfgtool -R"
 TIMEOUT_S = MAX_HA_WAIT_S + WAIT_S + 60
 
-# Notes on the script, kept here because the request card would show them as commands:
-# arm       runs on every exit, including a timeout
-# -R        exits 7 if no node accepts the file (observed)
-_SCRIPT = f"""set -eu
-version=$1 members=$2 ha=$3
-at="disarming HA; nothing was loaded"
-say() {{ echo "pve-cluster-bot: $*"; }}
-{DISARM_FUNCTIONS}{VERIFY_FUNCTIONS}ended() {{
-  code=$?
-  trap - EXIT
-  trap '' TERM
-  [ -z "$disarmed" ] || arm || :
-  [ "$code" -eq 0 ] || say "STOPPED with exit code $code while $at" >&2
-  exit "$code"
-}}
-disarmed=""
-trap ended EXIT
-trap 'exit 143' TERM
-if [ "$ha" = {FREEZE} ] && ! is_disarmed; then disarmed=yes; disarm; fi
-at="having every node load its file"
-{RELOAD_COMMAND}
-at="looking whether it holds; the file was loaded"
-if waited "$version"; then say "version $version {IN_FORCE}"; exit 0; fi
-say "after {WAIT_S} s version $version is not in force here, or the ring is another" >&2
-exit 1
-"""
+_SCRIPT = load_script(
+    __name__,
+    "conf_reload.sh",
+    DISARM_FUNCTIONS=DISARM_FUNCTIONS,
+    VERIFY_FUNCTIONS=VERIFY_FUNCTIONS,
+    FREEZE=FREEZE,
+    RELOAD_COMMAND=RELOAD_COMMAND,
+    IN_FORCE=IN_FORCE,
+    WAIT_S=WAIT_S,
+)
 
 
 @dataclass(frozen=True)

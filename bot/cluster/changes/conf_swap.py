@@ -14,6 +14,7 @@ from hashlib import sha256
 from bot.cluster.changes.conf_lock import LOCK, STAGING_PATH
 from bot.cluster.ha.disarm_script import DISARM_FUNCTIONS, FREEZE, KEEP
 from bot.cluster.host.shell_retry import RETRY_FOR
+from bot.core._script_files import load_script
 from bot.core.step_ticket import NODE_STATE_DIR
 
 IN_FORCE = "is in force"
@@ -49,106 +50,25 @@ BACKUPS = f"{NODE_STATE_DIR}/corosync.conf-"
 SWAP_COMMAND = f'mv {STAGING_PATH} "$conf"'
 TIMEOUT_S = 300  # covers all waits in the script, plus cleanup after SIGTERM
 
-# fault LINK… prints why `holds` fails. It must run before the rollback, which removes a new link and its state.
-# `corosync-cfgtool -n` lists only the peers that some link reaches.
-_FAULT_FUNCTION = r"""fault() {
-  running=$(corosync-cmapctl -g totem.config_version 2>/dev/null) || { echo "corosync did not answer"; return; }
-  [ "${running##* }" = "$version" ] || { echo "corosync did not load version $version"; return; }
-  { corosync-cmapctl nodelist.node.; corosync-cfgtool -n; } | awk -v links="$*" '
-    function report(subject, link,    i, peers) {
-      for (i = 0; i in id; i++) {
-        if (id[i] == self) here = name[i]
-        else if (!((id[i], link) in up)) peers = peers (peers ? ", " : "") name[i]
-      }
-      if (peers) faults = faults (faults ? "; " : "") subject " did not connect " here " to " peers
-    }
-    { split($1, key, ".") }
-    key[4] == "name" { name[key[3]] = $NF }
-    key[4] == "nodeid" { id[key[3]] = $NF }
-    /^Local node ID/ { self = $4 + 0 }
-    /^nodeid:/ { peer = $2 }
-    /LINK: .* connected / { up[peer, $2] = up[peer, "any"] = 1 }
-    END {
-      count = split(links, wanted)
-      for (n = 1; n <= count; n++) report("link " wanted[n], wanted[n])
-      if (!count) report("corosync", "any")
-      if (self) print faults
-    }'
-}
-"""
+_FAULT_FUNCTION = load_script(__name__, "conf_fault.sh")
 
-# Notes on the script, kept here because the request card would show them as commands:
-# mkdir     takes pvecm's lock (Cluster.pm, cfs_lock), which expires after 120 s, so the rest must be faster
-# disarm    runs before locking because it can take a minute
-# arm       runs on every exit, including a timeout
-# '' TERM   systemd keeps signalling new processes, including the cleanup commands
-# touch     asks pmxcfs to release an abandoned lock (Cluster.pm, "cfs unlock request")
-# cmp       detects a file truncated by a full disk
-# mv        publishes the file to all nodes atomically
-# again     before 3.1.10-pve1, a reload derives link timers from the previous token (corosync-pve, patch 0003)
-# at        names the current stage for the error message
-_SCRIPT = f"""set -eu
-umask 077
-new=$1 back=$2 approved=$3 version=$4 members=$5 ha=$6 twice=$7
-shift 7
-conf={CONF}
-at="disarming HA; nothing was changed"
-say() {{ echo "pve-cluster-bot: $*"; }}
-{DISARM_FUNCTIONS}ended() {{
-  code=$?
-  trap - EXIT
-  trap '' TERM
-  rm -f {STAGING_PATH}
-  [ -z "$locked" ] || rmdir {LOCK}
-  [ -z "$disarmed" ] || arm || :
-  [ "$code" -eq 0 ] || say "STOPPED with exit code $code while $at" >&2
-  exit "$code"
-}}
-locked="" disarmed=""
-trap ended EXIT
-trap 'exit 143' TERM
-if [ "$ha" = {FREEZE} ] && ! is_disarmed; then disarmed=yes; disarm; fi
-at="taking the lock; nothing was changed"
-{RETRY_FOR}take_lock() {{
-  mkdir {LOCK} 2>/dev/null && locked=yes && return 0
-  find {LOCK} -maxdepth 0 -mmin +2 -exec touch -d @0 {{}} + 2>/dev/null || :
-  return 1
-}}
-retry_for 10 take_lock || {{ say "somebody else holds {LOCK}" >&2; exit 1; }}
-at="comparing; nothing was changed"
-[ "$(sha256sum <"$conf" | cut -c -64)" = "$approved" ] || {{ say "$conf is not the approved one any more" >&2; exit 1; }}
-at="keeping a copy; nothing was changed"
-copy={BACKUPS}$(date -u +%Y%m%dT%H%M%SZ)
-cp "$conf" "$copy" || {{ rm -f "$copy"; exit 1; }}
-sync "$copy"
-cp "$conf" "$conf.bak"
-say "copies: $conf.bak and $copy"
-put() {{
-  printf %s "$1" >{STAGING_PATH}
-  printf %s "$1" | cmp - {STAGING_PATH}
-  {SWAP_COMMAND}
-}}
-{VERIFY_FUNCTIONS}{_FAULT_FUNCTION}again() {{
-  [ "$twice" = {TWICE} ] || return 0
-  corosync-cfgtool -R || return 1
-  say "loaded a second time, for the timers of the links"
-}}
-loaded() {{ waited "$version" "$@" && again && waited "$version" "$@"; }}
-at="writing the new file; the old one is in its place"
-put "$new"
-at="looking whether it holds: version $version is in its place on all nodes, the old one in $copy"
-if loaded "$@"; then say "version $version {IN_FORCE}"; exit 0; fi
-why=$(fault "$@") || why=""
-say "version $version does not hold after {WAIT_S} s${{why:+ ($why)}}: the old content goes back, as version $((version + 1))" >&2
-at="putting the old content back; if it is not there, it is in $copy"
-put "$back"
-if waited "$((version + 1))"; then
-  say "${{why:+$why: }}the old content {IN_FORCE} again, as version $((version + 1))" >&2
-  at="looking whether it held; it did not, and the old content is back"
-fi
-again || :
-exit 1
-"""
+_SCRIPT = load_script(
+    __name__,
+    "conf_swap.sh",
+    CONF=CONF,
+    DISARM_FUNCTIONS=DISARM_FUNCTIONS,
+    STAGING_PATH=STAGING_PATH,
+    LOCK=LOCK,
+    FREEZE=FREEZE,
+    RETRY_FOR=RETRY_FOR,
+    BACKUPS=BACKUPS,
+    SWAP_COMMAND=SWAP_COMMAND,
+    VERIFY_FUNCTIONS=VERIFY_FUNCTIONS,
+    FAULT_FUNCTION=_FAULT_FUNCTION,
+    TWICE=TWICE,
+    IN_FORCE=IN_FORCE,
+    WAIT_S=WAIT_S,
+)
 
 
 @dataclass(frozen=True)

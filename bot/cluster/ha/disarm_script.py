@@ -2,39 +2,15 @@
 
 from __future__ import annotations
 
+from bot.core._script_files import load_script
+
 FREEZE, KEEP = "freeze", "-"
 DISARMED = "is still disarmed"
 _HA_S = 60  # the manager polls every ten seconds, then each node releases its watchdog
 _ARM_S = 20
 
-# is_disarmed  if HA was already disarmed, the step must not rearm it
-# disarm       polls for the result, because `ha-manager` only queues the command
-# arm          retries, because queuing fails without quorum
-# armed        waits for the rearm, so that the next step cannot mistake the old state for its own disarm
-# ha_wait      SECONDS COMMAND…: retries on the monotonic clock; one ha-manager call takes a second or more
-DISARM_FUNCTIONS = f"""is_disarmed() {{ ha-manager status | grep -q '^fencing disarmed'; }}
-ha_wait() {{
-  read -r ha_now _ </proc/uptime
-  ha_deadline=$((${{ha_now%.*}} + $1))
-  shift
-  until "$@"; do
-    read -r ha_now _ </proc/uptime
-    [ "${{ha_now%.*}}" -lt "$ha_deadline" ] || return 1
-    sleep 1
-  done
-}}
-disarm() {{
-  ha-manager crm-command disarm-ha freeze
-  ha_wait {_HA_S} is_disarmed && return 0
-  say "HA is not disarmed after {_HA_S} s" >&2
-  return 1
-}}
-arm() {{
-  ha_wait {_ARM_S} ha-manager crm-command arm-ha && say "HA is told to arm again" && return 0
-  say "HA {DISARMED}: ha-manager crm-command arm-ha" >&2
-  return 1
-}}
-"""
+DISARM_FUNCTIONS = load_script(__name__, "disarm_functions.sh", HA_S=_HA_S, ARM_S=_ARM_S, DISARMED=DISARMED)
+# `armed` waits for the rearm, so that the next step cannot mistake the old state for its own disarm.
 WAIT_ARMED_FUNCTIONS = f"""is_armed() {{ ! is_disarmed; }}
 armed() {{
   ha_wait {_HA_S} is_armed && return 0

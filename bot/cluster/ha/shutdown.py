@@ -26,6 +26,7 @@ from bot.cluster.ha.status import INACTIVE_STATES, LRM_FILE, Ha
 from bot.cluster.host.shutdown_jobs import LIST_JOBS, WATCHDOG_MARKER
 from bot.cluster.pve.guest_config import NODES_DIR
 from bot.cluster.pve.guest_needs import require_grep_output
+from bot.core._script_files import load_script
 from bot.core.action import CommandResult, Finding, ParseError, PerNode, blocker
 from bot.core.i18n import Text
 from bot.core.names import NodeName, truncate
@@ -145,32 +146,13 @@ fi"""
 _NO_WATCHDOG = f"""[ -z "$(ls -d {WATCHDOG_MARKER} 2>/dev/null)" ] ||
   {{ echo "HA still holds this node's watchdog. @FIX@" >&2; exit 1; }}"""
 
-# An LRM takes its lock before it opens the watchdog, and removes it after closing it. Without the lock, one that has
-# active services has either exited, with `active` as its last state, or has yet to take it. The status is read first,
-# so that an LRM that takes the lock meanwhile is seen. Locks expire after two minutes (Env/PVE2.pm: get_pve_lock).
-_AWAIT_LRMS = rf"""set -u
-[ "$(systemctl is-system-running)" = stopping ] || exit 0
-is_recent() {{ [ -n "$(find "$1" -maxdepth 0 -mmin -2 2>/dev/null)" ]; }}
-needs_quorum() {{
-  status=$(cat "{NODES_DIR}/$1/{LRM_FILE}" 2>/dev/null | tr -d ' \n"')
-  ! is_recent "/etc/pve/priv/lock/ha_agent_$1_lock" || return 0
-  case $status in *mode:disarm*) ;; *state:active*) return 1 ;; esac
-  {_READ_ACTIVE.replace("@NODE@", _FIRST_ARGUMENT)}
-  [ -n "$active" ] && is_recent "{NODES_DIR}/$1/{LRM_FILE}"
-}}
-shown=
-while corosync-quorumtool -siH >/dev/null 2>&1; do
-  members=$(sed -nE 's/^ *"([^"]+)":.*"online": *1.*/\1/p' /etc/pve/.members)
-  waiting=
-  for node in $members; do
-    ! needs_quorum "$node" || waiting="$waiting $node"
-  done
-  [ -n "$waiting" ] || break
-  [ "$waiting" = "$shown" ] || echo "keeping quorum for the HA LRM of:$waiting"
-  shown=$waiting
-  sleep 2
-done
-"""
+_AWAIT_LRMS = load_script(
+    __name__,
+    "await_lrms.sh",
+    NODES_DIR=NODES_DIR,
+    LRM_FILE=LRM_FILE,
+    READ_ACTIVE=_READ_ACTIVE.replace("@NODE@", _FIRST_ARGUMENT),
+)
 DONE_IF_KEEPING_QUORUM = f"""{join(LIST_JOBS)} 2>/dev/null |
   awk '$4 == "running" {{ n++; unit = $2 }} END {{ exit !(n == 1 && unit ~ /^{_QUORUM_UNIT}-/) }}' &&
   {{ echo "the node is shutting down, and only keeps quorum for the others"; exit 0; }}

@@ -8,6 +8,7 @@ from dataclasses import dataclass, field
 from typing import ClassVar, Self
 
 from bot.cluster.parsing._perl_read import perl_read
+from bot.core._script_files import load_script
 from bot.core.action import CommandResult, ParseError
 
 PORTS = {"pvedaemon": 85, "pveproxy": 8006, "spiceproxy": 3128}
@@ -29,42 +30,9 @@ _SCRIPT = (
 _PROCESS = re.compile(r"\s*(\d+) (\S+) +(\d+) (.+)")
 _PORT = re.compile(r"port (\d+) (\d+)")
 
-# The same, with one process for all ports.
 _PERL = perl_read(
     "daemon-probe",
-    r"""
-use Socket qw(getaddrinfo AI_NUMERICHOST SOCK_NONBLOCK SOCK_STREAM);
-print for output_of("ps", "-C", "@PROBED@", "-o", "ppid=,stat=,etimes=,comm=");
-exit 1 if $? and $? >> 8 != 1;
-my @listeners = output_of("ss", "-Hltn", "@FILTER@");
-exit 1 if $?;
-my @probes;
-for my $listener (@listeners) {
-    my ($host, $port) = (split " ", $listener)[3] =~ /^\[?(.*?)\]?:(\d+)$/ or next;
-    my ($error, $address) = getaddrinfo($host eq "*" ? "127.0.0.1" : $host, $port, {flags => AI_NUMERICHOST});
-    if ($error) { print "port", $port, @REFUSED@; next }
-    socket my $socket, $address->{family}, SOCK_STREAM | SOCK_NONBLOCK, 0 or die "socket: $!\n";
-    connect $socket, $address->{addr};
-    push @probes, {port => $port, socket => $socket};
-}
-$SIG{PIPE} = "IGNORE";
-my $left_s = @WAIT_S@;
-while ($left_s > 0 and my @waiting = grep !defined $_->{status}, @probes) {
-    my ($readable, $writable) = ("", "");
-    vec($_->{is_sent} ? $readable : $writable, fileno $_->{socket}, 1) = 1 for @waiting;
-    (my $ready, $left_s) = select $readable, $writable, undef, $left_s;
-    next if $ready <= 0;
-    for my $probe (@waiting) {
-        my $socket = $probe->{socket};
-        if (vec $writable, fileno $socket, 1) {
-            $probe->{is_sent} = syswrite $socket, "HEAD / HTTP/1.0\n\n" or $probe->{status} = @REFUSED@;
-        } elsif (vec $readable, fileno $socket, 1) {
-            $probe->{status} = sysread($socket, my $reply, 4096) ? 0 : 1;
-        }
-    }
-}
-print "port", $_->{port}, $_->{status} // @TIMED_OUT@ for @probes;
-""",
+    load_script(__name__, "daemon_probe.pl"),
     PROBED=",".join(PROBED),
     FILTER=" or ".join(f"sport = :{port}" for port in PORTS.values()),
     REFUSED=_REFUSED,

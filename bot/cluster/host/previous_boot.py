@@ -9,6 +9,7 @@ from typing import ClassVar, Self
 
 from bot.cluster.parsing._perl_read import perl_read
 from bot.cluster.parsing.journal import LogLine
+from bot.core._script_files import load_script
 from bot.core.action import CommandResult, ParseError
 from bot.core.step_ticket import unit_name
 from bot.core.units import MINUTE_US, SECOND_US
@@ -97,60 +98,9 @@ echo unclean"""
     .replace("@SIGNS@", "|".join(_RELEASED_SIGNS))
 )  # fmt: skip
 
-# This also finds what asked for a shutdown, and what the next boot logged about a reset.
 _PERL = perl_read(
     "previous-boot",
-    r"""
-sub boot_log { output_of(qw(journalctl --no-pager --quiet --output=short-unix -b), @_) }
-sub journal { boot_log(-1, @_) }
-my ($uptime) = file_lines("/proc/uptime");
-print "now", $^T, $uptime;
-my @end = journal("--lines=200");
-exit 1 if $?;
-my ($last) = last_of(1, grep /^\d/, @end) or exit;
-print "last", $last =~ /^([^ ]+)/;
-my $booted = $^T - int $uptime;
-my $is_recent = $uptime < @REPORTED_S@;
-if ($last =~ /systemd-journald.*: Journal stopped$/ or grep m~@SHUTDOWN@~, @end) {
-    if ($is_recent and $booted - int $last >= @LONG_OUTAGE_S@) {
-        # Separate queries, so that the many lines of a shutdown do not displace its request.
-        for my $sources ([qw(nut-monitor upsmon apcupsd systemd-logind qemu-ga sudo)], [qw(systemd kernel)]) {
-            my @filter = ("--since=@" . (int($last) - 3600), map "--identifier=$_", @$sources);
-            my @lines = reverse journal(@filter, qw(--reverse --lines=3000));
-            print "failed" if $?;
-            # Of a command that sudo allowed, keep the user and the program. Its environment and arguments are private.
-            s~^(\S+ \S+ sudo\S*:) +(\S+) : [A-Z]+=.*? COMMAND=(\S*/systemctl \S+|\S+).*~$1 $2 : COMMAND=$3~ for @lines;
-            print "before", substr $_, 0, 300 for last_of(20, grep m~^[\d.]+ \S+ (@BEFORE@)~, @lines);
-        }
-    }
-    print "clean";
-    exit;
-}
-if ($is_recent) {
-    my @start = reverse boot_log("--until=@" . ($booted + 120), qw(-k --reverse --lines=10000));
-    print "failed" if $?;
-    print "reset", substr $_, 0, 300 for last_of(10, grep m~^\S+ \S+ kernel: (@RESET_REASONS@)~, @start);
-}
-my $signs = qr~^(@SIGNS@)~;
-my %latest;
-for my $query ([qw(-k --priority=warning --lines=2000)], [qw(--identifier=watchdog-mux --lines=5)]) {
-    for my $line (journal(@$query)) {
-        my ($text) = $line =~ /^[0-9.]+ [^ ]+ (?:kernel|watchdog-mux[^ ]*): (?:[{]\d+[}])?(.*)/ or next;
-        my ($sign) = $text =~ $signs or next;
-        $latest{$sign =~ tr/0-9//dr} = $line;
-    }
-    print "failed" if $?;
-}
-print "sign", substr $_, 0, 300 for last_of(30, sort values %latest);
-sub archived {
-    my $path = shift;
-    return map archived("$path/$_"), names_in($path) if not -l $path and -d _;
-    return unless $path =~ m{/dmesg[.]txt$} and (stat $path)[9] >= $booted;
-    return map /^<[0-4]>\[[ 0-9.]*\] (.*)/, file_lines($path);
-}
-print "pstore", substr $_, 0, 200 for last_of(5, grep /$signs/, archived("/var/lib/systemd/pstore"));
-print "unclean";
-""",
+    load_script(__name__, "previous_boot.pl"),
     SHUTDOWN=_SHUTDOWN,
     SIGNS="|".join(_SIGNS),
     RESET_REASONS="|".join(_RESET_REASONS),

@@ -13,6 +13,7 @@ from bot.cluster.packages.boot_path import DKMS_TREE, ESP_LIST, GRUB_CFG, LIST_B
 from bot.cluster.packages.facts import BootFacts
 from bot.cluster.packages.summaries import abbreviate
 from bot.cluster.packages.transaction import PackageChange
+from bot.core._script_files import load_script
 from bot.core.action import Finding, Severity, Step, blocker
 from bot.core.i18n import Text
 from bot.core.names import NodeName
@@ -189,39 +190,7 @@ _REQUIRE_MENU_ENTRY = (
 )
 
 _MOUNT = "mount -o ro"
-# $1: the kernel that must be on each ESP, if any. $2: how many new kernels must fit.
-# The layout and the reasons to skip an ESP follow proxmox-kernel-helper 9.2.0, src/proxmox-boot/zz-proxmox-boot, which
-# copies new kernels before it removes old ones. The mounts vanish with the private namespace.
-_CHECK_ESPS = f"""exec unshare --mount --propagation private sh -eus -- "$@" <<'END'
-kernel=$1 new=$2 uuid= esp=
-fail() {{ echo "ERROR: ESP $uuid $1. $2, or repeat the request with --accept {BOOT}" >&2; exit 1; }}
-largest() {{ du -k --apparent-size "$@" | sort -n | tail -n 1 | cut -f 1; }}
-for uuid in $(grep -s . {ESP_LIST}); do
-  device=/dev/disk/by-uuid/$uuid
-  [ -e "$device" ] || continue
-  esp=$(findmnt -nfo TARGET -S "$device") || {{
-    esp=/mnt
-    {_MOUNT} "$device" "$esp" || fail "cannot be mounted" "Check its disk"
-  }}
-  if [ -d /sys/firmware/efi ] && [ ! -e "$esp/EFI/proxmox/grubx64.efi" ]; then
-    loader=loader/loader.conf folder=$esp/EFI/proxmox/$kernel
-  else
-    loader=grub folder=$esp
-  fi
-  [ -e "$esp/$loader" ] || fail "has no $loader, so it gets no kernels" "See proxmox-boot-tool status"
-  for image in ${{kernel:+"vmlinuz-$kernel" "initrd.img-$kernel"}}; do
-    cmp -s "/boot/$image" "$folder/$image" || fail "has no current copy of $image" "Run proxmox-boot-tool refresh"
-  done
-  free=$(($(df -k --output=avail "$esp" | tail -n 1) / 1024))
-  needed=$((new * ($(largest /boot/vmlinuz-*) + $(largest /boot/initrd.img-*)) * 11 / 10 / 1024))
-  [ "$free" -ge "$needed" ] || fail "has $free MiB free, and the update needs about $needed MiB" \\
-    "Uninstall unused kernels and delete their files from the ESP"
-  echo "ESP $uuid is usable, with $free MiB free"
-  umount /mnt 2>/dev/null || :
-done
-[ -z "$uuid" ] || [ -n "$esp" ] || fail "does not exist, nor does any other" "See proxmox-boot-tool status"
-END
-"""
+_CHECK_ESPS = load_script(__name__, "check_esps.sh", BOOT=BOOT, ESP_LIST=ESP_LIST, MOUNT=_MOUNT)
 
 CHECK_ESPS = Text("Check the ESPs")
 VERIFY_ESPS = Text("Check that kernel {kernel} is on the ESPs")

@@ -11,6 +11,7 @@ from typing import Any, Protocol, Self
 from bot.cluster.parsing.json_output import read_json
 from bot.cluster.pve.guest_needs import Disk, GuestConfigs, parse_needs
 from bot.cluster.pve.resources import LXC, QEMU, Resources
+from bot.core._script_files import load_script
 from bot.core.action import READ_TIMEOUT_S, CommandResult, ParseError, PerNode, RemoteCommand
 from bot.core.i18n import Text, UserError
 from bot.core.names import NodeName
@@ -21,38 +22,7 @@ BATCH_SIZE = 2 * CONCURRENCY
 PER_GUEST_S = 5  # a pvesh start costs about 1.4 s of CPU, and the node may have less than one core to spare
 _END_OF_IDS = 10**9
 _KEYS = "^(\\[|lock:|rootfs:|mp[0-9]+:|dev[0-9]+:)"  # nothing else: a guest's file may hold passwords
-# Each pvesh call takes about a second, so several run in parallel, each writing to its own file.
-SCRIPT = f"""\
-set -eu
-node=$1
-cd "/etc/pve/nodes/$node"
-all=$(mktemp -d)
-trap 'rm -rf "$all"' EXIT
-one() {{
-  code=0
-  pvesh get "/nodes/$node/$1/$2/migrate" --output-format json >"$all/$1-$2.said" 2>"$all/$1-$2.why" || code=$?
-  [ "$code" -eq 0 ] || mv "$all/$1-$2.why" "$all/$1-$2.said"
-  {{
-    echo "guest $1 $2 $code"
-    sed 's/^/+/' "$all/$1-$2.said"
-    [ -z "$(tail -c 1 "$all/$1-$2.said")" ] || echo
-    grep -E '{_KEYS}' "$3" | sed 's/^/|/' || true
-  }} >"$all/$1-$2.told"
-}}
-count=0
-for file in qemu-server/*.conf lxc/*.conf; do
-  [ -e "$file" ] || continue
-  id=${{file##*/}}
-  kind={LXC}
-  [ "${{file%%/*}}" = {LXC} ] || kind={QEMU}
-  one "$kind" "${{id%.conf}}" "$file" &
-  count=$((count + 1))
-  [ $((count % {CONCURRENCY})) -ne 0 ] || wait
-done
-wait
-[ "$count" -eq 0 ] || cat "$all"/*.told
-echo "all $count"
-"""
+SCRIPT = load_script(__name__, "move_conditions.sh", KEYS=_KEYS, LXC=LXC, QEMU=QEMU, CONCURRENCY=CONCURRENCY)
 _ID_LINE = "  id=${file##*/}\n"
 # The same read for the IDs from $2 up to, but not including, $3.
 _RANGE_SCRIPT = SCRIPT.replace(
@@ -61,36 +31,18 @@ _RANGE_SCRIPT = SCRIPT.replace(
 NOT_ASKED, RUNS = "-", "runs"
 _HAS_DEVICES = "^(hostpci|usb|virtiofs)[0-9]+:"
 _HAS_CLIPBOARD = "^vga:.*clipboard=vnc"
-# The API derives nearly all of its answer from files that the placement model reads too. So this variant asks only
-# about VMs with devices, where the rules change between versions, and only about as many as can be asked at once.
-# The VNC clipboard is always asked about: it depends on the machine version of the running VM, which no file shows.
-# A VM's PID file shows a start that pvestatd has not published yet.
-_QUICK_SCRIPT = f"""\
-{SCRIPT.partition("count=0")[0]}\
-runs() {{ read -r pid <"/run/qemu-server/$1.pid" && grep -qzx "$1" "/proc/$pid/cmdline"; }} 2>/dev/null
-count=0 asked=0 doubt='{_HAS_DEVICES}|{_HAS_CLIPBOARD}'
-for file in qemu-server/*.conf lxc/*.conf; do
-  [ -e "$file" ] || continue
-  id=${{file##*/}}
-  id=${{id%.conf}}
-  count=$((count + 1))
-  if [ "${{file%%/*}}" = {LXC} ]; then
-    echo "guest {LXC} $id {NOT_ASKED}"
-  elif grep -qE "$doubt" "$file"; then
-    [ $((asked % {CONCURRENCY})) -ne 0 ] || wait
-    one {QEMU} "$id" "$file" &
-    asked=$((asked + 1))
-    [ "$asked" -lt {CONCURRENCY} ] || doubt='{_HAS_CLIPBOARD}'
-  elif runs "$id"; then
-    echo "guest {QEMU} $id {RUNS}"
-  else
-    echo "guest {QEMU} $id {NOT_ASKED}"
-  fi
-done
-wait
-[ "$asked" -eq 0 ] || cat "$all"/*.told
-echo "all $count"
-"""
+_QUICK_SCRIPT = load_script(
+    __name__,
+    "quick_move_conditions.sh",
+    SETUP=SCRIPT.partition("count=0")[0],
+    HAS_DEVICES=_HAS_DEVICES,
+    HAS_CLIPBOARD=_HAS_CLIPBOARD,
+    LXC=LXC,
+    NOT_ASKED=NOT_ASKED,
+    CONCURRENCY=CONCURRENCY,
+    QEMU=QEMU,
+    RUNS=RUNS,
+)
 _HEAD = re.compile(rf"guest (qemu|lxc) (\d{{1,9}}) (\d{{1,3}}|{NOT_ASKED}|{RUNS})")
 _HA_OBJECTIONS = "blocking-ha-resources"
 _HA_CAUSES = (None, "node-affinity", "resource-affinity")

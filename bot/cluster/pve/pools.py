@@ -9,6 +9,7 @@ from typing import ClassVar, Self
 
 from bot.cluster.parsing._perl_read import perl_read
 from bot.cluster.parsing.journal import LogLine, parse_journal
+from bot.core._script_files import load_script
 from bot.core.action import CommandResult, ParseError
 
 _KSTAT = "/proc/spl/kstat/zfs"
@@ -29,31 +30,9 @@ _ZPOOL_SCRIPT = (
 )
 _NO_POOL_LISTED = ("", "all pools are healthy", "no pools available")
 
-# Like `_ZPOOL_SCRIPT`, with no other program than zpool.
 _ZPOOL_PERL = perl_read(
     "zpool-status",
-    r"""
-exit unless grep -e "@KSTAT@/$_/state", names_in("@KSTAT@");
-my ($zpool) = grep -x, map "$_/zpool", split /:/, $ENV{PATH} or die "zpool: not found\n";
-my $pid;
-$SIG{ALRM} = sub { kill "KILL", $pid if $pid; exit @TIMED_OUT@ };
-open my $lock, "<", $zpool or die "$zpool: $!\n";
-# F_SETFD without FD_CLOEXEC, so that zpool inherits the lock; then LOCK_EX.
-fcntl $lock, 2, 0;
-alarm @TIMEOUT_S@;
-flock $lock, 2 or die "flock: $!\n";
-alarm @TIMEOUT_S@;
-pipe my $from_zpool, my $output or die "pipe: $!\n";
-$pid = fork // die "fork: $!\n";
-unless ($pid) {
-    open STDOUT, ">&", $output and open STDERR, ">&", $output and exec $zpool, "status", "-x";
-    exit 127;
-}
-close $output;
-printf "%s", $_ while <$from_zpool>;
-waitpid $pid, 0;
-print "@FAILED@", $? & 127 ? 128 + ($? & 127) : $? >> 8 if $?;
-""",
+    load_script(__name__, "zpool_status.pl"),
     KSTAT=_KSTAT,
     TIMED_OUT=_TIMED_OUT,
     TIMEOUT_S=_ZPOOL_TIMEOUT_S,

@@ -7,6 +7,7 @@ Planning, the wait before a reboot and the reboot's guard all run `MAY_STOP`, so
 from __future__ import annotations
 
 from bot.cluster.pveceph.health import HARMLESS_CHECKS
+from bot.core._script_files import load_script
 from bot.core.action import NOT_YET
 
 # From pve-manager 9.2.11, PVE/Ceph/Services.pm.
@@ -77,34 +78,16 @@ own_flags=$({{ lines | grep ' has flags ' | grep -v ' has flags noout$' || echo 
 [ -z "$osd" ] || [ -z "$own_flags" ] || refuse "warning: OSD_FLAGS: $own_flags"
 """
 
-# Muted checks start with "(MUTED".
-_JUDGE = rf"""[ -n "$osd$mon$mgr$mds" ] || exit 0
-{_EXCUSE_OFFLINE}{_JUDGE_FLAGS}harmless='{"|".join(HARMLESS_CHECKS)}'
-monitors=$(lines | sed -n 's/^ *\(mon\.[^ ]*\) .* is down (out of quorum)$/\1/p')
-[ -n "$monitors" ] && are_absent $monitors && excused="MON_DOWN|$excused"
-[ -z "$absent" ] || excused="MDS_INSUFFICIENT_STANDBY|$excused"
-note tolerated "$(lines | sed -nE "s/^\[(WRN|ERR)\] ($harmless):.*/\2/p")"
-note offline "$(lines | sed -nE "s/^\[WRN\] ($excused):.*/\1/p")"
-checks=$(lines | grep -Ev "^\[(WRN|ERR)\] ($harmless|OSDMAP_FLAGS|OSD_FLAGS):|^\[WRN\] ($excused):" |
-  sed -n 's/^\[ERR\]/error:/p; s/^\[WRN\]/warning:/p')
-[ -z "$checks" ] || refuse "$checks"
-{_REQUIRE_CLEAN}standbys=$(lines | sed -n 's/.*num_standbys:\([0-9]*\).*/\1/p')
-[ -z "$mgr" ] || [ "$standbys" -ge "$(echo $mgr | wc -w)" ] || refuse 'not ok to stop: mgr (no standby)'
-ok_to_stop() {{
-  [ -n "$2" ] || return
-  out=$(run $1 ok-to-stop $2 2>&1 >/dev/null)
-  case $? in
-    0) ;;
-    124|137) refuse "no response: ceph $1 ok-to-stop"; exit $result ;;
-    *) refuse "not ok to stop: $1 ($(lines | tail -n 1 | sed 's/^Error [A-Z]*: //'))" ;;
-  esac
-}}
-ok_to_stop mon "$mon"; ok_to_stop mds "$mds"; ok_to_stop osd "$osd"
-query config-key dump {LOCK_PREFIX}
-since=$(lines | sed -n 's/.*timestamp[\\": ]*\([0-9]*\).*/\1/p' | sort -n | tail -n 1)
-[ $(($(date +%s) - ${{since:-0}})) -ge {_LOCK_EXPIRY_S} ] || refuse 'bulk restart: {LOCK_PREFIX}'
-exit $result
-"""
+_JUDGE = load_script(
+    __name__,
+    "may_stop.sh",
+    EXCUSE_OFFLINE=_EXCUSE_OFFLINE,
+    JUDGE_FLAGS=_JUDGE_FLAGS,
+    HARMLESS_CHECKS="|".join(HARMLESS_CHECKS),
+    REQUIRE_CLEAN=_REQUIRE_CLEAN,
+    LOCK_PREFIX=LOCK_PREFIX,
+    LOCK_EXPIRY_S=_LOCK_EXPIRY_S,
+)
 
 MAY_STOP = _COMMON + _FIND_DAEMONS + _JUDGE
 """Takes the node's name, then those of the offline nodes, whose missing daemons `ok-to-stop` alone judges."""
@@ -138,32 +121,5 @@ if [ $# -gt 0 ]; then
 UNSAFE_PG_STATES = ("stale", "down", "incomplete", "inconsistent", "recovery_unfound", "backfill_unfound")
 """States in which even an active placement group may need a copy on an OSD that is down."""
 
-# `ceph status` is not asked: it keeps old states without a manager. A state is also old while its acting set has an OSD
-# that is down. 2147483647 stands for a missing shard. `safe-to-destroy` cannot replace this: it refuses as long as any
-# group is undersized, which with three hosts lasts until the node is replaced.
-DATA_SURVIVES = rf"""{_COMMON}query osd dump
-up=$(lines | sed -n 's/^osd\.\([0-9]*\) up .*/\1/p' | xargs)
-query_json pg stat
-lines | grep -q 'unfound_objects:[1-9]' && refuse 'some objects are unfound'
-total=$(lines | sed -n 's/.*num_pgs:\([0-9]*\).*/\1/p')
-query_json pg dump pgs_brief
-lines | grep -q pg_ready:true || refuse 'the manager has not heard from all OSDs'
-unsafe=$(lines | tr '{{' '\n' | awk -v up=" $up " -v total="$total" -v approved="$*" '
-  function field(name,  text) {{
-    text = $0; sub(".*" name ":[[]?", "", text); sub(/(]|,[a-z]).*/, "", text); return text
-  }}
-  BEGIN {{ n = split(approved, words, /[ =]/); for (i = 1; i < n; i += 2) needed[words[i]] = words[i + 1] }}
-  /^pgid:/ {{
-    seen++; state = field("state"); copies = 0; why = ""; split(field("pgid"), id, ".")
-    for (i = split(field("acting"), osds, ","); i > 0; i--)
-      if (index(up, " " osds[i] " ")) copies++; else if (osds[i] != "2147483647") why = "with an outdated state"
-    if (copies < needed[id[1]] + 0) why = "with fewer copies than approved"
-    if (state !~ /(^|[+])active([+]|$)/ || state ~ /{"|".join(UNSAFE_PG_STATES)}/) why = state
-    if (why != "") count[why]++
-  }}
-  END {{ for (why in count) print count[why], why; if (total == "" || seen != total + 0) print "not all listed" }}
-') || unsafe='not checked'
-[ -z "$unsafe" ] || refuse "placement groups: $(echo "$unsafe" | paste -sd, - | sed 's/,/, /g')"
-exit $result
-"""
+DATA_SURVIVES = load_script(__name__, "data_survives.sh", COMMON=_COMMON, UNSAFE_PG_STATES="|".join(UNSAFE_PG_STATES))
 """Requires all data to be active on the OSDs that are up. Takes the fewest copies to accept, as `POOL_ID=COPIES`."""

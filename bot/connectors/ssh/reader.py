@@ -7,18 +7,19 @@ from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import asdict, replace
 from functools import cache, cached_property
 from hashlib import sha256
-from importlib.resources import files
 from typing import TYPE_CHECKING
 
 from bot.connectors.ssh import _supervisor
 from bot.connectors.ssh.command_line import KILL_AFTER_S, SUDO, wrap_with_timeout
 from bot.core import redact
+from bot.core._script_files import load_script
 from bot.core.action import RemoteCommand, replacement_of
 
 if TYPE_CHECKING:
     from bot.commands.allowed_reads import AllowedRead
 
 READER_PATH = "/usr/local/sbin/pve-cluster-bot-reader"
+_TEMPLATE = load_script(__name__, "reader.pl")
 _EXIT_REFUSED = 125
 _UNKNOWN_READ = "pve-cluster-bot-reader: unknown read"
 # Each call logs one line: none for a PAM session, and a batch is not split. With fqdn, which is Debian's default, sudo
@@ -87,8 +88,7 @@ class Reader:
             "SLOT_S": _supervisor.SLOT_S,
             "MAX_READS": _supervisor.MAX_READS,
         }
-        template = files(__package__).joinpath("reader.pl").read_text("utf-8")
-        return re.sub(f"@({'|'.join(values)})@", lambda found: str(values[found[1]]), template)
+        return re.sub(f"@({'|'.join(values)})@", lambda found: str(values[found[1]]), _TEMPLATE)
 
 
 def _with_replacements(reads: Iterable[AllowedRead]) -> Iterator[AllowedRead]:

@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import shlex
 
+from bot.core._script_files import load_script
 from bot.core.action import CommandResult, ParseError
 from bot.core.step_ticket import NODE_STATE_DIR, StepStatus, StepTicket, unit_name
 
@@ -17,34 +18,7 @@ TOO_LATE = "it is too late by the clock of this node"
 _ACTIVE = frozenset({"active", "activating", "deactivating", "reloading"})
 _ENOENT, _EEXIST = "No such file or directory", "File exists"
 
-# $1: the ticket id; $2, $3, $4: the byte counts of the guard, the command and the secret on stdin. If one arrives
-# incomplete, nothing is started. Existing files are never replaced, as a unit may be about to read them.
-# The result is linked into place, so that it appears complete and the first one stays.
-_START_SCRIPT = f"""set -eu
-umask 077
-mkdir -p {NODE_STATE_DIR} {SECRETS_DIR}
-take() {{
-  new="$1.$$"
-  head -c "$2" > "$new" && [ "$(wc -c < "$new")" -eq "$2" ] || {{ rm -f "$new"; exit 1; }}
-  said=0
-  ln -T "$new" "$1" 2>/dev/null || cmp "$new" "$1" >&2 || said=1
-  rm -f "$new"
-  return "$said"
-}}
-take "{NODE_STATE_DIR}/$1.guard" "$2"
-take "{NODE_STATE_DIR}/$1.run" "$3"
-[ "$4" -eq 0 ] || take "{SECRETS_DIR}/$1.in" "$4"
-cat > "{NODE_STATE_DIR}/$1.$$" <<'END'
-rm -f "{SECRETS_DIR}/$1.in"
-result="{NODE_STATE_DIR}/$1.result"
-echo $SERVICE_RESULT $EXIT_CODE $EXIT_STATUS > "$result.$$" && ln -T "$result.$$" "$result" 2>/dev/null
-rm -f "$result.$$"
-sync "$result" {NODE_STATE_DIR}
-END
-mv -f "{NODE_STATE_DIR}/$1.$$" {NODE_STATE_DIR}/ended
-shift 4
-exec "$@"
-"""
+_START_SCRIPT = load_script(__name__, "start_step.sh", NODE_STATE_DIR=NODE_STATE_DIR, SECRETS_DIR=SECRETS_DIR)
 # Query the unit first: if it has ended, its result is already written. Stdout is indented so it cannot forge a marker.
 # An empty result file, left by a power cut or being written by an older bot's unit, counts as no result.
 _STATUS_SCRIPT = f"""set -u

@@ -12,6 +12,7 @@ from bot.cluster.health.facts import Facts, failed_pairs, link_interfaces
 from bot.cluster.health.nodes import STARTUP_S
 from bot.cluster.packages.sections import build_read, match_line, split_sections
 from bot.cluster.parsing._perl_read import perl_read
+from bot.core._script_files import load_script
 from bot.core.action import CommandResult, Finding, Severity
 from bot.core.i18n import Text, join_texts
 from bot.core.names import NodeName
@@ -32,42 +33,9 @@ _DEVICE = re.compile(r"(\S+) (\w+) (0x[0-9a-f]+)")
 _IFF_UP = 1
 _NO_CARRIER = frozenset({"down", "lowerlayerdown", "notpresent"})
 
-# Prints the sections of `BondPorts.ARGV` from one process, and without the configuration's comments.
 _PERL = perl_read(
     "bond-ports",
-    r"""
-my $config = "/etc/network/interfaces";
-my @lines = file_lines($config);
-push @lines, map file_lines("$config.d/$_"), names_in("$config.d") if grep /^source.*interfaces.d/, @lines;
-my ($interface, %is_auto, %is_ovs, %ports, %devices);
-for my $line (@lines) {
-    my ($key, @values) = split " ", $line =~ s/#.*//r;
-    $interface = $values[0] if $key eq "iface";
-    if ($key =~ /^(auto|allow-)/) { $is_auto{$_} = 1 for @values }
-    $is_ovs{$interface} = 1 if $key eq "ovs_bonds";
-    push @{$ports{$interface}}, @values if $key =~ /^(bond[-_](slaves|ports)|slaves|ovs_bonds)$/;
-    push @{$ports{$values[0]}}, $interface if $key =~ /^bond[-_]master$/;
-}
-print "\@configured";
-for my $bond (sort keys %ports) {
-    print $bond, $is_auto{$bond} ? "auto" : "manual", $is_ovs{$bond} ? "ovs" : "linux", @{$ports{$bond}};
-    $devices{$_} = 1 for $bond, @{$ports{$bond}};
-}
-print "\@driver";
-for my $bond (names_in("@PROC@")) {
-    $devices{$bond} = 1;
-    for (file_lines("@PROC@/$bond")) {
-        print "@PROC@/$bond:$_" if /^(MII Status|Slave Interface|.?Aggregator ID):/;
-        $devices{$1} = 1 if /^Slave Interface: (\S+)/;
-    }
-}
-print "\@links";
-for my $device (sort keys %devices) {
-    my @state = map file_lines("/sys/class/net/$device/$_"), "operstate", "flags";
-    print $device, @state if @state == 2;
-}
-print "\@end";
-""",
+    load_script(__name__, "bond_ports.pl"),
     PROC=_PROC,
 )
 

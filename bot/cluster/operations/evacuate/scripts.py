@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
+from bot.core._script_files import load_script
 from bot.core.action import NOT_YET
 
 POLL_INTERVAL_S = 2
@@ -16,47 +17,17 @@ SERVICE_STATE = r"""state() { printf '%s\n' "$ha" | sed -n "s/^service $sid (\([
 NOT_STARTED_YET = '*" starting" | *" request_start"* | *" queued" | *" freeze"'
 """A `case` pattern for a service that HA has yet to see running. A container starts only after its move, and HA shows
 `started` only once that has succeeded (pve-ha-manager 5.2.0, Tools.pm: get_verbose_service_state)."""
-# This ends only once HA has begun, so that the probe can take a service at rest elsewhere for a failed migration.
-_REQUEST = f"""set -eu
-target=$1; shift
-{SERVICE_STATE}
-begun() {{ case $(state) in "" | "$target "* | *" migrate" | *" relocate") ;; *) return 1 ;; esac; }}
-ha=$(ha-manager status)
-pending= code=0
-for sid; do
-  if begun; then continue; fi
-  if {MIGRATE} "$sid" "$target"; then pending="$pending $sid"; else code=1; fi
-done
-deadline=$(($(date +%s) + {START_TIMEOUT_S}))
-while [ -n "$pending" ]; do
-  case $ha in "quorum No quorum"*) deadline=0 ;; esac
-  [ "$(date +%s)" -lt "$deadline" ] || {{ echo "HA has not begun to migrate$pending; it may still do so" >&2; exit 1; }}
-  sleep {POLL_INTERVAL_S}
-  ha=$(ha-manager status) || continue
-  pending=$(for sid in $pending; do begun || printf ' %s' "$sid"; done)
-done
-exit "$code"
-"""
-_PROBE = f"""set -eu
-target=$1; shift
-{SERVICE_STATE}
-ha=$(ha-manager status) || exit {NOT_YET}
-starting="" moving= failed=
-for sid; do
-  now=$(state)
-  case $now in
-    *" migrate" | *" relocate") moving="$moving $sid" ;;
-    {NOT_STARTED_YET}) starting="$starting $sid ($now)" ;;
-    *" error" | *" fence" | *" recovery") failed="$failed $sid ($now)" ;;
-    "" | "$target "*) ;;
-    *) failed="$failed $sid ($now)" ;;
-  esac
-done
-[ -z "$moving" ] || {{ echo "migrating:$moving"; exit {NOT_YET}; }}
-[ -z "$starting" ] || {{ echo "not running yet:$starting"; exit {NOT_YET}; }}
-[ -z "$failed" ] || {{ echo "HA migration to $target failed:$failed" >&2; exit 1; }}
-echo "arrived on $target"
-"""
+_REQUEST = load_script(
+    __name__,
+    "request_migration.sh",
+    SERVICE_STATE=SERVICE_STATE,
+    MIGRATE=MIGRATE,
+    START_TIMEOUT_S=START_TIMEOUT_S,
+    POLL_INTERVAL_S=POLL_INTERVAL_S,
+)
+_PROBE = load_script(
+    __name__, "arrival_probe.sh", SERVICE_STATE=SERVICE_STATE, NOT_YET=NOT_YET, NOT_STARTED_YET=NOT_STARTED_YET
+)
 
 REPLICATION_NAME, RETRY_NAME = "replication-idle", "migrate-replicated"
 LOCATE_GUEST = r"""locate() {

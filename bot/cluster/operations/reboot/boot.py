@@ -20,6 +20,7 @@ from bot.cluster.operations.reboot import gates
 from bot.cluster.operations.reboot.gates import Facts
 from bot.cluster.pve.guest_config import NODES_DIR
 from bot.cluster.pve.writable import Writable
+from bot.core._script_files import load_script
 from bot.core.action import NOT_YET, Step
 from bot.core.i18n import Text
 from bot.core.names import NodeName
@@ -266,36 +267,20 @@ systemd-run --quiet --collect --unit="{unit_name("$ticket")}-reboot" --on-active
 report "$deadline" "{ARMED}"
 echo "{ARMED}"
 """
-# A shutdown may kill any command of this probe, so only a complete answer counts as a failure.
-_WAIT_SHUTDOWN = f"""set -u
-node=$1 old=$2@KERNEL@
-{_IS_PENDING}
-not_yet() {{ echo "$*"; exit {NOT_YET}; }}
-trap 'not_yet "$node is shutting down"' HUP TERM
-boot=$(cat {BOOT_ID})@RUNNING@ || not_yet "cannot read the boot ID"
-if [ "$boot" != "$old" ]; then
-  @BOOTED@
-fi
-is_pending && pending=yes || pending=
-state=$({join(SYSTEM_STATE)} 2>/dev/null)
-if [ "$state" = stopping ]; then
-  held=$({join(LIST_JOBS)} 2>/dev/null | awk '$4 == "running" {{ printf "%s%s %s", n++ ? ", " : "", $2, $3 }}')
-  watchdog=$(ls -d {WATCHDOG_MARKER} 2>/dev/null)
-  not_yet "$node is shutting down${{watchdog:+ with its HA watchdog armed}}${{held:+, and waits for: $held}}"
-fi
-[ -z "$pending" ] || not_yet "${{status#* }}"
-case $state in
-  running|degraded|starting|maintenance) ;;
-  *) not_yet "$node is shutting down" ;;
-esac
-case ${{status#* }} in
-  "{ARMED}") why="the timer missed its {WINDOW_S} s deadline" ;;
-  "{REQUESTED}") why="systemd did not begin the shutdown within {SHUTDOWN_S} s" ;;
-  *) why=${{status#* }} ;;
-esac
-echo "$node did not @ACTION@: $why"
-exit 1
-"""
+_WAIT_SHUTDOWN = load_script(
+    __name__,
+    "shutdown_probe.sh",
+    IS_PENDING=_IS_PENDING,
+    NOT_YET=NOT_YET,
+    BOOT_ID=BOOT_ID,
+    SYSTEM_STATE=join(SYSTEM_STATE),
+    LIST_JOBS=join(LIST_JOBS),
+    WATCHDOG_MARKER=WATCHDOG_MARKER,
+    ARMED=ARMED,
+    WINDOW_S=WINDOW_S,
+    REQUESTED=REQUESTED,
+    SHUTDOWN_S=SHUTDOWN_S,
+)
 _BOOTED = """[ "${kernel:-$running}" = "$running" ] || { echo "$node booted kernel $running instead of $kernel"; exit 1; }
   echo "$node booted kernel $running"
   exit 0"""

@@ -1,0 +1,36 @@
+## Check once whether HA has changed a node's maintenance mode and moved its services.
+##
+## Arguments: NODE WAY [SID...]
+##   WAY  "in": in maintenance, services gone; "out": out of it, services back; "settled": out of it, none in transit
+## Exit codes: 0 done; 75 (NOT_YET) ask again; 1 only services in the error state remain.
+##
+set -eu
+node=$1 way=$2; shift 2
+said=$(ha-manager status 2>&1) || { echo "ha-manager gives no answer"; exit @NOT_YET@; }
+## As API2/HA/Status.pm prints it: "lrm pve03 (maintenance mode, watchdog active, Thu ...)".
+is_in() { printf '%s\n' "$said" | grep -q "^lrm $node (maintenance mode"; }
+found="" moves="" hope=""
+case $way in
+  @IN@) is_in || { found="$node is not in maintenance yet"; hope=yes; } ;;
+  *) ! is_in || { found="$node is still in maintenance"; hope=yes; } ;;
+esac
+for sid; do
+  ## For example "pve01, started". Empty for a removed service, which is not waited for.
+  now=$(printf '%s\n' "$said" | sed -n "s/^service $sid (\(.*\))$/\1/p")
+  case $way:$now in
+    *", migrate"|*", relocate") ;;
+    *:|@SETTLED@:*) continue ;;
+    @NOT_STARTED_YET@|*", fence"|*", recovery"|*", error") ;;
+    @OUT@:"$node, "*) continue ;;
+    @IN@:"$node, "*|@OUT@:*) ;;
+    *) continue ;;
+  esac
+  moves="$moves, $sid ($now)"
+  ## $hope says whether waiting can help: HA does not touch a service in the error state.
+  case $now in *", error") ;; *) hope=yes ;; esac
+done
+[ -z "$moves" ] || found="${found:+$found; }still to move: ${moves#, }"
+[ -n "$found" ] || { echo "@DONE_MARKER@"; exit 0; }
+[ -n "$hope" ] || { echo "@ERROR_MARKER@ ${moves#, }" >&2; exit 1; }
+echo "$found"
+exit @NOT_YET@
