@@ -4073,4 +4073,8 @@ RENAMED: dict[str, str] = {
     "bot.services.execution.runner:NOT_ENOUGH": "bot.services.execution.authorization:NOT_ENOUGH",
     "bot.cluster.operations.rollout.args:Soak.CONTINUES": "bot._compat.retired:SOAK_CONTINUES",
     "bot.cluster.operations.rollout.args:When.CONTINUES": "bot._compat.retired:WHEN_CONTINUES",
+    "bot.actions.return_node.while_off:ReturnFacts.is_silent": (
+        "bot.actions.return_node.while_off:ReturnFacts.lacks_output"
+    ),
+    "bot.cluster.operations.outage.facts:Facts.is_silent": "bot.cluster.operations.outage.facts:Facts.may_be_off",
 }

@@ -81,7 +81,10 @@ class NodeVerdict:
 
     @property
     def is_silent(self) -> bool:
-        """Whether the bot tried SSH and got no answer. After a fault on the bot's side, it is not known to be silent."""
+        """Whether the bot tried SSH and got no answer. This is the only meaning of "silent" in a decision.
+
+        A node that refuses the login is not silent, nor is one that the bot did not try. Those only lack `has_output`.
+        """
         return not self.has_output and self.ssh_error is not None and is_silence(self.ssh_error)
 
     @property

@@ -17,6 +17,7 @@ from bot.cluster.node_verdict import NodeVerdict
 from bot.cluster.pve.run_record import RunRecords
 from bot.cluster.quorum.forcing import advise_from_power
 from bot.commands._button_check import ButtonCheck
+from bot.commands._refusal_causes import NO_QUORUM, NODE_ABSENT
 from bot.commands.gather import FactCollector
 from bot.commands.parser import SLASH
 from bot.core.action import (
@@ -44,7 +45,7 @@ class _Facts(ImpactFacts):
 
 def find_silent_subject(args: Any, report: Report, collector: FactCollector) -> NodeName | None:
     """Return the silent node that a command names, that its reply about a guest names, or whose vote it lacks."""
-    silent = collector.silent_nodes()
+    silent = [node for node, verdict in report.verdicts.items() if verdict.is_silent]
     names = [getattr(args, "node", None)]
     if getattr(args, "guest", None) or getattr(args, "sid", None):
         texts = (report.headline, *(finding.text for finding in report.findings if finding.blocks))
@@ -52,7 +53,7 @@ def find_silent_subject(args: Any, report: Report, collector: FactCollector) -> 
     named = [node for node in silent if node in names]
     if named:
         return named[0]
-    lacks_quorum = any(finding.blocks and finding.code.endswith(".no-quorum") for finding in report.findings)
+    lacks_quorum = any(finding.blocks and finding.code in NO_QUORUM for finding in report.findings)
     if not (lacks_quorum and collector.bmcs):
         return None
     reads = {node: BmcState.POWER for node in silent if node in collector.bmcs.configured}
@@ -74,6 +75,8 @@ def add_way_out(report: Report, node: NodeName, buttons: ButtonCheck) -> Report:
         return report  # it has the verdict, and there is no power cut to offer
 
     facts: _Facts = buttons.collector.gather(_Facts, partial(_followups, node))
+    verdicts = {silent: facts.verdict(silent) for silent in buttons.silent_nodes}
+    report = replace(report, verdicts={**report.verdicts, **verdicts})  # now with what the BMCs report
     verdict = facts.verdict(node)
     if verdict.is_running or (facts.views.ids and node not in facts.views.ids):
         return report
@@ -82,7 +85,7 @@ def add_way_out(report: Report, node: NodeName, buttons: ButtonCheck) -> Report:
         may_boot = Finding(Severity.NOTE, _MAY_BOOT.format(node=node), _CONSOLE_FIRST.format(node=node))
         return _insert(report, [*_state_verdict(report, verdict), may_boot])
 
-    if any(facts.verdict(silent).is_on_but_silent for silent in buttons.silent_nodes):
+    if any(other.is_on_but_silent for other in verdicts.values()):
         findings = tuple(_without_stale_advice(finding, node, buttons.passes) for finding in report.findings)
         report = replace(report, findings=findings)
     if not verdict.is_on_but_silent:
@@ -137,17 +140,17 @@ def _advise_check(report: Report, verdict: NodeVerdict, facts: _Facts) -> Findin
     if not verdict.may_be_quorate:
         return Finding(Severity.NOTE, _BY_HAND.format(node=verdict.node))
     fix, _ = advise_from_power(facts.views) or (_CONSOLE_FIRST.format(node=verdict.node), "")
-    is_given = any(finding.fix and finding.fix.render("en") == fix.render("en") for finding in report.findings)
+    is_given = any(finding.fix and finding.fix.is_from(fix) for finding in report.findings)
     return replace(_next_command(verdict), fix=None if is_given else fix)
 
 
 def _state_verdict(report: Report, verdict: NodeVerdict) -> Iterator[Finding]:
     if verdict.bmc is None or any(reading_of(finding) for finding in report.findings):
         return
-    statement = verdict.describe(with_time=False).render("en")
+    statement = verdict.describe(with_time=False)
     texts = (report.headline, *(finding.text for finding in report.findings))
     parts = describe_hardware(verdict.bmc)
-    if not any(statement in text.render("en") for text in texts):
+    if not any(text.includes(statement) for text in texts):
         parts.insert(0, verdict.describe())
     if parts:
         yield Finding(Severity.NOTE, join_texts(parts, ". ").with_code("remedy.evidence"))
@@ -155,9 +158,7 @@ def _state_verdict(report: Report, verdict: NodeVerdict) -> Iterator[Finding]:
 
 def _without_stale_advice(finding: Finding, node: NodeName, passes: Callable[[str], bool]) -> Finding:
     """Drop the advice of a refusal that knew only that the node is absent, and any that would be refused."""
-    is_absence = (
-        finding.code.endswith(("unreachable", "offline", "not-back")) and finding.text.values.get("node") == node
-    )
+    is_absence = finding.code in NODE_ABSENT and finding.text.values.get("node") == node
     would_be_refused = bool(finding.command) and not passes(finding.command)
     if would_be_refused or (finding.blocks and is_absence):
         return replace(finding, fix=None, command="")

@@ -11,6 +11,8 @@ from itertools import islice
 from typing import Any, Protocol, get_args, get_origin
 
 from bot.cluster.health.reads import is_reader_error
+from bot.cluster.node_verdict import NodeVerdict
+from bot.cluster.quorum.views import ClusterViews
 from bot.commands.shared_reads import Answer, Read, SharedReader, can_share, has_timed_out, is_answer
 from bot.core import progress
 from bot.core._command_names import name_command
@@ -45,7 +47,6 @@ from bot.core.i18n import Text, UserError
 from bot.core.introspect import field_types
 from bot.core.names import NodeName
 from bot.core.plan import Host
-from bot.core.silence import is_silence
 from bot.core.step_ticket import StepStatus, StepTicket
 from bot.core.units import SECOND_US
 
@@ -238,9 +239,21 @@ class FactCollector:
 
     def silent_nodes(self) -> dict[NodeName, NodeUnreachableError]:
         """Return the nodes that have answered no read so far, not even with a refusal."""
+        return {node: self.read_errors[node] for node, verdict in self.verdicts().items() if verdict.is_silent}
+
+    def verdicts(self, facts: object = None) -> dict[NodeName, NodeVerdict]:
+        """Judge each node on which every read has failed. The `views` of `facts` add membership and power, if any."""
         answered = {digest.node for digest in self.seen if digest.exit is not None}
-        errors = self.read_errors.items()
-        return {node: error for node, error in errors if node not in answered and is_silence(error.text)}
+        verdicts = {}
+        for node, error in self.read_errors.items():
+            if node in answered:
+                continue
+            views = getattr(facts, "views", None)
+            if isinstance(views, ClusterViews):
+                verdicts[node] = replace(views.verdict(node), has_output=False, ssh_error=error.text)
+            else:
+                verdicts[node] = NodeVerdict(node=node, ssh_error=error.text, may_be_quorate=True)
+        return verdicts
 
     def gather(self, facts: type[Any], followup_reads: FollowupSelector = lambda _facts: {}) -> Any:
         """Read `PerNode` fields from all nodes, other fields from one node, then the follow-ups from `followup_reads`.

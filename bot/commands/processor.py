@@ -352,6 +352,8 @@ class CommandProcessor:
         try:
             observation = _Observation(cluster, collector, _gather(collector, command))
             response = self._respond(base, command, observation)
+            if response.report and (verdicts := collector.verdicts(observation.facts)):
+                response = replace(response, report=replace(response.report, verdicts=verdicts))
         except UserError as refused:
             response = _refusal(base, refused)
         if response.report and collector.reader_errors:
@@ -608,12 +610,12 @@ class CommandProcessor:
         """Return the logins and host keys. `return --all` awaits nodes that are off, as their power-off saw them."""
         executor, facts = cast("StepExecutor", observation.cluster.executor), observation.facts
         outage = self.outage_of(observation.cluster.name) if getattr(facts, "AWAITS_NODES", False) else None
-        silent = (
+        awaited = (
             {node: host for node, host in outage.plan.hosts.items() if facts.is_unreachable(node)} if outage else {}
         )
         nodes = sorted({NodeName(node) for step in steps if (node := step.guard_on if step.on_bmc else step.on)})
         off = {node: cast("HostKeyStore", executor).trusted_host(node) for node in powered_on(steps) if node in nodes}
-        return {node: off.get(node) or silent.get(node) or executor.host(node) for node in nodes}
+        return {node: off.get(node) or awaited.get(node) or executor.host(node) for node in nodes}
 
     def cluster_for(self, name: ClusterName | None, channel: str | None) -> Cluster:
         """Return the named cluster, else the channel's, else the default, else the only one.

@@ -199,8 +199,8 @@ def _violations(scope: Scope, plan: Plan) -> list[Finding]:
 
 
 def _as_obstacle(work: NodeScope, error: UserError) -> Finding:
-    is_silent = isinstance(error, NodeUnreachableError) and not error.text.code.startswith("ssh.host-key-")
-    return blocker(obstacles.UNREAD.format(node=work.node, why=error.text) if is_silent else error.text)
+    may_pass = isinstance(error, NodeUnreachableError) and not error.text.code.startswith("ssh.host-key-")
+    return blocker(obstacles.UNREAD.format(node=work.node, why=error.text) if may_pass else error.text)
 
 
 def _judge(found: Sequence[Finding]) -> Wait | Halt:

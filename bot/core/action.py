@@ -313,6 +313,24 @@ class Brief:
     commands: tuple[str, ...] = ()
 
 
+class _NodeVerdict(Protocol):
+    """What a report's readers need of `bot.cluster.node_verdict.NodeVerdict`, which is in a higher layer."""
+
+    @property
+    def is_silent(self) -> bool: ...
+    @property
+    def is_running(self) -> bool: ...
+    @property
+    def is_off(self) -> bool: ...
+    @property
+    def is_on_but_silent(self) -> bool: ...
+    @property
+    def may_be_quorate(self) -> bool: ...
+    @property
+    def next_command(self) -> str: ...
+    def describe(self, *, with_time: bool = True) -> Text: ...
+
+
 @dataclass(frozen=True)
 class Report:
     """The output of a command, with fields in display order.
@@ -328,6 +346,8 @@ class Report:
         findings_first: Whether the findings come before `pairs`.
         summary: The overall state, if the headline names a finding instead. It follows that finding's advice.
         brief: The shorter form for Slack, if any.
+        verdicts: The state of each node that ran none of the command's reads. The processor fills it in, also for a
+            refusal. It is not shown or stored.
     """
 
     level: Severity
@@ -345,6 +365,7 @@ class Report:
     findings_first: bool = False
     summary: Text | None = field(default=None, kw_only=True)
     brief: Brief | None = field(default=None, kw_only=True)
+    verdicts: Mapping[NodeName, _NodeVerdict] = field(default_factory=dict, kw_only=True, compare=False)
 
 
 @dataclass(frozen=True, kw_only=True)

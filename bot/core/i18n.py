@@ -7,7 +7,7 @@ Babel is imported lazily, because it adds 0.1 s to startup and many CLI commands
 from __future__ import annotations
 
 import re
-from collections.abc import Callable, Iterable, Mapping, Sequence
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from dataclasses import InitVar, dataclass, field, replace
 from datetime import datetime
 from functools import cache, lru_cache
@@ -61,6 +61,26 @@ class Text:
     def with_code(self, code: str) -> Text:
         """Return this text under `code`, for a text that is composed at run time or wraps another."""
         return replace(self, code=code)
+
+    @property
+    def placeholders(self) -> frozenset[str]:
+        """The names of the values that the message shows. It can carry others, for decisions."""
+        return _placeholders(self.en)
+
+    def parts(self) -> Iterator[Text]:
+        """Yield this text, and every text that it shows, however deeply nested."""
+        yield self
+        for name, value in self.values.items():
+            if isinstance(value, Text) and name in self.placeholders:
+                yield from value.parts()
+
+    def is_from(self, message: Text) -> bool:
+        """Return whether this is `message`, with at least its values. For stored text, see `stored_sentences`."""
+        return self.en == message.en and message.values.items() <= self.values.items()
+
+    def includes(self, message: Text) -> bool:
+        """Return whether this text was composed from `message`. A quotation of the same words does not count."""
+        return any(part.is_from(message) for part in self.parts())
 
     def render(self, language: Language) -> str:
         """Return the message in one language, with its placeholders filled in."""

@@ -56,7 +56,7 @@ class _Facts(Facts):
 
 
 def _followup_reads(_args: _Args, facts: _Facts) -> FollowupReads:
-    silent = filter(facts.is_silent, (*_approved(facts).boot_ids, *_left_out(facts), *facts.ids))
+    silent = filter(facts.may_be_off, (*_approved(facts).boot_ids, *_left_out(facts), *facts.ids))
     return {**followup_facts(facts), "bmc": dict.fromkeys(silent, BmcState.POWER)}
 
 
@@ -151,7 +151,7 @@ def _responding(facts: Facts) -> list[NodeName]:
     """Include a member whose sshd has stopped, and a node that was left out and has come back."""
     planned = _approved(facts).boot_ids
     running = [node for node in (*planned, *_left_out(facts)) if gates.verdict_of(node, facts).is_running]
-    unchecked = [node for node in planned if not facts.is_silent(node)]
+    unchecked = [node for node in planned if not facts.may_be_off(node)]
     return sorted({*running, *unchecked})
 
 
@@ -207,7 +207,7 @@ def _failure(args: _Args, _before: _Facts, after: _Facts, _step: int) -> Report:
         return _report_silence(after, Severity.UNKNOWN, {})
     held = [finding for node in responding for finding in stalled.check(node, after)]
     finish = _FINISH.format(command=format_command("poweroff", args))
-    is_under_way = all(stalled.is_stopping(node, after) or after.is_silent(node) for node in responding)
+    is_under_way = all(stalled.is_stopping(node, after) or after.may_be_off(node) for node in responding)
     once_down, undo = (_ONCE_DOWN_BY_BMC, _UNDO_BY_BMC) if _has_bmcs(after) else (_ONCE_DOWN, _UNDO)
     return Report(
         Severity.BAD,

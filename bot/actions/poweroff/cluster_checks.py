@@ -43,7 +43,7 @@ def check_nodes(facts: Facts) -> Iterator[Finding]:
             yield blocker(_NO_QUORUM, command="diagnose quorum")
             return
     for node in facts.ids:
-        if not facts.is_silent(node) or (facts.is_quorate and facts.in_ring(node)):
+        if not facts.may_be_off(node) or (facts.is_quorate and facts.in_ring(node)):
             yield from corosync.check_host(node, facts)
             yield from gates.check_not_rebooting(node, facts)
             yield from gates.check_clock(node, facts)
@@ -116,7 +116,7 @@ def _describe_left_out(facts: Facts, bmc: PerNode[BmcState]) -> Iterator[Finding
     powered_off: list[str] = []
     unknown: list[str] = []
     for node in facts.ids:
-        if not facts.is_silent(node):
+        if not facts.may_be_off(node):
             continue
         state = gates.verdict_of(node, facts, bmc).state
         if state is NodeState.OFF:
@@ -159,7 +159,7 @@ def _check_can_disarm(facts: Facts, ha: Ha) -> Iterator[Finding]:
         if problem:
             yield replace(problem, blocks=True)
     for node in facts.ids:
-        if facts.is_silent(node) and gates.awaits_fencing(node, ha):
+        if facts.may_be_off(node) and gates.awaits_fencing(node, ha):
             yield blocker(gates.FENCING.format(node=node), gates.AWAIT_FENCING, command="ha")
 
 
@@ -225,7 +225,7 @@ def _check_ceph(facts: Facts) -> Iterator[Finding]:
 
 def _check_tasks(facts: Facts) -> Iterator[Finding]:
     tasks = facts.tasks.any or Tasks()
-    silent = [node for node in facts.ids if facts.is_silent(node)]
+    silent = [node for node in facts.ids if facts.may_be_off(node)]
     labels = {}  # by task, since one task can hold up several nodes
     for node in facts.responding:
         for task in tasks.holding_up(node, silent):

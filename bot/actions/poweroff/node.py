@@ -27,8 +27,8 @@ class _Facts(FactsWithoutUpdates):
 
 
 def _followup_reads(args: Args, facts: _Facts) -> FollowupReads:
-    is_silent = bool(facts.approved) and not gates.verdict_of(args.node, facts).has_output
-    return {**followup_facts(args.node, facts), "bmc": {args.node: BmcState.POWER} if is_silent else {}}
+    lacks_output = bool(facts.approved) and not gates.verdict_of(args.node, facts).has_output
+    return {**followup_facts(args.node, facts), "bmc": {args.node: BmcState.POWER} if lacks_output else {}}
 
 
 def _run(args: Args, facts: Facts) -> NodeRun:

@@ -74,7 +74,7 @@ def _approved(args: Args, facts: Facts) -> Leftovers:
 
 
 def _followups(args: Args, facts: ReturnFacts) -> FollowupReads:
-    asks_bmc = facts.is_silent(args.node) and not facts.approved
+    asks_bmc = facts.lacks_output(args.node) and not facts.approved
     return {
         **followup_facts(args.node, facts, drains=False),
         **(power.reads([args.node, *facts.views.bmc_reads()]) if asks_bmc else {}),
@@ -102,8 +102,8 @@ def _check_unseen(args: Args, facts: ReturnFacts) -> list[Finding]:
 
 def _check_seen(args: Args, facts: ReturnFacts) -> list[Finding]:
     if refused := check_node(args.node, facts):
-        is_silent = args.node in facts.boots.errors and args.node in facts.records.errors
-        return [*refused, *([Finding(Severity.NOTE, _IF_OFF.format(node=args.node))] if is_silent else [])]
+        is_unread = args.node in facts.boots.errors and args.node in facts.records.errors
+        return [*refused, *([Finding(Severity.NOTE, _IF_OFF.format(node=args.node))] if is_unread else [])]
     left, recorded = _planned(args, facts), facts.record_of(args.node)
     if recorded is None and args.guests is None:
         return [blocker(NO_RUN.format(node=args.node), None if facts.views.is_unjoined(args.node) else NAME_GUESTS)]

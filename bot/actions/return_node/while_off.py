@@ -35,7 +35,8 @@ class ReturnFacts(FactsWithoutUpdates, PowerFacts):
     def views(self) -> ClusterViews:
         return ClusterViews(self.quorum, self.members, self.conf, self.bmc, other_reads=(self.boots, self.identity))
 
-    def is_silent(self, node: NodeName) -> bool:
+    def lacks_output(self, node: NodeName) -> bool:
+        """Return whether the node ran no read. It need not be silent: a booting node refuses the login."""
         return not self.views.verdict(node).has_output
 
     def stored_record(self, node: NodeName) -> RunRecord | None:
@@ -43,9 +44,9 @@ class ReturnFacts(FactsWithoutUpdates, PowerFacts):
         return RunRecord.from_json(node, stored) if stored else None
 
     def is_unseen(self, node: NodeName) -> bool:
-        """Return whether no node that responds shares /etc/pve with this silent one."""
+        """Return whether no node that responds shares /etc/pve with this one, which ran no read."""
         is_standalone = self.stored_record(node) is not None and not self.power_off_of(node).get("ring")
-        return self.is_silent(node) and (is_standalone or self.records_for(node) is None)
+        return self.lacks_output(node) and (is_standalone or self.records_for(node) is None)
 
     def current_record(self, node: NodeName) -> RunRecord | None:
         return self.stored_record(node) if self.is_unseen(node) else self.record_of(node)
@@ -60,7 +61,7 @@ class ReturnFacts(FactsWithoutUpdates, PowerFacts):
     def powers_on(self, node: NodeName) -> bool:
         """Return whether the plan powers the node on. An approved plan stays valid while the node boots."""
         is_off = self.views.verdict(node).is_off or (node in planned_nodes(self.rechecked) and node in self.bmcs)
-        return is_off and self.is_silent(node) and self.is_out_for_power_off(node)
+        return is_off and self.lacks_output(node) and self.is_out_for_power_off(node)
 
     def only_powers_on(self, node: NodeName) -> bool:
         """Return whether the rest cannot be planned before the node is on."""
@@ -68,8 +69,8 @@ class ReturnFacts(FactsWithoutUpdates, PowerFacts):
 
 
 def refusals(node: NodeName, facts: ReturnFacts) -> Iterator[Finding]:
-    """Say why a silent node that has a BMC is not powered on."""
-    if node not in facts.bmcs or not facts.is_silent(node):
+    """Say why a node that ran no read, and has a BMC, is not powered on."""
+    if node not in facts.bmcs or not facts.lacks_output(node):
         return
     is_quorate = facts.views.best is not None and facts.views.best.quorate
     if facts.outage.get(OUTAGE_KEY) and (not is_quorate or OUTAGE_KEY in facts.power_off_of(node)):

@@ -5,11 +5,12 @@ from __future__ import annotations
 from collections.abc import Collection, Iterable, Iterator, Mapping
 from dataclasses import dataclass, replace
 
+from bot.cluster.changes._boot_harm import may_boot_harm
 from bot.cluster.health.absence import POWERED_OFF
 from bot.cluster.health.evidence import evidence_of, with_evidence, without_evidence
 from bot.cluster.health.facts import Facts
 from bot.cluster.health.headlines import split_lead
-from bot.cluster.health.replication import may_overwrite
+from bot.cluster.health.replication import find_overwriting_jobs
 from bot.cluster.node_verdict import POWER_STATEMENTS, POWER_UNKNOWN, with_reading_time
 from bot.cluster.packages.summaries import abbreviate
 from bot.cluster.parsing.results import NO_ANSWER
@@ -109,21 +110,18 @@ def power_followups(facts: Facts, only: NodeName | None = None) -> FollowupReads
     return {"bmc": {node: BmcState.DETAILS for node in _silent_nodes(facts) if only in {None, node}}}
 
 
-def _may_harm(facts: Facts, node: NodeName) -> bool:
-    views = facts.views
-    others = {*views.quorum.by_node, *views.quorum.errors} - {node}
-    is_cluster_unseen = not views.ring and not all(map(views.is_unjoined, others))
-    return bool(views.forced or views.possible_majority) or is_cluster_unseen or may_overwrite(facts, node)
-
-
 def power_readings(facts: Facts) -> dict[NodeName, PowerReading]:
-    states, errors, members = facts.bmc.by_node, facts.bmc.errors, facts.views.ids
-    return {
-        node: PowerReading(
-            node, states.get(node), errors.get(node), node in members or not members, _may_harm(facts, node)
+    members = facts.views.ids
+    readings = {}
+    for node in sorted({*facts.bmc.by_node, *facts.bmc.errors}):
+        readings[node] = PowerReading(
+            node,
+            facts.bmc.by_node.get(node),
+            facts.bmc.errors.get(node),
+            may_start=node in members or not members,
+            may_harm=may_boot_harm(node, facts.views, [*find_overwriting_jobs(facts, node)]),
         )
-        for node in sorted({*states, *errors})
-    }
+    return readings
 
 
 def power_to_json(facts: Facts) -> dict[str, Json]:

@@ -99,18 +99,21 @@ def _is_ha_resource(facts: Facts, vmid: int) -> bool:
 
 
 def may_overwrite(facts: Facts, node: NodeName) -> bool:
-    """Return whether a job may overwrite newer disks on the offline node, now or once HA has recovered its guest."""
+    return any(find_overwriting_jobs(facts, node))
+
+
+def find_overwriting_jobs(facts: Facts, node: NodeName) -> Iterator[ReplicationJob]:
+    """Yield the jobs that may overwrite newer disks on the offline node, now or once HA has recovered their guests."""
     config = facts.from_member(facts.replication)
     for job in config.jobs if config else ():
         guest = facts.cluster_usage.guests.get(job.guest)
         if guest is None or not job.will_run:
             continue
-        if guest.node == node and _is_ha_resource(facts, job.guest):
-            return True
         states = facts.replication_states.by_node.get(NodeName(guest.node))
-        if job.target_from(guest.node) == node and not job.has_synced_from(guest.node, states):
-            return True
-    return False
+        will_reverse = guest.node == node and _is_ha_resource(facts, job.guest)
+        has_reversed = job.target_from(guest.node) == node and not job.has_synced_from(guest.node, states)
+        if will_reverse or has_reversed:
+            yield job
 
 
 def _remedies(source: NodeName, target: NodeName, lags: list[_Lag]) -> list[Text]:

@@ -2,16 +2,13 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator
 
+from bot.cluster.changes._boot_harm import warn_of_reversal as warn_of_reversal  # noqa: PLC0414
 from bot.cluster.ha.recovery import expects_master, forecast_recovery
 from bot.cluster.impact.facts import ImpactFacts
-from bot.cluster.pve.replication import ReplicationJob, format_job_ids
-from bot.core.action import Finding, Severity, Subject
-from bot.core.i18n import Text
+from bot.cluster.pve.replication import ReplicationJob
 from bot.core.names import NodeName
-
-_MAX_JOBS = 100  # a button holds 2,000 characters. The remaining jobs are offered afterwards
 
 
 def find_reversed_jobs(facts: ImpactFacts, lost: NodeName) -> Iterator[ReplicationJob]:
@@ -47,26 +44,3 @@ def _was_taken(facts: ImpactFacts, job: ReplicationJob, home: NodeName) -> bool:
     return listing is None or any(
         f"{one.guest}-{one.job}" == job.id for own in listing.by_dataset.values() for one in own
     )
-
-
-def warn_of_reversal(lost: NodeName, jobs: Sequence[ReplicationJob], *, is_quorate: bool = True) -> Iterator[Finding]:
-    """Warn of those `jobs` that will run."""
-    if not (due := [job for job in jobs if job.will_run]):
-        return
-    fix = _KEEP_DATA if is_quorate else _QUORUM_FIRST
-    guests = tuple(dict.fromkeys(job.guest for job in due))
-    yield Finding(
-        Severity.WARNING,
-        _OVERWRITES.format(node=lost, jobs=", ".join(job.id for job in due)),
-        fix.format(node=lost, jobs=format_job_ids(due[:_MAX_JOBS])),
-        subject=Subject((lost,), guests),
-    )
-
-
-_OVERWRITES = Text(
-    "Within minutes of {node}'s return, replication overwrites its disks, which hold the changes that the replicas lack. "
-    "Jobs: {jobs}",
-    code="replication.overwrites-on-return",
-)
-_KEEP_DATA = Text("To keep that data, run this before {node} returns: /pve-cluster replication disable {jobs}")
-_QUORUM_FIRST = Text("To keep that data, restore quorum without {node}, then run `replication disable {jobs}`")

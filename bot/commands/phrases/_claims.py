@@ -26,8 +26,8 @@ def lead_with_node(report: Report, *, is_about_restart: bool) -> Report:
         return report
     node, uptime_s = str(nodes[0]["name"]), nodes[0]["uptime_s"]
     if not isinstance(uptime_s, int):
-        is_silent = any(finding.code == "nodes.no-answer" and not reading_of(finding) for finding in report.findings)
-        return replace(report, headline=_SILENT.format(node=node), summary=None) if is_silent else report
+        is_unread = any(finding.code == "nodes.no-answer" and not reading_of(finding) for finding in report.findings)
+        return replace(report, headline=_SILENT.format(node=node), summary=None) if is_unread else report
     lead = [_RESPONDS.format(node=node, age=format_age(uptime_s))]
     codes = {finding.code for finding in report.findings}
     if _UNCLEAN in codes:

@@ -375,7 +375,7 @@ class Runner:
             boot_id = ""  # the edit below sees the Stop
         except UserError as reason:
             why, unsent = _never_started(request, number, reason), request.steps[number]
-            if _is_silent(reason) and rollout_outcomes.may_postpone(request, unsent):
+            if _is_unreachable(reason) and rollout_outcomes.may_postpone(request, unsent):
                 return self._postpone(request, unsent, why)
             return self._abort_before_step(request, number, before, why)
 
@@ -576,7 +576,7 @@ def _holds_claim(current: Request, claimed: Request) -> bool:
     return (current.fence, current.plan_text) == (claimed.fence, claimed.plan_text)
 
 
-def _is_silent(reason: UserError) -> bool:
+def _is_unreachable(reason: UserError) -> bool:
     return isinstance(reason, NodeUnreachableError) and not isinstance(reason, UnreadableStatusError)
 
 
@@ -587,7 +587,7 @@ def _held_up_at(request: Request, ended: StepRun) -> Text:
 
 
 def _never_started(request: Request, number: int, reason: UserError) -> Text:
-    text = NEVER_STARTED if _is_silent(reason) else CANNOT_START
+    text = NEVER_STARTED if _is_unreachable(reason) else CANNOT_START
     return text.format(node=request.plan.steps[number].on, why=reason.text)
 
 

@@ -53,8 +53,8 @@ class Facts(gates.Facts):
     def is_unreachable(self, node: NodeName) -> bool:
         return node not in self.identity.by_node and node not in self.boots.by_node
 
-    def is_silent(self, node: NodeName) -> bool:
-        """Return whether the node could be off. One that refuses the login is not."""
+    def may_be_off(self, node: NodeName) -> bool:
+        """Return whether the node is silent or not enrolled. One that refuses the login is on."""
         is_configured = node in self.quorum.by_node or node in self.quorum.errors
         return not is_configured or gates.verdict_of(node, self).is_silent
 

@@ -143,8 +143,8 @@ class Restore:
 
     def _obstacle(self, guest: Resource) -> Text | None:
         ha = self.facts.ha_facts
-        is_silent = guest.status == "unknown" and not self.is_recorded
-        if guest.node != self.node and (guest.node not in ha.views.ring or is_silent):
+        is_unreported = guest.status == "unknown" and not self.is_recorded
+        if guest.node != self.node and (guest.node not in ha.views.ring or is_unreported):
             return UNREACHABLE.format(node=guest.node)
         if not self.facts.is_ha(guest):
             return None

@@ -1,0 +1,73 @@
+"""The codes of the refusals that a silent node can cause. `_way_out` completes them from that node's verdict."""
+
+# The cluster lacks votes.
+NO_QUORUM = frozenset(
+    {
+        "cert.no-quorum",
+        "evacuate.no-quorum",
+        "guest.no-quorum",
+        "ha.no-quorum",
+        "join.no-quorum",
+        "listing.no-quorum",
+        "outage.no-quorum",
+        "power.no-quorum",
+        "poweroff.no-quorum",
+        "qdevice.no-quorum",
+        "recover.no-quorum",
+        "remove.no-quorum",
+        "return.no-quorum",
+    }
+)
+
+# The check knows only that the node in the text's value `node` cannot be reached, so a verdict gives better advice.
+NODE_ABSENT = frozenset(
+    {
+        "bmc.unreachable",
+        "build.node-unreachable",
+        "cert.node-offline",
+        "cert.node-unreachable",
+        "conf.edit-node-offline",
+        "conf.edit-node-unreachable",
+        "corosync.restart-node-offline",
+        "corosync.service-node-unreachable",
+        "create.node-unreachable",
+        "create.peer-unreachable",
+        "evacuate.node-offline",
+        "evacuate.target-offline",
+        "expected.node-and-api-unreachable",
+        "expected.node-unreachable",
+        "guest.node-offline",
+        "ha.error-node-offline",
+        "ha.idle-master-offline",
+        "ha.master-offline",
+        "ha.service-node-offline",
+        "impact.others-offline",
+        "join.member-unreachable",
+        "join.node-unreachable",
+        "join.peer-unreachable",
+        "join.port-unreachable",
+        "join.result-peer-unreachable",
+        "link.node-unreachable",
+        "links.test-node-unreachable",
+        "listing.node-offline",
+        "maintenance.node-offline",
+        "network.tcp-port-unreachable",
+        "node.member-unreachable",
+        "node.offline",
+        "node.unreachable",
+        "pmxcfs.offline",
+        "qdevice.member-unreachable",
+        "qdevice.node-offline",
+        "qdevice.port-unreachable",
+        "reboot.nodes-offline",
+        "reboot.not-back",
+        "recover.member-unreachable",
+        "remove.cleanup-member-unreachable",
+        "remove.member-unreachable",
+        "remove.node-unreachable",
+        "reset.cluster-unreachable",
+        "reset.node-unreachable",
+        "rollout.nodes-offline",
+        "run.node-unreachable",
+    }
+)
