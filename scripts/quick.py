@@ -16,6 +16,7 @@ _SLOW_SUITES = {"browser", "chaos", "lab", "model", "peers"}
 _MAX_IMPORTERS = 12
 _NO_TESTS_COLLECTED = 5
 _FROM_IMPORT = re.compile(r"^\s*from ([\w.]+) import (\([^)]*\)|.*)", re.MULTILINE)
+_SCRIPT_CHECKS = ("project/test_script_files.py", "project/test_shellcheck.py")
 _TESTS_BY_PATTERN = {
     "*.md": ("project/test_docs.py", "project/test_doc_examples.py", "project/test_generated_docs.py"),
     "*.[pm]o": ("project/test_translations.py",),
@@ -94,6 +95,15 @@ def _direct_tests(root: Path, path: Path) -> set[Path]:
     return mirrored | importers
 
 
+def _script_tests(root: Path, path: Path) -> set[Path]:
+    """Return the checks of all node scripts, and the tests of the module that loads this one."""
+    tests = _matching_tests(root, _SCRIPT_CHECKS)
+    for module, source in _sources(root).items():
+        if module.parts[0] == "bot" and f'"{path.name}"' in source:
+            tests |= _tests_of(root, module)
+    return tests
+
+
 def _tests_of(root: Path, path: Path) -> set[Path]:
     """Return a file's own tests or, if it has none, those of the nearest modules that use it."""
     if path.match("test_*.py"):
@@ -103,6 +113,8 @@ def _tests_of(root: Path, path: Path) -> set[Path]:
     for pattern, test_patterns in _TESTS_BY_PATTERN.items():
         if path.match(pattern):
             return _matching_tests(root, test_patterns)
+    if path.parts[0] == "bot" and path.suffix in {".sh", ".pl"}:
+        return _script_tests(root, path)
     tests: set[Path] = set()
     visited: set[Path] = set()
     modules = {path}

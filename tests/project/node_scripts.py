@@ -60,6 +60,7 @@ PERL = {
     "bot.cluster.host._kernel_log_scripts._PERL_SCRIPT",
     "bot.cluster.host.unit_faults._SCRIPT",
     "bot.cluster.pve._combined_reads._SCRIPT",
+    "bot.connectors.ssh.reader._TEMPLATE",
 }
 _MARKER = re.compile(r"@[A-Z_]+@")  # replaced when a plan is made
 # A quoted here-document that a shell runs: ShellCheck takes it for plain text.

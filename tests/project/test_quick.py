@@ -19,6 +19,7 @@ PROJECT = {
     "tests/core/test_names.py": "",
     "tests/lab/test_power.py": "from bot.actions.power.on import plan",
     "tests/project/test_docs.py": "",
+    "tests/project/test_script_files.py": 'pin("off.sh")',
     "tests/slack/test_card.py": "from bot.actions.power.on import plan",
 } | {f"tests/store/test_{number}.py": "from bot.core.names import NodeName" for number in range(20)}
 POWER = {"actions/test_power.py", "actions/power/test_boot.py"}
@@ -38,7 +39,7 @@ def project(tmp_path):
         ("bot/actions/power/off.py", POWER),
         ("bot/actions/power/on.py", POWER | {"slack/test_card.py"}),
         ("bot/cluster/_votes.py", POWER),
-        ("bot/cluster/off.sh", POWER),
+        ("bot/cluster/off.sh", POWER | {"project/test_script_files.py"}),
         ("bot/core/names.py", {"core/test_names.py"}),
         ("bot/unused.py", set()),
         ("docs/commands/power.md", {"project/test_docs.py"}),

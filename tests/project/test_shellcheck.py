@@ -10,6 +10,7 @@ import pytest
 
 from bot.actions import load_actions
 from tests.project.node_scripts import Script, all_scripts, in_plan, plans_and_reads, string_constants
+from tests.project.script_files import PINS
 
 SHELLCHECK = shutil.which("shellcheck")
 pytestmark = [
@@ -107,6 +108,12 @@ def test_every_shell_constant_is_part_of_a_checked_script(scripts):
         for name, value in string_constants()
         if re.search(r'"\$[\w({@]', value) and max(PLACEHOLDER.split(value), key=len) not in checked
     ]
+    assert not missing, f"render these in tests/project/node_scripts.py: {missing}"
+
+
+def test_every_shell_file_is_checked_in_full(scripts):
+    checked = "\n".join(script.text for script in scripts)
+    missing = [pin.file for pin in PINS if pin.file.endswith(".sh") and pin.text not in checked]
     assert not missing, f"render these in tests/project/node_scripts.py: {missing}"
 
 

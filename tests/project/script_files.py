@@ -1,0 +1,68 @@
+"""The script files, the constants that are built from them, and the pinned hashes of those."""
+
+from pathlib import Path
+from pkgutil import resolve_name
+from typing import NamedTuple
+
+ROOT = Path(__file__).parents[2]
+SCRIPT_FILES = sorted([*ROOT.glob("bot/**/*.sh"), *ROOT.glob("bot/**/*.pl")])
+
+
+class Pin(NamedTuple):
+    file: str  # relative to bot/
+    constant: str  # MODULE:NAME, in the file's package
+    digest: str
+
+    @property
+    def text(self):
+        """What the node receives."""
+        package = ".".join(Path("bot", self.file).parent.parts)
+        value = resolve_name(f"{package}.{self.constant}")
+        return value if isinstance(value, str) else value[2]  # perl -le SCRIPT
+
+
+# Before you change a hash, read "Change a script" in docs/development/node-scripts.md.
+PINS = (
+    Pin("actions/certs/remove_ca.sh", "scripts:_ARCHIVE_SCRIPT", "d5f1c999b900"),
+    Pin("actions/corosync/service/restart.sh", "scripts:_RESTART", "8ec29329412b"),
+    Pin("actions/corosync/service/start.sh", "scripts:_START", "62a8a1e6c713"),
+    Pin("actions/logs/journal.pl", "journal:Journal.COMMAND", "60b76abbe847"),
+    Pin("actions/pmxcfs/backup.sh", "script:_SCRIPT", "8329e28f51eb"),
+    Pin("actions/remove/delnode_and_lower_votes.sh", "quorum:_SCRIPT", "0ef2141ba6b2"),
+    Pin("actions/remove/archive_node.sh", "scripts:_ARCHIVE", "ce132e1534ef"),
+    Pin("actions/reset/separate.sh", "scripts:SCRIPT", "a9e990065950"),
+    Pin("cli/init/login_prelude.sh", "_node_login:_PRELUDE", "a85b459265b1"),
+    Pin("cli/init/inspect_login.sh", "_node_login:_INSPECT", "de078a707b8a"),
+    Pin("cluster/backups/newest_backups.pl", "listing:_REDUCE", "4e5ac7a2c3e3"),
+    Pin("cluster/changes/conf_reload.sh", "conf_reload:_SCRIPT", "4281d30e1f2c"),
+    Pin("cluster/changes/conf_fault.sh", "conf_swap:_FAULT_FUNCTION", "9fdf8f7d7534"),
+    Pin("cluster/changes/conf_swap.sh", "conf_swap:_SCRIPT", "2a5f78c7eb37"),
+    Pin("cluster/ha/disarm_functions.sh", "disarm_script:DISARM_FUNCTIONS", "6c8fc8e81037"),
+    Pin("cluster/ha/await_lrms.sh", "shutdown:_AWAIT_LRMS", "4bec7681af0c"),
+    Pin("cluster/health/host/bond_ports.pl", "bond_ports:_PERL", "caecf1c77b94"),
+    Pin("cluster/host/kernel_log.sh", "_kernel_log_scripts:RELEASED_SCRIPT", "10b0ac7c7e53"),
+    Pin("cluster/host/kernel_log.pl", "_kernel_log_scripts:PERL_READ", "8f43d46bf92c"),
+    Pin("cluster/host/kernel_log.pl", "_kernel_log_scripts:PERL_READ_0_6", "5e65c79d1caa"),
+    Pin("cluster/host/daemon_probe.pl", "daemon_probe:_PERL", "6b78200ee76c"),
+    Pin("cluster/host/previous_boot.pl", "previous_boot:_PERL", "65a22b61477a"),
+    Pin("cluster/host/unit_faults.pl", "unit_faults:UnitFaults.ARGV", "de608f18f81e"),
+    Pin("cluster/host/unit_faults.pl", "unit_faults:UnitFaults.REPLACEMENT_ARGV", "a52c581968c5"),
+    Pin("cluster/links/failover_test.sh", "failover_test:_SCRIPT", "e0dbd77ab519"),
+    Pin("cluster/operations/evacuate/request_migration.sh", "scripts:_REQUEST", "e0c7d8a06731"),
+    Pin("cluster/operations/evacuate/arrival_probe.sh", "scripts:_PROBE", "476727135d82"),
+    Pin("cluster/operations/maintenance/maintenance_probe.sh", "scripts:_PROBE", "b46e1c874e57"),
+    Pin("cluster/operations/reboot/shutdown_probe.sh", "boot:_WAIT_BOOT", "df6b78508213"),
+    Pin("cluster/operations/reboot/shutdown_probe.sh", "boot:_WAIT_OFF", "d6d03512bd8c"),
+    Pin("cluster/packages/check_esps.sh", "next_boot:_CHECK_ESPS", "67c8c260a2c0"),
+    Pin("cluster/pve/guest_exits.sh", "guest_exits:_SCRIPT", "84e4d15f424b"),
+    Pin("cluster/pve/guest_exits.pl", "guest_exits:_PERL", "4cad709f4ad1"),
+    Pin("cluster/pve/move_conditions.sh", "migration:SCRIPT", "f9e054ac4f91"),
+    Pin("cluster/pve/move_conditions.sh", "migration:_RANGE_SCRIPT", "378708a1f600"),
+    Pin("cluster/pve/quick_move_conditions.sh", "migration:_QUICK_SCRIPT", "76f5318ace7f"),
+    Pin("cluster/pve/zpool_status.pl", "pools:_ZPOOL_PERL", "d3d9dd0f760a"),
+    Pin("cluster/pveceph/may_stop.sh", "scripts:MAY_STOP", "0b66aa157019"),
+    Pin("cluster/pveceph/may_stop.sh", "scripts:INSPECT", "4b36c24475fe"),
+    Pin("cluster/pveceph/data_survives.sh", "scripts:DATA_SURVIVES", "4a311ac7a253"),
+    Pin("connectors/ssh/supervisor.pl", "_supervisor:SUPERVISOR", "de5a146f6169"),
+    Pin("connectors/ssh/start_step.sh", "step_unit:_START_SCRIPT", "2ffdd7c5ba3e"),
+)
