@@ -15,15 +15,18 @@ from bot.actions.expected.facts import Facts as ExpectedFacts
 from bot.actions.reset.facts import Facts as ResetFacts
 from bot.app.factories.base import all_actions
 from bot.approvals.requirements import REQUESTER
+from bot.cluster.quorum.quorumtool import Quorum
+from bot.commands.gather import declared_fields
 from bot.commands.help import marked_summary, with_help
 from bot.commands.parser import Command, parse
 from bot.commands.planner import build_plan
 from bot.commands.policy import DEFAULTS, RISKS, requirements_for, risk_of
-from bot.core.action import Action, AnySubcommand, Change, Risk
+from bot.core.action import Action, AnySubcommand, Change, PerNode, Risk
 from bot.core.bmc import BmcCommand, Power
 from bot.core.i18n import Text
 from bot.core.names import ClusterName
 from bot.core.plan import Plan, parse_plan
+from bot.demo.cluster import changes
 from tests.actions.build_cluster import helpers as build_cluster_helpers
 from tests.actions.create import helpers as create_helpers
 from tests.actions.evacuate import helpers as evacuate_helpers
@@ -40,6 +43,7 @@ from tests.actions.remove import helpers
 from tests.actions.reset import helpers as reset_helpers
 from tests.support import healthy_cluster
 from tests.support.fake_bmcs import FakeBmcs
+from tests.support.help_examples import unlisted_changes
 from tests.support.recorded_nodes import stopped
 
 ACTIONS = with_help(all_actions())
@@ -169,6 +173,10 @@ EXAMPLES = [
         ),
     ),
 ]
+# A change needs an entry above only if the examples in its help do not work on a healthy cluster.
+EXAMPLES += [
+    Example(line, healthy_cluster.gather_facts(line)) for line in unlisted_changes(example.line for example in EXAMPLES)
+]
 # A migration may take 15 min, plus 1 s for every 20 MiB of the guest's memory and disks.
 LONGER = dict.fromkeys(
     ("evacuate", "guest", "poweroff", "reboot", "recover", "return", "update", "updates"), 2 * 3600
@@ -236,7 +244,7 @@ def test_every_change_explains_itself_and_has_an_example_here(action: Action, su
     assert is_translated(action.help)
     assert (action.name, subcommand.name) in WITHOUT_NODES or any(
         example.command.verb is subcommand for example in EXAMPLES
-    )
+    ), "add a line that works on the nodes pve01 to pve03 to `Action(examples=…)`"
 
 
 @every_change
@@ -264,6 +272,7 @@ def test_nothing_forbids_the_examples(example: Example) -> None:
 @every_example
 def test_preconditions_cover_cluster_and_config_version(example: Example) -> None:
     preconditions = example.plan.preconditions
+    assert {"cluster", "config_version"} <= preconditions.keys(), "start from `Identity.preconditions`"
     assert preconditions["cluster"] == ("" if example.plan.action in {"create", "build"} else "pve-lab"), (
         "there is none yet"
     )
@@ -295,6 +304,16 @@ def test_every_step_has_a_time_limit_and_a_program_that_is_no_option(example: Ex
 
 
 @every_example
+def test_every_step_is_simulated(example: Example, monkeypatch: pytest.MonkeyPatch) -> None:
+    unknown = []
+    monkeypatch.setattr(changes, "_unknown_program", unknown.append)
+    for step in example.plan.steps:
+        if not (step.wait or step.on_bmc):
+            changes.resolve_program(step.argv)
+    assert not unknown, "add these to the `SCRIPTS` of a module in bot/demo/cluster/handlers"
+
+
+@every_example
 def test_all_that_people_are_shown_exists_in_both_languages(example: Example) -> None:
     for text in shown(example.plan):
         assert is_translated(text), text
@@ -304,8 +323,9 @@ def test_all_that_people_are_shown_exists_in_both_languages(example: Example) ->
 def test_a_plan_says_how_to_undo_it_and_what_becomes_of_the_quorum(example: Example) -> None:
     made = example.plan
     assert made.undo.render("en")
-    assert made.before is not None
-    assert made.after is not None
+    reads_quorum = any(kind == PerNode[Quorum] for _, kind, _ in declared_fields(example.command.verb.facts))
+    if reads_quorum or example.change.votes is not Change.votes or any(step.disrupts for step in made.steps):
+        assert None not in (made.before, made.after), "a change that reads the quorum or disrupts a node needs `votes`"
     assert any(word in made.confirm for word in ("pve-lab", "pve05", "new03")) or made.action not in CONFIRMED
 
 
@@ -324,7 +344,7 @@ def test_the_same_facts_give_the_same_bytes(example: Example) -> None:
 def test_report_of_unapplied_change_is_not_ok(example: Example) -> None:
     """Nothing was run here: before and after are the same."""
     report = example.command.verb.report(example.command.args, example.facts, example.facts)
-    assert report.level.value in {"bad", "unknown", "warning"}
+    assert report.level.value in {"bad", "unknown", "warning"}, "judge by the facts read after the run"
     assert is_translated(report.headline)
 
 

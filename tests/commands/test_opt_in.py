@@ -20,6 +20,7 @@ from tests.support.in_process import ACTIONS
 LINE = "daemon restart pvestatd --node pve02"
 RESTART, OPERATOR = parse(LINE, ACTIONS), replace(ALICE, groups=frozenset({"operators"}))
 OPERATORS = Rule(groups=frozenset({"operators"}))
+RELEASED_OPT_IN = frozenset({"daemon", "guest", "logs", "power", "poweroff", "recover", "run"})
 GROUP = '[groups.operators]\npeople = ["T0123ABCD/U0456EFGH", "T0123ABCD/U0789JKLM"]'
 
 
@@ -59,6 +60,10 @@ def test_only_its_name_enables_poweroff(rule, is_allowed):
     assert is_authorized(OPERATOR, parse("poweroff pve02", ACTIONS), "lab", (rule,)) is is_allowed
 
 
+def test_released_actions_stay_off_by_default():
+    assert RELEASED_OPT_IN <= OPT_IN_ACTIONS
+
+
 def test_reads_and_released_changes_need_no_rule():
     assert all(is_authorized(ALICE, parse(line, ACTIONS), "lab", ()) for line in ("tasks", "guests", "reboot pve01"))
 
@@ -69,7 +74,7 @@ def test_refusal_gives_a_rule_that_works(tmp_path):
     rule = str(refused.value).partition("\n")[2]
     assert tomllib.loads(rule)["policy"][0]["actions"] == ["daemon"]
     config = load_config(Shell(tmp_path).configure(SLACK, NODES, GROUP, rule).config)
-    (note,) = check_disabled_changes(config, RISKS, OPT_IN_ACTIONS)
+    (note,) = check_disabled_changes(config, RISKS, RELEASED_OPT_IN)
     assert note.text.values["commands"].startswith("guest migrate")
 
 
@@ -92,7 +97,7 @@ def test_refusal_gives_a_rule_that_works(tmp_path):
 )
 def test_check_tells_off_from_open(tmp_path, policy, is_off, is_open):
     config = load_config(Shell(tmp_path).configure(SLACK, NODES, GROUP, policy).config)
-    risks = {key: risk for key, risk in RISKS.items() if key[0] in OPT_IN_ACTIONS and key != ("power", "on")}
+    risks = {key: risk for key, risk in RISKS.items() if key[0] in RELEASED_OPT_IN and key != ("power", "on")}
     assert bool(list(check_disabled_changes(config, risks, OPT_IN_ACTIONS))) is is_off
     assert ("check.changes-open" in [f.code for f in check_open_changes(config, risks, OPT_IN_ACTIONS)]) is is_open
 

@@ -13,6 +13,7 @@ from tests.actions.recover.helpers import DEAD, SECOND, sample_site
 from tests.real_pve.test_round_trip import record
 from tests.support.builders import ALICE
 from tests.support.fake_bmcs import TIMEOUT, FakeBmcs
+from tests.support.help_examples import unlisted_examples
 from tests.support.in_process import ACTIONS, Result, build_processor, run
 
 pytestmark = pytest.mark.integration
@@ -37,6 +38,11 @@ LINES = (
     *(f"guest {subcommand} 131" for subcommand in ("start", "shutdown", "reboot", "migrate", "unlock")),
     "guests 131",
     f"run restart-unit {DEAD} chrony",
+)
+LINES += tuple(
+    line.replace(command.args.node, DEAD)
+    for line, command in unlisted_examples((*LINES, CYCLE, "power off new03")).items()
+    if getattr(command.args, "node", None)
 )
 
 

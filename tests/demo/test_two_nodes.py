@@ -8,6 +8,7 @@ from collections.abc import Iterator
 import pytest
 
 from bot.cli.init import template
+from bot.commands.policy import OPT_IN_ACTIONS
 from bot.config.loader import load
 from tests.demo.demo_process import Demo, running_demo
 from tests.demo.request_cards import submit_request, until
@@ -50,8 +51,7 @@ def test_config_matches_init_output(demo: Demo) -> None:
     assert config["audit"] == {"key": written["audit"]["key"]}
     assert config.keys().isdisjoint({"groups", "ssh"})  # policy.toml may define them
     # The rule enables them, and restricts nothing.
-    opted_in = ["daemon", "guest", "logs", "power", "poweroff", "recover", "run"]
-    assert config["policy"] == [{"actions": opted_in, "execute_within_min": 15}]
+    assert config["policy"] == [{"actions": sorted(OPT_IN_ACTIONS), "execute_within_min": 15}]
     assert "root_password" not in text
 
 

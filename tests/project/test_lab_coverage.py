@@ -1,8 +1,13 @@
-"""Every subcommand that changes a cluster has a lab test of its success path."""
+"""Every subcommand that changes a cluster has a lab test of its success path.
+
+CI runs few lab tests, so this reads their source. It finds an empty or unrelated test, but not a weak one.
+"""
 
 from __future__ import annotations
 
 import ast
+import re
+from functools import cache
 from pathlib import Path
 
 import pytest
@@ -10,6 +15,7 @@ import pytest
 from bot.actions import load_actions
 
 LAB = Path(__file__).parents[1] / "lab"
+SUCCESS = r"State\.SUCCEEDED|\.finish\((?!.*'failed')"  # a test through Slack waits for its card with `finish`
 ACME = "test_certs_acme.py::test_acme_flow_ends_with_certificate_served_on_port_8006"
 KEPT = "test_ha.py::test_guest_is_added_stopped_ignored_and_removed"
 WATCHDOGS = "test_ha.py::test_watchdogs_are_disarmed_and_rearmed"
@@ -20,6 +26,7 @@ PATCH_DAY = "test_patch_day.py::test_three_nodes_are_updated_and_rebooted_in_tur
 RECOVERY = "test_patch_recovery.py"
 GUEST_POWER = "test_guest.py::test_guests_are_started_rebooted_and_shut_down"
 REPLICATION = "test_recover.py::test_replication_is_disabled_and_resumed_after_a_plain_recovery"
+# For a change that is not listed, any test in test_ACTION.py can serve.
 GOOD_PATHS = {
     ("build", "build"): "test_build.py::test_three_empty_hosts_become_a_cluster_of_two_links",
     ("certs", "update"): "test_certs_change.py::test_update_runs_on_every_node_and_changes_no_certificate",
@@ -84,20 +91,93 @@ GOOD_PATHS = {
     ("updates", "refresh"): PATCH_DAY,
     ("updates", "repair"): f"{RECOVERY}::test_a_failing_postinst_prevents_the_reboot_until_it_is_repaired",
 }
+# What stands for the command in a test that does not spell it out.
+SPELLINGS = {
+    "guest migrate": "qm migrate",
+    "guest shutdown": "qm shutdown",
+    "replication disable": "replication.overwrites-on-return",  # the test runs this finding's command
+}
+CHANGES = {
+    (name, subcommand.name): subcommand
+    for name, action in load_actions().items()
+    for subcommand in action.subcommands
+    if subcommand.change
+}
 
 
-def test_every_change_subcommand_has_a_lab_happy_path() -> None:
-    changes = {
-        (name, subcommand.name)
-        for name, action in load_actions().items()
-        for subcommand in action.subcommands
-        if subcommand.change
-    }
-    assert GOOD_PATHS.keys() == changes
+def test_only_existing_changes_are_listed() -> None:
+    assert GOOD_PATHS.keys() <= CHANGES.keys()
 
 
-@pytest.mark.parametrize("path", sorted({*GOOD_PATHS.values()}))
-def test_listed_happy_path_tests_exist(path: str) -> None:
-    file, _, name = path.partition("::")
-    tree = ast.parse((LAB / file).read_text(encoding="utf-8"))
-    assert name in {found.name for found in tree.body if isinstance(found, ast.FunctionDef)}
+@cache
+def _definitions(path: Path) -> dict[str, ast.AST]:
+    """Return the file's functions, methods and constants by name, with those of the lab modules that it imports."""
+    definitions = {}
+    for node in ast.parse(path.read_text(encoding="utf-8")).body:
+        match node:
+            case ast.ImportFrom(module=module) if module.startswith("tests.lab."):
+                imported = LAB / f"{module.removeprefix('tests.lab.')}.py"
+                if imported.exists():
+                    names = {alias.name for alias in node.names}
+                    for name, definition in _definitions(imported).items():
+                        if name in names or name not in definitions:
+                            definitions[name] = definition
+            case ast.FunctionDef():
+                definitions[node.name] = node
+            case ast.ClassDef():
+                definitions |= {f".{item.name}": item for item in node.body if isinstance(item, ast.FunctionDef)}
+            case ast.Assign(targets=[target]):
+                definitions |= {name.id: node for name in ast.walk(target) if isinstance(name, ast.Name)}
+    return definitions
+
+
+def _reachable_source(path: Path, test: str) -> str:
+    """Return the test's code with the helpers and constants that it uses. Fixtures and docstrings do not count."""
+    unused = dict(_definitions(path))
+    function = unused.pop(test)
+    for fixture in function.args.args:
+        unused.pop(fixture.arg, None)
+    pending = [function]
+    sources = []
+    while pending:
+        definition = pending.pop()
+        sources.append(re.sub(r'(?ms)^ +""".*?"""$', "", ast.unparse(definition)))
+        for node in ast.walk(definition):
+            name = f".{node.attr}" if isinstance(node, ast.Attribute) else getattr(node, "id", "")
+            if name in unused:
+                pending.append(unused.pop(name))
+    return "\n".join(sources)
+
+
+def _omissions(path: Path, test: str, command: str) -> list[str]:
+    source = _reachable_source(path, test)
+    required = {"command": rf"['\"]{command}[ '\"]", "success": SUCCESS}
+    return [part for part, pattern in required.items() if not re.search(pattern, source)]
+
+
+@pytest.mark.parametrize(("action", "name"), CHANGES)
+def test_lab_test_requests_its_change_and_expects_success(action: str, name: str) -> None:
+    file, _, listed = GOOD_PATHS.get((action, name), f"test_{action}.py").partition("::")
+    path = LAB / file
+    assert path.exists(), "every change needs a lab test"
+    tests = [listed] if listed else [test for test in _definitions(path) if test.startswith("test_")]
+    command = action if CHANGES[action, name].is_bare or name == action else f"{action} {name}"
+    omissions = {test: _omissions(path, test, SPELLINGS.get(command, command)) for test in tests}
+    assert [] in omissions.values(), f"no test in {file} requests `{command}` and expects success: {omissions}"
+
+
+@pytest.mark.parametrize(
+    ("body", "omissions"),
+    [
+        ("pass", ["command", "success"]),
+        ('"""ha arm ends in State.SUCCEEDED."""', ["command", "success"]),
+        ('assert bot.change("ha arm")', ["success"]),
+        ('assert_state(bot.change("ha arm"), State.FAILED)', ["success"]),
+        ('assert_state(bot.change("ha disarm"), State.SUCCEEDED)', ["command"]),
+        ('assert_state(bot.change("ha arm"), State.SUCCEEDED)', []),
+    ],
+)
+def test_empty_or_unrelated_lab_test_does_not_count(body: str, omissions: list[str], tmp_path: Path) -> None:
+    path = tmp_path / "test_sample.py"
+    path.write_text(f"from tests.lab.change_driver import assert_state\ndef test_arm(bot):\n    {body}\n")
+    assert _omissions(path, "test_arm", "ha arm") == omissions

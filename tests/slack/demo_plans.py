@@ -26,6 +26,7 @@ from bot.demo.cluster.simulated import SimulatedCluster, pve_new, pve_prod
 from bot.demo.cluster.workloads import sample_cluster
 from tests.support.builders import ALICE, make_request
 from tests.support.fake_bmcs import FakeBmcs
+from tests.support.help_examples import unlisted_changes
 from tests.support.in_process import OPT_IN_RULES
 from tests.support.simulated_nodes import SimulatedNodes
 
@@ -149,6 +150,7 @@ SCENARIOS = [
     ("32", f"links add 2 {_addresses(NODES_32, '10.0.0.{}')}"),
     ("32-new", f"build pve-new {_addresses(NODES_32, '10.20.1.{0},10.20.2.{0}')}"),
 ]
+SCENARIOS += [("prod", ON, line) for line in unlisted_changes(scenario[-1] for scenario in SCENARIOS)]
 
 
 @cache

@@ -65,8 +65,7 @@ def plan(args: Args, facts: Facts) -> tuple[Step, ...]:
 
 
 def preconditions(args: Args, facts: Facts) -> dict[str, Json]:
-    conf = facts.identity.by_node[args.node].conf
-    return {"cluster": conf.name if conf else "", "config_version": conf.version if conf else 0, "node": args.node}
+    return facts.identity.by_node[args.node].preconditions(args.node)
 
 
 SUMMARY = Text("Restart {unit} on {node}")

@@ -7,7 +7,7 @@ from dataclasses import dataclass
 from typing import ClassVar, Self
 
 from bot.cluster.conf.model import CorosyncConf
-from bot.core.action import CommandResult, ParseError
+from bot.core.action import CommandResult, Json, ParseError
 
 CONF = "/etc/corosync/corosync.conf"
 _HOST = "/proc/sys/kernel/hostname"
@@ -41,6 +41,10 @@ class Identity:
     @property
     def cluster(self) -> str:
         return self.conf.name if self.conf else ""
+
+    def preconditions(self, node: str) -> dict[str, Json]:
+        """Return the preconditions that every change to this node needs. `node` is its name in the bot's config."""
+        return {"cluster": self.cluster, "config_version": self.conf.version if self.conf else 0, "node": node}
 
     @property
     def node_id(self) -> int | None:

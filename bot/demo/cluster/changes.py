@@ -72,6 +72,14 @@ TOOLS: Mapping[str, Callable[[tuple[str, ...], str], Program]] = {
 
 def resolve_program(argv: tuple[str, ...], secret: str = "") -> Program:
     """Return the program for `argv`, with `secret` as its standard input."""
+    for length in (3, 2):  # a key of one word is the name of a script
+        command = " ".join(argv[:length])
+        if len(argv) >= length and command in SCRIPTS:
+            return SCRIPTS[command](Invocation(argv[length:], secret))
+    return _resolve_script_or_tool(argv, secret)
+
+
+def _resolve_script_or_tool(argv: tuple[str, ...], secret: str) -> Program:
     match argv:
         case ("pvecm", verb, *words) if verb in PVECM:
             return PVECM[verb](Invocation(tuple(words), secret))
@@ -97,6 +105,10 @@ def _resolve_system_program(argv: tuple[str, ...]) -> Program:
             return qnetd.apt_get(tuple(words))
         case ("systemctl", *words) if tuple(words) in SYSTEMCTL:
             return single_stage(SYSTEMCTL[tuple(words)])
+    return _unknown_program(argv)
+
+
+def _unknown_program(argv: tuple[str, ...]) -> Program:
     return single_stage(lambda state, _node, _clock: (ProcessOutput("", f"{argv[0]}: not on this node\n", 127), state))
 
 

@@ -69,7 +69,7 @@ class ProgramExitError(BotError):
 
 
 Scripts = Mapping[str, Callable[[Invocation], Program]]
-"""Program factories, keyed by the $0 of a step's script."""
+"""Program factories, keyed by the $0 of a step's script, or by the first two or three words of a plain command."""
 
 
 def single_stage(effect: Effect, takes_s: float = 0.0) -> Program:
