@@ -99,3 +99,10 @@ nav:
   - Project:
       - changelog.md
       - contributing.md
+      - development/reads.md
+      - development/changes.md
+      - development/health-checks.md
+      - development/node-scripts.md
+      - development/evidence.md
+      - development/testing.md
+      - development/releases.md

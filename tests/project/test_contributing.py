@@ -1,4 +1,4 @@
-"""The example and the names in CONTRIBUTING.md and ARCHITECTURE.md are real."""
+"""The examples and the names in docs/development and ARCHITECTURE.md are real."""
 
 import os
 import re
@@ -15,16 +15,20 @@ from bot.core.action import Risk, Severity
 from bot.demo.cluster import reads
 from bot.slack.api import manifest
 from tests.field import player
+from tests.lab.requirements import unavailable_reason
 from tests.support import in_process, reader_coverage, recorded_host
 from tests.support.extra_action import load_with
 
 ROOT = Path(__file__).parents[2]
-GUIDE = (ROOT / "CONTRIBUTING.md").read_text(encoding="utf-8")
-EXAMPLE = GUIDE.partition("## Adding an action")[2].partition("\n### ")[0]
-FILES = dict(re.findall(r"(?:Create|Append to) `(\S+)`:\n\n```\w+\n(.*?)```", EXAMPLE, re.DOTALL))
+GUIDES = ROOT / "docs" / "development"
+READ = (GUIDES / "reads.md").read_text(encoding="utf-8").partition("\n## ")[0]
+CHANGE = (GUIDES / "changes.md").read_text(encoding="utf-8").partition("\n## ")[0]
+FILE_BLOCK = re.compile(r"(?:Create|Append to) `(\S+)`:\n\n```\w+\n(.*?)```", re.DOTALL)
+FILES = dict(FILE_BLOCK.findall(READ))
 # The tests that cover every action, fact, message or page.
 SWEEPS = (
     "tests/actions/test_registry.py",
+    "tests/actions/test_scheduler.py",
     "tests/actions/test_swappiness.py",
     "tests/app/test_audit_coverage.py",
     "tests/cli/test_check_reads.py",
@@ -37,10 +41,16 @@ SWEEPS = (
     "tests/slack/api/test_manifest.py",
     "tests/slack/handlers/test_command_form.py",
 )
+CHANGE_SWEEPS = (
+    "tests/cli/test_do.py",
+    "tests/commands",
+    "tests/drills/test_coverage.py",
+    "tests/slack/views/test_card_length.py",
+)
 
 
-def _block(language):
-    [block] = re.findall(rf"```{language}\n(.*?)```", EXAMPLE, re.DOTALL)
+def _block(guide, language):
+    [block] = re.findall(rf"```{language}\n(.*?)```", guide, re.DOTALL)
     return block
 
 
@@ -51,19 +61,21 @@ def _run(tree, script):
     assert result.returncode == 0, result.stdout[-8000:] + result.stderr
 
 
-def _insertions():
-    rows = re.findall(r"^\| (`.+) \| (.+) \| (.+) \|$", EXAMPLE, re.MULTILINE)
+def _insertions(guide):
+    rows = re.findall(r"^\| (`.+) \| (.+) \| (.+) \|$", guide, re.MULTILINE)
     return [[re.sub(r"^(`` |`)|( ``|`)$", "", cell) for cell in row] for row in rows]
 
 
-def _follow_guide(tree):
-    for path, text in FILES.items():
+def _follow_guide(guide, tree):
+    for path, text in FILE_BLOCK.findall(guide):
         with (tree / path).open("a", encoding="utf-8") as file:
             file.write(text)
-    for path, anchor, addition in _insertions():
+    for path, anchor, addition in _insertions(guide):
         text = (tree / path).read_text(encoding="utf-8")
-        (tree / path).write_text(text.replace(anchor, f"{anchor} {addition}"), encoding="utf-8")
-    _run(tree, _block("sh"))
+        whole_line = re.search(rf"(\n *){re.escape(anchor)}\n", text)
+        separator = whole_line[1] if whole_line else " "
+        (tree / path).write_text(text.replace(anchor, anchor + separator + addition), encoding="utf-8")
+    _run(tree, _block(guide, "sh"))
 
 
 def _execute(path):
@@ -101,19 +113,27 @@ def test_slack_suggests_the_example(example):
     assert "swappiness" in slash["usage_hint"].split(" | ")
 
 
-def test_each_insertion_of_the_example_has_one_place():
-    places = {path: (ROOT / path).read_text(encoding="utf-8").count(anchor) for path, anchor, _ in _insertions()}
+@pytest.mark.parametrize("guide", [READ, CHANGE], ids=["read", "change"])
+def test_each_insertion_of_the_example_has_one_place(guide):
+    places = {path: (ROOT / path).read_text(encoding="utf-8").count(anchor) for path, anchor, _ in _insertions(guide)}
     assert set(places.values()) == {1}, places
 
 
-@pytest.mark.integration
-def test_following_the_guide_passes_the_project_tests(tmp_path):
-    tree = tmp_path / "tree"
+@pytest.fixture(scope="module")
+def tree(tmp_path_factory):
+    """A copy of the repository with both examples, so that the sweeps run only once."""
+    tree = tmp_path_factory.mktemp("guides") / "tree"
     shutil.copytree(
         ROOT, tree, ignore=shutil.ignore_patterns(".git", ".venv", ".*_cache", "__pycache__", "node_modules")
     )
     (tree / ".venv").symlink_to(sys.prefix)
-    _follow_guide(tree)
+    _follow_guide(READ, tree)
+    _follow_guide(CHANGE, tree)
+    return tree
+
+
+@pytest.mark.integration
+def test_following_the_guides_passes_the_project_tests(tree):
     _run(tree, ".venv/bin/ruff check bot tests")
     # pytest fails if nothing is selected, so this also proves that the copy's actions are the ones under test.
     _run(tree, ".venv/bin/python -m pytest -q tests/commands/test_unparsable_output.py -k swappiness-swappiness")
@@ -124,8 +144,22 @@ def test_following_the_guide_passes_the_project_tests(tmp_path):
     _run(tree, f".venv/bin/python -m pytest -q --tb=short --tier fast {' '.join(SWEEPS)}")
 
 
+@pytest.mark.integration
+def test_the_change_passes_the_integration_sweeps(tree):
+    _run(tree, f".venv/bin/python -m pytest -q --tb=short -k 'scheduler or every_change' {' '.join(CHANGE_SWEEPS)}")
+
+
+@pytest.mark.lab
+@pytest.mark.smoke
+def test_the_change_passes_its_lab_test(tree):
+    if reason := unavailable_reason():
+        pytest.skip(f"the lab cannot run here: {reason}")
+    _run(tree, ".venv/bin/python -m pytest -q --tb=short --require-suite lab tests/lab/test_scheduler.py")
+
+
 def test_the_supported_api_exists():
-    rows = re.findall(r"^\| `(bot\.[\w.]+)` \| (.*) \|$", GUIDE, re.MULTILINE)
+    page = (GUIDES / "releases.md").read_text(encoding="utf-8")
+    rows = re.findall(r"^\| `(bot\.[\w.]+)` \| (.*) \|$", page, re.MULTILINE)
     assert rows
     for module, names in rows:
         assert set(re.findall(r"\w+", names)) <= vars(import_module(module)).keys()

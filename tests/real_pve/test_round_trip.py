@@ -73,7 +73,7 @@ def test_documented_test_passes_with_a_recording(tmp_path, monkeypatch):
     monkeypatch.setattr(replay, "BUG_REPORTS", tmp_path)
     record(tmp_path / "node-offline.json", ReplayedNodes("node-off-30s"), "diagnose")
     example = {}
-    exec(blocks((ROOT / "CONTRIBUTING.md").read_text(encoding="utf-8"), "python")[0], example)
+    exec(blocks((ROOT / "docs/development/evidence.md").read_text(encoding="utf-8"), "python")[0], example)
     example["test_offline_node_is_reported"]()
 
 
