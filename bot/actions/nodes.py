@@ -178,13 +178,20 @@ def _with_verdict(finding: Finding, facts: Facts) -> Finding:
     return replace(stated, fix=_NEXT.format(command=command))
 
 
+def _is_slow_ceph(finding: Finding) -> bool:
+    """Go by Ceph's own name and message of a health check, such as SLOW_OPS."""
+    quotes = (str(part.values.get(name, "")) for part in finding.text.parts() for name in ("check", "message"))
+    return finding.code.startswith("ceph.") and any("slow" in quote.lower() for quote in quotes)
+
+
 def _check_hosts(args: Args, facts: Facts, answered: list[NodeName]) -> Iterator[Finding]:
     """Yield the faults of the machines that answered, and for a named node also its storage's and what was not checked."""
     checks = (*_HOST_CHECKS, *(_STORAGE_CHECKS if args.node else ()))
     advice = {code for check in checks for code in check.advice}
     for finding in registry.run(checks, facts.health):
-        is_slow_ceph = finding.code.startswith("ceph.") and "slow" in finding.text.render("en").lower()
-        if finding.code not in advice and (is_slow_ceph or any(node in answered for node in finding.subject.nodes)):
+        if finding.code not in advice and (
+            _is_slow_ceph(finding) or any(node in answered for node in finding.subject.nodes)
+        ):
             yield finding
     if args.node in answered:
         yield from not_checked(registry.reads_of(checks, facts.health), facts.health.health.unavailable)

@@ -1,6 +1,10 @@
 """Translate advice to run `journalctl` or `systemctl status` into a `logs` command.
 
 Only the bot's own templates are searched. Their values may quote a user or a log, and supply only a node or a unit.
+The prose around a shell command is ignored. Advice is for the node that it names, unless it has one of these values:
+
+    is_out_of_reach: The bot cannot read that log now, so there is no command.
+    is_for_any_node: The command reads the logs of all nodes.
 """
 
 from __future__ import annotations
@@ -18,9 +22,8 @@ _ADVICE = re.compile(
     r"(?:journalctl(?P<before>(?: -[kbe1])*)(?P<has_unit> -u)?|(?P<is_status>systemctl status))\b"
     r"(?P<word> [^\s;,`)]+)?(?P<after>(?: -[kbe1])*)"
 )
-# The advice is for a node that the bot cannot reach, or for the QDevice host.
-_OUT_OF_REACH = re.compile(r"console of|once it is back|Root's keys|corosync-qnetd")
-_NODE_FIELD = re.compile(r"\b(?:[Oo]n|of) \{(node|host|source)\}")
+_NODE_FIELDS = ("node", "host", "source")
+_QDEVICE_UNIT = "corosync-qnetd"  # its host is not a node
 
 
 def logs_for_finding(finding: Finding) -> str:
@@ -29,12 +32,13 @@ def logs_for_finding(finding: Finding) -> str:
 
 def logs_for_advice(advice: Text, nodes: Sequence[str] = ()) -> str:
     """Return the command for the first such advice, or "". `nodes` applies if the advice names no node."""
-    if advice.is_literal or _OUT_OF_REACH.search(advice.en):
+    if advice.is_literal or advice.values.get("is_out_of_reach"):
         return ""
-    if node_field := _NODE_FIELD.search(advice.en):
-        nodes = [str(advice.values.get(node_field[1], ""))]
-    elif re.search(r"each node|the (?:master|nodes)", advice.en):
+    node_fields = [name for name in _NODE_FIELDS if name in advice.placeholders]
+    if advice.values.get("is_for_any_node"):
         nodes = []
+    elif node_fields:
+        nodes = [str(advice.values.get(node_fields[0], ""))]
     if match := _ADVICE.search(advice.en):
         return _build_command(match, advice, nodes)
     parts = (value for value in advice.values.values() if isinstance(value, Text))
@@ -48,7 +52,7 @@ def _build_command(match: re.Match[str], advice: Text, nodes: Sequence[str]) -> 
         template = (match["word"] or "").strip(" .:")
         unit = re.sub(r"\{(\w+)\}", lambda field: str(advice.values.get(field[1], "")), template)
         unit = unit.strip("'").removesuffix("@*").removesuffix(".service")
-        if not is_covered_unit(unit) or unit.startswith("-"):
+        if not is_covered_unit(unit) or unit.startswith("-") or unit == _QDEVICE_UNIT:
             return ""
         words += ["--unit", unit]
     elif "-k" in flags:

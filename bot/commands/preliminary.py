@@ -14,15 +14,19 @@ from bot.core.names import NodeName
 def preliminary(report: Report, pending: Sequence[NodeName]) -> Report:
     """Keep the observations. Drop the verdict, the advice and the findings about pending nodes or unfinished reads."""
     names = "|".join(map(re.escape, pending))
-    undecided = re.compile(rf"(?<![\w-])({names})(?![\w-])|{re.escape(NOT_YET.en)}")
+    pending_name = re.compile(rf"(?<![\w-])({names})(?![\w-])")
+
+    def is_undecided(text: Text) -> bool:
+        return text.includes(NOT_YET) or bool(pending_name.search(text.render("en")))
+
     return Report(
         Severity.UNKNOWN,
         HEADLINE.format(nodes=", ".join(pending)),
-        pairs=tuple(pair for pair in report.pairs if not undecided.search(pair[0].render("en"))),
+        pairs=tuple(pair for pair in report.pairs if not is_undecided(pair[0])),
         findings=tuple(
             replace(finding, fix=None, command="")
             for finding in report.findings
-            if finding.level in {Severity.WARNING, Severity.BAD} and not undecided.search(finding.text.render("en"))
+            if finding.level in {Severity.WARNING, Severity.BAD} and not is_undecided(finding.text)
         ),
         tables=tuple(_mark_pending(table, pending) for table in report.tables),
         findings_first=report.findings_first,

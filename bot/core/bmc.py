@@ -7,12 +7,13 @@ from dataclasses import dataclass, field
 from enum import StrEnum
 from typing import ClassVar, Self
 
+from bot.core._stored_sentences import POWER_UNCHANGED
 from bot.core.action import Step
 from bot.core.i18n import Text, UserError
 from bot.core.names import NodeName
 
 WAKE_ON_LAN = ("pvenode", "wakeonlan")
-NOT_NEEDED = Text("No request was needed")  # stored outputs start with it, so keep both wordings
+NOT_NEEDED = Text("No request was needed")
 
 
 class Power(StrEnum):
@@ -116,4 +117,4 @@ def powered_on(steps: Iterable[Step]) -> set[NodeName]:
 
 def was_not_needed(output: str) -> bool:
     """Return whether a BMC step's stored output says that the node already had the requested power state."""
-    return output.startswith((NOT_NEEDED.render("en"), NOT_NEEDED.render("fr")))
+    return POWER_UNCHANGED.starts(output, NOT_NEEDED)

@@ -22,7 +22,7 @@ def enroll_new_host(host: str) -> Text:
 
 def for_cluster(text: Text, cluster: str) -> Text:
     """Add `--name` to every `init` command in the text. Checks do not know their cluster's name in the config."""
-    if text.en == _COMMAND.en:
+    if text.is_from(_COMMAND):
         return text.format(name_option=f" --name {cluster}")
     nested = {name: for_cluster(value, cluster) for name, value in text.values.items() if isinstance(value, Text)}
     return replace(text, values={**text.values, **nested}) if nested else text

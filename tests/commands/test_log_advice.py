@@ -1,5 +1,7 @@
 import pytest
 
+from bot.cluster.ha import checks as ha_checks
+from bot.cluster.quorum.views import USE_CONSOLE
 from bot.commands.policy import Rule
 from bot.commands.suggestions import add_suggestions
 from bot.core.action import Finding, Report, Severity, Subject
@@ -23,10 +25,8 @@ def suggest(fix, rules=OPT_IN_RULES):
         ("On {node}, see journalctl -k. Then repair it", ["logs pve02 --kernel"]),
         ("journalctl -k -b -1 -e on {node}", ["logs pve02 --kernel --previous-boot"]),
         ("journalctl -u corosync -b -1", ["logs pve03 --unit corosync --previous-boot"]),
-        ("journalctl -u pve-ha-crm on the master", ["logs --unit pve-ha-crm"]),
         ("journalctl -b -1, and /pve-cluster links", ["links", "logs pve03 --previous-boot"]),
         ("journalctl -k -g 'Hardware Error'", ["logs pve03 --kernel --grep 'Hardware Error'"]),
-        ("At the console of {node}: systemctl status pve-cluster", []),
         ("On {node}: journalctl -u postfix", []),
     ],
 )
@@ -50,3 +50,11 @@ def test_quoted_text_becomes_no_button(fix):
 def test_no_button_where_logs_is_off():
     elsewhere = Rule(actions=frozenset({"logs"}), clusters=frozenset({"other"}))
     assert suggest(Text("journalctl -k"), [elsewhere]) == []
+
+
+@pytest.mark.parametrize(
+    ("advice", "lines"), [(ha_checks.CHECK_RECOVERY, ["logs --unit pve-ha-crm"]), (USE_CONSOLE, [])]
+)
+def test_advice_that_is_not_for_the_log_of_its_node(advice, lines):
+    fix = advice.format(node="pve02")
+    assert suggest(fix) == suggest(join_texts([PROBLEM, fix], ". ")) == lines

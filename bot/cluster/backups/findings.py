@@ -64,7 +64,8 @@ def _failure_fix(facts: BackupStatusFacts, failure: Failure) -> Text:
 
 def _listing_fix(facts: BackupStatusFacts, unlisted: Text) -> Text | None:
     storage, _, _node = str(unlisted.values["storage"]).partition(" ")
-    remedy = _remedy(facts, unlisted.render("en"), storage)
+    quotes = [value for part in unlisted.parts() for value in part.values.values() if isinstance(value, str)]
+    remedy = _remedy(facts, "\n".join(quotes), storage)
     return remedy.advice if remedy else None
 
 

@@ -41,7 +41,7 @@ def require_output(
     shell = f'is {quote(what)} "$({command})" {quote(str(value))}'
     if words is None:
         return shell
-    return precondition(words.format(value=value) if "{value" in words.en else words, shell, general=general)
+    return precondition(words.format(value=value) if "value" in words.placeholders else words, shell, general=general)
 
 
 def require_hostname(node: NodeName) -> str:

@@ -261,7 +261,9 @@ MASTER_MISSING = Text(
     "HA resources are configured, but no pve-ha-crm has become master yet. No guest is recovered until one does",
     code="ha.master-missing",
 )
-CHECK_CRM = Text("On each node, check systemctl status pve-ha-crm watchdog-mux, and start them if they are stopped")
+CHECK_CRM = Text(
+    "On each node, check systemctl status pve-ha-crm watchdog-mux, and start them if they are stopped"
+).format(is_for_any_node=True)
 READ_CRM_LOG = Text("Look for the error that stops its rounds: journalctl -u pve-ha-crm on {node}")
 MASTER_OFFLINE = Text(
     "The HA master {node} is offline (last update {age} ago). HA does nothing until another node takes over",
@@ -288,7 +290,7 @@ FROZEN = Text("HA does not recover services while they are frozen or it is disar
 IN_RECOVERY = Text("{node} was fenced, and HA has not found a recovery node for {services}", code="ha.service-recovery")
 CHECK_RECOVERY = Text(
     "If this persists, bring {node} back, or check the HA rules and journalctl -u pve-ha-crm on the master"
-)
+).format(is_for_any_node=True)
 RECOVERY_BLOCKED = Text(
     "Recovery of {services} from {node} is blocked: HA rules or groups ({rules}) exclude every available node",
     code="ha.recovery-blocked",

@@ -104,4 +104,6 @@ UNPROCESSED = Text(
     "HA has not processed these commands, and will run them once a master is active: {commands}",
     code="ha.commands-unprocessed",
 )
-CHECK_QUEUE = Text("If they are still waiting in a minute, check journalctl -u pve-ha-crm on the nodes")
+CHECK_QUEUE = Text("If they are still waiting in a minute, check journalctl -u pve-ha-crm on the nodes").format(
+    is_for_any_node=True
+)

@@ -78,7 +78,8 @@ def _concerns(facts: Facts, node: NodeName, unit: str, finding: Finding) -> bool
     if finding.subject.storage:
         return _provides_storage(facts, node, unit, finding.subject.storage)
     if finding.code == "ceph.osd-down":
-        return unit.replace("ceph-osd@", "osd.") in re.findall(r"osd\.\d+", finding.text.render("en"))
+        osd_lists = (part.values.get("osd_names") for part in finding.text.parts())
+        return any(isinstance(osds, tuple) and unit.replace("ceph-osd@", "osd.") in osds for osds in osd_lists)
     if values.get("check") == "PG_AVAILABILITY":
         return finding.level is Severity.BAD
     return values.get("unit", unit) == unit

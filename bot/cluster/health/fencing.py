@@ -46,7 +46,7 @@ RECOVERED = Text("Recovery of its guests: {moves}")
 REPEATED = Text("{node} was fenced {times} times in {days} days")
 FIND_CAUSE = Text(
     "Find out why {node} lost quorum or stopped: /pve-cluster corosync log, and once it is back, journalctl -b -1 -e there"
-)
+).format(is_out_of_reach=True)
 
 CHECK = declare(
     "fencing",

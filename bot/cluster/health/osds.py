@@ -73,7 +73,7 @@ def _describe(status: CephStatus, states: OsdStates, host: str, names: list[str]
         parts = [since.format(**values, age=format_age(age_s))]
     if all(states.by_name[name] == "down/out" for name in names):
         parts.append(_OUT.format(n=len(names)))
-    return join_texts(parts, ". ").format(host=host).with_code(_DOWN.code)
+    return join_texts(parts, ". ").format(host=host, osd_names=tuple(names)).with_code(_DOWN.code)
 
 
 def _check(facts: Facts) -> Iterator[Finding]:

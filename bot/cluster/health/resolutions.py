@@ -27,7 +27,8 @@ def describe_ha_services(parts: Mapping[str, str], guests: Sequence[int], observ
     for text, name, node, state in _service_states(parts.get("node", ""), guests, observed):
         groups.setdefault((text.en, node, state), (text.format(node=node, state=state), []))[1].append(name)
     texts = [text.format(services=abbreviate(names), n=len(names)) for text, names in groups.values()]
-    return Resolution(join_texts(texts, "; "), is_healthy={text.en for text in texts} <= {_RESTARTED.en, _RUNNING.en})
+    is_healthy = all(text.is_from(_RESTARTED) or text.is_from(_RUNNING) for text in texts)
+    return Resolution(join_texts(texts, "; "), is_healthy=is_healthy)
 
 
 def _service_states(former: str, guests: Sequence[int], observed: Observed) -> Iterator[tuple[Text, str, str, str]]:

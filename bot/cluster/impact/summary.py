@@ -129,7 +129,7 @@ def summarize_failure(outage: Outage, *, offers_recover: bool, needs_fence: bool
     guests = GUESTS_DOWN.format(node=outage.node, n=len(down), parts=parts) if down else NONE_DOWN
     guests = _DOWN if (outage.unstarted or outage.on_old_volumes) and not down else guests
     # The alert has a line that names the guests that HA has restarted.
-    setbacks = (text for text in _recoveries(outage) if text.en != RESTARTED.en)
+    setbacks = (text for text in _recoveries(outage) if not text.is_from(RESTARTED))
     further = [*_cluster_effects(outage), *setbacks]
     return join_texts([guests.format(node=outage.node), *further], "; ")
 

@@ -54,10 +54,9 @@ class Target:
     @property
     def rank(self) -> tuple[bool, int]:
         """Lower is better. A risk that does not prevent the start is worth only a few minutes of data."""
-        templates = {risk.en for risk in self.risks}
-        has_fault = FAULTS_LOGGED.en in templates
-        other_risks = templates - {FAULTS_LOGGED.en}
-        may_not_start = bool(other_risks - {_NOT_COMPARED.en})
+        has_fault = any(risk.is_from(FAULTS_LOGGED) for risk in self.risks)
+        other_risks = [risk for risk in self.risks if not risk.is_from(FAULTS_LOGGED)]
+        may_not_start = any(not risk.is_from(_NOT_COMPARED) for risk in other_risks)
         penalty_s = _RISK_S * sum((bool(other_risks), has_fault, self.has_severe_fault))
         return may_not_start, penalty_s - (self.replica_s or 0)
 

@@ -459,4 +459,6 @@ PMXCFS_OFFLINE = Text(
     code="pmxcfs.offline",
 )
 KEYS_GONE = Text("SSH logins fail because root's keys are stored in /etc/pve")
-USE_CONSOLE = Text("At the console of {node}: systemctl status pve-cluster, then systemctl restart pve-cluster")
+USE_CONSOLE = Text("At the console of {node}: systemctl status pve-cluster, then systemctl restart pve-cluster").format(
+    is_out_of_reach=True
+)

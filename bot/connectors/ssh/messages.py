@@ -78,11 +78,15 @@ NOT_SSH = Text(
     "SSH protocol error from {host} port {port} ({error}): check the port and the node's sshd log",
     code="ssh.protocol-error",
 )
-LOGIN_REFUSED = Text(
-    "{host} refuses the login of {user} with the key {key}: check {user}'s authorized_keys there, and AllowUsers. "
-    "Root's keys are only available while pmxcfs runs (systemctl status pve-cluster){hint}",
-    code="ssh.login-refused",
-).format(hint="")
+LOGIN_REFUSED = (
+    Text(
+        "{host} refuses the login of {user} with the key {key}: check {user}'s authorized_keys there, and AllowUsers. "
+        "Root's keys are only available while pmxcfs runs (systemctl status pve-cluster){hint}",
+        code="ssh.login-refused",
+    )
+    .format(is_out_of_reach=True)
+    .format(hint="")
+)
 REINSTALL_KEY = Text(". To install the key, run on the bot's host: `{command}`")
 LOGIN_TIMEOUT = Text(
     "Authentication of {user} on {host} timed out after {limit} s: check sshd and PAM on the node",

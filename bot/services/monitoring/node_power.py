@@ -53,7 +53,7 @@ def _update_entry(line: IncidentEntry, current: HealthSnapshot) -> IncidentEntry
 
 def _shorten_advice(issue: HealthIssue, reading: PowerReading) -> Text | None:
     """Keep only the warning of the usual advice, whose commands are the alert's buttons."""
-    if issue.fix is None or f"impact {reading.node}" not in issue.fix.render("en"):
+    if issue.fix is None or f"/pve-cluster impact {reading.node}" not in issue.fix.render("en"):
         return issue.fix
     if reading.power is not Power.OFF:
         return _MAY_RUN_GUESTS

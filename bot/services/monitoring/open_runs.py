@@ -105,7 +105,7 @@ def _depends_on_runs(finding: Finding) -> bool:
 
 
 def _is_unanswered(diagnosis: Report) -> bool:
-    return diagnosis.headline.render("en").startswith(NO_NODE_ANSWERED.render("en"))
+    return diagnosis.headline.includes(NO_NODE_ANSWERED)
 
 
 def _diagnosis_with_runs(report: Report, runs: Sequence[Request]) -> Report:

@@ -6,7 +6,7 @@ Notifications are recorded in the ledger, so a restart neither loses nor repeats
 from __future__ import annotations
 
 from abc import ABC, abstractmethod
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Hashable, Iterator
 from dataclasses import dataclass
 from functools import partial
 from typing import ClassVar
@@ -20,6 +20,7 @@ from bot.commands.processor import CommandProcessor
 from bot.core.action import Report
 from bot.core.events import EventType
 from bot.core.i18n import UserError
+from bot.core.plan import Plan
 from bot.core.units import SECOND_US
 
 log = structlog.get_logger()
@@ -81,9 +82,9 @@ class DriftCheck(_PostRunCheck):
 
     def _candidates(self) -> Iterator[Request]:
         """Yield the newest request for each change. Repeating one, as after a rejoin, ends the earlier one's watch."""
-        seen: set[tuple[str, str]] = set()
+        seen: set[tuple[str, Hashable]] = set()
         for request in self.requests.find(ENDED, limit=MAX_WATCHED):
-            if (change := (request.cluster, request.plan.summary.render("en"))) in seen:
+            if (change := (request.cluster, _identify_change(request.plan))) in seen:
                 continue
             seen.add(change)
             passed_us = self.now_us() - (request.ended_us or 0)
@@ -160,3 +161,10 @@ class Reminders(_PostRunCheck):
         number, headline = self._number(request), seen.headline.render("en")
         event = request_event(request, EventType.RUN_REMINDED, BOT, str(seen.level), number=number, seen=headline)
         return RequestUpdate(events=(event,), messages=self.remind(request, seen))
+
+
+def _identify_change(plan: Plan) -> Hashable:
+    """Return what the repetitions of a change share. Of a third-party action, the bot knows only the summary."""
+    if plan.action != "remove":
+        return plan.summary.render("en")
+    return plan.confirm, "--cleanup" in plan.line.split(), bool(plan.preconditions.get("ceph"))

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 from dataclasses import replace
-from string import Formatter
 
 from bot.cluster.health import registry
 from bot.cluster.health.declaration import Alert, Resolution
@@ -58,7 +57,7 @@ def _declared_text(alert: Alert, issue: HealthIssue, parts: Mapping[str, str]) -
     guests = [*map(str, issue.subject.guests)] if issue.subject else []
     values: dict[str, object] = {**parts, **({"guests": abbreviate(guests), "n": len(guests)} if guests else {})}
     for text in (alert.resolved,) if isinstance(alert.resolved, Text) else alert.resolved:
-        if all(name in values for _, name, _, _ in Formatter().parse(text.en) if name):
+        if all(name in values for name in text.placeholders):
             return text.format(**values)
     return _ENDED.format(key=issue.about)
 

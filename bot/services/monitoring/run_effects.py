@@ -13,6 +13,7 @@ from bot.cluster.ha import checks as ha_checks
 from bot.cluster.health.nodes import PMXCFS_ERROR
 from bot.cluster.operations.reboot import phases
 from bot.commands.parser import parse
+from bot.core._stored_sentences import REBOOT_PHASE, RECOVERY_PHASE
 from bot.core.action import Step
 from bot.core.bmc import powered_on
 from bot.core.plan import Plan
@@ -141,7 +142,7 @@ class StepEffects:
         count = self.snapshot.ceph_restart_effects.get(check)
         if count is None or wait is None or phase is None:
             return False
-        if phase.render("en") not in {phases.REBOOT.render("en"), phases.RECOVER.render("en")}:
+        if not (REBOOT_PHASE.matches(phase, phases.REBOOT) or RECOVERY_PHASE.matches(phase, phases.RECOVER)):
             return False
         daemons = Counter(name.partition(".")[0] for name in self.plan.steps[wait].argv[4:])
         if check == "PG_DEGRADED":

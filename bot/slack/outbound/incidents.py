@@ -10,6 +10,7 @@ from slack_sdk.errors import SlackApiError, SlackClientError
 
 from bot.cluster.ha.checks import AWAIT_FENCING
 from bot.cluster.packages.summaries import abbreviate
+from bot.core._stored_sentences import FENCING_ADVICE
 from bot.core.action import Finding, Severity
 from bot.core.attachments import NavButton
 from bot.core.i18n import Language, Text, UserError, join_texts
@@ -136,7 +137,7 @@ def _only_awaits_ha(line: IncidentEntry) -> bool:
     issue = line.trouble
     if issue.kind != "ha-fence" or line.over_us is not None or issue.fix is None:
         return False
-    return any(issue.fix.render("en") == AWAIT_FENCING.format(node=node).render("en") for node in issue.subjects)
+    return any(FENCING_ADVICE.matches(issue.fix, AWAIT_FENCING.format(node=node)) for node in issue.subjects)
 
 
 def _render_replacement_note(incident: Incident, language: Language) -> list[Block]:

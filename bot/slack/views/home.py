@@ -11,6 +11,7 @@ from bot.cluster.health.headlines import states
 from bot.cluster.parsing.results import NO_ANSWER
 from bot.commands.parser import SLASH
 from bot.commands.rollout_status import label_state
+from bot.core import _stored_sentences
 from bot.core.action import Cell, Finding, Json, Severity
 from bot.core.attachments import NavButton
 from bot.core.events import EventType
@@ -31,7 +32,7 @@ from bot.slack.views.home_data import DIAGNOSE, WIZARD, ActionableRequest, Clust
 from bot.slack.views.request_card import render_buttons
 
 CLUSTERS_MAX, ISSUES_MAX, TEXT_MAX = 20, 3, 280
-STANDALONE_0_1_0 = "Not in a cluster: the nodes that answered stand alone"  # stored without a code
+STANDALONE_0_1_0 = _stored_sentences.STANDALONE
 EVENT_MAX = 160
 
 

@@ -16,6 +16,7 @@ from bot.cluster.operations.reboot.leftovers import OFFLINE
 from bot.commands.rollout_format import list_nodes
 from bot.commands.rollout_status import label_state
 from bot.commands.tokenizer import tokenize
+from bot.core._stored_sentences import NODE_NOT_BACK
 from bot.core.action import ROLLOUT_OPTIONS, Cell, Finding, Report, Severity
 from bot.core.i18n import Text, join_texts, verbatim
 from bot.core.rollout import NodeScope, Scope
@@ -178,7 +179,7 @@ def _outage(parent: Request, child: Request) -> Iterator[Finding]:
     """Name a node that dropped out during its soak, or whose run failed while it rebooted."""
     node, steps, run = _node(child), child.plan.steps, child.current_step
     if failed_soak(parent, child):
-        text = _DOWN if parent.why and OFFLINE.format(node=node).render("en") in parent.why.render("en") else None
+        text = _DOWN if NODE_NOT_BACK.occurs_in(parent.why, OFFLINE.format(node=node)) else None
     else:
         rebooting = [step.phase for step in steps if _REBOOT_COMMAND in step.key_commands]
         has_failed = child.state is State.FAILED and _is_finished(child)

@@ -8,24 +8,18 @@ from collections.abc import Mapping
 from dataclasses import replace
 from typing import Any
 
+from bot.core._stored_sentences import GUEST_LIST, NODE_IN_TEXT
 from bot.core.i18n import Text, literal, verbatim
 from bot.ledger.history import HistoryRow
 
 _NUMBERED = re.compile(r"(?:vm:|ct:)?([0-9]{3,9})(?:-[0-9]+)?")  # a VMID, HA resource or replication job
-# Events without `guests` name most guests only in their English text. These patterns must not follow later rewordings.
+# Events without `guests` name most guests only in their English text.
 _DIGITS = re.compile(r"[0-9]{3}")  # rules out most texts quickly
 _QUOTATION = re.compile(r"“[^”]*”")
-_LIST_START = (
-    r"\b(?:VMs?|[Gg]uests?|jobs?|(?:failed|verification|overdue) for|job covers"
-    r"|(?:shared storage|second copy|other nodes|shut down):) "
-)
-_GUEST = r"[0-9]{3,9}(?:-[0-9]+)?\b(?: [\w(][^\s,;]*)?"  # with its name or node
-_GUEST_LIST = re.compile(rf"(?:{_LIST_START}|\b(?:vm|ct):)({_GUEST}(?:, {_GUEST})*)((?: …)? \(\+[0-9]+\))?")
 # The keys of these kinds do not name their node.
 _WITHOUT_NODE = frozenset(
     {"ha-error", "ha-master", "ha-migration", "ha-stuck", "lock", "misplaced", "removed", "stuck-task", "twice"}
 )
-_NODE_IN_TEXT = re.compile(r"(?<=\bon )[\w-]+|(?<=\bfrom )[\w-]+|[\w-]+(?= was removed| is offline \()")
 
 
 def describe_incident(row: HistoryRow, body: str) -> HistoryRow:
@@ -39,12 +33,12 @@ def describe_incident(row: HistoryRow, body: str) -> HistoryRow:
 def _describe(row: HistoryRow, detail: Mapping[str, Any]) -> HistoryRow:
     seen, subjects = str(detail["seen"]), [word for about in detail["about"] for word in about.split()[1:]]
     unquoted = _QUOTATION.sub("", seen)
-    lists = _GUEST_LIST.findall(unquoted) if _DIGITS.search(unquoted) else []
+    lists = GUEST_LIST.findall(unquoted) if _DIGITS.search(unquoted) else []
     listed = (item.split()[0] for items, _ in lists for item in items.split(", "))
     numbers = (_NUMBERED.fullmatch(str(word)) for word in (*subjects, *detail.get("guests", ()), *listed))
     guests = tuple(dict.fromkeys(int(found[1]) for found in numbers if found))
     has_unkeyed_node = any(about.partition(" ")[0] in _WITHOUT_NODE for about in detail["about"])
-    names = [*subjects, *(_NODE_IN_TEXT.findall(unquoted) if has_unkeyed_node else ())]
+    names = [*subjects, *(NODE_IN_TEXT.findall(unquoted) if has_unkeyed_node else ())]
     return replace(
         row,
         summary=_stored_text(detail.get("seen_text")) or verbatim(seen),
