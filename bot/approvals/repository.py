@@ -107,6 +107,24 @@ class QueueEntry:
     not_before_us: int | None
 
 
+@dataclass(frozen=True)
+class StoredMeasures:
+    """A cluster's record of open measures.
+
+    Attributes:
+        version: How often it has been stored.
+        seq: It includes the requests that were claimed up to this audit event.
+        head_seq: The newest audit event when it was loaded, at the database time `at_us`.
+    """
+
+    cluster: str
+    version: int
+    seq: int
+    text: str
+    head_seq: int
+    at_us: int
+
+
 class RequestRepository(Protocol):
     """Storage for requests.
 
@@ -140,6 +158,15 @@ class RequestRepository(Protocol):
 
         Without `with_children`, the children of rollouts are left out unless their outcome is unknown.
         """
+
+    def load_measures(self, cluster: str) -> StoredMeasures:
+        """Return the cluster's record. Its text is empty if it has never been stored."""
+
+    def store_measures(self, stored: StoredMeasures) -> bool:
+        """Store the record. Return False if another version has been stored since it was loaded."""
+
+    def find_claims(self, cluster: str, after_seq: int, last_seq: int) -> list[tuple[int, str, str]]:
+        """Return the event number, request ID and action of each claim in a range of audit events, oldest first."""
 
     def find_recent(
         self, states: Collection[State], cluster: str, actions: Collection[str], among: int

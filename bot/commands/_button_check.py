@@ -58,7 +58,8 @@ class ButtonCheck:
         collector_for: Callable[[Command], FactCollector],
     ) -> None:
         self.silent_nodes = collector.silent_nodes()
-        self.collector = replace(collector, nodes=_CachingReader(collector.nodes, self.silent_nodes), on=None)
+        reader = _CachingReader(collector.nodes, self.silent_nodes)
+        self.collector = replace(collector, nodes=reader, on=None, replays_reads=True)
         self._parse = parse
         self._collector_for = collector_for
         self._is_refused: dict[str, bool] = {}
@@ -97,6 +98,7 @@ class ButtonCheck:
             seen=shared.seen,
             cache=shared.cache,
             cache_policy=shared.cache_policy,
+            replays_reads=True,
         )
         if command.action.name == "recover":  # as in a recheck, skip the backup listing that only its card shows
             collector = replace(collector, rechecked={"node": command.args.node})

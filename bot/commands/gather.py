@@ -11,8 +11,11 @@ from itertools import islice
 from typing import Any, Protocol, get_args, get_origin
 
 from bot.cluster.health.reads import is_reader_error
+from bot.cluster.measures import NO_MEASURES, OpenMeasures
 from bot.cluster.node_verdict import NodeVerdict
-from bot.cluster.quorum.views import ClusterViews
+from bot.cluster.operations._observed_measures import Observation, apply_observation, find_missing_reads
+from bot.cluster.quorum.quorumtool import Quorum
+from bot.cluster.quorum.views import ClusterViews, QuorumWithMeasures
 from bot.commands.shared_reads import Answer, Read, SharedReader, can_share, has_timed_out, is_answer
 from bot.core import progress
 from bot.core._command_names import name_command
@@ -170,6 +173,21 @@ class SlowReader(Protocol):
         """Repeat the reads older than `max_age_s`. One that takes over `wait_s` gives its last result, or an error."""
 
 
+class LoadedMeasures(Protocol):
+    """A cluster's record of open measures, as of the database time `at_us`."""
+
+    @property
+    def measures(self) -> OpenMeasures: ...
+    @property
+    def at_us(self) -> int: ...
+
+    def with_running_step(self, measures: OpenMeasures) -> OpenMeasures:
+        """Add what the step in progress may have done. No observation can rule that out yet."""
+
+    def store(self, measures: OpenMeasures) -> None:
+        """Store the record, unless another command has since it was loaded."""
+
+
 @dataclass(frozen=True)
 class CachePolicy:
     """How old a slow read's result may be, and how long to wait for a new one."""
@@ -216,6 +234,8 @@ class FactCollector:
         bmcs: The source of `BmcState`. Like slow facts, it is read afresh only if there is no `cache`.
         awaits_bmcs: Read them afresh all the same.
         read_errors: Each node's latest failed read.
+        load_measures: Loads the record of open measures, which all facts with a `PerNode[Quorum]` get and update.
+        replays_reads: Whether `nodes` repeats earlier answers, which may predate the record and so must not change it.
     """
 
     nodes: NodeReader
@@ -236,6 +256,8 @@ class FactCollector:
     bmcs: BmcClient | None = None
     awaits_bmcs: bool = False
     read_errors: dict[NodeName, NodeUnreachableError] = field(default_factory=dict)
+    load_measures: Callable[[], LoadedMeasures] | None = None
+    replays_reads: bool = False
 
     def silent_nodes(self) -> dict[NodeName, NodeUnreachableError]:
         """Return the nodes that have answered no read so far, not even with a refusal."""
@@ -267,10 +289,43 @@ class FactCollector:
         """
         initial = [kind for _, kind, is_followup in declared_fields(facts) if not is_followup]
         per_node = {kind: get_args(kind)[0] for kind in initial if get_origin(kind) is PerNode}
+        record, measures = self._load_record() if PerNode[Quorum] in per_node else (None, NO_MEASURES)
         found: dict[Any, Any] = self._read_per_node(per_node, getattr(facts, "_SHARED_FACTS", None))
         order = self._responsive_first(found)
         found |= {kind: self._read_single(kind, order) for kind in dict.fromkeys(initial) if kind not in per_node}
-        return self._gather_followups(_build(facts, found), followup_reads)
+        gathered = _build(facts, found)
+        if measures != NO_MEASURES:
+            gathered = _with_measures(gathered, measures)
+        gathered = self._gather_followups(gathered, followup_reads)
+        if record and (observed := self._observe(record, gathered)) != measures:
+            return _with_measures(gathered, observed)
+        return gathered
+
+    def _load_record(self) -> tuple[LoadedMeasures | None, OpenMeasures]:
+        if self.load_measures is None:
+            return None, NO_MEASURES
+        try:
+            record = self.load_measures()
+        except UserError as error:  # the nodes' answers are still worth showing
+            return None, OpenMeasures(unread=error.text)
+        return record, record.with_running_step(record.measures)
+
+    def _observe(self, record: LoadedMeasures, facts: Any) -> OpenMeasures:
+        """Update the record from the facts, and from the further reads that its entries need."""
+        reads: dict[type, PerNode[Any]] = {}
+        for path, kind, _ in declared_fields(type(facts)):
+            if get_origin(kind) is PerNode:
+                _add_read(reads, get_args(kind)[0], reduce(getattr, path.split("."), facts))
+        seen = Observation(reads, record.at_us)
+        missing = find_missing_reads(record.measures, seen) if record.measures != NO_MEASURES else []
+        if missing:
+            answers = self._read_each([(fact, node, fact.ARGV) for fact, node in missing])
+            for (fact, _), (_, parsed) in zip(missing, answers, strict=True):
+                _add_read(reads, fact, parsed)
+        measures = apply_observation(record.measures, seen)
+        if measures != record.measures and not self.replays_reads:
+            record.store(measures)
+        return record.with_running_step(measures)
 
     def _gather_followups(self, facts: Any, followup_reads: FollowupSelector) -> Any:
         """Run follow-up reads, on configured hosts only. Batched facts come last; the rest run in parallel."""
@@ -479,6 +534,18 @@ def _build(facts: type[Any], found: Mapping[Any, Any]) -> Any:
     kinds = {each.name: field_types(facts)[each.name] for each in fields(facts) if each.default is not NOT_QUERIED}
     values = {name: _build(kind, found) if _is_group(kind) else found.get(kind) for name, kind in kinds.items()}
     return facts(**values | {each.name: NOT_QUERIED for each in fields(facts) if each.metadata == UNUSED})
+
+
+def _add_read(reads: dict[type, PerNode[Any]], fact: type, read: PerNode[Any]) -> None:
+    reads[fact] = _merged([reads[fact], read]) if fact in reads else read
+
+
+def _with_measures(facts: Any, measures: OpenMeasures) -> Any:
+    for path, kind, is_followup in declared_fields(type(facts)):
+        if kind == PerNode[Quorum] and not is_followup:
+            quorum = reduce(getattr, path.split("."), facts)
+            facts = _with_field(facts, path, QuorumWithMeasures(quorum.by_node, quorum.errors, measures))
+    return facts
 
 
 def _with_field(facts: Any, path: str, value: object) -> Any:

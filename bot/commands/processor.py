@@ -32,6 +32,7 @@ from bot.commands.gather import (
     BmcClient,
     FactCollector,
     HostKeyStore,
+    LoadedMeasures,
     NodeReader,
     SlowReader,
     StepExecutor,
@@ -89,6 +90,7 @@ class Cluster:
         protected_guests: The VMIDs of guests that must never be stopped.
         cache: The slow reads that commands and the health watch share.
         bmcs: The nodes' BMCs, if any is configured.
+        load_measures: Loads the record of its open measures.
     """
 
     name: ClusterName
@@ -104,6 +106,7 @@ class Cluster:
     backup_exemptions: BackupExemptions = field(default_factory=BackupExemptions)
     cache: SlowReader | None = None
     bmcs: BmcClient | None = None
+    load_measures: Callable[[], LoadedMeasures] | None = None
 
     def background_collector(self) -> FactCollector:
         """Return a collector for the health watch, which starts slow reads but never waits for them."""
@@ -114,6 +117,7 @@ class Cluster:
             cache=self.cache,
             cache_policy=BACKGROUND,
             bmcs=self.bmcs,
+            load_measures=self.load_measures,
         )
 
 
@@ -597,6 +601,7 @@ class CommandProcessor:
             cache=cluster.cache if command.verb.change is None else None,
             outage=partial(self._outage, cluster, command),
             bmcs=cluster.bmcs,
+            load_measures=cluster.load_measures,
         )
 
     def _outage(self, cluster: Cluster, command: Command) -> dict[str, Json]:

@@ -20,7 +20,8 @@ POWERED_ON = "powered-on"  # a node that must be off has power, but runs nothing
 REMOVED = "removed"  # a node boots that the cluster does not list
 QUORUM = "quorum"  # a node boots while quorum is forced
 UNCHECKED = "unchecked"  # a node boots although no member can tell whether that is safe
-RISKS = (MEMORY, SPACE, DKMS, BOOT, REPLICATION, POWERED_ON, REMOVED, QUORUM, UNCHECKED)
+OUTDATED = "outdated"  # nodes gain quorum although they have missed a recovery or a forced quorum
+RISKS = (MEMORY, SPACE, DKMS, BOOT, REPLICATION, POWERED_ON, REMOVED, QUORUM, UNCHECKED, OUTDATED)
 
 
 class AcceptedRisks(str):

@@ -2,18 +2,15 @@
 
 from __future__ import annotations
 
-from typing import cast
-
-from bot.actions.recover.facts import TARGETS
 from bot.approvals.repository import RequestRepository
 from bot.approvals.request import NEVER_RAN, Progress, Request, State
 from bot.cluster.operations.outage.record import OUTAGE_KEY, RECOVERED_KEY
 from bot.core.action import Json
 from bot.core.events import EventType
+from bot.services._measure_record import get_readable, load_record
 
 _STARTED = (State.RUNNING, State.INDETERMINATE, State.SUCCEEDED, State.FAILED, State.ABORTED, State.RECONCILED)
 _MAX_REQUESTS = 200
-_NODE_ACTIONS = ("poweroff", "power", "reboot", "recover", "remove", "return", "update")
 
 
 def find_outage(requests: RequestRepository, cluster: str) -> Request | None:
@@ -35,26 +32,16 @@ def find_started(requests: RequestRepository, cluster: str, *actions: str) -> li
 
 
 def find_power_offs(requests: RequestRepository, cluster: str) -> dict[str, Json]:
-    """Return the nodes that `poweroff` has shut down, and that no later request has seen running or has removed.
+    """Return the nodes that `poweroff` has shut down, and that have not been seen running or been removed since.
 
     Each has the preconditions of that request, its ID, and the guests that `recover` has taken from the node since.
     """
-    found: dict[str, dict[str, Json]] = {}
-    started = (request for request in find_started(requests, cluster, *_NODE_ACTIONS) if request.steps)
-    for request in sorted(started, key=_start_us):
-        plan, node = request.plan, str(request.plan.preconditions.get("node"))
-        for run in request.steps:
-            step = plan.steps[run.number]
-            if step.until_silent and not step.wait and run.progress not in NEVER_RAN and not run.exit:
-                found[step.on] = {**plan.preconditions, "request": request.id, RECOVERED_KEY: []}
-            elif run.exit == 1 if step.until_silent else run.progress is Progress.DONE and not step.on_bmc:
-                found.pop(step.on, None)
-        if plan.action == "remove" and _has_changed(request):
-            found.pop(node, None)
-        if plan.action == "recover" and node in found and _has_changed(request):
-            earlier, targets = cast("list[Json]", found[node][RECOVERED_KEY]), plan.preconditions.get(TARGETS)
-            earlier.extend(map(int, targets if isinstance(targets, dict) else ()))
-    return {**found}
+    power_offs: dict[str, Json] = {}
+    for power_off in load_record(requests, cluster).measures.power_offs:
+        if request := get_readable(requests, power_off.origin.request):
+            details: dict[str, Json] = {"request": request.id, RECOVERED_KEY: [*power_off.recovered]}
+            power_offs[power_off.node] = {**request.plan.preconditions, **details}
+    return power_offs
 
 
 def _has_changed(request: Request) -> bool:

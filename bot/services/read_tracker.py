@@ -53,7 +53,8 @@ class ReadTracker:
         self._evaluated_count = len(outputs)
         snapshot = _Snapshot(self.names, outputs)
         api = self._collector.api and snapshot
-        answer = self._respond(replace(self._collector, nodes=snapshot, api=api, seen=[], cache=None, bmcs=None))
+        replay = replace(self._collector, nodes=snapshot, api=api, seen=[], cache=None, bmcs=None, replays_reads=True)
+        answer = self._respond(replay)
         return replace(answer, report=preliminary(answer.report, pending)) if answer.report else None
 
     def _ask_node(self, calls: Sequence[RemoteCommand]) -> None:

@@ -30,6 +30,7 @@ from bot.demo.cluster.model.layout import Layout
 from bot.demo.cluster.model.state import ClusterState, Power
 from bot.demo.cluster.simulated import SimulatedCluster
 from bot.demo.cluster.workloads import with_shared_disks
+from bot.services._measure_record import with_measures
 from bot.services.approval_service import ApprovalService
 from bot.services.execution.children import FreshPlans
 from bot.services.execution.runner import Runner
@@ -194,6 +195,7 @@ class RolloutHarness:
         requests = SqlRequestRepository(
             self.engine, clock, build_notices=notices.ended, build_rollout_notices=notices.rollout_ended
         )
+        cluster = with_measures(cluster, requests)
         outage_of = partial(find_outage, requests)
         flow = CommandProcessor({CLUSTER: cluster}, self.actions, self.rules, now_us=clock, outage_of=outage_of)
         flow = replace(flow, power_offs_of=partial(find_power_offs, requests))

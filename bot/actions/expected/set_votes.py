@@ -14,6 +14,7 @@ from bot.cluster.node_verdict import NodeState
 from bot.cluster.packages.summaries import abbreviate
 from bot.cluster.parsing.results import worst_severity
 from bot.cluster.quorum import qdevice_votes
+from bot.cluster.quorum._outdated import check_current
 from bot.cluster.quorum.forcing import advise_from_power
 from bot.cluster.quorum.quorumtool import QuorumView
 from bot.cluster.quorum.views import SPLIT_BRAIN, check_views
@@ -54,6 +55,8 @@ def check(args: Args, facts: Facts) -> list[Finding]:
         findings += _absent_node_warnings(facts)
     elif not findings:
         findings += fence.check(facts)
+    if all(finding.override for finding in findings if finding.blocks):  # else the nodes already show why not
+        findings = [*check_current(facts.views), *findings]
     if not refused:  # a refused number has no impact to describe
         findings += _describe_impact(facts, fences=args.fence)
     return overrides.with_offer(findings, "expected", args)

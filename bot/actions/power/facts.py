@@ -64,10 +64,13 @@ class Facts(ImpactFacts):
 def followup_facts(args: Args, facts: Facts) -> FollowupReads:
     node, witness = args.node, find_witness(args.node, facts)
     reader = witness or (node if facts.has_output(node) else None)
+    states = dict.fromkeys([node, *facts.views.bmc_reads()], BmcState.POWER)
+    if facts.views.measures.fence_of(node) and not facts.views.measures.fault_of(node):
+        states[node] = BmcState.DETAILS
     return {
         **impact.followup_facts(facts, node),
         **followups_in("power", facts.power.followups(node, facts, switches=not facts.approved)),
-        "power.states": dict.fromkeys([node, *facts.views.bmc_reads()], BmcState.POWER),
+        "power.states": states,
         "records": {reader: RunRecords.ARGV} if reader else {},
         "wake": {witness: WakeOnLan.ARGV} if witness and node not in facts.power.bmcs else {},
     }

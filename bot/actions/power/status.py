@@ -80,7 +80,8 @@ def _advise(verdict: NodeVerdict, facts: Facts) -> list[Finding]:
     checks = [*on.warn_of_boot(node, facts), *on.check_on(node, facts)]
     findings = overrides.with_offer(checks, "power on", BootArgs(node))
     if not any(finding.blocks for finding in findings):
-        findings.append(Finding(Severity.NOTE, _MAY_BOOT.format(node=node), command=f"power on {node}"))
+        advice = _BOOT_AFTER_REPAIR if facts.views.measures.fence_of(node) else _MAY_BOOT
+        findings.append(Finding(Severity.NOTE, advice.format(node=node), command=f"power on {node}"))
     return [
         replace(finding, level=Severity.WARNING, blocks=False) if finding.blocks else finding for finding in findings
     ]
@@ -111,3 +112,4 @@ _MAY_RUN_GUESTS = Text(
     "{node} may be starting, frozen, or cut off and still running guests", code="power.may-run-guests"
 )
 _MAY_BOOT = Text("No check objects to powering on {node}", code="power.may-boot")
+_BOOT_AFTER_REPAIR = Text("After that, {node} can be powered on").with_code(_MAY_BOOT.code)

@@ -34,6 +34,7 @@ from bot.core.identity import Account, User
 from bot.core.names import ClusterName
 from bot.core.redact import redact
 from bot.services import recovery_note, requests_command, rollout_note, rollouts
+from bot.services._measure_record import with_measures
 from bot.services.approval_service import ApprovalService, UserLookup
 from bot.services.audit.action import NAME as AUDIT
 from bot.services.audit.history_action import NAME as HISTORY
@@ -383,7 +384,12 @@ def with_local_handlers(workflow: CommandProcessor, requests: RequestsHandler, a
 
     outage_of, power_offs_of = partial(find_outage, requests.requests), partial(find_power_offs, requests.requests)
     return replace(
-        workflow, own={**answers, **workflow.own}, mark=mark, outage_of=outage_of, power_offs_of=power_offs_of
+        workflow,
+        clusters={name: with_measures(cluster, requests.requests) for name, cluster in workflow.clusters.items()},
+        own={**answers, **workflow.own},
+        mark=mark,
+        outage_of=outage_of,
+        power_offs_of=power_offs_of,
     )
 
 

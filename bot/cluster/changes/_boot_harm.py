@@ -9,6 +9,15 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
 
+from bot.cluster.changes._recorded_harm import (
+    KEEP_DATA,
+    MAX_JOBS,
+    QUORUM_FIRST,
+    check_newer_disks,
+    check_outdated_quorum,
+    check_unseen_quorum,
+    describe_fence,
+)
 from bot.cluster.ha.selection import HaScheduler
 from bot.cluster.pve.replication import ReplicationJob, format_job_ids
 from bot.cluster.quorum.forced import can_gain_quorum
@@ -17,8 +26,6 @@ from bot.core import overrides
 from bot.core.action import Finding, Severity, Subject, blocker
 from bot.core.i18n import Text
 from bot.core.names import NodeName
-
-_MAX_JOBS = 100  # a button holds 2,000 characters. The remaining jobs are offered afterwards
 
 
 def check_boot(
@@ -30,7 +37,7 @@ def check_boot(
     is_planned: bool = False,
     unread: Text | None = None,
 ) -> Iterator[Finding]:
-    """Yield a blocker for each harm.
+    """Yield a blocker for each harm, and a warning if the bot has fenced the node.
 
     Args:
         node: The node to power on.
@@ -44,11 +51,13 @@ def check_boot(
         yield blocker(_UNLISTED.format(node=node, cluster=views.name), override=overrides.REMOVED)
     yield from _check_quorum(node, views)
     yield from _check_replication(node, views, jobs)
+    yield from check_newer_disks(node, views, [job.id for job in jobs if job.will_run])
     if scheduler:
         yield from _check_failback(node, jobs, scheduler)
     if reason := _why_unchecked(node, views, unread):
         text = _UNCHECKED.format(node=node, why=reason)
         yield Finding(Severity.NOTE, text) if is_planned else blocker(text, override=overrides.UNCHECKED)
+    yield from describe_fence(node, views)
 
 
 def may_boot_harm(node: NodeName, views: ClusterViews, jobs: Sequence[ReplicationJob]) -> bool:
@@ -68,6 +77,9 @@ def _check_quorum(node: NodeName, views: ClusterViews) -> Iterator[Finding]:
         yield blocker(_QUORUM_ALONE.format(node=node), _VERIFY_NETWORK.format(node=node))
     elif views.forced:
         yield _describe_forced(node, views)
+    yield from check_unseen_quorum(node, views)
+    if views.measures.missed:
+        yield from check_outdated_quorum(node, views, [other for other in views.ids if _has_power(other, views)])
 
 
 def _describe_forced(node: NodeName, views: ClusterViews) -> Finding:
@@ -129,19 +141,19 @@ def _why_unchecked(node: NodeName, views: ClusterViews, unread: Text | None) -> 
     unseen = [other for other in views.unknown_nodes if other != node and not views.verdict(other).is_off]
     if views.file and can_gain_quorum(unseen, views.file):
         return _MINORITY.format(nodes=", ".join(unseen))
-    return unread
+    return unread or views.measures.unread
 
 
 def warn_of_reversal(lost: NodeName, jobs: Sequence[ReplicationJob], *, is_quorate: bool = True) -> Iterator[Finding]:
     """Warn of those `jobs` that will run."""
     if not (due := [job for job in jobs if job.will_run]):
         return
-    fix = _KEEP_DATA if is_quorate else _QUORUM_FIRST
+    fix = KEEP_DATA if is_quorate else QUORUM_FIRST
     guests = tuple(dict.fromkeys(job.guest for job in due))
     yield Finding(
         Severity.WARNING,
         _OVERWRITES.format(node=lost, jobs=", ".join(job.id for job in due)),
-        fix.format(node=lost, jobs=format_job_ids(due[:_MAX_JOBS])),
+        fix.format(node=lost, jobs=format_job_ids(due[:MAX_JOBS])),
         subject=Subject((lost,), guests),
     )
 
@@ -193,5 +205,3 @@ _OVERWRITES = Text(
     "Jobs: {jobs}",
     code="replication.overwrites-on-return",
 )
-_KEEP_DATA = Text("To keep that data, run this before {node} returns: /pve-cluster replication disable {jobs}")
-_QUORUM_FIRST = Text("To keep that data, restore quorum without {node}, then run `replication disable {jobs}`")

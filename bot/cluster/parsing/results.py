@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Collection, Iterable
+from dataclasses import replace
 from typing import TypeVar
 
 from bot.core.action import Finding, PerNode, Severity, Subject
@@ -24,7 +25,8 @@ def select_nodes(each: PerNode[T], nodes: Collection[NodeName]) -> PerNode[T]:
 
 def _filter_nodes(each: PerNode[T], keep: Callable[[NodeName], bool]) -> PerNode[T]:
     answers = {node: answer for node, answer in each.by_node.items() if keep(node)}
-    return PerNode(answers, {node: reason for node, reason in each.errors.items() if keep(node)})
+    errors = {node: reason for node, reason in each.errors.items() if keep(node)}
+    return replace(each, by_node=answers, errors=errors)
 
 
 def no_answer_finding(node: NodeName, why: Text) -> Finding:

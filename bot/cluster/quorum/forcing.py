@@ -2,20 +2,30 @@
 
 from __future__ import annotations
 
-from bot.cluster.node_verdict import NodeState
+from bot.cluster.node_verdict import NodeState, NodeVerdict
 from bot.cluster.quorum import qdevice_votes
+from bot.cluster.quorum._outdated import check_current
 from bot.cluster.quorum.qdevice import QdeviceDaemon
+from bot.cluster.quorum.quorumtool import QuorumView
 from bot.cluster.quorum.views import ClusterViews
 from bot.core.action import NOT_QUERIED, PerNode
-from bot.core.i18n import Text
+from bot.core.i18n import Text, join_texts
 
 
 def advise_from_power(views: ClusterViews, daemons: PerNode[QdeviceDaemon] = NOT_QUERIED) -> tuple[Text, str] | None:
-    """Return the fix for a lost quorum and its command, or None if the BMCs' readings do not decide it."""
+    """Return the fix for a lost quorum and its command, or None if the BMCs and the record do not decide it."""
     view = views.best
     verdicts = [views.verdict(node) for node in views.missing()]
     if view is None or view.quorate or not verdicts or any(verdict.is_running for verdict in verdicts):
         return None
+    for refusal in check_current(views):
+        return join_texts(filter(None, (refusal.text, refusal.fix)), ". "), refusal.command
+    return _advise_forcing(views, view, verdicts, daemons)
+
+
+def _advise_forcing(
+    views: ClusterViews, view: QuorumView, verdicts: list[NodeVerdict], daemons: PerNode[QdeviceDaemon]
+) -> tuple[Text, str] | None:
     powered = [verdict.node for verdict in verdicts if verdict.is_on_but_silent]
     is_any_unknown = any(verdict.state is NodeState.UNKNOWN for verdict in verdicts)
     if is_any_unknown and not powered:

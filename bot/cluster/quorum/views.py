@@ -2,12 +2,13 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Collection, Mapping
 from dataclasses import dataclass, replace
 from functools import cached_property
 from typing import Any
 
 from bot.cluster.conf.model import CorosyncConf, newest_conf
+from bot.cluster.measures import NO_MEASURES, ForcedQuorum, OpenMeasures
 from bot.cluster.node_verdict import OVER_API, NodeVerdict
 from bot.cluster.pve.api_status import ApiStatus
 from bot.cluster.pve.members import Members
@@ -18,6 +19,13 @@ from bot.core.bmc import BmcState
 from bot.core.enrollment import ENROLL_MEMBER, init_command
 from bot.core.i18n import Text
 from bot.core.names import NodeName
+
+
+@dataclass(frozen=True)
+class QuorumWithMeasures(PerNode[Quorum]):
+    """What the collector returns for `PerNode[Quorum]`, so that no `ClusterViews` can be built without the record."""
+
+    measures: OpenMeasures
 
 
 @dataclass(frozen=True)
@@ -35,6 +43,11 @@ class ClusterViews:
     bmc: PerNode[BmcState] = NOT_QUERIED
     api: PerNode[ApiStatus] = NOT_QUERIED
     other_reads: tuple[PerNode[Any], ...] = ()
+
+    @property
+    def measures(self) -> OpenMeasures:
+        """The bot's record of what is still open in this cluster."""
+        return self.quorum.measures if isinstance(self.quorum, QuorumWithMeasures) else NO_MEASURES
 
     def verdict(self, node: NodeName) -> NodeVerdict:
         """Return the node's state, with its evidence."""
@@ -60,13 +73,30 @@ class ClusterViews:
 
     @cached_property
     def possible_majority(self) -> tuple[NodeName, ...]:
-        """The nodes that the bot cannot see, if together they could have quorum. Only a true quorum here rules that out."""
+        """The nodes that the bot cannot see, if together they could have quorum, by their votes or because it was forced."""
         if self.best is None or self.file is None:
             return self.unknown_nodes
         unseen = tuple(filter(self._is_unobserved, self.missing())) if self.best in self.forced else self.unknown_nodes
         # These options of votequorum(5) grant quorum without a majority.
         needs_majority = {"2Node", "LastManStanding", "AutoTieBreaker"}.isdisjoint(self.best.flags)
-        return unseen if not needs_majority or can_gain_quorum(unseen, self.file) else ()
+        if unseen and (not needs_majority or can_gain_quorum(unseen, self.file)):
+            return unseen
+        return tuple(self.unseen_forced)
+
+    @cached_property
+    def unseen_forced(self) -> dict[NodeName, ForcedQuorum]:
+        """The members of a forced quorum that the bot has lost sight of, if they may still have the votes for it."""
+        if self.file is None or not self.measures.forced:
+            return {}
+        seen_ids = {id_ for view in self.by_node.values() for id_ in view.member_ids}
+        unseen = [node for node, id_ in self.ids.items() if id_ not in seen_ids and self._is_unobserved(node)]
+        votes = sum(self.file.nodes[node].votes for node in unseen)
+        votes += self.file.device.votes if self.file.device else 0
+        members = {}
+        for forced in self.measures.forced:
+            if votes >= forced.needed:
+                members.update({node: forced for node in unseen if self.ids[node] in forced.member_ids})
+        return members
 
     @cached_property
     def forced(self) -> list[QuorumView]:
@@ -169,6 +199,9 @@ class ClusterViews:
             return {name: node.id for name, node in self.file.nodes.items()}
         listed = (m.nodes for m in self.members.by_node.values())
         return {name: node.id for nodes in listed for name, node in nodes.items()}
+
+    def names_of(self, node_ids: Collection[int]) -> list[NodeName]:
+        return [node for node, id_ in self.ids.items() if id_ in node_ids]
 
     def online(self, node: NodeName) -> bool | None:
         """Return whether `node` is in the main partition; None if neither it nor a quorate node responded."""

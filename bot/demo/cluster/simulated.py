@@ -20,6 +20,7 @@ from bot.demo.cluster.handlers.reboot import DOWNTIME_S
 from bot.demo.cluster.host import HostContext
 from bot.demo.cluster.model.ca import CaRegistry
 from bot.demo.cluster.model.defects import DEMO, Defects
+from bot.demo.cluster.model.pmxcfs import note_last_writes
 from bot.demo.cluster.model.reboot import Reboot, RebootFault, RebootPhase
 from bot.demo.cluster.model.state import QNETD, ClusterState, Layout, Power, QnetdHostState, Service
 from bot.demo.cluster.model.votes import converge
@@ -66,6 +67,7 @@ class SimulatedCluster:
         known = persistence.read(file, begin.situation) if file else begin
         self._now, self._file = known.situation, file
         self._defects, self._clock, self._pace = defects, clock, pace
+        self._downtime_s = DOWNTIME_S * pace
         self._lock, self._reboot_lock = RLock(), RLock()
         self.bot_key, self.host_keys = "", dict[str, str]()
         self._contexts: dict[str, tuple[tuple[object, ...], HostContext]] = {}
@@ -117,7 +119,7 @@ class SimulatedCluster:
     def change(self, changed: Callable[[ClusterState], ClusterState]) -> None:
         """Apply a state change made outside the bot."""
         with self._lock:
-            self._now = converge(changed(self._now))
+            self._now = note_last_writes(converge(changed(self._now)), self._clock())
             self._save()
 
     def close(self) -> None:
@@ -159,6 +161,9 @@ class SimulatedCluster:
         last_state, last_s = self._advanced
         if self._now is last_state and clock == last_s and not is_awaited:
             return
+        if self._now is not last_state:
+            with self._lock:
+                self._now = note_last_writes(self._now, clock)
         self._advance_watchdogs()
         self._advance_reboots(is_awaited=is_awaited)
         self._advance_fencing()
@@ -193,14 +198,14 @@ class SimulatedCluster:
 
     def _advance_reboots(self, *, is_awaited: bool = False) -> None:
         """Fire due timers and boot due nodes. `pace` shortens a timer only once the bot has its step's result."""
-        delay_s, downtime_s = boot.DELAY_S * (self._pace if is_awaited else 1), DOWNTIME_S * self._pace
+        delay_s = boot.DELAY_S * (self._pace if is_awaited else 1)
         with self._reboot_lock:
             for node, reboot in self._now.reboots:
                 if reboot.phase is RebootPhase.ARMED and self._clock() >= reboot.since_s + delay_s:
                     self._fire_timer(node, reboot.since_s + delay_s, is_poweroff=reboot.is_poweroff)
             for node, reboot in self._now.reboots:
                 returns = not reboot.is_poweroff and (node, RebootFault.NEVER_RETURNS) not in self._now.reboot_faults
-                is_due = returns and self._clock() >= reboot.since_s + downtime_s
+                is_due = returns and self._clock() >= reboot.since_s + self._downtime_s
                 if reboot.phase is RebootPhase.DOWN and (is_due or self._now.power_of(node) is Power.ON):
                     self._boot(node, is_poweroff=reboot.is_poweroff)
             for node, reboot in self._now.reboots:

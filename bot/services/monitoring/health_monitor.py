@@ -17,6 +17,7 @@ from bot.core.i18n import Text, UserError
 from bot.core.names import ClusterName
 from bot.core.time_windows import is_within
 from bot.core.units import MINUTE_US, SECOND_US
+from bot.services._measure_record import with_measures
 from bot.services.clock import host_clock
 from bot.services.monitoring import snapshot
 from bot.services.monitoring.incidents import (
@@ -132,16 +133,17 @@ class HealthMonitor:
             lease = replace(lease, memory=replace(lease.memory, meant=meant))
             if self.snapshots.keep(lease, now, [*transition_events(lease.cluster, before, lease.memory)]):
                 self.seen()
-                memory = add_impacts(
-                    add_power(lease.memory, now), now, self.clusters[ClusterName(lease.cluster)], self.rules
-                )
+                memory = add_impacts(add_power(lease.memory, now), now, self._cluster(lease.cluster), self.rules)
                 self._notify(replace(lease, memory=_apply_snoozes(memory, self.snoozes(lease.cluster))), watched)
         finally:
             self.snapshots.release(lease)
 
+    def _cluster(self, name: str) -> Cluster:
+        return with_measures(self.clusters[ClusterName(name)], self.requests)
+
     def _take_snapshot(self, name: ClusterName) -> HealthSnapshot:
         at_us = self.now_us()
-        collector = self.clusters[name].background_collector()
+        collector = self._cluster(name).background_collector()
         if name in self.watched and self.watched[name].every_s > _SLOW_POLL_S:
             collector = replace(collector, awaits_bmcs=True)
         facts = collector.gather(snapshot.Facts, snapshot.followup_reads)

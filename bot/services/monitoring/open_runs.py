@@ -20,12 +20,14 @@ from bot.cluster.pve.run_record import record_path
 from bot.cluster.quorum.checks import OFFLINE, POWER
 from bot.commands.parser import Command
 from bot.core.action import Finding, Report, Severity, Step
-from bot.core.bmc import BmcCommand, Power, powered_on, was_not_needed
+from bot.core.bmc import powered_on
 from bot.core.i18n import Text, UserError
 from bot.core.names import ClusterName, NodeName
 from bot.core.units import SECOND_US
+from bot.services._measure_record import find_power_requests
+from bot.services._measures_from_runs import is_power_cut
 from bot.services.monitoring.planned_outage import PlannedOutage
-from bot.services.outages import find_outage, find_started
+from bot.services.outages import find_outage
 
 _SHUTDOWN_S = 180  # the LRM may outlive sshd, whose silence ends the run
 
@@ -44,7 +46,7 @@ def find_power_offs(requests: RequestRepository, cluster: ClusterName) -> list[R
     The newest comes first. The requests that cut a node's power follow. There are none if they cannot be read.
     """
     try:
-        runs = find_started(requests, cluster, "poweroff", "power", "recover", "expected")
+        runs = find_power_requests(requests, cluster)
     except (UserError, CorruptRequestError):
         return []
     planned = [run for run in runs if (run.may_have_begun if run.plan.action == "poweroff" else _brought_up(run))]
@@ -55,8 +57,7 @@ def _power_cuts(run: Request) -> Iterator[tuple[NodeName, int]]:
     """Yield each node whose power the run has cut through its BMC, with the time."""
     for record in run.steps:
         step = run.plan.steps[record.number]
-        is_cut = step.on_bmc and not step.wait and BmcCommand.of(step).power is Power.OFF
-        if is_cut and record.exit == 0 and record.started_us and not was_not_needed(record.said):
+        if is_power_cut(step, record) and record.started_us:
             yield step.on, record.started_us
 
 
@@ -171,6 +172,8 @@ def _has_record(run: Request, node: NodeName) -> bool:
 
 def _without_record(finding: Finding, runs: Sequence[Request]) -> Finding:
     """Point to `return` after a power-off whose record cannot be read, because no member responds."""
+    if not finding.subject.nodes:
+        return finding
     node = finding.subject.nodes[0]
     run = next((run for run in runs if run.plan.preconditions.get("node") == node), None)
     if finding.code == OFFLINE.code or run is None or run.plan.action != "poweroff" or not _has_powered_off(run):

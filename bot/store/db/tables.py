@@ -286,6 +286,15 @@ sight = Table(
     Column("memory", Text, nullable=False),
 )
 
+open_measures = Table(
+    "open_measures",
+    metadata,
+    Column("cluster", String(64), primary_key=True),
+    Column("version", BigInt, nullable=False),
+    Column("seq", BigInt, nullable=False),
+    Column("record", Text, nullable=False),
+)
+
 snooze = Table(
     "snooze",
     metadata,

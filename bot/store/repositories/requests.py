@@ -35,6 +35,7 @@ from bot.approvals.repository import (
     QueueEntry,
     RequestNotFoundError,
     RequestUpdate,
+    StoredMeasures,
     UnreviewedBreakGlassError,
     events_for_update,
     waive_review_if_unstarted,
@@ -65,6 +66,7 @@ from bot.store.db.tables import CHAIN, IS_CHILD, audit_event, outbox, request_st
 from bot.store.db.tables import request as table
 from bot.store.ledger.chain import append_event
 from bot.store.ledger.outputs import TAIL_CHARS, store_output
+from bot.store.repositories import _measures
 from bot.store.repositories.cards import add_missing_cards, card_destinations, insert_cards, mark_cards_stale
 
 log = structlog.get_logger()
@@ -184,6 +186,17 @@ class SqlRequestRepository:
             found = [*filter(None, (self._load_or_skip(connection, id_) for id_ in ids))]
         wanted = (request for request in found if request.state in states and key in request.plan.preconditions)
         return sorted(wanted, key=lambda request: request.created_us, reverse=True)
+
+    def load_measures(self, cluster: str) -> StoredMeasures:
+        with read_tx(self.engine) as connection:
+            return _measures.load(connection, cluster, self._clock.read(connection))
+
+    def store_measures(self, stored: StoredMeasures) -> bool:
+        return _measures.store(self.engine, stored)
+
+    def find_claims(self, cluster: str, after_seq: int, last_seq: int) -> list[tuple[int, str, str]]:
+        with read_tx(self.engine) as connection:
+            return _measures.find_claims(connection, cluster, after_seq, last_seq)
 
     def due(self, now_us: int, limit: int = 100) -> list[Request]:
         """Return the requests whose timer has elapsed."""

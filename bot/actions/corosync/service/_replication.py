@@ -5,9 +5,10 @@ from __future__ import annotations
 from collections.abc import Iterator
 from dataclasses import dataclass, field, replace
 
+from bot.cluster.changes._recorded_harm import check_newer_disks
 from bot.cluster.impact.reversal import warn_of_reversal
 from bot.cluster.operations.corosync_service.facts import Args, Facts
-from bot.cluster.pve.replication import Replication
+from bot.cluster.pve.replication import Replication, ReplicationJob
 from bot.cluster.pve.usage import ClusterUsage
 from bot.core import overrides
 from bot.core.action import Finding, FollowupReads, Severity
@@ -32,20 +33,23 @@ def followup_reads(args: Args, facts: Facts) -> FollowupReads:
 
 
 def check(args: Args, facts: Facts) -> Iterator[Finding]:
-    """Find the guests that the node's own /etc/pve still places on it, and the cluster's elsewhere."""
     views = facts.views
     config = facts.start_replication.any
     errors = [*facts.start_replication.errors.values(), *facts.start_usage.errors.values()]
     if errors and (config is None or config.jobs):
         yield Finding(Severity.WARNING, _UNCHECKED.format(node=args.node, why=errors[0]))
-    if config is None or views.best is None:
-        return
-    before = _owners(facts, args.node)
-    now = _owners(facts, views.lowest_node)
-    taken = {vmid for vmid, owner in now.items() if owner != args.node and before.get(vmid) == args.node}
-    jobs = [job for job in config.jobs if job.guest in taken and job.target_from(now[job.guest]) == args.node]
-    for warning in warn_of_reversal(args.node, jobs, is_quorate=views.best.quorate):
+    jobs = _find_reversed_jobs(args.node, facts, config) if config else []
+    for warning in warn_of_reversal(args.node, jobs, is_quorate=views.best is not None and views.best.quorate):
         yield replace(warning, level=Severity.BAD, blocks=True, override=overrides.REPLICATION)
+    yield from check_newer_disks(args.node, views, [job.id for job in jobs if job.will_run])
+
+
+def _find_reversed_jobs(node: NodeName, facts: Facts, config: Replication) -> list[ReplicationJob]:
+    """Find the jobs of the guests that the node's own /etc/pve still places on it, and the cluster's elsewhere."""
+    before = _owners(facts, node)
+    now = _owners(facts, facts.views.lowest_node)
+    taken = {vmid for vmid, owner in now.items() if owner != node and before.get(vmid) == node}
+    return [job for job in config.jobs if job.guest in taken and job.target_from(now[job.guest]) == node]
 
 
 def _owners(facts: Facts, node: NodeName) -> dict[int, str]:

@@ -1,9 +1,10 @@
-"""Keep `corosync start` from forming a second quorum beside a forced one."""
+"""Keep `corosync start` from forming a second quorum beside a forced one, or a quorum of outdated nodes."""
 
 from __future__ import annotations
 
 from collections.abc import Iterator
 
+from bot.cluster.changes._recorded_harm import check_outdated_quorum, check_unseen_quorum
 from bot.cluster.changes.absence import address_probes
 from bot.cluster.operations.corosync_service.facts import Args, Facts
 from bot.cluster.quorum.forced import can_gain_quorum
@@ -12,9 +13,10 @@ from bot.core.i18n import Text
 
 
 def _member_addresses(facts: Facts) -> list[str]:
-    """Return the link addresses of one member of the forced partition."""
+    """Return the link addresses of one member of a partition that is forced, or that others have fallen behind."""
     views = facts.views
-    if not (views.forced and views.ring and views.file and views.lowest_node in views.file.nodes):
+    is_at_risk = views.forced or views.measures.missed
+    if not (is_at_risk and views.ring and views.file and views.lowest_node in views.file.nodes):
         return []
     return list(views.file.nodes[views.lowest_node].addresses.values())
 
@@ -33,6 +35,17 @@ def _probe_failed(args: Args, facts: Facts) -> bool:
 
 
 def check(args: Args, facts: Facts) -> Iterator[Finding]:
+    views = facts.views
+    yield from _check_forced(args, facts)
+    yield from check_unseen_quorum(args.node, views)
+    is_ring_current = views.best is not None and not views.measures.missed_by(views.best.member_ids)
+    is_split = _probe_failed(args, facts) or views.by_node.keys() != views.ring.keys()
+    if is_split or not is_ring_current:
+        member_ids = {id_ for view in views.by_node.values() for id_ in view.member_ids}
+        yield from check_outdated_quorum(args.node, views, views.names_of(member_ids))
+
+
+def _check_forced(args: Args, facts: Facts) -> Iterator[Finding]:
     views = facts.views
     if not (views.forced and views.file):
         return

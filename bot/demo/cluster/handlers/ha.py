@@ -32,7 +32,7 @@ RESOURCES = HaResources.ARGV[-1].removeprefix(f"{ROOT}/")
 KINDS = {"qemu": "vm", "lxc": "ct"}
 STATUS: Argv = ("ha-manager", "status")
 MOVE_S = 20 * PACE
-OFFLINE_AGE_S = 90  # an offline node's LRM stops writing; the simulation records when only if HA fences
+OFFLINE_AGE_S = 90  # an offline node's LRM stops writing
 _RECOVERED = "recover service '{sid}' from fenced node '{source}' to node '{target}'"
 
 
@@ -98,6 +98,9 @@ def _lrm(host: HostContext, node: str, used: set[str]) -> str:
     mode = MAINTENANCE if is_in else "disarm" if disarmed else "active"
     age_s = 0 if node in host.now.last_seen(host.node) else OFFLINE_AGE_S
     written_s = dict(host.now.lost).get(node, host.clock - age_s)
+    for reader, writer, at_s in host.now.last_writes:
+        if (reader, writer) == (host.node, node):
+            written_s = min(written_s, at_s)
     output = {"mode": mode, "state": state, "results": {}, "timestamp": int(written_s)}
     return json.dumps(output)
 
@@ -124,7 +127,7 @@ def _answer(host: HostContext, argv: Argv) -> ProcessOutput | None:
 
 
 def _lrms(host: HostContext) -> ProcessOutput:
-    if host.now.conf_of(host.node) is None or not _is_used(host.now, host.node):
+    if host.now.conf_of(host.node) is None:
         return ProcessOutput(exit=1)
     names, used = host.now.member_conf(host.node).names, _used_nodes(host)
     return ProcessOutput("".join(f"{ROOT}/nodes/{name}/lrm_status:{_lrm(host, name, used)}\n" for name in names))

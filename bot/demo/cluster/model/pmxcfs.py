@@ -52,6 +52,19 @@ def synchronize(now: ClusterState) -> ClusterState:
     return _put(now, late, changes=0) if late else now
 
 
+def note_last_writes(state: ClusterState, clock: float) -> ClusterState:
+    """Keep the time at which each node stopped receiving another's writes. A quorate partition shares the latest."""
+    earlier = {(reader, writer): at_s for reader, writer, at_s in state.last_writes}
+    last_writes = []
+    for reader in state.layout.nodes:
+        peers = state.members(reader) if state.is_quorate(reader) else (reader,)
+        for writer in state.layout.nodes:
+            if writer not in peers:
+                at_s = max(earlier.get((peer, writer), clock) for peer in peers)
+                last_writes.append((reader, writer, at_s))
+    return state if tuple(last_writes) == state.last_writes else replace(state, last_writes=tuple(last_writes))
+
+
 def _put(state: ClusterState, pve: dict[str, PveFilesystem], changes: int = 1) -> ClusterState:
     return replace(
         state, pve=tuple(sorted({**dict(state.pve), **pve}.items(), key=itemgetter(0))), changes=state.changes + changes

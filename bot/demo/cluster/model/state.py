@@ -108,6 +108,8 @@ class ClusterState:
         frozen_guests: The VMID and node of each guest that still has a process on a frozen node.
         starved_watchdogs: Unix time in seconds since which each armed node has lacked quorum.
         disks: The copies of local disks. Without any, every replica is simply up to date.
+        last_writes: For two nodes that share no quorum, when the first one's /etc/pve last had a write of the second.
+        qnetd_clients: Each connected node, its partition and whether it got the vote, when qnetd last decided.
     """
 
     layout: Layout = field(default_factory=Layout)
@@ -148,6 +150,8 @@ class ClusterState:
     frozen_guests: frozenset[tuple[int, str]] = frozenset()
     starved_watchdogs: tuple[tuple[str, float], ...] = ()
     disks: Disks = field(default_factory=Disks)
+    last_writes: tuple[tuple[str, str, float], ...] = field(default=(), compare=False)
+    qnetd_clients: tuple[tuple[str, tuple[str, ...], bool], ...] = field(default=(), compare=False)
 
     def packages_of(self, node: str) -> NodePackages:
         return dict(self.packages).get(node, NodePackages())
@@ -239,7 +243,11 @@ class ClusterState:
         starts = self.starts
         if runs and service is Service.COROSYNC:
             starts = tuple(sorted({**dict(starts), node: dict(starts).get(node, 0) + 1}.items()))
-        return replace(self, stopped=stopped, killed=killed, starts=starts, changes=self.changes + 1)
+        reconnects = service in {Service.COROSYNC, Service.QDEVICE}
+        clients = tuple(client for client in self.qnetd_clients if client[0] != node or not reconnects)
+        return replace(
+            self, stopped=stopped, killed=killed, starts=starts, changes=self.changes + 1, qnetd_clients=clients
+        )
 
     def has_corosync(self, node: str) -> bool:
         is_up = self.power_of(node) is Power.ON and self.conf_of(node) is not None
@@ -295,24 +303,38 @@ class ClusterState:
         return here.members(node)
 
     def qdevice_votes_for(self, node: str) -> bool:
-        """Return whether the node's partition wins: the largest, then the active one, then that with the lowest ID.
-
-        ffsplit never votes for fewer than half of the nodes. Of two halves, it first prefers the one with more
-        connected daemons (qnetd-algo-ffsplit.c, qnetd_algo_ffsplit_partition_cmp).
-        """
+        """Return whether qnetd gives its vote to the node's partition."""
         conf = self.member_conf(node)
         if not conf.has_qdevice or not self.has_qnetd:
             return False
-        if not conf.is_lms and 2 * len(self.members(node)) < len(conf.names):
-            return False
-        clients = {name for name in conf.names if self.has_daemon(name) and self.reaches_qnetd(name)}
-        rings = {self.members(name) for name in clients}
+        clients: dict[tuple[str, ...], list[str]] = {}
+        for name in conf.names:
+            if self.has_daemon(name) and self.reaches_qnetd(name):
+                clients.setdefault(self.members(name), []).append(name)
+        choose = self._choose_by_lms if conf.is_lms else self._choose_by_ffsplit
+        return node in choose(conf, clients)
+
+    def _choose_by_ffsplit(self, conf: SimulatedConf, clients: dict[tuple[str, ...], list[str]]) -> tuple[str, ...]:
+        """Of two halves, prefer more daemons, then the vote's holder, then the lowest ID (qnetd-algo-ffsplit.c)."""
+        holders = {name for name, _, has_vote in self.qnetd_clients if has_vote}
 
         def rank(ring: tuple[str, ...]) -> tuple[int, int, bool, int]:
-            connected = len(clients.intersection(ring))
-            return len(ring), connected, not self.cold.issuperset(ring), -self.member_conf(ring[0]).member(ring[0]).id
+            return len(ring), len(clients[ring]), not holders.isdisjoint(ring), -conf.member(clients[ring][0]).id
 
-        return node in max(rings, key=rank, default=())
+        return max((ring for ring in clients if 2 * len(ring) >= len(conf.names)), key=rank, default=())
+
+    def _choose_by_lms(self, conf: SimulatedConf, clients: dict[tuple[str, ...], list[str]]) -> tuple[str, ...]:
+        """Prefer more daemons, then the lowest ID.
+
+        A partition keeps its answer until it changes or reconnects, so nobody may have the vote (observed, qnetd 3.0.3).
+        """
+        answers = {(name, ring): has_vote for name, ring, has_vote in self.qnetd_clients}
+        for ring, names in clients.items():
+            if any(answers.get((name, ring)) for name in names):
+                return ring
+        best = max(clients, key=lambda ring: (len(clients[ring]), -conf.member(clients[ring][0]).id), default=())
+        asks_again = any((name, best) not in answers for name in clients.get(best, ()))
+        return best if asks_again else ()
 
     @property
     def has_qnetd(self) -> bool:

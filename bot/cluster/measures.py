@@ -1,0 +1,159 @@
+"""The record of what is still open in a cluster after an emergency.
+
+Requests open its entries (`services/_measures_from_runs.py`). Observations end them, and add what HA or an
+administrator did (`operations/_observed_measures.py`). Checks read it as `ClusterViews.measures`.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Collection
+from dataclasses import dataclass, replace
+from typing import Self
+
+from bot.core.i18n import Text
+from bot.core.names import NodeName
+from bot.core.timeparse import format_timestamp
+
+
+@dataclass(frozen=True)
+class Origin:
+    """When an entry was opened, and by which request. Without a request, the bot only observed it."""
+
+    at_us: int
+    request: str = ""
+
+    def describe(self) -> Text:
+        text = _BY_REQUEST if self.request else _OBSERVED
+        return text.format(id=self.request, at=format_timestamp(self.at_us))
+
+
+@dataclass(frozen=True)
+class ForcedQuorum:
+    """A partition that is quorate with `needed` votes, which are no majority."""
+
+    origin: Origin
+    member_ids: tuple[int, ...]
+    needed: int
+
+
+@dataclass(frozen=True)
+class MissedChange:
+    """A recovery or a forced quorum. The /etc/pve of every node outside `informed_ids` predates it.
+
+    Attributes:
+        source: The node from which `guests` were recovered, or "" for a forced quorum.
+        clock_lead_s: How far any node's clock was ahead of the bot's, once that has been read.
+    """
+
+    origin: Origin
+    informed_ids: tuple[int, ...]
+    source: str = ""
+    guests: tuple[int, ...] = ()
+    clock_lead_s: int | None = None
+
+    def describe(self) -> Text:
+        text = _RECOVERY if self.source else _FORCED_QUORUM
+        return text.format(source=self.source, origin=self.origin.describe())
+
+
+@dataclass(frozen=True)
+class NewerDisk:
+    """A guest's disks on `node`, with writes that the replica on `home`, from which it was recovered, lacks.
+
+    Attributes:
+        jobs: The replication jobs from `home` to `node`. Empty until replication.cfg has been read.
+        due_jobs: Those that the scheduler runs.
+    """
+
+    origin: Origin
+    guest: int
+    node: NodeName
+    home: NodeName
+    jobs: tuple[str, ...] = ()
+    due_jobs: tuple[str, ...] = ()
+
+
+@dataclass(frozen=True)
+class DisabledJob:
+    origin: Origin
+    id: str
+
+
+@dataclass(frozen=True)
+class Fence:
+    """A power cut, with the command line and the requester's reason."""
+
+    origin: Origin
+    node: NodeName
+    command: str
+    reason: str
+
+
+@dataclass(frozen=True)
+class HardwareFault:
+    """What the BMC of a silent node reported. It may stop reporting that once the power is cut."""
+
+    origin: Origin
+    node: NodeName
+    messages: tuple[str, ...]
+
+
+@dataclass(frozen=True)
+class PowerOff:
+    """A planned shutdown, with the guests that `recover` has taken from the node since."""
+
+    origin: Origin
+    node: NodeName
+    recovered: tuple[int, ...] = ()
+
+
+@dataclass(frozen=True)
+class OpenMeasures:
+    """The open entries, oldest first. The names of all fields but `unread` are keys in the database.
+
+    Attributes:
+        unread: Why the record could not be read, if so.
+    """
+
+    forced: tuple[ForcedQuorum, ...] = ()
+    missed: tuple[MissedChange, ...] = ()
+    newer_disks: tuple[NewerDisk, ...] = ()
+    disabled_jobs: tuple[DisabledJob, ...] = ()
+    fences: tuple[Fence, ...] = ()
+    faults: tuple[HardwareFault, ...] = ()
+    power_offs: tuple[PowerOff, ...] = ()
+    unread: Text | None = None
+
+    def missed_by(self, node_ids: Collection[int]) -> MissedChange | None:
+        """Return the latest change of which none of these nodes knows."""
+        for change in reversed(self.missed):
+            if set(change.informed_ids).isdisjoint(node_ids):
+                return change
+        return None
+
+    def fence_of(self, node: NodeName) -> Fence | None:
+        return next((fence for fence in self.fences if fence.node == node), None)
+
+    def fault_of(self, node: NodeName) -> HardwareFault | None:
+        return next((fault for fault in self.faults if fault.node == node), None)
+
+    def with_recovery(self, disk: NewerDisk, member_ids: tuple[int, ...]) -> Self:
+        """Add a guest that these members have recovered. Its disk is dropped again if it has no replication job."""
+        change = MissedChange(disk.origin, member_ids, disk.node, (disk.guest,))
+        missed = list(self.missed)
+        if missed and (missed[-1].source, missed[-1].informed_ids) == (disk.node, member_ids):
+            change = replace(change, guests=(*missed.pop().guests, disk.guest))
+        disks = []
+        for earlier in self.newer_disks:
+            if earlier.guest != disk.guest:
+                disks.append(earlier)
+            elif earlier.node not in {disk.node, disk.home}:
+                disks.append(replace(earlier, home=disk.home))
+        return replace(self, missed=(*missed, change), newer_disks=(*disks, disk))
+
+
+NO_MEASURES = OpenMeasures()
+_BY_REQUEST = Text("request {id}, {at}")
+_OBSERVED = Text("observed by the bot, {at}")
+_RECOVERY = Text("the recovery of the guests of {source} ({origin})")
+_FORCED_QUORUM = Text("a forced quorum ({origin})")

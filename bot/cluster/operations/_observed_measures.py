@@ -1,0 +1,272 @@
+"""Bring the record of open measures up to date with what the nodes show. A failed read never ends an entry."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Mapping
+from dataclasses import dataclass, replace
+from functools import cached_property
+from typing import Any, TypeVar
+
+from bot.cluster.conf.model import CorosyncConf
+from bot.cluster.ha.log import FenceLog, Recovery
+from bot.cluster.ha.status import Lrms
+from bot.cluster.measures import (
+    DisabledJob,
+    ForcedQuorum,
+    HardwareFault,
+    MissedChange,
+    NewerDisk,
+    OpenMeasures,
+    Origin,
+)
+from bot.cluster.pve.members import Members
+from bot.cluster.pve.replication import Replication, ReplicationStates
+from bot.cluster.pve.usage import ClusterUsage
+from bot.cluster.quorum.forced import configured_votes
+from bot.cluster.quorum.quorumtool import Quorum, QuorumView
+from bot.cluster.quorum.views import ClusterViews
+from bot.core.action import NOT_QUERIED, Fact, PerNode
+from bot.core.bmc import BmcState
+from bot.core.names import NodeName, truncate
+from bot.core.units import SECOND_US
+
+_T = TypeVar("_T")
+_CLOCK_MARGIN_S = 60
+_SHUTDOWN_S = 600  # a node may go on responding for this long after it was told to power off
+_RECENT_EVENT_S = 86_400
+_MAX_MESSAGES = 3
+
+
+@dataclass(frozen=True)
+class Observation:
+    """The reads of one command or poll, by the type of their fact."""
+
+    reads: Mapping[type, PerNode[Any]]
+    at_us: int
+
+    def read(self, fact: type[_T]) -> PerNode[_T]:
+        return self.reads.get(fact, NOT_QUERIED)
+
+    @cached_property
+    def views(self) -> ClusterViews:
+        return ClusterViews(self.read(Quorum), self.read(Members), self.read(CorosyncConf), self.read(BmcState))
+
+    @cached_property
+    def readers(self) -> list[NodeName]:
+        """The cluster's nodes whose /etc/pve responds, those with quorum first."""
+        lists = self.read(Members).by_node
+        nodes = [node for node in self.views.ids if node in lists and lists[node].cluster]
+        return sorted(nodes, key=lambda node: not lists[node].quorate)
+
+    def is_quorate(self, node: NodeName) -> bool:
+        view = self.views.by_node.get(node)
+        return view is not None and view.quorate and self.read(Members).by_node[node].quorate
+
+    def in_sync_with(self, reader: NodeName) -> set[int]:
+        """Return the IDs of the nodes that share a writable /etc/pve with the reader, and its own."""
+        if not self.is_quorate(reader):
+            return {self.views.ids[reader]}
+        entries = self.read(Members).by_node[reader].nodes.values()
+        return {entry.id for entry in entries if entry.online} & self.views.by_node[reader].member_ids
+
+    def status_times(self, reader: NodeName) -> dict[NodeName, int]:
+        """Return when the reader's /etc/pve last received a write of each node.
+
+        Every LRM writes its status every few seconds while it has quorum, also if HA is unused (pve-ha-manager
+        5.2.0, LRM.pm). That shows a rejoin which the bot did not see.
+        """
+        statuses = self.read(Lrms).by_node.get(reader, Lrms()).by_node
+        return {node: statuses[node].at_s for node in self.views.ids if node in statuses}
+
+
+def find_missing_reads(measures: OpenMeasures, seen: Observation) -> list[tuple[type[Fact], NodeName]]:
+    """Return the further reads that could end an entry. There are none for a cluster without any."""
+    wanted: list[tuple[type[Fact], NodeName]] = []
+    one_per_partition = {frozenset(seen.in_sync_with(reader)): reader for reader in reversed(seen.readers)}
+    for reader in one_per_partition.values():
+        if measures.missed or measures.fences:
+            wanted.append((Lrms, reader))
+        if measures.newer_disks or measures.disabled_jobs:
+            wanted.append((Replication, reader))
+        if measures.newer_disks:
+            wanted.append((ClusterUsage, reader))
+    if measures.newer_disks:
+        wanted += [(ReplicationStates, reader) for reader in seen.readers]
+    return [(fact, node) for fact, node in wanted if node not in {*seen.read(fact).by_node, *seen.read(fact).errors}]
+
+
+def apply_observation(measures: OpenMeasures, seen: Observation) -> OpenMeasures:
+    views = seen.views
+    if views.file:
+        measures = _with_ha_recoveries(measures, seen)
+        missed = (_inform(change, seen) for change in measures.missed)
+        measures = replace(measures, missed=tuple(filter(None, missed)))
+        measures = _with_forced_quorums(measures, seen, views.file)
+        disks = (_follow_disk(disk, measures, seen) for disk in measures.newer_disks)
+        measures = replace(
+            measures,
+            newer_disks=tuple(filter(None, disks)),
+            disabled_jobs=tuple(job for job in measures.disabled_jobs if not _has_resumed(job, measures, seen)),
+        )
+    elif views.standalone and len(views.members.by_node) > 1 and not views.members.errors:  # the cluster was dissolved
+        measures = replace(measures, forced=(), missed=(), newer_disks=(), disabled_jobs=())
+    return _with_power_states(measures, seen)
+
+
+def _with_ha_recoveries(measures: OpenMeasures, seen: Observation) -> OpenMeasures:
+    for recovery, view in _find_ha_recoveries(seen):
+        if any(change.source == recovery.source and recovery.vmid in change.guests for change in measures.missed):
+            continue
+        disk = NewerDisk(Origin(recovery.at_us), recovery.vmid, NodeName(recovery.source), NodeName(recovery.target))
+        measures = measures.with_recovery(disk, tuple(sorted(view.member_ids)))
+    return measures
+
+
+def _find_ha_recoveries(seen: Observation) -> Iterator[tuple[Recovery, QuorumView]]:
+    """Yield what HA has recovered from the missing nodes since their last sign of life."""
+    views = seen.views
+    for master, log in seen.read(FenceLog).by_node.items():
+        view = views.by_node.get(master)
+        if view is None or not log.recoveries:
+            continue
+        members = [node for node in seen.readers if views.ids[node] in view.member_ids]
+        times = next(filter(None, map(seen.status_times, members)), {})
+        for recovery in log.recoveries:
+            source = NodeName(recovery.source)
+            is_missing = source in times and views.ids[source] not in view.member_ids
+            if is_missing and recovery.at_us > times[source] * SECOND_US:
+                yield recovery, view
+
+
+def _inform(change: MissedChange, seen: Observation) -> MissedChange | None:
+    """Add the nodes that have shared /etc/pve with an informed one. Return None once no node differs from the rest."""
+    ids = seen.views.ids
+    times = {reader: seen.status_times(reader) for reader in seen.readers}
+    if change.clock_lead_s is None and any(times.values()):
+        latest_s = max(max(by_node.values(), default=0) for by_node in times.values())
+        change = replace(change, clock_lead_s=max(latest_s - seen.at_us // SECOND_US, 0))
+    after_s = change.origin.at_us // SECOND_US + (change.clock_lead_s or 0) + _CLOCK_MARGIN_S
+
+    informed = set(change.informed_ids)
+    for reader in seen.readers:
+        peers = seen.in_sync_with(reader) | {ids[node] for node, at_s in times[reader].items() if at_s > after_s}
+        if peers & informed:
+            informed |= peers
+    if informed.issuperset(ids.values()) or informed.isdisjoint(ids.values()):
+        return None
+    return replace(change, informed_ids=tuple(sorted(informed)))
+
+
+def _with_forced_quorums(measures: OpenMeasures, seen: Observation, conf: CorosyncConf) -> OpenMeasures:
+    views = seen.views
+    missed = list(measures.missed)
+    # Each node that rejoins raises the expected votes, so a forced quorum is over once all have.
+    earlier = [forced for forced in measures.forced if any(change.origin == forced.origin for change in missed)]
+    current = []
+    for view in {view.member_ids: view for view in views.forced}.values():
+        if 2 * view.needed > configured_votes(conf) or view.member_ids.issuperset(views.ids.values()):
+            continue
+        member_ids = tuple(sorted(view.member_ids))
+        origin = next((forced.origin for forced in earlier if view.member_ids.intersection(forced.member_ids)), None)
+        if origin is None:
+            origin = Origin(seen.at_us)
+            missed.append(MissedChange(origin, member_ids))
+        current.append(ForcedQuorum(origin, member_ids, view.needed))
+
+    for forced in earlier:
+        if all(forced.origin != other.origin for other in current):
+            members = [node for node, id_ in views.ids.items() if id_ in forced.member_ids]
+            member_ids = tuple(views.ids[node] for node in members if not _has_left(forced, node, measures, seen))
+            current.append(replace(forced, member_ids=member_ids))
+    return replace(measures, forced=tuple(forced for forced in current if forced.member_ids), missed=tuple(missed))
+
+
+def _has_left(forced: ForcedQuorum, node: NodeName, measures: OpenMeasures, seen: Observation) -> bool:
+    """Return whether the node has lost the lowered votes, which corosync keeps only in memory."""
+    views = seen.views
+    for view in views.by_node.values():
+        if views.ids[node] in view.member_ids:
+            return view.needed > forced.needed
+    if node in views.quorum.by_node:  # its corosync is stopped
+        return True
+    verdict = views.verdict(node)
+    if verdict.is_off and verdict.bmc:
+        return seen.at_us - verdict.bmc.age_s * SECOND_US >= forced.origin.at_us
+    # `recover` needs a proof or a statement that the node is off.
+    recoveries = (change.origin for change in measures.missed if change.source == node)
+    return any(origin.request and origin.at_us > forced.origin.at_us for origin in recoveries)
+
+
+def _current_copy(fact: type[_T], measures: OpenMeasures, seen: Observation) -> _T | None:
+    """Return a file of /etc/pve from a quorate node that has missed nothing."""
+    copies = seen.read(fact).by_node
+    for reader in seen.readers:
+        if reader in copies and seen.is_quorate(reader) and not measures.missed_by([seen.views.ids[reader]]):
+            return copies[reader]
+    return None
+
+
+def _follow_disk(disk: NewerDisk, measures: OpenMeasures, seen: Observation) -> NewerDisk | None:
+    """Follow the guest and its jobs. Return None once the disk is overwritten, in use again or no job's target."""
+    if disk.node not in seen.views.ids:
+        return None
+    if usage := _current_copy(ClusterUsage, measures, seen):
+        guest = usage.guests.get(disk.guest)
+        if guest is None or guest.node == disk.node:
+            return None
+        disk = replace(disk, home=NodeName(guest.node))
+
+    states = seen.read(ReplicationStates).by_node.get(disk.home, ReplicationStates())
+    state = states.by_job.get((disk.guest, disk.node))
+    has_rejoined = not any(_is_unaware(disk, change, seen) for change in measures.missed)
+    if state and state.last_sync_s and has_rejoined:  # a recovery leaves the job's state behind
+        return None
+
+    config = _current_copy(Replication, measures, seen)
+    disabled = set()
+    if config is None and not disk.jobs:  # an older copy has the jobs too, but not what the bot has disabled since
+        config = seen.read(Replication).any
+        disabled = {job.id for job in measures.disabled_jobs}
+    if config is None:
+        return disk
+    jobs = [job for job in config.jobs if job.guest == disk.guest and job.target_from(disk.home) == disk.node]
+    due_jobs = tuple(job.id for job in jobs if job.will_run and job.id not in disabled)
+    return replace(disk, jobs=tuple(job.id for job in jobs), due_jobs=due_jobs) if jobs else None
+
+
+def _is_unaware(disk: NewerDisk, change: MissedChange, seen: Observation) -> bool:
+    """Return whether the disk's node has yet to learn of the change that left the disk behind."""
+    is_cause = change.origin == disk.origin or (change.source == disk.node and disk.guest in change.guests)
+    return is_cause and seen.views.ids[disk.node] not in change.informed_ids
+
+
+def _has_resumed(disabled: DisabledJob, measures: OpenMeasures, seen: Observation) -> bool:
+    config = _current_copy(Replication, measures, seen)
+    return config is not None and all(job.is_enabled for job in config.jobs if job.id == disabled.id)
+
+
+def _with_power_states(measures: OpenMeasures, seen: Observation) -> OpenMeasures:
+    faults = [fault for fault in measures.faults if not _has_run(fault.node, fault.origin, seen)]
+    for node, state in seen.read(BmcState).by_node.items():
+        messages = _fault_messages(state)
+        if messages and all(fault.node != node for fault in faults) and not seen.views.verdict(node).has_output:
+            faults.append(HardwareFault(Origin(seen.at_us), node, messages))
+    power_offs = []
+    for power_off in measures.power_offs:
+        may_be_shutting_down = seen.at_us < power_off.origin.at_us + _SHUTDOWN_S * SECOND_US
+        if may_be_shutting_down or not seen.views.verdict(power_off.node).has_output:
+            power_offs.append(power_off)
+    fences = tuple(fence for fence in measures.fences if not _has_run(fence.node, fence.origin, seen))
+    return replace(measures, fences=fences, faults=tuple(faults), power_offs=tuple(power_offs))
+
+
+def _has_run(node: NodeName, since: Origin, seen: Observation) -> bool:
+    after_s = since.at_us // SECOND_US + _CLOCK_MARGIN_S
+    has_written = any(seen.status_times(reader).get(node, 0) > after_s for reader in seen.readers)
+    return has_written or seen.views.verdict(node).has_output
+
+
+def _fault_messages(state: BmcState) -> tuple[str, ...]:
+    recent = [event for event in state.events or () if event.age_s is not None and event.age_s <= _RECENT_EVENT_S]
+    messages = [*(state.faults or ()), *(event.message for event in recent)]
+    return tuple(truncate(message, 120) for message in messages[:_MAX_MESSAGES])

@@ -1,0 +1,137 @@
+"""What each step of a request opens or ends in the record of open measures. It reads the plans of every release."""
+
+from __future__ import annotations
+
+from dataclasses import replace
+from typing import Any
+
+from bot.actions.recover.scripts import ABANDON_NAME, DETACH_NAME, MOVE_NAME
+from bot.approvals.request import NEVER_RAN, Progress, Request, StepRun
+from bot.cluster.measures import (
+    DisabledJob,
+    Fence,
+    ForcedQuorum,
+    MissedChange,
+    NewerDisk,
+    OpenMeasures,
+    Origin,
+    PowerOff,
+)
+from bot.core.action import Step
+from bot.core.bmc import BmcCommand, Power, was_not_needed
+from bot.core.names import NodeName
+
+OPENING_ACTIONS = frozenset({"expected", "power", "poweroff", "recover", "replication"})
+_SEES_NODE_RUN = frozenset({"poweroff", "power", "reboot", "recover", "remove", "return", "update"})
+
+
+def apply_step(measures: OpenMeasures, request: Request, run: StepRun) -> OpenMeasures:
+    """Apply a step that has started. One whose outcome is unknown counts as done, until an observation tells."""
+    plan = request.plan
+    step = plan.steps[run.number]
+    origin = Origin(run.started_us or request.created_us, request.id)
+    if plan.action in _SEES_NODE_RUN and _shows_node_running(step, run):
+        measures = _without_power_entries(measures, step.on)
+    if step.wait or run.progress in NEVER_RAN or run.exit:
+        return measures
+
+    if step.until_silent:
+        measures = _without_power_entries(measures, step.on)
+        return replace(measures, power_offs=(*measures.power_offs, PowerOff(origin, step.on)))
+    if is_power_cut(step, run):
+        others = (fence for fence in measures.fences if fence.node != step.on)
+        return replace(measures, fences=(*others, Fence(origin, step.on, plan.line, request.reason)))
+
+    match plan.action, step.argv:
+        case "expected", ("pvecm", "expected", votes):
+            measures = _with_forced_quorum(measures, ForcedQuorum(origin, _ring(request), int(votes) // 2 + 1))
+        case "recover", ("sh", "-c", _, name, path, *_) if name in {MOVE_NAME, DETACH_NAME, ABANDON_NAME}:
+            vmid = int(path.rpartition("/")[2].removesuffix(".conf"))
+            disk = NewerDisk(origin, vmid, NodeName(str(plan.preconditions["node"])), step.on)
+            measures = _note_after_power_off(measures.with_recovery(disk, _ring(request)), disk)
+        case "recover" | "replication", ("pvesr", "disable", job) if run.progress is Progress.DONE:
+            measures = _with_job(measures, job, disabled_by=origin)
+        case "replication", ("pvesr", "enable", job):
+            measures = _with_job(measures, job, disabled_by=None)
+        case "remove", _:
+            measures = _without_power_entries(measures, str(plan.preconditions.get("node")))
+    return measures
+
+
+def apply_membership(measures: OpenMeasures, request: Request) -> OpenMeasures:
+    """Use the quorate membership on which a request ran, in place of the observations that older releases did not keep."""
+    before = request.plan.before
+    if before is None or not before.quorate:
+        return measures
+    ring = set(_ring(request))
+    missed = []
+    for change in measures.missed:
+        informed = ring.union(change.informed_ids) if ring.intersection(change.informed_ids) else change.informed_ids
+        missed.append(replace(change, informed_ids=tuple(sorted(informed))))
+    forced = (entry for entry in measures.forced if before.needed <= entry.needed or ring.isdisjoint(entry.member_ids))
+    return replace(measures, missed=tuple(missed), forced=tuple(forced))
+
+
+def is_power_cut(step: Step, run: StepRun) -> bool:
+    if not step.on_bmc or step.wait or BmcCommand.of(step).power is not Power.OFF:
+        return False
+    return run.exit == 0 and not was_not_needed(run.said)
+
+
+def _ring(request: Request) -> tuple[int, ...]:
+    member_ids: Any = request.plan.preconditions.get("ring")
+    return tuple(member_ids or ())
+
+
+def _shows_node_running(step: Step, run: StepRun) -> bool:
+    if step.until_silent:
+        return run.exit == 1
+    return run.progress is Progress.DONE and not step.on_bmc
+
+
+def _without_power_entries(measures: OpenMeasures, node: str) -> OpenMeasures:
+    return replace(
+        measures,
+        power_offs=tuple(entry for entry in measures.power_offs if entry.node != node),
+        fences=tuple(entry for entry in measures.fences if entry.node != node),
+    )
+
+
+def _with_forced_quorum(measures: OpenMeasures, forced: ForcedQuorum) -> OpenMeasures:
+    """Make this side the current one. Its approver has accepted what it missed, and the other nodes are off."""
+    missed = []
+    reverted: set[tuple[str, int]] = set()
+    for change in measures.missed:
+        if set(change.informed_ids).isdisjoint(forced.member_ids):
+            reverted.update((change.source, guest) for guest in change.guests)
+        else:
+            missed.append(change)
+    disks = []
+    for disk in measures.newer_disks:
+        if (disk.node, disk.guest) in reverted:  # the guest is back on its old disks, and the newer ones stay behind
+            disks.append(NewerDisk(forced.origin, disk.guest, node=disk.home, home=disk.node))
+        else:
+            disks.append(disk)
+    missed.append(MissedChange(forced.origin, forced.member_ids))
+    return replace(measures, forced=(forced,), missed=tuple(missed), newer_disks=tuple(disks))
+
+
+def _note_after_power_off(measures: OpenMeasures, disk: NewerDisk) -> OpenMeasures:
+    power_offs = []
+    for power_off in measures.power_offs:
+        taken = (disk.guest,) if power_off.node == disk.node else ()
+        power_offs.append(replace(power_off, recovered=power_off.recovered + taken))
+    return replace(measures, power_offs=tuple(power_offs))
+
+
+def _with_job(measures: OpenMeasures, job: str, *, disabled_by: Origin | None) -> OpenMeasures:
+    disabled = [entry for entry in measures.disabled_jobs if entry.id != job]
+    if disabled_by:
+        disabled.append(DisabledJob(disabled_by, job))
+    disks = []
+    for disk in measures.newer_disks:
+        due_jobs = [other for other in disk.due_jobs if other != job]
+        if job in disk.jobs and not disabled_by:
+            due_jobs.append(job)
+        disks.append(replace(disk, due_jobs=tuple(due_jobs)))
+    return replace(measures, disabled_jobs=tuple(disabled), newer_disks=tuple(disks))

@@ -1,0 +1,219 @@
+"""The bot remembers its emergency measures, and forgets them once it has seen their end."""
+
+import pytest
+from sqlalchemy import delete, update
+
+from bot.cluster.measures import NO_MEASURES
+from bot.core.action import Risk
+from bot.core.i18n import Text, UserError
+from bot.core.timeparse import format_timestamp
+from bot.services._measure_record import load_record
+from bot.store import SqlRequestRepository
+from bot.store.db.tables import open_measures
+from tests.drills.drill import play
+from tests.support.rollout_harness import CLUSTER
+
+RUN = "approve; run"
+FORCED = f"3 bmcs; unplug pve02 pve03; type expected 1; {RUN}"
+FORCED_AND_UNSEEN = f"{FORCED}; type recover pve02; {RUN}; split pve01; boot pve02"
+RECOVERED = f"2 qdevice bmcs; unplug pve02; type recover pve02; {RUN}"
+REVERSED = f"3 replication bmcs; unplug pve02; type recover pve02; {RUN}; wait 180"
+TWO_NODES = f"2 replication bmcs; unplug pve02; type expected 1; {RUN}; type recover pve02 --disable-replication; {RUN}"
+OUTDATED_SURVIVOR = f"{TWO_NODES}; wait 900; unplug pve01; boot pve02"
+UNSEEN = "power.quorum-forced-unseen"
+OUTDATED = "quorum.outdated-nodes"
+OVERWRITES = "replication.overwrites-on-return"
+
+
+def go_on(drill, script):
+    for event in script.split("; "):
+        drill.play(event)
+    return drill
+
+
+def blockers(drill):
+    assert not drill.answer.refusal
+    return (
+        {finding.code: finding for finding in drill.answer.report.findings if finding.blocks}
+        if drill.answer.blocked
+        else {}
+    )
+
+
+def record(drill):
+    return load_record(drill.deployment.bot.requests, CLUSTER)
+
+
+def execute(drill, statement):
+    with drill.deployment.engine.begin() as connection:
+        connection.execute(statement)
+
+
+@pytest.mark.parametrize(
+    ("script", "line", "code"),
+    [
+        (FORCED_AND_UNSEEN, "power on pve03", UNSEEN),
+        (FORCED_AND_UNSEEN, "expected 1 --fence", OUTDATED),
+        (f"{FORCED}; unplug pve01; boot pve02", "power on pve03", OUTDATED),
+        (f"3; corosync-exits pve02 pve03; type expected 1; {RUN}; split pve01", "corosync start --node pve02", UNSEEN),
+        (f"{RECOVERED}; split pve02 qnetd", "power on pve02", OUTDATED),
+        (
+            f"{RECOVERED}; split pve02; boot pve02; corosync-exits pve01 pve02; reconnect",
+            "corosync start --node pve02",
+            OUTDATED,
+        ),
+        (f"{REVERSED}; unplug pve01", "power on pve02", OVERWRITES),
+        (f"{REVERSED}; unplug pve01; boot pve02", "power on pve01", OVERWRITES),
+        (OUTDATED_SURVIVOR, "expected 1", OUTDATED),
+        (OUTDATED_SURVIVOR.replace(" bmcs", ""), "expected 1", OUTDATED),
+        (
+            f"5; unplug pve02 pve03; type recover pve02; {RUN}; unplug pve01 pve04 pve05; boot pve03",
+            "expected 1",
+            OUTDATED,
+        ),
+    ],
+)
+def test_refusal_names_its_request_and_can_be_accepted(script, line, code):
+    drill = play(f"{script}; watch")
+    assert line not in drill.fresh
+    refusals = blockers(go_on(drill, f"type {line}"))
+    measures = record(drill).measures
+    origins = [entry.origin for entry in (*measures.forced, *measures.missed, *measures.newer_disks)]
+    text = refusals[code].text.render("en")
+    assert any(f"request {origin.request}, {format_timestamp(origin.at_us)}" in text for origin in origins)
+
+    risks = ",".join(finding.override for finding in refusals.values())
+    go_on(drill, f"type {line} --accept {risks}")
+    assert not blockers(drill)
+    assert drill.request.plan.risk is Risk.DESTRUCTIVE
+    assert code in [finding.code for finding in drill.request.plan.findings]
+
+
+@pytest.mark.parametrize(
+    "script",
+    [
+        f"{RECOVERED}; type power on pve02",
+        f"{TWO_NODES}; unplug pve01; boot pve01; type expected 1",
+        f"{OUTDATED_SURVIVOR}; type power on pve01",
+        f"{REVERSED}; unplug pve01; type power on pve01",
+        f"{REVERSED}; type replication disable 200-0; {RUN}; unplug pve01; type power on pve02",
+        f"3 bmcs; unplug pve02; type recover pve02; {RUN}; unplug pve01; type power on pve02",
+        f"{RECOVERED}; split pve02; boot pve02; corosync-exits pve01 pve02; reconnect; type corosync start --node pve01",
+        "2 bmcs; unplug pve02; watch; unplug pve01; boot pve02; type expected 1",
+    ],
+)
+def test_harmless_request_is_not_refused(script):
+    assert not blockers(play(script))
+
+
+def test_power_cut_of_an_unseen_forced_quorum_needs_a_statement():
+    assert play(f"{FORCED_AND_UNSEEN}; type power off pve01").request.plan.statement
+
+
+def test_buttons_lead_from_an_outdated_survivor_to_the_current_node():
+    drill = play(f"{OUTDATED_SURVIVOR}; watch; press power status pve01; press power on pve01; {RUN}; wait 900")
+    assert drill.site.quorate_partitions() == [("pve01", "pve02")]
+    assert drill.site.hosts_of(200) == ["pve01"]
+    assert drill.site.state.disks.has_unique_writes(200, "pve02")
+
+
+@pytest.mark.parametrize(
+    "script",
+    [
+        "2 qdevice ha bmcs; unplug pve02; wait 180; watch; unplug pve01 qnetd; boot pve02",
+        "2 bmcs; unplug pve02; console pve01 pvecm expected 1; watch; unplug pve01; boot pve02",
+    ],
+)
+def test_watch_records_what_ha_or_an_administrator_did(script):
+    assert OUTDATED in blockers(play(f"{script}; type expected 1"))
+
+
+@pytest.mark.parametrize("observation", ["watch", "type status", "type expected"])
+def test_any_observation_ends_the_entries_after_a_repair_by_hand(observation):
+    drill = play(f"{FORCED}; type recover pve02; {RUN}")
+    assert record(drill).measures.forced
+    go_on(drill, f"boot pve02; boot pve03; {observation}")
+    assert record(drill).measures == NO_MEASURES
+
+
+def test_repair_that_the_bot_never_saw_does_not_block_the_next_outage():
+    assert not blockers(play(f"{TWO_NODES}; boot pve02; wait 300; unplug pve01; type expected 1"))
+
+
+def test_disk_and_job_stay_open_until_the_job_has_synced():
+    drill = play(f"{TWO_NODES}; boot pve02; watch")
+    measures = record(drill).measures
+    assert [(disk.guest, disk.node, disk.due_jobs) for disk in measures.newer_disks] == [(200, "pve02", ())]
+    assert [job.id for job in measures.disabled_jobs] == ["200-0"]
+
+    drill.site.inject("console pve01 pvesr enable 200-0")  # past the oracle, for which this loses a disk
+    drill.site.clock.advance(900)
+    drill.deployment.send("expected")
+    assert record(drill).measures == NO_MEASURES
+
+
+def test_accepted_outdated_side_becomes_the_current_one():
+    drill = play(OUTDATED_SURVIVOR)
+    drill.oracle.check = lambda: None  # the approver accepts the harm
+    go_on(drill, f"type expected 1 --accept outdated; {RUN}")
+    measures = record(drill).measures
+    assert not measures.missed_by([2])
+    assert measures.missed_by([1])
+    assert OVERWRITES in blockers(go_on(drill, "type power on pve01"))
+
+
+def test_power_on_says_why_the_node_was_fenced():
+    drill = play(f"3 bmcs; freeze pve02; type recover pve02 --fence --reason 'bad DIMM'; {RUN}")
+    fence_id = drill.request_id
+    go_on(drill, "type power on pve02")
+    (warning,) = (finding for finding in drill.request.plan.findings if finding.code == "power.was-fenced")
+    assert fence_id in warning.text.render("en")
+    assert "bad DIMM" in warning.text.render("en")
+    assert record(go_on(drill, RUN)).measures == NO_MEASURES
+
+
+@pytest.mark.parametrize("statement", [delete(open_measures), update(open_measures).values(record="{")])
+def test_record_is_derived_from_the_requests_after_an_upgrade_or_damage(statement):
+    drill = play(OUTDATED_SURVIVOR)
+    execute(drill, statement)
+    assert OUTDATED in blockers(go_on(drill, "type expected 1"))
+
+
+def test_upgrade_does_not_reopen_an_old_outage():
+    drill = play(f"{FORCED}; type recover pve02; {RUN}; boot pve02; boot pve03")
+    drill.site.clock.advance(31 * 86_400)
+    execute(drill, delete(open_measures))
+    assert record(drill).measures == NO_MEASURES
+
+
+def test_open_entry_does_not_expire():
+    drill = play(OUTDATED_SURVIVOR)
+    drill.site.clock.advance(400 * 86_400)
+    assert OUTDATED in blockers(go_on(drill, "type expected 1"))
+
+
+def test_record_outlasts_200_requests_and_is_the_same_on_a_replica():
+    drill = play(TWO_NODES)
+    for _ in range(201):
+        go_on(drill, f"type daemon restart pvestatd --node pve01; {RUN}")
+    assert load_record(drill.deployment.new_bot().requests, CLUSTER).measures == record(drill).measures
+    execute(drill, delete(open_measures))
+    assert OUTDATED in blockers(go_on(drill, "unplug pve01; boot pve02; type expected 1"))
+
+
+def test_observation_from_before_a_step_does_not_end_its_entry():
+    drill = play("3 bmcs; unplug pve02 pve03; type expected 1")
+    slow_command = record(drill)
+    go_on(drill, RUN)
+    slow_command.store(NO_MEASURES)
+    assert record(drill).measures.forced
+
+
+def test_unreadable_record_is_not_taken_for_an_empty_one(monkeypatch):
+    def fail(*_args):
+        raise UserError(Text("the database is down"))
+
+    drill = play(OUTDATED_SURVIVOR)
+    monkeypatch.setattr(SqlRequestRepository, "load_measures", fail)
+    assert "quorum.record-unread" in blockers(go_on(drill, "type expected 1"))
+    assert go_on(drill, "type status").answer.report.findings
