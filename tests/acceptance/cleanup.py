@@ -8,6 +8,7 @@ from tests.acceptance.safety import GUEST_TAG
 
 SHARED_STORAGE = "acceptance-shared"
 ZFS_STORAGE = "acceptance-zfs"
+REPLICATED_CT = 99903
 
 _HA_SERVICES = ("pve-ha-lrm", "pve-ha-crm")
 _END_STEPS = """# end the bot's steps
@@ -32,6 +33,9 @@ for config in $(grep -slx 'tags: {GUEST_TAG}' /etc/pve/local/lxc/*.conf /etc/pve
     *) qm destroy "$id" ;;
   esac
 done
+if grep -sqx 'zfspool: {ZFS_STORAGE}' /etc/pve/storage.cfg; then  # a replica has no config on its node
+  pvesm list {ZFS_STORAGE} --vmid {REPLICATED_CT} | awk 'NR > 1 {{ print $1 }}' | xargs -rn1 pvesm free
+fi
 for storage in {SHARED_STORAGE} {ZFS_STORAGE}; do
   ! grep -sqx "[a-z]*: $storage" /etc/pve/storage.cfg || pvesm remove $storage
   ! mountpoint -q /mnt/pve/$storage || umount /mnt/pve/$storage

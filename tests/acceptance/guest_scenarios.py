@@ -1,16 +1,13 @@
 """Scenarios with running containers, one under HA and one outside it."""
 
 import json
-import shlex
 import time
 
-from tests.acceptance.cleanup import ZFS_STORAGE
 from tests.acceptance.hosts import Node, on_each
 from tests.acceptance.scenario import Scenario
 from tests.acceptance.testbed import HA_CT, PLAIN_CT, Stage, Testbed
 from tests.demo.request_cards import until
 
-_REPLICATED_CT = 99903
 _HA_RECOVERY_TIMEOUT_S = 420
 _SHUTDOWN_S = 120  # from the end of sshd to the power-off, which only a BMC can observe
 
@@ -75,19 +72,12 @@ def _poweroff(bed: Testbed) -> None:
 
 def _replication(bed: Testbed) -> None:
     source, target, _ = bed.nodes
-    job = f"{_REPLICATED_CT}-0"
-    source.run(f"pvesm add zfspool {ZFS_STORAGE} --pool {shlex.quote(bed.inventory.zfs_pool)} --content rootdir")
-    bed.create_container(source, _REPLICATED_CT, ZFS_STORAGE)
-    source.run(f"pvesr create-local-job {job} {target}")
-    source.wait_for(f"pvesr status | grep -qE '^{job} +Yes +[^ ]+ +[0-9].* OK$'", 300)
+    job = bed.create_replicated_container(source, target)
     for action in ("disable", "enable"):
         bed.team.change(f"replication {action} {job}")
         settings = json.loads(source.run(f"pvesh get /cluster/replication/{job} --output-format json"))
         assert bool(settings.get("disable")) == (action == "disable"), f"job {job} was not {action}d"
-    source.run(f"pvesr delete {job}")  # which also deletes the replica
-    source.wait_for(f"! grep -qw {job} /etc/pve/replication.cfg", 300)
-    source.run(f"pct destroy {_REPLICATED_CT} --force 1")
-    bed.containers.remove(_REPLICATED_CT)
+    bed.destroy_replicated_container(source)
 
 
 def _recovery(bed: Testbed) -> None:

@@ -3,14 +3,20 @@
 import shlex
 import subprocess
 import time
-from collections.abc import Callable, Iterable
+from collections.abc import Callable, Iterable, Iterator
 from concurrent.futures import ThreadPoolExecutor
+from contextlib import contextmanager
 from pathlib import Path
 
 from tests.acceptance.inventory import HostEntry
 
 _SSH_OPTIONS = ("BatchMode=yes", "ConnectTimeout=10", "ServerAliveInterval=10", "ControlPath=none", "LogLevel=ERROR")
 _COMMAND_TIMEOUT_S = 600
+_DROP_ALL = (
+    "add table inet acceptance; "
+    "add chain inet acceptance i { type filter hook input priority 0; policy drop; }; "
+    "add rule inet acceptance i iifname lo accept"
+)
 _BOOT_TIMEOUT_S = 900
 
 
@@ -79,6 +85,18 @@ class Node(Host):
         self._execute(["sh", "-c", self.power.off], "power.off")
         if self.responds():
             raise HostError(f"{self} still responds after its power.off command")
+
+    @contextmanager
+    def isolated_until_power_cut(self) -> Iterator[None]:
+        """Drop all network traffic to the node. The rules are lost with the power."""
+        self.run(f"sync; systemd-run --quiet --on-active=2 --timer-property=AccuracySec=1 nft '{_DROP_ALL}'")
+        try:
+            time.sleep(10)
+            if self.responds():
+                raise HostError(f"{self} still responds behind its nftables rules")
+            yield
+        finally:
+            self._execute(["sh", "-c", self.power.off], "power.off")
 
     def power_on(self) -> None:
         self.planned_boots += 1

@@ -65,9 +65,14 @@ class Team:
         if inventory.root_password_env:
             config["clusters"][CLUSTER]["root_password"] = f"env:{inventory.root_password_env}"
         path.write_text(tomlkit.dumps(config))
-        bot = BotProcess(self._site)
-        self._resources.callback(bot.kill)
-        bot.start()
+        self._bot = BotProcess(self._site)
+        self._resources.callback(self._bot.kill)
+        self._bot.start()
+
+    def restart_bot(self) -> None:
+        self._progress("killing and restarting the bot")
+        self._bot.kill()
+        self._bot.start()
 
     def close(self) -> None:
         self._resources.close()
@@ -103,6 +108,22 @@ class Team:
         """Request a change, approve it and wait until it has succeeded."""
         self._complete(line, lambda: self.ask(line))
 
+    def expect_refusal(self, line: str, *quotes: str) -> None:
+        reply = self.ask(line)
+        assert "No request was created" in reply, f"`{line}` was not refused\n{reply}"
+        for quote in quotes:
+            assert quote in reply, f"the refusal of `{line}` lacks “{quote}”\n{reply}"
+
+    def wait_for_alert(self, quote: str) -> list[str]:
+        """Wait for an alert that contains `quote`, and return the commands of its buttons."""
+        self._progress("waiting for the alert")
+
+        def find_alert():
+            return next((alert for alert in reversed(cards(self._site)) if quote in blocks_text(alert["blocks"])), None)
+
+        alert = until(find_alert, lambda: f"no alert says “{quote}”", _ALERT_TIMEOUT_S)
+        return [button.get("value", "") for button in _buttons(alert)]
+
     def wait_until_allowed(self, line: str) -> None:
         """Repeat a dry run while it is refused, as it is for a while after a node has failed or booted."""
         deadline = time.monotonic() + _SETTLE_TIMEOUT_S
@@ -122,10 +143,9 @@ class Team:
         for message in reversed(cards(self._site)):
             if float(message["ts"]) < since:
                 break
-            for block in message["blocks"]:
-                for element in block.get("elements", ()):
-                    if element["type"] == "button" and element.get("value", "").startswith(command):
-                        return message["ts"], element
+            for button in _buttons(message):
+                if button.get("value", "").startswith(command):
+                    return message["ts"], button
         return None
 
     def _act(self, action: str, **details) -> str:
@@ -160,3 +180,8 @@ class Team:
 
 def _result_of(card: Card) -> str | None:
     return next((message for message in reversed(card.thread) if message.startswith(_RESULT_ICONS)), None)
+
+
+def _buttons(message: dict) -> list[dict]:
+    elements = (element for block in message["blocks"] for element in block.get("elements", ()))
+    return [element for element in elements if element["type"] == "button"]

@@ -6,6 +6,7 @@ from contextlib import suppress
 from enum import IntEnum
 
 from tests.acceptance import cleanup
+from tests.acceptance.cleanup import REPLICATED_CT
 from tests.acceptance.hosts import Host, HostError, Node, on_each
 from tests.acceptance.inventory import Inventory
 from tests.acceptance.safety import CLUSTER, GUEST_TAG, require_disposable
@@ -13,6 +14,7 @@ from tests.acceptance.team import Team
 
 PLAIN_CT = 99901
 HA_CT = 99902
+_JOB = f"{REPLICATED_CT}-0"
 
 
 class Stage(IntEnum):
@@ -73,6 +75,31 @@ class Testbed:
         node.run(f"pct create {vmid} {shlex.quote(self.inventory.template)} {options} --start 1")
         self.containers.add(vmid)
 
+    def destroy_container(self, node: Node, vmid: int) -> None:
+        node.run(f"pct destroy {vmid} --force 1")
+        self.containers.remove(vmid)
+
+    def create_replicated_container(self, source: Node, target: Node) -> str:
+        """Return the ID of its job, once that has synced."""
+        self._add_storage(cleanup.ZFS_STORAGE, {"type": "zfspool", "pool": self.inventory.zfs_pool})
+        self.create_container(source, REPLICATED_CT, cleanup.ZFS_STORAGE)
+        source.run(f"pvesr create-local-job {_JOB} {target}")
+        source.wait_for(f"pvesr status | grep -qE '^{_JOB} +Yes +[^ ]+ +[0-9].* OK$'", 300)
+        return _JOB
+
+    def destroy_replicated_container(self, node: Node) -> None:
+        node.run(f"pvesr delete {_JOB}")  # which also deletes the replica
+        node.wait_for(f"! grep -qw {_JOB} /etc/pve/replication.cfg", 300)
+        self.destroy_container(node, REPLICATED_CT)
+
+    def add_shared_storage(self) -> None:
+        self._add_storage(cleanup.SHARED_STORAGE, self.inventory.storage)
+
+    def _add_storage(self, name: str, settings: dict) -> None:
+        options = {"content": "rootdir", **settings}
+        argv = ["pvesm", "add", options.pop("type"), name, *(f"--{key}={value}" for key, value in options.items())]
+        self.nodes[2].run(f"grep -sqx '[a-z]*: {name}' /etc/pve/storage.cfg || {shlex.join(argv)}")
+
     def nodes_running(self, vmid: int, among: list[Node] | None = None) -> list[Node]:
         """Look for the process, because a second copy has no configuration on its node."""
         search = f"pgrep -f '^[^ ]*lxc-start .*-n {vmid}$' || test $? = 1"
@@ -83,9 +110,7 @@ class Testbed:
 
     def _add_guests(self) -> None:
         node = self.nodes[2]
-        options = {"content": "rootdir", **self.inventory.storage}
-        argv = ["pvesm", "add", options.pop("type"), cleanup.SHARED_STORAGE]
-        node.run(shlex.join(argv + [f"--{key}={value}" for key, value in options.items()]))
+        self.add_shared_storage()
         for vmid in (PLAIN_CT, HA_CT):
             self.create_container(node, vmid, cleanup.SHARED_STORAGE)
         self.team.change(f"ha add ct:{HA_CT}")

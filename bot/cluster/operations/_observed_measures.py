@@ -149,9 +149,11 @@ def _inform(change: MissedChange, seen: Observation) -> MissedChange | None:
 
     informed = set(change.informed_ids)
     for reader in seen.readers:
-        peers = seen.in_sync_with(reader) | {ids[node] for node, at_s in times[reader].items() if at_s > after_s}
-        if peers & informed:
-            informed |= peers
+        # The reader does not count as a writer: `status` may have given it the copy of another node.
+        writers = {ids[node] for node, at_s in times[reader].items() if at_s > after_s}
+        for peers in (writers, seen.in_sync_with(reader)):
+            if peers & informed:
+                informed |= peers
     if informed.issuperset(ids.values()) or informed.isdisjoint(ids.values()):
         return None
     return replace(change, informed_ids=tuple(sorted(informed)))

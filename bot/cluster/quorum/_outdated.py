@@ -33,7 +33,10 @@ def refuse_outdated(nodes: Collection[NodeName], change: MissedChange, views: Cl
     guests = ", ".join(map(str, change.guests[:_MAX_GUESTS])) + "…" * (len(change.guests) > _MAX_GUESTS)
     text = _MISSED_RECOVERY if change.guests else _MISSED_QUORUM
     fix, command = _advise(change, views)
-    values = {"nodes": ", ".join(sorted(nodes)), "n": len(nodes), "change": change.describe(), "guests": guests}
+    what = change.describe()
+    if [change.source] == list(nodes):
+        what = _OWN_RECOVERY.format(origin=change.origin.describe())
+    values = {"nodes": ", ".join(sorted(nodes)), "n": len(nodes), "change": what, "guests": guests}
     return blocker(text.format(**values), fix, command, override=overrides.OUTDATED)
 
 
@@ -58,6 +61,7 @@ _MISSED_RECOVERY = Text(
 _MISSED_QUORUM = Text(
     "{nodes} {n:has|have} missed {change}. With quorum, that side would start guests from an outdated /etc/pve"
 ).with_code(_MISSED_RECOVERY.code)
+_OWN_RECOVERY = Text("the recovery of its guests ({origin})")
 _UNREAD = Text("Cannot check whether these nodes have missed a recovery: {why}", code="quorum.record-unread")
 _QUORUM_THERE = Text("The current /etc/pve is on {nodes}. Restore quorum there first: /pve-cluster diagnose quorum")
 _START_FIRST = Text("The current /etc/pve is on {node}. Start there: /pve-cluster corosync start --node {node}")

@@ -1,0 +1,98 @@
+"""Scenarios in which a second failure follows a forced quorum and a recovery, and only the bot's record shows them."""
+
+import shlex
+
+from tests.acceptance.audits import read_quorum
+from tests.acceptance.cleanup import REPLICATED_CT, SHARED_STORAGE
+from tests.acceptance.hosts import Node, on_each
+from tests.acceptance.scenario import Scenario
+from tests.acceptance.testbed import Stage, Testbed
+
+_SHARED_CT = 99905
+
+
+def _unseen_quorum(bed: Testbed) -> None:
+    survivor, home, third = bed.nodes
+    bed.add_shared_storage()
+    bed.create_container(home, _SHARED_CT, SHARED_STORAGE)
+    forced_id, recovery_id = _force_quorum_and_recover(bed, _SHARED_CT, f"recover {home}")
+
+    with survivor.isolated_until_power_cut():
+        buttons = _boot_alone(bed, home, recovery_id)
+        assert not any(line.startswith(("expected", f"power on {third}")) for line in buttons), f"unsafe: {buttons}"
+        bed.team.expect_refusal(f"power on {third}", forced_id, "--accept quorum")
+        bed.team.expect_refusal("expected 1 --fence", recovery_id, "--accept outdated")
+        assert not third.responds(), f"{third} was powered on"
+
+    _bring_back(bed, _SHARED_CT)
+    bed.destroy_container(survivor, _SHARED_CT)
+
+
+def _outdated_disks(bed: Testbed) -> None:
+    survivor, home, _ = bed.nodes
+    job = bed.create_replicated_container(home, survivor)
+    sync_pool = f"zpool sync {shlex.quote(bed.inventory.zfs_pool.partition('/')[0])}"
+    home.run(f"pct exec {REPLICATED_CT} -- sh -c ': >/before-recovery'; {sync_pool}")
+    _, recovery_id = _force_quorum_and_recover(bed, REPLICATED_CT, f"recover {home} --disable-replication")
+    survivor.run(f"pct exec {REPLICATED_CT} -- sh -c ': >/after-recovery'; {sync_pool}")
+
+    survivor.cut_power()
+    buttons = _boot_alone(bed, home, recovery_id)
+    assert not any(line.startswith("expected") for line in buttons), f"unsafe: {buttons}"
+    bed.team.expect_refusal("expected 1", recovery_id, "--accept outdated")
+
+    _bring_back(bed, REPLICATED_CT)
+    survivor.run(f"pct exec {REPLICATED_CT} -- sh -c 'test -e /after-recovery'")
+    bed.team.expect_refusal(f"guest migrate {REPLICATED_CT} {home}", job)
+    dataset = shlex.quote(f"{bed.inventory.zfs_pool}/subvol-{REPLICATED_CT}-disk-0")
+    home.run(f'cd "$(zfs get -Ho value mountpoint {dataset})"; test -e before-recovery; test ! -e after-recovery')
+    bed.destroy_replicated_container(survivor)
+
+
+def _force_quorum_and_recover(bed: Testbed, vmid: int, recover: str) -> list[str]:
+    """Lose all nodes but the first, and recover the container there. Return the IDs of the two requests."""
+    survivor, *lost = bed.nodes
+    on_each(lost, Node.cut_power)
+    survivor.wait_for_members(1)
+    for line in ("expected 1", recover):
+        bed.team.wait_until_allowed(line)
+        bed.team.change(line)
+    assert bed.nodes_running(vmid, [survivor]), f"container {vmid} was not recovered"
+    return bed.team.request_ids[-2:]
+
+
+def _boot_alone(bed: Testbed, node: Node, recovery_id: str) -> list[str]:
+    """Boot the outdated node and restart the bot. Return the buttons of the alert that names the recovery."""
+    node.power_on()
+    bed.team.restart_bot()
+    node.wait_for_login()
+    node.wait_for_members(1)
+    assert read_quorum(node)["Quorate"] == "No", f"{node} has quorum alone"
+    return bed.team.wait_for_alert(f"(request {recovery_id},")
+
+
+def _bring_back(bed: Testbed, vmid: int) -> None:
+    """Follow the bot's advice, which needs no override: the node with the current /etc/pve comes first."""
+    survivor, home, third = bed.nodes
+    assert not bed.nodes_running(vmid, [home]), f"container {vmid} has started on {home}"
+    for node in (survivor, third):
+        node.planned_boots += 1
+        bed.team.change(f"power on {node}")
+    survivor.wait_for(f"pct status {vmid} | grep -q running")
+    assert bed.nodes_running(vmid) == [survivor], f"container {vmid} does not run on {survivor} alone"
+
+
+SCENARIOS = (
+    Scenario(
+        _unseen_quorum,
+        Stage.CLUSTER,
+        "No second quorum beside a forced one that the bot has lost sight of",
+        needs=("power", "bmc"),
+    ),
+    Scenario(
+        _outdated_disks,
+        Stage.CLUSTER,
+        "No forced quorum on a node that has missed a recovery from replicas",
+        needs=("power", "bmc", "zfs_pool"),
+    ),
+)
