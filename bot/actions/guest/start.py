@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
-from dataclasses import dataclass, replace
+from dataclasses import dataclass, field, replace
 
 from bot.actions.guest import binding, checks, outcome
 from bot.actions.guest.facts import HIBERNATED_LOCK, Args, Facts, PowerFacts, Selected, select, start_reads
@@ -13,14 +13,22 @@ from bot.cluster.ha.status import MAINTENANCE
 from bot.cluster.health.reads import NO_ANSWERS
 from bot.cluster.operations.evacuate.plan import RUN
 from bot.cluster.operations.reboot.guests import steps
+from bot.cluster.placement._ha_moves import check_ha_moves
 from bot.cluster.placement.capacity import Intake
 from bot.cluster.placement.messages import format_gib
 from bot.cluster.pve.power_failures import explain_failures, failed_tasks
 from bot.cluster.pve.task_history import TaskHistory, TaskLogs
+from bot.core import overrides
 from bot.core.action import NOT_QUERIED, Finding, FollowupReads, PerNode, Report, Severity, Step, Subcommand, blocker
 from bot.core.i18n import Text
+from bot.core.overrides import AcceptedRisks
 
 _TIMEOUT_S = 600
+
+
+@dataclass(frozen=True)
+class _StartArgs(Args):
+    accept: AcceptedRisks | None = field(default=None, kw_only=True)
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -33,7 +41,9 @@ class _StartFacts(PowerFacts):
 
 def _followup_reads(args: Args, facts: Facts) -> FollowupReads:
     if not (facts.approved and isinstance(facts, _StartFacts)):
-        return start_reads(args, facts)
+        guest = select(args, facts)
+        on_zfs = facts.disk_evidence.followup_reads(guest.views) if guest.is_ha else {}
+        return {**start_reads(args, facts), **on_zfs}
     failed = failed_tasks(facts.history, {select(args, facts).id})
     return {**start_reads(args, facts), "task_logs": {node: TaskLogs.argv(tasks) for node, tasks in failed.items()}}
 
@@ -46,7 +56,15 @@ def check(args: Args, facts: Facts) -> list[Finding]:
         or [*(() if guest.entry.lock == HIBERNATED_LOCK else checks.check_lock(guest))]
         or [*checks.check_ha(guest, "stopped", "disabled")]
     )
-    return refused or [*_describe(guest), *checks.boot_warnings(guest)]
+    return refused or [*_check_failback(args, guest), *_describe(guest), *checks.boot_warnings(guest)]
+
+
+def _check_failback(args: Args, guest: Selected) -> list[Finding]:
+    if not guest.is_ha:
+        return []
+    online = [node for node in guest.views.ids if guest.views.online(node)]
+    refusals = [*check_ha_moves(guest.facts.model, [guest.id], online)]
+    return overrides.with_offer(refusals, "guest start", args) if isinstance(args, _StartArgs) else refusals
 
 
 def _check_not_running(guest: Selected) -> Iterator[Finding]:
@@ -130,7 +148,7 @@ LOW_MEMORY = Text("{node} has {free} of memory free, and {guest} may use up to {
 SUBCOMMAND = Subcommand(
     name="start",
     summary=Text("Start a guest"),
-    args=Args,
+    args=_StartArgs,
     facts=_StartFacts,
     followup_reads=_followup_reads,
     report=report,

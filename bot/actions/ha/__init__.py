@@ -11,6 +11,7 @@ from typing import TypeAlias, TypeVar
 from bot.actions.ha import _takeover, add, arm, disarm, missing_nodes, remove, reporting, set_state, status, steps
 from bot.actions.ha.facts import (
     AddArgs,
+    ArmArgs,
     ArmFacts,
     DisarmArgs,
     Facts,
@@ -119,9 +120,9 @@ DISARM = Subcommand(
 ARM = Subcommand(
     name="arm",
     summary=Text("Resume HA fencing and recovery"),
-    args=NoArgs,
+    args=ArmArgs,
     facts=ArmFacts,
-    followup_reads=missing_nodes.followup_probes,
+    followup_reads=arm.followup_reads,
     report=arm.report,
     change=Change(
         summary=arm.summarize,

@@ -8,6 +8,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
+from bot.actions.ha import _failback
 from bot.actions.ha.facts import AddArgs, Facts, RemoveArgs, SetArgs, followup_facts
 from bot.actions.ha.missing_nodes import MissingNode
 from bot.cluster.changes import off_proof
@@ -34,7 +35,7 @@ def _missing_owner(args: AddArgs | SetArgs | RemoveArgs, facts: Facts) -> Missin
 def followup_reads(args: AddArgs | SetArgs, facts: Facts) -> FollowupReads:
     node = _missing_owner(args, facts)
     probes = address_probes(facts.views.ring, node.absence.addresses) if node else {}
-    return {**followup_facts(args, facts), **probes}
+    return {**_failback.followup_reads(args, facts), **followup_facts(args, facts), **probes}
 
 
 def check(args: AddArgs | SetArgs, facts: Facts) -> Iterator[Finding]:

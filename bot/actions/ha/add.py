@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from bot.actions.ha import _takeover, messages, steps
+from bot.actions.ha import _failback, _takeover, messages, steps
 from bot.actions.ha.args import ServiceId
 from bot.actions.ha.checks import (
     ALREADY_MANAGED,
@@ -24,6 +24,7 @@ from bot.actions.ha.steps import DEFAULT_STATE
 from bot.cluster.ha import checks
 from bot.cluster.ha.facts import service_id
 from bot.cluster.ha.status import ERROR
+from bot.core import overrides
 from bot.core.action import Finding, Report, Severity, Step, blocker
 from bot.core.i18n import Text
 
@@ -91,7 +92,8 @@ def check(args: AddArgs, facts: Facts) -> list[Finding]:
         *facts.offerable(_check_guest(args, facts)),
     ]:
         return bad
-    return [*_takeover.check(args, facts), *warn_disarmed(facts), *describe_impact(args, facts)]
+    moves = [*_takeover.check(args, facts), *_failback.check_resource(args, facts)]
+    return overrides.with_offer([*moves, *warn_disarmed(facts), *describe_impact(args, facts)], "ha add", args)
 
 
 def _check_guest(args: AddArgs, facts: Facts) -> Iterator[Finding]:

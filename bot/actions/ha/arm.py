@@ -4,16 +4,21 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from bot.actions.ha import messages, missing_nodes, steps
+from bot.actions.ha import _failback, messages, missing_nodes, steps
 from bot.actions.ha.checks import NOT_DISARMED, check_disarm_supported, check_prerequisites, failure_count
-from bot.actions.ha.facts import Facts
+from bot.actions.ha.facts import ArmArgs, Facts
 from bot.actions.ha.reporting import build_report
 from bot.cluster.changes.off_proof import confirm_off_steps
 from bot.cluster.ha import checks
 from bot.cluster.ha.status import Ha
 from bot.cluster.quorum.votes import as_votes
-from bot.core.action import Finding, Json, NoArgs, Report, Severity, Step, blocker
+from bot.core import overrides
+from bot.core.action import Finding, FollowupReads, Json, NoArgs, Report, Severity, Step, blocker
 from bot.core.i18n import Text
+
+
+def followup_reads(args: NoArgs, facts: Facts) -> FollowupReads:
+    return {**missing_nodes.followup_probes(args, facts), **_failback.followup_reads(args, facts)}
 
 
 def summarize(_args: NoArgs, facts: Facts) -> Text:
@@ -54,7 +59,10 @@ def check(_args: NoArgs, facts: Facts) -> list[Finding]:
     is_disarmed = facts.state is not None and bool(facts.state.disarm)
     bad = [*facts.require_master(), *check_disarm_supported(facts), *([] if is_disarmed else [blocker(NOT_DISARMED)])]
     found = bad or [*missing_nodes.check(facts)]
-    return [finding for finding in found if finding.blocks] or [*found, *describe_impact(facts)]
+    if blockers := [finding for finding in found if finding.blocks]:
+        return blockers
+    args = _args if isinstance(_args, ArmArgs) else ArmArgs()
+    return overrides.with_offer([*found, *_failback.check_all(facts), *describe_impact(facts)], "ha arm", args)
 
 
 def report(_args: NoArgs, _before: Facts, after: Facts) -> Report:

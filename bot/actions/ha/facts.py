@@ -5,6 +5,7 @@ from __future__ import annotations
 from dataclasses import dataclass, field
 
 from bot.actions.ha.args import AttemptCount, DisarmMode, RequestedState, ServiceId
+from bot.cluster.ha.balancer import LoadBalancer
 from bot.cluster.ha.commands import CrmCommands, check_commands
 from bot.cluster.ha.config import HaResource
 from bot.cluster.ha.facts import HaFacts, followup_guests, service_id
@@ -18,6 +19,7 @@ from bot.cluster.host.candidates import Candidates
 from bot.cluster.host.reachability import Paths
 from bot.cluster.host.services import Daemons
 from bot.cluster.links.state import LinkStats
+from bot.cluster.placement._newer_disks import DiskEvidence
 from bot.cluster.pve import power_failures
 from bot.cluster.pve.api_status import ApiStatus
 from bot.cluster.pve.guest_config import GuestFile
@@ -26,9 +28,10 @@ from bot.cluster.pve.key_lists import KeyLists
 from bot.cluster.pve.node_metrics import NodeMetrics
 from bot.cluster.pve.resources import Resource, Resources
 from bot.cluster.pve.task_history import TaskHistory, TaskLogs
-from bot.core.action import NOT_QUERIED, Finding, FollowupReads, PerNode
+from bot.core.action import NOT_QUERIED, Finding, FollowupReads, NoArgs, PerNode
 from bot.core.bmc import Bmcs, BmcState
 from bot.core.names import NodeName
+from bot.core.overrides import AcceptedRisks
 
 
 @dataclass(frozen=True)
@@ -42,15 +45,22 @@ class AddArgs:
     state: RequestedState | None = field(default=None, kw_only=True)
     max_restart: AttemptCount | None = field(default=None, kw_only=True)
     max_relocate: AttemptCount | None = field(default=None, kw_only=True)
+    accept: AcceptedRisks | None = field(default=None, kw_only=True)
 
 
 @dataclass(frozen=True)
 class SetArgs:
     sid: ServiceId
     state: RequestedState = field(kw_only=True)
+    accept: AcceptedRisks | None = field(default=None, kw_only=True)
 
 
 ResourceArgs = RemoveArgs | AddArgs | SetArgs
+
+
+@dataclass(frozen=True)
+class ArmArgs(NoArgs):
+    accept: AcceptedRisks | None = field(default=None, kw_only=True)
 
 
 @dataclass(frozen=True)
@@ -146,13 +156,15 @@ class Facts(HaFacts):
 
 @dataclass(frozen=True, kw_only=True)
 class ArmFacts(Facts):
-    """For `arm`, `add` and `set`: also reads where the guests are, and the signs of life of missing nodes."""
+    """For `arm`, `add` and `set`: also reads where the guests and their disks are, and the signs of life of missing nodes."""
 
     metrics: PerNode[NodeMetrics] = NO_ANSWERS
     processes: PerNode[GuestProcesses] = NO_ANSWERS
     keys: PerNode[KeyLists] = NO_ANSWERS
     api: PerNode[ApiStatus] = NO_ANSWERS
     link_stats: PerNode[LinkStats] = NO_ANSWERS
+    disk_evidence: DiskEvidence = field(default_factory=DiskEvidence)
+    balancer: PerNode[LoadBalancer] = NOT_QUERIED
 
 
 @dataclass(frozen=True, kw_only=True)

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from bot.actions.ha import _clear_error, _takeover, steps
+from bot.actions.ha import _clear_error, _failback, _takeover, steps
 from bot.actions.ha.checks import (
     STARTS,
     STATE_UNCHANGED,
@@ -24,6 +24,7 @@ from bot.cluster.ha import checks
 from bot.cluster.ha.status import ERROR
 from bot.cluster.pve.power_failures import explain_failures
 from bot.cluster.pve.task_history import TaskHistory
+from bot.core import overrides
 from bot.core.action import Finding, FollowupReads, Report, Severity, Step, blocker
 from bot.core.i18n import Text
 
@@ -81,12 +82,16 @@ def check(args: SetArgs, facts: Facts) -> list[Finding]:
         findings = [*_clear_error.check(args, facts, status[0])]
         if blockers := [finding for finding in findings if finding.blocks]:
             return blockers
-        return [*_takeover.check(args, facts), *findings, *describe_impact(args, facts)]
+        return [*_check_moves(args, facts), *findings, *describe_impact(args, facts)]
     if config and config.state == args.state:
         return [blocker(STATE_UNCHANGED.format(sid=sid, state=config.state))]
     if args.state != "ignored" and (bad := [*facts.require_master(), *check_protected(args.sid, args.state, facts)]):
         return bad
-    return [*_takeover.check(args, facts), *warn_no_master(facts), *warn_disarmed(facts), *describe_impact(args, facts)]
+    return [*_check_moves(args, facts), *warn_no_master(facts), *warn_disarmed(facts), *describe_impact(args, facts)]
+
+
+def _check_moves(args: SetArgs, facts: Facts) -> list[Finding]:
+    return overrides.with_offer([*_takeover.check(args, facts), *_failback.check_resource(args, facts)], "ha set", args)
 
 
 def report(args: SetArgs, _before: Facts, after: Facts) -> Report:

@@ -8,6 +8,7 @@ from typing import Any, TypeAlias
 from bot.actions.remove import recovery, refusals
 from bot.actions.remove.facts import Facts, Removal
 from bot.cluster.ha.config import GROUP, HaRule
+from bot.cluster.placement._newer_disks import warn_of_recorded
 from bot.cluster.pve.replication import ReplicationJob
 from bot.core.action import Finding, PerNode, Severity, blocker
 from bot.core.i18n import Text, verbatim
@@ -24,6 +25,7 @@ def check(removal: Removal, *, delete_jobs: bool = False, with_ceph: bool = Fals
         *check_ha_services(removal, refusals.SERVICES),
         *_check_rules(removal),
         *_check_replication(removal, delete_jobs=delete_jobs, with_ceph=with_ceph),
+        *warn_of_recorded(removal.facts.views.measures.newer_disks, removal.node),
         *require_facts(removal, refusals.READ_FAILED, required_facts(removal.facts)),
     ]
 
@@ -147,12 +149,21 @@ def _check_replication(removal: Removal, *, delete_jobs: bool, with_ceph: bool) 
     if _guest_ids(removal):
         return [blocker(text, KEEP_JOBS.format(node=node))]
     if removal.is_online:
-        return [blocker(text, DELETE_JOBS_ONLINE.format(commands="; ".join(f"pvesr delete {job.id}" for job in found)))]
+        return [blocker(text, _advise_deletion(removal, found))]
     if delete_jobs:
         return [Finding(Severity.WARNING, _JOBS_DELETED.format(node=node, jobs=named), RECREATE_JOBS)]
     command = f"remove {node} --delete-replication{' --ceph' * with_ceph}"
     commands = "; ".join(" ".join(deletion_argv(removal, job)) for job in found)
     return [blocker(text, DELETE_JOBS.format(node=node, commands=commands), command)]
+
+
+def _advise_deletion(removal: Removal, jobs: tuple[ReplicationJob, ...]) -> Text:
+    """Keep the online node's disks if they may be newer than their guests'. A job is often disabled for that reason."""
+    is_recorded = any(disk.node == removal.node for disk in removal.facts.views.measures.newer_disks)
+    if is_recorded or not all(job.is_enabled for job in jobs):
+        commands = "; ".join(" ".join(deletion_argv(removal, job)) for job in jobs)
+        return _DELETE_ONLY_JOBS.format(commands=commands, node=removal.node)
+    return DELETE_JOBS_ONLINE.format(commands="; ".join(f"pvesr delete {job.id}" for job in jobs))
 
 
 def job_deletion_argv(job: ReplicationJob, *, has_guest: bool = False) -> tuple[str, ...]:
@@ -298,6 +309,7 @@ RECREATE_JOBS = Text("Afterwards, give these guests a new target in Datacenter â
 DELETE_JOBS_ONLINE = Text(
     "On a member: {commands}. This deletes the replicas too; keep both nodes online until it is done"
 )
+_DELETE_ONLY_JOBS = Text("On a member: {commands}. This keeps the disks on {node}, which may hold newer data")
 KEEP_JOBS = Text("Keep the jobs until {node} has no guests: migration and recovery use the replicas")
 TAKE_OUT_OSDS = Text(
     "Mark the OSDs out. Once `ceph osd safe-to-destroy ID` agrees, stop them and run `pveceph osd destroy ID` on {node}, "

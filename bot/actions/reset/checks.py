@@ -8,6 +8,7 @@ from bot.actions.reset import stale
 from bot.actions.reset.facts import Args, Facts
 from bot.cluster.changes.join import lockout
 from bot.cluster.host.identity import Identity
+from bot.cluster.placement._newer_disks import warn_of_recorded
 from bot.cluster.quorum.views import ClusterViews
 from bot.cluster.quorum.votes import votes_needed
 from bot.core.action import Finding, PerNode, Severity, blocker
@@ -30,6 +31,7 @@ def check(args: Args, facts: Facts) -> list[Finding]:
         *_check_mounts(node, facts),
         *_check_ha_services(node, facts),
         *_check_membership(node, facts),
+        *warn_of_recorded(ClusterViews(facts.quorum, facts.members, facts.conf).measures.newer_disks, node),
         *_describe_impact(node, facts),
     ]
 

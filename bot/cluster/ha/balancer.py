@@ -2,11 +2,13 @@
 
 from __future__ import annotations
 
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from typing import ClassVar, Self
 
 from bot.cluster.pve.guest_needs import require_grep_output
 from bot.core.action import CommandResult, ParseError
+
+_TRUE = frozenset({"1", "on", "yes", "true"})
 
 
 @dataclass(frozen=True)
@@ -15,6 +17,7 @@ class LoadBalancer:
     ARGV: ClassVar[tuple[str, ...]] = ("grep", "^crs:", "/etc/pve/datacenter.cfg")
 
     is_on: bool = False
+    moves_on_start: bool = field(default=False, compare=False)
 
     @classmethod
     def parse(cls, output: CommandResult) -> Self:
@@ -23,5 +26,6 @@ class LoadBalancer:
         if key not in {"", "crs"}:
             raise ParseError(f"line 1: {output.stdout[:80]!r}")
         options = dict(part.partition("=")[::2] for part in value.strip().split(","))
-        is_enabled = options.get("ha-auto-rebalance") in {"1", "on", "yes", "true"}
-        return cls(is_enabled and options.get("ha") in {"static", "dynamic"})
+        is_enabled = options.get("ha-auto-rebalance") in _TRUE
+        moves_on_start = options.get("ha-rebalance-on-start") in _TRUE
+        return cls(is_enabled and options.get("ha") in {"static", "dynamic"}, moves_on_start)

@@ -10,11 +10,12 @@ from bot.cluster.changes import guards
 from bot.cluster.ha.checks import from_main_partition
 from bot.cluster.ha.facts import HaFacts, followup_guests
 from bot.cluster.health.reads import NO_ANSWERS
+from bot.cluster.placement._newer_disks import describe_recorded
 from bot.cluster.pve.replication import JobIds, Replication, ReplicationJob, ReplicationStates, format_job_ids
 from bot.cluster.quorum.votes import unchanged_votes
 from bot.core import overrides
 from bot.core.action import Change, Finding, Json, PerNode, Report, Severity, Step, Subcommand, blocker
-from bot.core.i18n import Text
+from bot.core.i18n import Text, join_texts, verbatim
 from bot.core.names import NodeName
 from bot.core.overrides import AcceptedRisks
 
@@ -54,9 +55,12 @@ class _Facts(HaFacts):
     def target(self, job: ReplicationJob) -> NodeName:
         return NodeName(job.target_from(self.home(job) or "") or job.target)
 
-    def may_overwrite(self, job: ReplicationJob) -> bool:
+    def describe_overwrite(self, job: ReplicationJob) -> Text | None:
+        """Name the job if its next run may overwrite newer disks."""
         home = self.home(job)
-        return home is None or not job.has_synced_from(home, self.states.by_node.get(home))
+        if home is None or not job.has_synced_from(home, self.states.by_node.get(home)):
+            return verbatim(job.id)
+        return describe_recorded(self.views.measures.newer_disks, job, self.target(job))
 
 
 def stop_job_step(job: ReplicationJob, on: NodeName, guard: str) -> Step:
@@ -92,11 +96,11 @@ def _check_enable(args: _EnableArgs, facts: _Facts) -> list[Finding]:
     jobs = [job for job in facts.selected(args) if not job.is_enabled]
     if not jobs:
         return [blocker(_ALREADY_ENABLED.format(jobs=args.jobs))]
-    harmful = [job for job in jobs if facts.may_overwrite(job)]
+    harmful = {job: why for job in jobs if (why := facts.describe_overwrite(job))}
     if not harmful:
         return []
     targets = ", ".join(sorted({facts.target(job) for job in harmful}))
-    text = _OVERWRITES.format(jobs=format_job_ids(harmful), nodes=targets)
+    text = _OVERWRITES.format(jobs=join_texts(harmful.values(), ","), nodes=targets)
     refusal = blocker(text, _COPY_FIRST, override=overrides.REPLICATION)
     return overrides.with_offer([refusal], "replication enable", args)
 

@@ -28,7 +28,7 @@ def check_moves(
 ) -> Iterator[Finding]:
     """Warn of each kind of risk once, except those in `skip`, and say what could not be checked.
 
-    A move that would run a disabled replication job is refused unless the requester accepts that. One that would
+    A move that may overwrite newer disks is refused unless the requester accepts that. One that would
     take a volume from another guest is always refused.
     `ha_chooses`: whether the moves of HA guests are only those that HA may choose from.
     """
@@ -51,12 +51,13 @@ def check_moves(
         named = join_texts((DETAIL.format(guest=labels[id_], why=_some(why)) for id_, why in by_guest.items()), ", ")
         text = texts[code].format(node=", ".join(sorted(sources[code])), guests=named)
         finding = Finding(Severity.WARNING, text, risks.FIXES[code], subject=Subject(guests=tuple(by_guest)))
-        loses_data = code == risks.RUNS_DISABLED_JOB.code
+        loses_data = code in risks.DATA_LOSS_CODES
         yield replace(finding, level=Severity.BAD, blocks=True, override=REPLICATION) if loses_data else finding
     yield from _check_hardware(model, moves, ha_chooses=ha_chooses)
     guests = [*{guest.id: guest for guest, _, _ in moves}.values()]
     yield from _check_borrowers(model, guests)
     yield from _unchecked(model, moves)
+    yield from _note_unread_disks(model, moves)
     yield from note_unread_options(model, {target for _, _, target in moves})
 
 
@@ -66,6 +67,17 @@ def _check_borrowers(model: ClusterModel, guests: Sequence[Guest]) -> Iterator[F
         if borrowers := _volumes.describe_borrowers(model, guest):
             text = _volumes.IN_USE.format(guests=DETAIL.format(guest=guest.label, why=borrowers))
             yield replace(blocker(text, _volumes.FIXES[text.code]), subject=Subject(guests=(guest.id,)))
+
+
+def _note_unread_disks(model: ClusterModel, moves: Sequence[Move]) -> Iterator[Finding]:
+    unread = {
+        guest.id: guest
+        for guest, source, target in moves
+        if model.disk_evidence.is_unread(source, target) and target in model.replication_targets(guest)
+    }
+    if unread:
+        why = next(iter(model.disk_evidence.states.errors.values()))
+        yield Finding(Severity.NOTE, _DISKS_UNREAD.format(guests=format_guests(unread.values()), why=why))
 
 
 def note_unread_options(model: ClusterModel, targets: Collection[NodeName]) -> Iterator[Finding]:
@@ -208,7 +220,7 @@ def check_return(
 ) -> list[Finding]:
     """Check that guests fit on `node`. One that is there now is taken to leave first, for the nodes in `via`.
 
-    Only a full storage, a disabled replication job and a volume that another guest uses block, since they do harm.
+    Only a full storage, overwriting newer disks and a volume that another guest uses block, since they do harm.
     The rest warns: the guests ran here before. Versions are compared only if `versions` is set, since the caller
     may be about to update `node`.
     """
@@ -266,8 +278,12 @@ _RAW_OPTIONS_UNREAD = Text(
     code="placement.raw-options-not-checked",
 )
 _OVS_UNREAD = Text("Not checked: the VLANs of Open vSwitch on {nodes}. {why}", code="placement.ovs-not-checked")
+_DISKS_UNREAD = Text(
+    "Not checked: whether the targets hold newer disks of {guests}. {why}", code="placement.disks-not-checked"
+)
 UNCHECKED_CODES = frozenset(
-    text.code for text in (NOT_CHECKED, _NOT_COMPARED, _HARDWARE_UNREAD, _RAW_OPTIONS_UNREAD, _OVS_UNREAD)
+    text.code
+    for text in (NOT_CHECKED, _NOT_COMPARED, _HARDWARE_UNREAD, _RAW_OPTIONS_UNREAD, _OVS_UNREAD, _DISKS_UNREAD)
 )
 _HA_MAY_CHOOSE = Text("{why}, and HA may choose {target}")
 REBALANCES = Text(

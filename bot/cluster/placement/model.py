@@ -9,6 +9,8 @@ from functools import cached_property, partial
 
 from bot.cluster.ha.selection import HaScheduler
 from bot.cluster.host.versions import PveVersion
+from bot.cluster.measures import NewerDisk
+from bot.cluster.placement._newer_disks import DiskEvidence, describe_recorded
 from bot.cluster.placement.facts import PlacementFacts
 from bot.cluster.placement.guest import Guest
 from bot.cluster.pve.guest_needs import Disk, GuestNeeds
@@ -18,6 +20,7 @@ from bot.cluster.pve.replication import Replication, ReplicationJob
 from bot.cluster.pve.resources import QEMU, Resource, Resources
 from bot.cluster.pve.storages import Storage, Storages
 from bot.core.action import NOT_QUERIED, PerNode
+from bot.core.i18n import Text, verbatim
 from bot.core.lazy import LazyValues
 from bot.core.names import NodeName
 
@@ -34,6 +37,7 @@ class ClusterModel:
     Attributes:
         conditions: What the guests' own nodes reported, if they were asked. It adds to the configurations.
         settings: Likewise for bandwidth limits and the replication state.
+        newer_disks: The bot's record of the disks that recoveries have left behind.
     """
 
     resources: Resources = field(default_factory=Resources)
@@ -44,6 +48,8 @@ class ClusterModel:
     versions: PerNode[PveVersion] = NOT_QUERIED
     conditions: PerNode[MoveConditions] = NOT_QUERIED
     settings: PerNode[MigrationSettings] = NOT_QUERIED
+    disk_evidence: DiskEvidence = field(default_factory=DiskEvidence, kw_only=True)
+    newer_disks: tuple[NewerDisk, ...] = field(default=(), kw_only=True)
 
     def guest(self, vmid: int) -> Guest | None:
         """Return a guest on any node, or None if there is none with this ID."""
@@ -182,24 +188,35 @@ class ClusterModel:
 
     def replication_targets(self, guest: Guest) -> frozenset[NodeName]:
         """Return the nodes that the guest replicates to. Only ZFS supports replication."""
-        return self._replication_targets.get(guest.id, frozenset())
-
-    @cached_property
-    def _replication_targets(self) -> Mapping[int, frozenset[NodeName]]:
-        found: dict[int, frozenset[NodeName]] = {}
-        for job in self.replication.jobs:
-            found[job.guest] = found.get(job.guest, frozenset()) | {job.target}
-        return found
+        return frozenset(job.target for job in self._jobs.get(guest.id, ()))
 
     def disabled_job(self, guest: Guest, target: NodeName) -> ReplicationJob | None:
         """Return the disabled replication job that a migration of the guest to `target` would run."""
-        jobs = (job for job in self._disabled_jobs if job.guest == guest.id and job.target_from(guest.node) == target)
-        job = next(jobs, None)
+        job = self._job_to(guest, target)
+        return job if job and not job.is_enabled else None
+
+    def describe_newer_disks(self, guest: Guest, target: NodeName) -> Text | None:
+        """Name the job, enabled or not, with which a migration to `target` would overwrite data that the guest lacks."""
+        job = self._job_to(guest, target)
+        if job is None:
+            return None
+        home = NodeName(guest.node)
+        evidence = self.disk_evidence
+        if not evidence.has_synced(job, home) and evidence.shows_newer_disks(job, home, target):
+            return verbatim(f"{target}: {job.id}")
+        return describe_recorded(self.newer_disks, job, target)
+
+    def _job_to(self, guest: Guest, target: NodeName) -> ReplicationJob | None:
+        """Return the job that a migration runs. Without one, it gives its copies unused names."""
+        job = next((job for job in self._jobs.get(guest.id, ()) if job.target_from(guest.node) == target), None)
         return job if job and (self.local_disks(guest) or not guest.is_known) else None
 
     @cached_property
-    def _disabled_jobs(self) -> tuple[ReplicationJob, ...]:
-        return tuple(job for job in self.replication.jobs if not job.is_enabled)
+    def _jobs(self) -> Mapping[int, list[ReplicationJob]]:
+        by_guest: dict[int, list[ReplicationJob]] = {}
+        for job in self.replication.jobs:
+            by_guest.setdefault(job.guest, []).append(job)
+        return by_guest
 
     def is_older(self, node: NodeName, *, than: NodeName) -> bool:
         """Return whether `node` is known to run an older Proxmox VE, to which live migration may fail (qm(1))."""

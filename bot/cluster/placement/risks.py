@@ -37,6 +37,8 @@ def find_risks(
         yield FAULTY_TARGET, faults
     if job := model.disabled_job(guest, target):
         yield RUNS_DISABLED_JOB, f"{target}: {job.id}"
+    elif newer := model.describe_newer_disks(guest, target):
+        yield _OVERWRITES_NEWER_DISKS, newer
     yield from _host_risks(model, guest, source, target)
 
 
@@ -148,7 +150,16 @@ RUNS_DISABLED_JOB = Text(
     "After a recovery, those may hold the only copy of newer data: {guests}",
     code="placement.runs-disabled-job",
 )
+_OVERWRITES_NEWER_DISKS = Text(
+    "Migrating these guests overwrites their disks on the target, which may hold the only copy of changes from before "
+    "a recovery: {guests}",
+    code="placement.overwrites-newer-disks",
+)
+DATA_LOSS_CODES = frozenset({RUNS_DISABLED_JOB.code, _OVERWRITES_NEWER_DISKS.code})
 FIXES = {
+    _OVERWRITES_NEWER_DISKS.code: Text(
+        "The job's next run overwrites them too. To keep them, run `replication disable JOB` now, and copy what you need"
+    ),
     MAY_REJECT_CONFIG.code: Text("Upgrade the targets first"),
     _NO_SNIPPET.code: Text("Copy the file to the target, or move it to shared storage"),
     _SHUTS_DOWN.code: Text("Choose another target, or cancel the shutdown there with shutdown -c"),

@@ -19,6 +19,7 @@ from bot.cluster.host.clock import Clock
 from bot.cluster.host.versions import PveVersion
 from bot.cluster.operations import failed_moves
 from bot.cluster.placement import facts as placement
+from bot.cluster.placement._newer_disks import DiskEvidence
 from bot.cluster.placement.facts import PlacementFacts
 from bot.cluster.placement.guest import Guest
 from bot.cluster.placement.model import ClusterModel
@@ -77,6 +78,7 @@ class Facts:
     placement: PlacementFacts = field(default_factory=PlacementFacts)
     health: CardFacts = field(default_factory=CardFacts)
     task_history: PerNode[TaskHistory] = field(default=NOT_QUERIED, kw_only=True)
+    disk_evidence: DiskEvidence = field(default_factory=DiskEvidence, kw_only=True)
 
     def of(self, args: Args) -> Evacuation:
         return Evacuation(args, self)
@@ -89,6 +91,7 @@ def followup_facts(args: Args, facts: Facts) -> FollowupReads:
         return {}
     return {
         **placement.followup_facts(views, guests_of=args.node),
+        **facts.disk_evidence.followup_reads(views),
         "resources": {args.node: Resources.ARGV},
         "conditions": {args.node: MoveConditions.argv(args.node)},
         "settings": {args.node: MigrationSettings.argv(args.node)},
@@ -172,6 +175,8 @@ class Evacuation:
             facts.versions,
             facts.conditions,
             facts.settings,
+            disk_evidence=facts.disk_evidence,
+            newer_disks=self.views.measures.newer_disks,
         )
 
     @property

@@ -22,10 +22,10 @@ from bot.cluster.operations.evacuate.obstacles import (
 from bot.cluster.placement.capacity import Intake
 from bot.cluster.placement.checks import lack_of_space
 from bot.cluster.placement.risks import (
+    DATA_LOSS_CODES,
     FAULTY_TARGET,
     MAY_REJECT_CONFIG,
     OLDER_TARGET,
-    RUNS_DISABLED_JOB,
     find_risks,
     has_severe_fault,
 )
@@ -82,9 +82,13 @@ class Placement:
 
     @property
     def overwriting(self) -> tuple[Guest, ...]:
-        """The guests whose migration may run a disabled replication job."""
-        model, nodes = self.evac.model, self.destinations
-        return tuple(guest for guest, _ in self.moves if any(model.disabled_job(guest, to) for to in nodes[guest.id]))
+        """The guests whose migration may overwrite newer disks."""
+        return tuple(guest for guest, _ in self.moves if self._may_overwrite(guest))
+
+    def _may_overwrite(self, guest: Guest) -> bool:
+        model = self.evac.model
+        targets = self.destinations[guest.id]
+        return any(model.disabled_job(guest, node) or model.describe_newer_disks(guest, node) for node in targets)
 
     def arriving(self, target: NodeName) -> tuple[Guest, ...]:
         return tuple(self._by_target.get(target, ()))
@@ -179,7 +183,7 @@ class Placement:
         left = self._uncommitted_bytes(target, stopped_too=not _any_running(group))
         return (
             -sum(ha_priority(evac, guest, target) for guest in group),
-            RUNS_DISABLED_JOB.code in risks,
+            not DATA_LOSS_CODES.isdisjoint(risks),
             intake.expected_memory > intake.free_memory,
             len(risks - {OLDER_TARGET.code, MAY_REJECT_CONFIG.code, FAULTY_TARGET.code}),
             has_severe_fault(evac.model, target),

@@ -15,6 +15,7 @@ from bot.cluster.host.versions import PveVersion
 from bot.cluster.operations import failed_moves
 from bot.cluster.operations.maintenance import failback
 from bot.cluster.placement import facts as placement
+from bot.cluster.placement._newer_disks import DiskEvidence
 from bot.cluster.placement.facts import PlacementFacts
 from bot.cluster.placement.guest import Guest
 from bot.cluster.placement.model import ClusterModel
@@ -61,6 +62,7 @@ class Facts(HaFacts):
     placement: PlacementFacts = field(default_factory=PlacementFacts)
     approved: ApprovedPreconditions = field(default_factory=ApprovedPreconditions)
     task_history: PerNode[TaskHistory] = field(default=NOT_QUERIED, kw_only=True)
+    disk_evidence: DiskEvidence = field(default_factory=DiskEvidence, kw_only=True)
 
     @cached_property
     def model(self) -> ClusterModel:
@@ -73,6 +75,8 @@ class Facts(HaFacts):
             self.versions,
             self.conditions,
             self.settings,
+            disk_evidence=self.disk_evidence,
+            newer_disks=self.views.measures.newer_disks,
         )
 
     @property
@@ -199,14 +203,23 @@ def _followup_migration(args: Args, facts: Facts) -> FollowupReads:
     if not (facts.movable_services(args.node) or is_unplaced):
         return followup_guests(args, facts)
     here = {"conditions": {args.node: MoveConditions.argv(args.node)}} if args.node in facts.views.ring else {}
-    return {**followup_guests(args, facts), **here, **placement.followup_facts(facts.views, guests_of=args.node)}
+    return {
+        **followup_guests(args, facts),
+        **here,
+        **placement.followup_facts(facts.views, guests_of=args.node),
+        **facts.disk_evidence.followup_reads(facts.views),
+    }
 
 
 def followup_return(args: Args, facts: Facts) -> FollowupReads:
     """Request the guest list and, while planning, the configurations of the guests that may return."""
     if facts.approved:
         return _followup_report(args, facts)
-    return {**followup_guests(args, facts), **placement.followup_facts(facts.views)}
+    return {
+        **followup_guests(args, facts),
+        **placement.followup_facts(facts.views),
+        **facts.disk_evidence.followup_reads(facts.views),
+    }
 
 
 def _followup_report(args: Args, facts: Facts) -> FollowupReads:

@@ -18,6 +18,7 @@ from bot.cluster.packages.facts import PackageFacts, subscription_reads
 from bot.cluster.packages.repositories import SourceOrigins, Subscription
 from bot.cluster.packages.space import PackageSpace, UpgradeSize
 from bot.cluster.packages.transaction import PendingUpgrade
+from bot.cluster.placement._newer_disks import DiskEvidence
 from bot.cluster.placement.facts import PlacementFacts
 from bot.cluster.pve.config_digest import ConfigDigest
 from bot.cluster.pve.migration import MoveConditions
@@ -62,6 +63,7 @@ class Facts(gates.Facts, PackageFacts):
     sdn: PerNode[PendingSdn] = field(default_factory=lambda: PerNode({}, {}))
     health: health_checks.CardFacts = field(default_factory=health_checks.CardFacts)
     placement: PlacementFacts = field(default_factory=PlacementFacts)
+    disk_evidence: DiskEvidence = field(default_factory=DiskEvidence)
     bmcs: Bmcs = field(default_factory=Bmcs)
     task_history: PerNode[TaskHistory] = NOT_QUERIED
     kernel_log: PerNode[KernelLog] = NOT_QUERIED

@@ -46,6 +46,9 @@ def _answer(host: HostContext, argv: Argv) -> ProcessOutput | None:
             return _grep_configs(host, pattern, folders)
         case Processor.ARGV | Interfaces.ARGV:
             return ProcessOutput(_CPUINFO if argv == Processor.ARGV else "eno1\nlo\nvmbr0\n")
+        case LoadBalancer.ARGV if options := dict(host.now.pve_of(host.node).files).get("datacenter.cfg"):
+            lines = re.findall(r"(?m)^crs:.*\n", options)
+            return ProcessOutput("".join(lines), "", int(not lines))
         case QemuPackages.ARGV:
             versions = installed_versions(host)
             return ProcessOutput("".join(f"{name}\t{versions[name]}\n" for name in argv[2:] if name in versions))

@@ -14,6 +14,7 @@ _JOB = re.compile(r"^local: ((\d+)-\d+)\n((?:\t.*\n)*)", re.MULTILINE)
 _END = re.compile(r"\t(?:source|target) (\S+)")
 _LOCAL_STORAGE = re.compile(r"^(dir|lvm|zfs)(?:thin|pool)?: (\S+)", re.MULTILINE)
 _INTERVAL_S = 15 * 60
+_WRITTEN_BYTES = 61_440
 _CREATED_S = 1_700_000_000
 
 
@@ -21,8 +22,18 @@ def _answer(host: HostContext, argv: Argv) -> ProcessOutput | None:
     if argv == LocalVolumes.ARGV:
         return ProcessOutput(_local_volumes(host))
     if argv == ZfsDatasets.ARGV:
-        return ProcessOutput("".join(sorted({f"{line.partition('@')[0]}\t0\n" for line in _snapshots(host)})))
+        return ProcessOutput(_datasets(host))
     return ProcessOutput("".join(_snapshots(host))) if argv == ReplicaSnapshots.ARGV else None
+
+
+def _datasets(host: HostContext) -> str:
+    """Show a disk as written since its last snapshot if it holds changes that no other copy has."""
+    written = {line.partition("@")[0]: 0 for line in _snapshots(host)}
+    disks = host.now.disks
+    for copy in disks.copies:
+        if copy.node == host.node and disks.has_unique_writes(copy.vmid, copy.node):
+            written[host.now.layout.guest(copy.vmid).volume.replace(":", "/")] = _WRITTEN_BYTES
+    return "".join(f"{dataset}\t{size}\n" for dataset, size in sorted(written.items()))
 
 
 def _local_volumes(host: HostContext) -> str:
