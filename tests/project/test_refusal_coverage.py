@@ -35,19 +35,21 @@ VOLUMES = (
     "placement.storage-setting",
     "placement.storage-type",
 )
+CONTESTED = ("qdevice.vote-contested",)  # in test_qdevice_vote.py of tests/lab and tests/drills
 # Keyed by action and subcommands; an action alone stands for all of its changes.
 TABLES = {
     "certs": (certs_cases.REFUSALS, certs_cases.TESTED_SEPARATELY, acme_cases.REFUSALS),
     "corosync set replace": (corosync_cases.REFUSALS, corosync_cases.TESTED_SEPARATELY),
     "corosync reload": (reload_cases.REFUSALS, reload_cases.TESTED_SEPARATELY),
-    "corosync restart": (service_cases.RESTART_REFUSALS, service_cases.TESTED_SEPARATELY),
+    "corosync restart": (service_cases.RESTART_REFUSALS, service_cases.TESTED_SEPARATELY, CONTESTED),
     "corosync start": (
         service_cases.START_REFUSALS,
         service_cases.TESTED_SEPARATELY,
         ("corosync.start-second-quorum",),  # in tests/drills
         ("corosync.start-self-fences", "corosync.start-loses-quorum"),  # in tests/actions/corosync
+        ("qdevice.vote-contested-on-join",),  # in tests/cluster/quorum
     ),
-    "corosync stop": (service_cases.STOP_REFUSALS, service_cases.TESTED_SEPARATELY),
+    "corosync stop": (service_cases.STOP_REFUSALS, service_cases.TESTED_SEPARATELY, CONTESTED),
     "create": (create_cases.REFUSALS,),
     "evacuate": (evacuate_cases.REFUSALS, IN_USE, VOLUMES),
     "ha": (ha_cases.REFUSALS, ha_cases.TESTED_WITHOUT_LAB),

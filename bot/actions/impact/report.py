@@ -19,6 +19,7 @@ from bot.cluster.impact.verdicts import GuestImpact, Verdict
 from bot.cluster.packages.summaries import abbreviate
 from bot.cluster.placement.checks import note_unread_hardware, note_unread_options
 from bot.cluster.placement.guest import Guest
+from bot.cluster.quorum._rival_check import check_rivals
 from bot.cluster.quorum.checks import check_forced_quorum, check_margin
 from bot.core.action import NOT_QUERIED, Finding, Json, PerNode, Report, Severity, Subject, Table
 from bot.core.ages import format_age
@@ -87,6 +88,7 @@ def report_node(
         ),
         findings=(
             *_cluster_findings(outage, facts),
+            *check_rivals(facts.views, outage.node),
             *report_old_volumes(facts, outage.node, {guest.id: guest.old_volumes for guest in outage.recovered}),
             *_recovery_findings(outage),
             *warn_of_old_volumes(outage.node, [(impact.guest, impact.old_volumes) for impact in outage.guests]),

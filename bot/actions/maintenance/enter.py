@@ -3,7 +3,8 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
+from functools import cached_property
 
 from bot.actions.maintenance.reporting import STATE_UNKNOWN, build_report
 from bot.cluster.health import changes
@@ -24,8 +25,22 @@ from bot.cluster.operations.maintenance.impact import (
     suggest_evacuate,
 )
 from bot.cluster.pve import protected
+from bot.cluster.quorum._qnetd_choice import rival_power_reads
+from bot.cluster.quorum.views import ClusterViews
 from bot.core import overrides
-from bot.core.action import Finding, FollowupReads, ReminderSpec, Report, Severity, Step, blocker, followups_in
+from bot.core.action import (
+    NOT_QUERIED,
+    Finding,
+    FollowupReads,
+    PerNode,
+    ReminderSpec,
+    Report,
+    Severity,
+    Step,
+    blocker,
+    followups_in,
+)
+from bot.core.bmc import BmcState
 from bot.core.i18n import Text, UserError, verbatim
 
 
@@ -48,12 +63,17 @@ def check(args: Args, facts: Facts) -> list[Finding]:
 @dataclass(frozen=True)
 class EnterFacts(Facts):
     dependencies: CardFacts = field(default_factory=CardFacts)
+    rival_power: PerNode[BmcState] = field(default=NOT_QUERIED, kw_only=True)
+
+    @cached_property
+    def views(self) -> ClusterViews:
+        return replace(super().views, bmc=self.rival_power)
 
 
 def followup_with_health(args: Args, facts: EnterFacts) -> FollowupReads:
     is_planning = not facts.approved and not facts.is_requested(args.node)
     health = changes.followup_facts(facts.dependencies) if is_planning else {}
-    return {**followup_facts(args, facts), **followups_in("dependencies", health)}
+    return {**followup_facts(args, facts), **followups_in("dependencies", health), **rival_power_reads(facts.views)}
 
 
 def check_with_health(args: Args, facts: EnterFacts) -> list[Finding]:

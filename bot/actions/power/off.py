@@ -18,6 +18,7 @@ from bot.cluster.operations.fencing import (
 )
 from bot.cluster.packages.summaries import abbreviate
 from bot.cluster.placement.messages import format_guests
+from bot.cluster.quorum._rival_check import check_rivals
 from bot.cluster.quorum.votes import as_votes
 from bot.core.action import Finding, Severity, Votes, blocker
 from bot.core.bmc import Power
@@ -42,6 +43,7 @@ def check_cut(node: NodeName, facts: Facts, *, is_cycle: bool) -> list[Finding]:
         *check_protected(node, facts),
         *_warn_of_life(outage, facts),
         *_describe_guests(outage, is_cycle=is_cycle),
+        *check_rivals(facts.views, node),
         *_describe_others(outage),
         *describe_ceph(node, facts),
         *check_manager(outage.ceph, node),

@@ -18,7 +18,7 @@ from bot.cluster.pve.args import GuestIds
 from bot.cluster.pve.run_record import RunRecord
 from bot.cluster.pveceph.health import check_health, cluster_status
 from bot.cluster.pveceph.steps import unset_noout, wait_for_daemons
-from bot.cluster.quorum.votes import votes_with
+from bot.cluster.quorum.votes import likely_votes_with
 from bot.core import overrides
 from bot.core.action import Change, Finding, FollowupReads, Json, Report, Severity, Step, Subcommand, Votes, blocker
 from bot.core.i18n import Text, verbatim
@@ -242,7 +242,7 @@ def _describe_undo(args: Args, facts: Facts) -> Text:
 
 def _predict_votes(args: Args, facts: ReturnFacts) -> tuple[Votes | None, Votes | None]:
     now, _ = gates.predict_votes(args.node, facts)
-    return now, votes_with(facts.views, args.node) if now and facts.powers_on(args.node) else now
+    return now, likely_votes_with(facts.views, args.node) if now and facts.powers_on(args.node) else now
 
 
 def _result(args: Args, before: Facts, after: Facts) -> Report:

@@ -14,6 +14,7 @@ from __future__ import annotations
 from dataclasses import replace
 
 from bot.cluster.conf.model import CorosyncConf
+from bot.cluster.quorum._qnetd_choice import is_large_enough
 from bot.cluster.quorum.qdevice import QdeviceDaemon
 from bot.cluster.quorum.quorumtool import QdeviceVotes, QuorumView
 from bot.cluster.quorum.views import ClusterViews
@@ -101,7 +102,7 @@ def is_eligible(views: ClusterViews, view: QuorumView) -> bool:
     ffsplit never votes for fewer than half of the nodes (qnetd-algo-ffsplit.c, qnetd_algo_ffsplit_partition_cmp).
     """
     device = views.file.device if views.file else None
-    return device is not None and (device.algorithm == "lms" or 2 * len(view.members) >= len(views.ids))
+    return device is not None and is_large_enough(views, len(view.members))
 
 
 def vote_denied(views: ClusterViews, daemons: PerNode[QdeviceDaemon]) -> list[Finding]:

@@ -6,6 +6,7 @@ from collections.abc import Iterable
 from dataclasses import dataclass, replace
 
 from bot.cluster.conf.model import CorosyncConf
+from bot.cluster.quorum._qnetd_choice import is_large_enough, rivals_with, rivals_without
 from bot.cluster.quorum.quorumtool import QdeviceVotes, Quorum, QuorumView
 from bot.cluster.quorum.views import ClusterViews
 from bot.core.action import PerNode, Votes
@@ -63,17 +64,23 @@ def min_expected_votes(view: QuorumView) -> int:
     return sum(member.votes for member in view.members) + (view.qdevice.worth if view.qdevice else 0)
 
 
+def initial_expected_votes(conf: CorosyncConf) -> int:
+    """Return the node list's votes. Only default device votes are added (corosync 3.1.9, votequorum_readconfig)."""
+    return conf.votes + (len(conf.nodes) - 1 if _has_default_device_votes(conf) else 0)
+
+
+def _has_default_device_votes(conf: CorosyncConf) -> bool:
+    return conf.device is not None and conf.root.last("quorum", "device", "votes") is None
+
+
 def predict_reload(view: QuorumView, conf: CorosyncConf) -> QuorumView:
     """Predict `view` after loading `conf`: corosync expects the listed votes, or `min_expected_votes` if higher."""
     cast, worth = view.qdevice.cast if view.qdevice else 0, conf.device.votes if conf.device else 0
-    listed = conf.votes
-    if conf.device and conf.root.last("quorum", "device", "votes") is None:
-        # Only default device votes are added to the node list's (corosync 3.1.9, votequorum_readconfig).
+    if _has_default_device_votes(conf):
         worth = len(conf.nodes) - 1
-        listed += worth
     new_cast = worth if cast else 0
     seen = replace(view, qdevice=QdeviceVotes(new_cast, worth), total=view.total - cast + new_cast)
-    expected = max(listed, min_expected_votes(seen))
+    expected = max(initial_expected_votes(conf), min_expected_votes(seen))
     needed = votes_needed(expected)
     return replace(seen, expected=expected, needed=needed, quorate=seen.total >= needed)
 
@@ -110,17 +117,24 @@ def as_votes(view: QuorumView) -> Votes:
     return Votes(view.total, view.expected, view.needed, view.quorate, failure_tolerance(view))
 
 
+def _without_qdevice(view: QuorumView) -> QuorumView:
+    return replace(view, total=sum(member.votes for member in view.members), qdevice=None)
+
+
 def weakest_peer_view(views: ClusterViews, node: NodeName) -> QuorumView | None:
     """Return the current view of the other member that counts the fewest votes.
 
-    A QDevice vote counts only on the nodes it serves, and not at all if qnetd runs on `node`.
+    A QDevice vote counts only on the nodes it serves, and not at all if qnetd runs on `node` or may withdraw the
+    vote once `node` has left.
     """
     best, ring = views.best, views.ring
     if best is None:
         return None
-    bare = replace(best, total=sum(member.votes for member in best.members), qdevice=None)
+    bare = _without_qdevice(best)
     node_id = views.ids.get(node)
     if node_id and node_id == best.qnetd_node_id:
+        return bare
+    if views.online(node) and (rivals_without(views, node) or not is_large_enough(views, len(best.members) - 1)):
         return bare
     reported = {view.node_id: view for view in ring.values()}
     peer_views = []
@@ -154,14 +168,17 @@ def votes_without(views: ClusterViews, node: NodeName, *, runs_qnetd: bool = Fal
     if view is None:
         return None
     if runs_qnetd:
-        view = replace(view, total=sum(member.votes for member in view.members), qdevice=None)
+        view = _without_qdevice(view)
     survivors = tuple(member for member in view.members if member.id != views.ids.get(node))
     left = view.total - node_votes(views, node)
     return as_votes(replace(view, members=survivors, total=left, quorate=view.quorate and left >= view.needed))
 
 
 def votes_with(views: ClusterViews, node: NodeName) -> Votes | None:
-    """Predict the votes once the listed `node` is a member; None if no node has a view. Joining undoes `expected`."""
+    """Predict the votes once the listed `node` is a member; None if no node has a view. Joining undoes `expected`.
+
+    A QDevice vote that the members lack today is not counted on. `likely_votes_with` adds it.
+    """
     best, file = views.best, views.file
     if best is None or file is None or node not in file.nodes:
         return None
@@ -169,8 +186,39 @@ def votes_with(views: ClusterViews, node: NodeName) -> Votes | None:
         return as_votes(best)
     own = node_votes(views, node)
     expected = max(best.expected, predict_reload(best, file).expected)
+    if rivals_with(views, node):
+        best = _without_qdevice(best)
     present, needed = best.total + own, best.needed if expected == best.expected else votes_needed(expected)
     return Votes(present, expected, needed, present >= needed, count_tolerated_failures((*voters(best), own), needed))
+
+
+def votes_with_qdevice(views: ClusterViews, node: NodeName) -> Votes | None:
+    """Predict the votes if qnetd sides with a partition without quorum once `node` joins it, or starts it alone.
+
+    Return None if qnetd would not. Whether it can be reached is for the caller to judge.
+    """
+    best, file = views.best, views.file
+    if file is None or file.device is None or (best and best.quorate):
+        return None
+    votes = [member.votes for member in best.members] if best else []
+    votes.append(node_votes(views, node))
+    if not is_large_enough(views, len(votes)) or rivals_with(views, node):
+        return None
+    votes.append(file.device.votes)
+    expected = max(initial_expected_votes(file), best.expected if best else 0, sum(votes))
+    needed = votes_needed(expected)
+    return Votes(sum(votes), expected, needed, sum(votes) >= needed, count_tolerated_failures(votes, needed))
+
+
+def likely_votes_with(views: ClusterViews, node: NodeName) -> Votes | None:
+    """Like `votes_with`, but with a QDevice vote that the join can win. Announce this quorum, but do not wait for it."""
+    votes, best = votes_with(views, node), views.best
+    if votes is None or best is None or views.online(node):
+        return votes
+    is_split = views.by_node.keys() != views.ring.keys()
+    if is_large_enough(views, len(best.members)) and not is_split:
+        return votes  # a working QDevice would be voting already
+    return votes_with_qdevice(views, node) or votes
 
 
 def unchanged_votes(quorum: PerNode[Quorum]) -> tuple[Votes | None, Votes | None]:

@@ -5,6 +5,7 @@ from __future__ import annotations
 from bot.actions.corosync.service import restart, start, stop
 from bot.actions.corosync.service._replication import StartArgs
 from bot.cluster.operations.corosync_service.facts import Args, Facts, RestartArgs
+from bot.cluster.quorum._qnetd_choice import rival_power_reads
 from bot.core.action import Change, Subcommand, change_from_module
 from bot.core.i18n import Text
 
@@ -13,6 +14,7 @@ RESTART = Subcommand(
     summary=Text("Restart corosync, one node at a time"),
     args=RestartArgs,
     facts=Facts,
+    followup_reads=lambda _args, facts: rival_power_reads(facts.views),
     report=restart.report,
     change=Change(
         summary=restart.summarize,
@@ -40,6 +42,7 @@ STOP = Subcommand(
     summary=Text("Stop corosync on a node if the others keep quorum"),
     args=Args,
     facts=Facts,
+    followup_reads=lambda _args, facts: rival_power_reads(facts.views),
     report=stop.report,
     change=change_from_module(stop, stop.check, settle_s=stop.SETTLE_S, failure_report=stop.failure_report),
 )

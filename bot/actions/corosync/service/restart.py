@@ -13,6 +13,7 @@ from bot.cluster.ha.watchdog import check_left_disarmed
 from bot.cluster.operations.corosync_service import checks, messages
 from bot.cluster.operations.corosync_service.facts import Facts, RestartArgs
 from bot.cluster.operations.corosync_service.guards import before_restart
+from bot.cluster.quorum._rival_check import require_no_rivals
 from bot.cluster.quorum.quorumtool import QuorumView
 from bot.cluster.quorum.votes import as_votes
 from bot.core.action import Finding, Json, Report, Severity, Step, Votes, blocker
@@ -119,7 +120,9 @@ def _check_node(node: NodeName, best: QuorumView, facts: Facts) -> Iterator[Find
     yield from checks.require_fact(node, facts.writable, messages.FACT_WRITES)
     yield from checks.require_conf_facts(node, facts.shared, facts.local, facts.conf, facts.change)
     left = facts.remaining_votes(node)
-    if best.quorate and facts.in_ring(node) and left < best.needed:
+    if contested := require_no_rivals(facts.views, node):
+        yield from contested
+    elif best.quorate and facts.in_ring(node) and left < best.needed:
         yield blocker(LOSES_QUORUM.format(node=node, left=left, needed=best.needed), MANUAL_FIX.format(node=node))
     view = facts.view(node)
     if view is not None and view.quorate and node in facts.writable.by_node and not facts.is_writable(node):

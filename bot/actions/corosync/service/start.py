@@ -10,20 +10,25 @@ from bot.actions.corosync.service.table import node_table, report_data
 from bot.cluster.conf.files import config_version
 from bot.cluster.conf.lint.engine import lint
 from bot.cluster.conf.model import CorosyncConf
+from bot.cluster.host.reachability import Paths, Port, PortState
 from bot.cluster.operations.boot_check import with_split
 from bot.cluster.operations.corosync_service import checks, messages
 from bot.cluster.operations.corosync_service.checks import LINT_ERROR
 from bot.cluster.operations.corosync_service.facts import Args, Facts
 from bot.cluster.operations.corosync_service.guards import before_start
 from bot.cluster.quorum import qdevice_votes
+from bot.cluster.quorum._qnetd_choice import rivals_with
+from bot.cluster.quorum._rival_check import advise_on_rivals
 from bot.cluster.quorum.quorumtool import QuorumView
 from bot.cluster.quorum.votes import (
     as_votes,
     count_tolerated_failures,
+    initial_expected_votes,
     min_expected_votes,
     node_votes,
     voters,
     votes_needed,
+    votes_with_qdevice,
 )
 from bot.core import overrides
 from bot.core.action import Finding, FollowupReads, Json, Report, Severity, Step, Votes, blocker
@@ -31,10 +36,23 @@ from bot.core.i18n import Text
 from bot.core.names import NodeName
 
 SETTLE_S = 30
+_DEFAULT_QNETD_PORT = 5403  # corosync-qdevice(8)
 
 
 def followup_reads(args: Args, facts: Facts) -> FollowupReads:
-    return {**_second_quorum.followup_reads(args, facts), **_replication.followup_reads(args, facts)}
+    reads = {**_second_quorum.followup_reads(args, facts), **_replication.followup_reads(args, facts)}
+    port = _qnetd_port(facts)
+    if port and facts.runs(args.node) is False and votes_with_qdevice(facts.views, args.node):
+        reads["start_qnetd"] = {args.node: Paths.argv((), (port,))}
+    return reads
+
+
+def _qnetd_port(facts: Facts) -> Port | None:
+    file = facts.views.file
+    if not (file and file.device and file.device.host):
+        return None
+    setting = file.root.last("quorum", "device", "net", "port")
+    return Port(file.device.host, int(setting.value) if setting and setting.value.isdecimal() else _DEFAULT_QNETD_PORT)
 
 
 def summarize(args: Args, facts: Facts) -> Text:
@@ -42,9 +60,12 @@ def summarize(args: Args, facts: Facts) -> Text:
 
 
 def plan(args: Args, facts: Facts) -> tuple[Step, ...]:
-    after = _votes_after_join(args, facts)
+    # qnetd may be voting for a partition that the bot cannot see, so the step does not wait for a new vote.
+    after = _assured_votes(args, facts)
     argv = scripts.start(members=_member_count(facts) + 1, quorate=after.quorate)
     title = (START if after.quorate else START_WITHOUT_QUORUM).format(node=args.node)
+    if _needs_new_vote(args, facts):
+        title = _START_AND_JOIN.format(node=args.node)
     lines = before_start(args.node, facts)
     return (
         Step(
@@ -82,13 +103,28 @@ def _member_count(facts: Facts) -> int:
 
 
 def _votes_after_join(args: Args, facts: Facts) -> Votes:
-    """Predict the votes once the node has joined. A join never lowers the expected votes."""
+    """Predict the votes once the node has joined, with the QDevice's if the join can win them."""
+    probe = facts.start_qnetd.by_node.get(args.node)
+    if probe and PortState.OPEN not in probe.ports.values():
+        return _assured_votes(args, facts)
+    return votes_with_qdevice(facts.views, args.node) or _assured_votes(args, facts)
+
+
+def _needs_new_vote(args: Args, facts: Facts) -> bool:
+    """Return whether the predicted quorum rests on a vote that the QDevice has yet to cast."""
+    return _votes_after_join(args, facts).quorate and not _assured_votes(args, facts).quorate
+
+
+def _assured_votes(args: Args, facts: Facts) -> Votes:
+    """Predict the votes after the join if the QDevice casts no new vote. A join never lowers the expected votes."""
     best, own = facts.views.best, node_votes(facts.views, args.node)
     file = facts.views.file
     if best and file and qdevice_votes.is_suspended(facts.views, best):
         # The node brings the QDevice's votes back, and corosync expects them whether or not they are cast.
         restored = qdevice_votes.restored(best, file)
         best = replace(restored, expected=max(best.expected, min_expected_votes(restored) + own))
+    if best and rivals_with(facts.views, args.node):
+        best = qdevice_votes.suspended(best)
     others = voters(best) if best else ()
     present = (best.total if best else 0) + own
     expected = max(_expected_votes(best, file), present)
@@ -99,7 +135,7 @@ def _votes_after_join(args: Args, facts: Facts) -> Votes:
 def _expected_votes(best: QuorumView | None, file: CorosyncConf | None) -> int:
     if best is not None:
         return best.expected
-    return file.votes if file else 0
+    return initial_expected_votes(file) if file else 0
 
 
 def describe_undo(args: Args, _facts: Facts) -> Text:
@@ -178,6 +214,8 @@ def _notes(args: Args, facts: Facts) -> Iterator[Finding]:
     before, after = predict_votes(args, facts)
     if after is not None and after.quorate and before and before.quorate:
         yield Finding(Severity.NOTE, KEEPS_QUORUM.format(**_vote_values(after)))
+    elif after is not None and _needs_new_vote(args, facts):
+        yield Finding(Severity.WARNING, _MAY_GAIN_QUORUM.format(**_vote_values(after)))
     elif after is not None and after.quorate:
         yield Finding(Severity.WARNING, GAINS_QUORUM.format(**_vote_values(after)))
     elif after is not None and before and before.quorate:
@@ -187,7 +225,10 @@ def _notes(args: Args, facts: Facts) -> Iterator[Finding]:
 
 
 def _quorum_loss(node: NodeName, after: Votes, facts: Facts) -> Finding:
-    """Refuse only if a member would reset itself. Otherwise this is the way back when the QDevice is gone for good."""
+    """Refuse if a rival is the cause or a member would reset itself. Otherwise this is the way back without qnetd."""
+    if rivals := rivals_with(facts.views, node):
+        text = _LOSES_VOTE.format(node=node, rivals=", ".join(rivals))
+        return blocker(text, advise_on_rivals(facts.views, rivals), command="diagnose")
     text = _LOSES_QUORUM.format(node=node, **_vote_values(after))
     armed = [name for name in facts.watchdogs.armed if facts.in_ring(NodeName(name))]
     if armed:
@@ -261,6 +302,7 @@ OTHER_FILE = Text(
 SUMMARY = Text("Start corosync on {node} in {cluster}")
 START = Text("Start corosync on {node} and wait for quorum and a writable /etc/pve")
 START_WITHOUT_QUORUM = Text("Start corosync on {node} and wait for it to join (no quorum yet)")
+_START_AND_JOIN = Text("Start corosync on {node} and wait for it to join")
 UNDO = Text("Stop it again: /pve-cluster corosync stop --node {node}")
 
 CANNOT_START = Text("corosync cannot be started there yet. Find the cause: /pve-cluster diagnose")
@@ -277,6 +319,16 @@ GAINS_QUORUM = Text(
     "The cluster will regain quorum: {present} {present:vote|votes}, {needed} needed. Guests set to start at "
     "boot and tasks waiting for /etc/pve may then start.",
     code="corosync.start-gains-quorum",
+)
+_MAY_GAIN_QUORUM = Text(
+    "The cluster will regain quorum if the QDevice votes for it: {present} {present:vote|votes}, {needed} needed. "
+    "Guests set to start at boot and tasks waiting for /etc/pve may then start.",
+    code="corosync.start-gains-qdevice-vote",
+)
+_LOSES_VOTE = Text(
+    "Once {node} joins, the QDevice chooses again and may prefer the partition of {rivals}. The cluster would lose "
+    "quorum",
+    code="qdevice.vote-contested-on-join",
 )
 STILL_NO_QUORUM = Text(
     "The cluster will still have no quorum: {present} {present:vote|votes}, {needed} needed",

@@ -18,6 +18,7 @@ from bot.cluster.ha.status import Ha
 from bot.cluster.operations.corosync_service import checks, messages
 from bot.cluster.operations.corosync_service.facts import Args, Facts
 from bot.cluster.operations.corosync_service.guards import before_stop
+from bot.cluster.quorum._rival_check import require_no_rivals
 from bot.cluster.quorum.quorumtool import QuorumView
 from bot.cluster.quorum.votes import as_votes, votes_without
 from bot.core.action import Finding, Json, Report, Severity, Step, Votes, blocker
@@ -107,6 +108,8 @@ def _check_quorum(args: Args, facts: Facts) -> Iterator[Finding]:
     if rival := _rival(facts):
         others = ", ".join(node for node, id_ in facts.ids.items() if id_ in rival.member_ids)
         yield Finding(Severity.WARNING, _SPLIT_BRAIN.format(node=args.node, others=others))
+    elif contested := require_no_rivals(facts.views, args.node):
+        yield from contested
     elif best.quorate and left < best.needed:
         yield blocker(LOSES_QUORUM.format(node=args.node, left=left, needed=best.needed), BRING_BACK)
     elif best.quorate:

@@ -29,6 +29,7 @@ from bot.cluster.quorum.quorumtool import Quorum, QuorumView
 from bot.cluster.quorum.views import ClusterViews
 from bot.cluster.quorum.votes import votes_left, weakest_peer_view
 from bot.core.action import NOT_QUERIED, Json, PerNode
+from bot.core.bmc import BmcState
 from bot.core.names import NodeName
 
 
@@ -70,8 +71,10 @@ class Facts:
     ha_package: PerNode[HaPackage]
     lrm: PerNode[Lrms]
     clocks: PerNode[Clock] = field(default=NO_CLOCKS, kw_only=True)
+    rival_power: PerNode[BmcState] = field(default=NOT_QUERIED, kw_only=True)
     # Follow-ups of `corosync start`. A subclass's field of the same name would inherit the default, and not be read.
     start_paths: PerNode[Paths] = field(default=NOT_QUERIED, kw_only=True)
+    start_qnetd: PerNode[Paths] = field(default=NOT_QUERIED, kw_only=True)
     start_replication: PerNode[Replication] = field(default=NOT_QUERIED, kw_only=True)
     start_usage: PerNode[ClusterUsage] = field(default=NOT_QUERIED, kw_only=True)
 
@@ -82,7 +85,7 @@ class Facts:
 
     @cached_property
     def views(self) -> ClusterViews:
-        return ClusterViews(self.quorum, self.members, self.conf)
+        return ClusterViews(self.quorum, self.members, self.conf, self.rival_power)
 
     @property
     def copies(self) -> ConfCopies:

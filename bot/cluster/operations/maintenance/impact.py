@@ -19,6 +19,7 @@ from bot.cluster.placement.obstacles import departure_obstacles
 from bot.cluster.pve.migration import GuestConditions
 from bot.cluster.pve.resources import QEMU, Resource
 from bot.cluster.pveceph import shutdown
+from bot.cluster.quorum._rival_check import check_rivals
 from bot.cluster.quorum.votes import as_votes, votes_without
 from bot.core.action import Finding, Severity
 from bot.core.i18n import Text
@@ -312,6 +313,8 @@ def _check_quorum(room: MigrationForecast) -> Iterator[Finding]:
     numbers = {"node": room.node, "now": now.present, "after": after.present, "needed": after.needed}
     if after.quorate:
         yield Finding(Severity.NOTE, KEEPS_QUORUM.format(failures=FAILURE_COUNT.format(n=after.survives), **numbers))
+    elif contested := check_rivals(room.facts.views, room.node):
+        yield from contested
     else:
         yield Finding(Severity.WARNING, LOSES_QUORUM.format(**numbers), RESTORE_NODES_FIRST)
 

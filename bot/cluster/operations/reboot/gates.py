@@ -27,6 +27,8 @@ from bot.cluster.operations.maintenance.impact import LOSES_QUORUM, format_list
 from bot.cluster.pve.guests import Guests
 from bot.cluster.pve.resources import Resources
 from bot.cluster.pve.tasks import HARMLESS_TYPES, TRANSFER_TYPES, BackupJobs, Tasks
+from bot.cluster.quorum._qnetd_choice import rival_power_reads
+from bot.cluster.quorum._rival_check import require_no_rivals
 from bot.cluster.quorum.quorumtool import QuorumView
 from bot.cluster.quorum.votes import as_votes, predict_reload, votes_without
 from bot.core.action import (
@@ -103,7 +105,7 @@ def followup_facts(node: NodeName, facts: Facts) -> FollowupReads:
     if node not in facts.identity.by_node:
         return {}
     own = {"resources": {node: Resources.ARGV}, "tasks": {node: Tasks.ARGV}, "backups": {node: BackupJobs.ARGV}}
-    return {**own, **followup_logins(facts)}
+    return {**own, **followup_logins(facts), **rival_power_reads(facts.views)}
 
 
 def followup_logins(facts: Facts) -> FollowupReads:
@@ -224,7 +226,9 @@ def _check_margin(node: NodeName, best: QuorumView, facts: Facts) -> Iterator[Fi
     (_, after), file = predict_votes(node, facts), facts.views.file
     if after is None:
         return
-    if offline := format_list([*facts.offline_peers(node)]):
+    if contested := require_no_rivals(facts.views, node):
+        yield from contested
+    elif offline := format_list([*facts.offline_peers(node)]):
         needed = max(after.needed, predict_reload(best, file).needed if file else 0)
         if after.quorate and after.present >= needed:
             text = OFFLINE_TOLERATED.format(nodes=offline, node=node, after=after.present, needed=needed)

@@ -21,6 +21,7 @@ from bot.cluster.packages.summaries import abbreviate
 from bot.cluster.packages.transaction import PackageChange, PendingUpgrade, PinnedUpgrade
 from bot.cluster.pve.schedule import daily_gaps_s
 from bot.cluster.pve.tasks import BackupJob, BackupJobs, Tasks
+from bot.cluster.quorum._qnetd_choice import rival_power_reads
 from bot.core import scope_check
 from bot.core.action import NOT_QUERIED, Finding, FollowupReads, PerNode, Severity, blocker
 from bot.core.i18n import Text
@@ -51,7 +52,11 @@ def child_followups(remaining: Sequence[NodeScope], facts: ChildFacts) -> Follow
 
 def recheck_followups(scope: Scope, facts: ChildFacts) -> FollowupReads:
     """Request the reads for all nodes at once. `ahead_of_turn` selects those of one."""
-    return {**survey.followup_reads([work.node for work in scope.nodes], facts), **_package_reads(scope.nodes, facts)}
+    return {
+        **survey.followup_reads([work.node for work in scope.nodes], facts),
+        **_package_reads(scope.nodes, facts),
+        **rival_power_reads(facts.views),
+    }
 
 
 def ahead_of_turn(node: NodeName, facts: ChildFacts) -> ChildFacts:

@@ -11,6 +11,7 @@ from bot.cluster.operations.reboot.plan import NodeChange
 from bot.cluster.operations.rollout import survey
 from bot.cluster.operations.rollout.args import Args
 from bot.cluster.operations.rollout.plan import Rollout, RunCheck, selected_nodes
+from bot.cluster.quorum._qnetd_choice import rival_power_reads
 from bot.core.action import AnySubcommand, Change, Subcommand
 from bot.core.i18n import Text
 
@@ -43,7 +44,10 @@ def with_rollout(
         summary=summary,
         args=args,
         facts=Facts,
-        followup_reads=lambda given, facts: survey.followup_reads(selected_nodes(given, facts), facts),
+        followup_reads=lambda given, facts: {
+            **survey.followup_reads(selected_nodes(given, facts), facts),
+            **rival_power_reads(facts.views),
+        },
         report=_never_runs,
         change=change,
     )
