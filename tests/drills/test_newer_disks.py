@@ -73,6 +73,12 @@ def test_move_to_the_old_node_needs_accept(line):
     assert_needs_accept(play(RETURNED), line, OVERWRITES)
 
 
+def test_leaving_maintenance_needs_accept_if_a_rule_draws_the_guest_back():
+    drill = play(f"{RETURNED}; console pve01 ha-manager crm-command node-maintenance enable pve02")
+    write_files(drill, PREFERS_OLD_NODE)
+    assert_needs_accept(drill, "maintenance leave pve02", OVERWRITES)
+
+
 def test_another_target_is_preferred():
     assert play(f"{RETURNED}; type guest migrate 202").request.plan.preconditions["target"] == "pve01"
     assert play(f"{RETURNED}; type evacuate pve03; {RUN}").site.hosts_of(202) == ["pve01"]

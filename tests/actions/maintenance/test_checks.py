@@ -100,8 +100,11 @@ def test_every_refusal_has_a_test_case(subcommand: str, check: object, seen: dic
     stranger = Args(NodeName("pve09"))
     assert callable(check)
     assert blocking(check(stranger, facts())) == {"maintenance.unknown-node"}
-    in_placement_tests = {"placement.runs-disabled-job", "placement.volume-in-use"}
-    assert refusal_codes("maintenance", subcommand) == {*seen, "maintenance.unknown-node", *in_placement_tests}
+    in_placement_tests = {"placement.runs-disabled-job", "placement.overwrites-newer-disks", "placement.volume-in-use"}
+    in_drills = {"qdevice.vote-contested"} if subcommand == "enter" else set()
+    assert (
+        refusal_codes("maintenance", subcommand) == {*seen, "maintenance.unknown-node", *in_placement_tests} | in_drills
+    )
 
 
 def test_all_blockers_are_reported_together() -> None:
