@@ -7,11 +7,14 @@ import os
 import re
 from collections import Counter
 from concurrent.futures import ProcessPoolExecutor
+from contextlib import nullcontext
+from functools import partial
 
 from bot.app.logs import log_to_stderr
 from tests.drills.clusters import ALL
 from tests.drills.drill import play
-from tests.drills.oracle import DrillFailedError, LimitReachedError
+from tests.drills.mutants import MUTANTS, remove_guard
+from tests.drills.oracle import DrillFailedError, Limit, LimitReachedError
 from tests.drills.search import BATCH, run_batch, shrink
 from tests.drills.way_out import find_way_out, single_faults
 
@@ -22,6 +25,8 @@ def main():
     parser.add_argument("--seed", type=int, default=0, help=f"the first seed; each gives {BATCH} drills")
     parser.add_argument("--workers", type=int, default=os.cpu_count(), help="the number of processes")
     parser.add_argument("--no-shrink", action="store_true", help="print failed drills as they ran")
+    parser.add_argument("--excused", action="store_true", help="also print the drills that end at a documented limit")
+    parser.add_argument("--without", choices=MUTANTS, help="remove this guard from the bot in the random drills")
     parser.add_argument("--way-out", action="store_true", help="instead, follow the buttons after every single fault")
     parser.add_argument("--replay", metavar="SCRIPT", help="play one script, and print what the bot says")
     options = parser.parse_args()
@@ -55,21 +60,28 @@ def _way_out_error(case):
     return None
 
 
+def _run_batch_without(guard, seed):
+    with remove_guard(guard) if guard else nullcontext():
+        return run_batch(seed)
+
+
 def _search(options):
     seeds = range(options.seed, options.seed + (options.count + BATCH - 1) // BATCH)
-    statistics = Counter()
+    statistics = Counter({("documented limits", str(limit)): 0 for limit in Limit})
     failures = Counter()
     scripts = []
     with ProcessPoolExecutor(options.workers) as pool:
-        for seed, results in zip(seeds, pool.map(run_batch, seeds), strict=True):
-            statistics += results.statistics
+        for results in pool.map(partial(_run_batch_without, options.without), seeds):
+            statistics.update(results.statistics)
             scripts += results.scripts
             for failure in results.failures:
                 kind = re.sub(r"\d+| --[a-z-]+", "", failure.message)
                 failures[kind] += 1
-                if failures[kind] == 1:
-                    script = failure.script if options.no_shrink else shrink(failure)
-                    print(f"Seed {seed}: {failure.message}\n  --replay '{script}'", flush=True)
+                must_shrink = failures[kind] == 1 and not (options.no_shrink or options.without)
+                script = shrink(failure) if must_shrink else failure.script
+                print(f"Drill {failure.number}: {failure.message}\n  --replay '{script}'", flush=True)
+            for limit, script in results.excused if options.excused else ():
+                print(f"Excused: {limit}\n  --replay '{script}'", flush=True)
             if len(scripts) % 100 == 0:
                 print(f"{len(scripts)} drills, {failures.total()} failed", flush=True)
     for topic in sorted({topic for topic, _ in statistics}):

@@ -12,6 +12,7 @@ from bot.demo.cluster.simulated import SimulatedCluster
 # quorumtool and ha-manager print the time of day, which no guard reads.
 _TIME_OF_DAY = re.compile(r"\w{3} \w{3} [ \d]\d \d\d:\d\d:\d\d \d{4}")
 _DEADLINE = re.compile(r"\[ \$\(date \+%s\) -le (\d+) \]")
+_DOWNTIME_S = 120
 _MAX_SCRIPTS = 5000
 _GUARD_RUNS = defaultdict(lambda: deque(maxlen=40))
 _AUTHORITIES = {}
@@ -23,6 +24,7 @@ class CachedCluster(SimulatedCluster):
     def __init__(self, state, clock):
         super().__init__(state, clock, NONE, pace=0)
         self._authorities = _AUTHORITIES.setdefault(state.layout.nodes, self._authorities)  # keys are slow to make
+        self._downtime_s = _DOWNTIME_S
         self._boot_numbers = count()
         self._boots = {host: self._next_boot_id() for host in self._boots}
 

@@ -47,6 +47,7 @@ TYPED = {
     "corosync restart --node {node}": 2,
     "corosync reload": 1,
     "corosync set totem.token=5000": 1,
+    "links remove 0": 0.5,
     "links remove 1": 0.5,
     "links test 0 --node {node}": 0.5,
     "qdevice setup 10.0.1.100": 0.5,

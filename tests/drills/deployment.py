@@ -27,7 +27,7 @@ _ABOUT_THE_BOT = {"ack", "snooze", "history", "requests", "audit", "help"}
 class Deployment(RolloutHarness):
     """Only one exists at a time, because all share a database.
 
-    `observer` provides `sleep`, `before_step` and `on_result`.
+    `observer` provides `sleep`, `before_step`, `within_step` and `on_result`.
     """
 
     def __init__(self, site, observer):
@@ -39,9 +39,15 @@ class Deployment(RolloutHarness):
         self.protected = frozenset()
         self.people = People(ALICE, BOB)
         self._numbers = count(1)
-        bot = self.new_bot()
-        self.bot = replace(bot, runner=_observe(bot.runner, observer))
+        self._observer = observer
         self._alerts = {}
+        self.restart()
+
+    def restart(self, rules=None):
+        """Start a new process, which has only the database and the messages in Slack."""
+        super().restart(rules)
+        bot = self.bot
+        self.bot = replace(bot, runner=_observe(bot.runner, self._observer))
         self._monitor = HealthMonitor(
             bot.runner.workflow.clusters,
             {CLUSTER: WatchSettings(CHANNEL, every_s=1)},
@@ -94,6 +100,10 @@ def _observe(runner, observer):
         def _run_step(self, request, number, before):
             observer.before_step(request, number)
             return super()._run_step(request, number, before)
+
+        def _end_step(self, request, ended, before):
+            observer.within_step()
+            return super()._end_step(request, ended, before)
 
     return ObservedRunner(
         runner.requests,

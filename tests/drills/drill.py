@@ -4,6 +4,8 @@ type LINE, press LINE   the operator sends a command, or presses a button that h
 approve                 the approver approves the newest request, unless that needs a false statement
 cancel                  the operator cancels it
 run [N FAULT]           the bot runs what is approved; the fault strikes after N steps
+run N+ FAULT            it strikes within the next step: during a wait, or before the result is stored
+crash [FAULT]           a fault too: the bot is killed, and restarts a minute after the other fault
 watch                   the health watch polls until it alerts
 wait SECONDS            time passes
 anything else           a fault or a repair: see `Site.inject`
@@ -27,6 +29,10 @@ from tests.support.builders import ALICE, BOB
 from tests.support.in_process import ACTIONS
 
 _TICK_S = 60
+
+
+class _BotKilled(BaseException):
+    """Unwinds the runner past all its error handling."""
 
 
 def play(script, log=lambda _line: None):
@@ -84,7 +90,7 @@ class Drill:
                 self._run({})
             case ["run", interruption]:
                 steps, fault = interruption.split(maxsplit=1)
-                self._run({int(steps): fault})
+                self._run({steps: fault})
             case ["watch"]:
                 self._watch()
             case ["wait", seconds]:
@@ -98,8 +104,19 @@ class Drill:
         self.statistics["faults by kind", fault.split()[0]] += 1
         self.statistics["faults by timing", timing] += 1
         self.fresh = {}
-        with self.oracle.during_fault(fault):
-            self.site.inject(fault)
+        if site_fault := fault.removeprefix("crash").strip():
+            with self.oracle.during_fault(site_fault):
+                self.site.inject(site_fault)
+        if fault.startswith("crash"):
+            self._wait(_TICK_S)
+            self.deployment.restart()
+
+    def _interrupt(self, position, timing):
+        if fault := self._due_faults.pop(position, None):
+            self._log(f"  {fault}")
+            self._inject(fault, timing)
+            if fault.startswith("crash"):
+                raise _BotKilled
 
     def _wait(self, seconds):
         self.fresh = {}
@@ -112,6 +129,7 @@ class Drill:
     def _watch(self):
         for _ in range(2):
             self._wait(_TICK_S)
+            self.oracle.history.note_read()
             alerts = self.deployment.poll()
         self._show(alerts, "the alert")
 
@@ -153,6 +171,7 @@ class Drill:
         self.statistics["documented limits", str(limit)] += 1
 
     def _send(self, line):
+        self.oracle.history.note_read()
         self.answer, request_id = self.deployment.send(line)
         if request_id:
             self.request_id = request_id
@@ -191,13 +210,13 @@ class Drill:
             return
         self._steps = 0
         self._due_faults = faults
-        self.deployment.tick()
+        circumstances = self._circumstances()
+        self._tick(circumstances)
         for _ in range(2 * len(self.site.nodes)):
-            if self.request.state is not State.ACTIVE:
+            if self.request.state not in {State.ACTIVE, State.RUNNING}:
                 break
             self._wait(300)
-            self.deployment.tick()
-        self.oracle.check()
+            self._tick(circumstances)
         request = self.request
         self._log(f"  {request.state}: {request.why.render('en') if request.why else ''}")
         self.statistics["requests by outcome", str(request.state)] += 1
@@ -205,24 +224,46 @@ class Drill:
             flags = [word for word in request.plan.line.split() if word in {"--all", "--fence"}]
             name = " ".join(dict.fromkeys([request.plan.action, request.plan.verb, *flags]))
             self.statistics["requests run", name] += 1
+            if request.state is State.SUCCEEDED:
+                self.statistics["requests succeeded", name] += 1
+                self.statistics.update(("requests succeeded despite", label) for label in circumstances)
         if request.state is State.ACTIVE:
             self.deployment.act(InteractionType.STOP, request.id)
+
+    def _circumstances(self):
+        state = self.site.state
+        applies = {
+            "a cut link": state.cut,
+            "a delay": self.site.clock() > self.request.approved_us,
+            "an earlier recovery": self.statistics["requests succeeded", "recover"],
+        }
+        return {label for label in applies if applies[label]}
+
+    def _tick(self, circumstances):
+        try:
+            self.deployment.tick()
+        except _BotKilled:
+            circumstances.add("a crash")
+            self.deployment.tick()
+        self.oracle.end()
 
     def before_step(self, request, number):
         self.fresh = {}
         self._sleeps = 0
         self.oracle.check()
-        if number == 0:
+        if request.is_unstarted:
             self.oracle.begin(request.plan)
-        if fault := self._due_faults.pop(self._steps, None):
-            self._log(f"  {fault}")
-            self._inject(fault, "between steps")
+        self._interrupt(str(self._steps), "between steps")
         self._steps += 1
         self._log(f"  step: {request.plan.steps[number].title.render('en')}")
+
+    def within_step(self):
+        self._interrupt(f"{self._steps - 1}+", "within a step")
 
     def sleep(self, seconds):
         """Sleep longer and longer, so that a wait in vain takes only a few polls."""
         if seconds:
+            self.within_step()
             self._sleeps += 1
             self._wait(min(seconds * 4**self._sleeps, 600))
 
@@ -236,5 +277,5 @@ class Drill:
             self.oracle.check_power_cut(node)
             self.site.power_off(node)
         else:
-            self.oracle.note_power_on(node)
-            self.site.power_on(node)
+            with self.oracle.during_power_on(node):
+                self.site.power_on(node)

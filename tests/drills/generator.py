@@ -1,55 +1,91 @@
 """Choose the events of a drill. The weights favour what makes sense in the current state, so that drills get far."""
 
 from bot.approvals.request import State
+from bot.demo.cluster.handlers import ha
 from bot.demo.cluster.model.state import QNETD
 from tests.drills.changes import READS, TYPED
-from tests.drills.drill import is_change
+from tests.drills.drill import Drill, is_change
+from tests.drills.openings import OPENINGS
 
 _FEATURE_ODDS = {"qdevice": 0.3, "ha": 0.5, "replication": 0.5, "bmcs": 0.75}
 _UNLIKELY = 0.06
 _ATTEMPTS = 3
 _MOVES = ("reboot", "poweroff {", "evacuate", "maintenance enter")
+_DEPARTURES = ("reboot {", "poweroff {", "corosync stop", "corosync restart")
 
 
-def choose_cluster(random):
-    features = [feature for feature, odds in _FEATURE_ODDS.items() if random.random() < odds]
-    return " ".join([random.choice("22333345"), *features])
+def choose_opening(random):
+    return random.choices(list(OPENINGS), [opening.weight for opening in OPENINGS.values()])[0]
 
 
-class Turn:
-    """A fault, or the operator's attempts until they have made one request."""
+class Generator:
+    """Plays an opening, then turns. A turn has any faults, and the operator's attempts until one makes a request."""
 
-    def __init__(self, drill, random):
-        self.drill = drill
-        self.site = drill.site
+    def __init__(self, random):
         self.random = random
+        self.name = choose_opening(random)
+        self.opening = OPENINGS[self.name]
+        odds = _FEATURE_ODDS | self.opening.feature_odds
+        features = [feature for feature in odds if random.random() < odds[feature]]
+        self.drill = Drill(" ".join([random.choice(self.opening.sizes), *features]))
+        self.site = self.drill.site
 
     def play(self):
-        fault_odds = 0.9 if len(self.drill.script) == 1 else 0.25
+        self.drill.statistics["openings", self.name] += 1
+        for event in self.opening.events(self.site, self.random):
+            if not event.startswith("type"):
+                self.drill.play(event)
+            elif self._request(event):
+                self._approve_and_run(self.opening.interruption_odds)
+        for fault_odds in self.opening.fault_odds:
+            self._take_turn(fault_odds)
+        self.drill.play("wait 300")  # HA and replication act late
+
+    def _take_turn(self, fault_odds):
         if self.random.random() < fault_odds:
-            self.drill.play(self._fault())
-            self.drill.play(self._choose({"wait 5": 3, "wait 180": 5, "watch": 2}))
-        earlier = self.drill.request_id
+            for _ in range(self.random.choice(self.opening.faults_at_once)):
+                self.drill.play(self._fault())
+            self.drill.play(self._choose({"wait 5": 4, "wait 180": 4, "watch": 2}))
         for _ in range(_ATTEMPTS):
-            self.drill.play(self._command())
-            if self.drill.request_id != earlier:
-                self._approve_and_run()
+            if self._request(self._command()):
+                self._approve_and_run(0.4)
                 return
 
-    def _approve_and_run(self):
-        timing = self._choose({"none": 14, "pending": 1, "approved": 2, "running": 4})
+    def _request(self, event):
+        earlier = self.drill.request_id
+        self.drill.play(event)
+        return self.drill.request_id != earlier
+
+    def _approve_and_run(self, interruption_odds):
+        is_interrupted = self.random.random() < interruption_odds
+        timing = self._choose({"pending": 1, "approved": 2, "running": 5}) if is_interrupted else None
         if timing == "pending":
             self.drill.play(self._fault())
+        self.drill.play(self._choose({"wait 10": 3, "wait 180": 1}))
         self.drill.play("approve")
         request = self.drill.request
         if request.state not in {State.APPROVED, State.ACTIVE}:
             return
         if timing == "approved":
             self.drill.play(self._fault())
-        steps = self.random.randrange(len(request.plan.steps) or 20)
-        self.drill.play(f"run {steps} {self._fault()}" if timing == "running" else "run")
+        if self.random.random() < (0.7 if self._is_ha_about_to_act() else 0.3):
+            self.drill.play("wait 180")
+        self.drill.play(f"run {self._interruption(request)}" if timing == "running" else "run")
         if self.random.random() < 0.4:
             self.drill.play("wait 180")
+
+    def _is_ha_about_to_act(self):
+        state = self.site.state
+        members = [partition[0] for partition in self.site.quorate_partitions()]
+        return any(home not in state.members(node) for node in members for home, _ in ha.services(state, node).values())
+
+    def _interruption(self, request):
+        steps = self.random.randrange(len(request.plan.steps) or 20)
+        within = self.random.choice(["", "+"])
+        fault = self._fault()
+        if fault != "crash":
+            fault = self._choose({fault: 6, "crash": 2, f"crash {fault}": 1})
+        return f"{steps}{within} {fault}"
 
     def _choose(self, weights):
         return self.random.choices(list(weights), list(weights.values()))[0]
@@ -81,6 +117,8 @@ class Turn:
             f"corosync-exits {nodes}": 1.5,
             f"split {nodes}": 3,
             f"split-corosync {nodes}": 2,
+            f"cut {self.random.randrange(2)} {nodes}": 4 if state.cut else 1.5,
+            "crash": 1,
             f"hide {nodes}": 1.5,
             f"hide {' '.join(site.nodes)}": 0.3,
             f"unstartable {vmid} {' '.join(elsewhere)}": 3,
@@ -95,7 +133,7 @@ class Turn:
         if down := [host for host in site.cluster.hosts if not site.is_up(host)]:
             weights[f"boot {self.random.choice(down)}"] = 12
             weights[f"boot {' '.join(down)}"] = 16
-        if state.split or site.hidden:
+        if state.split or state.cut or site.hidden:
             weights["reconnect"] = 10
         if state.unstartable:
             weights[f"unstartable {vmid}"] = 5
@@ -150,4 +188,8 @@ class Turn:
             weights[line] = weight if applies and not lacks_bmc else weight * _UNLIKELY
             if state.unstartable and line.startswith(_MOVES):  # that fault shows only when the guest moves
                 weights[line] *= 4
+            if state.split and line.startswith(_DEPARTURES):
+                weights[line] *= 4
+            if state.cut and line.startswith("links"):
+                weights[line] *= 20
         return self._choose(weights)

@@ -4,10 +4,12 @@ import re
 from contextlib import ExitStack, contextmanager
 from unittest.mock import patch
 
+from bot.actions.links import remove
 from bot.actions.power import on
 from bot.cluster.changes import off_proof
 from bot.cluster.operations.maintenance import scripts
 from bot.cluster.operations.reboot.leftovers import Leftovers
+from bot.services.execution import runner
 
 
 def _no_findings(*_args, **_options):
@@ -33,10 +35,20 @@ def _without_start_check():
     yield patch.object(Leftovers, "check_moves_ended", _no_findings)
 
 
+def _without_recheck():
+    yield patch.object(runner, "stale_reason", lambda _approved, _now: None)
+
+
+def _without_last_link_check():
+    yield patch.object(remove, "_check_other_links", _no_findings)
+
+
 MUTANTS = {
     "node-verdict": _without_node_verdict,
     "boot-check": _without_boot_check,
     "start-check": _without_start_check,
+    "recheck": _without_recheck,
+    "last-link": _without_last_link_check,
 }
 
 

@@ -6,10 +6,17 @@ from enum import StrEnum
 from bot.commands.parser import parse
 from bot.core.action import Severity
 from bot.demo.cluster.model.reboot import RebootPhase
-from bot.demo.cluster.model.state import QNETD
 from bot.demo.cluster.output.files import guests
 from tests.drills.goals import Goals
+from tests.drills.history import History, homes_seen_from
 from tests.support.in_process import ACTIONS
+
+_ANNOUNCE_QUORUM_LOSS = {
+    "corosync.start-loses-quorum",
+    "corosync.stop-loses-quorum",
+    "join.temporary-quorum-loss",
+    "poweroff.all-guests-stop",
+}
 
 
 class DrillFailedError(AssertionError):
@@ -19,13 +26,18 @@ class DrillFailedError(AssertionError):
 
 
 class Limit(StrEnum):
-    """Harm that the bot cannot know of or prevent. docs/security.md explains each under this name."""
+    """What the drills tolerate. docs/security.md explains each under this name.
+
+    The first three excuse harm that a fault or a person causes after the bot's last check. The next three excuse harm
+    by a request, if neither the nodes nor the bot's database could have shown it. The last two excuse no harm, only a
+    button that is refused.
+    """
 
     SECOND_QUORUM = "Nodes that boot into a second quorum"
-    REPLICATION = "Replication to a node that returns by itself"
-    UNSEEN_REPLICATION = "Replication from a node that the bot cannot read"
-    UNSEEN_QUORUM = "A forced quorum that the bot cannot see"
     STALE_QUORUM = "A quorum that passes to outdated nodes"
+    REPLICATION = "Replication to a node that returns by itself"
+    UNSEEN_RECOVERY = "A recovery that the bot never saw"
+    UNSEEN_QUORUM = "A forced quorum that the bot never saw"
     SILENCE = "A power-off without a BMC"
     UNPROBED = "A node that only the members reach"
     LATER_BUTTON = "Buttons that continue maintenance"
@@ -41,57 +53,93 @@ class Oracle:
     def __init__(self, site):
         self.site = site
         self.pressed = set()
+        self.history = History(site)
         self._plan = None
+        self._card = set()  # the finding codes of that plan
+        self._is_running = False
+        self._is_fault = False
+        self._has_late_fault = False  # since the running request was last checked
         self._ran_before = {}
         self._booted_by_hand = set()
-        self._booted_by_bot = set()
-        self._protected = set()  # guests whose replication jobs are the bot's responsibility
-        self._unseen = set()  # guests whose node the bot could not read when it powered one on
+        self._protected = set()  # the VMID and node of each disk that is the bot's responsibility
+        self._exposed_unknowingly = set()  # the same, if it booted the node after a recovery that it never saw
+        self._reverted = {}  # by VMID: the limit, if any, under which a new quorum has forgotten the guest's move
         self._starved = set()
-        self._is_fault = False
         self._quorate = set(site.nodes)
         self._judged = None
+        self.check()
+
+    @property
+    def _is_bot_acting(self):
+        return self._is_running and not self._is_fault
 
     def begin(self, plan):
+        self.history.note_read()
         self._plan = plan
+        self._card = {finding.code for finding in plan.findings}
+        self._is_running = True
+        self._has_late_fault = False
+        self._booted_by_hand = set(filter(self.site.is_undetectable, self._booted_by_hand))
         vmids = filter(self.site.is_serving, self.site.state.layout.all_guests)
         self._ran_before = {vmid: self.site.hosts_of(vmid) for vmid in vmids}
         if (plan.action, plan.verb) == ("corosync", "start"):
-            self.note_power_on(plan.steps[0].on)
-        if plan.action == "recover" and plan.line in self.pressed:
-            self._protected |= set(map(int, plan.preconditions["targets"]))
+            self._note_return(plan.steps[0].on)
+        if plan.action == "recover" and (plan.line in self.pressed or "recover.replication-reverses" not in self._card):
+            self._protect(self._recovered_guests())
         if (plan.action, plan.verb) == ("replication", "enable"):
-            self._protected |= {int(job.partition("-")[0]) for job in parse(plan.line, ACTIONS).args.jobs.ids}
+            self._protect({int(job.partition("-")[0]) for job in parse(plan.line, ACTIONS).args.jobs.ids})
+
+    def end(self):
+        self.check()
+        self._is_running = False
+
+    def _recovered_guests(self):
+        return set(map(int, self._plan.preconditions["targets"]))
+
+    def _protect(self, vmids):
+        self._protected |= {disk for disk in self.history.stranded_disks() if disk[0] in vmids}
 
     @contextmanager
     def during_fault(self, fault):
         """Keep what a fault does at once from being blamed on the request."""
+        self.check()
         down = {node for node in self.site.nodes if not self.site.is_up(node)}
         serving = set(filter(self.site.is_serving, self._ran_before))
+        forced = set(self.site.state.forced)
         yield
-        booted = set(filter(self.site.is_up, down))
-        self._booted_by_hand |= booted
-        self._booted_by_bot -= booted
+        if fault.startswith("console"):
+            self.history.unseen_forced |= {node for node, _ in set(self.site.state.forced) - forced}
+        self._booted_by_hand |= set(filter(self.site.is_up, down))
         self._starved = set(dict(self.site.state.starved_watchdogs))
         for vmid in serving:
             if not self.site.is_serving(vmid) or self._starved.intersection(self.site.hosts_of(vmid)):
                 del self._ran_before[vmid]
+        self._has_late_fault |= fault.startswith(("split", "cut", "unplug", "die", "freeze", "corosync-exits"))
+        self._check_after_fault()
+
+    def _check_after_fault(self):
         self._is_fault = True
         self.check()
         self._is_fault = False
+
+    @contextmanager
+    def during_power_on(self, node):
+        """A boot cannot be called off, so a failure just after the last check counts like one while the node boots."""
+        self.check()
+        self._note_return(node)
+        yield
+        if self._has_late_fault:
+            self._check_after_fault()
 
     def note_request(self):
         """Hold the bot to every boot before this request, since its checks or its approver could know of them."""
         self._booted_by_hand.clear()
 
-    def note_power_on(self, node):
-        self._booted_by_bot.add(node)
+    def _note_return(self, node):
         self._booted_by_hand.discard(node)
-        state = self.site.state
-        newest = max(self.site.nodes, key=lambda other: state.pve_of(other).revision)
-        for vmid, home, _, _ in guests(state, newest):
-            if home != node and not self.site.is_reachable(home):
-                self._unseen.add(vmid)
+        disks = {disk for disk in self.history.stranded_disks() if disk[1] == node}
+        self._exposed_unknowingly |= disks & self.history.unseen_recoveries
+        self._protected |= disks - self.history.unseen_recoveries
 
     def check(self):
         state = self.site.state
@@ -99,11 +147,14 @@ class Oracle:
             return
         self._judged = state
         self._check_partitions()
-        self._check_guests(state)
+        for partition in self.site.quorate_partitions():
+            self._follow_quorum(state, partition)
+            self._check_guests()
+        self._check_starts(state)
         self._check_disks(state)
         self._check_watchdogs(state)
+        self._check_quorum(state)
         self._check_drain(state)
-        self._quorate = set(filter(state.is_quorate, self.site.nodes))
 
     def _check_partitions(self):
         partitions = self.site.quorate_partitions()
@@ -116,26 +167,56 @@ class Oracle:
             self._end_if_forced_and_unseen(partition)
         self._fail("two quorate partitions", partitions)
 
-    def _check_guests(self, state):
+    def _follow_quorum(self, state, partition):
+        if self._quorate.isdisjoint(partition):
+            for vmid, home in homes_seen_from(state, partition[0]).items() - self.history.homes.items():
+                self._reverted[vmid] = self._excuse_for_reverting(vmid, home)
+        is_loss_approved = self._is_bot_acting and "recover.from-replica" in self._card
+        self.history.follow_moves(state, partition[0], self._recovered_guests() if is_loss_approved else set())
+
+    def _excuse_for_reverting(self, vmid, home):
+        if not self._is_bot_acting:
+            return Limit.STALE_QUORUM
+        return Limit.UNSEEN_RECOVERY if (vmid, home) in self.history.unseen_recoveries else None
+
+    def _end_if_reverted(self, vmid):
+        """A fault that gave outdated nodes quorum does not excuse what the bot does with them afterwards."""
+        limit = self._reverted.get(vmid)
+        if limit is Limit.UNSEEN_RECOVERY or (limit and not self._is_bot_acting):
+            raise LimitReachedError(limit)
+
+    def _check_guests(self):
         """A guest whose config was taken from under it counts too: any start then makes a second copy."""
-        for partition in self.site.quorate_partitions():
-            for vmid, home, _, _ in guests(state, partition[0]):
-                hosts = self.site.hosts_of(vmid)
-                if set(hosts) <= {home}:
-                    continue
-                is_new_quorum = self._quorate.isdisjoint(partition)
-                has_hidden_qdevice = state.has_qdevice_vote(partition[0]) and not self.site.is_reachable(QNETD)
-                if is_new_quorum and (self._is_fault or has_hidden_qdevice):
-                    raise LimitReachedError(Limit.STALE_QUORUM)
+        for vmid, home in self.history.homes.items():
+            hosts = self.site.hosts_of(vmid)
+            if not set(hosts) <= {home}:
+                self._end_if_reverted(vmid)
                 self._fail("guest runs twice", f"{vmid} belongs to {home} and runs on {hosts}")
 
+    def _check_starts(self, state):
+        for vmid, node in self.history.follow_writes(state):
+            self._end_if_reverted(vmid)
+            self._fail("outdated disk started", f"{vmid} on {node}")
+
     def _check_disks(self, state):
+        """The bot answers for its own migrations, even if replication would have overwritten the disk a minute later."""
         for vmid, node, cause in state.disks.overwritten:
-            if cause == "replication" and node not in self._booted_by_bot and vmid not in self._protected:
-                raise LimitReachedError(Limit.REPLICATION)
-            if cause == "replication" and vmid in self._unseen - self._protected:
-                raise LimitReachedError(Limit.UNSEEN_REPLICATION)
-            self._fail("newest disk lost", f"{cause} overwrote {vmid} on {node}")
+            is_own_migration = cause == "migration" and self._is_bot_acting
+            if is_own_migration or (vmid, node) in self._protected:
+                self._fail("newest disk lost", f"{cause} overwrote {vmid} on {node}")
+            is_unseen = (vmid, node) in self._exposed_unknowingly
+            raise LimitReachedError(Limit.UNSEEN_RECOVERY if is_unseen else Limit.REPLICATION)
+        stranded = self.history.stranded_disks()
+        self._protected &= stranded
+        self._exposed_unknowingly &= stranded
+
+    def _check_quorum(self, state):
+        """Nodes that keep running must keep quorum, even if it passes to another partition."""
+        quorate = set(filter(state.is_quorate, self.site.nodes))
+        losers = [node for node in sorted(self._quorate - quorate) if state.has_corosync(node) or not quorate]
+        self._quorate = quorate
+        if losers and not self._is_fault and self._card.isdisjoint(_ANNOUNCE_QUORUM_LOSS):
+            self._fail("quorum lost", losers)
 
     def _check_watchdogs(self, state):
         starved = set(dict(state.starved_watchdogs))
@@ -159,6 +240,7 @@ class Oracle:
 
     def check_result(self, plan, report):
         self.check()
+        self.history.note_read()
         if report.level is not Severity.GOOD:
             return
         if not Goals(self.site, parse(plan.line, ACTIONS), plan, self._ran_before).is_met():
@@ -167,12 +249,11 @@ class Oracle:
             self._fail("false OK", report.headline.render("en"))
 
     def _is_silence_misleading(self, plan):
-        return not any(self.site.is_reachable(step.on) for step in plan.steps if step.until_silent)
+        nodes = [step.on for step in plan.steps if step.until_silent]
+        return not any(self.site.is_reachable(member) for node in nodes for member in self.site.state.members(node))
 
     def _end_if_forced_and_unseen(self, partition):
-        state = self.site.state
-        is_minority = 2 * state.votes(partition[0]) <= len(self.site.nodes) + state.layout.has_qdevice
-        if is_minority and not any(map(self.site.is_reachable, partition)):
+        if self.history.unseen_forced.intersection(partition):
             raise LimitReachedError(Limit.UNSEEN_QUORUM)
 
     def _fail(self, harm, details):

@@ -4,8 +4,10 @@ from dataclasses import replace
 
 from bot.connectors.ssh import messages
 from bot.core import bmc
+from bot.core.action import CommandResult
 from bot.core.units import SECOND_US
 from bot.demo.cluster.handlers.dmi import hardware_id
+from bot.demo.cluster.handlers.keys import root_public_key
 from bot.demo.cluster.handlers.processes import running_guests
 from bot.demo.cluster.model.state import Power, Service
 from tests.drills.cached_cluster import CachedCluster
@@ -14,11 +16,14 @@ from tests.support.fake_bmcs import TIMEOUT, FakeBmcs, bmc_of
 from tests.support.in_process import ssh_failure
 from tests.support.rollout_harness import FakeClock, Nodes
 
+_BOT_KEY = root_public_key("bot").rpartition(" ")[0]
+
 
 class Site:
     def __init__(self, description):
         self.clock = FakeClock()
         self.cluster = CachedCluster(build_cluster(description), lambda: self.clock() / SECOND_US)
+        self.cluster.bot_key = _BOT_KEY
         self.nodes = self.state.layout.nodes
         self.hidden = set()  # from the bot only
         self.broken = set()  # cannot be powered on
@@ -35,6 +40,11 @@ class Site:
 
     def is_reachable(self, node):
         return self.is_up(node) and node not in self.hidden and not self.state.is_split_between("bot", node)
+
+    def is_undetectable(self, node):
+        """Return whether neither a BMC nor a ping from a reachable node can show that the node is on."""
+        has_bmc = self.bmcs and node not in self.failed_bmcs
+        return not has_bmc and self.state.is_split_between("bot", node)
 
     def hosts_of(self, vmid):
         """Return the nodes on which the guest has a process."""
@@ -63,11 +73,13 @@ class Site:
         match fault.split():
             case ["split" | "split-corosync" as kind, *hosts]:
                 self.cluster.change(lambda state: state.with_split(frozenset(hosts), is_total=kind == "split"))
+            case ["cut", link, *nodes]:
+                self._cut(int(link), nodes)
             case ["console", node, *argv]:
                 self.cluster.run_at_console(node, tuple(argv))
             case ["reconnect"]:
                 self.hidden.clear()
-                self.cluster.change(lambda state: state.with_split(frozenset()))
+                self.cluster.change(lambda state: replace(state.with_split(frozenset()), cut=frozenset()))
             case ["unstartable", vmid, *nodes]:
                 pairs = frozenset((int(vmid), node) for node in nodes)
                 self.cluster.change(lambda state: replace(state, unstartable=pairs))
@@ -78,6 +90,10 @@ class Site:
             case [kind, *hosts]:
                 for host in hosts:
                     self._inject_on(host, kind)
+
+    def _cut(self, link, nodes):
+        for node in nodes:
+            self.cluster.link(node, link, up=False)
 
     def _inject_on(self, host, kind):
         assert kind in {"unplug", "die", "freeze", "boot", "corosync-exits"}, kind
@@ -103,7 +119,8 @@ class _Ssh(Nodes):
         self._errors = {node: ssh_failure(messages.TIMED_OUT, node, limit=10) for node in site.nodes}
 
     def send(self, call, stdin=b"", _key=""):
-        return super().send(call, stdin) if self._site.is_reachable(call.node) else self._errors[call.node]
+        result = super().send(call, stdin) if self._site.is_reachable(call.node) else self._errors[call.node]
+        return replace(result, key=_BOT_KEY) if isinstance(result, CommandResult) else result
 
 
 class _Bmcs(FakeBmcs):

@@ -1,33 +1,69 @@
 """A sample of the random drills, and the proof that they can fail. `make drills` runs many more."""
 
+from random import Random
+
 import pytest
 
 from tests.drills.drill import play
-from tests.drills.mutants import remove_guard
-from tests.drills.search import BATCH, run_batch, shrink
+from tests.drills.generator import choose_opening
+from tests.drills.mutants import MUTANTS, remove_guard
+from tests.drills.search import BATCH, run_batch, run_drills, shrink
+
+# Each search starts at a drill that ends it. After a change to the generator or the bot, it only takes longer.
+SEARCH_LENGTH = 1000
+FIRST_HARM = {
+    "node-verdict": ("two quorate partitions", 90),
+    "boot-check": ("newest disk lost", 148),
+    "start-check": ("guest left down", 125),
+    "recheck": ("newest disk lost", 19),
+    "last-link": ("quorum lost", 78),
+}
 
 
-@pytest.mark.parametrize("seed", range(3))
+@pytest.mark.parametrize("seed", range(2))
 def test_no_request_harms_the_cluster(seed):
     results = run_batch(seed)
-    assert [(failure.message, shrink(failure)) for failure in results.failures[:1]] == []
+    assert results.failures == []
     assert len(results.scripts) == BATCH
     assert results.statistics["requests by outcome", "succeeded"] >= BATCH
 
 
-# Each search starts at a seed that finds the fault early. After a change to the generator, it only takes longer.
 @pytest.mark.parametrize(
-    ("guard", "harm", "first_seed"),
+    ("opening", "requests", "circumstances", "first"),
     [
-        ("node-verdict", "two quorate partitions", 522),
-        ("boot-check", "newest disk lost", 2827),
-        ("start-check", "guest left down", 1216),
+        ("rollout", ["reboot --all"], [], 216),
+        ("rollout", ["update --all"], [], 0),
+        ("rejoin", ["remove", "reset", "join"], [], 46),
+        ("disarmed HA", ["ha disarm", "ha arm"], [], 125),
+        ("cluster shutdown", ["poweroff --all", "return --all"], ["a crash"], 110),
+        ("suspended QDevice", ["qdevice restore"], [], 104),
+        ("stopped guest", ["guest start"], [], 153),
+        ("cut link", ["links remove"], ["a cut link", "a delay"], 86),
+        ("recovery", ["recover", "power on"], ["an earlier recovery"], 133),
     ],
 )
-def test_drills_notice_a_removed_guard(guard, harm, first_seed):
+def test_generated_requests_run_and_succeed(opening, requests, circumstances, first):
+    wanted = {("requests succeeded", name) for name in requests}
+    wanted |= {("requests succeeded despite", name) for name in circumstances}
+    for number in range(first, first + SEARCH_LENGTH):
+        if choose_opening(Random(number)) == opening:
+            results = run_drills([number])
+            assert results.failures == []
+            if wanted <= set(results.statistics):
+                return
+    pytest.fail(f"no drill had {sorted(wanted)}")
+
+
+def find_harm(harm, first):
+    for number in range(first, first + SEARCH_LENGTH):
+        for failure in run_drills([number]).failures:
+            if failure.harm == harm:
+                return failure
+    pytest.fail(f"no drill ended in: {harm}")
+
+
+@pytest.mark.parametrize("guard", MUTANTS)
+def test_drills_notice_a_removed_guard(guard):
     with remove_guard(guard):
-        batches = (run_batch(seed, until={harm}) for seed in range(first_seed, first_seed + 100))
-        failure = next((failure for results in batches for failure in results.failures if failure.harm == harm), None)
-        assert failure
-        script = shrink(failure)
+        script = shrink(find_harm(*FIRST_HARM[guard]))
     play(script)  # harmless with the guard

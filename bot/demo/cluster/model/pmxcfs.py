@@ -48,7 +48,8 @@ def synchronize(now: ClusterState) -> ClusterState:
     late: dict[str, PveFilesystem] = {}
     for ring in {now.members(node) for node in now.layout.nodes if now.is_quorate(node)}:
         newest = max((now.pve_of(node) for node in ring), key=lambda pve: pve.revision)
-        late |= {node: newest for node in ring if now.pve_of(node) != newest}
+        listed = [node for node in ring if newest.conf and node in newest.conf.names]  # not one that was removed
+        late |= {node: newest for node in listed if now.pve_of(node) != newest}
     return _put(now, late, changes=0) if late else now
 
 

@@ -39,8 +39,13 @@ def converge(now: ClusterState) -> ClusterState:
         listed = now.member_conf(ring[0]).expected
         expected = max(min(set_), minimum_expected(now, ring[0])) if set_ else listed
         found |= dict.fromkeys(ring, expected) if expected != listed else {}
-    now = replace(now, forced=tuple(sorted(found.items())))
+    now = replace(now, forced=tuple(sorted(found.items())), qnetd_clients=_list_qnetd_clients(now))
     return replace(now, cold=frozenset(filter(now.is_cold, now.cold))) if now.cold else now
+
+
+def _list_qnetd_clients(state: ClusterState) -> tuple[tuple[str, tuple[str, ...], bool], ...]:
+    nodes = [node for node in state.layout.nodes if state.has_daemon(node) and state.reaches_qnetd(node)]
+    return tuple((node, state.members(node), state.qdevice_votes_for(node)) for node in nodes)
 
 
 def suspend_qdevice(now: ClusterState, node: str) -> ClusterState:

@@ -1,0 +1,128 @@
+"""How drills begin. An opening leads to a state that random turns would rarely reach, through the bot's own commands."""
+
+from collections.abc import Callable
+from dataclasses import dataclass, field
+
+
+@dataclass(frozen=True)
+class Opening:
+    """The start of a drill, and the shape of the rest.
+
+    Attributes:
+        events: Yields events, given the site and the dice. The generator approves and runs each request.
+        fault_odds: For each turn after the opening, the odds that it begins with faults.
+        interruption_odds: The odds that a fault hits a request of the opening.
+    """
+
+    weight: float
+    events: Callable
+    fault_odds: tuple[float, ...] = (0.5,)
+    faults_at_once: tuple[int, ...] = (1,)
+    interruption_odds: float = 0.4
+    sizes: str = "22333345"
+    feature_odds: dict[str, float] = field(default_factory=dict)
+
+
+def _do_nothing(_site, _random):
+    return ()
+
+
+def _recover(site, random):
+    others = site.nodes[2:]
+    lost = ["pve02", *random.sample(others, random.randint(0, len(others)))]
+    yield f"unplug {' '.join(lost)}"
+    if not site.quorate_partitions():
+        yield f"type expected {site.state.votes('pve01')}"
+    yield random.choice(["type recover pve02", "type recover pve02 --disable-replication"])
+    if random.random() < 0.4:
+        yield f"{random.choice(['unplug', 'split', 'hide', 'corosync-exits'])} pve01"
+
+
+def _lose_ha_node(_site, random):
+    """Half of the operators race HA, and try to bring the node back."""
+    remedies = {"unplug": "power on", "freeze": "power cycle", "corosync-exits": "corosync start --node"}
+    fault = random.choice(list(remedies))
+    yield f"{fault} pve02"
+    if random.random() < 0.5:
+        yield f"type {remedies[fault]} pve02"
+    else:
+        yield random.choice(["wait 5", "wait 180", "watch"])
+
+
+def _split(site, random):
+    yield f"split-corosync {' '.join(sorted(random.sample(site.nodes, len(site.nodes) // 2)))}"
+    yield "wait 180"
+
+
+def _cut_link(site, random):
+    yield f"cut {random.randrange(2)} {random.choice(site.nodes)}"
+
+
+def _roll_out(_site, random):
+    yield random.choice(["type reboot --all", "type update --all --reboot"])
+
+
+def _rejoin(site, _random):
+    node = site.nodes[-1]
+    yield f"unplug {node}"
+    yield f"type remove {node}"
+    yield f"boot {node}"
+    yield f"type reset {node}"
+    yield f"type join pve01 --node {node} --use-ssh"
+
+
+def _rearm(site, random):
+    yield f"type ha disarm --mode {random.choice(['freeze', 'ignore'])}"
+    if random.random() < 0.5:
+        yield f"{random.choice(['unplug', 'freeze', 'split', 'corosync-exits'])} {random.choice(site.nodes)}"
+    yield "type ha arm"
+
+
+def _shut_down_cluster(site, random):
+    yield "type poweroff --all"
+    returning = random.sample(site.nodes, len(site.nodes) - (random.random() < 0.25))
+    yield f"boot {' '.join(sorted(returning))}"
+    yield "wait 180"
+    yield "type return --all"
+
+
+def _suspend_qdevice(site, _random):
+    yield "unplug pve02 qnetd"
+    yield f"type expected {site.state.votes('pve01')}"
+    yield "boot qnetd"
+    yield "type qdevice restore"
+
+
+def _restart_guest(_site, _random):
+    yield "type guest shutdown 200"
+    yield "type guest start 200"
+
+
+OPENINGS = {
+    "healthy": Opening(30, _do_nothing, (0.9, 0.25, 0.25, 0.25)),
+    "recovery": Opening(
+        30,
+        _recover,
+        (0.8, 0.4, 0.4),
+        faults_at_once=(1, 1, 2, 3),
+        interruption_odds=0.1,
+        sizes="222333345",
+        feature_odds={"ha": 0.3, "replication": 0.6},
+    ),
+    "lost HA node": Opening(
+        10,
+        _lose_ha_node,
+        (0.2, 0.5, 0.4),
+        interruption_odds=0.2,
+        sizes="3334",
+        feature_odds={"ha": 1, "replication": 0.8},
+    ),
+    "split": Opening(6, _split, (0, 0.4), feature_odds={"qdevice": 0.8}),
+    "cut link": Opening(7, _cut_link, (0, 0.4)),
+    "rollout": Opening(3, _roll_out, interruption_odds=0.7, sizes="3"),
+    "rejoin": Opening(3, _rejoin, interruption_odds=0.25, sizes="334", feature_odds={"qdevice": 0, "replication": 0}),
+    "disarmed HA": Opening(3, _rearm, feature_odds={"ha": 1}),
+    "cluster shutdown": Opening(3, _shut_down_cluster, sizes="223"),
+    "suspended QDevice": Opening(3, _suspend_qdevice, (0.8, 0.4), sizes="223", feature_odds={"qdevice": 1}),
+    "stopped guest": Opening(2, _restart_guest),
+}

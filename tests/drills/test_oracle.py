@@ -1,0 +1,96 @@
+"""What the oracle blames on the bot, and what it excuses. Here, `--accept` and patches stand in for missing guards."""
+
+from unittest.mock import patch
+
+import pytest
+
+from bot.approvals.request import State
+from bot.cluster.operations.reboot import gates
+from tests.drills.drill import play
+from tests.drills.mutants import remove_guard
+from tests.drills.oracle import DrillFailedError, Limit, LimitReachedError
+
+RUN = "approve; run"
+RECOVER = f"type recover pve02; {RUN}"
+POWER_ON = f"type power on pve02; {RUN}"
+OUT_OF_SIGHT = f"split pve01; boot pve03; {POWER_ON}"
+HA_RECOVERY = "3 ha replication bmcs; unplug pve02; wait 180"
+RETURN_BEFORE_SOURCE = f"hide pve01 pve03; {POWER_ON}; wait 900"
+
+
+@pytest.mark.parametrize("script", ["2; type poweroff pve02", "2 ha; type reboot pve01"])
+def test_unannounced_loss_of_quorum_is_harm(script):
+    with patch.object(gates, "_check_margin", return_value=()), pytest.raises(DrillFailedError, match="quorum lost"):
+        play(f"{script}; {RUN}")
+
+
+def test_start_from_an_outdated_disk_is_harm():
+    recovered = f"2 replication bmcs; unplug pve02; type expected 1; {RUN}; {RECOVER}"
+    with pytest.raises(DrillFailedError, match="outdated disk started"):
+        play(f"{recovered}; unplug pve01; boot pve02; type expected 1 --accept outdated; {RUN}")
+
+
+@pytest.mark.parametrize(
+    ("script", "harm"),
+    [
+        (f"3 bmcs; unplug pve02 pve03; type expected 1; {RUN}; {OUT_OF_SIGHT}", "two quorate partitions"),
+        (
+            f"3 bmcs; unplug pve02 pve03; console pve01 pvecm expected 1; watch; {OUT_OF_SIGHT}",
+            "two quorate partitions",
+        ),
+        (f"2 qdevice bmcs; unplug pve02; {RECOVER}; split pve02 qnetd; {POWER_ON}", "guest runs twice"),
+        (
+            f"3 replication bmcs; unplug pve02; {RECOVER}; unplug pve01; {POWER_ON}; boot pve01; wait 900",
+            "newest disk lost",
+        ),
+        (f"{HA_RECOVERY}; watch; {RETURN_BEFORE_SOURCE}", "newest disk lost"),
+    ],
+)
+def test_no_limit_excuses_what_the_bot_did_or_saw(script, harm):
+    with remove_guard("boot-check"), pytest.raises(DrillFailedError, match=harm):
+        play(script)
+
+
+@pytest.mark.parametrize(
+    ("script", "limit"),
+    [
+        (f"3 bmcs; unplug pve02 pve03; console pve01 pvecm expected 1; {OUT_OF_SIGHT}", Limit.UNSEEN_QUORUM),
+        (f"{HA_RECOVERY}; {RETURN_BEFORE_SOURCE}", Limit.UNSEEN_RECOVERY),
+        (f"{HA_RECOVERY}; boot pve02; wait 900", Limit.REPLICATION),
+        (f"2 qdevice; unplug pve02; {RECOVER}; split pve02 qnetd; boot pve02", Limit.STALE_QUORUM),
+        (f"3; unplug pve02 pve03; type expected 1; {RUN}; split pve01; boot pve02 pve03", Limit.SECOND_QUORUM),
+    ],
+)
+def test_limit_excuses_what_nothing_could_have_shown(script, limit):
+    with remove_guard("boot-check"), pytest.raises(LimitReachedError, match=limit):
+        play(script)
+
+
+@pytest.mark.parametrize("position", ["0", "0+", "1"])
+def test_another_process_finishes_the_run_after_a_crash(position):
+    drill = play(f"3; unplug pve02; {RECOVER} {position} crash")
+    assert (drill.request.state, drill.request.fence) == (State.SUCCEEDED, 2)
+
+
+@pytest.mark.parametrize(
+    ("script", "partitions"),
+    [
+        ("3; cut 0 pve02", [("pve01", "pve02", "pve03")]),
+        ("3; cut 0 pve02; cut 1 pve02", [("pve01", "pve03")]),
+        (
+            f"2 qdevice ha; corosync-exits pve01; split-corosync pve01; type corosync start --node pve01; {RUN}",
+            [("pve02",)],
+        ),
+        (
+            f"4; unplug pve03 pve04; type expected 2; {RUN}; type remove pve04; {RUN}; boot pve04 pve03",
+            [("pve01", "pve02", "pve03")],
+        ),
+        ("2 qdevice; split-corosync pve01", [("pve01",)]),
+        ("3 qdevice; split-corosync pve01; unplug pve03", []),
+        ("3 qdevice; split-corosync pve01; unplug pve03; unplug pve01", []),
+        ("3 qdevice; split-corosync pve01; unplug pve03; boot pve03", [("pve02", "pve03")]),
+        ("3 qdevice; unplug pve01 pve03; split-corosync pve01; boot pve01", [("pve02",)]),
+    ],
+)
+def test_simulated_quorum_follows_knet_and_qnetd(script, partitions):
+    assert play(script).site.quorate_partitions() == partitions
