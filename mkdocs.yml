@@ -80,6 +80,7 @@ nav:
       - approvals.md
       - policies.md
       - watch.md
+      - open-measures.md
   - Operate:
       - operating.md
       - backup.md

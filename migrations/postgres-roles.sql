@@ -70,6 +70,7 @@ BEGIN
       ('audit_blob', 'bot_app', 'SELECT, INSERT'),
       ('feed', 'bot_app', 'SELECT, INSERT, UPDATE'),
       ('sight', 'bot_app', 'SELECT, INSERT, UPDATE'),
+      ('open_measures', 'bot_app', 'SELECT, INSERT, UPDATE'),
       ('snooze', 'bot_app', 'SELECT, INSERT, DELETE'),
       ('inbox', 'bot_app', 'SELECT, INSERT, UPDATE, DELETE'),
       ('outbox', 'bot_app', 'SELECT, INSERT, UPDATE, DELETE'),

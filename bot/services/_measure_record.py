@@ -13,8 +13,6 @@ from dataclasses import asdict, dataclass, field, replace
 from functools import partial
 from typing import Any, get_args
 
-import structlog
-
 from bot.approvals.repository import CorruptRequestError, RequestRepository, StoredMeasures
 from bot.approvals.request import Progress, Request, State
 from bot.cluster.measures import NO_MEASURES, OpenMeasures, Origin
@@ -24,7 +22,6 @@ from bot.core.introspect import field_types
 from bot.core.units import SECOND_US
 from bot.services._measures_from_runs import OPENING_ACTIONS, apply_membership, apply_step
 
-_log = structlog.get_logger()
 _MAX_UNSTORED_EVENTS = 500  # each load searches the audit events since the record was stored
 _POWER_REQUESTS_PER_NODE = 6
 _LONG_OVER_US = 30 * 86_400 * SECOND_US
@@ -164,7 +161,7 @@ def _without_old_outages(measures: OpenMeasures, now_us: int) -> OpenMeasures:
 
 
 def _decode(stored: StoredMeasures) -> _Document | None:
-    """Return None if the record has to be derived from all requests."""
+    """Return None if the record is missing or damaged, and has to be derived from all requests."""
     if not stored.text:
         return None
     try:
@@ -175,8 +172,7 @@ def _decode(stored: StoredMeasures) -> _Document | None:
                 kind = get_args(field_types(OpenMeasures)[name])[0]
                 entries[name] = tuple(_decode_entry(kind, value) for value in values)
         return _Document(OpenMeasures(**entries), **document)
-    except (ValueError, TypeError, LookupError, AttributeError) as error:
-        _log.warning("cannot read the record of open measures", cluster=stored.cluster, why=str(error))
+    except (ValueError, TypeError, LookupError, AttributeError):
         return None
 
 

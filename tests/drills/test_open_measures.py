@@ -7,6 +7,7 @@ from bot.cluster.measures import NO_MEASURES
 from bot.core.action import Risk
 from bot.core.i18n import Text, UserError
 from bot.core.timeparse import format_timestamp
+from bot.demo.cluster.model.state import Service
 from bot.services._measure_record import load_record
 from bot.store import SqlRequestRepository
 from bot.store.db.tables import open_measures
@@ -106,6 +107,13 @@ def test_harmless_request_is_not_refused(script):
     assert not blockers(play(script))
 
 
+def test_qdevice_restore_gives_an_outdated_node_no_quorum():
+    drill = play(f"{RECOVERED}; unplug pve01 qnetd; boot pve02")
+    drill.site.cluster.service("pve02", Service.QDEVICE, runs=False)
+    assert list(blockers(go_on(drill, "boot qnetd; type qdevice restore"))) == [OUTDATED]
+    assert not blockers(go_on(drill, "type qdevice restore --accept outdated"))
+
+
 def test_power_cut_of_an_unseen_forced_quorum_needs_a_statement():
     assert play(f"{FORCED_AND_UNSEEN}; type power off pve01").request.plan.statement
 
@@ -160,6 +168,14 @@ def test_accepted_outdated_side_becomes_the_current_one():
     assert not measures.missed_by([2])
     assert measures.missed_by([1])
     assert OVERWRITES in blockers(go_on(drill, "type power on pve01"))
+
+
+def test_outdated_side_that_gains_quorum_by_itself_does_not_overwrite_the_other():
+    drill = play(f"{FORCED.replace('3 bmcs', '3 replication bmcs')}; type recover pve02 --disable-replication; {RUN}")
+    drill.oracle.check = lambda: None  # the boots by hand start the guest from its old disk
+    go_on(drill, "wait 180; unplug pve01; boot pve02 pve03; wait 120; type power on pve01")
+    assert list(blockers(drill)) == [OVERWRITES]
+    assert not blockers(go_on(drill, f"press replication disable 200-0; {RUN}; type power on pve01"))
 
 
 def test_power_on_says_why_the_node_was_fenced():

@@ -46,7 +46,7 @@ ACTION = Action(
         Subcommand(
             name="restore",
             summary=Text("Restore the QDevice's votes after `expected N`"),
-            args=NoArgs,
+            args=restore.Args,
             facts=restore.Facts,
             report=restore.report,
             change=change_from_module(

@@ -2,20 +2,28 @@
 
 from __future__ import annotations
 
-from dataclasses import dataclass, replace
+from dataclasses import dataclass, field, replace
 
 from bot.actions.qdevice import status
 from bot.actions.qdevice.common import conf_change_refusals
 from bot.cluster.changes import guards
 from bot.cluster.changes.conf_lock import ConfChange
 from bot.cluster.quorum import qdevice_checks, qdevice_votes
+from bot.cluster.quorum._outdated import check_current
 from bot.cluster.quorum.views import ClusterViews
 from bot.cluster.quorum.votes import as_votes
+from bot.core import overrides
 from bot.core.action import Finding, Json, NoArgs, PerNode, Report, Severity, Step, Votes, blocker
 from bot.core.i18n import Text, verbatim
 from bot.core.names import NodeName
+from bot.core.overrides import AcceptedRisks
 
 SETTLE_S = 20
+
+
+@dataclass(frozen=True)
+class Args(NoArgs):
+    accept: AcceptedRisks | None = field(default=None, kw_only=True)
 
 
 @dataclass(frozen=True)
@@ -36,7 +44,12 @@ def check(_args: NoArgs, facts: Facts) -> list[Finding]:
         for node, daemon in facts.daemon.by_node.items()
         if node in views.ring and not daemon.installed
     ]
-    return [*missing_packages, *conf_change_refusals(facts.change.by_node.get(views.lowest_node))]
+    findings = [
+        *missing_packages,
+        *conf_change_refusals(facts.change.by_node.get(views.lowest_node)),
+        *check_current(views),
+    ]
+    return overrides.with_offer(findings, "qdevice restore", _args if isinstance(_args, Args) else Args())
 
 
 def summarize(_args: NoArgs, facts: Facts) -> Text:

@@ -102,6 +102,7 @@ def apply_observation(measures: OpenMeasures, seen: Observation) -> OpenMeasures
         missed = (_inform(change, seen) for change in measures.missed)
         measures = replace(measures, missed=tuple(filter(None, missed)))
         measures = _with_forced_quorums(measures, seen, views.file)
+        measures = _with_reverted_recoveries(measures, seen)
         disks = (_follow_disk(disk, measures, seen) for disk in measures.newer_disks)
         measures = replace(
             measures,
@@ -199,13 +200,33 @@ def _has_left(forced: ForcedQuorum, node: NodeName, measures: OpenMeasures, seen
     return any(origin.request and origin.at_us > forced.origin.at_us for origin in recoveries)
 
 
+def _with_reverted_recoveries(measures: OpenMeasures, seen: Observation) -> OpenMeasures:
+    """Follow a guest that outdated nodes, quorate by themselves, have back on its old disks. The others are now newer."""
+    if not measures.newer_disks or any(_find_current_readers(measures, seen)):
+        return measures
+    for reader, usage in seen.read(ClusterUsage).by_node.items():
+        if reader not in seen.readers or not seen.is_quorate(reader) or not seen.status_times(reader):
+            continue
+        for disk in measures.newer_disks:
+            if disk.guest in usage.guests and usage.guests[disk.guest].node == disk.node:
+                others = tuple(change for change in measures.missed if disk.guest not in change.guests)
+                reverted = NewerDisk(Origin(seen.at_us), disk.guest, node=disk.home, home=disk.node)
+                member_ids = tuple(sorted(seen.in_sync_with(reader)))
+                measures = replace(measures, missed=others).with_recovery(reverted, member_ids)
+    return measures
+
+
+def _find_current_readers(measures: OpenMeasures, seen: Observation) -> Iterator[NodeName]:
+    """Yield the quorate nodes that have missed no recovery."""
+    recoveries = [change for change in measures.missed if change.source]
+    for reader in filter(seen.is_quorate, seen.readers):
+        if all(seen.views.ids[reader] in change.informed_ids for change in recoveries):
+            yield reader
+
+
 def _current_copy(fact: type[_T], measures: OpenMeasures, seen: Observation) -> _T | None:
-    """Return a file of /etc/pve from a quorate node that has missed nothing."""
     copies = seen.read(fact).by_node
-    for reader in seen.readers:
-        if reader in copies and seen.is_quorate(reader) and not measures.missed_by([seen.views.ids[reader]]):
-            return copies[reader]
-    return None
+    return next((copies[reader] for reader in _find_current_readers(measures, seen) if reader in copies), None)
 
 
 def _follow_disk(disk: NewerDisk, measures: OpenMeasures, seen: Observation) -> NewerDisk | None:
@@ -220,8 +241,7 @@ def _follow_disk(disk: NewerDisk, measures: OpenMeasures, seen: Observation) -> 
 
     states = seen.read(ReplicationStates).by_node.get(disk.home, ReplicationStates())
     state = states.by_job.get((disk.guest, disk.node))
-    has_rejoined = not any(_is_unaware(disk, change, seen) for change in measures.missed)
-    if state and state.last_sync_s and has_rejoined:  # a recovery leaves the job's state behind
+    if state and state.last_sync_s * SECOND_US > disk.origin.at_us:
         return None
 
     config = _current_copy(Replication, measures, seen)
@@ -234,12 +254,6 @@ def _follow_disk(disk: NewerDisk, measures: OpenMeasures, seen: Observation) -> 
     jobs = [job for job in config.jobs if job.guest == disk.guest and job.target_from(disk.home) == disk.node]
     due_jobs = tuple(job.id for job in jobs if job.will_run and job.id not in disabled)
     return replace(disk, jobs=tuple(job.id for job in jobs), due_jobs=due_jobs) if jobs else None
-
-
-def _is_unaware(disk: NewerDisk, change: MissedChange, seen: Observation) -> bool:
-    """Return whether the disk's node has yet to learn of the change that left the disk behind."""
-    is_cause = change.origin == disk.origin or (change.source == disk.node and disk.guest in change.guests)
-    return is_cause and seen.views.ids[disk.node] not in change.informed_ids
 
 
 def _has_resumed(disabled: DisabledJob, measures: OpenMeasures, seen: Observation) -> bool:
