@@ -102,8 +102,8 @@ def warn_of_recorded(disks: Iterable[NewerDisk], node: NodeName) -> Iterator[Fin
     """Warn before the node leaves the cluster, after which the bot no longer protects its disks."""
     guests = [DETAIL.format(guest=str(disk.guest), why=disk.origin.describe()) for disk in disks if disk.node == node]
     if guests:
-        text = _HOLDS_NEWER_DISKS.format(node=node, guests=join_texts(guests, ", "))
-        yield Finding(Severity.WARNING, text, _COPY_BEFORE_REUSE.format(node=node))
+        fix = _COPY_BEFORE_REUSE.format(node=node)
+        yield Finding(Severity.WARNING, _HOLDS_NEWER_DISKS.format(node=node, guests=join_texts(guests, ", ")), fix)
 
 
 _RECORDED = Text("{target}: {job}, recovery: {origin}")
