@@ -46,6 +46,7 @@ TABLES = {
         service_cases.START_REFUSALS,
         service_cases.TESTED_SEPARATELY,
         ("corosync.start-second-quorum",),  # in tests/drills
+        ("power.quorum-forced-unseen", "quorum.outdated-nodes", "replication.overwrites-on-return"),  # in tests/drills
         ("corosync.start-self-fences", "corosync.start-loses-quorum"),  # in tests/actions/corosync
         ("qdevice.vote-contested-on-join",),  # in tests/cluster/quorum
     ),

@@ -13,7 +13,7 @@ from bot.cluster.operations.fencing import check_bmc, find_witness
 from bot.cluster.operations.outage.record import Outage
 from bot.cluster.operations.reboot import boot
 from bot.cluster.pve.replication import ReplicationJob
-from bot.cluster.quorum.votes import as_votes, votes_with
+from bot.cluster.quorum.votes import as_votes, likely_votes_with, votes_with
 from bot.core.action import Finding, Severity, Step, Votes, blocker
 from bot.core.bmc import WAKE_ON_LAN, Power
 from bot.core.i18n import Text
@@ -87,7 +87,7 @@ def boot_steps(args: BootArgs, facts: Facts) -> tuple[Step, Step]:
 
 
 def predict_votes(args: BootArgs, facts: Facts) -> tuple[Votes | None, Votes | None]:
-    best, after = facts.views.best, votes_with(facts.views, args.node)
+    best, after = facts.views.best, likely_votes_with(facts.views, args.node)
     return (as_votes(best), after) if best and after else (None, None)
 
 

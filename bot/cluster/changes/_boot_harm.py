@@ -13,6 +13,7 @@ from bot.cluster.changes._recorded_harm import (
     KEEP_DATA,
     MAX_JOBS,
     QUORUM_FIRST,
+    RECORDED_OVERWRITE,
     check_newer_disks,
     check_outdated_quorum,
     check_unseen_quorum,
@@ -202,6 +203,5 @@ _NO_MEMBER = Text("No cluster member responded")
 _MINORITY = Text("these silent nodes may have quorum: {nodes}")
 _OVERWRITES = Text(
     "Within minutes of {node}'s return, replication overwrites its disks, which hold the changes that the replicas lack. "
-    "Jobs: {jobs}",
-    code="replication.overwrites-on-return",
-)
+    "Jobs: {jobs}"
+).with_code(RECORDED_OVERWRITE.code)

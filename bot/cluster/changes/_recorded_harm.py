@@ -67,7 +67,7 @@ def _refuse_overwrite(node: NodeName, disks: list[NewerDisk], views: ClusterView
     fix = KEEP_DATA if views.best and views.best.quorate else without_quorum
     return Finding(
         Severity.BAD,
-        _OVERWRITES.format(node=node, holder=holder, jobs=", ".join(jobs), origin=disks[-1].origin.describe()),
+        RECORDED_OVERWRITE.format(node=node, holder=holder, jobs=", ".join(jobs), origin=disks[-1].origin.describe()),
         fix.format(node=node, holder=holder, jobs=",".join(jobs)),
         blocks=True,
         subject=Subject((holder,), tuple(disk.guest for disk in disks)),
@@ -94,10 +94,11 @@ _SHUT_DOWN_FIRST = Text(
     "To keep that data, shut {holder} down from its console, restore quorum without it, then run "
     "`replication disable {jobs}`"
 )
-_OVERWRITES = Text(
+RECORDED_OVERWRITE = Text(
     "{holder} holds writes that its recovered guests lack ({origin}). After the return of {node}, these replication "
-    "jobs overwrite them: {jobs}"
-).with_code("replication.overwrites-on-return")
+    "jobs overwrite them: {jobs}",
+    code="replication.overwrites-on-return",
+)
 _UNSEEN_QUORUM = Text(
     "Quorum was forced on {others} ({origin}), where guests may still run out of the bot's reach. {node} could help to "
     "form a second quorum, and start them twice",

@@ -31,6 +31,7 @@ from bot.cluster.pve.storages import Storages
 from bot.cluster.pve.task_history import TaskHistory
 from bot.cluster.pveceph import shutdown as ceph
 from bot.cluster.pveceph.health import CephStatus
+from bot.cluster.quorum._qnetd_choice import rival_power_reads
 from bot.core.action import NOT_QUERIED, ApprovedPreconditions, FollowupReads, PerNode, ProtectedGuests, followups_in
 from bot.core.bmc import Bmcs
 from bot.core.introspect import project
@@ -122,6 +123,7 @@ def followup_facts(node: NodeName, facts: Facts, *, drains: bool = True) -> Foll
         **(stalled.followup_facts((node,), facts) if facts.approved else {}),
         **(failed_moves.task_reads(facts.views) if facts.approved else {}),
         **({"kernel_log": {node: KernelLog.ARGV}} if facts.approved and node in facts.boots.by_node else {}),
+        **rival_power_reads(facts.views),
         **_update_reads(facts),
         **guests.followup_facts(node, facts.for_guests, drains=drains),
         "ceph_node": ceph.followup_facts(node, facts.for_ceph).get("node", {}),
