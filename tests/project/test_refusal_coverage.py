@@ -35,6 +35,7 @@ VOLUMES = (
     "placement.storage-setting",
     "placement.storage-type",
 )
+NEWER_DISKS = ("placement.overwrites-newer-disks",)  # in tests/drills/test_newer_disks.py, like HA's
 CONTESTED = ("qdevice.vote-contested",)  # in test_qdevice_vote.py of tests/lab and tests/drills
 # Keyed by action and subcommands; an action alone stands for all of its changes.
 TABLES = {
@@ -52,13 +53,13 @@ TABLES = {
     ),
     "corosync stop": (service_cases.STOP_REFUSALS, service_cases.TESTED_SEPARATELY, CONTESTED),
     "create": (create_cases.REFUSALS,),
-    "evacuate": (evacuate_cases.REFUSALS, IN_USE, VOLUMES),
-    "ha": (ha_cases.REFUSALS, ha_cases.TESTED_WITHOUT_LAB),
+    "evacuate": (evacuate_cases.REFUSALS, IN_USE, VOLUMES, NEWER_DISKS),
+    "ha": (ha_cases.REFUSALS, ha_cases.TESTED_WITHOUT_LAB, ("placement.ha-overwrites-newer-disks",)),
     "join": (join_cases.CASES,),
     "links add remove priority": (links_cases.REFUSALS, links_cases.TESTED_SEPARATELY),
     "links test": (failover_cases.REFUSALS, failover_cases.TESTED_SEPARATELY),
-    "maintenance enter": (maintenance_cases.ENTER_REFUSALS, IN_USE),
-    "maintenance leave": (maintenance_cases.LEAVE_REFUSALS, IN_USE),
+    "maintenance enter": (maintenance_cases.ENTER_REFUSALS, IN_USE, NEWER_DISKS, CONTESTED),
+    "maintenance leave": (maintenance_cases.LEAVE_REFUSALS, IN_USE, NEWER_DISKS),
     "qdevice setup remove": (
         qdevice_cases.REFUSALS,
         qdevice_cases.REFUSALS_SETUP,

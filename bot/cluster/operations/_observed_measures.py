@@ -32,7 +32,7 @@ from bot.core.units import SECOND_US
 
 _T = TypeVar("_T")
 _CLOCK_MARGIN_S = 60
-_SHUTDOWN_S = 600  # a node may go on responding for this long after it was told to power off
+_SHUTDOWN_S = 3600  # a node may go on responding for this long after it was told to power off
 _RECENT_EVENT_S = 86_400
 _MAX_MESSAGES = 3
 

@@ -27,7 +27,6 @@ from bot.cluster.operations.maintenance.impact import LOSES_QUORUM, format_list
 from bot.cluster.pve.guests import Guests
 from bot.cluster.pve.resources import Resources
 from bot.cluster.pve.tasks import HARMLESS_TYPES, TRANSFER_TYPES, BackupJobs, Tasks
-from bot.cluster.quorum._qnetd_choice import rival_power_reads
 from bot.cluster.quorum._rival_check import require_no_rivals
 from bot.cluster.quorum.quorumtool import QuorumView
 from bot.cluster.quorum.votes import as_votes, predict_reload, votes_without
@@ -105,7 +104,7 @@ def followup_facts(node: NodeName, facts: Facts) -> FollowupReads:
     if node not in facts.identity.by_node:
         return {}
     own = {"resources": {node: Resources.ARGV}, "tasks": {node: Tasks.ARGV}, "backups": {node: BackupJobs.ARGV}}
-    return {**own, **followup_logins(facts), **rival_power_reads(facts.views)}
+    return {**own, **followup_logins(facts)}
 
 
 def followup_logins(facts: Facts) -> FollowupReads:
