@@ -166,7 +166,10 @@ class RequestRepository(Protocol):
         """Store the record. Return False if another version has been stored since it was loaded."""
 
     def find_claims(self, cluster: str, after_seq: int, last_seq: int) -> list[tuple[int, str, str]]:
-        """Return the event number, request ID and action of each claim in a range of audit events, oldest first."""
+        """Return the event number, request ID and action of each claim in a range of audit events, oldest first.
+
+        A claim whose event has been pruned counts as event 1.
+        """
 
     def find_recent(
         self, states: Collection[State], cluster: str, actions: Collection[str], among: int

@@ -95,6 +95,7 @@ def test_every_refusal_is_tested():
         "second-quorum-alone",
     }
     own -= {f"power.{name}" for name in in_test_power_boot}
+    own -= {"power.quorum-forced-unseen", "power.was-fenced"}  # in tests/drills/test_open_measures.py
     assert own == {code for code, *_ in REFUSALS} - {TIMEOUT.code}
 
 

@@ -10,6 +10,7 @@ from tests.lab.topology import DOMAIN
 from tests.lab.transitions import Change, cut_a_link, heal, no_change, power_off, power_on, start, stop
 
 TOKEN_MS = 1000  # a lost node is noticed in about twice that
+# The lab runs no LRM until HA is used.
 THREE = Layout(
     "lab",
     ("pve01", "pve02", "pve03"),
@@ -19,9 +20,18 @@ THREE = Layout(
     prefix="10.77",
     token_ms=TOKEN_MS,
     domain=DOMAIN,
+    has_idle_lrms=False,
 )
 PAIR = Layout(
-    "lab", ("pve01", "pve02"), links=1, version=3, prefix="10.77", qnetd="10.77.0.200", token_ms=TOKEN_MS, domain=DOMAIN
+    "lab",
+    ("pve01", "pve02"),
+    links=1,
+    version=3,
+    prefix="10.77",
+    qnetd="10.77.0.200",
+    token_ms=TOKEN_MS,
+    domain=DOMAIN,
+    has_idle_lrms=False,
 )
 
 

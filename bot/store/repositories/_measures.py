@@ -2,13 +2,13 @@
 
 from __future__ import annotations
 
-from sqlalchemy import Connection, Engine, bindparam, insert, select, update
+from sqlalchemy import Connection, Engine, bindparam, func, insert, select, update
 from sqlalchemy.exc import IntegrityError
 
 from bot.approvals.repository import StoredMeasures
 from bot.core.events import EventType
 from bot.store.db.engine import write_tx
-from bot.store.db.tables import CHAIN, audit_event, audit_head
+from bot.store.db.tables import CHAIN, audit_event, audit_head, request, request_step
 from bot.store.db.tables import open_measures as table
 
 _RECORD = select(table.c.version, table.c.seq, table.c.record).where(table.c.cluster == bindparam("cluster"))
@@ -17,7 +17,13 @@ _HEAD = select(audit_head.c.seq).where(audit_head.c.chain == CHAIN)
 _CLAIMS = select(audit_event.c.seq, audit_event.c.request_id, audit_event.c.action, audit_event.c.cluster).where(
     audit_event.c.chain == CHAIN,
     audit_event.c.kind == EventType.RUN_CLAIMED,
-    audit_event.c.seq.between(bindparam("first"), bindparam("last")),
+    audit_event.c.seq > bindparam("after"),
+)
+_STARTED = (
+    select(request.c.id, func.substr(request.c.plan_text, len('{"action":"') + 1, 32))  # canonical JSON
+    .join(request_step, (request_step.c.request_id == request.c.id) & (request_step.c.number == 0))
+    .where(request.c.cluster == bindparam("cluster"), request_step.c.started_us.is_not(None))
+    .order_by(request_step.c.started_us)
 )
 
 
@@ -27,8 +33,11 @@ def load(connection: Connection, cluster: str, at_us: int) -> StoredMeasures:
 
 
 def find_claims(connection: Connection, cluster: str, after_seq: int, last_seq: int) -> list[tuple[int, str, str]]:
-    events = connection.execute(_CLAIMS, {"first": after_seq + 1, "last": last_seq})
-    return sorted((event.seq, event.request_id, event.action) for event in events if event.cluster == cluster)
+    started = [] if after_seq else connection.execute(_STARTED, {"cluster": cluster}).all()
+    events = [event for event in connection.execute(_CLAIMS, {"after": after_seq}) if event.cluster == cluster]
+    logged = {event.request_id for event in events}
+    pruned = [(1, id_, plan.partition('"')[0]) for id_, plan in started if id_ not in logged]
+    return pruned + sorted((event.seq, event.request_id, event.action) for event in events if event.seq <= last_seq)
 
 
 def store(engine: Engine, stored: StoredMeasures) -> bool:

@@ -50,6 +50,7 @@ class Layout:
     guests: tuple[GuestSpec, ...] = ()
     fence_s: float | None = None
     watchdog_s: float | None = None
+    has_idle_lrms: bool = True  # as on Proxmox VE, where they write their status even if HA is unused
 
     @cached_property
     def all_guests(self) -> dict[int, GuestSpec]:
