@@ -122,3 +122,10 @@ def test_no_button_needs_a_step_on_a_silent_node():
     drill = play(f"3 replication; hide pve01 pve03; type replication disable 200-0; {RUN}; type poweroff pve02")
     assert drill.answer.blocked
     assert "poweroff pve02 --shutdown 200" not in drill.fresh
+
+
+@pytest.mark.parametrize(("fault", "is_offered"), [("wait 1", True), ("unplug pve03", False)])
+def test_replication_offers_to_disable_a_job_only_with_quorum(fault, is_offered):
+    drill = play(f"3 replication; unplug pve02; type recover pve02; {RUN}; wait 180; {fault}; type replication")
+    assert "replication disable 200-0" in drill.shown
+    assert ("replication disable 200-0" in drill.fresh) == is_offered

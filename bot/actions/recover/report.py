@@ -118,7 +118,8 @@ def _describe_replication(recovery: Recovery, outcomes: Mapping[int, str]) -> It
     own = (job for job in model.replication.jobs if job.guest in moved and job.target_from(moved[job.guest]) == node)
     by_ha = (job for job in recovery.overwriting_jobs if job.guest not in outcomes)
     if recovery.absence.is_listed:
-        yield from warn_of_reversal(node, [*own, *by_ha])
+        best = recovery.absence.views.best
+        yield from warn_of_reversal(node, [*own, *by_ha], is_quorate=best is not None and best.quorate)
     if jobs := format_job_ids(job for job in _jobs_to_stop(recovery) if not job.is_enabled):
         advice = join_texts((notes.KEEP_DISABLED.format(node=node), RESUME.format(jobs=jobs)), ". ")
         yield Finding(Severity.NOTE, _DISABLED.format(jobs=jobs), advice)

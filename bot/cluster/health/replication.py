@@ -58,7 +58,9 @@ def check(facts: Facts) -> Iterator[Finding]:
         finding = _finding(source, target, sorted(lags, key=lambda lag: lag.state.last_sync_s))
         has_restarted = any(facts.started_within(node, CATCH_UP_S) for node in (source, target))
         if unsynced := [lag.job.id for lag in lags if not lag.state.last_sync_s]:  # as after a recovery from `target`
-            fix = _MAY_OVERWRITE.format(source=source, target=target, job=",".join(unsynced))
+            is_writable = any(members.quorate for members in facts.members.by_node.values())
+            advice = _MAY_OVERWRITE if is_writable else _MAY_OVERWRITE_WITHOUT_QUORUM
+            fix = advice.format(source=source, target=target, job=",".join(unsynced))
             finding = replace(finding, fix=fix)
         elif has_restarted and finding.level is Severity.WARNING and all(map(_may_catch_up, lags)):
             is_unexplained = any(lag.state.error.strip().endswith("exit code 255") for lag in lags)
@@ -211,6 +213,10 @@ READ_LOG = Text("Read the job's log under {source} → Replication. To retry, on
 _MAY_OVERWRITE = Text(
     "Read the job's log under {source} → Replication. If the guest was recovered from {target}, the job's first success "
     "overwrites the newer data there. To keep that data: /pve-cluster replication disable {job}"
+)
+_MAY_OVERWRITE_WITHOUT_QUORUM = Text(
+    "If the guest was recovered from {target}, the job's first success overwrites the newer data there. To keep that "
+    "data, restore quorum without {target}, then run `replication disable {job}`"
 )
 _OVERWRITES_ON_RECONNECT = Text(
     "If HA has recovered guests on {nodes}, replication overwrites their newer disks on this side once the network is "

@@ -42,7 +42,7 @@ ROWS: dict[str, list[dict[str, Any]]] = json.loads(
 )
 ORDER = ["audit_event", *(table.name for table in metadata.sorted_tables if table.name != "audit_event")]
 BEFORE_REQUESTS = 2  # so many events of it are of no request
-REVISIONS = [f"{number:04}" for number in range(1, 13)]
+REVISIONS = [f"{number:04}" for number in range(1, 14)]
 LATER_COLUMNS = {"parent_id": "text", "position": "integer"}
 Rows = dict[str, list[dict[str, Any]]]
 
@@ -121,16 +121,17 @@ def test_data_from_each_earlier_version_is_migrated(empty_url: str, revision: st
 def test_pruned_ledger_is_migrated(empty_url: str, revision: str, tmp_path: Path) -> None:
     engine = open_engine(empty_url)
     started = Event(EventType.LEDGER_STARTED, "bot", detail={"deployment": "there", "schema": revision})
+    missing_columns = LATER_COLUMNS if revision < "0013" else {}
     with write_tx(engine) as connection:
         command.upgrade(_config(connection), revision)
         append_event(connection, started, now_us())
-        for name, definition in LATER_COLUMNS.items():  # today's code writes the data
+        for name, definition in missing_columns.items():  # today's code writes the data
             connection.exec_driver_sql(f"ALTER TABLE request ADD COLUMN {name} {definition}")
     record_activity(engine)
     engine.dispose()
     prune(empty_url, tmp_path)
     with write_tx(engine) as connection:
-        for name in LATER_COLUMNS:
+        for name in missing_columns:
             connection.exec_driver_sql(f"ALTER TABLE request DROP COLUMN {name}")
     engine.dispose()
     upgrade(empty_url, now_us)
