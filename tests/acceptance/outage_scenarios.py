@@ -75,9 +75,16 @@ def _bring_back(bed: Testbed, vmid: int) -> None:
     """Follow the bot's advice, which needs no override: the node with the current /etc/pve comes first."""
     survivor, home, third = bed.nodes
     assert not bed.nodes_running(vmid, [home]), f"container {vmid} has started on {home}"
-    for node in (survivor, third):
-        node.planned_boots += 1
-        bed.team.change(f"power on {node}")
+    bed.team.expect_refusal(f"power on {survivor}", f"corosync stop --node {home}")
+    bed.team.change(f"corosync stop --node {home}")
+    survivor.planned_boots += 1
+    bed.team.change(f"power on {survivor}")
+    survivor.wait_for_members(1)
+    bed.team.wait_until_allowed(f"corosync start --node {home}")
+    bed.team.change(f"corosync start --node {home}")
+    third.planned_boots += 1
+    bed.team.change(f"power on {third}")
+    assert f":vzstart:{vmid}:" not in home.run("journalctl -b -t pve-guests"), f"{home} tried to start {vmid}"
     survivor.wait_for(f"pct status {vmid} | grep -q running")
     assert bed.nodes_running(vmid) == [survivor], f"container {vmid} does not run on {survivor} alone"
 

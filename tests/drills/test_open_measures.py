@@ -66,6 +66,7 @@ def execute(drill, statement):
         (f"{REVERSED}; unplug pve01", "power on pve02", OVERWRITES),
         (f"{REVERSED}; unplug pve01; boot pve02", "power on pve01", OVERWRITES),
         (OUTDATED_SURVIVOR, "expected 1", OUTDATED),
+        (OUTDATED_SURVIVOR, "power on pve01", OUTDATED),
         (OUTDATED_SURVIVOR.replace(" bmcs", ""), "expected 1", OUTDATED),
         (
             f"5; unplug pve02 pve03; type recover pve02; {RUN}; unplug pve01 pve04 pve05; boot pve03",
@@ -95,7 +96,7 @@ def test_refusal_names_its_request_and_can_be_accepted(script, line, code):
     [
         f"{RECOVERED}; type power on pve02",
         f"{TWO_NODES}; unplug pve01; boot pve01; type expected 1",
-        f"{OUTDATED_SURVIVOR}; type power on pve01",
+        f"{FORCED}; unplug pve01; boot pve02; type power on pve01",
         f"{REVERSED}; unplug pve01; type power on pve01",
         f"{REVERSED}; type replication disable 200-0; {RUN}; unplug pve01; type power on pve02",
         f"3 bmcs; unplug pve02; type recover pve02; {RUN}; unplug pve01; type power on pve02",
@@ -118,8 +119,10 @@ def test_power_cut_of_an_unseen_forced_quorum_needs_a_statement():
     assert play(f"{FORCED_AND_UNSEEN}; type power off pve01").request.plan.statement
 
 
-def test_buttons_lead_from_an_outdated_survivor_to_the_current_node():
-    drill = play(f"{OUTDATED_SURVIVOR}; watch; press power status pve01; press power on pve01; {RUN}; wait 900")
+@pytest.mark.parametrize("script", [OUTDATED_SURVIVOR, OUTDATED_SURVIVOR.replace("2 replication", "2 ha replication")])
+def test_buttons_lead_from_an_outdated_survivor_to_the_current_node(script):
+    drill = play(f"{script}; watch; press corosync stop --node pve02; {RUN}; press power status pve01")
+    go_on(drill, f"press power on pve01; {RUN}; type corosync start --node pve02; {RUN}; wait 900")
     assert drill.site.quorate_partitions() == [("pve01", "pve02")]
     assert drill.site.hosts_of(200) == ["pve01"]
     assert drill.site.state.disks.has_unique_writes(200, "pve02")

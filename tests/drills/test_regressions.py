@@ -40,9 +40,14 @@ def test_ha_takes_a_guest_from_a_node_that_is_off(cluster, needs_statement):
 def test_quorum_is_not_forced_on_a_node_that_missed_a_recovery():
     drill = play(f"3; unplug pve02; type recover pve02; {RUN}; corosync-exits pve01 pve03; boot pve02; type expected 1")
     assert blockers(drill) == ["expected.guests-run-elsewhere"]
-    for event in ("press corosync start --node pve03", "approve", "run"):
-        drill.play(event)
-    assert drill.site.quorate_partitions() == [("pve02", "pve03")]
+    for line in (
+        "press corosync stop --node pve02",
+        "press corosync start --node pve01",
+        "type corosync start --node pve02",
+    ):
+        for event in (line, "approve", "run"):
+            drill.play(event)
+    assert drill.site.quorate_partitions() == [("pve01", "pve02")]
 
 
 def test_cycle_of_a_node_that_is_off_is_checked_like_power_on():

@@ -16,6 +16,7 @@ from bot.core.identity import Account
 from bot.core.names import Secret
 from bot.ledger.checkpoint import Signer
 from bot.ledger.formats.cursor import FeedCursor
+from bot.services._measure_record import load_record
 from bot.services.monitoring.snoozes import SNOOZE, Snooze
 from bot.store import (
     SignedExport,
@@ -47,6 +48,7 @@ def fill(url: str) -> None:
     snooze = Snooze("prod", SNOOZE, "off pve04", "node.offline", Severity.WARNING, "alice", "café", 1, 2**52)
     with write_tx(engine) as connection:
         connection.execute(insert(tables.snooze).values(asdict(snooze)))
+    load_record(SqlRequestRepository(engine, now_us), "prod")
     engine.dispose()
 
 

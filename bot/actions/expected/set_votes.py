@@ -14,7 +14,7 @@ from bot.cluster.node_verdict import NodeState
 from bot.cluster.packages.summaries import abbreviate
 from bot.cluster.parsing.results import worst_severity
 from bot.cluster.quorum import qdevice_votes
-from bot.cluster.quorum._outdated import check_current
+from bot.cluster.quorum._outdated import check_current, check_early_start
 from bot.cluster.quorum.forcing import advise_from_power
 from bot.cluster.quorum.quorumtool import QuorumView
 from bot.cluster.quorum.views import SPLIT_BRAIN, check_views
@@ -141,7 +141,8 @@ def _check_guests_of_stopped(facts: Facts) -> Iterator[Finding]:
     for node, processes in facts.processes.by_node.items():
         if vmids := [str(vmid) for vmid in sorted(processes.kinds) if owners.get(vmid, node) != node]:
             text = _GUESTS_ELSEWHERE.format(node=node, guests=abbreviate(vmids))
-            yield blocker(text, _REJOIN_INSTEAD.format(node=node))
+            early_start = next(check_early_start(node, facts.views), None)
+            yield blocker(text, early_start.fix if early_start else _REJOIN_INSTEAD.format(node=node))
 
 
 def _device_refusals(facts: Facts) -> list[Finding]:

@@ -21,6 +21,7 @@ from bot.cluster.changes._recorded_harm import (
 )
 from bot.cluster.ha.selection import HaScheduler
 from bot.cluster.pve.replication import ReplicationJob, format_job_ids
+from bot.cluster.quorum._outdated import check_early_start
 from bot.cluster.quorum.forced import can_gain_quorum
 from bot.cluster.quorum.views import ClusterViews
 from bot.core import overrides
@@ -80,6 +81,7 @@ def _check_quorum(node: NodeName, views: ClusterViews) -> Iterator[Finding]:
         yield _describe_forced(node, views)
     yield from check_unseen_quorum(node, views)
     if views.measures.missed:
+        yield from check_early_start(node, views)
         yield from check_outdated_quorum(node, views, [other for other in views.ids if _has_power(other, views)])
 
 
@@ -138,11 +140,18 @@ def _why_unchecked(node: NodeName, views: ClusterViews, unread: Text | None) -> 
     if not views.ring:
         others = {*views.quorum.by_node, *views.quorum.errors} - {node}
         has_no_cluster = all(views.is_unjoined(other) for other in others)
-        return None if has_no_cluster else _NO_MEMBER
+        return None if has_no_cluster or _is_first_to_return(node, views) else _NO_MEMBER
     unseen = [other for other in views.unknown_nodes if other != node and not views.verdict(other).is_off]
     if views.file and can_gain_quorum(unseen, views.file):
         return _MINORITY.format(nodes=", ".join(unseen))
     return unread or views.measures.unread
+
+
+def _is_first_to_return(node: NodeName, views: ClusterViews) -> bool:
+    """Return whether the record vouches for the node's /etc/pve, and corosync is known to run on no other."""
+    if node not in views.ids or not views.measures.missed or views.measures.missed_by([views.ids[node]]):
+        return False
+    return all(other in views.quorum.by_node or views.verdict(other).is_off for other in views.ids if other != node)
 
 
 def warn_of_reversal(lost: NodeName, jobs: Sequence[ReplicationJob], *, is_quorate: bool = True) -> Iterator[Finding]:

@@ -9,6 +9,7 @@ from __future__ import annotations
 from collections.abc import Collection, Iterator
 
 from bot.cluster.measures import MissedChange
+from bot.cluster.quorum.forced import can_gain_quorum
 from bot.cluster.quorum.views import ClusterViews
 from bot.core import overrides
 from bot.core.action import Finding, blocker
@@ -30,9 +31,9 @@ def check_current(views: ClusterViews) -> Iterator[Finding]:
 
 
 def refuse_outdated(nodes: Collection[NodeName], change: MissedChange, views: ClusterViews) -> Finding:
-    guests = ", ".join(map(str, change.guests[:_MAX_GUESTS])) + "…" * (len(change.guests) > _MAX_GUESTS)
+    guests = _format_guests(change)
     text = _MISSED_RECOVERY if change.guests else _MISSED_QUORUM
-    fix, command = _advise(change, views)
+    fix, command = advise_way_back(change, views)
     what = change.describe()
     if [change.source] == list(nodes):
         what = _OWN_RECOVERY.format(origin=change.origin.describe())
@@ -40,12 +41,53 @@ def refuse_outdated(nodes: Collection[NodeName], change: MissedChange, views: Cl
     return blocker(text.format(**values), fix, command, override=overrides.OUTDATED)
 
 
-def _advise(change: MissedChange, views: ClusterViews) -> tuple[Text, str]:
+def check_early_start(node: NodeName, views: ClusterViews) -> Iterator[Finding]:
+    """Refuse to let an up-to-date node complete the quorum for which a recovered node is waiting.
+
+    Its corosync votes seconds before its pmxcfs passes on /etc/pve. In that gap, pve-guests on the waiting node starts
+    the recovered guests (seen on pve-cluster 9.1.6). A node that joins a running pmxcfs has no such gap.
+    """
+    for change in reversed(views.measures.missed):
+        if views.ids.get(node) in change.informed_ids and _ends_wait(node, change, views):
+            values = {"node": node, "source": change.source, "guests": _format_guests(change)}
+            text = _STARTS_EARLY.format(**values, origin=change.origin.describe())
+            yield blocker(text, _STOP_FIRST.format(**values), override=overrides.OUTDATED)
+            return
+
+
+def find_own_recovery(node: NodeName, views: ClusterViews) -> MissedChange | None:
+    """Return the `recover` that took the node's guests, if it has not rejoined since and has no quorum now."""
+    view = views.by_node.get(node)
+    if view and view.quorate:
+        return None
+    for change in reversed(views.measures.missed):
+        if change.source == node and change.origin.request and views.ids.get(node) not in change.informed_ids:
+            return change
+    return None
+
+
+def _ends_wait(node: NodeName, change: MissedChange, views: ClusterViews) -> bool:
+    if not (change.source and change.origin.request and views.file):  # pve-guests skips the guests of HA
+        return False
+    view = views.by_node.get(NodeName(change.source))
+    if view is None or view.quorate or view.member_ids.intersection(change.informed_ids):
+        return False
+    return can_gain_quorum([node, *views.names_of(view.member_ids)], views.file)
+
+
+def _format_guests(change: MissedChange) -> str:
+    guests = ", ".join(map(str, change.guests[:_MAX_GUESTS]))
+    return f"{guests}…" if len(change.guests) > _MAX_GUESTS else guests
+
+
+def advise_way_back(change: MissedChange, views: ClusterViews) -> tuple[Text, str]:
     """Name the way back for a node with the current /etc/pve."""
     informed = views.names_of(change.informed_ids)
     nodes = ", ".join(informed)
     if any(node in views.by_node for node in informed):
         return _QUORUM_THERE.format(nodes=nodes), "diagnose quorum"
+    if waited_for := [node for node in informed if _ends_wait(node, change, views)]:
+        return _STOP_FIRST.format(node=waited_for[0], source=change.source), f"corosync stop --node {change.source}"
     if stopped := [node for node in informed if node in views.quorum.by_node]:
         return _START_FIRST.format(node=stopped[0]), ""
     if off := [node for node in informed if views.verdict(node).is_off]:
@@ -62,6 +104,14 @@ _MISSED_QUORUM = Text(
     "{nodes} {n:has|have} missed {change}. With quorum, that side would start guests from an outdated /etc/pve"
 ).with_code(_MISSED_RECOVERY.code)
 _OWN_RECOVERY = Text("the recovery of its guests ({origin})")
+_STARTS_EARLY = Text(
+    "{source} has missed the recovery of its guests ({origin}). It would get the vote of {node} before the current "
+    "/etc/pve, and start those that have onboot set: {guests}"
+).with_code(_MISSED_RECOVERY.code)
+_STOP_FIRST = Text(
+    "The current /etc/pve is on {node}. Keep corosync stopped on {source} until {node} is back: "
+    "/pve-cluster corosync stop --node {source}"
+)
 _UNREAD = Text("Cannot check whether these nodes have missed a recovery: {why}", code="quorum.record-unread")
 _QUORUM_THERE = Text("The current /etc/pve is on {nodes}. Restore quorum there first: /pve-cluster diagnose quorum")
 _START_FIRST = Text("The current /etc/pve is on {node}. Start there: /pve-cluster corosync start --node {node}")

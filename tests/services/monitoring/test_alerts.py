@@ -45,11 +45,13 @@ def seen(*issues, at_us=0):
     return HealthSnapshot(at_us, {STATUS: Verdict(WARNING, verbatim("has quorum"))}, issues)
 
 
+@dataclass
 class NoReads:
     """A cluster whose snapshots come from the test."""
 
     name = "lab"
     reader_errors = ()
+    load_measures: object = None
 
     def background_collector(self):
         return self

@@ -7,6 +7,7 @@ from collections.abc import Iterator
 from bot.cluster.changes._recorded_harm import check_outdated_quorum, check_unseen_quorum
 from bot.cluster.changes.absence import address_probes
 from bot.cluster.operations.corosync_service.facts import Args, Facts
+from bot.cluster.quorum._outdated import check_early_start
 from bot.cluster.quorum.forced import can_gain_quorum
 from bot.core.action import Finding, FollowupReads, blocker
 from bot.core.i18n import Text
@@ -38,6 +39,7 @@ def check(args: Args, facts: Facts) -> Iterator[Finding]:
     views = facts.views
     yield from _check_forced(args, facts)
     yield from check_unseen_quorum(args.node, views)
+    yield from check_early_start(args.node, views)
     is_ring_current = views.best is not None and not views.measures.missed_by(views.best.member_ids)
     is_split = _probe_failed(args, facts) or views.by_node.keys() != views.ring.keys()
     if is_split or not is_ring_current:

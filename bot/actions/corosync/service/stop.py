@@ -18,6 +18,7 @@ from bot.cluster.ha.status import Ha
 from bot.cluster.operations.corosync_service import checks, messages
 from bot.cluster.operations.corosync_service.facts import Args, Facts
 from bot.cluster.operations.corosync_service.guards import before_stop
+from bot.cluster.quorum._outdated import advise_way_back, find_own_recovery
 from bot.cluster.quorum._rival_check import require_no_rivals
 from bot.cluster.quorum.quorumtool import QuorumView
 from bot.cluster.quorum.votes import as_votes, votes_without
@@ -119,6 +120,8 @@ def _check_quorum(args: Args, facts: Facts) -> Iterator[Finding]:
 
 
 def _check_ha(args: Args, facts: Facts) -> Iterator[Finding]:
+    if find_own_recovery(args.node, facts.views):
+        return  # its HA files predate its boot, and without quorum it cannot have armed a watchdog since
     yield from checks.require_fact(args.node, facts.ha, messages.FACT_SERVICES)
     yield from checks.require_fact(args.node, facts.lrm, messages.FACT_WATCHDOG)
     if found := ha_services(args, facts):
@@ -152,7 +155,7 @@ def _outcome(args: Args, after: Facts) -> tuple[Severity, Text]:
     if runs:
         return Severity.BAD, STILL_RUNS
     if best is None:
-        return Severity.BAD, NO_RING
+        return Severity.WARNING if find_own_recovery(args.node, after.views) else Severity.BAD, NO_RING
     if after.in_ring(args.node):
         return Severity.WARNING, STILL_MEMBER
     return (Severity.GOOD, STOPPED) if best.quorate else (Severity.WARNING, WITHOUT_QUORUM)
@@ -169,6 +172,8 @@ def _build_report(args: Args, level: Severity, text: Text, after: Facts, finding
     next_ = (
         (messages.start_command(args.node),) if after.runs(args.node) is False else (messages.log_command(args.node),)
     )
+    if best is None and (recovery := find_own_recovery(args.node, after.views)):
+        next_ = (advise_way_back(recovery, after.views)[0],)
     return Report(
         level,
         text.format(node=args.node, **counts),
