@@ -115,7 +115,8 @@ def test_node_that_the_run_never_powered_off_has_failed(engine):
 
 def test_node_that_ran_after_its_power_off_has_failed(engine):
     day, run = power_off(engine, ONE, "pve03")
-    day.change(lost=(("pve03", time.time() + 600),))
+    later = time.time() + 600
+    day.change(lost=(("pve03", later),), last_writes=(("pve01", "pve03", later), ("pve02", "pve03", later)))
     assert "off pve03" in run.alerts()
 
 
