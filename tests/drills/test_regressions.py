@@ -134,3 +134,8 @@ def test_replication_offers_to_disable_a_job_only_with_quorum(fault, is_offered)
     drill = play(f"3 replication; unplug pve02; type recover pve02; {RUN}; wait 180; {fault}; type replication")
     assert "replication disable 200-0" in drill.shown
     assert ("replication disable 200-0" in drill.fresh) == is_offered
+
+
+def test_recovery_is_not_ok_if_its_target_fails_at_the_end():
+    drill = play(f"3 bmcs; unplug pve02; type recover pve02; {RUN} 3+ unplug pve01")
+    assert "pve01 has left the cluster since" in drill.shown

@@ -29,7 +29,7 @@ def report(args: Args, _before: Facts, after: Facts) -> Report:
     is_done = _DONE.issuperset(outcomes.values()) and not any(job.will_run for job in _jobs_to_stop(recovery))
     is_back = bool(recovery.absence.seen_by or checks.signs_of_life(recovery))
     findings = [*_failed_starts(recovery), *(_describe_return(recovery) if is_back else notes.describe_left(recovery))]
-    flaws = [*_describe_flaws(recovery, outcomes)]
+    flaws = [*_describe_lost_targets(after), *_describe_flaws(recovery, outcomes)]
     if after.verdict(args.node).is_on_but_silent and not is_back:
         flaws.append(Finding(Severity.WARNING, _ON_AGAIN.format(node=args.node), _SEE_STATUS))
     findings = [*flaws, *findings, *_describe_replication(recovery, outcomes), *notes.describe_backup_jobs(recovery)]
@@ -103,6 +103,13 @@ def _jobs_to_stop(recovery: Recovery) -> list[ReplicationJob]:
     return [job for job in recovery.facts.model.replication.jobs if isinstance(planned, list) and job.id in planned]
 
 
+def _describe_lost_targets(after: Facts) -> Iterator[Finding]:
+    targets = after.approved.get(TARGETS)
+    for node in after.views.missing():
+        if isinstance(targets, dict) and node in targets.values():
+            yield Finding(Severity.BAD, _TARGET_LOST.format(node=node), _SEE_STATUS)
+
+
 def _describe_flaws(recovery: Recovery, outcomes: Mapping[int, str]) -> Iterator[Finding]:
     """Repeat what the recovered guests lack."""
     for key, text, fix in ((DETACHED, _WITHOUT_DISKS, notes.originals_kept(recovery)), (UNEVEN, _UNEVEN, None)):
@@ -170,6 +177,9 @@ _DISABLED = Text("These replication jobs are disabled: {jobs}", code="recover.re
 _NOT_FENCED = Text("No guest was moved, because the power-off of {node} was not confirmed")
 _SEE_STATUS = Text("Check the node: /pve-cluster status")
 _STAYS_OFF = Text("The BMC reports that {node} is off", code="recover.left-off")
+_TARGET_LOST = Text(
+    "{node} has left the cluster since, so the guests recovered there may be down", code="recover.target-lost"
+)
 _ON_AGAIN = Text("{node} is silent, but its BMC no longer reports it as off", code="recover.on-again")
 UNFINISHED = Text("The recovery from {node} is unfinished")
 NOT_CONFIRMED = Text("The guests were started, but not all of them were found running afterwards")
@@ -189,7 +199,7 @@ CHECK_UPTIME = Text(
 STILL_THERE = Text("These guests are still on {node}: {guests}", code="recover.still-there")
 FINISH = Text("Fix the cause, then finish the rest: {command}")
 RESTORE = Text("If the abandoned guests have backups, restore them in Proxmox VE")
-MAY_RETURN = Text("If {node} boots again, it learns of the moves before it starts any guest")
+MAY_RETURN = Text("If {node} boots while the cluster is running, it learns of the moves before it starts any guest")
 RETURN_ALONE = Text(
     "Boot the missing nodes one at a time, and let each rejoin first: together they could gain quorum and start the "
     "guests of {node} again"
