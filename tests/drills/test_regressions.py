@@ -137,5 +137,5 @@ def test_replication_offers_to_disable_a_job_only_with_quorum(fault, is_offered)
 
 
 def test_recovery_is_not_ok_if_its_target_fails_at_the_end():
-    drill = play(f"3 bmcs; unplug pve02; type recover pve02; {RUN} 3+ unplug pve01")
+    drill = play(f"3 replication bmcs; unplug pve02; type recover pve02; {RUN} 3+ unplug pve01")
     assert "pve01 has left the cluster since" in drill.shown
