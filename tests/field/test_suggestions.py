@@ -97,6 +97,7 @@ HARMLESS = {
     "bot/cluster/changes/create/checks.py": ("On {node}:",),  # a standalone host
     "bot/cluster/changes/create/plan.py": ("Create cluster",),
     "bot/cluster/changes/join/report.py": ("Only while {node} is outside the cluster",),
+    "bot/cluster/quorum/_rival_check.py": ("stop corosync-qdevice` on {rivals}",),  # they already lack quorum
     "bot/commands/processor.py": ("On both {node}",),  # the node is ahead, so its clock steps back
     "bot/services/inbox_worker.py": ("Evacuate the node",),
 }
