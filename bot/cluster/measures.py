@@ -74,9 +74,22 @@ class NewerDisk:
 
 
 @dataclass(frozen=True)
+class RecoveredGuest:
+    """A guest that is still on `target`, where `recover` or HA put it after `source` had failed."""
+
+    origin: Origin
+    guest: int
+    source: NodeName
+    target: NodeName
+
+
+@dataclass(frozen=True)
 class DisabledJob:
+    """A replication job. If it was disabled for a recovery, `protects` is the node whose disks it would overwrite."""
+
     origin: Origin
     id: str
+    protects: str = ""
 
 
 @dataclass(frozen=True)
@@ -118,6 +131,7 @@ class OpenMeasures:
     forced: tuple[ForcedQuorum, ...] = ()
     missed: tuple[MissedChange, ...] = ()
     newer_disks: tuple[NewerDisk, ...] = ()
+    recovered: tuple[RecoveredGuest, ...] = ()
     disabled_jobs: tuple[DisabledJob, ...] = ()
     fences: tuple[Fence, ...] = ()
     faults: tuple[HardwareFault, ...] = ()
@@ -137,6 +151,21 @@ class OpenMeasures:
     def fault_of(self, node: NodeName) -> HardwareFault | None:
         return next((fault for fault in self.faults if fault.node == node), None)
 
+    def recovered_from(self, node: str) -> list[RecoveredGuest]:
+        return [entry for entry in self.recovered if entry.source == node]
+
+    def disks_on(self, node: str) -> list[NewerDisk]:
+        return [disk for disk in self.newer_disks if disk.node == node]
+
+    def jobs_protecting(self, node: str) -> list[str]:
+        return [job.id for job in self.disabled_jobs if job.protects == node]
+
+    def awaits_return(self, node: NodeName) -> bool:
+        """Return whether a fence or a recovery has left something that `return NODE` finishes."""
+        return bool(
+            self.fence_of(node) or self.recovered_from(node) or self.disks_on(node) or self.jobs_protecting(node)
+        )
+
     def with_recovery(self, disk: NewerDisk, member_ids: tuple[int, ...]) -> Self:
         """Add a guest that these members have recovered. Its disk is dropped again if it has no replication job."""
         change = MissedChange(disk.origin, member_ids, disk.node, (disk.guest,))
@@ -149,7 +178,14 @@ class OpenMeasures:
                 disks.append(earlier)
             elif earlier.node not in {disk.node, disk.home}:
                 disks.append(replace(earlier, home=disk.home))
-        return replace(self, missed=(*missed, change), newer_disks=(*disks, disk))
+        return replace(self, missed=(*missed, change), newer_disks=(*disks, disk), recovered=self._with_guest(disk))
+
+    def _with_guest(self, disk: NewerDisk) -> tuple[RecoveredGuest, ...]:
+        """Keep the first source of a guest that is recovered twice."""
+        others = tuple(entry for entry in self.recovered if entry.guest != disk.guest)
+        earlier = (entry.source for entry in self.recovered if (entry.guest, entry.target) == (disk.guest, disk.node))
+        source = next(earlier, disk.node)
+        return others if source == disk.home else (*others, RecoveredGuest(disk.origin, disk.guest, source, disk.home))
 
 
 NO_MEASURES = OpenMeasures()

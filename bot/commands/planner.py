@@ -16,7 +16,7 @@ from bot.commands.rollout_plan import show_scope
 from bot.commands.stale_preconditions import describe_changes
 from bot.commands.usage import options, positionals
 from bot.core.action import Cell, Change, Finding, Json, Report, Severity, Step
-from bot.core.i18n import Text
+from bot.core.i18n import Text, join_texts
 from bot.core.introspect import argument_tokens
 from bot.core.names import NodeName
 from bot.core.plan import Host, Plan
@@ -60,6 +60,8 @@ def build_plan(
     """
     change, args = change_of(command), command.args
     before, after = change.votes(args, facts)
+    findings = run_checks(command, facts) if findings is None else findings
+    must_type = requirements.typed or any(finding.question for finding in findings)
     return Plan(
         cluster=cluster,
         line=line,
@@ -70,12 +72,20 @@ def build_plan(
         steps=change.plan(args, facts),
         undo=change.undo(args, facts),
         preconditions=change.preconditions(args, facts),
-        findings=run_checks(command, facts) if findings is None else findings,
+        findings=findings,
         before=before,
         after=after,
-        confirm=change.confirm(args, facts) or ((cluster or command.action.name) if requirements.typed else ""),
-        statement=change.statement(args, facts),
+        confirm=change.confirm(args, facts) or ((cluster or command.action.name) if must_type else ""),
+        statement=_join_questions(change.statement(args, facts), findings),
     )
+
+
+def _join_questions(own_question: Text | None, findings: tuple[Finding, ...]) -> Text | None:
+    questions = [own_question] if own_question else []
+    for finding in findings:
+        if finding.question and finding.question not in questions:
+            questions.append(finding.question)
+    return join_texts(questions, " ") if len(questions) > 1 else next(iter(questions), None)
 
 
 def change_of(command: Command) -> Change[Any, Any]:
@@ -93,7 +103,9 @@ def stale_reason(approved: Plan, now: Plan) -> Text | None:
     differing = _changed_keys(approved.preconditions, now.preconditions)
     if differing:
         return CHANGED.format(what=describe_changes(differing, approved.preconditions, now.preconditions))
-    if now.statement and not approved.statement:
+    approved_codes = {finding.code for finding in approved.findings}
+    has_new_question = any(finding.question and finding.code not in approved_codes for finding in now.findings)
+    if has_new_question or (now.statement and not approved.statement):
         return _NEEDS_STATEMENT
     if approved.hosts != now.hosts:
         return HOST_CHANGED.format(nodes=", ".join(_changed_keys(_logins(approved.hosts), _logins(now.hosts))))

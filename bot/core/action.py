@@ -193,6 +193,7 @@ class Finding:
         command: A suggested command that fixes it, without the leading /pve-cluster.
         subject: What a health check's finding is about. Plans do not store it.
         override: The word with which `--accept` turns this blocker into a warning, if any.
+        question: What approvers must answer, besides typing a confirmation, if a plan has this finding.
     """
 
     level: Severity
@@ -202,6 +203,7 @@ class Finding:
     command: str = ""
     subject: Subject = field(default=Subject(), kw_only=True, compare=False)
     override: str = field(default="", kw_only=True, compare=False)
+    question: Text | None = field(default=None, kw_only=True, compare=False)
 
     @property
     def code(self) -> str:

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Collection
 from dataclasses import replace
 from typing import Any
 
@@ -21,7 +22,7 @@ from bot.core.action import Step
 from bot.core.bmc import BmcCommand, Power, was_not_needed
 from bot.core.names import NodeName
 
-OPENING_ACTIONS = frozenset({"expected", "power", "poweroff", "recover", "replication"})
+OPENING_ACTIONS = frozenset({"expected", "power", "poweroff", "recover", "replication", "return"})
 _SEES_NODE_RUN = frozenset({"poweroff", "power", "reboot", "recover", "remove", "return", "update"})
 
 
@@ -49,10 +50,14 @@ def apply_step(measures: OpenMeasures, request: Request, run: StepRun) -> OpenMe
             vmid = int(path.rpartition("/")[2].removesuffix(".conf"))
             disk = NewerDisk(origin, vmid, NodeName(str(plan.preconditions["node"])), step.on)
             measures = _note_after_power_off(measures.with_recovery(disk, _ring(request)), disk)
-        case "recover" | "replication", ("pvesr", "disable", job) if run.progress is Progress.DONE:
-            measures = _with_job(measures, job, disabled_by=origin)
-        case "replication", ("pvesr", "enable", job):
-            measures = _with_job(measures, job, disabled_by=None)
+            if name != MOVE_NAME:  # the disks that stayed behind would be in the way of its return
+                measures = _without_recovered(measures, {vmid})
+        case "recover" | "replication" | "return", ("pvesr", "disable", job) if run.progress is Progress.DONE:
+            holders = (disk.node for disk in measures.newer_disks if job in disk.jobs)
+            protects = next(holders, "") if plan.action == "replication" else str(plan.preconditions["node"])
+            measures = _with_job(measures, job, DisabledJob(origin, job, protects))
+        case "replication" | "return", ("pvesr", "enable", job):
+            measures = _with_job(measures, job, None)
         case "remove", _:
             measures = _without_power_entries(measures, str(plan.preconditions.get("node")))
     return measures
@@ -124,14 +129,18 @@ def _note_after_power_off(measures: OpenMeasures, disk: NewerDisk) -> OpenMeasur
     return replace(measures, power_offs=tuple(power_offs))
 
 
-def _with_job(measures: OpenMeasures, job: str, *, disabled_by: Origin | None) -> OpenMeasures:
+def _without_recovered(measures: OpenMeasures, guests: Collection[int]) -> OpenMeasures:
+    return replace(measures, recovered=tuple(entry for entry in measures.recovered if entry.guest not in guests))
+
+
+def _with_job(measures: OpenMeasures, job: str, now_disabled: DisabledJob | None) -> OpenMeasures:
     disabled = [entry for entry in measures.disabled_jobs if entry.id != job]
-    if disabled_by:
-        disabled.append(DisabledJob(disabled_by, job))
+    if now_disabled:
+        disabled.append(now_disabled)
     disks = []
     for disk in measures.newer_disks:
         due_jobs = [other for other in disk.due_jobs if other != job]
-        if job in disk.jobs and not disabled_by:
+        if job in disk.jobs and not now_disabled:
             due_jobs.append(job)
         disks.append(replace(disk, due_jobs=tuple(due_jobs)))
     return replace(measures, disabled_jobs=tuple(disabled), newer_disks=tuple(disks))

@@ -18,6 +18,7 @@ from bot.cluster.measures import (
     NewerDisk,
     OpenMeasures,
     Origin,
+    RecoveredGuest,
 )
 from bot.cluster.pve.members import Members
 from bot.cluster.pve.replication import Replication, ReplicationStates
@@ -88,7 +89,7 @@ def find_missing_reads(measures: OpenMeasures, seen: Observation) -> list[tuple[
             wanted.append((Lrms, reader))
         if measures.newer_disks or measures.disabled_jobs:
             wanted.append((Replication, reader))
-        if measures.newer_disks:
+        if measures.newer_disks or measures.recovered:
             wanted.append((ClusterUsage, reader))
     if measures.newer_disks:
         wanted += [(ReplicationStates, reader) for reader in seen.readers]
@@ -107,10 +108,11 @@ def apply_observation(measures: OpenMeasures, seen: Observation) -> OpenMeasures
         measures = replace(
             measures,
             newer_disks=tuple(filter(None, disks)),
+            recovered=tuple(entry for entry in measures.recovered if _is_still_away(entry, measures, seen)),
             disabled_jobs=tuple(job for job in measures.disabled_jobs if not _has_resumed(job, measures, seen)),
         )
     elif views.standalone and len(views.members.by_node) > 1 and not views.members.errors:  # the cluster was dissolved
-        measures = replace(measures, forced=(), missed=(), newer_disks=(), disabled_jobs=())
+        measures = replace(measures, forced=(), missed=(), newer_disks=(), recovered=(), disabled_jobs=())
     return _with_power_states(measures, seen)
 
 
@@ -254,6 +256,14 @@ def _follow_disk(disk: NewerDisk, measures: OpenMeasures, seen: Observation) -> 
     jobs = [job for job in config.jobs if job.guest == disk.guest and job.target_from(disk.home) == disk.node]
     due_jobs = tuple(job.id for job in jobs if job.will_run and job.id not in disabled)
     return replace(disk, jobs=tuple(job.id for job in jobs), due_jobs=due_jobs) if jobs else None
+
+
+def _is_still_away(entry: RecoveredGuest, measures: OpenMeasures, seen: Observation) -> bool:
+    """Return whether nobody has moved or deleted the guest, or removed its former node."""
+    if entry.source not in seen.views.ids:
+        return False
+    usage = _current_copy(ClusterUsage, measures, seen)
+    return usage is None or (entry.guest in usage.guests and usage.guests[entry.guest].node == entry.target)
 
 
 def _has_resumed(disabled: DisabledJob, measures: OpenMeasures, seen: Observation) -> bool:
