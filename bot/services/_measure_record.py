@@ -157,6 +157,7 @@ def _without_old_outages(measures: OpenMeasures, now_us: int) -> OpenMeasures:
         missed=tuple(entry for entry in measures.missed if entry.origin.at_us > since_us),
         fences=tuple(entry for entry in measures.fences if entry.origin.at_us > since_us),
         newer_disks=tuple(disks),
+        recovered=tuple(entry for entry in measures.recovered if entry.origin.at_us > since_us),
     )
 
 
