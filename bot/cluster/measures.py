@@ -63,6 +63,9 @@ class NewerDisk:
     Attributes:
         jobs: The replication jobs from `home` to `node`. Empty until replication.cfg has been read.
         due_jobs: Those that the scheduler runs.
+        name: The guest's name, once that has been read.
+        synced_s: The time of the replica. None until the snapshots on `home` have been read, and 0 if they do not tell.
+        last_seen_s: When `node` last wrote to /etc/pve before the recovery, or 0 if that is unknown.
     """
 
     origin: Origin
@@ -71,6 +74,9 @@ class NewerDisk:
     home: NodeName
     jobs: tuple[str, ...] = ()
     due_jobs: tuple[str, ...] = ()
+    name: str = ""
+    synced_s: int | None = None
+    last_seen_s: int = 0
 
 
 @dataclass(frozen=True)

@@ -21,6 +21,7 @@ from bot.cluster.measures import (
     RecoveredGuest,
 )
 from bot.cluster.pve.members import Members
+from bot.cluster.pve.replicas import ReplicaSnapshots
 from bot.cluster.pve.replication import Replication, ReplicationStates
 from bot.cluster.pve.usage import ClusterUsage
 from bot.cluster.quorum.forced import configured_votes
@@ -81,7 +82,7 @@ class Observation:
 
 
 def find_missing_reads(measures: OpenMeasures, seen: Observation) -> list[tuple[type[Fact], NodeName]]:
-    """Return the further reads that could end an entry. There are none for a cluster without any."""
+    """Return the further reads that could end or complete an entry. There are none for a cluster without any."""
     wanted: list[tuple[type[Fact], NodeName]] = []
     one_per_partition = {frozenset(seen.in_sync_with(reader)): reader for reader in reversed(seen.readers)}
     for reader in one_per_partition.values():
@@ -93,6 +94,8 @@ def find_missing_reads(measures: OpenMeasures, seen: Observation) -> list[tuple[
             wanted.append((ClusterUsage, reader))
     if measures.newer_disks:
         wanted += [(ReplicationStates, reader) for reader in seen.readers]
+    undated = {disk.home for disk in measures.newer_disks if disk.synced_s is None}
+    wanted += [(ReplicaSnapshots, reader) for reader in seen.readers if reader in undated]
     return [(fact, node) for fact, node in wanted if node not in {*seen.read(fact).by_node, *seen.read(fact).errors}]
 
 
@@ -107,7 +110,7 @@ def apply_observation(measures: OpenMeasures, seen: Observation) -> OpenMeasures
         disks = (_follow_disk(disk, measures, seen) for disk in measures.newer_disks)
         measures = replace(
             measures,
-            newer_disks=tuple(filter(None, disks)),
+            newer_disks=tuple(_with_period(disk, seen) for disk in disks if disk),
             recovered=tuple(entry for entry in measures.recovered if _is_still_away(entry, measures, seen)),
             disabled_jobs=tuple(job for job in measures.disabled_jobs if not _has_resumed(job, measures, seen)),
         )
@@ -239,7 +242,7 @@ def _follow_disk(disk: NewerDisk, measures: OpenMeasures, seen: Observation) -> 
         guest = usage.guests.get(disk.guest)
         if guest is None or guest.node == disk.node:
             return None
-        disk = replace(disk, home=NodeName(guest.node))
+        disk = replace(disk, home=NodeName(guest.node), name=guest.name or disk.name)
 
     states = seen.read(ReplicationStates).by_node.get(disk.home, ReplicationStates())
     state = states.by_job.get((disk.guest, disk.node))
@@ -256,6 +259,24 @@ def _follow_disk(disk: NewerDisk, measures: OpenMeasures, seen: Observation) -> 
     jobs = [job for job in config.jobs if job.guest == disk.guest and job.target_from(disk.home) == disk.node]
     due_jobs = tuple(job.id for job in jobs if job.will_run and job.id not in disabled)
     return replace(disk, jobs=tuple(job.id for job in jobs), due_jobs=due_jobs) if jobs else None
+
+
+def _with_period(disk: NewerDisk, seen: Observation) -> NewerDisk:
+    """Keep the bounds of the writes that the replica lacks. The node's return and later syncs erase their traces."""
+    recovered_s = disk.origin.at_us // SECOND_US
+    if not disk.last_seen_s:
+        written_s = max((seen.status_times(reader).get(disk.node, 0) for reader in seen.readers), default=0)
+        if written_s <= recovered_s:
+            disk = replace(disk, last_seen_s=written_s)
+
+    listing = seen.read(ReplicaSnapshots).by_node.get(disk.home)
+    if disk.synced_s is None and listing is not None:
+        times = []
+        for snapshots in listing.by_dataset.values():
+            own_times = (snapshot.at_s for snapshot in snapshots if snapshot.guest == disk.guest)
+            times.append(max((at_s for at_s in own_times if at_s <= recovered_s), default=0))
+        disk = replace(disk, synced_s=min(filter(None, times), default=0))
+    return disk
 
 
 def _is_still_away(entry: RecoveredGuest, measures: OpenMeasures, seen: Observation) -> bool:
