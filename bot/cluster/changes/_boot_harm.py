@@ -86,11 +86,17 @@ def _check_quorum(node: NodeName, views: ClusterViews) -> Iterator[Finding]:
 
 
 def _describe_forced(node: NodeName, views: ClusterViews) -> Finding:
+    """Let an approver answer for this boot: while the other missing nodes are off, it cannot form a second quorum."""
     unverified = [other for other in views.missing() if other != node and not views.verdict(other).is_off]
     if views.file and unverified and can_gain_quorum([node, *unverified], views.file):
         text = _FORCED_BESIDE_UNKNOWN.format(node=node, others=", ".join(unverified)).with_code(_FORCED.code)
-        return blocker(text, _ONE_AT_A_TIME, override=overrides.QUORUM)
-    return blocker(_FORCED.format(node=node), _CHECK_LINKS.format(node=node), override=overrides.QUORUM)
+        fix = _ONE_AT_A_TIME
+        question = _ATTEST_OFF.format(nodes=", ".join(unverified))
+    else:
+        text = _FORCED.format(node=node)
+        fix = _CHECK_LINKS.format(node=node)
+        question = _ATTEST_LINKS.format(node=node)
+    return replace(blocker(text, fix, override=overrides.QUORUM), question=question)
 
 
 def _find_second_quorum(node: NodeName, views: ClusterViews) -> list[NodeName] | None:
@@ -184,6 +190,8 @@ _CHECK_LINKS = Text(
     "Make sure that the cluster network of {node} works. Let it rejoin before you power on another node"
 )
 _ONE_AT_A_TIME = Text("Make sure that the other missing nodes are off. Let each rejoin before you power on the next")
+_ATTEST_OFF = Text("How do you know that these nodes are powered off: {nodes}?")
+_ATTEST_LINKS = Text("How do you know that the cluster network of {node} works?")
 _SECOND_QUORUM = Text(
     "{node} could form a second quorum, and start guests twice, with these nodes that are on outside the cluster: "
     "{others}",

@@ -6,6 +6,7 @@ from collections.abc import Iterator
 from dataclasses import replace
 from typing import Any
 
+from bot.cluster.changes._way_back import describe_forced_quorum
 from bot.cluster.health._guests_without_quorum import with_guest_state
 from bot.cluster.health.declaration import NODE, Alert, InRollout, InStatus, Topic, declare, without_ha_view
 from bot.cluster.health.facts import Facts
@@ -16,7 +17,6 @@ from bot.cluster.quorum import checks as quorum_checks
 from bot.cluster.quorum import qdevice_votes
 from bot.cluster.quorum import views as quorum_views
 from bot.cluster.quorum.checks import (
-    check_forced_quorum,
     check_margin,
     check_offline_nodes,
     check_qdevice_vote,
@@ -36,7 +36,7 @@ def check(facts: Facts) -> Iterator[Finding]:
         for margin in check_margin(views, best):
             finding = margin if best.quorate else with_guest_state(margin, facts)
             yield replace(finding, fix=advice[0], command=advice[1]) if advice else finding
-        yield from check_forced_quorum(views, best)
+        yield from describe_forced_quorum(views)
         yield from check_wait_for_all(best)
         yield from check_offline_nodes(views)
         yield from check_qdevice_vote(views, best)
@@ -69,6 +69,7 @@ WITHOUT_ALERT = (
     "node.not-a-member",
     "node.not-configured",
     "node.standalone",
+    "quorum.lowered",
     "quorum.nodes-disagree",
     "quorum.waiting-for-all",
 )

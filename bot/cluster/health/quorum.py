@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 from dataclasses import replace
 
+from bot.cluster.changes._way_back import describe_forced_quorum
 from bot.cluster.ha import watchdog
 from bot.cluster.ha.status import Ha
 from bot.cluster.health import membership, outsiders
@@ -15,7 +16,6 @@ from bot.cluster.health.facts import Facts
 from bot.cluster.quorum import qdevice_checks, qdevice_votes, views
 from bot.cluster.quorum.checks import (
     FIND_OUT,
-    check_forced_quorum,
     check_margin,
     check_offline_nodes,
     check_qdevice_vote,
@@ -41,7 +41,7 @@ def check(facts: Facts) -> Iterator[Finding]:
         yield from explain_lost_quorum(facts, best)
     yield from _check_views(facts)
     if best:
-        yield from check_forced_quorum(facts.views, best)
+        yield from describe_forced_quorum(facts.views)
         yield from _check_margin(facts, best)
         yield from check_offline_nodes(facts.views)
         yield from _check_qdevice(facts, best)

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from bot.cluster.quorum import qdevice_votes
-from bot.cluster.quorum.forced import configured_votes, is_lowered
+from bot.cluster.quorum.forced import admits_minority, configured_votes, holds_majority
 from bot.cluster.quorum.quorumtool import QuorumView
 from bot.cluster.quorum.views import ClusterViews
 from bot.cluster.quorum.votes import failure_tolerance, min_expected_votes, suggest_expected, votes_needed
@@ -44,9 +44,12 @@ def _margin_fix(views: ClusterViews) -> Text:
 
 
 def check_forced_quorum(views: ClusterViews, view: QuorumView) -> list[Finding]:
-    """Report expected votes below the configured ones, as `pvecm expected` leaves them."""
-    if views.file is None or not is_lowered(view, views.file) or not views.missing():
+    """Report expected votes that let a minority be quorate, as `pvecm expected` leaves them."""
+    if views.file is None or not admits_minority(view, views.file) or not views.missing():
         return []
+    if holds_majority(view, views.file):
+        text = _LOWERED.format(needed=view.needed, configured=configured_votes(views.file))
+        return [Finding(Severity.NOTE, text, BRING_BACK)]
     text = FORCED.format(
         expected=view.expected, configured=configured_votes(views.file), nodes=", ".join(views.missing())
     )
@@ -116,6 +119,11 @@ FORCED = Text(
     "Quorum is forced: corosync expects {expected} of the {configured} configured votes. If the missing nodes ({nodes}) "
     "run without reaching this side, they can form a second quorum and start guests twice (split brain)",
     code="quorum.forced",
+)
+_LOWERED = Text(
+    "The members have a real majority again. Until more nodes rejoin, {needed} of the {configured} configured votes "
+    "are still enough for quorum",
+    code="quorum.lowered",
 )
 END_FORCED = Text(
     "The expected votes rise again as the missing nodes rejoin: start them one at a time, connected to the cluster network, "

@@ -15,6 +15,23 @@ def is_lowered(view: QuorumView, conf: CorosyncConf) -> bool:
     return view.expected < conf.votes or (conf.device is not None and view.needed < _majority(conf))
 
 
+def admits_minority(view: QuorumView, conf: CorosyncConf) -> bool:
+    """Return whether the lowered votes grant quorum to less than a majority of the configured ones.
+
+    Corosync raises the expected votes only to those present (votequorum.c, recalculate_quorum). So two members of
+    three need a real majority again, whereas three of five need only two votes.
+    """
+    return is_lowered(view, conf) and view.needed < _majority(conf)
+
+
+def holds_majority(view: QuorumView, conf: CorosyncConf) -> bool:
+    """Return whether the members have so many of the configured votes that no others can be quorate beside them."""
+    own_votes = sum(member.votes for member in view.members)
+    # The QDevice can change sides. Its votes count only if the members would then lose quorum.
+    votes = view.total if own_votes < view.needed else own_votes
+    return votes >= _majority(conf)
+
+
 def can_gain_quorum(nodes: Iterable[NodeName], conf: CorosyncConf) -> bool:
     """Return whether the nodes have a majority of the configured votes, if the QDevice sides with them."""
     votes = sum(conf.nodes[node].votes for node in nodes if node in conf.nodes)

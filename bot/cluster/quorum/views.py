@@ -12,7 +12,7 @@ from bot.cluster.measures import NO_MEASURES, ForcedQuorum, OpenMeasures
 from bot.cluster.node_verdict import OVER_API, NodeVerdict
 from bot.cluster.pve.api_status import ApiStatus
 from bot.cluster.pve.members import Members
-from bot.cluster.quorum.forced import can_gain_quorum, is_lowered
+from bot.cluster.quorum.forced import can_gain_quorum, holds_majority, is_lowered
 from bot.cluster.quorum.quorumtool import QdeviceVotes, Quorum, QuorumView
 from bot.core.action import NOT_QUERIED, Finding, PerNode, Severity, Subject
 from bot.core.bmc import BmcState
@@ -100,6 +100,11 @@ class ClusterViews:
 
     @cached_property
     def forced(self) -> list[QuorumView]:
+        """The views that are quorate without a real majority, so that a second quorum is possible."""
+        return [view for view in self.lowered if self.file and not holds_majority(view, self.file)]
+
+    @cached_property
+    def lowered(self) -> list[QuorumView]:
         """The views that are quorate with lowered expected votes."""
         return [view for view in self.by_node.values() if self.file and view.quorate and is_lowered(view, self.file)]
 
