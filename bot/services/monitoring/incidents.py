@@ -139,6 +139,7 @@ class MonitorState:
         suspected: Issues seen only once, with the time.
         missed: Open issues, or faults of those that follow guests, that were absent once.
         meant: Issues that an approved plan caused on purpose, and the nodes that have been back after an outage.
+        ahead_us: How far early polls have put the watch ahead of one poll per interval.
     """
 
     judged_us: int = 0
@@ -146,6 +147,7 @@ class MonitorState:
     missed: tuple[str, ...] = ()
     meant: tuple[str, ...] = ()
     incidents: tuple[Incident, ...] = ()
+    ahead_us: int = field(default=0, kw_only=True)
 
     @property
     def text(self) -> str:
