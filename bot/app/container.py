@@ -129,6 +129,7 @@ def _background_tasks(
     yield "clock", "Clock check", clock.build_task(config, services.requests)
     yield from (("feeds", "Forwarding", task) for task in feeds.build_tasks(background.forwarders))
     yield from (("watch", "Polling", task) for task in monitoring.build_tasks(background.health_monitor))
+    yield from (("watch", "Heartbeat", task) for task in monitoring.build_heartbeat_tasks(background.health_monitor))
     yield "anchors", "Checkpoints", checkpoints.build_task(background.checkpointer)
 
 

@@ -2,7 +2,8 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterator, Mapping, Sequence
+from dataclasses import dataclass, replace
 from functools import partial
 
 from sqlalchemy import Engine
@@ -10,11 +11,15 @@ from sqlalchemy import Engine
 from bot import store
 from bot.app.factories import base
 from bot.approvals.repository import RequestRepository
+from bot.cluster.pve._combined_reads import ask_combined
 from bot.commands.processor import Cluster
 from bot.config.loader import Config
 from bot.config.schema import ClusterTable, WatchTable
+from bot.connectors.ssh._heartbeat import ClusterHeartbeat
+from bot.connectors.ssh.nodes import SshNodes
+from bot.core.action import CommandResult, NodeUnreachableError, RemoteCommand
 from bot.core.i18n import Text, UserError
-from bot.core.names import ClusterName
+from bot.core.names import ClusterName, NodeName
 from bot.core.units import SECOND_US
 from bot.services.clock import now_us
 from bot.services.monitoring.health_monitor import HealthMonitor, WatchSettings
@@ -26,6 +31,18 @@ from bot.slack.outbound.incidents import IncidentPublisher
 
 ATTEMPTS_PER_INTERVAL = 4  # lease attempts per interval, since another replica may have polled last
 _MAX_STAGGER_S = 15
+_HEARTBEAT_CHECK_S = 1
+
+
+@dataclass(frozen=True)
+class _WatchedNodes:
+    """The nodes as the watch reads them: without waiting for those that are lost."""
+
+    names: tuple[NodeName, ...]
+    heartbeat: ClusterHeartbeat
+
+    def ask(self, calls: Sequence[RemoteCommand]) -> list[CommandResult | NodeUnreachableError]:
+        return ask_combined(self.heartbeat.ask, calls)
 
 
 def build_health_monitor(
@@ -44,8 +61,23 @@ def build_health_monitor(
     }
     snapshots, rules = store.SqlSnapshotRepository(engine, now_us), base.build_processor(config, clusters).rules
     snoozes = store.SqlSnoozeRepository(engine, now_us).active
+    polled = dict(clusters)
+    heartbeats = {}
+    for name, cluster in clusters.items():
+        if name in watched and isinstance(cluster.nodes, SshNodes):
+            heartbeat = cluster.nodes.heartbeat(now_us)
+            heartbeats[name] = heartbeat.silences
+            polled[name] = replace(cluster, nodes=_WatchedNodes(cluster.nodes.names, heartbeat))
     return HealthMonitor(
-        clusters, watched, snapshots, requests, publisher.publish, now_us, rules=rules, snoozes=snoozes
+        polled,
+        watched,
+        snapshots,
+        requests,
+        publisher.publish,
+        now_us,
+        rules=rules,
+        snoozes=snoozes,
+        heartbeats=heartbeats,
     )
 
 
@@ -58,6 +90,12 @@ def build_tasks(made: HealthMonitor) -> Iterator[PeriodicTask]:
         attempt_every_s = watched.every_s / ATTEMPTS_PER_INTERVAL
         delay_s = min(attempt_every_s, _MAX_STAGGER_S) * index / len(made.watched)
         yield PeriodicTask((partial(made.watch, name),), attempt_every_s, start_delay_s=delay_s)
+
+
+def build_heartbeat_tasks(monitor: HealthMonitor) -> Iterator[PeriodicTask]:
+    """Yield the tasks that poll a cluster early when it loses a node."""
+    for name in monitor.heartbeats:
+        yield PeriodicTask((partial(monitor.check_heartbeat, name),), _HEARTBEAT_CHECK_S)
 
 
 def _watch_settings(table: ClusterTable, watch: WatchTable, groups: Mapping[str, Group]) -> WatchSettings:

@@ -8,6 +8,7 @@ from concurrent.futures import CancelledError, Future, ThreadPoolExecutor
 from functools import partial
 
 from bot.connectors.ssh import messages
+from bot.connectors.ssh._heartbeat import ClusterHeartbeat, NodeHeartbeat
 from bot.connectors.ssh._replacements import Replacements
 from bot.connectors.ssh.batch import PendingRead, unanswered
 from bot.connectors.ssh.batch_protocol import split_batches
@@ -142,6 +143,12 @@ class SshNodes:
         for node, node_reads in by_node.items():
             self._clients[node].start_reads(node_reads)
         return [read.answer for read in reads]
+
+    def heartbeat(self, now_us: Callable[[], int]) -> ClusterHeartbeat:
+        """Return a heartbeat on the nodes' connections, which ends when they are closed."""
+        clients = {node: self._clients[node] for node in self._names}
+        nodes = {node: NodeHeartbeat(client.connection, client.login, now_us) for node, client in clients.items()}
+        return ClusterHeartbeat(nodes, self.submit, self._closing)
 
     def host(self, node: NodeName) -> Host:
         return self._client(node).once.host()

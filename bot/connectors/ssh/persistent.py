@@ -68,6 +68,7 @@ class PersistentConnection:
         self._is_closed = False
         self._without_batches: paramiko.Transport | None = None
         self._reader_batches_at = 0.0
+        self.logins = 0  # the successful ones so far
 
     def read(self, call: RemoteCommand) -> CommandResult | NodeUnreachableError:
         """Run a read-only command, reconnecting once if a reused connection turns out to be dead."""
@@ -142,6 +143,14 @@ class PersistentConnection:
         finally:
             lease.transport.set_keepalive(self._login.keepalive_s)
             self._release(lease.transport, is_healthy=True)
+
+    def ping(self, timeout_s: float) -> None:
+        """Raise `NodeUnreachableError` unless the host answers, if need be on a new connection. It runs no command."""
+        lease = self._acquire(is_poll=True)
+        if lease.is_kept and not cast("Transport", lease.transport).ping(timeout_s):
+            self._release(lease.transport, is_healthy=False)
+            lease = self._acquire(is_poll=True)
+        self._release(lease.transport, is_healthy=True)
 
     def fingerprint(self) -> str:
         """Return the host key's fingerprint, connecting if needed. Raise `NodeUnreachableError` on failure."""
@@ -245,6 +254,7 @@ class PersistentConnection:
             return
         with self._lock:
             self._failed_logins, self._failure = 0, None
+            self.logins += 1
             is_too_late = self._is_closed
         if is_too_late:
             close_transport(transport)

@@ -17,7 +17,7 @@ from typing import cast
 
 import paramiko
 from cryptography.exceptions import InvalidTag
-from paramiko.common import cMSG_CHANNEL_CLOSE
+from paramiko.common import cMSG_CHANNEL_CLOSE, cMSG_GLOBAL_REQUEST
 
 ERRORS = (paramiko.SSHException, EOFError, OSError)
 CURVE25519, CURVE25519_LIBSSH = "curve25519-sha256", "curve25519-sha256@libssh.org"
@@ -37,6 +37,8 @@ class _BufferedSocket:
         self._socket = sock
         self._received = BytesIO()
         self._close_lock = threading.Lock()
+        self.activity = threading.Event()  # set when data arrives or the socket is closed
+        self.is_closed = False
 
     def __getattr__(self, name: str) -> object:
         return getattr(self._socket, name)
@@ -44,7 +46,9 @@ class _BufferedSocket:
     def recv(self, size: int) -> bytes:
         if data := self._received.read(size):
             return data
-        self._received = BytesIO(self._socket.recv(_RECEIVE_BYTES))
+        if data := self._socket.recv(_RECEIVE_BYTES):
+            self.activity.set()
+        self._received = BytesIO(data)
         return self._received.read(size)
 
     def close(self) -> None:
@@ -53,6 +57,8 @@ class _BufferedSocket:
             with suppress(OSError):
                 self._socket.shutdown(socket.SHUT_RDWR)
             self._socket.close()
+        self.is_closed = True
+        self.activity.set()
 
 
 class _ChannelSender:
@@ -113,6 +119,19 @@ class Transport(paramiko.Transport):
         except paramiko.SSHException:
             pass
         return self.is_active() and time.monotonic() < deadline
+
+    def ping(self, timeout_s: float) -> bool:
+        """Return whether the server sends anything after a keepalive. Unlike `responds`, it takes up no session."""
+        sock = cast("_BufferedSocket", self.sock)
+        request = paramiko.Message()  # `global_request` cannot wait with a timeout
+        request.add_bytes(cMSG_GLOBAL_REQUEST)
+        request.add("keepalive@openssh.com", True)
+        sock.activity.clear()
+        try:
+            self._send_user_message(request)
+        except ERRORS:
+            return False
+        return self.is_active() and sock.activity.wait(timeout_s) and not sock.is_closed
 
     def open_forward(self, host: str, port: int) -> paramiko.Channel:
         """Have the server connect to `host`. A refusal raises `ChannelException` with the server's own reason.

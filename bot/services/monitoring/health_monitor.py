@@ -2,8 +2,8 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Mapping, Sequence
-from contextlib import suppress
+from collections.abc import Callable, Iterator, Mapping, Sequence
+from contextlib import contextmanager, suppress
 from dataclasses import dataclass, field, replace
 
 import structlog
@@ -13,13 +13,14 @@ from bot.approvals.request import Request, State
 from bot.commands.policy import Rule, is_enabled
 from bot.commands.processor import Cluster
 from bot.core.action import Risk
+from bot.core.bmc import BmcState
 from bot.core.i18n import Text, UserError
-from bot.core.names import ClusterName
+from bot.core.names import ClusterName, NodeName
 from bot.core.time_windows import is_within
 from bot.core.units import MINUTE_US, SECOND_US
 from bot.services._measure_record import with_measures
 from bot.services.clock import host_clock
-from bot.services.monitoring import snapshot
+from bot.services.monitoring import _early_polls, snapshot
 from bot.services.monitoring.incidents import (
     Incident,
     IncidentEntry,
@@ -44,6 +45,7 @@ ENDED = (State.SUCCEEDED, State.FAILED, State.ABORTED, State.RECONCILED)
 MAX_RECENT_REQUESTS = 20
 _EARLIER_MESSAGES_MAX = 5
 _LATE_MESSAGES_MAX = 5
+_BMC_HEAD_START_US = 8 * SECOND_US
 _SLOW_POLL_S = 60  # with rarer polls, the answer of a slow BMC expires before the next one
 
 
@@ -65,6 +67,10 @@ class WatchSettings:
     hours: str = ""
     mentions: tuple[str, ...] = ()
 
+    @property
+    def every_us(self) -> int:
+        return round(self.every_s * SECOND_US)
+
 
 IncidentNotifier = Callable[[str, str, Incident], str]
 """Post or update an incident's message, given channel and cluster. Return its ts or raise `UserError`.
@@ -82,6 +88,7 @@ class HealthMonitor:
         why: The error that currently blocks polling or alerting, by cluster.
         rules: The policy, which decides what an alert shows and offers.
         snoozes: Returns a cluster's unexpired snoozes and acknowledgements.
+        heartbeats: By cluster, returns the silent nodes, each with the time from which it counts as lost.
     """
 
     clusters: Mapping[ClusterName, Cluster]
@@ -94,6 +101,9 @@ class HealthMonitor:
     why: dict[str, Text] = field(default_factory=dict)
     rules: Sequence[Rule] = ()
     snoozes: Callable[[str], Sequence[Snooze]] = lambda _cluster: ()
+    heartbeats: Mapping[ClusterName, Callable[[], Mapping[NodeName, int]]] = field(default_factory=dict, kw_only=True)
+    _handled: dict[ClusterName, set[_early_polls.Loss]] = field(default_factory=dict, init=False)
+    _bmc_asked: dict[ClusterName, set[NodeName]] = field(default_factory=dict, init=False)
 
     def refresh(self, name: ClusterName) -> None:
         """Replace a stale snapshot. Incidents are not updated, because that needs consecutive polls."""
@@ -109,15 +119,61 @@ class HealthMonitor:
     def watch(self, name: ClusterName) -> None:
         """Poll a cluster if it is due and no other replica is polling it. Record errors in `why`."""
         watched = self.watched[name]
-        try:
-            if lease := self.snapshots.take(name, round(watched.every_s * SECOND_US)):
-                self._poll(lease, watched)
+        with self._recording_errors(name):
+            if lease := self.snapshots.take(name, watched.every_us):
+                if _early_polls.must_postpone(lease.memory, self.now_us(), watched.every_us):
+                    self.snapshots.release(lease)
+                else:
+                    self._poll(lease, watched)
             elif name in self.why and (lease := self.snapshots.take(name, 0)):
                 # Another replica may win every poll, so only the stored incidents can show that the error is over.
                 try:
                     self._notify(lease, watched)
                 finally:
                     self.snapshots.release(lease)
+
+    def check_heartbeat(self, name: ClusterName) -> None:
+        """Poll at once if a node has just been lost. Until then, this does not touch the database."""
+        watched = self.watched[name]
+        losses = self._losses(name)
+        self._start_bmc_reads(name, losses)
+        self._handled[name] = handled = self._handled.get(name, set()) & losses
+        due = _early_polls.due_losses(losses - handled, self.now_us())
+        if not due:
+            return
+        handled.update(due)  # after an error, the regular polls take over
+        with self._recording_errors(name):
+            lease = self.snapshots.take(name, 0)
+            if lease is None:
+                handled.difference_update(due)  # the poll under way may have begun too soon
+                return
+            is_needed = any(loss.awaits_poll(lease.memory) for loss in due)
+            if is_needed and _early_polls.may_poll_early(lease.memory, watched.every_us):
+                self._poll(lease, watched, is_early=self.now_us() - lease.memory.judged_us < watched.every_us)
+            else:
+                self.snapshots.release(lease)
+
+    def _losses(self, name: ClusterName) -> set[_early_polls.Loss]:
+        if name not in self.heartbeats:
+            return set()
+        node_count = len(self.clusters[name].nodes.names)
+        return set(_early_polls.list_losses(self.heartbeats[name](), self.watched[name].every_us, node_count))
+
+    def _start_bmc_reads(self, name: ClusterName, losses: set[_early_polls.Loss]) -> None:
+        """Ask ahead of the poll, which does not wait for a slow BMC."""
+        bmcs = self.clusters[name].bmcs
+        if bmcs is None:
+            return
+        soon_us = self.now_us() + _BMC_HEAD_START_US
+        nodes = {loss.node for loss in losses if loss.due_us <= soon_us and loss.node in bmcs.configured}
+        if new_nodes := nodes - self._bmc_asked.get(name, set()):
+            bmcs.start_reads(dict.fromkeys(new_nodes, BmcState.DETAILS), is_fresh=False)
+        self._bmc_asked[name] = nodes
+
+    @contextmanager
+    def _recording_errors(self, name: ClusterName) -> Iterator[None]:
+        try:
+            yield
         except UserError as refused:
             log.warning("health watch stalled", cluster=name, why=str(refused))
             self.why[name] = refused.text
@@ -125,18 +181,28 @@ class HealthMonitor:
             self.why[name] = JOB_FAILED
             raise
 
-    def _poll(self, lease: MonitorLease, watched: WatchSettings) -> None:
+    def _poll(self, lease: MonitorLease, watched: WatchSettings, *, is_early: bool = False) -> None:
         try:
             now, is_in_outage, returned = self._apply_outage(lease, self._take_snapshot(ClusterName(lease.cluster)))
-            lease, before = self._evaluate(lease, now, is_in_outage=is_in_outage), lease.memory
+            before = lease.memory
+            lease = self._evaluate(self._with_sightings(lease, now, is_early=is_early), now, is_in_outage=is_in_outage)
+            suspected = {key: before.suspected.get(key, at_us) for key, at_us in lease.memory.suspected.items()}
+            ahead_us = _early_polls.time_ahead_us(before, now.at_us, watched.every_us)
             meant = (*(key for key in lease.memory.meant if key.split()[0] != RETURNED), *returned)
-            lease = replace(lease, memory=replace(lease.memory, meant=meant))
+            lease = replace(lease, memory=replace(lease.memory, meant=meant, suspected=suspected, ahead_us=ahead_us))
             if self.snapshots.keep(lease, now, [*transition_events(lease.cluster, before, lease.memory)]):
                 self.seen()
                 memory = add_impacts(add_power(lease.memory, now), now, self._cluster(lease.cluster), self.rules)
                 self._notify(replace(lease, memory=_apply_snoozes(memory, self.snoozes(lease.cluster))), watched)
         finally:
             self.snapshots.release(lease)
+
+    def _with_sightings(self, lease: MonitorLease, now: HealthSnapshot, *, is_early: bool) -> MonitorLease:
+        """Select what this poll may confirm: a dead node, and if a whole interval has passed, what the last one saw."""
+        witnessed = _early_polls.witnessed_issues(lease.memory, now, self._losses(ClusterName(lease.cluster)))
+        if is_early:
+            return replace(lease, memory=replace(lease.memory, suspected=witnessed, missed=()))
+        return replace(lease, memory=replace(lease.memory, suspected={**lease.memory.suspected, **witnessed}))
 
     def _cluster(self, name: str) -> Cluster:
         return with_measures(self.clusters[ClusterName(name)], self.requests)
