@@ -336,6 +336,8 @@ def _offer_recovery(after: Facts) -> list[Text]:
 def failure_report(args: Args, before: Facts, after: Facts, number: int) -> Report:
     """Report what remains after step `number` (counted from 0) failed."""
     result = report(args, before, after)
+    if before.views.best is None:  # a process that took the run over has only the later facts
+        return replace(result, next=(verbatim("/pve-cluster diagnose"),), data={**result.data, "step": number + 1})
     steps = plan(args, replace(before, rechecked=RecheckedPreconditions(after.approved)))
     found = list(result.findings)
     if after.partition and not after.view.quorate:
