@@ -100,6 +100,7 @@ LABELS: Mapping[str, Text] = {
     "guest_node": Text("the guest's node"),
     "guest_status": Text("the guest's status"),
     "guest_type": Text("the guest's type"),
+    "guests_left": Text("the guests to leave where they are"),
     "guests_running": Text("the running guests"),
     "guests_to_return": Text("the guests to migrate back"),
     "guests_to_start": Text("the guests to start"),

@@ -7,6 +7,7 @@ from dataclasses import replace
 from typing import Any
 
 from bot.actions.recover.scripts import ABANDON_NAME, DETACH_NAME, MOVE_NAME
+from bot.actions.return_node._failback import LEFT_KEY
 from bot.approvals.request import NEVER_RAN, Progress, Request, StepRun
 from bot.cluster.measures import (
     DisabledJob,
@@ -33,6 +34,9 @@ def apply_step(measures: OpenMeasures, request: Request, run: StepRun) -> OpenMe
     origin = Origin(run.started_us or request.created_us, request.id)
     if plan.action in _SEES_NODE_RUN and _shows_node_running(step, run):
         measures = _without_power_entries(measures, step.on)
+    if plan.action == "return" and run.number == len(plan.steps) - 1 and run.progress is Progress.DONE:
+        left: Any = plan.preconditions.get(LEFT_KEY, ())
+        measures = _without_recovered(measures, left)
     if step.wait or run.progress in NEVER_RAN or run.exit:
         return measures
 
@@ -42,7 +46,12 @@ def apply_step(measures: OpenMeasures, request: Request, run: StepRun) -> OpenMe
     if is_power_cut(step, run):
         others = (fence for fence in measures.fences if fence.node != step.on)
         return replace(measures, fences=(*others, Fence(origin, step.on, plan.line, request.reason)))
+    return _apply_command(measures, request, run, origin)
 
+
+def _apply_command(measures: OpenMeasures, request: Request, run: StepRun, origin: Origin) -> OpenMeasures:
+    plan = request.plan
+    step = plan.steps[run.number]
     match plan.action, step.argv:
         case "expected", ("pvecm", "expected", votes):
             measures = _with_forced_quorum(measures, ForcedQuorum(origin, _ring(request), int(votes) // 2 + 1))

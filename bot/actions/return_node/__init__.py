@@ -1,10 +1,11 @@
-"""The `return NODE` command: undo what a reboot or update has left, or bring guests back after `evacuate`."""
+"""The `return NODE` command: finish a recovery, or undo a reboot, an update, a power-off or `evacuate`."""
 
 from __future__ import annotations
 
 from dataclasses import replace
 
 from bot.actions.return_node._cluster_boot import with_boot_check
+from bot.actions.return_node._dispatch import with_failback
 from bot.actions.return_node.cluster import WHOLE_CLUSTER
 from bot.actions.return_node.plan import RETURN
 from bot.core.action import Action
@@ -14,9 +15,12 @@ ACTION = Action(
     name="return",
     group="maintenance",
     summary=RETURN.summary,
-    subcommands=(replace(RETURN, whole_cluster=with_boot_check(WHOLE_CLUSTER)),),
+    subcommands=(replace(with_failback(RETURN), whole_cluster=with_boot_check(WHOLE_CLUSTER)),),
     help=Text(
-        "Undoes what an unfinished `reboot` or `update` has left: unsets noout, leaves maintenance mode, starts "
+        "After a fence or a recovery, it powers the node on, resumes replication and migrates the recovered guests "
+        "back. That overwrites the node's newer disks, unless you add `--keep-disks`. `--no-migrate` leaves the guests "
+        "where they are.\n"
+        "Otherwise, it undoes what an unfinished `reboot` or `update` has left: unsets noout, leaves maintenance mode, starts "
         "every guest that ran before and migrates the moved ones back. Flags and modes that you set yourself stay. "
         "It installs nothing, never reboots and does not wait for Ceph to recover.\n"
         "`--guests` brings back exactly the named guests, for example after `evacuate`. "

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 from dataclasses import dataclass, field, replace
 
-from bot.actions.return_node import power, while_off
+from bot.actions.return_node import _messages, power, while_off
 from bot.actions.return_node.while_off import ReturnFacts
 from bot.cluster.operations.boot_check import with_split
 from bot.cluster.operations.outage.steps import ceph_active_step, is_hyperconverged
@@ -36,12 +36,16 @@ class Args:
     Attributes:
         guests: Replaces the guests that an unfinished run recorded.
         skip: The guests to leave where and as they are.
+        keep_disks: After a recovery, leaves the node's newer disks untouched, and their guests where they are.
+        no_migrate: After a recovery, leaves the guests where they are for good.
     """
 
     node: NodeName
     guests: GuestIds | None = field(default=None, kw_only=True)
     accept: AcceptedRisks | None = field(default=None, kw_only=True)
     skip: GuestIds | None = field(default=None, kw_only=True)
+    keep_disks: bool = field(default=False, kw_only=True)
+    no_migrate: bool = field(default=False, kw_only=True)
 
 
 def _recorded_guests(changes: RunRecord) -> set[int]:
@@ -75,8 +79,11 @@ def _approved(args: Args, facts: Facts) -> Leftovers:
 
 def _followups(args: Args, facts: ReturnFacts) -> FollowupReads:
     asks_bmc = facts.lacks_output(args.node) and not facts.approved
+    measures = facts.views.measures
+    offers_next_node = facts.approved and (measures.missed or measures.fences)
     return {
         **followup_facts(args.node, facts, drains=False),
+        **(power.reads(facts.views.bmc_reads()) if offers_next_node else {}),
         **(power.reads([args.node, *facts.views.bmc_reads()]) if asks_bmc else {}),
     }
 
@@ -230,7 +237,9 @@ def _power_preconditions(node: NodeName, facts: ReturnFacts) -> dict[str, Json]:
 
 def _summarize(args: Args, facts: ReturnFacts) -> Text:
     if facts.powers_on(args.node):
-        return (_ONLY_POWER_ON if facts.only_powers_on(args.node) else _POWER_ON_AND_RETURN).format(node=args.node)
+        return (_messages.ONLY_POWER_ON if facts.only_powers_on(args.node) else _messages.POWER_ON_AND_RETURN).format(
+            node=args.node
+        )
     if facts.record_of(args.node):
         return RETURN_NODE.format(node=args.node)
     return RETURN_GUESTS.format(node=args.node, n=len(_planned(args, facts).displaced.away))
@@ -312,8 +321,6 @@ _RETRY_SOON = Text("Try again once Ceph responds")
 _POWER_ON_FIRST = Text("Ceph may need {node}. Run `power on {node}` first, and then `return {node}`")
 _IF_OSD_LOST = Text("If an OSD is lost for good, first let Ceph rebuild its data: `ceph osd out ID`")
 _IF_STORAGE_LOST = Text("If a storage is lost for good, first disable it or remove this node from its node list")
-_POWER_ON_AND_RETURN = Text("Power on {node} and return it to service")
-_ONLY_POWER_ON = Text("Power on {node}, without returning it to service")
 _ONLY_ON = Text("{node} is on, but not yet back in service")
 _NOT_RECORDED = Text(
     "The power-off of {node} did not move or stop these guests: {guests}", code="return.guests-not-recorded"

@@ -6,6 +6,7 @@ from collections.abc import Iterator
 from dataclasses import dataclass, replace
 from functools import cached_property
 
+from bot.actions.return_node import _messages
 from bot.actions.return_node.power import PowerFacts, planned_nodes
 from bot.cluster.changes import guards
 from bot.cluster.operations.boot_check import check_boot
@@ -78,11 +79,11 @@ def refusals(node: NodeName, facts: ReturnFacts) -> Iterator[Finding]:
     elif facts.powers_on(node):
         return
     elif facts.was_removed(node):
-        yield blocker(_REMOVED.format(node=node))
+        yield blocker(_messages.REMOVED.format(node=node))
     elif node in facts.bmc.errors or facts.views.verdict(node).is_off:
         yield blocker(*facts.why_not(node))
     else:
-        yield blocker(_NOT_OFF.format(node=node), _RETRY_LATER)
+        yield blocker(_messages.NOT_OFF.format(node=node), _messages.RETRY_LATER)
 
 
 def overwriting_jobs(node: NodeName, facts: ReturnFacts) -> list[str]:
@@ -114,7 +115,7 @@ def _check_boot(node: NodeName, facts: ReturnFacts) -> Iterator[Finding]:
 def check(left: Leftovers, facts: ReturnFacts) -> Iterator[Finding]:
     """Check what can be checked without the node, and name the rest."""
     node, stored = left.node, facts.power_off_of(left.node)
-    yield Finding(Severity.WARNING, _POWERS_ON.format(node=node, id=stored["request"]), _HANDS_OFF)
+    yield Finding(Severity.WARNING, _POWERS_ON.format(node=node, id=stored["request"]), _messages.HANDS_OFF)
     yield from _check_boot(node, facts)
     if facts.is_unseen(node):
         if facts.only_powers_on(node):
@@ -133,7 +134,7 @@ def check(left: Leftovers, facts: ReturnFacts) -> Iterator[Finding]:
         moves = [(guest, host, node) for id_, host in left.displaced.away.items() if (guest := model.guest(id_))]
         yield from (finding for finding in check_moves(model, moves) if finding.code in unreported)
     if left.displaced.away:
-        yield Finding(Severity.WARNING, _UNCHECKED.format(node=node), _CHECK_FIRST.format(node=node))
+        yield Finding(Severity.WARNING, _messages.UNCHECKED.format(node=node), _CHECK_FIRST.format(node=node))
 
 
 def unseen_steps(left: Leftovers, facts: ReturnFacts) -> tuple[Step, ...]:
@@ -155,13 +156,7 @@ REPEAT = Text("To finish once it is up: /pve-cluster return {node}")
 _CLUSTER_OFF = Text(
     "The whole cluster was powered off, and has not been returned to service", code="return.cluster-off"
 )
-_REMOVED = Text("{node} is not a member of the cluster, so `return` does not power it on", code="return.node-removed")
-_NOT_OFF = Text(
-    "{node} has power but does not respond, so it may be booting or still shutting down", code="return.node-not-off"
-)
-_RETRY_LATER = Text("Try again in a few minutes. If nothing changes, check its console")
 _POWERS_ON = Text("The bot powers on {node} through its BMC. Request {id} powered it off", code="return.powers-on-node")
-_HANDS_OFF = Text("Approve only once nobody is working on the machine")
 _NO_PEER = Text(
     "No node responds, so the bot only powers on {node} and waits for it. It cannot check whether someone has removed "
     "the node from its cluster, or moved its guests, by hand",
@@ -180,10 +175,5 @@ _REPLICATION_UNKNOWN = Text(
     "Cannot check whether replication would overwrite data on {node}", code="return.replication-unknown"
 )
 _OWN_CODES = {"replication.overwrites-on-return": "return.replication-overwrites"}
-_UNCHECKED = Text(
-    "While {node} is off, the bot cannot check its free memory and space, bridges, devices or version for the guests "
-    "that return",
-    code="return.fit-unchecked",
-)
 _CHECK_FIRST = Text("If its hardware has changed, run `power on {node}` first, and then `return {node}`")
 _SAME_RECORD = Text("the node still has the record of its power-off")

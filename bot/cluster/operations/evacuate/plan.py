@@ -103,14 +103,7 @@ def step_title(group: GuestGroup, target: NodeName) -> Text:
 def _guard_lines(evac: Evacuation, group: GuestGroup, target: NodeName) -> tuple[str, ...]:
     return (
         guards.require_hostname(evac.node),
-        *(
-            precondition(
-                UNLOCKED.format(id=guest.id, node=evac.node),
-                *_unlocked_guard(evac, guest),
-                general=ALL_UNLOCKED.format(node=evac.node),
-            )
-            for guest in group
-        ),
+        *(require_unlocked(evac.node, guest) for guest in group),
         quorum_guard(),
         precondition(
             TARGET_READY.format(target=target),
@@ -126,10 +119,13 @@ def quorum_guard() -> str:
     return precondition(QUORATE, "members=$(cat /etc/pve/.members)", _members_guard("quorum", '"quorate": 1'))
 
 
-def _unlocked_guard(evac: Evacuation, guest: Guest) -> tuple[str, str]:
-    return (
-        f"conf=$(cat /etc/pve/nodes/{evac.node}/{CONFIG_DIRS[guest.kind]}/{guest.id}.conf)",
+def require_unlocked(node: NodeName, guest: Guest) -> str:
+    """Return a guard line: the guest is on `node`, and has no lock."""
+    return precondition(
+        UNLOCKED.format(id=guest.id, node=node),
+        f"conf=$(cat /etc/pve/nodes/{node}/{CONFIG_DIRS[guest.kind]}/{guest.id}.conf)",
         """if printf '%s\\n' "$conf" | sed '/^\\[/,$d' | grep '^lock:' >&2; then exit 1; fi""",
+        general=ALL_UNLOCKED.format(node=node),
     )
 
 

@@ -6,6 +6,7 @@ import re
 from dataclasses import replace
 from functools import lru_cache
 
+from bot.cluster.operations._sync_job import SYNC_NAME
 from bot.cluster.parsing.section_config import parse_sections
 from bot.cluster.pve.replication import ReplicationJob
 from bot.core.names import NodeName
@@ -13,6 +14,7 @@ from bot.demo.cluster.model import pmxcfs
 from bot.demo.cluster.model.disks import DiskSync
 from bot.demo.cluster.model.state import ClusterState
 from bot.demo.cluster.output.files import guests
+from bot.demo.cluster.program import PACE, Invocation, ProcessOutput, Program, Scripts, single_stage
 
 _FILE = "replication.cfg"
 _INTERVAL_S = 15 * 60
@@ -29,7 +31,9 @@ def _parse_jobs(text: str) -> tuple[ReplicationJob, ...]:
     for section in parse_sections(text):
         keys = section.keys
         vmid = int(section.id.partition("-")[0])
-        jobs.append(ReplicationJob(section.id, vmid, NodeName(keys["target"]), keys["source"], "disable" not in keys))
+        jobs.append(
+            ReplicationJob(section.id, vmid, NodeName(keys["target"]), keys.get("source", ""), "disable" not in keys)
+        )
     return tuple(jobs)
 
 
@@ -47,15 +51,43 @@ def _run_if_due(state: ClusterState, job: ReplicationJob, node: str, clock: floa
     target = job.target_from(node)
     last_s = next((sync.at_s for sync in state.disks.syncs if (sync.job, sync.source) == (job.id, node)), 0)
     is_due = job.is_enabled and clock // _INTERVAL_S > last_s // _INTERVAL_S
-    if not is_due or target not in state.members(node) or node not in state.disks.writes_of(job.guest):
+    return _transfer(state, job, node, clock) if is_due and target in state.members(node) else state
+
+
+def _run_now(invocation: Invocation) -> Program:
+    job_id, target = invocation.words
+
+    def effect(state: ClusterState, node: str, clock: float) -> tuple[ProcessOutput, ClusterState]:
+        job = next((job for job in replication_jobs(state, node) if job.id == job_id), None)
+        host = next((home for vmid, home, _, _ in guests(state, node) if job and vmid == job.guest), "")
+        if host == target:
+            return ProcessOutput(), state
+        if job is None:
+            error = f"no such job '{job_id}'"
+        elif not job.is_enabled:
+            error = f"job '{job_id}' is disabled"
+        elif host != node:
+            error = f"guest '{job.guest}' is not on local node"
+        elif target not in state.members(node) or not state.is_quorate(node):
+            error = f"ssh: connect to host {target} port 22: No route to host"
+        else:
+            return ProcessOutput(), _transfer(_follow_guest(state, job, node), job, node, clock)
+        return ProcessOutput("", f"{error}\n", 1), state
+
+    return single_stage(effect, 3 * PACE)
+
+
+def _transfer(state: ClusterState, job: ReplicationJob, node: str, clock: float) -> ClusterState:
+    if node not in state.disks.writes_of(job.guest):
         return state
+    target = job.target_from(node)
     disks = state.disks.with_transfer(job.guest, node, target, "replication")
     return replace(state, disks=disks.with_sync(DiskSync(job.id, node, target, int(clock))))
 
 
 def _follow_guest(state: ClusterState, job: ReplicationJob, node: str) -> ClusterState:
     """Make `node` the job's source, which reverses a job that had it as target (ReplicationState.pm: job_status)."""
-    if job.source == node:
+    if job.source in {node, ""}:
         return state
 
     def rewrite(section: re.Match[str]) -> str:
@@ -69,17 +101,23 @@ def _follow_guest(state: ClusterState, job: ReplicationJob, node: str) -> Cluste
 
 def migrate_disk(state: ClusterState, vmid: int, source: str, target: str, clock: float) -> ClusterState:
     """Move a guest's disk and the state of its jobs. A job to the target runs even if it is disabled."""
-    if source == target or source not in state.disks.writes_of(vmid):
+    if source == target:
+        return state
+    jobs = [job for job in replication_jobs(state, source) if job.guest == vmid]
+    for job in jobs:
+        state = _follow_guest(state, job, target)
+    if source not in state.disks.writes_of(vmid):
         return state
     disks = state.disks.with_transfer(vmid, source, target, "migration")
-    jobs = [job for job in replication_jobs(state, source) if job.guest == vmid]
     for job in jobs:
         for sync in disks.syncs:
             if (sync.job, sync.source) == (job.id, source):
                 disks = disks.with_sync(replace(sync, source=target))
         if job.target_from(source) == target:
             disks = disks.with_sync(DiskSync(job.id, target, source, int(clock)))
-        state = _follow_guest(state, job, target)
     if all(job.target_from(source) != target for job in jobs):
         disks = disks.without_copy(vmid, source)
     return replace(state, disks=disks)
+
+
+SCRIPTS: Scripts = {SYNC_NAME: _run_now}

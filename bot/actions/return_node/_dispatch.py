@@ -1,0 +1,66 @@
+"""Choose between the two jobs of `return NODE`: finishing an outage, and undoing planned work."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from dataclasses import replace
+from typing import TypeVar
+
+from bot.actions.return_node import _failback_checks, _failback_plan, _failback_report
+from bot.actions.return_node._failback import Failback, is_failback
+from bot.actions.return_node.plan import Args
+from bot.actions.return_node.while_off import ReturnFacts
+from bot.cluster.operations.boot_check import with_split
+from bot.core import overrides
+from bot.core.action import Finding, Report, Severity, Subcommand
+
+_T = TypeVar("_T")
+
+
+def with_failback(undo: Subcommand[Args, ReturnFacts]) -> Subcommand[Args, ReturnFacts]:
+    change = undo.change
+    if change is None or change.failure_report is None:
+        raise TypeError(f"{undo.name} is no change with a failure report")
+    report_failed_undo = change.failure_report
+
+    def report(args: Args, before: ReturnFacts, after: ReturnFacts) -> Report:
+        if is_failback(args, after):
+            return with_split(_failback_report.result(Failback(args, after), Failback(args, before)), after.views)
+        return _with_remaining(undo.report(args, before, after), Failback(args, after))
+
+    def report_failure(args: Args, before: ReturnFacts, after: ReturnFacts, step: int) -> Report:
+        if is_failback(args, after):
+            return with_split(_failback_report.failure(Failback(args, after)), after.views)
+        return report_failed_undo(args, before, after, step)
+
+    both = replace(
+        change,
+        summary=_either(_failback_plan.summarize, change.summary),
+        check=_either(_check, change.check),
+        plan=_either(_failback_plan.plan, change.plan),
+        preconditions=_either(_failback_plan.preconditions, change.preconditions),
+        undo=_either(_failback_plan.describe_undo, change.undo),
+        votes=_either(_failback_plan.predict_votes, change.votes),
+        failure_report=report_failure,
+    )
+    return replace(undo, report=report, change=both)
+
+
+def _either(
+    for_failback: Callable[[Failback], _T], for_undo: Callable[[Args, ReturnFacts], _T]
+) -> Callable[[Args, ReturnFacts], _T]:
+    def choose(args: Args, facts: ReturnFacts) -> _T:
+        return for_failback(Failback(args, facts)) if is_failback(args, facts) else for_undo(args, facts)
+
+    return choose
+
+
+def _check(failback: Failback) -> list[Finding]:
+    return overrides.with_offer(_failback_checks.check(failback), "return", failback.args)
+
+
+def _with_remaining(report: Report, after: Failback) -> Report:
+    remaining = tuple(_failback_report.describe_remaining(after))
+    if report.level is Severity.GOOD and any(finding.level is Severity.WARNING for finding in remaining):
+        report = replace(report, level=Severity.WARNING)
+    return replace(report, findings=(*report.findings, *remaining))

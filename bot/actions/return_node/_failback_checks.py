@@ -1,0 +1,205 @@
+"""The refusals of `return NODE` after an outage, and what its card tells the approver."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from dataclasses import replace
+
+from bot.actions.return_node import _messages
+from bot.actions.return_node._failback import Failback, awaits_return
+from bot.actions.return_node.plan import NONE_CAN_RETURN, NOT_LISTED
+from bot.cluster._overwrites import describe_overwrite
+from bot.cluster.operations.boot_check import check_boot
+from bot.cluster.operations.evacuate.checks import DOWNTIME
+from bot.cluster.operations.reboot import gates
+from bot.cluster.operations.reboot.leftovers import NO_QUORUM, OFFLINE, check_node, format_ids
+from bot.cluster.placement.messages import format_guests
+from bot.cluster.pve.replication import format_job_ids
+from bot.cluster.quorum.views import ClusterViews, QuorumWithMeasures
+from bot.core import overrides
+from bot.core.action import Finding, Severity, blocker
+from bot.core.i18n import Text, join_texts
+from bot.core.names import NodeName
+
+_MAX_REASONS = 5
+
+
+def check(failback: Failback) -> list[Finding]:
+    if refusals := list(_refuse(failback)):
+        return refusals
+    findings = [
+        *_describe_disks(failback),
+        *(_check_boot(failback) if failback.boots else gates.check_not_rebooting(failback.node, failback.facts)),
+        *_describe_guests(failback),
+    ]
+    stops_jobs = any(job.will_run for job in failback.held_jobs)
+    if not (failback.boots or stops_jobs or failback.resumed_jobs or failback.moving or failback.left):
+        findings.insert(0, _refuse_empty_plan(failback))
+    return findings
+
+
+def _refuse(failback: Failback) -> Iterator[Finding]:
+    node = failback.node
+    facts = failback.facts
+    if node not in facts.nodes:
+        yield from check_node(node, facts)
+    elif failback.args.guests:
+        yield blocker(_CONFLICT)
+    elif not awaits_return(node, facts):
+        yield blocker(_NO_RECOVERY.format(node=node), facts.views.measures.unread)
+    elif facts.was_removed(node):
+        yield blocker(_messages.REMOVED.format(node=node))
+    elif not failback.boots and node not in facts.views.ring:
+        yield from _refuse_absent(failback)
+    elif not failback.is_quorate:
+        yield from () if failback.boots else [blocker(NO_QUORUM, command="diagnose quorum")]
+    elif why := _why_unread(failback):
+        yield blocker(_UNREAD.format(why=why), command="diagnose")
+    else:
+        listed = {guest.id for guest in failback.recovered} | {job.guest for job in failback.model.replication.jobs}
+        if unknown := set(failback.skipped) - listed:
+            yield blocker(NOT_LISTED.format(guests=format_ids([*unknown])))
+
+
+def _why_unread(failback: Failback) -> Text | None:
+    facts = failback.facts
+    for read in (facts.resources, facts.replication, facts.services, facts.storages):
+        if facts.views.ring.keys().isdisjoint(read.by_node):
+            return next(why for node, why in read.errors.items() if node in facts.views.ring)
+    return None
+
+
+def _refuse_absent(failback: Failback) -> Iterator[Finding]:
+    """Explain a node that is no member, and that the bot cannot power on."""
+    node = failback.node
+    facts = failback.facts
+    if not facts.lacks_output(node):
+        yield blocker(OFFLINE.format(node=node), command="diagnose quorum")
+    elif node in facts.bmc.by_node:
+        yield blocker(_messages.NOT_OFF.format(node=node), _messages.RETRY_LATER)
+    else:
+        jobs = [*failback.reversed_jobs, *failback.jobs_left_to_ha]
+        harms = [finding for finding in check_boot(node, facts.views, jobs, failback.model.ha) if finding.blocks]
+        text = facts.why_not(node)[0] if node in facts.bmc.errors else _NO_BMC.format(node=node)
+        yield blocker(text, (_NOT_YET_BY_HAND if harms else _BY_HAND).format(node=node))
+        yield from harms
+
+
+def _refuse_empty_plan(failback: Failback) -> Finding:
+    node = failback.node
+    if failback.obstacles:
+        return blocker(NONE_CAN_RETURN.format(node=node), _ACCEPT_PLACEMENT.format(node=node))
+    return blocker(_NOTHING_TO_DO.format(node=node), command="replication")
+
+
+def _check_boot(failback: Failback) -> Iterator[Finding]:
+    """Run the boot check for the state in which the plan boots the node: each job is disabled or meant to run."""
+    node = failback.node
+    views = failback.facts.views
+    jobs = failback.reversed_jobs
+    if failback.is_quorate:
+        views = _without_due_jobs(views, node)
+        jobs = [replace(job, is_enabled=False, is_being_removed=False) for job in failback.held_jobs]
+    else:
+        yield Finding(Severity.WARNING, _ONLY_BOOTS.format(node=node))
+    keeps_disks = failback.args.keep_disks or failback.skipped
+    answerable = {overrides.QUORUM} if keeps_disks else {overrides.QUORUM, overrides.REPLICATION}
+    for finding in check_boot(node, views, jobs, failback.model.ha):
+        is_for_approver = finding.question is not None and finding.override in answerable
+        yield replace(finding, level=Severity.WARNING, blocks=False) if is_for_approver else finding
+    if not views.measures.fence_of(node):
+        yield Finding(Severity.WARNING, _NOT_FENCED.format(node=node), _messages.HANDS_OFF)
+
+
+def _without_due_jobs(views: ClusterViews, node: NodeName) -> ClusterViews:
+    disks = (replace(disk, due_jobs=()) if disk.node == node else disk for disk in views.measures.newer_disks)
+    measures = replace(views.measures, newer_disks=tuple(disks))
+    return replace(views, quorum=QuorumWithMeasures(views.quorum.by_node, views.quorum.errors, measures=measures))
+
+
+def _describe_disks(failback: Failback) -> Iterator[Finding]:
+    node = failback.node
+    if disks := failback.overwritten:
+        names = {disk.guest: failback.model.resources.guests[disk.guest].name for disk in disks}
+        yield replace(describe_overwrite(disks, names), fix=_TO_KEEP.format(node=node))
+        # A guest that was abandoned and restored, or recovered without some disks, has lost whole volumes.
+        if changed := names.keys() - {guest.id for guest in failback.recovered}:
+            yield Finding(Severity.WARNING, _DELETES_VOLUMES.format(node=node, guests=format_ids([*changed])))
+    if jobs := failback.jobs_left_to_ha:
+        guests = format_ids([*{job.guest for job in jobs}])
+        text = _HA_PENDING.format(node=node, guests=guests, jobs=format_job_ids(jobs))
+        yield Finding(Severity.WARNING, text, _WAIT_FOR_HA)
+    if jobs := [job for job in failback.held_jobs if job in failback.reversed_jobs]:
+        guests = format_guests(filter(None, (failback.model.guest(job.guest) for job in jobs)))
+        yield Finding(Severity.WARNING, _KEEPS_DISKS.format(node=node, guests=guests, jobs=format_job_ids(jobs)))
+
+
+def _describe_guests(failback: Failback) -> Iterator[Finding]:
+    node = failback.node
+    if failback.moving:
+        yield _describe_downtime(failback)
+        yield from (finding for finding in failback.check_moves(failback.moving) if finding.code != DOWNTIME.code)
+        if failback.boots:
+            yield Finding(Severity.WARNING, _messages.UNCHECKED.format(node=node))
+    if failback.obstacles:
+        reasons: list[Text] = []
+        for reason in failback.obstacles.values():
+            if reason not in reasons:
+                reasons.append(reason)
+        why = join_texts(reasons[:_MAX_REASONS], ". ")
+        yield Finding(Severity.WARNING, _CANNOT_MIGRATE.format(guests=format_ids([*failback.obstacles]), why=why))
+    if failback.left:
+        yield Finding(Severity.NOTE, _LEFT.format(guests=format_guests(failback.left)))
+
+
+def _describe_downtime(failback: Failback) -> Finding:
+    moving = failback.moving
+    kinds = (
+        (_RESTARTS, [guest.label for guest in moving if guest.runs and not guest.migrates_live]),
+        (_LIVE, [guest.label for guest in moving if guest.migrates_live]),
+        (_STOPPED, [guest.label for guest in moving if not guest.runs]),
+    )
+    parts = [text.format(guests=", ".join(labels), n=len(labels)) for text, labels in kinds if labels]
+    return Finding(Severity.WARNING, _DOWNTIME.format(details=join_texts(parts, ". ")))
+
+
+_CONFLICT = Text(
+    "--keep-disks and --no-migrate cannot be combined with --guests. Use --skip to leave guests out",
+    code="return.options-conflict",
+)
+_NO_RECOVERY = Text("The bot knows of no unfinished fence or recovery of {node}", code="return.no-recovery")
+_UNREAD = Text("Cannot read the guests, their storages or their replication jobs: {why}", code="return.guests-unread")
+_NO_BMC = Text("{node} does not respond, and has no BMC through which the bot can power it on", code="return.no-bmc")
+_BY_HAND = Text("Power {node} on by hand. Once it has rejoined, repeat `return {node}`")
+_NOT_YET_BY_HAND = Text("Deal with the risks below before you power {node} on by hand. Then repeat `return {node}`")
+_NOTHING_TO_DO = Text(
+    "{node} is running, and this request would resume no job and migrate no guest", code="return.nothing-to-do"
+)
+_ACCEPT_PLACEMENT = Text("To leave them where they are for good: /pve-cluster return {node} --no-migrate")
+_ONLY_BOOTS = Text(
+    "The bot sees no quorum, so it only powers on {node}. Replication and guests follow in another request",
+    code="return.only-boots",
+)
+_NOT_FENCED = Text("The bot did not power off {node}, and does not know why it is off", code="return.cause-unknown")
+_TO_KEEP = Text("To save that data first, request `return {node} --keep-disks` instead")
+_DELETES_VOLUMES = Text(
+    "Replication also deletes the replicated volumes on {node} that these guests no longer have: {guests}",
+    code="return.deletes-volumes",
+)
+_HA_PENDING = Text(
+    "HA is about to recover these guests from {node}: {guests}. To protect their newer disks, their jobs stay disabled "
+    "until the next `return {node}`: {jobs}",
+    code="return.ha-pending",
+)
+_WAIT_FOR_HA = Text("To finish in one request, repeat this one once HA has recovered them")
+_KEEPS_DISKS = Text(
+    "{node} keeps the newer disks of these guests, which stay where they are and are not replicated to it: {guests}. "
+    "Disabled jobs: {jobs}",
+    code="return.keeps-disks",
+)
+_CANNOT_MIGRATE = Text("These guests stay where they are for now: {guests}. {why}", code="return.guests-stay")
+_LEFT = Text("These guests stay where they are for good: {guests}", code="return.guests-left")
+_DOWNTIME = Text("Downtime: {details}", code="return.downtime")
+_RESTARTS = Text("{guests} {n:is|are} down for a shutdown, the copy of any local changes and a start")
+_LIVE = Text("{guests} {n:migrates|migrate} live, with a pause that is usually under a second")
+_STOPPED = Text("{guests} {n:is|are} stopped already, and not started")

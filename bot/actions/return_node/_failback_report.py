@@ -1,0 +1,137 @@
+"""The result of `return NODE` after an outage, from the approved preconditions and what the cluster shows now."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from typing import Any
+
+from bot.actions.return_node._failback import JOBS_KEY, MOVING_KEY, RUNNING_KEY, Failback
+from bot.cluster._overwrites import SAVE_FIRST
+from bot.cluster.changes._way_back import offer_next_node
+from bot.cluster.operations.reboot.leftovers import Leftovers, format_ids
+from bot.cluster.operations.reboot.report import IN_SERVICE, NEEDS_ATTENTION, RETRY, UNCONFIRMED, check_back
+from bot.cluster.pve.run_record import RunRecord
+from bot.cluster.quorum.checks import check_qdevice_after_boot
+from bot.core.action import Finding, Json, Report, Severity
+from bot.core.i18n import Text
+from bot.core.introspect import format_command
+
+
+def result(after: Failback, before: Failback) -> Report:
+    node = after.node
+    left = _leftovers(after)
+    if not (after.is_quorate or after.facts.lacks_output(node)):
+        findings = tuple(offer_next_node(after.facts.views))
+        return Report(Severity.WARNING, _NO_QUORUM_YET.format(node=node), findings=findings, commands=("status",))
+
+    problems = [*check_back(left, before.facts), *_check_jobs(after)]
+    remaining = list(describe_remaining(after))
+    if not left.is_online or any(problem.level is Severity.UNKNOWN for problem in problems):
+        level, headline = Severity.UNKNOWN, UNCONFIRMED
+    elif problems:
+        level, headline = Severity.WARNING, NEEDS_ATTENTION
+    elif any(finding.level is Severity.WARNING for finding in remaining):
+        level, headline = Severity.WARNING, _PARTLY_BACK
+    else:
+        level, headline = Severity.GOOD, IN_SERVICE
+    details = left.explain_moves() if problems else _describe_success(after, left)
+    findings = (
+        *problems,
+        *details,
+        *remaining,
+        *check_qdevice_after_boot(after.facts.views),
+        *offer_next_node(after.facts.views),
+    )
+    return Report(level, headline.format(node=node), findings=findings, data=_data(after, left))
+
+
+def failure(after: Failback) -> Report:
+    node = after.node
+    left = _leftovers(after)
+    findings = [*left.explain_moves(), *left.findings(), *_check_jobs(after)]
+    advice = []
+    if not left.is_online:
+        findings.insert(0, Finding(Severity.BAD, *left.describe_offline()))
+    advice += [_START.format(id=vmid) for vmid in left.failed]
+    if after.facts.views.measures.awaits_return(node):
+        advice.append(RETRY.format(command=format_command("return", after.args)))
+    if left.is_online and len(left.displaced.away) > 1:
+        advice.append(_SKIP)
+    level = Severity.WARNING if left.is_online and not left.failed else Severity.BAD
+    headline = _UNFINISHED.format(node=node)
+    return Report(level, headline, findings=tuple(findings), next=tuple(advice), data=_data(after, left))
+
+
+def describe_remaining(after: Failback) -> Iterator[Finding]:
+    """Name what a further `return` would do."""
+    node = after.node
+    measures = after.facts.views.measures
+    command = f"return {node}"
+    kept = {disk.guest for disk in measures.disks_on(node)}
+    if kept:
+        text = _DISKS_KEPT.format(node=node, guests=format_ids([*kept]))
+        yield Finding(Severity.WARNING, text, SAVE_FIRST, command=command)
+    elif jobs := measures.jobs_protecting(node):
+        text = _STILL_DISABLED.format(jobs=", ".join(jobs))
+        yield Finding(Severity.WARNING, text, command=command if after.resumed_jobs else "replication")
+    away = {guest.id for guest in after.recovered}.difference(kept, _approved(after, MOVING_KEY))
+    if away:
+        yield Finding(Severity.NOTE, _STILL_AWAY.format(guests=format_ids([*away])), command=command)
+
+
+def _approved(after: Failback, key: str) -> tuple[Any, ...]:
+    values = after.facts.approved.get(key)
+    return tuple(values) if isinstance(values, list) else ()
+
+
+def _leftovers(after: Failback) -> Leftovers:
+    moves = RunRecord(moved=_approved(after, MOVING_KEY))
+    return Leftovers(after.node, after.facts, moves, _approved(after, RUNNING_KEY), is_recorded=False)
+
+
+def _check_jobs(after: Failback) -> Iterator[Finding]:
+    """Look each job up in the state file of its guest's node. A migration takes that state along."""
+    jobs = {job.id: job for job in after.model.replication.jobs if job.guest in after.model.resources.guests}
+    unsynced = []
+    for job_id in _approved(after, JOBS_KEY):
+        job = jobs.get(job_id)
+        if not (job and job.is_enabled and after.model.disk_evidence.has_synced(job, after.host_of(job.guest))):
+            unsynced.append(job_id)
+    if unsynced:
+        yield Finding(Severity.WARNING, _UNSYNCED.format(jobs=", ".join(unsynced)), command="replication")
+
+
+def _describe_success(after: Failback, left: Leftovers) -> Iterator[Finding]:
+    if jobs := _approved(after, JOBS_KEY):
+        yield Finding(Severity.GOOD, _SYNCED.format(jobs=", ".join(jobs)))
+    if left.record.moved:
+        yield Finding(Severity.GOOD, _GUESTS_BACK.format(guests=left.displaced.describe(left.record.moved)))
+    if run := after.facts.record_of(after.node):
+        yield Finding(Severity.WARNING, _RUN_UNFINISHED.format(command=run.command), command=f"return {after.node}")
+
+
+def _data(after: Failback, left: Leftovers) -> dict[str, Json]:
+    measures = after.facts.views.measures
+    return {
+        "node": after.node,
+        **left.data(),
+        "newer_disks": [disk.guest for disk in measures.disks_on(after.node)],
+        "disabled_jobs": [*measures.jobs_protecting(after.node)],
+    }
+
+
+_NO_QUORUM_YET = Text("{node} is on, but the cluster has no quorum yet")
+_PARTLY_BACK = Text("{node} is back, but its recovery is not finished")
+_UNFINISHED = Text("The return of {node} is unfinished")
+_START = Text("Once the cause is fixed: /pve-cluster guest start {id}")
+_SKIP = Text("To go on without a guest, add `--skip ID`")
+_DISKS_KEPT = Text(
+    "{node} still holds the newer disks of these guests, which are not replicated to it: {guests}",
+    code="return.disks-kept",
+)
+_STILL_DISABLED = Text("These replication jobs are still disabled: {jobs}", code="return.jobs-disabled")
+_STILL_AWAY = Text("These recovered guests are still on other nodes: {guests}", code="return.guests-away")
+_UNSYNCED = Text("These replication jobs are not known to have synced: {jobs}", code="return.jobs-unsynced")
+_SYNCED = Text("These replication jobs are enabled and have synced: {jobs}", code="return.jobs-synced")
+_GUESTS_BACK = Text("These guests are back: {guests}", code="return.guests-back")
+_RUN_UNFINISHED = Text("The changes of the interrupted `{command}` are not undone yet", code="return.run-unfinished")
