@@ -18,6 +18,7 @@ from bot.cluster.health.headlines import split_lead
 from bot.commands.parser import SLASH
 from bot.core.action import Cell, CodeBlock, Finding, Json, Report, Severity, Table
 from bot.core.i18n import Language, Text, replace_surrogates
+from bot.core.overrides import end_with_safe_way
 
 MARKS = {Severity.GOOD: "✅", Severity.NOTE: "•", Severity.WARNING: "⚠️ ", Severity.BAD: "⛔", Severity.UNKNOWN: "❔"}
 
@@ -55,14 +56,15 @@ def print_report(report: Report, spoken: Language) -> None:
         console.print(details)
     if report.summary:
         console.print(f"\n{report.summary.render(spoken)}")
-    for finding in others if report.findings_first else ():
+    findings = end_with_safe_way(others)
+    for finding in findings if report.findings_first else ():
         console.print(f"\n{format_finding(finding, spoken)}")
     if report.pairs or not others:  # each finding starts with its own blank line
         console.print()
     for label, value in report.pairs:
         content = render_cell(value, spoken).replace("\n", "\n    ")
         console.print(f"  {LABEL.format(label=label).render(spoken)}{content}")
-    for finding in () if report.findings_first else others:
+    for finding in () if report.findings_first else findings:
         console.print(f"\n{format_finding(finding, spoken)}")
     for table in report.tables:
         _print_table(console, table, spoken)

@@ -103,13 +103,21 @@ def stale_reason(approved: Plan, now: Plan) -> Text | None:
     differing = _changed_keys(approved.preconditions, now.preconditions)
     if differing:
         return CHANGED.format(what=describe_changes(differing, approved.preconditions, now.preconditions))
-    approved_codes = {finding.code for finding in approved.findings}
-    has_new_question = any(finding.question and finding.code not in approved_codes for finding in now.findings)
+    has_new_question = any(_is_unanswered(finding, approved) for finding in now.findings)
     if has_new_question or (now.statement and not approved.statement):
         return _NEEDS_STATEMENT
     if approved.hosts != now.hosts:
         return HOST_CHANGED.format(nodes=", ".join(_changed_keys(_logins(approved.hosts), _logins(now.hosts))))
     return STEPS_CHANGED if _untitled_steps(approved) != _untitled_steps(now) else None
+
+
+def _is_unanswered(finding: Finding, approved: Plan) -> bool:
+    """Return whether the finding asks something that the approvers were not asked."""
+    if finding.question is None:
+        return False
+    shown = [earlier for earlier in approved.findings if earlier.code == finding.code]
+    asked = {earlier.question.render("en") for earlier in shown if earlier.question}
+    return finding.question.render("en") not in asked if asked else not shown
 
 
 def _untitled_steps(plan: Plan) -> list[Step]:

@@ -393,7 +393,7 @@ class CommandProcessor:
         if _has_blocker(plan.findings):
             return replace(base, report=planner.blocked_report(command, plan.findings), blocked=True)
         if cluster:
-            plan = with_cut_evidence(plan, self.clusters[cluster].bmcs)
+            plan = with_cut_evidence(plan, self.clusters[cluster].bmcs, self.clusters[cluster].load_measures)
         if command.dry_run:
             return replace(base, report=planner.dry_run_report(plan, describe_approvers(requirements)))
         return replace(base, proposal=Proposal(plan, requirements, command.reason, command.ticket))
@@ -531,11 +531,10 @@ class CommandProcessor:
         """Return the reminder, or None if the condition has ended. Raise `UserError` if facts are unavailable."""
         command, cluster = self._parse(approved), self.clusters[ClusterName(approved.cluster)]
         spec = planner.change_of(command).reminder
-        result = (
-            spec.remind(command.args, self._collector(cluster, command, approved).gather(command.verb.facts))
-            if spec
-            else None
-        )
+        if spec is None:
+            return None
+        facts = self._collector(cluster, command, approved).gather(command.verb.facts, spec.followup_reads)
+        result = spec.remind(command.args, facts)
         return add_suggestions(result, self.actions, self.rules, cluster.name) if result else None
 
     def current_requirements(self, approved: Plan) -> ApprovalRequirements | None:

@@ -86,9 +86,15 @@ def _with_suggestion(found: Finding, actions: Mapping[str, Action]) -> Finding:
 
 
 def extract_command(fix: Text, actions: Mapping[str, Action]) -> str:
-    """Return the first command in the text, without /pve-cluster; empty if there is none or it is incomplete."""
-    found = _COMMAND.search(fix.render("en"))
-    return _longest_command(found[1].split(), actions) if found else ""
+    """Return the first command in the text, without /pve-cluster; empty if there is none or it is incomplete.
+
+    A command in backticks has a condition that the user must check first, so it gets no button.
+    """
+    text = fix.render("en")
+    mention = _COMMAND.search(text)
+    if mention is None or text[: mention.start()].endswith("`"):
+        return ""
+    return _longest_command(mention[1].split(), actions)
 
 
 def _longest_command(tokens: list[str], actions: Mapping[str, Action]) -> str:

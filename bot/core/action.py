@@ -372,15 +372,17 @@ class Report:
 
 @dataclass(frozen=True, kw_only=True)
 class ReminderSpec(Generic[A, F]):
-    """Periodic reminders about a state that persists until someone ends it. Both functions are pure.
+    """Periodic reminders about a state that persists until someone ends it. All functions are pure.
 
     Attributes:
         of: Returns a key for the state. Of several requests with the same key, only the newest is tracked.
         remind: Returns the reminder, or None to end reminders for good. Raises `UserError` if the state is unknown.
+        followup_reads: Returns the further reads that `remind` needs.
     """
 
     of: Callable[[A], str]
     remind: Callable[[A, F], Report | None]
+    followup_reads: Callable[[F], FollowupReads] = lambda _facts: {}
 
 
 @dataclass(frozen=True, kw_only=True)

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import replace
 from typing import Any, ClassVar, Self
 
@@ -66,9 +66,28 @@ def with_offer(findings: Iterable[Finding], action: str, args: Any) -> list[Find
     return found
 
 
+def end_with_safe_way(findings: Sequence[Finding]) -> list[Finding]:
+    """Order a refusal for display: its causes, the override, then the ways that need none. People act on the last line."""
+    if all(finding.code != CAN_ACCEPT.code for finding in findings):
+        return list(findings)
+    causes = []
+    alternatives = []
+    fixes: dict[str, Finding] = {}
+    for finding in findings:
+        if finding.override and finding.command:
+            causes.append(replace(finding, fix=None, command=""))
+            fixes.setdefault(finding.command, Finding(Severity.NOTE, _SAFE_WAY, finding.fix, command=finding.command))
+        elif finding.level is Severity.NOTE and finding.command:
+            alternatives.append(finding)
+        else:
+            causes.append(finding)
+    return [*causes, *alternatives, *fixes.values()]
+
+
 UNKNOWN_RISK = Text("“{word}” is not a risk that --accept knows: {risks}")
 ACCEPTED = Text("Overridden with --accept {risk}: {finding}")
 CAN_ACCEPT = Text(
     "If you know that it is safe, you can override this. Approvers see the override", code="risk.can-accept"
 )
 ACCEPT_WITH = Text("To override: {command}")
+_SAFE_WAY = Text("The safe way needs no override", code="risk.safe-way")

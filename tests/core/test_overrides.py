@@ -5,9 +5,9 @@ import pytest
 from bot.actions import load_actions
 from bot.cluster.operations.reboot.args import Args
 from bot.commands.suggestions import add_suggestions
-from bot.core.action import Report, Severity, blocker
+from bot.core.action import Finding, Report, Severity, blocker
 from bot.core.i18n import Text, UserError
-from bot.core.overrides import AcceptedRisks, with_offer
+from bot.core.overrides import AcceptedRisks, end_with_safe_way, with_offer
 
 MEMORY = blocker(Text("no memory", "", code="sample.memory"), override="memory")
 SPACE = blocker(Text("no space", "", code="sample.space"), override="space")
@@ -44,3 +44,12 @@ def test_nothing_is_offered_without_a_refusal():
 def test_an_unknown_risk_lists_the_known_ones(word):
     with pytest.raises(UserError, match="memory, space, dkms, boot"):
         AcceptedRisks(word)
+
+
+def test_safe_commands_follow_the_override_once_each():
+    cause = blocker(MEMORY.text, Text("make room", ""), "evacuate pve02", override="memory")
+    alternative = Finding(Severity.NOTE, SPACE.text, command="reboot pve01 --shutdown")
+    shown = end_with_safe_way(check([cause, alternative, cause]))
+    assert [finding.code for finding in shown[:3]] == ["sample.memory", "sample.memory", "risk.can-accept"]
+    assert [finding.command for finding in shown] == ["", "", "", alternative.command, cause.command]
+    assert shown[-1].fix == cause.fix

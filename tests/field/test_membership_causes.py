@@ -2,7 +2,6 @@
 
 import pytest
 
-from bot.core.action import Severity
 from tests.field.states import advice, finding_text, healthy, pve03_cut_off, pve03_off
 
 REST = ["pve01", "pve02"]
@@ -71,12 +70,8 @@ def test_a_guest_of_a_node_that_is_cut_off_runs_once():
 
 
 @pytest.mark.parametrize("line", ["diagnose", "status", "expected"])
-def test_forced_quorum_is_shown_with_both_numbers(line):
-    result = expecting_two(pve03_off()).run(line)
-    forced = result.finding("quorum.forced")
-    assert (forced.text.values["expected"], forced.text.values["configured"]) == (2, 3)
-    assert result.report.level is not Severity.GOOD
-    assert "no change needed" not in result.text
+def test_two_of_three_votes_are_a_real_majority(line):
+    assert "quorum.forced" not in expecting_two(pve03_off()).run(line).codes
 
 
 @pytest.mark.parametrize("line", ["diagnose", "status", "expected"])

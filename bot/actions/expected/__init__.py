@@ -40,7 +40,11 @@ ACTION = Action(
                 statement=set_votes.attestation,
                 settle_s=set_votes.SETTLE_S,
                 failure_report=set_votes.failure_report,
-                reminder=ReminderSpec(of=lambda _args: "qdevice votes", remind=set_votes.remind),
+                reminder=ReminderSpec(
+                    of=lambda _args: "qdevice votes",
+                    remind=set_votes.remind,
+                    followup_reads=lambda facts: {"power.states": facts.views.bmc_reads()},
+                ),
             ),
         ),
     ),

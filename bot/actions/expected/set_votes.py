@@ -8,6 +8,7 @@ from dataclasses import replace
 from bot.actions.expected import fence
 from bot.actions.expected.facts import Args, Facts
 from bot.cluster.changes import guards, off_proof
+from bot.cluster.changes._way_back import describe_forced_quorum, offer_next_node, warn_of_manual_boot
 from bot.cluster.ha.status import Ha
 from bot.cluster.ha.watchdog import armed_nodes
 from bot.cluster.node_verdict import NodeState
@@ -122,13 +123,14 @@ def _check_absent_nodes(facts: Facts, *, fences: bool) -> list[Finding]:
 
 
 def _check_power(facts: Facts) -> Iterator[Finding]:
-    advice = advise_from_power(facts.views, facts.daemon)
+    fix, command = advise_from_power(facts.views, facts.daemon, is_forcing=True) or (None, "")
     for verdict in facts.must_be_off:
         if verdict.responds:
             text = _REFUSES_LOGIN.format(node=verdict.node, why=verdict.ssh_error)
             yield blocker(text, POWER_OFF.format(node=verdict.node), override=overrides.POWERED_ON)
         else:
-            yield from off_proof.check_power(verdict, advice[0] if advice else None)
+            for finding in off_proof.check_power(verdict, fix):
+                yield replace(finding, command=command) if finding.blocks else finding
 
 
 def _check_guests_of_stopped(facts: Facts) -> Iterator[Finding]:
@@ -181,6 +183,7 @@ def _describe_impact(facts: Facts, *, fences: bool) -> list[Finding]:
             found.append(
                 Finding(Severity.WARNING, SUSPENDS, RECOVER_LMS if device.algorithm == "lms" else RECOVER_FFSPLIT)
             )
+    found += warn_of_manual_boot(facts.absent if fences else facts.unreachable, facts.views)
     if nodes := sorted(armed_nodes(facts.ha, facts.lrm, facts.clocks)):
         text = _WATCHDOG_BRIEF if fences else WATCHDOG
         found.append(Finding(Severity.WARNING, text.format(seconds=Ha.WATCHDOG_S, nodes=", ".join(nodes))))
@@ -307,10 +310,11 @@ def report(args: Args, _before: Facts, after: Facts) -> Report:
     level, text = _outcome(after)
     headline = text.format(votes=_format_votes(view.total), expected=view.expected, needed=view.needed, n=args.n)
     dangers = list(_check_other_side(args, after)) if view.quorate else []
+    way_back = [] if dangers else offer_next_node(after.views)
     return Report(
         worst_severity([level, *(finding.level for finding in dangers)]),
         headline,
-        findings=(*dangers, *qdevice_votes.restore_findings(after.views)),
+        findings=(*dangers, *qdevice_votes.restore_findings(after.views), *way_back),
         next=(*_offer_recovery(after), verbatim("/pve-cluster status")),
         data=votes_to_json(after.views, view),
     )
@@ -371,10 +375,13 @@ def _describe_power(after: Facts) -> Iterator[Finding]:
 
 
 def remind(_args: Args, facts: Facts) -> Report | None:
-    """Remind people until the QDevice's votes are restored. Raise `UserError` if a member cannot be read."""
+    """Remind people while quorum is forced or the QDevice's votes are suspended. Raise `UserError` if that is unknown."""
     views = facts.views
-    if found := qdevice_votes.restore_findings(views):
-        return Report(Severity.WARNING, NOT_RESTORED.format(cluster=views.name), findings=tuple(found))
+    forced = describe_forced_quorum(views) if views.forced else []
+    if suspended := qdevice_votes.restore_findings(views):
+        return Report(Severity.WARNING, NOT_RESTORED.format(cluster=views.name), findings=(*suspended, *forced))
+    if forced:
+        return Report(Severity.WARNING, _STILL_FORCED.format(cluster=views.name), findings=tuple(forced))
     if views.best is None or views.file is None or qdevice_votes.unreachable_members(views):
         raise UserError(STATE_UNKNOWN)
     return None
@@ -513,7 +520,7 @@ QNETD_DISCONNECTED = Text("the QDevice is still disconnected")
 _REFUSES_LOGIN = Text("{node} is running, but the bot cannot check it: {why}", code="expected.node-refuses-login")
 _AFTER_FENCING = Text("Cut the power of {nodes}, then set the expected votes of {cluster} to {n}")
 _UNDO_FENCED = Text(
-    "Unwritten data is lost\n{climbs}. Reloading corosync.conf ends the forced quorum. "
+    "A power cut cannot be undone\n{climbs}. Reloading corosync.conf ends the forced quorum. "
     "`power status` shows how to start each node safely"
 )
 _WATCHDOG_BRIEF = Text(
@@ -530,3 +537,4 @@ _REJOIN_INSTEAD = Text("Let {node} rejoin instead: /pve-cluster corosync start -
 _GUESTS_UNCHECKED = Text(
     "Cannot rule out that {node} runs guests that this side would start again: {why}", code="expected.guests-unchecked"
 )
+_STILL_FORCED = Text("The quorum of {cluster} is still forced")

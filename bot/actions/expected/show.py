@@ -5,6 +5,7 @@ from __future__ import annotations
 from dataclasses import dataclass, field
 from functools import cached_property
 
+from bot.cluster.changes._way_back import describe_forced_quorum
 from bot.cluster.conf.model import CorosyncConf
 from bot.cluster.health.headlines import lead_with_cause
 from bot.cluster.pve.members import Members
@@ -46,8 +47,8 @@ def report(_args: NoArgs, facts: Facts, _after: Facts) -> Report:
     is_suspended = qdevice_votes.is_suspended(views, views.best)
     view = qdevice_votes.suspended(views.best) if is_suspended else views.with_configured_qdevice(views.best)
     device = (*qdevice_votes.blocking_findings(views, facts.daemon), *qdevice_votes.restore_findings(views))
-    forced = check_forced_quorum(views, view)
-    level = Severity.BAD if not view.quorate else Severity.WARNING if forced else Severity.GOOD
+    forced = describe_forced_quorum(views)
+    level = Severity.BAD if not view.quorate else Severity.WARNING if views.forced else Severity.GOOD
     result = Report(
         level=Severity.UNKNOWN if views.is_quorum_unknown else level,
         headline=_headline(views, view),

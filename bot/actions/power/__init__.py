@@ -8,6 +8,7 @@ from dataclasses import replace
 from bot.actions.power import off, on, report
 from bot.actions.power.facts import Args, BootArgs, Facts, followup_facts, preconditions
 from bot.actions.power.status import STATUS, UNKNOWN_NODE
+from bot.cluster.changes._return_offers import offer_return
 from bot.cluster.operations.fencing import fence_step
 from bot.cluster.operations.reboot.args import MAX_MINUTES
 from bot.cluster.operations.reboot.plan import BAD_MINUTES
@@ -29,7 +30,11 @@ def _check_on(args: BootArgs, facts: Facts) -> list[Finding]:
     findings = [*_check_arguments(args, facts)] or on.check_on(args.node, facts)
     if any(finding.blocks for finding in findings):
         return findings
-    return overrides.with_offer([*findings, *on.warn_of_boot(args.node, facts)], "power on", args)
+    findings = overrides.with_offer([*findings, *on.warn_of_boot(args.node, facts)], "power on", args)
+    harms = [finding for finding in findings if finding.blocks]
+    if harms and all(harm.question for harm in harms):
+        findings += offer_return(args.node, facts.views)
+    return findings
 
 
 def _check_off(args: Args, facts: Facts) -> list[Finding]:
@@ -58,6 +63,17 @@ def _boot_preconditions(args: BootArgs, facts: Facts) -> dict[str, Json]:
     return conditions
 
 
+def _describe_undo_of_boot(args: BootArgs, _facts: Facts) -> Text:
+    if args.accept == overrides.QUORUM:
+        return _UNDO_FORCED.format(node=args.node)
+    return (_UNDO_HARMFUL if args.accept else _UNDO_ON).format(node=args.node)
+
+
+def _describe_undo_of_cut(args: Args, facts: Facts) -> Text:
+    """Do not name `power on` while a forced quorum refuses it."""
+    return _UNDO_CYCLE if facts.views.forced else _UNDO_OFF.format(node=args.node)
+
+
 _ON = Subcommand(
     name="on",
     summary=Text("Power on a node, through its BMC or with Wake-on-LAN"),
@@ -70,7 +86,7 @@ _ON = Subcommand(
         check=_check_on,
         plan=on.boot_steps,
         preconditions=_boot_preconditions,
-        undo=lambda args, _facts: (_UNDO_HARMFUL if args.accept else _UNDO_ON).format(node=args.node),
+        undo=_describe_undo_of_boot,
         votes=on.predict_votes,
         confirm=lambda args, _facts: args.node if args.accept else "",
         settle_s=_SETTLE_S,
@@ -89,7 +105,7 @@ _OFF = Subcommand(
         check=_check_off,
         plan=lambda args, facts: (fence_step(args.node, facts, facts.power),),
         preconditions=preconditions,
-        undo=lambda args, _facts: _UNDO_OFF.format(node=args.node),
+        undo=_describe_undo_of_cut,
         votes=off.predict_votes,
         confirm=lambda args, _facts: args.node,
         statement=off.attestation,
@@ -136,5 +152,6 @@ _POWER_OFF: Text = Text("Cut the power of {node}")
 _POWER_CYCLE: Text = Text("Cut the power of {node}, and power it on again")
 _UNDO_ON: Text = Text("Shut {node} down with `poweroff`")
 _UNDO_HARMFUL: Text = Text("Shutting {node} down again does not bring back data that its boot has destroyed")
+_UNDO_FORCED: Text = Text("If {node} does not rejoin, power it off")
 _UNDO_OFF: Text = Text("Run /pve-cluster power on {node}. Data that its guests had not written to disk is lost")
 _UNDO_CYCLE: Text = Text("This cannot be undone. Data that the guests had not written to disk is lost")

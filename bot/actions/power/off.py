@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 
 from bot.actions.power.facts import Args, Facts
+from bot.cluster.changes._way_back import warn_of_manual_boot
 from bot.cluster.impact.outage import Outage, assess_outages
 from bot.cluster.impact.storage import check_manager
 from bot.cluster.impact.verdicts import GuestImpact, Verdict
@@ -43,6 +44,7 @@ def check_cut(node: NodeName, facts: Facts, *, is_cycle: bool) -> list[Finding]:
         *check_protected(node, facts),
         *_warn_of_life(outage, facts),
         *_describe_guests(outage, is_cycle=is_cycle),
+        *(() if is_cycle else warn_of_manual_boot([node], facts.views)),
         *check_rivals(facts.views, node),
         *_describe_others(outage),
         *describe_ceph(node, facts),

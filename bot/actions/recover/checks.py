@@ -9,8 +9,10 @@ from bot.actions.recover import notes
 from bot.actions.recover.args import Args
 from bot.actions.recover.facts import Facts
 from bot.actions.recover.recovery import Recovery
+from bot.cluster.changes._way_back import warn_of_manual_boot
 from bot.cluster.changes.off_proof import check_power
 from bot.cluster.impact.storage import assess_ceph, check_manager
+from bot.cluster.operations._replica_nodes import offer_replica_nodes
 from bot.cluster.operations.fencing import check_bmc, check_protected, describe_ceph
 from bot.cluster.placement.checks import check_memory
 from bot.cluster.placement.messages import format_guests
@@ -31,10 +33,12 @@ def check(args: Args, facts: Facts) -> list[Finding]:
         if refusals := [*stage(recovery)]:
             return refusals
     manager = [*check_manager(assess_ceph(facts, args.node), args.node)]
+    replica_nodes = offer_replica_nodes((guest.id for guest in recovery.stranded), facts, facts.views)
+    left = [*notes.describe_left(recovery), *replica_nodes]
     if not recovery.has_work:
-        return [blocker(NOTHING_TO_DO.format(node=args.node)), *notes.describe_left(recovery), *manager]
+        return [blocker(NOTHING_TO_DO.format(node=args.node)), *left, *manager]
     memory = (finding for intake in recovery.intakes for finding in check_memory(intake))
-    found = [*memory, *_warn_of_second_copy(recovery), *notes.describe_moves(recovery), *notes.describe_left(recovery)]
+    found = [*memory, *_warn_of_second_copy(recovery), *notes.describe_moves(recovery), *left]
     return overrides.with_offer([*found, *manager], "recover", args)
 
 
@@ -94,6 +98,7 @@ def _describe_fence(recovery: Recovery) -> Iterator[Finding]:
     if signs := signs_of_life(recovery):
         yield Finding(Severity.WARNING, _MAY_WORK.format(node=node, signs=join_texts(signs, "; ")))
     yield from check_protected(node, facts)
+    yield from warn_of_manual_boot([node], facts.views)
     yield from describe_ceph(node, facts)
 
 

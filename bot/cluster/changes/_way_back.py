@@ -2,13 +2,14 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 from dataclasses import replace
 
 from bot.cluster.changes._boot_harm import check_boot
 from bot.cluster.quorum._outdated import find_own_recovery
 from bot.cluster.quorum.checks import check_forced_quorum
 from bot.cluster.quorum.forced import can_gain_quorum
+from bot.cluster.quorum.qdevice_votes import advise_device_first
 from bot.cluster.quorum.views import ClusterViews
 from bot.core import overrides
 from bot.core.action import Finding, Severity, Subject
@@ -46,16 +47,16 @@ def next_to_return(views: ClusterViews) -> NodeName | None:
 
 def offer_next_node(views: ClusterViews) -> list[Finding]:
     """Return the note with which a result leads on to the next missing node, if any."""
-    if waiting := [*offer_corosync_start(views)]:
+    if waiting := [*_offer_corosync_start(views)]:
         return waiting[:1]
     node = next_to_return(views)
     if node is None:
-        return describe_forced_quorum(views)
+        return [finding for finding in describe_forced_quorum(views) if finding.command]
     text = _STILL_OFF.format(node=node)
-    return [Finding(Severity.NOTE, text, RETURN.format(node=node), command=f"return {node}", subject=Subject((node,)))]
+    return [Finding(Severity.NOTE, text, _RETURN.format(node=node), command=f"return {node}", subject=Subject((node,)))]
 
 
-def offer_corosync_start(views: ClusterViews) -> Iterator[Finding]:
+def _offer_corosync_start(views: ClusterViews) -> Iterator[Finding]:
     """Offer it for a recovered node whose corosync was kept stopped, once a member serves the current /etc/pve."""
     if views.best is None or views.measures.missed_by(views.best.member_ids):
         return
@@ -76,24 +77,26 @@ def describe_forced_quorum(views: ClusterViews) -> list[Finding]:
         return []
     if node := next_to_return(views):
         return [replace(findings[0], fix=_ONE_AT_A_TIME.format(node=node), command=f"return {node}")]
+    if fix := advise_device_first(views):
+        return [replace(findings[0], fix=fix)]
     off = [node for node in views.missing() if views.verdict(node).is_off]
     if views.forced and (nodes := _quorate_alone(off, views)):
         return [replace(findings[0], fix=_PREPARE_BOOT.format(node=nodes[0]), command=f"power status {nodes[0]}")]
     return findings
 
 
-def warn_of_manual_boot(nodes: list[NodeName], views: ClusterViews) -> Iterator[Finding]:
+def warn_of_manual_boot(nodes: Iterable[NodeName], views: ClusterViews) -> Iterator[Finding]:
     """Name the nodes that the boot check will not let back on, if quorum is forced or will have to be."""
     is_at_risk = bool(views.forced) or (views.best is not None and not views.best.quorate)
     if is_at_risk and (by_hand := _quorate_alone(nodes, views)):
         yield Finding(Severity.WARNING, _BY_HAND.format(nodes=", ".join(by_hand)))
 
 
-def _quorate_alone(nodes: list[NodeName], views: ClusterViews) -> list[NodeName]:
+def _quorate_alone(nodes: Iterable[NodeName], views: ClusterViews) -> list[NodeName]:
     return [node for node in nodes if views.file and can_gain_quorum([node], views.file)]
 
 
-RETURN = Text("Once {node} is repaired: /pve-cluster return {node}")
+_RETURN = Text("Once {node} is repaired: /pve-cluster return {node}")
 _STILL_OFF = Text("{node} is still off, and can come back next", code="quorum.next-node")
 _MAY_REJOIN = Text("The current /etc/pve is back, so {node} can rejoin", code="quorum.may-rejoin")
 _START = Text("Start corosync there: /pve-cluster corosync start --node {node}")

@@ -116,8 +116,8 @@ NO_MARGIN = Text("One more failure would lose quorum", code="quorum.no-margin")
 BRING_BACK = Text("Do not stop any node. Bring the missing nodes back online")
 STOP_NO_NODE = Text("Do not stop any node")
 FORCED = Text(
-    "Quorum is forced: corosync expects {expected} of the {configured} configured votes. If the missing nodes ({nodes}) "
-    "run without reaching this side, they can form a second quorum and start guests twice (split brain)",
+    "Quorum is forced: corosync expects {expected} of the {configured} configured votes. If cut off, {nodes} could "
+    "start guests twice (split brain)",
     code="quorum.forced",
 )
 _LOWERED = Text(

@@ -12,19 +12,29 @@ from bot.core.action import NOT_QUERIED, PerNode
 from bot.core.i18n import Text, join_texts
 
 
-def advise_from_power(views: ClusterViews, daemons: PerNode[QdeviceDaemon] = NOT_QUERIED) -> tuple[Text, str] | None:
-    """Return the fix for a lost quorum and its command, or None if the BMCs and the record do not decide it."""
+def advise_from_power(
+    views: ClusterViews, daemons: PerNode[QdeviceDaemon] = NOT_QUERIED, *, is_forcing: bool = False
+) -> tuple[Text, str] | None:
+    """Return the fix for a lost quorum and its command, or None if the BMCs and the record do not decide it.
+
+    Fencing a possible majority gets a button only if the user `is_forcing` quorum already: it is then the safer way.
+    """
     view = views.best
     verdicts = [views.verdict(node) for node in views.missing()]
     if view is None or view.quorate or not verdicts or any(verdict.is_running for verdict in verdicts):
         return None
     for refusal in check_current(views):
         return join_texts(filter(None, (refusal.text, refusal.fix)), ". "), refusal.command
-    return _advise_forcing(views, view, verdicts, daemons)
+    return _advise_forcing(views, view, verdicts, daemons, is_forcing=is_forcing)
 
 
 def _advise_forcing(
-    views: ClusterViews, view: QuorumView, verdicts: list[NodeVerdict], daemons: PerNode[QdeviceDaemon]
+    views: ClusterViews,
+    view: QuorumView,
+    verdicts: list[NodeVerdict],
+    daemons: PerNode[QdeviceDaemon],
+    *,
+    is_forcing: bool,
 ) -> tuple[Text, str] | None:
     powered = [verdict.node for verdict in verdicts if verdict.is_on_but_silent]
     is_any_unknown = any(verdict.state is NodeState.UNKNOWN for verdict in verdicts)
@@ -43,7 +53,8 @@ def _advise_forcing(
     # --fence needs the BMC of every missing node.
     command = f"power off {powered[0]}" if is_any_unknown else f"{force} --fence"
     if views.possible_majority:
-        return _MAY_BE_MAJORITY.format(nodes=", ".join(views.possible_majority), command=command), ""
+        advice = _MAY_BE_MAJORITY.format(nodes=", ".join(views.possible_majority), command=command)
+        return advice, command if is_forcing else ""
     advice = _POWER_OFF if is_any_unknown else _FENCE
     return advice.format(nodes=", ".join(powered), command=command), command
 
@@ -52,5 +63,5 @@ _ALL_OFF = Text("All missing nodes are off. Power them on, or continue without t
 _FENCE = Text("To cut the power of {nodes} and restore quorum: /pve-cluster {command}")
 _POWER_OFF = Text("Reconnect or power off {nodes} before you force quorum: /pve-cluster {command}")
 _MAY_BE_MAJORITY = Text(
-    "First check {nodes} at the console: that side may be quorate and running guests. Only if it is frozen, use `{command}`"
+    "First check {nodes} at the console: that side may still run guests. Only if it is frozen: `/pve-cluster {command}`"
 )

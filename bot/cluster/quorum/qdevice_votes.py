@@ -142,7 +142,17 @@ def restore_refusals(views: ClusterViews) -> list[Finding]:
     if lost is None:
         return unreachable_members(views)
     fix = NODES_FIRST.format(nodes=", ".join(views.missing())) if views.missing() else REMOVE_DEVICE
-    return [blocker(WOULD_LOSE_QUORUM.format(votes=lost.total, needed=lost.needed), fix)]
+    return [blocker(WOULD_LOSE_QUORUM.format(votes=lost.total, needed=lost.needed), advise_device_first(views) or fix)]
+
+
+def advise_device_first(views: ClusterViews) -> Text | None:
+    """Advise restoring suspended lms votes before a node returns. It would bring them back uncast, and cost quorum."""
+    device = views.file.device if views.file else None
+    if not (device and device.algorithm == "lms" and views.best and views.missing()):
+        return None
+    if not is_suspended(views, views.best):
+        return None
+    return RESTORE if is_voting(views.best) else _DEVICE_FIRST.format(host=device.host)
 
 
 def restore_findings(views: ClusterViews) -> list[Finding]:
@@ -206,3 +216,4 @@ NOT_COUNTED = Text(
     "The QDevice's votes are not counted on {nodes}: corosync-qdevice is down there", code="qdevice.votes-not-counted"
 )
 RESTORE = Text("Restore them: /pve-cluster qdevice restore")
+_DEVICE_FIRST = Text("Bring back the QDevice on {host} first: a node that rejoins without it can cost quorum")

@@ -15,6 +15,7 @@ from bot.core.action import Finding, Json, Report, Severity
 from bot.core.i18n import Language, Text
 from bot.core.identity import User
 from bot.core.names import truncate
+from bot.core.overrides import end_with_safe_way
 from bot.core.timeparse import format_timestamp
 from bot.services.monitoring.snoozes import ACK
 from bot.services.sharing import is_shareable
@@ -162,7 +163,8 @@ def render_report(told: Report, language: Language, cluster: str) -> list[Block]
         blocks += block_kit.paragraph(told.summary.render(language))
     pairs = block_kit.pairs(told.pairs, language)
     findings: list[Block] = []
-    for finding, following in zip_longest(others, others[1:]):
+    ordered = end_with_safe_way(others)
+    for finding, following in zip_longest(ordered, ordered[1:]):
         findings += _render_finding(finding, following, cluster, language)
     blocks += findings + pairs if told.findings_first else pairs + findings
     for number, one in enumerate(told.tables):

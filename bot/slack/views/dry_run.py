@@ -11,6 +11,7 @@ from bot.commands.planner import NEEDS, DryRunReport
 from bot.commands.rollout_format import describe_downtime, guest_labels
 from bot.core.action import Finding, Json, Severity
 from bot.core.i18n import Language, Text
+from bot.core.overrides import end_with_safe_way
 from bot.core.plan import Plan
 from bot.services.inbox_worker import TOO_LONG
 from bot.slack.views import block_kit, modals
@@ -103,7 +104,7 @@ def _render_refusal(report: DryRunReport, cluster: str, language: Language) -> t
     answer = block_kit.headline(Severity.BAD, _NO.format(action=report.subject), language)
     blocks = [*answer, block_kit.context(_NOTHING_REQUESTED.render(language))]
     shown = _select_findings(report.findings, language, _TARGET_LENGTH - length(blocks))
-    for found in shown:
+    for found in end_with_safe_way(shown):
         blocks += [*block_kit.finding(found, language), *block_kit.suggestion_button(found, cluster, language)]
     blocks = block_kit.merge_rich_text(blocks)
     if not (omitted := len(report.findings) - len(shown)):
