@@ -42,16 +42,20 @@ def find_disk(recorded: Iterable[NewerDisk], vmid: int, node: NodeName, name: st
 def _describe_loss(labels: Sequence[str], node: NodeName, synced_s: int, last_seen_s: int) -> Text:
     text = _LOSS if synced_s or last_seen_s else _UNKNOWN_LOSS
     synced = format_timestamp(synced_s * SECOND_US) if synced_s else _TIME_UNKNOWN
-    stopped = _LAST_SEEN.format(at=format_timestamp(last_seen_s * SECOND_US)) if last_seen_s else _TIME_UNKNOWN
+    last_seen = format_timestamp(max(last_seen_s, synced_s) * SECOND_US)  # a sync is a sign of life too
+    stopped = _LAST_SEEN.format(at=last_seen) if last_seen_s else _TIME_UNKNOWN
     return text.format(guests=", ".join(labels), n=len(labels), node=node, synced=synced, stopped=stopped)
 
 
 SAVE_FIRST = Text("Save what you need first: see docs/runbooks/save-newer-data.md")
 _OVERWRITES = Text("This overwrites the only copy of newer data on {nodes}", code="replication.overwrites-newer-data")
 _LOSS = Text(
-    "{guests} {n:loses|lose} the writes between the last sync ({synced}) and the failure of {node} ({stopped})"
+    "{n:Guest|Guests} {guests} {n:loses|lose} the writes between the last sync ({synced}) and the failure of {node} "
+    "({stopped})"
 )
-_UNKNOWN_LOSS = Text("{guests} {n:loses|lose} any writes that only {node} has. Their period is unknown")
+_UNKNOWN_LOSS = Text(
+    "{n:Guest|Guests} {guests} {n:loses|lose} any writes that only {node} has. Their period is unknown"
+)
 _LAST_SEEN = Text("last seen {at}")
 _TIME_UNKNOWN = Text("time unknown")
 _IS_SAVED = Text("Where is the newer data saved, or why is it not needed?")

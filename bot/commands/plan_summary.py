@@ -96,7 +96,7 @@ def fold_findings(plan: Plan, level: Severity, language: Language) -> list[Findi
 
 
 def _merge(group: list[Finding], language: Language) -> list[Finding]:
-    if group[0].code in _NEVER_MERGED:
+    if group[0].code in _NEVER_MERGED or group[0].question:
         return group
     text = _columns([finding.text for finding in group], language)
     fix = _columns([finding.fix for finding in group if finding.fix], language)

@@ -13,6 +13,7 @@ from bot.core.i18n import Text, UserError
 from bot.core.identity import MembershipStatus, User, permanent_group_error
 from bot.core.names import ClusterName
 from bot.core.opt_in import enables, names_action, needs_enabling
+from bot.core.overrides import REPLICATION, accepts
 
 # The risk of each (action, subcommand). Anything not listed is treated as destructive.
 RISKS: Mapping[tuple[str, str], Risk] = {
@@ -124,6 +125,7 @@ OPT_IN_ACTIONS = frozenset({"daemon", "guest", "logs", "power", "poweroff", "rec
 """`logs` and the others' changes are off until a rule enables them, so that an upgrade opens none to the workspace."""
 
 _POWER_ON = ("power", "on")
+_RAISED_BY_ACCEPT = frozenset({_POWER_ON, ("guest", "start"), ("maintenance", "enter"), ("maintenance", "leave")})
 _ALSO_GOVERNED_BY = {"history": "audit"}  # it shows the same data
 VISIBILITY_ACTION = "requests"  # seeing a cluster's requests takes permission to list them
 
@@ -167,8 +169,10 @@ DEFAULTS: Mapping[Risk, ApprovalRequirements] = {
 
 
 def risk_of(command: Command) -> Risk:
-    """Return the command's risk. `power on` refuses a harmful boot without `--accept`, and is destructive with it."""
-    if (command.action.name, command.verb.name) == _POWER_ON and getattr(command.args, "accept", None):
+    """Return the command's risk. Accepting a harmful boot, or the loss of newer disks, makes any command destructive."""
+    name = (command.action.name, command.verb.name)
+    accepted = getattr(command.args, "accept", None) if name in _RAISED_BY_ACCEPT else None
+    if accepted and (name == _POWER_ON or accepts(accepted, REPLICATION)):
         return Risk.DESTRUCTIVE
     return _listed_risk(command)
 
@@ -310,7 +314,7 @@ def requester_groups(action: str, verb: str, cluster: ClusterName | None, rules:
         policy_name(action, verb),
         *(["power"] if action in {"expected", "recover"} else []),
     )  # see `governing_actions`
-    risks = (risk, Risk.DESTRUCTIVE) if (action, verb) == _POWER_ON else (risk,)
+    risks = (risk, Risk.DESTRUCTIVE) if (action, verb) in _RAISED_BY_ACCEPT else (risk,)
     return {group for rule in rules if _matches_any(rule, actions, risks, cluster) for group in rule.groups}
 
 

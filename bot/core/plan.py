@@ -170,6 +170,7 @@ def _encode_finding(finding: Finding) -> Json:
         "blocks": finding.blocks,
         **code,
         **({"override": finding.override} if finding.override else {}),
+        **({"question": _encode_text(finding.question)} if finding.question else {}),
     }
 
 
@@ -212,4 +213,6 @@ def _decode_description(description: dict[str, Any]) -> Description:
 def _decode_finding(finding: dict[str, Any]) -> Finding:
     fix = literal(**finding["fix"]) if finding["fix"] else None
     text = literal(**finding["text"]).with_code(finding.get("code", ""))
-    return Finding(Severity(finding["level"]), text, fix, finding["blocks"], override=finding.get("override", ""))
+    question = literal(**finding["question"]) if "question" in finding else None
+    override = finding.get("override", "")
+    return Finding(Severity(finding["level"]), text, fix, finding["blocks"], override=override, question=question)

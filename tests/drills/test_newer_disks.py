@@ -1,11 +1,14 @@
 """No command moves a recovered guest onto the newer disks on its old node, or lets HA do so, unless that is accepted."""
 
+import re
 from dataclasses import replace
 
 import pytest
 
+from bot.approvals.requirements import ANYONE
 from bot.demo.cluster.model import pmxcfs
 from bot.demo.cluster.model.disks import DiskSync
+from bot.slack.views.request_summary import render_first_risks
 from tests.drills.drill import play
 
 RUN = "approve; run"
@@ -53,7 +56,38 @@ def assert_needs_accept(drill, line, code):
     assert blockers(drill, line) == [code]
     assert "--accept replication" in drill.shown
     assert blockers(drill, f"{line} --accept replication") == []
-    assert code in [finding.code for finding in drill.request.plan.findings]
+    assert_is_decision(drill, code)
+
+
+def assert_is_decision(drill, code):
+    """Require a second person, a typed word and a statement. Return what even the shortest card says."""
+    plan = drill.request.plan
+    assert [quota.group for quota in drill.request.requirements.slots] == [ANYONE]
+    assert plan.confirm
+    assert "newer data saved" in plan.statement.render("en")
+    text = next(finding.text.render("en") for finding in plan.findings if finding.code == code)
+    assert re.search(r"Guest (\d+) guest\1 loses", text)
+    assert any(" loses " in block.text for block in render_first_risks(plan, "en", room=0))
+    return text
+
+
+def test_approver_sees_the_period_before_and_after_the_node_returns():
+    period = "(2027-01-15 12:00:00 UTC) and the failure of pve02 (last seen 2027-01-15 12:00:40 UTC)"
+    drill = play("3 replication bmcs; wait 40; freeze pve02; wait 120; type recover pve02 --fence")
+    assert period in assert_is_decision(drill, "recover.replication-reverses")
+    for event in ("approve", "run", "type power on pve02 --accept replication"):
+        drill.play(event)
+    assert period in assert_is_decision(drill, "replication.overwrites-on-return")
+    for event in f"type replication disable 200-0; {RUN}; {RETURN}".split("; "):
+        drill.play(event)
+    drill.play("type replication enable 200-0 --accept replication")
+    assert period in assert_is_decision(drill, "replication.enable-overwrites")
+
+
+@pytest.mark.parametrize(("poll", "end"), [("watch", "last seen 2027-01-15 12:00:00 UTC"), ("wait 1", "time unknown")])
+def test_period_after_a_recovery_by_ha_ignores_syncs_from_the_new_node(poll, end):
+    drill = play(f"{RECOVERED}; {poll}; {RETURN}; type guest migrate 202 pve02 --accept replication")
+    assert f"(2027-01-15 12:00:00 UTC) and the failure of pve02 ({end})" in assert_is_decision(drill, OVERWRITES)
 
 
 @pytest.mark.parametrize(

@@ -8,10 +8,12 @@ from dataclasses import replace
 from bot.actions.recover.facts import TARGETS
 from bot.actions.recover.recovery import Move, Recovery
 from bot.actions.recover.scripts import ABANDONED, ORIGINAL
+from bot.cluster._overwrites import find_disk, with_loss
 from bot.cluster.backups.latest import latest_backup
 from bot.cluster.ha.recovery import HaOutcome, expects_master, forecast_recovery
 from bot.cluster.impact.old_volumes import forecast_old_volumes, report_old_volumes, warn_of_old_volumes
 from bot.cluster.impact.outage import find_recovered
+from bot.cluster.measures import NewerDisk
 from bot.cluster.placement.checks import note_unread_hardware, note_unread_options
 from bot.cluster.placement.guest import Guest
 from bot.cluster.placement.messages import DETAIL, format_guests
@@ -115,9 +117,21 @@ def _describe_replication(recovery: Recovery) -> Iterator[Finding]:
     safe_args = replace(recovery.args, disable_replication=True)
     fix = KEEP_DATA.format(command=format_command("recover", safe_args))
     if being_removed:
-        yield Finding(Severity.WARNING, BEING_REMOVED.format(node=node, jobs=_format_jobs(being_removed)), fix)
+        warning = Finding(Severity.WARNING, BEING_REMOVED.format(node=node, jobs=_format_jobs(being_removed)), fix)
+        yield with_loss(warning, (_disk_at_risk(recovery, job.guest) for job in being_removed))
     if reversing:
-        yield Finding(Severity.WARNING, REVERSES.format(node=node, jobs=_format_jobs(reversing)), fix)
+        warning = Finding(Severity.WARNING, REVERSES.format(node=node, jobs=_format_jobs(reversing)), fix)
+        yield with_loss(warning, (_disk_at_risk(recovery, job.guest) for job in reversing))
+
+
+def _disk_at_risk(recovery: Recovery, vmid: int) -> NewerDisk:
+    """Describe the guest's disks on the dead node. They are recorded only once the guest has moved."""
+    facts = recovery.facts
+    resource = facts.model.resources.guests.get(vmid)
+    disk = find_disk(facts.views.measures.newer_disks, vmid, recovery.node, resource.name if resource else "")
+    replica_s = next((move.target.replica_s for move in recovery.moves if move.guest.id == vmid), None)
+    lrm = facts.lrm_statuses.by_node.get(recovery.node) if facts.lrm_statuses else None
+    return replace(disk, synced_s=disk.synced_s or replica_s, last_seen_s=disk.last_seen_s or (lrm.at_s if lrm else 0))
 
 
 def _format_jobs(jobs: Iterable[ReplicationJob]) -> str:
@@ -334,8 +348,8 @@ DISABLES = Text(
     code="recover.disables-replication",
 )
 KEEP_DISABLED = Text(
-    "Copy that data off before you enable the jobs or migrate their guests to {node}. A migration runs a disabled job, "
-    "also when an HA rule moves a guest back"
+    "{node} holds the writes since the last sync. Resuming a job overwrites them, and so does a migration to {node}, "
+    "also by HA"
 )
 _DETACHES = Text(
     "These guests are recovered without these disks, which their new node lacks: {guests}", code="recover.detaches"

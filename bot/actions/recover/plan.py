@@ -18,10 +18,10 @@ from bot.cluster.changes.off_proof import ask_about_accepted
 from bot.cluster.changes.power import confirm_off_step
 from bot.cluster.operations.fencing import ATTEST_NOT_WORKING, fence_step
 from bot.cluster.operations.reboot.guests.scripts import RUNNING, RUNNING_NAME
-from bot.cluster.operations.replication_jobs import DISABLE_JOB, RESUME, stop_job_step
+from bot.cluster.operations.replication_jobs import DISABLE_JOB, stop_job_step
 from bot.cluster.placement.guest import Guest
 from bot.cluster.pve.recovery_state import note_path
-from bot.cluster.pve.replication import ReplicationJob, format_job_ids
+from bot.cluster.pve.replication import ReplicationJob
 from bot.cluster.quorum.votes import as_votes
 from bot.core.action import Json, Step, Votes
 from bot.core.bmc import Power
@@ -180,11 +180,11 @@ def votes(args: Args, facts: Facts) -> tuple[Votes, Votes]:
 def undo(args: Args, _facts: Facts) -> Text:
     recovery = Recovery(args, _facts)
     has_replicas = any(recovery.reversed_jobs(move) for move in recovery.moves)
-    disabled = [job for job in recovery.jobs_to_stop if not job.is_being_removed]
+    disables_jobs = any(not job.is_being_removed for job in recovery.jobs_to_stop)
     parts = (
         (_UNDO_REPLICATED if has_replicas else UNDO, recovery.moves),
         (_UNDO_ABANDON, recovery.abandoned),
-        (RESUME.format(jobs=format_job_ids(disabled)), disabled),
+        (_UNDO_DISABLE, disables_jobs and not (has_replicas or recovery.abandoned)),
     )
     found = [text.format(node=args.node, suffix=scripts.ABANDONED) for text, applies in parts if applies]
     details = join_texts(found or [_UNDO_DELETE], ". ")
@@ -210,13 +210,14 @@ MOVE = Text("Move the config of {guest} to {target}")
 START = Text("Start {guest}")
 ABANDON = Text("Set the config of {guest} aside")
 VERIFY = Text("Check that the recovered guests run on {node}")
-UNDO = Text("Once {node} is back, migrate the guests to it. Changes that a replica lacked do not come back")
+UNDO = Text("`return {node}` migrates the guests back")
 _UNDO_REPLICATED = Text(
-    "Once {node} is back, copy off the changes that the replicas lack, then migrate the guests to it. A migration "
-    "overwrites its disks, even if the job is disabled"
+    "`return {node}` resumes replication and migrates the guests back, which overwrites the newer data there. To save "
+    "that data first, add --keep-disks"
 )
+_UNDO_DISABLE = Text("`return {node}` resumes replication, which overwrites the newer data there")
 _UNDO_ABANDON = Text("While an abandoned guest's ID is free, rename its ID.conf{suffix} back to ID.conf")
-_UNDO_OVERWRITES = Text("Migrating back, also by HA, overwrites the newer data on {node}")
+_UNDO_OVERWRITES = Text("`return {node}`. Migrating back, also by HA, overwrites its newer data")
 _START_ON = Text("Start {guest} on {target}")
 _MOVE_TO = Text("Move {guest} to {target}")
 _UNDO_DELETE = Text("Create the jobs again")

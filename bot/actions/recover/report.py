@@ -9,12 +9,13 @@ from bot.actions.recover import checks, notes
 from bot.actions.recover.args import Args
 from bot.actions.recover.facts import DETACHED, TARGETS, TO_ABANDON, TO_START, TO_STOP, UNEVEN, Facts
 from bot.actions.recover.recovery import Recovery
+from bot.cluster.changes._return_offers import leads_to_return, offer_return
 from bot.cluster.impact.reversal import warn_of_reversal
-from bot.cluster.operations.replication_jobs import CHECK_BOOT, RESUME
+from bot.cluster.operations.replication_jobs import CHECK_BOOT
 from bot.cluster.placement.messages import format_guests
 from bot.cluster.pve.replication import ReplicationJob, format_job_ids
 from bot.core.action import Finding, Json, Report, Severity, Table
-from bot.core.i18n import Text, join_texts
+from bot.core.i18n import Text
 from bot.core.introspect import format_command
 
 _DONE = frozenset({"started", "moved", "abandoned"})
@@ -33,7 +34,9 @@ def report(args: Args, _before: Facts, after: Facts) -> Report:
     if after.verdict(args.node).is_on_but_silent and not is_back:
         flaws.append(Finding(Severity.WARNING, _ON_AGAIN.format(node=args.node), _SEE_STATUS))
     findings = [*flaws, *findings, *_describe_replication(recovery, outcomes), *notes.describe_backup_jobs(recovery)]
-    if after.verdict(args.node).is_off and not is_back:
+    if is_done and not is_back and leads_to_return(args.node, after.views):
+        findings.extend(offer_return(args.node, after.views))
+    elif after.verdict(args.node).is_off and not is_back:
         findings.append(Finding(Severity.NOTE, _STAYS_OFF.format(node=args.node), CHECK_BOOT.format(node=args.node)))
     next_, commands = ((), ()) if is_back else _next_steps(recovery, is_done=is_done)
     places = {id_: after.model.guest(id_) for id_ in outcomes}
@@ -128,8 +131,7 @@ def _describe_replication(recovery: Recovery, outcomes: Mapping[int, str]) -> It
         best = recovery.absence.views.best
         yield from warn_of_reversal(node, [*own, *by_ha], is_quorate=best is not None and best.quorate)
     if jobs := format_job_ids(job for job in _jobs_to_stop(recovery) if not job.is_enabled):
-        advice = join_texts((notes.KEEP_DISABLED.format(node=node), RESUME.format(jobs=jobs)), ". ")
-        yield Finding(Severity.NOTE, _DISABLED.format(jobs=jobs), advice)
+        yield Finding(Severity.NOTE, _DISABLED.format(jobs=jobs), notes.KEEP_DISABLED.format(node=node))
     if "abandoned" in outcomes.values():
         yield Finding(Severity.WARNING, notes.ID_IS_FREE, notes.PROTECT_BACKUPS)
 
@@ -158,10 +160,13 @@ def _next_steps(recovery: Recovery, *, is_done: bool) -> tuple[tuple[Text, ...],
     restore = (RESTORE, notes.configs_kept(recovery)) if recovery.facts.approved.get(TO_ABANDON) else ()
     if not recovery.absence.is_listed:
         return restore, ()
-    on_return = (RETURN_ALONE if recovery.is_quorum_forced else MAY_RETURN).format(node=node)
+    views = recovery.facts.views
+    on_return = [(RETURN_ALONE if recovery.is_quorum_forced else MAY_RETURN).format(node=node)]
+    if views.measures.awaits_return(node) and not leads_to_return(node, views):
+        on_return.append(_RETURN_LATER.format(node=node))
     if any(guest.id in recovery.options for guest in recovery.guests):
-        return (*restore, on_return), ()
-    return (*restore, on_return, REMOVE.format(node=node)), (f"remove {node}",)
+        return (*restore, *on_return), ()
+    return (*restore, *on_return, REMOVE.format(node=node)), (f"remove {node}",)
 
 
 UNKNOWN = Text("The result of the recovery from {node} could not be read")
@@ -199,6 +204,7 @@ CHECK_UPTIME = Text(
 STILL_THERE = Text("These guests are still on {node}: {guests}", code="recover.still-there")
 FINISH = Text("Fix the cause, then finish the rest: {command}")
 RESTORE = Text("If the abandoned guests have backups, restore them in Proxmox VE")
+_RETURN_LATER = Text("Once {node} is back, finish the recovery with `return {node}`")
 MAY_RETURN = Text("If {node} boots while the cluster is running, it learns of the moves before it starts any guest")
 RETURN_ALONE = Text(
     "Boot the missing nodes one at a time, and let each rejoin first: together they could gain quorum and start the "

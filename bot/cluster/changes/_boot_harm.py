@@ -18,6 +18,7 @@ from bot.cluster.changes._recorded_harm import (
     check_outdated_quorum,
     check_unseen_quorum,
     describe_fence,
+    refuse_loss,
 )
 from bot.cluster.ha.selection import HaScheduler
 from bot.cluster.pve.replication import ReplicationJob, format_job_ids
@@ -55,7 +56,7 @@ def check_boot(
     yield from _check_replication(node, views, jobs)
     yield from check_newer_disks(node, views, [job.id for job in jobs if job.will_run])
     if scheduler:
-        yield from _check_failback(node, jobs, scheduler)
+        yield from _check_failback(node, views, jobs, scheduler)
     if reason := _why_unchecked(node, views, unread):
         text = _UNCHECKED.format(node=node, why=reason)
         yield Finding(Severity.NOTE, text) if is_planned else blocker(text, override=overrides.UNCHECKED)
@@ -125,10 +126,12 @@ def _has_power(node: NodeName, views: ClusterViews) -> bool:
 def _check_replication(node: NodeName, views: ClusterViews, jobs: Sequence[ReplicationJob]) -> Iterator[Finding]:
     is_quorate = views.best is not None and views.best.quorate
     for warning in warn_of_reversal(node, jobs, is_quorate=is_quorate):
-        yield replace(warning, level=Severity.BAD, blocks=True, override=overrides.REPLICATION)
+        yield refuse_loss(warning, node, warning.subject.guests, views)
 
 
-def _check_failback(node: NodeName, jobs: Sequence[ReplicationJob], scheduler: HaScheduler) -> Iterator[Finding]:
+def _check_failback(
+    node: NodeName, views: ClusterViews, jobs: Sequence[ReplicationJob], scheduler: HaScheduler
+) -> Iterator[Finding]:
     """Find the guests that HA moves back. A migration runs their job even if it is disabled."""
     disabled = {str(job.guest): job for job in jobs if not job.will_run}
     for sid, (host, _) in scheduler.status.services.items():
@@ -139,7 +142,7 @@ def _check_failback(node: NodeName, jobs: Sequence[ReplicationJob], scheduler: H
         home = job.target if host == node else NodeName(host)
         if scheduler.fails_back(sid) and scheduler.priority(sid, node) > scheduler.priority(sid, home):
             text = _FAILS_BACK.format(sid=sid, node=node, job=job.id)
-            yield blocker(text, _IGNORE_IN_HA.format(sid=sid), override=overrides.REPLICATION)
+            yield refuse_loss(blocker(text, _IGNORE_IN_HA.format(sid=sid)), node, [job.guest], views)
 
 
 def _why_unchecked(node: NodeName, views: ClusterViews, unread: Text | None) -> Text | None:

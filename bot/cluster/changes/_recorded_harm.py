@@ -6,7 +6,9 @@ The record may have missed a repair, so each refusal names its entry's origin an
 from __future__ import annotations
 
 from collections.abc import Collection, Iterator
+from dataclasses import replace
 
+from bot.cluster._overwrites import find_disk, with_loss
 from bot.cluster.measures import NewerDisk
 from bot.cluster.quorum._outdated import refuse_outdated
 from bot.cluster.quorum.forced import can_gain_quorum
@@ -65,14 +67,19 @@ def _refuse_overwrite(node: NodeName, disks: list[NewerDisk], views: ClusterView
     jobs = [job for disk in disks for job in disk.due_jobs][:MAX_JOBS]
     without_quorum = QUORUM_FIRST if node == holder else _SHUT_DOWN_FIRST
     fix = KEEP_DATA if views.best and views.best.quorate else without_quorum
-    return Finding(
-        Severity.BAD,
+    warning = Finding(
+        Severity.WARNING,
         RECORDED_OVERWRITE.format(node=node, holder=holder, jobs=", ".join(jobs), origin=disks[-1].origin.describe()),
         fix.format(node=node, holder=holder, jobs=",".join(jobs)),
-        blocks=True,
         subject=Subject((holder,), tuple(disk.guest for disk in disks)),
-        override=overrides.REPLICATION,
     )
+    return refuse_loss(warning, holder, warning.subject.guests, views)
+
+
+def refuse_loss(finding: Finding, holder: NodeName, vmids: Collection[int], views: ClusterViews) -> Finding:
+    """Make the finding a refusal that says what these guests lose on `holder`."""
+    refusal = replace(finding, level=Severity.BAD, blocks=True, override=overrides.REPLICATION)
+    return with_loss(refusal, (find_disk(views.measures.newer_disks, vmid, holder) for vmid in vmids))
 
 
 def describe_fence(node: NodeName, views: ClusterViews) -> Iterator[Finding]:

@@ -6,10 +6,12 @@ from collections.abc import Iterator
 from dataclasses import dataclass, field
 from typing import ClassVar
 
+from bot.cluster._overwrites import SAVE_FIRST, find_disk, with_loss
 from bot.cluster.changes import guards
 from bot.cluster.ha.checks import from_main_partition
 from bot.cluster.ha.facts import HaFacts, followup_guests
 from bot.cluster.health.reads import NO_ANSWERS
+from bot.cluster.measures import NewerDisk
 from bot.cluster.placement._newer_disks import describe_recorded
 from bot.cluster.pve.replication import JobIds, Replication, ReplicationJob, ReplicationStates, format_job_ids
 from bot.cluster.quorum.votes import unchanged_votes
@@ -62,6 +64,10 @@ class _Facts(HaFacts):
             return verbatim(job.id)
         return describe_recorded(self.views.measures.newer_disks, job, self.target(job))
 
+    def disk_at_risk(self, job: ReplicationJob) -> NewerDisk:
+        guest = self.resources.any.guests.get(job.guest) if self.resources.any else None
+        return find_disk(self.views.measures.newer_disks, job.guest, self.target(job), guest.name if guest else "")
+
 
 def stop_job_step(job: ReplicationJob, on: NodeName, guard: str) -> Step:
     """Disable the job. One that is marked for removal would still run, so it is deleted, which touches no disk."""
@@ -101,7 +107,7 @@ def _check_enable(args: _EnableArgs, facts: _Facts) -> list[Finding]:
         return []
     targets = ", ".join(sorted({facts.target(job) for job in harmful}))
     text = _OVERWRITES.format(jobs=join_texts(harmful.values(), ","), nodes=targets)
-    refusal = blocker(text, _COPY_FIRST, override=overrides.REPLICATION)
+    refusal = with_loss(blocker(text, SAVE_FIRST, override=overrides.REPLICATION), map(facts.disk_at_risk, harmful))
     return overrides.with_offer([refusal], "replication enable", args)
 
 
@@ -134,14 +140,22 @@ def _report(args: _Args, _before: _Facts, after: _Facts) -> Report:
         return Report(Severity.GOOD, _ENABLED.format(jobs=args.jobs), next=(_SEE_JOBS,), data=data)
     ends = {job.source for job in jobs} | {job.target for job in jobs}
     advice = [CHECK_BOOT.format(node=node) for node in after.views.offline_nodes() if node in ends]
-    if jobs:
-        advice.append(RESUME.format(jobs=format_job_ids(jobs)))
+    advice.extend(_advise_resuming(jobs, after))
     return Report(Severity.GOOD, _DISABLED.format(jobs=args.jobs), next=tuple(advice), data=data)
 
 
 def _undo_disable(args: _Args, facts: _Facts) -> Text:
     kept = [job for job in facts.selected(args) if not job.is_being_removed]
-    return RESUME.format(jobs=format_job_ids(kept)) if kept else _CREATE_AGAIN
+    return join_texts(_advise_resuming(kept, facts), ". ") if kept else _CREATE_AGAIN
+
+
+def _advise_resuming(jobs: list[ReplicationJob], facts: _Facts) -> Iterator[Text]:
+    """Name `return` for a job to newer disks, since a plain `replication enable` refuses it."""
+    holders = {job: disk.node for disk in facts.views.measures.newer_disks for job in disk.jobs}
+    for node in sorted({holders[job.id] for job in jobs if job.id in holders}):
+        yield _RESUME_BY_RETURN.format(node=node)
+    if others := [job for job in jobs if job.id not in holders]:
+        yield RESUME.format(jobs=format_job_ids(others))
 
 
 DISABLE = Subcommand(
@@ -181,6 +195,7 @@ DISABLE_JOB = Text("Disable replication job {job}")
 CHECK_BOOT = Text("To see whether {node} can be powered on safely: /pve-cluster power status {node}")
 # Without /pve-cluster, so that it gets no button.
 RESUME = Text("Once the old disks hold nothing that you need, resume with `replication enable {jobs}`")
+_RESUME_BY_RETURN = Text("Once the disks on {node} hold nothing that you need: /pve-cluster return {node}")
 _ENABLE_JOB = Text("Enable replication job {job}")
 _DELETE_JOB = Text("Delete replication job {job} without its cleanup")
 _DISABLE: Text = Text("Disable replication: {jobs}")
@@ -199,11 +214,9 @@ _REPLICAS_AGE = Text(
     code="replication.replicas-age",
 )
 _OVERWRITES = Text(
-    "These jobs are not known to have synced from their guests' present nodes: {jobs}. Their next run overwrites or "
-    "deletes disks on {nodes}, which after a recovery hold the only copy of newer data",
+    "Resuming overwrites or deletes disks on {nodes}, which may hold the only copy of newer data. Jobs: {jobs}",
     code="replication.enable-overwrites",
 )
-_COPY_FIRST = Text("Copy what you need from those disks first")
 _UNCHANGED = Text("These replication jobs did not change: {jobs}")
 _ENABLED = Text("These replication jobs are enabled: {jobs}")
 _DISABLED = Text("These replication jobs no longer run: {jobs}")

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Collection, Iterable, Iterator
 from dataclasses import replace
 
+from bot.cluster._overwrites import with_loss
 from bot.cluster.ha.balancer import LoadBalancer
 from bot.cluster.ha.status import MAINTENANCE
 from bot.cluster.placement.guest import Guest
@@ -31,6 +32,7 @@ def check_ha_moves(model: ClusterModel, vmids: Iterable[int], online: Collection
             if detail and _may_move(model, guest, target, available | {target}):
                 text = _HA_OVERWRITES.format(guest=guest.label, target=target, detail=detail)
                 refusal = blocker(text, _KEEP_AWAY.format(sid=guest.sid), override=REPLICATION)
+                refusal = with_loss(refusal, [model.disk_at_risk(guest, target)])
                 yield replace(refusal, subject=Subject(guests=(guest.id,)))
 
 

@@ -67,6 +67,10 @@ class DiskEvidence(FactGroup):
         """Return whether neither the jobs' state nor the target's disks could be read."""
         return home in self.states.errors and (target in self.snapshots.errors or target in self.datasets.errors)
 
+    def replica_time_s(self, vmid: int, home: NodeName, target: NodeName) -> int:
+        """Return up to when `home` has the writes of `target`, or 0 if that is unknown."""
+        return min(min(self._last_snapshots(node, vmid).values(), default=0) for node in (home, target))
+
     def _is_ahead(self, vmid: int, home: NodeName, target: NodeName) -> bool:
         """Return whether a disk was written after its last snapshot, or has a snapshot that never reached `home`."""
         written = self.datasets.by_node[target].written

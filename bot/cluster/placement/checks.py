@@ -5,6 +5,8 @@ from __future__ import annotations
 from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 from dataclasses import replace
 
+from bot.cluster._overwrites import with_loss
+from bot.cluster.measures import NewerDisk
 from bot.cluster.placement import _volumes, compatibility, refusals, risks
 from bot.cluster.placement.capacity import Intake, Shortage
 from bot.cluster.placement.guest import Guest
@@ -35,8 +37,11 @@ def check_moves(
     found: dict[str, dict[int, list[Text]]] = {}
     texts: dict[str, Text] = {}
     sources: dict[str, set[NodeName]] = {}
+    losses: dict[str, list[NewerDisk]] = {}
     for guest, source, target in moves:
         for text, detail in risks.find_risks(model, guest, source, target):
+            if text.code in risks.DATA_LOSS_CODES:
+                losses.setdefault(text.code, []).append(model.disk_at_risk(guest, target))
             if text not in skip and text is not risks.FAULTY_TARGET:
                 texts[text.code] = text
                 sources.setdefault(text.code, set()).add(source)
@@ -51,8 +56,9 @@ def check_moves(
         named = join_texts((DETAIL.format(guest=labels[id_], why=_some(why)) for id_, why in by_guest.items()), ", ")
         text = texts[code].format(node=", ".join(sorted(sources[code])), guests=named)
         finding = Finding(Severity.WARNING, text, risks.FIXES[code], subject=Subject(guests=tuple(by_guest)))
-        loses_data = code in risks.DATA_LOSS_CODES
-        yield replace(finding, level=Severity.BAD, blocks=True, override=REPLICATION) if loses_data else finding
+        if code in losses:
+            finding = with_loss(replace(finding, level=Severity.BAD, blocks=True, override=REPLICATION), losses[code])
+        yield finding
     yield from _check_hardware(model, moves, ha_chooses=ha_chooses)
     guests = [*{guest.id: guest for guest, _, _ in moves}.values()]
     yield from _check_borrowers(model, guests)

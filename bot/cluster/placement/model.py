@@ -7,6 +7,7 @@ from collections.abc import Mapping
 from dataclasses import dataclass, field, replace
 from functools import cached_property, partial
 
+from bot.cluster._overwrites import find_disk
 from bot.cluster.ha.selection import HaScheduler
 from bot.cluster.host.versions import PveVersion
 from bot.cluster.measures import NewerDisk
@@ -188,7 +189,8 @@ class ClusterModel:
 
     def replication_targets(self, guest: Guest) -> frozenset[NodeName]:
         """Return the nodes that the guest replicates to. Only ZFS supports replication."""
-        return frozenset(job.target for job in self._jobs.get(guest.id, ()))
+        targets = (job.target_from(guest.node) for job in self._jobs.get(guest.id, ()))
+        return frozenset(NodeName(target) for target in targets if target)
 
     def disabled_job(self, guest: Guest, target: NodeName) -> ReplicationJob | None:
         """Return the disabled replication job that a migration of the guest to `target` would run."""
@@ -205,6 +207,13 @@ class ClusterModel:
         if not evidence.has_synced(job, home) and evidence.shows_newer_disks(job, home, target):
             return verbatim(f"{target}: {job.id}")
         return describe_recorded(self.newer_disks, job, target)
+
+    def disk_at_risk(self, guest: Guest, target: NodeName) -> NewerDisk:
+        """Return what is known of the disks that a migration to `target` overwrites."""
+        disk = find_disk(self.newer_disks, guest.id, target, guest.resource.name if guest.resource else "")
+        if disk.synced_s or not self.describe_newer_disks(guest, target):
+            return disk
+        return replace(disk, synced_s=self.disk_evidence.replica_time_s(guest.id, NodeName(guest.node), target))
 
     def _job_to(self, guest: Guest, target: NodeName) -> ReplicationJob | None:
         """Return the job that a migration runs. Without one, it gives its copies unused names."""

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
+from bot.cluster._overwrites import SAVE_FIRST
 from bot.cluster.host.hardware import Processor
 from bot.cluster.placement.compatibility import machine_gap, network_gaps
 from bot.cluster.placement.guest import Guest
@@ -163,9 +164,7 @@ FIXES = {
     MAY_REJECT_CONFIG.code: Text("Upgrade the targets first"),
     _NO_SNIPPET.code: Text("Copy the file to the target, or move it to shared storage"),
     _SHUTS_DOWN.code: Text("Choose another target, or cancel the shutdown there with shutdown -c"),
-    RUNS_DISABLED_JOB.code: Text(
-        "Copy what you need from those disks first, then resume the job with `replication enable JOB`"
-    ),
+    RUNS_DISABLED_JOB.code: SAVE_FIRST,
     NO_BRIDGE.code: Text("Create the bridge on the target first, or apply the SDN configuration there"),
     NO_VLAN.code: Text("Correct the bridge on the target first, under System > Network, or choose another target"),
     OLDER_QEMU.code: Text("Update the target first, or choose another one"),

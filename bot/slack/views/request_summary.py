@@ -83,19 +83,19 @@ def requester_rows(request: Request) -> list[tuple[Text, Cell]]:
 
 
 def render_risks(plan: Plan, language: Language, *, is_crowded: bool = False) -> list[Block]:
-    """Render every risk, then the cautions. Overrides come first, then the worst."""
+    """Render every risk, then the cautions. Overrides and decisions come first, then the worst."""
     risks = _list_risks(plan, language)
     shown = (replace(risk, fix=None) if is_crowded and risk.code in OPTIONAL_ADVICE else risk for risk in risks)
     return [block for risk in shown for block in _render_risk(risk, language)]
 
 
 def render_first_risks(plan: Plan, language: Language, room: int) -> list[Block]:
-    """Render overrides, problems and the other risks that fit, for a card that can be approved only in the form."""
+    """Render overrides, decisions, problems and the other risks that fit, for a card that can be approved only in the form."""
     shown: list[Block] = []
     omitted = 0
     for risk in _list_risks(plan, language):
         blocks = _render_risk(risk, language)
-        if risk.override or risk.level is Severity.BAD or length([*shown, *blocks]) <= room:
+        if risk.override or risk.question or risk.level is Severity.BAD or length([*shown, *blocks]) <= room:
             shown += blocks
         else:
             omitted += 1
@@ -104,7 +104,7 @@ def render_first_risks(plan: Plan, language: Language, room: int) -> list[Block]
 
 def _list_risks(plan: Plan, language: Language) -> list[Finding]:
     risks = [finding for level in RISKS for finding in fold_findings(plan, level, language)]
-    risks.sort(key=lambda risk: not risk.override)
+    risks.sort(key=lambda risk: not (risk.override or risk.question))
     return risks + [note for note in fold_findings(plan, Severity.NOTE, language) if note.code in CAUTIONS]
 
 

@@ -63,7 +63,7 @@ def test_abandoning_a_guest_with_a_copy_is_a_warning():
 def test_result_repeats_the_overwrite_and_the_jobs_can_still_be_disabled():
     site = sample_site()
     plan = site.ask_bot("--guests 131,133").plan
-    assert "overwrites its disks" in plan.undo.render("en")
+    assert "overwrites the newer data" in plan.undo.render("en")
     site.execute(plan.steps)
     found = codes(site.report(plan))
     assert (OVERWRITES in found, "recover.elsewhere" in found) == (True, False)

@@ -62,8 +62,8 @@ def test_without_quorum_the_power_is_cut_before_quorum_is_forced():
 
 
 def test_fence_comes_first_and_is_confirmed_before_each_guest():
-    plan = ask("--fence", Power.ON).plan
-    kinds = [step.argv[1] if step.on_bmc else step.argv[3] for step in plan.steps]
+    plan = ask("--fence --disable-replication", Power.ON).plan
+    kinds = [step.argv[1] if step.on_bmc else step.argv[3] for step in plan.steps if step.argv[0] != "pvesr"]
     assert kinds[0] == "power-off"
     assert [kinds[at - 1] for at, kind in enumerate(kinds) if kind == "recover-config"] == ["confirm-off"] * 3
     assert (plan.statement, plan.confirm) == (None, DEAD)

@@ -3,14 +3,13 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
-from dataclasses import dataclass, field, replace
+from dataclasses import dataclass, field
 
-from bot.cluster.changes._recorded_harm import check_newer_disks
+from bot.cluster.changes._recorded_harm import check_newer_disks, refuse_loss
 from bot.cluster.impact.reversal import warn_of_reversal
 from bot.cluster.operations.corosync_service.facts import Args, Facts
 from bot.cluster.pve.replication import Replication, ReplicationJob
 from bot.cluster.pve.usage import ClusterUsage
-from bot.core import overrides
 from bot.core.action import Finding, FollowupReads, Severity
 from bot.core.i18n import Text
 from bot.core.names import NodeName
@@ -40,7 +39,7 @@ def check(args: Args, facts: Facts) -> Iterator[Finding]:
         yield Finding(Severity.WARNING, _UNCHECKED.format(node=args.node, why=errors[0]))
     jobs = _find_reversed_jobs(args.node, facts, config) if config else []
     for warning in warn_of_reversal(args.node, jobs, is_quorate=views.best is not None and views.best.quorate):
-        yield replace(warning, level=Severity.BAD, blocks=True, override=overrides.REPLICATION)
+        yield refuse_loss(warning, args.node, warning.subject.guests, views)
     yield from check_newer_disks(args.node, views, [job.id for job in jobs if job.will_run])
 
 
