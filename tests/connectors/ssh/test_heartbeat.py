@@ -13,7 +13,7 @@ from bot.connectors.ssh import messages
 from bot.connectors.ssh._heartbeat import ClusterHeartbeat, NodeHeartbeat
 from bot.connectors.ssh.login import Login
 from bot.connectors.ssh.persistent import PersistentConnection
-from bot.core.action import NodeUnreachableError, RemoteCommand
+from bot.core.action import RemoteCommand
 from bot.core.units import SECOND_US
 
 
@@ -21,11 +21,11 @@ class Node:
     def __init__(self):
         self.second = 0
         self.connection = Mock(logins=1)
-        login = Login("pve02", 22, "root", Path("key"))
+        self.login = login = Login("pve02", 22, "root", Path("key"))
         self.heartbeat = NodeHeartbeat(self.connection, login, lambda: self.second * SECOND_US, lambda: self.second)
 
     def run_until(self, second, error=None):
-        self.connection.ping.side_effect = error and NodeUnreachableError(error)
+        self.connection.ping.side_effect = error and messages.unreachable_error(error, self.login, limit=5)
         while self.second < second:
             self.second += self.heartbeat.beat()
 
