@@ -8,8 +8,8 @@ from dataclasses import KW_ONLY, dataclass, replace
 from functools import cached_property
 
 from bot.cluster.corosync.pmxcfs_log import PmxcfsLog
+from bot.cluster.health import _open_measures, registry
 from bot.cluster.health import facts as health
-from bot.cluster.health import registry
 from bot.cluster.health.listing import ListingFacts, with_problems, with_table
 from bot.cluster.health.reads import NO_ANSWERS
 from bot.cluster.health.replication import NEVER, OVERDUE
@@ -36,7 +36,7 @@ from bot.core.names import NodeName, truncate
 from bot.core.redact import redact_log
 
 _HEALTHY = frozenset({"ok", "syncing"})
-_CHECKS = registry.select("replication", "leftovers")
+_CHECKS = registry.select("replication", "recovery", "leftovers")
 
 
 @dataclass(frozen=True)
@@ -70,6 +70,7 @@ class _Row:
     state: str
     runs: JobState | None
     age_s: int | None
+    is_recovered: bool  # the time of its last sync stayed on the failed node
 
 
 def followup_reads(_args: ReplicationArgs, facts: Facts) -> FollowupReads:
@@ -106,9 +107,11 @@ def report(args: ReplicationArgs, facts: Facts, _after: Facts) -> Report:
 def _list_rows(facts: Facts, config: Replication, index: GuestIndex, found: Sequence[Finding]) -> Iterator[_Row]:
     late = (finding.subject for finding in found if finding.code == OVERDUE.code)
     overdue = {(vmid, subject.nodes[-1]) for subject in late for vmid in subject.guests}
-    for job in sorted(config.jobs, key=lambda job: (job.guest, job.id)):
-        status, entry = facts.health.cluster_usage.guests.get(job.guest), index.by_id.get(job.guest)
+    interrupted = {job for disk in facts.health.views.measures.newer_disks for job in disk.jobs}
+    for stored in sorted(config.jobs, key=lambda job: (job.guest, job.id)):
+        status, entry = facts.health.cluster_usage.guests.get(stored.guest), index.by_id.get(stored.guest)
         source = NodeName(status.node) if status else None
+        job = stored.as_run_from(source) if source else stored
         states = facts.states.by_node.get(source) if source else None
         runs = states.by_job.get((job.guest, job.target), JobState()) if states else None
         age_s = None
@@ -119,7 +122,7 @@ def _list_rows(facts: Facts, config: Replication, index: GuestIndex, found: Sequ
             runs = replace(runs, is_running=runs.is_running and runs.last_try_s >= booted_s)  # a crash leaves its pid
         state = _judge(job, runs, is_overdue=(job.guest, job.target) in overdue)
         name = entry.name if entry else status.name if status else ""
-        yield _Row(job, name, source or job.source, state, runs, age_s)
+        yield _Row(job, name, source or job.source, state, runs, age_s, is_recovered=job.id in interrupted)
 
 
 def _judge(job: ReplicationJob, runs: JobState | None, *, is_overdue: bool) -> str:
@@ -142,12 +145,23 @@ def _select_problems(facts: Facts, rows: Sequence[_Row], found: Sequence[Finding
     has_orphans = not targets <= facts.base.views.ids.keys()
     for finding in found:
         subject = finding.subject
-        if any((vmid, subject.nodes[-1]) in jobs for vmid in subject.guests) if subject.guests else has_orphans:
+        if _open_measures.CHECK.declares(finding.code):
+            if finding.level is Severity.WARNING and any(row.job.guest in subject.guests for row in rows):
+                yield _with_next_step(finding, facts)
+        elif any((vmid, subject.nodes[-1]) in jobs for vmid in subject.guests) if subject.guests else has_orphans:
             yield finding
     yield from facts.check_sources({*sources, *targets}, uses_status=False)
     for finding in facts.check_reads(replication=(facts.base.metrics, facts.states)):
         if {*sources, facts.member}.intersection(finding.subject.nodes):
             yield finding
+
+
+def _with_next_step(warning: Finding, facts: Facts) -> Finding:
+    """Lead to `status` for a node that is not back, because this command does not ask its BMC."""
+    node = warning.subject.nodes[0]
+    if node not in facts.base.views.ids:
+        return replace(warning, command="")
+    return warning if warning.command else replace(warning, fix=_BRING_BACK.format(node=node), command="status")
 
 
 def _headline(rows: Sequence[_Row]) -> Text:
@@ -157,7 +171,8 @@ def _headline(rows: Sequence[_Row]) -> Text:
 
 
 def _format_row(row: _Row) -> tuple[Cell, ...]:
-    last: Cell = "?" if row.runs is None else NEVER if row.age_s is None else format_age(row.age_s)
+    unsynced = _BEFORE_RECOVERY if row.is_recovered else NEVER
+    last: Cell = "?" if row.runs is None else unsynced if row.age_s is None else format_age(row.age_s)
     label = f"{row.job.id} {truncate(row.name, 20)}".rstrip()
     return label, _STATES[row.state], last, f"{row.source or '?'} → {row.job.target}", truncate(row.job.schedule, 20)
 
@@ -199,6 +214,8 @@ _STATES = {
     "syncing": Text("syncing"),
     "ok": Text("OK"),
 }
+_BEFORE_RECOVERY = Text("before recovery")
+_BRING_BACK = Text("To see how {node} can return: /pve-cluster status")
 NONE = Text("No replication job is configured")
 NO_MATCH = Text("No replication job matches")
 UNREADABLE = Text("Cannot read the replication jobs")

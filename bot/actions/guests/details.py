@@ -19,7 +19,7 @@ _MAX_DISKS = 6
 def describe_guest(guest: ListedGuest, facts: Facts) -> Report:
     configs, replication = facts.configs.by_node.get(guest.source), facts.replication.by_node.get(guest.source)
     needs = configs.by_id.get(guest.id, GuestNeeds()) if configs else None
-    jobs = [job for job in replication.jobs if job.guest == guest.id] if replication else []
+    jobs = [job.as_run_from(guest.node) for job in replication.jobs if job.guest == guest.id] if replication else []
     label = f"{guest_type(guest.kind)} {guest.id} {truncate(guest.name)}".rstrip()
     details: dict[str, Json] = {
         "disks": [_disk_to_json(disk) for disk in _disks(needs)] if needs else None,

@@ -7,6 +7,7 @@ from dataclasses import replace
 
 from bot.cluster.backups.facts import BackupFacts
 from bot.cluster.backups.latest import listing_age_note
+from bot.cluster.changes._return_offers import offer_return
 from bot.cluster.ha.recovery import expects_master
 from bot.cluster.ha.status import ERROR
 from bot.cluster.impact.facts import ImpactFacts
@@ -94,6 +95,7 @@ def report_node(
             *warn_of_old_volumes(outage.node, [(impact.guest, impact.old_volumes) for impact in outage.guests]),
             *_offer_recover(outage, facts, bmc),
             *warn_of_reversal(outage.node, outage.reversed_jobs, is_quorate=not outage.loses_quorum),
+            *(() if outage.is_member else offer_return(outage.node, replace(facts.views, bmc=bmc))),
             *(explained if show_all else explained[:_MAX_GROUPS]),
             *_common_findings(facts, backups),
         ),

@@ -4,9 +4,11 @@ from __future__ import annotations
 
 from bot.actions.power import on
 from bot.actions.power.facts import Args, Facts
+from bot.cluster.changes._return_offers import leads_to_return, offer_return
+from bot.cluster.changes._way_back import offer_next_node
 from bot.cluster.operations.boot_check import with_split
 from bot.cluster.operations.replication_jobs import CHECK_BOOT, RESUME
-from bot.cluster.pve.replication import format_job_ids
+from bot.cluster.pve.replication import ReplicationJob, format_job_ids
 from bot.cluster.quorum.checks import check_qdevice_after_boot
 from bot.cluster.quorum.votes import suggest_expected
 from bot.core.action import Finding, Json, Report, Severity
@@ -41,6 +43,8 @@ def _describe_lost_quorum(facts: Facts) -> Finding:
 
 def _advise_boot(node: NodeName, facts: Facts) -> Text:
     is_harmful = any(finding.blocks for finding in on.warn_of_boot(node, facts))
+    if not is_harmful and leads_to_return(node, facts.views):
+        return _RETURN.format(command=f"return {node}")
     return (CHECK_BOOT if is_harmful else _POWER_ON).format(node=node)
 
 
@@ -57,12 +61,21 @@ def report_on(args: Args, _before: Facts, after: Facts) -> Report:
     findings = check_qdevice_after_boot(views)
     if level is Severity.GOOD and after.guests_on(node):  # their status may still be that from before the power cut
         findings.append(Finding(Severity.NOTE, _GUESTS_UNCHECKED, _SEE_GUESTS.format(node=node)))
-    if paused := [job for job in after.model.replication.jobs if job.target == node and not job.will_run]:
-        findings.append(Finding(Severity.NOTE, _PAUSED.format(node=node), RESUME.format(jobs=format_job_ids(paused))))
+    offers = [] if after.outage else [*offer_return(node, views)]
+    if paused := _disabled_jobs_to(node, after):
+        advice = None if offers else RESUME.format(jobs=format_job_ids(paused))
+        findings.append(Finding(Severity.NOTE, _PAUSED.format(node=node), advice))
+    findings += [*offers, *offer_next_node(views)]
     command = "return --all" if after.outage else f"return {node}" if after.record_of(node) else ""
-    next_ = _RETURN.format(command=command) if command else _SEE_STATUS
+    next_ = _RETURN.format(command=command) if command and not offers else _SEE_STATUS
     result = Report(level, headline.format(node=node), findings=tuple(findings), next=(next_,), data=_data(node, after))
     return with_split(result, views)
+
+
+def _disabled_jobs_to(node: NodeName, facts: Facts) -> list[ReplicationJob]:
+    homes = {vmid: guest.node for vmid, guest in facts.model.resources.guests.items()}
+    disabled = (job for job in facts.model.replication.jobs if not job.will_run)
+    return [job for job in disabled if job.target_from(homes.get(job.guest, "")) == node]
 
 
 def report_failure(args: Args, after: Facts) -> Report:

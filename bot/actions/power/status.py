@@ -7,6 +7,7 @@ from dataclasses import dataclass, replace
 
 from bot.actions.power import on
 from bot.actions.power.facts import Args, BootArgs, Facts, followup_facts
+from bot.cluster.changes._return_offers import offer_return
 from bot.cluster.node_verdict import NodeState, NodeVerdict
 from bot.cluster.quorum.views import UNREACHABLE
 from bot.core import overrides
@@ -73,15 +74,21 @@ def _check_reads(verdict: NodeVerdict) -> Iterator[Finding]:
 def _advise(verdict: NodeVerdict, facts: Facts) -> list[Finding]:
     node = verdict.node
     if verdict.is_running:
-        return []
+        return [*offer_return(node, facts.views)]
     if verdict.is_on_but_silent:
         return [Finding(Severity.NOTE, _MAY_RUN_GUESTS.format(node=node), command=f"impact {node}")]
     # The harms also apply to a node that someone has to power on by hand.
     checks = [*on.warn_of_boot(node, facts), *on.check_on(node, facts)]
-    findings = overrides.with_offer(checks, "power on", BootArgs(node))
-    if not any(finding.blocks for finding in findings):
+    offers = [*offer_return(node, facts.views)]
+    if offers:
+        findings = [finding for finding in checks if finding.command != offers[0].command] + offers
+    else:
+        findings = overrides.with_offer(checks, "power on", BootArgs(node))
+    if not offers and not any(finding.blocks for finding in findings):
         advice = _BOOT_AFTER_REPAIR if facts.views.measures.fence_of(node) else _MAY_BOOT
         findings.append(Finding(Severity.NOTE, advice.format(node=node), command=f"power on {node}"))
+    if not offers and facts.views.measures.recovered_from(node):
+        findings.append(Finding(Severity.NOTE, _RETURN_LATER.format(node=node)))
     return [
         replace(finding, level=Severity.WARNING, blocks=False) if finding.blocks else finding for finding in findings
     ]
@@ -111,5 +118,6 @@ _BMC_DISAGREES = Text(
 _MAY_RUN_GUESTS = Text(
     "{node} may be starting, frozen, or cut off and still running guests", code="power.may-run-guests"
 )
+_RETURN_LATER = Text("Once {node} has rejoined, `return {node}` finishes the recovery", code="power.return-later")
 _MAY_BOOT = Text("No check objects to powering on {node}", code="power.may-boot")
 _BOOT_AFTER_REPAIR = Text("After that, {node} can be powered on").with_code(_MAY_BOOT.code)

@@ -3,9 +3,10 @@
 from __future__ import annotations
 
 from collections.abc import Collection, Iterable, Iterator, Mapping
-from dataclasses import dataclass, replace
+from dataclasses import dataclass, field, replace
 
 from bot.cluster.changes._boot_harm import may_boot_harm
+from bot.cluster.changes._return_offers import find_predecessor, leads_to_return
 from bot.cluster.health.absence import POWERED_OFF
 from bot.cluster.health.evidence import evidence_of, with_evidence, without_evidence
 from bot.cluster.health.facts import Facts
@@ -35,6 +36,8 @@ class PowerReading:
     Attributes:
         may_start: Whether powering it on is safe to suggest. A host outside the cluster may have been removed from it.
         may_harm: Whether its boot may do harm, so that `power status` has to check it first.
+        can_return: Whether `return` boots it and finishes what its outage has left open.
+        predecessor: The node that should come back first.
     """
 
     node: NodeName
@@ -42,6 +45,8 @@ class PowerReading:
     error: Text | None = None
     may_start: bool = False
     may_harm: bool = False
+    can_return: bool = field(default=False, kw_only=True)
+    predecessor: NodeName | None = field(default=None, kw_only=True)
 
     @property
     def power(self) -> Power | None:
@@ -120,6 +125,8 @@ def power_readings(facts: Facts) -> dict[NodeName, PowerReading]:
             facts.bmc.errors.get(node),
             may_start=node in members or not members,
             may_harm=may_boot_harm(node, facts.views, [*find_overwriting_jobs(facts, node)]),
+            can_return=leads_to_return(node, facts.views),
+            predecessor=find_predecessor(node, facts.views),
         )
     return readings
 
@@ -148,7 +155,20 @@ def explain_power(facts: Facts, findings: Iterable[Finding]) -> tuple[Finding, .
             found[own[0]] = with_power(
                 found[own[0]], reading, is_clustered=facts.views.best is not None, is_quorate=is_quorate
             )
-    return tuple(found)
+    return tuple(_with_manual_return(facts, finding) for finding in found)
+
+
+def _with_manual_return(facts: Facts, finding: Finding) -> Finding:
+    """Name the way back for a recovered node that no BMC can boot."""
+    if finding.code != OFFLINE.code or len(finding.subject.nodes) != 1:
+        return finding
+    node = finding.subject.nodes[0]
+    views = facts.views
+    if node in facts.bmc.by_node or not (views.verdict(node).is_silent and views.measures.awaits_return(node)):
+        return finding
+    may_harm = may_boot_harm(node, views, [*find_overwriting_jobs(facts, node)])
+    advice = _CHECK_BOOT if may_harm else _BY_HAND_AND_RETURN
+    return replace(finding, fix=advice.format(node=node), command=f"power status {node}")
 
 
 def with_power(
@@ -182,6 +202,10 @@ def _advise(reading: PowerReading, *, is_clustered: bool, is_quorate: bool) -> t
     if reading.state is None or not reading.may_start:
         return None, ""
     node, is_off = reading.node, reading.power is Power.OFF
+    if is_off and reading.predecessor:
+        return join_texts((_WAIT_FOR.format(node=reading.predecessor), _IMPACT.format(node=node)), ". "), ""
+    if is_off and reading.can_return:
+        return join_texts((_RETURN.format(node=node), _IMPACT.format(node=node)), ". "), f"return {node}"
     if is_off and reading.may_harm:
         return join_texts((_CHECK_BOOT.format(node=node), _IMPACT.format(node=node)), ". "), f"power status {node}"
     parts = [_POWER_ON] if is_off else [_LOOK, _CYCLE_OR_FENCE if is_quorate else _CYCLE]
@@ -251,6 +275,8 @@ _EVENT = Text("BMC event, {age}: “{message}”")
 _UNDATED = Text("age unknown")
 _BY_BMC = Text("By BMC: {states}")
 _POWER_ON = Text("To start it: /pve-cluster power on {node}")
+_BY_HAND_AND_RETURN = Text("If {node} is off, someone must power it on. Once it has rejoined, run `return {node}`")
+_WAIT_FOR = Text("Keep it off until {node} has rejoined")
 _CHECK_BOOT = Text(
     "Powering it on may overwrite data or split the cluster. Check first: /pve-cluster power status {node}"
 )

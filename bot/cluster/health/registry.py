@@ -7,6 +7,7 @@ from importlib import import_module
 from pkgutil import iter_modules
 
 from bot.cluster.health import (
+    _open_measures,
     backups,
     ceph,
     certs,
@@ -66,6 +67,7 @@ CHECKS = (
     locks.CHECK,
     ha_migrations.CHECK,
     replication.CHECK,
+    _open_measures.CHECK,
     backups.CHECK,
     ceph.CHECK,
     osds.CHECK,

@@ -129,7 +129,7 @@ def migration_obstacle(model: ClusterModel, guest: Guest, target: NodeName) -> T
     # Offline, the replication snapshots move with the volume (pve-storage, ZFSPoolPlugin.pm: volume_export).
     if guest.migrates_live and copies and target not in copies:
         return NOT_REPLICATED.format(target=target, copies=", ".join(sorted(copies)))
-    job = model.replication.find(guest.id, target) if copies else None
+    job = model.replication.find(guest.id, target, home=guest.node) if copies else None
     if job and job.is_being_removed and guest.kind != LXC:  # qemu-server 9.2.6, QemuMigrate.pm: prepare
         return JOB_BEING_REMOVED.format(target=target, job=job.id)
     return None

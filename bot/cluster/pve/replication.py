@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterable, Mapping
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from typing import ClassVar, Self
 
 from bot.cluster.parsing.json_output import read_json
@@ -47,6 +47,10 @@ class ReplicationJob:
         """Return its target with the guest on `node`. It reverses if that is its target (ReplicationState.pm: job_status)."""
         return self.source if self.target == node else self.target
 
+    def as_run_from(self, node: str) -> Self:
+        """Return the job as the scheduler on its guest's `node` rewrites it, within a minute of a recovery."""
+        return replace(self, source=node, target=NodeName(self.target_from(node) or self.target))
+
     def has_synced_from(self, node: str, states: ReplicationStates | None) -> bool:
         """Return whether the `states` of `node` show a success. A migration takes the state along; a recovery cannot."""
         state = states.by_job.get((self.guest, self.target)) if states else None
@@ -83,8 +87,9 @@ class Replication:
     def parse(cls, output: CommandResult) -> Self:
         return cls(tuple(map(_parse_job, parse_config_output(output))))
 
-    def find(self, guest: int, target: NodeName) -> ReplicationJob | None:
-        return next((job for job in self.jobs if job.guest == guest and job.target == target), None)
+    def find(self, guest: int, target: NodeName, *, home: str = "") -> ReplicationJob | None:
+        """Return the guest's job to `target`. With the guest's node as `home`, follow a job that is about to reverse."""
+        return next((job for job in self.jobs if job.guest == guest and job.target_from(home) == target), None)
 
 
 def _parse_job(entry: ConfigSection) -> ReplicationJob:

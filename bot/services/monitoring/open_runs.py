@@ -102,7 +102,11 @@ def mark_open_runs(requests: RequestRepository, command: Command, cluster: Clust
 
 def _depends_on_runs(finding: Finding) -> bool:
     codes = {DRAINED.code, POWERED_OFF.code, WAS_OFF.code}
-    return finding.code in codes or bool(reading_of(finding) or unclean_boot_of(finding))
+    return finding.code in codes or _offers_return(finding) or bool(reading_of(finding) or unclean_boot_of(finding))
+
+
+def _offers_return(finding: Finding) -> bool:
+    return finding.command.startswith("return ")
 
 
 def _is_unanswered(diagnosis: Report) -> bool:
@@ -142,9 +146,15 @@ def _with_run(finding: Finding, runs: Sequence[Request]) -> Finding:
     if finding.code == WAS_OFF.code or unclean_boot_of(finding):
         return _explain_restart(finding, runs)
     if finding.code not in {DRAINED.code, POWERED_OFF.code}:
+        if _offers_return(finding):
+            return _with_open_return(finding, runs)
         # Without a quorate member, a boot cannot be checked. `return` does not need that after a planned power-off.
         is_unchecked = finding.command.startswith("power status ") and finding.code != OFFLINE.code
         return _without_record(finding, runs) if is_unchecked or finding.command.startswith("power on ") else finding
+    return _with_drain(finding, runs)
+
+
+def _with_drain(finding: Finding, runs: Sequence[Request]) -> Finding:
     node = finding.subject.nodes[0]
     run = next((run for run in runs if node in _brought_up(run) or _has_record(run, node)), None)
     if finding.code == POWERED_OFF.code:
@@ -154,6 +164,16 @@ def _with_run(finding: Finding, runs: Sequence[Request]) -> Finding:
     if run.state is State.INDETERMINATE:  # `return` would wait in the queue
         return replace(finding, fix=_RESOLVE_FIRST.format(id=run.id), command="")
     return Finding(Severity.NOTE, IN_PROGRESS.format(node=node, id=run.id), subject=finding.subject)
+
+
+def _with_open_return(finding: Finding, runs: Sequence[Request]) -> Finding:
+    """Point to a `return` that has begun, instead of offering a second one."""
+    node = finding.command.split()[1]
+    for run in runs:
+        if run.state in BUSY and run.plan.action == "return" and run.plan.preconditions.get("node") == node:
+            advice = _RESOLVE_FIRST if run.state is State.INDETERMINATE else _RETURNING
+            return replace(finding, fix=advice.format(node=node, id=run.id), command=f"requests {run.id}")
+    return finding
 
 
 def _explain_restart(finding: Finding, runs: Sequence[Request]) -> Finding:
@@ -219,6 +239,7 @@ def _last_seen_s(finding: Finding) -> int:
 _WAS_BACK = Text("{node} had come back when request {id} began")
 _CAME_BACK = Text("{node} had come back during request {id}")
 _STARTING = Text("Request {id} is powering it on and returning it to service: /pve-cluster requests {id}")
+_RETURNING = Text("Request {id} is returning {node} to service")
 _RETURN = Text("Request {id} powered it off. To power it on and put it back in service: /pve-cluster return {node}")
 _NOT_POWERED_OFF = Text("Request {id} has not powered off {node}")
 _RAN_AFTERWARDS = Text("{node} was running after its power-off request {id} had ended")

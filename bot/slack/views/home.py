@@ -142,11 +142,10 @@ def _render_issues(
 
 
 def _command_buttons(health: ClusterOverview) -> tuple[NavButton, ...]:
-    return tuple(
-        NavButton(label, f"{line} --cluster {health.cluster}")
-        for line, label in COMMAND_LABELS.items()
-        if line in health.commands
-    )
+    returns = sorted(line for line in health.commands if line.startswith("return "))[:ISSUES_MAX]
+    labels = {line: block_kit.COMMAND_LABEL.format(line=line) for line in returns}
+    labels.update((line, label) for line, label in COMMAND_LABELS.items() if line in health.commands)
+    return tuple(NavButton(label, f"{line} --cluster {health.cluster}") for line, label in labels.items())
 
 
 def _render_omitted(clusters: tuple[ClusterOverview, ...], language: Language) -> list[Block]:

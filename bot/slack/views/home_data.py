@@ -141,6 +141,8 @@ class HomeLoader:
         if snapshot is not None:
             verdicts = {line: one for line, one in snapshot.verdicts.items() if line in commands}
             issues = tuple(one for one in snapshot.troubles if one.by in commands)
+            returns = {issue.command for issue in issues if issue.command.startswith("return ")}
+            commands |= {line for line in returns if self._may_run(who, line, name)}
             snapshot = replace(snapshot, verdicts=verdicts, troubles=issues)
         ran = self.requests.find(EXECUTED_STATES, cluster=name, limit=1) if self._may_run(who, "requests", name) else []
         return ClusterOverview(name, commands, snapshot, next(iter(ran), None), self.snoozes(name))

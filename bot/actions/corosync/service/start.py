@@ -7,6 +7,7 @@ from dataclasses import replace
 
 from bot.actions.corosync.service import _replication, _second_quorum, scripts
 from bot.actions.corosync.service.table import node_table, report_data
+from bot.cluster.changes._return_offers import offer_return
 from bot.cluster.conf.files import config_version
 from bot.cluster.conf.lint.engine import lint
 from bot.cluster.conf.model import CorosyncConf
@@ -278,6 +279,7 @@ def _build_report(args: Args, level: Severity, text: Text, after: Facts) -> Repo
     result = Report(
         level,
         text.format(node=args.node, **counts),
+        findings=tuple(offer_return(args.node, after.views)),
         tables=(node_table(after),),
         next=(*log, *again, messages.STATUS),
         data=report_data(after),

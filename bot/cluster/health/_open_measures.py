@@ -1,0 +1,120 @@
+"""Health check for what a recovery has left open. Other checks report a fenced node and a forced quorum."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+from dataclasses import replace
+
+from bot.cluster.changes._return_offers import OVERWRITES, find_predecessor, guests_without_newer_disks, leads_to_return
+from bot.cluster.health.declaration import EVERYWHERE, NODE, Alert, InRollout, InStatus, Topic, declare
+from bot.cluster.health.facts import Facts
+from bot.cluster.packages.summaries import abbreviate
+from bot.core.action import Finding, Severity, Subject
+from bot.core.i18n import Text, join_texts
+from bot.core.names import NodeName
+
+RECOVERY = "recovery"
+
+
+def _check(facts: Facts) -> Iterator[Finding]:
+    measures = facts.views.measures
+    if measures.unread:
+        yield Finding(Severity.NOTE, _UNREAD.format(why=measures.unread))
+    nodes = {disk.node for disk in measures.newer_disks}
+    nodes.update(entry.source for entry in measures.recovered)
+    nodes.update(NodeName(job.protects) for job in measures.disabled_jobs if job.protects)
+    for node in sorted(nodes):
+        warning = _check_replication(facts, node)
+        if warning:
+            yield warning
+        if node in facts.views.ring:
+            yield from _note_guests(facts, node, has_warning=warning is not None)
+
+
+def _check_replication(facts: Facts, node: NodeName) -> Finding | None:
+    """Warn of the jobs that a recovery has interrupted. One that was disabled for another reason is in neither list."""
+    views = facts.views
+    disabled = views.measures.jobs_protecting(node)
+    unsynced = [job for disk in views.measures.disks_on(node) for job in disk.due_jobs]
+    jobs = disabled or unsynced
+    if not jobs:
+        return None
+    text = (_DISABLED if disabled else _UNSYNCED).format(
+        node=node, guests=_name_guests(facts, _guests_of(jobs)), jobs=abbreviate(jobs), n=len(jobs)
+    )
+    warning = Finding(Severity.WARNING, text, subject=Subject((node,), _guests_of([*disabled, *unsynced])))
+    if node not in views.ids:
+        return replace(warning, command="replication")
+    if not leads_to_return(node, views) or find_predecessor(node, views):
+        return warning  # the finding about the node or the quorum has the next step
+    has_newer_disks = bool(views.measures.disks_on(node))
+    if node in views.ring:
+        advice = [OVERWRITES, _FINISH] if has_newer_disks else [_FINISH]
+        fix = join_texts((part.format(node=node) for part in advice), ". ")
+        return replace(warning, fix=fix, command=f"return {node}")
+    if has_newer_disks:  # the finding about the node offers the plain `return`
+        return replace(warning, fix=_KEEP_DISKS.format(node=node), command=f"return {node} --keep-disks")
+    return warning
+
+
+def _note_guests(facts: Facts, node: NodeName, *, has_warning: bool) -> Iterator[Finding]:
+    views = facts.views
+    command = f"return {node}"
+    guests = sorted(entry.guest for entry in views.measures.recovered_from(node))
+    fix = _MOVE_OR_LEAVE
+    if has_warning and views.measures.disks_on(node):
+        command += " --keep-disks"
+        guests = guests_without_newer_disks(node, views)
+        fix = _MOVE_ONLY_THESE
+    if guests:
+        text = _AWAY.format(node=node, guests=_name_guests(facts, guests))
+        note = Finding(Severity.NOTE, text, subject=Subject((node,), tuple(guests)))
+        yield replace(note, fix=fix.format(node=node), command=command) if leads_to_return(node, views) else note
+
+
+def _guests_of(jobs: Sequence[str]) -> tuple[int, ...]:
+    return tuple(sorted({int(job.partition("-")[0]) for job in jobs}))
+
+
+def _name_guests(facts: Facts, vmids: Sequence[int]) -> str:
+    guests = facts.cluster_usage.guests
+    return abbreviate([f"{vmid} {guests[vmid].name}".rstrip() if vmid in guests else str(vmid) for vmid in vmids])
+
+
+_DISABLED = Text(
+    "Replication of {guests} is still disabled after the recovery from {node} ({n:job|jobs} {jobs})",
+    code="recovery.replication-disabled",
+)
+_UNSYNCED = Text(
+    "Replication of {guests} has not synced since the recovery from {node} ({n:job|jobs} {jobs})",
+    code="recovery.replication-unsynced",
+)
+_AWAY = Text("Guests recovered from {node} are still on other nodes: {guests}", code="recovery.guests-away")
+_UNREAD = Text("Unfinished recoveries were not checked: {why}", code="recovery.not-checked")
+_FINISH = Text("To sync and move the guests back: /pve-cluster return {node}")
+_KEEP_DISKS = Text("`return` overwrites the last writes on {node}, unless you add `--keep-disks`")
+_MOVE_OR_LEAVE = Text("To move them back: /pve-cluster return {node}. To leave them there, add `--no-migrate`")
+_MOVE_ONLY_THESE = Text("To move only these back: /pve-cluster return {node} --keep-disks")
+
+CHECK = declare(
+    RECOVERY,
+    _check,
+    Topic(
+        RECOVERY,
+        Text("unfinished recoveries"),
+        lambda facts: (facts.replication,),
+        # A failed read on a node never ends an entry of the record.
+        unknown=lambda facts: [EVERYWHERE] if facts.views.measures.unread else [],
+    ),
+    status=InStatus.ALL,
+    rollout=InRollout.IGNORE,  # the placement model refuses the migrations that would overwrite newer disks
+    without_alert=(_AWAY.code, _UNREAD.code),
+    alerts=(
+        Alert(
+            RECOVERY,
+            {NODE: (_DISABLED, _UNSYNCED)},
+            outlasts_node=True,
+            resolved=Text("No replication job is waiting for the return of {node}"),
+        ),
+    ),
+)
