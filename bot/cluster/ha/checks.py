@@ -13,6 +13,7 @@ from bot.cluster.ha.selection import HaScheduler
 from bot.cluster.ha.status import ERROR, FENCE, MAINTENANCE, RECOVERY, Ha, Lrms
 from bot.cluster.host.clock import Clock
 from bot.cluster.quorum.views import ClusterViews
+from bot.core._clock_times import as_age
 from bot.core.action import NOT_QUERIED, Finding, PerNode, Severity, Subject
 from bot.core.i18n import Text, UserError
 from bot.core.names import NodeName
@@ -79,13 +80,13 @@ def master_problem(
     if age_s <= _TAKEOVER_S and state.master not in _online(views):
         return Finding(
             Severity.BAD,
-            MASTER_OFFLINE.format(node=state.master, age=_format_duration(age_s)),
+            MASTER_OFFLINE.format(node=state.master, age=_format_age(age_s)),
             AWAIT_TAKEOVER,
             subject=ha_subject(state.master),
         )
     is_recovering = any(service_state in {FENCE, RECOVERY} for _, service_state in state.services.values())
     fix = READ_CRM_LOG.format(node=state.master) if is_recovering and state.master in _online(views) else CHECK_CRM
-    return Finding(Severity.BAD, MASTER_STALE.format(node=state.master, age=_format_duration(age_s)), fix)
+    return Finding(Severity.BAD, MASTER_STALE.format(node=state.master, age=_format_age(age_s)), fix)
 
 
 def _is_cold_start(views: ClusterViews, pmxcfs: PerNode[PmxcfsLog], clocks: PerNode[Clock], age_s: int) -> bool:
@@ -179,7 +180,7 @@ def _check_standby_lrms(views: ClusterViews, ha: Ha, lrms: Lrms) -> Iterator[Fin
     """Report stale idle LRMs. They normally keep writing, and the master may pick them for a recovery."""
     for node in sorted((_online(views) - ha.armed) & lrms.by_node.keys()):
         if lrms.is_stale(node) and not lrms.in_maintenance(node):
-            text = STANDBY_STALE.format(node=node, age=_format_duration(lrms.age_s(node)))
+            text = STANDBY_STALE.format(node=node, age=_format_age(lrms.age_s(node)))
             yield Finding(Severity.WARNING, text, CHECK_LRM.format(node=node), subject=ha_subject(node))
 
 
@@ -195,6 +196,10 @@ def ha_subject(node: str, sids: Iterable[str] = ()) -> Subject:
 
 def _format_services(sids: Sequence[str]) -> str:
     return ", ".join(sids[:_MAX_LISTED]) + (f" … (+{len(sids) - _MAX_LISTED})" if len(sids) > _MAX_LISTED else "")
+
+
+def _format_age(age_s: int) -> Text:
+    return as_age(_AGO.format(duration=_format_duration(age_s)), age_s)
 
 
 def _format_duration(seconds: int) -> str:
@@ -239,6 +244,7 @@ def check_active_lrms(views: ClusterViews, ha: Ha, lrms: Lrms) -> Iterator[Findi
             )
 
 
+_AGO = Text("{duration} ago")
 IN_ERROR = Text("{sid} on {node} is in error state: HA has stopped trying to recover it", code="ha.service-error")
 CLEAR_ERROR = Text(
     "Fix the cause on {node}, then clear the error and start the guest: `/pve-cluster ha set {sid} --state started`. "
@@ -253,7 +259,7 @@ CHECK_LRM = Text(
     "On {node}: systemctl status pve-ha-lrm pve-ha-crm watchdog-mux; compare the clocks: /pve-cluster nodes"
 )
 MASTER_STALE = Text(
-    "HA has no active master: pve-ha-crm on {node} last updated its status {age} ago. No guest is recovered and no HA "
+    "HA has no active master: pve-ha-crm on {node} last updated its status {age}. No guest is recovered and no HA "
     "command is carried out",
     code="ha.master-stale",
 )
@@ -266,7 +272,7 @@ CHECK_CRM = Text(
 ).format(is_for_any_node=True)
 READ_CRM_LOG = Text("Look for the error that stops its rounds: journalctl -u pve-ha-crm on {node}")
 MASTER_OFFLINE = Text(
-    "The HA master {node} is offline (last update {age} ago). HA does nothing until another node takes over",
+    "The HA master {node} is offline (last update {age}). HA does nothing until another node takes over",
     code="ha.master-offline",
 )
 AWAIT_TAKEOVER = Text("The takeover takes about two minutes. Then check /pve-cluster ha status")
@@ -297,7 +303,7 @@ RECOVERY_BLOCKED = Text(
 )
 WIDEN_RULE = Text("The guests stay down until {node} is back or you allow another node under Datacenter > HA")
 STANDBY_STALE = Text(
-    "pve-ha-lrm on {node} last updated its status {age} ago. HA cannot start guests on that node",
+    "pve-ha-lrm on {node} last updated its status {age}. HA cannot start guests on that node",
     code="ha.standby-lrm-stale",
 )
 

@@ -7,17 +7,19 @@ from dataclasses import replace
 from bot.cluster.ha.status import WATCHDOG_STATES, Ha
 from bot.cluster.ha.watchdog import armed_nodes
 from bot.cluster.health.facts import Facts
+from bot.cluster.packages.summaries import abbreviate
 from bot.core.action import Finding
 from bot.core.i18n import Text, join_texts
 from bot.core.names import NodeName
 
 _NONE_RUNNING = Text("No guest is running on {nodes}")
+_ALL_DOWN = Text("All guests on {nodes} are down: {guests}")
 _WILL_STOP = Text("HA is armed on {nodes}: fencing stops the guests there after {seconds} s without quorum")
 _KEEP_RUNNING = Text("HA is not armed on {nodes}, so running guests stay up")
 
 
 def with_guest_state(finding: Finding, facts: Facts) -> Finding:
-    """Append to a finding about lost quorum what is known about the guests."""
+    """Add to a finding about lost quorum what is known about the guests. Those that are down come first."""
     armed = armed_nodes(facts.ha, facts.lrm, facts.clocks)
     idle, at_risk, safe = [], [], []
     for node in facts.views.known_nodes:
@@ -28,9 +30,17 @@ def with_guest_state(finding: Finding, facts: Facts) -> Finding:
             at_risk.append(node)
         elif _is_watchdog_released(facts, node):
             safe.append(node)
-    groups = (_WILL_STOP, at_risk), (_NONE_RUNNING, idle), (_KEEP_RUNNING, safe)
+    down = [str(vmid) for node in idle for vmid in _guests_of(facts, node)]
+    lead = [_ALL_DOWN.format(nodes=", ".join(idle), guests=abbreviate(down))] if down else []
+    groups = (_WILL_STOP, at_risk), (_NONE_RUNNING, [] if down else idle), (_KEEP_RUNNING, safe)
     sentences = [text.format(nodes=", ".join(nodes), seconds=Ha.WATCHDOG_S) for text, nodes in groups if nodes]
-    return replace(finding, text=join_texts((finding.text, *sentences), ". ").with_code(finding.code))
+    return replace(finding, text=join_texts((*lead, finding.text, *sentences), ". ").with_code(finding.code))
+
+
+def _guests_of(facts: Facts, node: NodeName) -> list[int]:
+    usage = facts.usage_by_node.get(node)
+    guests = usage.guests if usage else {}
+    return sorted(vmid for vmid, guest in guests.items() if guest.node == node and not guest.is_template)
 
 
 def _is_watchdog_released(facts: Facts, node: NodeName) -> bool:

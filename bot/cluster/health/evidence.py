@@ -13,7 +13,8 @@ from bot.core.names import NodeName
 from bot.core.timeparse import format_timestamp
 
 ORDER = (Severity.BAD, Severity.WARNING, Severity.UNKNOWN, Severity.NOTE, Severity.GOOD)
-# Code prefixes, from the whole cluster to a dead node, guests and data, part of a node, and redundancy.
+_RESTARTS = ("guest.died-earlier", "ha.node-fenced", "node.unclean-restart", "node.out-of-memory")
+# Code prefixes, from the whole cluster to a dead node, guests and data, part of a node, redundancy, and the past.
 _IMPACT = (
     ("quorum.split-brain", "node.removed-returned", "guest.runs-twice"),
     ("quorum.lost", "quorum.blocked", "qdevice.vote-denied"),
@@ -22,6 +23,7 @@ _IMPACT = (
     (
         "ha.master-",
         "ha.service-",
+        "ha.awaiting-start",
         "ha.recovery-",
         "ceph.unresponsive",
         "ceph.error",
@@ -51,10 +53,9 @@ _IMPACT = (
         "ha.lrm-",
         "node.member-unreachable",
         "replication.",
-        "ha.node-fenced",
-        "node.unclean-restart",
-        "node.out-of-memory",
     ),
+    ("ceph.warning", "ceph.osd", "ha.standby-lrm-", "node.drained"),
+    _RESTARTS,
 )
 _PAST = ("link.flapping", "corosync.log-")
 _NOT_BROKEN_YET = frozenset({"cert.expiring", "cert.ca-expiring", "cert.signing-ca-expiring"})
@@ -114,6 +115,8 @@ def impact_rank(level: Severity, code: str, symptoms: tuple[str, ...] = ()) -> t
         (rank for rank, kind in enumerate(_IMPACT) if any(one.startswith(kind) for one in codes)), len(_IMPACT)
     )
     urgency = Severity.WARNING if code in _NOT_BROKEN_YET else level
+    if code in _RESTARTS:
+        impact = _IMPACT.index(_RESTARTS)
     if code.startswith(_PAST):
         impact = len(_IMPACT) + 1
     # A failure that has used up the margin puts the whole cluster at risk.

@@ -30,7 +30,7 @@ from bot.cluster.health.facts import Facts
 from bot.cluster.health.guest_copies import stray_copies
 from bot.cluster.health.ha_recovery import STUCK, check_moved_configs
 from bot.cluster.health.membership import OFF
-from bot.cluster.health.nodes import ENABLE
+from bot.cluster.health.nodes import ENABLE, STARTUP_S
 from bot.cluster.health.pinned_host_keys import STALE, stale_keys
 from bot.cluster.health.pmxcfs import hosts_fix
 from bot.cluster.health.resolutions import describe_ha_services
@@ -169,6 +169,7 @@ def _check_awaiting_start(facts: Facts, ha: Ha, configured: HaResources) -> Iter
     """Name the guests that are down in HA's state `started`, which they keep if their node boots before it is fenced."""
     running = {vmid for processes in facts.processes.by_node.values() for vmid in processes.kinds}
     down: dict[str, int] = {}
+    stuck: dict[str, list[str]] = {}
     for sid, (node, state) in sorted(ha.services.items()):
         resource = configured.by_sid.get(sid)
         if state != "started" or resource is None or resource.state in Ha.AT_REST:
@@ -176,11 +177,25 @@ def _check_awaiting_start(facts: Facts, ha: Ha, configured: HaResources) -> Iter
         if node not in facts.processes.by_node:  # the published status alone can be 10 s old
             continue
         for vmid in checks.ha_subject(node, [sid]).guests:
-            if vmid not in running and facts.cluster_usage.current_state(vmid) == "stopped":
+            if vmid in running or facts.cluster_usage.current_state(vmid) != "stopped":
+                continue
+            if _has_dead_lrm(facts, NodeName(node)):
+                stuck.setdefault(node, []).append(sid)
+            else:
                 down[sid] = vmid
+    for node, sids in sorted(stuck.items()):
+        text = _WITHOUT_LRM.format(n=len(sids), services=abbreviate(sids), node=node)
+        yield Finding(Severity.BAD, text, checks.CHECK_LRM.format(node=node), subject=checks.ha_subject(node, sids))
     if down:
         text = _AWAITING_START.format(n=len(down), services=abbreviate([*down], 12))
         yield Finding(Severity.WARNING, text, _AWAIT_START, subject=Subject(guests=tuple(sorted(down.values()))))
+
+
+def _has_dead_lrm(facts: Facts, node: NodeName) -> bool:
+    lrms = checks.from_main_partition(facts.views, facts.lrm)
+    if lrms is None or not facts.views.online(node) or facts.started_within(node, STARTUP_S):
+        return False
+    return lrms.with_clocks(facts.clocks).is_stale(node)
 
 
 def _check_stopped_resources(facts: Facts, configured: HaResources | None, strays: Container[int]) -> Iterator[Finding]:
@@ -293,6 +308,10 @@ _STOPPED_RESOURCES = Text(
     code="ha.guests-stopped",
 )
 _AWAITING_START = Text("{n} HA {n:guest is|guests are} stopped but should run: {services}", code="ha.awaiting-start")
+_WITHOUT_LRM = Text(
+    "{services} {n:is|are} down: HA is waiting for pve-ha-lrm on {node}, which no longer updates its status",
+    code="ha.service-without-lrm",
+)
 _AWAIT_START = Text("HA normally starts a guest within three minutes. If it does not, check /pve-cluster tasks")
 _END_COPY_FIRST = Text("The guest still runs on {node}. Do not clear the error until that copy has stopped")
 IN_MAINTENANCE = Text("{node} is in maintenance mode: HA places no guests on it", code="ha.left-in-maintenance")
@@ -428,7 +447,7 @@ HA_CHECK = declare(
     rollout_for={
         text.code: InRollout.WAIT
         for text in (
-            *(checks.LRM_STALE, checks.STANDBY_STALE, _AWAITING_START),
+            *(checks.LRM_STALE, checks.STANDBY_STALE, _AWAITING_START, _WITHOUT_LRM),
             *(checks.MASTER_STALE, checks.MASTER_MISSING, checks.MASTER_OFFLINE, checks.MASTER_STARTING),
         )
     },
@@ -465,6 +484,12 @@ HA_CHECK = declare(
             is_cluster_wide=True,
             is_severe=True,
             resolved=Text("{sid} is no longer in error state"),
+            outcome=describe_ha_services,
+        ),
+        Alert(
+            "ha-start",
+            {NODE: (_WITHOUT_LRM,)},
+            resolved=Text("No HA guest is waiting for pve-ha-lrm on {node}"),
             outcome=describe_ha_services,
         ),
         Alert(

@@ -21,6 +21,7 @@ from bot.core.units import MINUTE_US, SECOND_US
 from bot.services._measure_record import with_measures
 from bot.services.clock import host_clock
 from bot.services.monitoring import _early_polls, snapshot
+from bot.services.monitoring._outage_alert import follow_outage
 from bot.services.monitoring.incidents import (
     Incident,
     IncidentEntry,
@@ -192,8 +193,9 @@ class HealthMonitor:
             lease = replace(lease, memory=replace(lease.memory, meant=meant, suspected=suspected, ahead_us=ahead_us))
             if self.snapshots.keep(lease, now, [*transition_events(lease.cluster, before, lease.memory)]):
                 self.seen()
-                memory = add_impacts(add_power(lease.memory, now), now, self._cluster(lease.cluster), self.rules)
-                self._notify(replace(lease, memory=_apply_snoozes(memory, self.snoozes(lease.cluster))), watched)
+                memory = follow_outage(_apply_snoozes(lease.memory, self.snoozes(lease.cluster)), now)
+                memory = add_impacts(add_power(memory, now), now, self._cluster(lease.cluster), self.rules)
+                self._notify(replace(lease, memory=memory), watched)
         finally:
             self.snapshots.release(lease)
 
@@ -280,6 +282,11 @@ class HealthMonitor:
                 errors.append(JOB_FAILED)
                 updated = _as_overdue(incident)
             lease = replace(lease, memory=_replace_incident(lease.memory, incident, updated))
+        for incident in filter(_unretired, lease.memory.incidents):
+            if not self.snapshots.keep(lease):
+                return
+            updated = self._retire_earlier(lease.cluster, incident, watched)
+            lease = replace(lease, memory=_replace_incident(lease.memory, incident, updated))
         self.snapshots.keep(replace(lease, memory=_drop_resolved(lease.memory)))
         if errors:
             self.why[lease.cluster] = errors[0]
@@ -295,9 +302,6 @@ class HealthMonitor:
         is_severe = any(issue.is_severe for issue in incident.unannounced)
         if is_severe or (incident.unannounced and not is_quiet):
             return send(_as_new_message(incident, watched.mentions if is_severe else ()))
-        for ts in incident.earlier if incident.over_us is not None else ():
-            with suppress(MessageNotEditableError):
-                send(replace(incident, ts=ts))
         if incident.ts:
             with suppress(MessageNotEditableError):
                 return incident if incident.is_told else send(incident)
@@ -307,6 +311,22 @@ class HealthMonitor:
         if is_quiet and not any(line.trouble.is_severe for line in shown):
             return incident
         return send(_as_new_message(incident, ()))
+
+    def _retire_earlier(self, cluster: str, incident: Incident, watched: WatchSettings) -> Incident:
+        """Make the replaced messages point to the current one. After a failure, the next poll tries again."""
+        for ts in _unretired(incident):
+            try:
+                with suppress(MessageNotEditableError):
+                    self.notify(watched.channel, cluster, replace(incident, ts=ts, replaced_by=incident.ts))
+            except UserError as refused:
+                log.warning("replaced alert not edited", cluster=cluster, why=str(refused))
+                break
+            incident = replace(incident, retired=(*incident.retired, ts))
+        return incident
+
+
+def _unretired(incident: Incident) -> list[str]:
+    return [ts for ts in incident.earlier if ts not in incident.retired]
 
 
 def _is_pending(incident: Incident) -> bool:
@@ -329,9 +349,10 @@ def _is_overdue(incident: Incident) -> bool:
 
 
 def _as_new_message(incident: Incident, mentions: tuple[str, ...]) -> Incident:
-    earlier = (*incident.earlier, incident.ts)[-_EARLIER_MESSAGES_MAX:] if incident.ts else ()
+    recent = (*incident.earlier, incident.ts)[-_EARLIER_MESSAGES_MAX:] if incident.ts else ()
+    earlier = tuple(dict.fromkeys((*_unretired(incident), *recent)))
     lines = tuple(replace(line, is_due=False) for line in incident.lines)
-    return replace(incident, lines=lines, ts="", mentions=mentions, earlier=earlier)
+    return replace(incident, lines=lines, ts="", mentions=mentions, earlier=earlier, retired=())
 
 
 def _apply_snoozes(memory: MonitorState, snoozes: Sequence[Snooze]) -> MonitorState:
@@ -361,5 +382,6 @@ def _drop_resolved(memory: MonitorState) -> MonitorState:
     """Forget resolved incidents that need no message, and the oldest that were never posted. The ledger has them."""
     resolved = [incident for incident in memory.incidents if incident.over_us is not None]
     late = [*filter(_is_overdue, resolved)][-_LATE_MESSAGES_MAX:]
-    left = tuple(one for one in memory.incidents if one.over_us is None or (one.ts and not one.is_told) or one in late)
+    unedited = [incident for incident in resolved if (incident.ts and not incident.is_told) or _unretired(incident)]
+    left = tuple(incident for incident in memory.incidents if incident.over_us is None or incident in late + unedited)
     return replace(memory, incidents=left)

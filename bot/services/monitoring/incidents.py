@@ -8,6 +8,7 @@ from dataclasses import asdict, dataclass, field, replace
 from typing import Any
 
 from bot.approvals.repository import BOT
+from bot.cluster.health._open_measures import RECOVERY
 from bot.cluster.health.declaration import Resolution
 from bot.core.action import Json, Severity
 from bot.core.events import Event, EventType
@@ -42,8 +43,11 @@ class IncidentEntry:
         is_worse: Whether it is a worse state of an issue that was open, so that earlier snoozes do not cover it.
         note: Who snoozed or acknowledged it, and until when.
         is_due: Whether its snooze has ended, so that it needs a new message.
-        resolution: What was observed when it was resolved. None if an earlier release resolved it.
+        resolution: What was observed when it was resolved. None if an earlier release resolved it. An open issue
+            of an outage has one while it seems to be over.
         cleared: The guests that the issue names but no longer affects.
+        began_us: When its own incident began, if that was merged into a later one. The ledger names this time.
+        is_outdated: Whether later events have made its text untrue.
     """
 
     trouble: HealthIssue
@@ -56,6 +60,8 @@ class IncidentEntry:
     resolution: Resolution | None = field(default=None, kw_only=True)
     cleared: tuple[int, ...] = field(default=(), kw_only=True)
     power: ShownPower | None = field(default=None, kw_only=True)
+    began_us: int = field(default=0, kw_only=True)
+    is_outdated: bool = field(default=False, kw_only=True)
 
     @property
     def outcome(self) -> Resolution:
@@ -71,6 +77,8 @@ class NodeImpact:
         offers_recover: Whether plain `recover` is offered. It refuses a node that `is_on` according to its BMC.
         offers_fence: Whether `recover --fence` is offered instead.
         command: The offered command with its options. It is empty in an impact that an older version stored.
+        guests_down: How many of its guests should run and do not.
+        risks_data: Whether `text` tells of lost or outdated disks.
     """
 
     node: str
@@ -80,6 +88,8 @@ class NodeImpact:
     is_on: bool = field(default=False, kw_only=True)
     offers_fence: bool = field(default=False, kw_only=True)
     command: str = field(default="", kw_only=True)
+    guests_down: int = field(default=0, kw_only=True)
+    risks_data: bool = field(default=False, kw_only=True)
 
     @property
     def recover_command(self) -> str:
@@ -89,7 +99,7 @@ class NodeImpact:
 
 @dataclass(frozen=True)
 class Incident:
-    """Issues that appeared together and share one Slack message.
+    """Issues that appeared together, or belong to one outage, and share one Slack message.
 
     Attributes:
         verdict: The cluster's quorum when the incident last changed.
@@ -97,7 +107,10 @@ class Incident:
         is_told: Whether the message is up to date.
         impacts: One for each of its nodes that is dead now.
         mentions: The Slack IDs of the users and user groups that the message mentioned when it was posted.
-        earlier: The timestamps of its messages from before a snooze ended.
+        earlier: The timestamps of the messages that this one has replaced.
+        retired: Those of `earlier` that point to this one, or cannot be edited.
+        replaced_by: The current message's timestamp, in the copy that is sent to retire the message `ts`.
+        newer_disks: The nodes that hold newer disks of recovered guests.
     """
 
     began_us: int
@@ -108,6 +121,9 @@ class Incident:
     impacts: tuple[NodeImpact, ...] = ()
     mentions: tuple[str, ...] = field(default=(), kw_only=True)
     earlier: tuple[str, ...] = field(default=(), kw_only=True)
+    retired: tuple[str, ...] = field(default=(), kw_only=True)
+    replaced_by: str = field(default="", kw_only=True)
+    newer_disks: tuple[str, ...] = field(default=(), kw_only=True)
 
     @property
     def unannounced(self) -> list[HealthIssue]:
@@ -197,7 +213,9 @@ def update_incidents(
     ]
     unexpected = [issue for issue in new if issue.about not in meant and not is_excused(issue)]
     missed = tuple(dict.fromkeys(name for each in opened.values() for name in _absent(each, sight, is_excused)))
-    resolved = set(missed) & set(memory.missed)
+    # The alert for a node stays open until it can show what the node's recovery has left to do.
+    continued = {f"{OFF} {issue.subjects[0]}" for issue in new if issue.kind == RECOVERY}
+    resolved = (set(missed) & set(memory.missed)) - continued
     incidents = tuple(_resolve(one, resolved, sight) for one in known)
     confirmed = [
         IncidentEntry(one, memory.suspected[one.about], is_worse=one.about in opened)
@@ -220,10 +238,10 @@ def transition_events(cluster: str, before: MonitorState, after: MonitorState) -
     """Yield ledger events for the issues that opened or resolved between two states."""
     previous = {
         (incident.began_us, line.trouble.about): line.over_us
-        for incident in before.incidents
+        for incident in _unmerged(before)
         for line in incident.lines
     }
-    for incident in after.incidents:
+    for incident in _unmerged(after):
         new = [line for line in incident.lines if (incident.began_us, line.trouble.about) not in previous]
         over = [
             line
@@ -245,6 +263,16 @@ def transition_events(cluster: str, before: MonitorState, after: MonitorState) -
                 if kind is EventType.INCIDENT_OVER:
                     detail["resolution"] = _in_both_languages([line.outcome.text for line in lines])
                 yield Event(kind, BOT, cluster, outcome=str(incident.level), detail=detail)
+
+
+def _unmerged(state: MonitorState) -> Iterator[Incident]:
+    """Yield the incidents as they began, so that the events for the start and end of an issue name the same one."""
+    for incident in state.incidents:
+        by_start: dict[int, list[IncidentEntry]] = {}
+        for line in incident.lines:
+            by_start.setdefault(line.began_us or incident.began_us, []).append(line)
+        for began_us, lines in by_start.items():
+            yield replace(incident, began_us=began_us, lines=tuple(lines))
 
 
 def _in_both_languages(texts: list[Text]) -> Json:
@@ -316,7 +344,7 @@ def _resolve(incident: Incident, over: Collection[str], snapshot: HealthSnapshot
 def _describe(line: IncidentEntry, snapshot: HealthSnapshot) -> IncidentEntry:
     if line.over_us is None:
         return replace(line, cleared=cleared_guests(line.trouble, snapshot))
-    return replace(line, resolution=describe_resolution(line.trouble, snapshot), cleared=())
+    return replace(line, resolution=describe_resolution(line.trouble, snapshot), cleared=(), is_outdated=False)
 
 
 def _resolve_entry(line: IncidentEntry, over: Collection[str], at_us: int) -> IncidentEntry:
@@ -388,7 +416,7 @@ def _related_incident(incidents: tuple[Incident, ...], line: IncidentEntry) -> I
     last = next((one for one in incidents if one.began_us == line.since_us and one.over_us is None), None)
     if last is None or line.is_worse or rank(line.trouble.level) < rank(last.level):
         return None
-    alerted = [one.trouble for one in last.lines if not one.is_snoozed]
+    alerted = [one.trouble for one in last.lines if not (one.is_snoozed or one.began_us)]
     return last if any(one.is_severe >= line.trouble.is_severe for one in alerted) else None
 
 
@@ -419,7 +447,7 @@ def _decode_entry(document: dict[str, Any]) -> IncidentEntry:
 
 def _decode_incident(document: dict[str, Any]) -> Incident:
     lines = tuple(map(_decode_entry, document["lines"]))
-    ids = {name: tuple(document.get(name, ())) for name in ("mentions", "earlier")}
+    ids = {name: tuple(document.get(name, ())) for name in ("mentions", "earlier", "retired", "newer_disks")}
     impacts = tuple(
         NodeImpact(**{**one, "text": one["text"] and Text(**one["text"])}) for one in document.get("impacts", ())
     )

@@ -60,7 +60,9 @@ def add_impacts(
 def _dead_nodes(incident: Incident, current: HealthSnapshot) -> list[NodeName]:
     """Return the offline nodes that do not answer the bot either. One that answers may still run its guests."""
     issues = (line.trouble for line in incident.lines if line.over_us is None and line.trouble.kind == OFF)
-    return [NodeName(node) for issue in issues for node in issue.subjects if node in current.mute]
+    nodes = dict.fromkeys(NodeName(node) for issue in issues for node in issue.subjects)
+    online = current.observed.online if current.observed else {}
+    return [node for node in nodes if node in current.mute and not online.get(node)]
 
 
 def _is_on(incident: Incident, node: NodeName) -> bool:
@@ -71,7 +73,7 @@ def _is_on(incident: Incident, node: NodeName) -> bool:
 
 def _is_due(incident: Incident, node: NodeName, now_us: int) -> bool:
     last = next((impact for impact in incident.impacts if impact.node == node), None)
-    if last is None or last.is_on != _is_on(incident, node):
+    if last is None or (incident.ts and not incident.is_told) or last.is_on != _is_on(incident, node):
         return True
     return now_us - incident.began_us < _NEW_US or now_us - last.at_us >= _LATER_EVERY_US
 
@@ -110,7 +112,18 @@ def _describe(impact: NodeImpact, outage: Outage | None, *, may_recover: bool) -
         offers_recover=is_offered and not is_on,
         offers_fence=is_offered and is_on,
         command=outage.recover_command(fence=is_on),
+        guests_down=sum(not guest.is_idle for guest in outage.guests) + len(outage.unstarted),
+        risks_data=_risks_data(outage),
     )
+
+
+def _risks_data(outage: Outage) -> bool:
+    if any(not loss.is_unknown for loss in outage.storages.values()):
+        return True
+    if any(guest.old_volumes for guest in outage.recovered):
+        return True
+    down = (guest for guest in outage.guests if not guest.is_idle)
+    return any(guest.old_volumes or not (guest.has_data or guest.is_unchecked) for guest in down)
 
 
 def _update(

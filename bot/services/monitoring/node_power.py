@@ -5,13 +5,14 @@ from __future__ import annotations
 from dataclasses import replace
 
 from bot.cluster.health.power import PowerReading, describe_hardware
+from bot.core._clock_times import with_clock_times
 from bot.core.bmc import Power
 from bot.core.i18n import Text, join_texts
-from bot.core.timeparse import format_timestamp
 from bot.core.units import MINUTE_US
 from bot.services.monitoring.incidents import Incident, IncidentEntry, MonitorState, ShownPower
 from bot.services.monitoring.snapshot import QUORUM, SILENT_KINDS, HealthIssue, HealthSnapshot, freeze_text
 
+_BOOT_COMMANDS = ("power ", "return ")
 _KEEP_US = 10 * MINUTE_US  # how long a reading stands in for a BMC that has stopped responding
 
 
@@ -27,7 +28,7 @@ def _update(incident: Incident, current: HealthSnapshot) -> Incident:
 
 def _update_entry(line: IncidentEntry, current: HealthSnapshot) -> IncidentEntry:
     if line.over_us is None and line.trouble.kind == QUORUM:
-        return _update_advice(line, current)
+        return _withdraw_unconfirmed(line, current)
     if line.over_us is not None or line.trouble.kind not in SILENT_KINDS:
         return line
     node, shown = line.trouble.subjects[0], line.power
@@ -37,17 +38,18 @@ def _update_entry(line: IncidentEntry, current: HealthSnapshot) -> IncidentEntry
         return line
     if reading is None:  # the node responds, but is not back in the cluster
         return _restate(line, issue, issue.fix, None)
-    has_new_offer = issue.command.startswith("power ") and issue.command != line.trouble.command
+    may_withdraw = reading.state is not None and line.trouble.command.startswith(_BOOT_COMMANDS)
+    has_new_offer = issue.command != line.trouble.command and (may_withdraw or issue.command.startswith(_BOOT_COMMANDS))
     if shown and not has_new_offer and not _is_news(reading, shown, current.at_us):
         return replace(line, power=replace(shown, at_us=current.at_us)) if reading.state else line
     state = reading.state
     faults, has_events = (state.faults, state.events is not None) if state else (None, False)
     fix = issue.fix
     if state:
-        # An event's age counts from this time, because the message is not edited as it grows.
-        read_at = _READ_AT.format(at=format_timestamp(state.read_at_us or current.at_us))
-        parts = (_shorten_advice(issue, reading), read_at, *describe_hardware(state))
-        fix = freeze_text(join_texts(filter(None, parts), ". "))
+        parts = [*filter(None, (_shorten_advice(issue, reading), *describe_hardware(state)))]
+        fix = (
+            freeze_text(with_clock_times(join_texts(parts, ". "), state.read_at_us or current.at_us)) if parts else None
+        )
     return _restate(line, issue, fix, ShownPower(str(reading.power or ""), faults, has_events, current.at_us))
 
 
@@ -57,15 +59,18 @@ def _shorten_advice(issue: HealthIssue, reading: PowerReading) -> Text | None:
         return issue.fix
     if reading.power is not Power.OFF:
         return _MAY_RUN_GUESTS
-    return _BOOT_MAY_HARM if reading.may_harm else None
+    if reading.predecessor:
+        return _WAIT_FOR.format(node=reading.predecessor)
+    if not reading.may_harm:
+        return None
+    return _NOT_BY_HAND if issue.command.startswith("return ") else _BOOT_MAY_HARM
 
 
-def _update_advice(line: IncidentEntry, current: HealthSnapshot) -> IncidentEntry:
-    """Follow the safe way back to quorum, which depends on the missing nodes' power."""
-    for issue in current.troubles:
-        if issue.about == line.trouble.about and (current.power or line.trouble.command):
-            return replace(line, trouble=replace(line.trouble, fix=issue.fix, command=issue.command))
-    return replace(line, trouble=replace(line.trouble, command=""))  # this poll did not confirm it
+def _withdraw_unconfirmed(line: IncidentEntry, current: HealthSnapshot) -> IncidentEntry:
+    """Offer a way back to quorum only if this poll did, because it depends on the missing nodes' power."""
+    if any(issue.about == line.trouble.about for issue in current.troubles):
+        return line
+    return replace(line, trouble=replace(line.trouble, command=""))
 
 
 def _is_news(reading: PowerReading, shown: ShownPower, at_us: int) -> bool:
@@ -82,6 +87,7 @@ def _restate(line: IncidentEntry, issue: HealthIssue, fix: Text | None, power: S
     return replace(line, trouble=replace(line.trouble, text=text, fix=fix, command=issue.command), power=power)
 
 
-_READ_AT = Text("Read {at}")
 _MAY_RUN_GUESTS = Text("Its guests may still run")
+_WAIT_FOR = Text("Keep it off until {node} has rejoined")
+_NOT_BY_HAND = Text("Do not power it on by hand")
 _BOOT_MAY_HARM = Text("Powering it on may overwrite data or split the cluster")

@@ -40,6 +40,7 @@ from bot.cluster.pveceph import health as ceph_health
 from bot.cluster.quorum.views import ClusterViews
 from bot.cluster.quorum.votes import failure_tolerance
 from bot.commands._log_advice import logs_for_finding
+from bot.core._clock_times import with_clock_times
 from bot.core.action import NOT_QUERIED, Finding, FollowupReads, NoArgs, PerNode, Severity, Subject
 from bot.core.i18n import Text, join_texts, literal
 from bot.core.names import NodeName
@@ -176,6 +177,7 @@ class HealthSnapshot:
         planned: The issues that a planned power-off explains. They neither alert nor count as gone. Not stored.
         power: What the BMCs of the silent nodes report. Not stored.
         can_power_on: Whether nodes are silent, all with a BMC that responds. Not stored.
+        newer_disks: The nodes that hold newer disks of recovered guests. Not stored.
     """
 
     at_us: int
@@ -190,6 +192,7 @@ class HealthSnapshot:
     planned: tuple[HealthIssue, ...] = field(default=(), kw_only=True, compare=False)
     power: Mapping[str, PowerReading] = field(default_factory=dict, kw_only=True, compare=False)
     can_power_on: bool = field(default=False, kw_only=True, compare=False)
+    newer_disks: tuple[str, ...] = field(default=(), kw_only=True, compare=False)
 
     def may_still_have(self, about: str, nodes: Sequence[str] = ()) -> bool:
         """Return whether an issue persists, got worse or could not be checked. Missing data never resolves it.
@@ -229,6 +232,8 @@ class HealthSnapshot:
 
     def _is_unverified(self, kind: str, names: list[str]) -> bool:
         """Return whether a node involved did not answer. An issue with a whole link involves every node."""
+        if kind in SILENT_KINDS and self.observed and self.observed.online.get(names[0]):
+            return False  # a member whose /etc/pve hangs fails some reads
         is_whole_link = kind in {"link", "cut", "mtu"} and len(names) == 1
         return bool(self.mute) if is_whole_link else not {*names}.isdisjoint(self.mute)
 
@@ -242,6 +247,7 @@ class HealthSnapshot:
             document["planned"],
             document["power"],
             document["can_power_on"],
+            document["newer_disks"],
         )
         return json.dumps(document)
 
@@ -287,7 +293,9 @@ def build_snapshot(facts: Facts, at_us: int, runs: Sequence[Request] = ()) -> He
     cluster = facts.views
     verdicts = {
         line: Verdict(
-            report.level, freeze_text(dated_headline(report)), summary=report.summary and freeze_text(report.summary)
+            report.level,
+            freeze_text(with_clock_times(dated_headline(report), at_us)),
+            summary=report.summary and freeze_text(report.summary),
         )
         for line, report in reports.items()
     }
@@ -306,6 +314,7 @@ def build_snapshot(facts: Facts, at_us: int, runs: Sequence[Request] = ()) -> He
         problems = [finding for finding in findings[LINKS] if finding.level is Severity.BAD]
         if absences and problems and all(planned.intersection(issue_keys(finding)) for finding in problems):
             verdicts[LINKS] = Verdict(Severity.WARNING, freeze_text(without_evidence(absences[0].text)))
+    findings = {line: tuple(_dated(finding, at_us) for finding in reported) for line, reported in findings.items()}
     issues = [_with_power(issue, findings[STATUS]) for issue in _distinct_issues(findings, cluster)]
     unchecked = tuple(dict.fromkeys(_unchecked(facts, findings[STATUS])))
     return HealthSnapshot(
@@ -321,7 +330,13 @@ def build_snapshot(facts: Facts, at_us: int, runs: Sequence[Request] = ()) -> He
         planned=tuple(issue for issue in issues if issue.about in planned),
         power={str(node): reading for node, reading in power_readings(facts).items()},
         can_power_on=can_power_on_all(reports[STATUS].data),
+        newer_disks=tuple(sorted({disk.node for disk in cluster.measures.newer_disks})),
     )
+
+
+def _dated(finding: Finding, at_us: int) -> Finding:
+    fix = finding.fix and with_clock_times(finding.fix, at_us)
+    return replace(finding, text=with_clock_times(finding.text, at_us), fix=fix)
 
 
 def _with_power(issue: HealthIssue, findings: Sequence[Finding]) -> HealthIssue:

@@ -2,25 +2,30 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
 from dataclasses import dataclass, replace
+from enum import IntEnum, auto
 
 from slack_sdk import WebClient
 from slack_sdk.errors import SlackApiError, SlackClientError
 
 from bot.cluster.ha.checks import AWAIT_FENCING
+from bot.cluster.health.brief import is_data_risk
 from bot.cluster.packages.summaries import abbreviate
 from bot.core._stored_sentences import FENCING_ADVICE
 from bot.core.action import Finding, Severity
 from bot.core.attachments import NavButton
-from bot.core.i18n import Language, Text, UserError, join_texts
+from bot.core.i18n import Language, Text, UserError
 from bot.core.units import SECOND_US
+from bot.services.monitoring._outage_alert import is_outage, topic_of
 from bot.services.monitoring.health_monitor import MessageNotEditableError
-from bot.services.monitoring.incidents import Incident, IncidentEntry
-from bot.services.monitoring.snapshot import MARGIN, OFF
+from bot.services.monitoring.incidents import Incident, IncidentEntry, NodeImpact
+from bot.services.monitoring.snapshot import MARGIN, OFF, QUORUM
 from bot.services.monitoring.snoozes import ACK, SNOOZE, command_for
 from bot.slack.api.errors import BAD_BLOCKS, PermanentError, classify_error, parse_failure
+from bot.slack.outbound.delivery import with_link
 from bot.slack.views import block_kit
+from bot.slack.views._phone_height import estimate_height_px
 from bot.slack.views.block_kit import Block, Object
 from bot.slack.views.notification import NOTIFICATION_MAX, shorten
 
@@ -28,6 +33,29 @@ LINES_MAX = 20
 DEAD_NODES_MAX = 3
 _FIXES_MAX = 3
 _TEXT_MAX_BYTES = 4_000  # of chat.update
+_HEIGHT_MAX_PX = 690
+_GUESTS_DOWN = frozenset({"ha-start", "ha-error", "ha-recovery", "guest-died", "start-failed"})
+
+
+class _Priority(IntEnum):
+    """The order in which the parts of an outage's alert get room."""
+
+    ESSENTIAL = auto()
+    NEWS = auto()
+    ISSUE = auto()
+    STATE = auto()
+    ADVICE = auto()
+    HISTORY = auto()
+
+
+@dataclass(frozen=True, eq=False)
+class _Part:
+    """Lines that are shown or left out together. An issue that is left out is counted, and takes its details along."""
+
+    blocks: list[Block]
+    priority: _Priority
+    is_issue: bool = False
+    detail_of: _Part | None = None
 
 
 @dataclass(frozen=True)
@@ -49,6 +77,8 @@ class IncidentPublisher:
         """
         self.require_ours(channel)
         message = {"channel": channel, **render_incident(cluster, incident, self.language)}
+        if incident.replaced_by:
+            message = self._link_to(message, channel, incident.replaced_by)
         try:
             try:
                 return self._send(message, incident.ts)
@@ -62,6 +92,14 @@ class IncidentPublisher:
                 raise MessageNotEditableError(text) from error
             raise UserError(text) from error
 
+    def _link_to(self, message: Object, channel: str, ts: str) -> Object:
+        """Do without the link if need be: removing the buttons matters more."""
+        try:
+            url = str(self.client.chat_getPermalink(channel=channel, message_ts=ts)["permalink"])
+        except (SlackClientError, OSError):
+            return message
+        return {**message, "blocks": with_link(message, url, _OPEN_CURRENT.render(self.language))["blocks"]}
+
     def _send(self, message: Object, ts: str) -> str:
         if not ts:
             return str(self.client.api_call("chat.postMessage", json=message)["ts"])
@@ -71,14 +109,13 @@ class IncidentPublisher:
 
 def render_incident(cluster: str, incident: Incident, language: Language) -> Object:
     """Return the text and blocks of an incident's message."""
-    is_open = incident.over_us is None
-    ongoing = [line for line in _ranked(incident) if line.over_us is None]
-    report = _render_report(cluster, incident, language)
-    buttons = [
-        *block_kit.navigation_buttons(_buttons(cluster, incident, ongoing) if is_open else (), language),
-        *block_kit.navigation_buttons(_snooze_buttons(cluster, ongoing), language),
-    ]
-    mentions = _render_mentions(incident.mentions if is_open else ())
+    buttons = _render_buttons(cluster, incident, language) if _is_live(incident) else []
+    mentions = _render_mentions(incident.mentions if _is_live(incident) else ())
+    parts = _report_parts(cluster, incident, language)
+    if is_outage(incident):
+        report = _fit_to_phone(parts, [*mentions, *buttons], language)
+    else:
+        report = _assemble(parts, parts, language)
     # Mentions are the only markup. They come from the configuration, and are added after escaping.
     markup = "".join(f"\n{part.text}" for part in mentions)
     words = block_kit.escape("\n".join(part.text for part in (*report, *buttons)))
@@ -88,54 +125,95 @@ def render_incident(cluster: str, incident: Incident, language: Language) -> Obj
 
 def _render_plain(cluster: str, incident: Incident, language: Language) -> Object:
     """Return the message without blocks. Its text is then all that Slack shows."""
-    mentions = _render_mentions(incident.mentions if incident.over_us is None else ())
+    mentions = _render_mentions(incident.mentions if _is_live(incident) else ())
     markup = "".join(f"\n{part.text}" for part in mentions)
-    words = block_kit.escape("\n".join(part.text for part in _render_report(cluster, incident, language)))
+    parts = _report_parts(cluster, incident, language)
+    words = block_kit.escape("\n".join(block.text for block in _assemble(parts, parts, language)))
     room_bytes = _TEXT_MAX_BYTES - len(f" …{markup}".encode())
     fitting = words.encode()[:room_bytes].decode(errors="ignore")
     return {"text": shorten(words, len(fitting)) + markup, "blocks": [], "mrkdwn": bool(mentions)}
 
 
-def _render_report(cluster: str, incident: Incident, language: Language) -> list[Block]:
-    lines, is_open = _ranked(incident), incident.over_us is None
-    impacts = [impact.text for impact in incident.impacts if impact.text] if is_open else []
-    leading = impacts if lines[0].trouble.kind == OFF else []
-    ongoing = [line for line in lines if line.over_us is None]
-    states_margin = bool(leading) and any(line.trouble.kind == MARGIN for line in ongoing)
-    shown = block_kit.merge_rich_text(
-        [
-            *(
-                part
-                for text in ([] if leading else impacts[:DEAD_NODES_MAX])
-                for part in block_kit.title(text, language)
-            ),
-            *(_render_below_impact(lines, language) if leading else _render_issues(lines[1:], language)),
-            *([] if states_margin else block_kit.pairs(((CLUSTER_LABEL, incident.verdict),), language)),
-            *_render_replacement_note(incident, language),
-        ]
-    )
-    head = _render_impacts(cluster, leading, lines[0], language) or _render_headline(
-        cluster, incident, lines[0], language
-    )
-    return [*head, *shown]
+def _is_live(incident: Incident) -> bool:
+    return incident.over_us is None and not incident.replaced_by
 
 
-def _render_below_impact(lines: list[IncidentEntry], language: Language) -> list[Block]:
-    """Render the issues without what the headline about a dead node has said."""
-    shown = []
-    for line in lines:
-        if line.trouble.kind == MARGIN:
-            shown.append(replace(line, trouble=replace(line.trouble, fix=None)))
-        elif not _only_awaits_ha(line):
-            shown.append(line)
-    advice = (_LEAVE_TO_HA,) if len(shown) < len(lines) else ()
-    return [*block_kit.next_steps(advice, language), *_render_issues(shown, language)]
+def _fit_to_phone(parts: list[_Part], footer: list[Block], language: Language) -> list[Block]:
+    """Keep the essential parts whatever their height, and add the others that fit, the most important first."""
+    kept: list[_Part] = []
+    for part in sorted(parts, key=lambda part: part.priority):
+        if part.detail_of and part.detail_of not in kept:
+            continue
+        height_px = estimate_height_px([*_assemble(parts, [*kept, part], language), *footer])
+        if part.priority is _Priority.ESSENTIAL or height_px <= _HEIGHT_MAX_PX:
+            kept.append(part)
+    return _assemble(parts, kept, language)
+
+
+def _assemble(parts: list[_Part], kept: list[_Part], language: Language) -> list[Block]:
+    """Join the kept parts in their order, and count the other issues after the last one."""
+    issues = [part for part in parts if part.is_issue]
+    listed = sorted((part for part in issues if part in kept), key=lambda part: part.priority)[:LINES_MAX]
+    left_out = set(issues).difference(listed)
+    issue_parts = [part for part in parts if (part.detail_of or part).is_issue]
+    blocks = []
+    for part in parts[1:]:
+        if part in kept and (part.detail_of or part) not in left_out:
+            blocks += part.blocks
+        if left_out and part is issue_parts[-1]:
+            blocks += block_kit.title(MORE.format(count=len(left_out)), language)
+    return [*parts[0].blocks, *block_kit.merge_rich_text(blocks)]
+
+
+def _report_parts(cluster: str, incident: Incident, language: Language) -> list[_Part]:
+    """Return all that the message can say, starting with its headline."""
+    if incident.replaced_by:
+        return [_Part(block_kit.paragraph(_REPLACED.format(cluster=cluster).render(language)), _Priority.ESSENTIAL)]
+    lines = _ranked(incident)
+    impacts = [impact for impact in _dead_nodes(incident) if impact.text]
+    states_margin = False
+    if impacts and lines[0].trouble.kind == OFF:
+        parts = [_Part(_render_impacts(cluster, impacts, lines[0], language), _Priority.ESSENTIAL)]
+        parts += _impact_parts(impacts, language) if len(impacts) > 1 else []
+        if any(map(_only_awaits_ha, lines)):
+            parts.append(_Part(block_kit.next_steps((_LEAVE_TO_HA,), language), _Priority.NEWS))
+        lines = [_without_margin_advice(line) for line in lines if not _only_awaits_ha(line)]
+        states_margin = any(line.trouble.kind == MARGIN and _is_ongoing(line) for line in lines)
+    else:
+        parts = [*_headline_parts(cluster, incident, lines.pop(0), language), *_impact_parts(impacts, language)]
+    parts += _issue_parts(incident, lines, language)
+    if incident.newer_disks and incident.over_us is None:
+        warning = _NEWER_DISKS.format(nodes=abbreviate(incident.newer_disks))
+        parts.append(_Part(block_kit.paragraph(warning.render(language)), _Priority.ESSENTIAL))
+    if not states_margin:
+        parts.append(_Part(block_kit.pairs(((CLUSTER_LABEL, incident.verdict),), language), _Priority.STATE))
+    return [*parts, _Part(_render_replacement_note(incident, language), _Priority.HISTORY)]
+
+
+def _dead_nodes(incident: Incident) -> list[NodeImpact]:
+    return sorted(incident.impacts, key=lambda impact: -impact.guests_down) if incident.over_us is None else []
+
+
+def _impact_parts(impacts: list[NodeImpact], language: Language) -> Iterator[_Part]:
+    for impact in sorted(impacts, key=lambda impact: not impact.risks_data)[:DEAD_NODES_MAX]:
+        if impact.text:
+            usual = _Priority.NEWS if impact.guests_down else _Priority.HISTORY
+            priority = _Priority.ESSENTIAL if impact.risks_data else usual
+            yield _Part(block_kit.paragraph(impact.text.render(language)), priority)
+
+
+def _without_margin_advice(line: IncidentEntry) -> IncidentEntry:
+    return replace(line, trouble=replace(line.trouble, fix=None)) if line.trouble.kind == MARGIN else line
+
+
+def _is_ongoing(line: IncidentEntry) -> bool:
+    return line.over_us is None and line.resolution is None and not line.is_outdated
 
 
 def _only_awaits_ha(line: IncidentEntry) -> bool:
     """Return whether nothing obstructs HA's recovery. Only the advice tells, and it is stored without a code."""
     issue = line.trouble
-    if issue.kind != "ha-fence" or line.over_us is not None or issue.fix is None:
+    if issue.kind != "ha-fence" or not _is_ongoing(line) or issue.fix is None:
         return False
     return any(FENCING_ADVICE.matches(issue.fix, AWAIT_FENCING.format(node=node)) for node in issue.subjects)
 
@@ -158,6 +236,14 @@ def _render_mentions(ids: tuple[str, ...]) -> list[Block]:
     return [block_kit.rich(*spans[:-1], text=markup)]
 
 
+def _render_buttons(cluster: str, incident: Incident, language: Language) -> list[Block]:
+    ongoing = [*filter(_is_ongoing, _ranked(incident))]
+    return [
+        *block_kit.navigation_buttons(_buttons(cluster, incident, ongoing), language),
+        *block_kit.navigation_buttons(_snooze_buttons(cluster, ongoing), language),
+    ]
+
+
 def _snooze_buttons(cluster: str, ongoing: list[IncidentEntry]) -> tuple[NavButton, ...]:
     """Offer Acknowledge for the issues that nobody has taken, and Snooze for those that still alert."""
     offers = (
@@ -173,69 +259,136 @@ def _snooze_buttons(cluster: str, ongoing: list[IncidentEntry]) -> tuple[NavButt
 
 def _buttons(cluster: str, incident: Incident, ongoing: list[IncidentEntry]) -> tuple[NavButton, ...]:
     """Each runs with the permissions of the user who clicks it."""
-    dead = incident.impacts[:DEAD_NODES_MAX]
-    fixes = [*dict.fromkeys(line.trouble.command for line in ongoing if line.trouble.command)][:_FIXES_MAX]
-    fences = {impact.recover_command: impact.node for impact in dead if impact.offers_fence}
-    commands = [
-        *((_FENCE.format(node=fences[fix]), fix) for fix in fixes if fix in fences),
-        *((IMPACT.format(node=one.node), f"impact {one.node}") for one in dead),
-        *((RECOVER.format(node=one.node), one.recover_command) for one in dead if one.offers_recover),
-        *((block_kit.COMMAND_LABEL.format(line=fix), fix) for fix in fixes if fix not in fences),
-        (DIAGNOSE, "diagnose"),
-    ]
-    return tuple(NavButton(label, f"{line} --cluster {cluster}") for label, line in commands)
+    dead = _dead_nodes(incident)[:DEAD_NODES_MAX]
+    labels = {impact.recover_command: _FENCE.format(node=impact.node) for impact in dead if impact.offers_fence}
+    if len(dead) > 1:
+        labels["impact"] = _IMPACT_OF_ALL
+    elif dead:
+        labels[f"impact {dead[0].node}"] = IMPACT.format(node=dead[0].node)
+    labels |= {impact.recover_command: RECOVER.format(node=impact.node) for impact in dead if impact.offers_recover}
+    commands = dict.fromkeys(line.trouble.command for line in ongoing)
+    fixes = [command for command in commands if command and command not in labels]
+    if is_outage(incident):  # the room goes to the steps that end it
+        fixes = [command for command in fixes if not command.startswith("logs ")] or fixes[:1]
+        fixes.sort(key=lambda command: not command.startswith(("expected ", "return ")))
+    for command in fixes[:_FIXES_MAX]:
+        labels |= _label_fix(command, incident)
+    labels["diagnose"] = DIAGNOSE
+    return tuple(NavButton(label, f"{command} --cluster {cluster}") for command, label in labels.items())
 
 
-def _render_impacts(cluster: str, impacts: list[Text], worst: IncidentEntry, language: Language) -> list[Block]:
-    if not impacts:
-        return []
-    what = join_texts(impacts[:DEAD_NODES_MAX], ". ")
-    return block_kit.headline(worst.trouble.level, ONGOING.format(cluster=cluster, what=what), language)
+def _label_fix(command: str, incident: Incident) -> dict[str, Text]:
+    """Return the label of a command, and of its variant that overwrites nothing."""
+    match command.split():
+        case ["return", node] if not node.startswith("-"):
+            labels = {command: _RETURN.format(node=node)}
+            if node in incident.newer_disks:
+                labels[f"{command} --keep-disks"] = _RETURN_KEEPING_DISKS.format(node=node)
+            return labels
+        case ["return", node, "--keep-disks"]:
+            return {command: _RETURN_KEEPING_DISKS.format(node=node)}
+    return {command: block_kit.COMMAND_LABEL.format(line=command)}
+
+
+def _render_impacts(cluster: str, impacts: list[NodeImpact], worst: IncidentEntry, language: Language) -> list[Block]:
+    summary = impacts[0].text
+    if len(impacts) > 1:
+        guests = sum(impact.guests_down for impact in impacts)
+        nodes = abbreviate(sorted(impact.node for impact in impacts), DEAD_NODES_MAX)
+        summary = (_NODES_DOWN_WITH_GUESTS if guests else _NODES_DOWN).format(nodes=nodes, n=guests)
+    return block_kit.headline(worst.trouble.level, ONGOING.format(cluster=cluster, what=summary), language)
+
+
+def _current_lines(incident: Incident) -> list[IncidentEntry]:
+    """Return one entry for each topic, without those that later events have overtaken."""
+    if not is_outage(incident):
+        return [*incident.lines]
+    open_last = sorted(incident.lines, key=lambda line: line.over_us is None)
+    latest = [*{topic_of(line.trouble): line for line in open_last}.values()]
+    if incident.over_us is not None:
+        return latest
+    lines = []
+    for line in latest:
+        is_before_worsening = line.over_us is not None and line.over_us < incident.began_us
+        is_in_verdict = line.trouble.kind in {QUORUM, MARGIN}
+        is_old_news = not _is_ongoing(line) and (is_in_verdict or (is_before_worsening and line.outcome.is_healthy))
+        if not (line.is_outdated or is_old_news):
+            lines.append(line)
+    return lines or latest
 
 
 def _ranked(incident: Incident) -> list[IncidentEntry]:
-    """Sort by impact, with snoozed and then resolved issues last. Consequences follow the failure that caused them."""
-    causes = [line.trouble.impact for line in incident.lines if line.trouble.kind in {OFF, "qdevice"}]
+    """Sort by impact, with snoozed and then resolved issues last. Consequences follow the failure that caused them.
+
+    A dead node whose guests run elsewhere follows the guests that are down.
+    """
+    lines = _current_lines(incident)
+    ongoing = [line.trouble for line in lines if _is_ongoing(line)]
+    causes = [line.trouble.impact for line in lines if line.trouble.kind in {OFF, "qdevice"}]
+    guests_down = [issue.impact for issue in ongoing if issue.kind in _GUESTS_DOWN]
+    emptied = {f"{OFF} {impact.node}" for impact in incident.impacts if impact.text and not impact.guests_down}
 
     def key(line: IncidentEntry) -> tuple[object, ...]:
-        follows = line.trouble.kind in {MARGIN, "ha-fence"} and bool(causes)
-        impact = max(line.trouble.impact, min(causes)) if follows else line.trouble.impact
-        if line.over_us is not None:
-            return True, line.outcome.is_healthy, impact, follows
-        return False, line.is_snoozed, impact, follows
+        ahead = causes if line.trouble.kind in {MARGIN, "ha-fence"} else []
+        if line.trouble.about in emptied:
+            ahead = guests_down
+        impact = max(line.trouble.impact, min(ahead)) if ahead else line.trouble.impact
+        if not _is_ongoing(line):
+            return True, line.outcome.is_healthy, impact, bool(ahead)
+        return False, line.is_snoozed, impact, bool(ahead)
 
-    return sorted(incident.lines, key=key)
+    return sorted(lines, key=key)
 
 
-def _render_headline(cluster: str, incident: Incident, worst: IncidentEntry, language: Language) -> list[Block]:
-    """Render the opening lines, which are all that a phone notification shows."""
-    if incident.over_us is None:
+def _headline_parts(cluster: str, incident: Incident, worst: IncidentEntry, language: Language) -> list[_Part]:
+    """Return the opening lines, which are all that a phone notification shows."""
+    if worst.over_us is None and worst.resolution is None:
         issue = worst.trouble
         text = ONGOING.format(cluster=cluster, what=issue.text).with_code(issue.code)
-        head = block_kit.headline(issue.level, text, language)
-        return [*head, *block_kit.next_steps((issue.fix,) if issue.fix else (), language), *_note(worst, language)]
-    lasted = _minutes(incident.over_us - min(line.since_us for line in incident.lines))
-    when = (RECOVERED if worst.outcome.is_healthy else _ENDED).format(minutes=lasted)
+        advice = block_kit.next_steps((issue.fix,) if issue.fix else (), language)
+        return [
+            _Part(block_kit.headline(issue.level, text, language), _Priority.ESSENTIAL),
+            _Part(advice, _Priority.NEWS if issue.command else _Priority.ESSENTIAL),
+            _Part(_note(worst, language), _Priority.NEWS),
+        ]
+    level, when = Severity.NOTE, _UNCONFIRMED
+    if incident.over_us is not None:
+        lasted = _minutes(incident.over_us - min(line.since_us for line in incident.lines))
+        level = _resolved_level(worst)
+        when = (RECOVERED if worst.outcome.is_healthy else _ENDED).format(minutes=lasted)
     text = _OVER.format(cluster=cluster, what=worst.outcome.text, when=when)
-    return block_kit.headline(_resolved_level(worst), text, language)
+    return [_Part(block_kit.headline(level, text, language), _Priority.ESSENTIAL)]
 
 
 def _resolved_level(line: IncidentEntry) -> Severity:
     return Severity.GOOD if line.outcome.is_healthy else Severity.NOTE
 
 
-def _render_issues(lines: list[IncidentEntry], language: Language) -> list[Block]:
-    found = [
-        part
-        for line in lines[:LINES_MAX]
-        for part in (*block_kit.finding(_finding(line), language), *_note(line, language))
-    ]
-    left_out = len(lines) - LINES_MAX
-    return [*found, *(block_kit.title(MORE.format(count=left_out), language) if left_out > 0 else [])]
+def _issue_parts(incident: Incident, lines: list[IncidentEntry], language: Language) -> Iterator[_Part]:
+    """Yield each issue and its details. The first of each kind of risk to data is essential."""
+    risks = set()
+    for line in lines:
+        finding = _finding(line)
+        if not _is_ongoing(line):
+            priority = _Priority.HISTORY if line.outcome.is_healthy else _Priority.STATE
+        elif is_data_risk(finding) and finding.code not in risks:
+            risks.add(finding.code)
+            priority = _Priority.ESSENTIAL
+        else:
+            priority = _Priority.ISSUE if line.began_us or line.is_snoozed else _Priority.NEWS
+        is_counted = _is_ongoing(line) or incident.over_us is not None or not is_outage(incident)
+        statement = _Part(block_kit.finding(replace(finding, fix=None), language), priority, is_issue=is_counted)
+        yield statement
+        # The advice for a silent node warns of what its power state allows.
+        advice_priority = _Priority.ISSUE if line.power else _Priority.ADVICE
+        if finding.fix:
+            yield _Part(block_kit.next_steps((finding.fix,), language), advice_priority, detail_of=statement)
+        if note := _note(line, language):
+            yield _Part(note, _Priority.STATE, detail_of=statement)
 
 
 def _note(line: IncidentEntry, language: Language) -> list[Block]:
-    if line.over_us is not None:
+    if not _is_ongoing(line):
         return []
     guests = abbreviate([*map(str, line.cleared)])
     cleared = block_kit.paragraph(_CLEARED.format(guests=guests).render(language)) if line.cleared else []
@@ -247,6 +400,8 @@ def _note(line: IncidentEntry, language: Language) -> list[Block]:
 
 def _finding(line: IncidentEntry) -> Finding:
     issue = line.trouble
+    if line.over_us is None and line.resolution:
+        return Finding(Severity.NOTE, line.resolution.text.with_code(RESOLVED.code))
     if line.over_us is None:
         return Finding(issue.level, issue.text.with_code(issue.code or "watch.ongoing"), issue.fix)
     minutes = _minutes(line.over_us - line.since_us)
@@ -263,6 +418,15 @@ SNOOZE_LABEL = Text("Snooze")
 IMPACT = Text("Impact of {node}")
 RECOVER = Text("Recover {node}")
 _FENCE = Text("Fence and recover {node}")
+_IMPACT_OF_ALL = Text("Impact")
+_RETURN = Text("Return {node} to service")
+_RETURN_KEEPING_DISKS = Text("Return {node}, keep its disks")
+_NEWER_DISKS = Text("⚠️ Recovered guests have newer data on {nodes}. A boot or a sync can overwrite it")
+_NODES_DOWN = Text("{nodes} are down")
+_NODES_DOWN_WITH_GUESTS = Text("{nodes} are down with {n} {n:guest|guests}")
+_UNCONFIRMED = Text("still being watched")
+_REPLACED = Text("{cluster}: a newer message below has replaced this alert.")
+_OPEN_CURRENT = Text("Open the current alert")
 _LEAVE_TO_HA = Text("HA needs 2 to 3 min. Do not start or move HA guests by hand")
 ONGOING = Text("{cluster}: {what}")
 RECOVERED = Text("recovered after {minutes} min")

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from dataclasses import replace
 from unittest.mock import Mock
 
@@ -18,6 +19,7 @@ from bot.services.monitoring.snapshot import HealthIssue
 from bot.slack.api.client import sync_client
 from bot.slack.outbound.incidents import IncidentPublisher, render_incident
 from bot.slack.views.notification import NOTIFICATION_MAX
+from tests.demo.request_cards import blocks_text
 from tests.slack.bot_helpers import settings_of
 
 
@@ -45,7 +47,9 @@ def test_long_incident_is_truncated_with_omitted_count(lines: int, over_us: int 
     message = render_incident("pve-prod", incident(lines, over_us=over_us), language)
     assert lint_blocks(message["blocks"], "message") == []
     assert 0 < len(str(message["text"])) <= NOTIFICATION_MAX
-    assert (" 29 " in str(message["blocks"])) is (lines == 50)
+    text = blocks_text([block for block in message["blocks"] if block["type"] != "actions"])
+    omitted = sum(map(int, re.findall(r"… \w+ (\d+)", text)))
+    assert text.count("x" * 57) + omitted == lines
     assert "<!here>" not in str(message["text"])
 
 
@@ -61,6 +65,17 @@ def test_incident_message_is_updated_in_place(local_slack: LocalSlack) -> None:
     assert publisher.publish("C0OPS", "pve-prod", incident(over_us=120_000_001, ts=ts)) == ts
     (message,) = local_slack.on_loop(lambda: list(local_slack.workspace.messages))
     assert "recovered after 2 min" in message.text
+
+
+@pytest.mark.parametrize("is_deleted", [False, True])
+def test_replaced_message_has_a_link_instead_of_buttons(local_slack, is_deleted):
+    publisher = IncidentPublisher(sync_client(settings_of(local_slack)), ours)
+    old = publisher.publish("C0OPS", "pve-prod", incident())
+    new = "1.000001" if is_deleted else publisher.publish("C0OPS", "pve-prod", incident(2))
+    publisher.publish("C0OPS", "pve-prod", replace(incident(ts=old), replaced_by=new))
+    blocks = str(local_slack.on_loop(lambda: list(local_slack.workspace.messages))[0].blocks)
+    assert "button" not in blocks
+    assert (f"/p{new.replace('.', '')}" in blocks) is not is_deleted
 
 
 def test_deleted_message_is_not_editable(local_slack: LocalSlack) -> None:

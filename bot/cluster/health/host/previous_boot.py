@@ -11,6 +11,7 @@ from bot.cluster.health.evidence import log_evidence, with_evidence, without_evi
 from bot.cluster.health.facts import Facts
 from bot.cluster.health.restarts import loss_lines
 from bot.cluster.host.previous_boot import REPORTED_S, PreviousBoot
+from bot.core._clock_times import as_age
 from bot.core.action import Finding, Severity
 from bot.core.ages import format_age
 from bot.core.i18n import Text, join_texts
@@ -35,9 +36,8 @@ def _check(facts: Facts, node: NodeName, boot: PreviousBoot) -> Iterator[Finding
 def _describe_restart(facts: Facts, node: NodeName, boot: PreviousBoot) -> Finding:
     # The quotation is part of the text, because alerts omit the evidence.
     cause = _quote_causes(boot)
-    text = _RESTARTED.format(
-        node=node, age=format_age(boot.uptime_s), at=format_timestamp(boot.booted_us), cause=cause, boot=boot
-    )
+    when = _AGE_AND_TIME.format(age=format_age(boot.uptime_s), at=format_timestamp(boot.booted_us))
+    text = _RESTARTED.format(node=node, when=as_age(when, boot.uptime_s), cause=cause, boot=boot)
     evidence = [log_evidence(node, sign) for sign in boot.signs[1 : 1 + _FURTHER_SIGNS]]
     losses = sorted(loss_lines(facts, node).items())[:1]
     evidence += (log_evidence(witness, lines[0], _NOTICED.format(node=node)) for witness, lines in losses)
@@ -80,7 +80,9 @@ def with_power_cut(finding: Finding, request_id: str, cut_us: int) -> Finding | 
     if boot.signs:
         cause = join_texts((cause, _LOGGED.format(line=boot.signs[0].text[:200])), ". ")
     fix = _READ_REQUEST.format(id=request_id, node=finding.subject.nodes[0])
-    return replace(finding, text=_with_cause(finding.text, cause), fix=fix)
+    # The approvers know of the cut. Only a fault that the node logged before it is news.
+    level = finding.level if boot.signs else Severity.NOTE
+    return replace(finding, level=level, text=_with_cause(finding.text, cause), fix=fix)
 
 
 def _with_cause(text: Text, cause: Text) -> Text:
@@ -96,7 +98,8 @@ _CUT_BY_REQUEST = Text("Request {id} had cut its power")
 _READ_REQUEST = Text(
     "On {node}, journalctl -b -1 -e shows what preceded the power cut. For the request: /pve-cluster requests {id}"
 )
-_RESTARTED = Text("{node} restarted {age} ({at}) without shutting down. {cause}", code="node.unclean-restart")
+_AGE_AND_TIME = Text("{age} ({at})")
+_RESTARTED = Text("{node} restarted {when} without shutting down. {cause}", code="node.unclean-restart")
 _LOGGED = Text("Before that, it logged “{line}”")
 _RESET_REASON = Text("When it booted again, it logged “{line}”")
 _CHECK_HARDWARE = Text("Check the BMC's event log, the cooling and the firmware. On {node}: journalctl -b -1 -e")
