@@ -2,32 +2,49 @@
 
 from __future__ import annotations
 
+from collections.abc import Callable
+from contextlib import suppress
 from dataclasses import replace
 
 from bot.cluster.health.power import describe_hardware
-from bot.commands.gather import BmcClient
+from bot.cluster.operations._observed_measures import Observation, apply_observation
+from bot.commands.gather import BmcClient, LoadedMeasures
 from bot.commands.step_commands import cuts_power
-from bot.core.action import Finding, Severity
+from bot.core.action import Finding, PerNode, Severity
 from bot.core.bmc import BmcState, Power
-from bot.core.i18n import Text, join_texts
+from bot.core.i18n import Text, UserError, join_texts
 from bot.core.names import NodeName
 from bot.core.plan import Plan
 from bot.core.timeparse import format_timestamp
 
 
-def with_cut_evidence(plan: Plan, bmcs: BmcClient | None) -> Plan:
+def with_cut_evidence(
+    plan: Plan, bmcs: BmcClient | None, load_measures: Callable[[], LoadedMeasures] | None = None
+) -> Plan:
     """Add each BMC's reading and faults. No check depends on them, so a slow event log is not waited for."""
     reads = {step.on: BmcState.DETAILS for step in plan.steps if cuts_power(step)}
     if bmcs is None or not reads:
         return plan
+    states = bmcs.start_reads(reads, is_fresh=False)()
+    if load_measures:
+        _record_faults(states, load_measures)
     alike: dict[tuple[str, ...], dict[NodeName, BmcState]] = {}
-    for node, state in bmcs.start_reads(reads, is_fresh=False)().by_node.items():
+    for node, state in states.by_node.items():
         if state.power is Power.ON:
             faults = tuple(text.render("en") for text in describe_hardware(state))
             alike.setdefault(faults, {})[node] = state
         elif state.power is Power.CHANGING:  # if it is off, the command's own checks say so
             alike[node,] = {node: state}
     return replace(plan, findings=(*plan.findings, *map(_describe, alike.values())))
+
+
+def _record_faults(states: PerNode[BmcState], load_measures: Callable[[], LoadedMeasures]) -> None:
+    """Keep the faults for the card that boots the node again. Its BMC may no longer report them by then."""
+    with suppress(UserError):  # no check depends on them
+        record = load_measures()
+        measures = apply_observation(record.measures, Observation({BmcState: states}, record.at_us))
+        if measures != record.measures:
+            record.store(measures)
 
 
 def _describe(states: dict[NodeName, BmcState]) -> Finding:

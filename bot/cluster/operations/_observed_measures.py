@@ -12,6 +12,7 @@ from bot.cluster.ha.log import FenceLog, Recovery
 from bot.cluster.ha.status import Lrms
 from bot.cluster.measures import (
     DisabledJob,
+    Fence,
     ForcedQuorum,
     HardwareFault,
     MissedChange,
@@ -102,7 +103,9 @@ def find_missing_reads(measures: OpenMeasures, seen: Observation) -> list[tuple[
 def apply_observation(measures: OpenMeasures, seen: Observation) -> OpenMeasures:
     views = seen.views
     if views.file:
+        earlier = measures.newer_disks
         measures = _with_ha_recoveries(measures, seen)
+        seen = _without_older_usage(seen, [disk for disk in measures.newer_disks if disk not in earlier])
         missed = (_inform(change, seen) for change in measures.missed)
         measures = replace(measures, missed=tuple(filter(None, missed)))
         measures = _with_forced_quorums(measures, seen, views.file)
@@ -121,11 +124,31 @@ def apply_observation(measures: OpenMeasures, seen: Observation) -> OpenMeasures
 
 def _with_ha_recoveries(measures: OpenMeasures, seen: Observation) -> OpenMeasures:
     for recovery, view in _find_ha_recoveries(seen):
-        if any(change.source == recovery.source and recovery.vmid in change.guests for change in measures.missed):
+        if any(_is_record_of(change, recovery, seen) for change in measures.missed):
             continue
         disk = NewerDisk(Origin(recovery.at_us), recovery.vmid, NodeName(recovery.source), NodeName(recovery.target))
         measures = measures.with_recovery(disk, tuple(sorted(view.member_ids)))
     return measures
+
+
+def _without_older_usage(seen: Observation, new_disks: list[NewerDisk]) -> Observation:
+    """Drop each list of guests that was read just before these recoveries. It would end their entries at once."""
+    usages = seen.read(ClusterUsage)
+    current = dict(usages.by_node)
+    for reader, usage in usages.by_node.items():
+        if any(disk.guest in usage.guests and usage.guests[disk.guest].node == disk.node for disk in new_disks):
+            del current[reader]
+    if len(current) == len(usages.by_node):
+        return seen
+    return replace(seen, reads={**seen.reads, ClusterUsage: replace(usages, by_node=current)})
+
+
+def _is_record_of(change: MissedChange, recovery: Recovery, seen: Observation) -> bool:
+    """Tell the recovery from an earlier one of the same guest, whose entry stays open while any node is away."""
+    if change.source != recovery.source or recovery.vmid not in change.guests:
+        return False
+    has_rejoined = seen.views.ids[NodeName(recovery.source)] in change.informed_ids
+    return not has_rejoined or recovery.at_us <= change.origin.at_us
 
 
 def _find_ha_recoveries(seen: Observation) -> Iterator[tuple[Recovery, QuorumView]]:
@@ -171,7 +194,7 @@ def _with_forced_quorums(measures: OpenMeasures, seen: Observation, conf: Corosy
     # Each node that rejoins raises the expected votes, so a forced quorum is over once all have.
     earlier = [forced for forced in measures.forced if any(change.origin == forced.origin for change in missed)]
     current = []
-    for view in {view.member_ids: view for view in views.forced}.values():
+    for view in {view.member_ids: view for view in views.lowered}.values():
         if 2 * view.needed > configured_votes(conf) or view.member_ids.issuperset(views.ids.values()):
             continue
         member_ids = tuple(sorted(view.member_ids))
@@ -271,10 +294,12 @@ def _with_period(disk: NewerDisk, seen: Observation) -> NewerDisk:
 
     listing = seen.read(ReplicaSnapshots).by_node.get(disk.home)
     if disk.synced_s is None and listing is not None:
+        # Later snapshots are from the guest's new node.
+        failed_s = min(recovered_s, (disk.last_seen_s or recovered_s) + _CLOCK_MARGIN_S)
         times = []
         for snapshots in listing.by_dataset.values():
             own_times = (snapshot.at_s for snapshot in snapshots if snapshot.guest == disk.guest)
-            times.append(max((at_s for at_s in own_times if at_s <= recovered_s), default=0))
+            times.append(max((at_s for at_s in own_times if at_s <= failed_s), default=0))
         disk = replace(disk, synced_s=min(filter(None, times), default=0))
     return disk
 
@@ -293,18 +318,25 @@ def _has_resumed(disabled: DisabledJob, measures: OpenMeasures, seen: Observatio
 
 
 def _with_power_states(measures: OpenMeasures, seen: Observation) -> OpenMeasures:
-    faults = [fault for fault in measures.faults if not _has_run(fault.node, fault.origin, seen)]
+    faults = [fault for fault in measures.faults if _is_still_down(fault, seen)]
     for node, state in seen.read(BmcState).by_node.items():
         messages = _fault_messages(state)
-        if messages and all(fault.node != node for fault in faults) and not seen.views.verdict(node).has_output:
-            faults.append(HardwareFault(Origin(seen.at_us), node, messages))
+        reported = HardwareFault(Origin(seen.at_us), node, messages)
+        if messages and all(fault.node != node for fault in faults) and _is_still_down(reported, seen):
+            faults.append(reported)
     power_offs = []
     for power_off in measures.power_offs:
         may_be_shutting_down = seen.at_us < power_off.origin.at_us + _SHUTDOWN_S * SECOND_US
         if may_be_shutting_down or not seen.views.verdict(power_off.node).has_output:
             power_offs.append(power_off)
-    fences = tuple(fence for fence in measures.fences if not _has_run(fence.node, fence.origin, seen))
+    fences = tuple(fence for fence in measures.fences if _is_still_down(fence, seen))
     return replace(measures, fences=fences, faults=tuple(faults), power_offs=tuple(power_offs))
+
+
+def _is_still_down(entry: Fence | HardwareFault, seen: Observation) -> bool:
+    views = seen.views
+    is_removed = views.file and views.best and views.best.quorate and entry.node not in views.ids
+    return not is_removed and not _has_run(entry.node, entry.origin, seen)
 
 
 def _has_run(node: NodeName, since: Origin, seen: Observation) -> bool:

@@ -46,31 +46,42 @@ def check_early_start(node: NodeName, views: ClusterViews) -> Iterator[Finding]:
 
     Its corosync votes seconds before its pmxcfs passes on /etc/pve. In that gap, pve-guests on the waiting node starts
     the recovered guests (seen on pve-cluster 9.1.6). A node that joins a running pmxcfs has no such gap.
+
+    pve-guests skips HA's guests, but the LRM can start them: its old lock has expired, it retries after a second, and
+    then acts on the outdated manager status (pve-ha-manager 5.2.0, `get_protected_ha_agent_lock` in LRM.pm).
     """
     for change in reversed(views.measures.missed):
         if views.ids.get(node) in change.informed_ids and _ends_wait(node, change, views):
             values = {"node": node, "source": change.source, "guests": _format_guests(change)}
             text = _STARTS_EARLY.format(**values, origin=change.origin.describe())
-            yield blocker(text, _STOP_FIRST.format(**values), override=overrides.OUTDATED)
+            fix = _STOP_FIRST if change.source in views.by_node else _POWER_OFF_FIRST
+            yield blocker(text, fix.format(**values), override=overrides.OUTDATED)
             return
 
 
 def find_own_recovery(node: NodeName, views: ClusterViews) -> MissedChange | None:
-    """Return the `recover` that took the node's guests, if it has not rejoined since and has no quorum now."""
+    """Return the recovery that took the node's guests, if it has not rejoined since and has no quorum now."""
     view = views.by_node.get(node)
     if view and view.quorate:
         return None
     for change in reversed(views.measures.missed):
-        if change.source == node and change.origin.request and views.ids.get(node) not in change.informed_ids:
+        if change.source == node and views.ids.get(node) not in change.informed_ids:
             return change
     return None
 
 
 def _ends_wait(node: NodeName, change: MissedChange, views: ClusterViews) -> bool:
-    if not (change.source and change.origin.request and views.file):  # pve-guests skips the guests of HA
+    if views.file is None or change.source not in views.ids:
         return False
-    view = views.by_node.get(NodeName(change.source))
-    if view is None or view.quorate or view.member_ids.intersection(change.informed_ids):
+    source = NodeName(change.source)
+    if views.ids[source] in change.informed_ids:
+        return False
+    if views.best and views.best.quorate and not views.forced:  # that leaves the waiting side no majority
+        return False
+    view = next((view for view in views.by_node.values() if views.ids[source] in view.member_ids), None)
+    if view is None:
+        return views.verdict(source).is_on_but_silent and can_gain_quorum([node, source], views.file)
+    if view.quorate or view.member_ids.intersection(change.informed_ids):
         return False
     return can_gain_quorum([node, *views.names_of(view.member_ids)], views.file)
 
@@ -87,6 +98,8 @@ def advise_way_back(change: MissedChange, views: ClusterViews) -> tuple[Text, st
     if any(node in views.by_node for node in informed):
         return _QUORUM_THERE.format(nodes=nodes), "diagnose quorum"
     if waited_for := [node for node in informed if _ends_wait(node, change, views)]:
+        if change.source not in views.by_node:
+            return _POWER_OFF_FIRST.format(node=waited_for[0], source=change.source), ""
         return _STOP_FIRST.format(node=waited_for[0], source=change.source), f"corosync stop --node {change.source}"
     if stopped := [node for node in informed if node in views.quorum.by_node]:
         return _START_FIRST.format(node=stopped[0]), ""
@@ -106,12 +119,13 @@ _MISSED_QUORUM = Text(
 _OWN_RECOVERY = Text("the recovery of its guests ({origin})")
 _STARTS_EARLY = Text(
     "{source} has missed the recovery of its guests ({origin}). It would get the vote of {node} before the current "
-    "/etc/pve, and start those that have onboot set: {guests}"
+    "/etc/pve, and could start them again: {guests}"
 ).with_code(_MISSED_RECOVERY.code)
 _STOP_FIRST = Text(
     "The current /etc/pve is on {node}. Keep corosync stopped on {source} until {node} is back: "
     "/pve-cluster corosync stop --node {source}"
 )
+_POWER_OFF_FIRST = Text("The current /etc/pve is on {node}. Keep {source} powered off until {node} is back")
 _UNREAD = Text("Cannot check whether these nodes have missed a recovery: {why}", code="quorum.record-unread")
 _QUORUM_THERE = Text("The current /etc/pve is on {nodes}. Restore quorum there first: /pve-cluster diagnose quorum")
 _START_FIRST = Text("The current /etc/pve is on {node}. Start there: /pve-cluster corosync start --node {node}")

@@ -119,7 +119,8 @@ class SimulatedCluster:
     def change(self, changed: Callable[[ClusterState], ClusterState]) -> None:
         """Apply a state change made outside the bot."""
         with self._lock:
-            self._now = note_last_writes(converge(changed(self._now)), self._clock())
+            state = processes.note_early_starts(self._now, converge(changed(self._now)))
+            self._now = note_last_writes(state, self._clock())
             self._save()
 
     def close(self) -> None:
@@ -281,7 +282,7 @@ class SimulatedCluster:
                 step = StageResult(output, goes_on=not output.exit)
             except ProgramExitError as given_up:
                 state, step = given_up.now or self._now, StageResult(given_up.said, goes_on=False)
-            self._now = converge(state)
+            self._now = processes.note_early_starts(self._now, converge(state))
         return step
 
     def _save(self) -> None:

@@ -187,6 +187,8 @@ def _move_by_ha(
 ) -> tuple[ProcessOutput, ClusterState]:
     if sid in state.pve_of(node).ha.errors and ha.services(state, node)[sid][0] != target:
         return ProcessOutput("", f"service '{sid}' in error state, must be disabled and fixed first\n", 1), state
+    if ha.services(state, node).get(sid, (node,))[0] not in state.members(node):
+        return ProcessOutput(), state  # the request waits for the source's LRM
     _, moved = move(state, node, clock, int(sid.partition(":")[2]), target)
     manager = moved.pve_of(node).ha
     homes = tuple(entry for entry in manager.homes if entry != (sid, target))

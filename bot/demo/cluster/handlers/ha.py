@@ -231,6 +231,8 @@ def _set_maintenance(
     updated = pmxcfs.write(state, node, ha=replace(kept, asked=invocation, turns=turns))
     moves = _plan_moves_away(updated, node, name) if is_in else _plan_moves_back(updated, node, name)
     for sid, target in moves.items():
+        if services(updated, node)[sid][0] not in state.members(node):
+            continue  # the source's LRM migrates it, and needs quorum (LRM.pm: manage_resources)
         vmid = int(sid.partition(":")[2])
         if sid.startswith("ct:") or (vmid, target) not in state.unstartable:
             updated = migrate_disk(updated, vmid, services(updated, node)[sid][0], target, clock)

@@ -27,6 +27,26 @@ def freeze_host(state: ClusterState, host: str, clock: float) -> ClusterState:
     return replace(state, frozen_guests=state.frozen_guests | kept)
 
 
+def note_early_starts(before: ClusterState, after: ClusterState) -> ClusterState:
+    """Note the former guests that a waiting node starts when a starting corosync completes its quorum.
+
+    The vote arrives seconds before that node's /etc/pve (tests/data/real-pve-9.2/excerpts/early-start.txt).
+    """
+    for node in sorted(before.cold - after.cold):
+        if not (before.has_corosync(node) and after.is_quorate(node)):
+            continue
+        peers = filter(before.has_corosync, after.members(node))
+        leader = max(peers, key=lambda peer: before.pve_of(peer).revision)
+        services = ha.services(before, leader)
+        kept = {vmid for vmid, home, _, _ in guests(after, node) if home == node}
+        for vmid, home, kind, _ in guests(before, leader):
+            service = services.get(f"{ha.KINDS[kind]}:{vmid}")
+            starts = service == (node, "started") if service else before.layout.guest(vmid).onboot
+            if starts and home == node and vmid not in kept:
+                after = replace(after, early_starts=(*after.early_starts, (vmid, node)))
+    return after
+
+
 def write_to_disks(state: ClusterState) -> ClusterState:
     disks = state.disks
     for node in state.layout.nodes:

@@ -110,6 +110,7 @@ class ClusterState:
         disks: The copies of local disks. Without any, every replica is simply up to date.
         last_writes: For two nodes that share no quorum, when the first one's /etc/pve last had a write of the second.
         qnetd_clients: Each connected node, its partition and whether it got the vote, when qnetd last decided.
+        early_starts: The VMID and node of each start from an outdated /etc/pve, just before pmxcfs synchronized it.
     """
 
     layout: Layout = field(default_factory=Layout)
@@ -152,6 +153,7 @@ class ClusterState:
     disks: Disks = field(default_factory=Disks)
     last_writes: tuple[tuple[str, str, float], ...] = field(default=(), compare=False)
     qnetd_clients: tuple[tuple[str, tuple[str, ...], bool], ...] = field(default=(), compare=False)
+    early_starts: tuple[tuple[int, str], ...] = ()
 
     def packages_of(self, node: str) -> NodePackages:
         return dict(self.packages).get(node, NodePackages())
