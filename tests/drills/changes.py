@@ -1,6 +1,7 @@
 """The changes that the operator types, and those that the drills leave out."""
 
-# Weights by line. {lost} is mostly a node outside the cluster, and {votes} the votes that are present.
+# Weights by line. {lost} is mostly a node outside the cluster, {failed} one whose guests have left it, and {votes} the
+# votes that are present.
 TYPED = {
     "expected {votes}": 12,
     "expected {votes} --fence": 12,
@@ -19,6 +20,9 @@ TYPED = {
     "reset {lost}": 2,
     "join pve01 --node {lost} --use-ssh": 1,
     "return {node}": 3,
+    "return {failed}": 8,
+    "return {failed} --keep-disks": 5,
+    "return {failed} --no-migrate": 3,
     "return --all": 1,
     "reboot {node}": 2,
     "reboot --all": 0.1,

@@ -21,7 +21,7 @@ HA_SERVICES = ("ct:201", "vm:202")
 def build_cluster(description):
     """Put one guest on pve01 and the others on pve02, so that nodes with and without a watchdog can fail."""
     size, *features = description.split()
-    assert set(features) <= set(FEATURES), description
+    assert set(features) <= {*FEATURES, "needs-data"}, description
     nodes = tuple(f"pve0{number}" for number in range(1, int(size) + 1))
     storage = "tank" if "replication" in features else NFS
     guests = [_guest(100, "lxc", "pve01", NFS), _guest(200, "qemu", "pve02", storage)]

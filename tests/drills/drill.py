@@ -29,6 +29,7 @@ from tests.support.builders import ALICE, BOB
 from tests.support.in_process import ACTIONS
 
 _TICK_S = 60
+_COUNTED_FLAGS = {"--all", "--fence", "--keep-disks", "--no-migrate"}
 
 
 class _BotKilled(BaseException):
@@ -61,6 +62,7 @@ class Drill:
         self.buttons = []
         self.fresh = {}
         self.shown = ""
+        self.alerts = []
         self.answer = None
         self.request_id = None
         self._log = log
@@ -130,8 +132,8 @@ class Drill:
         for _ in range(2):
             self._wait(_TICK_S)
             self.oracle.history.note_read()
-            alerts = self.deployment.poll()
-        self._show(alerts, "the alert")
+            self.alerts = self.deployment.poll()
+        self._show(self.alerts, "the alert")
 
     def _show(self, blocks, source):
         if not self.fresh:
@@ -221,10 +223,11 @@ class Drill:
         self._log(f"  {request.state}: {request.why.render('en') if request.why else ''}")
         self.statistics["requests by outcome", str(request.state)] += 1
         if self._steps:
-            flags = [word for word in request.plan.line.split() if word in {"--all", "--fence"}]
+            flags = [word for word in request.plan.line.split() if word in _COUNTED_FLAGS]
             name = " ".join(dict.fromkeys([request.plan.action, request.plan.verb, *flags]))
             self.statistics["requests run", name] += 1
             if request.state is State.SUCCEEDED:
+                self.oracle.note_success(request.plan)
                 self.statistics["requests succeeded", name] += 1
                 self.statistics.update(("requests succeeded despite", label) for label in circumstances)
         if request.state is State.ACTIVE:
@@ -258,6 +261,7 @@ class Drill:
         self._log(f"  step: {request.plan.steps[number].title.render('en')}")
 
     def within_step(self):
+        self.oracle.note_step()
         self._interrupt(f"{self._steps - 1}+", "within a step")
 
     def sleep(self, seconds):

@@ -155,7 +155,12 @@ class Generator:
         target = self._choose({node: 4 if node == "pve02" else 1 for node in lost}) if lost else self._node()
         line = self.random.choice(READS) if source == "read" else self._change(witness, lost, target)
         votes = state.votes(witness) if witness else 1
-        return "type " + line.format(lost=target, node=self._node(), vmid=self._vmid(), votes=votes)
+        failed = target if lost else next(iter(self._vacated_nodes()), target)
+        return "type " + line.format(lost=target, failed=failed, node=self._node(), vmid=self._vmid(), votes=votes)
+
+    def _vacated_nodes(self):
+        homes = self.drill.oracle.history.homes
+        return [guest.node for guest in self.site.state.layout.guests if homes.get(guest.id) != guest.node]
 
     def _change(self, witness, lost, target):
         """Type anything, but rarely a change that has nothing to act on. Whether it is safe plays no part."""
@@ -171,6 +176,7 @@ class Generator:
             "remove": lost,
             "reset": lost and self.site.is_up(target),
             "join": state.conf_of(target) is None,
+            "return {failed}": self._vacated_nodes() or state.forced,
             "return": any("poweroff" in event or "reboot" in event for event in self.drill.script),
             "ha arm": pve.ha.disarm,
             "ha add": is_quorate,

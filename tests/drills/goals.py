@@ -1,19 +1,22 @@
 """What must be true of the cluster when the result of a change says OK."""
 
+from bot.actions.return_node._failback import JOBS_KEY, MOVING_KEY
 from bot.demo.cluster.handlers import ha
 from bot.demo.cluster.handlers.processes import running_guests
 from bot.demo.cluster.handlers.replication import replication_jobs
+from tests.drills.history import homes_seen_from
 
 
 class Goals:
     """One method for each action. `before` has the hosts of each guest that ran when the request began."""
 
-    def __init__(self, site, command, plan, before):
+    def __init__(self, site, command, plan, before, up_at_last_step):
         self.site = site
         self.state = site.state
         self.args = command.args
         self.plan = plan
         self.before = before
+        self.up_at_last_step = up_at_last_step
         self.node = getattr(command.args, "node", None)
         self.members = next(iter(site.quorate_partitions()), ())
 
@@ -62,7 +65,21 @@ class Goals:
     def _return(self):
         if self.node is None:
             return bool(self.members)
-        return self.node in self.members and all(map(self.site.is_serving, self.before))
+        is_back = self.node in self.members and all(map(self.site.is_serving, self.before))
+        return is_back and (MOVING_KEY not in self.plan.preconditions or self._has_failed_back())
+
+    def _has_failed_back(self):
+        homes = homes_seen_from(self.state, self.node)
+        synced = {sync.job for sync in self.state.disks.syncs if self.node in {sync.source, sync.target}}
+        for job in replication_jobs(self.state, self.node):
+            is_away = homes.get(job.guest, self.node) != self.node
+            if is_away and self.state.disks.has_unique_writes(job.guest, self.node):
+                return False
+            if job.id in self.plan.preconditions[JOBS_KEY] and not (job.is_enabled and job.id in synced):
+                return False
+        if self.args.no_migrate:
+            return all(self.site.hosts_of(vmid) == hosts for vmid, hosts in self.before.items())
+        return all(homes[vmid] == self.node for vmid in self.plan.preconditions[MOVING_KEY])
 
     def _guest(self):
         hosts = self.site.hosts_of(int(self.args.guest))
@@ -98,7 +115,8 @@ class Goals:
         return self.site.is_up(self.node)
 
     def _run(self):
-        return self.site.is_up(self.node) and (self.node, "chrony") not in self.state.stopped
+        """The result claims only that the command's check succeeded, which a later failure does not disprove."""
+        return self.node in self.up_at_last_step and (self.node, "chrony") not in self.state.stopped
 
     def _qdevice(self):
         node = self.plan.steps[-1].on

@@ -6,9 +6,11 @@ from unittest.mock import patch
 
 from bot.actions.links import remove
 from bot.actions.power import on
+from bot.cluster import _overwrites
 from bot.cluster.changes import off_proof
 from bot.cluster.operations.maintenance import scripts
 from bot.cluster.operations.reboot.leftovers import Leftovers
+from bot.cluster.quorum import _outdated
 from bot.services.execution import runner
 
 
@@ -43,12 +45,23 @@ def _without_last_link_check():
     yield patch.object(remove, "_check_other_links", _no_findings)
 
 
+def _without_early_start_check():
+    yield patch.object(_outdated, "_ends_wait", return_value=False)
+
+
+def _without_overwrite_question():
+    """Warn of the loss, but ask nothing."""
+    yield patch.object(_overwrites, "_IS_SAVED", None)
+
+
 MUTANTS = {
     "node-verdict": _without_node_verdict,
     "boot-check": _without_boot_check,
     "start-check": _without_start_check,
     "recheck": _without_recheck,
     "last-link": _without_last_link_check,
+    "early-start": _without_early_start_check,
+    "overwrite-question": _without_overwrite_question,
 }
 
 

@@ -38,6 +38,24 @@ def _recover(site, random):
         yield f"{random.choice(['unplug', 'split', 'hide', 'corosync-exits'])} pve01"
 
 
+def _fail_back(site, random):
+    fault, fence = ("freeze", " --fence") if site.bmcs and random.random() < 0.5 else ("unplug", "")
+    yield f"{fault} pve02"
+    if not site.quorate_partitions():
+        yield f"type expected 1{fence}"
+    yield f"type recover pve02{fence}{random.choice(['', ' --disable-replication', ' --disable-replication'])}"
+    if not site.bmcs:
+        yield "boot pve02"
+    yield f"type return pve02{random.choice(['', ' --keep-disks', ' --no-migrate'])}"
+
+
+def _boot_outdated_node_first(site, _random):
+    yield "unplug pve02"
+    yield "type recover pve02 --disable-replication"
+    yield f"unplug {' '.join(site.cluster.hosts)}"
+    yield "boot pve02"
+
+
 def _lose_ha_node(_site, random):
     """Half of the operators race HA, and try to bring the node back."""
     remedies = {"unplug": "power on", "freeze": "power cycle", "corosync-exits": "corosync start --node"}
@@ -101,7 +119,7 @@ def _restart_guest(_site, _random):
 OPENINGS = {
     "healthy": Opening(30, _do_nothing, (0.9, 0.25, 0.25, 0.25)),
     "recovery": Opening(
-        30,
+        20,
         _recover,
         (0.8, 0.4, 0.4),
         faults_at_once=(1, 1, 2, 3),
@@ -109,6 +127,10 @@ OPENINGS = {
         sizes="222333345",
         feature_odds={"ha": 0.3, "replication": 0.6},
     ),
+    "failback": Opening(
+        8, _fail_back, (0.4, 0.4), sizes="23334", feature_odds={"replication": 0.8, "bmcs": 0.85, "needs-data": 0.2}
+    ),
+    "waiting outdated node": Opening(2, _boot_outdated_node_first, (0.2, 0.3), interruption_odds=0.1, sizes="3"),
     "lost HA node": Opening(
         10,
         _lose_ha_node,

@@ -5,10 +5,12 @@ from enum import StrEnum
 
 from bot.commands.parser import parse
 from bot.core.action import Severity
+from bot.demo.cluster.handlers.replication import replication_jobs
 from bot.demo.cluster.model.reboot import RebootPhase
 from bot.demo.cluster.output.files import guests
 from tests.drills.goals import Goals
 from tests.drills.history import History, homes_seen_from
+from tests.drills.statements import guests_asked_about
 from tests.support.in_process import ACTIONS
 
 _ANNOUNCE_QUORUM_LOSS = {
@@ -60,9 +62,12 @@ class Oracle:
         self._is_fault = False
         self._has_late_fault = False  # since the running request was last checked
         self._ran_before = {}
+        self._up_at_last_step = set()
         self._booted_by_hand = set()
         self._protected = set()  # the VMID and node of each disk that is the bot's responsibility
         self._exposed_unknowingly = set()  # the same, if it booted the node after a recovery that it never saw
+        self._given_up = set()  # the same, if an approver was asked about its guest
+        self._judged_overwrites = 0
         self._reverted = {}  # by VMID: the limit, if any, under which a new quorum has forgotten the guest's move
         self._starved = set()
         self._quorate = set(site.nodes)
@@ -86,12 +91,35 @@ class Oracle:
             self._note_return(plan.steps[0].on)
         if plan.action == "recover" and (plan.line in self.pressed or "recover.replication-reverses" not in self._card):
             self._protect(self._recovered_guests())
-        if (plan.action, plan.verb) == ("replication", "enable"):
-            self._protect({int(job.partition("-")[0]) for job in parse(plan.line, ACTIONS).args.jobs.ids})
+        enabled_jobs = [step.argv[2] for step in plan.steps if step.argv[:2] == ("pvesr", "enable")]
+        self._protect({int(job.partition("-")[0]) for job in enabled_jobs})
+        self._note_consent(plan)
+
+    def _note_consent(self, plan):
+        """An answer outlasts its request only while the job stays enabled. One for `recover` covers no later boot."""
+        self._given_up = {disk for disk in self._given_up if self._has_enabled_job(*disk)}
+        if plan.action != "recover":
+            vmids = guests_asked_about(plan)
+            self._given_up |= {disk for disk in self.history.stranded_disks() if disk[0] in vmids}
+
+    def _has_enabled_job(self, vmid, node):
+        home = self.history.homes.get(vmid, node)
+        jobs = [job for job in replication_jobs(self.site.state, home) if job.id.startswith(f"{vmid}-")]
+        return any(job.is_enabled and job.target in {node, home} for job in jobs)
 
     def end(self):
         self.check()
         self._is_running = False
+
+    def note_step(self):
+        self._up_at_last_step = set(filter(self.site.is_up, self.site.nodes))
+
+    def note_success(self, plan):
+        """Hold `--keep-disks` to its word, even if the node was running or an earlier approver gave its disks up."""
+        if "--keep-disks" in plan.line.split():
+            node = parse(plan.line, ACTIONS).args.node
+            self._note_return(node)
+            self._given_up = {disk for disk in self._given_up if disk[1] != node}
 
     def _recovered_guests(self):
         return set(map(int, self._plan.preconditions["targets"]))
@@ -147,6 +175,7 @@ class Oracle:
             return
         self._judged = state
         self._check_partitions()
+        self._check_early_starts(state)
         for partition in self.site.quorate_partitions():
             self._follow_quorum(state, partition)
             self._check_guests()
@@ -166,6 +195,13 @@ class Oracle:
         for partition in partitions:
             self._end_if_forced_and_unseen(partition)
         self._fail("two quorate partitions", partitions)
+
+    def _check_early_starts(self, state):
+        for vmid, node in state.early_starts:
+            is_unseen_boot = node in self._booted_by_hand and not self.site.is_reachable(node)
+            if limit := Limit.STALE_QUORUM if is_unseen_boot else self._excuse_for_reverting(vmid, node):
+                raise LimitReachedError(limit)
+            self._fail("early start", f"{node} starts {vmid} before it has the current /etc/pve")
 
     def _follow_quorum(self, state, partition):
         if self._quorate.isdisjoint(partition):
@@ -200,7 +236,10 @@ class Oracle:
 
     def _check_disks(self, state):
         """The bot answers for its own migrations, even if replication would have overwritten the disk a minute later."""
-        for vmid, node, cause in state.disks.overwritten:
+        for vmid, node, cause in state.disks.overwritten[self._judged_overwrites :]:
+            self._judged_overwrites += 1
+            if (vmid, node) in self._given_up:
+                continue
             is_own_migration = cause == "migration" and self._is_bot_acting
             if is_own_migration or (vmid, node) in self._protected:
                 self._fail("newest disk lost", f"{cause} overwrote {vmid} on {node}")
@@ -208,6 +247,7 @@ class Oracle:
             raise LimitReachedError(Limit.UNSEEN_RECOVERY if is_unseen else Limit.REPLICATION)
         stranded = self.history.stranded_disks()
         self._protected &= stranded
+        self._given_up &= stranded
         self._exposed_unknowingly &= stranded
 
     def _check_quorum(self, state):
@@ -243,7 +283,7 @@ class Oracle:
         self.history.note_read()
         if report.level is not Severity.GOOD:
             return
-        if not Goals(self.site, parse(plan.line, ACTIONS), plan, self._ran_before).is_met():
+        if not Goals(self.site, parse(plan.line, ACTIONS), plan, self._ran_before, self._up_at_last_step).is_met():
             if plan.action == "poweroff" and not self.site.bmcs and self._is_silence_misleading(plan):
                 raise LimitReachedError(Limit.SILENCE)
             self._fail("false OK", report.headline.render("en"))

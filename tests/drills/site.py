@@ -28,6 +28,7 @@ class Site:
         self.hidden = set()  # from the bot only
         self.broken = set()  # cannot be powered on
         self.failed_bmcs = set()
+        self.needs_data = "needs-data" in description.split()  # whether the approver declines to give up newer disks
         self.ssh = _Ssh(self)
         self.bmcs = _Bmcs(self) if "bmcs" in description.split() else None
 
@@ -45,6 +46,11 @@ class Site:
         """Return whether neither a BMC nor a ping from a reachable node can show that the node is on."""
         has_bmc = self.bmcs and node not in self.failed_bmcs
         return not has_bmc and self.state.is_split_between("bot", node)
+
+    def is_cabled_to_quorum(self, node):
+        state = self.state.with_power(node, Power.ON)
+        state = replace(state, stopped=state.stopped - {(node, Service.COROSYNC)})
+        return all(partition[0] in state.members(node) for partition in self.quorate_partitions())
 
     def hosts_of(self, vmid):
         """Return the nodes on which the guest has a process."""
@@ -96,12 +102,14 @@ class Site:
             self.cluster.link(node, link, up=False)
 
     def _inject_on(self, host, kind):
-        assert kind in {"unplug", "die", "freeze", "boot", "corosync-exits"}, kind
+        assert kind in {"unplug", "die", "freeze", "boot", "repair", "corosync-exits"}, kind
         if kind == "unplug":
             self.power_off(host)
         elif kind == "die":
             self.broken.add(host)
             self.power_off(host)
+        elif kind == "repair":
+            self.broken.discard(host)
         elif kind == "boot" and not self.is_up(host):
             self.broken.discard(host)
             self.power_off(host)
@@ -129,6 +137,7 @@ class _Bmcs(FakeBmcs):
     def __init__(self, site):
         super().__init__({})
         self._site = site
+        self.faults = {}  # by node; reported only while it has power
         self._bound = {node: replace(bmc_of(node), identity=f"uuid:{hardware_id(node).uuid}") for node in site.nodes}
 
     @property
@@ -138,7 +147,9 @@ class _Bmcs(FakeBmcs):
     def power(self, node, _bmc):
         return super().power(node, bmc_of(node))
 
-    def _state(self, node, _what):
+    def _state(self, node, what):
         if node in self._site.failed_bmcs:
             return TIMEOUT
+        if what == bmc.BmcState.DETAILS and node in self.faults and self._site.state.has_power(node):
+            return bmc.BmcState(bmc.Power.ON, self.faults[node], ())
         return bmc.BmcState(bmc.Power.ON if self._site.state.has_power(node) else bmc.Power.OFF)

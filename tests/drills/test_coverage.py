@@ -12,7 +12,9 @@ from tests.support.in_process import ACTIONS
 
 
 def typed_commands():
-    return [parse(line.format(lost="pve02", node="pve01", vmid=100, votes=1), ACTIONS) for line in TYPED]
+    return [
+        parse(line.format(lost="pve02", failed="pve02", node="pve01", vmid=100, votes=1), ACTIONS) for line in TYPED
+    ]
 
 
 def test_every_change_is_typed_or_left_out_for_a_reason():

@@ -1,17 +1,27 @@
 """The bot remembers its emergency measures, and forgets them once it has seen their end."""
 
+from dataclasses import replace
+
 import pytest
 from sqlalchemy import delete, update
 
+from bot.approvals.repository import RequestUpdate
+from bot.approvals.request import Transition, Trigger
+from bot.cluster.ha.log import FenceLog
 from bot.cluster.measures import NO_MEASURES
+from bot.cluster.pve.usage import ClusterUsage
 from bot.core.action import Risk
 from bot.core.i18n import Text, UserError
 from bot.core.timeparse import format_timestamp
 from bot.demo.cluster.model.state import Service
 from bot.services._measure_record import load_record
 from bot.store import SqlRequestRepository
+from bot.store.db.engine import write_tx
 from bot.store.db.tables import open_measures
+from bot.store.repositories.requests import insert_request
 from tests.drills.drill import play
+from tests.drills.mutants import remove_guard
+from tests.drills.oracle import DrillFailedError
 from tests.support.rollout_harness import CLUSTER
 
 RUN = "approve; run"
@@ -21,6 +31,10 @@ RECOVERED = f"2 qdevice bmcs; unplug pve02; type recover pve02; {RUN}"
 REVERSED = f"3 replication bmcs; unplug pve02; type recover pve02; {RUN}; wait 180"
 TWO_NODES = f"2 replication bmcs; unplug pve02; type expected 1; {RUN}; type recover pve02 --disable-replication; {RUN}"
 OUTDATED_SURVIVOR = f"{TWO_NODES}; wait 900; unplug pve01; boot pve02"
+WAITS_AFTER_HA = "3 ha bmcs; unplug pve02; wait 180; watch; unplug pve01 pve03; boot pve02"
+WAITS_UNSEEN = (
+    f"3 bmcs; unplug pve02; type recover pve02; {RUN}; unplug pve01; split-corosync pve03; boot pve02; hide pve02"
+)
 UNSEEN = "power.quorum-forced-unseen"
 OUTDATED = "quorum.outdated-nodes"
 OVERWRITES = "replication.overwrites-on-return"
@@ -43,6 +57,12 @@ def blockers(drill):
 
 def record(drill):
     return load_record(drill.deployment.bot.requests, CLUSTER)
+
+
+def assert_only_guest_is_away(drill):
+    measures = record(drill).measures
+    assert [entry.guest for entry in measures.recovered] == [200]
+    assert replace(measures, recovered=()) == NO_MEASURES
 
 
 def execute(drill, statement):
@@ -101,11 +121,28 @@ def test_refusal_names_its_request_and_can_be_accepted(script, line, code):
         f"{REVERSED}; type replication disable 200-0; {RUN}; unplug pve01; type power on pve02",
         f"3 bmcs; unplug pve02; type recover pve02; {RUN}; unplug pve01; type power on pve02",
         f"{RECOVERED}; split pve02; boot pve02; corosync-exits pve01 pve02; reconnect; type corosync start --node pve01",
+        "3 qdevice ha bmcs; freeze pve02; wait 180; watch; unplug pve03; type power on pve03",
         "2 bmcs; unplug pve02; watch; unplug pve01; boot pve02; type expected 1",
     ],
 )
 def test_harmless_request_is_not_refused(script):
     assert not blockers(play(script))
+
+
+@pytest.mark.parametrize(
+    "script",
+    [OUTDATED_SURVIVOR, WAITS_UNSEEN, WAITS_AFTER_HA],
+)
+def test_boot_does_not_let_a_waiting_node_start_its_former_guests(script):
+    assert list(blockers(play(f"{script}; type power on pve01"))) == [OUTDATED]
+    with remove_guard("early-start"), pytest.raises(DrillFailedError, match="early start"):
+        play(f"{script}; type power on pve01; {RUN}")
+
+
+def test_node_that_waits_after_a_recovery_by_ha_rejoins_last():
+    drill = play(f"{WAITS_AFTER_HA}; type power on pve01; press corosync stop --node pve02; {RUN}")
+    go_on(drill, f"type power on pve01; {RUN}; type corosync start --node pve02; {RUN}")
+    assert drill.site.quorate_partitions() == [("pve01", "pve02")]
 
 
 def test_qdevice_restore_gives_an_outdated_node_no_quorum():
@@ -144,7 +181,7 @@ def test_any_observation_ends_the_entries_after_a_repair_by_hand(observation):
     drill = play(f"{FORCED}; type recover pve02; {RUN}")
     assert record(drill).measures.forced
     go_on(drill, f"boot pve02; boot pve03; {observation}")
-    assert record(drill).measures == NO_MEASURES
+    assert_only_guest_is_away(drill)
 
 
 def test_repair_that_the_bot_never_saw_does_not_block_the_next_outage():
@@ -160,7 +197,7 @@ def test_disk_and_job_stay_open_until_the_job_has_synced():
     drill.site.inject("console pve01 pvesr enable 200-0")  # past the oracle, for which this loses a disk
     drill.site.clock.advance(900)
     drill.deployment.send("expected")
-    assert record(drill).measures == NO_MEASURES
+    assert_only_guest_is_away(drill)
 
 
 def test_accepted_outdated_side_becomes_the_current_one():
@@ -188,7 +225,46 @@ def test_power_on_says_why_the_node_was_fenced():
     (warning,) = (finding for finding in drill.request.plan.findings if finding.code == "power.was-fenced")
     assert fence_id in warning.text.render("en")
     assert "bad DIMM" in warning.text.render("en")
-    assert record(go_on(drill, RUN)).measures == NO_MEASURES
+    assert_only_guest_is_away(go_on(drill, RUN))
+
+
+@pytest.mark.parametrize(
+    "fence", ["watch; type recover pve02 --fence", "type recover pve02 --fence", "type power off pve02"]
+)
+def test_power_on_shows_the_faults_that_the_bmc_reported_before_the_fence(fence):
+    drill = play("3 bmcs; freeze pve02")
+    drill.site.bmcs.faults["pve02"] = ("DIMM A1 has failed",)
+    go_on(drill, f"{fence}; {RUN}; crash; type power on pve02")
+    (warning,) = (finding for finding in drill.request.plan.findings if finding.code == "power.was-fenced")
+    assert "DIMM A1 has failed" in warning.text.render("en")
+
+
+def test_removal_by_hand_ends_a_fence():
+    drill = play(f"3 bmcs; freeze pve03; type power off pve03; {RUN}")
+    assert record(drill).measures.fences
+    assert record(go_on(drill, "console pve01 pvecm delnode pve03; type status")).measures == NO_MEASURES
+
+
+def test_second_recovery_by_ha_is_recorded_while_another_node_has_missed_the_first():
+    drill = play("5 ha; unplug pve02 pve05; wait 180; watch; boot pve02; watch")
+    go_on(drill, f"type guest migrate 202 pve02; {RUN}; unplug pve02; wait 180; watch")
+    assert record(drill).measures.missed_by([2]).guests == (202,)
+
+
+def test_recovery_by_ha_between_two_reads_is_not_lost(monkeypatch):
+    drill = play("3 ha replication; unplug pve02")
+    earlier = drill.site.cluster.run("pve01", ClusterUsage.ARGV)
+    run = drill.site.cluster.run
+    reads = []
+
+    def answer(node, argv, *stdin):
+        reads.append(argv)
+        return earlier if argv == ClusterUsage.ARGV and FenceLog.ARGV not in reads else run(node, argv, *stdin)
+
+    monkeypatch.setattr(drill.site.cluster, "run", answer)
+    go_on(drill, "wait 180; type impact pve02")
+    assert reads.index(ClusterUsage.ARGV) < reads.index(FenceLog.ARGV)
+    assert [disk.guest for disk in record(drill).measures.newer_disks] == [202]
 
 
 @pytest.mark.parametrize("statement", [delete(open_measures), update(open_measures).values(record="{")])
@@ -211,10 +287,24 @@ def test_open_entry_does_not_expire():
     assert OUTDATED in blockers(go_on(drill, "type expected 1"))
 
 
+def repeat_request(drill, line, times):
+    """Run a request once, then store copies of it with their steps, claims and results."""
+    approved = go_on(drill, f"type {line}; approve").request
+    steps = go_on(drill, "run").request.steps
+    requests = drill.deployment.bot.requests
+    for number in range(times):
+        drill.site.clock.advance(1)
+        copy = replace(approved, id=f"copy{number}", created_us=drill.site.clock(), steps=steps)
+        with write_tx(drill.deployment.engine) as connection:
+            insert_request(connection, copy, (), copy.created_us)
+        requests.change(copy.id, lambda *_: RequestUpdate(moved=Transition(Trigger.CLAIM)))
+        requests.change(copy.id, lambda *_: RequestUpdate(moved=Transition(Trigger.SUCCEED)))
+    assert len(requests.find_claims(CLUSTER, 0, record(drill).stored.head_seq)) > times
+
+
 def test_record_outlasts_200_requests_and_is_the_same_on_a_replica():
     drill = play(TWO_NODES)
-    for _ in range(201):
-        go_on(drill, f"type daemon restart pvestatd --node pve01; {RUN}")
+    repeat_request(drill, "daemon restart pvestatd --node pve01", 201)
     assert load_record(drill.deployment.new_bot().requests, CLUSTER).measures == record(drill).measures
     execute(drill, delete(open_measures))
     assert OUTDATED in blockers(go_on(drill, "unplug pve01; boot pve02; type expected 1"))

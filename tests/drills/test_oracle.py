@@ -5,6 +5,7 @@ from unittest.mock import patch
 import pytest
 
 from bot.approvals.request import State
+from bot.cluster import _overwrites
 from bot.cluster.operations.reboot import gates
 from tests.drills.drill import play
 from tests.drills.mutants import remove_guard
@@ -58,12 +59,34 @@ def test_no_limit_excuses_what_the_bot_did_or_saw(script, harm):
         (f"{HA_RECOVERY}; {RETURN_BEFORE_SOURCE}", Limit.UNSEEN_RECOVERY),
         (f"{HA_RECOVERY}; boot pve02; wait 900", Limit.REPLICATION),
         (f"2 qdevice; unplug pve02; {RECOVER}; split pve02 qnetd; boot pve02", Limit.STALE_QUORUM),
+        (f"3; unplug pve02; {RECOVER}; unplug pve01 pve03; boot pve02; boot pve01", Limit.STALE_QUORUM),
         (f"3; unplug pve02 pve03; type expected 1; {RUN}; split pve01; boot pve02 pve03", Limit.SECOND_QUORUM),
     ],
 )
 def test_limit_excuses_what_nothing_could_have_shown(script, limit):
     with remove_guard("boot-check"), pytest.raises(LimitReachedError, match=limit):
         play(script)
+
+
+def test_question_about_one_guest_does_not_excuse_the_loss_of_another():
+    script = f"{HA_RECOVERY}; type recover pve02 --disable-replication; {RUN}; type return pve02; {RUN}"
+    with_loss = _overwrites.with_loss
+    with (
+        patch.object(_overwrites, "with_loss", lambda finding, disks: with_loss(finding, disks[:1])),
+        pytest.raises(DrillFailedError, match="newest disk lost"),
+    ):
+        play(script)
+
+
+@pytest.mark.parametrize(
+    "script",
+    [
+        "3 ha replication bmcs needs-data; unplug pve02; wait 180; watch",
+        f"2 bmcs; unplug pve02; type expected 1; {RUN}; split-corosync pve02",
+    ],
+)
+def test_approver_of_a_return_makes_no_false_statement(script):
+    assert play(f"{script}; type return pve02; approve").request.state is State.DENIED
 
 
 @pytest.mark.parametrize("position", ["0", "0+", "1"])

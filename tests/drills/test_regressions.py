@@ -2,6 +2,7 @@
 
 import pytest
 
+from bot.approvals.request import State
 from bot.cluster.placement.risks import RUNS_DISABLED_JOB
 from tests.drills.drill import play
 
@@ -139,3 +140,21 @@ def test_replication_offers_to_disable_a_job_only_with_quorum(fault, is_offered)
 def test_recovery_is_not_ok_if_its_target_fails_at_the_end():
     drill = play(f"3 replication bmcs; unplug pve02; type recover pve02; {RUN} 3+ unplug pve01")
     assert "pve01 has left the cluster since" in drill.shown
+
+
+def test_run_ends_if_the_process_that_takes_it_over_reaches_no_member():
+    drill = play(f"3 bmcs; unplug pve02 pve03; type expected 1; {RUN} 0+ crash split pve01")
+    assert drill.request.state is not State.RUNNING
+    assert "diagnose" in drill.fresh
+
+
+def test_ha_does_not_migrate_from_a_node_outside_the_quorum():
+    drill = play(f"3 ha; type maintenance enter pve02; {RUN}; corosync-exits pve01")
+    drill.play("console pve02 ha-manager crm-command node-maintenance disable pve02")
+    assert (drill.site.hosts_of(201), drill.site.hosts_of(202)) == (["pve01"], ["pve02"])
+
+
+@pytest.mark.parametrize(("position", "succeeds"), [("1", False), ("1+", True)])
+def test_team_command_succeeds_only_if_its_node_lives_until_the_check(position, succeeds):
+    drill = play(f"3; type run restart-unit pve02 chrony; {RUN} {position} die pve02")
+    assert (drill.request.state is State.SUCCEEDED) == succeeds
