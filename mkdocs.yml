@@ -54,6 +54,7 @@ nav:
       - commands/guest.md
       - commands/impact.md
       - commands/recover.md
+      - commands/return.md
       - commands/updates.md
       - commands/rollouts.md
       - commands/poweroff.md
@@ -73,6 +74,7 @@ nav:
       - runbooks/patch-day.md
       - runbooks/lost-quorum.md
       - runbooks/replace-node.md
+      - runbooks/save-newer-data.md
       - runbooks/two-nodes.md
       - runbooks/power-off.md
       - runbooks/upgrade-8-to-9.md

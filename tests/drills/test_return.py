@@ -1,0 +1,207 @@
+"""`return NODE` finishes a recovery."""
+
+from dataclasses import replace
+
+import pytest
+
+from bot.approvals.request import State
+from bot.cluster.measures import NO_MEASURES
+from bot.demo.cluster.handlers.replication import replication_jobs
+from bot.services._measure_record import load_record
+from tests.drills.drill import play
+from tests.drills.test_newer_disks import PREFERS_OLD_NODE, RUN, blockers, write_files
+from tests.support.rollout_harness import CLUSTER
+
+FENCE = f"freeze pve02; watch; type recover pve02 --fence --disable-replication; {RUN}"
+FENCED = f"3 replication bmcs; {FENCE}; wait 60"
+FENCED_WITH_HA = f"3 ha replication bmcs; {FENCE}; watch"
+SHARED = f"3 bmcs; unplug pve02; type recover pve02; {RUN}"
+BY_HA = "3 ha replication bmcs; unplug pve02; wait 180"
+OVERWRITES = "replication.overwrites-newer-data"
+
+
+def request(drill, line):
+    """Return the findings of the card by their codes."""
+    assert blockers(drill, line) == []
+    return {finding.code: finding.text.render("en") for finding in drill.request.plan.findings}
+
+
+def run(drill, line):
+    card = request(drill, line)
+    drill.play("approve")
+    drill.play("run")
+    assert drill.request.state is State.SUCCEEDED
+    return card
+
+
+def measures(drill):
+    return load_record(drill.deployment.bot.requests, CLUSTER).measures
+
+
+def disabled_jobs(drill):
+    return [job.id for job in replication_jobs(drill.site.state, "pve01") if not job.is_enabled]
+
+
+def at_home(drill):
+    return [vmid for vmid in drill.site.state.layout.all_guests if drill.site.hosts_of(vmid) == ["pve02"]]
+
+
+def test_one_approval_restores_the_node_its_replication_and_its_guests():
+    drill = play(FENCED_WITH_HA)
+    card = run(drill, "return pve02")
+    assert {OVERWRITES, "power.was-fenced"} <= card.keys()
+    assert "201 guest201 is down" in card["return.downtime"]
+    assert "200 guest200, 202 guest202 migrate live" in card["return.downtime"]
+    assert (drill.request.plan.confirm, bool(drill.request.plan.statement)) == (CLUSTER, True)
+    assert (at_home(drill), disabled_jobs(drill), measures(drill)) == ([200, 201, 202], [], NO_MEASURES)
+    assert "pve02 is back in service" in drill.shown
+    assert blockers(drill, "return pve02") == ["return.no-run"]
+    assert blockers(drill, "return pve02 --no-migrate") == ["return.no-recovery"]
+
+
+@pytest.mark.parametrize("script", [f"{BY_HA}; watch", f"{BY_HA}; type recover pve02; {RUN}"])
+def test_keep_disks_disables_the_jobs_before_the_boot(script):
+    drill = play(script)
+    card = run(drill, "return pve02 --keep-disks")
+    drill.play("wait 960")
+    assert (OVERWRITES in card, drill.request.plan.statement) == (False, None)
+    assert "202-1" in disabled_jobs(drill)
+    assert (201 in at_home(drill), 202 in at_home(drill), drill.site.state.disks.overwritten) == (True, False, ())
+    assert blockers(drill, "return pve02 --keep-disks") == ["return.nothing-to-do"]
+
+    assert OVERWRITES in run(drill, "return pve02")
+    assert (at_home(drill), disabled_jobs(drill), measures(drill)) == ([200, 201, 202], [], NO_MEASURES)
+
+
+def test_keep_disks_is_refused_if_ha_would_migrate_onto_them():
+    drill = play(FENCED_WITH_HA)
+    write_files(drill, PREFERS_OLD_NODE)
+    assert blockers(drill, "return pve02 --keep-disks") == ["power.failback-overwrites"]
+    run(drill, "return pve02")
+    assert at_home(drill) == [200, 201, 202]
+
+
+def test_guests_that_ha_has_yet_to_recover_keep_their_disks():
+    drill = play(f"3 ha replication bmcs; freeze pve02; type power off pve02; {RUN}")
+    assert "return.ha-pending" in run(drill, "return pve02")
+    assert disabled_jobs(drill) == ["202-0", "202-1"]
+    assert OVERWRITES not in run(drill, "return pve02")
+    assert measures(drill) == NO_MEASURES
+
+
+def test_skipped_guest_keeps_its_disks_and_holds_back_its_ha_partner():
+    drill = play(FENCED_WITH_HA)
+    write_files(drill, {"ha/rules.cfg": "resource-affinity: pair\n\tresources ct:201,vm:202\n\taffinity positive\n"})
+    assert blockers(drill, "return pve02 --skip 999") == ["return.skip-unknown"]
+    assert blockers(drill, "return pve02 --guests 200 --keep-disks") == ["return.options-conflict"]
+    card = run(drill, "return pve02 --skip 202")
+    assert "202" not in card[OVERWRITES].replace("2027", "")
+    assert "201" in card["return.guests-stay"]
+    assert (at_home(drill), disabled_jobs(drill)) == ([200], ["202-1"])
+
+
+def test_no_migrate_resumes_replication_and_closes_the_record():
+    drill = play(FENCED)
+    assert "return.guests-left" in run(drill, "return pve02 --no-migrate")
+    assert (at_home(drill), disabled_jobs(drill), measures(drill)) == ([], [], NO_MEASURES)
+
+
+def other_survivor(drill):
+    return "pve03" if drill.site.hosts_of(200) == ["pve01"] else "pve01"
+
+
+def test_guest_that_someone_has_moved_stays():
+    drill = play(FENCED)
+    drill.play("console pve01 qm migrate 200 pve03 --online --with-local-disks")
+    assert {OVERWRITES, "return.deletes-volumes"} <= run(drill, "return pve02").keys()
+    assert (drill.site.hosts_of(200), measures(drill)) == (["pve03"], NO_MEASURES)
+
+
+@pytest.mark.parametrize("is_during_run", [False, True])
+def test_guest_that_moves_after_the_approval_stays(is_during_run):
+    drill = play(f"{SHARED}; type return pve02; approve")
+    target = other_survivor(drill)
+    move = f"console {drill.site.hosts_of(200)[0]} qm migrate 200 {target} --online"
+    for event in [f"run 2 {move}"] if is_during_run else [move, "run"]:
+        drill.play(event)
+    assert drill.request.state is not State.SUCCEEDED
+    assert drill.site.hosts_of(200) == [target]
+
+
+def test_guest_that_someone_has_shut_down_is_not_started():
+    drill = play(f"{SHARED}; type guest shutdown 200; {RUN}")
+    assert "stopped" in run(drill, "return pve02")["return.downtime"]
+    assert (drill.site.hosts_of(200), measures(drill)) == ([], NO_MEASURES)
+
+
+@pytest.mark.parametrize("steps", [3, 4, 5])
+def test_interrupted_return_can_be_repeated(steps):
+    drill = play(f"{FENCED}; type return pve02; approve; run {steps} unplug pve02")
+    assert drill.request.state is not State.SUCCEEDED
+    has_synced = steps == 5
+    assert (OVERWRITES in run(drill, "return pve02")) != has_synced
+    assert (at_home(drill), disabled_jobs(drill), measures(drill)) == ([200], [], NO_MEASURES)
+
+
+def test_node_without_a_bmc_returns_once_someone_has_powered_it_on():
+    drill = play(f"3 replication; unplug pve02; type recover pve02; {RUN}")
+    assert blockers(drill, "return pve02") == ["return.no-bmc", "replication.overwrites-on-return"]
+    run(drill, "replication disable 200-0")
+    assert blockers(drill, "return pve02") == ["return.no-bmc"]
+    drill.play("boot pve02")
+    drill.play("wait 60")
+    run(drill, "return pve02")
+    assert (at_home(drill), measures(drill)) == ([200], NO_MEASURES)
+
+
+def test_disarmed_ha_holds_back_only_its_own_guests():
+    drill = play(f"3 ha bmcs; {FENCE}; watch; type power on pve02; {RUN}; type ha disarm; {RUN}")
+    assert "201, 202" in run(drill, "return pve02")["return.guests-stay"]
+    assert at_home(drill) == [200]
+    assert blockers(drill, "return pve02") == ["return.none-can-return"]
+
+
+def test_protected_container_is_not_restarted():
+    drill = play(f"3 bmcs; unplug pve01; type recover pve01; {RUN}")
+    drill.deployment.protected = frozenset({100})
+    drill.deployment.restart()
+    hosts = drill.site.hosts_of(100)
+    assert "100" in run(drill, "return pve01")["return.guests-stay"]
+    assert drill.site.hosts_of(100) == hosts
+
+
+def test_guest_that_does_not_start_ends_the_run_before_the_next_one_moves():
+    drill = play(f"3 ha bmcs; {FENCE}; watch; unstartable 201 pve02; type return pve02; {RUN}")
+    assert drill.request.state is State.FAILED
+    assert at_home(drill) == [200]
+
+
+def test_without_quorum_the_node_is_only_booted():
+    drill = play(f"{FENCED}; unplug pve03")
+    card = run(drill, "return pve02")
+    assert ("return.only-boots" in card, OVERWRITES in card, disabled_jobs(drill)) == (True, False, ["200-0"])
+    assert "return pve02" in drill.fresh
+
+
+def test_unreadable_jobs_refuse_the_boot():
+    drill = play(FENCED)
+    send = drill.deployment.nodes.send
+
+    def fail_to_read_jobs(call, *arguments):
+        result = send(call, *arguments)
+        is_broken = call.argv == ("cat", "/etc/pve/replication.cfg") and call.node != "pve02"
+        return replace(result, exit=1, stdout="", stderr="Input/output error") if is_broken else result
+
+    drill.deployment.nodes.send = fail_to_read_jobs
+    assert blockers(drill, "return pve02") == ["return.guests-unread"]
+
+
+def test_node_that_died_while_drained_is_led_on_to_its_unfinished_run():
+    drill = play("3 ha bmcs; type reboot pve02; approve; run 3 freeze pve02")
+    assert drill.request.state is not State.SUCCEEDED
+    run(drill, "recover pve02 --fence")
+    drill.play("watch")
+    run(drill, "return pve02")
+    assert "return pve02" in drill.fresh
+    run(drill, "return pve02")
+    assert (at_home(drill), measures(drill)) == ([200, 201, 202], NO_MEASURES)
