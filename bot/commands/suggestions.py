@@ -18,7 +18,7 @@ from bot.core.i18n import Text, UserError
 from bot.core.names import ClusterName
 from bot.core.overrides import CAN_ACCEPT
 
-_COMMAND = re.compile(rf"{SLASH} ((?:[^,;:()!?“”\n]|[,:](?=\S))*)")
+_COMMAND = re.compile(rf"(?P<backtick>`?){SLASH} (?P<line>(?:[^,;:()!?“”\n]|[,:](?=\S))*)")
 _PLACEHOLDER = re.compile(r"[A-Z…{]")  # NODE, KEY=VALUE…: for the user to fill in
 _PATCHING = frozenset({"update", "updates", "reboot", "poweroff", "return"})
 _FURTHER_LOGS_MAX = 3
@@ -90,11 +90,10 @@ def extract_command(fix: Text, actions: Mapping[str, Action]) -> str:
 
     A command in backticks has a condition that the user must check first, so it gets no button.
     """
-    text = fix.render("en")
-    mention = _COMMAND.search(text)
-    if mention is None or text[: mention.start()].endswith("`"):
+    mention = _COMMAND.search(fix.render("en"))
+    if mention is None or mention["backtick"]:
         return ""
-    return _longest_command(mention[1].split(), actions)
+    return _longest_command(mention["line"].split(), actions)
 
 
 def _longest_command(tokens: list[str], actions: Mapping[str, Action]) -> str:

@@ -58,6 +58,9 @@ ALLOWED = {
         "cluster/changes/conf_update.py:_check_lint": 1,
         "cluster/conf/offline_edit.py:apply_settings": 1,
     },
+    "tells whether the approvers saw the same question, whatever it is": {
+        "commands/planner.py:_is_unanswered": 1,
+    },
     "translates, or reads an answer in the user's language": {
         "cli/init/prompts.py:confirm": 1,
         "cli/init/settings_stage.py:_parse_yes_or_no": 1,

@@ -17,6 +17,7 @@ from bot.cluster.impact.reversal import warn_of_reversal
 from bot.cluster.impact.storage import check_manager
 from bot.cluster.impact.summary import severity, summarize
 from bot.cluster.impact.verdicts import GuestImpact, Verdict
+from bot.cluster.operations._replica_nodes import offer_replica_nodes
 from bot.cluster.packages.summaries import abbreviate
 from bot.cluster.placement.checks import note_unread_hardware, note_unread_options
 from bot.cluster.placement.guest import Guest
@@ -235,6 +236,9 @@ def _offer_recover(outage: Outage, facts: ImpactFacts, bmc: PerNode[BmcState]) -
     advice = (_FENCE if is_on else _IS_OFF if verdict.is_off else RECOVER).format(node=outage.node)
     recover = outage.recover_command(fence=is_on)
     yield from _warn_of_unstarted(outage, facts)
+    if outage.allows_recover:
+        unknown = (impact.guest.id for impact in outage.guests if impact.verdict is Verdict.UNKNOWN)
+        yield from offer_replica_nodes(unknown, facts, views)
     if outage.can_recover:
         ids = tuple(impact.guest.id for impact in outage.guests if impact.is_recoverable)
         yield Finding(

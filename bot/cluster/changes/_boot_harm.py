@@ -24,6 +24,7 @@ from bot.cluster.ha.selection import HaScheduler
 from bot.cluster.pve.replication import ReplicationJob, format_job_ids
 from bot.cluster.quorum._outdated import check_early_start
 from bot.cluster.quorum.forced import can_gain_quorum
+from bot.cluster.quorum.qdevice_votes import advise_device_first
 from bot.cluster.quorum.views import ClusterViews
 from bot.core import overrides
 from bot.core.action import Finding, Severity, Subject, blocker
@@ -77,7 +78,8 @@ def _check_quorum(node: NodeName, views: ClusterViews) -> Iterator[Finding]:
         text = _SECOND_QUORUM.format(node=node, others=", ".join(partners))
         yield blocker(text, _RECONNECT.format(others=", ".join(partners)), command="diagnose quorum")
     elif partners is not None:
-        yield blocker(_QUORUM_ALONE.format(node=node), _VERIFY_NETWORK.format(node=node))
+        fix = advise_device_first(views) or _VERIFY_NETWORK.format(node=node)
+        yield blocker(_QUORUM_ALONE.format(node=node), fix)
     elif views.forced:
         yield _describe_forced(node, views)
     yield from check_unseen_quorum(node, views)

@@ -18,6 +18,7 @@ from bot.cluster.ha.status import Ha
 from bot.cluster.operations.corosync_service import checks, messages
 from bot.cluster.operations.corosync_service.facts import Args, Facts
 from bot.cluster.operations.corosync_service.guards import before_stop
+from bot.cluster.operations.replication_jobs import CHECK_BOOT
 from bot.cluster.quorum._outdated import advise_way_back, find_own_recovery
 from bot.cluster.quorum._rival_check import require_no_rivals
 from bot.cluster.quorum.quorumtool import QuorumView
@@ -169,11 +170,14 @@ def failure_report(args: Args, _before: Facts, after: Facts, _number: int) -> Re
 def _build_report(args: Args, level: Severity, text: Text, after: Facts, findings: tuple[Finding, ...]) -> Report:
     best = after.views.best
     counts = {"present": best.total, "needed": best.needed} if best else {"present": 0, "needed": 0}
-    next_ = (
+    next_: tuple[Text, ...] = (
         (messages.start_command(args.node),) if after.runs(args.node) is False else (messages.log_command(args.node),)
     )
     if best is None and (recovery := find_own_recovery(args.node, after.views)):
-        next_ = (advise_way_back(recovery, after.views)[0],)
+        advice, command = advise_way_back(recovery, after.views)
+        informed = after.views.names_of(recovery.informed_ids)
+        silent = [] if command else [node for node in informed if after.views.verdict(node).is_silent]
+        next_ = (advice, *(CHECK_BOOT.format(node=node) for node in silent[:1]))
     return Report(
         level,
         text.format(node=args.node, **counts),
