@@ -5,7 +5,7 @@ from functools import partial
 
 import pytest
 
-from bot.approvals.messages import InteractionType
+from bot.approvals.messages import Interaction, InteractionType
 from bot.approvals.request import State
 from bot.core.action import Severity
 from bot.core.bmc import Power, powered_on
@@ -235,8 +235,9 @@ def test_a_confirmed_boot_does_not_run_once_quorum_is_forced(engine):
     site.dispatch()
     assert (site.get(id_).state, switched(site)) == (State.SUPERSEDED, [])
     id_ = site.submit("power on pve02 --accept quorum")
+    vote = Interaction(InteractionType.APPROVE, id_, "modal", site.get(id_).plan_hash, "pve02", "I checked the switch")
     with pytest.raises(UserError, match="Someone else must approve"):
-        site.act(InteractionType.APPROVE, id_, ALICE)
+        site.bot.approvals.handle(vote, ALICE.account)
 
 
 def test_return_checks_the_boot_under_a_forced_quorum(engine):
