@@ -8,7 +8,7 @@ import sys
 import time
 from pathlib import Path
 
-from tests.acceptance import cluster_scenarios, guest_scenarios, outage_scenarios
+from tests.acceptance import cluster_scenarios, guest_scenarios, outage_scenarios, return_scenarios
 from tests.acceptance.hosts import HostError
 from tests.acceptance.inventory import InventoryError, load_inventory
 from tests.acceptance.results import FAILED, describe_hosts, render_table
@@ -16,7 +16,12 @@ from tests.acceptance.runner import Runner
 from tests.acceptance.safety import UnsafeHostError, require_disposable
 from tests.acceptance.testbed import Testbed
 
-SCENARIOS = (*cluster_scenarios.SCENARIOS, *outage_scenarios.SCENARIOS, *guest_scenarios.SCENARIOS)
+SCENARIOS = (
+    *cluster_scenarios.SCENARIOS,
+    *return_scenarios.SCENARIOS,
+    *outage_scenarios.SCENARIOS,
+    *guest_scenarios.SCENARIOS,
+)
 
 
 def _parse_arguments(argv: list[str]) -> argparse.Namespace:

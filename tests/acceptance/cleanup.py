@@ -9,6 +9,7 @@ from tests.acceptance.safety import GUEST_TAG
 SHARED_STORAGE = "acceptance-shared"
 ZFS_STORAGE = "acceptance-zfs"
 REPLICATED_CT = 99903
+SAVED_DISK = f"saved-subvol-{REPLICATED_CT}-disk-0"
 
 _HA_SERVICES = ("pve-ha-lrm", "pve-ha-crm")
 _END_STEPS = """# end the bot's steps
@@ -35,6 +36,7 @@ for config in $(grep -slx 'tags: {GUEST_TAG}' /etc/pve/local/lxc/*.conf /etc/pve
 done
 if grep -sqx 'zfspool: {ZFS_STORAGE}' /etc/pve/storage.cfg; then  # a replica has no config on its node
   pvesm list {ZFS_STORAGE} --vmid {REPLICATED_CT} | awk 'NR > 1 {{ print $1 }}' | xargs -rn1 pvesm free
+  zfs list -Ho name | grep '/{SAVED_DISK}$' | xargs -rn1 zfs destroy -r
 fi
 for storage in {SHARED_STORAGE} {ZFS_STORAGE}; do
   ! grep -sqx "[a-z]*: $storage" /etc/pve/storage.cfg || pvesm remove $storage

@@ -82,26 +82,28 @@ def _replication(bed: Testbed) -> None:
 
 def _recovery(bed: Testbed) -> None:
     *survivors, dead = bed.nodes
-    bed.stage = None  # the guests will not be where other scenarios expect them
     died = time.time()
     dead.cut_power()
-    bed.team.change_from_alert(f"recover {dead}", since=died)
+    bed.team.change_by_button(f"recover {dead}", since=died)
     assert bed.nodes_running(PLAIN_CT, survivors), f"container {PLAIN_CT} was not recovered"
     failure = f"HA did not recover container {HA_CT}"
     until(lambda: bed.nodes_running(HA_CT, survivors) or None, lambda: failure, _HA_RECOVERY_TIMEOUT_S)
     if dead.bmc:
         dead.planned_boots += 1
-        bed.team.change(f"power on {dead}")
     else:
         dead.power_on()
+        dead.wait_until_ready()
+    bed.team.change_by_button(f"return {dead}", since=died)
+    bed.wait_for_ha(dead)
+    _expect_guests_on(bed, dead)
 
 
 SCENARIOS = (
+    Scenario(_replication, Stage.CLUSTER, "`replication disable` and `enable`", needs=("zfs_pool",)),
     Scenario(_migrate, Stage.GUESTS, "`ha add`; `guest migrate`, in and outside HA"),
     Scenario(_maintenance, Stage.GUESTS, "`maintenance enter` and `leave`"),
     Scenario(_reboot, Stage.GUESTS, "`reboot` of the node with the containers"),
     Scenario(_rollout, Stage.GUESTS, "`reboot --all`"),
     Scenario(_poweroff, Stage.GUESTS, "`poweroff --all` and `return --all`", needs=("power",)),
-    Scenario(_replication, Stage.GUESTS, "`replication disable` and `enable`", needs=("zfs_pool",)),
-    Scenario(_recovery, Stage.GUESTS, "A dead node's alert, its `recover` button and the power-on", needs=("power",)),
+    Scenario(_recovery, Stage.GUESTS, "A dead node's `recover` and `return` buttons, with HA", needs=("power",)),
 )

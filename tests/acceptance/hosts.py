@@ -79,10 +79,19 @@ class Node(Host):
         self.power = entry.power
         self.bmc = entry.bmc
         self.planned_boots = 0
+        self.was_frozen = False
+        self._freeze_command = entry.freeze
+
+    def freeze(self) -> None:
+        self.was_frozen = True
+        self._execute(["sh", "-c", self._freeze_command], "freeze")
+
+    def power_off(self) -> None:
+        self._execute(["sh", "-c", self.power.off], "power.off")
 
     def cut_power(self) -> None:
         self.run("sync")  # keep the journal, from which the boots are counted
-        self._execute(["sh", "-c", self.power.off], "power.off")
+        self.power_off()
         if self.responds():
             raise HostError(f"{self} still responds after its power.off command")
 
@@ -96,7 +105,7 @@ class Node(Host):
                 raise HostError(f"{self} still responds behind its nftables rules")
             yield
         finally:
-            self._execute(["sh", "-c", self.power.off], "power.off")
+            self.power_off()
 
     def power_on(self) -> None:
         self.planned_boots += 1

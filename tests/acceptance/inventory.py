@@ -45,6 +45,7 @@ class HostEntry(_Table):
     address: _Address
     links: tuple[_Address, _Address]
     power: _Power | None = None
+    freeze: _Text | None = None
     bmc: _Bmc | None = None
 
 

@@ -6,16 +6,14 @@ from tests.acceptance.audits import read_quorum
 from tests.acceptance.cleanup import REPLICATED_CT, SHARED_STORAGE
 from tests.acceptance.hosts import Node, on_each
 from tests.acceptance.scenario import Scenario
-from tests.acceptance.testbed import Stage, Testbed
-
-_SHARED_CT = 99905
+from tests.acceptance.testbed import SHARED_CT, Stage, Testbed
 
 
 def _unseen_quorum(bed: Testbed) -> None:
     survivor, home, third = bed.nodes
     bed.add_shared_storage()
-    bed.create_container(home, _SHARED_CT, SHARED_STORAGE)
-    forced_id, recovery_id = _force_quorum_and_recover(bed, _SHARED_CT, f"recover {home}")
+    bed.create_container(home, SHARED_CT, SHARED_STORAGE)
+    forced_id, recovery_id = _force_quorum_and_recover(bed, SHARED_CT, f"recover {home}")
 
     with survivor.isolated_until_power_cut():
         buttons = _boot_alone(bed, home, recovery_id)
@@ -24,17 +22,16 @@ def _unseen_quorum(bed: Testbed) -> None:
         bed.team.expect_refusal("expected 1 --fence", recovery_id, "--accept outdated")
         assert not third.responds(), f"{third} was powered on"
 
-    _bring_back(bed, _SHARED_CT)
-    bed.destroy_container(survivor, _SHARED_CT)
+    _bring_back(bed, SHARED_CT)
+    bed.destroy_container(survivor, SHARED_CT)
 
 
 def _outdated_disks(bed: Testbed) -> None:
     survivor, home, _ = bed.nodes
     job = bed.create_replicated_container(home, survivor)
-    sync_pool = f"zpool sync {shlex.quote(bed.inventory.zfs_pool.partition('/')[0])}"
-    home.run(f"pct exec {REPLICATED_CT} -- sh -c ': >/before-recovery'; {sync_pool}")
+    bed.write_marker(home, "before-recovery")
     _, recovery_id = _force_quorum_and_recover(bed, REPLICATED_CT, f"recover {home} --disable-replication")
-    survivor.run(f"pct exec {REPLICATED_CT} -- sh -c ': >/after-recovery'; {sync_pool}")
+    bed.write_marker(survivor, "after-recovery")
 
     survivor.cut_power()
     buttons = _boot_alone(bed, home, recovery_id)

@@ -16,7 +16,7 @@ from bot.demo.slack.server import LocalSlack
 from tests.acceptance.inventory import Inventory
 from tests.acceptance.safety import CLUSTER
 from tests.demo.demo_process import ENGLISH, Site
-from tests.demo.request_cards import OPS, Card, blocks_text, cards, messages, request_cards, until
+from tests.demo.request_cards import OPS, Card, blocks_text, cards, is_public, messages, request_cards, until
 from tests.lab.bot_server import BotProcess, describe_site
 
 _ALICE = "U0ALICE"
@@ -24,6 +24,7 @@ _BOB = "U0BOB"
 _OPEN_STATES = ("waiting for approval", "approved and queued", "running", "in progress", "scheduled")
 _CONFIRMATION = re.compile(r"(\S+) pour confirmer")  # Bob's Slack is in French
 _PROBLEM = "⛔"
+_RESOLVED = "recovered after"
 _RESULT_ICONS = ("✅", "ℹ️", "⚠️", "❔", _PROBLEM)
 _REPLY_TIMEOUT_S = 120
 _SETTLE_TIMEOUT_S = 360  # after power cuts, the bot distrusts the membership for five minutes
@@ -114,15 +115,24 @@ class Team:
         for quote in quotes:
             assert quote in reply, f"the refusal of `{line}` lacks “{quote}”\n{reply}"
 
-    def wait_for_alert(self, quote: str) -> list[str]:
+    def wait_for_alert(self, quote: str, since: float = 0) -> list[str]:
         """Wait for an alert that contains `quote`, and return the commands of its buttons."""
         self._progress("waiting for the alert")
 
         def find_alert():
-            return next((alert for alert in reversed(cards(self._site)) if quote in blocks_text(alert["blocks"])), None)
+            return next(
+                (alert for alert in reversed(self._posts(since)) if quote in blocks_text(alert["blocks"])), None
+            )
 
         alert = until(find_alert, lambda: f"no alert says “{quote}”", _ALERT_TIMEOUT_S)
         return [button.get("value", "") for button in _buttons(alert)]
+
+    def wait_for_resolution(self, since: float) -> None:
+        """Wait until an incident after the Unix time `since` is closed."""
+        self.wait_for_alert(_RESOLVED, since)
+
+    def _posts(self, since: float) -> list[dict]:
+        return [message for message in cards(self._site) if float(message["ts"]) >= since]
 
     def wait_until_allowed(self, line: str) -> None:
         """Repeat a dry run while it is refused, as it is for a while after a node has failed or booted."""
@@ -131,20 +141,22 @@ class Team:
             assert time.monotonic() < deadline, f"`{line}` stays refused\n{reply}"
             time.sleep(10)
 
-    def change_from_alert(self, command: str, since: float) -> None:
-        """Wait for an alert after the Unix time `since` whose button runs `command`, and complete that request."""
-        self._progress(f"waiting for an alert that offers `{command}`")
-        failure = f"no alert offers `{command}`"
+    def change_by_button(self, command: str, since: float) -> str:
+        """Press the button of an alert or result after the Unix time `since`. Return what the approver saw."""
+        self._progress(f"waiting for a button for `{command}`")
+        failure = f"no alert or result offers `{command}`"
         ts, button = until(lambda: self._find_button(command, since), lambda: failure, _ALERT_TIMEOUT_S)
         self._progress(f"[{button['text']['text']}]")
-        self._complete(command, lambda: self._act("click", ts=ts, action_id=button["action_id"], value=button["value"]))
+        return self._complete(
+            command, lambda: self._act("click", ts=ts, action_id=button["action_id"], value=button["value"])
+        )
 
     def _find_button(self, command: str, since: float):
-        for message in reversed(cards(self._site)):
+        for message in filter(is_public, reversed(messages(self._site))):
             if float(message["ts"]) < since:
                 break
             for button in _buttons(message):
-                if button.get("value", "").startswith(command):
+                if button.get("value", "").partition(" --cluster")[0] == command:
                     return message["ts"], button
         return None
 
@@ -153,29 +165,33 @@ class Team:
         assert answer["ack"]["ok"], f"the bot did not acknowledge {details}"
         return "\n".join(blocks_text(message["blocks"]) for message in answer["messages"])
 
-    def _complete(self, line: str, request: Callable[[], str]) -> None:
+    def _complete(self, line: str, request: Callable[[], str]) -> str:
         earlier = len(request_cards(self._site))
         reply = request()
         assert not reply.startswith(_PROBLEM), f"`{line}` was refused\n{reply}"
         posted = until(lambda: request_cards(self._site)[earlier:] or None, lambda: f"`{line}` got no card\n{reply}")
         card = Card(self._site, posted[0]["ts"])
         self.request_ids.append(card.request_id)
-        self._approve(card)
+        shown = self._approve(card)
         until(lambda: not card.state.startswith(_OPEN_STATES) or None, lambda: card.text, _RUN_TIMEOUT_S)
         assert card.state == "done", f"`{line}` ended as {card.state}\n{card.text}"
         result = until(lambda: _result_of(card), lambda: f"`{line}` has no result")
         assert not result.startswith(_PROBLEM), f"`{line}` reported a problem\n{result}"
+        return shown
 
-    def _approve(self, card: Card) -> None:
+    def _approve(self, card: Card) -> str:
+        shown = card.text
         if "approve" in card.buttons:
             card.click(_BOB, "approve")
         else:
             form_id = card.open_form(_BOB)
             (form,) = (view for view in self._site.sim("state")["views"] if view["id"] == form_id)
-            prompt = _CONFIRMATION.search(blocks_text(form["blocks"]))
+            shown = blocks_text(form["blocks"])
+            prompt = _CONFIRMATION.search(shown)
             errors = card.send(form_id, _BOB, prompt[1] if prompt else "", "The suite controls the power")["errors"]
             assert not errors, f"the approval was rejected: {errors}"
         until(lambda: card.state != _OPEN_STATES[0] or None, lambda: f"the approval did not count\n{card.text}")
+        return shown
 
 
 def _result_of(card: Card) -> str | None:

@@ -14,6 +14,7 @@ from tests.acceptance.team import Team
 
 PLAIN_CT = 99901
 HA_CT = 99902
+SHARED_CT = 99905
 _JOB = f"{REPLICATED_CT}-0"
 
 
@@ -83,9 +84,14 @@ class Testbed:
         """Return the ID of its job, once that has synced."""
         self._add_storage(cleanup.ZFS_STORAGE, {"type": "zfspool", "pool": self.inventory.zfs_pool})
         self.create_container(source, REPLICATED_CT, cleanup.ZFS_STORAGE)
-        source.run(f"pvesr create-local-job {_JOB} {target}")
+        source.run(f"pvesr create-local-job {_JOB} {target} --schedule yearly")  # a new job still syncs at once
         source.wait_for(f"pvesr status | grep -qE '^{_JOB} +Yes +[^ ]+ +[0-9].* OK$'", 300)
         return _JOB
+
+    def write_marker(self, node: Node, name: str) -> None:
+        """Create a file in the replicated container that survives a power cut."""
+        pool = shlex.quote(self.inventory.zfs_pool.partition("/")[0])
+        node.run(f"pct exec {REPLICATED_CT} -- sh -c ': >/{name}'; zpool sync {pool}")
 
     def destroy_replicated_container(self, node: Node) -> None:
         node.run(f"pvesr delete {_JOB}")  # which also deletes the replica
@@ -120,6 +126,9 @@ class Testbed:
 
 def _revive(node: Node) -> None:
     if node.power and not node.responds():
+        if node.was_frozen:
+            with suppress(HostError):  # the bot may have cut its power
+                node.power_off()
         with suppress(HostError):  # the command may refuse a node that is already booting
             node.power_on()
     node.wait_for_login()
