@@ -145,9 +145,9 @@ def test_interrupted_return_can_be_repeated(steps):
 
 def test_node_without_a_bmc_returns_once_someone_has_powered_it_on():
     drill = play(f"3 replication; unplug pve02; type recover pve02; {RUN}")
-    assert blockers(drill, "return pve02") == ["return.no-bmc", "replication.overwrites-on-return"]
+    assert blockers(drill, "return pve02") == ["return.cannot-boot", "replication.overwrites-on-return"]
     run(drill, "replication disable 200-0")
-    assert blockers(drill, "return pve02") == ["return.no-bmc"]
+    assert blockers(drill, "return pve02") == ["return.cannot-boot"]
     drill.play("boot pve02")
     drill.play("wait 60")
     run(drill, "return pve02")

@@ -169,7 +169,9 @@ _CONFLICT = Text(
 )
 _NO_RECOVERY = Text("The bot knows of no unfinished fence or recovery of {node}", code="return.no-recovery")
 _UNREAD = Text("Cannot read the guests, their storages or their replication jobs: {why}", code="return.guests-unread")
-_NO_BMC = Text("{node} does not respond, and has no BMC through which the bot can power it on", code="return.no-bmc")
+_NO_BMC = Text(
+    "{node} does not respond, and has no BMC through which the bot can power it on", code="return.cannot-boot"
+)
 _BY_HAND = Text("Power {node} on by hand. Once it has rejoined, repeat `return {node}`")
 _NOT_YET_BY_HAND = Text("Deal with the risks below before you power {node} on by hand. Then repeat `return {node}`")
 _NOTHING_TO_DO = Text(
