@@ -86,6 +86,7 @@ def test_unclean_restart_names_the_cut_that_ended_the_boot(engine, tmp_path, lin
     assert ("shows no cause" in report.headline.render("en")) != is_named
     if line != "nodes pve02":  # which does not read the journal of HA
         assert ("was fenced" in finding.text.render("en")) == bool(ha_log)
+    assert finding.level is (Severity.NOTE if is_named else Severity.WARNING)
     assert ("power supply" in finding.fix.render("en")) != is_named
 
 

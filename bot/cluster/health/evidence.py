@@ -54,7 +54,7 @@ _IMPACT = (
         "node.member-unreachable",
         "replication.",
     ),
-    ("ceph.warning", "ceph.osd", "ha.standby-lrm-", "node.drained"),
+    ("ceph.warning", "ceph.osd", "ha.standby-lrm-", "node.drained", "recovery."),
     _RESTARTS,
 )
 _PAST = ("link.flapping", "corosync.log-")

@@ -22,7 +22,7 @@ from bot.services.monitoring.snapshot import (
 )
 
 # An outage lasts as long as an issue of one of these kinds is open.
-_OUTAGE_KINDS = frozenset({*SILENT_KINDS, RECOVERY, QUORUM, "split", "forced", "ha-fence", "ha-recovery"})
+OUTAGE_KINDS = frozenset({*SILENT_KINDS, RECOVERY, QUORUM, "split", "forced", "ha-fence", "ha-recovery"})
 _FURTHER_EFFECTS = frozenset({UNCLEAN_RESTART, "was-off", "start-failed", "osd-down", "replication-reconnect"})
 _CLUSTER_WIDE_EFFECTS = ("ha-", "ceph", "replication")
 _NEED_QUORUM = frozenset({"ha-fence", "ha-recovery", "ha-master"})
@@ -30,7 +30,7 @@ _EFFECTS_WITHIN_US = 60 * MINUTE_US  # a node that stays off for weeks does not 
 
 
 def is_outage(incident: Incident) -> bool:
-    return any(line.trouble.kind in _OUTAGE_KINDS for line in incident.lines)
+    return any(line.trouble.kind in OUTAGE_KINDS for line in incident.lines)
 
 
 def follow_outage(memory: MonitorState, current: HealthSnapshot) -> MonitorState:
@@ -47,7 +47,7 @@ def _alerting(incident: Incident) -> list[IncidentEntry]:
 
 
 def _outage_parts(incidents: Sequence[Incident]) -> list[Incident]:
-    causes = [line for incident in incidents for line in _alerting(incident) if line.trouble.kind in _OUTAGE_KINDS]
+    causes = [line for incident in incidents for line in _alerting(incident) if line.trouble.kind in OUTAGE_KINDS]
 
     def is_part(incident: Incident) -> bool:
         return any(_belongs_to(line, cause) for line in _alerting(incident) for cause in causes)
@@ -57,7 +57,7 @@ def _outage_parts(incidents: Sequence[Incident]) -> list[Incident]:
 
 def _belongs_to(line: IncidentEntry, cause: IncidentEntry) -> bool:
     issue = line.trouble
-    if issue.kind in _OUTAGE_KINDS:
+    if issue.kind in OUTAGE_KINDS:
         return True
     if not 0 <= line.since_us - cause.since_us <= _EFFECTS_WITHIN_US:
         return False
@@ -118,7 +118,7 @@ def _restate_entry(line: IncidentEntry, current: HealthSnapshot, *, is_edited: b
         resolution = describe_resolution(issue, current) if _seems_over(issue, current) else None
         return replace(line, resolution=resolution, is_outdated=_is_overtaken(issue, current))
     is_kept_by_node_power = issue.kind in SILENT_KINDS and (line.power or issue.subjects[0] in current.power)
-    if not is_kept_by_node_power and (is_edited or issue.kind in _OUTAGE_KINDS or issue.command != latest.command):
+    if not is_kept_by_node_power and (is_edited or issue.kind in OUTAGE_KINDS or issue.command != latest.command):
         # The code, level and subject stay, because they decide whether a later issue is worse.
         issue = replace(issue, text=latest.text.with_code(issue.code), fix=latest.fix, command=latest.command)
     return replace(line, trouble=issue, resolution=None, is_outdated=False)
@@ -140,4 +140,4 @@ def _is_overtaken(issue: HealthIssue, current: HealthSnapshot) -> bool:
     present = {other.about for other in current.troubles}
     if issue.kind == MARGIN or (issue.kind in _NEED_QUORUM and QUORUM in present):
         return True  # the alert states the votes, and HA does nothing without quorum
-    return issue.kind in _OUTAGE_KINDS and " ".join([WORSE.get(issue.kind, ""), *issue.subjects]) in present
+    return issue.kind in OUTAGE_KINDS and " ".join([WORSE.get(issue.kind, ""), *issue.subjects]) in present

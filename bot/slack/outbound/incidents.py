@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterator, Sequence
 from dataclasses import dataclass, replace
 from enum import IntEnum, auto
 
@@ -10,6 +10,7 @@ from slack_sdk import WebClient
 from slack_sdk.errors import SlackApiError, SlackClientError
 
 from bot.cluster.ha.checks import AWAIT_FENCING
+from bot.cluster.health._open_measures import RECOVERY
 from bot.cluster.health.brief import is_data_risk
 from bot.cluster.packages.summaries import abbreviate
 from bot.core._stored_sentences import FENCING_ADVICE
@@ -17,7 +18,7 @@ from bot.core.action import Finding, Severity
 from bot.core.attachments import NavButton
 from bot.core.i18n import Language, Text, UserError
 from bot.core.units import SECOND_US
-from bot.services.monitoring._outage_alert import is_outage, topic_of
+from bot.services.monitoring._outage_alert import OUTAGE_KINDS, is_outage, topic_of
 from bot.services.monitoring.health_monitor import MessageNotEditableError
 from bot.services.monitoring.incidents import Incident, IncidentEntry, NodeImpact
 from bot.services.monitoring.snapshot import MARGIN, OFF, QUORUM
@@ -34,6 +35,7 @@ DEAD_NODES_MAX = 3
 _FIXES_MAX = 3
 _TEXT_MAX_BYTES = 4_000  # of chat.update
 _HEIGHT_MAX_PX = 690
+_URGENT_FIXES = frozenset({*OUTAGE_KINDS, "qdevice", "replication-reconnect", "twice"})
 _GUESTS_DOWN = frozenset({"ha-start", "ha-error", "ha-recovery", "guest-died", "start-failed"})
 
 
@@ -181,10 +183,8 @@ def _report_parts(cluster: str, incident: Incident, language: Language) -> list[
         states_margin = any(line.trouble.kind == MARGIN and _is_ongoing(line) for line in lines)
     else:
         parts = [*_headline_parts(cluster, incident, lines.pop(0), language), *_impact_parts(impacts, language)]
+    parts += _warning_parts(_NEWER_DISKS, incident.newer_disks if incident.over_us is None else (), language)
     parts += _issue_parts(incident, lines, language)
-    if incident.newer_disks and incident.over_us is None:
-        warning = _NEWER_DISKS.format(nodes=abbreviate(incident.newer_disks))
-        parts.append(_Part(block_kit.paragraph(warning.render(language)), _Priority.ESSENTIAL))
     if not states_margin:
         parts.append(_Part(block_kit.pairs(((CLUSTER_LABEL, incident.verdict),), language), _Priority.STATE))
     return [*parts, _Part(_render_replacement_note(incident, language), _Priority.HISTORY)]
@@ -195,11 +195,17 @@ def _dead_nodes(incident: Incident) -> list[NodeImpact]:
 
 
 def _impact_parts(impacts: list[NodeImpact], language: Language) -> Iterator[_Part]:
-    for impact in sorted(impacts, key=lambda impact: not impact.risks_data)[:DEAD_NODES_MAX]:
+    for impact in impacts[:DEAD_NODES_MAX]:
         if impact.text:
-            usual = _Priority.NEWS if impact.guests_down else _Priority.HISTORY
-            priority = _Priority.ESSENTIAL if impact.risks_data else usual
+            priority = _Priority.NEWS if impact.guests_down or impact.risks_data else _Priority.HISTORY
             yield _Part(block_kit.paragraph(impact.text.render(language)), priority)
+    yield from _warning_parts(_DISKS_AT_RISK, [impact.node for impact in impacts if impact.risks_data], language)
+
+
+def _warning_parts(warning: Text, nodes: Sequence[str], language: Language) -> Iterator[_Part]:
+    if nodes:
+        words = warning.format(nodes=abbreviate(nodes)).render(language)
+        yield _Part(block_kit.paragraph(words), _Priority.ESSENTIAL)
 
 
 def _without_margin_advice(line: IncidentEntry) -> IncidentEntry:
@@ -261,18 +267,19 @@ def _buttons(cluster: str, incident: Incident, ongoing: list[IncidentEntry]) -> 
     """Each runs with the permissions of the user who clicks it."""
     dead = _dead_nodes(incident)[:DEAD_NODES_MAX]
     labels = {impact.recover_command: _FENCE.format(node=impact.node) for impact in dead if impact.offers_fence}
-    if len(dead) > 1:
-        labels["impact"] = _IMPACT_OF_ALL
-    elif dead:
+    if len(dead) == 1:
         labels[f"impact {dead[0].node}"] = IMPACT.format(node=dead[0].node)
     labels |= {impact.recover_command: RECOVER.format(node=impact.node) for impact in dead if impact.offers_recover}
-    commands = dict.fromkeys(line.trouble.command for line in ongoing)
+    issues = [line.trouble for line in ongoing]
+    if dead:  # the room goes to the headline, and to the steps that end the outage or protect data
+        issues[1:] = [issue for issue in issues[1:] if issue.kind in _URGENT_FIXES]
+    commands = dict.fromkeys(issue.command for issue in issues)
     fixes = [command for command in commands if command and command not in labels]
-    if is_outage(incident):  # the room goes to the steps that end it
-        fixes = [command for command in fixes if not command.startswith("logs ")] or fixes[:1]
-        fixes.sort(key=lambda command: not command.startswith(("expected ", "return ")))
+    fixes.sort(key=lambda command: not command.startswith(("expected ", "return ")))
     for command in fixes[:_FIXES_MAX]:
         labels |= _label_fix(command, incident)
+    if len(dead) > 1:
+        labels["impact"] = _IMPACT_OF_ALL
     labels["diagnose"] = DIAGNOSE
     return tuple(NavButton(label, f"{command} --cluster {cluster}") for command, label in labels.items())
 
@@ -303,8 +310,11 @@ def _current_lines(incident: Incident) -> list[IncidentEntry]:
     """Return one entry for each topic, without those that later events have overtaken."""
     if not is_outage(incident):
         return [*incident.lines]
-    open_last = sorted(incident.lines, key=lambda line: line.over_us is None)
-    latest = [*{topic_of(line.trouble): line for line in open_last}.values()]
+    by_topic: dict[str, IncidentEntry] = {}
+    for line in sorted(incident.lines, key=lambda line: line.over_us is None):
+        topic = topic_of(line.trouble)
+        by_topic[topic] = replace(line, since_us=by_topic.get(topic, line).since_us)
+    latest = [*by_topic.values()]
     if incident.over_us is not None:
         return latest
     lines = []
@@ -374,8 +384,10 @@ def _issue_parts(incident: Incident, lines: list[IncidentEntry], language: Langu
         elif is_data_risk(finding) and finding.code not in risks:
             risks.add(finding.code)
             priority = _Priority.ESSENTIAL
+        elif line.is_snoozed or line.trouble.kind in {MARGIN, RECOVERY}:
+            priority = _Priority.ISSUE
         else:
-            priority = _Priority.ISSUE if line.began_us or line.is_snoozed else _Priority.NEWS
+            priority = _Priority.NEWS if line.power or not line.began_us else _Priority.ISSUE
         is_counted = _is_ongoing(line) or incident.over_us is not None or not is_outage(incident)
         statement = _Part(block_kit.finding(replace(finding, fix=None), language), priority, is_issue=is_counted)
         yield statement
@@ -422,6 +434,7 @@ _IMPACT_OF_ALL = Text("Impact")
 _RETURN = Text("Return {node} to service")
 _RETURN_KEEPING_DISKS = Text("Return {node}, keep its disks")
 _NEWER_DISKS = Text("⚠️ Recovered guests have newer data on {nodes}. A boot or a sync can overwrite it")
+_DISKS_AT_RISK = Text("⚠️ Guests of {nodes} may have lost or outdated disks")
 _NODES_DOWN = Text("{nodes} are down")
 _NODES_DOWN_WITH_GUESTS = Text("{nodes} are down with {n} {n:guest|guests}")
 _UNCONFIRMED = Text("still being watched")

@@ -167,8 +167,9 @@ def test_snoozed_problem_alerts_when_the_snooze_ends(channel):
     (text,) = channel.sees(DEAD, times=1)
     assert ("Snoozed by Alice until" in text, channel.commands()) == (True, ["diagnose"])
     channel.snoozes.clear()
-    assert [MENTIONS in text for text in channel.sees(DEAD)] == [True, True]
-    assert ["recovered" in text for text in channel.sees()] == [True, True]
+    assert [MENTIONS in text for text in channel.sees(DEAD)] == [False, True]
+    first, second = channel.sees()
+    assert ("has replaced this alert" in first, "recovered" in second) == (True, True)
 
 
 def test_snoozed_problem_neither_leads_nor_mentions(channel):
