@@ -4,7 +4,7 @@ from unittest.mock import Mock
 
 import pytest
 
-from bot.app.factories.monitoring import build_tasks
+from bot.app.factories.monitoring import build_heartbeat_tasks, build_tasks
 from bot.services.monitoring.health_monitor import WatchSettings
 
 
@@ -18,3 +18,9 @@ def test_watches_are_staggered(intervals_s, delays_s):
     tasks = build_tasks(Mock(watched=watched))
 
     assert [task.start_delay_s for task in tasks] == delays_s
+
+
+def test_heartbeats_are_staggered():
+    tasks = build_heartbeat_tasks(Mock(heartbeats=dict.fromkeys(("pve-0", "pve-1", "pve-2"))))
+
+    assert [task.start_delay_s for task in tasks] == [0, 5, 10]

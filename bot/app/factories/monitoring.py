@@ -93,9 +93,10 @@ def build_tasks(made: HealthMonitor) -> Iterator[PeriodicTask]:
 
 
 def build_heartbeat_tasks(monitor: HealthMonitor) -> Iterator[PeriodicTask]:
-    """Yield the tasks that poll a cluster early when it loses a node."""
-    for name in monitor.heartbeats:
-        yield PeriodicTask((partial(monitor.check_heartbeat, name),), _HEARTBEAT_CHECK_S)
+    """Yield the tasks that poll a cluster early when it loses a node. Their first logins are staggered too."""
+    for index, name in enumerate(monitor.heartbeats):
+        delay_s = _MAX_STAGGER_S * index / len(monitor.heartbeats)
+        yield PeriodicTask((partial(monitor.check_heartbeat, name),), _HEARTBEAT_CHECK_S, start_delay_s=delay_s)
 
 
 def _watch_settings(table: ClusterTable, watch: WatchTable, groups: Mapping[str, Group]) -> WatchSettings:
