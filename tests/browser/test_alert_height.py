@@ -61,13 +61,14 @@ def alerts(monkeypatch):
 
 @pytest.mark.parametrize("language", ["en", "fr"])
 def test_alert_fits_a_phone(slack, windows, picture, alerts, language):
-    page = windows(slack.page_url, viewport={"width": 390, "height": 2000})
-    messages = page.locator("#messages > li")
-    heights = {}
-    for number, (stage, incident) in enumerate(alerts.items(), 1):
+    for incident in alerts.values():
         post(slack, *render_incident("pve-prod", replace(incident, mentions=("U0ALICE",)), language)["blocks"])
-        expect(messages).to_have_count(number)
-        picture(messages.last, f"alert-{language}-{stage}")
-        assert layout_problems(messages.last) == []
-        heights[stage] = messages.last.bounding_box()["height"]
+    page = windows(slack.page_url, viewport={"width": 390, "height": 1200})
+    messages = page.locator("#messages > li")
+    expect(messages).to_have_count(len(alerts))
+    heights = {}
+    for stage, message in zip(alerts, messages.all(), strict=True):
+        picture(message, f"alert-{language}-{stage}")
+        assert layout_problems(message) == []
+        heights[stage] = message.bounding_box()["height"]
     assert max(heights.values()) <= ALERT_PX, heights

@@ -59,6 +59,8 @@ def _belongs_to(line: IncidentEntry, cause: IncidentEntry) -> bool:
     issue = line.trouble
     if issue.kind in OUTAGE_KINDS:
         return True
+    if issue.kind == MARGIN:  # an older lack of margin would outlast the outage
+        return line.since_us >= cause.since_us
     if not 0 <= line.since_us - cause.since_us <= _EFFECTS_WITHIN_US:
         return False
     if not (follows_from_outage(issue) or issue.kind in _FURTHER_EFFECTS):
@@ -78,8 +80,7 @@ def _merge(parts: Sequence[Incident]) -> Incident:
         reopened = {line.trouble.about for line in part.lines}
         lines = [line for line in lines if line.over_us is None or line.trouble.about not in reopened]
         for line in part.lines:
-            # What is left of a recovery is progress, which needs no notification.
-            is_news = bool(posted) and not part.ts and line.trouble.kind != RECOVERY
+            is_news = bool(posted) and not part.ts and not _is_progress(line, posted)
             began_us = line.began_us or (0 if part is newest else part.began_us)
             lines.append(replace(line, began_us=began_us, is_due=line.is_due or (is_news and not line.is_snoozed)))
     impacts = {impact.node: impact for part in parts for impact in part.impacts}
@@ -92,6 +93,13 @@ def _merge(parts: Sequence[Incident]) -> Incident:
         earlier=tuple(messages[:-1]),
         is_told=False,
     )
+
+
+def _is_progress(line: IncidentEntry, posted: Sequence[Incident]) -> bool:
+    """Return whether a new issue is what remains of a worse one, so that it needs no notification."""
+    earlier_kinds = {earlier.trouble.kind for incident in posted for earlier in incident.lines}
+    follows_lost_quorum = line.trouble.kind == MARGIN and not earlier_kinds.isdisjoint({QUORUM, "forced"})
+    return follows_lost_quorum or line.trouble.kind == RECOVERY
 
 
 def _restate(incident: Incident, current: HealthSnapshot) -> Incident:

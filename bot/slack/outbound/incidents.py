@@ -34,7 +34,7 @@ LINES_MAX = 20
 DEAD_NODES_MAX = 3
 _FIXES_MAX = 3
 _TEXT_MAX_BYTES = 4_000  # of chat.update
-_HEIGHT_MAX_PX = 690
+_HEIGHT_MAX_PX = 680  # 700, less a line that the estimate may miss
 _URGENT_FIXES = frozenset({*OUTAGE_KINDS, "qdevice", "replication-reconnect", "twice"})
 _GUESTS_DOWN = frozenset({"ha-start", "ha-error", "ha-recovery", "guest-died", "start-failed"})
 
@@ -280,6 +280,9 @@ def _buttons(cluster: str, incident: Incident, ongoing: list[IncidentEntry]) -> 
         labels |= _label_fix(command, incident)
     if len(dead) > 1:
         labels["impact"] = _IMPACT_OF_ALL
+    elif dead and f"return {dead[0].node}" in labels:  # by now the way back matters more
+        command = f"impact {dead[0].node}"
+        labels[command] = labels.pop(command)
     labels["diagnose"] = DIAGNOSE
     return tuple(NavButton(label, f"{command} --cluster {cluster}") for command, label in labels.items())
 
@@ -393,7 +396,8 @@ def _issue_parts(incident: Incident, lines: list[IncidentEntry], language: Langu
         yield statement
         # The advice for a silent node warns of what its power state allows.
         advice_priority = _Priority.ISSUE if line.power else _Priority.ADVICE
-        if finding.fix:
+        repeats_warning = line.trouble.kind == RECOVERY and line.trouble.subjects[0] in incident.newer_disks
+        if finding.fix and not repeats_warning:
             yield _Part(block_kit.next_steps((finding.fix,), language), advice_priority, detail_of=statement)
         if note := _note(line, language):
             yield _Part(note, _Priority.STATE, detail_of=statement)

@@ -120,6 +120,13 @@ def test_unfinished_recovery_continues_the_alert_of_a_node_that_is_back():
     assert not incident.has_open_issue(DEAD.about)
 
 
+@pytest.mark.parametrize("was_forced", [False, True])
+def test_lack_of_margin_notifies_unless_it_is_an_improvement(was_forced):
+    earlier = posted(DEAD, issue("forced", "quorum.forced")) if was_forced else posted(DEAD)
+    (incident,) = poll(MonitorState(incidents=(earlier,)), seen(DEAD, issue("margin", "quorum.no-margin")), 2).incidents
+    assert bool(incident.unannounced) is not was_forced
+
+
 def test_member_with_a_failed_read_is_no_longer_called_off():
     off = replace(DEAD, text=verbatim("pve04 is powered off"), command="power on pve04")
     back = replace(seen(), mute=("pve04",), observed=Observed({"pve04": True}, 1, None))
