@@ -104,7 +104,8 @@ def stale_reason(approved: Plan, now: Plan) -> Text | None:
     if differing:
         return CHANGED.format(what=describe_changes(differing, approved.preconditions, now.preconditions))
     has_new_question = any(_is_unanswered(finding, approved) for finding in now.findings)
-    if has_new_question or (now.statement and not approved.statement):
+    has_own_question = now.statement not in (None, _join_questions(None, now.findings))
+    if has_new_question or (has_own_question and not approved.statement):
         return _NEEDS_STATEMENT
     if approved.hosts != now.hosts:
         return HOST_CHANGED.format(nodes=", ".join(_changed_keys(_logins(approved.hosts), _logins(now.hosts))))

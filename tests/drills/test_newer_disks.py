@@ -6,6 +6,7 @@ from dataclasses import replace
 import pytest
 
 from bot.approvals.requirements import ANYONE
+from bot.commands.planner import stale_reason
 from bot.demo.cluster.model import pmxcfs
 from bot.demo.cluster.model.disks import DiskSync
 from bot.slack.views.request_summary import render_first_risks
@@ -82,6 +83,13 @@ def test_approver_sees_the_period_before_and_after_the_node_returns():
         drill.play(event)
     drill.play("type replication enable 200-0 --accept replication")
     assert period in assert_is_decision(drill, "replication.enable-overwrites")
+
+
+def test_request_of_a_release_that_only_warned_stays_valid():
+    plan = play("3 replication bmcs; freeze pve02; type recover pve02 --fence").request.plan
+    warnings = tuple(replace(finding, question=None) for finding in plan.findings)
+    assert stale_reason(replace(plan, statement=None, findings=warnings), plan) is None
+    assert stale_reason(replace(plan, statement=None, findings=()), plan)
 
 
 @pytest.mark.parametrize(("poll", "end"), [("watch", "last seen 2027-01-15 12:00:00 UTC"), ("wait 1", "time unknown")])
