@@ -128,8 +128,14 @@ class Team:
         return [button.get("value", "") for button in _buttons(alert)]
 
     def wait_for_resolution(self, since: float) -> None:
-        """Wait until an incident after the Unix time `since` is closed."""
+        """Wait until an incident after the Unix time `since` is closed, and no alert offers `return`."""
         self.wait_for_alert(_RESOLVED, since)
+
+        def is_offered():
+            buttons = (button for post in self._posts(since) for button in _buttons(post))
+            return any(button.get("value", "").startswith("return ") for button in buttons)
+
+        until(lambda: not is_offered() or None, lambda: "an alert still offers `return`", _ALERT_TIMEOUT_S)
 
     def _posts(self, since: float) -> list[dict]:
         return [message for message in cards(self._site) if float(message["ts"]) >= since]

@@ -39,6 +39,7 @@ _DATA_RISKS = (
     "ceph.osd",
     "ceph.unresponsive",
     "node.leftover-replication",
+    "recovery.replication-",
     "replication.overwrites-on-reconnect",
     "backup.verification-failed",
 )
