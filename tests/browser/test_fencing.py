@@ -16,7 +16,7 @@ RUN_MS = 120_000
 READERS = {"en": "U0CAROL", "fr": "U0BOB"}
 
 
-def test_tour_fences_recovers_and_powers_on(windows, tmp_path):
+def test_tour_fences_recovers_and_ends_at_the_normal_state(windows, tmp_path):
     with running_demo(tmp_path) as demo:
         page = windows(demo.about["page"], viewport={"width": 390, "height": 844})
         tour, messages, form = page.locator("#tour"), page.locator("#messages"), page.locator("#modal")
@@ -35,10 +35,15 @@ def test_tour_fences_recovers_and_powers_on(windows, tmp_path):
         form.get_by_label("new03").first.fill("new03")
         form.get_by_role("button", name="Approve").click()
         expect(messages).to_contain_text("Recovered 3 guests", timeout=RUN_MS)
-        step("Request power-on", "waiting for approval")
-        tour.get_by_role("button", name="Review as alice").click()
+        step("Request the return", "waiting for approval")
+        tour.get_by_role("button", name="Review as carol").click()
+        form.get_by_label("pve-new").first.fill("pve-new")
+        form.locator("textarea").first.fill("Not needed")
         form.get_by_role("button", name="Approve").click()
-        expect(messages).to_contain_text("has rejoined the cluster", timeout=RUN_MS)
+        expect(messages).to_contain_text("new03 is back in service", timeout=RUN_MS)
+        step("Check the result", "OK · pve-new has quorum: 3 of 3 votes")
+        expect(messages.locator("> li").last).not_to_contain_text("return")
+        expect(tour).to_be_hidden()
         page.close()
 
 

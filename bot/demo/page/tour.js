@@ -156,16 +156,17 @@ const FENCING = [
   approval(() => say("Type new03 and approve. Nobody has to state that it is off, because the BMC confirms it.", "Saisissez new03 et approuvez. Personne n'a à attester qu'il est éteint, car le BMC le confirme.")),
   request(
     () => say("The node is repaired", "Le nœud est réparé"),
-    () => say("Once the recovery is done, power new03 on. It rejoins, and its guests stay on the other nodes.", "Une fois la récupération terminée, rallumez new03. Il rejoint le cluster, et ses invités restent sur les autres nœuds."),
-    () => say("Request power-on", "Demander l'allumage"),
-    "power on new03",
+    () => say("Once the recovery is done, one request boots new03, resumes the database's replication and moves the guests back. The alert stays open until then, and has a button for this.", "Une fois la récupération terminée, une seule demande démarre new03, reprend la réplication de la base et ramène les invités. L'alerte reste ouverte jusque-là et a un bouton pour cela."),
+    () => say("Request the return", "Demander la remise en service"),
+    "return new03",
   ),
-  {
-    ...approval(() => say("Powering on needs no second person. The request ends when new03 is a member again.", "L'allumage ne demande pas de deuxième personne. La demande se termine quand new03 est de nouveau membre.")),
-    title: () => say("Confirm it yourself", "Confirmer vous-même"),
-    label: () => say("Review as alice", "Examiner en tant qu'alice"),
-    user: ASKS,
-  },
+  approval(() => say("Replication overwrites the database's last writes on new03. Type pve-new, and state that they are saved or not needed.", "La réplication écrase les dernières écritures de la base sur new03. Saisissez pve-new et indiquez qu'elles sont sauvegardées ou inutiles.")),
+  request(
+    () => say("Back to normal", "Retour à la normale"),
+    () => say("Once the request is done, the guests run on new03 again, the database is replicated, and the alert ends.", "Une fois la demande terminée, les invités tournent de nouveau sur new03, la base est répliquée et l'alerte prend fin."),
+    () => say("Check the result", "Vérifier le résultat"),
+    "status",
+  ),
 ];
 
 const TOURS = { basics: { steps: BASICS, channel: OPS }, recovery: { steps: RECOVERY, channel: SPARE }, fencing: { steps: FENCING, channel: SPARE } };
