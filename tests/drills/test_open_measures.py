@@ -251,6 +251,15 @@ def test_second_recovery_by_ha_is_recorded_while_another_node_has_missed_the_fir
     assert record(drill).measures.missed_by([2]).guests == (202,)
 
 
+def test_recovery_behind_a_split_is_recorded_after_the_rejoin_and_only_once():
+    disable = "console pve01 pvesr disable 202-1"
+    drill = play(f"3 ha replication; split pve01 pve03; wait 180; {disable}; reconnect; type status")
+    assert record(drill).measures.jobs_protecting("pve02") == ["202-1"]
+    assert [entry.guest for entry in record(drill).measures.recovered] == [201, 202]
+    go_on(drill, f"type return pve02 --no-migrate; {RUN}; {disable}; type status")
+    assert record(drill).measures == NO_MEASURES
+
+
 def test_recovery_by_ha_between_two_reads_is_not_lost(monkeypatch):
     drill = play("3 ha replication; unplug pve02")
     earlier = drill.site.cluster.run("pve01", ClusterUsage.ARGV)

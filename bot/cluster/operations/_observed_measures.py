@@ -22,6 +22,7 @@ from bot.cluster.measures import (
     RecoveredGuest,
 )
 from bot.cluster.pve.members import Members
+from bot.cluster.pve.node_metrics import NodeMetrics
 from bot.cluster.pve.replicas import ReplicaSnapshots
 from bot.cluster.pve.replication import Replication, ReplicationStates
 from bot.cluster.pve.usage import ClusterUsage
@@ -106,6 +107,7 @@ def apply_observation(measures: OpenMeasures, seen: Observation) -> OpenMeasures
         earlier = measures.newer_disks
         measures = _with_ha_recoveries(measures, seen)
         seen = _without_older_usage(seen, [disk for disk in measures.newer_disks if disk not in earlier])
+        measures = _with_unseen_recoveries(measures, seen)
         missed = (_inform(change, seen) for change in measures.missed)
         measures = replace(measures, missed=tuple(filter(None, missed)))
         measures = _with_forced_quorums(measures, seen, views.file)
@@ -165,6 +167,55 @@ def _find_ha_recoveries(seen: Observation) -> Iterator[tuple[Recovery, QuorumVie
             is_missing = source in times and views.ids[source] not in view.member_ids
             if is_missing and recovery.at_us > times[source] * SECOND_US:
                 yield recovery, view
+
+
+def _with_unseen_recoveries(measures: OpenMeasures, seen: Observation) -> OpenMeasures:
+    """Add what HA recovered from a node that has rejoined since, if a disabled job has kept newer disks there.
+
+    During a split, the bot advises disabling the jobs at the console of the side that it cannot see.
+    """
+    logged = [recovery for log in seen.read(FenceLog).by_node.values() for recovery in log.recoveries]
+    if not logged:
+        return measures
+    metrics = _current_copy(NodeMetrics, measures, seen)  # `status` and the watch read all of this anyway
+    usage = metrics.usage if metrics else None
+    config = _current_copy(Replication, measures, seen)
+    if usage is None or config is None:
+        return measures
+    known = {disk.guest for disk in measures.newer_disks} | {entry.guest for entry in measures.recovered}
+    disks = {}
+    for recovery in sorted(logged, key=lambda recovery: recovery.at_us):
+        guest = usage.guests.get(recovery.vmid)
+        if (
+            guest
+            and guest.node == recovery.target
+            and recovery.vmid not in known
+            and recovery.source in seen.views.ring
+        ):
+            origin = Origin(recovery.at_us)
+            disks[recovery.vmid] = NewerDisk(origin, recovery.vmid, NodeName(recovery.source), NodeName(guest.node))
+
+    kept = {vmid: disk for vmid, disk in disks.items() if _is_kept(disk, config, seen)}
+    for disk in disks.values():
+        if any(other.node == disk.node for other in kept.values()):
+            measures = replace(measures.with_recovery(disk, ()), missed=measures.missed)
+    disabled = {job.id: job for job in measures.disabled_jobs}
+    for job in config.jobs:
+        if job.guest in kept and not job.is_enabled:
+            disabled[job.id] = DisabledJob(kept[job.guest].origin, job.id, kept[job.guest].node)
+    return replace(measures, disabled_jobs=tuple(disabled.values()))
+
+
+def _is_kept(disk: NewerDisk, config: Replication, seen: Observation) -> bool:
+    jobs = [job for job in config.jobs if job.guest == disk.guest and job.target_from(disk.home) == disk.node]
+    is_disabled = bool(jobs) and not any(job.is_enabled for job in jobs)
+    return is_disabled and disk.home in seen.read(ReplicationStates).by_node and not _has_synced(disk, seen)
+
+
+def _has_synced(disk: NewerDisk, seen: Observation) -> bool:
+    states = seen.read(ReplicationStates).by_node.get(disk.home, ReplicationStates())
+    state = states.by_job.get((disk.guest, disk.node))
+    return state is not None and state.last_sync_s * SECOND_US > disk.origin.at_us
 
 
 def _inform(change: MissedChange, seen: Observation) -> MissedChange | None:
@@ -267,9 +318,7 @@ def _follow_disk(disk: NewerDisk, measures: OpenMeasures, seen: Observation) -> 
             return None
         disk = replace(disk, home=NodeName(guest.node), name=guest.name or disk.name)
 
-    states = seen.read(ReplicationStates).by_node.get(disk.home, ReplicationStates())
-    state = states.by_job.get((disk.guest, disk.node))
-    if state and state.last_sync_s * SECOND_US > disk.origin.at_us:
+    if _has_synced(disk, seen):
         return None
 
     config = _current_copy(Replication, measures, seen)
