@@ -14,7 +14,7 @@ from bot.app.logs import log_to_stderr
 from tests.drills.clusters import ALL
 from tests.drills.drill import play
 from tests.drills.mutants import MUTANTS, remove_guard
-from tests.drills.oracle import DrillFailedError, Limit, LimitReachedError
+from tests.drills.oracle import DrillFailedError, Limit
 from tests.drills.search import BATCH, run_batch, shrink
 from tests.drills.way_out import find_way_out, single_faults
 
@@ -55,8 +55,8 @@ def _follow_buttons(workers):
 def _way_out_error(case):
     try:
         find_way_out(*case)
-    except (DrillFailedError, LimitReachedError) as error:
-        return f"{'; '.join(case)}: {error}"
+    except DrillFailedError as error:
+        return str(error)
     return None
 
 

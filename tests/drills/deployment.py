@@ -72,8 +72,11 @@ class Deployment(RolloutHarness):
         """Run the health watch once, and return the blocks of the open alerts."""
         self._monitor.watch(CLUSTER)
         assert not self._monitor.why
-        incidents = [incident for incident in self._alerts.values() if incident.over_us is None]
-        return [render_incident(CLUSTER, incident, "en") for incident in incidents]
+        return [render_incident(CLUSTER, incident, "en") for incident in self.open_incidents]
+
+    @property
+    def open_incidents(self):
+        return [incident for incident in self._alerts.values() if incident.over_us is None]
 
     def _post_alert(self, _channel, _cluster, incident):
         for ts in incident.earlier:

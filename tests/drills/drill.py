@@ -62,7 +62,6 @@ class Drill:
         self.buttons = []
         self.fresh = {}
         self.shown = ""
-        self.alerts = []
         self.answer = None
         self.request_id = None
         self._log = log
@@ -132,8 +131,8 @@ class Drill:
         for _ in range(2):
             self._wait(_TICK_S)
             self.oracle.history.note_read()
-            self.alerts = self.deployment.poll()
-        self._show(self.alerts, "the alert")
+            alerts = self.deployment.poll()
+        self._show(alerts, "the alert")
 
     def _show(self, blocks, source):
         if not self.fresh:

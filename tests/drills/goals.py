@@ -66,7 +66,7 @@ class Goals:
         if self.node is None:
             return bool(self.members)
         is_back = self.node in self.members and all(map(self.site.is_serving, self.before))
-        return is_back and (MOVING_KEY not in self.plan.preconditions or self._has_failed_back())
+        return is_back and (JOBS_KEY not in self.plan.preconditions or self._has_failed_back())
 
     def _has_failed_back(self):
         homes = homes_seen_from(self.state, self.node)

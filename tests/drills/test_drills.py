@@ -17,6 +17,8 @@ FIRST_HARM = {
     "start-check": ("guest left down", 125),
     "recheck": ("newest disk lost", 19),
     "last-link": ("quorum lost", 78),
+    "early-start": ("early start", 285),
+    "overwrite-question": ("newest disk lost", 29),
 }
 
 
@@ -31,7 +33,7 @@ def test_no_request_harms_the_cluster(seed):
 @pytest.mark.parametrize(
     ("opening", "requests", "circumstances", "first"),
     [
-        ("rollout", ["reboot --all"], [], 216),
+        ("rollout", ["reboot --all"], [], 231),
         ("rollout", ["update --all"], [], 0),
         ("rejoin", ["remove", "reset", "join"], [], 46),
         ("disarmed HA", ["ha disarm", "ha arm"], [], 125),
@@ -40,6 +42,9 @@ def test_no_request_harms_the_cluster(seed):
         ("stopped guest", ["guest start"], [], 153),
         ("cut link", ["links remove"], ["a cut link", "a delay"], 86),
         ("recovery", ["recover", "power on"], ["an earlier recovery"], 133),
+        ("failback", ["recover --fence", "return"], [], 30),
+        ("failback", ["return --keep-disks"], [], 33),
+        ("failback", ["return --no-migrate"], ["a delay"], 35),
     ],
 )
 def test_generated_requests_run_and_succeed(opening, requests, circumstances, first):

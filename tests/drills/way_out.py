@@ -1,17 +1,30 @@
-"""After one fault, start at the alert or the failed run, and follow only buttons until every guest runs."""
+"""After one fault, start at the alert or the failed run, and do what the bot offers until the cluster is normal."""
 
 import re
 
 from bot.approvals.request import State
 from tests.drills.drill import is_change, play
-from tests.drills.oracle import DrillFailedError
+from tests.drills.normal_state import find_leftovers, has_open_incident, stopped_guests
+from tests.drills.oracle import DrillFailedError, LimitReachedError
+from tests.drills.physical_steps import find_physical_step, find_repairs
 
-_APPROVALS = 2
+_APPROVALS_UNTIL_GUESTS_RUN = 2
+_MAX_TURNS = 12
 _READS_IN_A_ROW = 2
 _NODE_FAULTS = ("unplug", "die", "freeze", "split", "split-corosync", "corosync-exits", "hide")
-_POWER_OFF = re.compile(r"power(ed)? (it |pve0\d )?off", re.IGNORECASE)
-_DISABLE_AT_CONSOLE = re.compile(r"recovered guests on (pve0\d).*?at the console there\. Jobs: ([\d, -]*\d)")
-_RECONNECT = re.compile(r"reconnect|check [^.]*(cable|switch|network)", re.IGNORECASE)
+# Of the buttons on offer, the operator presses the first that matches. Others, such as `remove`, do not lead back.
+_WANTED = (
+    "expected .*",
+    "recover .*",
+    "guest start .*",
+    "ha set .*",
+    "corosync start .*",
+    r"return \w+",
+    "replication disable .*",
+    "power .*",
+    "qdevice restore",
+    "maintenance leave .*",
+)
 
 
 def single_faults(cluster):
@@ -19,7 +32,7 @@ def single_faults(cluster):
     if int(cluster[0]) > 3:
         faults += [f"{kind} pve02 pve03" for kind in ("split", "split-corosync")]
     if cluster[0] == "3":
-        faults.append("split pve01 pve03")
+        faults += ["split pve01 pve03", "freeze pve02 pve03"]
     if "qdevice" in cluster:
         faults.append("unplug qnetd")
     if "bmcs" in cluster:
@@ -31,64 +44,110 @@ def single_faults(cluster):
 
 
 def find_way_out(cluster, fault):
-    """Return the script that gets the guests back. Raise `DrillFailedError` at a dead end or a refused button."""
-    drill = play(f"{cluster}; {fault}" if fault.endswith("run") else f"{cluster}; {fault}; watch")
-    changes = _try_buttons(drill)
-    script = "; ".join(drill.script)
-    step = _physical_step(drill, fault)
-    way = _follow(drill, changes, _APPROVALS)
-    if way is None and step:
-        drill = play(f"{script}; {step}; watch")
-        way = _follow(drill, list(dict.fromkeys([*_try_buttons(drill), *changes])), _APPROVALS)
-    if way is None:
-        raise DrillFailedError("dead end", script)
-    return way
+    """Return the events from the alert to the normal state. Raise `DrillFailedError` if there are none, or too many."""
+    drill = play(f"{cluster}; {fault}")
+    start = len(drill.script)
+    has_quorum = bool(drill.site.quorate_partitions())
+    try:
+        _Operator(drill).work()
+        events = drill.script[start:]
+        _check_effort(events, fault, is_automated=has_quorum and bool(drill.site.bmcs))
+    except (DrillFailedError, LimitReachedError) as error:
+        raise DrillFailedError(str(error), f"--replay '{'; '.join(drill.script)}'") from error
+    return events
 
 
-def _physical_step(drill, fault):
-    """Return what the bot has told a person to do, if the fault is one that it cannot deal with itself."""
-    kind, nodes = fault.split(maxsplit=1)
-    if kind.startswith("split") and _RECONNECT.search(drill.shown):
-        keep_data = [f"press {line}; approve; run" for line in drill.fresh if line.startswith("replication disable")]
-        if advice := _DISABLE_AT_CONSOLE.search(drill.shown):
-            keep_data += [f"console {advice[1]} pvesr disable {job}" for job in advice[2].split(", ")]
-        return "; ".join([*keep_data, "reconnect"])
-    if kind in {"freeze", "split"} and not drill.site.bmcs and _POWER_OFF.search(drill.shown):
-        return f"die {nodes}"
-    if kind == "unstartable" and "hookscript error" in drill.shown:
-        return f"unstartable {nodes.split()[0]}"
-    return None
+def _check_effort(events, fault, *, is_automated):
+    typed = [event for event in events if event.startswith("type")]
+    is_one_frozen_node = fault.startswith("freeze") and len(fault.split()) == 2
+    if len(typed) > 1 or (is_automated and is_one_frozen_node and (typed or events.count("approve") > 2)):
+        raise DrillFailedError("too much effort", f"{events.count('approve')} approvals, {typed}")
 
 
-def _all_guests_run(drill):
-    return all(map(drill.site.is_serving, drill.site.state.layout.all_guests))
+class _Operator:
+    """Prefers a button to a physical step, and that to a typed command. Never takes a step back."""
 
+    def __init__(self, drill):
+        self.drill = drill
+        self._done = set()  # since the last physical step
+        self._requestable = []
+        self._advice = ""  # since the last change to the cluster
+        self._approvals = 0
 
-def _try_buttons(drill):
-    """Press every button on offer, which fails if one is refused, and return those that request a change."""
-    pressed = []
-    for depth in range(_READS_IN_A_ROW + 1):
-        for line in [line for line in drill.fresh if line not in pressed]:
-            if is_change(line) or depth < _READS_IN_A_ROW:
-                pressed.append(line)
-                drill.play(f"press {line}")
-            if is_change(line) and drill.answer.proposal:
-                drill.play("cancel")
-    return list(filter(is_change, pressed))
+    def work(self):
+        drill = self.drill
+        for _ in range(_MAX_TURNS):
+            self._requestable = []
+            self._advice = ""
+            self._try_buttons()
+            drill.play("watch")
+            if not find_leftovers(drill):
+                return
+            self._try_buttons()
+            if not (self._run_button() or self._do_physical_step() or self._type_command()):
+                break
+        drill.play("wait 900")  # for the next sync, and for the incident to close
+        drill.play("watch")
+        if leftovers := find_leftovers(drill):
+            raise DrillFailedError("dead end", leftovers)
 
+    def _try_buttons(self):
+        """Press every button on offer, which fails if one is refused, and cancel the requests."""
+        drill = self.drill
+        pressed = []
+        for depth in range(_READS_IN_A_ROW + 1):
+            for line in [line for line in drill.fresh if line not in pressed]:
+                if is_change(line) or depth < _READS_IN_A_ROW:
+                    pressed.append(line)
+                    drill.play(f"press {line}")
+                if is_change(line) and drill.answer.proposal:
+                    drill.play("cancel")
+                    self._requestable.append(line)
+        self._advice += drill.shown
 
-def _follow(drill, changes, approvals):
-    script = "; ".join(drill.script)
-    if _all_guests_run(drill):
-        return script
-    for number, line in enumerate(changes if approvals else ()):
-        branch = play(script) if number else drill
-        for event in (f"press {line}", "approve", "run"):
-            branch.play(event)
-        if not branch.answer.proposal or branch.request.state is not State.SUCCEEDED:
-            continue
-        _try_buttons(branch)
-        branch.play("watch")
-        if way := _follow(branch, _try_buttons(branch), approvals - 1):
-            return way
-    return None
+    def _run_button(self):
+        lines = [line for pattern in _WANTED for line in self._requestable if re.fullmatch(pattern, line)]
+        if not stopped_guests(self.drill.site):  # the result of a failed evacuation keeps this button for later
+            lines += [line for line in self.drill.buttons if re.fullmatch("return .* --guests .*", line)]
+        return any(self._run(f"press {line}") for line in lines)
+
+    def _run(self, event):
+        """Return whether the request was approved."""
+        drill = self.drill
+        if event in self._done:
+            return False
+        drill.play(event)
+        if not drill.answer.proposal:
+            return False
+        self._done.add(event)
+        for repair in find_repairs(drill.site, drill.request.plan, self._advice):
+            drill.play(repair)
+        drill.play("approve")
+        if drill.request.state is not State.APPROVED:
+            return False
+        if self._approvals >= _APPROVALS_UNTIL_GUESTS_RUN and stopped_guests(drill.site):
+            raise DrillFailedError("too much effort", f"guests are still down after {self._approvals} approvals")
+        self._approvals += 1
+        drill.play("run")
+        return True
+
+    def _do_physical_step(self):
+        events = find_physical_step(self.drill.site, self._advice)
+        for event in events:
+            self.drill.play(event)
+            self._done.clear()
+        return bool(events)
+
+    def _type_command(self):
+        """Type the `expected` that the bot has spelled out, or else ask for the status once the alert is gone."""
+        drill = self.drill
+        named = re.search(r"(?:/pve-cluster |`)(expected \d+)", self._advice)
+        if named and not drill.site.quorate_partitions():
+            if self._run(f"type {named[1]}"):
+                return True
+        elif has_open_incident(drill):
+            return False
+        else:
+            drill.play("type status")
+        self._try_buttons()
+        return self._run_button() or self._do_physical_step()

@@ -1,0 +1,56 @@
+"""What still sets a drill's cluster apart from a normal one."""
+
+from bot.core.action import Severity
+from bot.demo.cluster.handlers.replication import replication_jobs
+from bot.services._measure_record import load_record
+from tests.support.rollout_harness import CLUSTER
+
+
+def stopped_guests(site):
+    return [vmid for vmid in site.state.layout.all_guests if not site.is_serving(vmid)]
+
+
+def find_leftovers(drill):
+    """Look at the bot only once the cluster is normal, because `status` would update its record."""
+    return list(_in_cluster(drill.site)) or list(_in_bot(drill))
+
+
+def has_open_incident(drill):
+    lines = [line for incident in drill.deployment.open_incidents for line in incident.lines if line.over_us is None]
+    return not all(_is_standing(line.trouble.text.code, drill.site) for line in lines)
+
+
+def _is_standing(code, site):
+    """Two nodes without a QDevice tolerate no failure at the best of times."""
+    return code == "quorum.no-margin" and len(site.nodes) == 2 and not site.state.layout.has_qdevice
+
+
+def _in_cluster(site):
+    state = site.state
+    if site.quorate_partitions() != [site.nodes]:
+        yield f"quorate partitions: {site.quorate_partitions()}"
+    if state.forced:
+        yield "expected votes are lowered"
+    if state.layout.has_qdevice and not all(map(state.has_qdevice_vote, site.nodes)):
+        yield "the QDevice does not vote"
+    if state.pve_of("pve01").ha.asked:
+        yield "a node is in maintenance"
+    for guest in state.layout.guests:
+        if site.hosts_of(guest.id) != [guest.node]:
+            yield f"{guest.id} runs on {site.hosts_of(guest.id)}"
+    synced = {(sync.job, sync.source) for sync in state.disks.syncs}
+    for job in replication_jobs(state, "pve01"):
+        has_synced = (job.id, job.source) in synced and not state.disks.has_unique_writes(job.guest, job.target)
+        if not (job.is_enabled and has_synced):
+            yield f"job {job.id} is disabled or has not synced"
+
+
+def _in_bot(drill):
+    if has_open_incident(drill):
+        yield "the incident is open"
+    measures = load_record(drill.deployment.bot.requests, CLUSTER).measures
+    yield from (f"the record has {name}" for name, entries in vars(measures).items() if entries)
+    answer, _ = drill.deployment.send("status")
+    for finding in answer.report.findings:
+        if finding.level not in {Severity.GOOD, Severity.NOTE} and not _is_standing(finding.code, drill.site):
+            yield f"status reports {finding.code}"
