@@ -292,7 +292,8 @@ def _label_fix(command: str, incident: Incident) -> dict[str, Text]:
     match command.split():
         case ["return", node] if not node.startswith("-"):
             labels = {command: _RETURN.format(node=node)}
-            if node in incident.newer_disks:
+            # Once the node is back, that variant may have nothing to do.
+            if node in incident.newer_disks and any(impact.node == node for impact in incident.impacts):
                 labels[f"{command} --keep-disks"] = _RETURN_KEEPING_DISKS.format(node=node)
             return labels
         case ["return", node, "--keep-disks"]:
