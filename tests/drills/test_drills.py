@@ -13,7 +13,7 @@ from tests.drills.search import BATCH, run_batch, run_drills, shrink
 SEARCH_LENGTH = 1000
 FIRST_HARM = {
     "node-verdict": ("two quorate partitions", 90),
-    "boot-check": ("newest disk lost", 148),
+    "boot-check": ("newest disk lost", 38),
     "start-check": ("guest left down", 125),
     "recheck": ("newest disk lost", 19),
     "last-link": ("quorum lost", 78),
@@ -41,7 +41,7 @@ def test_no_request_harms_the_cluster(seed):
         ("suspended QDevice", ["qdevice restore"], [], 104),
         ("stopped guest", ["guest start"], [], 153),
         ("cut link", ["links remove"], ["a cut link", "a delay"], 86),
-        ("recovery", ["recover", "power on"], ["an earlier recovery"], 133),
+        ("recovery", ["recover", "power on"], ["an earlier recovery"], 187),
         ("failback", ["recover --fence", "return"], [], 30),
         ("failback", ["return --keep-disks"], [], 33),
         ("failback", ["return --no-migrate"], ["a delay"], 35),
