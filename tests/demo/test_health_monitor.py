@@ -37,13 +37,14 @@ def becomes(demo: Demo, number: int, words: str) -> str:
     return channel_texts(demo)[number]
 
 
-def test_node_power_loss_posts_one_incident_and_resolves_it(demo: Demo) -> None:
+def test_second_power_loss_replaces_the_alert_and_its_end_edits_it(demo: Demo) -> None:
     assert "pve04 is powered off" in becomes(demo, 0, "pve04")
     demo.sim("node", node="pve03", power="off")
     assert "One more failure would lose quorum" in becomes(demo, 1, "pve03 is powered off")
     demo.sim("node", node="pve03", power="on")
-    assert "Tolerates 1 more failure" in becomes(demo, 1, "recovered after")
-    assert "pve03 is online" in channel_texts(demo)[1]
+    assert "Tolerates 1 more failure" in becomes(demo, 1, "min: pve03 is online")
+    assert "pve04 is powered off" in channel_texts(demo)[1]
+    assert "Open the current alert" in channel_texts(demo)[0]
     assert "pve03 is powered off" not in channel_texts(demo)[1]
     assert len(channel_texts(demo)) == 2
 
