@@ -90,10 +90,12 @@ def _recovery(bed: Testbed) -> None:
     until(lambda: bed.nodes_running(HA_CT, survivors) or None, lambda: failure, _HA_RECOVERY_TIMEOUT_S)
     if dead.bmc:
         dead.planned_boots += 1
+        bed.team.change_by_button(f"return {dead}", since=died)
     else:
         dead.power_on()
         dead.wait_until_ready()
-    bed.team.change_by_button(f"return {dead}", since=died)
+        bed.team.wait_until_allowed(f"return {dead}")
+        bed.team.change(f"return {dead}")
     bed.wait_for_ha(dead)
     _expect_guests_on(bed, dead)
 

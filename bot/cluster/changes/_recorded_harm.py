@@ -67,13 +67,15 @@ def _refuse_overwrite(node: NodeName, disks: list[NewerDisk], views: ClusterView
     jobs = [job for disk in disks for job in disk.due_jobs][:MAX_JOBS]
     without_quorum = QUORUM_FIRST if node == holder else _SHUT_DOWN_FIRST
     fix = KEEP_DATA if views.best and views.best.quorate else without_quorum
-    warning = Finding(
-        Severity.WARNING,
+    refusal = Finding(
+        Severity.BAD,
         RECORDED_OVERWRITE.format(node=node, holder=holder, jobs=", ".join(jobs), origin=disks[-1].origin.describe()),
         fix.format(node=node, holder=holder, jobs=",".join(jobs)),
         subject=Subject((holder,), tuple(disk.guest for disk in disks)),
+        blocks=True,
+        override=overrides.REPLICATION,
     )
-    return refuse_loss(warning, holder, warning.subject.guests, views)
+    return with_loss(refusal, disks)
 
 
 def refuse_loss(finding: Finding, holder: NodeName, vmids: Collection[int], views: ClusterViews) -> Finding:
