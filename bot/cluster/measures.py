@@ -7,7 +7,7 @@ administrator did (`operations/_observed_measures.py`). Checks read it as `Clust
 from __future__ import annotations
 
 from collections.abc import Collection
-from dataclasses import dataclass, replace
+from dataclasses import dataclass, field, replace
 from typing import Self
 
 from bot.core.i18n import Text
@@ -131,6 +131,7 @@ class OpenMeasures:
     """The open entries, oldest first. The names of all fields but `unread` are keys in the database.
 
     Attributes:
+        last_recovery_us: The time of the latest recovery that was added, so that HA's log reopens no entry.
         unread: Why the record could not be read, if so.
     """
 
@@ -142,6 +143,7 @@ class OpenMeasures:
     fences: tuple[Fence, ...] = ()
     faults: tuple[HardwareFault, ...] = ()
     power_offs: tuple[PowerOff, ...] = ()
+    last_recovery_us: int = field(default=0, compare=False)
     unread: Text | None = None
 
     def missed_by(self, node_ids: Collection[int]) -> MissedChange | None:
@@ -184,7 +186,13 @@ class OpenMeasures:
                 disks.append(earlier)
             elif earlier.node not in {disk.node, disk.home}:
                 disks.append(replace(earlier, home=disk.home))
-        return replace(self, missed=(*missed, change), newer_disks=(*disks, disk), recovered=self._with_guest(disk))
+        return replace(
+            self,
+            missed=(*missed, change),
+            newer_disks=(*disks, disk),
+            recovered=self._with_guest(disk),
+            last_recovery_us=max(self.last_recovery_us, disk.origin.at_us),
+        )
 
     def _with_guest(self, disk: NewerDisk) -> tuple[RecoveredGuest, ...]:
         """Keep the first source of a guest that is recovered twice."""

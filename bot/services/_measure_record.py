@@ -169,7 +169,9 @@ def _decode(stored: StoredMeasures) -> _Document | None:
         document = json.loads(stored.text)
         entries: dict[str, Any] = {}
         for name, values in document.pop("measures").items():
-            if values:
+            if isinstance(values, int):
+                entries[name] = values
+            elif values:
                 kind = get_args(field_types(OpenMeasures)[name])[0]
                 entries[name] = tuple(_decode_entry(kind, value) for value in values)
         return _Document(OpenMeasures(**entries), **document)

@@ -49,7 +49,9 @@ def _in_bot(drill):
     if has_open_incident(drill):
         yield "the incident is open"
     measures = load_record(drill.deployment.bot.requests, CLUSTER).measures
-    yield from (f"the record has {name}" for name, entries in vars(measures).items() if entries)
+    yield from (
+        f"the record has {name}" for name, entries in vars(measures).items() if entries and name != "last_recovery_us"
+    )
     answer, _ = drill.deployment.send("status")
     for finding in answer.report.findings:
         if finding.level not in {Severity.GOOD, Severity.NOTE} and not _is_standing(finding.code, drill.site):

@@ -170,7 +170,7 @@ def _find_ha_recoveries(seen: Observation) -> Iterator[tuple[Recovery, QuorumVie
 
 
 def _with_unseen_recoveries(measures: OpenMeasures, seen: Observation) -> OpenMeasures:
-    """Add what HA recovered from a node that has rejoined since, if a disabled job has kept newer disks there.
+    """Add what HA recovered from a node that has rejoined since, if that is recent or a disabled job has kept disks.
 
     During a split, the bot advises disabling the jobs at the console of the side that it cannot see.
     """
@@ -196,8 +196,9 @@ def _with_unseen_recoveries(measures: OpenMeasures, seen: Observation) -> OpenMe
             disks[recovery.vmid] = NewerDisk(origin, recovery.vmid, NodeName(recovery.source), NodeName(guest.node))
 
     kept = {vmid: disk for vmid, disk in disks.items() if _is_kept(disk, config, seen)}
+    since_us = max(measures.last_recovery_us, seen.at_us - _RECENT_EVENT_S * SECOND_US)
     for disk in disks.values():
-        if any(other.node == disk.node for other in kept.values()):
+        if disk.origin.at_us > since_us or any(other.node == disk.node for other in kept.values()):
             measures = replace(measures.with_recovery(disk, ()), missed=measures.missed)
     disabled = {job.id: job for job in measures.disabled_jobs}
     for job in config.jobs:
