@@ -205,3 +205,20 @@ def test_node_that_died_while_drained_is_led_on_to_its_unfinished_run():
     assert "return pve02" in drill.fresh
     run(drill, "return pve02")
     assert (at_home(drill), measures(drill)) == ([200, 201, 202], NO_MEASURES)
+
+
+def test_recovery_that_the_bot_sees_only_after_the_rejoin_is_recorded_once():
+    drill = play("3 ha; split pve01 pve03; watch; reconnect; watch; type status")
+    assert "return pve02" in drill.fresh
+    run(drill, "return pve02 --no-migrate")
+    drill.play("watch")
+    assert measures(drill) == NO_MEASURES
+
+
+@pytest.mark.parametrize(("script", "button"), [("3 bmcs; unplug pve02", "power on pve02"), (FENCED, "return pve02")])
+def test_alert_offers_a_boot_only_while_the_bmc_responds(script, button):
+    drill = play(f"{script}; watch; bmc-fails pve02; watch")
+    assert not any(line.startswith(button) for line in drill.fresh)
+    drill.play("bmc-fails")
+    drill.play("watch")
+    assert button in drill.fresh

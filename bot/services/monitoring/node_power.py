@@ -41,7 +41,7 @@ def _update_entry(line: IncidentEntry, current: HealthSnapshot) -> IncidentEntry
     may_withdraw = reading.state is not None and line.trouble.command.startswith(_BOOT_COMMANDS)
     has_new_offer = issue.command != line.trouble.command and (may_withdraw or issue.command.startswith(_BOOT_COMMANDS))
     if shown and not has_new_offer and not _is_news(reading, shown, current.at_us):
-        return replace(line, power=replace(shown, at_us=current.at_us)) if reading.state else line
+        return replace(line, power=replace(shown, at_us=current.at_us)) if reading.state else _withdraw_boot(line)
     state = reading.state
     faults, has_events = (state.faults, state.events is not None) if state else (None, False)
     fix = issue.fix
@@ -51,6 +51,13 @@ def _update_entry(line: IncidentEntry, current: HealthSnapshot) -> IncidentEntry
             freeze_text(with_clock_times(join_texts(parts, ". "), state.read_at_us or current.at_us)) if parts else None
         )
     return _restate(line, issue, fix, ShownPower(str(reading.power or ""), faults, has_events, current.at_us))
+
+
+def _withdraw_boot(line: IncidentEntry) -> IncidentEntry:
+    """Keep the last reading of a BMC that has stopped responding, but no button that needs it."""
+    if line.trouble.command.startswith(("power on ", "return ")):
+        return replace(line, trouble=replace(line.trouble, command=""))
+    return line
 
 
 def _shorten_advice(issue: HealthIssue, reading: PowerReading) -> Text | None:
