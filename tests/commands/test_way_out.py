@@ -143,4 +143,5 @@ def test_advice_for_two_frozen_nodes_is_shown_once():
     site = sample_site()
     site.cluster.power(SECOND, "off")
     report = run(site, "expected 1", bmcs=FakeBmcs({DEAD: FROZEN, SECOND: FROZEN})).report
-    assert sum("expected 1 --fence" in block.text for block in render_report(report, "en", "lab")) == 1
+    mentions = [part for part in render_report(report, "en", "lab") if "expected 1 --fence" in part.text]
+    assert [part.block["type"] == "actions" for part in mentions] == [False, True]  # the advice, then its button

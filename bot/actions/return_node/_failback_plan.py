@@ -10,7 +10,7 @@ from bot.actions.return_node._failback import JOBS_KEY, LEFT_KEY, MOVING_KEY, RU
 from bot.cluster.operations._sync_job import sync_job_step
 from bot.cluster.operations.evacuate.plan import require_unlocked
 from bot.cluster.operations.outage.steps import ceph_active_step, is_hyperconverged
-from bot.cluster.operations.reboot import boot, gates, phases
+from bot.cluster.operations.reboot import boot, gates
 from bot.cluster.operations.reboot.guests import steps as guest_steps
 from bot.cluster.operations.reboot.phases import in_phase
 from bot.cluster.operations.replication_jobs import stop_job_step
@@ -30,7 +30,7 @@ def plan(failback: Failback) -> tuple[Step, ...]:
     return (
         *in_phase(_STOPPING_JOBS, *_stop_job_steps(failback)),
         *(replace(step, disrupts=(node,)) for step in power_on),
-        *in_phase(phases.RECOVER, _node_wait(failback), *_storage_waits(failback)),
+        *in_phase(_WAITING, _node_wait(failback), *_storage_waits(failback)),
         *in_phase(_RESUMING_JOBS, *_sync_steps(failback)),
         *in_phase(_MIGRATING, *_migration_steps(failback)),
     )
@@ -134,6 +134,7 @@ def predict_votes(failback: Failback) -> tuple[Votes | None, Votes | None]:
 
 
 _STOPPING_JOBS = Text("Stop replication")
+_WAITING = Text("Wait for the node")
 _RESUMING_JOBS = Text("Resume replication")
 _MIGRATING = Text("Migrate the guests back")
 _WAIT_SSH = Text("Wait until {node} responds")

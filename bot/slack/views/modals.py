@@ -19,6 +19,7 @@ from bot.core.timeparse import format_timestamp
 from bot.slack.views import block_kit
 from bot.slack.views._power_cut import is_power_cut, render_power_cut
 from bot.slack.views.block_kit import Block, Object, plain
+from bot.slack.views.phases import render_phases
 from bot.slack.views.plan import render_plan, render_preconditions
 from bot.slack.views.progress import render_progress
 from bot.slack.views.request_summary import (
@@ -54,6 +55,7 @@ class ModalMetadata:
 
 BLOCKS_MAX = 95  # Slack allows 100, including the inputs
 BYTES_MAX = 240_000  # of 250 kB
+_OUTLINE_CHARS = 400
 _UNFOLDED_STEPS = 12  # a form has more room than a card
 CONFIRM_MAX = 150
 INPUT_MAX = 1_000  # below the stored limit, because a card shows several users' statements
@@ -183,6 +185,9 @@ def _approval_blocks(request: Request, language: Language) -> list[Json]:
 def _summary_sections(plan: Plan, language: Language) -> tuple[list[Block], ...]:
     if is_power_cut(plan):
         return (render_power_cut(plan, language),)
+    if plan.action == "return" and plan.statement:  # on a phone, the risks must be next to the question about them
+        outline = [*render_phases(plan, language, _OUTLINE_CHARS), *render_effects(plan, language)]
+        return outline, render_notes(plan, language), render_risks(plan, language)
     return (
         [*render_scope(plan, language), *render_risks(plan, language)],
         [*render_diff(plan, language), *render_effects(plan, language)],
