@@ -96,6 +96,11 @@ class DisabledJob:
     origin: Origin
     id: str
     protects: str = ""
+    has_guest: bool = True
+
+    @property
+    def guest(self) -> int:
+        return int(self.id.partition("-")[0])
 
 
 @dataclass(frozen=True)

@@ -149,7 +149,7 @@ def _switched_nodes(request: Request) -> list[str]:
 def _without_old_outages(measures: OpenMeasures, now_us: int) -> OpenMeasures:
     """Drop what an older release did long ago, and did not observe the end of. A disk behind a disabled job stays."""
     since_us = now_us - _LONG_OVER_US
-    unreplicated = {int(job.id.partition("-")[0]) for job in measures.disabled_jobs}
+    unreplicated = {job.guest for job in measures.disabled_jobs}
     disks = (disk for disk in measures.newer_disks if disk.origin.at_us > since_us or disk.guest in unreplicated)
     return replace(
         measures,

@@ -54,7 +54,7 @@ def is_stale(site, result, bmcs):
 CHANGES = {
     "expected 1": (lone_survivor, DEAD),
     "remove pve04": (lambda: Site(SimulatedCluster(pve_prod())), "pve04"),
-    f"recover {DEAD}": (sample_site, DEAD),
+    f"recover {DEAD} --disable-replication": (sample_site, DEAD),
 }
 
 

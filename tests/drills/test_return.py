@@ -59,7 +59,7 @@ def test_one_approval_restores_the_node_its_replication_and_its_guests():
     assert blockers(drill, "return pve02 --no-migrate") == ["return.no-recovery"]
 
 
-@pytest.mark.parametrize("script", [f"{BY_HA}; watch", f"{BY_HA}; type recover pve02; {RUN}"])
+@pytest.mark.parametrize("script", [BY_HA, f"{BY_HA}; type recover pve02; {RUN}"])
 def test_keep_disks_disables_the_jobs_before_the_boot(script):
     drill = play(script)
     card = run(drill, "return pve02 --keep-disks")
@@ -222,3 +222,30 @@ def test_alert_offers_a_boot_only_while_the_bmc_responds(script, button):
     drill.play("bmc-fails")
     drill.play("watch")
     assert button in drill.fresh
+
+
+def test_guest_that_the_recovery_could_not_start_is_not_reported_as_fine():
+    drill = play(f"3 replication bmcs; unstartable 200 pve01; {FENCE}; wait 60")
+    assert "return.guests-unstarted" in run(drill, "return pve02")
+    assert "back in service" not in drill.shown
+    assert "guest start 200" in drill.fresh
+    run(drill, "guest start 200")
+    assert at_home(drill) == [200]
+
+
+@pytest.mark.parametrize(
+    ("script", "advice"),
+    [
+        (f"unplug pve02; type recover pve02 --abandon 200 --disable-replication; {RUN}", "pvesr delete 200-0 --force"),
+        (f"{FENCE}; unplug pve01", "impact pve01"),
+    ],
+)
+def test_return_is_not_offered_for_what_it_cannot_finish(script, advice):
+    drill = play(f"5 replication bmcs; {script}")
+    run(drill, "return pve02")
+    assert advice in drill.shown
+    assert "return pve02" not in drill.fresh
+    drill.play("watch")
+    drill.play("type status --all")
+    assert advice in drill.shown
+    assert "return pve02" not in drill.fresh

@@ -10,9 +10,11 @@ from bot.actions.return_node import _failback_checks, _failback_plan, _failback_
 from bot.actions.return_node._failback import Failback, is_failback
 from bot.actions.return_node.plan import Args
 from bot.actions.return_node.while_off import ReturnFacts
+from bot.cluster.ha.log import FenceLog
 from bot.cluster.operations.boot_check import with_split
+from bot.cluster.pve.recovery_state import RecoveryState
 from bot.core import overrides
-from bot.core.action import Finding, Report, Severity, Subcommand
+from bot.core.action import Finding, FollowupReads, Report, Severity, Subcommand
 
 _T = TypeVar("_T")
 
@@ -22,6 +24,9 @@ def with_failback(undo: Subcommand[Args, ReturnFacts]) -> Subcommand[Args, Retur
     if change is None or change.failure_report is None:
         raise TypeError(f"{undo.name} is no change with a failure report")
     report_failed_undo = change.failure_report
+
+    def followup_reads(args: Args, facts: ReturnFacts) -> FollowupReads:
+        return {**undo.followup_reads(args, facts), **_recovery_reads(args, facts)}
 
     def report(args: Args, before: ReturnFacts, after: ReturnFacts) -> Report:
         if is_failback(args, after):
@@ -43,7 +48,7 @@ def with_failback(undo: Subcommand[Args, ReturnFacts]) -> Subcommand[Args, Retur
         votes=_either(_failback_plan.predict_votes, change.votes),
         failure_report=report_failure,
     )
-    return replace(undo, report=report, change=both)
+    return replace(undo, followup_reads=followup_reads, report=report, change=both)
 
 
 def _either(
@@ -53,6 +58,16 @@ def _either(
         return for_failback(Failback(args, facts)) if is_failback(args, facts) else for_undo(args, facts)
 
     return choose
+
+
+def _recovery_reads(args: Args, facts: ReturnFacts) -> FollowupReads:
+    views = facts.views
+    reads = {}
+    if facts.uses_ha and not args.guests:
+        reads["fence_logs"] = dict.fromkeys(views.ring, FenceLog.ARGV)
+    if views.ring and is_failback(args, facts):
+        reads["recovery"] = {views.lowest_node: RecoveryState.argv(args.node)}
+    return reads
 
 
 def _check(failback: Failback) -> list[Finding]:

@@ -162,6 +162,13 @@ class Failback:
         return sorted(unmoved, key=lambda guest: guest.id)
 
     @property
+    def unstarted(self) -> list[Guest]:
+        """The guests that `recover` meant to start, and that are still stopped."""
+        progress = self.facts.recovery.any
+        noted = filter(None, map(self.model.guest, sorted(progress.notes) if progress else ()))
+        return [guest for guest in noted if not guest.runs]
+
+    @property
     def left(self) -> list[Guest]:
         return [guest for guest in self.recovered if self.args.no_migrate and guest.id not in self.skipped]
 
@@ -170,7 +177,7 @@ class Failback:
         if self.args.no_migrate or not self.is_quorate:
             return []
         excluded = {*self.skipped, *(job.guest for job in self.held_jobs)}
-        return [guest for guest in self.recovered if guest.id not in excluded]
+        return [guest for guest in self.recovered if guest.id not in excluded and self._is_available(guest.node)]
 
     @cached_property
     def moving(self) -> list[Guest]:

@@ -9,6 +9,7 @@ from bot.actions.return_node import _messages
 from bot.actions.return_node._failback import Failback, awaits_return
 from bot.actions.return_node.plan import NONE_CAN_RETURN, NOT_LISTED
 from bot.cluster._overwrites import describe_overwrite
+from bot.cluster.changes._return_offers import explain_stalled
 from bot.cluster.operations.boot_check import check_boot
 from bot.cluster.operations.evacuate.checks import DOWNTIME
 from bot.cluster.operations.reboot import gates
@@ -31,6 +32,7 @@ def check(failback: Failback) -> list[Finding]:
         *_describe_disks(failback),
         *(_check_boot(failback) if failback.boots else gates.check_not_rebooting(failback.node, failback.facts)),
         *_describe_guests(failback),
+        *(explain_stalled(failback.node, failback.facts.views) if failback.is_quorate else ()),
     ]
     stops_jobs = any(job.will_run for job in failback.held_jobs)
     if not (failback.boots or stops_jobs or failback.resumed_jobs or failback.moving or failback.left):
@@ -148,6 +150,8 @@ def _describe_guests(failback: Failback) -> Iterator[Finding]:
                 reasons.append(reason)
         why = join_texts(reasons[:_MAX_REASONS], ". ")
         yield Finding(Severity.WARNING, _CANNOT_MIGRATE.format(guests=format_ids([*failback.obstacles]), why=why))
+    if unstarted := [guest for guest in failback.unstarted if guest.node != node]:
+        yield Finding(Severity.WARNING, _UNSTARTED.format(guests=format_guests(unstarted)))
     if failback.left:
         yield Finding(Severity.NOTE, _LEFT.format(guests=format_guests(failback.left)))
 
@@ -185,7 +189,7 @@ _ONLY_BOOTS = Text(
 _NOT_FENCED = Text("The bot did not power off {node}, and does not know why it is off", code="return.cause-unknown")
 _TO_KEEP = Text("To save that data first, request `return {node} --keep-disks` instead")
 _DELETES_VOLUMES = Text(
-    "Replication also deletes the replicated volumes on {node} that these guests no longer have: {guests}",
+    "If these guests have lost volumes, replication also deletes the copies of those on {node}: {guests}",
     code="return.deletes-volumes",
 )
 _HA_PENDING = Text(
@@ -200,6 +204,10 @@ _KEEPS_DISKS = Text(
     code="return.keeps-disks",
 )
 _CANNOT_MIGRATE = Text("These guests stay where they are for now: {guests}. {why}", code="return.guests-stay")
+_UNSTARTED = Text(
+    "These guests did not start after their recovery, so their present disks are untested. They stay stopped: {guests}",
+    code="return.guests-unstarted",
+)
 _LEFT = Text("These guests stay where they are for good: {guests}", code="return.guests-left")
 _DOWNTIME = Text("Downtime: {details}", code="return.downtime")
 _RESTARTS = Text("{guests} {n:is|are} down for a shutdown, the copy of any local changes and a start")

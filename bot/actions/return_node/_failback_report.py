@@ -7,6 +7,7 @@ from typing import Any
 
 from bot.actions.return_node._failback import JOBS_KEY, MOVING_KEY, RUNNING_KEY, Failback
 from bot.cluster._overwrites import SAVE_FIRST
+from bot.cluster.changes._return_offers import explain_stalled, leads_to_return
 from bot.cluster.changes._way_back import offer_next_node
 from bot.cluster.operations.reboot.leftovers import Leftovers, format_ids
 from bot.cluster.operations.reboot.report import IN_SERVICE, NEEDS_ATTENTION, RETRY, UNCONFIRMED, check_back
@@ -25,7 +26,7 @@ def result(after: Failback, before: Failback) -> Report:
         return Report(Severity.WARNING, _NO_QUORUM_YET.format(node=node), findings=findings, commands=("status",))
 
     problems = [*check_back(left, before.facts), *_check_jobs(after)]
-    remaining = list(describe_remaining(after))
+    remaining = [*describe_remaining(after), *_offer_starts(after)]
     if not left.is_online or any(problem.level is Severity.UNKNOWN for problem in problems):
         level, headline = Severity.UNKNOWN, UNCONFIRMED
     elif problems:
@@ -66,7 +67,8 @@ def describe_remaining(after: Failback) -> Iterator[Finding]:
     """Name what a further `return` would do."""
     node = after.node
     measures = after.facts.views.measures
-    command = f"return {node}"
+    command = f"return {node}" if leads_to_return(node, after.facts.views) else ""
+    yield from explain_stalled(node, after.facts.views)
     kept = {disk.guest for disk in measures.disks_on(node)}
     if kept:
         text = _DISKS_KEPT.format(node=node, guests=format_ids([*kept]))
@@ -77,6 +79,12 @@ def describe_remaining(after: Failback) -> Iterator[Finding]:
     away = {guest.id for guest in after.recovered}.difference(kept, _approved(after, MOVING_KEY))
     if away:
         yield Finding(Severity.NOTE, _STILL_AWAY.format(guests=format_ids([*away])), command=command)
+
+
+def _offer_starts(after: Failback) -> Iterator[Finding]:
+    for guest in after.unstarted:
+        if guest.id in _approved(after, MOVING_KEY):
+            yield Finding(Severity.WARNING, _STILL_STOPPED.format(guest=guest.label), command=f"guest start {guest.id}")
 
 
 def _approved(after: Failback, key: str) -> tuple[Any, ...]:
@@ -130,6 +138,7 @@ _DISKS_KEPT = Text(
     code="return.disks-kept",
 )
 _STILL_DISABLED = Text("These replication jobs are still disabled: {jobs}", code="return.jobs-disabled")
+_STILL_STOPPED = Text("{guest} has not started since its recovery", code="return.guest-stopped")
 _STILL_AWAY = Text("These recovered guests are still on other nodes: {guests}", code="return.guests-away")
 _UNSYNCED = Text("These replication jobs are not known to have synced: {jobs}", code="return.jobs-unsynced")
 _SYNCED = Text("These replication jobs are enabled and have synced: {jobs}", code="return.jobs-synced")

@@ -9,6 +9,7 @@ from functools import cached_property
 from bot.actions.return_node import _messages
 from bot.actions.return_node.power import PowerFacts, planned_nodes
 from bot.cluster.changes import guards
+from bot.cluster.ha.log import FenceLog
 from bot.cluster.operations.boot_check import check_boot
 from bot.cluster.operations.maintenance.impact import format_list
 from bot.cluster.operations.outage.record import OUTAGE_KEY, RECOVERED_KEY, StoppedGuest
@@ -20,10 +21,11 @@ from bot.cluster.operations.reboot.phases import in_phase
 from bot.cluster.placement._volumes import IN_USE
 from bot.cluster.placement.checks import check_moves
 from bot.cluster.placement.risks import RUNS_DISABLED_JOB
+from bot.cluster.pve.recovery_state import RecoveryState
 from bot.cluster.pve.replication import ReplicationJob
 from bot.cluster.pve.run_record import RunRecord, record_path
 from bot.cluster.quorum.views import ClusterViews
-from bot.core.action import Finding, Severity, Step, Subject, blocker
+from bot.core.action import NOT_QUERIED, Finding, PerNode, Severity, Step, Subject, blocker
 from bot.core.i18n import Text
 from bot.core.names import NodeName
 
@@ -31,6 +33,9 @@ from bot.core.names import NodeName
 @dataclass(frozen=True, kw_only=True)
 class ReturnFacts(FactsWithoutUpdates, PowerFacts):
     """While no node can show the record in /etc/pve, the stored request of the power-off stands in for it."""
+
+    fence_logs: PerNode[FenceLog] = NOT_QUERIED  # from these, the record of open measures learns of HA's recoveries
+    recovery: PerNode[RecoveryState] = NOT_QUERIED
 
     @cached_property
     def views(self) -> ClusterViews:

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from bot.cluster.changes._way_back import can_return, next_to_return
+from bot.cluster.packages.summaries import abbreviate
 from bot.cluster.quorum.views import ClusterViews
 from bot.core.action import Finding, Severity, Subject
 from bot.core.i18n import Text
@@ -16,8 +17,31 @@ def leads_to_return(node: NodeName, views: ClusterViews) -> bool:
     if views.possible_majority:
         return False
     if node in views.ring:
-        return views.ring[node].quorate and views.measures.awaits_return(node)
+        return views.ring[node].quorate and _has_work(node, views)
     return can_return(node, views)
+
+
+def _has_work(node: NodeName, views: ClusterViews) -> bool:
+    """Return whether a job can resume or a guest can migrate. Both need the guest, on a member."""
+    hosts = _find_hosts(node, views)
+    jobs = (job for job in views.measures.disabled_jobs if job.protects == node and job.guest not in hosts)
+    return any(host in views.ring for host in hosts.values()) or any(job.has_guest for job in jobs)
+
+
+def _find_hosts(node: NodeName, views: ClusterViews) -> dict[int, NodeName]:
+    """Return the present node of each guest that was recovered from this one."""
+    hosts = {entry.guest: entry.target for entry in views.measures.recovered_from(node)}
+    return hosts | {disk.guest: disk.home for disk in views.measures.disks_on(node)}
+
+
+def explain_stalled(node: NodeName, views: ClusterViews) -> Iterator[Finding]:
+    """Warn of what `return` cannot finish, with the step that can."""
+    hosts = _find_hosts(node, views)
+    for host in sorted(set(hosts.values()).difference(views.ring)):
+        guests = abbreviate([str(vmid) for vmid in sorted(hosts) if hosts[vmid] == host])
+        yield Finding(Severity.WARNING, _HOST_ABSENT.format(host=host, guests=guests), command=f"impact {host}")
+    if jobs := [job.id for job in views.measures.disabled_jobs if job.protects == node and not job.has_guest]:
+        yield Finding(Severity.WARNING, _NO_GUEST.format(jobs=abbreviate(jobs)), _RESTORE_OR_DELETE.format(job=jobs[0]))
 
 
 def find_predecessor(node: NodeName, views: ClusterViews) -> NodeName | None:
@@ -43,10 +67,19 @@ def offer_return(node: NodeName, views: ClusterViews) -> Iterator[Finding]:
 def guests_without_newer_disks(node: NodeName, views: ClusterViews) -> list[int]:
     """Return the recovered guests that can go back to the node without overwriting anything."""
     with_disks = {disk.guest for disk in views.measures.disks_on(node)}
-    return sorted(entry.guest for entry in views.measures.recovered_from(node) if entry.guest not in with_disks)
+    reachable = {entry.guest for entry in views.measures.recovered_from(node) if entry.target in views.ring}
+    return sorted(reachable - with_disks)
 
 
 OVERWRITES = Text("Resuming replication overwrites the last writes on {node}, which the recovered guests lack")
 _BOOT = Text("{node} is off. Once it is repaired, it can be returned to service", code="remedy.return")
 _FINISH = Text("The recovery from {node} is not finished").with_code(_BOOT.code)
 _KEEP_DISKS = Text("To save that data first, return the node without replication", code="remedy.return-keep-disks")
+_HOST_ABSENT = Text(
+    "These recovered guests are on {host}, which is no longer a responding member: {guests}", code="return.host-absent"
+)
+_NO_GUEST = Text("The guests of these disabled jobs no longer exist: {jobs}", code="return.job-without-guest")
+_RESTORE_OR_DELETE = Text(
+    "Restore each missing guest under its ID, or delete its job on a node, which keeps the disks: "
+    "`pvesr delete {job} --force`"
+)

@@ -5,7 +5,13 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
 
-from bot.cluster.changes._return_offers import OVERWRITES, find_predecessor, guests_without_newer_disks, leads_to_return
+from bot.cluster.changes._return_offers import (
+    OVERWRITES,
+    explain_stalled,
+    find_predecessor,
+    guests_without_newer_disks,
+    leads_to_return,
+)
 from bot.cluster.health.declaration import EVERYWHERE, NODE, Alert, InRollout, InStatus, Topic, declare
 from bot.cluster.health.facts import Facts
 from bot.cluster.packages.summaries import abbreviate
@@ -46,7 +52,10 @@ def _check_replication(facts: Facts, node: NodeName) -> Finding | None:
     if node not in views.ids:
         return replace(warning, command="replication")
     if not leads_to_return(node, views) or find_predecessor(node, views):
-        return warning  # the finding about the node or the quorum has the next step
+        # Otherwise, the finding about a missing node or the quorum has the next step.
+        return replace(
+            warning, fix=next((finding.fix for finding in explain_stalled(node, views) if finding.fix), None)
+        )
     has_newer_disks = bool(views.measures.disks_on(node))
     if node in views.ring:
         advice = [OVERWRITES, _FINISH] if has_newer_disks else [_FINISH]

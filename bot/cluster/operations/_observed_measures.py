@@ -92,7 +92,7 @@ def find_missing_reads(measures: OpenMeasures, seen: Observation) -> list[tuple[
             wanted.append((Lrms, reader))
         if measures.newer_disks or measures.disabled_jobs:
             wanted.append((Replication, reader))
-        if measures.newer_disks or measures.recovered:
+        if measures.newer_disks or measures.recovered or any(job.protects for job in measures.disabled_jobs):
             wanted.append((ClusterUsage, reader))
     if measures.newer_disks:
         wanted += [(ReplicationStates, reader) for reader in seen.readers]
@@ -117,7 +117,7 @@ def apply_observation(measures: OpenMeasures, seen: Observation) -> OpenMeasures
             measures,
             newer_disks=tuple(_with_period(disk, seen) for disk in disks if disk),
             recovered=tuple(entry for entry in measures.recovered if _is_still_away(entry, measures, seen)),
-            disabled_jobs=tuple(job for job in measures.disabled_jobs if not _has_resumed(job, measures, seen)),
+            disabled_jobs=tuple(_follow_jobs(measures, seen)),
         )
     elif views.standalone and len(views.members.by_node) > 1 and not views.members.errors:  # the cluster was dissolved
         measures = replace(measures, forced=(), missed=(), newer_disks=(), recovered=(), disabled_jobs=())
@@ -360,6 +360,13 @@ def _is_still_away(entry: RecoveredGuest, measures: OpenMeasures, seen: Observat
         return False
     usage = _current_copy(ClusterUsage, measures, seen)
     return usage is None or (entry.guest in usage.guests and usage.guests[entry.guest].node == entry.target)
+
+
+def _follow_jobs(measures: OpenMeasures, seen: Observation) -> Iterator[DisabledJob]:
+    usage = _current_copy(ClusterUsage, measures, seen) if measures.disabled_jobs else None
+    for job in measures.disabled_jobs:
+        if not _has_resumed(job, measures, seen):
+            yield replace(job, has_guest=job.guest in usage.guests) if usage else job
 
 
 def _has_resumed(disabled: DisabledJob, measures: OpenMeasures, seen: Observation) -> bool:

@@ -9,7 +9,8 @@ from bot.core.i18n import Text
 from bot.core.names import NodeName
 
 SYNC_NAME = "sync-job"
-_LOCK_WAIT_S = 4 * 3600
+_LOCK_WAIT_S = 600  # the cluster's other changes wait meanwhile
+_OVERDUE_S = 3600
 _COMMAND = 'pvesr run --id "$job"'
 # `pvesr status` reverses the job of a recovered guest, which `pvesr run` does not. The scheduler holds a lock while it
 # runs any job (pve-manager 9.2.11, API2/Replication.pm; pve-guest-common 6.0.2, ReplicationState.pm: job_status).
@@ -34,7 +35,7 @@ def sync_job_step(job: ReplicationJob, label: str, source: NodeName, guard: str)
         _TITLE.format(guest=label, target=target, job=job.id),
         ("sh", "-c", _SYNC, SYNC_NAME, job.id, target),
         guard,
-        timeout_s=_LOCK_WAIT_S,
+        timeout_s=_OVERDUE_S,
         key_commands=(_COMMAND,),
         kill_on_timeout=False,
     )

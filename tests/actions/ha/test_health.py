@@ -63,7 +63,7 @@ def ask(state, line="ha", **edits):
 def test_master_age_does_not_depend_on_the_bots_clock(skew_s, unanswered):
     stopped = ask("crm-stopped", bot_skew_s=skew_s, unanswered=unanswered)
     assert stopped.report.level is Severity.BAD
-    assert 75 <= int(stopped.finding("ha.master-stale").text.values["age"].removesuffix(" s")) <= 83
+    assert 75 <= int(stopped.finding("ha.master-stale").text.values["age"].render("en").removesuffix(" s ago")) <= 83
     assert "ha.master-stale" not in ask("healthy", bot_skew_s=skew_s, unanswered=unanswered).codes
 
 
