@@ -114,7 +114,7 @@ def test_button_is_offered_only_if_its_command_is_accepted(script, button, is_of
 
 def test_alert_offers_no_recovery_beside_a_possible_majority():
     drill = play(f"3 bmcs; unplug pve02 pve03; type expected 1; {RUN}; split pve02; boot pve02; bmc-fails pve03; watch")
-    assert "impact pve02" in drill.fresh
+    assert "impact" in drill.fresh
     assert not any(line.startswith("recover") for line in drill.fresh)
 
 

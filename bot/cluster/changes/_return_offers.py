@@ -5,7 +5,6 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from bot.cluster.changes._way_back import can_return, next_to_return
-from bot.cluster.packages.summaries import abbreviate
 from bot.cluster.quorum.views import ClusterViews
 from bot.core.action import Finding, Severity, Subject
 from bot.core.i18n import Text
@@ -38,10 +37,10 @@ def explain_stalled(node: NodeName, views: ClusterViews) -> Iterator[Finding]:
     """Warn of what `return` cannot finish, with the step that can."""
     hosts = _find_hosts(node, views)
     for host in sorted(set(hosts.values()).difference(views.ring)):
-        guests = abbreviate([str(vmid) for vmid in sorted(hosts) if hosts[vmid] == host])
+        guests = ", ".join(str(vmid) for vmid in sorted(hosts) if hosts[vmid] == host)
         yield Finding(Severity.WARNING, _HOST_ABSENT.format(host=host, guests=guests), command=f"impact {host}")
     if jobs := [job.id for job in views.measures.disabled_jobs if job.protects == node and not job.has_guest]:
-        yield Finding(Severity.WARNING, _NO_GUEST.format(jobs=abbreviate(jobs)), _RESTORE_OR_DELETE.format(job=jobs[0]))
+        yield Finding(Severity.WARNING, _NO_GUEST.format(jobs=", ".join(jobs)), _RESTORE_OR_DELETE.format(job=jobs[0]))
 
 
 def find_predecessor(node: NodeName, views: ClusterViews) -> NodeName | None:
