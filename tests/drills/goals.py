@@ -70,12 +70,13 @@ class Goals:
 
     def _has_failed_back(self):
         homes = homes_seen_from(self.state, self.node)
-        synced = {sync.job for sync in self.state.disks.syncs if self.node in {sync.source, sync.target}}
+        synced = {(sync.job, sync.source, sync.target) for sync in self.state.disks.syncs}
         for job in replication_jobs(self.state, self.node):
             is_away = homes.get(job.guest, self.node) != self.node
             if is_away and self.state.disks.has_unique_writes(job.guest, self.node):
                 return False
-            if job.id in self.plan.preconditions[JOBS_KEY] and not (job.is_enabled and job.id in synced):
+            has_synced = job.is_enabled and (job.id, homes.get(job.guest), job.target) in synced
+            if job.id in self.plan.preconditions[JOBS_KEY] and not has_synced:
                 return False
         if self.args.no_migrate:
             return all(self.site.hosts_of(vmid) == hosts for vmid, hosts in self.before.items())

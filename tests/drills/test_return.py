@@ -101,7 +101,7 @@ def test_skipped_guest_keeps_its_disks_and_holds_back_its_ha_partner():
 
 
 def test_no_migrate_resumes_replication_and_closes_the_record():
-    drill = play(FENCED)
+    drill = play(FENCED_WITH_HA)
     assert "return.guests-left" in run(drill, "return pve02 --no-migrate")
     assert (at_home(drill), disabled_jobs(drill), measures(drill)) == ([], [], NO_MEASURES)
 
