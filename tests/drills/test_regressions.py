@@ -158,3 +158,10 @@ def test_ha_does_not_migrate_from_a_node_outside_the_quorum():
 def test_team_command_succeeds_only_if_its_node_lives_until_the_check(position, succeeds):
     drill = play(f"3; type run restart-unit pve02 chrony; {RUN} {position} die pve02")
     assert (drill.request.state is State.SUCCEEDED) == succeeds
+
+
+def test_outdated_node_without_its_qdevice_is_not_advised_to_force_quorum():
+    recovered = f"3 qdevice bmcs; unplug pve02; type recover pve02; {RUN}"
+    drill = play(f"{recovered}; unplug pve01 pve03 qnetd; boot pve02; type expected")
+    assert "corosync stop --node pve02" in drill.fresh
+    assert "expected 1" not in drill.fresh

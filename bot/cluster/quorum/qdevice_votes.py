@@ -14,6 +14,7 @@ from __future__ import annotations
 from dataclasses import replace
 
 from bot.cluster.conf.model import CorosyncConf
+from bot.cluster.quorum._outdated import check_current
 from bot.cluster.quorum._qnetd_choice import is_large_enough
 from bot.cluster.quorum.qdevice import QdeviceDaemon
 from bot.cluster.quorum.quorumtool import QdeviceVotes, QuorumView
@@ -126,6 +127,8 @@ def blocking_findings(views: ClusterViews, daemons: PerNode[QdeviceDaemon]) -> l
     verdicts = map(views.verdict, views.missing())
     if obstacles or any(verdict.is_running or verdict.is_on_but_silent for verdict in verdicts):
         return [Finding(Severity.BAD, text, BRING_BACK), *obstacles]
+    if refusal := next(check_current(views), None):
+        return [Finding(Severity.BAD, text, refusal.fix, command=refusal.command)]
     return [Finding(Severity.BAD, text, FORCE_QUORUM.format(n=view.total), command=f"expected {view.total}")]
 
 
