@@ -1,0 +1,28 @@
+"""The offer of `corosync restore`, for findings about a node's corosync.conf, authkey or QDevice certificates."""
+
+from __future__ import annotations
+
+from dataclasses import replace
+
+from bot.cluster.quorum.views import ClusterViews
+from bot.core.action import Finding
+from bot.core.i18n import Text
+from bot.core.names import NodeName
+
+RESTORE = Text("Restore its cluster files from a quorate member: /pve-cluster corosync restore --node {node}")
+
+
+def restore_command(node: NodeName, views: ClusterViews) -> str:
+    """Return the command if the node is listed and another one is in a real quorum, or else an empty string."""
+    has_source = any(view.quorate and member != node for member, view in views.ring.items())
+    members = views.members.by_node.get(node)
+    is_standalone = members is not None and members.mounted and not members.cluster and node not in views.conf.by_node
+    if node not in views.ids or is_standalone or not has_source or views.forced:
+        return ""
+    return f"corosync restore --node {node}"
+
+
+def with_restore_offer(finding: Finding, node: NodeName, views: ClusterViews) -> Finding:
+    """Replace the finding's manual fix, if the files can be restored."""
+    command = restore_command(node, views)
+    return replace(finding, fix=RESTORE.format(node=node), command=command) if command else finding
