@@ -6,11 +6,13 @@ from collections.abc import Sequence
 from dataclasses import dataclass, field
 
 from bot.commands.processor import Cluster
+from bot.connectors.ssh.messages import COMMAND_TIMEOUT
 from bot.core.action import CommandResult, NodeUnreachableError, RemoteCommand
 from bot.core.i18n import verbatim
 from bot.core.names import ClusterName, NodeName
 from bot.demo.cluster.model.state import Power
 from bot.demo.cluster.simulated import SimulatedCluster
+from bot.demo.cluster.units import TIMED_OUT
 from bot.services.clock import now_us
 
 
@@ -39,6 +41,9 @@ class SimulatedNodes:
         if self.cluster.situation.power_of(call.node) is not Power.ON:
             return NodeUnreachableError(verbatim("no route"))
         output = self.cluster.run(call.node, call.argv)
+        if output.exit == TIMED_OUT and call.node in self.cluster.situation.hung_pmxcfs:
+            values = {"command": call.argv[0], "limit": call.timeout_s, "host": call.node}
+            return NodeUnreachableError(COMMAND_TIMEOUT.format(**values))
         return CommandResult(call.node, output.exit, output.stdout, output.stderr, sent_at_us=now_us())
 
     def as_cluster(self, name: str = "pve-prod") -> Cluster:

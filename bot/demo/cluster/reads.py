@@ -36,7 +36,9 @@ from bot.demo.cluster.handlers import (
     ssh_trust,
 )
 from bot.demo.cluster.host import Argv, Files, HostContext, ReadHandler
+from bot.demo.cluster.model.state import Service
 from bot.demo.cluster.program import ProcessOutput
+from bot.demo.cluster.units import TIMED_OUT
 
 _FIRST = (
     machine.HANDLER,
@@ -71,6 +73,8 @@ HANDLERS: tuple[ReadHandler, ...] = (
 
 
 def answer(host: HostContext, argv: Argv) -> ProcessOutput:
+    if not host.now.has_pmxcfs(host.node) and (failure := _fail_without_pmxcfs(host, argv)):
+        return failure
     from_files = _read_files(host, argv)
     if from_files is not None and from_files.exit == 0:
         return from_files
@@ -80,6 +84,20 @@ def answer(host: HostContext, argv: Argv) -> ProcessOutput:
         if output is not None:
             return output
     return from_files or _unknown(argv)
+
+
+def _fail_without_pmxcfs(host: HostContext, argv: Argv) -> ProcessOutput | None:
+    """Fail a read that needs /etc/pve. One that would hang ends at once, with the exit code of timeout(1)."""
+    is_client = any(program in argv[:1] for program in ("pvesh", "pvesm", "ha-manager", "qm", "pct"))
+    if not is_client and not any(f"{etc_pve.ROOT}/" in word for word in argv):
+        return None
+    if host.node in host.now.hung_pmxcfs:
+        return ProcessOutput(exit=TIMED_OUT)
+    if is_client:
+        return ProcessOutput("", "ipcc_send_rec[1] failed: Connection refused\n", 111)
+    if argv[0] in {"cat", "head", "ls"}:  # these also read other files
+        return None
+    return ProcessOutput("", f"{argv[0]}: {etc_pve.ROOT}/: No such file or directory\n", 1)
 
 
 def _read_files(host: HostContext, argv: Argv) -> ProcessOutput | None:
@@ -102,7 +120,10 @@ def guard_commands(host: HostContext) -> Iterator[Argv]:
 
 def _files(host: HostContext) -> Files:
     if "files" not in host._cache:
-        host._cache["files"] = {path: text for topic in HANDLERS for path, text in topic.files(host).items()}
+        files = {path: text for topic in HANDLERS for path, text in topic.files(host).items()}
+        if (host.node, Service.PMXCFS) in host.now.stopped:
+            files = {path: text for path, text in files.items() if not path.startswith(f"{etc_pve.ROOT}/")}
+        host._cache["files"] = files
     return host._cache["files"]
 
 

@@ -19,7 +19,7 @@ from bot.demo.cluster.host import Argv, Files, HostContext, ReadHandler
 from bot.demo.cluster.model import pmxcfs
 from bot.demo.cluster.model.guest_starts import run_start_task
 from bot.demo.cluster.model.pve import HaManagerState
-from bot.demo.cluster.model.state import ClusterState
+from bot.demo.cluster.model.state import ClusterState, Service
 from bot.demo.cluster.output.files import guests, journal_entry
 from bot.demo.cluster.program import (
     PACE,
@@ -63,6 +63,11 @@ def _states(state: ClusterState, node: str) -> dict[str, str]:
     return {name: MAINTENANCE if name in invocation else "online" if name in ring else "unknown" for name in names}
 
 
+def _master(state: ClusterState, node: str) -> str | None:
+    candidates = filter(state.has_pmxcfs, state.last_seen(node))
+    return next((name for name in candidates if (name, Service.CRM) not in state.stopped), None)
+
+
 def _manager(host: HostContext) -> str:
     now, node = host.now, host.node
     kept, homes = now.pve_of(node).ha, dict(now.pve_of(node).ha.homes)
@@ -77,11 +82,11 @@ def _manager(host: HostContext) -> str:
         for sid, (place, state) in services(now, node).items()
     }
     output = {
-        "master_node": now.last_seen(node)[0],
+        "master_node": _master(now, node) or now.last_seen(node)[0],
         **({"node_request": {name: {"maintenance": 1} for name in kept.asked}} if kept.asked else {}),
         "node_status": _states(now, node),
         "service_status": own,
-        "timestamp": int(host.clock),
+        "timestamp": int(host.clock) - (0 if _master(now, node) else OFFLINE_AGE_S),
     }
     return json.dumps(output | ({"disarm": {"mode": kept.disarm, "state": "disarmed"}} if kept.disarm else {}))
 
@@ -96,7 +101,7 @@ def _lrm(host: HostContext, node: str, used: set[str]) -> str:
     disarmed = bool(host.now.pve_of(host.node).ha.disarm)
     state = MAINTENANCE if is_in else "active" if active and not disarmed else "wait_for_agent_lock"
     mode = MAINTENANCE if is_in else "disarm" if disarmed else "active"
-    age_s = 0 if node in host.now.last_seen(host.node) else OFFLINE_AGE_S
+    age_s = 0 if node in host.now.last_seen(host.node) and host.now.has_lrm(node) else OFFLINE_AGE_S
     written_s = dict(host.now.lost).get(node, host.clock - age_s)
     for reader, writer, at_s in host.now.last_writes:
         if (reader, writer) == (host.node, node):
@@ -116,7 +121,7 @@ def _answer(host: HostContext, argv: Argv) -> ProcessOutput | None:
     if argv == HaLog.ARGV:
         return _log(host)
     if argv == FenceLog.ARGV:
-        recoveries = host.now.pve_of(host.node).ha.recoveries if host.node == host.now.last_seen(host.node)[0] else ()
+        recoveries = host.now.pve_of(host.node).ha.recoveries if host.node == _master(host.now, host.node) else ()
         lines = (
             json.dumps({"MESSAGE": text, "__REALTIME_TIMESTAMP": str(round(at_s * 1e6))}) for at_s, text in recoveries
         )
@@ -148,7 +153,7 @@ def _status(host: HostContext) -> Iterator[str]:
     yield "quorum OK" if now.is_quorate(node) else f"quorum No quorum on node '{node}'!"
     if now.conf_of(node) is None or not _is_used(now, node):
         return
-    yield f"master {now.last_seen(node)[0]} (active, {moment})"
+    yield f"master {_master(now, node) or now.last_seen(node)[0]} (active, {moment})"
     disarm = now.pve_of(node).ha.disarm
     yield (
         f"fencing disarmed, resource mode: {disarm} (CRM watchdog released)"
@@ -192,7 +197,7 @@ def fence(state: ClusterState, clock: float) -> ClusterState:
 def start_service(state: ClusterState, node: str, sid: str, clock: float) -> ClusterState:
     """Start a service that should run. After a failure, try `max_relocate` other nodes, then give up (Manager.pm)."""
     place, wanted = services(state, node).get(sid, ("", ""))
-    if wanted != "started" or place not in state.members(node):
+    if wanted != "started" or place not in state.members(node) or not state.has_lrm(place):
         return state
     vmid = int(sid.partition(":")[2])
     others = [name for name, mode in _states(state, node).items() if mode == "online" and name != place]
@@ -231,7 +236,8 @@ def _set_maintenance(
     updated = pmxcfs.write(state, node, ha=replace(kept, asked=invocation, turns=turns))
     moves = _plan_moves_away(updated, node, name) if is_in else _plan_moves_back(updated, node, name)
     for sid, target in moves.items():
-        if services(updated, node)[sid][0] not in state.members(node):
+        source = services(updated, node)[sid][0]
+        if source not in state.members(node) or not state.has_lrm(source):
             continue  # the source's LRM migrates it, and needs quorum (LRM.pm: manage_resources)
         vmid = int(sid.partition(":")[2])
         if sid.startswith("ct:") or (vmid, target) not in state.unstartable:

@@ -48,8 +48,8 @@ def _answer_systemd(host: HostContext, argv: Argv) -> ProcessOutput | None:
 
 def _is_active(host: HostContext, unit: str, *, is_quiet: bool) -> ProcessOutput:
     state, node = host.now, host.node
-    runs = {"corosync": state.has_corosync(node), "corosync-qdevice": state.has_daemon(node), "pve-cluster": True}
-    runs |= {daemon: (node, daemon) not in state.stopped for daemon in DAEMONS}
+    runs = {"corosync": state.has_corosync(node), "corosync-qdevice": state.has_daemon(node)}
+    runs |= {daemon: (node, daemon) not in state.stopped for daemon in (PMXCFS, *DAEMONS)}
     dead = "failed" if unit == "corosync" and node in state.killed else "inactive"
     word = "active" if runs.get(unit) else dead
     return ProcessOutput("" if is_quiet else f"{word}\n", exit=0 if runs.get(unit) else 3)  # systemctl(1), EXIT STATUS
@@ -57,8 +57,10 @@ def _is_active(host: HostContext, unit: str, *, is_quiet: bool) -> ProcessOutput
 
 def _systemctl_show(host: HostContext, unit: str) -> str:
     """Render the `systemctl show` properties that the bot reads."""
-    is_daemon = unit in {PMXCFS, *DAEMONS, *RESTARTABLE}
+    is_daemon = unit in {PMXCFS, *DAEMONS, *RESTARTABLE, "rrdcached", "pve-firewall", "pve-guests"}
     runs = (host.node, unit) not in host.now.stopped if is_daemon else host.now.has_corosync(host.node)
+    if unit == "corosync-qdevice":
+        runs = host.now.has_daemon(host.node)
     was_killed, is_masked = host.node in host.now.killed, host.node in host.now.masked and unit == "corosync"
     active = "active" if runs else "failed" if was_killed else "inactive"
     result, status = ("exit-code", 1) if active == "failed" else ("success", 0)

@@ -68,6 +68,14 @@ class Service(StrEnum):
     QDEVICE = "corosync-qdevice"
     PVESTATD = "pvestatd"
     CHRONY = "chrony"  # counts as failed while it is stopped
+    PMXCFS = "pve-cluster"
+    RRDCACHED = "rrdcached"
+    WATCHDOG_MUX = "watchdog-mux"
+    CRM = "pve-ha-crm"
+    LRM = "pve-ha-lrm"
+
+
+_STARTED_BY_BOOT = (Service.PMXCFS, Service.RRDCACHED, Service.WATCHDOG_MUX, Service.CRM, Service.LRM)
 
 
 @dataclass(frozen=True)
@@ -111,6 +119,7 @@ class ClusterState:
         last_writes: For two nodes that share no quorum, when the first one's /etc/pve last had a write of the second.
         qnetd_clients: Each connected node, its partition and whether it got the vote, when qnetd last decided.
         early_starts: The VMID and node of each start from an outdated /etc/pve, just before pmxcfs synchronized it.
+        hung_pmxcfs: A fault: nodes where every access to /etc/pve blocks.
     """
 
     layout: Layout = field(default_factory=Layout)
@@ -154,6 +163,7 @@ class ClusterState:
     last_writes: tuple[tuple[str, str, float], ...] = field(default=(), compare=False)
     qnetd_clients: tuple[tuple[str, tuple[str, ...], bool], ...] = field(default=(), compare=False)
     early_starts: tuple[tuple[int, str], ...] = ()
+    hung_pmxcfs: frozenset[str] = frozenset()
 
     def packages_of(self, node: str) -> NodePackages:
         return dict(self.packages).get(node, NodePackages())
@@ -206,9 +216,10 @@ class ClusterState:
 
     def _clear_runtime_state(self, host: str) -> ClusterState:
         stopped = self.stopped - {(host, Service.COROSYNC)} if host in self.killed else self.stopped
+        stopped -= {(host, service) for service in _STARTED_BY_BOOT}
         trials = tuple(replace(one, cuts=False) if one.node == host else one for one in self.trials)
         state = replace(self, reboots=tuple(entry for entry in self.reboots if entry[0] != host))
-        state = replace(state, cold=self.cold | {host})
+        state = replace(state, cold=self.cold | {host}, hung_pmxcfs=self.hung_pmxcfs - {host})
         return replace(state, masked=self.masked - {host}, killed=self.killed - {host}, stopped=stopped, trials=trials)
 
     def reboot_of(self, node: str) -> Reboot | None:
@@ -254,6 +265,14 @@ class ClusterState:
     def has_corosync(self, node: str) -> bool:
         is_up = self.power_of(node) is Power.ON and self.conf_of(node) is not None
         return is_up and (node, Service.COROSYNC) not in self.stopped
+
+    def has_pmxcfs(self, node: str) -> bool:
+        """Return whether /etc/pve answers, provided that the node is on."""
+        return (node, Service.PMXCFS) not in self.stopped and node not in self.hung_pmxcfs
+
+    def has_lrm(self, node: str) -> bool:
+        """Return whether pve-ha-lrm can work, provided that the node is on and has quorum."""
+        return self.has_pmxcfs(node) and (node, Service.LRM) not in self.stopped
 
     def has_daemon(self, node: str) -> bool:
         """Return whether corosync-qdevice runs on the node."""
@@ -379,7 +398,9 @@ class ClusterState:
     def can_write(self, node: str, clock: float) -> bool:
         """Return whether /etc/pve is writable. A standalone host needs no quorum."""
         has_quorum = self.conf_of(node) is None or self.is_quorate(node)
-        return self.power_of(node) is Power.ON and has_quorum and not self.is_busy(node, clock)
+        return (
+            self.power_of(node) is Power.ON and has_quorum and self.has_pmxcfs(node) and not self.is_busy(node, clock)
+        )
 
     def _reaches(self, one: str, other: str) -> bool:
         return any(self.connected(one, other, link) for link in self.member_conf(one).member(one).links)

@@ -9,7 +9,7 @@ from collections.abc import Iterator, Mapping, Sequence
 from bot.cluster.links.failover_test import MARKER
 from bot.demo.cluster.model.conf import SimulatedConf
 from bot.demo.cluster.model.guests import MEMORY
-from bot.demo.cluster.model.state import DOWN_MS, ClusterState
+from bot.demo.cluster.model.state import DOWN_MS, ClusterState, Service
 from bot.demo.cluster.output.cmap import COEFFICIENT_MS
 
 
@@ -51,7 +51,7 @@ def members(now: ClusterState, node: str, clock: float) -> str:
     conf = now.conf_of(node)
     if conf is None or now.is_busy(node, clock):
         return f'{{\n"nodename": "{node}",\n"version": {0 if conf else 10 + now.changes}\n}}\n'
-    ring = now.last_seen(node)
+    ring = [name for name in now.last_seen(node) if (name, Service.PMXCFS) not in now.stopped]
     rows = ",\n".join(
         f'  "{member.name}": {{ "id": {member.id}, "online": {int(member.name in ring)}{_ip(now, conf, member.name)}}}'
         for member in conf.members
