@@ -23,6 +23,21 @@ _RECONNECTING = re.compile(
 )
 # These concern one client or one metric, not the file system.
 _HARMLESS = re.compile(r"RRD update error|qb_ipcs_response_send|connection from bad user")
+# dfsm.c, with its spelling. A change of members during a synchronization restarts it, and logs only the members.
+_SYNC_BEGUN = re.compile(r"\[dcdb\] notice: starting data synch?ronisation")
+_SYNC_MEMBERS = "[dcdb] notice: members: "
+_SYNC_ENDED = re.compile(
+    r"\[dcdb\] \w+: (?:all data is up to date|start cluster connection|leaving CPG group|cpg_dispatch failed)"
+    r"|teardown filesystem|Main process exited"
+)
+
+
+@dataclass(frozen=True)
+class UnfinishedSync:
+    """A synchronization of the database. It blocks all writes until each node in `member_ids` has sent its state."""
+
+    began_us: int
+    member_ids: frozenset[int]
 
 
 @dataclass(frozen=True)
@@ -52,6 +67,15 @@ class PmxcfsLog(CorosyncLog):
     def write_failure(self) -> LogLine | None:
         """The first database error since the last start. Only a restart clears it (memdb.c, `memdb->errors`)."""
         return next((line for line in lines_after(self.lines, _START) if "[database] crit:" in line.text), None)
+
+    @property
+    def unfinished_sync(self) -> UnfinishedSync | None:
+        lines = lines_after(lines_after(self.lines, _START), _SYNC_ENDED)
+        members = [line for line in lines if _SYNC_MEMBERS in line.text]
+        if not members or not any(_SYNC_BEGUN.search(line.text) for line in lines):
+            return None
+        node_ids = re.findall(r"(\d{1,10})/\d+", members[-1].text)
+        return UnfinishedSync(members[-1].at_us, frozenset(map(int, node_ids)))
 
     def unresolved_error(self, now_us: int) -> LogLine | None:
         """Return the first recent error, unless pmxcfs is just reconnecting. `now_us` uses the node's clock."""

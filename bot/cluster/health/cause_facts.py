@@ -11,6 +11,7 @@ from bot.cluster.ha.package import HaPackage
 from bot.cluster.health.reads import NO_ANSWERS
 from bot.cluster.host.candidates import Candidates
 from bot.cluster.host.daemon_log import DaemonLog
+from bot.cluster.host.daemon_probe import PORTS, DaemonProbe
 from bot.cluster.host.interfaces_file import ConfiguredPorts
 from bot.cluster.host.services import Daemons, DisabledUnits, Services
 from bot.cluster.quorum.qdevice import QdeviceDaemon, QdeviceLog, qdevice_log_queries
@@ -25,6 +26,7 @@ class CauseFacts(FactGroup):
 
     Attributes:
         daemon_log: The journal of each node's `Daemons.first_failed`.
+        pvedaemon_log: Its journal where its port does not answer. Likewise for pveproxy and spiceproxy.
     """
 
     commands: PerNode[CrmCommands] = NO_ANSWERS
@@ -34,6 +36,13 @@ class CauseFacts(FactGroup):
     qdevice_log: PerNode[QdeviceLog] = NOT_QUERIED
     ha_package: PerNode[HaPackage] = NOT_QUERIED
     candidates: PerNode[Candidates] = NOT_QUERIED
+    pvedaemon_log: PerNode[DaemonLog] = NOT_QUERIED
+    pveproxy_log: PerNode[DaemonLog] = NOT_QUERIED
+    spiceproxy_log: PerNode[DaemonLog] = NOT_QUERIED
+
+    def log_of_silent(self, node: NodeName, unit: str) -> DaemonLog | None:
+        logs = {"pvedaemon": self.pvedaemon_log, "pveproxy": self.pveproxy_log, "spiceproxy": self.spiceproxy_log}
+        return logs[unit].by_node.get(node)
 
     def is_disabled(self, node: NodeName, unit: str) -> bool:
         return node in self.disabled.by_node and unit in self.disabled.by_node[node].names
@@ -47,6 +56,7 @@ def cause_followups(
     qdevices: PerNode[QdeviceDaemon],
     packages: PerNode[CorosyncPackage],
     cut_off: Collection[NodeName],
+    probes: PerNode[DaemonProbe] = NOT_QUERIED,
 ) -> FollowupReads:
     """Request the follow-ups of `CauseFacts`. `cut_off` holds the ends of failed connections."""
     units = [(node, own.by_name) for node, own in daemons.by_node.items()]
@@ -60,9 +70,15 @@ def cause_followups(
         "daemon_log": {
             node: DaemonLog.argv(own.first_failed) for node, own in daemons.by_node.items() if own.first_failed
         },
+        **{f"{unit}_log": dict.fromkeys(_silent_on(probes, unit), DaemonLog.argv(unit)) for unit in PORTS},
         "ports": dict.fromkeys(sorted(cut_off), ConfiguredPorts.ARGV),
         "qdevice_log": qdevice_log_queries(qdevices),
         "ha_package": dict.fromkeys(outdated, HaPackage.ARGV),
         # apt-cache can take a second, and all nodes normally use the same repositories.
         "candidates": dict.fromkeys(outdated[:1], Candidates.ARGV),
     }
+
+
+def _silent_on(probes: PerNode[DaemonProbe], unit: str) -> list[NodeName]:
+    processes = {node: probe.by_name.get(unit) for node, probe in probes.by_node.items()}
+    return [node for node, process in processes.items() if process and process.answers is False]

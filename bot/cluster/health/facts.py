@@ -28,10 +28,11 @@ from bot.cluster.health.reads import NO_ANSWERS
 from bot.cluster.host.addresses import Addresses
 from bot.cluster.host.bonds import Bonds, LacpRates
 from bot.cluster.host.clock import Clock
+from bot.cluster.host.daemon_probe import DaemonProbe
 from bot.cluster.host.reachability import Paths, Ping
 from bot.cluster.host.resolver import OwnName
 from bot.cluster.host.root_disk import RootDisk, RootInodes
-from bot.cluster.host.services import Daemons, Services
+from bot.cluster.host.services import COROSYNC, Daemons, Services
 from bot.cluster.host.ssh_keys import HostKeys
 from bot.cluster.host.versions import PveVersion
 from bot.cluster.links import state
@@ -165,7 +166,9 @@ class Facts(FactGroup):
 
     @cached_property
     def views(self) -> ClusterViews:
-        return ClusterViews(self.quorum, self.members, self.conf, self.bmc, other_reads=(self.clocks,))
+        return ClusterViews(
+            self.quorum, self.members, self.conf, self.bmc, other_reads=(self.clocks,), local=self.local
+        )
 
     @property
     def copies(self) -> ConfCopies:
@@ -330,6 +333,7 @@ def quick_followups(facts: Facts) -> FollowupReads:
         qdevices=facts.daemon,
         packages=facts.packages,
         cut_off={node for pair in failed_pairs(facts) for node in (pair.a, pair.b)},
+        probes=facts.read(DaemonProbe),
     )
     suspects = {name for (node, _), owner in facts.suspected_copies.items() for name in (node, owner)}
     return {
@@ -338,13 +342,20 @@ def quick_followups(facts: Facts) -> FollowupReads:
         "lrm": dict.fromkeys(sorted(facts.views.ring.keys() & facts.readers)[:1], Lrms.ARGV)
         if facts.lrm is NOT_QUERIED
         else {},
-        "log": dict.fromkeys(responding, CorosyncLog.ARGV) if needs_log else {},
+        "log": dict.fromkeys(responding if needs_log else _failed_without_log(facts), CorosyncLog.ARGV),
         "storage_logs": dict.fromkeys(sorted(facts.inactive_storages.keys() & responding), StorageLog.ARGV),
         "dpkg": dict.fromkeys(unsettled, DpkgState.ARGV),
         "last_install": dict.fromkeys(unsettled, LastInstall.ARGV),
         **followups_in("causes", causes),
         **{one.name: select(facts) for one in fields(facts) if (select := one.metadata.get(FOLLOWUP))},
     }
+
+
+def _failed_without_log(facts: Facts) -> list[NodeName]:
+    """Return the nodes where corosync has failed, unless its log was read anyway."""
+    if facts.log is not NOT_QUERIED:
+        return []
+    return [node for node, services in facts.services.by_node.items() if services.by_name[COROSYNC].failed]
 
 
 def followup_facts(_args: object, facts: Facts) -> FollowupReads:

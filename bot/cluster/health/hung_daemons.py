@@ -11,6 +11,7 @@ from bot.cluster.host.daemon_probe import WAIT_S, DaemonProbe, DaemonProcess
 from bot.core.action import Finding, Severity
 from bot.core.i18n import Text
 from bot.core.names import NodeName
+from bot.core.units import SECOND_US
 
 _STARTUP_S = 60
 
@@ -34,6 +35,13 @@ def _check(facts: Facts, node: NodeName, probe: DaemonProbe) -> Iterator[Finding
             if process.is_suspended
             else (_SILENT.format(**values, impact=impact, seconds=WAIT_S), _RELOAD)
         )
+        log = None if process.is_suspended else facts.causes.log_of_silent(node, unit)
+        now_us = facts.node_time_s(node, log.asked_at_us) * SECOND_US if log else 0
+        if log and (error := log.repeated_error(now_us)):
+            if log.loses_workers(now_us):
+                yield Finding(level, _WORKERS_EXIT.format(**text.values, line=error), _FIX_ERROR.format(**values))
+                continue
+            text = _REPEATS_ERROR.format(**text.values, line=error)
         fix = facts.health.offer_restart(node, unit, fix.format(**values))
         command = f"daemon restart {unit} --node {node}" if fix.values.get("only") else ""
         yield Finding(level, text, fix, command=command)
@@ -44,12 +52,17 @@ def _is_starting(process: DaemonProcess) -> bool:
 
 
 _SILENT = Text("{unit} on {node} is running, but did not answer within {seconds} s: {impact}", code="service.hung")
+_REPEATS_ERROR = Text("{unit} on {node} does not answer, and keeps logging “{line}”: {impact}").with_code(_SILENT.code)
+_WORKERS_EXIT = Text(
+    "{unit} on {node} does not answer, because its workers keep exiting with “{line}”: {impact}"
+).with_code(_SILENT.code)
+_FIX_ERROR = Text("A restart will not help until that error is fixed. For the log, on {node}: journalctl -u {unit}")
 _SUSPENDED = Text("{unit} on {node} is hung, because a signal has suspended it: {impact}", code="service.suspended")
 _STARTING = Text("{unit} on {node} has just started and does not answer yet", code="service.starting")
 _RESUME = Text("{only}On {node}: systemctl kill --signal=CONT {unit}").format(only="")
 _RELOAD = Text(
-    "{only}On {node}: systemctl reload {unit}. If it hangs again, check the load and look for a storage that hangs: "
-    "pvesm status"
+    "{only}On {node}: systemctl reload {unit}. If it hangs again, check journalctl -u {unit} and the load, and look "
+    "for a storage that hangs: pvesm status"
 ).format(only="")
 _WORKERS_LEFT = Text("its workers still answer, but are not replaced when they exit")
 _IMPACT = {**IMPACT, "spiceproxy": (Severity.WARNING, Text("SPICE consoles do not open"))}

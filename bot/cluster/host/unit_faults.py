@@ -93,6 +93,8 @@ class UnitFaults:
     Attributes:
         others: The failed units that the bot does not cover. Their journals are not read.
         is_settled: False while the node boots or shuts down.
+        inactive: The covered services that do not run and have not failed, whether or not they should run.
+        stopped: Those of them that start at boot, and that no socket or timer starts again.
     """
 
     ARGV: ClassVar[tuple[str, ...]] = _build_read(_PROPERTIES)
@@ -103,6 +105,8 @@ class UnitFaults:
     others: tuple[str, ...] = ()
     is_settled: bool = True
     asked_at_us: int = 0
+    inactive: frozenset[str] = frozenset()
+    stopped: frozenset[str] = frozenset()
 
     @classmethod
     def parse(cls, output: CommandResult) -> Self:
@@ -117,11 +121,23 @@ class UnitFaults:
             is_settled = phase == "running" or (phase == "starting" and int(uptime_s) > _MAX_BOOT_S)
             entries = _parse_entries(rows["log"])
             loop_results = dict(row.split() for row in rows["looping"])
-            faults = [_parse_unit(row, entries, loop_results) for row in rows["unit"]]
+            units = [_parse_properties(row) for row in rows["unit"]]
+            faults = [_parse_unit(unit, entries, loop_results) for unit in units]
         except (LookupError, ValueError) as error:
             raise ParseError("line 1: not a list of systemd units") from error
         others = tuple(map(_short_name, rows["other"]))
-        return cls(tuple(filter(None, faults)), others, is_settled, output.sent_at_us)
+        inactive = {_short_name(unit["Id"]): unit for unit in units if unit["ActiveState"] == "inactive"}
+        stopped = frozenset(name for name, unit in inactive.items() if _starts_only_at_boot(unit))
+        return cls(tuple(filter(None, faults)), others, is_settled, output.sent_at_us, frozenset(inactive), stopped)
+
+
+def _parse_properties(row: str) -> dict[str, str]:
+    return dict(pair.split("=", 1) for pair in row.split("\t"))
+
+
+def _starts_only_at_boot(properties: Mapping[str, str]) -> bool:
+    # systemd generates the unit of an init script, such as rrdcached's.
+    return properties.get("UnitFileState") in {"enabled", "generated"} and not properties.get("TriggeredBy")
 
 
 def _short_name(unit: str) -> str:
@@ -137,8 +153,9 @@ def _parse_entries(rows: Sequence[str]) -> dict[str, list[_Entry]]:
     return entries
 
 
-def _parse_unit(row: str, entries: Mapping[str, list[_Entry]], loop_results: Mapping[str, str]) -> UnitFault | None:
-    properties = dict(pair.split("=", 1) for pair in row.split("\t"))
+def _parse_unit(
+    properties: dict[str, str], entries: Mapping[str, list[_Entry]], loop_results: Mapping[str, str]
+) -> UnitFault | None:
     # systemctl quotes the items of a list that contain a backslash.
     required = f"{properties.get('Requires', '')} {properties.get('BindsTo', '')}".replace('"', "")
     unit = UnitFault(

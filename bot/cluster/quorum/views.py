@@ -3,10 +3,12 @@
 from __future__ import annotations
 
 from collections.abc import Collection, Mapping
+from contextlib import suppress
 from dataclasses import dataclass, replace
 from functools import cached_property
 from typing import Any
 
+from bot.cluster.conf.files import LocalConf
 from bot.cluster.conf.model import CorosyncConf, newest_conf
 from bot.cluster.measures import NO_MEASURES, ForcedQuorum, OpenMeasures
 from bot.cluster.node_verdict import OVER_API, NodeVerdict
@@ -14,7 +16,7 @@ from bot.cluster.pve.api_status import ApiStatus
 from bot.cluster.pve.members import Members
 from bot.cluster.quorum.forced import can_gain_quorum, holds_majority, is_lowered
 from bot.cluster.quorum.quorumtool import QdeviceVotes, Quorum, QuorumView
-from bot.core.action import NOT_QUERIED, Finding, PerNode, Severity, Subject
+from bot.core.action import NOT_QUERIED, Finding, ParseError, PerNode, Severity, Subject
 from bot.core.bmc import BmcState
 from bot.core.enrollment import ENROLL_MEMBER, init_command
 from bot.core.i18n import Text
@@ -35,6 +37,7 @@ class ClusterViews:
     Attributes:
         bmc: What the BMCs report, as far as `bmc_reads` were made.
         other_reads: Further SSH reads. They show that a node runs even if corosync and /etc/pve hang there.
+        local: The copies of corosync.conf outside /etc/pve.
     """
 
     quorum: PerNode[Quorum]
@@ -43,6 +46,7 @@ class ClusterViews:
     bmc: PerNode[BmcState] = NOT_QUERIED
     api: PerNode[ApiStatus] = NOT_QUERIED
     other_reads: tuple[PerNode[Any], ...] = ()
+    local: PerNode[LocalConf] = NOT_QUERIED
 
     @property
     def measures(self) -> OpenMeasures:
@@ -165,8 +169,19 @@ class ClusterViews:
 
     @cached_property
     def file(self) -> CorosyncConf | None:
-        """The newest corosync.conf that was seen."""
+        """The newest corosync.conf that was seen. If no quorate node can read /etc/pve, their local copies decide."""
+        quorate = [node for node, quorum in self.quorum.by_node.items() if quorum.view and quorum.view.quorate]
+        if self.conf.by_node.keys().isdisjoint(quorate):
+            return self._newest_local_conf(quorate) or newest_conf(self.conf)
         return newest_conf(self.conf)
+
+    def _newest_local_conf(self, nodes: Collection[NodeName]) -> CorosyncConf | None:
+        confs = {}
+        for node, file in self.local.by_node.items():
+            if node in nodes and file.text:
+                with suppress(ParseError):
+                    confs[node] = CorosyncConf.from_text(file.text)
+        return newest_conf(PerNode(confs, {}))
 
     def with_configured_qdevice(self, view: QuorumView) -> QuorumView:
         """Add the configured QDevice to `view`.

@@ -85,7 +85,7 @@ class Facts:
 
     @cached_property
     def views(self) -> ClusterViews:
-        return ClusterViews(self.quorum, self.members, self.conf, self.rival_power)
+        return ClusterViews(self.quorum, self.members, self.conf, self.rival_power, local=self.local)
 
     @property
     def copies(self) -> ConfCopies:
