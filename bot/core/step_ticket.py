@@ -29,6 +29,7 @@ class StepTicket:
         fingerprint: The host key in the approved plan.
         not_after_s: The start deadline in Unix seconds, by the node's clock. It keeps a stalled worker from starting
             a step that others have given up on.
+        boot_id: If set, the step starts only during this boot of the node.
     """
 
     id: str
@@ -40,6 +41,7 @@ class StepTicket:
     not_after_s: int
     secret: Secret | None = None
     kill_on_timeout: bool = True
+    boot_id: str = ""
 
     def __post_init__(self) -> None:
         if not _ID.fullmatch(self.id):
@@ -100,7 +102,8 @@ def interpret_status(trace: StepStatus, started_boot_id: str) -> StepResult:
 
     A node that rebooted without recording a result may have crashed mid-step, so the outcome is UNKNOWN, not NEVER.
     """
-    if trace.result:
+    could_not_spend = trace.result.startswith("exec-condition") and not trace.spent  # for example on a full disk
+    if trace.result and not could_not_spend:
         return _parse_result(trace.result)
     if trace.is_active:
         return StepResult(StepOutcome.ACTIVE)

@@ -77,3 +77,9 @@ def test_a_ticket_is_a_name_that_needs_no_quoting(id_: str) -> None:
 def test_step_ticket_is_independent_of_runner() -> None:
     assert ticket_id("abc-1", 2) == "abc-1-2"
     assert StepTicket(ticket_id("abc-1", 2), PVE01, ("true",), "", 60, "", 0).id == "abc-1-2"
+
+
+@pytest.mark.parametrize(("boot_id", "outcome"), [("same", StepOutcome.NEVER), ("next", StepOutcome.UNKNOWN)])
+def test_unit_that_could_not_spend_its_ticket(boot_id, outcome):
+    status = StepStatus(boot_id, spent=False, is_active=False, result="exec-condition exited 1")
+    assert interpret_status(status, "same").fate is outcome

@@ -43,7 +43,8 @@ class Node:
         self, *argv: str, guard: str = "true\n", timeout_s: int = 60, secret: Secret | None = None
     ) -> StepTicket:
         fingerprint, not_after_s = self.nodes.host(PVE01).fingerprint, int(time.time()) + 30
-        return StepTicket(f"t-{next(self.numbers)}", PVE01, argv, guard, timeout_s, fingerprint, not_after_s, secret)
+        ticket = StepTicket(f"t-{next(self.numbers)}", PVE01, argv, guard, timeout_s, fingerprint, not_after_s, secret)
+        return replace(ticket, boot_id=self.boot_id)
 
     def found(self, ticket: StepTicket) -> StepResult:
         return interpret_status(self.nodes.trace(ticket), self.boot_id)

@@ -4,13 +4,14 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 from contextlib import contextmanager
+from dataclasses import replace
 
 import pytest
 
 from bot.core.action import NodeUnreachableError
 from bot.core.step_ticket import NODE_STATE_DIR, interpret_status
 from tests.connectors.ssh.sshd import until
-from tests.lab.one_step import NEVER, PVE01, SUCCEEDED, UNKNOWN, Node, connect_node
+from tests.lab.one_step import NEVER, PVE01, REFUSED, SUCCEEDED, UNKNOWN, Node, connect_node
 
 pytestmark = pytest.mark.parametrize("booted", [{"count": 1, "links": 1}], indirect=True)
 
@@ -69,26 +70,44 @@ FULL = f"mount -t tmpfs -o size=64k,nr_inodes=1 full {NODE_STATE_DIR}"
 
 
 @pytest.mark.parametrize(("mount", "why"), [(READ_ONLY, "Read-only file system"), (FULL, "No space left on device")])
-def test_unwritable_node_starts_nothing_and_cannot_burn_ticket(node: Node, mount: str, why: str) -> None:
+def test_ticket_revoked_on_an_unwritable_node_never_runs(node: Node, mount: str, why: str) -> None:
     ticket = node.ticket("touch", "/root/unwritten")
     with mounted_over_state_dir(node, mount):
         assert why in node.nodes.start(ticket)
-        with pytest.raises(NodeUnreachableError, match=why):
-            node.nodes.burn(ticket)
+        assert node.found(ticket).fate is NEVER
+        assert node.nodes.burn(ticket)
+    result, trace = node.ran(ticket)  # a stalled worker, after the disk was repaired
+    assert (result.fate, "revoked" in trace.err) == (REFUSED, True)
     assert node.sh("ls /root/unwritten 2>&1 || true").endswith("No such file or directory\n")
-    assert node.nodes.burn(ticket)
 
 
-def test_ticket_that_cannot_be_burned_runs_nothing(node: Node) -> None:
+@pytest.mark.parametrize("inodes", [4, 5, 6])
+def test_ticket_that_cannot_be_spent_runs_nothing(node: Node, inodes: int) -> None:
     """The disk has room for the guard and the command, but not for marking the ticket as spent."""
     ticket = node.ticket("touch", "/root/unburnt")
-    with mounted_over_state_dir(node, FULL.replace("nr_inodes=1", "nr_inodes=4")):
-        assert node.nodes.start(ticket) == ""
-        node.ended(ticket)
-        assert node.found(ticket).fate is NEVER
-        with pytest.raises(NodeUnreachableError, match="No space left"):
-            node.nodes.burn(ticket)
+    with mounted_over_state_dir(node, FULL.replace("nr_inodes=1", f"nr_inodes={inodes}")):
+        assert node.ran(ticket)[0].fate is NEVER
+        assert node.nodes.burn(ticket)
     assert node.sh("ls /root/unburnt 2>&1 || true").endswith("No such file or directory\n")
+
+
+def test_spent_ticket_is_not_revoked_on_an_unwritable_node(node: Node) -> None:
+    ticket = node.ticket("true")
+    assert node.ran(ticket)[0] == SUCCEEDED
+    with mounted_over_state_dir(node, READ_ONLY):
+        assert not node.nodes.burn(ticket)
+
+
+def test_ticket_of_an_earlier_boot_never_runs(node: Node) -> None:
+    ticket = replace(node.ticket("echo", "ran"), boot_id="0f0f0f0f-0000-4000-8000-000000000000")
+    result, trace = node.ran(ticket)
+    assert (result.fate, trace.out) == (REFUSED, "")
+
+
+def test_guard_that_hangs_refuses_the_step(node: Node) -> None:
+    result, trace = node.ran(node.ticket("echo", "ran", guard="sleep 600\n", timeout_s=20))
+    assert (result.fate, trace.out) == (REFUSED, "")
+    assert "timeout:" in trace.err
 
 
 def test_a_run_that_cannot_write_its_result_is_of_unknown_outcome(node: Node) -> None:

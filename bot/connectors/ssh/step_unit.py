@@ -6,6 +6,7 @@ The node's state directory holds `ID.guard` (precondition script), `ID.run` (com
 
 from __future__ import annotations
 
+import re
 import shlex
 
 from bot.core._script_files import load_script
@@ -15,6 +16,8 @@ from bot.core.step_ticket import NODE_STATE_DIR, StepStatus, StepTicket, unit_na
 SECRETS_DIR = "/run/pve-cluster-bot"
 LIVE_OUTPUT_BYTES, FINAL_OUTPUT_BYTES = 32_768, 262_144  # per stream
 TOO_LATE = "it is too late by the clock of this node"
+_REVOKED = "the step was revoked, or the node has rebooted"
+_GUARD_TIMEOUT_S = 120
 _ACTIVE = frozenset({"active", "activating", "deactivating", "reloading"})
 _ENOENT, _EEXIST = "No such file or directory", "File exists"
 
@@ -35,11 +38,19 @@ printf '%s\\n' '' --err
 tail -c "$most" "{NODE_STATE_DIR}/$1.err" 2>/dev/null
 true
 """
+# On a full or read-only disk, a marker in memory revokes the ticket. This script writes it and then looks for ID.spent,
+# and the unit does the reverse, so at least one of them sees the other. A reboot loses it, but changes the boot ID.
 _REVOKE_SCRIPT = f"""umask 077
-mkdir -p {NODE_STATE_DIR} && mkdir "{NODE_STATE_DIR}/$1.spent" && sync {NODE_STATE_DIR}
-said=$?
+spent="{NODE_STATE_DIR}/$1.spent"
+is_unspent() {{ stat "$spent" 2>&1 | grep -q '{_ENOENT}$'; }}
+if mkdir -p {NODE_STATE_DIR} && mkdir "$spent"; then
+  sync {NODE_STATE_DIR}
+else
+  is_unspent && mkdir -p "{SECRETS_DIR}/$1.revoked" && is_unspent
+fi
+status=$?
 rm -f "{SECRETS_DIR}/$1.in"
-exit $said
+exit $status
 """
 
 
@@ -82,7 +93,7 @@ def _drop_partial_line(text: str, limit: int) -> str:
 
 
 def parse_revocation(output: CommandResult) -> bool:
-    """Return whether this command spent the ticket. Raise `ParseError` if that is uncertain."""
+    """Return whether this command revoked the ticket. Raise `ParseError` if that is uncertain."""
     if output.exit == 0:
         return True
     if _EEXIST in output.stderr:
@@ -103,11 +114,13 @@ def _properties(ticket: StepTicket) -> tuple[str, ...]:
     # Not %%s: a property of systemd-run has no specifiers.
     in_time = f"[ $(date +%s) -le {ticket.not_after_s} ] || {{ echo {TOO_LATE} >&2; exit 1; }}"
     if ticket.kill_on_timeout:
-        limits, guard_limit = [f"TimeoutStartSec={ticket.timeout_s}"], ""
+        limits = [f"TimeoutStartSec={ticket.timeout_s}"]
+        # A guard that hangs must end first: systemd's own timeout would not prove that the command never started.
+        guard_timeout_s = min(_GUARD_TIMEOUT_S, 0.9 * ticket.timeout_s)
     else:
         # By default systemd also stops a unit when the kernel kills one of its processes (systemd.service(5)).
         limits = ["TimeoutStartSec=infinity", "OOMPolicy=continue"]
-        guard_limit = f"/usr/bin/timeout {ticket.timeout_s} "
+        guard_timeout_s = ticket.timeout_s
     return (
         "Type=oneshot",
         "CollectMode=inactive-or-failed",
@@ -120,9 +133,16 @@ def _properties(ticket: StepTicket) -> tuple[str, ...]:
         f"ExecCondition=/usr/bin/mkdir {base}.spent",
         f"ExecStartPre=/usr/bin/sync {NODE_STATE_DIR}",  # the spent marker must survive a power cut
         f"ExecStartPre=/bin/sh -c '{in_time}'",
-        f"ExecStartPre={guard_limit}/bin/sh {base}.guard",
+        f"ExecStartPre=/bin/sh -c '{_revocation_check(ticket)}'",
+        f"ExecStartPre=/usr/bin/timeout --verbose {guard_timeout_s:g} /bin/sh {base}.guard",
         f"ExecStopPost=-/bin/sh {NODE_STATE_DIR}/ended {ticket.id}",  # reads $SERVICE_RESULT, see systemd.exec(5)
     )
+
+
+def _revocation_check(ticket: StepTicket) -> str:
+    boot_id = re.sub(r"[^0-9A-Za-z-]", "_", ticket.boot_id)  # a node's output, in a property that allows no quoting
+    same_boot = f" && grep -qxF -e {boot_id} /proc/sys/kernel/random/boot_id" if boot_id else ""
+    return f"[ ! -e {SECRETS_DIR}/{ticket.id}.revoked ]{same_boot} || {{ echo {_REVOKED} >&2; exit 1; }}"
 
 
 def _exists(text: str, kind: str) -> bool:

@@ -179,8 +179,10 @@ class UnitManager:
             case ("/usr/bin/sync", _):
                 return ProcessOutput()
             case ("/bin/sh", "-c", script):
-                return self.judge(script.replace("%%", "%"), min(unit.limit_s, LIMIT_S))
-            case ("/usr/bin/timeout", seconds, *command):
+                is_needless = ".revoked" in script  # simulated tickets are always revoked on disk
+                limit_s = min(unit.limit_s, LIMIT_S)
+                return ProcessOutput() if is_needless else self.judge(script.replace("%%", "%"), limit_s)
+            case ("/usr/bin/timeout", "--verbose", seconds, *command) | ("/usr/bin/timeout", seconds, *command):
                 output = self._run_pre_start(replace(unit, limit_s=float(seconds)), tuple(command))
                 return replace(output, exit=1) if output.exit == TIMED_OUT else output  # not systemd's own timeout
             case ("/bin/sh", _):

@@ -333,6 +333,7 @@ class StepMonitor:
             fingerprint,
             begun_s + START_WITHIN_S,
             kill_on_timeout=step.kill_on_timeout,
+            boot_id=request.steps[number].boot_id,
         )
 
     def sanitize(self, request: Request, printed: str) -> str:
