@@ -15,7 +15,9 @@ from bot.app.factories import base
 from bot.app.factories._paced_reads import is_timeout
 from bot.approvals.repository import CorruptRequestError
 from bot.approvals.request import OPEN, State
+from bot.cli import next_steps
 from bot.cli._check_bmcs import check_bmcs
+from bot.cli._check_key_copy import check_key_copy
 from bot.cli._check_privileges import NO_CHANGES as NO_CHANGES  # noqa: PLC0414 - a released name
 from bot.cli._check_privileges import check_privileges
 from bot.cli._slack_setup import find_token_mistake, unsaved_proxy
@@ -111,7 +113,7 @@ def _collect(config: Path, *, slack: bool, ssh: bool) -> list[Section]:
         lines += [("policy", finding) for finding in check_disabled_changes(read, RISKS, OPT_IN_ACTIONS)]
         lines += [*_check_secrets(read), *_check_database(read, config)]
         lines += _check_slack(read) if slack or not ssh else ()
-        lines += _check_nodes(read) if ssh or not slack else ()
+        lines += _check_nodes(read, config) if ssh or not slack else ()
         lines += _check_sinks(read) if not ssh and not slack else ()
     except ConfigError as bad:
         lines += [
@@ -218,20 +220,25 @@ def _check_slack(config: Config) -> Iterator[Section]:
         yield "slack", Finding(Severity.NOTE, _UNSAVED_PROXY, _UNSAVED_PROXY_FIX)
 
 
-def _check_nodes(config: Config) -> Iterator[Section]:
+def _check_nodes(config: Config, path: Path) -> Iterator[Section]:
     reached: dict[str, set[str]] = {name: set() for name in config.clusters}
     for name, probe, answers in base.probe_clusters(config):
         reached[name] |= {probe.node} if probe.problem is None else set()
         table = config.clusters[name]
         login = {**base.node_logins(config, table), **base.external_logins(config, table)}[probe.node]
+        is_node = probe.node in base.node_logins(config, table)
         for finding in (
-            *_check_login(probe, answers, is_node=probe.node in base.node_logins(config, table)),
+            *_check_login(probe, answers, is_node=is_node),
             *_route(probe, login),
             *check_reads(probe.node, login, answers),
             *check_privileges(probe, login, answers, is_read_only=config.read_only),
             *_check_shell_speed(probe),
         ):
             yield name, finding
+        if is_node and probe.root_keys:
+            init = next_steps.command(path, "init")
+            for finding in check_key_copy(probe.node, probe.root_keys, init, wants_copy=not config.read_only):
+                yield name, finding
     for name, nodes in reached.items():
         yield from ((name, finding) for finding in check_bmcs(config, name, nodes))
 

@@ -28,12 +28,17 @@ class Cluster:
     def roots_keys(self):
         return self.folder / "root/.ssh/authorized_keys"
 
+    @property
+    def key_copy(self):
+        return self.folder / "root/.ssh/authorized_keys2"
+
     def fingerprint(self, kind="ed25519"):
         return read_known_hosts(f"host {self.sshd.public(kind)}", "host", 22).fingerprints[0]
 
     def reset(self):
         """Proxmox writes ssh_known_hosts without a final newline, and some editors do that to authorized_keys."""
         self.authorized_keys.write_text((self.folder / "admin.pub").read_text().strip())
+        self.key_copy.unlink(missing_ok=True)
         self.roots_keys.unlink(missing_ok=True)
         self.roots_keys.symlink_to("/etc/pve/priv/authorized_keys")
         for name in ("pve01", "pve02"):

@@ -81,6 +81,19 @@ def nodes(shell, name="pve-prod"):
     return {node.name: (node.host, node.port) for node in load(shell.config).clusters[name].nodes}
 
 
+def test_the_key_copy_takes_no_piped_answer_and_can_be_added_and_removed_later(init, cluster, shell, capsys):
+    assert init("--no-slack", answers=["y", "y", "y"]).code == 0
+    assert not cluster.key_copy.exists()
+    assert shell.here(capsys, "init", "--key-copy", "--read-only").code == 2
+    assert shell.here(capsys, "init", "--key-copy").code == 0
+    (copy,) = cluster.key_copy.read_text().splitlines()
+    assert copy.split()[:3] == cluster.authorized_keys.read_text().splitlines()[-1].split()[:3]
+    assert shell.here(capsys, "init", "--no-key-copy").code == 0
+    assert shell.here(capsys, "init", "--read-only").code == 0
+    assert shell.here(capsys, "init", "--key-copy").code == 1
+    assert cluster.key_copy.read_text() == ""
+
+
 def test_interactive_setup_gives_a_bot_that_only_operators_can_use_for_changes(init, cluster, slack, shell):
     tokens = [slack.app_token, "xoxb-wrong", slack.bot_token, slack.app_token]
     result = init(answers=["y", "y", *tokens, "opps", "#ops", "alice, dave", "@alice, Bob Dupont"])

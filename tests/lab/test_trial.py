@@ -13,10 +13,10 @@ from tests.lab.test_init import init
 from tests.release.surface import read_lines
 
 OLD_RULES = "".join(f"{line}\n" for line in read_lines("sudoers-22e6e395"))
-ROOT_FILES = ("/etc/pve/priv/authorized_keys", "/root/.ssh/authorized_keys", "/root/.ssh/authorized_keys.org")
+ROOT_FILES = ("/etc/pve/priv/authorized_keys", *(f"/root/.ssh/authorized_keys{end}" for end in ("", "2", ".org")))
 RESET = f"""
 for user in pvebot monitor; do pkill -KILL -u $user; userdel -rf $user; done
-rm -f /etc/sudoers.d/* {READER_PATH} /root/.ssh/authorized_keys.org
+rm -f /etc/sudoers.d/* {READER_PATH} /root/.ssh/authorized_keys.org /root/.ssh/authorized_keys2
 sed -i '/ pve-cluster-bot$/d' /etc/pve/priv/authorized_keys
 sed -i '/ pve-cluster-bot$/d' --follow-symlinks /root/.ssh/authorized_keys
 chmod 755 /usr/local/sbin

@@ -25,6 +25,7 @@ from bot.cluster.operations.reboot.guests.steps import require_guests
 from bot.cluster.packages import next_boot
 from bot.cluster.pve.members import Members
 from bot.connectors.ssh import enrollment, step_unit
+from bot.connectors.ssh._key_copy import RootKeys, edit_argv
 from bot.connectors.ssh.admin import ROOT_SHELL, PeerSsh
 from bot.connectors.ssh.batch_protocol import batch_line
 from bot.connectors.ssh.command_line import build_command_line
@@ -187,7 +188,8 @@ def enrollment_scripts():
     with suppress(UserError):  # the stand-in gives no answer
         PeerSsh(ssh, NODE, "10.0.0.2").run("true")
     yield Script(_REPLACE_LINES, origin="init")
-    yield from in_command(SURVEY, "init")
+    for argv in (SURVEY, RootKeys.ARGV, edit_argv("/root/.ssh/authorized_keys2", (), ())):
+        yield from in_command(argv, "init")
     for text in (ROOT_SHELL, *ssh.scripts):
         yield Script(text, origin="init")
         yield from in_command(shlex.split(text), "init")

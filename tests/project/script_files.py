@@ -63,6 +63,7 @@ PINS = (
     Pin("cluster/pveceph/may_stop.sh", "scripts:MAY_STOP", "0b66aa157019"),
     Pin("cluster/pveceph/may_stop.sh", "scripts:INSPECT", "4b36c24475fe"),
     Pin("cluster/pveceph/data_survives.sh", "scripts:DATA_SURVIVES", "4a311ac7a253"),
+    Pin("connectors/ssh/list_key_files.sh", "_key_copy:_LIST", "61ac13a0be15"),
     Pin("connectors/ssh/supervisor.pl", "_supervisor:SUPERVISOR", "de5a146f6169"),
     Pin("connectors/ssh/start_step.sh", "step_unit:_START_SCRIPT", "2ffdd7c5ba3e"),
 )

@@ -11,6 +11,7 @@ from shlex import join
 
 from bot.cluster.host.ssh_keys import parse_key
 from bot.connectors.ssh import key_restrictions
+from bot.connectors.ssh._key_copy import is_for_bot
 from bot.connectors.ssh.admin import TIMEOUT_S, RootShell
 from bot.connectors.ssh.login import Login
 from bot.connectors.ssh.reader import READER_PATH, sudoers_rule
@@ -155,7 +156,7 @@ class LoginState:
     @property
     def removable_root_lines(self) -> dict[str, list[str]]:
         """The lines that were written for a bot. Any other may be how the administrator logs in, with the same key."""
-        found = {path: [*filter(_is_for_bot, lines)] for path, lines in self.root_lines.items()}
+        found = {path: [*filter(is_for_bot, lines)] for path, lines in self.root_lines.items()}
         return {path: lines for path, lines in found.items() if lines}
 
 
@@ -164,11 +165,6 @@ def sources_of(line: str) -> list[str]:
     options = key.options if (key := parse_key(line)) else ""
     found = re.search(r'(?:^|,)from="([^"]+)"', options)
     return found[1].split(",") if found and "restrict" in options.split(",") else []
-
-
-def _is_for_bot(line: str) -> bool:
-    key = parse_key(line)
-    return key is not None and (key.comment == key_restrictions.COMMENT or "restrict" in key.options.split(","))
 
 
 @dataclass(frozen=True)

@@ -131,13 +131,20 @@ def init(
             help="Refuse every change and, with HOST, set up a login without root. Or enable changes.",
         ),
     ] = None,
+    key_copy: Annotated[
+        bool | None,
+        typer.Option(
+            "--key-copy/--no-key-copy",
+            help="Keep a copy of the bot's root key on each node, for when /etc/pve is down. Or remove the copies.",
+        ),
+    ] = None,
 ) -> None:
     """Set up the bot or add hosts to it, using your own SSH access.
 
-    One node is enough for an existing cluster; without HOST, only Slack and the settings are set up.
+    One node is enough for an existing cluster; without HOST, only Slack, settings and key copies are set up.
     Safe to run again. Slack tokens come from a prompt, or from SLACK_BOT_TOKEN and SLACK_APP_TOKEN.
     """
-    from bot.cli.init import _read_only, cluster_stage, settings_stage, slack_stage  # deferred for faster startup
+    from bot.cli.init import _key_copy, _read_only, cluster_stage, settings_stage, slack_stage  # for faster startup
     from bot.connectors.ssh.sudo_user import find_sudo_user
 
     hosts = dict.fromkeys([host] if isinstance(host, str) else host or ())
@@ -145,6 +152,8 @@ def init(
         raise typer.BadParameter(CONFLICT.render(language()), param_hint="--no-slack")
     if replace_host_key and not host_key:
         raise typer.BadParameter(NEEDS_HOST_KEY.render(language()), param_hint="--replace-host-key")
+    if key_copy and read_only:
+        raise typer.BadParameter(_NO_ROOT_KEY.render(language()), param_hint="--key-copy")
     if qdevice and len(hosts) != 1:
         raise typer.BadParameter(ONE_HOST.render(language()), param_hint="--qdevice")
     endpoints = {word.partition("=")[0]: _parse_endpoint(word.partition("=")[2], "--node") for word in node or ()}
@@ -175,11 +184,13 @@ def init(
             ssh_arguments=_ssh_arguments(ssh_options),
             command=command,
         )
+        copies = _key_copy.KeyCopyStage(path, prompts, key_copy, command)
+        trials = copies.trial_clusters()
         clusters = stage.enroll(destinations) if hosts else [stage.configured_cluster()]
         _set_slack_url(path, slack_url)
         for cluster in clusters if hosts else ():
             _print_status(path, cluster)
-        has_settings = settings != SettingsOptions() or read_only is not None
+        has_settings = settings != SettingsOptions() or read_only is not None or key_copy is not None
         is_left_alone = no_slack or _is_slack_left_alone(path, hosts, has_settings=has_settings)
         needs_slack = bool(channel or operator) or not is_left_alone
         is_connected = needs_slack and slack_stage.SlackStage(path, prompts, clusters[0], channel, operator or ()).run()
@@ -187,6 +198,10 @@ def init(
             settings_stage.SettingsStage(path, prompts, cluster, settings, may_ask=is_connected).run()
         may_ask = not any((hosts, has_settings, name, channel, operator))
         mode.finish(command, may_ask=may_ask, grant_root=None if hosts else stage.grant_root)
+        with_copies = trials - copies.trial_clusters()  # they have just received a root key
+        if key_copy is not None or (hosts and not qdevice) or (may_ask and is_connected and copies.can_ask):
+            with_copies.update(clusters if hosts or name else base.load_config(path).clusters)
+        copies.run(sorted(with_copies))
         _conclude(path, option, is_connected=is_connected)
 
 
@@ -262,6 +277,7 @@ def _resumable() -> Iterator[None]:
 
 EXPECTED = Text("expected format: {form}")
 CONFLICT = Text("cannot be combined with --channel or --operator")
+_NO_ROOT_KEY = Text("cannot be combined with --read-only, which gives the bot no root key")
 NEEDS_HOST_KEY = Text("needs --host-key with the new fingerprint")
 NEEDS_HOST = Text("name at least one host, such as root@10.0.1.11")
 NO_STATUS = Text("Cannot show the status: {why}")

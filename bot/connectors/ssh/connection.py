@@ -20,6 +20,7 @@ from bot.connectors.ssh.login import Login
 from bot.connectors.ssh.messages import connect_error, unreachable_error
 from bot.connectors.ssh.transport import CERTIFICATE_SUFFIX, ERRORS, HOST_KEY_ALGORITHMS, Transport
 from bot.core.action import NodeUnreachableError
+from bot.core.i18n import Text
 
 Connect = Callable[[str, int, float], socket.socket]
 
@@ -85,7 +86,8 @@ class Handshake:
             ) from error
         except ERRORS as error:
             if time.monotonic() >= self.deadline:
-                raise unreachable_error(messages.LOGIN_TIMEOUT, self.login, limit=self.login.auth_timeout_s) from error
+                text = _ROOT_LOGIN_TIMEOUT if _may_need_pmxcfs(self.login) else messages.LOGIN_TIMEOUT
+                raise unreachable_error(text, self.login, limit=self.login.auth_timeout_s) from error
             if not isinstance(error, paramiko.AuthenticationException):
                 raise unreachable_error(messages.LOST, self.login) from error
             return []
@@ -98,8 +100,13 @@ class Handshake:
             keys = messages.FROM_AGENT.format(tried=tried, count=len(identities))
             return unreachable_error(messages.LOGIN_REFUSED, self.login, key=keys)
         command = messages.init_command(self.login)
-        hint = messages.REINSTALL_KEY.format(command=command) if command else ""
+        fix = _RESTORE_ROOT_LOGIN if _may_need_pmxcfs(self.login) else messages.REINSTALL_KEY
+        hint = fix.format(command=command) if command else ""
         return unreachable_error(messages.LOGIN_REFUSED, self.login, hint=hint)
+
+
+def _may_need_pmxcfs(login: Login) -> bool:
+    return login.user == "root" and not login.is_jump_host
 
 
 def open_connection(login: Login, connect: Connect) -> paramiko.Transport:
@@ -230,3 +237,13 @@ def _reason(error: Exception | None) -> str:
     if error is None or isinstance(error, EOFError):
         return errno.errorcode[errno.ECONNRESET]
     return str(error).splitlines()[0][:200] if str(error) else type(error).__name__
+
+
+_RESTORE_ROOT_LOGIN = Text(
+    ". If it has stopped, start it at the node's console. To install the key, with a copy that works without pmxcfs, "
+    "run on the bot's host: `{command}`"
+)
+_ROOT_LOGIN_TIMEOUT = Text(
+    "Authentication of root on {host} timed out after {limit} s. sshd waits for root's keys if /etc/pve hangs: "
+    "test that at the node's console with `timeout -s KILL 5 ls /etc/pve`. Otherwise check sshd and PAM"
+).with_code(messages.LOGIN_TIMEOUT.code)

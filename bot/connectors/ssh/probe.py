@@ -7,6 +7,7 @@ from dataclasses import dataclass, replace
 from statistics import median
 
 from bot.connectors.ssh import messages
+from bot.connectors.ssh._key_copy import RootKeys
 from bot.connectors.ssh.command_line import SUDO
 from bot.connectors.ssh.connection import Connect, Handshake, close_transport, perform_handshake
 from bot.connectors.ssh.login import Login
@@ -15,7 +16,7 @@ from bot.connectors.ssh.prerequisites import PREREQUISITES_COMMAND, check_prereq
 from bot.connectors.ssh.reader import READER_PATH
 from bot.connectors.ssh.session import ConnectionLostError, Session, SessionTimeoutError
 from bot.connectors.ssh.sudoers import parse_sudo_rules
-from bot.core.action import NodeUnreachableError, RemoteCommand
+from bot.core.action import NodeUnreachableError, ParseError, RemoteCommand
 from bot.core.i18n import Text
 from bot.core.names import NodeName
 
@@ -35,6 +36,7 @@ class SshProbe:
         obstacles: The unmet prerequisites for running changes.
         sudo_rules: The rules that `sudo -l` lists for a login other than root, such as `(root) NOPASSWD: ALL`.
         reader_version: The version of the reader, if the login uses it and could run it.
+        root_keys: The keys that sshd accepts for root, if the login is root's and they could be read.
     """
 
     node: NodeName
@@ -45,6 +47,7 @@ class SshProbe:
     obstacles: tuple[Text, ...] = ()
     sudo_rules: tuple[str, ...] = ()
     reader_version: str | None = None
+    root_keys: RootKeys | None = None
 
 
 def probe_node(node: NodeName, login: Login, connect: Connect, now_us: Callable[[], int]) -> SshProbe:
@@ -91,7 +94,19 @@ def _probe_privileges(result: SshProbe, handshake: Handshake, now_us: Callable[[
     if login.reader:
         call = RemoteCommand(result.node, (*SUDO, READER_PATH, "version"), TIMEOUT_S)
         return replace(result, reader_version=_run_without_sudo(call, handshake, now_us)[0].strip() or None)
-    return replace(result, obstacles=_probe_prerequisites(result.node, handshake, now_us))
+    result = replace(result, obstacles=_probe_prerequisites(result.node, handshake, now_us))
+    return replace(result, root_keys=_probe_root_keys(result.node, handshake, now_us))
+
+
+def _probe_root_keys(node: NodeName, handshake: Handshake, now_us: Callable[[], int]) -> RootKeys | None:
+    if handshake.login.user != "root":
+        return None
+    login = replace(handshake.login, sudo=False)  # sudo drops SSH_CONNECTION
+    try:
+        output = Session(login, RemoteCommand(node, RootKeys.ARGV, TIMEOUT_S), now_us).run(handshake.transport)
+        return RootKeys.from_output(output, login)
+    except (NodeUnreachableError, SessionTimeoutError, ParseError):
+        return None  # the login works all the same
 
 
 def _probe_prerequisites(node: NodeName, handshake: Handshake, now_us: Callable[[], int]) -> tuple[Text, ...]:

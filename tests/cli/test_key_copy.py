@@ -1,0 +1,133 @@
+"""The copy of the bot's root key: the node scripts, what init changes and what check reports."""
+
+import os
+import shlex
+import shutil
+from dataclasses import replace
+
+import pytest
+
+from bot.cli._check_key_copy import check_key_copy
+from bot.cli.init._key_copy import Edit, plan_edit
+from bot.connectors.ssh._key_copy import COPY_COMMENT, RootKeys, edit_argv
+from bot.connectors.ssh.login import Login
+from bot.core.action import Severity
+from bot.core.i18n import UserError
+from tests.support.script_sandbox import Sandbox
+
+SHARED, LOCAL = "/etc/pve/priv/authorized_keys", "/root/.ssh/authorized_keys2"
+KEY = "ssh-ed25519 AAAA/B+ot"
+ORIGINAL = f'from="10.0.1.5",restrict {KEY} pve-cluster-bot'
+COPY = f'from="10.0.1.5",restrict {KEY} {COPY_COMMENT}'
+WEAKER = f"restrict {KEY} {COPY_COMMENT}"
+FORMER = f"restrict ssh-ed25519 AAAAold {COPY_COMMENT}"
+ADMIN = "ssh-rsa AAAAadmin alice"
+
+
+@pytest.fixture
+def node(tmp_path):
+    programs = {"sshd": "cat settings", "id": f"echo {os.getuid()}", "find": f'exec {shutil.which("find")} "$@"'}
+    node = Sandbox(tmp_path, {SHARED: f"{ADMIN}\n{ORIGINAL}\n{ORIGINAL}\n", LOCAL: ""}, programs)
+    for path in ("/root", "/root/.ssh", LOCAL):
+        node.path(path).chmod(0o700)
+    node.path("/root/.ssh/authorized_keys").symlink_to(node.path(SHARED))
+    return node
+
+
+def read(node, files=".ssh/authorized_keys .ssh/authorized_keys2", strict="yes", authority="none"):
+    node.write("/settings", f"authorizedkeysfile {files}\nstrictmodes {strict}\ntrustedusercakeys {authority}\n")
+    output = node.run(("sh", "-c", f"SSH_CONNECTION='10.0.1.5 4 10.0.1.11 22'\n{RootKeys.ARGV[2]}"))
+    return RootKeys.from_output(replace(output, key=KEY), Login("pve01", 22, "root", node.path("/id")))
+
+
+def codes(keys, *, wants_copy=True):
+    findings = [*check_key_copy("pve01", keys, "init", wants_copy=wants_copy)]
+    assert all(finding.level is not Severity.BAD for finding in findings)
+    return [finding.code.removeprefix("check.key-copy-") for finding in findings]
+
+
+@pytest.mark.parametrize(
+    ("before", "reported", "is_wanted", "after"),
+    [
+        ([], ["missing"], None, [COPY]),
+        ([f"#{COPY}"], ["missing"], None, [f"#{COPY}", COPY]),
+        ([ORIGINAL], ["ready"], True, [ORIGINAL]),
+        ([WEAKER], ["differs"], None, [COPY]),
+        ([WEAKER, COPY], ["differs"], None, [COPY]),
+        ([FORMER], ["revoked", "missing"], None, [COPY]),
+        ([f"{KEY} pve-cluster-bot"], ["differs"], None, [f"{KEY} pve-cluster-bot"]),
+        ([f"{KEY} pve-cluster-bot"], ["differs"], True, [COPY]),
+        ([f"{KEY} alice"], ["differs"], True, [f"{KEY} alice"]),
+        ([COPY, FORMER], ["revoked", "ready"], False, []),
+    ],
+)
+def test_only_the_bots_lines_change(node, before, reported, is_wanted, after):
+    others = [ADMIN, "", "restrict ssh-ed25519 AAAAsecond pve-cluster-bot"]
+    node.write(LOCAL, "\n".join([*others, *before]))
+    keys = read(node)
+    assert codes(keys) == reported
+    edit = plan_edit(keys, is_wanted=is_wanted)
+    assert node.run(edit_argv(str(node.path(LOCAL)), [line.text for line in edit.removed], edit.added)).exit == 0
+    assert node.read(LOCAL).splitlines() == [*others, *after]
+
+
+@pytest.mark.parametrize(
+    ("files", "target", "reported"),
+    [
+        (".ssh/authorized_keys", None, ["impossible"]),
+        (".ssh/authorized_keys {root}/etc/ssh/everyone", None, ["impossible"]),
+        (".ssh/authorized_keys .ssh/keys/*", None, ["impossible"]),
+        ("%h/.ssh/authorized_keys {root}/etc/ssh/keys/%u", "/etc/ssh/keys/root", ["missing"]),
+        (".ssh/authorized_keys2", LOCAL, []),
+    ],
+)
+def test_the_copy_goes_to_a_file_that_sshd_reads_for_root_alone(node, files, target, reported):
+    keys = read(node, files.format(root=node.root), strict="no")
+    assert (keys.first_file("local"), codes(keys)) == (target, reported)
+
+
+def test_a_copy_that_strict_modes_rejects_does_not_count(node):
+    node.write(LOCAL, COPY)
+    node.path("/root/.ssh").chmod(0o777)
+    assert codes(read(node)) == ["impossible"]
+
+
+def test_trials_and_certificates_need_no_copy(node):
+    assert codes(read(node), wants_copy=False) == []
+    node.write("/id-cert.pub")
+    assert codes(read(node, authority="/etc/ssh/ca.pub")) == []
+    assert codes(read(node, authority="/etc/pve/ca.pub")) == ["missing"]
+
+
+def test_a_copy_is_not_revoked_while_pmxcfs_is_down(node):
+    node.write(LOCAL, COPY)
+    node.path(SHARED).unlink()
+    assert codes(read(node)) == []
+    with pytest.raises(UserError):
+        plan_edit(read(node), is_wanted=False)
+
+
+def test_the_bots_only_working_line_is_kept(node):
+    node.write(LOCAL, COPY)
+    node.write(SHARED, ORIGINAL.replace("10.0.1.5", "10.0.1.6"))
+    with pytest.raises(UserError):
+        plan_edit(read(node), is_wanted=True)
+    node.write(LOCAL, ORIGINAL)
+    node.write(SHARED, ADMIN)
+    assert plan_edit(read(node), is_wanted=False) == Edit([])
+
+
+def test_the_suggested_command_revokes_a_forgotten_copy(node):
+    node.write(SHARED, ADMIN)
+    node.write(LOCAL, f"{COPY}\n{ADMIN}\n")
+    (finding,) = check_key_copy("pve01", read(node), "init", wants_copy=True)
+    assert shlex.split(finding.fix.values["delete"])[-1] == LOCAL
+    node.run(("sh", "-c", finding.fix.values["delete"]))
+    assert node.read(LOCAL) == f"{ADMIN}\n"
+
+
+def test_a_failed_write_keeps_the_file(node):
+    node.write(LOCAL, ADMIN)
+    node.stand_in("sync", "exit 1")
+    assert node.run(edit_argv(str(node.path(LOCAL)), [], [COPY])).exit == 1
+    assert (node.read(LOCAL), node.files("/root/.ssh")) == (ADMIN, {"authorized_keys", "authorized_keys2"})
