@@ -90,6 +90,7 @@ RISKS: Mapping[tuple[str, str], Risk] = {
     ("corosync", "replace"): Risk.DESTRUCTIVE,
     ("corosync", "reload"): Risk.DESTRUCTIVE,
     ("corosync", "restart"): Risk.DESTRUCTIVE,
+    ("corosync", "restore"): Risk.DESTRUCTIVE,
     ("corosync", "start"): Risk.DESTRUCTIVE,
     ("corosync", "stop"): Risk.DESTRUCTIVE,
     ("maintenance", "status"): Risk.READ,

@@ -6,7 +6,7 @@ This package holds the subcommands' arguments, checks and reports. Parsing and s
 
 from __future__ import annotations
 
-from bot.actions.corosync import conf_change, edit, reload, service
+from bot.actions.corosync import _restore, conf_change, edit, reload, service
 from bot.actions.corosync.conf_change import check
 from bot.cluster.changes.conf_outcome import SETTLE_S
 from bot.cluster.changes.conf_update import ConfUpdateFacts
@@ -123,6 +123,6 @@ ACTION = Action(
     name="corosync",
     group="membership",
     summary=Text("corosync config, log and service"),
-    subcommands=(SHOW, LINT, LOG, SET, EDIT, REPLACE, RELOAD, *service.SUBCOMMANDS),
+    subcommands=(SHOW, LINT, LOG, SET, EDIT, REPLACE, RELOAD, *service.SUBCOMMANDS, _restore.RESTORE),
     help=HELP,
 )

@@ -11,6 +11,7 @@ from bot.cluster.changes._return_offers import offer_return
 from bot.cluster.conf.files import config_version
 from bot.cluster.conf.lint.engine import lint
 from bot.cluster.conf.model import CorosyncConf
+from bot.cluster.conf.restore_offer import RESTORE, with_restore_offer
 from bot.cluster.host.reachability import Paths, Port, PortState
 from bot.cluster.operations.boot_check import with_split
 from bot.cluster.operations.corosync_service import checks, messages
@@ -148,7 +149,8 @@ def check(args: Args, facts: Facts) -> list[Finding]:
     if bad := [*checks.check_member(node, facts)] or [*checks.check_host(node, facts)]:
         return bad
     if facts.identity.by_node[node].conf is None:
-        return [blocker(NO_CONF.format(node=node), JOIN.format(node=node))]
+        text = _LOST_CONF if node in facts.conf.by_node else NO_CONF
+        return [with_restore_offer(blocker(text.format(node=node), JOIN.format(node=node)), node, facts.views)]
     if facts.runs(node):
         return [blocker(ALREADY_RUNNING.format(node=node), RESTART.format(node=node))]
     findings = [
@@ -170,8 +172,10 @@ def check(args: Args, facts: Facts) -> list[Finding]:
 
 def suggest_start(node: NodeName, facts: Facts) -> Text:
     """Suggest `corosync start` only if it would be accepted."""
-    is_refused = any(finding.blocks for finding in check(Args(node=node), facts))
-    return CANNOT_START if is_refused else messages.TO_START.format(node=node)
+    refusals = [finding for finding in check(Args(node=node), facts) if finding.blocks]
+    if any(finding.command == f"corosync restore --node {node}" for finding in refusals):
+        return RESTORE.format(node=node)
+    return CANNOT_START if refusals else messages.TO_START.format(node=node)
 
 
 def _possibly_running_peers(args: Args, facts: Facts) -> Iterator[NodeName]:
@@ -196,11 +200,14 @@ def _check_conf_matches(args: Args, facts: Facts) -> Iterator[Finding]:
     rest = {facts.identity.by_node[other].cluster for other in running if other in facts.identity.by_node} - {""}
     local = facts.local.by_node[node].text if node in facts.local.by_node else None
     if rest and own.cluster not in rest:
-        yield blocker(
-            OTHER_CLUSTER.format(node=node, own=own.cluster, rest=", ".join(sorted(rest))), messages.CHECK_CONFIG
-        )
+        text = OTHER_CLUSTER.format(node=node, own=own.cluster or checks.NONE, rest=", ".join(sorted(rest)))
+        refusal = blocker(text, messages.CHECK_CONFIG)
+        shared = facts.conf.by_node.get(node)
+        is_local_damage = not own.cluster or (shared is not None and shared.name in rest)
+        yield with_restore_offer(refusal, node, facts.views) if is_local_damage else refusal
     elif other := next((text for text in _local_confs(running, facts) if local is not None and text != local), None):
-        yield blocker(OTHER_FILE.format(node=node, own=config_version(local), rest=config_version(other)), COPY_CONF)
+        text = OTHER_FILE.format(node=node, own=config_version(local), rest=config_version(other))
+        yield with_restore_offer(blocker(text, COPY_CONF), node, facts.views)
     yield from checks.lint_findings(lint(local, node) if local else (), LINT_ERROR)
 
 
@@ -292,6 +299,7 @@ NO_CONF = Text(
     "{node} is not in a cluster: corosync cannot start without /etc/corosync/corosync.conf",
     code="corosync.start-conf-missing",
 )
+_LOST_CONF = Text("{node} has no /etc/corosync/corosync.conf: corosync cannot start there").with_code(NO_CONF.code)
 OTHER_CLUSTER = Text(
     "{node} is configured for cluster {own}, but the other nodes are in {rest}", code="corosync.start-cluster-mismatch"
 )

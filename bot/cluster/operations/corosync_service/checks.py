@@ -12,18 +12,21 @@ from bot.cluster.conf.files import check_copies
 from bot.cluster.conf.lint.engine import lint
 from bot.cluster.conf.lint.issue import LintIssue
 from bot.cluster.conf.model import CorosyncConf
+from bot.cluster.conf.restore_offer import with_restore_offer
 from bot.cluster.corosync.loaded_conf import (
     TotemDifference,
     incompatible_settings,
     pending_restart_settings,
     unbound_links,
 )
+from bot.cluster.host.leftovers import KEY
 from bot.cluster.operations.corosync_service import messages
 from bot.cluster.operations.corosync_service.facts import Facts
 from bot.cluster.quorum.views import errors_by_node
-from bot.core.action import Finding, PerNode, Severity, blocker
+from bot.core.action import Finding, ParseError, PerNode, Severity, blocker
 from bot.core.i18n import Text, verbatim
 from bot.core.names import NodeName
+from bot.core.redact import redact
 
 
 def check_member(node: NodeName, facts: Facts) -> Iterator[Finding]:
@@ -34,12 +37,40 @@ def check_member(node: NodeName, facts: Facts) -> Iterator[Finding]:
 
 def check_host(node: NodeName, facts: Facts) -> Iterator[Finding]:
     """Check that the node is reachable and has the expected hostname."""
-    if node in facts.identity.errors:
+    if node in facts.identity.errors and (why := _find_damage(node, facts)):
+        yield _refuse_files(node, why, facts)
+    elif node in facts.identity.errors:
         yield blocker(UNREACHABLE.format(node=node, why=facts.identity.errors[node]), messages.FIX_CONNECTION)
     elif node not in facts.identity.by_node:
         yield blocker(NOT_CONFIGURED.format(node=node), facts.views.enrollment_fix(node))
     elif (own := facts.identity.by_node[node]).host != node:
         yield blocker(OTHER_HOST.format(node=node, host=own.host), messages.CHECK_CONFIG)
+
+
+def _find_damage(node: NodeName, facts: Facts) -> str:
+    """Return why the node's local corosync.conf cannot be parsed, or an empty string."""
+    local = facts.local.by_node.get(node)
+    try:
+        if local and local.text:
+            CorosyncConf.from_text(local.text)
+    except ParseError as error:
+        return redact(str(error))
+    return ""
+
+
+def _refuse_files(node: NodeName, why: str, facts: Facts) -> Finding:
+    """Offer a restore only if it would change something: corosync also rejects a good file on a wrong network."""
+    refusal = blocker(CONF_REJECTED.format(node=node, why=why), messages.LINT)
+    is_bad_key = KEY in why or "Could only read" in why  # corosync 3.1, read_keyfile in totemconfig.c
+    return with_restore_offer(refusal, node, facts.views) if is_bad_key or _has_odd_file(node, facts) else refusal
+
+
+def _has_odd_file(node: NodeName, facts: Facts) -> bool:
+    """Return whether the node's local corosync.conf is unlike the one that the members have in /etc/pve."""
+    local = facts.local.by_node.get(node)
+    copies = {**facts.local.by_node, **facts.shared.by_node}
+    texts = {copies[member].text for member in facts.views.ring if member in copies}
+    return local is not None and local.text not in texts
 
 
 def check_can_start(node: NodeName, facts: Facts) -> Iterator[Finding]:
@@ -48,15 +79,17 @@ def check_can_start(node: NodeName, facts: Facts) -> Iterator[Finding]:
     if unit is not None and unit.is_masked:
         yield blocker(MASKED.format(node=node), messages.UNMASK.format(node=node))
     if tried is not None and tried.why:
-        yield blocker(CONF_REJECTED.format(node=node, why=tried.why), messages.LINT)
+        yield _refuse_files(node, tried.why, facts)
     yield from require_fact(node, facts.unit, messages.FACT_UNIT)
     yield from require_fact(node, facts.tried, messages.FACT_FILE)
 
 
 def check_conf(facts: Facts) -> Iterator[Finding]:
     """Check that all nodes have the same, usable corosync.conf."""
-    for found in check_copies(facts.copies):
-        yield blocker(COPIES_DIFFER.format(finding=found.text), found.fix)
+    for finding in check_copies(facts.copies):
+        refusal = blocker(COPIES_DIFFER.format(finding=finding.text), finding.fix)
+        odd = [node for node in finding.subject.nodes or facts.ids if _has_odd_file(node, facts)]
+        yield with_restore_offer(refusal, odd[0], facts.views) if odd else refusal
     for text in facts.copies.texts.values():
         yield from lint_findings(lint(text), LINT_ERROR)
 
@@ -106,7 +139,8 @@ def check_loaded_conf(nodes: Iterable[NodeName], facts: Facts) -> Iterator[Findi
         elif facts.runs(node) is not False:
             yield from require_fact(node, facts.loaded, messages.FACT_LOADED)
             yield from require_fact(node, facts.sockets, messages.FACT_LOADED)
-            yield from _check_differences(node, file, facts)
+            # The newest file may be that of a node outside the quorum.
+            yield from _check_differences(node, facts.conf.by_node.get(node, file), facts)
 
 
 def pending_setting_notes(nodes: Iterable[NodeName], facts: Facts) -> Iterator[Finding]:

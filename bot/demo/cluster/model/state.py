@@ -120,6 +120,7 @@ class ClusterState:
         qnetd_clients: Each connected node, its partition and whether it got the vote, when qnetd last decided.
         early_starts: The VMID and node of each start from an outdated /etc/pve, just before pmxcfs synchronized it.
         hung_pmxcfs: A fault: nodes where every access to /etc/pve blocks.
+        lost_certificates: A fault: nodes where corosync-qdevice cannot start for lack of its certificates.
     """
 
     layout: Layout = field(default_factory=Layout)
@@ -164,6 +165,7 @@ class ClusterState:
     qnetd_clients: tuple[tuple[str, tuple[str, ...], bool], ...] = field(default=(), compare=False)
     early_starts: tuple[tuple[int, str], ...] = ()
     hung_pmxcfs: frozenset[str] = frozenset()
+    lost_certificates: frozenset[str] = frozenset()
 
     def packages_of(self, node: str) -> NodePackages:
         return dict(self.packages).get(node, NodePackages())
@@ -276,6 +278,8 @@ class ClusterState:
 
     def has_daemon(self, node: str) -> bool:
         """Return whether corosync-qdevice runs on the node."""
+        if node in self.lost_certificates:
+            return False
         conf, is_stopped = self.conf_of(node), (node, Service.QDEVICE) in self.stopped or node in self.failed_daemons
         return conf is not None and conf.has_qdevice and self.has_corosync(node) and not is_stopped
 

@@ -1,0 +1,19 @@
+"""`corosync restore --node NODE`: give a listed node the cluster's files back, and let it rejoin."""
+
+from __future__ import annotations
+
+from bot.actions.corosync._restore import checks, facts, report, steps
+from bot.actions.corosync.service import start
+from bot.actions.corosync.service._replication import StartArgs
+from bot.core.action import Subcommand, change_from_module
+from bot.core.i18n import Text
+
+RESTORE = Subcommand(
+    name="restore",
+    summary=Text("Restore a node's corosync.conf, authkey or QDevice certificates"),
+    args=StartArgs,
+    facts=facts.RestoreFacts,
+    followup_reads=facts.followup_reads,
+    report=report.report,
+    change=change_from_module(steps, checks.check, settle_s=start.SETTLE_S, failure_report=report.failure_report),
+)
