@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import time
 from functools import partial
+from zlib import crc32
 
 from bot.actions import load_actions
 from bot.commands.gather import FactCollector
@@ -39,7 +40,7 @@ def change(cluster: SimulatedCluster, line: str) -> Report:
     before = look()
     assert [found.text.render("en") for found in subcommand.change.check(args, before) if found.blocks] == []
     for number, step in enumerate(subcommand.change.plan(args, before)):
-        id_ = f"{LINES.index(line)}-{number}"
+        id_ = f"{crc32(line.encode())}-{number}"
         secret = Secret("CF_Token=none\n") if step.secret else None
         last = int(time.time()) + SOON_S
         ticket = StepTicket(id_, step.on, step.argv, step.guard, step.timeout_s, "", last, secret)

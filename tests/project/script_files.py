@@ -24,6 +24,7 @@ class Pin(NamedTuple):
 # Before you change a hash, read "Change a script" in docs/development/node-scripts.md.
 PINS = (
     Pin("actions/certs/remove_ca.sh", "scripts:_ARCHIVE_SCRIPT", "d5f1c999b900"),
+    Pin("actions/certs/remove_ca.sh", "_archive:_SCRIPT", "11abb4e27dcd"),
     Pin("actions/corosync/service/restart.sh", "scripts:_RESTART", "8ec29329412b"),
     Pin("actions/corosync/service/start.sh", "scripts:_START", "62a8a1e6c713"),
     Pin("actions/logs/journal.pl", "journal:Journal.COMMAND", "60b76abbe847"),
@@ -34,6 +35,7 @@ PINS = (
     Pin("cli/init/login_prelude.sh", "_node_login:_PRELUDE", "a85b459265b1"),
     Pin("cli/init/inspect_login.sh", "_node_login:_INSPECT", "de078a707b8a"),
     Pin("cluster/backups/newest_backups.pl", "listing:_REDUCE", "4e5ac7a2c3e3"),
+    Pin("cluster/certs/certificates.pl", "facts:_PERL", "302b7a6f6619"),
     Pin("cluster/changes/conf_reload.sh", "conf_reload:_SCRIPT", "4281d30e1f2c"),
     Pin("cluster/changes/conf_fault.sh", "conf_swap:_FAULT_FUNCTION", "9fdf8f7d7534"),
     Pin("cluster/changes/conf_swap.sh", "conf_swap:_SCRIPT", "2a5f78c7eb37"),

@@ -26,12 +26,14 @@ def report(_args: NoArgs, facts: Facts, _after: Facts) -> Report:
     if not by_node or not facts.texts.by_node:
         return Report(Severity.UNKNOWN, NO_NODE_ANSWERED, findings=tuple(_unreachable_findings(facts)))
     data: dict[str, Json] = {node: dict(found.by_file) for node, found in facts.texts.by_node.items()}
-    level = Severity.WARNING if facts.certificates.errors else Severity.GOOD
+    unusable = tuple(_unusable_findings(facts))
+    level = Severity.WARNING if facts.certificates.errors or unusable else Severity.GOOD
     return Report(
         level,
         HEADLINE,
         findings=(
             *_unreachable_findings(facts),
+            *unusable,
             Finding(Severity.NOTE, NO_KEYS.format(key=KEY)),
             Finding(Severity.NOTE, AVOID_FULL_COPY, _FULL_BACKUP),
         ),
@@ -44,6 +46,12 @@ def report(_args: NoArgs, facts: Facts, _after: Facts) -> Report:
 
 def _unreachable_findings(facts: Facts) -> Iterator[Finding]:
     yield from (no_answer_finding(node, reason) for node, reason in facts.certificates.errors.items())
+
+
+def _unusable_findings(facts: Facts) -> Iterator[Finding]:
+    for node, certificates in facts.certificates.by_node.items():
+        if certificates.unusable:
+            yield Finding(Severity.WARNING, _INCOMPLETE.format(node=node, files=", ".join(certificates.unusable)))
 
 
 def _table(facts: Facts) -> Table:
@@ -84,6 +92,7 @@ NO_KEYS = Text(
 AVOID_FULL_COPY = Text(
     "Avoid `cp -a /etc/pve /root/…`: it leaves a copy of every cluster secret", code="cert.backup-copy-unsafe"
 )
+_INCOMPLETE = Text("The export is incomplete. Unusable on {node}: {files}", code="cert.backup-incomplete")
 _FULL_BACKUP = Text("For a verified archive of all of /etc/pve that only root can read: /pve-cluster pmxcfs backup")
 CLUSTER_FILE = Text("{file} of the cluster")
 NODE_FILE = Text("{file} of {node}")

@@ -49,6 +49,12 @@ def check_ca_intact(facts: Facts) -> Iterator[Finding]:
     yield from ca_checks.check_ca_valid(facts.certificates.by_node.values())
 
 
+def check_ca_key(facts: Facts) -> Iterator[Finding]:
+    """Check that the CA's key can sign. `check_ca_intact` reports a missing one."""
+    if all(authority.is_complete for authority in facts.authority.by_node.values()):
+        yield from ca_checks.check_ca_key(facts.certificates.by_node.values())
+
+
 def check_ca_expiry(facts: Facts) -> Iterator[Finding]:
     """Check that the CA remains valid long enough to sign certificates."""
     yield from ca_checks.check_ca_expiry(facts.certificates.by_node.values())

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from dataclasses import dataclass
 
+from bot.cluster.certs import _faults
 from bot.cluster.certs.ca import AuthorityDigest, AuthorityFiles
 from bot.cluster.certs.facts import CA, CUSTOM, NODE, Certificate, Certificates, ServedCertificate
 from bot.cluster.host.identity import Identity
@@ -13,6 +14,7 @@ from bot.cluster.pve.writable import Writable
 from bot.cluster.quorum.quorumtool import Quorum, QuorumView
 from bot.cluster.quorum.votes import as_votes
 from bot.core.action import NOT_QUERIED, FollowupReads, PerNode, Votes
+from bot.core.i18n import Text
 from bot.core.names import NodeName
 
 LOOPBACK = "127.0.0.1"
@@ -68,6 +70,11 @@ class Facts:
     def certificate(self, node: NodeName, file: str = NODE) -> Certificate | None:
         found = self.certificates.by_node.get(node)
         return found.by_file.get(file) if found else None
+
+    def fault(self, node: NodeName, file: str = NODE) -> Text | None:
+        """Return why a certificate or its key is unusable, or None if it is usable or was not read."""
+        certificates = self.certificates.by_node.get(node)
+        return _faults.describe_fault(certificates, file) if certificates else None
 
     def fingerprint(self, node: NodeName, file: str = NODE) -> str:
         """Return the fingerprint of a certificate file, or "" if it is missing."""

@@ -1,6 +1,6 @@
-## Move the cluster's CA certificate and key from /etc/pve into an archive.
+## Move the cluster's CA certificate and key from /etc/pve into an archive, or a node's files if CA_FILES is empty.
 ##
-## Arguments: none.
+## Arguments: the node's files, relative to /etc/pve.
 ## Exit codes: 0 archived and removed; 143 terminated; otherwise the failed command's. A failure names its stage.
 ##
 set -eu

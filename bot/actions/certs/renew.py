@@ -3,11 +3,12 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 
-from bot.actions.certs import checks, messages, steps
+from bot.actions.certs import _archive, checks, messages, steps
 from bot.actions.certs.facts import Facts, current_votes
 from bot.actions.certs.status import format_date
+from bot.cluster.certs import _faults
 from bot.cluster.certs.facts import CUSTOM, NODE
 from bot.core.action import Cell, Finding, Json, Report, Severity, Step, Table, Votes
 from bot.core.i18n import Text, verbatim
@@ -29,7 +30,9 @@ def check(args: Args, facts: Facts) -> list[Finding]:
     return [
         *checks.check_nodes((args.node,), facts),
         *checks.check_ca_intact(facts),
+        *checks.check_ca_key(facts),
         *checks.check_ca_expiry(facts),
+        *_archive.warn_archived(args.node, facts),
         *warn_custom_certificate(args.node, facts),
         *_notes(args.node, facts),
     ]
@@ -38,16 +41,17 @@ def check(args: Args, facts: Facts) -> list[Finding]:
 def warn_custom_certificate(node: NodeName, facts: Facts) -> Iterator[Finding]:
     """Warn about a custom certificate, which pveproxy prefers and `pvecm updatecerts` never changes."""
     found = facts.certificate(node, CUSTOM)
-    if found:
+    if found and not facts.fault(node, CUSTOM):
+        has_successor = _faults.advise_installing(node, facts.certificates.by_node[node]) is not None
         yield Finding(
             Severity.WARNING,
             CUSTOM_UNCHANGED.format(node=node, issuer=found.issuer, until=format_date(found.not_after_us)),
-            RENEW_CUSTOM.format(node=node),
+            None if has_successor else RENEW_CUSTOM.format(node=node),
         )
 
 
 def _notes(node: NodeName, facts: Facts) -> Iterator[Finding]:
-    if not facts.certificate(node, CUSTOM):
+    if not facts.certificate(node, CUSTOM) or facts.fault(node, CUSTOM):
         yield Finding(Severity.WARNING, FINGERPRINT_CHANGES.format(node=node), SEE_FINGERPRINT)
     yield Finding(Severity.NOTE, SESSIONS_INTERRUPTED.format(node=node))
     yield Finding(Severity.NOTE, LIFETIME)
@@ -62,7 +66,7 @@ def summarize(args: Args, facts: Facts) -> Text:
 
 
 def plan(args: Args, facts: Facts) -> tuple[Step, ...]:
-    return steps.renew(args.node, facts), steps.reload(args.node)
+    return *_archive.archive_steps(args.node, facts), steps.renew(args.node, facts), steps.reload(args.node)
 
 
 def preconditions(args: Args, facts: Facts) -> dict[str, Json]:
@@ -81,8 +85,8 @@ def predict_votes(args: Args, facts: Facts) -> tuple[Votes | None, Votes | None]
     return now, now
 
 
-def describe_undo(_args: Args, _facts: Facts) -> Text:
-    return UNDO
+def describe_undo(args: Args, facts: Facts) -> Text:
+    return _archive.describe_archive(args.node, facts) or UNDO
 
 
 def report(args: Args, before: Facts, after: Facts) -> Report:
@@ -109,6 +113,8 @@ def failure_report(args: Args, before: Facts, after: Facts, _number: int) -> Rep
 
 def _build_report(node: NodeName, before: Facts, after: Facts, level: Severity, text: Text) -> Report:
     fix = FIXES.get(text.code)
+    if fix is RETRY and _have_files_changed(node, before, after):
+        fix = _RETRY_AFTER_CHANGE
     findings = (Finding(Severity.NOTE, fix.format(node=node)),) if fix else ()
     data: dict[str, Json] = {
         "before": before.fingerprint(node),
@@ -125,6 +131,11 @@ def _build_report(node: NodeName, before: Facts, after: Facts, level: Severity, 
         next=(verbatim("/pve-cluster certs"),),
         data=data,
     )
+
+
+def _have_files_changed(node: NodeName, before: Facts, after: Facts) -> bool:
+    earlier = before.certificates.by_node[node]
+    return replace(after.certificates.by_node[node], asked_at_us=earlier.asked_at_us) != earlier
 
 
 def was_renewed(node: NodeName, before: Facts, after: Facts) -> bool:
@@ -186,6 +197,11 @@ DONE_DESPITE_ERROR = Text(
 )
 RETRY = Text(
     "Nothing was changed. Fix the cause, then run /pve-cluster certs renew --node {node}", code="cert.retry-renewal"
+)
+_RETRY_AFTER_CHANGE = Text(
+    "Certificate files on {node} were already changed, so pveproxy may stop answering. Fix the cause, then run "
+    "/pve-cluster certs renew --node {node}",
+    code="cert.finish-renewal",
 )
 FIXES = {
     NOT_RENEWED.code: RETRY,

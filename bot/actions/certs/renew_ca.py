@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from dataclasses import replace
 
-from bot.actions.certs import checks, messages, renew, steps
+from bot.actions.certs import _archive, checks, messages, renew, steps
 from bot.actions.certs.checks import NODE_OFFLINE
 from bot.actions.certs.facts import Facts, current_votes
 from bot.actions.certs.renew import certificate_table, was_renewed
@@ -30,6 +30,7 @@ def check(_args: NoArgs, facts: Facts) -> list[Finding]:
     found = [*checks.check_cluster(facts), *checks.check_nodes(nodes, facts), *_check_all_online(nodes, facts)]
     return [
         *found,
+        *(warning for node in nodes for warning in _archive.warn_archived(node, facts)),
         *_warn_custom_certificates(facts),
         *_impact(facts),
     ]
@@ -37,7 +38,9 @@ def check(_args: NoArgs, facts: Facts) -> list[Finding]:
 
 def _warn_custom_certificates(facts: Facts) -> list[Finding]:
     """Return at most one warning, so that the card of a large cluster stays short."""
-    nodes = [node for node in facts.queried_members if facts.certificate(node, CUSTOM)]
+    nodes = [
+        node for node in facts.queried_members if facts.certificate(node, CUSTOM) and not facts.fault(node, CUSTOM)
+    ]
     if len(nodes) > 1:
         return [Finding(Severity.WARNING, CUSTOM_UNCHANGED.format(nodes=", ".join(nodes)))]
     return [finding for node in nodes for finding in renew.warn_custom_certificate(node, facts)]
@@ -89,8 +92,10 @@ def summarize(_args: NoArgs, facts: Facts) -> Text:
 def plan(_args: NoArgs, facts: Facts) -> tuple[Step, ...]:
     """Renew node by node, so that a failure leaves the earlier nodes complete. The first node creates the CA."""
     nodes = (facts.first_member, *(node for node in facts.queried_members if node != facts.first_member))
-    each = (step for node in nodes for step in (steps.renew(node, facts), steps.reload(node)))
-    return (*_removal_steps(facts), *each)
+    planned = [*_removal_steps(facts)]
+    for node in nodes:
+        planned += [*_archive.archive_steps(node, facts), steps.renew(node, facts), steps.reload(node)]
+    return tuple(planned)
 
 
 def _removal_steps(facts: Facts) -> tuple[Step, ...]:

@@ -7,6 +7,7 @@ from dataclasses import dataclass
 from datetime import UTC, datetime
 
 from bot.actions.certs.messages import node_count
+from bot.cluster.certs import _faults
 from bot.cluster.certs.acme import NodeAcme
 from bot.cluster.certs.checks import acme_queries, check_certificates, format_days
 from bot.cluster.certs.facts import Certificate, Certificates
@@ -47,6 +48,7 @@ def report(_args: NoArgs, facts: Facts, _after: Facts) -> Report:
     result = Report(
         level,
         NOT_CHECKED.format(nodes=", ".join(unmounted)) if is_only_unmounted else _headline(level, by_node),
+        pairs=_list_unchecked_keys(by_node),
         findings=found,
         tables=(_table(by_node), _fingerprints(by_node)) if by_node else (),
         next=(verbatim("/pve-cluster nodes"), verbatim("/pve-cluster help certs")),
@@ -56,6 +58,11 @@ def report(_args: NoArgs, facts: Facts, _after: Facts) -> Report:
         },
     )
     return lead_with_cause(result) if by_node and not is_only_unmounted else result
+
+
+def _list_unchecked_keys(by_node: Mapping[NodeName, Certificates]) -> tuple[tuple[Text, Text], ...]:
+    nodes = [node for node, found in by_node.items() if found.by_file.keys() - found.key_states.keys()]
+    return ((_KEYS_NOT_CHECKED, verbatim(", ".join(nodes))),) if nodes else ()
 
 
 def _headline(level: Severity, by_node: Mapping[NodeName, Certificates]) -> Text:
@@ -75,12 +82,16 @@ def _table(by_node: Mapping[NodeName, Certificates]) -> Table:
             certificate.issuer,
             format_date(certificate.not_after_us),
             str(found.days_left(certificate)),
-            SERVED if certificate is found.served else verbatim(""),
+            SERVED if _is_served(certificate, found) else verbatim(""),
         )
         for node, found in by_node.items()
         for certificate in found.by_file.values()
     )
     return Table((NODE, FILE, ISSUER, UNTIL, DAYS, PVEPROXY), rows)
+
+
+def _is_served(certificate: Certificate, found: Certificates) -> bool:
+    return certificate.file == _faults.loaded_file(found) and not _faults.describe_fault(found, certificate.file)
 
 
 def _fingerprints(by_node: Mapping[NodeName, Certificates]) -> Table:
@@ -97,7 +108,7 @@ def _data(certificate: Certificate, found: Certificates) -> Json:
         "days_left": found.days_left(certificate),
         "fingerprint": certificate.fingerprint,
         "names": [*certificate.names],
-        "served": certificate is found.served,
+        "served": _is_served(certificate, found),
     }
 
 
@@ -108,6 +119,7 @@ def format_date(at_us: int) -> str:
 ALL_GOOD = Text("All certificates are valid; the first expires in {days} ({nodes})")
 NOT_ALL_GOOD = Text("Certificates read on {nodes}")
 NOT_CHECKED = Text("Certificates not checked on {nodes}")
+_KEYS_NOT_CHECKED = Text("Private keys not checked")
 NOT_MOUNTED = Text(
     "/etc/pve is not mounted on {node}, so its certificates cannot be read", code="cert.pmxcfs-not-mounted"
 )

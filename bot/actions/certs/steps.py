@@ -3,6 +3,8 @@
 from __future__ import annotations
 
 from bot.actions.certs.facts import Facts
+from bot.cluster.certs import _faults
+from bot.cluster.certs.facts import NODE
 from bot.cluster.changes import guards
 from bot.core.action import Step
 from bot.core.i18n import Text
@@ -31,7 +33,11 @@ def update(node: NodeName, facts: Facts) -> Step:
 
 
 def renew(node: NodeName, facts: Facts) -> Step:
-    title, argv = RENEW.format(node=node), ("pvecm", "updatecerts", "--force")
+    certificates = facts.certificates.by_node[node]
+    is_key_archived = _faults.NODE_KEY in _faults.files_to_archive(certificates)
+    has_new_key = is_key_archived or certificates.key_states.get(NODE) == "missing"
+    title = (_RENEW_WITH_KEY if has_new_key else RENEW).format(node=node)
+    argv = ("pvecm", "updatecerts", "--force")
     return Step(node, title, argv, guards.build_guard(*node_guards(node, facts)), timeout_s=UPDATE_S)
 
 
@@ -43,4 +49,5 @@ def reload(node: NodeName) -> Step:
 
 UPDATE = Text("Refresh node files and merge SSH keys on {node}")
 RENEW = Text("Renew pve-ssl.pem on {node} (same key)")
+_RENEW_WITH_KEY = Text("Renew pve-ssl.pem on {node} (new key)")
 RELOAD = Text("Reload pveproxy on {node}")

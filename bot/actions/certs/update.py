@@ -7,8 +7,10 @@ from dataclasses import dataclass, field
 
 from bot.actions.certs import checks, messages, steps
 from bot.actions.certs.facts import Facts, current_votes
+from bot.cluster.certs import _faults
 from bot.cluster.certs.checks import check_expiry
-from bot.core.action import Finding, Json, Report, Severity, Step, Votes
+from bot.cluster.certs.facts import CUSTOM, NODE
+from bot.core.action import Finding, Json, Report, Severity, Step, Votes, blocker
 from bot.core.i18n import Text, verbatim
 from bot.core.names import NodeName
 
@@ -36,6 +38,8 @@ def check(args: Args, facts: Facts) -> list[Finding]:
         *checks.check_nodes(nodes, facts, messages.ONE_BY_ONE if len(nodes) > 1 else messages.FIX_CONNECTION),
         *checks.check_ca_intact(facts),
         *(checks.check_ca_expiry(facts) if bare else ()),
+        *(checks.check_ca_key(facts) if bare else ()),
+        *(refusal for node in bare for refusal in _check_creation(node, facts)),
     ]
     return refusals or [
         *_notes(nodes, facts),
@@ -43,10 +47,24 @@ def check(args: Args, facts: Facts) -> list[Finding]:
     ]
 
 
+def _check_creation(node: NodeName, facts: Facts) -> Iterator[Finding]:
+    """Refuse if creating the missing certificate, or the reload after it, would fail on another file."""
+    files = _faults.files_to_archive(facts.certificates.by_node[node])
+    if files:
+        yield blocker(_NEEDS_RENEWAL.format(node=node, files=", ".join(files)), RENEW.format(node=node))
+
+
+def _warn_unrepaired(node: NodeName, facts: Facts) -> Iterator[Finding]:
+    fault = facts.fault(node, CUSTOM) or facts.fault(node)
+    if fault and not _lacks_certificate(node, facts):
+        yield Finding(Severity.WARNING, _NOT_REPAIRED.format(node=node, fault=fault), RENEW.format(node=node))
+
+
 def _notes(nodes: tuple[NodeName, ...], facts: Facts) -> Iterator[Finding]:
     yield Finding(Severity.NOTE, RUNS_PER_NODE.format(nodes=", ".join(nodes)))
     yield Finding(Severity.NOTE, KEEPS_CERTIFICATES, RENEW.format(node=nodes[0] if len(nodes) == 1 else "NODE"))
     for node in nodes:
+        yield from _warn_unrepaired(node, facts)
         found = facts.certificate(node)
         if found:
             yield from check_expiry(node, found, facts.certificates.by_node[node])
@@ -69,7 +87,8 @@ def _steps(node: NodeName, facts: Facts) -> Iterator[Step]:
 
 def _lacks_certificate(node: NodeName, facts: Facts) -> bool:
     """Return whether `pvecm updatecerts` will create a certificate, which requires a pveproxy reload."""
-    return node in facts.certificates.by_node and not facts.fingerprint(node)
+    certificates = facts.certificates.by_node.get(node)
+    return certificates is not None and NODE not in certificates.by_file and NODE not in certificates.unusable
 
 
 def preconditions(args: Args, facts: Facts) -> dict[str, Json]:
@@ -150,10 +169,14 @@ def _is_written(node: NodeName, before: Facts, after: Facts, succeeded: Collecti
 
 def _is_served(node: NodeName, before: Facts, after: Facts) -> bool:
     """Return whether a new certificate is served on port 8006, or an existing one is still present."""
-    return after.serves_current_certificate(node) if _lacks_certificate(node, before) else bool(after.fingerprint(node))
+    if _lacks_certificate(node, before):
+        return after.serves_current_certificate(node)
+    return bool(after.fingerprint(node)) or not before.fingerprint(node)
 
 
 def _certificate_note(node: NodeName, before: Facts, after: Facts) -> Finding:
+    if warning := next(_warn_unrepaired(node, after), None):
+        return warning
     if before.fingerprint(node) == after.fingerprint(node):
         return Finding(Severity.NOTE, UNCHANGED.format(node=node))
     return Finding(Severity.NOTE, CHANGED.format(node=node, fingerprint=after.fingerprint(node)))
@@ -169,6 +192,11 @@ KEEPS_CERTIFICATES = Text(
 RENEW = Text("To renew one: /pve-cluster certs renew --node {node}")
 CREATES_CERTIFICATE = Text(
     "{node} has no pve-ssl.pem. This creates one and reloads pveproxy", code="cert.update-creates-missing"
+)
+_NOT_REPAIRED = Text("{node}: {fault}. An update does not repair that", code="cert.update-keeps-unusable")
+_NEEDS_RENEWAL = Text(
+    "{node} has no pve-ssl.pem, and an update would keep these unusable files: {files}",
+    code="cert.update-needs-renewal",
 )
 UNDO = Text("Nothing to undo: this only adds missing files and keys")
 DONE = Text("Node files were refreshed on {nodes}")

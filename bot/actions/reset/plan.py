@@ -208,7 +208,7 @@ STILL_MOUNTED = Text(
     "{node} is standalone, but shared storage is still mounted: {mounts}. Unmount it before creating guests there"
 )
 NO_CERTIFICATE = Text(
-    "{node} is standalone, but no certificate was found. On {node}: pvecm updatecerts; "
+    "{node} is standalone, but no certificate was found. On {node}: pvecm updatecerts --force; "
     "systemctl reload-or-restart pvedaemon pveproxy"
 )
 FEWER_KEYS = Text("{node} is standalone, but kept only {keys} of {before} authorized SSH keys")

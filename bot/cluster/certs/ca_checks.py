@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Iterator
 
+from bot.cluster.certs import _faults
 from bot.cluster.certs.checks import CA_SIGNS_DAYS, format_days
 from bot.cluster.certs.facts import CA, Certificates
 from bot.core.action import Finding, blocker
@@ -16,6 +17,12 @@ def check_ca_valid(seen: Iterable[Certificates]) -> Iterator[Finding]:
     reason = next((each.broken_ca for each in seen if each.broken_ca), "")
     if reason:
         yield blocker(CA_BROKEN.format(why=reason), RENEW_CA)
+
+
+def check_ca_key(seen: Iterable[Certificates]) -> Iterator[Finding]:
+    fault = next(filter(None, map(_faults.describe_ca_key_fault, seen)), None)
+    if fault:
+        yield blocker(_faults.CA_KEY_UNUSABLE.format(fault=fault), RENEW_CA)
 
 
 def check_ca_expiry(seen: Iterable[Certificates]) -> Iterator[Finding]:

@@ -1,11 +1,13 @@
-"""Checks for expiring, missing and wrongly signed certificates, and for mismatched CAs."""
+"""Checks for expiring, missing, unusable and wrongly signed certificates, and for mismatched CAs."""
 
 from __future__ import annotations
 
 from collections.abc import Iterator, Mapping
 from dataclasses import replace
 
+from bot.cluster.certs import _faults
 from bot.cluster.certs.acme import NodeAcme
+from bot.cluster.certs.ca import KEY
 from bot.cluster.certs.facts import CA, CUSTOM, NODE, Certificate, Certificates
 from bot.cluster.pve.members import Members
 from bot.core.action import NOT_QUERIED, Finding, PerNode, Severity, Subject
@@ -18,6 +20,7 @@ SOON_DAYS, URGENT_DAYS = 30, 12
 _HOUR_US = 3600 * SECOND_US
 _DAY_US, _TIMER_GAP_US = 24 * _HOUR_US, 29 * _HOUR_US
 CA_SIGNS_DAYS = 14  # a CA with less time left signs nothing (gen_pve_ssl_cert, Setup.pm)
+_RENEW_CA = "certs renew-ca"
 
 
 def check_certificates(
@@ -39,19 +42,22 @@ def check_certificates(
                 clusters.setdefault(state.cluster if state else "", {})[node] = found
     reported: list[Finding] = []
     for name, nodes in clusters.items():
-        states = [members.by_node[node] for node in nodes if node in members.by_node]
-        all_online = all(state.quorate and all(peer.online for peer in state.nodes.values()) for state in states)
+        all_online = all(_sees_all_online(members.by_node.get(node)) for node in nodes)
         for each in _check_cas(nodes, is_one_cluster=bool(name) or members is NOT_QUERIED):
             if all(each.text != earlier.text for earlier in reported):
-                reported.append(
-                    each if all_online or each.code == DIFFERENT_CA.code else replace(each, fix=ALL_NODES_FIRST)
-                )
+                is_possible = all_online or each.code == DIFFERENT_CA.code
+                reported.append(each if is_possible else replace(each, fix=ALL_NODES_FIRST, command=""))
     yield from reported
+
+
+def _sees_all_online(state: Members | None) -> bool:
+    return state is None or (state.quorate and all(peer.online for peer in state.nodes.values()))
 
 
 def _check_node(node: NodeName, found: Certificates, acme: PerNode[NodeAcme]) -> Iterator[Finding]:
     settings = acme.by_node.get(node)
     is_ordered = settings is not None and bool(settings.plugin_of)
+    yield from _check_files(node, found, is_ordered=is_ordered)
     for certificate in found.by_file.values():
         if certificate.file != CA:
             yield from check_expiry(node, certificate, found, is_ordered=is_ordered)
@@ -64,37 +70,65 @@ def _check_node(node: NodeName, found: Certificates, acme: PerNode[NodeAcme]) ->
             command=ask,
             subject=Subject((node,)),
         )
-    if found.served is None:
-        yield Finding(
-            Severity.BAD,
-            NONE_SERVED.format(node=node),
-            NONE_SERVED_FIX.format(node=node),
-            command=ask,
-            subject=Subject((node,)),
-        )
+
+
+def _check_files(node: NodeName, found: Certificates, *, is_ordered: bool) -> Iterator[Finding]:
+    """Report the node's unusable certificates and keys, each with the command that replaces it."""
+    for file in (CUSTOM, NODE):
+        fault = _faults.describe_fault(found, file)
+        if fault is None:
+            continue
+        command = f"certs renew --node {node}"
+        fix = _REPLACE if file == NODE else _FALL_BACK
+        if file == CUSTOM and is_ordered:
+            command = f"certs acme order --node {node} --force"
+            fix = _ORDER_AGAIN
+        if file != _faults.loaded_file(found):
+            text = _faults.NODE_UNUSABLE if file == NODE else _faults.CUSTOM_IGNORED
+        elif file in found.by_file or file in found.unusable:
+            text = _faults.UNUSABLE
+        else:
+            text = NONE_SERVED
+            fix = NONE_SERVED_FIX
+        text = text.format(node=node, file=file, fault=fault)
+        yield Finding(Severity.BAD, text, fix.format(node=node), command=command, subject=Subject((node,)))
 
 
 def _with_usable_fix(finding: Finding, node: NodeName, found: Certificates, state: Members | None) -> Finding:
-    """Replace a suggested renewal that the bot would refuse.
+    """Replace a suggested renewal that the bot would refuse, or that would replace a custom certificate.
 
     The bot renews certificates only on a quorate member, and pve-ssl.pem only while the CA can sign.
     """
     is_custom = finding.text.values.get("file") == CUSTOM
+    is_unusable = "fault" in finding.text.values
+    is_standalone = state is not None and not state.cluster
+    installation = None if is_custom else _faults.advise_installing(node, found)
     if state is not None and state.cluster and not state.quorate:
         fix = QUORUM_FIRST
-    elif not is_custom and (CA not in found.by_file or found.days_left(found.by_file[CA]) < CA_SIGNS_DAYS):
+    elif installation and not is_unusable:
+        fix = installation
+    elif is_standalone and is_custom:
+        fix = _STANDALONE_FALL_BACK if is_unusable else STANDALONE_CUSTOM_FIX
+    elif finding.command.startswith("certs renew") and not _can_sign(found):
+        if is_unusable and not is_standalone and _sees_all_online(state):
+            return replace(finding, fix=_REPLACE_WITH_CA, command=_RENEW_CA)
         fix = CA_FIRST
-    elif state is not None and not state.cluster:
-        fix = STANDALONE_CUSTOM_FIX if is_custom else STANDALONE_FIX
+    elif is_standalone:
+        fix = installation or (_STANDALONE_KEY_FIX if _faults.has_damaged_node_key(found) else STANDALONE_FIX)
     else:
         return finding
     return replace(finding, fix=fix.format(node=node), command="")
 
 
+def _can_sign(found: Certificates) -> bool:
+    return _faults.describe_fault(found, CA) is None and found.days_left(found.by_file[CA]) >= CA_SIGNS_DAYS
+
+
 def _check_standalone_ca(node: NodeName, found: Certificates) -> Iterator[Finding]:
+    fix = _STANDALONE_CA_KEY_FIX if found.key_states.get(CA) in {"empty", "invalid"} else STANDALONE_CA_FIX
     for each in _check_cas({node: found}, is_one_cluster=False):
         text = ON_NODE.format(**{**each.text.values, "node": node, "problem": each.text}).with_code(each.code)
-        yield replace(each, text=text, fix=STANDALONE_CA_FIX.format(node=node), subject=Subject((node,)))
+        yield replace(each, text=text, fix=fix.format(node=node), command="", subject=Subject((node,)))
 
 
 def acme_queries(by_node: Mapping[NodeName, Certificates]) -> dict[NodeName, tuple[str, ...]]:
@@ -144,13 +178,17 @@ def _check_cas(by_node: Mapping[NodeName, Certificates], *, is_one_cluster: bool
     """Check the CA of each node. It is one shared file, so different CAs mean different clusters."""
     broken = next((found.broken_ca for found in by_node.values() if found.broken_ca), "")
     if broken:
-        yield Finding(Severity.BAD, CA_BROKEN.format(why=broken), CA_FIX)
+        yield Finding(Severity.BAD, CA_BROKEN.format(why=broken), CA_FIX, command=_RENEW_CA)
+    key_fault = next(filter(None, map(_faults.describe_ca_key_fault, by_node.values())), None)
+    if key_fault:
+        yield Finding(Severity.BAD, _faults.CA_KEY_UNUSABLE.format(fault=key_fault), CA_MISSING_FIX, command=_RENEW_CA)
     missing = [node for node, found in by_node.items() if CA not in found.by_file and not found.broken_ca]
     if missing:
         yield Finding(
             Severity.BAD,
             CA_MISSING.format(file=CA, nodes=", ".join(missing)),
             CA_MISSING_FIX,
+            command=_RENEW_CA,
             subject=Subject(tuple(missing)),
         )
     seen = {found.by_file[CA].fingerprint for found in by_node.values() if CA in found.by_file}
@@ -208,5 +246,17 @@ STANDALONE_CA_FIX = Text(
     "On {node}, move /etc/pve/pve-root-ca.pem aside if it exists, then run: pvecm updatecerts --force; "
     "systemctl reload-or-restart pveproxy"
 )
+_REPLACE = Text("Issue a new certificate: /pve-cluster certs renew --node {node}")
+_REPLACE_WITH_CA = Text("The cluster CA cannot sign a new certificate, so replace both: /pve-cluster certs renew-ca")
+_FALL_BACK = Text("Archive the custom certificate and serve a new pve-ssl.pem: /pve-cluster certs renew --node {node}")
+_ORDER_AGAIN = Text("Order it again: /pve-cluster certs acme order --node {node} --force")
+_STANDALONE_FALL_BACK = Text(
+    "On {node}, move /etc/pve/local/pveproxy-ssl.pem aside, then run: systemctl reload-or-restart pveproxy"
+)
+_MOVE_KEY = Text(
+    "On {node}, move {path} aside, then run: pvecm updatecerts --force; systemctl reload-or-restart pveproxy"
+)
+_STANDALONE_KEY_FIX = _MOVE_KEY.format(path=f"/etc/pve/local/{_faults.NODE_KEY}")
+_STANDALONE_CA_KEY_FIX = _MOVE_KEY.format(path=KEY)
 _UNDER_A_DAY = Text("less than a day")
 DAY_COUNT = Text("{n} {n:day|days}")

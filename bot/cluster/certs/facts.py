@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import re
 from collections.abc import Mapping
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from functools import lru_cache
 from typing import ClassVar, Self
 
@@ -13,6 +13,8 @@ from cryptography.exceptions import InvalidSignature, UnsupportedAlgorithm
 from cryptography.hazmat.primitives import hashes
 from cryptography.x509.oid import NameOID
 
+from bot.cluster.parsing._perl_read import perl_read
+from bot.core._script_files import load_script
 from bot.core.action import CommandResult, ParseError
 from bot.core.names import NodeName
 
@@ -24,6 +26,13 @@ _HEADER = re.compile(r"^==> (\S+) <==\n", re.MULTILINE)
 _PEM = re.compile(r"-----BEGIN CERTIFICATE-----.+?-----END CERTIFICATE-----", re.DOTALL)
 _US = 1_000_000
 _ABSENT = ("No such file", "Transport endpoint is not connected")  # the latter: the mount outlived pmxcfs
+_PERL = perl_read("certificates", load_script(__name__, "certificates.pl", ENOENT=2, ENOTCONN=107))
+_KEY_LINE = re.compile(r"^key (\S+\.pem) ([a-z]+) (/\S+)\n", re.MULTILINE)
+_BEGIN_LINE = re.compile(r"^-----BEGIN CERTIFICATE-----", re.MULTILINE)
+_END_LINE = re.compile(r"^-----END CERTIFICATE-----\s*$", re.MULTILINE)
+# In the subject of every CA and node certificate that Proxmox VE creates (Setup.pm).
+_CLUSTER_CA = x509.NameAttribute(NameOID.ORGANIZATION_NAME, "PVE Cluster Manager CA")
+_CLUSTER_NODE = x509.NameAttribute(NameOID.ORGANIZATION_NAME, "Proxmox Virtual Environment")
 
 _FILE_SECTION = re.compile(r"^==> \S*/(\S+) <==\n(.*?)(?=^==> |\Z)", re.MULTILINE | re.DOTALL)
 _STRICT_PEM = re.compile(r"-----BEGIN CERTIFICATE-----\n[A-Za-z0-9+/=\n]+-----END CERTIFICATE-----\n?")
@@ -56,36 +65,91 @@ class Certificates:
         asked_at_us: The time of the read, by the bot's clock.
         signed: Whether the CA signed the node certificate; None if either is missing or it cannot be verified.
         broken_ca: Why the CA file is invalid, which only a new CA fixes; "" if it is valid or missing.
+        unusable: The files that exist but are "empty", "truncated" or "invalid". They are not in `by_file`.
+        key_states: The private key of each certificate file, as judged on the node: "matching", "mismatched", "valid"
+            (with no certificate to compare), "invalid", "empty" or "missing". A key that was not checked is absent.
+        key_paths: Where those keys are.
+        is_external: Whether pve-ssl.pem comes from another issuer than this or an earlier cluster CA.
     """
 
     # Unlike cat, `head -v` labels each file, so a missing one does not affect the others.
     ARGV: ClassVar[tuple[str, ...]] = ("head", "-v", "-c", "65536", *_FILES)
+    REPLACEMENT_ARGV: ClassVar[tuple[str, ...]] = _PERL
 
     by_file: dict[str, Certificate]
     asked_at_us: int
     signed: bool | None = None
     broken_ca: str = ""
+    unusable: Mapping[str, str] = field(default_factory=dict, kw_only=True)
+    key_states: Mapping[str, str] = field(default_factory=dict, kw_only=True)
+    key_paths: Mapping[str, str] = field(default_factory=dict, kw_only=True)
+    is_external: bool = field(default=False, kw_only=True)
 
     @classmethod
     def parse(cls, output: CommandResult) -> Self:
-        """Parse the files that exist. Raise `ParseError` for an invalid one, unless it is the CA's."""
-        if output.exit != 0 and not any(reason in output.stderr for reason in _ABSENT):
-            raise ParseError(output.stderr.strip() or f"exit code {output.exit}")
-        contents = _split_files(output.stdout)
-        broken_ca = _ca_error(*contents[CA]) if CA in contents else ""
-        valid = {file: at for file, at in contents.items() if file != CA or not broken_ca}
-        loaded = {file: _load_pem(path, content) for file, (path, content) in valid.items()}
-        by_file = {file: _read_certificate(file, contents[file][0], each) for file, each in loaded.items()}
-        return cls(by_file, output.sent_at_us, _is_signed(loaded), broken_ca)
+        """Parse the files that exist. Raise `ParseError` if one could not be read."""
+        _require_complete(output)
+        keys = _KEY_LINE.findall(output.stdout)
+        key_states = {file: state for file, state, _ in keys}
+        loaded: dict[str, x509.Certificate] = {}
+        by_file: dict[str, Certificate] = {}
+        unusable: dict[str, str] = {}
+        broken_ca = ""
+        for file, (path, content) in _split_files(_KEY_LINE.sub("", output.stdout)).items():
+            # pveproxy loads the whole chain, whereas signing uses only the CA's first certificate.
+            if file != CA and len(_BEGIN_LINE.findall(content)) > len(_END_LINE.findall(content)):
+                unusable[file] = "truncated"
+                continue
+            try:
+                certificate = _load_pem(path, content)
+                by_file[file] = _read_certificate(file, path, certificate)
+                loaded[file] = certificate
+            except ParseError as error:
+                if file == CUSTOM and key_states.get(file) == "matching":
+                    raise  # OpenSSL accepts more than this parser, so pveproxy may be serving it
+                unusable[file] = "invalid" if content.strip() else "empty"
+                if file == CA:
+                    broken_ca = str(error)
+        signed = _is_signed(loaded)
+        return cls(
+            by_file,
+            output.sent_at_us,
+            signed,
+            broken_ca,
+            unusable=unusable,
+            key_states=key_states,
+            key_paths={file: path for file, _, path in keys},
+            is_external=NODE in loaded and _is_external(loaded[NODE], signed=signed),
+        )
 
     @property
     def served(self) -> Certificate | None:
         """The certificate on port 8006, whose fingerprint a join needs (Cluster.pm, get_node_fingerprint)."""
+        if CUSTOM in self.unusable:
+            return None
         return self.by_file.get(CUSTOM) or self.by_file.get(NODE)
 
     def days_left(self, certificate: Certificate) -> int:
         """Return the whole days until `certificate` expires; negative if it has expired."""
         return (certificate.not_after_us - self.asked_at_us) // (86_400 * _US)
+
+
+def _require_complete(output: CommandResult) -> None:
+    """Raise unless every file was read or is absent. After a read error, `head` shows a file as empty."""
+    if output.truncated:
+        raise ParseError("the output is truncated")
+    errors = [line for line in output.stderr.splitlines() if line.startswith("head:")] or [output.stderr]
+    for error in errors:
+        is_absent = "error reading" not in error and any(reason in error for reason in _ABSENT)
+        if output.exit != 0 and not is_absent:
+            raise ParseError(error.strip() or f"exit code {output.exit}")
+
+
+def _is_external(certificate: x509.Certificate, *, signed: bool | None) -> bool:
+    if _CLUSTER_CA in certificate.issuer:
+        return False
+    # Proxmox VE also issues certificates with a CA that the administrator has put in place of its own.
+    return signed is False or _CLUSTER_NODE not in certificate.subject
 
 
 def _is_signed(loaded: Mapping[str, x509.Certificate]) -> bool | None:
@@ -109,21 +173,14 @@ def _split_files(text: str) -> dict[str, tuple[str, str]]:
     return {path.rsplit("/", 1)[-1]: (path, content) for path, content in zip(parts[::2], parts[1::2], strict=True)}
 
 
-def _ca_error(path: str, content: str) -> str:
-    try:
-        _read_certificate(CA, path, _load_pem(path, content))
-    except ParseError as why:
-        return str(why)
-    return ""
-
-
 def _load_pem(path: str, content: str) -> x509.Certificate:
     pem = _PEM.search(content)
     if not pem:
-        raise ParseError(f"{path} holds no certificate: {content[:60]!r}")
+        # Never quote the content: it may be a private key.
+        raise ParseError(f"{path} holds no certificate" if content.strip() else f"{path} is empty")
     try:
         return x509.load_pem_x509_certificate(pem[0].encode())
-    except ValueError as error:
+    except (ValueError, x509.InvalidVersion) as error:
         raise ParseError(f"{path}: {error}") from error
 
 
@@ -165,6 +222,7 @@ class CertificateTexts:
     """A node's certificates and chains as PEM text by file name, without keys or other content."""
 
     ARGV: ClassVar[tuple[str, ...]] = Certificates.ARGV
+    REPLACEMENT_ARGV: ClassVar[tuple[str, ...]] = _PERL
 
     by_file: Mapping[str, str]
 

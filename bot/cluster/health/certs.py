@@ -1,10 +1,10 @@
-"""Check for certificates that expire, are not served, have the wrong names or are not yet valid."""
+"""Check for certificates that expire, are unusable or not served, have the wrong names or are not yet valid."""
 
 from __future__ import annotations
 
 from collections.abc import Iterator
 
-from bot.cluster.certs import checks
+from bot.cluster.certs import _faults, checks
 from bot.cluster.certs.checks import check_certificates
 from bot.cluster.certs.facts import NODE, Certificates
 from bot.cluster.health.declaration import Alert, InRollout, InStatus, Topic, declare, unread
@@ -34,7 +34,7 @@ def _check_served(facts: Facts, node: NodeName, found: Certificates) -> Iterator
             Finding(Severity.BAD, NOT_SERVED.format(node=node), START.format(node=node), subject=Subject((node,))),
             ERROR_EVIDENCE.format(node=node, why=served.why),
         )
-    elif served.fingerprint != found.served.fingerprint:
+    elif served.fingerprint != found.served.fingerprint and not _faults.describe_fault(found, found.served.file):
         values = {"node": node, "shown": served.fingerprint, "file": found.served.file, "own": found.served.fingerprint}
         yield with_evidence(
             Finding(
@@ -60,7 +60,7 @@ def _check_names(facts: Facts, node: NodeName, found: Certificates) -> Iterator[
     if own is None or address is None or address.address is None or found.served is not own:
         return
     missing = [name for name in (node, address.address) if name not in own.names]
-    if missing and own.names:
+    if missing and own.names and not found.is_external:
         values = {"node": node, "missing": ", ".join(missing)}
         finding = Finding(
             Severity.WARNING,
@@ -135,6 +135,27 @@ CHECK = declare(
                 Text("{node} no longer has an expired {file}"),
                 Text("The cluster CA ({file}) is no longer expired"),
             ),
+        ),
+        Alert(
+            "web-certificate",
+            {("node",): (_faults.UNUSABLE, checks.NONE_SERVED)},
+            topic="certificates",
+            resolved=Text("{node} no longer has a certificate or key that stops pveproxy"),
+        ),
+        Alert(
+            "unusable",
+            {_FILE: (_faults.NODE_UNUSABLE, _faults.CUSTOM_IGNORED)},
+            topic="certificates",
+            can_wait=True,
+            resolved=Text("{node} no longer has an unusable {file} beside the certificate that pveproxy loads"),
+        ),
+        Alert(
+            "cluster-ca",
+            {(): (checks.CA_BROKEN, checks.CA_MISSING, _faults.CA_KEY_UNUSABLE)},
+            topic="certificates",
+            is_cluster_wide=True,
+            can_wait=True,
+            resolved=Text("The cluster CA no longer has a missing or unusable file"),
         ),
     ),
     without_alert=("cert.*",),

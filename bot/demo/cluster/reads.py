@@ -7,6 +7,7 @@ from hashlib import sha256
 from importlib import import_module
 from pkgutil import iter_modules
 
+from bot.cluster.certs.facts import Certificates
 from bot.cluster.ha.shutdown import DATACENTER_CFG
 from bot.cluster.pve import config_digest
 from bot.demo.cluster import handlers
@@ -105,7 +106,8 @@ def _read_files(host: HostContext, argv: Argv) -> ProcessOutput | None:
         case ("cat", *paths):
             return _cat(_files(host), paths)
         case ("head", "-v", "-c", _, *paths):
-            return _head(_files(host), paths)
+            output = _head(_files(host), paths)
+            return certs.add_key_states(host, output) if argv == Certificates.ARGV else output
         case config_digest.ConfigDigest.ARGV:
             return _digest(_files(host))
     return None

@@ -5,12 +5,10 @@ from __future__ import annotations
 from dataclasses import replace
 from typing import Any
 
-import pytest
-
 from bot.actions import load_actions
 from bot.actions.certs import backup
 from bot.cluster.certs.facts import CA, CUSTOM, NODE, CertificateTexts
-from bot.core.action import CodeBlock, CommandResult, NoArgs, ParseError, PerNode, Severity
+from bot.core.action import CodeBlock, CommandResult, NoArgs, PerNode, Severity
 from bot.core.i18n import verbatim
 from bot.core.names import NodeName
 from tests.support.healthy_cluster import THREE, HealthyNodes, gather_facts
@@ -46,9 +44,8 @@ def test_a_chain_is_kept_whole() -> None:
     assert read.by_file == {CUSTOM: one + one}
 
 
-def test_file_without_certificate_is_rejected() -> None:
-    with pytest.raises(ParseError):
-        CertificateTexts.parse(CommandResult(A, 0, "==> /etc/pve/local/pve-ssl.pem <==\nnone\n"))
+def test_file_without_certificate_is_not_exported() -> None:
+    assert CertificateTexts.parse(CommandResult(A, 0, "==> /etc/pve/local/pve-ssl.pem <==\nnone\n")).by_file == {}
 
 
 def test_backup_reads_no_keys_and_writes_nothing() -> None:

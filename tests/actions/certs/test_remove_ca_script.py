@@ -5,6 +5,7 @@ import tarfile
 
 import pytest
 
+from bot.actions.certs import _archive
 from bot.actions.certs.scripts import CA_FILES, archive_and_remove
 from bot.core.step_ticket import NODE_STATE_DIR
 from tests.support.script_sandbox import Sandbox
@@ -35,3 +36,13 @@ def test_nothing_is_removed_if_writing_or_verifying_fails(node, option):
     assert node.run(archive_and_remove()).exit == 1
     assert node.files("/etc/pve") == FILES
     assert node.files(NODE_STATE_DIR) == set()
+
+
+def test_archiving_a_nodes_files_leaves_the_ca(node):
+    key = "nodes/pve01/pve-ssl.key"
+    node.write(f"/etc/pve/{key}", "damaged")
+    assert node.run(("sh", "-c", _archive._SCRIPT, "archive-certificates", key)).exit == 0
+    assert node.files("/etc/pve") == FILES
+    (archive,) = node.path(NODE_STATE_DIR).iterdir()
+    with tarfile.open(archive) as tar:
+        assert tar.getnames() == [key]

@@ -80,6 +80,11 @@ def broken() -> Facts:
     return facts(certificates=on(B, answer, NOW.certificates), digest=on(B, digest, NOW.digest))
 
 
+def empty_key(file: str, **days: int) -> Facts:
+    answer = replace(certificates(**days).by_node[B], key_states={file: "empty"})
+    return facts(certificates=on(B, answer, NOW.certificates))
+
+
 def without_corosync() -> Facts:
     """The node is up with corosync stopped, and the other nodes have noticed."""
     live = HealthyNodes()
@@ -110,6 +115,8 @@ CASES = {
     "cert.pmxcfs-read-only": refused(RENEW, facts(writable=on(B, Writable(writable=False), NOW.writable))),
     "cert.ca-incomplete": refused(RENEW, facts(authority=on(B, AuthorityFiles((CERTIFICATE,)), NOW.authority))),
     "cert.signing-ca-invalid": refused(RENEW, broken()),
+    "cert.ca-key-unusable": refused(RENEW, empty_key(CA)),
+    "cert.update-needs-renewal": refused(ONE, empty_key(NODE, own=0)),
     "cert.node-offline": [one.code for one in renew_ca.check(NoArgs(), without_corosync()) if one.blocks],
     "cert.signing-ca-expiring": refused(RENEW, facts(certificates=certificates(ca=13))),
     "cert.signing-ca-expired": refused(RENEW, facts(certificates=certificates(ca=-1))),

@@ -299,3 +299,9 @@ def test_expired_ca_blocks_join(line: str, days: float, says: str) -> None:
 def test_invalid_ca_blocks_join() -> None:
     (found,) = helpers.blocker_texts(with_ca("none"))
     assert found.startswith("The cluster CA is not a valid certificate")
+
+
+def test_empty_ca_key_blocks_join() -> None:
+    answers = with_ca(SimulatedCa(Layout(), 0).own)
+    answers["pve01", helpers.CERTIFICATES] += "\nkey pve-root-ca.pem empty /etc/pve/priv/pve-root-ca.key\n"
+    assert helpers.blocker_texts(answers) == ["The cluster CA cannot sign certificates: pve-root-ca.key is empty"]

@@ -56,7 +56,7 @@ def _check_settings(node: NodeName, facts: Facts) -> Iterator[Finding]:
 
 def _check_existing_certificate(args: Args, facts: Facts) -> Iterator[Finding]:
     found = facts.certificate(args.node, CUSTOM)
-    if found and not args.force:
+    if (found or facts.fault(args.node, CUSTOM)) and not args.force:
         yield blocker(checks.CERTIFICATE_EXISTS.format(node=args.node), FORCE.format(node=args.node))
     elif found:
         yield Finding(Severity.WARNING, REPLACED.format(issuer=found.issuer, until=format_date(found.not_after_us)))

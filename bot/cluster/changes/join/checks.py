@@ -6,6 +6,7 @@ from collections.abc import Iterator, Mapping
 from ipaddress import ip_address
 
 from bot.cluster.certs import ca_checks
+from bot.cluster.certs.checks import NONE_SERVED_FIX
 from bot.cluster.certs.facts import PeerCertificate, ServedCertificate
 from bot.cluster.changes.join import messages
 from bot.cluster.changes.join.facts import Args, Facts
@@ -324,6 +325,7 @@ def _check_ca(joining: JoinState, member: NodeName) -> Iterator[Finding]:
     """Require a usable CA. The node's certificate is issued last, so a failure leaves an unusable member."""
     seen = [own] if (own := joining.facts.certificates.by_node.get(member)) else []
     yield from ca_checks.check_ca_valid(seen)
+    yield from ca_checks.check_ca_key(seen)
     yield from ca_checks.check_ca_expiry(seen)
 
 
@@ -349,7 +351,9 @@ def _check_certificate(joining: JoinState, member: NodeName) -> Iterator[Finding
     yield from require_fact(member, joining.facts.certificates, messages.FACT_CERTIFICATE)
     if not own:
         if member in joining.facts.certificates.by_node:
-            yield blocker(messages.NO_CERTIFICATE.format(member=member), messages.UPDATECERTS.format(member=member))
+            is_damaged = bool(joining.facts.certificates.by_node[member].unusable)
+            fix = NONE_SERVED_FIX.format(node=member) if is_damaged else messages.UPDATECERTS.format(member=member)
+            yield blocker(messages.NO_CERTIFICATE.format(member=member), fix)
         return
     given = joining.args.fingerprint
     if given is not None and given != own:

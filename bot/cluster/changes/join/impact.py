@@ -5,6 +5,8 @@ from __future__ import annotations
 from collections.abc import Iterator
 from dataclasses import replace
 
+from bot.cluster.certs import _faults
+from bot.cluster.certs.facts import CUSTOM
 from bot.cluster.changes.conf_update import OFFLINE_NODE_OUTDATED
 from bot.cluster.changes.join.state import JoinState, votes_after_join
 from bot.cluster.conf.lint.totem import WATCHDOG_FIX, WATCHDOG_MS
@@ -21,6 +23,7 @@ def describe_impact(joining: JoinState) -> Iterator[Finding]:
         yield Finding(Severity.NOTE, NO_PASSWORD)
     yield from _quorum_findings(joining)
     yield from _warn_lost_keys(joining)
+    yield from _warn_lost_certificate(joining)
     yield from _warn_unchecked_members(joining)
     yield from _version_findings(joining)
     yield from _warn_ignored_priorities(joining)
@@ -56,6 +59,15 @@ def _warn_lost_keys(joining: JoinState) -> Iterator[Finding]:
         yield Finding(
             Severity.WARNING, KEYS_REPLACED.format(node=joining.new_node, names=names), KEEP_KEYS.format(member=member)
         )
+
+
+def _warn_lost_certificate(joining: JoinState) -> Iterator[Finding]:
+    certificates = joining.facts.certificates.by_node.get(joining.new_node)
+    if certificates is None:
+        return
+    for custom in filter(None, (certificates.by_file.get(CUSTOM), _faults.external_certificate(certificates))):
+        values = {"node": joining.new_node, "file": custom.file, "issuer": custom.issuer}
+        yield Finding(Severity.WARNING, _CERTIFICATE_LOST.format(**values), _KEEP_CERTIFICATE)
 
 
 def _warn_unchecked_members(joining: JoinState) -> Iterator[Finding]:
@@ -142,3 +154,7 @@ TOKEN_TIMEOUT_HIGH = Text(
     "With {node}, failure detection takes up to {seconds} s; the HA watchdog fences nodes after 60 s",
     code="join.token-timeout-high",
 )
+_CERTIFICATE_LOST = Text(
+    "The join discards the custom certificate of {node} ({file}, issuer {issuer})", code="join.custom-certificate-lost"
+)
+_KEEP_CERTIFICATE = Text("Copy it and its key out of /etc/pve/local first, and upload them again after the join")

@@ -3,9 +3,11 @@
 from __future__ import annotations
 
 from bot.cluster.certs.acme import CONFIG, AcmeAccounts, AcmePlugins
+from bot.cluster.certs.facts import CUSTOM
 from bot.demo.cluster.handlers.etc_pve import ROOT
 from bot.demo.cluster.host import Argv, Files, HostContext, ReadHandler
 from bot.demo.cluster.model import pmxcfs
+from bot.demo.cluster.model._cert_files import repair
 from bot.demo.cluster.model.state import ClusterState
 from bot.demo.cluster.program import PACE, Invocation, ProcessOutput, Program, ProgramExitError, Scripts, single_stage
 
@@ -81,7 +83,7 @@ def _order(_invocation: Invocation) -> Program:
         if not domains:
             raise ProgramExitError(ProcessOutput("", "ACME domain list in node configuration is missing!\n", 255))
         pve = state.pve_of(node)
-        return ProcessOutput(ORDERED), pmxcfs.write(state, node, certs=pve.certs.with_order(node))
+        return ProcessOutput(ORDERED), repair(pmxcfs.write(state, node, certs=pve.certs.with_order(node)), node, CUSTOM)
 
     return single_stage(effect, 5 * PACE)
 

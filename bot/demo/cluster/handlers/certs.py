@@ -1,14 +1,18 @@
-"""Simulate `pvecm updatecerts`, pveproxy reloads and removal of the cluster CA."""
+"""Simulate `pvecm updatecerts`, pveproxy reloads, the check of private keys and the removal of certificates."""
 
 from __future__ import annotations
 
+from dataclasses import replace
 from datetime import UTC, datetime
 from hashlib import sha256
 
 from bot.cluster.certs.ca import CERTIFICATE, FILES, AuthorityDigest, AuthorityFiles
+from bot.cluster.certs.facts import CA, NODE
 from bot.cluster.pve.node_dirs import NodeFiles
+from bot.demo.cluster.handlers import etc_pve
 from bot.demo.cluster.host import Argv, HostContext, ReadHandler
 from bot.demo.cluster.model import pmxcfs
+from bot.demo.cluster.model._cert_files import KEY_OF, damage, fault_of, repair
 from bot.demo.cluster.model.pve import IssuedCert
 from bot.demo.cluster.model.state import ClusterState
 from bot.demo.cluster.program import PACE, Invocation, ProcessOutput, Program, ProgramExitError, Scripts, single_stage
@@ -24,14 +28,59 @@ def pvecm_updatecerts(asked: Invocation) -> Program:
     def effect(state: ClusterState, node: str, clock: float) -> tuple[ProcessOutput, ClusterState]:
         if not state.can_write(node, clock):
             raise ProgramExitError(ProcessOutput("", NO_QUORUM, 4))
+        has_ca = _ca_files(state, node) == FILES
+        is_issued = force or not has_ca or fault_of(state, node, NODE) == "missing"
+        if is_issued:
+            state = _prepare_signing(state, node, has_ca=has_ca)
+        elif fault_of(state, node, KEY_OF[NODE]) == "missing":
+            state = damage(state, node, KEY_OF[NODE], "mismatched")
         pve = state.pve_of(node)
-        root = pve.root or f"{node} {state.changes}"
+        root = pve.root if has_ca else f"{node} {state.changes}"
         certs = pve.certs.with_written(node, clock)
-        if force or not pve.root:
+        if is_issued:
             certs = certs.with_own(node, IssuedCert(root, certs.own_of(node, root).number + 1))
         return ProcessOutput(FORCED if force else ""), pmxcfs.write(state, node, certs=certs, root=root)
 
     return single_stage(effect, UPDATE_S)
+
+
+def _ca_files(state: ClusterState, node: str) -> tuple[str, ...]:
+    if not state.pve_of(node).root:
+        return ()
+    return tuple(path for path in FILES if fault_of(state, node, path.rpartition("/")[2]) != "missing")
+
+
+def _prepare_signing(state: ClusterState, node: str, *, has_ca: bool) -> ClusterState:
+    """Create the missing files, and fail on unusable ones, which `pvecm updatecerts` keeps."""
+    if fault_of(state, node, KEY_OF[NODE]) in {"empty", "invalid"}:
+        raise ProgramExitError(ProcessOutput("", "unable to generate pve certificate request:\n", 255))
+    if has_ca and (fault_of(state, node, CA) or fault_of(state, node, KEY_OF[CA])):
+        raise ProgramExitError(ProcessOutput("", "unable to generate pve ssl certificate:\n", 255))
+    return repair(repair(state, node, CA), node, NODE)
+
+
+def add_key_states(host: HostContext, certificates: ProcessOutput) -> ProcessOutput:
+    """Extend the output of `head` to that of certificates.pl."""
+    lines = []
+    for file, key in KEY_OF.items():
+        exists = f"/{file} <==" in certificates.stdout
+        state = fault_of(host.now, host.node, key)
+        if exists or state:
+            is_comparable = fault_of(host.now, host.node, file) in {"", "external"}
+            state = state or ("matching" if is_comparable else "valid")
+            lines.append(f"key {file} {state} /etc/pve/{'priv' if file == CA else 'local'}/{key}\n")
+    return replace(certificates, stdout=certificates.stdout + "".join(lines))
+
+
+def _archive_certificates(invocation: Invocation) -> Program:
+    def effect(state: ClusterState, node: str, clock: float) -> tuple[ProcessOutput, ClusterState]:
+        if not state.can_write(node, clock):
+            raise ProgramExitError(ProcessOutput("", "pve-cluster-bot: STOPPED with exit code 1 while removing\n", 1))
+        for path in invocation.words:
+            state = damage(state, node, path.rpartition("/")[2], "missing")
+        return ProcessOutput(f"pve-cluster-bot: removed {' '.join(invocation.words)}\n"), state
+
+    return single_stage(effect, PACE)
 
 
 def reload_pveproxy(now: ClusterState, node: str, _clock: float) -> tuple[ProcessOutput, ClusterState]:
@@ -65,17 +114,18 @@ def _answer(host: HostContext, argv: Argv) -> ProcessOutput | None:
     if argv == AuthorityDigest.ARGV:
         return _digest(host)
     if argv == AuthorityFiles.ARGV:
-        missing = "".join(f"ls: cannot access '{path}': No such file or directory\n" for path in sorted(FILES))
-        return (
-            ProcessOutput("".join(f"{path}\n" for path in sorted(FILES))) if pve.root else ProcessOutput("", missing, 2)
-        )
+        present = _ca_files(host.now, host.node)
+        absent = sorted({*FILES} - {*present})
+        errors = "".join(f"ls: cannot access '{path}': No such file or directory\n" for path in absent)
+        return ProcessOutput("".join(f"{path}\n" for path in sorted(present)), errors, 2 if absent else 0)
     return None
 
 
 def _digest(host: HostContext) -> ProcessOutput:
-    if not host.now.pve_of(host.node).root:
+    content = etc_pve.HANDLER.files(host).get(CERTIFICATE)
+    if content is None:
         return ProcessOutput("", f"sha256sum: {CERTIFICATE}: No such file or directory\n", 1)
-    return ProcessOutput(f"{sha256(host.authority.own.encode()).hexdigest()}  {CERTIFICATE}\n")
+    return ProcessOutput(f"{sha256(content().encode()).hexdigest()}  {CERTIFICATE}\n")
 
 
 NO_QUORUM = (
@@ -88,5 +138,5 @@ REMOVED = (
     "pve-cluster-bot: removed " + " ".join(FILES) + "\n"
 )
 
-SCRIPTS: Scripts = {"remove-ca": _remove_ca}
+SCRIPTS: Scripts = {"remove-ca": _remove_ca, "archive-certificates": _archive_certificates}
 HANDLER = ReadHandler(_answer)

@@ -2,9 +2,12 @@
 
 from __future__ import annotations
 
+from collections.abc import Callable
 from functools import partial
 
+from bot.cluster.certs.facts import CA, CUSTOM, NODE
 from bot.demo.cluster.host import Files, HostContext, ReadHandler
+from bot.demo.cluster.model._cert_files import KEY_OF, fault_of
 from bot.demo.cluster.model.pve import IssuedCert
 from bot.demo.cluster.output import files
 
@@ -22,7 +25,7 @@ def _files(host: HostContext) -> Files:
             files.node_metrics(state, node, host.clock, host.defects.clock_off_s)
             + files.rrd(state, node, host.clock, host.defects.clock_off_s)
         ),
-        **({f"{ROOT}/pve-root-ca.pem": lambda: host.authority.own} if pve.root else {}),
+        **(_certificate_file(host, node, ROOT, CA, lambda: host.authority.own) if pve.root else {}),
         **{f"{ROOT}/{path}": partial(str, text) for path, text in pve.files},
         **_certificates(host, pve.nodes),
         **({path: lambda: files.corosync_conf(conf) for path in CONFS} if conf is not None else {}),
@@ -30,9 +33,42 @@ def _files(host: HostContext) -> Files:
 
 
 def served_certificate(host: HostContext, node: str) -> str:
-    """Return the certificate that the node's pveproxy presents."""
+    """Return the certificate that the node's pveproxy presents, or "" if its workers cannot load it."""
+    if not can_load_certificate(host, node):
+        return ""
+    if _loaded_file(host, node) == CUSTOM:
+        return _custom(host, node)
+    if fault_of(host.now, node, NODE) == "external":
+        return _external(host, node)
     pve = host.now.pve_of(node)
-    return _custom(host, node) if _has_custom(host, node) else _signed(host, node, pve.certs.served_of(node, pve.root))
+    return _signed(host, node, pve.certs.served_of(node, pve.root))
+
+
+def can_load_certificate(host: HostContext, node: str) -> bool:
+    """Return whether pveproxy's workers start. Unlike on a real node, none survives from before the damage."""
+    file = _loaded_file(host, node)
+    return fault_of(host.now, node, file) in {"", "external"} and not fault_of(host.now, node, KEY_OF[file])
+
+
+def _loaded_file(host: HostContext, node: str) -> str:
+    return CUSTOM if _has_custom(host, node) and fault_of(host.now, node, KEY_OF[CUSTOM]) != "missing" else NODE
+
+
+def _external(host: HostContext, node: str) -> str:
+    return host.authorities.of(EXTERNAL_CA).custom(node, 1)
+
+
+def _certificate_file(host: HostContext, node: str, directory: str, file: str, intact: Callable[[], str]) -> Files:
+    fault = fault_of(host.now, node, file)
+    if fault == "missing":
+        return {}
+    contents = {
+        "": intact,
+        "empty": lambda: "",
+        "invalid": lambda: "garbage\n",
+        "external": lambda: _external(host, node),
+    }
+    return {f"{directory}/{file}": contents[fault]}
 
 
 def _signed(host: HostContext, node: str, made: IssuedCert) -> str:
@@ -44,6 +80,8 @@ def _custom(host: HostContext, node: str) -> str:
 
 
 def _has_custom(host: HostContext, node: str) -> bool:
+    if fault := fault_of(host.now, node, CUSTOM):
+        return fault != "missing"
     return node in {*host.defects.custom, *dict(host.now.pve_of(node).certs.ordered)}
 
 
@@ -52,16 +90,13 @@ def _certificates(host: HostContext, nodes: tuple[str, ...]) -> Files:
     made = [node for node in nodes if host.now.pve_of(node).root == host.now.pve_of(host.node).root]
     places = {f"{ROOT}/nodes/{node}": node for node in made} | {f"{ROOT}/local": host.node}
     pve = host.now.pve_of(host.node)
-    own = {
-        f"{place}/pve-ssl.pem": partial(_signed, host, node, pve.certs.own_of(node, pve.root))
-        for place, node in places.items()
-    }
-    custom = {
-        f"{place}/pveproxy-ssl.pem": partial(_custom, host, node)
-        for place, node in places.items()
-        if _has_custom(host, node)
-    }
-    return own | custom
+    certificates: dict[str, Callable[[], str]] = {}
+    for place, node in places.items():
+        signed = partial(_signed, host, node, pve.certs.own_of(node, pve.root))
+        certificates |= _certificate_file(host, node, place, NODE, signed)
+        if _has_custom(host, node):
+            certificates |= _certificate_file(host, node, place, CUSTOM, partial(_custom, host, node))
+    return certificates
 
 
 CONFS = (f"{ROOT}/corosync.conf", "/etc/corosync/corosync.conf")

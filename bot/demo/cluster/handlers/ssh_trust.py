@@ -114,7 +114,11 @@ def _openssl_s_client(host: HostContext, address: str) -> ProcessOutput:
     if address == "127.0.0.1":  # by default pveproxy listens on all addresses
         address = host.now.layout.management(host.node)
     at = networks.host_of(host.now, address)
-    if at is None or networks.tcp(host.now, host.node, address, PORT) != "open":
+    if (
+        at is None
+        or networks.tcp(host.now, host.node, address, PORT) != "open"
+        or not etc_pve.can_load_certificate(host, at)
+    ):
         return ProcessOutput("", "", 124)
     return ProcessOutput(f"CONNECTED(00000003)\n{etc_pve.served_certificate(host, at)}---\n", "depth=0\n")
 

@@ -24,12 +24,14 @@ class CertState:
         shown: The certificate pveproxy has loaded.
         written: Unix time in seconds of the last `updatecerts`.
         ordered: The number of ACME orders.
+        damaged: The fault of each unusable certificate or key file.
     """
 
     own: tuple[tuple[str, IssuedCert], ...] = ()
     shown: tuple[tuple[str, IssuedCert], ...] = ()
     written: tuple[tuple[str, float], ...] = ()
     ordered: tuple[tuple[str, int], ...] = ()
+    damaged: tuple[tuple[str, str], ...] = ()
 
     def own_of(self, node: str, root: str) -> IssuedCert:
         return dict(self.own).get(node, IssuedCert(root))
