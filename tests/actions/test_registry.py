@@ -28,6 +28,7 @@ from bot.core.names import ClusterName
 from bot.core.plan import Plan, parse_plan
 from bot.demo.cluster import changes
 from tests.actions.build_cluster import helpers as build_cluster_helpers
+from tests.actions.corosync import restore_helpers
 from tests.actions.create import helpers as create_helpers
 from tests.actions.evacuate import helpers as evacuate_helpers
 from tests.actions.expected import helpers as expected_helpers
@@ -142,6 +143,7 @@ EXAMPLES = [
         "corosync start --node pve02",
         healthy_cluster.gather_facts("corosync start --node pve02", healthy_cluster.without_corosync("pve02")),
     ),
+    Example(restore_helpers.LINE, restore_helpers.gather()),
     Example(evacuate_helpers.LINE, evacuate_helpers.default_facts()),
     Example("links test 1 --node pve02", healthy_cluster.gather_facts("links test 1 --node pve02")),
     Example(FOR_20_S, healthy_cluster.gather_facts(FOR_20_S)),

@@ -24,6 +24,7 @@ from bot.demo.cluster.model.packages import NodePackages
 from bot.demo.cluster.model.state import QNETD, ClusterState, Layout
 from bot.demo.cluster.simulated import SimulatedCluster, pve_new, pve_prod
 from bot.demo.cluster.workloads import sample_cluster
+from tests.actions.corosync import restore_helpers
 from tests.support.builders import ALICE, make_request
 from tests.support.fake_bmcs import FakeBmcs
 from tests.support.help_examples import unlisted_changes
@@ -39,6 +40,7 @@ STATES = {
     "crowded": ClusterState(Layout(guests_per_node=15)),
     "half-configured": replace(pve_prod(), packages=(("pve02", NodePackages(updated=OPENSSL, unfinished=OPENSSL)),)),
     "locked": pmxcfs.write(pve_prod(), "pve01", locks=((100, "backup"),)),
+    "wrong-key": restore_helpers.WRONG_KEY,
     "new": pve_new(),
     "sample": sample_cluster(pve_new()),
     "32": ClusterState(Layout(nodes=NODES_32, has_qdevice=False)),
@@ -127,6 +129,7 @@ SCENARIOS = [
     ("prod", ON, "corosync stop --node pve04"),
     ("prod", ON, "corosync stop --node pve04", "corosync start --node pve04"),
     ("prod", ON, f"links add 2 {_addresses(NODES_32[:4], '10.0.0.{}')}"),
+    ("wrong-key", restore_helpers.LINE),
     ("prod", ON, "links remove 1"),
     ("prod", ON, "links priority 1=10"),
     ("prod", ON, "links test 0 --node pve02"),

@@ -19,6 +19,10 @@ def restore_command(node: NodeName, views: ClusterViews) -> str:
     is_standalone = members is not None and members.mounted and not members.cluster and node not in views.conf.by_node
     if node not in views.ids or is_standalone or not has_source or views.forced:
         return ""
+    confs = views.conf.by_node
+    versions = [confs[member].version for member in views.ring if member in confs]
+    if versions and node in confs and confs[node].version > max(versions):
+        return ""  # its /etc/pve has changes that the cluster lacks
     return f"corosync restore --node {node}"
 
 
