@@ -34,7 +34,7 @@ PendingRepair PendingUpgrade PinnedUpgrade PmxcfsArchives Pressure Processor Pve
 QemuPackages Qnetd QnetdCertificates Quorum RecoveryState ReplicaSnapshots RestartableDaemons RevertTimer RootDisk
 RootInodes RunRecords RunningMachines ServedCertificate Services ShutdownJobs Snippets SshClient SshLogin
 Subscription TaskLogTimes Tfa ThinPools TimeSync UdpSockets UpgradeSize WakeOnLan Writable ZfsDatasets ZfsErrors
-ZfsPools
+ZfsPools Bystanders ClusterUnits StrayFiles
 """
 # These commands select only keys that hold no secret, or print what every user of the node can read.
 _HARMLESS_CONFIGURATION = """

@@ -13,6 +13,8 @@ from bot.actions.remove import ceph as ceph_removal
 from bot.cluster.backups.listing import BackupListings
 from bot.cluster.certs.facts import PeerCertificate, ServedCertificate
 from bot.cluster.corosync.conf_test import Candidate
+from bot.cluster.host._bystanders import Bystanders
+from bot.cluster.host._cluster_units import STARTABLE
 from bot.cluster.host.apt import INSTALL, AptTrial
 from bot.cluster.host.bonds import Bonds, LacpRates
 from bot.cluster.host.daemon_log import DaemonLog
@@ -120,8 +122,9 @@ def _guest_reads() -> Iterator[AllowedRead]:
 
 
 def _host_reads() -> Iterator[AllowedRead]:
-    for unit in dict.fromkeys((*DAEMONS, *RESTARTABLE)):
+    for unit in dict.fromkeys((*DAEMONS, *RESTARTABLE, *STARTABLE)):
         yield AllowedRead(DaemonLog, DaemonLog.argv(unit))
+    yield _ending_in(Bystanders, Bystanders.argv(""), "|".join(STARTABLE))
     yield AllowedRead(Journal, Journal.COMMAND, Journal.ARGUMENTS)
     certificates = (rf"{_NODE_FOLDER}/pve-ssl\.pem", rf"{_NODE_FOLDER}/pveproxy-ssl\.pem")
     yield _ending_in(PeerCertificate, PeerCertificate.argv(_SAMPLE), *certificates)

@@ -6,6 +6,7 @@ from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass, replace
 
 from bot.approvals.requirements import ANYONE, REQUESTER, ApprovalRequirements, ApproverQuota
+from bot.cluster.host.services import PMXCFS
 from bot.commands.parser import Command
 from bot.core.action import Risk
 from bot.core.declared_command import policy_name
@@ -119,6 +120,7 @@ RISKS: Mapping[tuple[str, str], Risk] = {
     ("guest", "migrate"): Risk.DESTRUCTIVE,
     ("guest", "unlock"): Risk.CHANGE,
     ("daemon", "restart"): Risk.CHANGE,
+    ("daemon", "start"): Risk.DESTRUCTIVE,
     ("run", "list"): Risk.READ,  # the declared commands are not listed, and so are destructive
     ("help", "help"): Risk.READ,
 }
@@ -126,6 +128,7 @@ OPT_IN_ACTIONS = frozenset({"daemon", "guest", "logs", "power", "poweroff", "rec
 """`logs` and the others' changes are off until a rule enables them, so that an upgrade opens none to the workspace."""
 
 _POWER_ON = ("power", "on")
+_DAEMON_RESTART = ("daemon", "restart")  # destructive for pve-cluster
 _RAISED_BY_ACCEPT = frozenset({_POWER_ON, ("guest", "start"), ("maintenance", "enter"), ("maintenance", "leave")})
 _ALSO_GOVERNED_BY = {"history": "audit"}  # it shows the same data
 VISIBILITY_ACTION = "requests"  # seeing a cluster's requests takes permission to list them
@@ -172,6 +175,8 @@ DEFAULTS: Mapping[Risk, ApprovalRequirements] = {
 def risk_of(command: Command) -> Risk:
     """Return the command's risk. Accepting a harmful boot, or the loss of newer disks, makes any command destructive."""
     name = (command.action.name, command.verb.name)
+    if name == _DAEMON_RESTART and getattr(command.args, "unit", None) == PMXCFS:
+        return Risk.DESTRUCTIVE
     accepted = getattr(command.args, "accept", None) if name in _RAISED_BY_ACCEPT else None
     if accepted and (name == _POWER_ON or accepts(accepted, REPLICATION)):
         return Risk.DESTRUCTIVE
@@ -315,7 +320,7 @@ def requester_groups(action: str, verb: str, cluster: ClusterName | None, rules:
         policy_name(action, verb),
         *(["power"] if action in {"expected", "recover"} else []),
     )  # see `governing_actions`
-    risks = (risk, Risk.DESTRUCTIVE) if (action, verb) in _RAISED_BY_ACCEPT else (risk,)
+    risks = (risk, Risk.DESTRUCTIVE) if (action, verb) in {*_RAISED_BY_ACCEPT, _DAEMON_RESTART} else (risk,)
     return {group for rule in rules if _matches_any(rule, actions, risks, cluster) for group in rule.groups}
 
 

@@ -131,6 +131,7 @@ LABELS: Mapping[str, Text] = {
     "server": Text("the QDevice host"),
     "service": Text("the HA resource"),
     "services": Text("the node's HA resources"),
+    "units": Text("the services to start"),
     "storages": Text("the storages restricted to the node"),
     "target": Text("the target node"),
     "targets": Text("the available target nodes"),

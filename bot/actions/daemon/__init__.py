@@ -1,15 +1,16 @@
-"""`/pve-cluster daemon`: restart a Proxmox VE daemon that guests and fencing do not depend on."""
+"""`/pve-cluster daemon`: start a node's cluster services, or restart a Proxmox VE daemon."""
 
 from __future__ import annotations
 
-from bot.actions.daemon import facts, report, restart
+from bot.actions.daemon import _start, facts, report, restart
+from bot.cluster.host.services import PMXCFS
 from bot.core.action import Action, Subcommand
 from bot.core.i18n import Text
 
 ACTION = Action(
     name="daemon",
     group="maintenance",
-    summary=Text("Restart a Proxmox VE daemon"),
+    summary=Text("Start or restart Proxmox VE services"),
     subcommands=(
         Subcommand(
             name="restart",
@@ -17,17 +18,22 @@ ACTION = Action(
             args=facts.Args,
             facts=facts.Facts,
             report=report.report,
-            on=lambda args: (args.node,),
+            on=lambda args: None if args.unit == PMXCFS else (args.node,),
             followup_reads=facts.followup_reads,
             change=restart.CHANGE,
         ),
+        _start.START,
     ),
     help=Text(
-        "Guests keep running. Except for pvestatd, a running daemon is reloaded, as during a Proxmox VE upgrade: it "
-        "restarts itself and leaves running tasks and consoles alone. A hung daemon that this does not cure is fully "
-        "restarted, which ends them.\n"
-        "pve-cluster and the HA daemons are excluded, because a failed restart can fence the node. For corosync, use "
-        "/pve-cluster corosync restart."
+        "`start` starts a node's stopped and failed services in order, such as pve-cluster and the HA services. It needs "
+        "a second person, and leaves corosync and disabled services stopped.\n"
+        "`restart` keeps guests running. It restarts pvestatd and reloads the other daemons, which spares their tasks and "
+        "consoles. A hung daemon that this does not cure is fully restarted, which ends them. A hung pve-cluster is "
+        "restarted only with a second person, and where no watchdog can expire."
     ),
-    examples=("daemon restart pvestatd --node pve02", "daemon restart pveproxy --node pve01"),
+    examples=(
+        "daemon restart pvestatd --node pve02",
+        "daemon restart pveproxy --node pve01",
+        "daemon start --node pve02",
+    ),
 )

@@ -1,35 +1,55 @@
-"""The arguments and facts of `daemon restart`."""
+"""The arguments and facts of `daemon`."""
 
 from __future__ import annotations
 
+from collections.abc import Sequence
 from dataclasses import dataclass, field
+from functools import cached_property
 from typing import ClassVar, Self
 
 from bot.cluster.certs.facts import ServedCertificate
+from bot.cluster.conf.model import CorosyncConf
+from bot.cluster.corosync.pmxcfs_log import PmxcfsLog
+from bot.cluster.ha.log import FenceLog
+from bot.cluster.ha.status import DISARMED, Ha, Lrms
 from bot.cluster.health.facts import LOOPBACK
+from bot.cluster.health.reads import NO_ANSWERS
+from bot.cluster.host._bystanders import Bystanders
+from bot.cluster.host._cluster_units import STARTABLE, ClusterUnits, StrayFiles
 from bot.cluster.host.clock import Clock
 from bot.cluster.host.daemon_log import DaemonLog
 from bot.cluster.host.daemon_probe import PROBED, DaemonProbe, DaemonProcess
 from bot.cluster.host.identity import Identity
-from bot.cluster.host.services import COROSYNC, HA_UNITS, PMXCFS, RESTARTABLE, RestartableDaemons, Service
+from bot.cluster.host.services import COROSYNC, PMXCFS, RESTARTABLE, RestartableDaemons, Service
+from bot.cluster.host.shutdown_jobs import ShutdownJobs
 from bot.cluster.pve.members import Members
 from bot.cluster.pve.node_metrics import NodeMetrics
+from bot.cluster.pve.replication import Replication
+from bot.cluster.pve.usage import ClusterUsage
 from bot.cluster.quorum.quorumtool import Quorum
-from bot.core.action import NOT_QUERIED, FollowupReads, PerNode
+from bot.cluster.quorum.views import ClusterViews
+from bot.core.action import NOT_QUERIED, ApprovedPreconditions, FollowupReads, PerNode
+from bot.core.bmc import BmcState
 from bot.core.i18n import Text, UserError
 from bot.core.names import NodeName, truncate
+from bot.core.overrides import AcceptedRisks
+
+
+def _unit_name(word: str) -> str:
+    unit = word.lower().removesuffix(".service")
+    return PMXCFS if unit == "pmxcfs" else unit
 
 
 class DaemonName(str):
-    """One of `RESTARTABLE`. Raises `UserError` for any other unit, with the safe way if there is one."""
+    """A unit to restart, or one that the refusal can offer to start. Raises `UserError` for any other."""
 
-    SHOWN: ClassVar = "|".join(RESTARTABLE)
+    SHOWN: ClassVar = "|".join((*RESTARTABLE, PMXCFS))
 
     def __new__(cls, word: str) -> Self:
-        unit = word.lower().removesuffix(".service")
-        if unit not in RESTARTABLE:
-            text = _EXCLUDED.get(unit, UNKNOWN)
-            raise UserError(text.format(unit=truncate(unit), known=", ".join(RESTARTABLE)))
+        unit = _unit_name(word)
+        if unit not in STARTABLE:
+            text = IS_COROSYNC if unit == COROSYNC else UNKNOWN
+            raise UserError(text.format(unit=truncate(unit), known=", ".join((*RESTARTABLE, PMXCFS))))
         return super().__new__(cls, unit)
 
 
@@ -37,6 +57,7 @@ class DaemonName(str):
 class Args:
     unit: DaemonName
     node: NodeName = field(kw_only=True)
+    accept: AcceptedRisks | None = field(default=None, kw_only=True)
 
 
 @dataclass(frozen=True)
@@ -50,10 +71,57 @@ class Facts:
     log: PerNode[DaemonLog] = NOT_QUERIED
     served: PerNode[ServedCertificate] = NOT_QUERIED
     probes: PerNode[DaemonProbe] = NOT_QUERIED
+    units: PerNode[ClusterUnits] = NO_ANSWERS
+    approved: ApprovedPreconditions = field(default_factory=ApprovedPreconditions)
+    bystanders: PerNode[Bystanders] = NOT_QUERIED
+    # The follow-ups for cluster services.
+    conf: PerNode[CorosyncConf] = NOT_QUERIED
+    power: PerNode[BmcState] = NOT_QUERIED
+    jobs: PerNode[ShutdownJobs] = NOT_QUERIED
+    ha: PerNode[Ha] = NOT_QUERIED
+    lrm: PerNode[Lrms] = NOT_QUERIED
+    replication: PerNode[Replication] = NOT_QUERIED
+    usage: PerNode[ClusterUsage] = NOT_QUERIED
+    fence_log: PerNode[FenceLog] = NOT_QUERIED  # adds HA's recoveries to the record of open measures
+    pmxcfs_log: PerNode[PmxcfsLog] = NOT_QUERIED
+    stray_files: PerNode[StrayFiles] = NOT_QUERIED
+
+    @cached_property
+    def views(self) -> ClusterViews:
+        """If no /etc/pve can be read, the nodes' local copies of corosync.conf stand in."""
+        local = {node: identity.conf for node, identity in self.identity.by_node.items() if identity.conf}
+        return ClusterViews(
+            self.quorum, self.members, self.conf if self.conf.by_node else PerNode(local, {}), self.power
+        )
+
+    @property
+    def started_units(self) -> tuple[str, ...]:
+        """The cluster services of the approved plan; empty while planning."""
+        units = self.approved.get("units")
+        return tuple(map(str, units)) if isinstance(units, list) else ()
+
+    def has_pmxcfs(self, node: NodeName) -> bool:
+        return node in self.members.by_node and self.members.by_node[node].mounted and not self.pmxcfs_hangs(node)
+
+    def pmxcfs_hangs(self, node: NodeName) -> bool:
+        errors = (self.members.errors.get(node), self.conf.errors.get(node))
+        return any(error is not None and error.code == "ssh.command-timeout" for error in errors)
+
+    def may_hold_watchdog(self, node: NodeName) -> bool:
+        if jobs := self.jobs.by_node.get(node):
+            return jobs.has_watchdog
+        ha = self.ha.any
+        return ha is None or (bool(ha.master) and ha.disarm != DISARMED)
+
+    def first_down(self, node: NodeName, units: Sequence[str]) -> str:
+        """Return the unit whose journal explains most, or "". The others fail without pve-cluster."""
+        states = self.units.by_node[node]
+        down = [unit for unit in units if states.is_down(unit)]
+        return min(down, key=lambda unit: (unit != PMXCFS, not states.has_failed(unit)), default="")
 
     def service(self, args: Args) -> Service | None:
         """Return the unit's state, or None if the node did not tell or lacks the unit."""
-        daemons = self.daemons.by_node.get(args.node)
+        daemons = (self.daemons if args.unit in RESTARTABLE else self.units).by_node.get(args.node)
         return daemons.by_name.get(args.unit) if daemons else None
 
     def process(self, args: Args) -> DaemonProcess | None:
@@ -67,15 +135,44 @@ class Facts:
 
 
 def followup_reads(args: Args, facts: Facts) -> FollowupReads:
-    service, members = facts.service(args), facts.members.by_node.get(args.node)
-    if service and not service.is_running:
+    service = facts.service(args)
+    if service is None:
+        return {}
+    reads = {"bystanders": {args.node: Bystanders.argv(args.unit)}} if service.is_running else {}
+    if args.unit == PMXCFS:
+        return {**reads, **_cluster_reads(args.node, [PMXCFS], facts)}
+    if not service.is_running:
         return {"log": {args.node: DaemonLog.argv(args.unit)}}
-    probes = {args.node: DaemonProbe.ARGV} if service and args.unit in PROBED else {}
-    if service and args.unit == "pveproxy":
+    if args.unit in PROBED:
+        reads["probes"] = {args.node: DaemonProbe.ARGV}
+    if args.unit == "pveproxy":
+        members = facts.members.by_node.get(args.node)
         listed = members.nodes.get(args.node) if members else None
-        address = (listed and listed.address) or LOOPBACK
-        return {"probes": probes, "served": {args.node: ServedCertificate.argv(address)}}
-    return {"probes": probes}
+        reads["served"] = {args.node: ServedCertificate.argv((listed and listed.address) or LOOPBACK)}
+    return reads
+
+
+def _cluster_reads(node: NodeName, units: Sequence[str], facts: Facts) -> FollowupReads:
+    """Read /etc/pve only where it has just answered."""
+    mounted = list(filter(facts.has_pmxcfs, facts.members.by_node))
+    source = sorted(mounted, key=lambda peer: (not facts.members.by_node[peer].quorate, peer == node))[:1]
+    reads = {
+        "conf": dict.fromkeys(mounted, CorosyncConf.ARGV),
+        "power": facts.views.bmc_reads(),
+        "jobs": dict.fromkeys(facts.identity.by_node, ShutdownJobs.ARGV),
+        "ha": dict.fromkeys(source, Ha.ARGV),
+        "lrm": dict.fromkeys(source, Lrms.ARGV),
+        "replication": dict.fromkeys(source, Replication.ARGV),
+        "usage": dict.fromkeys(source, ClusterUsage.ARGV),
+    }
+    if unit := facts.first_down(node, units):
+        reads["log"] = {node: DaemonLog.argv(unit)}
+    if unit == PMXCFS:
+        reads["stray_files"] = {node: StrayFiles.ARGV}
+    if PMXCFS in units:
+        reads["pmxcfs_log"] = {node: PmxcfsLog.ARGV}
+        reads["fence_log"] = dict.fromkeys(mounted, FenceLog.ARGV)
+    return reads
 
 
 UNKNOWN = Text("The bot does not restart “{unit}”. Choose one of: {known}", code="daemon.unknown")
@@ -84,13 +181,11 @@ IS_COROSYNC = Text(
     code="daemon.corosync",
 )
 IS_PMXCFS = Text(
-    "The bot does not restart pve-cluster: with HA armed, the node is fenced unless /etc/pve is back within a minute. "
-    "First find the cause with /pve-cluster diagnose, which gives the command to run on the node",
+    "pve-cluster shows no fault on this node. The bot restarts it only if /etc/pve hangs or rejects writes, and the node "
+    "cannot be fenced. Find the cause with /pve-cluster diagnose",
     code="daemon.pmxcfs",
 )
 IS_HA = Text(
-    "The bot does not restart {unit}: it takes part in fencing, and a failed restart can reset the node. "
-    "If it is not running, /pve-cluster diagnose gives the command to run on the node",
+    "The bot does not restart {unit} while it is running: it takes part in fencing, and a failed restart can reset the node",
     code="daemon.ha",
 )
-_EXCLUDED = {COROSYNC: IS_COROSYNC, PMXCFS: IS_PMXCFS, **dict.fromkeys(HA_UNITS, IS_HA)}

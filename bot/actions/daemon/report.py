@@ -5,16 +5,19 @@ from __future__ import annotations
 from collections.abc import Iterator
 from dataclasses import replace
 
+from bot.actions.daemon import _start_report
 from bot.actions.daemon.facts import Args, Facts
 from bot.cluster.health.nodes import STALE_S
 from bot.cluster.host.daemon_probe import PORTS
-from bot.cluster.host.services import PVESTATD
+from bot.cluster.host.services import PMXCFS, PVESTATD
 from bot.core.action import Finding, Report, Severity
 from bot.core.i18n import Text
 from bot.core.units import SECOND_US
 
 
 def report(args: Args, _before: Facts, after: Facts) -> Report:
+    if args.unit == PMXCFS:
+        return _start_report.report_start(args.node, after)
     service, values = after.service(args), {"node": args.node, "unit": args.unit}
     log = after.log.by_node.get(args.node)
     findings = tuple(check_disabled(args, after))
@@ -87,10 +90,10 @@ _TRY_AGAIN = Text("To restart it as a hung daemon: /pve-cluster daemon restart {
 UNSTABLE = Text("{unit} is running on {node}, but its restart did not pass the check")
 DOWN = Text("{unit} is not running on {node}")
 UNVERIFIED = Text("Cannot check whether {unit} is running on {node}")
-ERROR = Text("{unit} logged: “{line}”", code="daemon.error")
+ERROR = _start_report.ERROR
 DISABLED = Text("{unit} is disabled on {node}, so it does not start at boot", code="daemon.disabled")
 ENABLE = Text("On {node}: systemctl enable {unit}")
 CHECK_STATUS = Text("On {node}: systemctl status {unit}")
-READ_JOURNAL = Text("On {node}: journalctl -u {unit} -n 50")
+READ_JOURNAL = _start_report.READ_JOURNAL
 CHECK_STORAGE = Text("On {node}, look for a storage that hangs: pvesm status")
 FULL_RESTART = Text("If it hangs, on {node}: systemctl restart {unit}. This closes open consoles")

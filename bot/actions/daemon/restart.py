@@ -3,23 +3,54 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
+from typing import Any
 
-from bot.actions.daemon import report, script
-from bot.actions.daemon.facts import Args, Facts
+from bot.actions.daemon import _pmxcfs, _rejoin, _selection, _sparing, _start_report, _start_step, report, script
+from bot.actions.daemon.facts import IS_HA, Args, Facts
 from bot.cluster.changes.guards import build_guard, require_hostname
-from bot.cluster.host.services import PVESTATD, Service
+from bot.cluster.host.services import HA_UNITS, PMXCFS, PVESTATD, RESTARTABLE, Service
 from bot.cluster.quorum.votes import unchanged_votes
-from bot.core.action import Change, Finding, Json, Severity, Step, blocker
+from bot.core import overrides
+from bot.core.action import Change, Finding, Json, PerNode, Severity, Step, blocker
 from bot.core.i18n import Text
+from bot.core.names import NodeName
 
 
 def check(args: Args, facts: Facts) -> list[Finding]:
-    node, values = args.node, {"node": args.node, "unit": args.unit}
-    if why := facts.identity.errors.get(node) or facts.daemons.errors.get(node):
-        return [blocker(UNREADABLE.format(**values, why=why))]
+    is_daemon = args.unit in RESTARTABLE
+    if refusal := _refuse_node(args.node, args.unit, facts, facts.daemons if is_daemon else facts.units):
+        return [refusal]
+    return _check_unit(args, facts) if is_daemon else _check_cluster_service(args, facts)
+
+
+def _refuse_node(node: NodeName, unit: str | Text, facts: Facts, states: PerNode[Any]) -> Finding | None:
+    if why := facts.identity.errors.get(node) or states.errors.get(node):
+        return blocker(UNREADABLE.format(node=node, unit=unit, why=why))
+    if node not in facts.identity.by_node:
+        known = sorted({*facts.identity.by_node, *facts.identity.errors})
+        return blocker(_NO_SUCH_NODE.format(node=node, known=", ".join(known)))
     if (host := facts.identity.by_node[node].host) != node:
-        return [blocker(OTHER_HOST.format(node=node, host=host))]
-    return _check_unit(args, facts)
+        return blocker(OTHER_HOST.format(node=node, host=host))
+    if node in facts.jobs.by_node and facts.jobs.by_node[node].is_stopping:
+        return blocker(_SHUTS_DOWN.format(node=node))
+    return None
+
+
+def _check_cluster_service(args: Args, facts: Facts) -> list[Finding]:
+    service = facts.service(args)
+    values = {"node": args.node, "unit": args.unit}
+    if service is None:
+        return [blocker(NOT_INSTALLED.format(**values))]
+    if service.load == "masked":
+        return [blocker(MASKED.format(**values), _selection.UNMASK.format(**values))]
+    if service.is_changing:
+        return [blocker(CHANGING.format(**values))]
+    if not service.is_running:
+        return [blocker(_NOT_RUNNING.format(**values), _START.format(**values))]
+    if args.unit != PMXCFS:
+        return [blocker((IS_HA if args.unit in HA_UNITS else _ONLY_STARTED).format(**values), FIND_CAUSE)]
+    findings = [*_pmxcfs.check_restart(args.node, facts), *_sparing.check(args, facts)]
+    return overrides.with_offer(findings, "daemon restart", args)
 
 
 def _check_unit(args: Args, facts: Facts) -> list[Finding]:
@@ -32,8 +63,16 @@ def _check_unit(args: Args, facts: Facts) -> list[Finding]:
     if service.is_changing:
         return [blocker(CHANGING.format(**values))]
     if members is None or not members.mounted:
-        return [blocker(NO_PMXCFS.format(**values), FIND_CAUSE)]
-    return list(_notes(args, facts, service))
+        states = facts.units.by_node.get(args.node)
+        fix = _start_report.START_ALL.format(node=args.node) if states and states.is_down(PMXCFS) else FIND_CAUSE
+        return [blocker(NO_PMXCFS.format(**values), fix)]
+    if args.unit == "pvescheduler" and not service.is_running and _sends_to_newer_disks(args.node, facts):
+        return [blocker(_MAY_OVERWRITE.format(**values), _START.format(**values))]
+    return [*_sparing.check(args, facts), *_notes(args, facts, service)]
+
+
+def _sends_to_newer_disks(node: NodeName, facts: Facts) -> bool:
+    return any(disk.home == node and disk.due_jobs for disk in facts.views.measures.newer_disks)
 
 
 def _notes(args: Args, facts: Facts, service: Service) -> Iterator[Finding]:
@@ -52,6 +91,8 @@ def _notes(args: Args, facts: Facts, service: Service) -> Iterator[Finding]:
 
 
 def plan(args: Args, facts: Facts) -> tuple[Step, ...]:
+    if args.unit == PMXCFS:
+        return (*_sparing.plan(args, facts), _start_step.restart_pmxcfs(args.node, facts))
     is_hung = facts.is_hung(args)
     step = Step(
         args.node,
@@ -61,11 +102,12 @@ def plan(args: Args, facts: Facts) -> tuple[Step, ...]:
         timeout_s=script.HUNG_TIMEOUT_S if is_hung else script.TIMEOUT_S,
         key_commands=script.key_commands(args.unit, is_hung=is_hung),
     )
-    return (step,)
+    return (*_sparing.plan(args, facts), step)
 
 
 def preconditions(args: Args, facts: Facts) -> dict[str, Json]:
-    return facts.identity.by_node[args.node].preconditions(args.node)
+    identity = facts.identity.by_node[args.node].preconditions(args.node)
+    return {**identity, "units": [PMXCFS]} if args.unit == PMXCFS else identity
 
 
 SUMMARY = Text("Restart {unit} on {node}")
@@ -78,11 +120,22 @@ OTHER_HOST = Text(
     "The host at the address of {node} is named {host}. Check the nodes in config.toml", code="daemon.other-host"
 )
 NOT_INSTALLED = Text("{unit} is not installed on {node}", code="daemon.not-installed")
-MASKED = Text("{unit} is masked on {node}: systemd will not start it", code="daemon.masked")
+MASKED = _selection.MASKED
 UNMASK = Text("On {node}: systemctl unmask {unit}; systemctl enable --now {unit}")
-CHANGING = Text("systemd is already starting or stopping {unit} on {node}. Try again later", code="daemon.changing")
+CHANGING = _selection.CHANGING
 NO_PMXCFS = Text("/etc/pve is not available on {node}, and {unit} cannot work without it", code="daemon.no-pmxcfs")
-FIND_CAUSE = Text("Find the cause: /pve-cluster diagnose")
+FIND_CAUSE = _rejoin.DIAGNOSE
+_NO_SUCH_NODE = Text("This cluster has no node “{node}”. Nodes: {known}", code="daemon.no-such-node")
+_SHUTS_DOWN = Text("{node} is shutting down", code="daemon.node-shuts-down")
+_NOT_RUNNING = Text("{unit} is not running on {node}", code="daemon.not-running")
+_START = Text("Start it instead: /pve-cluster daemon start {unit} --node {node}")
+_ONLY_STARTED = Text(
+    "{unit} is running on {node}. The bot can start it, but not restart it", code="daemon.only-started"
+)
+_MAY_OVERWRITE = Text(
+    "{unit} on {node} would resume replication that can overwrite newer disks. That needs further checks and an approval",
+    code="daemon.may-overwrite",
+)
 LAST_ERROR = Text("{unit} last failed with “{line}”. It may fail again", code="daemon.last-error")
 RELOADS = Text("{unit} is running, so it is reloaded. Its running tasks and consoles continue", code="daemon.reloads")
 JOBS_RESUME = Text("Scheduled backups and replication resume on {node}", code="daemon.jobs-resume")

@@ -1,0 +1,83 @@
+"""Decide whether a running pve-cluster may be restarted."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+
+from bot.actions.daemon._rejoin import DIAGNOSE, DISARM, check_rejoin
+from bot.actions.daemon.facts import IS_PMXCFS, Facts
+from bot.cluster.host._cluster_units import LRM, RRDCACHED
+from bot.cluster.host.services import PMXCFS
+from bot.core.action import Finding, Severity, blocker
+from bot.core.i18n import Text
+from bot.core.names import NodeName
+
+
+def check_restart(node: NodeName, facts: Facts) -> list[Finding]:
+    if refusal := next(_refusals(node, facts), None):
+        return [refusal]
+    return [*check_rejoin(node, [PMXCFS], facts), Finding(Severity.WARNING, _INTERRUPTS.format(node=node))]
+
+
+def _refusals(node: NodeName, facts: Facts) -> Iterator[Finding]:
+    """Yield the reasons against a restart, the most helpful first."""
+    if not _is_broken(node, facts):
+        yield blocker(IS_PMXCFS)
+    rrdcached = facts.units.by_node[node].by_name.get(RRDCACHED)
+    if facts.pmxcfs_hangs(node) and rrdcached and (rrdcached.load, rrdcached.active) == ("loaded", "inactive"):
+        yield blocker(_WAITS_FOR_RRDCACHED.format(node=node), _START_RRDCACHED.format(node=node))
+    if _waits_for_absent_node(node, facts):
+        yield blocker(_WAITS_FOR_NODE.format(node=node), DIAGNOSE)
+    if why := facts.jobs.errors.get(node):
+        yield blocker(_WATCHDOG_UNKNOWN.format(node=node, why=why), DIAGNOSE)
+    if facts.may_hold_watchdog(node):
+        yield blocker(_ARMED.format(node=node), DISARM if facts.has_pmxcfs(node) else _AWAIT_RESET.format(node=node))
+    # SIGTERM can wake pmxcfs for long enough that a waiting LRM gets its lock.
+    if facts.ha.any and node in facts.ha.any.armed and facts.units.by_node[node].runs(LRM):
+        yield blocker(_MAY_ARM.format(node=node), DISARM)
+
+
+def _is_broken(node: NodeName, facts: Facts) -> bool:
+    if not facts.has_pmxcfs(node):
+        return True
+    view = facts.views.by_node.get(node)
+    if view and view.quorate and not facts.members.by_node[node].quorate:
+        return True
+    log = facts.pmxcfs_log.by_node.get(node)
+    if log is None:
+        return False
+    return bool(log.write_failure or log.unfinished_sync or (view and log.errors))
+
+
+def _waits_for_absent_node(node: NodeName, facts: Facts) -> bool:
+    log = facts.pmxcfs_log.by_node.get(node)
+    view = facts.views.by_node.get(node)
+    sync = log.unfinished_sync if log else None
+    return bool(sync and view and sync.member_ids - view.member_ids)
+
+
+_INTERRUPTS = Text(
+    "/etc/pve is unavailable on {node} during the restart. Guests keep running, but logins, backups and migrations "
+    "there can fail",
+    code="daemon.pmxcfs-interrupts",
+)
+_WAITS_FOR_RRDCACHED = Text(
+    "rrdcached is stopped on {node}, and pmxcfs can hang on its socket", code="daemon.pmxcfs-needs-rrdcached"
+)
+_START_RRDCACHED = Text("Start it first: /pve-cluster daemon start rrdcached --node {node}")
+_WAITS_FOR_NODE = Text(
+    "pmxcfs on {node} waits for a node that has left the membership. Restarting pve-cluster does not end that",
+    code="daemon.pmxcfs-waits-for-node",
+)
+_WATCHDOG_UNKNOWN = Text("Cannot tell whether HA holds the watchdog on {node}: {why}", code="daemon.watchdog-unknown")
+_ARMED = Text(
+    "HA holds the watchdog on {node}, so the node could be fenced during a restart of pve-cluster",
+    code="daemon.watchdog-armed",
+)
+_AWAIT_RESET = Text(
+    "Unless /etc/pve answers again, {node} resets within about a minute and HA recovers its guests: /pve-cluster ha status"
+)
+_MAY_ARM = Text(
+    "{node} has active HA resources, so HA could arm its watchdog during a restart of pve-cluster",
+    code="daemon.watchdog-may-arm",
+)

@@ -1,0 +1,55 @@
+"""The programs that share a daemon's control group, so that systemd would end them along with it."""
+
+from __future__ import annotations
+
+import re
+from dataclasses import dataclass
+from typing import Self
+
+from bot.cluster.host.services import RESTARTABLE
+from bot.core.action import CommandResult, ParseError
+
+# Unlike a command line, a name can be read from a process that hangs on a file system.
+_SCRIPT = """pids=$(cat "/sys/fs/cgroup/system.slice/$1.service/cgroup.procs") || exit
+for pid in $pids; do
+  process=$(ps -o pid= -o ppid= -o comm= -p "$pid") || continue
+  echo "$(find "/proc/$pid/fd" -lname /dev/fuse 2>/dev/null | wc -l) $process"
+done"""
+_LINE = re.compile(r"(?P<fuse>\d+) +(?P<pid>\d+) +(?P<parent>\d+) ?(?P<name>.*)")
+_OWN_NAMES = (*RESTARTABLE, "pmxcfs", "task UPID:")
+
+
+@dataclass(frozen=True)
+class Bystander:
+    pid: int
+    name: str
+    serves_mount: bool = False
+
+
+@dataclass(frozen=True)
+class Bystanders:
+    """The processes that have detached from the daemon or serve a FUSE mount. Its workers and helpers are not listed."""
+
+    processes: tuple[Bystander, ...] = ()
+
+    @staticmethod
+    def argv(unit: str) -> tuple[str, ...]:
+        return ("sh", "-c", _SCRIPT, "unit-processes", unit)
+
+    @classmethod
+    def parse(cls, output: CommandResult) -> Self:
+        if output.exit != 0 or output.truncated or not output.stdout:
+            raise ParseError(f"exit {output.exit}: {output.stderr.strip()[:200]!r}")
+        rows = {}
+        for number, line in enumerate(output.stdout.splitlines(), 1):
+            row = _LINE.fullmatch(line)
+            if row is None:
+                raise ParseError(f"line {number}: {line[:200]!r}")
+            rows[int(row["pid"])] = row
+        processes = []
+        for pid, row in sorted(rows.items()):
+            serves_mount = row["fuse"] != "0"
+            is_detached = int(row["parent"]) not in rows
+            if (serves_mount or is_detached) and not row["name"].startswith(_OWN_NAMES):
+                processes.append(Bystander(pid, row["name"], serves_mount))
+        return cls(tuple(processes))

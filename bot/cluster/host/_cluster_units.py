@@ -1,0 +1,83 @@
+"""The units that `daemon start` starts: their order, their dependencies and their state.
+
+The order follows `After=` in the unit files of pve-cluster 9.1.6, pve-manager 9.2.11 and pve-ha-manager 5.2.0.
+"""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+from typing import ClassVar, Self
+
+from bot.cluster.host.services import CRM, PMXCFS, PVESTATD, WATCHDOG_MUX, RestartableDaemons
+from bot.core.action import CommandResult, ParseError
+
+RRDCACHED = "rrdcached"
+QDEVICE = "corosync-qdevice"
+FIREWALL = "pve-firewall"
+LRM = "pve-ha-lrm"
+SCHEDULER = "pvescheduler"
+GUESTS = "pve-guests"  # RefuseManualStart=true
+
+NEEDS: dict[str, tuple[str, ...]] = {
+    RRDCACHED: (),
+    PMXCFS: (),
+    QDEVICE: (),
+    WATCHDOG_MUX: (),
+    FIREWALL: (PMXCFS,),
+    PVESTATD: (PMXCFS,),
+    "pvedaemon": (PMXCFS,),
+    "pveproxy": (PMXCFS,),
+    "spiceproxy": (PMXCFS,),
+    CRM: (PMXCFS, WATCHDOG_MUX),
+    LRM: (PMXCFS, WATCHDOG_MUX),
+    SCHEDULER: (PMXCFS,),
+}
+"""Each unit in starting order, with those without which it cannot work."""
+STARTABLE = tuple(NEEDS)
+WANTS = {
+    PMXCFS: (RRDCACHED,),
+    "pveproxy": ("pvedaemon",),
+    "spiceproxy": ("pveproxy",),
+    CRM: ("pvedaemon",),
+    LRM: ("pvedaemon", CRM),
+}
+"""The further units that systemd would start along with each, apart from corosync."""
+
+
+@dataclass(frozen=True)
+class ClusterUnits(RestartableDaemons):
+    """The installed units among `STARTABLE`, and pve-guests."""
+
+    ARGV: ClassVar[tuple[str, ...]] = (
+        *RestartableDaemons.ARGV[:3],
+        *(f"{unit}.service" for unit in (*STARTABLE, GUESTS)),
+    )
+
+    def runs(self, unit: str) -> bool:
+        return unit in self.by_name and self.by_name[unit].is_running
+
+    def is_down(self, unit: str) -> bool:
+        return unit in self.by_name and not self.runs(unit)
+
+    def has_failed(self, unit: str) -> bool:
+        return unit in self.by_name and self.by_name[unit].failed
+
+
+@dataclass(frozen=True)
+class StrayFiles:
+    """The names in /etc/pve, on the root file system. pmxcfs refuses to mount over any."""
+
+    ARGV: ClassVar[tuple[str, ...]] = (
+        "sh",
+        "-c",
+        "grep -q ' /etc/pve ' /proc/mounts || ls -Aq /etc/pve",
+        "stray-files",
+    )
+
+    names: tuple[str, ...] = ()
+
+    @classmethod
+    def parse(cls, output: CommandResult) -> Self:
+        if output.exit != 0 and "No such file or directory" not in output.stderr:
+            raise ParseError(f"exit {output.exit}: {output.stderr.strip()[:200]!r}")
+        return cls(tuple(output.stdout.splitlines()))
