@@ -8,6 +8,7 @@ from collections.abc import Callable, Sequence
 from concurrent.futures import Future, wait
 from dataclasses import dataclass
 
+from bot.connectors.ssh._pmxcfs_gate import SkippedReadError
 from bot.core.action import CommandResult, NodeUnreachableError, RemoteCommand
 from bot.core.i18n import Text
 
@@ -28,6 +29,8 @@ class _Entry:
         if not self.answer.done():
             return False
         result = None if self.answer.exception() else self.answer.result()
+        if isinstance(result, SkippedReadError):  # costs nothing to repeat, and the node may have recovered
+            return True
         is_good = isinstance(result, CommandResult) and result.exit == 0
         return now - self.started >= max_age_s * (1 if is_good else RETRY_FRACTION)
 

@@ -4,11 +4,12 @@ from __future__ import annotations
 
 import threading
 from collections.abc import Callable, Mapping, Sequence
-from concurrent.futures import CancelledError, Future, ThreadPoolExecutor
+from concurrent.futures import CancelledError, Future, ThreadPoolExecutor, wait
 from functools import partial
 
 from bot.connectors.ssh import messages
 from bot.connectors.ssh._heartbeat import ClusterHeartbeat, NodeHeartbeat
+from bot.connectors.ssh._pmxcfs_gate import SUSPECT_AFTER_S, PmxcfsGate
 from bot.connectors.ssh._replacements import Replacements
 from bot.connectors.ssh.batch import PendingRead, unanswered
 from bot.connectors.ssh.batch_protocol import split_batches
@@ -118,6 +119,10 @@ class SshNodes:
         self._clients = {
             node: NodeClient(node, login, self._router.route(login), now_us) for node, login in all_logins.items()
         }
+        self._gates = {
+            node: PmxcfsGate(node, client.login, client.start_reads, client.connection)
+            for node, client in self._clients.items()
+        }
         self._closing = threading.Event()
         self._sweeper: threading.Thread | None = None
         self._lock = threading.Lock()
@@ -128,7 +133,12 @@ class SshNodes:
 
     def ask(self, calls: Sequence[RemoteCommand]) -> list[CommandResult | NodeUnreachableError]:
         """Run the commands concurrently and return their results in order. Node errors are returned, not raised."""
-        return [answer.result() for answer in self.submit(calls)]
+        answers = self.submit(calls)
+        if wait(answers, SUSPECT_AFTER_S).not_done:
+            pending = [call for call, answer in zip(calls, answers, strict=True) if not answer.done()]
+            for node, gate in self._gates.items():
+                gate.suspect([call for call in pending if call.node == node])
+        return [answer.result() for answer in answers]
 
     def submit(self, calls: Sequence[RemoteCommand]) -> list[Future[CommandResult | NodeUnreachableError]]:
         """Start `calls`, with one exec per node, and return their future answers in the same order."""
@@ -141,7 +151,7 @@ class SshNodes:
             else:
                 read.answer.set_result(_not_configured(read.call.node))
         for node, node_reads in by_node.items():
-            self._clients[node].start_reads(node_reads)
+            self._gates[node].start_reads(node_reads)
         return [read.answer for read in reads]
 
     def heartbeat(self, now_us: Callable[[], int]) -> ClusterHeartbeat:
