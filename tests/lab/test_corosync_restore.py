@@ -12,7 +12,7 @@ from tests.lab.network import connector
 
 # The lab's pmxcfs has no database, so this writes the rows that the bot reads.
 DATABASE = "/var/lib/pve-cluster/config.db"
-WRITE_DATABASE = f"""mkdir -p /var/lib/pve-cluster
+WRITE_DATABASE = f"""rm -f {DATABASE}*
 sqlite3 {DATABASE} "create table tree (parent, name, data); insert into tree values
   (0, 'corosync.conf', readfile('/etc/pve/corosync.conf')), (0, 'pve-root-ca.pem', readfile('/etc/pve/pve-root-ca.pem'))"
 """

@@ -46,7 +46,7 @@ GOOD_PATHS = {
         "corosync",
         "restart",
     ): "test_corosync_service.py::test_rolling_restart_keeps_quorum",
-    ("corosync", "restore"): "test_corosync_restore.py",
+    ("corosync", "restore"): "test_corosync_restore.py::test_node_rejoins",
     ("corosync", "start"): SERVICE,
     ("corosync", "stop"): SERVICE,
     ("create", "create"): "test_create.py::test_a_cluster_of_two_links_is_created_and_taken_away_again",

@@ -64,6 +64,12 @@ def test_node_is_repaired(state):
     assert cluster.blockers(LINE) == ["corosync.restore-nothing-differs"]
 
 
+@pytest.mark.parametrize("stopped", [frozenset(), STOPPED.stopped], ids=["isolated", "stopped"])
+def test_start_with_wrong_key_offers_restore(stopped):
+    response = PatchDay(replace(WRONG_KEY, stopped=stopped)).ask(f"corosync start --node {NODE}")
+    assert offers(response.report.findings) == {LINE}
+
+
 def test_right_files_without_membership_are_no_success():
     assert RESTORE.report(ARGS, gather(), gather(STOPPED)).level is Severity.BAD
 

@@ -187,6 +187,7 @@ def followup_reads(args: Args, facts: RestoreFacts) -> FollowupReads:
     if not comparison.is_possible or args.node not in comparison.conf.nodes or not comparison.paths:
         return {}
     reads = {} if comparison.is_member else dict(start.followup_reads(args, comparison.restored))
+    reads.pop("start_files", None)  # it would show the key that is about to be replaced
     if comparison.needs_secrets and comparison.addresses:
         reads["logins"] = {args.node: SshTrust.argv(comparison.addresses)}
     return reads

@@ -11,7 +11,8 @@ from bot.cluster.changes._return_offers import offer_return
 from bot.cluster.conf.files import config_version
 from bot.cluster.conf.lint.engine import lint
 from bot.cluster.conf.model import CorosyncConf
-from bot.cluster.conf.restore_offer import RESTORE, with_restore_offer
+from bot.cluster.conf.restore_offer import RESTORE, restore_command, with_restore_offer
+from bot.cluster.corosync._fingerprints import Fingerprints
 from bot.cluster.host.reachability import Paths, Port, PortState
 from bot.cluster.operations.boot_check import with_split
 from bot.cluster.operations.corosync_service import checks, messages
@@ -46,6 +47,8 @@ def followup_reads(args: Args, facts: Facts) -> FollowupReads:
     port = _qnetd_port(facts)
     if port and facts.runs(args.node) is False and votes_with_qdevice(facts.views, args.node):
         reads["start_qnetd"] = {args.node: Paths.argv((), (port,))}
+    if not facts.in_ring(args.node) and args.node in facts.identity.by_node and restore_command(args.node, facts.views):
+        reads["start_files"] = dict.fromkeys((args.node, facts.views.lowest_node), Fingerprints.ARGV)
     return reads
 
 
@@ -152,11 +155,12 @@ def check(args: Args, facts: Facts) -> list[Finding]:
         text = _LOST_CONF if node in facts.conf.by_node else NO_CONF
         return [with_restore_offer(blocker(text.format(node=node), JOIN.format(node=node)), node, facts.views)]
     if facts.runs(node):
-        return [blocker(ALREADY_RUNNING.format(node=node), RESTART.format(node=node))]
+        return [*_check_key(node, facts)] or [blocker(ALREADY_RUNNING.format(node=node), RESTART.format(node=node))]
     findings = [
         *checks.check_can_start(node, facts),
         *checks.require_fact(node, facts.local, messages.FACT_FILE),
         *_check_conf_matches(args, facts),
+        *_check_key(node, facts),
         *(found for peer in _possibly_running_peers(args, facts) for found in _require_peer_facts(peer, facts)),
         *checks.check_loaded_conf([peer for peer in facts.ids if peer != node], facts),
         *checks.require_conf_facts(node, facts.change),
@@ -209,6 +213,16 @@ def _check_conf_matches(args: Args, facts: Facts) -> Iterator[Finding]:
         text = OTHER_FILE.format(node=node, own=config_version(local), rest=config_version(other))
         yield with_restore_offer(blocker(text, COPY_CONF), node, facts.views)
     yield from checks.lint_findings(lint(local, node) if local else (), LINT_ERROR)
+
+
+def _check_key(node: NodeName, facts: Facts) -> Iterator[Finding]:
+    """Refuse a key that differs from one that a member is known to use. `corosync -t` reports a missing key."""
+    files = facts.start_files.by_node
+    if node not in files or not files[node].authkey:
+        return
+    for member, reference in files.items():
+        if reference.is_key_loaded and reference.authkey != files[node].authkey:
+            yield with_restore_offer(blocker(_OTHER_KEY.format(node=node, member=member)), node, facts.views)
 
 
 def _local_confs(nodes: set[NodeName], facts: Facts) -> Iterator[str]:
@@ -303,6 +317,7 @@ _LOST_CONF = Text("{node} has no /etc/corosync/corosync.conf: corosync cannot st
 OTHER_CLUSTER = Text(
     "{node} is configured for cluster {own}, but the other nodes are in {rest}", code="corosync.start-cluster-mismatch"
 )
+_OTHER_KEY = Text("{node} cannot join: its authkey differs from that of {member}", code="corosync.start-key-mismatch")
 OTHER_FILE = Text(
     "corosync.conf on {node} (version {own}) differs from the cluster's (version {rest}). corosync would "
     "exit, or could hang /etc/pve on all nodes.",

@@ -9,6 +9,7 @@ from functools import cached_property
 from bot.cluster.changes.conf_lock import ConfChange
 from bot.cluster.conf.files import ConfCopies, LocalConf, SharedConf
 from bot.cluster.conf.model import CorosyncConf
+from bot.cluster.corosync._fingerprints import Fingerprints
 from bot.cluster.corosync.cmap import LoadedTotem
 from bot.cluster.corosync.conf_test import ConfTest
 from bot.cluster.corosync.service import CorosyncUnit
@@ -74,6 +75,7 @@ class Facts:
     rival_power: PerNode[BmcState] = field(default=NOT_QUERIED, kw_only=True)
     # Follow-ups of `corosync start`. A subclass's field of the same name would inherit the default, and not be read.
     start_paths: PerNode[Paths] = field(default=NOT_QUERIED, kw_only=True)
+    start_files: PerNode[Fingerprints] = field(default=NOT_QUERIED, kw_only=True)
     start_qnetd: PerNode[Paths] = field(default=NOT_QUERIED, kw_only=True)
     start_replication: PerNode[Replication] = field(default=NOT_QUERIED, kw_only=True)
     start_usage: PerNode[ClusterUsage] = field(default=NOT_QUERIED, kw_only=True)
