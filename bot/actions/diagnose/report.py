@@ -7,6 +7,7 @@ from dataclasses import replace
 
 from bot.cluster.changes.join.messages import NOT_LISTED
 from bot.cluster.health import quorum, registry
+from bot.cluster.health._repairs import offer_repairs
 from bot.cluster.health.absence import explain_absences
 from bot.cluster.health.causes import group_by_cause
 from bot.cluster.health.coverage import check_names, not_checked
@@ -148,7 +149,7 @@ def _inaccessible(facts: Facts) -> list[Finding]:
     outages = pmxcfs_outages(facts.views)
     failures = {**facts.members.errors, **facts.quorum.errors}
     return [
-        *outages.values(),
+        *offer_repairs(facts, outages.values()),
         *(no_answer_finding(node, reason) for node, reason in failures.items() if node not in outages),
     ]
 

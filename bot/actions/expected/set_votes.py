@@ -11,6 +11,7 @@ from bot.cluster.changes import guards, off_proof
 from bot.cluster.changes._way_back import describe_forced_quorum, offer_next_node, warn_of_manual_boot
 from bot.cluster.ha.status import Ha
 from bot.cluster.ha.watchdog import armed_nodes
+from bot.cluster.host._repair_advice import START_PMXCFS_FIRST
 from bot.cluster.node_verdict import NodeState
 from bot.cluster.packages.summaries import abbreviate
 from bot.cluster.parsing.results import worst_severity
@@ -419,7 +420,7 @@ LOWERS = Text(
 CONF_UNREADABLE = Text(
     "Cannot read /etc/pve/corosync.conf on {node}, so the missing nodes are unknown", code="expected.conf-unreadable"
 )
-START_PMXCFS = Text("On {node}: systemctl start pve-cluster, then try again")
+START_PMXCFS = START_PMXCFS_FIRST
 NOT_CONFIGURED = Text(
     "{node} is not in config.toml, so the bot cannot check that it is powered off", code="expected.node-not-configured"
 )

@@ -7,6 +7,7 @@ from typing import Any
 from bot.actions.reset import stale
 from bot.actions.reset.facts import Args, Facts
 from bot.cluster.changes.join import lockout
+from bot.cluster.host._repair_advice import START_PMXCFS_FIRST
 from bot.cluster.host.identity import Identity
 from bot.cluster.placement._newer_disks import warn_of_recorded
 from bot.cluster.quorum.views import ClusterViews
@@ -269,7 +270,7 @@ STALE_STORAGES = Text(
 )
 AWAIT_RECOVERY = Text("Wait until the quorate cluster has recovered them on another node: /pve-cluster ha status")
 NO_PMXCFS = Text("/etc/pve is not mounted on {node}, so its guests cannot be listed", code="reset.pmxcfs-not-mounted")
-START_PMXCFS = Text("On {node}: systemctl start pve-cluster, then try again")
+START_PMXCFS = START_PMXCFS_FIRST
 SHARED = Text("{node} has shared storage mounted: {mounts}", code="reset.shared-storage-mounted")
 DETACH = Text(
     "Two clusters sharing a storage can destroy each other's disks. Remove {node} from the storage's node "

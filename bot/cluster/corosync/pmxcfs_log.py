@@ -28,7 +28,7 @@ _SYNC_BEGUN = re.compile(r"\[dcdb\] notice: starting data synch?ronisation")
 _SYNC_MEMBERS = "[dcdb] notice: members: "
 _SYNC_ENDED = re.compile(
     r"\[dcdb\] \w+: (?:all data is up to date|start cluster connection|leaving CPG group|cpg_dispatch failed)"
-    r"|teardown filesystem|Main process exited"
+    r"|data verification successful|teardown filesystem|Main process exited"
 )
 
 
@@ -102,17 +102,13 @@ PMXCFS_MESSAGES: tuple[KnownMessage, ...] = (
         r"database or disk is full|No space left on device|disk I/O error|Read-only file system|readonly database",
         Severity.BAD,
         Text("the disk that holds its database is full, read-only or failing"),
-        Text(
-            "Check for free space and disk errors (df /; df -i /; journalctl -k), then run systemctl restart pve-cluster"
-        ),
+        Text("Check for free space and disk errors (df /; df -i /; journalctl -k)"),
     ),
     define_message(
         r"mountpoint is not empty|fuse_mount error: File exists",
         Severity.BAD,
         Text("the mount point /etc/pve is not empty"),
-        Text(
-            "While pmxcfs is stopped, move the files out of /etc/pve (ls -A /etc/pve), then run systemctl restart pve-cluster"
-        ),
+        Text("While pmxcfs is stopped, move the files out of /etc/pve (ls -A /etc/pve)"),
     ),
     define_message(
         r"database disk image is malformed|unable to open database|memdb_open failed|sqlite3_.* failed",
@@ -120,7 +116,7 @@ PMXCFS_MESSAGES: tuple[KnownMessage, ...] = (
         Text("its database /var/lib/pve-cluster/config.db cannot be read"),
         Text(
             "Back up /var/lib/pve-cluster first. If the other members have quorum and /etc/corosync/corosync.conf exists, "
-            "move config.db* out of that directory and run systemctl restart pve-cluster: pmxcfs resynchronizes from them. "
+            "move config.db* out of that directory: pmxcfs resynchronizes from them. "
             "Otherwise restore config.db from a backup"
         ),
     ),
@@ -128,7 +124,7 @@ PMXCFS_MESSAGES: tuple[KnownMessage, ...] = (
         r"Transport endpoint is not connected|fuse_mount error: Device or resource busy|unable to acquire pmxcfs lock|already running",
         Severity.BAD,
         Text("/etc/pve could not be mounted: an old pmxcfs still holds it"),
-        Text("On the node: systemctl stop pve-cluster; umount -l /etc/pve; systemctl start pve-cluster"),
+        Text("On the node: systemctl stop pve-cluster; umount -l /etc/pve"),
     ),
 )
 

@@ -7,6 +7,7 @@ from collections.abc import Set as AbstractSet
 from dataclasses import dataclass, field, replace
 
 from bot.cluster.health.evidence import ORDER, evidence_of, rank_findings, with_evidence, without_evidence
+from bot.cluster.host._repair_advice import START_PREFIX
 from bot.core.action import Finding, Severity, Subject
 from bot.core.i18n import Text, join_texts
 
@@ -117,7 +118,9 @@ RULES = (
     CauseRule({"pmxcfs.not-mounted"}, _NAME),
     CauseRule(_PMXCFS_DOWN, {"conf.shared-copy-missing", "cert.not-served", *_STALE}),
     CauseRule({*_DISK_FULL, "pmxcfs.write-failed"}, {"pmxcfs.read-only", *_STALE}),
-    CauseRule(_DISK_FULL, {"pmxcfs.not-mounted", "pmxcfs.write-failed"}),
+    CauseRule(_DISK_FULL, {"pmxcfs.not-mounted", "pmxcfs.write-failed", "pmxcfs.unresponsive"}),
+    CauseRule({"pmxcfs.sync-stuck"}, {"pmxcfs.unresponsive", "pmxcfs.read-only", *_STALE, *_NO_MASTER}),
+    CauseRule({"node.renamed"}, _STALE),
     CauseRule({"service.not-running:watchdog-mux"}, {*_HA_DAEMONS, *_STALE_LRM}),
     CauseRule({"service.not-running:watchdog-mux"}, {f"{code}:watchdog-mux" for code in _NO_MASTER}),
     CauseRule(_NO_MASTER, {"service.not-running:pve-ha-crm", "service.not-running:watchdog-mux"}, on_any_node=True),
@@ -126,12 +129,14 @@ RULES = (
     CauseRule(
         {"service.not-running:pveproxy", "service.hung:pveproxy", "service.suspended:pveproxy"}, {"cert.not-served"}
     ),
+    CauseRule({"cert.unusable", "cert.missing"}, {"service.hung:pveproxy", "cert.not-served"}),
     CauseRule({"service.not-running:pvescheduler", "service.suspended:pvescheduler"}, {"replication.overdue"}),
     CauseRule({"storage.zfs-failed"}, {"storage.inactive"}),
     CauseRule({*_STORAGE_FAILED, *_DISK_FULL}, {"guest.io-error"}, level=Severity.BAD),
     CauseRule({"node.clock-ahead", "node.clock-behind"}, {"ceph.warning:MON_CLOCK_SKEW"}),
     CauseRule({"ceph.error", "ceph.warning", "ceph.notice"}, {"ceph.warning", "ceph.notice"}),
 )
+_REPAIRS = (START_PREFIX, "corosync restore ")
 _RESTATEMENTS = {"node.not-a-member", "corosync.stopped", "conf.shared-copy-missing", "corosync.log-error-exit"}
 # Too important for the evidence: these extend the first line of the finding, and its fix.
 CONSEQUENCES = {
@@ -186,8 +191,19 @@ def fold(findings: Iterable[Finding]) -> list[Finding]:
                 owner.symptoms += [symptom.cause, *symptom.symptoms]
                 groups.remove(symptom)
                 causes = [group for group in causes if group is not symptom]
-    groups = _join_nodes(groups)
+    groups = _join_nodes(_join_repairs(groups))
     return [_merge(group.cause, group.symptoms) if group.symptoms else group.cause for group in groups]
+
+
+def _join_repairs(groups: list[_Group]) -> list[_Group]:
+    """Fold the findings that the same repair ends into the first of them."""
+    owners: dict[object, _Group] = {}
+    for group in groups:
+        command = group.cause.command
+        owner = owners.setdefault(command if command.startswith(_REPAIRS) else group, group)
+        if owner is not group:
+            owner.symptoms += [group.cause, *group.symptoms]
+    return [*owners.values()]
 
 
 def _join_nodes(groups: list[_Group]) -> list[_Group]:
@@ -200,7 +216,7 @@ def _join_nodes(groups: list[_Group]) -> list[_Group]:
 
 def _fault(finding: Finding) -> tuple[object, ...] | None:
     """Return what identifies a fault apart from its node and time, or None if the finding must stay by itself."""
-    keeps_command = finding.command and finding.code != "service.not-running"
+    keeps_command = finding.command and (finding.code != "service.not-running" or finding.command.startswith(_REPAIRS))
     if finding.code not in _SHAREABLE or keeps_command or len(finding.subject.nodes) != 1:
         return None
     texts = (without_evidence(finding.text), *evidence_of(finding.text), *filter(None, [finding.fix]))

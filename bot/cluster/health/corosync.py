@@ -73,6 +73,12 @@ def _explain_stopped(facts: Facts, node: NodeName) -> Iterator[Finding]:
     )
 
 
+def has_unreadable_key(facts: Facts, node: NodeName) -> bool:
+    """Return whether corosync's last start failed on its authkey."""
+    log = facts.log.by_node.get(node)
+    return log is not None and any(_BAD_KEY.search(line.text) for line in lines_after(log.lines, STARTING))
+
+
 def _start_obstacle(facts: Facts, node: NodeName, service: Service | None) -> Text | None:
     if service and service.load == "masked":
         return UNMASK

@@ -244,6 +244,7 @@ def declare_per_node(
     grace_s: int = 0,
     applies: Callable[[_T], bool] = lambda _value: True,
     is_conclusive: Callable[[_T], bool] = lambda _value: True,
+    explained_by: Callable[[Sequence[str]], Iterable[str]] = lambda _parts: (),
     **behaviour: Unpack[_Behaviour],
 ) -> Check:
     """Declare a check of one fact per node, which `status` shows. The fact must hold only state or logs.
@@ -275,7 +276,7 @@ def declare_per_node(
         )
 
     behaviour["reads"] = (Read(fact), *behaviour.get("reads", ()))
-    alert = Alert(key or name, {(*NODE, *parts): alerting}, resolved=resolved)
+    alert = Alert(key or name, {(*NODE, *parts): alerting}, resolved=resolved, explained_by=explained_by)
     behaviour["alerts"] = (alert, *behaviour.get("alerts", ()))
     topic = Topic(key or name, label, reads, unknown=unknown)
     return declare(name, run, topic, status=InStatus.ALL, rollout=rollout, **behaviour)

@@ -18,7 +18,7 @@ _RESTARTS = ("guest.died-earlier", "ha.node-fenced", "node.unclean-restart", "no
 _IMPACT = (
     ("quorum.split-brain", "node.removed-returned", "guest.runs-twice"),
     ("quorum.lost", "quorum.blocked", "qdevice.vote-denied"),
-    ("guest.runs-without-config", "ha.config-moved"),
+    ("guest.runs-without-config", "ha.config-moved", "pmxcfs.sync-stuck"),
     ("node.offline", "node.powered-off"),
     (
         "ha.master-",
@@ -70,6 +70,18 @@ def with_evidence(finding: Finding, *evidence: Text) -> Finding:
         what=without_evidence(finding.text), seen=join_texts(lines, "\n• ")
     )
     return replace(finding, text=text.with_code(finding.code))
+
+
+def with_sentence(finding: Finding, *sentences: Text) -> Finding:
+    """Extend the first line, because alerts leave out the evidence."""
+    text = extend_text(without_evidence(finding.text), *sentences)
+    return with_evidence(replace(finding, text=text), *evidence_of(finding.text))
+
+
+def extend_text(text: Text, *sentences: Text) -> Text:
+    """Append sentences. Keep the code and the values, from which the keys of alerts are built."""
+    joined = join_texts((text, *sentences), ". ")
+    return joined.format(**{**text.values, **joined.values}).with_code(text.code)
 
 
 def evidence_of(text: Text) -> tuple[Text, ...]:

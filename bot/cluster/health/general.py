@@ -13,6 +13,7 @@ from bot.cluster.ha.commands import UNPROCESSED, check_commands
 from bot.cluster.ha.config import HaResources
 from bot.cluster.ha.status import Ha, Lrms
 from bot.cluster.health import nodes as node_checks
+from bot.cluster.health._stuck_sync import SYNC_STUCK, check_sync
 from bot.cluster.health.declaration import (
     NODE,
     Alert,
@@ -69,7 +70,8 @@ def check_clocks(facts: Facts) -> Iterator[Finding]:
 
 
 def check_nodes(facts: Facts) -> Iterator[Finding]:
-    return facts.health.findings(facts.resources)
+    yield from check_sync(facts)
+    yield from facts.health.findings(facts.resources)
 
 
 def check_host_keys(facts: Facts) -> Iterator[Finding]:
@@ -233,7 +235,8 @@ def _check_stale_node_dirs(facts: Facts) -> Iterator[Finding]:
     """Report the directories of removed nodes, which the web interface keeps showing."""
     conf, ring = facts.views.file, facts.views.ring
     dirs = next((found for node, found in facts.folders.by_node.items() if node in ring), None)
-    for name in sorted(dirs.by_node.keys() - conf.nodes.keys()) if dirs and conf else ():
+    in_use = {members.me for node, members in facts.members.by_node.items() if node in ring}
+    for name in sorted(dirs.by_node.keys() - conf.nodes.keys() - in_use) if dirs and conf else ():
         yield Finding(Severity.WARNING, STALE_NODE_DIR.format(name=name), command=_cleanup_command(facts, name))
 
 
@@ -371,6 +374,12 @@ NODES_CHECK = declare(
             {NODE: (node_checks.WRITE_FAILED, node_checks.PMXCFS_ERROR)},
             topic="pmxcfs",
             resolved=Text("The recent log of pmxcfs on {node} shows no unresolved error"),
+        ),
+        Alert(
+            "pmxcfs-sync",
+            {(): (SYNC_STUCK,)},
+            topic="pmxcfs",
+            resolved=Text("pmxcfs is no longer waiting for a synchronization"),
         ),
         Alert(
             "daemons",

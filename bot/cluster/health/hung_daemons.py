@@ -76,6 +76,7 @@ CHECK = declare_per_node(
     resolved=Text("{unit} on {node} is no longer hung"),
     key="hung",
     parts=("unit",),
+    explained_by=lambda parts: [f"web-certificate {parts[0]}"] if parts[1] == "pveproxy" else [],
     # A restart must not resolve the alert before the daemon has answered.
     is_conclusive=lambda probe: not any(map(_is_starting, probe.by_name.values())),
     rollout=InRollout.WAIT,

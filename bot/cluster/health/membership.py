@@ -122,6 +122,7 @@ CHECK = declare(
             "files",
             {NODE: _PMXCFS_FINDINGS},
             unknown=lambda facts: {*facts.quorum.errors, *facts.members.errors},
+            explained_by=lambda _parts: ["pmxcfs-sync"],
             is_severe=True,
             resolved=Text("No fault of /etc/pve is found on {node}"),
         ),

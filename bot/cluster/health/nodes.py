@@ -184,19 +184,21 @@ INODES_FULL = Text(
 INODES_LOW = Text("The root disk of {node} is low on inodes ({free} of {total} free)", code="disk.inodes-low")
 FREE_INODES = Text(
     "Delete unneeded files on {node}; du -x --inodes --max-depth=3 / | sort -n shows where most files are. "
-    "If /etc/pve is not writable afterwards: systemctl restart pve-cluster"
+    "If /etc/pve is not writable afterwards, `/pve-cluster status` offers to restart pmxcfs"
 )
 WITH_LOG = Text("{finding}. pmxcfs cannot write: “{line}”")
 FREE = Text("Free space on {node}. To find large directories: du -xh --max-depth=3 / | sort -h")
 FREE_AND_RESTART = Text(
-    "Free space on {node}, then run systemctl restart pve-cluster: after one failed write, pmxcfs rejects all writes"
+    "Free space on {node}. After one failed write, pmxcfs rejects all writes: `/pve-cluster status` then offers its "
+    "repair (in a shell: systemctl restart pve-cluster)"
 )
 WRITE_FAILED = Text(
     "pmxcfs on {node} could not write its database and rejects all writes until it is restarted: “{line}”",
     code="pmxcfs.write-failed",
 )
 CHECK_DISK = Text(
-    "On {node}, check for free space and disk errors (df /; df -i /; journalctl -k), then run systemctl restart pve-cluster"
+    "On {node}, check for free space and disk errors (df /; df -i /; journalctl -k), then run "
+    "`/pve-cluster daemon restart pve-cluster --node {node}` (in a shell: systemctl restart pve-cluster)"
 )
 PMXCFS_ERROR = Text(
     "pmxcfs on {node} logged a critical error and no recovery since: “{line}”", code="pmxcfs.critical-error"
@@ -224,7 +226,8 @@ REPAIR_WATCHDOG = Text(
     "WATCHDOG_MODULE in /etc/default/pve-ha-manager. Then: systemctl start watchdog-mux pve-ha-crm pve-ha-lrm"
 )
 RESTART_PVESTATD = Text(
-    "{only}On {node}: systemctl restart pvestatd. If it stalls again, look for a storage that hangs: pvesm status"
+    "{only}On {node}: systemctl restart pvestatd. If it stalls again, check journalctl -u pvestatd, and look for a "
+    "storage that hangs: pvesm status"
 ).format(only="")
 NO_STATUS = Text("the web interface shows old values, then a grey question mark. Guests keep running")
 NO_HA = Text("HA cannot manage guests there")

@@ -7,11 +7,12 @@ from collections.abc import Iterator
 from bot.cluster.corosync import pmxcfs_log
 from bot.cluster.health.evidence import log_evidence, unit_evidence, with_evidence
 from bot.cluster.health.facts import Facts
+from bot.cluster.host._repair_advice import THEN_START_UNITS
 from bot.cluster.host.name_repair import fix_hosts
 from bot.cluster.host.services import PMXCFS
 from bot.cluster.quorum.views import NO_PMXCFS, START_PMXCFS
 from bot.core.action import Finding, Severity, Subject
-from bot.core.i18n import Text, join_texts
+from bot.core.i18n import Text
 from bot.core.names import NodeName
 
 
@@ -30,12 +31,6 @@ def explain_outage(facts: Facts, node: NodeName) -> Iterator[Finding]:
     if cause:
         known, line = cause
         evidence.append(log_evidence(node, line, known.meaning))
-        fix = known.fix
-    name = facts.own_name.by_node.get(node)
-    if name and name.address is None:  # pmxcfs resolves the name before it does anything else
-        fix = join_texts((hosts_fix(facts, node), THEN_START), ". ")
-    if facts.causes.is_disabled(node, PMXCFS):
-        fix = join_texts((fix, ALSO_ENABLE.format(node=node, unit=PMXCFS)), ". ")
     yield with_evidence(Finding(Severity.BAD, NO_PMXCFS.format(node=node), fix, subject=Subject((node,))), *evidence)
 
 
@@ -46,4 +41,4 @@ def hosts_fix(facts: Facts, node: NodeName) -> Text:
 
 
 ALSO_ENABLE = Text("{unit} is also disabled, so it does not start at boot. On {node}: systemctl enable {unit}")
-THEN_START = Text("Then run systemctl restart pve-cluster")
+THEN_START = THEN_START_UNITS.format(units=PMXCFS)

@@ -34,6 +34,7 @@ from bot.cluster.health import (
     time_sync,
     units,
 )
+from bot.cluster.health._repairs import offer_repairs
 from bot.cluster.health.facts import Facts
 from bot.cluster.health.reads import Reads
 from bot.core.action import Finding
@@ -93,7 +94,7 @@ def all_except(*names: str) -> tuple[Check, ...]:
 
 def run(checks: Iterable[Check], facts: Facts) -> list[Finding]:
     findings = [finding for check in checks for finding in check.run(facts)]
-    return units.merge_unit_faults(facts, findings)
+    return units.merge_unit_faults(facts, offer_repairs(facts, findings))
 
 
 def topics_of(checks: Iterable[Check]) -> tuple[str, ...]:

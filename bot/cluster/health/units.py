@@ -11,16 +11,17 @@ from collections.abc import Iterator, Sequence
 from dataclasses import replace
 
 from bot.cluster.health._needless_units import is_destroyed_osd, is_leftover_import, is_needless_import
+from bot.cluster.health._service_repairs import RRDCACHED
 from bot.cluster.health._unit_effects import alert_keys_of_effects, find_effect
 from bot.cluster.health.declaration import Alert, InRollout, InStatus, Read, Topic, declare, unread
-from bot.cluster.health.evidence import evidence_of, with_evidence, without_evidence
+from bot.cluster.health.evidence import evidence_of, extend_text, with_sentence, without_evidence
 from bot.cluster.health.facts import Facts
 from bot.cluster.host.services import COROSYNC, DAEMONS, HA_UNITS, PMXCFS
 from bot.cluster.host.unit_faults import UnitFault, UnitFaults
 from bot.cluster.packages.summaries import abbreviate
 from bot.core.action import Finding, Severity, Subject
 from bot.core.ages import format_age
-from bot.core.i18n import Text, join_texts
+from bot.core.i18n import Text
 from bot.core.names import NodeName
 from bot.core.units import SECOND_US
 
@@ -57,9 +58,16 @@ def _check(facts: Facts) -> Iterator[Finding]:
                 yield Finding(Severity.WARNING, _describe(facts, node, fault), _fix(node, fault), subject=subject)
             elif fault.has_failed and fault.name not in HA_UNITS:
                 minor.append(fault.name)
+        if _is_rrdcached_stopped(units):
+            yield Finding(Severity.WARNING, _STOPPED.format(node=node, unit=RRDCACHED), subject=subject)
         if minor:
             text = _OTHERS.format(node=node, n=len(minor), units=abbreviate(sorted(minor), _MAX_NAMED))
             yield Finding(Severity.NOTE, text, _fix_leftovers(facts, node, units), subject=subject)
+
+
+def _is_rrdcached_stopped(units: UnitFaults) -> bool:
+    """Other units may be stopped on purpose, but pmxcfs uses this one."""
+    return RRDCACHED in units.stopped and all(fault.name != RRDCACHED for fault in units.faults)
 
 
 def _is_consequence(facts: Facts, node: NodeName, fault: UnitFault) -> bool:
@@ -108,14 +116,8 @@ def _describe(facts: Facts, node: NodeName, fault: UnitFault) -> Text:
         text = _DROPPED.format(line=fault.quote) if fault.quote else _NOT_STARTED
     text = text.format(node=node, unit=fault.name)
     if waiting := [other.name for other in units.faults if _holds_up(fault, other)]:
-        return _extend(text, _HELD_UP.format(units=abbreviate(waiting, _MAX_NAMED)))
+        return extend_text(text, _HELD_UP.format(units=abbreviate(waiting, _MAX_NAMED)))
     return text
-
-
-def _extend(text: Text, *sentences: Text) -> Text:
-    """Keep the code and the values, from which the keys of alerts are built."""
-    joined = join_texts((text, *sentences), ". ")
-    return joined.format(**{**text.values, **joined.values}).with_code(text.code)
 
 
 def _fix(node: NodeName, fault: UnitFault) -> Text:
@@ -123,7 +125,7 @@ def _fix(node: NodeName, fault: UnitFault) -> Text:
     only_at_boot = fault.refuses_manual_start or fault.name == _GUESTS
     if fault.is_in_cycle:
         advice = [_REMOVE_CYCLE_BEFORE_BOOT if only_at_boot else _REMOVE_CYCLE]
-    elif _has_bad_certificate_store(fault):
+    elif has_bad_certificate_store(fault):
         advice = [_REPLACE_STORE]
     elif not fault.has_failed:
         advice = [_CHECK_DEPENDENCIES]
@@ -133,7 +135,7 @@ def _fix(node: NodeName, fault: UnitFault) -> Text:
         advice.append(_START_GUESTS)
     elif fault.has_failed and fault.is_enabled and _OPTIONAL.fullmatch(fault.name):
         advice.append(_DISABLE)
-    return _extend(*(sentence.format(node=node, unit=shlex.quote(fault.name)) for sentence in advice))
+    return extend_text(*(sentence.format(node=node, unit=shlex.quote(fault.name)) for sentence in advice))
 
 
 def _fix_leftovers(facts: Facts, node: NodeName, units: UnitFaults) -> Text | None:
@@ -141,7 +143,7 @@ def _fix_leftovers(facts: Facts, node: NodeName, units: UnitFaults) -> Text | No
     return _DISABLE_IMPORTS.format(node=node, n=len(names), units=shlex.join(names)) if names else None
 
 
-def _has_bad_certificate_store(fault: UnitFault) -> bool:
+def has_bad_certificate_store(fault: UnitFault) -> bool:
     return fault.name == _QDEVICE and _BAD_CERTIFICATE_STORE in fault.quote
 
 
@@ -168,7 +170,6 @@ def merge_unit_faults(facts: Facts, findings: Sequence[Finding]) -> list[Finding
 
 
 def _with_causes(facts: Facts, effect: Finding, causes: Sequence[_Cause]) -> Finding:
-    """Extend the first line, because alerts leave out the evidence."""
     node, fault = causes[0]
     text = without_evidence(effect.text)
     evidence = evidence_of(effect.text)
@@ -178,14 +179,16 @@ def _with_causes(facts: Facts, effect: Finding, causes: Sequence[_Cause]) -> Fin
     sentences = [_describe(facts, *cause) for cause in causes[:_MAX_QUOTED]]
     if rest := [f"{other.name} ({host})" for host, other in causes[_MAX_QUOTED:]]:
         sentences.append(_ALSO_DOWN.format(units=abbreviate(rest, _MAX_NAMED)))
-    effect = with_evidence(replace(effect, text=_extend(text, *sentences)), *evidence)
-    if _has_bad_certificate_store(fault) or effect.fix is None:
+    effect = with_sentence(effect, *sentences)
+    if effect.command.startswith("corosync restore "):
+        return effect
+    if has_bad_certificate_store(fault) or effect.fix is None:
         return replace(effect, fix=_fix(node, fault), command="")
     if not fault.has_failed:
-        return replace(effect, fix=_extend(effect.fix, _fix(node, fault)))
+        return replace(effect, fix=extend_text(effect.fix, _fix(node, fault)))
     if re.search("journalctl|systemctl status", effect.fix.render("en")):
         return effect
-    return replace(effect, fix=_extend(effect.fix, _SEE_LOG.format(node=node, unit=shlex.quote(fault.name))))
+    return replace(effect, fix=extend_text(effect.fix, _SEE_LOG.format(node=node, unit=shlex.quote(fault.name))))
 
 
 def _unknown(facts: Facts) -> Iterator[str]:
@@ -204,6 +207,7 @@ _FAILED = Text("{unit} has failed on {node} ({result})", code="unit.failed")
 _FAILED_WITH = Text("{unit} failed on {node} {age}: “{line}”").with_code(_FAILED.code)
 _NOT_STARTED = Text("{unit} is enabled on {node}, but has not started since the boot", code="unit.not-started")
 _DROPPED = Text("systemd did not start {unit} on {node}: “{line}”").with_code(_NOT_STARTED.code)
+_STOPPED = Text("{unit} is stopped on {node}, although pmxcfs uses it to store usage graphs", code="unit.stopped")
 _OTHERS = Text("Failed systemd {n:unit|units} on {node}: {units}", code="unit.others-failed")
 _HELD_UP = Text("Not started as a result: {units}")
 _ALSO_DOWN = Text("Also not running: {units}")
@@ -249,7 +253,7 @@ CHECK = declare(
     alerts=(
         Alert(
             "units",
-            {("node", "unit"): (_FAILED, _NOT_STARTED)},
+            {("node", "unit"): (_FAILED, _NOT_STARTED, _STOPPED)},
             explained_by=lambda parts: alert_keys_of_effects(*parts),
             resolved=Text("{unit} on {node} is no longer reported as failed or not started"),
         ),

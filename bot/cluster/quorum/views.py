@@ -10,6 +10,7 @@ from typing import Any
 
 from bot.cluster.conf.files import LocalConf
 from bot.cluster.conf.model import CorosyncConf, newest_conf
+from bot.cluster.host._repair_advice import FIND_PMXCFS_REPAIR, RESTART_IF_READ_ONLY
 from bot.cluster.measures import NO_MEASURES, ForcedQuorum, OpenMeasures
 from bot.cluster.node_verdict import OVER_API, NodeVerdict
 from bot.cluster.pve.api_status import ApiStatus
@@ -483,11 +484,9 @@ STOP_GUESTS = Text("Choose one side, stop the guests on the other, then power it
 NO_PMXCFS = Text(
     "The cluster file system (pmxcfs) is not running on {node}: /etc/pve is not mounted", code="pmxcfs.not-mounted"
 )
-START_PMXCFS = Text("On {node}: systemctl status pve-cluster, then start it")
+START_PMXCFS = FIND_PMXCFS_REPAIR
 READ_ONLY = Text("/etc/pve is read-only on {node}, although corosync is quorate", code="pmxcfs.read-only")
-WAIT_FOR_PMXCFS = Text(
-    "This is normal for about 10 s after startup. If it persists: systemctl restart pve-cluster on {node}"
-)
+WAIT_FOR_PMXCFS = RESTART_IF_READ_ONLY
 DISAGREE = Text("The nodes do not agree on {what}: {views}", code="quorum.nodes-disagree")
 QUORATE = Text("whether there is quorum")
 EXPECTED = Text("the expected votes")
@@ -505,7 +504,7 @@ PMXCFS_HANGS = Text(
     "The cluster file system (pmxcfs) hangs on {node}: reads of /etc/pve time out while other commands work",
     code="pmxcfs.unresponsive",
 )
-RESTART_PMXCFS = Text("On {node}: journalctl -u pve-cluster -u corosync, then systemctl restart pve-cluster")
+RESTART_PMXCFS = FIND_PMXCFS_REPAIR
 PMXCFS_OFFLINE = Text(
     "The cluster file system (pmxcfs) is down on {node}: the node is a corosync member, but offline in the other "
     "nodes' /etc/pve/.members. {why}",

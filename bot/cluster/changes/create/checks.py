@@ -7,6 +7,7 @@ from typing import Any
 
 from bot.cluster.changes.create.facts import Args, Facts, link_addresses, planned_links
 from bot.cluster.host import name_repair
+from bot.cluster.host._repair_advice import START_PMXCFS_FIRST
 from bot.cluster.host.leftovers import KEY
 from bot.cluster.links import preflight
 from bot.cluster.links.args import host_to_enroll, links_from_args
@@ -207,7 +208,7 @@ JOIN_OR_RESET = Text("To add nodes: /pve-cluster join. To separate {node}: /pve-
 RESET_FIRST = Text("To back up and delete them: /pve-cluster reset {node}")
 MOVE_KEY = Text("On {node}, if no cluster needs it any more: mv {key} {key}.old")
 STOP_COROSYNC = Text("On {node}: systemctl stop corosync")
-START_PMXCFS = Text("On {node}: systemctl start pve-cluster, then try again")
+START_PMXCFS = START_PMXCFS_FIRST
 SEE_PMXCFS = Text("Check on {node}: journalctl -u pve-cluster; df /var/lib/pve-cluster")
 BEGIN_WITH_0 = Text("Use --link0 for the first link")
 SET_CLOCK = Text(

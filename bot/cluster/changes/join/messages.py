@@ -5,6 +5,7 @@ from __future__ import annotations
 from typing import Any
 
 from bot.cluster.certs import ca_checks
+from bot.cluster.host._repair_advice import START_PMXCFS_FIRST
 from bot.cluster.links import preflight
 from bot.core.action import Finding, PerNode, blocker
 from bot.core.i18n import Text
@@ -139,7 +140,7 @@ OTHER_NAME = Text(
 MOVE_GUESTS = Text(
     "A node must be empty to join: back up the guests elsewhere, remove them, and restore them afterwards"
 )
-START_PMXCFS = Text("On {node}: systemctl start pve-cluster, then try again")
+START_PMXCFS = START_PMXCFS_FIRST
 RESET = Text("If it is stuck in a cluster, or was removed from one: /pve-cluster reset {node}", code="join.reset-node")
 REMOVE_KEY = Text("Move the leftover key aside. On {node}: mv /etc/corosync/authkey /etc/corosync/authkey.old")
 STOP_COROSYNC = Text("On {node}: systemctl disable --now corosync")

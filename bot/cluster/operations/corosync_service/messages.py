@@ -1,5 +1,6 @@
 """Messages shared by `corosync start`, `stop` and `restart`: fixes, fact names and column titles."""
 
+from bot.cluster.host._repair_advice import RESTART_IF_READ_ONLY
 from bot.core.i18n import Text, verbatim
 from bot.core.names import NodeName
 
@@ -57,6 +58,4 @@ NO_QUORUM = Text(
 PMXCFS_READ_ONLY = Text(
     "/etc/pve is read-only on {node}, although corosync is quorate", code="corosync.restart-pmxcfs-read-only"
 )
-RESTART_PMXCFS = Text(
-    "This is normal for about 10 s after startup. If it persists, run on {node}: systemctl restart pve-cluster"
-)
+RESTART_PMXCFS = RESTART_IF_READ_ONLY

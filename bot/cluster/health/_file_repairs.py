@@ -1,0 +1,90 @@
+"""Decide whether `corosync restore` can repair a node's corosync.conf, authkey or QDevice certificates."""
+
+from __future__ import annotations
+
+from bot.cluster.conf.files import config_version
+from bot.cluster.conf.restore_offer import RESTORE, restore_command
+from bot.cluster.health import link_causes
+from bot.cluster.health._service_repairs import Repair, can_run_repair
+from bot.cluster.health.corosync import has_unreadable_key
+from bot.cluster.health.facts import Facts
+from bot.cluster.health.units import has_bad_certificate_store
+from bot.cluster.host.services import COROSYNC
+from bot.cluster.host.unit_faults import UnitFaults
+from bot.core.i18n import Text
+from bot.core.names import NodeName
+
+
+def restore_corosync(facts: Facts, node: NodeName) -> Repair | None:
+    """Return the repair of a corosync.conf or an authkey that is not the members'."""
+    cause = _conf_fault(facts, node) or _key_fault(facts, node)
+    return _restore(facts, node, cause) if cause else None
+
+
+def restore_certificates(facts: Facts, node: NodeName) -> Repair | None:
+    """Return the repair of a QDevice certificate store, if qnetd accepts that of another member."""
+    log = facts.causes.qdevice_log.by_node.get(node)
+    faults = facts.read(UnitFaults).by_node.get(node, UnitFaults()).faults
+    is_rejected = log is not None and bool(log.dropped)
+    has_source = any(daemon.connected for peer, daemon in facts.daemon.by_node.items() if peer in facts.views.ring)
+    if has_source and (is_rejected or any(map(has_bad_certificate_store, faults))):
+        return _restore(facts, node, _CERTIFICATES)
+    return None
+
+
+def _restore(facts: Facts, node: NodeName, cause: Text) -> Repair | None:
+    command = restore_command(node, facts.views)
+    if not command or not can_run_repair(facts, node):
+        return None
+    if facts.services.by_node[node].by_name[COROSYNC].load != "loaded" or _has_other_history(facts, node):
+        return None
+    return Repair(RESTORE.format(node=node), command, cause.format(node=node))
+
+
+def _has_other_history(facts: Facts, node: NodeName) -> bool:
+    """Return whether the node's /etc/pve is of another cluster, or ahead of the members'."""
+    own = facts.conf.by_node.get(node)
+    members = facts.from_member(facts.conf) or facts.views.file
+    return own is not None and members is not None and (own.name != members.name or own.version > members.version)
+
+
+def _conf_fault(facts: Facts, node: NodeName) -> Text | None:
+    own = facts.local.by_node.get(node)
+    wanted = _members_conf(facts, node)
+    if own is None or wanted is None or own.text == wanted:
+        return None
+    if own.text is None:
+        return _MISSING
+    version = config_version(own.text)
+    current = config_version(wanted)
+    if version is None:
+        return _DAMAGED
+    return _OUTDATED.format(version=version, current=current) if current and version < current else _DIFFERS
+
+
+def _members_conf(facts: Facts, node: NodeName) -> str | None:
+    """Return the file on which the other members agree. Where /etc/pve hangs, their local copy stands in."""
+    peers = facts.views.ring.keys() - {node}
+    shared = {file.text for peer, file in facts.shared.by_node.items() if peer in peers and file.text}
+    texts = shared or {file.text for peer, file in facts.local.by_node.items() if peer in peers and file.text}
+    return texts.pop() if len(texts) == 1 else None
+
+
+def _key_fault(facts: Facts, node: NodeName) -> Text | None:
+    if node not in facts.views.by_node:
+        return _KEY_UNREADABLE if has_unreadable_key(facts, node) else None
+    if facts.views.online(node) or facts.views.file is None:
+        return None
+    for cause in link_causes.find(facts, facts.views.file):
+        if cause.finding.code == link_causes.CRYPTO_MISMATCH.code and node in cause.finding.subject.nodes:
+            return _KEY_DIFFERS
+    return None
+
+
+_MISSING = Text("/etc/corosync/corosync.conf is missing on {node}")
+_DAMAGED = Text("corosync.conf on {node} is damaged")
+_OUTDATED = Text("corosync.conf on {node} is outdated: version {version}, while the cluster has {current}")
+_DIFFERS = Text("corosync.conf on {node} differs from the cluster's")
+_KEY_UNREADABLE = Text("The authkey of {node} is missing or damaged")
+_KEY_DIFFERS = Text("The members cannot decrypt the packets of {node}, so its authkey probably differs")
+_CERTIFICATES = Text("The QDevice certificates of {node} do not work")

@@ -1,0 +1,121 @@
+"""Give each finding the repair of its cause. The facts decide, so all reports and alerts offer the same command."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterable
+from dataclasses import replace
+
+from bot.cluster.health._file_repairs import restore_certificates, restore_corosync
+from bot.cluster.health._service_repairs import QDEVICE, Repair, down_units, restart_pmxcfs, start_pmxcfs, start_unit
+from bot.cluster.health._stuck_sync import check_sync, waiting_nodes
+from bot.cluster.health.evidence import without_evidence
+from bot.cluster.health.facts import Facts
+from bot.cluster.host.services import CRM
+from bot.core.action import Finding
+from bot.core.i18n import Text, join_texts
+from bot.core.names import NodeName
+
+
+def offer_repairs(facts: Facts, findings: Iterable[Finding]) -> list[Finding]:
+    return [_with_repair(facts, finding) for finding in findings]
+
+
+def _with_repair(facts: Facts, finding: Finding) -> Finding:
+    """Offer the repair of the first node that has one. The next report offers that of the next node."""
+    find_repair = _REPAIRS.get(finding.code, _for_file if finding.code.startswith("conf.") else None)
+    if find_repair is None:
+        return finding
+    for node in finding.subject.nodes or facts.views.ids:
+        if repair := find_repair(facts, node, finding):
+            return repair.apply(finding)
+    return finding
+
+
+def _for_unit(facts: Facts, node: NodeName, finding: Finding) -> Repair | None:
+    unit = str(without_evidence(finding.text).values["unit"])
+    if unit == QDEVICE:
+        return _for_qdevice(facts, node, finding)
+    repair = _without_cause(start_unit(facts, node, unit))
+    if repair and finding.fix and finding.code == "unit.not-started":  # the next boot can drop it again
+        return replace(repair, fix=join_texts((repair.fix, finding.fix), ". "))
+    return repair
+
+
+def _for_lrm(facts: Facts, node: NodeName, _finding: Finding) -> Repair | None:
+    return _without_cause(start_unit(facts, node, "pve-ha-lrm"))
+
+
+def _for_master(facts: Facts, node: NodeName, _finding: Finding) -> Repair | None:
+    """Start a CRM, unless the master's still runs: it may hold the lock."""
+    ha = facts.from_member(facts.ha)
+    daemons = next((own for name, own in facts.daemons.by_node.items() if ha and name == ha.master), None)
+    master_runs = daemons is not None and CRM in daemons.by_name and daemons.by_name[CRM].is_running
+    return None if master_runs or node not in facts.readers else start_unit(facts, node, CRM)
+
+
+def _for_hang(facts: Facts, node: NodeName, _finding: Finding) -> Repair | None:
+    if node not in waiting_nodes(facts):
+        return restart_pmxcfs(facts, node)
+    stuck = next(check_sync(facts), None)
+    return Repair(stuck.fix, stuck.command) if stuck and stuck.fix else Repair(_AWAIT_SYNC)
+
+
+def _for_failed_write(facts: Facts, node: NodeName, _finding: Finding) -> Repair | None:
+    """Offer the restart once a full disk has space again. After any other error, pmxcfs may not start."""
+    failure = facts.pmxcfs.by_node[node].write_failure
+    was_full = failure is not None and "disk is full" in failure.text
+    return restart_pmxcfs(facts, node) if was_full and node in facts.disks.by_node else None
+
+
+def _for_outsider(facts: Facts, node: NodeName, _finding: Finding) -> Repair | None:
+    if repair := restore_corosync(facts, node):
+        return repair
+    members = facts.members.by_node.get(node)
+    needs_pmxcfs = members is not None and not members.mounted and node not in facts.views.by_node
+    repair = start_pmxcfs(facts, node) if needs_pmxcfs else None  # pve-cluster also starts corosync
+    return repair if repair and repair.command else None
+
+
+def _for_file(facts: Facts, node: NodeName, finding: Finding) -> Repair | None:
+    """Restore the file, unless the cluster's own copy has the same flaw."""
+    if finding.code == "conf.shared-copy-missing" or (finding.command and len(finding.subject.nodes) > 1):
+        return None
+    return _without_cause(restore_corosync(facts, node))
+
+
+def _for_qdevice(facts: Facts, node: NodeName, finding: Finding) -> Repair | None:
+    if repair := restore_certificates(facts, node):
+        return repair
+    if finding.command and down_units(facts, node) == [QDEVICE]:
+        return None  # `qdevice restore` starts it on all nodes at once
+    return _without_cause(start_unit(facts, node, QDEVICE))
+
+
+def _without_cause(repair: Repair | None) -> Repair | None:
+    return replace(repair, cause=None) if repair else None
+
+
+_AWAIT_SYNC = Text("pmxcfs is synchronizing with the other members. Check again in a minute: /pve-cluster status")
+_REPAIRS: dict[str, Callable[[Facts, NodeName, Finding], Repair | None]] = {
+    "service.not-running": _for_unit,
+    "unit.failed": _for_unit,
+    "unit.not-started": _for_unit,
+    "unit.stopped": _for_unit,
+    "ha.idle-master-stopped": _for_unit,
+    "ha.lrm-stale": _for_lrm,
+    "ha.standby-lrm-stale": _for_lrm,
+    "ha.service-without-lrm": _for_lrm,
+    "ha.master-stale": _for_master,
+    "ha.master-missing": _for_master,
+    "pmxcfs.not-mounted": lambda facts, node, _finding: start_pmxcfs(facts, node),
+    "pmxcfs.unresponsive": _for_hang,
+    "pmxcfs.write-failed": _for_failed_write,
+    "corosync.stopped": _for_outsider,
+    "corosync.not-running": _for_outsider,
+    "quorum.other-partition": _for_outsider,
+    "network.crypto-mismatch": _for_file,
+    "quorum.qdevice-vote-missing": _for_qdevice,
+    "qdevice.votes-not-counted": _for_qdevice,
+    "qdevice.daemon-stopped": _for_qdevice,
+    "qdevice.connection-dropped": _for_qdevice,
+}

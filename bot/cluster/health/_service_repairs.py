@@ -1,0 +1,188 @@
+"""Decide whether starting a node's services, or restarting its pmxcfs, can help."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass, replace
+
+from bot.cluster.corosync.pmxcfs_log import match_pmxcfs_message
+from bot.cluster.ha.status import Ha
+from bot.cluster.ha.watchdog import armed_nodes
+from bot.cluster.health.evidence import with_sentence
+from bot.cluster.health.facts import Facts
+from bot.cluster.health.nodes import FREE, FULL_INODES, FULL_KIB
+from bot.cluster.health.pmxcfs import ALSO_ENABLE, hosts_fix
+from bot.cluster.host._repair_advice import THEN_RESTART_PMXCFS, THEN_START_UNITS, advise_start, start_command
+from bot.cluster.host.services import HA_UNITS, PMXCFS, RESTARTABLE, WATCHDOG_MUX, Service
+from bot.cluster.host.unit_faults import UnitFaults
+from bot.cluster.quorum import qdevice_votes
+from bot.core.action import Finding
+from bot.core.i18n import Text, join_texts
+from bot.core.names import NodeName
+
+RRDCACHED = "rrdcached"
+QDEVICE = "corosync-qdevice"
+_STARTABLE = (RRDCACHED, PMXCFS, QDEVICE, *RESTARTABLE, "pve-firewall", *reversed(HA_UNITS))
+_NAME_ERRORS = ("Unable to resolve node name", "Unable to get local IP address")
+_SPACE_ERRORS = ("disk is full", "No space left")
+
+
+@dataclass(frozen=True)
+class Repair:
+    """The next step for a fault. `command` is empty if that step is manual, and `cause` extends the finding."""
+
+    fix: Text
+    command: str = ""
+    cause: Text | None = None
+
+    def apply(self, finding: Finding) -> Finding:
+        finding = replace(finding, fix=self.fix, command=self.command)
+        return with_sentence(finding, self.cause) if self.cause else finding
+
+
+def down_units(facts: Facts, node: NodeName) -> list[str]:
+    """Return the units that should run on the node, and that `daemon start` starts."""
+    units = facts.read(UnitFaults).by_node.get(node, UnitFaults())
+    down = {fault.name for fault in units.faults if not fault.is_disabled and fault.name != QDEVICE}
+    down |= units.stopped & {RRDCACHED}
+    for unit, service in _services(facts, node).items():
+        is_off_on_purpose = service.load != "loaded" or facts.causes.is_disabled(node, unit)
+        if not (service.is_running or service.is_changing or is_off_on_purpose):
+            down.add(unit)
+    if _needs_qdevice(facts, node):
+        down.add(QDEVICE)
+    return [unit for unit in _STARTABLE if unit in down]
+
+
+def _services(facts: Facts, node: NodeName) -> dict[str, Service]:
+    reads = (facts.services.by_node.get(node), facts.daemons.by_node.get(node))
+    return {unit: service for read in reads if read for unit, service in read.by_name.items()}
+
+
+def _needs_qdevice(facts: Facts, node: NodeName) -> bool:
+    views = facts.views
+    daemon = facts.daemon.by_node.get(node)
+    if daemon is None or daemon.running or not daemon.installed or node not in qdevice_votes.nodes_to_restore(views):
+        return False
+    return not (views.lowered or qdevice_votes.is_suspended(views, views.ring[node]))
+
+
+def start_unit(facts: Facts, node: NodeName, unit: str) -> Repair | None:
+    """Return how to start a unit that is down, or None if the finding's own advice applies."""
+    units = down_units(facts, node)
+    if unit not in units or node in facts.views.removed_nodes or (unit in HA_UNITS and _lacks_watchdog(facts, node)):
+        return None
+    if node in facts.health.unavailable:
+        return start_pmxcfs(facts, node) if node in facts.members.by_node else restart_pmxcfs(facts, node)
+    if units == [unit] and unit in RESTARTABLE:
+        return None  # `daemon restart` does that without a second person
+    if _is_disk_full(facts, node):
+        return _manual(node, FREE, THEN_START_UNITS.format(units=" ".join(units)))
+    log = facts.pmxcfs.by_node.get(node)
+    if log and log.write_failure:
+        return restart_pmxcfs(facts, node)
+    return _start(node, units)
+
+
+def _lacks_watchdog(facts: Facts, node: NodeName) -> bool:
+    """Return whether watchdog-mux cannot start. It logs an error when it cannot set up the device."""
+    service = _services(facts, node).get(WATCHDOG_MUX)
+    log = facts.causes.daemon_log.by_node.get(node)
+    if service is None or service.is_running:
+        return False
+    return service.load != "loaded" or (service.result == "exit-code" and log is not None and bool(log.error))
+
+
+def start_pmxcfs(facts: Facts, node: NodeName) -> Repair:
+    """Return the repair of an /etc/pve that is not mounted."""
+    service = _services(facts, node).get(PMXCFS)
+    inspect = Repair(_INSPECT.format(node=node))
+    if service is None or service.load != "loaded" or node in facts.views.removed_nodes:
+        return inspect
+    units = list(dict.fromkeys((PMXCFS, *down_units(facts, node))))
+    repair = _start(node, units)
+    if obstacle := _host_obstacle(facts, node) or _logged_obstacle(facts, node):
+        then_start = THEN_START_UNITS.format(units=" ".join(units))
+        repair = replace(_manual(node, obstacle.fix, then_start, _SEE_LOG.format(unit=PMXCFS)), cause=obstacle.cause)
+    elif service.is_running or service.is_changing:
+        return inspect
+    if facts.causes.is_disabled(node, PMXCFS):
+        return replace(repair, fix=join_texts((repair.fix, ALSO_ENABLE.format(node=node, unit=PMXCFS)), ". "))
+    return repair
+
+
+def restart_pmxcfs(facts: Facts, node: NodeName) -> Repair:
+    """Return the repair of a pmxcfs that hangs or rejects writes."""
+    if node in facts.views.removed_nodes:
+        return Repair(_INSPECT.format(node=node))
+    if obstacle := _host_obstacle(facts, node):
+        return _manual(node, obstacle.fix, THEN_RESTART_PMXCFS)
+    units = facts.read(UnitFaults).by_node.get(node, UnitFaults())
+    if node in facts.members.errors and RRDCACHED in {*units.inactive, *(fault.name for fault in units.faults)}:
+        return replace(_start(node, [RRDCACHED]), cause=_NEEDS_RRDCACHED)
+    if _may_hold_watchdog(facts, node):
+        return Repair(_WATCHDOG_ARMED.format(node=node, seconds=Ha.WATCHDOG_S))
+    return Repair(_RESTART.format(node=node), f"daemon restart {PMXCFS} --node {node}")
+
+
+def _may_hold_watchdog(facts: Facts, node: NodeName) -> bool:
+    ha = facts.from_member(facts.ha, node)
+    is_master = ha is not None and ha.master == node and bool(ha.services) and not ha.disarm
+    return is_master or node in armed_nodes(facts.ha, facts.lrm, facts.clocks)
+
+
+def _host_obstacle(facts: Facts, node: NodeName) -> Repair | None:
+    name = facts.own_name.by_node.get(node)
+    if name and name.address is None:
+        return Repair(hosts_fix(facts, node), cause=_NAME_UNRESOLVED)
+    return Repair(FREE) if _is_disk_full(facts, node) else None
+
+
+def _logged_obstacle(facts: Facts, node: NodeName) -> Repair | None:
+    """Return what stopped the last start of pmxcfs, unless it is seen to be repaired."""
+    repaired: list[str] = []
+    if node in facts.own_name.by_node:
+        repaired += _NAME_ERRORS
+    if node in facts.disks.by_node:
+        repaired += _SPACE_ERRORS
+    log = facts.pmxcfs.by_node.get(node)
+    for line in log.errors if log else ():
+        if any(error in line.text for error in repaired):
+            return None  # the later errors follow from it
+        if message := match_pmxcfs_message(line.text):
+            return Repair(message.fix, cause=_CAUSE.format(meaning=message.meaning))
+    return None
+
+
+def _is_disk_full(facts: Facts, node: NodeName) -> bool:
+    disk = facts.disks.by_node.get(node)
+    inodes = facts.inodes.by_node.get(node)
+    lacks_inodes = inodes is not None and inodes.total > 0 and inodes.available < FULL_INODES
+    return lacks_inodes or (disk is not None and disk.available_kib < FULL_KIB)
+
+
+def can_run_repair(facts: Facts, node: NodeName) -> bool:
+    return node in facts.services.by_node and not _is_disk_full(facts, node)
+
+
+def _start(node: NodeName, units: list[str]) -> Repair:
+    see_log = _SEE_LOG.format(node=node, unit=units[0])
+    return Repair(join_texts((advise_start(node, units), see_log), ". "), start_command(node))
+
+
+def _manual(node: NodeName, *steps: Text) -> Repair:
+    return Repair(join_texts((step.format(node=node) for step in steps), ". "))
+
+
+_CAUSE = Text("Cause: {meaning}")
+_NAME_UNRESOLVED = Text("Its host name does not resolve to a non-loopback address")
+_INSPECT = Text("On {node}: systemctl status pve-cluster")
+_SEE_LOG = Text("Log on {node}: journalctl -u {unit}")
+_NEEDS_RRDCACHED = Text("rrdcached is not running there, and pmxcfs can block on its socket")
+_RESTART = Text(
+    "Run /pve-cluster daemon restart pve-cluster --node {node} (in a shell: systemctl restart pve-cluster). For the "
+    "cause: journalctl -u pve-cluster"
+)
+_WATCHDOG_ARMED = Text(
+    "HA is armed on {node}, so the bot does not restart pmxcfs there. After {seconds} s without /etc/pve, the watchdog "
+    "resets the node and HA recovers its guests. For the cause: journalctl -u pve-cluster"
+)

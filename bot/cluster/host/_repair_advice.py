@@ -1,0 +1,35 @@
+"""Advice to start or restart cluster services. A policy must enable `daemon`, so each also names the shell command.
+
+A command in backticks gets no button, because something else has to be repaired first.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+
+from bot.core.i18n import Text
+
+START_PREFIX = "daemon start "
+
+
+def start_command(node: str) -> str:
+    return f"{START_PREFIX}--node {node}"
+
+
+def advise_start(node: str, units: Iterable[str]) -> Text:
+    return _START.format(node=node, units=" ".join(units))
+
+
+_START = Text("Run /pve-cluster daemon start --node {node} (in a shell: systemctl start {units})")
+START_PMXCFS_FIRST = Text(
+    "Run `/pve-cluster daemon start --node {node}` (in a shell: systemctl start pve-cluster), then try again"
+)
+THEN_START_UNITS = Text("Then run `/pve-cluster daemon start --node {node}` (in a shell: systemctl start {units})")
+THEN_RESTART_PMXCFS = Text(
+    "Then run `/pve-cluster daemon restart pve-cluster --node {node}` (in a shell: systemctl restart pve-cluster)"
+)
+RESTART_IF_READ_ONLY = Text(
+    "This is normal for about 10 s after startup. If it persists, run `/pve-cluster daemon restart pve-cluster --node "
+    "{node}` (in a shell: systemctl restart pve-cluster)"
+)
+FIND_PMXCFS_REPAIR = Text("For the cause and its repair: /pve-cluster diagnose corosync {node}")
