@@ -49,6 +49,7 @@ nav:
       - commands/inventory.md
       - commands/backups.md
       - commands/tasks.md
+      - commands/daemon.md
       - commands/logs.md
       - commands/run.md
       - commands/guest.md

@@ -150,6 +150,7 @@ EXAMPLES = [
     Example(maintenance_helpers.ENTER, maintenance_helpers.facts()),
     Example(maintenance_helpers.LEAVE, maintenance_helpers.in_maintenance("vm:300")),
     *(Example(line, example_facts(line)) for line in PATCH_LINES),
+    Example(line := "daemon start --node pve02", example_facts(line, stopped=["pve-cluster", "pve-ha-lrm"])),
     *(
         Example(line := f"daemon restart {unit} --node pve02", example_facts(line, stopped=[unit]))
         for unit in ("pvestatd", "pveproxy")

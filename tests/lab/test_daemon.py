@@ -1,4 +1,4 @@
-"""`daemon restart` with real systemd, on a unit that has the dependencies of Proxmox's pvedaemon.service."""
+"""`daemon` with real systemd, on a unit that has the dependencies of Proxmox's pvedaemon.service."""
 
 import pytest
 
@@ -77,6 +77,25 @@ def test_start_limit_is_cleared_and_corosync_stays_stopped(sh, bot):
         assert sh("systemctl is-active pvedaemon corosync").split() == ["active", "inactive"]
     finally:
         sh("systemctl start corosync")
+
+
+def test_start_leaves_corosync_stopped_even_if_it_fails(sh, bot):
+    sh(f"{INSTALL}; {BREAK}; systemctl stop corosync pvestatd")
+    try:
+        assert_state(bot.change(f"daemon start pvedaemon --node {NODE}"), State.FAILED)
+        sh("rm /run/broken")
+        assert_state(bot.change(f"daemon start --node {NODE}"), State.SUCCEEDED)
+        assert sh("systemctl is-active pvestatd pvedaemon corosync").split() == ["active", "active", "inactive"]
+    finally:
+        sh("systemctl start corosync")
+
+
+def test_restart_spares_another_program_in_the_unit(sh, bot):
+    sh("systemctl start pvestatd")
+    procs = "/sys/fs/cgroup/system.slice/pvestatd.service/cgroup.procs"
+    pid = sh(f"sleep 300 </dev/null >/dev/null 2>&1 & echo $! | tee {procs}")
+    assert_state(bot.change(f"daemon restart pvestatd --node {NODE}"), State.SUCCEEDED)
+    assert "pvestatd-spared-" in sh(f"cat /proc/{pid}/cgroup; kill {pid}")
 
 
 def test_suspended_daemon_is_resumed_and_keeps_its_process(sh, bot):

@@ -78,6 +78,7 @@ GOOD_PATHS = {
     ("qdevice", "restore"): "test_expected_qdevice.py::test_ffsplit_survivor_regains_quorum_and_recovers",
     ("qdevice", "remove"): QDEVICE,
     ("daemon", "restart"): "test_daemon.py::test_stopped_pvestatd_publishes_again",
+    ("daemon", "start"): "test_daemon.py::test_start_leaves_corosync_stopped_even_if_it_fails",
     ("recover", "recover"): "test_recover.py::test_guests_move_and_start",
     ("remove", "remove"): "test_remove.py::test_dead_node_is_removed_and_leftovers_are_reported",
     ("replication", "disable"): REPLICATION,

@@ -21,7 +21,7 @@ from bot.demo.cluster.changes import resolve_program
 from bot.demo.cluster.model import pmxcfs
 from bot.demo.cluster.model.defects import DEMO, NONE
 from bot.demo.cluster.model.packages import NodePackages
-from bot.demo.cluster.model.state import QNETD, ClusterState, Layout
+from bot.demo.cluster.model.state import QNETD, ClusterState, Layout, Service
 from bot.demo.cluster.simulated import SimulatedCluster, pve_new, pve_prod
 from bot.demo.cluster.workloads import sample_cluster
 from tests.actions.corosync import restore_helpers
@@ -41,6 +41,7 @@ STATES = {
     "half-configured": replace(pve_prod(), packages=(("pve02", NodePackages(updated=OPENSSL, unfinished=OPENSSL)),)),
     "locked": pmxcfs.write(pve_prod(), "pve01", locks=((100, "backup"),)),
     "wrong-key": restore_helpers.WRONG_KEY,
+    "no-lrm": pve_prod().with_service("pve02", Service.LRM, runs=False),
     "new": pve_new(),
     "sample": sample_cluster(pve_new()),
     "32": ClusterState(Layout(nodes=NODES_32, has_qdevice=False)),
@@ -101,6 +102,7 @@ SCENARIOS = [
     ("prod", "guest migrate 101 pve03"),
     ("locked", "guest unlock 100"),
     ("prod", "daemon restart pveproxy --node pve02"),
+    ("no-lrm", "daemon start --node pve02"),
     ("prod", "remove pve04"),
     ("prod", "remove pve04", "remove pve04 --cleanup"),
     ("prod", "remove pve04", ON, "reset pve04"),

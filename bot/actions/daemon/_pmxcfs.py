@@ -4,9 +4,9 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from bot.actions.daemon._rejoin import DIAGNOSE, DISARM, check_rejoin
+from bot.actions.daemon._rejoin import DIAGNOSE, check_rejoin
 from bot.actions.daemon.facts import IS_PMXCFS, Facts
-from bot.cluster.host._cluster_units import LRM, RRDCACHED
+from bot.cluster.host._cluster_units import RRDCACHED
 from bot.cluster.host.services import PMXCFS
 from bot.core.action import Finding, Severity, blocker
 from bot.core.i18n import Text
@@ -30,11 +30,13 @@ def _refusals(node: NodeName, facts: Facts) -> Iterator[Finding]:
         yield blocker(_WAITS_FOR_NODE.format(node=node), DIAGNOSE)
     if why := facts.jobs.errors.get(node):
         yield blocker(_WATCHDOG_UNKNOWN.format(node=node, why=why), DIAGNOSE)
-    if facts.may_hold_watchdog(node):
-        yield blocker(_ARMED.format(node=node), DISARM if facts.has_pmxcfs(node) else _AWAIT_RESET.format(node=node))
-    # SIGTERM can wake pmxcfs for long enough that a waiting LRM gets its lock.
-    if facts.ha.any and node in facts.ha.any.armed and facts.units.by_node[node].runs(LRM):
-        yield blocker(_MAY_ARM.format(node=node), DISARM)
+    if facts.may_hold_watchdog(node) or _lrm_claims_watchdog(node, facts):
+        yield blocker(_ARMED.format(node=node), _AWAIT_RESET.format(node=node))
+
+
+def _lrm_claims_watchdog(node: NodeName, facts: Facts) -> bool:
+    lrms = facts.lrm.any
+    return lrms is not None and node in lrms.with_clocks(facts.clocks).watchdog_nodes_under(facts.ha.any)
 
 
 def _is_broken(node: NodeName, facts: Facts) -> bool:
@@ -75,9 +77,5 @@ _ARMED = Text(
     code="daemon.watchdog-armed",
 )
 _AWAIT_RESET = Text(
-    "Unless /etc/pve answers again, {node} resets within about a minute and HA recovers its guests: /pve-cluster ha status"
-)
-_MAY_ARM = Text(
-    "{node} has active HA resources, so HA could arm its watchdog during a restart of pve-cluster",
-    code="daemon.watchdog-may-arm",
+    "Unless /etc/pve works again, {node} resets within about a minute and HA recovers its guests: /pve-cluster ha status"
 )

@@ -68,7 +68,7 @@ def _has_quorate_rival(view: QuorumView, facts: Facts) -> bool:
 
 
 def _check_current(node: NodeName, view: QuorumView, facts: Facts) -> Iterator[Finding]:
-    """A member whose pmxcfs is down votes, but does not pass on its /etc/pve."""
+    # A member whose pmxcfs is down votes, but does not pass on its /etc/pve.
     views = facts.views
     unmounted = [peer for peer, members in facts.members.by_node.items() if peer != node and not members.mounted]
     sharing_ids = view.member_ids - {views.ids.get(peer) for peer in unmounted}
@@ -114,13 +114,17 @@ def _check_synchronization(node: NodeName, view: QuorumView, facts: Facts) -> It
         return
     values = {"node": node, "hung": ", ".join(hung)}
     if armed := [peer for peer in peers if peer not in hung and facts.may_hold_watchdog(peer)]:
-        yield blocker(_RESETS_PEERS.format(**values, armed=", ".join(armed)), DISARM)
+        # HA cannot be disarmed now: the LRM of a hung member would have to confirm it.
+        all_hung = sorted([*hung, node]) if facts.pmxcfs_hangs(node) else hung
+        is_repairable = len(all_hung) == 1 and hung[0] in facts.quorum.by_node
+        fix = (_RESTART_FIRST if is_repairable else _STOP_AT_CONSOLE).format(hung=", ".join(all_hung))
+        yield blocker(_RESETS_PEERS.format(**values, armed=", ".join(armed)), fix)
     else:
         yield Finding(Severity.WARNING, _BLOCKS_PEERS.format(**values))
 
 
 def _may_hang(node: NodeName, facts: Facts) -> bool:
-    """A hung /etc/pve also blocks logins. Of a silent member, only a recent write shows that its pmxcfs works."""
+    # A hung /etc/pve also blocks logins. Of a silent member, only a recent write shows that its pmxcfs works.
     if node in facts.quorum.by_node:
         return facts.pmxcfs_hangs(node)
     lists = [members.nodes for members in facts.members.by_node.values() if node in members.nodes]
@@ -147,7 +151,10 @@ def find_qdevice_obstacle(node: NodeName, facts: Facts) -> Finding | None:
 
 
 DIAGNOSE = Text("Find the cause: /pve-cluster diagnose")
-DISARM = Text("Release the watchdogs first: /pve-cluster ha disarm")
+_RESTART_FIRST = Text("Begin there: /pve-cluster daemon restart pve-cluster --node {hung}")
+_STOP_AT_CONSOLE = Text(
+    "Check /etc/pve at the console of {hung}. Wherever it hangs, run this at the same time: systemctl stop pve-cluster"
+)
 START_COROSYNC = Text("To let {node} rejoin: /pve-cluster corosync start --node {node}")
 _REMOVED = Text(
     "{node} is no longer a node of {cluster}. Its cluster services would act on an outdated configuration",

@@ -60,7 +60,7 @@ def _expected_units(node: NodeName, facts: Facts) -> set[str]:
 
 
 def _is_switched_off(unit: str, states: ClusterUnits) -> bool:
-    """A unit that has failed was meant to run. People stop the firewall when its rules lock them out."""
+    # A unit that has failed was meant to run. People stop the firewall when its rules lock them out.
     return states.is_down(unit) and not states.has_failed(unit) and (unit in states.disabled or unit == FIREWALL)
 
 

@@ -33,10 +33,16 @@ if ! runs corosync; then
   systemctl daemon-reload
 fi
 
-if [ "$mode" = restart ]; then
+## SIGTERM can wake a hung pmxcfs for long enough that a waiting HA service gets its lock and arms the watchdog.
+signal_ha() { systemctl kill --kill-whom=main --signal "$1" pve-ha-lrm pve-ha-crm 2>/dev/null || :; }
+stop_pmxcfs() (
+  trap 'signal_ha CONT' EXIT
+  trap 'exit 1' TERM
+  signal_ha STOP
   [ ! -e @WATCHDOG_MARKER@ ] || { echo "HA holds the watchdog" >&2; exit 1; }
   @STOP_COMMAND@
-fi
+)
+[ "$mode" != restart ] || stop_pmxcfs
 
 for unit; do
   for needed in $(needs "$unit"); do

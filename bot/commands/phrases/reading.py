@@ -6,6 +6,7 @@ import re
 from collections.abc import Callable, Collection, Sequence
 from dataclasses import dataclass, field, replace
 
+from bot.cluster.host._cluster_units import STARTABLE
 from bot.commands.aliases import fold
 from bot.commands.phrases.lexicon import concepts_of, concepts_of_typo, is_verb, split_parts, split_words
 from bot.commands.phrases.qualifiers import split_qualifiers, time_values
@@ -27,6 +28,12 @@ _REQUEST_ID = re.compile(r"(?=.*[0-9].*[a-z])(?=.*[a-z].*[0-9]|[0-9])[0-9a-z]{10
 _IP = re.compile(r"[0-9]{1,3}(\.[0-9]{1,3}){3}")
 _NAME = re.compile(r"[a-z][a-z0-9._-]*")
 _DAEMONS = ("pvestatd", "pveproxy", "pvedaemon", "pvescheduler", "spiceproxy")
+_CLUSTER_SERVICES = {
+    **{unit: unit for unit in STARTABLE if unit not in _DAEMONS},
+    "pmxcfs": "pve-cluster",
+    "lrm": "pve-ha-lrm",
+    "crm": "pve-ha-crm",
+}
 _TO = frozenset({"to", "onto", "vers", "into", "sur", "on"})
 _TOWARDS = frozenset({"to", "onto", "vers"})
 _FROM = frozenset({"from", "off", "of", "de", "depuis"})
@@ -175,6 +182,9 @@ def _read(text: str, known: KnownNames, guest_names: GuestNames) -> Reading:
     _add_concepts([part for word in words for part in split_parts(word)], values, reading)
     for word in filter(_STORAGE.fullmatch, reading.words):
         reading.add("STORAGE", word)
+    for word in reading.words[1:]:  # as the first word, pve-cluster addresses the bot
+        if unit := _CLUSTER_SERVICES.get(word.removesuffix(".service")):
+            reading.add("UNIT", unit)
     # Without its accent, "redémarré" would be an order.
     if any(VERBS.keys() & (concepts_of(fold(word)) or ()) for word in re.findall(r"\w+ée?s?\b", text.lower())):
         reading.concepts.add("past")

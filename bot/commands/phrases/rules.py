@@ -54,7 +54,7 @@ _NO_JOB_EDIT = Text(
     "To pause or resume a job, use `replication disable JOB` or `replication enable JOB`. For other changes, use Proxmox VE."
 )
 NO_SERVICE = Text(
-    "The bot restarts only corosync, pvestatd, pveproxy, pvedaemon, pvescheduler and spiceproxy, and stops only corosync."
+    "The bot starts and restarts only corosync and the services in /pve-cluster help daemon, and stops only corosync."
 )
 KEEP_PMXCFS = Text(
     "To control the corosync service, see /pve-cluster help corosync. In a split brain, leave pve-cluster running: "
@@ -151,6 +151,8 @@ CHANGES = (
     _change("pmxcfs|config backup !GUEST !guest", "pmxcfs backup [--node NODE]", read="pmxcfs"),
     _change("pmxcfs copy", "pmxcfs backup [--node NODE]", read="pmxcfs"),
     _unsupported("daemon cluster stop", KEEP_PMXCFS, "help corosync"),
+    _change("UNIT restart !GUEST !corosync", "daemon restart UNIT [--node NODE]", read="diagnose"),
+    _change("UNIT start !GUEST !corosync", "daemon start UNIT [--node NODE]", read="diagnose"),
     _change("corosync restart", "corosync restart [--node NODE]", read="status"),
     _change("corosync start", "corosync start [--node NODE]", read="status"),
     _change("corosync stop", "corosync stop [--node NODE]", read="status"),
@@ -161,6 +163,7 @@ CHANGES = (
     _change("link remove !guest !GUEST", "links remove [NUMBER]", read="links"),
     _change("DAEMON restart|start|reload|repair", "daemon restart DAEMON [--node NODE]", read="diagnose"),
     _change("webui restart|start|reload|repair !GUEST", "daemon restart pveproxy [--node NODE]", read="diagnose"),
+    _change("daemon start cluster|ha|all !GUEST !guest !UNKNOWN", "daemon start [--node NODE]", read="diagnose"),
     _unsupported("DAEMON|webui stop !GUEST", NO_SERVICE),
     _change("refresh updates|update", "updates refresh [--node NODE]", read="updates"),
     _change("repair updates|update", "updates repair [NODE]", read="updates"),

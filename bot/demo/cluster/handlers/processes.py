@@ -8,7 +8,7 @@ from __future__ import annotations
 from dataclasses import replace
 
 from bot.demo.cluster.handlers import ha
-from bot.demo.cluster.model.state import ClusterState, Power
+from bot.demo.cluster.model.state import ClusterState, Power, Service
 from bot.demo.cluster.output.files import guests
 
 
@@ -56,14 +56,17 @@ def write_to_disks(state: ClusterState) -> ClusterState:
 
 
 def update_watchdogs(state: ClusterState, clock: float) -> ClusterState:
-    """Note since when each armed watchdog has gone without an update, which needs quorum."""
+    """Note since when each armed watchdog has gone without an update, which needs quorum and /etc/pve."""
     since_s = dict(state.starved_watchdogs)
-    nodes = [node for node in state.layout.nodes if not state.is_quorate(node) and _is_watchdog_armed(state, node)]
+    starved = [node for node in state.layout.nodes if not (state.is_quorate(node) and state.has_pmxcfs(node))]
+    nodes = [node for node in starved if _is_watchdog_armed(state, node)]
     return replace(state, starved_watchdogs=tuple((node, since_s.get(node, clock)) for node in nodes))
 
 
 def _is_watchdog_armed(state: ClusterState, node: str) -> bool:
     """Return whether the LRM has had quorum and has a service that should run. The CRM is not simulated."""
     if state.power_of(node) is not Power.ON or state.conf_of(node) is None or state.is_cold(node):
+        return False
+    if (node, Service.LRM) in state.stopped:
         return False
     return not state.pve_of(node).ha.disarm and (node, "started") in ha.services(state, node).values()

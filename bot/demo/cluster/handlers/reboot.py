@@ -14,6 +14,7 @@ from bot.cluster.host.ssh_client import SshClient, SshLogin
 from bot.cluster.operations.reboot import boot
 from bot.cluster.pve.tasks import BackupJobs, Tasks
 from bot.demo.cluster.handlers.machine import uptime_s
+from bot.demo.cluster.handlers.processes import _is_watchdog_armed
 from bot.demo.cluster.host import Argv, Files, HostContext, ReadHandler
 from bot.demo.cluster.model.reboot import Reboot, RebootPhase
 from bot.demo.cluster.model.state import ClusterState, Power
@@ -54,6 +55,8 @@ def _answer(host: HostContext, argv: Argv) -> ProcessOutput | None:
         return ProcessOutput(json.dumps([*_tasks(host)], separators=(",", ":"), sort_keys=True) + "\n")
     reboot = host.now.reboot_of(host.node)
     hangs = reboot is not None and reboot.phase is RebootPhase.STOPPING
+    if argv in {_FIND_WATCHDOG, ShutdownJobs.ARGV} and not hangs and _is_watchdog_armed(host.now, host.node):
+        return ProcessOutput(f"{WATCHDOG_MARKER}\n")
     if argv in _WHILE_HANGING:
         return ProcessOutput(_WHILE_HANGING[argv] if hangs else "")
     if argv == ShutdownPolicy.ARGV:
