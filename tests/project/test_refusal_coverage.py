@@ -52,7 +52,12 @@ TABLES = {
         ("corosync.start-self-fences", "corosync.start-loses-quorum"),  # in tests/actions/corosync
         ("qdevice.vote-contested-on-join",),  # in tests/cluster/quorum
     ),
-    "corosync stop": (service_cases.STOP_REFUSALS, service_cases.TESTED_SEPARATELY, CONTESTED),
+    "corosync stop": (
+        service_cases.STOP_REFUSALS,
+        service_cases.TESTED_SEPARATELY,
+        CONTESTED,
+        ("corosync.service-conf-rejected",),  # in tests/actions/corosync
+    ),
     "create": (create_cases.REFUSALS,),
     "evacuate": (evacuate_cases.REFUSALS, IN_USE, VOLUMES, NEWER_DISKS),
     "ha": (ha_cases.REFUSALS, ha_cases.TESTED_WITHOUT_LAB, ("placement.ha-overwrites-newer-disks",)),

@@ -224,10 +224,11 @@ class ConfUpdate:
 
     def check_loaded_versions(self) -> Iterator[Finding]:
         for node, loaded in self.facts.loaded.by_node.items():
-            if loaded.version is not None and loaded.version != self.conf.version:
+            conf = self.facts.conf.by_node.get(node)
+            if conf and loaded.version is not None and loaded.version != conf.version:
                 fix = DIAGNOSE if any(found.blocks for found in self.check_cluster()) else RELOAD
                 yield blocker(
-                    LOADED_VERSION_MISMATCH.format(node=node, loaded=loaded.version, version=self.conf.version), fix
+                    LOADED_VERSION_MISMATCH.format(node=node, loaded=loaded.version, version=conf.version), fix
                 )
 
     def _check_lock(self) -> Iterator[Finding]:

@@ -56,7 +56,8 @@ def test_edit_since_approval_is_kept(node):
 @pytest.mark.parametrize(("started", "is_loaded"), [("2001-01-01", False), ("2201-01-01", True), ("", False)])
 def test_fingerprints_hold_no_key(node, started, is_loaded):
     node.stand_in("systemctl", f"echo {started}")
-    node.stand_in("sqlite3", r"printf 'totem {\n cluster_name: lab\n config_version: 7\n key: inline\n}\n'")
+    node.write("/shared", "totem {\n cluster_name: lab\n config_version: 7\n key: inline\n}\n")
+    node.stand_in("sqlite3", 'case "$*" in *corosync.conf*) cat shared ;; esac')
     result = node.run(Fingerprints.ARGV)
     files = Fingerprints.parse(result)
     assert (files.cluster, files.version, files.authkey, files.store) == ("lab", 7, hash_text("old key"), "")
