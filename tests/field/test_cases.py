@@ -52,18 +52,18 @@ DIAGNOSES = {
 
 # case: values in the first finding, values in its remedy, and misleading advice that must not appear anywhere
 DETAILS = {
-    "a-ha-manager-dead": (["pve01", "2 h"], ["pve-ha-crm", "watchdog-mux"], []),
+    "a-ha-manager-dead": (["pve01", "2 h"], ["pve-ha-crm", "daemon start --node pve01"], []),
     "a-host-key-stale": (["/etc/pve/nodes/pve03/ssh_known_hosts"], ["certs update --node pve03"], []),
     "a-mtu": (["469"], ["9000"], []),
     "a-pvestatd-crashed": (["pve02", "pvestatd"], ["systemctl restart pvestatd", "pvesm status"], []),
     "a-root-full": (["pve03", "100%"], ["systemctl restart pve-cluster"], []),
     "b-address-changed": (["pve03", "10.77.1.13", "10.77.1.53"], ["10.77.1.13"], ["firewall"]),
     "b-hosts-differ": (["pve03", "10.77.0.13"], ["/etc/hosts"], ["firewall"]),
-    "b-key-differs": (["pve03"], ["/etc/corosync/authkey", "restart corosync"], ["firewall"]),
+    "b-key-differs": (["pve03"], ["corosync restore --node pve03"], ["firewall"]),
     "b-renumbered": (["10.77.1.53"], ["restart corosync", "pve01, pve02", "HA"], ["firewall", "corosync reload"]),
     "c-crashed": (["pve03", "signal", "11"], ["corosync start --node pve03", "journalctl -k"], ["somebody"]),
-    "c-key-missing": (["pve03", "/etc/corosync/authkey"], ["/etc/corosync/authkey"], ["corosync lint"]),
-    "d-database-damaged": (["pve02", "config.db"], ["config.db", "systemctl restart pve-cluster"], ["certs renew"]),
+    "c-key-missing": (["pve03", "/etc/corosync/authkey"], ["corosync restore --node pve03"], ["corosync lint"]),
+    "d-database-damaged": (["pve02", "config.db"], ["config.db", "systemctl start pve-cluster"], ["certs renew"]),
     "d-hangs": (["pve02"], ["pve-cluster"], []),
     "d-login-refused": (["pve03"], ["systemctl status pve-cluster"], ["authorized_keys"]),
     "d-name-on-loopback": (["127.0.1.1"], ["/etc/hosts", "10.77.0.12 pve02"], ["10.77.1.12 pve02", "certs renew"]),

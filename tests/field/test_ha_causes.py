@@ -84,7 +84,7 @@ def test_a_stopped_crm_on_the_last_master_explains_unprocessed_commands(line):
     assert (result.report.level, result.alarms) == (Severity.WARNING, ["ha.idle-master-stopped"])
     cause = result.finding("ha.idle-master-stopped")
     assert "enable-node-maintenance pve02" in finding_text(cause)
-    assert advice(cause) == "On pve03: systemctl enable --now pve-ha-crm"
+    assert cause.command == f"daemon start {'pve-ha-crm ' if line == 'ha' else ''}--node pve03"
 
 
 @pytest.mark.parametrize(

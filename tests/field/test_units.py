@@ -112,8 +112,7 @@ def test_failed_qdevice_daemon_is_one_finding_that_advises_no_plain_start(line):
     nodes.cluster.service("pve01", "corosync-qdevice", runs=False)
     (finding,) = [finding for finding in run(nodes, line).findings if "qdevice" in finding_text(finding).lower()]
     assert "Can't init nss" in finding_text(finding)
-    assert "certificate store" in advice(finding)
-    assert not finding.command
+    assert finding.command == "corosync restore --node pve01"
     assert run(nodes, "status").report.data["survives"] == 0
     assert [key for key, text in alerts(nodes).items() if "nss" in text] == ["qdevice"]
 

@@ -9,6 +9,7 @@ from typing import ClassVar, Self
 from bot.cluster.conf.diff import changed_keys
 from bot.cluster.conf.model import digest
 from bot.cluster.conf.parser import ConfSyntaxError, parse
+from bot.cluster.host._repair_advice import FIND_PMXCFS_REPAIR
 from bot.core.action import CommandResult, Finding, ParseError, PerNode, Severity, Subject
 from bot.core.i18n import Text, verbatim
 from bot.core.names import NodeName
@@ -133,19 +134,23 @@ NODES_DIFFER_FIX = Text(
 NO_SHARED = Text(
     "{node} has no /etc/pve/corosync.conf, only the local copy: pmxcfs is not running", code="conf.shared-copy-missing"
 )
-START_PMXCFS = Text("Start pve-cluster on {node}")
+START_PMXCFS = FIND_PMXCFS_REPAIR
 NO_LOCAL = Text(
     "{node} has no /etc/corosync/corosync.conf: corosync cannot start there", code="conf.local-copy-missing"
 )
-NO_LOCAL_FIX = Text("Restart pve-cluster on {node} to recreate the file")
+NO_LOCAL_FIX = Text(
+    "While other members have quorum, run `/pve-cluster corosync restore --node {node}`. A restart of pve-cluster also "
+    "recreates the file"
+)
 DIFFERENT_COPIES = Text("{node}: /etc/pve has {shared}, /etc/corosync has {local}", code="conf.copies-differ")
 SAME_VERSION = Text(
     "{node}: /etc/corosync/corosync.conf differs from the copy in /etc/pve although both are version {version}: {keys}"
 )
 NO_KEYS = Text("only comments, order or spacing")
 SAME_VERSION_FIX = Text(
-    "The local file was edited without raising config_version. Restore it on {node}: cp /etc/pve/corosync.conf "
-    "/etc/corosync/corosync.conf. If the change is wanted, make it for all nodes afterwards with `corosync edit`"
+    "The local file was edited without raising config_version. Run `/pve-cluster corosync restore --node {node}` "
+    "(in a shell: cp /etc/pve/corosync.conf /etc/corosync/corosync.conf). "
+    "If the change is wanted, make it for all nodes afterwards with `corosync edit`"
 )
 DIFFERENT_COPIES_FIX = Text(
     "Compare both files on {node}; pmxcfs ignores a file whose config_version is lower than the local one"

@@ -256,7 +256,8 @@ LRM_STALE = Text(
     "pve-ha-lrm on {node} has not updated its status for over a minute, and its watchdog is armed", code="ha.lrm-stale"
 )
 CHECK_LRM = Text(
-    "On {node}: systemctl status pve-ha-lrm pve-ha-crm watchdog-mux; compare the clocks: /pve-cluster nodes"
+    "On {node}: systemctl status pve-ha-lrm pve-ha-crm watchdog-mux; compare the clocks: /pve-cluster nodes. "
+    "If one is stopped: `/pve-cluster daemon start --node {node}`"
 )
 MASTER_STALE = Text(
     "HA has no active master: pve-ha-crm on {node} last updated its status {age}. No guest is recovered and no HA "
@@ -268,7 +269,8 @@ MASTER_MISSING = Text(
     code="ha.master-missing",
 )
 CHECK_CRM = Text(
-    "On each node, check systemctl status pve-ha-crm watchdog-mux, and start them if they are stopped"
+    "On each node, check systemctl status pve-ha-crm watchdog-mux, and start them if they are stopped: "
+    "`/pve-cluster daemon start --node NODE`"
 ).format(is_for_any_node=True)
 READ_CRM_LOG = Text("Look for the error that stops its rounds: journalctl -u pve-ha-crm on {node}")
 MASTER_OFFLINE = Text(

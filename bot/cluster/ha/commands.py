@@ -93,7 +93,9 @@ CRM_STOPPED = Text(
     "pve-ha-crm is not running on {node}, the last HA master. Without HA resources, no other node processes HA commands",
     code="ha.idle-master-stopped",
 )
-START_CRM = Text("On {node}: systemctl enable --now pve-ha-crm")
+START_CRM = Text(
+    "Run /pve-cluster daemon start pve-ha-crm --node {node} (in a shell: systemctl enable --now pve-ha-crm)"
+)
 MASTER_GONE = Text(
     "The last HA master, {node}, is not in the cluster. Without HA resources, no other node processes HA commands",
     code="ha.idle-master-offline",

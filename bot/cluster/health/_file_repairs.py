@@ -42,10 +42,15 @@ def _restore(facts: Facts, node: NodeName, cause: Text) -> Repair | None:
 
 
 def _has_other_history(facts: Facts, node: NodeName) -> bool:
-    """Return whether the node's /etc/pve is of another cluster, or ahead of the members'."""
+    """Return whether a corosync.conf on the node is of another cluster, or ahead of the members'."""
     own = facts.conf.by_node.get(node)
     members = facts.from_member(facts.conf) or facts.views.file
-    return own is not None and members is not None and (own.name != members.name or own.version > members.version)
+    if members is None:
+        return False
+    local = facts.local.by_node.get(node)
+    if local and (config_version(local.text) or 0) > members.version:
+        return True
+    return own is not None and (own.name != members.name or own.version > members.version)
 
 
 def _conf_fault(facts: Facts, node: NodeName) -> Text | None:

@@ -6,10 +6,11 @@ from collections.abc import Callable, Iterable
 from dataclasses import replace
 
 from bot.cluster.health._file_repairs import restore_certificates, restore_corosync
-from bot.cluster.health._service_repairs import QDEVICE, Repair, down_units, restart_pmxcfs, start_pmxcfs, start_unit
+from bot.cluster.health._service_repairs import Repair, down_units, restart_pmxcfs, start_pmxcfs, start_unit
 from bot.cluster.health._stuck_sync import check_sync, waiting_nodes
 from bot.cluster.health.evidence import without_evidence
 from bot.cluster.health.facts import Facts
+from bot.cluster.host._cluster_units import LRM, QDEVICE
 from bot.cluster.host.services import CRM
 from bot.core.action import Finding
 from bot.core.i18n import Text, join_texts
@@ -42,7 +43,7 @@ def _for_unit(facts: Facts, node: NodeName, finding: Finding) -> Repair | None:
 
 
 def _for_lrm(facts: Facts, node: NodeName, _finding: Finding) -> Repair | None:
-    return _without_cause(start_unit(facts, node, "pve-ha-lrm"))
+    return _without_cause(start_unit(facts, node, LRM))
 
 
 def _for_master(facts: Facts, node: NodeName, _finding: Finding) -> Repair | None:
@@ -72,7 +73,7 @@ def _for_outsider(facts: Facts, node: NodeName, _finding: Finding) -> Repair | N
         return repair
     members = facts.members.by_node.get(node)
     needs_pmxcfs = members is not None and not members.mounted and node not in facts.views.by_node
-    repair = start_pmxcfs(facts, node) if needs_pmxcfs else None  # pve-cluster also starts corosync
+    repair = start_pmxcfs(facts, node) if needs_pmxcfs else None  # `corosync start` comes after it
     return repair if repair and repair.command else None
 
 

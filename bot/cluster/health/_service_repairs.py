@@ -11,17 +11,15 @@ from bot.cluster.health.evidence import with_sentence
 from bot.cluster.health.facts import Facts
 from bot.cluster.health.nodes import FREE, FULL_INODES, FULL_KIB
 from bot.cluster.health.pmxcfs import ALSO_ENABLE, hosts_fix
+from bot.cluster.host._cluster_units import FIREWALL, LRM, QDEVICE, RRDCACHED, STARTABLE
 from bot.cluster.host._repair_advice import THEN_RESTART_PMXCFS, THEN_START_UNITS, advise_start, start_command
-from bot.cluster.host.services import HA_UNITS, PMXCFS, RESTARTABLE, WATCHDOG_MUX, Service
+from bot.cluster.host.services import CRM, HA_UNITS, PMXCFS, RESTARTABLE, WATCHDOG_MUX, Service
 from bot.cluster.host.unit_faults import UnitFaults
 from bot.cluster.quorum import qdevice_votes
 from bot.core.action import Finding
 from bot.core.i18n import Text, join_texts
 from bot.core.names import NodeName
 
-RRDCACHED = "rrdcached"
-QDEVICE = "corosync-qdevice"
-_STARTABLE = (RRDCACHED, PMXCFS, QDEVICE, *RESTARTABLE, "pve-firewall", *reversed(HA_UNITS))
 _NAME_ERRORS = ("Unable to resolve node name", "Unable to get local IP address")
 _SPACE_ERRORS = ("disk is full", "No space left")
 
@@ -42,7 +40,7 @@ class Repair:
 def down_units(facts: Facts, node: NodeName) -> list[str]:
     """Return the units that should run on the node, and that `daemon start` starts."""
     units = facts.read(UnitFaults).by_node.get(node, UnitFaults())
-    down = {fault.name for fault in units.faults if not fault.is_disabled and fault.name != QDEVICE}
+    down = {fault.name for fault in units.faults if fault.has_failed or fault.name != FIREWALL} - {QDEVICE}
     down |= units.stopped & {RRDCACHED}
     for unit, service in _services(facts, node).items():
         is_off_on_purpose = service.load != "loaded" or facts.causes.is_disabled(node, unit)
@@ -50,7 +48,7 @@ def down_units(facts: Facts, node: NodeName) -> list[str]:
             down.add(unit)
     if _needs_qdevice(facts, node):
         down.add(QDEVICE)
-    return [unit for unit in _STARTABLE if unit in down]
+    return [unit for unit in STARTABLE if unit in down]
 
 
 def _services(facts: Facts, node: NodeName) -> dict[str, Service]:
@@ -69,18 +67,27 @@ def _needs_qdevice(facts: Facts, node: NodeName) -> bool:
 def start_unit(facts: Facts, node: NodeName, unit: str) -> Repair | None:
     """Return how to start a unit that is down, or None if the finding's own advice applies."""
     units = down_units(facts, node)
-    if unit not in units or node in facts.views.removed_nodes or (unit in HA_UNITS and _lacks_watchdog(facts, node)):
+    if unit not in units or _is_unlisted(facts, node) or (unit in HA_UNITS and _lacks_watchdog(facts, node)):
         return None
     if node in facts.health.unavailable:
-        return start_pmxcfs(facts, node) if node in facts.members.by_node else restart_pmxcfs(facts, node)
-    if units == [unit] and unit in RESTARTABLE:
+        return start_pmxcfs(facts, node) if PMXCFS in units else None
+    resources = facts.from_member(facts.resources, node)
+    unused = () if resources and resources.by_sid else HA_UNITS
+    if unit in RESTARTABLE and set(units) <= {unit, *unused}:
         return None  # `daemon restart` does that without a second person
     if _is_disk_full(facts, node):
         return _manual(node, FREE, THEN_START_UNITS.format(units=" ".join(units)))
     log = facts.pmxcfs.by_node.get(node)
     if log and log.write_failure:
         return restart_pmxcfs(facts, node)
-    return _start(node, units)
+    return _start(node, units, QDEVICE if units == [QDEVICE] else "")
+
+
+def _is_unlisted(facts: Facts, node: NodeName) -> bool:
+    """Return whether the node has a corosync.conf although the cluster does not list it, as after its removal."""
+    local = facts.local.by_node.get(node)
+    is_clustered = node in facts.conf.by_node or (local is not None and local.text is not None)
+    return is_clustered and bool(facts.views.ids) and node not in facts.views.ids
 
 
 def _lacks_watchdog(facts: Facts, node: NodeName) -> bool:
@@ -96,10 +103,10 @@ def start_pmxcfs(facts: Facts, node: NodeName) -> Repair:
     """Return the repair of an /etc/pve that is not mounted."""
     service = _services(facts, node).get(PMXCFS)
     inspect = Repair(_INSPECT.format(node=node))
-    if service is None or service.load != "loaded" or node in facts.views.removed_nodes:
+    if service is None or service.load != "loaded" or _is_unlisted(facts, node):
         return inspect
     units = list(dict.fromkeys((PMXCFS, *down_units(facts, node))))
-    repair = _start(node, units)
+    repair = _start(node, units, PMXCFS if facts.causes.is_disabled(node, PMXCFS) else "")
     if obstacle := _host_obstacle(facts, node) or _logged_obstacle(facts, node):
         then_start = THEN_START_UNITS.format(units=" ".join(units))
         repair = replace(_manual(node, obstacle.fix, then_start, _SEE_LOG.format(unit=PMXCFS)), cause=obstacle.cause)
@@ -112,13 +119,13 @@ def start_pmxcfs(facts: Facts, node: NodeName) -> Repair:
 
 def restart_pmxcfs(facts: Facts, node: NodeName) -> Repair:
     """Return the repair of a pmxcfs that hangs or rejects writes."""
-    if node in facts.views.removed_nodes:
+    if _is_unlisted(facts, node):
         return Repair(_INSPECT.format(node=node))
     if obstacle := _host_obstacle(facts, node):
         return _manual(node, obstacle.fix, THEN_RESTART_PMXCFS)
     units = facts.read(UnitFaults).by_node.get(node, UnitFaults())
     if node in facts.members.errors and RRDCACHED in {*units.inactive, *(fault.name for fault in units.faults)}:
-        return replace(_start(node, [RRDCACHED]), cause=_NEEDS_RRDCACHED)
+        return replace(_start(node, [RRDCACHED], RRDCACHED), cause=_NEEDS_RRDCACHED)
     if _may_hold_watchdog(facts, node):
         return Repair(_WATCHDOG_ARMED.format(node=node, seconds=Ha.WATCHDOG_S))
     return Repair(_RESTART.format(node=node), f"daemon restart {PMXCFS} --node {node}")
@@ -127,7 +134,10 @@ def restart_pmxcfs(facts: Facts, node: NodeName) -> Repair:
 def _may_hold_watchdog(facts: Facts, node: NodeName) -> bool:
     ha = facts.from_member(facts.ha, node)
     is_master = ha is not None and ha.master == node and bool(ha.services) and not ha.disarm
-    return is_master or node in armed_nodes(facts.ha, facts.lrm, facts.clocks)
+    is_active = node in armed_nodes(facts.ha, facts.lrm, facts.clocks)
+    # A daemon closes the watchdog when it stops, but not when it is killed.
+    closed = [unit for unit, service in _services(facts, node).items() if service.active == "inactive"]
+    return (is_master and CRM not in closed) or (is_active and LRM not in closed)
 
 
 def _host_obstacle(facts: Facts, node: NodeName) -> Repair | None:
@@ -164,13 +174,13 @@ def can_run_repair(facts: Facts, node: NodeName) -> bool:
     return node in facts.services.by_node and not _is_disk_full(facts, node)
 
 
-def _start(node: NodeName, units: list[str]) -> Repair:
+def _start(node: NodeName, units: list[str], named: str) -> Repair:
     see_log = _SEE_LOG.format(node=node, unit=units[0])
-    return Repair(join_texts((advise_start(node, units), see_log), ". "), start_command(node))
+    return Repair(join_texts((advise_start(node, units, named), see_log), ". "), start_command(node, named))
 
 
 def _manual(node: NodeName, *steps: Text) -> Repair:
-    return Repair(join_texts((step.format(node=node) for step in steps), ". "))
+    return Repair(join_texts((step.format(node=node, target=node) for step in steps), ". "))
 
 
 _CAUSE = Text("Cause: {meaning}")

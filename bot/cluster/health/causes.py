@@ -220,7 +220,11 @@ def _fault(finding: Finding) -> tuple[object, ...] | None:
     if finding.code not in _SHAREABLE or keeps_command or len(finding.subject.nodes) != 1:
         return None
     texts = (without_evidence(finding.text), *evidence_of(finding.text), *filter(None, [finding.fix]))
-    return finding.code, finding.level, *(_rebind(text, node="", only="", at="", age="").render("en") for text in texts)
+    return (
+        finding.code,
+        finding.level,
+        *(_rebind(text, node="", only="", target="", at="", age="").render("en") for text in texts),
+    )
 
 
 def _join(groups: list[_Group]) -> _Group:
@@ -228,7 +232,8 @@ def _join(groups: list[_Group]) -> _Group:
     if len(groups) > 1:
         nodes = tuple(sorted({node for group in groups for node in group.cause.subject.nodes}))
         text, fix = (
-            _rebind(each, node=", ".join(nodes), only="") if each else None for each in (cause.text, cause.fix)
+            _rebind(each, node=", ".join(nodes), only="", target="NODE") if each else None
+            for each in (cause.text, cause.fix)
         )
         cause = replace(
             cause, text=text or cause.text, fix=fix, command="", subject=replace(cause.subject, nodes=nodes)
@@ -277,6 +282,8 @@ def _merge(cause: Finding, symptoms: list[Finding]) -> Finding:
     summary = join_texts(
         (without_evidence(finding.text) for finding in (consequences if is_restated else [cause, *consequences])), ". "
     )
+    if units := _other_units(cause, symptoms):
+        summary = join_texts((summary, _ALSO_DOWN.format(units=", ".join(units))), ". ")
     summary = summary.format(**{**without_evidence(cause.text).values, **summary.values}, symptoms=codes).with_code(
         cause.code
     )
@@ -301,5 +308,16 @@ def _merge(cause: Finding, symptoms: list[Finding]) -> Finding:
     return with_evidence(merged, *_unique(evidence))
 
 
+def _other_units(cause: Finding, symptoms: list[Finding]) -> list[str]:
+    """Return the further units that the cause's button starts. A brief report leaves out the evidence."""
+    if not cause.command.startswith(START_PREFIX) or "unit" not in without_evidence(cause.text).values:
+        return []
+    alike = [without_evidence(finding.text) for finding in (cause, *symptoms) if finding.command == cause.command]
+    return list(dict.fromkeys(str(text.values["unit"]) for text in alike if "unit" in text.values))[1:]
+
+
 def _unique(texts: Iterable[Text]) -> list[Text]:
     return [*{text.render("en"): text for text in texts}.values()]
+
+
+_ALSO_DOWN = Text("Also not running: {units}")

@@ -87,7 +87,7 @@ class NodeHealth:
             yield Finding(
                 Severity.BAD,
                 WRITE_FAILED.format(node=node, line=failure.text[:200]),
-                CHECK_DISK.format(node=node),
+                CHECK_DISK.format(node=node, target=node),
                 subject=Subject((node,)),
             )
         if disk and disk.used_percent >= LOW_PERCENT and disk.available_kib < LOW_KIB:
@@ -115,7 +115,7 @@ class NodeHealth:
             log = self.causes.daemon_log.by_node.get(node)
             if daemons and unit == daemons.first_failed and log and log.error:
                 text = DAEMON_FAILED.format(**text.values, line=log.error)
-            fix = self._daemon_fix(node, unit, service).format(node=node, unit=unit)
+            fix = self._daemon_fix(node, unit, service).format(node=node, target=node, unit=unit)
             command = f"daemon restart {unit} --node {node}" if fix.values.get("only") else ""
             yield unit, Finding(level, text, fix, command=command, subject=Subject((node,)))
 
@@ -171,7 +171,7 @@ class NodeHealth:
             yield Finding(
                 Severity.WARNING,
                 PMXCFS_ERROR.format(node=node, line=line.text[:200]),
-                READ_LOG.format(node=node),
+                READ_LOG.format(node=node, target=node),
                 subject=Subject((node,)),
             )
 
@@ -198,15 +198,16 @@ WRITE_FAILED = Text(
 )
 CHECK_DISK = Text(
     "On {node}, check for free space and disk errors (df /; df -i /; journalctl -k), then run "
-    "`/pve-cluster daemon restart pve-cluster --node {node}` (in a shell: systemctl restart pve-cluster)"
-)
+    "`/pve-cluster daemon restart pve-cluster --node {target}` (in a shell: systemctl restart pve-cluster)"
+).format(target="NODE")
 PMXCFS_ERROR = Text(
     "pmxcfs on {node} logged a critical error and no recovery since: “{line}”", code="pmxcfs.critical-error"
 )
 READ_LOG = Text(
-    "On {node}: journalctl -u pve-cluster. If the error persists: systemctl restart pve-cluster, one node at a time. "
+    "On {node}: journalctl -u pve-cluster. If the error persists, run `/pve-cluster daemon restart pve-cluster "
+    "--node {target}` (in a shell: systemctl restart pve-cluster), one node at a time. "
     "With HA armed, the node is fenced if pmxcfs does not come back within a minute"
-)
+).format(target="NODE")
 DAEMON_DOWN = Text("{unit} is not running on {node} ({state}): {impact}", code="service.not-running")
 DAEMON_FAILED = Text("{unit} failed on {node} with “{line}”: {impact}").with_code(DAEMON_DOWN.code)
 METRICS_STALE = Text(
@@ -223,8 +224,9 @@ ENABLE = Text("{unit} is disabled, so it does not start at boot. On {node}: syst
 START_HA = Text("On {node}: systemctl start watchdog-mux; systemctl enable --now pve-ha-crm pve-ha-lrm")
 REPAIR_WATCHDOG = Text(
     "On {node}: journalctl -u watchdog-mux. Check that no other program holds the device (fuser -v /dev/watchdog), and "
-    "WATCHDOG_MODULE in /etc/default/pve-ha-manager. Then: systemctl start watchdog-mux pve-ha-crm pve-ha-lrm"
-)
+    "WATCHDOG_MODULE in /etc/default/pve-ha-manager. Then run `/pve-cluster daemon start --node {target}` (in a shell: "
+    "systemctl start watchdog-mux pve-ha-crm pve-ha-lrm)"
+).format(target="NODE")
 RESTART_PVESTATD = Text(
     "{only}On {node}: systemctl restart pvestatd. If it stalls again, check journalctl -u pvestatd, and look for a "
     "storage that hangs: pvesm status"

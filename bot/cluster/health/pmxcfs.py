@@ -41,4 +41,4 @@ def hosts_fix(facts: Facts, node: NodeName) -> Text:
 
 
 ALSO_ENABLE = Text("{unit} is also disabled, so it does not start at boot. On {node}: systemctl enable {unit}")
-THEN_START = THEN_START_UNITS.format(units=PMXCFS)
+THEN_START = THEN_START_UNITS.format(units=PMXCFS, target="NODE")

@@ -11,11 +11,11 @@ from collections.abc import Iterator, Sequence
 from dataclasses import replace
 
 from bot.cluster.health._needless_units import is_destroyed_osd, is_leftover_import, is_needless_import
-from bot.cluster.health._service_repairs import RRDCACHED
 from bot.cluster.health._unit_effects import alert_keys_of_effects, find_effect
 from bot.cluster.health.declaration import Alert, InRollout, InStatus, Read, Topic, declare, unread
 from bot.cluster.health.evidence import evidence_of, extend_text, with_sentence, without_evidence
 from bot.cluster.health.facts import Facts
+from bot.cluster.host._cluster_units import RRDCACHED
 from bot.cluster.host.services import COROSYNC, DAEMONS, HA_UNITS, PMXCFS
 from bot.cluster.host.unit_faults import UnitFault, UnitFaults
 from bot.cluster.packages.summaries import abbreviate

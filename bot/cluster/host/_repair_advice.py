@@ -12,21 +12,23 @@ from bot.core.i18n import Text
 START_PREFIX = "daemon start "
 
 
-def start_command(node: str) -> str:
-    return f"{START_PREFIX}--node {node}"
+def start_command(node: str, named: str = "") -> str:
+    """Only a command that names a unit starts a disabled one."""
+    return f"{START_PREFIX}{named} --node {node}" if named else f"{START_PREFIX}--node {node}"
 
 
-def advise_start(node: str, units: Iterable[str]) -> Text:
-    return _START.format(node=node, units=" ".join(units))
+def advise_start(node: str, units: Iterable[str], named: str = "") -> Text:
+    return _START.format(command=start_command(node, named), units=" ".join(units))
 
 
-_START = Text("Run /pve-cluster daemon start --node {node} (in a shell: systemctl start {units})")
+_START = Text("Run /pve-cluster {command} (in a shell: systemctl start {units})")
 START_PMXCFS_FIRST = Text(
     "Run `/pve-cluster daemon start --node {node}` (in a shell: systemctl start pve-cluster), then try again"
 )
-THEN_START_UNITS = Text("Then run `/pve-cluster daemon start --node {node}` (in a shell: systemctl start {units})")
+# `target` is the node, or NODE in a finding about several.
+THEN_START_UNITS = Text("Then run `/pve-cluster daemon start --node {target}` (in a shell: systemctl start {units})")
 THEN_RESTART_PMXCFS = Text(
-    "Then run `/pve-cluster daemon restart pve-cluster --node {node}` (in a shell: systemctl restart pve-cluster)"
+    "Then run `/pve-cluster daemon restart pve-cluster --node {target}` (in a shell: systemctl restart pve-cluster)"
 )
 RESTART_IF_READ_ONLY = Text(
     "This is normal for about 10 s after startup. If it persists, run `/pve-cluster daemon restart pve-cluster --node "

@@ -76,7 +76,10 @@ def _merge(group: list[Finding]) -> Finding:
     first, subject = group[0], Subject(tuple(node for finding in group for node in finding.subject.nodes))
     nodes = ", ".join(subject.nodes)
     return replace(
-        first, text=first.text.format(node=nodes), fix=first.fix and first.fix.format(node=nodes), subject=subject
+        first,
+        text=first.text.format(node=nodes),
+        fix=first.fix and first.fix.format(node=nodes, target="NODE"),
+        subject=subject,
     )
 
 
@@ -91,7 +94,12 @@ def _check_daemon(
         ]
     if not daemon.running:
         return [
-            Finding(Severity.WARNING, DAEMON_OFF.format(node=node), START.format(node=node), subject=Subject((node,)))
+            Finding(
+                Severity.WARNING,
+                DAEMON_OFF.format(node=node),
+                START.format(node=node, target=node),
+                subject=Subject((node,)),
+            )
         ]
     if log and log.dropped:
         text = DROPPED.format(node=node, host=daemon.host, line=log.dropped)
@@ -126,7 +134,10 @@ INSTALL = Text("On {node}: apt install corosync-qdevice")
 DAEMON_OFF = Text(
     "corosync-qdevice is not running on {node}: the QDevice's vote is not counted there", code="qdevice.daemon-stopped"
 )
-START = Text("On {node}: systemctl enable --now corosync-qdevice")
+START = Text(
+    "Run `/pve-cluster daemon start corosync-qdevice --node {target}` (in a shell on {node}: systemctl enable --now "
+    "corosync-qdevice)"
+).format(target="NODE")
 UNCONNECTED = Text("{node} has no connection to qnetd on {host} ({state})", code="qdevice.disconnected")
 DROPPED = Text(
     "qnetd on {host} accepts the connection from {node} and then drops it, probably because their certificates no longer "

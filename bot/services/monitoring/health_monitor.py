@@ -10,6 +10,7 @@ import structlog
 
 from bot.approvals.repository import RequestRepository
 from bot.approvals.request import Request, State
+from bot.cluster.host.services import PMXCFS
 from bot.commands.policy import Rule, is_enabled
 from bot.commands.processor import Cluster
 from bot.core.action import Risk
@@ -235,6 +236,8 @@ class HealthMonitor:
         is_offered = any(is_enabled(action, risk, cluster, self.rules) for risk in risks)
         if "--fence" in issue.command.split():
             is_offered = is_offered and is_enabled("power", Risk.DESTRUCTIVE, cluster, self.rules)
+        if action == "daemon" and not is_offered:
+            return self._without_disabled_fix(replace(issue, command=_logs_command(issue)), cluster)
         return issue if is_offered else replace(issue, command="")
 
     def _evaluate(self, lease: MonitorLease, current: HealthSnapshot, *, is_in_outage: bool = False) -> MonitorLease:
@@ -385,3 +388,10 @@ def _drop_resolved(memory: MonitorState) -> MonitorState:
     unedited = [incident for incident in resolved if (incident.ts and not incident.is_told) or _unretired(incident)]
     left = tuple(incident for incident in memory.incidents if incident.over_us is None or incident in late + unedited)
     return replace(memory, incidents=left)
+
+
+def _logs_command(issue: HealthIssue) -> str:
+    """Return the command that shows the log of the service which the issue's `daemon` command repairs."""
+    node = issue.command.split()[-1]
+    units = [PMXCFS] if issue.kind == "files" else issue.subjects[1:]
+    return f"logs {node} --unit {units[0]}" if units else f"logs {node}"

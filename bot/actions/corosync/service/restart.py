@@ -291,7 +291,7 @@ STOPPED = Text("The restart stopped at {node}: corosync is not running; check th
 ISOLATED = Text("The restart stopped at {node}: corosync is running but has not rejoined the cluster")
 STILL_READ_ONLY = Text(
     "The restart stopped at {node}: the node rejoined, but /etc/pve is still read-only. If this persists, run "
-    "on {node}: systemctl restart pve-cluster"
+    "`/pve-cluster daemon restart pve-cluster --node {node}` (in a shell: systemctl restart pve-cluster)"
 )
 STOPPED_BEFORE_NODE = Text("The restart stopped before {node}, which is still online and was not restarted")
 RESTART_UNVERIFIED = Text("The restart stopped at {node}: the node is online, but its restart could not be confirmed")

@@ -368,8 +368,8 @@ MAY_BE_BEHIND = Text(
     code="join.result-peer-unreachable",
 )
 COPY_CONF = Text(
-    "Only while {node} is outside the cluster: copy /etc/corosync/corosync.conf from {other} to it, then run there: "
-    "systemctl restart corosync pve-cluster"
+    "Only while {node} is outside the cluster: run `/pve-cluster corosync restore --node {node}`. Without a quorate "
+    "member, copy /etc/corosync/corosync.conf from {other} to it, then run there: systemctl restart corosync pve-cluster"
 )
 READ_ONLY = Text("/etc/pve cannot be written on {node} yet", code="join.result-pmxcfs-read-only")
 NO_LOGIN = Text(
