@@ -22,7 +22,7 @@ def check_restart(node: NodeName, facts: Facts) -> list[Finding]:
 def _refusals(node: NodeName, facts: Facts) -> Iterator[Finding]:
     """Yield the reasons against a restart, the most helpful first."""
     if not _is_broken(node, facts):
-        yield blocker(IS_PMXCFS)
+        yield blocker(IS_PMXCFS, DIAGNOSE)
     rrdcached = facts.units.by_node[node].by_name.get(RRDCACHED)
     if facts.pmxcfs_hangs(node) and rrdcached and (rrdcached.load, rrdcached.active) == ("loaded", "inactive"):
         yield blocker(_WAITS_FOR_RRDCACHED.format(node=node), _START_RRDCACHED.format(node=node))

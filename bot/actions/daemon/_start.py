@@ -9,7 +9,7 @@ from typing import ClassVar, Self
 from bot.actions.daemon import restart
 from bot.actions.daemon._rejoin import DIAGNOSE, check_rejoin
 from bot.actions.daemon._selection import find_hung_pmxcfs, select_units
-from bot.actions.daemon._start_report import check_not_started, find_errors, report_start
+from bot.actions.daemon._start_report import check_not_started, find_errors, name_units, report_start
 from bot.actions.daemon._start_step import start_units
 from bot.actions.daemon.facts import Facts, _cluster_reads, _unit_name
 from bot.actions.daemon.report import DISABLED, ENABLE
@@ -148,7 +148,7 @@ _CRM_RESUMES = Text(
 )
 
 _CHANGE: Change[_Args, Facts] = Change(
-    summary=lambda args, facts: _SUMMARY.format(units=", ".join(_units(args, facts)), node=args.node),
+    summary=lambda args, facts: _SUMMARY.format(units=name_units(_units(args, facts)), node=args.node),
     check=_check,
     plan=lambda args, facts: (start_units(args.node, _units(args, facts), facts),),
     preconditions=_preconditions,

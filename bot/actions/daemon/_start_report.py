@@ -17,6 +17,8 @@ from bot.core.action import Finding, Report, Severity
 from bot.core.i18n import Text
 from bot.core.names import NodeName, truncate
 
+_NAMED_MAX = 3
+
 
 def report_start(node: NodeName, facts: Facts, *, has_failed: bool = False) -> Report:
     """Never report success after a failed step: a daemon that restarts in a loop can look healthy."""
@@ -34,12 +36,17 @@ def report_start(node: NodeName, facts: Facts, *, has_failed: bool = False) -> R
     named = down or units
     report = Report(
         Severity.BAD if any(fault.level is Severity.BAD for fault in faults) else level,
-        headline.format(node=node, units=", ".join(named), n=len(named)),
+        headline.format(node=node, units=", ".join(down) or name_units(units), n=len(named)),
         findings=(*faults, *(() if down else _remaining_work(node, facts))),
         next=(READ_JOURNAL.format(node=node, unit=named[0]),) if down or has_failed else (),
         data={"node": node, "running": [unit for unit in units if unit not in down], "not_running": [*down]},
     )
     return with_split(report, facts.views)
+
+
+def name_units(units: Sequence[str]) -> str | Text:
+    """Keep a headline short. The step lists every unit."""
+    return ", ".join(units) if len(units) <= _NAMED_MAX else _COUNT.format(n=len(units))
 
 
 def find_errors(node: NodeName, units: Sequence[str], facts: Facts) -> Iterator[tuple[str, str]]:
@@ -93,6 +100,7 @@ def check_not_started(node: NodeName, facts: Facts) -> Iterator[Finding]:
 
 
 ERROR = Text("{unit} logged: “{line}”", code="daemon.error")
+_COUNT = Text("{n} cluster services")
 _RUNNING = Text("{units} {n:is|are} running on {node}")
 _NOT_WORKING = Text("{units} {n:is|are} running on {node}, but the check after the start did not pass")
 _DOWN = Text("{units} {n:is|are} not running on {node}")

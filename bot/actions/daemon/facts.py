@@ -182,7 +182,7 @@ IS_COROSYNC = Text(
 )
 IS_PMXCFS = Text(
     "pve-cluster shows no fault on this node. The bot restarts it only if /etc/pve hangs or rejects writes, and the node "
-    "cannot be fenced. Find the cause with /pve-cluster diagnose",
+    "cannot be fenced",
     code="daemon.pmxcfs",
 )
 IS_HA = Text(

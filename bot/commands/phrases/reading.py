@@ -182,9 +182,6 @@ def _read(text: str, known: KnownNames, guest_names: GuestNames) -> Reading:
     _add_concepts([part for word in words for part in split_parts(word)], values, reading)
     for word in filter(_STORAGE.fullmatch, reading.words):
         reading.add("STORAGE", word)
-    for word in reading.words[1:]:  # as the first word, pve-cluster addresses the bot
-        if unit := _CLUSTER_SERVICES.get(word.removesuffix(".service")):
-            reading.add("UNIT", unit)
     # Without its accent, "redémarré" would be an order.
     if any(VERBS.keys() & (concepts_of(fold(word)) or ()) for word in re.findall(r"\w+ée?s?\b", text.lower())):
         reading.concepts.add("past")
@@ -204,6 +201,14 @@ def _find_cluster(reading: Reading, known: KnownNames) -> ClusterName | None:
     for name in named:
         reading.add("CLUSTER", name)
     return ClusterName(named[0]) if named else None
+
+
+def _find_cluster_service(word: str, earlier_words: list[str]) -> str | None:
+    """Recognize a cluster service as the object of a start or restart. Elsewhere, its name stands for a topic."""
+    unit = _CLUSTER_SERVICES.get(word.removesuffix(".service"))
+    if unit and any({"start", "restart"}.intersection(concepts_of(earlier) or ()) for earlier in earlier_words[-3:]):
+        return unit
+    return None
 
 
 def _mark_values(reading: Reading, known: KnownNames, cluster: ClusterName | None) -> list[str]:
@@ -227,6 +232,9 @@ def _mark_values(reading: Reading, known: KnownNames, cluster: ClusterName | Non
             reading.add("VMID", vmid[2])
             is_container = {vmid[1], before} & {"ct", "lxc", "container", "conteneur"}
             reading.add("SID", f"ct:{vmid[2]}" if is_container else f"vm:{vmid[2]}" if vmid[1] else vmid[2])
+        elif unit := _find_cluster_service(word, marked):
+            found = ("DAEMON", unit)
+            reading.add("UNIT", unit)
         elif daemon := closest(word.removesuffix(".service"), _DAEMONS, _DAEMONS) or (word in _DAEMONS and word):
             found = ("DAEMON", daemon)
         elif word.isdecimal() or _IP.fullmatch(word) or _REQUEST_ID.fullmatch(word):

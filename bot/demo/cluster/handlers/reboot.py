@@ -55,10 +55,8 @@ def _answer(host: HostContext, argv: Argv) -> ProcessOutput | None:
         return ProcessOutput(json.dumps([*_tasks(host)], separators=(",", ":"), sort_keys=True) + "\n")
     reboot = host.now.reboot_of(host.node)
     hangs = reboot is not None and reboot.phase is RebootPhase.STOPPING
-    if argv in {_FIND_WATCHDOG, ShutdownJobs.ARGV} and not hangs and _is_watchdog_armed(host.now, host.node):
-        return ProcessOutput(f"{WATCHDOG_MARKER}\n")
     if argv in _WHILE_HANGING:
-        return ProcessOutput(_WHILE_HANGING[argv] if hangs else "")
+        return ProcessOutput(_WHILE_HANGING[argv] if hangs else _watchdog_marker(host, argv))
     if argv == ShutdownPolicy.ARGV:
         return _policy(host)
     if argv == boot.SYSTEM_STATE:
@@ -67,6 +65,10 @@ def _answer(host: HostContext, argv: Argv) -> ProcessOutput | None:
     if argv == boot.recent_lrm_status(host.node):
         return ProcessOutput(f"{argv[1]}\n")
     return _FIXED.get(argv)
+
+
+def _watchdog_marker(host: HostContext, argv: Argv) -> str:
+    return f"{WATCHDOG_MARKER}\n" if argv != LIST_JOBS and _is_watchdog_armed(host.now, host.node) else ""
 
 
 def _policy(host: HostContext) -> ProcessOutput:
