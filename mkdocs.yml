@@ -60,6 +60,7 @@ nav:
       - commands/rollouts.md
       - commands/poweroff.md
       - commands/power.md
+      - commands/broken-nodes.md
       - commands/maintenance.md
       - commands/ha.md
       - commands/certs.md

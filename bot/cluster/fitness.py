@@ -5,7 +5,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Collection, Iterable, Iterator, Mapping
+from collections.abc import Collection, Iterator, Mapping
 from dataclasses import dataclass
 from enum import Enum, auto
 
@@ -52,12 +52,13 @@ class Fitness:
     """The faults of a cluster's nodes, causes before their effects. `by_ha` means that HA has to act on the node."""
 
     faults: tuple[NodeFault, ...] = ()
+    members: tuple[NodeName, ...] = ()  # of the main partition
 
     def find(self, node: str, *parts: Part) -> NodeFault | None:
         return next((fault for fault in self.faults if fault.node == node and fault.part in parts), None)
 
     def without(self, *parts: Part) -> Fitness:
-        return Fitness(tuple(fault for fault in self.faults if fault.part not in parts))
+        return Fitness(tuple(fault for fault in self.faults if fault.part not in parts), self.members)
 
     def step_fault(self, node: str, *, needs_pmxcfs: bool = True) -> NodeFault | None:
         """Return why the node cannot run a step. Every step writes to the root disk and checks the host name."""
@@ -87,9 +88,9 @@ class Fitness:
             if sids and (fault := self.target_fault(node, by_ha=True)):
                 yield fault.refuse(_HA_MAY_CHOOSE.format(services=truncate(", ".join(sids), 120)))
 
-    def check_disarming(self, members: Iterable[NodeName]) -> Iterator[Finding]:
+    def check_disarming(self) -> Iterator[Finding]:
         """HA is disarmed only once the LRM of every online node has confirmed it (Manager.pm, handle_disarm)."""
-        for node in members:
+        for node in self.members:
             if fault := self.without(Part.SYNC).source_fault(node, by_ha=True):
                 yield fault.refuse(_CANNOT_DISARM)
 

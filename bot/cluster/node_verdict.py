@@ -5,6 +5,7 @@ from __future__ import annotations
 from dataclasses import dataclass
 from enum import StrEnum
 
+from bot.cluster.fitness import NodeFault
 from bot.core.action import Json
 from bot.core.bmc import BmcState, Power
 from bot.core.i18n import Text, join_texts
@@ -35,6 +36,7 @@ class NodeVerdict:
         has_output: Whether it runs the bot's commands.
         other_signs: Its answers apart from SSH: to the API, or to a member's probes.
         may_be_quorate: Whether it could be working in a quorate partition that the bot cannot see.
+        fault: Why it cannot run a step, although it is running.
     """
 
     node: NodeName
@@ -45,6 +47,7 @@ class NodeVerdict:
     bmc: BmcState | None = None
     bmc_error: Text | None = None
     may_be_quorate: bool = False
+    fault: NodeFault | None = None
 
     @property
     def state(self) -> NodeState:

@@ -10,6 +10,7 @@ from dataclasses import dataclass, field, replace
 from functools import partial
 
 from bot.cluster.operations.rollout.command import RolloutChange
+from bot.commands._broken_nodes import check_steps
 from bot.commands.gather import FactCollector, NodeReader
 from bot.commands.parser import Command
 from bot.commands.planner import change_of, run_checks
@@ -105,8 +106,13 @@ class ButtonCheck:
         facts = collector.gather(command.verb.facts, partial(command.verb.followup_reads, command.args))
         if isinstance(command.verb.change, RolloutChange):
             facts = command.verb.change.prepare(command.args, facts)
-        if any(finding.blocks for finding in run_checks(command, facts)):
+        findings = run_checks(command, facts)
+        if any(finding.blocks for finding in findings):
             return True
+        if collector.fitness.faults:
+            steps = change_of(command).plan(command.args, facts)
+            if any(finding.blocks for finding in check_steps(command, steps, findings, collector.fitness)):
+                return True
         return _needs_silent_node(command, facts, collector.silent_nodes())
 
 

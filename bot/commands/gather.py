@@ -10,6 +10,8 @@ from hashlib import sha256
 from itertools import islice
 from typing import Any, Protocol, get_args, get_origin
 
+from bot.cluster._node_faults import NodeEvidence, facts_for_change
+from bot.cluster.fitness import Fitness
 from bot.cluster.health.reads import is_reader_error
 from bot.cluster.measures import NO_MEASURES, OpenMeasures
 from bot.cluster.node_verdict import NodeVerdict
@@ -236,6 +238,8 @@ class FactCollector:
         read_errors: Each node's latest failed read.
         load_measures: Loads the record of open measures, which all facts with a `PerNode[Quorum]` get and update.
         replays_reads: Whether `nodes` repeats earlier answers, which may predate the record and so must not change it.
+        is_for_change: Whether to also read what shows that a node can run a step.
+        fitness: The faults that the latest facts show. Their `ClusterViews` have them too.
     """
 
     nodes: NodeReader
@@ -258,6 +262,8 @@ class FactCollector:
     read_errors: dict[NodeName, NodeUnreachableError] = field(default_factory=dict)
     load_measures: Callable[[], LoadedMeasures] | None = None
     replays_reads: bool = False
+    is_for_change: bool = False
+    fitness: Fitness = field(default_factory=Fitness)
 
     def silent_nodes(self) -> dict[NodeName, NodeUnreachableError]:
         """Return the nodes that have answered no read so far, not even with a refusal."""
@@ -289,16 +295,20 @@ class FactCollector:
         """
         initial = [kind for _, kind, is_followup in declared_fields(facts) if not is_followup]
         per_node = {kind: get_args(kind)[0] for kind in initial if get_origin(kind) is PerNode}
+        if per_node and self.is_for_change:
+            per_node |= facts_for_change(per_node)
         record, measures = self._load_record() if PerNode[Quorum] in per_node else (None, NO_MEASURES)
         found: dict[Any, Any] = self._read_per_node(per_node, getattr(facts, "_SHARED_FACTS", None))
+        if per_node:
+            self.fitness = NodeEvidence.from_reads(found).assess()
         order = self._responsive_first(found)
         found |= {kind: self._read_single(kind, order) for kind in dict.fromkeys(initial) if kind not in per_node}
         gathered = _build(facts, found)
-        if measures != NO_MEASURES:
-            gathered = _with_measures(gathered, measures)
+        if measures != NO_MEASURES or self.fitness.faults:
+            gathered = _with_measures(gathered, measures, self.fitness)
         gathered = self._gather_followups(gathered, followup_reads)
         if record and (observed := self._observe(record, gathered)) != measures:
-            return _with_measures(gathered, observed)
+            return _with_measures(gathered, observed, self.fitness)
         return gathered
 
     def _load_record(self) -> tuple[LoadedMeasures | None, OpenMeasures]:
@@ -540,11 +550,13 @@ def _add_read(reads: dict[type, PerNode[Any]], fact: type, read: PerNode[Any]) -
     reads[fact] = _merged([reads[fact], read]) if fact in reads else read
 
 
-def _with_measures(facts: Any, measures: OpenMeasures) -> Any:
+def _with_measures(facts: Any, measures: OpenMeasures, fitness: Fitness) -> Any:
     for path, kind, is_followup in declared_fields(type(facts)):
         if kind == PerNode[Quorum] and not is_followup:
             quorum = reduce(getattr, path.split("."), facts)
-            facts = _with_field(facts, path, QuorumWithMeasures(quorum.by_node, quorum.errors, measures))
+            facts = _with_field(
+                facts, path, QuorumWithMeasures(quorum.by_node, quorum.errors, measures, fitness=fitness)
+            )
     return facts
 
 

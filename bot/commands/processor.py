@@ -22,7 +22,7 @@ from bot.cluster.host.clock import Clock
 from bot.cluster.operations.outage.record import POWERED_OFF_KEY
 from bot.cluster.operations.rollout.child import ChildFacts
 from bot.cluster.operations.rollout.command import RolloutChange
-from bot.commands import link_owner, parser, planner, policy
+from bot.commands import _broken_nodes, link_owner, parser, planner, policy
 from bot.commands._button_check import ButtonCheck
 from bot.commands._cut_evidence import with_cut_evidence
 from bot.commands._way_out import add_way_out, find_silent_subject, point_to_impact
@@ -375,19 +375,27 @@ class CommandProcessor:
             observation = replace(observation, facts=command.verb.change.prepare(command.args, observation.facts))
         if command.verb.change is not None:
             make_plan = partial(self._build_plan, command, observation, base.line)
-            return self._propose(base, command, observation.facts, make_plan, observation.cluster.name)
+            return self._propose(base, command, observation.facts, make_plan, observation)
         report = command.verb.report(command.args, observation.facts, observation.facts)
         if command.action.name == "logs":
             report = _name_cluster_in_buttons(report, observation.cluster.name)
         return replace(base, report=self.mark(command, observation.cluster.name, report))
 
     def _propose(
-        self, base: Response, command: Command, facts: Any, make_plan: PlanFactory, cluster: ClusterName | None = None
+        self,
+        base: Response,
+        command: Command,
+        facts: Any,
+        make_plan: PlanFactory,
+        observation: _Observation | None = None,
     ) -> Response:
+        cluster = observation.cluster.name if observation else None
         requirements = policy.requirements_for(command, cluster, self.rules)
         require_reason_and_ticket(requirements, command.reason, command.ticket)
         findings = self._name_cluster_in_fixes(planner.run_checks(command, facts), cluster)
         if _has_blocker(findings):
+            if observation:
+                findings = _broken_nodes.with_causes(command, findings, observation.look.fitness)
             return replace(base, report=planner.blocked_report(command, findings), blocked=True)
         plan = make_plan(requirements, findings)
         if _has_blocker(plan.findings):
@@ -415,7 +423,7 @@ class CommandProcessor:
         requirements: ApprovalRequirements,
         findings: tuple[Finding, ...],
     ) -> Plan:
-        """Build the plan, and add secret references, host keys from live connections and clock checks.
+        """Build the plan, and add secret references, host keys from live connections and the checks of its nodes.
 
         Raises:
             NodeUnreachableError: A step's node cannot be reached.
@@ -424,6 +432,8 @@ class CommandProcessor:
         if cluster.executor is None:
             raise UserError(READ_ONLY_CLUSTER.format(cluster=cluster.name))
         plan = planner.build_plan(command, cluster.name, line, observation.facts, requirements, findings)
+        unfit = _broken_nodes.check_steps(command, plan.steps, findings, observation.look.fitness)
+        plan = replace(plan, findings=(*unfit, *plan.findings))
         if is_rollout(command):
             plan = with_scope(plan, observation.facts, cluster.executor.host, self._now_us())
             return replace(plan, findings=(*check_clocks(observation.look, plan.hosts), *plan.findings))
@@ -601,6 +611,7 @@ class CommandProcessor:
             outage=partial(self._outage, cluster, command),
             bmcs=cluster.bmcs,
             load_measures=cluster.load_measures,
+            is_for_change=command.verb.change is not None,
         )
 
     def _outage(self, cluster: Cluster, command: Command) -> dict[str, Json]:

@@ -57,6 +57,7 @@ GUEST_CHANGED = Text("the memory or HA settings of guest {id} have changed")
 
 EVENTS: Mapping[str, Text] = {
     "archives": Text("the backups of /etc/pve have changed"),
+    "node_fault": Text("the fault of the node has changed"),
     "boot_id": Text("the node has rebooted"),
     "left_out": Text("the record of the power-off has changed"),
     "outage": Text("the nodes, running guests or active storages have changed"),

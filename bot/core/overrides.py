@@ -21,7 +21,8 @@ REMOVED = "removed"  # a node boots that the cluster does not list
 QUORUM = "quorum"  # a node boots while quorum is forced
 UNCHECKED = "unchecked"  # a node boots although no member can tell whether that is safe
 OUTDATED = "outdated"  # nodes gain quorum although they have missed a recovery or a forced quorum
-RISKS = (MEMORY, SPACE, DKMS, BOOT, REPLICATION, POWERED_ON, REMOVED, QUORUM, UNCHECKED, OUTDATED)
+BROKEN_NODE = "broken-node"  # a member goes down with its guests, because a fault keeps it from being drained
+RISKS = (MEMORY, SPACE, DKMS, BOOT, REPLICATION, POWERED_ON, REMOVED, QUORUM, UNCHECKED, OUTDATED, BROKEN_NODE)
 
 
 class AcceptedRisks(str):

@@ -83,6 +83,17 @@ NEVER_BLOCKING = {
     "unit.failed",
     "unit.not-started",
 }
+# tests/commands/test_broken_nodes.py has the cases of these, for all changes.
+OF_BROKEN_NODES = {
+    "node.blocks-disarming",
+    "node.broken-ha-target",
+    "node.cannot-receive-guests",
+    "node.cannot-release-guests",
+    "node.ha-cannot-act",
+    "power.node-broken",
+    "power.vote-needed",
+    "remove.cleanup-folder-in-use",
+}
 # Refusals of shared code that do not apply to one subcommand.
 NOT_APPLICABLE = {
     # A reload writes no new file, and loading a newer one is its purpose.
@@ -142,7 +153,7 @@ def refusal_codes(action: str, *subcommands: str) -> set[str]:
     for name in subcommands or changes:
         subcommand = changes[name]
         codes |= scan_checks(subcommand.change.check, subcommand.args) - NOT_APPLICABLE.get(f"{action} {name}", set())
-    return codes - NEVER_BLOCKING
+    return codes - NEVER_BLOCKING - OF_BROKEN_NODES
 
 
 def scan_checks(*checks: Callable[..., object]) -> set[str]:

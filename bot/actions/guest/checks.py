@@ -7,6 +7,7 @@ from dataclasses import replace
 
 from bot.actions.guest.facts import BACKUP_LOCK, HIBERNATED_LOCK, Selected
 from bot.actions.guest.reads import RUNNING, STOPPED
+from bot.cluster.fitness import Part
 from bot.cluster.ha.status import ERROR
 from bot.cluster.health.changes import Dependencies, check_dependencies
 from bot.cluster.operations.evacuate import refusals
@@ -28,6 +29,8 @@ def check_node(guest: Selected) -> list[Finding]:
         return [blocker(NO_QUORUM.format(votes=best.total, needed=best.needed), STATUS)]
     if not guest.is_reachable:
         return [offer(blocker(NODE_OFFLINE.format(guest=guest.label, node=node)), f"impact {node}")]
+    if broken := [*guest.views.fitness.without(Part.SYNC).check_source(node, by_ha=False)]:
+        return broken
     members = facts.members.by_node.get(node)
     if not guest.is_standalone and not (members and members.quorate):
         return [blocker(refusals.READ_ONLY.format(node=node), WAIT)]
@@ -83,8 +86,9 @@ def check_ha(guest: Selected, *states: str) -> Iterator[Finding]:
         yield blocker(HA_ERROR.format(guest=guest.label), CLEAR_ERROR.format(node=guest.node, sid=guest.sid))
     elif guest.ha_state not in states:
         yield offer(blocker(HA_BUSY.format(guest=guest.label, state=guest.ha_state or "queued")), "ha status")
-    elif (lrms := ha.lrm_statuses) and guest.node in lrms.by_node and lrms.is_stale(guest.node):
-        yield offer(blocker(LRM_STALE.format(guest=guest.label, node=guest.node)), "ha status")
+    else:
+        for refusal in guest.views.fitness.check_source(guest.node, by_ha=True):
+            yield replace(refusal, text=refusal.text.with_code(LRM_STALE.code))
 
 
 def warn_of_rearming(guest: Selected, *, will_run: bool) -> Iterator[Finding]:

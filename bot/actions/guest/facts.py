@@ -77,7 +77,10 @@ class Facts(guests.Facts):
         if not known:
             raise UserError(NO_GUEST_LIST.format(why=next(iter(self.index.errors.values()), "")))
         hosts = [node for node in known if views.is_unjoined(node)]
-        members = sorted((node for node in known if node not in hosts), key=lambda node: node not in views.ring)
+        members = sorted(
+            (node for node in known if node not in hosts),
+            key=lambda node: (node not in views.ring, views.verdict(node).fault is not None),
+        )
         own = (entry for host in hosts for entry in known[host].by_id.values() if entry.node == host)
         return (*(known[members[0]].by_id.values() if members else ()), *own)
 

@@ -88,6 +88,7 @@ def _check_placement(guest: Selected, plan: Placement) -> Iterator[Finding]:
         yield replace(finding, fix=_FIXES.get(finding.code, finding.fix))
     if guest.is_ha:
         yield from guest.facts.ha_facts.require_master()
+        yield from guest.views.fitness.check_source(guest.node, by_ha=True)
     if back := [one for one, target in plan.moves if would_fail_back(evac, one, target)]:
         yield blocker(refusals.HA_FAILS_BACK.format(node=guest.node, guests=format_guests(back)), CHANGE_RULE)
 

@@ -82,7 +82,10 @@ def check(args: DisarmArgs, facts: Facts) -> list[Finding]:
     if bad := check_prerequisites(facts, (facts.ha_package, checks.PACKAGE_LABEL)):
         return bad
     bad = [*facts.require_master(), *check_disarm_supported(facts), *facts.offerable(_check_armed(facts))]
-    return bad or [*describe_impact(args, facts)]
+    # The working LRMs still release their watchdogs, which a repair may need.
+    unconfirmed = facts.views.fitness.check_disarming()
+    warnings = [replace(finding, level=Severity.WARNING, blocks=False) for finding in unconfirmed]
+    return bad or [*warnings, *describe_impact(args, facts)]
 
 
 def _check_armed(facts: Facts) -> Iterator[Finding]:

@@ -7,6 +7,7 @@ from dataclasses import dataclass, field, replace
 from functools import cached_property
 
 from bot.actions.maintenance.reporting import STATE_UNKNOWN, build_report
+from bot.cluster.fitness import Part
 from bot.cluster.health import changes
 from bot.cluster.health.changes import CardFacts
 from bot.cluster.operations.maintenance import checks, impact, messages, steps
@@ -52,6 +53,8 @@ def check(args: Args, facts: Facts) -> list[Finding]:
         *checks.check_ha_ready(args, facts),
         *facts.offerable(_check_node(args, facts)),
         *_check_targets(args, room),
+        *facts.views.fitness.without(Part.SYNC).check_source(args.node, by_ha=True),
+        *facts.views.fitness.check_ha_targets({sid: room.allowed_targets(sid) for sid in room.leaving}),
         *protected.check_migration(facts.protected, room.leaving),
     ]
     if any(finding.blocks for finding in found):  # the impact is then irrelevant

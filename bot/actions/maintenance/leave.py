@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from bot.actions.maintenance.reporting import STATE_UNKNOWN, build_report
+from bot.cluster.fitness import Part
 from bot.cluster.operations.maintenance import checks, impact, messages, steps
 from bot.cluster.operations.maintenance.facts import Args, Facts
 from bot.cluster.operations.maintenance.impact import arriving_services, format_list, no_failback_note
@@ -20,6 +21,7 @@ def check(args: Args, facts: Facts) -> list[Finding]:
     found = [
         *checks.check_ha_ready(args, facts),
         *_check_requested(args, facts),
+        *_check_fitness(args, facts),
         *protected.check_migration(facts.protected, arriving_services(args.node, facts)),
     ]
     if any(finding.blocks for finding in found):
@@ -34,6 +36,17 @@ def _check_requested(args: Args, facts: Facts) -> Iterator[Finding]:
         yield blocker(
             NOT_IN_MAINTENANCE.format(node=args.node), SHUTDOWN_POLICY if facts.is_in_maintenance(args.node) else None
         )
+
+
+def _check_fitness(args: Args, facts: Facts) -> Iterator[Finding]:
+    """Require the node's LRM, which ends the mode, and those that migrate the guests back."""
+    fitness = facts.views.fitness.without(Part.SYNC)
+    if not facts.views.online(args.node):
+        return
+    sources = {facts.node_of(sid) for sid in arriving_services(args.node, facts)} - {args.node}
+    yield from (fitness.check_target if sources else fitness.check_source)(args.node, by_ha=True)
+    for source in sorted(sources):
+        yield from fitness.check_source(source, by_ha=True)
 
 
 def _impact(args: Args, facts: Facts) -> Iterator[Finding]:

@@ -13,8 +13,10 @@ from bot.cluster.host.root_disk import RootDisk
 from bot.cluster.pve.members import Members
 from bot.cluster.pve.pmxcfs_archives import DIRECTORY, Archive
 from bot.cluster.quorum.quorumtool import Quorum
+from bot.cluster.quorum.views import ClusterViews
 from bot.cluster.quorum.votes import unchanged_votes
 from bot.core.action import (
+    NOT_QUERIED,
     ApprovedPreconditions,
     Change,
     Finding,
@@ -43,7 +45,10 @@ class Facts(listing.Facts):
 
 def _skipped(facts: Facts) -> dict[NodeName, Text]:
     """Return the nodes that cannot be backed up, each with the reason."""
-    reasons = {}
+    fitness = ClusterViews(facts.quorum, facts.members, NOT_QUERIED).fitness
+    reasons = {
+        node: fault.text for node in facts.archives.by_node if (fault := fitness.step_fault(node, needs_pmxcfs=False))
+    }
     for node, disk in facts.disk.by_node.items():
         free_mib = disk.available_kib // 1024
         if free_mib < script.RESERVE_MIB:

@@ -6,7 +6,7 @@ from collections.abc import Iterator
 from dataclasses import replace
 
 from bot.actions.power import off, on, report
-from bot.actions.power.facts import Args, BootArgs, Facts, followup_facts, preconditions
+from bot.actions.power.facts import Args, BootArgs, Facts, OffArgs, followup_facts, preconditions
 from bot.actions.power.status import STATUS, UNKNOWN_NODE
 from bot.cluster.changes._return_offers import offer_return
 from bot.cluster.operations.fencing import fence_step
@@ -37,13 +37,14 @@ def _check_on(args: BootArgs, facts: Facts) -> list[Finding]:
     return findings
 
 
-def _check_off(args: Args, facts: Facts) -> list[Finding]:
-    return [*_check_arguments(args, facts)] or off.check_cut(args.node, facts, is_cycle=False)
+def _check_off(args: OffArgs, facts: Facts) -> list[Finding]:
+    findings = [*_check_arguments(args, facts)] or off.check_cut(args.node, facts, is_cycle=False)
+    return overrides.with_offer(findings, "power off", args)
 
 
 def _check_cycle(args: BootArgs, facts: Facts) -> list[Finding]:
     findings = [*_check_arguments(args, facts)] or off.check_cut(args.node, facts, is_cycle=True)
-    if any(finding.blocks for finding in findings):
+    if any(finding.blocks and not finding.override for finding in findings):
         return findings
     for finding in on.warn_of_boot(args.node, facts):
         # No harm is known, and a cycle always has a second person. For a node that is off, it is only a `power on`.
@@ -96,7 +97,7 @@ _ON = Subcommand(
 _OFF = Subcommand(
     name="off",
     summary=Text("Cut the power of a frozen node"),
-    args=Args,
+    args=OffArgs,
     facts=Facts,
     followup_reads=followup_facts,
     report=report.report_off,

@@ -5,6 +5,7 @@ from __future__ import annotations
 from dataclasses import dataclass, field, replace
 from functools import cached_property
 
+from bot.cluster.fitness import NodeFault
 from bot.cluster.health.reads import NO_ANSWERS
 from bot.cluster.impact import facts as impact
 from bot.cluster.impact.facts import ImpactFacts
@@ -23,6 +24,11 @@ from bot.core.overrides import AcceptedRisks
 @dataclass(frozen=True)
 class Args:
     node: NodeName
+
+
+@dataclass(frozen=True)
+class OffArgs(Args):
+    accept: AcceptedRisks | None = field(default=None, kw_only=True)
 
 
 @dataclass(frozen=True)
@@ -56,6 +62,10 @@ class Facts(ImpactFacts):
     def has_output(self, node: NodeName) -> bool:
         """Return whether the node runs the bot's commands."""
         return self.verdict(node).has_output
+
+    def fault_of(self, node: NodeName) -> NodeFault | None:
+        """Return why the node cannot be drained."""
+        return self.views.fitness.source_fault(node, by_ha=bool(self.scheduler.config.by_sid))
 
     def record_of(self, node: NodeName) -> RunRecord | None:
         return (self.records.any or RunRecords()).by_node.get(node)

@@ -3,9 +3,11 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
+from dataclasses import replace
 
 from bot.actions.power.facts import Args, Facts
 from bot.cluster.changes._way_back import warn_of_manual_boot
+from bot.cluster.fitness import NodeFault, Part
 from bot.cluster.impact.outage import Outage, assess_outages
 from bot.cluster.impact.storage import check_manager
 from bot.cluster.impact.verdicts import GuestImpact, Verdict
@@ -25,11 +27,29 @@ from bot.core.action import Finding, Severity, Votes, blocker
 from bot.core.bmc import Power
 from bot.core.i18n import Text
 from bot.core.names import NodeName
+from bot.core.overrides import BROKEN_NODE
 from bot.core.silence import is_silence
 
 
 def check_cut(node: NodeName, facts: Facts, *, is_cycle: bool) -> list[Finding]:
-    if refused := [*_check_health(node, facts, is_cycle=is_cycle)] or [*check_bmc(node, facts.power, _BY_HAND)]:
+    refusals = [*_check_health(node, facts, is_cycle=is_cycle)]
+    fault = facts.fault_of(node)
+    if fault and refusals and refusals[0].code in {_HEALTHY.code, _WORKS.code}:
+        return [*_check_broken(fault, facts, is_cycle=is_cycle), *_check_effects(node, facts, is_cycle=is_cycle)]
+    return refusals or _check_effects(node, facts, is_cycle=is_cycle)
+
+
+def _check_broken(fault: NodeFault, facts: Facts, *, is_cycle: bool) -> Iterator[Finding]:
+    """Let the override cover the guests of a broken member, but not the watchdogs of the others."""
+    yield replace(fault.refuse(_BROKEN), override=BROKEN_NODE)
+    if fault.node in facts.nodes and assess_outages(facts, [fault.node])[0].fenced:
+        yield blocker(_VOTE_NEEDED.format(node=fault.node))
+    if is_cycle and fault.part in {Part.DISK, Part.NAME}:
+        yield Finding(Severity.WARNING, _OUTLASTS_BOOT.format(node=fault.node))
+
+
+def _check_effects(node: NodeName, facts: Facts, *, is_cycle: bool) -> list[Finding]:
+    if refused := [*check_bmc(node, facts.power, _BY_HAND)]:
         return refused
     if facts.power.power(node) is Power.OFF:
         return [Finding(Severity.NOTE, _ONLY_ON.format(node=node)) if is_cycle else blocker(_IS_OFF.format(node=node))]
@@ -78,7 +98,8 @@ def _check_health(node: NodeName, facts: Facts, *, is_cycle: bool) -> Iterator[F
 def _warn_of_life(outage: Outage, facts: Facts) -> Iterator[Finding]:
     node = outage.node
     if outage.is_member:
-        yield Finding(Severity.WARNING, _HUNG_MEMBER.format(node=node))
+        if not facts.has_output(node):
+            yield Finding(Severity.WARNING, _HUNG_MEMBER.format(node=node))
     elif facts.verdict(node).is_running:
         yield Finding(Severity.WARNING, _ISOLATED.format(node=node), _FIND_CAUSE)
     elif facts.verdict(node).may_be_quorate:
@@ -129,6 +150,12 @@ def predict_votes(args: Args, facts: Facts) -> tuple[Votes | None, Votes | None]
 
 _BY_HAND = Text("Use the node's power button, or its BMC's own interface")
 _HEALTHY = Text("{node} is running normally, and cutting its power would kill its guests", code="power.node-healthy")
+_BROKEN = Text("{fault}. The node cannot be drained, but its guests may be working", code="power.node-broken")
+_VOTE_NEEDED = Text("The other nodes need the vote of {node} while HA is armed", code="power.vote-needed")
+_OUTLASTS_BOOT = Text(
+    "A boot may not repair this fault. {node} may then need its console, and start no guest",
+    code="power.fault-may-remain",
+)
 _DRAIN_FIRST = Text("To move or shut down its guests first: /pve-cluster {command}")
 _WORKS = Text(
     "{node} is a working member of the cluster. Only the bot cannot reach it: {why}", code="power.member-works"

@@ -59,6 +59,9 @@ def report_on(args: Args, _before: Facts, after: Facts) -> Report:
     else:
         level, headline = Severity.WARNING, _NOT_QUORATE
     findings = check_qdevice_after_boot(views)
+    if level is Severity.GOOD and (fault := after.fault_of(node)):
+        level = Severity.WARNING
+        findings.append(fault.warn(_STILL_BROKEN))
     if level is Severity.GOOD and after.guests_on(node):  # their status may still be that from before the power cut
         findings.append(Finding(Severity.NOTE, _GUESTS_UNCHECKED, _SEE_GUESTS.format(node=node)))
     offers = [] if after.outage else [*offer_return(node, views)]
@@ -113,6 +116,7 @@ _REJOINED = Text("{node} is on and has rejoined the cluster")
 _NOT_QUORATE = Text("{node} is on and responds, but is not in a quorate cluster")
 _ON_BUT_SILENT = Text("{node} is on, but does not respond")
 _UNKNOWN = Text("{node} does not respond, and its power state is unknown")
+_STILL_BROKEN = Text("{node} needs repair. {fault}", code="power.fault-remains")
 _NO_QUORUM = Text("The other nodes have no quorum", code="power.no-quorum")
 _FORCE_QUORUM = Text("All missing nodes are off. To restore quorum without them: /pve-cluster expected {n}")
 _SEE_EXPECTED = Text("To see how quorum can be restored: /pve-cluster expected")

@@ -158,6 +158,7 @@ def _check_can_disarm(facts: Facts, ha: Ha) -> Iterator[Finding]:
         problem = master_problem(facts.views, facts.ha, facts.lrm, facts.clocks, resources=facts.services)
         if problem:
             yield replace(problem, blocks=True)
+        yield from facts.views.fitness.check_disarming()
     for node in facts.ids:
         if facts.may_be_off(node) and gates.awaits_fencing(node, ha):
             yield blocker(gates.FENCING.format(node=node), gates.AWAIT_FENCING, command="ha")

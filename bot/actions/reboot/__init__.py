@@ -2,8 +2,10 @@
 
 from __future__ import annotations
 
+from dataclasses import replace
 from functools import partial
 
+from bot.actions.reboot import _broken
 from bot.cluster.operations.reboot import report as reports
 from bot.cluster.operations.reboot.args import Args
 from bot.cluster.operations.reboot.facts import Facts, FactsWithoutUpdates, followup_facts
@@ -17,10 +19,14 @@ from bot.core.introspect import format_command
 
 
 def _result(args: Args, before: Facts, after: Facts) -> Report:
+    if _broken.FAULT_KEY in after.approved:
+        return _broken.report(args.node, after)
     return reports.result(reports.approved_changes(args.node, after), before)
 
 
 def _failure(args: Args, _before: Facts, after: Facts, _step: int) -> Report:
+    if _broken.FAULT_KEY in after.approved:
+        return _broken.report(args.node, after)
     left, obstacles = reports.approved_changes(args.node, after), NextBoot(after, args.node).outcome()
     return reports.failure(left, format_command("reboot", args), obstacles)
 
@@ -33,7 +39,8 @@ _ONE_NODE = Subcommand(
     facts=FactsWithoutUpdates,
     followup_reads=lambda args, facts: followup_facts(args.node, facts),
     report=_result,
-    change=declare_change("reboot", partial(NodeRun, "reboot"), _failure),
+    # Rollouts plan with `run`, and never skip a drain.
+    change=replace(declare_change("reboot", _broken.choose_run, _failure), run=partial(NodeRun, "reboot")),
 )
 ACTION = Action(
     name="reboot",

@@ -9,6 +9,7 @@ from hashlib import sha256
 from bot.actions.remove import ceph_checks, offline, quorum, resources, scripts
 from bot.actions.remove.facts import Args, Removal
 from bot.cluster.changes import guards
+from bot.cluster.fitness import Part
 from bot.cluster.ha.config import HaRule
 from bot.cluster.pve.guest_config import NODES_DIR
 from bot.cluster.pve.replication import ReplicationJob
@@ -165,6 +166,7 @@ def check(removal: Removal) -> list[Finding]:
         *_check_writable(removal),
         *_check_single_cluster(removal),
         *_check_removed(removal),
+        *_check_renamed(removal),
         *_check_members_answer(removal),
         *_check_unused(removal),
         *_require_facts(removal),
@@ -203,6 +205,12 @@ def _check_removed(removal: Removal) -> list[Finding]:
     if own is not None and own.cluster == removal.views.name and not (listed or known):
         found.append(blocker(NODE_RETURNED.format(node=node), RESET.format(node=node)))
     return found
+
+
+def _check_renamed(removal: Removal) -> Iterator[Finding]:
+    for fault in removal.facts.views.fitness.faults:
+        if fault.part is Part.NAME and fault.text.values["name"] == removal.node:
+            yield fault.refuse(_FOLDER_IN_USE.format(name=removal.node))
 
 
 def _looks_removable(removal: Removal) -> bool:
@@ -329,3 +337,6 @@ IN_MAINTENANCE = Text(
     code="remove.leftover-maintenance",
 )
 SAME_KEYS = Text("the keys to delete are unchanged")
+_FOLDER_IN_USE = Text(
+    "{fault}. /etc/pve/nodes/{name} is in use there, and is no leftover", code="remove.cleanup-folder-in-use"
+)

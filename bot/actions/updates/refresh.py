@@ -11,8 +11,10 @@ from bot.cluster.changes.guards import build_guard, require_hostname
 from bot.cluster.packages import scripts
 from bot.cluster.packages.checks import without_vendors
 from bot.cluster.packages.repositories import REFRESH_S
-from bot.core.action import ApprovedPreconditions, Change, Finding, Json, Report, Severity, Step, blocker
+from bot.cluster.quorum.views import ClusterViews
+from bot.core.action import NOT_QUERIED, ApprovedPreconditions, Change, Finding, Json, Report, Severity, Step, blocker
 from bot.core.i18n import Text
+from bot.core.names import NodeName
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -20,14 +22,26 @@ class Facts(status.Facts):
     approved: ApprovedPreconditions
 
 
+def _broken(facts: Facts) -> dict[NodeName, Text]:
+    fitness = ClusterViews(facts.quorum, facts.members, NOT_QUERIED).fitness
+    faults = (fitness.step_fault(node, needs_pmxcfs=False) for node in facts.members.by_node)
+    return {fault.node: fault.text for fault in faults if fault}
+
+
+def _targets(facts: Facts) -> list[NodeName]:
+    broken = _broken(facts)
+    return [node for node in facts.members.by_node if node not in broken]
+
+
 def summarize(_args: Args, facts: Facts) -> Text:
-    return SUMMARY.format(nodes=", ".join(facts.members.by_node))
+    return SUMMARY.format(nodes=", ".join(_targets(facts)))
 
 
 def check(_args: Args, facts: Facts) -> list[Finding]:
     absent = status.absent_non_members(facts)
-    skipped = [SKIPPED.format(node=node, why=why) for node, why in facts.members.errors.items() if node not in absent]
-    return [Finding(Severity.WARNING, text) if facts.members.by_node else blocker(text) for text in skipped]
+    reasons = {**facts.members.errors, **_broken(facts)}
+    skipped = [SKIPPED.format(node=node, why=why) for node, why in reasons.items() if node not in absent]
+    return [Finding(Severity.WARNING, text) if _targets(facts) else blocker(text) for text in skipped]
 
 
 def plan(_args: Args, facts: Facts) -> tuple[Step, ...]:
@@ -40,13 +54,13 @@ def plan(_args: Args, facts: Facts) -> tuple[Step, ...]:
             timeout_s=REFRESH_S + 30,
             key_commands=(scripts.REFRESH_COMMAND,),
         )
-        for node in facts.members.by_node
+        for node in _targets(facts)
     )
 
 
 def preconditions(_args: Args, facts: Facts) -> dict[str, Json]:
     members = next(iter(facts.members.by_node.values()))
-    return {"cluster": members.cluster, "config_version": members.version, "nodes": [*facts.members.by_node]}
+    return {"cluster": members.cluster, "config_version": members.version, "nodes": [*_targets(facts)]}
 
 
 def report(args: Args, before: Facts, after: Facts) -> Report:

@@ -81,8 +81,9 @@ class Absence(Generic[F_co]):
 
     @property
     def executor(self) -> NodeName:
-        """The node that runs the steps: the reachable member with the lowest ID. `check` ensures there is one."""
-        return self.views.lowest_node
+        """The node that runs the steps: the working member with the lowest ID. `check` ensures there is one."""
+        fitness = ClusterViews(self.facts.quorum, self.facts.members, self.facts.conf).fitness
+        return min(self.ring, key=lambda node: (fitness.step_fault(node) is not None, self.ring[node].node_id))
 
     @property
     def view(self) -> QuorumView:

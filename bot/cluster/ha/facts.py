@@ -63,10 +63,12 @@ class HaFacts:
 
     @property
     def command_nodes(self) -> tuple[NodeName, ...]:
-        """The members that can run HA commands: their host name matches and /etc/pve is writable."""
+        """The members that can run HA commands: they have no fault, their name matches and /etc/pve is writable."""
         return tuple(item for item in self.nodes if item in self.views.ring and self._can_run_commands(item))
 
     def _can_run_commands(self, node: NodeName) -> bool:
+        if self.views.fitness.step_fault(node):
+            return False
         own, writes = self.identity.by_node.get(node), self.writable.by_node.get(node)
         return own is not None and own.host == node and writes is not None and writes.writable
 
@@ -132,8 +134,10 @@ class HaFacts:
 
     def _prefer_main_partition(self, each: PerNode[T]) -> T | None:
         """Return an answer from the main partition, whose /etc/pve is current, or else any answer."""
-        ring = self.views.ring
-        return next((answer for node, answer in each.by_node.items() if node in ring), each.any)
+        members = [node for node in each.by_node if node in self.views.ring]
+        # In an unmounted /etc/pve, every file is missing, which would read as a cluster without HA.
+        reader = min(members, key=lambda node: self.views.fitness.step_fault(node) is not None, default=None)
+        return each.by_node[reader] if reader else each.any
 
 
 def followup_guests(_args: object, facts: HaFacts) -> FollowupReads:

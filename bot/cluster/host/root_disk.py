@@ -3,13 +3,25 @@
 from __future__ import annotations
 
 import re
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from typing import ClassVar, Self
 
 from bot.core.action import CommandResult, ParseError
 
 _ROW = re.compile(r" (-?\d{1,18}) +(\d{1,3})% +/$", re.MULTILINE)
+_SIZES = re.compile(r" (\d{1,18}) +(\d{1,18}) +-?\d+ +\d+% +/$", re.MULTILINE)
 _INODES = re.compile(r"^ *(\d{1,20}) +(\d{1,20})$", re.MULTILINE)
+FULL_KIB, FULL_INODES = 100 * 1024, 100
+_STEP_KIB, _STEP_INODES = 64, 8  # for the files of one step
+_EXT4_RESERVE_KIB = 16 * 1024  # counts as free, but not even root gets it (fs/ext4/super.c, ext4_set_resv_clusters)
+_READ_ONLY = "read-only"
+# Since Linux 6.15, an ext4 that errors have made read-only keeps `rw` and adds `emergency_ro`.
+_INODES_AND_MODE = f"""while read -r _ target type options _; do
+  [ "$target" = / ] && [ "$type" != rootfs ] || continue
+  case ,$options, in *,ro,*|*,emergency_ro,*) echo {_READ_ONLY} ;; esac
+  break
+done </proc/mounts
+exec df --output=itotal,iavail /"""
 
 
 @dataclass(frozen=True)
@@ -20,13 +32,24 @@ class RootDisk:
 
     available_kib: int
     used_percent: int
+    unused_kib: int = field(default=0, kw_only=True, compare=False)  # includes the blocks reserved for root
+
+    @property
+    def is_full(self) -> bool:
+        return self.available_kib < FULL_KIB
+
+    @property
+    def is_exhausted(self) -> bool:
+        """Whether even root cannot write."""
+        return max(self.available_kib, self.unused_kib - _EXT4_RESERVE_KIB) < _STEP_KIB
 
     @classmethod
     def parse(cls, output: CommandResult) -> Self:
         row = _ROW.search(output.stdout)
         if output.exit != 0 or row is None:
             raise ParseError(f"exit {output.exit}, line 1: {(output.stderr or output.stdout).strip()[:200]!r}")
-        return cls(max(0, int(row[1])), int(row[2]))
+        sizes = _SIZES.search(output.stdout)
+        return cls(max(0, int(row[1])), int(row[2]), unused_kib=int(sizes[1]) - int(sizes[2]) if sizes else 0)
 
 
 @dataclass(frozen=True)
@@ -34,13 +57,23 @@ class RootInodes:
     """The inode counts of df(1), coreutils 9.1. `total` is 0 on a file system without an inode limit."""
 
     ARGV: ClassVar[tuple[str, ...]] = ("df", "--output=itotal,iavail", "/")
+    REPLACEMENT_ARGV: ClassVar[tuple[str, ...]] = ("sh", "-c", _INODES_AND_MODE, "root-inodes")
 
     total: int
     available: int
+    is_read_only: bool = field(default=False, kw_only=True)
+
+    @property
+    def is_full(self) -> bool:
+        return self.total > 0 and self.available < FULL_INODES
+
+    @property
+    def is_exhausted(self) -> bool:
+        return self.total > 0 and self.available < _STEP_INODES
 
     @classmethod
     def parse(cls, output: CommandResult) -> Self:
         row = _INODES.search(output.stdout)
         if output.exit != 0 or row is None:
             raise ParseError(f"exit {output.exit}, line 1: {(output.stderr or output.stdout).strip()[:200]!r}")
-        return cls(int(row[1]), int(row[2]))
+        return cls(int(row[1]), int(row[2]), is_read_only=_READ_ONLY in output.stdout.splitlines())

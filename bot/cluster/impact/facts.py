@@ -10,6 +10,8 @@ from bot.cluster.ha.facts import HaFacts, followup_guests
 from bot.cluster.ha.log import FenceLog
 from bot.cluster.health.reads import NO_ANSWERS
 from bot.cluster.host.addresses import Addresses
+from bot.cluster.host.root_disk import RootDisk, RootInodes
+from bot.cluster.host.services import Daemons
 from bot.cluster.node_verdict import NodeVerdict
 from bot.cluster.placement import facts as placement
 from bot.cluster.placement.facts import PlacementFacts
@@ -58,6 +60,10 @@ class ImpactFacts(HaFacts, FactGroup):
     tasks: PerNode[Tasks] = field(default=NOT_QUERIED, kw_only=True)
     ceph_crush: PerNode[CephCrushMap] = field(default=NOT_QUERIED, kw_only=True)
     volumes: PerNode[LocalVolumes] = field(default=NOT_QUERIED, kw_only=True)
+    # The collector judges the targets' fitness from these.
+    daemons: PerNode[Daemons] = field(default=NO_ANSWERS, kw_only=True)
+    root_disks: PerNode[RootDisk] = field(default=NO_ANSWERS, kw_only=True)
+    root_inodes: PerNode[RootInodes] = field(default=NO_ANSWERS, kw_only=True)
 
     @cached_property
     def model(self) -> ClusterModel:
@@ -67,6 +73,7 @@ class ImpactFacts(HaFacts, FactGroup):
             self._prefer_main_partition(self.replication) or Replication(),
             self.scheduler,
             self.placement,
+            fitness=self.views.fitness,
         )
 
     def _named_resources(self) -> Resources:

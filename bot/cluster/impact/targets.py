@@ -289,7 +289,9 @@ class TargetFinder:
             if node == self.lost:
                 continue
             obstacle = host_obstacle(model, starting, node) or too_few_cpus(model, guest, node)
-            if obstacle:
+            if fault := model.fitness.step_fault(node):
+                obstacles[node] = fault.text
+            elif obstacle:
                 obstacles[node] = obstacle
             else:
                 targets.append(self._target(guest, node))
@@ -303,6 +305,8 @@ class TargetFinder:
         model = self.facts.model
         reads = self.facts.placement
         needs = guest.needs
+        if fault := model.fitness.target_fault(node, by_ha=False):  # in an outage, better than no target
+            yield fault.text
         if bridges := missing_bridges(model, guest, node):
             yield NO_BRIDGE.format(target=node, bridges=", ".join(bridges))
         yield from compatibility.network_gaps(model, guest, node)

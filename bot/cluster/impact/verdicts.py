@@ -10,6 +10,7 @@ from functools import cached_property
 
 from bot.cluster.backups.facts import BackupFacts
 from bot.cluster.backups.latest import LatestBackup, latest_backup
+from bot.cluster.fitness import Part
 from bot.cluster.ha.recovery import HaOutcome, HaRecovery, expects_master, forecast_recovery
 from bot.cluster.impact.old_volumes import OldVolumes, forecast_old_volumes
 from bot.cluster.impact.targets import Options, TargetFinder
@@ -247,8 +248,8 @@ class GuestAssessor:
     @cached_property
     def _unready(self) -> Mapping[NodeName, Text]:
         facts = self.finder.facts
-        lrms, reporting = facts.lrm_statuses, facts.model.resources.nodes
-        stale = (node for node in facts.online if lrms and lrms.is_stale(node))
+        reporting = facts.model.resources.nodes
+        stale = (node for node in facts.online if facts.model.fitness.find(node, Part.LRM))
         return {
             **{node: MEMORY_UNKNOWN.format(target=node) for node in facts.online if node not in reporting},
             **{node: NO_LRM.format(target=node) for node in stale},

@@ -103,7 +103,8 @@ def describe_ceph_impact(ceph: CephImpact | None, lost: Iterable[NodeName]) -> I
 def find_witness(node: NodeName, facts: ImpactFacts) -> NodeName | None:
     """Return another member that the bot reaches, which would see the node rejoin."""
     ring = facts.views.ring
-    return min((other for other in ring if other != node), key=lambda other: ring[other].node_id, default=None)
+    others = (other for other in ring if other != node)
+    return min(others, key=lambda other: (facts.verdict(other).fault is not None, ring[other].node_id), default=None)
 
 
 def fence_step(node: NodeName, facts: ImpactFacts, power: PowerFacts) -> Step:

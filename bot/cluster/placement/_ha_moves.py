@@ -1,4 +1,4 @@
-"""The migrations that HA makes by itself once it runs a guest, where they would overwrite newer disks."""
+"""The migrations that HA makes by itself once it runs a guest, where they would do harm."""
 
 from __future__ import annotations
 
@@ -17,13 +17,16 @@ from bot.core.overrides import REPLICATION
 
 
 def check_ha_moves(model: ClusterModel, vmids: Iterable[int], online: Collection[NodeName]) -> Iterator[Finding]:
-    """Refuse to let HA run these guests if it may then migrate one onto its newer disks."""
+    """Refuse to let HA run these guests if it may then migrate one onto its newer disks, or to a broken node."""
     manager = model.ha.status
     usable = [node for node in model.ha.nodes if node not in manager.asked and manager.nodes.get(node) != MAINTENANCE]
     available = {node for node in usable if node in online}
     for guest in filter(None, map(model.guest, sorted(vmids))):
         if guest.node not in online:  # HA recovers it, which copies nothing
             continue
+        broken = [node for node in available if node != guest.node and model.fitness.target_fault(node, by_ha=True)]
+        chosen = [node for node in broken if _may_move(model, guest, node, available)]
+        yield from model.fitness.check_ha_targets({guest.sid: chosen})
         for target in usable:
             # When an offline node returns, an enabled job overwrites its disks whatever HA does.
             if target not in online and not model.disabled_job(guest, target):

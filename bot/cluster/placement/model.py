@@ -8,6 +8,7 @@ from dataclasses import dataclass, field, replace
 from functools import cached_property, partial
 
 from bot.cluster._overwrites import find_disk
+from bot.cluster.fitness import Fitness
 from bot.cluster.ha.selection import HaScheduler
 from bot.cluster.host.versions import PveVersion
 from bot.cluster.measures import NewerDisk
@@ -51,6 +52,7 @@ class ClusterModel:
     settings: PerNode[MigrationSettings] = NOT_QUERIED
     disk_evidence: DiskEvidence = field(default_factory=DiskEvidence, kw_only=True)
     newer_disks: tuple[NewerDisk, ...] = field(default=(), kw_only=True)
+    fitness: Fitness = field(default_factory=Fitness, kw_only=True)
 
     def guest(self, vmid: int) -> Guest | None:
         """Return a guest on any node, or None if there is none with this ID."""

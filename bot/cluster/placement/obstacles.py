@@ -119,12 +119,18 @@ def identity_obstacle(model: ClusterModel, guest: Guest, source: str, target: No
 def migration_obstacle(model: ClusterModel, guest: Guest, target: NodeName) -> Text | None:
     """Return why the guest cannot migrate to `target` or run there, or None."""
     conditions = guest.conditions
+    if fault := model.fitness.target_fault(target, by_ha=guest.is_ha):
+        return fault.text
     if obstacle := identity_obstacle(model, guest, guest.node, target):
         return obstacle
     if target in conditions.forbidden or (conditions.allowed is not None and target not in conditions.allowed):
         return FORBIDDEN.format(target=target, why=conditions.forbidden.get(target, "?"))
     if obstacle := host_obstacle(model, guest, target):
         return obstacle
+    return _replication_obstacle(model, guest, target)
+
+
+def _replication_obstacle(model: ClusterModel, guest: Guest, target: NodeName) -> Text | None:
     copies = model.replication_targets(guest)
     # Offline, the replication snapshots move with the volume (pve-storage, ZFSPoolPlugin.pm: volume_export).
     if guest.migrates_live and copies and target not in copies:

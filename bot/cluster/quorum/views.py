@@ -4,12 +4,13 @@ from __future__ import annotations
 
 from collections.abc import Collection, Mapping
 from contextlib import suppress
-from dataclasses import dataclass, replace
+from dataclasses import dataclass, field, replace
 from functools import cached_property
 from typing import Any
 
 from bot.cluster.conf.files import LocalConf
 from bot.cluster.conf.model import CorosyncConf, newest_conf
+from bot.cluster.fitness import Fitness
 from bot.cluster.host._repair_advice import FIND_PMXCFS_REPAIR, RESTART_IF_READ_ONLY
 from bot.cluster.measures import NO_MEASURES, ForcedQuorum, OpenMeasures
 from bot.cluster.node_verdict import OVER_API, NodeVerdict
@@ -29,6 +30,7 @@ class QuorumWithMeasures(PerNode[Quorum]):
     """What the collector returns for `PerNode[Quorum]`, so that no `ClusterViews` can be built without the record."""
 
     measures: OpenMeasures
+    fitness: Fitness = field(default=Fitness(), kw_only=True)
 
 
 @dataclass(frozen=True)
@@ -54,6 +56,11 @@ class ClusterViews:
         """The bot's record of what is still open in this cluster."""
         return self.quorum.measures if isinstance(self.quorum, QuorumWithMeasures) else NO_MEASURES
 
+    @property
+    def fitness(self) -> Fitness:
+        """What each running node can still do."""
+        return self.quorum.fitness if isinstance(self.quorum, QuorumWithMeasures) else Fitness()
+
     def verdict(self, node: NodeName) -> NodeVerdict:
         """Return the node's state, with its evidence."""
         verdict = self._collect_evidence(node)
@@ -70,6 +77,7 @@ class ClusterViews:
             other_signs=(OVER_API,) if node in self.api.by_node else (),
             bmc=self.bmc.by_node.get(node),
             bmc_error=self.bmc.errors.get(node),
+            fault=self.fitness.step_fault(node),
         )
 
     def bmc_reads(self, what: tuple[str, ...] = BmcState.POWER) -> dict[NodeName, tuple[str, ...]]:
@@ -164,9 +172,9 @@ class ClusterViews:
 
     @property
     def lowest_node(self) -> NodeName:
-        """The node in `ring` with the lowest ID. An empty ring raises `ValueError`."""
+        """The node in `ring` with the lowest ID, preferably one that can run a step. An empty ring raises `ValueError`."""
         ring = self.ring
-        return min(ring, key=lambda node: ring[node].node_id)
+        return min(ring, key=lambda node: (self.fitness.step_fault(node) is not None, ring[node].node_id))
 
     @cached_property
     def file(self) -> CorosyncConf | None:

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator
 from dataclasses import replace
 
+from bot.cluster.fitness import Part
 from bot.cluster.ha.checks import check_service_errors
 from bot.cluster.health.changes import Dependencies, check_dependencies
 from bot.cluster.operations import failed_moves
@@ -163,7 +164,8 @@ def check_source(evac: Evacuation) -> list[Finding]:
             blocker(refusals.NODE_OFFLINE.format(node=evac.node), DIAGNOSE.format(node=evac.node)),
             *check_args(evac),
         ]
-    cluster = [*_check_writable(evac), *_require_facts(evac)]
+    broken = [*evac.views.fitness.without(Part.SYNC).check_source(evac.node, by_ha=False)]
+    cluster = broken or [*_check_writable(evac), *_require_facts(evac)]
     return [*cluster, *check_args(evac)] if cluster else []
 
 
@@ -233,8 +235,9 @@ def _check_guests(plan: Placement) -> list[Finding]:
     blockers = blocked_findings(evac, stuck)
     accepted = plan.cramped if overrides.accepts(evac.args.accept, overrides.SPACE) else {}
     staying = [guest for _, guest, _ in stuck if guest.id not in accepted]
-    if evac.ha_master_problem and (managed := [guest for guest in evac.leaving if guest.is_ha]):
-        blockers.append(replace(evac.ha_master_problem, blocks=True))
+    ha_problem = evac.ha_master_problem or next(evac.views.fitness.check_source(evac.node, by_ha=True), None)
+    if ha_problem and (managed := [guest for guest in evac.leaving if guest.is_ha]):
+        blockers.append(replace(ha_problem, blocks=True))
         staying += managed
     if not overrides.accepts(evac.args.accept, overrides.REPLICATION):
         staying += plan.overwriting

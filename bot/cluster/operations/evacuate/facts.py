@@ -12,9 +12,10 @@ from bot.cluster.ha.commands import idle_master_problem
 from bot.cluster.ha.config import HaResources, HaRules
 from bot.cluster.ha.package import HaPackage
 from bot.cluster.ha.selection import HaScheduler
-from bot.cluster.ha.status import Ha
+from bot.cluster.ha.status import Ha, Lrms
 from bot.cluster.health import changes
 from bot.cluster.health.changes import CardFacts
+from bot.cluster.health.reads import NO_ANSWERS
 from bot.cluster.host.clock import Clock
 from bot.cluster.host.versions import PveVersion
 from bot.cluster.operations import failed_moves
@@ -79,6 +80,7 @@ class Facts:
     health: CardFacts = field(default_factory=CardFacts)
     task_history: PerNode[TaskHistory] = field(default=NOT_QUERIED, kw_only=True)
     disk_evidence: DiskEvidence = field(default_factory=DiskEvidence, kw_only=True)
+    lrm: PerNode[Lrms] = field(default=NO_ANSWERS, kw_only=True)
 
     def of(self, args: Args) -> Evacuation:
         return Evacuation(args, self)
@@ -177,6 +179,7 @@ class Evacuation:
             facts.settings,
             disk_evidence=facts.disk_evidence,
             newer_disks=self.views.measures.newer_disks,
+            fitness=self.views.fitness,
         )
 
     @property

@@ -44,7 +44,16 @@ def target_obstacle(evac: Evacuation, guest: Guest, target: NodeName) -> Text | 
     rule = evac.model.ha.node_rule(guest.sid) if guest.is_ha else None
     if rule and not rule.allows(target):
         return BY_RULE.format(target=target, rule=rule.name)
-    return migration_obstacle(evac.model, guest, target)
+    return migration_obstacle(evac.model, guest, target) or _broken_next_node(evac, guest, target)
+
+
+def _broken_next_node(evac: Evacuation, guest: Guest, target: NodeName) -> Text | None:
+    """Return an obstacle if HA would move the guest on from `target`, to a broken node of higher priority."""
+    model = evac.model
+    if model.fitness.faults and guest.is_ha and guest.runs and model.ha.would_relocate(guest.sid, target, evac.others):
+        for refusal in model.fitness.check_ha_targets({guest.sid: model.ha.candidates(guest.sid, evac.others)}):
+            return refusal.text
+    return None
 
 
 def affinity_group(evac: Evacuation, guest: Guest) -> tuple[Guest, ...]:

@@ -77,6 +77,7 @@ class Facts(HaFacts):
             self.settings,
             disk_evidence=self.disk_evidence,
             newer_disks=self.views.measures.newer_disks,
+            fitness=self.views.fitness,
         )
 
     @property

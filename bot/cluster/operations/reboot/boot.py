@@ -60,18 +60,25 @@ def reboot_steps(
     an arriving guest is seen either as a migration or as a running guest.
     """
     lines = shutdown_guard(node, facts, extra_guard, late_guard)
+    return guarded_reboot_steps(node, gates.boot_id(node, facts), lines, kernel=kernel, minutes=minutes)
+
+
+def guarded_reboot_steps(
+    node: NodeName, boot_id: str, guard: str, *, kernel: str = "", minutes: int | None = None
+) -> tuple[Step, Step]:
+    """Return `reboot_steps` with `guard` as their only check."""
     minutes = minutes or DEFAULT_WAIT_MINUTES
     arm = Step(
         node,
         REBOOT.format(node=node),
         ("sh", "-c", _ARM, ARM_NAME),
-        with_descriptions(_TIME_LIMITED.replace("@GUARD@", lines), describe(lines)),
+        with_descriptions(_TIME_LIMITED.replace("@GUARD@", guard), describe(guard)),
         timeout_s=ARM_S,
         marker=ARMED,
         key_commands=(REBOOT_COMMAND,),
         disrupts=(node,),
     )
-    probe = ("sh", "-c", _WAIT_BOOT, WAIT_NAME, node, gates.boot_id(node, facts), kernel)
+    probe = ("sh", "-c", _WAIT_BOOT, WAIT_NAME, node, boot_id, kernel)
     title = WAIT_BOOT.format(node=node, minutes=minutes)
     return arm, Step(node, title, probe, timeout_s=minutes * 60, wait=True, disrupts=(node,))
 

@@ -7,6 +7,7 @@ from dataclasses import dataclass, field
 from functools import cache, cached_property, partial
 from typing import ClassVar
 
+from bot.cluster.fitness import Part
 from bot.cluster.ha.config import HaRules
 from bot.cluster.health import changes as health_checks
 from bot.cluster.host.kernel_log import KernelLog
@@ -18,6 +19,7 @@ from bot.cluster.packages.facts import PackageFacts, subscription_reads
 from bot.cluster.packages.repositories import SourceOrigins, Subscription
 from bot.cluster.packages.space import PackageSpace, UpgradeSize
 from bot.cluster.packages.transaction import PendingUpgrade
+from bot.cluster.parsing.results import exclude_nodes
 from bot.cluster.placement._newer_disks import DiskEvidence
 from bot.cluster.placement.facts import PlacementFacts
 from bot.cluster.pve.config_digest import ConfigDigest
@@ -81,12 +83,18 @@ class Facts(gates.Facts, PackageFacts):
 
     @cached_property
     def for_ceph(self) -> ceph.Facts:
-        return ceph.Facts(self.ceph_status, self.ceph_node, self.views.offline_nodes())
+        """Its peers answer for a node without a working /etc/pve, which holds ceph.conf."""
+        status = self.ceph_status
+        broken = [fault.node for fault in self.views.fitness.faults if fault.part is Part.PMXCFS]
+        if broken and (peers := exclude_nodes(status, *broken)).by_node:
+            status = PerNode({**peers.by_node, **dict.fromkeys(broken, CephStatus())}, peers.errors)
+        return ceph.Facts(status, self.ceph_node, self.views.offline_nodes())
 
     def records_for(self, node: NodeName) -> RunRecords | None:
         """Return the records as the main partition has them, or as `node` does if corosync runs nowhere."""
         readers = {node} if self.views.is_unjoined(node) else self.views.ring or {node}
-        return next((answer for reader, answer in self.records.by_node.items() if reader in readers), None)
+        copies = sorted(self.records.by_node.items(), key=lambda copy: bool(self.views.fitness.step_fault(copy[0])))
+        return next((answer for reader, answer in copies if reader in readers), None)
 
     def record_of(self, node: NodeName) -> RunRecord | None:
         return (self.records_for(node) or RunRecords()).by_node.get(node)

@@ -9,6 +9,7 @@ from shlex import join
 from typing import Any
 
 from bot.cluster.changes import guards
+from bot.cluster.fitness import Part
 from bot.cluster.ha.checks import master_problem
 from bot.cluster.ha.config import HaResources
 from bot.cluster.ha.status import ERROR, FENCE, RECOVERY, Ha
@@ -173,9 +174,28 @@ def check_in_place(node: NodeName, facts: Facts) -> list[Finding]:
     ]
 
 
+def check_without_drain(node: NodeName, facts: Facts) -> Iterator[Finding]:
+    """Check that the cluster can spare a broken member, without relying on that member's /etc/pve."""
+    view = facts.views.ring[node]
+    if view.quorate:
+        yield from _check_margin(node, view, facts)
+    else:
+        yield blocker(messages.NO_QUORUM.format(present=view.total, needed=view.needed), messages.STATUS)
+    yield from _require_reads(node, facts.identity, facts.boots)
+    for member in (node, *facts.peers(node)):
+        yield from check_not_rebooting(member, facts)
+    yield from corosync.check_can_start(node, facts)
+    yield from check_clock(node, facts)
+    # A task on a broken node may never end, so waiting for it is no way out.
+    for finding in _check_tasks(node, facts):
+        yield Finding(Severity.WARNING, finding.text)
+    yield from _reboot_warnings(node, facts)
+
+
 def _check_reachable(node: NodeName, facts: Facts) -> list[Finding]:
     unknown = [] if facts.views.is_unjoined(node) else [*corosync.check_member(node, facts)]
-    return unknown or [*corosync.check_host(node, facts)]
+    broken = facts.views.fitness.without(Part.SYNC).check_source(node, by_ha=False)
+    return unknown or [*broken] or [*corosync.check_host(node, facts)]
 
 
 def check_not_rebooting(node: NodeName, facts: Facts) -> list[Finding]:
@@ -320,6 +340,13 @@ def is_jump_host(node: NodeName, facts: Facts) -> bool:
 def guard_lines(node: NodeName, facts: Facts, *before_votes: str) -> tuple[str, ...]:
     """Return the guard for a step on the node, valid until it reboots."""
     return (*identity_lines(node, facts), *_transient_lines(node, facts, *before_votes))
+
+
+def guard_lines_without_drain(node: NodeName, facts: Facts) -> tuple[str, ...]:
+    """Return the guard for `check_without_drain`. The boot ID identifies the host, whose name may be wrong."""
+    _, same_boot = identity_lines(node, facts)
+    view = facts.views.ring[node]
+    return same_boot, *guards.require_ring(view), guards.require_qdevice_flags(view)
 
 
 def wait_step(node: NodeName, facts: Facts, minutes: int | None = None) -> Step:

@@ -198,6 +198,17 @@ class Drain:
             yield from ha_checks.check_ha_ready(maintenance.Args(self.node), self.facts.ha_facts)
             if self._whole.ha.disarm:
                 yield blocker(ha_checks.DISARMED.format(state=self._whole.ha.disarm), messages.ARM)
+            yield from self._check_lrms()
+
+    def _check_lrms(self) -> Iterator[Finding]:
+        """Require the node's own LRM even if it has no guest to move, because it confirms maintenance mode."""
+        evac = self._placement.evac
+        yield from evac.model.fitness.check_source(self.node, by_ha=True)
+        if evac.model.fitness.faults:
+            # Unlike `evac.others`, these include a member that publishes no status.
+            peers = [node for node in self.facts.ha_facts.targets if node != self.node]
+            sids = [guest.sid for guest in evac.guests if guest.is_ha]
+            yield from evac.model.fitness.check_ha_targets({sid: evac.model.ha.candidates(sid, peers) for sid in sids})
 
     def _check_shutdown(self) -> Iterator[Finding]:
         if unknown := sorted(set(self._named) - {guest.id for guest in self._whole.guests}):

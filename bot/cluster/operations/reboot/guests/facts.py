@@ -64,12 +64,13 @@ def followup_facts(node: NodeName, facts: Facts, *, drains: bool = True) -> Foll
     if views.is_unjoined(node):
         own = {"resources": {node: Resources.ARGV}, "startup": {node: Startup.ARGV}, "onboot": {node: OnBoot.ARGV}}
         return {**own, **followups_in(placement.FIELD, {"configs": {node: GuestConfigs.argv(node)}})}
-    readers = [*([node] if node in views.ring else ()), *[peer for peer in views.ring if peer != node][:1]]
+    working = [member for member in views.ring if not views.fitness.step_fault(member)] or [*views.ring]
+    readers = [*([node] if node in views.ring else ()), *[peer for peer in working if peer != node][:1]]
     lists = {"resources": dict.fromkeys(readers, Resources.ARGV)}
     if facts.approved:
         return {**lists, **followups_in(placement.FIELD, {"balancer": dict.fromkeys(readers[:1], LoadBalancer.ARGV)})}
-    # An offline node always leaves gaps in the list, so then both are asked at once.
-    if not views.missing():
+    # An offline or broken node leaves gaps in the list, so then both are asked at once.
+    if not views.missing() and node in working:
         lists["resources"] = FallbackReads(readers, Resources.ARGV, partial(_has_every_status, views.ring))
     details = evacuate.followup_facts(evacuate.Args(node), facts) if drains else {}
     return {

@@ -6,6 +6,7 @@ from collections.abc import Collection, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from functools import cached_property
 
+from bot.cluster.fitness import Fitness, Part
 from bot.cluster.ha import checks as ha_labels
 from bot.cluster.ha.config import HaRules
 from bot.cluster.ha.facts import service_id
@@ -27,7 +28,7 @@ from bot.cluster.placement.checks import check_return
 from bot.cluster.placement.risks import OLDER_TARGET
 from bot.cluster.pve import protected
 from bot.cluster.pve.resources import LXC, QEMU, Resource
-from bot.core.action import Finding, Json, Severity, Step, blocker
+from bot.core.action import Finding, Json, Severity, Step, Subject, blocker
 from bot.core.i18n import Text, join_texts
 from bot.core.names import NodeName
 
@@ -141,11 +142,18 @@ class Restore:
         ids = {*self.moved, *self.stopped, *self.ran} if self.is_recorded else {*self.away, *self.down}
         return {guest.id: why for guest in self._find(ids) if (why := self._obstacle(guest))}
 
+    @property
+    def _fitness(self) -> Fitness:
+        """The steps wait for the /etc/pve of a node that has just started."""
+        return self.facts.model.fitness.without(Part.SYNC)
+
     def _obstacle(self, guest: Resource) -> Text | None:
         ha = self.facts.ha_facts
         is_unreported = guest.status == "unknown" and not self.is_recorded
         if guest.node != self.node and (guest.node not in ha.views.ring or is_unreported):
             return UNREACHABLE.format(node=guest.node)
+        if guest.node != self.node and (fault := self._fitness.source_fault(guest.node, by_ha=self.facts.is_ha(guest))):
+            return fault.text
         if not self.facts.is_ha(guest):
             return None
         if self._ha_state(guest) == "error":
@@ -221,6 +229,11 @@ class Restore:
         ha = self.facts.ha_facts
         involved = (*self._returning, *self._starting, *self._restarting) if self.drain is None else away
         is_involved = self.in_maintenance or any(map(self.facts.is_ha, (*involved, *self._find(self.down))))
+        if away:
+            for refusal in self._fitness.check_target(self.node, by_ha=False):
+                yield replace(refusal, subject=Subject(guests=tuple(guest.id for guest in away)))
+        if is_involved and self.drain is None:
+            yield from self._fitness.check_source(self.node, by_ha=True)
         if is_involved and not ha.views.is_unjoined(self.node):
             yield from () if awaits_quorum else ha_checks.check_ha_ready(maintenance.Args(self.node), ha)
             if ha.state and ha.state.disarm:

@@ -1,0 +1,157 @@
+"""Find the faults of running nodes in whatever a command has read. `bot.cluster.fitness` draws the consequences."""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Iterator, Mapping
+from dataclasses import dataclass, fields
+from functools import cached_property
+from typing import Any, Self
+
+from bot.cluster.conf.model import CorosyncConf
+from bot.cluster.corosync.pmxcfs_log import PmxcfsLog
+from bot.cluster.fitness import Fitness, NodeFault, Part
+from bot.cluster.ha.status import Lrms
+from bot.cluster.host._repair_advice import FIND_PMXCFS_REPAIR, advise_start, start_command
+from bot.cluster.host.clock import Clock
+from bot.cluster.host.identity import Identity
+from bot.cluster.host.root_disk import RootDisk, RootInodes
+from bot.cluster.host.services import PMXCFS, WATCHDOG_MUX, Daemons
+from bot.cluster.pve.members import Members
+from bot.cluster.quorum.quorumtool import Quorum
+from bot.cluster.quorum.views import READ_ONLY, WAIT_FOR_PMXCFS, ClusterViews, pmxcfs_outages
+from bot.core.action import NOT_QUERIED, PerNode
+from bot.core.i18n import Text
+from bot.core.introspect import field_types
+from bot.core.names import NodeName
+
+_LRM = "pve-ha-lrm"
+
+
+def facts_for_change(declared: Collection[Any]) -> dict[Any, type]:
+    """Return what a change reads besides its `declared` facts, by field type. None of it can hang with /etc/pve."""
+    facts: dict[Any, type] = {PerNode[RootDisk]: RootDisk, PerNode[RootInodes]: RootInodes}
+    if PerNode[Lrms] in declared:
+        facts[PerNode[Daemons]] = Daemons
+    return facts
+
+
+@dataclass(frozen=True)
+class NodeEvidence:
+    quorum: PerNode[Quorum] = NOT_QUERIED
+    members: PerNode[Members] = NOT_QUERIED
+    conf: PerNode[CorosyncConf] = NOT_QUERIED
+    identity: PerNode[Identity] = NOT_QUERIED
+    disks: PerNode[RootDisk] = NOT_QUERIED
+    inodes: PerNode[RootInodes] = NOT_QUERIED
+    logs: PerNode[PmxcfsLog] = NOT_QUERIED
+    daemons: PerNode[Daemons] = NOT_QUERIED
+    lrm: PerNode[Lrms] = NOT_QUERIED
+    clocks: PerNode[Clock] = NOT_QUERIED
+
+    @classmethod
+    def from_reads(cls, reads: Mapping[Any, Any]) -> Self:
+        """Pick the evidence from reads that are keyed by their type."""
+        kinds = field_types(cls)
+        return cls(*(reads.get(kinds[field.name], NOT_QUERIED) for field in fields(cls)))
+
+    def assess(self) -> Fitness:
+        best = self._views.best
+        members = tuple(self._views.names_of(best.member_ids)) if best else ()
+        lrm_faults = filter(None, map(self._lrm_fault, members))
+        return Fitness((*self._disk_faults(), *self.name_faults(), *self._pmxcfs_faults(), *lrm_faults), members)
+
+    @cached_property
+    def _views(self) -> ClusterViews:
+        return ClusterViews(self.quorum, self.members, self.conf)
+
+    def _disk_faults(self) -> Iterator[NodeFault]:
+        for node, inodes in self.inodes.by_node.items():
+            if inodes.is_read_only:
+                yield _fault(node, Part.DISK, _DISK_READ_ONLY, _CHECK_DISK)
+            elif inodes.is_full:
+                yield _fault(node, Part.DISK if inodes.is_exhausted else Part.SPACE, _NO_INODES, _FREE_INODES)
+        for node, disk in self.disks.by_node.items():
+            if disk.is_full:
+                yield _fault(node, Part.DISK if disk.is_exhausted else Part.SPACE, _DISK_FULL, _FREE_SPACE)
+
+    def name_faults(self) -> Iterator[NodeFault]:
+        """Go by corosync's node ID, so that a mix-up in config.toml does not look like a renamed member."""
+        views = self._views
+        listed_names = {node_id: name for name, node_id in views.ids.items()}
+        for node, view in views.ring.items():
+            listed = listed_names.get(view.node_id)
+            members = self.members.by_node.get(node, Members(mounted=False))
+            if listed is None or members.cluster not in {"", views.name}:
+                continue
+            identity = self.identity.by_node.get(node)
+            # pmxcfs keeps the name that it started with, while every new process takes the kernel's.
+            for name in (members.me, identity.host if identity else ""):
+                if name and name not in views.ids:
+                    fix = _RESTORE_NAME if name == members.me else _RESTORE_HOSTNAME
+                    yield _fault(listed, Part.NAME, RENAMED.format(name=name), fix)
+                    break
+
+    def _pmxcfs_faults(self) -> Iterator[NodeFault]:
+        for node, outage in pmxcfs_outages(self._views).items():
+            if node in self.members.by_node:  # it is not mounted
+                yield _fault(node, Part.PMXCFS, outage.text, advise_start(node, [PMXCFS]), start_command(node))
+            else:  # whether a restart helps, and is safe, takes more evidence
+                yield _fault(node, Part.PMXCFS, outage.text, FIND_PMXCFS_REPAIR, f"diagnose corosync {node}")
+        for node, members in self.members.by_node.items():
+            if not members.mounted:
+                continue
+            log = self.logs.by_node.get(node)
+            view = self._views.ring.get(node)
+            if log and log.write_failure:
+                yield _fault(node, Part.PMXCFS, _REJECTS_WRITES, _REPAIR, f"daemon restart pve-cluster --node {node}")
+            elif view and view.quorate and not members.quorate:
+                yield _fault(node, Part.SYNC, READ_ONLY, WAIT_FOR_PMXCFS)
+
+    def _lrm_fault(self, node: NodeName) -> NodeFault | None:
+        """Ask systemd first: the status of a killed LRM looks current for another minute."""
+        units = self.daemons.by_node[node].by_name if node in self.daemons.by_node else {}
+        if _LRM in units and units[_LRM].is_changing:
+            return None
+        # Without watchdog-mux, an idle LRM reports as usual, but cannot become active (LRM.pm).
+        for name in (_LRM, WATCHDOG_MUX):
+            unit = units.get(name)
+            if unit is None or unit.is_running or unit.is_changing:
+                continue
+            text = _NOT_RUNNING.format(unit=name)
+            if unit.load == "masked":
+                return _fault(node, Part.LRM, text, _UNMASK.format(unit=name))
+            return _fault(node, Part.LRM, text, advise_start(node, [name]), start_command(node))
+        lrms = self._current_lrms
+        if lrms and node in lrms.by_node and lrms.is_stale(node):
+            return _fault(node, Part.LRM, _LRM_STALE, _FIND_CAUSE, "ha status")
+        return None
+
+    @cached_property
+    def _current_lrms(self) -> Lrms | None:
+        """The newest status of each LRM. None without quorum, when no LRM can write one."""
+        quorate = {node for node, members in self.members.by_node.items() if members.quorate}
+        copies = [lrms for node, lrms in self.lrm.by_node.items() if node in quorate and node in self._views.ring]
+        # The copy of a pmxcfs that cannot write falls behind, which would make every other LRM look dead.
+        newest = max(copies, key=lambda lrms: sum(lrm.at_s for lrm in lrms.by_node.values()), default=None)
+        return newest.with_clocks(self.clocks) if newest else None
+
+
+def _fault(node: NodeName, part: Part, text: Text, fix: Text, command: str = "") -> NodeFault:
+    return NodeFault(node, part, text.format(node=node), fix.format(node=node, command=command), command)
+
+
+RENAMED = Text("{node} now calls itself {name}, so it no longer manages the guests of {node}", code="node.renamed")
+_RESTORE_NAME = Text("Restore the name {node} in its /etc/hostname and /etc/hosts, then reboot it")
+_RESTORE_HOSTNAME = Text("Restore the name {node} in its /etc/hosts, and run there: hostnamectl set-hostname {node}")
+_DISK_FULL = Text("The root disk of {node} is full")
+_FREE_SPACE = Text("Free space on {node}. To find large directories: du -xh --max-depth=3 / | sort -h")
+_NO_INODES = Text("The root disk of {node} has run out of inodes")
+_FREE_INODES = Text("Delete unneeded files on {node}. To find them: du -x --inodes --max-depth=3 / | sort -n")
+_DISK_READ_ONLY = Text("The root file system of {node} is read-only")
+_CHECK_DISK = Text("On {node}, look for disk errors: journalctl -k")
+_REJECTS_WRITES = Text("pmxcfs on {node} could not write its database, and rejects all writes to /etc/pve")
+_NOT_RUNNING = Text("{unit} is not running on {node}")
+_UNMASK = Text("On {node}: systemctl unmask {unit} && systemctl start {unit}")
+_LRM_STALE = Text("pve-ha-lrm on {node} has not updated its status for over a minute")
+_REPAIR = Text("Repair it first: /pve-cluster {command}")
+_FIND_CAUSE = Text("Find the cause: /pve-cluster {command}")

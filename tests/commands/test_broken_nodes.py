@@ -1,0 +1,200 @@
+"""No change relies on a broken node, and none is refused for a fault that does not concern it."""
+
+import subprocess
+
+import pytest
+
+from bot.cluster.fitness import Fitness, NodeFault, Part
+from bot.cluster.host.root_disk import RootInodes
+from bot.commands.examples import examples_of
+from bot.core.action import CommandResult, Severity
+from bot.core.i18n import verbatim
+from bot.demo.cluster.model.state import Power, Service
+from tests.actions.patch_day.harness import PatchDay, with_ha_and_ceph
+from tests.commands.test_shared_reads import HEALTHY, Nodes
+from tests.support.broken_nodes import ask, state_after, with_ha
+from tests.support.in_process import ACTIONS, run
+
+OVERRIDE = "--accept broken-node"
+FAULTS = ("lrm", "watchdog", "unmounted", "hung", "full", "reserve", "inodes", "read-only", "renamed")
+
+
+def blockers(result):
+    return [finding.code for finding in result.findings if finding.blocks]
+
+
+def step_nodes(result):
+    return {step.on for step in result.plan.steps if not (step.wait or step.on_bmc)}
+
+
+@pytest.mark.parametrize("fault", FAULTS)
+def test_a_drain_is_refused_if_ha_may_choose_a_broken_node(fault):
+    assert blockers(ask("maintenance enter pve02", fault, "pve01")) == ["node.broken-ha-target"]
+
+
+@pytest.mark.parametrize("fault", FAULTS)
+def test_a_migration_avoids_a_broken_node(fault):
+    assert ask("guest migrate 200", fault, "pve01").plan.preconditions["target"] == "pve03"
+
+
+@pytest.mark.parametrize(
+    ("line", "node", "code"),
+    [
+        ("reboot pve02", "pve03", "node.broken-ha-target"),
+        ("update pve02", "pve03", "node.broken-ha-target"),
+        ("poweroff pve02", "pve03", "node.broken-ha-target"),
+        (f"reboot --all {OVERRIDE}", "pve03", "node.ha-cannot-act"),
+        ("reboot pve03", "pve03", "reboot.node-broken"),
+        ("power off pve03", "pve03", "power.node-broken"),
+        ("maintenance enter pve03", "pve03", "node.ha-cannot-act"),
+        ("evacuate pve02", "pve02", "node.ha-cannot-act"),
+        ("guest migrate 200", "pve02", "node.ha-cannot-act"),
+        ("guest migrate 200 pve03", "pve03", "evacuate.no-eligible-target"),
+        ("guest shutdown 200", "pve02", "guest.ha-lrm-stale"),
+        ("return pve03 --guests 200", "pve03", "node.ha-cannot-act"),
+        ("ha add 300", "pve03", "node.ha-cannot-act"),
+        ("ha set 200 --state stopped", "pve02", "node.ha-cannot-act"),
+        ("poweroff --all", "pve03", "node.blocks-disarming"),
+        ("corosync restart", "pve03", "node.blocks-disarming"),
+    ],
+)
+def test_a_dead_lrm_is_refused_with_its_repair(line, node, code):
+    result = ask(line, "lrm", node)
+    assert code in blockers(result)
+    assert f"daemon start --node {node}" in [finding.command for finding in result.findings]
+
+
+def test_guests_do_not_return_from_maintenance_to_a_dead_lrm():
+    result = ask("maintenance leave pve02", "lrm", "pve02", with_ha("maintenance enter pve02"))
+    assert blockers(result) == ["node.cannot-receive-guests"]
+
+
+@pytest.mark.parametrize(
+    ("line", "fault", "node"),
+    [
+        ("reboot pve01", "lrm", "pve03"),
+        ("guest migrate 201 pve03", "lrm", "pve03"),
+        ("guest migrate 201", "lrm", "pve02"),
+        ("ha set 200 --state ignored", "lrm", "pve02"),
+        ("ha disarm", "lrm", "pve03"),
+        ("daemon start --node pve03", "unmounted", "pve03"),
+        ("evacuate pve02", "reserve", "pve02"),
+        ("run restart-unit pve02 chrony", "reserve", "pve02"),
+    ],
+)
+def test_a_fault_that_does_not_matter_blocks_nothing(line, fault, node):
+    assert ask(line, fault, node).plan.steps
+
+
+def test_the_lrm_does_not_matter_without_ha():
+    assert ask("reboot pve02", "lrm", "pve02", state_after()).plan.steps
+    assert blockers(ask(f"power cycle pve02 {OVERRIDE}", "lrm", "pve02", state_after())) == ["power.node-healthy"]
+
+
+def test_a_node_that_ha_cannot_choose_blocks_nothing():
+    fitness = Fitness((NodeFault("pve03", Part.LRM, verbatim("stopped")),))
+    assert list(fitness.check_ha_targets({"vm:200": ["pve01"]})) == []
+
+
+@pytest.mark.parametrize("line", ["ha add 201", "ha remove 200", "pmxcfs backup", "updates refresh"])
+def test_a_change_runs_on_the_working_members(line):
+    assert "pve01" not in step_nodes(ask(line, "read-only", "pve01"))
+
+
+def test_quorum_is_forced_from_a_working_member():
+    state = HEALTHY
+    for node in ("pve03", "pve04", "pve05"):
+        state = state.with_power(node, Power.OFF)
+    assert step_nodes(ask("expected 2", "full", "pve01", state)) == {"pve02"}
+
+
+def test_guests_are_recovered_onto_a_working_member():
+    state = state_after().with_power("pve03", Power.OFF)
+    assert step_nodes(ask("recover pve03", "full", "pve01", state)) == {"pve02"}
+
+
+def test_impact_names_a_broken_node_that_ha_may_choose():
+    assert "The root disk of pve03 is full" in ask("impact pve02", "full", "pve03").text
+
+
+@pytest.mark.parametrize(
+    ("line", "code"),
+    [
+        ("daemon restart pvestatd --node pve03", "node.cannot-run-step"),
+        ("corosync set totem.token=5000", "node.cannot-run-step"),
+        ("evacuate pve03", "node.cannot-release-guests"),
+        (f"reboot pve03 {OVERRIDE}", "reboot.disk-unwritable"),
+    ],
+)
+def test_a_full_disk_is_refused_beforehand(line, code):
+    assert blockers(ask(line, "full", "pve03")) == [code]
+
+
+@pytest.mark.parametrize(
+    "name", [name for name, action in ACTIONS.items() if any(sub.change for sub in action.subcommands)]
+)
+def test_no_change_has_a_step_on_a_node_that_cannot_write(name):
+    for line in examples_of(ACTIONS[name]):
+        result = ask(line.replace(" --dry-run", ""), "inodes", "pve02")
+        assert result.answer.proposal is None or "pve02" not in step_nodes(result), line
+
+
+@pytest.mark.parametrize("fault", ["lrm", "unmounted", "hung", "renamed"])
+def test_a_reboot_with_the_override_names_the_guests_and_needs_no_pmxcfs(fault):
+    result = ask(f"reboot pve02 {OVERRIDE}", fault, "pve02")
+    assert {"reboot.node-broken", "reboot.kills-ha-guests"} <= set(result.alarms)
+    assert ("reboot.undrained-guests" if fault == "lrm" else "reboot.kills-guests") in result.alarms
+    assert "/etc/pve" not in result.plan.steps[0].guard
+
+
+def test_a_reboot_with_the_override_repairs_a_ceph_node():
+    day = with_ha_and_ceph()
+    day.cluster.change(lambda state: state.with_service("pve03", Service.PMXCFS, runs=False))
+    boot_id = day.boot_id("pve03")
+    assert day.plan(f"reboot pve03 {OVERRIDE}").steps[0].on == "pve01"  # asks Ceph
+    report = day.run(f"reboot pve03 {OVERRIDE}")
+    assert day.boot_id("pve03") != boot_id, day.output
+    assert [finding.code for finding in report.findings] == ["reboot.undrained-guests-down"]
+
+
+def test_a_reboot_that_did_not_happen_is_no_success():
+    day = PatchDay(with_ha().with_service("pve03", Service.LRM, runs=False))
+    assert day.processor.final_report(day.plan(f"reboot pve03 {OVERRIDE}"), None).level is Severity.BAD
+
+
+@pytest.mark.parametrize("fault", ["unmounted", "hung", "full"])
+def test_a_power_cycle_with_the_override_names_the_guests(fault):
+    result = ask(f"power cycle pve01 {OVERRIDE}", fault, "pve01")
+    assert result.plan.steps
+    assert {"power.node-broken", "power.guests-killed"} <= set(result.alarms)
+
+
+@pytest.mark.parametrize(("action", "code"), [("reboot", "reboot.nodes-offline"), ("power cycle", "power.vote-needed")])
+def test_the_override_covers_neither_quorum_nor_protected_guests(action, code):
+    line = f"{action} pve03 {OVERRIDE}"
+    assert code in blockers(ask(line, "lrm", "pve03", with_ha().with_power("pve01", Power.OFF)))
+    assert ask(line, "lrm", "pve03", protected_guests=frozenset({300})).refused
+
+
+def test_a_healthy_node_is_drained_despite_the_override():
+    assert "node_fault" not in run(Nodes(with_ha()), f"reboot pve02 {OVERRIDE}").plan.preconditions
+
+
+@pytest.mark.parametrize("line", ["status", "nodes", "diagnose"])
+def test_a_renamed_member_is_a_problem(line):
+    assert ask(line, "renamed", "pve03").finding("node.renamed").level is Severity.BAD
+
+
+def test_the_folder_of_a_renamed_member_is_no_leftover():
+    assert blockers(ask("remove node3 --cleanup", "renamed", "pve03")) == ["remove.cleanup-folder-in-use"]
+
+
+@pytest.mark.parametrize(
+    ("options", "is_read_only"), [("rw,errors=remount-ro", False), ("ro,relatime", True), ("rw,emergency_ro", True)]
+)
+def test_a_read_only_root_is_read_from_the_mount_table(options, is_read_only, tmp_path):
+    mounts = tmp_path / "mounts"
+    mounts.write_text(f"none /run/credentials tmpfs ro 0 0\n/dev/mapper/pve-root / ext4 {options} 0 0\n")
+    argv = [word.replace("/proc/mounts", str(mounts)) for word in RootInodes.REPLACEMENT_ARGV]
+    output = subprocess.run(argv, capture_output=True, text=True, check=True).stdout
+    assert RootInodes.parse(CommandResult("pve01", 0, output)).is_read_only == is_read_only
