@@ -22,7 +22,21 @@ QUORUM = "quorum"  # a node boots while quorum is forced
 UNCHECKED = "unchecked"  # a node boots although no member can tell whether that is safe
 OUTDATED = "outdated"  # nodes gain quorum although they have missed a recovery or a forced quorum
 BROKEN_NODE = "broken-node"  # a member goes down with its guests, because a fault keeps it from being drained
-RISKS = (MEMORY, SPACE, DKMS, BOOT, REPLICATION, POWERED_ON, REMOVED, QUORUM, UNCHECKED, OUTDATED, BROKEN_NODE)
+NEWER_CONFIG = "newer-config"  # a restore replaces a corosync.conf that has a higher version
+RISKS = (
+    MEMORY,
+    SPACE,
+    DKMS,
+    BOOT,
+    REPLICATION,
+    POWERED_ON,
+    REMOVED,
+    QUORUM,
+    UNCHECKED,
+    OUTDATED,
+    BROKEN_NODE,
+    NEWER_CONFIG,
+)
 
 
 class AcceptedRisks(str):
