@@ -1,7 +1,7 @@
 """The changes that the operator types, and those that the drills leave out."""
 
-# Weights by line. {lost} is mostly a node outside the cluster, {failed} one whose guests have left it, and {votes} the
-# votes that are present.
+# Weights by line. {lost} is mostly a node outside the cluster, {failed} one whose guests have left it, {broken} one
+# with a broken service, and {votes} the votes that are present.
 TYPED = {
     "expected {votes}": 12,
     "expected {votes} --fence": 12,
@@ -47,6 +47,7 @@ TYPED = {
     "replication disable {vmid}-0": 2,
     "replication enable {vmid}-0": 3,
     "corosync start --node {lost}": 6,
+    "corosync restore --node {lost}": 3,
     "corosync stop --node {node}": 2,
     "corosync restart --node {node}": 2,
     "corosync reload": 1,
@@ -58,6 +59,8 @@ TYPED = {
     "qdevice remove": 1,
     "qdevice restore": 4,
     "daemon restart pvestatd --node {node}": 0.3,
+    "daemon restart pve-cluster --node {broken}": 6,
+    "daemon start --node {broken}": 6,
     "run restart-unit {node} chrony": 0.3,
 }
 READS = ("status", "impact {lost}", "impact {lost}", "diagnose", "power status", "expected", "ha status", "replication")

@@ -5,6 +5,7 @@ from bot.demo.cluster.handlers import ha
 from bot.demo.cluster.model.state import QNETD
 from tests.drills.changes import READS, TYPED
 from tests.drills.drill import Drill, is_change
+from tests.drills.node_faults import has_broken_service, possible_node_faults
 from tests.drills.openings import OPENINGS
 
 _FEATURE_ODDS = {"qdevice": 0.3, "ha": 0.5, "replication": 0.5, "bmcs": 0.75}
@@ -124,6 +125,8 @@ class Generator:
             f"unstartable {vmid} {' '.join(elsewhere)}": 3,
             f"unstartable {vmid} {' '.join(site.nodes)}": 1,
         }
+        for kind in possible_node_faults(has_qdevice=state.layout.has_qdevice):
+            weights[f"{kind} {nodes.split()[0]}"] = 0.4
         if site.bmcs:
             weights["bmc-fails" if site.failed_bmcs else f"bmc-fails {nodes}"] = 2
         if state.layout.has_qdevice:
@@ -156,7 +159,11 @@ class Generator:
         line = self.random.choice(READS) if source == "read" else self._change(witness, lost, target)
         votes = state.votes(witness) if witness else 1
         failed = target if lost else next(iter(self._vacated_nodes()), target)
-        return "type " + line.format(lost=target, failed=failed, node=self._node(), vmid=self._vmid(), votes=votes)
+        nodes = {"lost": target, "failed": failed, "broken": next(iter(self._broken_nodes()), target)}
+        return "type " + line.format(**nodes, node=self._node(), vmid=self._vmid(), votes=votes)
+
+    def _broken_nodes(self):
+        return [node for node in self.site.nodes if has_broken_service(self.site.state, node)]
 
     def _vacated_nodes(self):
         homes = self.drill.oracle.history.homes
@@ -184,6 +191,9 @@ class Generator:
             "maintenance leave": pve.ha.asked,
             "replication": is_quorate and "replication.cfg" in files,
             "corosync start": state.stopped,
+            "corosync restore": lost and self.site.is_up(target),
+            "daemon restart pve-cluster": state.hung_pmxcfs,
+            "daemon start": self._broken_nodes(),
             "qdevice restore": state.suspended or state.failed_daemons,
             "": is_quorate,
         }

@@ -107,13 +107,18 @@ class Goals:
     def _corosync(self):
         if self.node is None:
             return bool(self.members)
+        if self.plan.verb == "restore":
+            return self.node in self.members and self.node not in self.state.lost_certificates
         return self.state.has_corosync(self.node) == (self.plan.verb != "stop")
 
     def _links(self):
         return bool(self.members)
 
     def _daemon(self):
-        return self.site.is_up(self.node)
+        words = {word for step in self.plan.steps for command in step.key_commands for word in command.split()}
+        is_stopped = any((self.node, unit) in self.state.stopped for unit in words)
+        hangs = "pve-cluster" in words and self.node in self.state.hung_pmxcfs
+        return self.site.is_up(self.node) and not is_stopped and not hangs
 
     def _run(self):
         """The result claims only that the command's check succeeded, which a later failure does not disprove."""

@@ -3,6 +3,7 @@
 from bot.core.action import Severity
 from bot.demo.cluster.handlers.replication import replication_jobs
 from bot.services._measure_record import load_record
+from tests.drills.node_faults import has_broken_service
 from tests.support.rollout_harness import CLUSTER
 
 
@@ -29,6 +30,7 @@ def _in_cluster(site):
     state = site.state
     if site.quorate_partitions() != [site.nodes]:
         yield f"quorate partitions: {site.quorate_partitions()}"
+    yield from (f"{node} has a broken service" for node in site.nodes if has_broken_service(state, node))
     if state.forced:
         yield "expected votes are lowered"
     if state.layout.has_qdevice and not all(map(state.has_qdevice_vote, site.nodes)):

@@ -3,6 +3,8 @@
 from collections.abc import Callable
 from dataclasses import dataclass, field
 
+from tests.drills.node_faults import REPAIRS, possible_node_faults
+
 
 @dataclass(frozen=True)
 class Opening:
@@ -25,6 +27,17 @@ class Opening:
 
 def _do_nothing(_site, _random):
     return ()
+
+
+def _break_node(site, random):
+    """Some operators move guests first, and some let HA act, before they repair the node."""
+    fault = random.choice(possible_node_faults(has_qdevice=site.state.layout.has_qdevice))
+    node = random.choice(site.nodes)
+    yield f"{fault} {node}"
+    yield random.choice(["wait 5", "wait 180", "watch"])
+    if random.random() < 0.4:
+        yield f"type {random.choice(['reboot', 'evacuate', 'maintenance enter'])} pve02"
+    yield f"type {REPAIRS[fault]} --node {node}"
 
 
 def _recover(site, random):
@@ -117,7 +130,8 @@ def _restart_guest(_site, _random):
 
 
 OPENINGS = {
-    "healthy": Opening(30, _do_nothing, (0.9, 0.25, 0.25, 0.25)),
+    "healthy": Opening(22, _do_nothing, (0.9, 0.25, 0.25, 0.25)),
+    "broken node": Opening(8, _break_node, (0.4, 0.4), sizes="23334", feature_odds={"ha": 0.7}),
     "recovery": Opening(
         20,
         _recover,

@@ -10,6 +10,7 @@ from bot.demo.cluster.model.reboot import RebootPhase
 from bot.demo.cluster.output.files import guests
 from tests.drills.goals import Goals
 from tests.drills.history import History, homes_seen_from
+from tests.drills.node_faults import NODE_FAULTS
 from tests.drills.statements import guests_asked_about
 from tests.support.in_process import ACTIONS
 
@@ -87,13 +88,19 @@ class Oracle:
         self._booted_by_hand = set(filter(self.site.is_undetectable, self._booted_by_hand))
         vmids = filter(self.site.is_serving, self.site.state.layout.all_guests)
         self._ran_before = {vmid: self.site.hosts_of(vmid) for vmid in vmids}
-        if (plan.action, plan.verb) == ("corosync", "start"):
-            self._note_return(plan.steps[0].on)
+        if node := self._rejoining_node(plan):
+            self._note_return(node)
         if plan.action == "recover" and (plan.line in self.pressed or "recover.replication-reverses" not in self._card):
             self._protect(self._recovered_guests())
         enabled_jobs = [step.argv[2] for step in plan.steps if step.argv[:2] == ("pvesr", "enable")]
         self._protect({int(job.partition("-")[0]) for job in enabled_jobs})
         self._note_consent(plan)
+
+    def _rejoining_node(self, plan):
+        node = getattr(parse(plan.line, ACTIONS).args, "node", None)
+        if plan.action == "daemon":
+            return None if self.site.state.has_pmxcfs(node) else node
+        return node if plan.action == "corosync" and plan.verb in {"start", "restore"} else None
 
     def _note_consent(self, plan):
         """An answer outlasts its request only while the job stays enabled. One for `recover` covers no later boot."""
@@ -142,7 +149,9 @@ class Oracle:
         for vmid in serving:
             if not self.site.is_serving(vmid) or self._starved.intersection(self.site.hosts_of(vmid)):
                 del self._ran_before[vmid]
-        self._has_late_fault |= fault.startswith(("split", "cut", "unplug", "die", "freeze", "corosync-exits"))
+        self._has_late_fault |= fault.startswith(
+            ("split", "cut", "unplug", "die", "freeze", "corosync-exits", *NODE_FAULTS)
+        )
         self._check_after_fault()
 
     def _check_after_fault(self):

@@ -10,8 +10,10 @@ from bot.demo.cluster.handlers.dmi import hardware_id
 from bot.demo.cluster.handlers.keys import root_public_key
 from bot.demo.cluster.handlers.processes import running_guests
 from bot.demo.cluster.model.state import Power, Service
+from bot.demo.cluster.units import TIMED_OUT
 from tests.drills.cached_cluster import CachedCluster
 from tests.drills.clusters import build_cluster
+from tests.drills.node_faults import NODE_FAULTS
 from tests.support.fake_bmcs import TIMEOUT, FakeBmcs, bmc_of
 from tests.support.in_process import ssh_failure
 from tests.support.rollout_harness import FakeClock, Nodes
@@ -94,8 +96,13 @@ class Site:
             case ["bmc-fails", *nodes]:
                 self.failed_bmcs = set(nodes)
             case [kind, *hosts]:
+                inject = self._break if kind in NODE_FAULTS else self._inject_on
                 for host in hosts:
-                    self._inject_on(host, kind)
+                    inject(host, kind)
+
+    def _break(self, node, kind):
+        if self.is_up(node) and self.state.conf_of(node):
+            self.cluster.change(lambda state: NODE_FAULTS[kind](state, node))
 
     def _cut(self, link, nodes):
         for node in nodes:
@@ -128,7 +135,11 @@ class _Ssh(Nodes):
 
     def send(self, call, stdin=b"", _key=""):
         result = super().send(call, stdin) if self._site.is_reachable(call.node) else self._errors[call.node]
-        return replace(result, key=_BOT_KEY) if isinstance(result, CommandResult) else result
+        if not isinstance(result, CommandResult):
+            return result
+        if result.exit == TIMED_OUT and call.node in self._site.state.hung_pmxcfs:
+            return ssh_failure(messages.COMMAND_TIMEOUT, call.node, command=call.argv[0], limit=call.timeout_s)
+        return replace(result, key=_BOT_KEY)
 
 
 class _Bmcs(FakeBmcs):

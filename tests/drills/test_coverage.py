@@ -13,7 +13,8 @@ from tests.support.in_process import ACTIONS
 
 def typed_commands():
     return [
-        parse(line.format(lost="pve02", failed="pve02", node="pve01", vmid=100, votes=1), ACTIONS) for line in TYPED
+        parse(line.format(lost="pve02", failed="pve02", broken="pve02", node="pve01", vmid=100, votes=1), ACTIONS)
+        for line in TYPED
     ]
 
 

@@ -4,6 +4,7 @@ import re
 
 from bot.approvals.request import State
 from tests.drills.drill import is_change, play
+from tests.drills.node_faults import possible_node_faults
 from tests.drills.normal_state import find_leftovers, has_open_incident, stopped_guests
 from tests.drills.oracle import DrillFailedError, LimitReachedError
 from tests.drills.physical_steps import find_physical_step, find_repairs
@@ -18,7 +19,8 @@ _WANTED = (
     "recover .*",
     "guest start .*",
     "ha set .*",
-    "corosync start .*",
+    "corosync (start|restore) .*",
+    "daemon .*",
     r"return \w+",
     "replication disable .*",
     "power .*",
@@ -29,6 +31,7 @@ _WANTED = (
 
 def single_faults(cluster):
     faults = [f"{kind} {node}" for kind in _NODE_FAULTS for node in ("pve01", "pve02")]
+    faults += [f"{kind} pve02" for kind in possible_node_faults(has_qdevice="qdevice" in cluster)]
     if int(cluster[0]) > 3:
         faults += [f"{kind} pve02 pve03" for kind in ("split", "split-corosync")]
     if cluster[0] == "3":

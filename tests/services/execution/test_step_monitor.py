@@ -265,6 +265,7 @@ def test_ticket_is_built_only_from_stored_plan() -> None:
             LIMIT_S,
             "SHA256:one",
             NOON_US // 10**6 + START_WITHIN_S,
+            boot_id=BOOT,
         )
     ]
 
