@@ -338,7 +338,7 @@ def pmxcfs_outages(views: ClusterViews) -> dict[NodeName, Finding]:
             found[node] = Finding(
                 Severity.BAD,
                 PMXCFS_OFFLINE.format(node=node, why=reason),
-                USE_CONSOLE.format(node=node),
+                (_CONSOLE_THEN_COPY if reason is KEYS_GONE else USE_CONSOLE).format(node=node),
                 subject=Subject((node,)),
             )
     return found
@@ -519,6 +519,10 @@ PMXCFS_OFFLINE = Text(
     code="pmxcfs.offline",
 )
 KEYS_GONE = Text("SSH logins fail because root's keys are stored in /etc/pve")
+_CONSOLE_THEN_COPY = Text(
+    "At the console of {node}: systemctl status pve-cluster, then systemctl restart pve-cluster. So that the bot can "
+    "repair this next time, then run on its host: `sudo pve-cluster-bot init --key-copy`"
+).format(is_out_of_reach=True)
 USE_CONSOLE = Text("At the console of {node}: systemctl status pve-cluster, then systemctl restart pve-cluster").format(
     is_out_of_reach=True
 )
