@@ -32,6 +32,8 @@ _WANTED = (
 def single_faults(cluster):
     faults = [f"{kind} {node}" for kind in _NODE_FAULTS for node in ("pve01", "pve02")]
     faults += [f"{kind} pve02" for kind in possible_node_faults(has_qdevice="qdevice" in cluster)]
+    if "ha" not in cluster:
+        faults.remove("lrm-exits pve02")  # nothing needs it, so the bot stays quiet
     if int(cluster[0]) > 3:
         faults += [f"{kind} pve02 pve03" for kind in ("split", "split-corosync")]
     if cluster[0] == "3":
