@@ -16,6 +16,7 @@ from bot.cluster.health.reads import is_reader_error
 from bot.cluster.measures import NO_MEASURES, OpenMeasures
 from bot.cluster.node_verdict import NodeVerdict
 from bot.cluster.operations._observed_measures import Observation, apply_observation, find_missing_reads
+from bot.cluster.pve.members import Members
 from bot.cluster.quorum.quorumtool import Quorum
 from bot.cluster.quorum.views import ClusterViews, QuorumWithMeasures
 from bot.commands.shared_reads import Answer, Read, SharedReader, can_share, has_timed_out, is_answer
@@ -446,7 +447,7 @@ class FactCollector:
         else:
             by_kind = self._read_from_all([*over_ssh.values()], nodes)
         return {
-            name: by_kind[kind] if name in over_ssh else self._read_over_api(kind, nodes)
+            name: by_kind[kind] if name in over_ssh else self._read_over_api(kind, nodes, _pmxcfs_timeouts(by_kind))
             for name, kind in kinds.items()
         }
 
@@ -471,11 +472,15 @@ class FactCollector:
             for read, call in calls.items()
         }
 
-    def _read_over_api(self, kind: type[ApiFact], nodes: Sequence[NodeName]) -> PerNode[Any]:
+    def _read_over_api(
+        self, kind: type[ApiFact], nodes: Sequence[NodeName], hung: Mapping[NodeName, Text]
+    ) -> PerNode[Any]:
+        """Skip the `hung` nodes: their API needs /etc/pve, and each request would block one more of its workers."""
         if self.api is None:
             return PerNode({}, dict.fromkeys(nodes, NO_API))
-        answers = zip(nodes, self.api.get_all(nodes, kind.PATH), strict=True)
-        return _parse_results(kind, list(answers))
+        asked = [node for node in nodes if node not in hung]
+        answers = zip(asked, self.api.get_all(asked, kind.PATH), strict=True)
+        return _merged([_parse_results(kind, list(answers)), PerNode({}, hung)])
 
     def _responsive_first(self, found: Mapping[Any, PerNode[Any]]) -> list[NodeName]:
         unresponsive = {node for each in found.values() for node in each.errors}
@@ -580,6 +585,13 @@ def _needs_fallback(brief: Read, answers: Mapping[Read, Answer]) -> bool:
     own = {argv: answer for (_, asked, argv), (answer, _) in answers.items() if asked == node}
     hangs = any(has_timed_out(own[argv]) for argv in own if argv == brief_argv or argv[0] == kind.ARGV[0])
     return not hangs and any(map(is_answer, own.values()))
+
+
+def _pmxcfs_timeouts(by_kind: Mapping[Any, PerNode[Any]]) -> dict[NodeName, Text]:
+    """Return the error of each node on which /etc/pve timed out while corosync answered."""
+    responsive = by_kind.get(Quorum, NOT_QUERIED).by_node
+    errors = by_kind.get(Members, NOT_QUERIED).errors
+    return {node: why for node, why in errors.items() if node in responsive and why.code == "ssh.command-timeout"}
 
 
 def _merged(parts: Sequence[PerNode[Any]]) -> PerNode[Any]:

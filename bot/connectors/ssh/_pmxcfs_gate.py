@@ -208,6 +208,8 @@ class PmxcfsGate:
         is_responsive = _has_output(clock.answer)
         if not is_responsive or self._connection.logins != stall.logins:
             stall.ended.set()
+        # The caller waits for the other reads anyway, and they show how long a script takes on a busy node.
+        wait([read.answer for read in free])
         wait([attempt.answer for _, attempt in trials], _TRIAL_S + response_s)
         is_hung = not stall.ended.wait(max(_GRACE_S, stall.hung_at - time.monotonic()) + min(response_s, _TRIAL_S))
 
@@ -285,4 +287,4 @@ def _forward(read: PendingRead, answer: Future[_Answer]) -> None:
         read.answer.set_result(answer.result())
 
 
-_SKIPPED = Text("`{command}` was skipped, because /etc/pve hangs on {host}", code="ssh.command-timeout")
+_SKIPPED = Text("`{command}` was skipped, because /etc/pve hangs on {host}").with_code(messages.COMMAND_TIMEOUT.code)
