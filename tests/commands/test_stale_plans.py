@@ -25,6 +25,7 @@ from bot.demo.cluster.model import pmxcfs
 from bot.demo.cluster.model.state import ClusterState, Layout, Power
 from bot.demo.cluster.output.files import corosync_conf
 from bot.demo.cluster.simulated import SimulatedCluster
+from tests.actions.corosync import restore_helpers
 from tests.actions.qdevice import helpers
 from tests.support.healthy_cluster import ACME_FILES, ACME_LINES, ADD, THREE, HealthyNodes
 
@@ -35,6 +36,7 @@ THIRD_STOPPED = "corosync start --node pve03"
 LINES: dict[str, Layout] = {
     helpers.SETUP: helpers.PAIR,
     helpers.REMOVE: helpers.WITH_QDEVICE,
+    restore_helpers.LINE: THREE,
     "qdevice restore": helpers.WITH_QDEVICE,
     **dict.fromkeys(ACME_LINES, WITH_ACME),
     **dict.fromkeys(
@@ -59,6 +61,8 @@ def nodes_of(line: str) -> Nodes:
     made = helpers.pair(layout) if len(layout.nodes) == 2 else HealthyNodes(SimulatedCluster(ClusterState(layout)))
     if line == THIRD_STOPPED:
         made.cluster.service("pve03", "corosync", runs=False)
+    if line == restore_helpers.LINE:
+        made.cluster.change(lambda state: restore_helpers.with_conf(state, "pve03", key="other"))
     if line == "qdevice restore":
         made.cluster.service("pve01", "corosync-qdevice", runs=False)
     return made

@@ -93,6 +93,13 @@ def test_refusal_has_no_override(code):
     assert refusals(gather(REFUSED_STATES[code]), "quorum,removed,newer-config,outdated") == [code]
 
 
+@pytest.mark.parametrize(("changes", "path"), [({"key": "other"}, KEY), ({"version": 1}, CONF), ({"version": 9}, None)])
+def test_two_nodes_without_quorum_get_manual_repair(changes, path):
+    state = replace(STOPPED, layout=replace(HEALTHY.layout, nodes=("pve01", NODE)))
+    (refusal,) = RESTORE.change.check(ARGS, gather(with_conf(state, NODE, **changes)))
+    assert (refusal.code, refusal.fix.values.get("paths")) == ("corosync.restore-no-quorum", path)
+
+
 def test_forced_half_of_two_nodes_needs_override():
     state = replace(HEALTHY, layout=replace(HEALTHY.layout, nodes=("pve01", NODE)), stopped=STOPPED.stopped)
     facts = gather(replace(with_conf(state, NODE, version=1), forced=(("pve01", 1),)))

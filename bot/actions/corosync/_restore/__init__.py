@@ -5,9 +5,12 @@ from __future__ import annotations
 from bot.actions.corosync._restore import checks, facts, report, steps
 from bot.actions.corosync.service import start
 from bot.actions.corosync.service._replication import StartArgs
-from bot.core.action import Subcommand, change_from_module
+from bot.core.action import Change, Subcommand, change_from_module
 from bot.core.i18n import Text
 
+_CHANGE: Change[StartArgs, facts.RestoreFacts] = change_from_module(
+    steps, checks.check, settle_s=start.SETTLE_S, failure_report=report.failure_report
+)
 RESTORE = Subcommand(
     name="restore",
     summary=Text("Restore a node's corosync.conf, authkey or QDevice certificates"),
@@ -15,5 +18,5 @@ RESTORE = Subcommand(
     facts=facts.RestoreFacts,
     followup_reads=facts.followup_reads,
     report=report.report,
-    change=change_from_module(steps, checks.check, settle_s=start.SETTLE_S, failure_report=report.failure_report),
+    change=_CHANGE,
 )

@@ -12,6 +12,7 @@ from bot.cluster.conf.diff import changed_keys
 from bot.cluster.conf.files import config_version
 from bot.cluster.conf.parser import mask_secret_key
 from bot.cluster.host.identity import CONF
+from bot.cluster.host.leftovers import KEY
 from bot.cluster.operations.corosync_service import checks, messages
 from bot.cluster.operations.corosync_service.facts import Args
 from bot.cluster.quorum._outdated import refuse_outdated
@@ -51,7 +52,7 @@ def _check_quorum(comparison: Comparison) -> Iterator[Finding]:
     views = comparison.facts.views
     best = views.best
     if best is None or not best.quorate:
-        yield blocker(_NO_QUORUM, _DIAGNOSE, "diagnose")
+        yield _refuse_without_quorum(comparison)
         return
     if any(view.quorate and view.member_ids != best.member_ids for view in views.by_node.values()):
         yield blocker(_TWO_QUORUMS, _DIAGNOSE, "diagnose")
@@ -61,6 +62,24 @@ def _check_quorum(comparison: Comparison) -> Iterator[Finding]:
         yield blocker(_FORCED.format(nodes=", ".join(views.ring)), _DIAGNOSE, override=override)
     if change := views.measures.missed_by(best.member_ids):
         yield refuse_outdated(views.names_of(best.member_ids), change, views)
+
+
+def _refuse_without_quorum(comparison: Comparison) -> Finding:
+    """Give the manual repair if quorum lacks only this node, as in a cluster of two, and nothing speaks against it."""
+    node = comparison.node
+    facts = comparison.facts
+    files = comparison.files
+    peers = [peer for peer in facts.ids if peer != node]
+    reference = facts.files.by_node.get(peers[0]) if len(peers) == 1 and facts.runs(peers[0]) else None
+    if reference is None or facts.views.measures.missed:
+        return blocker(_NO_QUORUM, _DIAGNOSE, "diagnose")
+    is_same_cluster = bool(files.shared) and files.ca == reference.ca
+    is_behind = files.version < reference.version or files.shared == reference.shared
+    hashes = {CONF: (files.conf, reference.conf), KEY: (files.authkey, reference.authkey)}
+    paths = [path for path, (old, new) in hashes.items() if new and old != new]
+    if not (is_same_cluster and is_behind and paths):
+        return blocker(_NO_QUORUM, _DIAGNOSE, "diagnose")
+    return blocker(_NO_QUORUM, _COPY_FROM_PEER.format(node=node, peer=peers[0], paths=", ".join(paths)))
 
 
 def _check_source(comparison: Comparison) -> Iterator[Finding]:
@@ -221,4 +240,8 @@ _JOIN_ANEW = Text("It has to join as a new node: /pve-cluster help join")
 _DIAGNOSE = Text("Find the cause: /pve-cluster diagnose")
 _COMPARE = Text("Compare the copies: /pve-cluster corosync show")
 _COMPARE_KEYS = Text("Compare /etc/corosync/authkey with a backup before you restart corosync on any node")
+_COPY_FROM_PEER = Text(
+    "These files differ: {paths}. If {peer} has the right ones, back up those of {node} and copy them over, then run "
+    "on {node}: systemctl restart corosync"
+)
 _COPY_BY_HAND = Text("Repair root's SSH login from {node} to a member, or copy these yourself: {paths}")
