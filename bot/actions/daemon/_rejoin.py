@@ -167,8 +167,8 @@ _MAY_GAIN_QUORUM = Text(
     code="daemon.may-gain-quorum",
 )
 _CURRENT_FIRST = Text("The current /etc/pve is on {node}. Begin there: /pve-cluster daemon start --node {node}")
-_UNCHECKED = Text("Cannot rule out that replication will overwrite newer disks on {node}: {why}").with_code(
-    "corosync.replication-unchecked"
+_UNCHECKED = Text(
+    "Cannot rule out that replication will overwrite newer disks on {node}: {why}", code="daemon.replication-unchecked"
 )
 _RESETS_PEERS = Text(
     "/etc/pve does not answer on {hung}. Starting pve-cluster on {node} can then block it on all members, and HA would "

@@ -182,6 +182,8 @@ def _read(text: str, known: KnownNames, guest_names: GuestNames) -> Reading:
     _add_concepts([part for word in words for part in split_parts(word)], values, reading)
     for word in filter(_STORAGE.fullmatch, reading.words):
         reading.add("STORAGE", word)
+    if any(daemon in _CLUSTER_SERVICES for daemon in reading.values.get("DAEMON", ())):
+        reading.concepts.add("UNIT")
     # Without its accent, "redémarré" would be an order.
     if any(VERBS.keys() & (concepts_of(fold(word)) or ()) for word in re.findall(r"\w+ée?s?\b", text.lower())):
         reading.concepts.add("past")
@@ -203,12 +205,12 @@ def _find_cluster(reading: Reading, known: KnownNames) -> ClusterName | None:
     return ClusterName(named[0]) if named else None
 
 
-def _find_cluster_service(word: str, earlier_words: list[str]) -> str | None:
-    """Recognize a cluster service as the object of a start or restart. Elsewhere, its name stands for a topic."""
+def _find_daemon(word: str, earlier_words: list[str]) -> str | None:
+    """Recognize a cluster service only as the object of a start or restart. Elsewhere, its name stands for a topic."""
     unit = _CLUSTER_SERVICES.get(word.removesuffix(".service"))
     if unit and any({"start", "restart"}.intersection(concepts_of(earlier) or ()) for earlier in earlier_words[-3:]):
         return unit
-    return None
+    return word if word in _DAEMONS else closest(word.removesuffix(".service"), _DAEMONS, _DAEMONS)
 
 
 def _mark_values(reading: Reading, known: KnownNames, cluster: ClusterName | None) -> list[str]:
@@ -232,10 +234,7 @@ def _mark_values(reading: Reading, known: KnownNames, cluster: ClusterName | Non
             reading.add("VMID", vmid[2])
             is_container = {vmid[1], before} & {"ct", "lxc", "container", "conteneur"}
             reading.add("SID", f"ct:{vmid[2]}" if is_container else f"vm:{vmid[2]}" if vmid[1] else vmid[2])
-        elif unit := _find_cluster_service(word, marked):
-            found = ("DAEMON", unit)
-            reading.add("UNIT", unit)
-        elif daemon := closest(word.removesuffix(".service"), _DAEMONS, _DAEMONS) or (word in _DAEMONS and word):
+        elif daemon := _find_daemon(word, marked):
             found = ("DAEMON", daemon)
         elif word.isdecimal() or _IP.fullmatch(word) or _REQUEST_ID.fullmatch(word):
             found = ("NUMBER" if word.isdecimal() else "IP" if "." in word else "ID", word)
