@@ -8,7 +8,7 @@ import sys
 import time
 from pathlib import Path
 
-from tests.acceptance import cluster_scenarios, guest_scenarios, outage_scenarios, return_scenarios
+from tests.acceptance import cluster_scenarios, guest_scenarios, outage_scenarios, repair_scenarios, return_scenarios
 from tests.acceptance.hosts import HostError
 from tests.acceptance.inventory import InventoryError, load_inventory
 from tests.acceptance.results import FAILED, describe_hosts, render_table
@@ -21,6 +21,7 @@ SCENARIOS = (
     *return_scenarios.SCENARIOS,
     *outage_scenarios.SCENARIOS,
     *guest_scenarios.SCENARIOS,
+    *repair_scenarios.SCENARIOS,
 )
 
 

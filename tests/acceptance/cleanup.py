@@ -66,8 +66,9 @@ def _systemctl(action: str, unit: str) -> str:
 
 
 def revoke_key(host: Host, key: str) -> None:
-    """Write the file in place, because on Proxmox VE it is a link into /etc/pve."""
+    """Remove the key and its copy. Write in place, because on Proxmox VE authorized_keys is a link into /etc/pve."""
     host.run(f"""# revoke the bot's key
-cd /root/.ssh
-others=$(grep -vF '{key}' authorized_keys) || test $? = 1
-printf '%s\\n' "$others" >authorized_keys""")
+for file in $(grep -slF '{key}' /root/.ssh/*); do
+  others=$(grep -vF '{key}' "$file") || test $? = 1
+  printf '%s\\n' "$others" >"$file"
+done""")

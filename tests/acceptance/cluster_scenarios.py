@@ -10,7 +10,7 @@ from tests.acceptance.testbed import Stage, Testbed
 
 _NOTES_VM = 99904
 _CA = "/etc/pve/pve-root-ca.pem"
-_CERTIFICATE = "/etc/pve/local/pve-ssl.pem"
+CERTIFICATE = "/etc/pve/local/pve-ssl.pem"
 
 
 def _join(bed: Testbed) -> None:
@@ -90,25 +90,25 @@ def _qdevice(bed: Testbed) -> None:
 
 def _certs(bed: Testbed) -> None:
     node = bed.nodes[1]
-    certificate = node.run(f"cat {_CERTIFICATE}")
+    certificate = node.run(f"cat {CERTIFICATE}")
     node.run("rm /etc/pve/local/ssh_known_hosts")
     bed.team.change(f"certs update --node {node}")
     node.run("test -s /etc/pve/local/ssh_known_hosts")
-    assert node.run(f"cat {_CERTIFICATE}") == certificate, "`certs update` replaced the certificate"
+    assert node.run(f"cat {CERTIFICATE}") == certificate, "`certs update` replaced the certificate"
 
     bed.team.change(f"certs renew --node {node}")
-    assert node.run(f"cat {_CERTIFICATE}") != certificate, "`certs renew` kept the certificate"
-    _expect_certificate_served(node)
+    assert node.run(f"cat {CERTIFICATE}") != certificate, "`certs renew` kept the certificate"
+    expect_certificate_served(node)
 
     authority = node.run(f"cat {_CA}")
     bed.team.change("certs renew-ca")
     assert node.run(f"cat {_CA}") != authority, "`certs renew-ca` kept the CA"
-    on_each(bed.nodes, _expect_certificate_served)
+    on_each(bed.nodes, expect_certificate_served)
 
 
-def _expect_certificate_served(node: Node) -> None:
-    node.run(f"openssl verify -CAfile {_CA} {_CERTIFICATE}")
-    node.wait_for(f"openssl s_client -connect localhost:8006 | openssl x509 | cmp - {_CERTIFICATE}", 60)
+def expect_certificate_served(node: Node) -> None:
+    node.run(f"openssl verify -CAfile {_CA} {CERTIFICATE}")
+    node.wait_for(f"openssl s_client -connect localhost:8006 | openssl x509 | cmp - {CERTIFICATE}", 60)
 
 
 def _backup(bed: Testbed) -> None:

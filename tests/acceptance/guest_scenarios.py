@@ -12,7 +12,7 @@ _HA_RECOVERY_TIMEOUT_S = 420
 _SHUTDOWN_S = 120  # from the end of sshd to the power-off, which only a BMC can observe
 
 
-def _expect_guests_on(bed: Testbed, node: Node) -> None:
+def expect_guests_on(bed: Testbed, node: Node) -> None:
     for vmid in (PLAIN_CT, HA_CT):
         running = bed.nodes_running(vmid)
         assert running == [node], f"container {vmid} runs on {running} instead of {node}"
@@ -23,7 +23,7 @@ def _migrate(bed: Testbed) -> None:
     for target in (other, home):
         for vmid in (PLAIN_CT, HA_CT):
             bed.team.change(f"guest migrate {vmid} {target}")
-        _expect_guests_on(bed, target)
+        expect_guests_on(bed, target)
 
 
 def _maintenance(bed: Testbed) -> None:
@@ -32,7 +32,7 @@ def _maintenance(bed: Testbed) -> None:
     assert bed.nodes_running(HA_CT, others), f"container {HA_CT} does not run on another node"
     bed.team.change(f"maintenance leave {home}")
     bed.wait_for_ha(home)
-    _expect_guests_on(bed, home)
+    expect_guests_on(bed, home)
 
 
 def _reboot(bed: Testbed) -> None:
@@ -41,7 +41,7 @@ def _reboot(bed: Testbed) -> None:
     started = home.run("date +%s")
     home.planned_boots += 1
     bed.team.change(f"reboot {home}")
-    _expect_guests_on(bed, home)
+    expect_guests_on(bed, home)
     journals = "".join(node.run(f"journalctl --since @{started}") for node in others)
     for vmid in (PLAIN_CT, HA_CT):
         assert f":vzstart:{vmid}:" in journals, f"container {vmid} did not run on another node meanwhile"
@@ -52,7 +52,7 @@ def _rollout(bed: Testbed) -> None:
         node.planned_boots += 1
     bed.team.wait_until_allowed("reboot --all")
     bed.team.change("reboot --all --soak 10s")
-    _expect_guests_on(bed, bed.nodes[2])
+    expect_guests_on(bed, bed.nodes[2])
 
 
 def _poweroff(bed: Testbed) -> None:
@@ -67,7 +67,7 @@ def _poweroff(bed: Testbed) -> None:
             node.power_on()
     bed.team.change("return --all")
     bed.wait_for_ha(bed.nodes[2])
-    _expect_guests_on(bed, bed.nodes[2])
+    expect_guests_on(bed, bed.nodes[2])
 
 
 def _replication(bed: Testbed) -> None:
@@ -97,7 +97,7 @@ def _recovery(bed: Testbed) -> None:
         bed.team.wait_until_allowed(f"return {dead}")
         bed.team.change(f"return {dead}")
     bed.wait_for_ha(dead)
-    _expect_guests_on(bed, dead)
+    expect_guests_on(bed, dead)
 
 
 SCENARIOS = (

@@ -46,14 +46,10 @@ class Team:
     def start_bot(self) -> None:
         """Set the bot up as the quick start does, and start it."""
         inventory = self._inventory
-        self._progress("pve-cluster-bot init")
-        init = ["init", "--yes", "--name", CLUSTER]
-        if inventory.ssh_config:
-            init += ["--ssh-config", str(inventory.ssh_config)]
         slack = (f"--slack-url={self._slack.url}/api/", "--channel=ops", "--operator=alice", "--operator=bob")
-        self.shell(*init, *slack, *(f"root@{host.address}" for host in inventory.hosts))
+        self.init(*slack, *(f"root@{host.address}" for host in inventory.hosts))
         if inventory.qdevice:
-            self.shell(*init, "--qdevice", f"root@{inventory.qdevice}")
+            self.init("--qdevice", f"root@{inventory.qdevice}")
         for host in inventory.hosts:
             if bmc := host.bmc:
                 options = ["--yes", "--address", bmc.address, "--user", bmc.user]
@@ -69,6 +65,13 @@ class Team:
         self._bot = BotProcess(self._site)
         self._resources.callback(self._bot.kill)
         self._bot.start()
+
+    def init(self, *arguments: str) -> None:
+        self._progress("pve-cluster-bot init")
+        options = ["--yes", "--name", CLUSTER]
+        if self._inventory.ssh_config:
+            options += ["--ssh-config", str(self._inventory.ssh_config)]
+        self.shell("init", *options, *arguments)
 
     def restart_bot(self) -> None:
         self._progress("killing and restarting the bot")
@@ -115,6 +118,14 @@ class Team:
         for quote in quotes:
             assert quote in reply, f"the refusal of `{line}` lacks “{quote}”\n{reply}"
 
+    def expect_abort(self, line: str, quote: str, within_s: float) -> None:
+        """Request and approve a change that must end without having run."""
+        card = self._submit(line, lambda: self.ask(line))
+        self._approve(card)
+        card.becomes("aborted", within_s)
+        report = "\n".join([card.text, *card.thread])
+        assert quote in report, f"the report of `{line}` lacks “{quote}”\n{report}"
+
     def wait_for_alert(self, quote: str, since: float = 0) -> list[str]:
         """Wait for an alert that contains `quote`, and return the commands of its buttons."""
         self._progress("waiting for the alert")
@@ -152,15 +163,28 @@ class Team:
         self._progress(f"waiting for a button for `{command}`")
         failure = f"no alert or result offers `{command}`"
         ts, button = until(lambda: self._find_button(command, since), lambda: failure, _ALERT_TIMEOUT_S)
+        return self._press(command, ts, button)
+
+    def change_from_status(self, command: str) -> None:
+        """Press a button in the reply to `status`."""
+        asked_at = time.time()
+        reply = self.ask("status")
+        offer = self._find_button(command, asked_at, public=False)
+        assert offer, f"`status` does not offer `{command}`\n{reply}"
+        self._press(command, *offer)
+
+    def _press(self, command: str, ts: str, button: dict) -> str:
         self._progress(f"[{button['text']['text']}]")
         return self._complete(
             command, lambda: self._act("click", ts=ts, action_id=button["action_id"], value=button["value"])
         )
 
-    def _find_button(self, command: str, since: float):
-        for message in filter(is_public, reversed(messages(self._site))):
+    def _find_button(self, command: str, since: float, *, public: bool = True):
+        for message in reversed(messages(self._site)):
             if float(message["ts"]) < since:
                 break
+            if is_public(message) != public:
+                continue
             for button in _buttons(message):
                 if button.get("value", "").partition(" --cluster")[0] == command:
                     return message["ts"], button
@@ -171,13 +195,17 @@ class Team:
         assert answer["ack"]["ok"], f"the bot did not acknowledge {details}"
         return "\n".join(blocks_text(message["blocks"]) for message in answer["messages"])
 
-    def _complete(self, line: str, request: Callable[[], str]) -> str:
+    def _submit(self, line: str, request: Callable[[], str]) -> Card:
         earlier = len(request_cards(self._site))
         reply = request()
         assert not reply.startswith(_PROBLEM), f"`{line}` was refused\n{reply}"
         posted = until(lambda: request_cards(self._site)[earlier:] or None, lambda: f"`{line}` got no card\n{reply}")
         card = Card(self._site, posted[0]["ts"])
         self.request_ids.append(card.request_id)
+        return card
+
+    def _complete(self, line: str, request: Callable[[], str]) -> str:
+        card = self._submit(line, request)
         shown = self._approve(card)
         until(lambda: not card.state.startswith(_OPEN_STATES) or None, lambda: card.text, _RUN_TIMEOUT_S)
         assert card.state == "done", f"`{line}` ended as {card.state}\n{card.text}"

@@ -125,6 +125,6 @@ def test_scenarios_pass_and_leave_the_hosts_standalone(booted, inventory):
     assert suite.stdout.count("| passed |") == len(scenarios) + 1  # and the cleanup
     assert "| skipped: the inventory lacks `zfs_pool` |" in suite.stdout
     for host in booted.nodes:
-        assert "from=" not in run(booted, host, "cat /root/.ssh/authorized_keys")
+        assert "from=" not in run(booted, host, "cat /root/.ssh/authorized_keys*")
     for node in booted.members:
         assert run(booted, node, "ls /etc/pve/nodes; ls /etc/pve/corosync.conf || true").split() == [node]
