@@ -110,6 +110,10 @@ REFUSALS: Mapping[str, Refusal] = {
     ),
     "cert.ca-incomplete": Refusal(RENEW, preserving(NODE, (CA_KEY,), f"rm {CA_KEY}")),
     "cert.signing-ca-invalid": Refusal(RENEW, preserving(NODE, (CA,), f"echo none >{CA}")),
+    "cert.ca-key-unusable": Refusal(RENEW, preserving(NODE, (CA_KEY,), f": >{CA_KEY}")),
+    "cert.update-needs-renewal": Refusal(
+        UPDATE, preserving(NODE, (f"{OWN}.pem", f"{OWN}.key"), f"rm {OWN}.pem; : >{OWN}.key")
+    ),
     "cert.node-offline": Refusal(
         RENEW_CA, lambda lab: without_corosync(lab, THIRD), also=frozenset({"cert.corosync-stopped"})
     ),

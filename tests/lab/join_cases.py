@@ -262,6 +262,7 @@ CASES: Mapping[str, Case] = {
         "root@pam uses two-factor authentication, which prevents an unattended join over the API",
     ),
     "cert.signing-ca-invalid": ca_case(f"echo none >{CA}", "The cluster CA is not a valid certificate"),
+    "cert.ca-key-unusable": missing_file_case("pve01", "/etc/pve/priv/pve-root-ca.key", "The cluster CA cannot sign"),
     "cert.signing-ca-expiring": ca_case(new_ca_script(13), "The cluster CA expires in 1"),
     "cert.signing-ca-expired": ca_case(new_ca_script(-1), "The cluster CA expired"),
     "join.member-certificate-missing": missing_file_case(

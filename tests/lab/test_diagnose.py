@@ -9,7 +9,6 @@ from datetime import UTC, datetime
 import pytest
 from cryptography import x509
 from cryptography.hazmat.primitives import hashes, serialization
-from cryptography.hazmat.primitives.asymmetric import ec
 from cryptography.x509.oid import NameOID
 
 from bot.core.action import Finding, Report, Severity
@@ -125,17 +124,19 @@ def test_hostname_on_debian_loopback_is_diagnosed(lab_reader: LabReader) -> None
     assert "in /etc/hosts. On pve02" in text
 
 
-def expired(node: str) -> str:
+def expired(node: str, key_pem: str) -> str:
     """Give `node` an expired certificate."""
-    key, name = ec.generate_private_key(ec.SECP256R1()), x509.Name([x509.NameAttribute(NameOID.COMMON_NAME, node)])
+    key = serialization.load_pem_private_key(key_pem.encode(), None)
+    name = x509.Name([x509.NameAttribute(NameOID.COMMON_NAME, node)])
     built = x509.CertificateBuilder().subject_name(name).issuer_name(name).public_key(key.public_key()).serial_number(7)
     built = built.not_valid_before(datetime(2024, 1, 1, tzinfo=UTC)).not_valid_after(datetime(2024, 2, 1, tzinfo=UTC))
     return built.sign(key, hashes.SHA256()).public_bytes(serialization.Encoding.PEM).decode()
 
 
 def test_expired_certificate_is_diagnosed(lab_reader: LabReader) -> None:
+    key = lab_reader.lab.exec("pve02", "cat", "/etc/pve/local/pve-ssl.key", check=True).stdout
     swap = "cp /etc/pve/local/pve-ssl.pem /root/pve-ssl.before && cat >/etc/pve/local/pve-ssl.pem"
-    lab_reader.lab.exec("pve02", "sh", "-c", swap, input=expired("pve02"), check=True)
+    lab_reader.lab.exec("pve02", "sh", "-c", swap, input=expired("pve02", key), check=True)
     try:
         found = first(lab_reader)
     finally:

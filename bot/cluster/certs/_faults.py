@@ -86,10 +86,10 @@ UNUSABLE = Text(
     code="cert.unusable",
 )
 NODE_UNUSABLE = Text(
-    "{node}: {fault}. pveproxy uses pveproxy-ssl.pem instead, but SPICE consoles need this file",
+    "{node}: {fault}. pveproxy uses pveproxy-ssl.pem instead, but SPICE consoles need {file} and its key",
     code="cert.node-certificate-unusable",
 )
-CUSTOM_IGNORED = Text("{node}: {fault}, so pveproxy cannot use the custom certificate", code="cert.custom-unusable")
+CUSTOM_IGNORED = Text("{node}: {fault}, so pveproxy cannot use {file}", code="cert.custom-unusable")
 CA_KEY_UNUSABLE = Text("The cluster CA cannot sign certificates: {fault}", code="cert.ca-key-unusable")
 _MISSING = Text("{file} is missing")
 _EMPTY = Text("{file} is empty")

@@ -129,7 +129,9 @@ RULES = (
     CauseRule(
         {"service.not-running:pveproxy", "service.hung:pveproxy", "service.suspended:pveproxy"}, {"cert.not-served"}
     ),
-    CauseRule({"cert.unusable", "cert.missing"}, {"service.hung:pveproxy", "cert.not-served"}),
+    CauseRule(
+        {"cert.unusable", "cert.missing"}, {"service.hung:pveproxy", "service.starting:pveproxy", "cert.not-served"}
+    ),
     CauseRule({"service.not-running:pvescheduler", "service.suspended:pvescheduler"}, {"replication.overdue"}),
     CauseRule({"storage.zfs-failed"}, {"storage.inactive"}),
     CauseRule({*_STORAGE_FAILED, *_DISK_FULL}, {"guest.io-error"}, level=Severity.BAD),

@@ -2,9 +2,11 @@
 
 import pytest
 
+from bot.commands.gather import FactCollector
 from bot.demo.cluster.model._cert_files import damage
 from bot.demo.cluster.model.state import ClusterState
 from bot.demo.cluster.simulated import SimulatedCluster
+from bot.services.monitoring import snapshot
 from tests.demo.test_certs_change import change
 from tests.support.healthy_cluster import THREE, HealthyNodes
 from tests.support.in_process import run
@@ -53,6 +55,13 @@ def test_empty_certificate_is_the_cause_of_a_silent_pveproxy(line):
     result = ask(damaged(PLAIN, {"pve-ssl.pem": "empty"}), line)
     assert result.finding("cert.unusable").command == "certs renew --node pve03"
     assert "restart pveproxy" not in result.text
+
+
+def test_watch_alerts_on_the_files_instead_of_pveproxy():
+    cluster = damaged(PLAIN, {"pve-ssl.pem": "empty", "pve-root-ca.key": "empty"})
+    facts = FactCollector(HealthyNodes(cluster)).gather(snapshot.Facts, snapshot.followup_reads)
+    keys = {issue.about for issue in snapshot.build_snapshot(facts, 7).troubles}
+    assert keys == {"web-certificate pve03", "cluster-ca", "ends pve02 pveproxy-ssl.pem"}
 
 
 def test_external_certificate_is_to_be_installed_before_a_renewal():

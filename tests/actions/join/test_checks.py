@@ -305,3 +305,9 @@ def test_empty_ca_key_blocks_join() -> None:
     answers = with_ca(SimulatedCa(Layout(), 0).own)
     answers["pve01", helpers.CERTIFICATES] += "\nkey pve-root-ca.pem empty /etc/pve/priv/pve-root-ca.key\n"
     assert helpers.blocker_texts(answers) == ["The cluster CA cannot sign certificates: pve-root-ca.key is empty"]
+
+
+def test_join_warns_that_it_discards_a_custom_certificate() -> None:
+    files = f"==> /etc/pve/local/pveproxy-ssl.pem <==\n{helpers.PEM}"
+    texts = helpers.advisory_texts({("pve04", helpers.CERTIFICATES): files})
+    assert any("discards the custom certificate of pve04 (pveproxy-ssl.pem" in text for text in texts)

@@ -200,8 +200,7 @@ def test_expired_certificate_has_negative_days_left() -> None:
 
 @pytest.mark.parametrize("content", ["garbage", "-----BEGIN CERTIFICATE-----\nAAAA\n-----END CERTIFICATE-----\n"])
 def test_invalid_certificate_file_is_named(content: str) -> None:
-    with pytest.raises(ParseError, match=r"/etc/pve/local/pve-ssl\.pem"):
-        Certificates.parse(command_result(shown(own=content)))
+    assert Certificates.parse(command_result(shown(own=content))).unusable == {"pve-ssl.pem": "invalid"}
 
 
 def test_a_file_that_may_not_be_read_is_not_taken_for_missing() -> None:

@@ -53,9 +53,9 @@ def _ca_files(state: ClusterState, node: str) -> tuple[str, ...]:
 def _prepare_signing(state: ClusterState, node: str, *, has_ca: bool) -> ClusterState:
     """Create the missing files, and fail on unusable ones, which `pvecm updatecerts` keeps."""
     if fault_of(state, node, KEY_OF[NODE]) in {"empty", "invalid"}:
-        raise ProgramExitError(ProcessOutput("", "unable to generate pve certificate request:\n", 255))
+        raise ProgramExitError(ProcessOutput("", "unable to generate pve certificate request:\n", 1))
     if has_ca and (fault_of(state, node, CA) or fault_of(state, node, KEY_OF[CA])):
-        raise ProgramExitError(ProcessOutput("", "unable to generate pve ssl certificate:\n", 255))
+        raise ProgramExitError(ProcessOutput("", "unable to generate pve ssl certificate:\n", 1))
     return repair(repair(state, node, CA), node, NODE)
 
 
