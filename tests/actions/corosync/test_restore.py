@@ -93,7 +93,9 @@ def test_refusal_has_no_override(code):
     assert refusals(gather(REFUSED_STATES[code]), "quorum,removed,newer-config,outdated") == [code]
 
 
-@pytest.mark.parametrize(("changes", "path"), [({"key": "other"}, KEY), ({"version": 1}, CONF), ({"version": 9}, None)])
+@pytest.mark.parametrize(
+    ("changes", "path"), [({"key": "other"}, KEY), ({"version": 1}, CONF), ({"version": 99}, None)]
+)
 def test_two_nodes_without_quorum_get_manual_repair(changes, path):
     state = replace(STOPPED, layout=replace(HEALTHY.layout, nodes=("pve01", NODE)))
     (refusal,) = RESTORE.change.check(ARGS, gather(with_conf(state, NODE, **changes)))

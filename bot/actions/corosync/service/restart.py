@@ -123,7 +123,9 @@ def _check_node(node: NodeName, best: QuorumView, facts: Facts) -> Iterator[Find
     if contested := require_no_rivals(facts.views, node):
         yield from contested
     elif best.quorate and facts.in_ring(node) and left < best.needed:
-        yield blocker(LOSES_QUORUM.format(node=node, left=left, needed=best.needed), MANUAL_FIX.format(node=node))
+        # While a node is missing, the fix is to bring it back, which its own finding says.
+        fix = None if facts.views.missing() else MANUAL_FIX.format(node=node)
+        yield blocker(LOSES_QUORUM.format(node=node, left=left, needed=best.needed), fix)
     view = facts.view(node)
     if view is not None and view.quorate and node in facts.writable.by_node and not facts.is_writable(node):
         yield blocker(messages.PMXCFS_READ_ONLY.format(node=node), messages.RESTART_PMXCFS.format(node=node))
