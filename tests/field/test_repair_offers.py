@@ -1,6 +1,7 @@
 """`status`, `diagnose` and the alerts offer the same repair, and only where it can help."""
 
 from dataclasses import replace
+from unittest.mock import Mock
 
 import pytest
 
@@ -9,10 +10,12 @@ from bot.cluster.host.daemon_log import DaemonLog
 from bot.cluster.host.daemon_probe import DaemonProbe
 from bot.cluster.host.unit_faults import UnitFaults
 from bot.cluster.parsing.journal import LogLine
+from bot.commands.policy import Rule
 from bot.core.units import SECOND_US
 from bot.demo.cluster.model.layout import Layout
 from bot.demo.cluster.model.state import ClusterState, Service
 from bot.demo.cluster.simulated import SimulatedCluster
+from bot.services.monitoring.health_monitor import HealthMonitor
 from tests.field.states import FAILED, NODES, STOPPED, State, advice, finding_text, healthy
 from tests.field.test_units import watch, with_failed
 from tests.support.in_process import run
@@ -186,3 +189,14 @@ def test_workers_that_exit_get_their_error_and_the_log():
 @pytest.mark.parametrize("text", ["worker exit", "starting 1 worker(s)", "authentication failure; rhost=::1 user=x"])
 def test_routine_lines_are_no_repeated_error(text):
     assert not DaemonLog(lines=(LogLine(0, text),) * 3).repeated_error(0)
+
+
+@pytest.mark.parametrize(
+    ("enabled", "command"), [("daemon", RESTART), ("logs", "logs pve02 --unit pve-cluster"), ("guest", "")]
+)
+def test_alert_follows_the_policy_and_keeps_the_shell_command(enabled, command):
+    (issue,) = watch(State("d-hangs")).troubles
+    monitor = Mock(rules=[Rule(actions=frozenset({enabled}))])
+    offered = HealthMonitor._without_disabled_fix(monitor, issue, "lab")
+    assert offered.command == command
+    assert "systemctl restart pve-cluster" in advice(offered)

@@ -90,6 +90,7 @@ FENCES = re.compile(r"(?<!not )(?:restart|stop) corosync|ifreload|restart chrony
 DISARMS = re.compile(r"disarm HA|HA is disarmed|ha disarm", re.IGNORECASE)
 # Messages that may name such a command without disarming HA first, by module and a part of their text.
 HARMLESS = {
+    "bot/actions/corosync/_restore/checks.py": ("as under `pmxcfs -l`", "before you restart"),  # neither advises it
     "bot/actions/corosync/service/restart.py": ("/pve-cluster corosync stop",),  # which checks HA itself
     "bot/actions/reset/__init__.py": ("Separates a node",),  # these three only describe the action
     "bot/actions/updates/__init__.py": ("Simulates",),
@@ -102,6 +103,7 @@ HARMLESS = {
     "bot/services/inbox_worker.py": ("Evacuate the node",),
 }
 MOVES_CONFIG = re.compile(r"mv /etc/pve/nodes/([^/]+)/(?:qemu-server|lxc)/(\w+)\.conf")
+UNREAD = (".read-failed", "corosync.service-read-failed", "daemon.watchdog-unknown")
 UNFILLED = re.compile(r"\{[a-z_]+\}|\bNone\b")
 
 
@@ -131,7 +133,7 @@ def refused_suggestions(nodes, answer, lines):
             for suggested in {finding.command, extract_command(finding.fix, ACTIONS) if finding.fix else ""} - {""}:
                 if (result := answer(suggested)).refused:
                     reasons = sorted({blocker.code for blocker in result.findings if blocker.blocks}) or result.text
-                    if getattr(nodes, "unknown", ()) and all(code.endswith(".read-failed") for code in reasons):
+                    if getattr(nodes, "unknown", ()) and all(code.endswith(UNREAD) for code in reasons):
                         continue  # the case does not model that read
                     refused.add(f"{finding.code} suggests `{suggested}`, refused: {reasons}")
     return sorted(refused)

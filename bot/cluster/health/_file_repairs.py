@@ -2,10 +2,12 @@
 
 from __future__ import annotations
 
+from dataclasses import replace
+
 from bot.cluster.conf.files import config_version
 from bot.cluster.conf.restore_offer import RESTORE, restore_command
 from bot.cluster.health import link_causes
-from bot.cluster.health._service_repairs import Repair, can_run_repair
+from bot.cluster.health._service_repairs import Repair, can_run_repair, protect_newer_disks
 from bot.cluster.health.corosync import has_unreadable_key
 from bot.cluster.health.facts import Facts
 from bot.cluster.health.units import has_bad_certificate_store
@@ -38,7 +40,8 @@ def _restore(facts: Facts, node: NodeName, cause: Text) -> Repair | None:
         return None
     if facts.services.by_node[node].by_name[COROSYNC].load != "loaded" or _has_other_history(facts, node):
         return None
-    return Repair(RESTORE.format(node=node), command, cause.format(node=node))
+    protection = None if facts.views.online(node) else protect_newer_disks(facts, node)
+    return replace(protection or Repair(RESTORE.format(node=node), command), cause=cause.format(node=node))
 
 
 def _has_other_history(facts: Facts, node: NodeName) -> bool:

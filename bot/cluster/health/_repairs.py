@@ -12,6 +12,7 @@ from bot.cluster.health.evidence import without_evidence
 from bot.cluster.health.facts import Facts
 from bot.cluster.host._cluster_units import LRM, QDEVICE
 from bot.cluster.host.services import CRM
+from bot.cluster.quorum.views import VERSION
 from bot.core.action import Finding
 from bot.core.i18n import Text, join_texts
 from bot.core.names import NodeName
@@ -84,6 +85,10 @@ def _for_file(facts: Facts, node: NodeName, finding: Finding) -> Repair | None:
     return _without_cause(restore_corosync(facts, node))
 
 
+def _for_disagreement(facts: Facts, node: NodeName, finding: Finding) -> Repair | None:
+    return _for_file(facts, node, finding) if finding.text.includes(VERSION) else None
+
+
 def _for_qdevice(facts: Facts, node: NodeName, finding: Finding) -> Repair | None:
     if repair := restore_certificates(facts, node):
         return repair
@@ -114,6 +119,7 @@ _REPAIRS: dict[str, Callable[[Facts, NodeName, Finding], Repair | None]] = {
     "corosync.stopped": _for_outsider,
     "corosync.not-running": _for_outsider,
     "quorum.other-partition": _for_outsider,
+    "quorum.nodes-disagree": _for_disagreement,
     "network.crypto-mismatch": _for_file,
     "quorum.qdevice-vote-missing": _for_qdevice,
     "qdevice.votes-not-counted": _for_qdevice,

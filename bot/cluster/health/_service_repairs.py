@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from dataclasses import dataclass, replace
 
+from bot.cluster.changes._recorded_harm import KEEP_DATA, check_newer_disks
 from bot.cluster.corosync.pmxcfs_log import match_pmxcfs_message
 from bot.cluster.ha.status import Ha
 from bot.cluster.ha.watchdog import armed_nodes
@@ -11,7 +12,7 @@ from bot.cluster.health.evidence import with_sentence
 from bot.cluster.health.facts import Facts
 from bot.cluster.health.nodes import FREE, FULL_INODES, FULL_KIB
 from bot.cluster.health.pmxcfs import ALSO_ENABLE, hosts_fix
-from bot.cluster.host._cluster_units import FIREWALL, LRM, QDEVICE, RRDCACHED, STARTABLE
+from bot.cluster.host._cluster_units import FIREWALL, LRM, QDEVICE, RRDCACHED, SCHEDULER, STARTABLE
 from bot.cluster.host._repair_advice import THEN_RESTART_PMXCFS, THEN_START_UNITS, advise_start, start_command
 from bot.cluster.host.services import CRM, HA_UNITS, PMXCFS, RESTARTABLE, WATCHDOG_MUX, Service
 from bot.cluster.host.unit_faults import UnitFaults
@@ -80,7 +81,8 @@ def start_unit(facts: Facts, node: NodeName, unit: str) -> Repair | None:
     log = facts.pmxcfs.by_node.get(node)
     if log and log.write_failure:
         return restart_pmxcfs(facts, node)
-    return _start(node, units, QDEVICE if units == [QDEVICE] else "")
+    protection = protect_newer_disks(facts, node, only_sends=True) if {LRM, SCHEDULER} & set(units) else None
+    return protection or _start(node, units, QDEVICE if units == [QDEVICE] else "")
 
 
 def _is_unlisted(facts: Facts, node: NodeName) -> bool:
@@ -112,6 +114,8 @@ def start_pmxcfs(facts: Facts, node: NodeName) -> Repair:
         repair = replace(_manual(node, obstacle.fix, then_start, _SEE_LOG.format(unit=PMXCFS)), cause=obstacle.cause)
     elif service.is_running or service.is_changing:
         return inspect
+    elif node in facts.views.by_node:
+        repair = protect_newer_disks(facts, node) or repair
     if facts.causes.is_disabled(node, PMXCFS):
         return replace(repair, fix=join_texts((repair.fix, ALSO_ENABLE.format(node=node, unit=PMXCFS)), ". "))
     return repair
@@ -128,7 +132,19 @@ def restart_pmxcfs(facts: Facts, node: NodeName) -> Repair:
         return replace(_start(node, [RRDCACHED], RRDCACHED), cause=_NEEDS_RRDCACHED)
     if _may_hold_watchdog(facts, node):
         return Repair(_WATCHDOG_ARMED.format(node=node, seconds=Ha.WATCHDOG_S))
-    return Repair(_RESTART.format(node=node), f"daemon restart {PMXCFS} --node {node}")
+    return protect_newer_disks(facts, node) or Repair(
+        _RESTART.format(node=node), f"daemon restart {PMXCFS} --node {node}"
+    )
+
+
+def protect_newer_disks(facts: Facts, node: NodeName, *, only_sends: bool = False) -> Repair | None:
+    """Return the step that comes first if the node's return would let replication overwrite newer disks."""
+    for refusal in check_newer_disks(node, facts.views, ()):
+        if refusal.fix is None or (only_sends and node in refusal.subject.nodes):
+            continue
+        command = f"replication disable {refusal.fix.values['jobs']}" if refusal.fix.is_from(KEEP_DATA) else ""
+        return Repair(join_texts((refusal.text, refusal.fix), ". "), command)
+    return None
 
 
 def _may_hold_watchdog(facts: Facts, node: NodeName) -> bool:

@@ -6,7 +6,7 @@ from collections.abc import Iterator
 
 from bot.cluster.corosync.pmxcfs_log import UnfinishedSync
 from bot.cluster.health._file_repairs import restore_corosync
-from bot.cluster.health._service_repairs import Repair, restart_pmxcfs
+from bot.cluster.health._service_repairs import Repair, protect_newer_disks, restart_pmxcfs
 from bot.cluster.health.facts import Facts
 from bot.cluster.quorum.views import PMXCFS_HANGS, pmxcfs_outages
 from bot.core.action import Finding, Severity, Subject
@@ -30,7 +30,9 @@ def check_sync(facts: Facts) -> Iterator[Finding]:
         text = _WAITS_FOR_GONE.format(gone=", ".join(awaited or [f"ID {node_id}" for node_id in sorted(gone_ids)]))
         # corosync drops stale entries of a process group whenever a membership forms (exec/cpg.c, cpg_sync_activate).
         repair = restore_corosync(facts, awaited[0]) if awaited else None
-        repair = repair or Repair(_NEW_MEMBERSHIP.format(node=waiting[-1]))
+        # No replication job can be disabled while /etc/pve is blocked.
+        if repair is None or protect_newer_disks(facts, awaited[0]):
+            repair = Repair(_NEW_MEMBERSHIP.format(node=waiting[-1]))
     else:
         awaited = [node for node in _hung_members(facts) if node not in waiting_nodes(facts)][:1]
         text = _WAITS_FOR_HUNG.format(hung=awaited[0]) if awaited else SYNC_STUCK

@@ -120,7 +120,7 @@ RULES = (
     CauseRule({*_DISK_FULL, "pmxcfs.write-failed"}, {"pmxcfs.read-only", *_STALE}),
     CauseRule(_DISK_FULL, {"pmxcfs.not-mounted", "pmxcfs.write-failed", "pmxcfs.unresponsive"}),
     CauseRule({"pmxcfs.sync-stuck"}, {"pmxcfs.unresponsive", "pmxcfs.read-only", *_STALE, *_NO_MASTER}),
-    CauseRule({"node.renamed"}, _STALE),
+    CauseRule({"node.renamed"}, {*_STALE, "cert.name-missing", "cert.missing", "cert.served-differs"}),
     CauseRule({"service.not-running:watchdog-mux"}, {*_HA_DAEMONS, *_STALE_LRM}),
     CauseRule({"service.not-running:watchdog-mux"}, {f"{code}:watchdog-mux" for code in _NO_MASTER}),
     CauseRule(_NO_MASTER, {"service.not-running:pve-ha-crm", "service.not-running:watchdog-mux"}, on_any_node=True),
@@ -139,6 +139,7 @@ RULES = (
     CauseRule({"ceph.error", "ceph.warning", "ceph.notice"}, {"ceph.warning", "ceph.notice"}),
 )
 _REPAIRS = (START_PREFIX, "corosync restore ")
+_WRONG_CONF = {*_NODE_OUT, "conf.nodes-differ", "quorum.nodes-disagree"} - {"node.offline"}
 _RESTATEMENTS = {"node.not-a-member", "corosync.stopped", "conf.shared-copy-missing", "corosync.log-error-exit"}
 # Too important for the evidence: these extend the first line of the finding, and its fix.
 CONSEQUENCES = {
@@ -202,7 +203,8 @@ def _join_repairs(groups: list[_Group]) -> list[_Group]:
     owners: dict[object, _Group] = {}
     for group in groups:
         command = group.cause.command
-        owner = owners.setdefault(command if command.startswith(_REPAIRS) else group, group)
+        is_shared = command.startswith(_REPAIRS) or (command and group.cause.code in _WRONG_CONF)
+        owner = owners.setdefault(command if is_shared else group, group)
         if owner is not group:
             owner.symptoms += [group.cause, *group.symptoms]
     return [*owners.values()]

@@ -236,8 +236,8 @@ class HealthMonitor:
         is_offered = any(is_enabled(action, risk, cluster, self.rules) for risk in risks)
         if "--fence" in issue.command.split():
             is_offered = is_offered and is_enabled("power", Risk.DESTRUCTIVE, cluster, self.rules)
-        if action == "daemon" and not is_offered:
-            return self._without_disabled_fix(replace(issue, command=_logs_command(issue)), cluster)
+        if action == "daemon" and not is_offered and is_enabled("logs", Risk.READ, cluster, self.rules):
+            return replace(issue, command=_logs_command(issue))
         return issue if is_offered else replace(issue, command="")
 
     def _evaluate(self, lease: MonitorLease, current: HealthSnapshot, *, is_in_outage: bool = False) -> MonitorLease:

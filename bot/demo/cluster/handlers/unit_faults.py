@@ -12,6 +12,7 @@ from bot.demo.cluster.model.state import Service
 from bot.demo.cluster.program import ProcessOutput
 
 CHRONY_ERROR = "Fatal error : Invalid directive at line 4 in file /etc/chrony/chrony.conf"
+_NSS_ERROR = "Can't init nss (-8174): security library: bad database."
 
 
 def _answer(host: HostContext, argv: Argv) -> ProcessOutput | None:
@@ -19,10 +20,20 @@ def _answer(host: HostContext, argv: Argv) -> ProcessOutput | None:
         return None
     output = f"system running {uptime_s(host):.0f}\n"
     if (host.node, Service.CHRONY) in host.now.stopped:
-        entry = {"__REALTIME_TIMESTAMP": str(int(host.clock * SECOND_US)), "MESSAGE": CHRONY_ERROR}
-        output += "unit Result=exit-code\tId=chrony.service\tActiveState=failed\tUnitFileState=enabled\n"
-        output += f"log error chrony.service 0 {json.dumps(entry)}\n"
+        output += _failure(host, "chrony", CHRONY_ERROR)
+    if host.node in host.now.lost_certificates:
+        output += _failure(host, "corosync-qdevice", _NSS_ERROR)
+    if (host.node, Service.RRDCACHED) in host.now.stopped:
+        output += "unit Id=rrdcached.service\tActiveState=inactive\tUnitFileState=generated\n"
     return ProcessOutput(output)
+
+
+def _failure(host: HostContext, unit: str, error: str) -> str:
+    entry = {"__REALTIME_TIMESTAMP": str(int(host.clock * SECOND_US)), "MESSAGE": error}
+    return (
+        f"unit Result=exit-code\tId={unit}.service\tActiveState=failed\tUnitFileState=enabled\n"
+        f"log error {unit}.service 0 {json.dumps(entry)}\n"
+    )
 
 
 HANDLER = ReadHandler(_answer)

@@ -288,6 +288,13 @@ class ClusterState:
         lives = self.has_corosync(one) and self.has_corosync(other)
         return lives and self._know_each_other(one, other) and self._is_wired(one, other, link)
 
+    def cannot_decrypt(self, node: str, sender: str, link: int) -> bool:
+        """Return whether the packets of `sender` arrive on `link`, but under another authkey."""
+        if not (self.has_corosync(node) and self.has_corosync(sender)):
+            return False
+        theirs = self.member_conf(sender)
+        return theirs.key != self.member_conf(node).key and node in theirs.names and self._is_wired(node, sender, link)
+
     def _know_each_other(self, one: str, other: str) -> bool:
         mine, theirs = self.member_conf(one), self.member_conf(other)
         return mine.key == theirs.key and other in mine.names and one in theirs.names

@@ -133,9 +133,18 @@ def guest_config(now: ClusterState, seen_from: str, id_: int) -> str:
 def journal(now: ClusterState, node: str, clock: float) -> str:
     """Render corosync's JSON journal: current outages, dated three hours ago, and past link tests."""
     lines = [*_loss_messages(now, node), *_membership(now, node)] if now.has_corosync(node) else STOPPED
-    return journal_entries(clock, lines) + "".join(
-        journal_entry(at_us, line) for at_us, line in _link_test_entries(now, node)
-    )
+    recent = [
+        *_link_test_entries(now, node),
+        *((int(clock * 1_000_000), line) for line in _decryption_errors(now, node)),
+    ]
+    return journal_entries(clock, lines) + "".join(journal_entry(at_us, line) for at_us, line in recent)
+
+
+def _decryption_errors(state: ClusterState, node: str) -> Iterator[str]:
+    for peer in state.member_conf(node).members if state.has_corosync(node) else ():
+        for link, address in peer.addresses:
+            if state.cannot_decrypt(node, peer.name, link):
+                yield f"[KNET  ] rx: Unable to decrypt packet from {address}:{5405 + link} (size 80)!"
 
 
 def journal_entries(clock: float, lines: Sequence[str]) -> str:
