@@ -34,6 +34,7 @@ def test_setup_from_one_node_continues_from_another(booted, tmp_path):
     assert second.code == 0, second
     for name in booted.members:
         assert f"{name}: logged in" in second.stdout
+        assert f"{name}: /root/.ssh/authorized_keys2 has a copy" in second.stdout
         booted.exec(name, "test", "-L", "/root/.ssh/authorized_keys", check=True)
         keys = booted.exec(name, "cat", "/root/.ssh/authorized_keys").stdout
         assert keys.count(f'",restrict {(tmp_path / "id_ed25519.pub").read_text()}') == 1

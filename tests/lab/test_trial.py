@@ -100,7 +100,8 @@ def test_a_trial_has_no_root_key_until_changes_are_enabled(setup):
     assert setup.sh("pve03", "ls /etc/sudoers.d; ! id pvebot") == ""
     assert "pvebot" not in setup.config.read_text()
     assert setup.changes("pve03").endswith(
-        "user created, reader installed, bot key installed, read-only key removed, reader removed, user deleted"
+        "user created, reader installed, bot key installed, read-only key removed, reader removed, user deleted, "
+        "key copy installed"
     )
 
     assert "as root on the QDevice host" in setup.init("pve01", "--read-only")
