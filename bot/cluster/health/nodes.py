@@ -10,6 +10,7 @@ from bot.cluster.corosync.pmxcfs_log import PmxcfsLog
 from bot.cluster.ha.config import HaResources
 from bot.cluster.health.cause_facts import CauseFacts
 from bot.cluster.health.reads import Reads
+from bot.cluster.host import root_disk
 from bot.cluster.host.clock import Clock
 from bot.cluster.host.root_disk import RootDisk, RootInodes
 from bot.cluster.host.services import HA_UNITS, RESTARTABLE, WATCHDOG_MUX, Daemons, Service
@@ -23,8 +24,8 @@ from bot.core.units import SECOND_US
 T = TypeVar("T")
 STALE_S = 60  # pvestatd publishes every 10 s
 STARTUP_S = 120
-LOW_PERCENT, LOW_KIB, FULL_KIB = 90, 10 * 1024**2, 100 * 1024
-FULL_INODES = 100
+LOW_PERCENT, LOW_KIB = 90, 10 * 1024**2
+FULL_KIB, FULL_INODES = root_disk.FULL_KIB, root_disk.FULL_INODES
 
 
 @dataclass(frozen=True)
