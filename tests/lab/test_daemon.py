@@ -92,7 +92,7 @@ def test_start_leaves_corosync_stopped_even_if_it_fails(sh, bot):
 
 def test_restart_spares_another_program_in_the_unit(sh, bot):
     sh("systemctl start pvestatd")
-    procs = "/sys/fs/cgroup/system.slice/pvestatd.service/cgroup.procs"
+    procs = "$(find /sys/fs/cgroup -path '*/pvestatd.service/cgroup.procs')"
     pid = sh(f"sleep 300 </dev/null >/dev/null 2>&1 & echo $! | tee {procs}")
     assert_state(bot.change(f"daemon restart pvestatd --node {NODE}"), State.SUCCEEDED)
     assert "pvestatd-spared-" in sh(f"cat /proc/{pid}/cgroup; kill {pid}")

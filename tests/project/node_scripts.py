@@ -10,12 +10,14 @@ from pathlib import PurePath
 from pkgutil import walk_packages
 
 import bot
+from bot.actions.daemon import _start_step
 from bot.actions.recover import scripts as recover_scripts
 from bot.actions.remove import scripts as remove_scripts
 from bot.cli.init._node_login import _REPLACE_LINES, NodeLogin
 from bot.cli.init.bot_key import SURVEY
 from bot.cluster.changes.guards import build_guard
 from bot.cluster.ha.shutdown import _NO_WATCHDOG, require_policy
+from bot.cluster.host._bystanders import Bystanders
 from bot.cluster.host.apt import AptTrial
 from bot.cluster.host.reachability import Paths
 from bot.cluster.host.ssh_trust import SshTrust
@@ -139,6 +141,7 @@ def rare_scripts():
             yield Script(value, origin=name)
     for argv in (
         AptTrial.argv("install", "corosync-qnetd"),
+        Bystanders.argv("pvestatd"),
         Paths.argv(()),
         SshTrust.argv({}),
         remove_scripts.remove_authorized_keys(NODE),
@@ -151,6 +154,7 @@ def rare_scripts():
     yield Script(build_guard(outage_scripts.HA_IGNORES, outage_scripts.HA_ARMED, online), origin="outage")
     yield Script(build_guard(require_policy(NODE), outage_scripts.NO_SHUTDOWN), origin="shutdown policy")
     yield Script(build_guard(_NO_WATCHDOG), origin="released watchdog")
+    yield Script(build_guard(_start_step._NO_WATCHDOG), origin="restart of pve-cluster")
     yield Script(recover_scripts.CONNECT, "bash", "recover, connection probe")
     values = "kernel=6.17.4-1-pve running=6.17.2-1-pve planned=zfs"
     yield Script(build_guard(values, next_boot._REQUIRE_MODULES, next_boot._REQUIRE_MENU_ENTRY), origin="next boot")

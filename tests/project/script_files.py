@@ -28,7 +28,7 @@ PINS = (
     Pin("actions/corosync/_restore/restore.sh", "steps:_SCRIPT", "0c1558ed0055"),
     Pin("actions/corosync/service/restart.sh", "scripts:_RESTART", "8ec29329412b"),
     Pin("actions/corosync/service/start.sh", "scripts:_START", "62a8a1e6c713"),
-    Pin("actions/daemon/spare.sh", "_sparing:_SCRIPT", "df86af2d9c65"),
+    Pin("actions/daemon/spare.sh", "_sparing:_SCRIPT", "7aa4213844de"),
     Pin("actions/daemon/start.sh", "_start_step:_SCRIPT", "46025fba5d87"),
     Pin("actions/logs/journal.pl", "journal:Journal.COMMAND", "60b76abbe847"),
     Pin("actions/pmxcfs/backup.sh", "script:_SCRIPT", "8329e28f51eb"),

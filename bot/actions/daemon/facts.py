@@ -156,7 +156,7 @@ def _cluster_reads(node: NodeName, units: Sequence[str], facts: Facts) -> Follow
     """Read /etc/pve only where it has just answered."""
     mounted = list(filter(facts.has_pmxcfs, facts.members.by_node))
     source = sorted(mounted, key=lambda peer: (not facts.members.by_node[peer].quorate, peer == node))[:1]
-    reads = {
+    reads: dict[str, dict[NodeName, tuple[str, ...]]] = {
         "conf": dict.fromkeys(mounted, CorosyncConf.ARGV),
         "power": facts.views.bmc_reads(),
         "jobs": dict.fromkeys(facts.identity.by_node, ShutdownJobs.ARGV),

@@ -7,7 +7,9 @@ set -eu
 unit=$1
 shift
 @RETRY_FOR@
-in_unit() { grep -qx "$1" "/sys/fs/cgroup/system.slice/$unit.service/cgroup.procs"; }
+## The first directory exists with cgroup v1.
+cd /sys/fs/cgroup/systemd 2>/dev/null || cd /sys/fs/cgroup
+in_unit() { grep -qx "$1" "system.slice/$unit.service/cgroup.procs"; }
 has_left() { ! in_unit "$1"; }
 family() {
   in_unit "$1" || return 0

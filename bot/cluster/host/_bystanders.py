@@ -9,8 +9,10 @@ from typing import Self
 from bot.cluster.host.services import RESTARTABLE
 from bot.core.action import CommandResult, ParseError
 
+# The first directory exists with cgroup v1, which Proxmox VE 8 still allows.
 # Unlike a command line, a name can be read from a process that hangs on a file system.
-_SCRIPT = """pids=$(cat "/sys/fs/cgroup/system.slice/$1.service/cgroup.procs") || exit
+_SCRIPT = """cd /sys/fs/cgroup/systemd 2>/dev/null || cd /sys/fs/cgroup || exit
+pids=$(cat "system.slice/$1.service/cgroup.procs") || exit
 for pid in $pids; do
   process=$(ps -o pid= -o ppid= -o comm= -p "$pid") || continue
   echo "$(find "/proc/$pid/fd" -lname /dev/fuse 2>/dev/null | wc -l) $process"
