@@ -16,6 +16,7 @@ from bot.demo.cluster.model.layout import Layout
 from bot.demo.cluster.model.state import ClusterState, Service
 from bot.demo.cluster.simulated import SimulatedCluster
 from bot.services.monitoring.health_monitor import HealthMonitor
+from tests.drills.node_faults import NODE_FAULTS
 from tests.field.states import FAILED, NODES, STOPPED, State, advice, finding_text, healthy
 from tests.field.test_units import watch, with_failed
 from tests.support.in_process import run
@@ -200,3 +201,11 @@ def test_alert_follows_the_policy_and_keeps_the_shell_command(enabled, command):
     offered = HealthMonitor._without_disabled_fix(monitor, issue, "lab")
     assert offered.command == command
     assert "systemctl restart pve-cluster" in advice(offered)
+
+
+def test_outdated_node_is_not_started_as_it_is_without_quorum():
+    state = NODE_FAULTS["outdated-conf"](ClusterState(Layout(nodes=NODES[:2])), "pve02")
+    nodes = SimulatedNodes(SimulatedCluster(state.with_service("pve01", Service.QDEVICE, runs=False)))
+    finding = run(nodes, "diagnose").finding("corosync.not-running")
+    assert not finding.command
+    assert f"{LOCAL} from pve01 to pve02" in advice(finding)

@@ -90,7 +90,8 @@ FENCES = re.compile(r"(?<!not )(?:restart|stop) corosync|ifreload|restart chrony
 DISARMS = re.compile(r"disarm HA|HA is disarmed|ha disarm", re.IGNORECASE)
 # Messages that may name such a command without disarming HA first, by module and a part of their text.
 HARMLESS = {
-    "bot/actions/corosync/_restore/checks.py": ("as under `pmxcfs -l`", "before you restart"),  # neither advises it
+    # Two only mention it, and the third is for a cluster that already lacks quorum.
+    "bot/actions/corosync/_restore/checks.py": ("as under `pmxcfs -l`", "before you restart", "These files differ"),
     "bot/actions/corosync/service/restart.py": ("/pve-cluster corosync stop",),  # which checks HA itself
     "bot/actions/reset/__init__.py": ("Separates a node",),  # these three only describe the action
     "bot/actions/updates/__init__.py": ("Simulates",),

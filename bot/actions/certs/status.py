@@ -12,6 +12,7 @@ from bot.cluster.certs.acme import NodeAcme
 from bot.cluster.certs.checks import acme_queries, check_certificates, format_days
 from bot.cluster.certs.facts import Certificate, Certificates
 from bot.cluster.health.headlines import lead_with_cause
+from bot.cluster.host._repair_advice import FIND_PMXCFS_REPAIR
 from bot.cluster.parsing.results import no_answer_finding, worst_severity
 from bot.cluster.pve.members import Members
 from bot.core.action import NOT_QUERIED, Finding, FollowupReads, Json, NoArgs, PerNode, Report, Severity, Table
@@ -123,7 +124,7 @@ _KEYS_NOT_CHECKED = Text("Private keys not checked")
 NOT_MOUNTED = Text(
     "/etc/pve is not mounted on {node}, so its certificates cannot be read", code="cert.pmxcfs-not-mounted"
 )
-CHECK_PMXCFS = Text("On {node}: systemctl status pve-cluster")
+CHECK_PMXCFS = FIND_PMXCFS_REPAIR
 NO_NODE_ANSWERED = Text("Cannot read the certificates: no node responded")
 NODE = Text("Node")
 FILE = Text("File")

@@ -20,7 +20,16 @@ from bot.core.names import NodeName
 def restore_corosync(facts: Facts, node: NodeName) -> Repair | None:
     """Return the repair of a corosync.conf or an authkey that is not the members'."""
     cause = _conf_fault(facts, node) or _key_fault(facts, node)
-    return _restore(facts, node, cause) if cause else None
+    return (_restore(facts, node, cause) or _copy_by_hand(facts, node)) if cause else None
+
+
+def _copy_by_hand(facts: Facts, node: NodeName) -> Repair | None:
+    """Keep a stopped node from being started with its old file where the bot cannot restore it, as without quorum."""
+    cause = _conf_fault(facts, node)
+    is_stopped_member = node in facts.views.ids and node in facts.conf.by_node and node not in facts.views.by_node
+    if cause is None or not cause.is_from(_OUTDATED) or not is_stopped_member or _has_other_history(facts, node):
+        return None
+    return Repair(_COPY.format(node=node, peer=facts.views.lowest_node), cause=cause.format(node=node))
 
 
 def restore_certificates(facts: Facts, node: NodeName) -> Repair | None:
@@ -96,3 +105,7 @@ _DIFFERS = Text("corosync.conf on {node} differs from the cluster's")
 _KEY_UNREADABLE = Text("The authkey of {node} is missing or damaged")
 _KEY_DIFFERS = Text("The members cannot decrypt the packets of {node}, so its authkey probably differs")
 _CERTIFICATES = Text("The QDevice certificates of {node} do not work")
+_COPY = Text(
+    "Do not start corosync with that file. Copy /etc/corosync/corosync.conf from {peer} to {node}, then run "
+    "`/pve-cluster corosync start --node {node}`"
+)

@@ -31,7 +31,7 @@ def check_sync(facts: Facts) -> Iterator[Finding]:
         # corosync drops stale entries of a process group whenever a membership forms (exec/cpg.c, cpg_sync_activate).
         repair = restore_corosync(facts, awaited[0]) if awaited else None
         # No replication job can be disabled while /etc/pve is blocked.
-        if repair is None or protect_newer_disks(facts, awaited[0]):
+        if repair is None or not repair.command or protect_newer_disks(facts, awaited[0]):
             repair = Repair(_NEW_MEMBERSHIP.format(node=waiting[-1]))
     else:
         awaited = [node for node in _hung_members(facts) if node not in waiting_nodes(facts)][:1]
