@@ -9,7 +9,6 @@ import json
 import os
 import shlex
 import shutil
-import statistics
 import subprocess
 import sys
 import tempfile
@@ -32,7 +31,6 @@ from bot.demo.cluster.simulated import SimulatedCluster
 from bot.demo.nodes import SimulatedNodes
 
 BASELINE = "1cdcae78"  # 0.6.0
-REPETITIONS = 3
 NEW_LIMIT_S = 25
 KNOWN_LIMIT_S = 5
 CASES = (("status", "pve01"), ("reboot pve01 --dry-run", "pve01"), ("reboot pve03 --dry-run", "pve01,pve02"))
@@ -40,16 +38,16 @@ _ROOT = Path(__file__).parents[1]
 
 
 def run() -> list[Figure]:
-    """The cases mostly wait, so they all run at once, each in its own process."""
-    with exported(BASELINE) as export, ThreadPoolExecutor(2 * len(CASES)) as threads:
+    """Each case has its own process. The two versions mostly wait, so they run side by side."""
+    with exported(BASELINE) as export, ThreadPoolExecutor(1) as thread:
         shutil.copy(__file__, export / "benchmarks")
-        ours = [threads.submit(_run_case, _ROOT, *case) for case in CASES]
-        theirs = [threads.submit(_run_case, export, *case) for case in CASES]
+        theirs = [thread.submit(_run_case, export, *case) for case in CASES]
+        ours = [_run_case(_ROOT, *case) for case in CASES]
     figures = []
     for (line, hung), own, released in zip(CASES, ours, theirs, strict=True):
         for phase, limit_s in (("new", NEW_LIMIT_S), ("known", KNOWN_LIMIT_S), ("ended", KNOWN_LIMIT_S)):
             note = f"0.6.0: {released.result()[phase]:.1f} s"
-            figures.append(Figure(f"{line}, {phase} hang on {hung}", own.result()[phase], "s", limit_s, note))
+            figures.append(Figure(f"{line}, {phase} hang on {hung}", own[phase], "s", limit_s, note))
     return figures
 
 
@@ -119,7 +117,7 @@ def _measure(line: str, hung: list[str], folder: Path) -> dict[str, float]:
         simulator.is_resumed.clear()
         try:
             new_s = time_command(hung)
-            known_s = statistics.median(time_command(hung) for _ in range(REPETITIONS))
+            known_s = time_command(hung)
         finally:
             simulator.is_resumed.set()
         return {"new": new_s, "known": known_s, "ended": time_command([])}

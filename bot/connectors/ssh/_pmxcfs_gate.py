@@ -206,8 +206,12 @@ class PmxcfsGate:
         response_s = time.monotonic() - started
 
         is_responsive = _has_output(clock.answer)
-        if not is_responsive or self._connection.logins != stall.logins:
+        if not is_responsive:
             stall.ended.set()
+        elif self._connection.logins != stall.logins:  # the sentinel's connection may be dead, so start another
+            stall.ended.set()
+            self._begin_stall(hung_in_s=_LOGIN_TRIAL_S)
+            stall = self._stall or stall
         # The caller waits for the other reads anyway, and they show how long a script takes on a busy node.
         wait([read.answer for read in free])
         wait([attempt.answer for _, attempt in trials], _TRIAL_S + response_s)

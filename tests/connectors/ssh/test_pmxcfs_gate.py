@@ -150,8 +150,13 @@ def test_node_that_answers_nothing_is_not_called_hung(hung, error):
 def test_hang_does_not_outlast_a_reboot_that_left_the_sentinel_unanswered(hung):
     assert hung.ask(KEYS) == ["skipped"]
     hung.logins += 1
-    hung.blocked = {Members.ARGV}
+    hung.blocked = set()
     assert hung.ask(KEYS) == ["ok"]
+
+
+def test_hang_stays_known_on_a_new_connection(hung):
+    hung.logins += 1
+    assert hung.ask(KEYS) == ["skipped"]
 
 
 @pytest.mark.parametrize(("has_rules", "limits"), [(False, [20, 20, 80]), (True, [20, 20, 80, 20, 20])])
