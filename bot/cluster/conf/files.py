@@ -9,7 +9,6 @@ from typing import ClassVar, Self
 from bot.cluster.conf.diff import changed_keys
 from bot.cluster.conf.model import digest
 from bot.cluster.conf.parser import ConfSyntaxError, parse
-from bot.cluster.host._repair_advice import FIND_PMXCFS_REPAIR
 from bot.core.action import CommandResult, Finding, ParseError, PerNode, Severity, Subject
 from bot.core.i18n import Text, verbatim
 from bot.core.names import NodeName
@@ -134,7 +133,7 @@ NODES_DIFFER_FIX = Text(
 NO_SHARED = Text(
     "{node} has no /etc/pve/corosync.conf, only the local copy: pmxcfs is not running", code="conf.shared-copy-missing"
 )
-START_PMXCFS = FIND_PMXCFS_REPAIR
+START_PMXCFS = Text("For the cause and its repair: /pve-cluster diagnose corosync {node}")
 NO_LOCAL = Text(
     "{node} has no /etc/corosync/corosync.conf: corosync cannot start there", code="conf.local-copy-missing"
 )

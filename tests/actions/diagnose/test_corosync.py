@@ -50,17 +50,16 @@ def test_exit_reason_is_taken_from_last_log_lines() -> None:
 def test_broken_config_takes_precedence_as_cause() -> None:
     answers = {("pve03", "cat /etc/corosync/corosync.conf"): (0, "totem {\n  version: 2\n")}
     report = run_diagnosis("diagnose corosync pve03", STOPPED, said=answers)
-    assert "Correct /etc/corosync/corosync.conf on pve03 first, line" in en(first_finding(report).fix)
-    assert {one.command for one in report.findings if "corosync.conf on pve03, line" in en(one.text)} == {
-        "corosync lint"
-    }
+    assert "corosync.conf on pve03, line" in en(first_finding(report).text)
+    assert first_finding(report).command == "corosync restore --node pve03"
 
 
 def test_a_flaw_with_which_corosync_runs_does_not_keep_it_from_being_started() -> None:
     flawed = file().replace("secauth: on", "secauth: on\n  consensus: 3700")
-    found = first_finding(
-        run_diagnosis("diagnose corosync pve03", STOPPED, said={("pve03", "cat /etc/corosync/"): (0, flawed)})
-    )
+    answers = {
+        (node, f"cat /etc/{place}"): (0, flawed) for node in THREE.nodes for place in ("pve/corosync", "corosync/")
+    }
+    found = first_finding(run_diagnosis("diagnose corosync pve03", STOPPED, said=answers))
     assert found.command == "corosync start --node pve03"
 
 
@@ -92,10 +91,12 @@ def test_stopped_pmxcfs_finding_includes_cause() -> None:
     )
     gone = (1, "cat: /etc/pve/.members: No such file or directory")
     answers = {("pve02", "cat /etc/pve/.members"): gone, ("pve02", "journalctl --unit=pve-cluster"): (0, lines)}
+    answers["pve02", "hostname -i"] = (0, "127.0.1.1\n")
     found = first_finding(run_diagnosis("diagnose", said=answers))
     assert "pmxcfs) is not running on pve02" in en(found.text)
     assert "the host name does not resolve to a non-loopback address" in en(found.text)
-    assert "127.0.1.1" in en(found.fix)
+    assert "/etc/hosts" in en(found.fix)
+    assert not found.command.startswith("daemon ")
 
 
 def test_node_option_limits_findings_to_that_node() -> None:
