@@ -48,7 +48,7 @@ def _stopped_pmxcfs(bed: Testbed) -> None:
     bed.team.init("--no-key-copy")
     with _pmxcfs_stopped(node):
         bed.team.restart_bot()
-        bed.team.expect_refusal(repair, "login")
+        bed.team.expect_refusal(repair, "refuses the login")
         node.run("systemctl start pve-cluster")
     node.wait_until_ready()
     bed.team.init("--key-copy")
