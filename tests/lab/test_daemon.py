@@ -32,6 +32,12 @@ cat >/usr/local/lib/pvedaemon <<'EOF'
 {PROGRAM}EOF
 chmod +x /usr/local/lib/pvedaemon
 systemctl daemon-reload"""
+LEAVE_PROCESS = r"""cd /run/systemd/system; mkdir -p pvestatd.service.d
+printf '[Service]\nExecStart=/usr/bin/setsid --fork sleep 301\n' >pvestatd.service.d/mount.conf
+systemctl daemon-reload; systemctl restart pvestatd
+rm pvestatd.service.d/mount.conf; systemctl daemon-reload
+pgrep -fx 'sleep 301'
+"""
 BREAK = "touch /run/broken; systemctl start pvedaemon; until systemctl is-failed -q pvedaemon; do sleep 0.1; done"
 
 
@@ -91,9 +97,7 @@ def test_start_leaves_corosync_stopped_even_if_it_fails(sh, bot):
 
 
 def test_restart_spares_another_program_in_the_unit(sh, bot):
-    sh("systemctl start pvestatd")
-    procs = "$(find /sys/fs/cgroup -path '*/pvestatd.service/cgroup.procs')"
-    pid = sh(f"sleep 300 </dev/null >/dev/null 2>&1 & echo $! | tee {procs}")
+    pid = sh(LEAVE_PROCESS)
     assert_state(bot.change(f"daemon restart pvestatd --node {NODE}"), State.SUCCEEDED)
     assert "pvestatd-spared-" in sh(f"cat /proc/{pid}/cgroup; kill {pid}")
 
