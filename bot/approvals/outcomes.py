@@ -119,7 +119,9 @@ STEP_REFUSED = Text(
 )
 _BMC_UNCONFIRMED = Text("{title}: the BMC did not confirm step {number}. No later step was started.")
 _BMC_REFUSED = Text("{title}: step {number} was refused, and did not change the power of {node}.")
-STEP_NOT_STARTED = Text("Step {number} was not started on {node} and can no longer run. Submit the request again.")
+STEP_NOT_STARTED = Text(
+    "Step {number} was not started on {node} and can no longer run. Fix the cause, then submit the request again."
+)
 STEP_UNKNOWN = Text(
     "The bot cannot tell whether step {number} ran on {node}. Check the node, then confirm on the card."
 )

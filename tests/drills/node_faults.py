@@ -53,3 +53,8 @@ def possible_node_faults(*, has_qdevice):
 
 def has_broken_service(state, node):
     return not state.has_lrm(node) or (node, Service.QDEVICE) in state.stopped or node in state.lost_certificates
+
+
+def copy_corosync_files(state, source, target):
+    conf = state.conf_of(source)
+    return with_conf(state, target, key=conf.key, version=conf.version)

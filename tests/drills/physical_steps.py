@@ -9,6 +9,7 @@ _POWER_ON = r"[Pp]ower (on {node}|{node} on) by hand|for {node}\\n→ Power it o
 _DISABLE_AT_CONSOLE = re.compile(r"recovered guests on (pve0\d).*?at the console there\. Jobs: ([\d, -]*\d)")
 _RECONNECT = re.compile(r"reconnect|check [^.]*(cable|switch|network|firewall)", re.IGNORECASE)
 _REPAIR = re.compile(r"is repaired|cluster network of pve0\d works")
+_COPY_FILE = re.compile(r"Copy /etc/corosync/\S+ from (pve0\d) to (pve0\d)")
 _CHECK_QNETD = re.compile(r"(check|start|bring)[^.]*(qnetd|QDevice)", re.IGNORECASE)
 
 
@@ -32,6 +33,13 @@ def find_physical_step(site, advice):
         console = _DISABLE_AT_CONSOLE.search(advice)
         jobs = console[2].split(", ") if console else []
         return [*(f"console {console[1]} pvesr disable {job}" for job in jobs), "reconnect"]
+    if copy := _COPY_FILE.search(advice):
+        return [f"copy-files {copy[1]} {copy[2]}"]
+    return _find_power_step(site, advice)
+
+
+def _find_power_step(site, advice):
+    state = site.state
     silent = [node for node in site.nodes if state.has_power(node) and not site.is_reachable(node)]
     if silent and not site.bmcs and _POWER_OFF.search(advice):
         return [f"unplug {' '.join(silent)}"]

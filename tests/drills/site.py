@@ -13,7 +13,7 @@ from bot.demo.cluster.model.state import Power, Service
 from bot.demo.cluster.units import TIMED_OUT
 from tests.drills.cached_cluster import CachedCluster
 from tests.drills.clusters import build_cluster
-from tests.drills.node_faults import NODE_FAULTS
+from tests.drills.node_faults import NODE_FAULTS, copy_corosync_files
 from tests.support.fake_bmcs import TIMEOUT, FakeBmcs, bmc_of
 from tests.support.in_process import ssh_failure
 from tests.support.rollout_harness import FakeClock, Nodes
@@ -85,6 +85,8 @@ class Site:
                 self._cut(int(link), nodes)
             case ["console", node, *argv]:
                 self.cluster.run_at_console(node, tuple(argv))
+            case ["copy-files", source, target]:
+                self.cluster.change(lambda state: copy_corosync_files(state, source, target))
             case ["reconnect"]:
                 self.hidden.clear()
                 self.cluster.change(lambda state: replace(state.with_split(frozenset()), cut=frozenset()))
@@ -96,9 +98,12 @@ class Site:
             case ["bmc-fails", *nodes]:
                 self.failed_bmcs = set(nodes)
             case [kind, *hosts]:
-                inject = self._break if kind in NODE_FAULTS else self._inject_on
-                for host in hosts:
-                    inject(host, kind)
+                self._inject_on_each(hosts, kind)
+
+    def _inject_on_each(self, hosts, kind):
+        inject = self._break if kind in NODE_FAULTS else self._inject_on
+        for host in hosts:
+            inject(host, kind)
 
     def _break(self, node, kind):
         if self.is_up(node) and self.state.conf_of(node):

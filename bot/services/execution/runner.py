@@ -267,6 +267,8 @@ class Runner:
             return self._record_result(request, ended, None)
         if rollout_outcomes.may_postpone(request, ended):
             return self._postpone(request, ended)
+        if ended.progress is Progress.NEVER and ended.number == 0:  # nothing ran, so there is nothing to report
+            return self._record_result(request, ended, None)
         return self._end_with_failure_report(
             request, ended.number, before, partial(self._record_result, request, ended)
         )

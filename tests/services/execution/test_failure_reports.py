@@ -21,7 +21,7 @@ from bot.services.periodic import InterruptibleSleep, ShutdownRequestedError
 from tests.app.dispatch.nodes import NodeBehavior
 from tests.app.dispatch.sample_action import NUMBER, WORK
 from tests.support.counter_action import Facts
-from tests.support.runner_harness import RunnerHarness, runner_env
+from tests.support.runner_harness import RunnerHarness, die, runner_env
 
 pytestmark = pytest.mark.integration
 
@@ -100,6 +100,15 @@ def test_unstarted_run_has_no_failure_report(runner_env: RunnerHarness) -> None:
     runner_env.action = with_change(failure_report=_left)
     runner_env.approved()
     assert runner_env.runner(is_silent=True).run("a1")
+    assert (runner_env.request().state, headlines(runner_env)) == (State.ABORTED, [])
+
+
+def test_first_step_that_never_started_has_no_failure_report(runner_env: RunnerHarness) -> None:
+    runner_env.action = with_change(failure_report=_left)
+    runner_env.approved()
+    with pytest.raises(KeyboardInterrupt):
+        runner_env.runner(meanwhile=die).run("a1")
+    assert runner_env.runner().run("a1")
     assert (runner_env.request().state, headlines(runner_env)) == (State.ABORTED, [])
 
 
