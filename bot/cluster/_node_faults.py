@@ -9,17 +9,19 @@ from typing import Any, Self
 
 from bot.cluster.conf.model import CorosyncConf
 from bot.cluster.corosync.pmxcfs_log import PmxcfsLog
-from bot.cluster.fitness import Fitness, NodeFault, Part
-from bot.cluster.ha.status import Lrms
+from bot.cluster.fitness import Fitness, NodeFault, Part, PmxcfsHang
+from bot.cluster.ha.status import DISARMED, Ha, Lrms
+from bot.cluster.ha.watchdog import armed_nodes
 from bot.cluster.host._repair_advice import FIND_PMXCFS_REPAIR, advise_start, start_command
 from bot.cluster.host.clock import Clock
 from bot.cluster.host.identity import Identity
 from bot.cluster.host.root_disk import RootDisk, RootInodes
 from bot.cluster.host.services import PMXCFS, WATCHDOG_MUX, Daemons
+from bot.cluster.host.shutdown_jobs import ShutdownJobs
 from bot.cluster.pve.members import Members
 from bot.cluster.quorum.quorumtool import Quorum
 from bot.cluster.quorum.views import READ_ONLY, WAIT_FOR_PMXCFS, ClusterViews, pmxcfs_outages
-from bot.core.action import NOT_QUERIED, PerNode
+from bot.core.action import NOT_QUERIED, FollowupReads, PerNode
 from bot.core.i18n import Text
 from bot.core.introspect import field_types
 from bot.core.names import NodeName
@@ -30,6 +32,8 @@ _LRM = "pve-ha-lrm"
 def facts_for_change(declared: Collection[Any]) -> dict[Any, type]:
     """Return what a change reads besides its `declared` facts, by field type. None of it can hang with /etc/pve."""
     facts: dict[Any, type] = {PerNode[RootDisk]: RootDisk, PerNode[RootInodes]: RootInodes}
+    if PerNode[Quorum] in declared:
+        facts |= {PerNode[Identity]: Identity, PerNode[PmxcfsLog]: PmxcfsLog}
     if PerNode[Lrms] in declared:
         facts[PerNode[Daemons]] = Daemons
     return facts
@@ -47,6 +51,8 @@ class NodeEvidence:
     daemons: PerNode[Daemons] = NOT_QUERIED
     lrm: PerNode[Lrms] = NOT_QUERIED
     clocks: PerNode[Clock] = NOT_QUERIED
+    ha: PerNode[Ha] = NOT_QUERIED
+    jobs: PerNode[ShutdownJobs] = NOT_QUERIED
 
     @classmethod
     def from_reads(cls, reads: Mapping[Any, Any]) -> Self:
@@ -55,10 +61,62 @@ class NodeEvidence:
         return cls(*(reads.get(kinds[field.name], NOT_QUERIED) for field in fields(cls)))
 
     def assess(self) -> Fitness:
+        lrm_faults = filter(None, map(self._lrm_fault, self._member_names))
+        faults = (*self._disk_faults(), *self.name_faults(), *self._pmxcfs_faults(), *lrm_faults)
+        return Fitness(faults, self._member_names, self._find_hang())
+
+    def followup_reads(self) -> FollowupReads:
+        """If a member may hang, ask who holds a watchdog. Read /etc/pve only where it has just answered."""
+        hang = self._find_hang()
+        if hang is None:
+            return {}
+        reads = {"jobs": dict.fromkeys(self._views.ring, ShutdownJobs.ARGV)}
+        source = sorted(hang.working.intersection(self.members.by_node))[:1]
+        if not self.ha.by_node:
+            reads["ha"] = dict.fromkeys(source, Ha.ARGV)
+        if not self.lrm.by_node:
+            reads["lrm"] = dict.fromkeys(source, Lrms.ARGV)
+        return reads
+
+    @cached_property
+    def _member_names(self) -> tuple[NodeName, ...]:
         best = self._views.best
-        members = tuple(self._views.names_of(best.member_ids)) if best else ()
-        lrm_faults = filter(None, map(self._lrm_fault, members))
-        return Fitness((*self._disk_faults(), *self.name_faults(), *self._pmxcfs_faults(), *lrm_faults), members)
+        return tuple(self._views.names_of(best.member_ids)) if best else ()
+
+    def _find_hang(self) -> PmxcfsHang | None:
+        hung = frozenset(filter(self._may_hang, self._member_names))
+        if not hung:
+            return None
+        return PmxcfsHang(
+            nodes=hung,
+            silent=hung.difference(self.quorum.by_node),
+            armed=frozenset(filter(self._may_hold_watchdog, self._member_names)),
+            working=frozenset(filter(self._may_write, self._member_names)) - hung,
+            stopped=frozenset(node for node, members in self.members.by_node.items() if not members.mounted),
+            strangers=frozenset({*self.quorum.by_node, *self.quorum.errors}).difference(self._views.ids),
+        )
+
+    def _may_hang(self, node: NodeName) -> bool:
+        if node in self.quorum.by_node or node in self.members.by_node:
+            errors = (self.members.errors.get(node), self.conf.errors.get(node))
+            return any(error is not None and error.code == "ssh.command-timeout" for error in errors)
+        # A hung /etc/pve also blocks logins. Of a silent member, only a recent write shows that its pmxcfs works.
+        lists = [members.nodes for members in self.members.by_node.values() if members.quorate]
+        is_online = any(node in entries and entries[node].online for entries in lists)
+        return is_online and (self._current_lrms is None or self._current_lrms.is_stale(node))
+
+    def _may_write(self, node: NodeName) -> bool:
+        log = self.logs.by_node.get(node)
+        if log and (log.write_failure or log.unfinished_sync):
+            return False
+        view = self.members.by_node.get(node) or self._views.best
+        return view is not None and view.quorate
+
+    def _may_hold_watchdog(self, node: NodeName) -> bool:
+        if jobs := self.jobs.by_node.get(node):
+            return jobs.has_watchdog
+        is_master = any(ha.master == node and ha.disarm != DISARMED for ha in self.ha.by_node.values())
+        return is_master or not self.ha.by_node or node in armed_nodes(self.ha, self.lrm, self.clocks)
 
     @cached_property
     def _views(self) -> ClusterViews:

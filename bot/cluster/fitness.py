@@ -6,10 +6,10 @@
 from __future__ import annotations
 
 from collections.abc import Collection, Iterator, Mapping
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from enum import Enum, auto
 
-from bot.core.action import Finding, Severity, Subject
+from bot.core.action import Finding, Severity, Subject, blocker
 from bot.core.i18n import Text
 from bot.core.names import NodeName, truncate
 
@@ -48,17 +48,50 @@ class NodeFault:
 
 
 @dataclass(frozen=True)
+class PmxcfsHang:
+    """The members whose /etc/pve hangs, and what that puts at risk.
+
+    Attributes:
+        silent: Those of `nodes` that the bot cannot log in to.
+        armed: The members that may hold the watchdog.
+        working: The members that can still write to /etc/pve.
+        stopped: The nodes whose pmxcfs is not running.
+        strangers: The configured hosts that the cluster does not list.
+    """
+
+    nodes: frozenset[NodeName]
+    silent: frozenset[NodeName]
+    armed: frozenset[NodeName]
+    working: frozenset[NodeName]
+    stopped: frozenset[NodeName]
+    strangers: frozenset[NodeName]
+
+    @property
+    def is_within_reach(self) -> bool:
+        """Whether one restart by the bot can end it. Of two hung members, each would block the other's restart."""
+        return len(self.nodes) == 1 and not self.silent
+
+    def advise(self) -> Text:
+        """HA cannot be disarmed now: the LRM of a hung member would have to confirm it."""
+        hung = ", ".join(sorted(self.nodes))
+        if not self.is_within_reach:
+            return _STOP_AT_CONSOLE.format(hung=hung)
+        return AWAIT_RESET.format(node=hung) if self.nodes <= self.armed else _RESTART_FIRST.format(hung=hung)
+
+
+@dataclass(frozen=True)
 class Fitness:
     """The faults of a cluster's nodes, causes before their effects. `by_ha` means that HA has to act on the node."""
 
     faults: tuple[NodeFault, ...] = ()
     members: tuple[NodeName, ...] = ()  # of the main partition
+    hang: PmxcfsHang | None = None
 
     def find(self, node: str, *parts: Part) -> NodeFault | None:
         return next((fault for fault in self.faults if fault.node == node and fault.part in parts), None)
 
     def without(self, *parts: Part) -> Fitness:
-        return Fitness(tuple(fault for fault in self.faults if fault.part not in parts), self.members)
+        return replace(self, faults=tuple(fault for fault in self.faults if fault.part not in parts))
 
     def step_fault(self, node: str, *, needs_pmxcfs: bool = True) -> NodeFault | None:
         """Return why the node cannot run a step. Every step writes to the root disk and checks the host name."""
@@ -94,6 +127,20 @@ class Fitness:
             if fault := self.without(Part.SYNC).source_fault(node, by_ha=True):
                 yield fault.refuse(_CANNOT_DISARM)
 
+    def check_membership_change(self, node: NodeName) -> Iterator[Finding]:
+        """Check that the node's pmxcfs may join or leave the main partition.
+
+        No member can then write until each has sent its state (pve-cluster 9.1.6, dfsm.c, dfsm_cpg_confchg_callback).
+        """
+        hang = self.hang
+        if hang is None or hang.nodes == {node}:
+            return
+        values = {"node": node, "hung": ", ".join(sorted(hang.nodes - {node}))}
+        if at_risk := (hang.armed & hang.working) - {node}:
+            yield blocker(_RESETS_PEERS.format(**values, armed=", ".join(sorted(at_risk))), hang.advise())
+        else:
+            yield Finding(Severity.WARNING, _BLOCKS_PEERS.format(**values))
+
 
 _HA_CANNOT_ACT = Text("{fault}. HA cannot start, stop or move guests there", code="node.ha-cannot-act")
 _CANNOT_RELEASE = Text("{fault}. Its guests cannot be started, stopped or moved", code="node.cannot-release-guests")
@@ -102,3 +149,20 @@ _HA_MAY_CHOOSE = Text(
     "{fault}. HA may still choose {node} for {services}, and then fail to start the guest", code="node.broken-ha-target"
 )
 _CANNOT_DISARM = Text("{fault}. HA cannot finish disarming without {node}", code="node.blocks-disarming")
+_RESETS_PEERS = Text(
+    "/etc/pve does not answer on {hung}. If {node} joins or leaves now, it can block on all members, and HA would "
+    "reset {armed}",
+    code="node.sync-resets-peers",
+)
+_BLOCKS_PEERS = Text(
+    "/etc/pve does not answer on {hung}. If {node} joins or leaves now, it can block on all members until that is "
+    "repaired",
+    code="node.sync-blocks-peers",
+)
+_RESTART_FIRST = Text("Begin there: /pve-cluster daemon restart pve-cluster --node {hung}")
+_STOP_AT_CONSOLE = Text(
+    "Check /etc/pve at the console of {hung}. Wherever it hangs, run this at the same time: systemctl stop pve-cluster"
+)
+AWAIT_RESET = Text(
+    "Unless /etc/pve works again, {node} resets within about a minute and HA recovers its guests: /pve-cluster ha status"
+)

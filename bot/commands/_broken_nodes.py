@@ -2,14 +2,17 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Iterator, Sequence
 from dataclasses import replace
 
-from bot.cluster.fitness import Fitness, NodeFault, Part
+from bot.cluster.fitness import Fitness, NodeFault, Part, PmxcfsHang
 from bot.cluster.ha.watchdog import WILL_DISARM
+from bot.cluster.operations.reboot.boot import ARM_NAME
 from bot.commands.parser import Command
 from bot.core.action import Finding, Step
+from bot.core.bmc import powered_on
 from bot.core.i18n import Text
+from bot.core.names import NodeName
 from bot.core.overrides import BROKEN_NODE
 
 # Repairs, emergency commands and a team's own commands. Each checks /etc/pve itself, as far as it needs it.
@@ -26,9 +29,10 @@ _ON_EVERY_MEMBER = frozenset(
 
 
 def check_steps(
-    command: Command, steps: Iterable[Step], findings: Sequence[Finding], fitness: Fitness
+    command: Command, steps: Sequence[Step], findings: Sequence[Finding], fitness: Fitness
 ) -> Iterator[Finding]:
     """Check that the nodes can run the steps of a change whose own checks have passed with `findings`."""
+    yield from _check_membership(command, steps, fitness)
     if any(finding.override == BROKEN_NODE for finding in findings):
         return
     lasting = fitness.without(Part.SYNC)  # `return` and `build` wait for a node that has just started
@@ -42,6 +46,32 @@ def check_steps(
             yield fault.warn(_MAY_FAIL)
     if any(finding.code == WILL_DISARM.code for finding in findings):
         yield from fitness.without(Part.DISK, Part.NAME, Part.PMXCFS).check_disarming()
+
+
+def _check_membership(command: Command, steps: Sequence[Step], fitness: Fitness) -> list[Finding]:
+    """Return only the worst finding: those of further nodes would name the same hang."""
+    if fitness.hang is None:
+        return []
+    nodes = _joining_or_leaving(command, steps, fitness.members, fitness.hang)
+    findings = [finding for node in sorted(nodes) for finding in fitness.check_membership_change(node)]
+    return sorted(findings, key=lambda finding: not finding.blocks)[:1]
+
+
+def _joining_or_leaving(
+    command: Command, steps: Sequence[Step], members: Sequence[NodeName], hang: PmxcfsHang
+) -> set[NodeName]:
+    """Return the nodes whose pmxcfs the steps take into or out of the main partition. `daemon` checks its own."""
+    with_pmxcfs = {step.on for step in steps if not step.wait} - hang.stopped
+    match command.action.name, command.verb.name:
+        case "join", _:
+            return {command.args.node}
+        case "corosync", "start" | "restore":
+            return with_pmxcfs.difference(members)
+        case "corosync", "stop" | "restart":
+            return with_pmxcfs.intersection(members)
+    booting = powered_on(steps) | {step.on for step in steps if step.argv[3:4] == (ARM_NAME,)}
+    going_down = {step.on for step in steps if step.on_bmc or step.until_silent}
+    return (booting - hang.strangers) | going_down.intersection(with_pmxcfs, members)
 
 
 def with_causes(command: Command, findings: Sequence[Finding], fitness: Fitness) -> tuple[Finding, ...]:

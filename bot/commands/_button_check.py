@@ -109,7 +109,7 @@ class ButtonCheck:
         findings = run_checks(command, facts)
         if any(finding.blocks for finding in findings):
             return True
-        if collector.fitness.faults:
+        if collector.fitness.faults or collector.fitness.hang:
             steps = change_of(command).plan(command.args, facts)
             if any(finding.blocks for finding in check_steps(command, steps, findings, collector.fitness)):
                 return True

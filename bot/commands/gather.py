@@ -301,16 +301,21 @@ class FactCollector:
         record, measures = self._load_record() if PerNode[Quorum] in per_node else (None, NO_MEASURES)
         found: dict[Any, Any] = self._read_per_node(per_node, getattr(facts, "_SHARED_FACTS", None))
         if per_node:
-            self.fitness = NodeEvidence.from_reads(found).assess()
+            self.fitness = self._assess(NodeEvidence.from_reads(found))
         order = self._responsive_first(found)
         found |= {kind: self._read_single(kind, order) for kind in dict.fromkeys(initial) if kind not in per_node}
         gathered = _build(facts, found)
-        if measures != NO_MEASURES or self.fitness.faults:
+        if measures != NO_MEASURES or self.fitness.faults or self.fitness.hang:
             gathered = _with_measures(gathered, measures, self.fitness)
         gathered = self._gather_followups(gathered, followup_reads)
         if record and (observed := self._observe(record, gathered)) != measures:
             return _with_measures(gathered, observed, self.fitness)
         return gathered
+
+    def _assess(self, evidence: NodeEvidence) -> Fitness:
+        if self.is_for_change and evidence.followup_reads():
+            evidence = self._gather_followups(evidence, NodeEvidence.followup_reads)
+        return evidence.assess()
 
     def _load_record(self) -> tuple[LoadedMeasures | None, OpenMeasures]:
         if self.load_measures is None:

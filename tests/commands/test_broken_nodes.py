@@ -4,14 +4,18 @@ import subprocess
 
 import pytest
 
-from bot.cluster.fitness import Fitness, NodeFault, Part
+from bot.cluster.fitness import Fitness, NodeFault, Part, PmxcfsHang
 from bot.cluster.host.root_disk import RootInodes
+from bot.commands._broken_nodes import check_steps
 from bot.commands.examples import examples_of
+from bot.commands.parser import parse
 from bot.core.action import CommandResult, Severity
 from bot.core.i18n import verbatim
 from bot.demo.cluster.model.state import Power, Service
 from tests.actions.patch_day.harness import PatchDay, with_ha_and_ceph
 from tests.commands.test_shared_reads import HEALTHY, Nodes
+from tests.drills.drill import play
+from tests.drills.node_faults import NODE_FAULTS
 from tests.support.broken_nodes import ask, state_after, with_ha
 from tests.support.in_process import ACTIONS, run
 
@@ -198,3 +202,104 @@ def test_a_read_only_root_is_read_from_the_mount_table(options, is_read_only, tm
     argv = [word.replace("/proc/mounts", str(mounts)) for word in RootInodes.REPLACEMENT_ARGV]
     output = subprocess.run(argv, capture_output=True, text=True, check=True).stdout
     assert RootInodes.parse(CommandResult("pve01", 0, output)).is_read_only == is_read_only
+
+
+@pytest.mark.parametrize("fault", ["failed-write", "hostname"])
+@pytest.mark.parametrize("line", ["corosync set totem.token=5000", "links remove 1"])
+def test_a_change_sees_faults_that_its_own_facts_lack(line, fault):
+    assert "node.cannot-run-step" in blockers(ask(line, fault, "pve03", state_after()))
+
+
+def test_the_override_does_not_silently_take_quorum_away():
+    state = state_after().with_power("pve02", Power.OFF)
+    assert blockers(ask(f"power off pve03 {OVERRIDE}", "unmounted", "pve03", state)) == ["power.loses-quorum"]
+    cycle = ask(f"power cycle pve03 {OVERRIDE}", "unmounted", "pve03", state)
+    assert cycle.plan.steps
+    assert cycle.finding("power.interrupts-quorum").level is Severity.BAD
+
+
+RESTART_HUNG = "daemon restart pve-cluster --node pve03"
+CONDITIONS = {
+    **NODE_FAULTS,
+    "healthy": lambda state, _node: state,
+    "off": lambda state, node: state.with_power(node, Power.OFF),
+    "stopped": lambda state, node: state.with_service(node, Service.COROSYNC, runs=False),
+}
+
+
+def ask_during_hang(line, condition, state=None):
+    """pve01 is in that condition, pve02 is armed, and /etc/pve hangs on pve03."""
+    return ask(line, "hung", "pve03", CONDITIONS[condition](state or with_ha(), "pve01"))
+
+
+@pytest.mark.parametrize(
+    ("line", "condition"),
+    [
+        ("corosync restore --node pve01", "outdated-conf"),
+        ("corosync start --node pve01", "stopped"),
+        ("corosync stop --node pve01", "healthy"),
+        ("corosync restart --node pve01", "healthy"),
+        ("reboot pve01", "healthy"),
+        ("update pve01 --reboot", "healthy"),
+        ("poweroff pve01", "healthy"),
+        ("power on pve01", "off"),
+        (f"power off pve01 {OVERRIDE}", "lrm-exits"),
+        (f"power cycle pve01 {OVERRIDE}", "pmxcfs-exits"),
+    ],
+)
+def test_no_node_joins_or_leaves_while_a_hang_would_reset_another(line, condition):
+    result = ask_during_hang(line, condition)
+    assert "node.sync-resets-peers" in blockers(result)
+    assert result.finding("node.sync-resets-peers").command == RESTART_HUNG
+
+
+@pytest.mark.parametrize(
+    ("line", "condition"),
+    [
+        (RESTART_HUNG, "outdated-conf"),
+        (f"power cycle pve03 {OVERRIDE}", "healthy"),
+        ("power off pve01", "stopped"),
+        (f"power off pve01 {OVERRIDE}", "pmxcfs-exits"),
+    ],
+)
+def test_a_hang_blocks_neither_its_repair_nor_a_fence(line, condition):
+    assert ask_during_hang(line, condition).plan.steps
+
+
+def test_a_hang_only_warns_without_an_armed_peer():
+    result = ask_during_hang("corosync restore --node pve01", "outdated-conf", state_after())
+    assert result.plan.steps
+    assert "node.sync-blocks-peers" in result.alarms
+
+
+def test_a_node_can_be_restored_while_all_members_hang():
+    state = CONDITIONS["outdated-conf"](with_ha(), "pve01")
+    for node in ("pve02", "pve03"):
+        state = CONDITIONS["pmxcfs-hangs"](state, node)
+    assert run(Nodes(state), "corosync restore --node pve01").plan.steps
+
+
+@pytest.mark.parametrize("line", ["status", "diagnose"])
+@pytest.mark.parametrize("condition", ["outdated-conf", "stopped", "pmxcfs-exits", "off"])
+def test_reports_offer_the_repair_of_the_hang_first(line, condition):
+    result = ask_during_hang(line, condition)
+    buttons = {*result.report.commands, *(finding.command for finding in result.findings)} - {""}
+    assert RESTART_HUNG in buttons
+    for button in buttons - {RESTART_HUNG}:
+        assert "node.sync-resets-peers" not in blockers(ask_during_hang(button, condition)), button
+
+
+def test_a_node_does_not_return_during_a_hang():
+    drill = play("3 ha bmcs; type poweroff pve01; approve; run; pmxcfs-hangs pve03; type return pve01")
+    assert "node.sync-resets-peers" in blockers(drill.answer.report)
+
+
+def test_a_new_node_does_not_join_during_a_hang():
+    hang = PmxcfsHang({"pve03"}, silent=set(), armed={"pve02"}, working={"pve02"}, stopped=set(), strangers={"pve04"})
+    (refusal,) = check_steps(parse("join pve01 --node pve04", ACTIONS), (), (), Fitness(hang=hang))
+    assert refusal.code == "node.sync-resets-peers"
+
+
+def test_power_status_offers_no_boot_during_a_hang():
+    findings = ask_during_hang("power status pve01", "off").findings
+    assert [finding.command for finding in findings if finding.command] == [RESTART_HUNG, "impact pve01"]

@@ -42,7 +42,7 @@ PINS = (
     Pin("cluster/changes/conf_reload.sh", "conf_reload:_SCRIPT", "4281d30e1f2c"),
     Pin("cluster/changes/conf_fault.sh", "conf_swap:_FAULT_FUNCTION", "9fdf8f7d7534"),
     Pin("cluster/changes/conf_swap.sh", "conf_swap:_SCRIPT", "2a5f78c7eb37"),
-    Pin("cluster/corosync/fingerprints.sh", "_fingerprints:_SCRIPT", "43ef2dd3c127"),
+    Pin("cluster/quorum/fingerprints.sh", "_fingerprints:_SCRIPT", "43ef2dd3c127"),
     Pin("cluster/ha/disarm_functions.sh", "disarm_script:DISARM_FUNCTIONS", "6c8fc8e81037"),
     Pin("cluster/ha/await_lrms.sh", "shutdown:_AWAIT_LRMS", "4bec7681af0c"),
     Pin("cluster/health/host/bond_ports.pl", "bond_ports:_PERL", "caecf1c77b94"),

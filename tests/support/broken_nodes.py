@@ -3,6 +3,7 @@
 from dataclasses import replace
 from functools import cache
 
+from bot.cluster.corosync.pmxcfs_log import PmxcfsLog
 from bot.cluster.host.identity import Identity
 from bot.cluster.host.root_disk import RootDisk, RootInodes
 from bot.cluster.pve.members import Members
@@ -17,6 +18,7 @@ from tests.support.in_process import run
 _DF = "Filesystem 1024-blocks Used Available Capacity Mounted on\n/dev/mapper/pve-root 98497780 {used} 0 100% /\n"
 _STOPPED = {"lrm": Service.LRM, "watchdog": Service.WATCHDOG_MUX, "unmounted": Service.PMXCFS}
 _OUTPUTS = {
+    "failed-write": (PmxcfsLog, '{"__REALTIME_TIMESTAMP": "1", "MESSAGE": "[database] crit: disk I/O error"}\n'),
     "full": (RootDisk, _DF.format(used=98481396)),
     "reserve": (RootDisk, _DF.format(used=93448232)),
     "inodes": (RootInodes, " Inodes IFree\n6291456     0\n"),
@@ -46,6 +48,8 @@ def broken_nodes(fault, node, state):
         return Nodes(
             state, rewriting([node], [Members.ARGV, Identity.ARGV], lambda text: text.replace(node, "node3", 1))
         )
+    if fault == "hostname":
+        return Nodes(state, rewriting([node], [Identity.ARGV], lambda text: text.replace(node, "node3", 1)))
     assert fault == "hung"
     return Nodes(replace(state, hung_pmxcfs=frozenset({node})))
 

@@ -90,6 +90,8 @@ OF_BROKEN_NODES = {
     "node.cannot-receive-guests",
     "node.cannot-release-guests",
     "node.ha-cannot-act",
+    "node.sync-resets-peers",
+    "power.loses-quorum",
     "power.node-broken",
     "power.vote-needed",
     "remove.cleanup-folder-in-use",

@@ -6,6 +6,7 @@ from collections.abc import Iterator
 
 from bot.actions.daemon._rejoin import DIAGNOSE, check_rejoin
 from bot.actions.daemon.facts import IS_PMXCFS, Facts
+from bot.cluster.fitness import AWAIT_RESET
 from bot.cluster.host._cluster_units import RRDCACHED
 from bot.cluster.host.services import PMXCFS
 from bot.core.action import Finding, Severity, blocker
@@ -21,7 +22,8 @@ def check_restart(node: NodeName, facts: Facts) -> list[Finding]:
 
 def _refusals(node: NodeName, facts: Facts) -> Iterator[Finding]:
     """Yield the reasons against a restart, the most helpful first."""
-    if not _is_broken(node, facts):
+    cannot_write = _cannot_write(node, facts)
+    if not (cannot_write or _has_unresolved_error(node, facts)):
         yield blocker(IS_PMXCFS, DIAGNOSE)
     rrdcached = facts.units.by_node[node].by_name.get(RRDCACHED)
     if facts.pmxcfs_hangs(node) and rrdcached and (rrdcached.load, rrdcached.active) == ("loaded", "inactive"):
@@ -31,7 +33,7 @@ def _refusals(node: NodeName, facts: Facts) -> Iterator[Finding]:
     if why := facts.jobs.errors.get(node):
         yield blocker(_WATCHDOG_UNKNOWN.format(node=node, why=why), DIAGNOSE)
     if facts.may_hold_watchdog(node) or _lrm_claims_watchdog(node, facts):
-        yield blocker(_ARMED.format(node=node), _AWAIT_RESET.format(node=node))
+        yield blocker(_ARMED.format(node=node), AWAIT_RESET.format(node=node) if cannot_write else DIAGNOSE)
 
 
 def _lrm_claims_watchdog(node: NodeName, facts: Facts) -> bool:
@@ -39,16 +41,22 @@ def _lrm_claims_watchdog(node: NodeName, facts: Facts) -> bool:
     return lrms is not None and node in lrms.with_clocks(facts.clocks).watchdog_nodes_under(facts.ha.any)
 
 
-def _is_broken(node: NodeName, facts: Facts) -> bool:
+def _cannot_write(node: NodeName, facts: Facts) -> bool:
     if not facts.has_pmxcfs(node):
         return True
     view = facts.views.by_node.get(node)
     if view and view.quorate and not facts.members.by_node[node].quorate:
         return True
     log = facts.pmxcfs_log.by_node.get(node)
-    if log is None:
+    return log is not None and bool(log.write_failure or log.unfinished_sync)
+
+
+def _has_unresolved_error(node: NodeName, facts: Facts) -> bool:
+    log = facts.pmxcfs_log.by_node.get(node)
+    if log is None or node not in facts.views.by_node:  # without corosync, pmxcfs keeps logging errors
         return False
-    return bool(log.write_failure or log.unfinished_sync or (view and log.errors))
+    clock = facts.clocks.by_node.get(node)
+    return log.unresolved_error(log.asked_at_us + (clock.offset_us if clock else 0)) is not None
 
 
 def _waits_for_absent_node(node: NodeName, facts: Facts) -> bool:
@@ -75,7 +83,4 @@ _WATCHDOG_UNKNOWN = Text("Cannot tell whether HA holds the watchdog on {node}: {
 _ARMED = Text(
     "HA holds the watchdog on {node}, so the node could be fenced during a restart of pve-cluster",
     code="daemon.watchdog-armed",
-)
-_AWAIT_RESET = Text(
-    "Unless /etc/pve works again, {node} resets within about a minute and HA recovers its guests: /pve-cluster ha status"
 )

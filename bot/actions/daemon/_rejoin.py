@@ -19,6 +19,7 @@ from bot.cluster.changes._recorded_harm import (
 from bot.cluster.host._cluster_units import LRM, QDEVICE, SCHEDULER
 from bot.cluster.host.services import CRM, PMXCFS
 from bot.cluster.pve.replication import ReplicationJob
+from bot.cluster.quorum._fingerprints import check_shared_copy
 from bot.cluster.quorum._outdated import refuse_outdated
 from bot.cluster.quorum._qnetd_choice import rivals_with
 from bot.cluster.quorum.qdevice_votes import is_suspended
@@ -45,7 +46,9 @@ def check_rejoin(node: NodeName, units: Collection[str], facts: Facts) -> Iterat
         if view.quorate or QDEVICE in units:
             yield from _check_replication(node, view, units, facts)
         if PMXCFS in units:
-            yield from _check_synchronization(node, view, facts)
+            yield from _check_database(node, facts)
+            if node in views.ring:
+                yield from views.fitness.check_membership_change(node)
 
 
 def _check_quorum(node: NodeName, view: QuorumView, units: Collection[str], facts: Facts) -> Iterator[Finding]:
@@ -106,31 +109,12 @@ def _find_reversed_jobs(node: NodeName, facts: Facts) -> Iterator[ReplicationJob
             yield job
 
 
-def _check_synchronization(node: NodeName, view: QuorumView, facts: Facts) -> Iterator[Finding]:
-    """When a pmxcfs joins or leaves, no member can write until each has sent its state (pve-cluster 9.1.6, dfsm.c)."""
-    peers = [peer for peer in facts.views.names_of(view.member_ids) if peer != node]
-    hung = [peer for peer in peers if _may_hang(peer, facts)]
-    if not hung:
-        return
-    values = {"node": node, "hung": ", ".join(hung)}
-    if armed := [peer for peer in peers if peer not in hung and facts.may_hold_watchdog(peer)]:
-        # HA cannot be disarmed now: the LRM of a hung member would have to confirm it.
-        all_hung = sorted([*hung, node]) if facts.pmxcfs_hangs(node) else hung
-        is_repairable = len(all_hung) == 1 and hung[0] in facts.quorum.by_node
-        fix = (_RESTART_FIRST if is_repairable else _STOP_AT_CONSOLE).format(hung=", ".join(all_hung))
-        yield blocker(_RESETS_PEERS.format(**values, armed=", ".join(armed)), fix)
-    else:
-        yield Finding(Severity.WARNING, _BLOCKS_PEERS.format(**values))
-
-
-def _may_hang(node: NodeName, facts: Facts) -> bool:
-    # A hung /etc/pve also blocks logins. Of a silent member, only a recent write shows that its pmxcfs works.
-    if node in facts.quorum.by_node:
-        return facts.pmxcfs_hangs(node)
-    lists = [members.nodes for members in facts.members.by_node.values() if node in members.nodes]
-    lrms = facts.lrm.any
-    has_written = lrms is not None and not lrms.with_clocks(facts.clocks).is_stale(node)
-    return any(entries[node].online for entries in lists) and not has_written
+def _check_database(node: NodeName, facts: Facts) -> Iterator[Finding]:
+    """Compare the node's database with that of a quorate member, if both could be read."""
+    files = facts.files.by_node.get(node)
+    for peer, reference in facts.files.by_node.items():
+        if files and peer != node and facts.members.by_node[peer].quorate:
+            yield from check_shared_copy(node, files, reference)
 
 
 def find_qdevice_obstacle(node: NodeName, facts: Facts) -> Finding | None:
@@ -151,10 +135,6 @@ def find_qdevice_obstacle(node: NodeName, facts: Facts) -> Finding | None:
 
 
 DIAGNOSE = Text("Find the cause: /pve-cluster diagnose")
-_RESTART_FIRST = Text("Begin there: /pve-cluster daemon restart pve-cluster --node {hung}")
-_STOP_AT_CONSOLE = Text(
-    "Check /etc/pve at the console of {hung}. Wherever it hangs, run this at the same time: systemctl stop pve-cluster"
-)
 START_COROSYNC = Text("To let {node} rejoin: /pve-cluster corosync start --node {node}")
 _REMOVED = Text(
     "{node} is no longer a node of {cluster}. Its cluster services would act on an outdated configuration",
@@ -169,16 +149,6 @@ _MAY_GAIN_QUORUM = Text(
 _CURRENT_FIRST = Text("The current /etc/pve is on {node}. Begin there: /pve-cluster daemon start --node {node}")
 _UNCHECKED = Text(
     "Cannot rule out that replication will overwrite newer disks on {node}: {why}", code="daemon.replication-unchecked"
-)
-_RESETS_PEERS = Text(
-    "/etc/pve does not answer on {hung}. Starting pve-cluster on {node} can then block it on all members, and HA would "
-    "reset {armed}",
-    code="daemon.sync-resets-peers",
-)
-_BLOCKS_PEERS = Text(
-    "/etc/pve does not answer on {hung}. Starting pve-cluster on {node} can block it on all members, until pve-cluster "
-    "is restarted on {hung}",
-    code="daemon.sync-blocks-peers",
 )
 _NO_QDEVICE = Text(
     "corosync.conf on {node} has no QDevice, so corosync-qdevice is not needed", code="daemon.no-qdevice"

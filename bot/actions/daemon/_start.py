@@ -14,7 +14,7 @@ from bot.actions.daemon._start_step import start_units
 from bot.actions.daemon.facts import Facts, _cluster_reads, _unit_name
 from bot.actions.daemon.report import DISABLED, ENABLE
 from bot.cluster.host._cluster_units import FIREWALL, GUESTS, LRM, QDEVICE, SCHEDULER, STARTABLE
-from bot.cluster.host.services import COROSYNC, CRM, RESTARTABLE
+from bot.cluster.host.services import COROSYNC, CRM, PMXCFS, RESTARTABLE
 from bot.cluster.quorum.votes import unchanged_votes
 from bot.core import overrides
 from bot.core.action import Change, Finding, FollowupReads, Json, Severity, Subcommand, Votes, blocker
@@ -78,6 +78,9 @@ def _refuse_needless(args: _Args, facts: Facts) -> list[Finding]:
 
 def _notes(node: NodeName, units: Sequence[str], facts: Facts) -> Iterator[Finding]:
     states = facts.units.by_node[node]
+    jobs = facts.jobs.by_node.get(node)
+    if jobs and jobs.has_watchdog and (PMXCFS in units or facts.pmxcfs_hangs(node)):
+        yield Finding(Severity.WARNING, _WATCHDOG_EXPIRES.format(node=node))
     for unit, line in find_errors(node, units, facts):
         if states.by_name[unit].result == "exit-code":
             yield Finding(Severity.NOTE, restart.LAST_ERROR.format(unit=unit, line=line))
@@ -133,6 +136,11 @@ _NOTHING_TO_START = Text("There is no service for `daemon start` to start on {no
 _RUNS = Text("{unit} is already running on {node}", code="daemon.already-running")
 _RESTART = Text("To restart it: /pve-cluster daemon restart {unit} --node {node}")
 _FIREWALL_APPLIES = Text("If the firewall is enabled, its rules take effect on {node}", code="daemon.firewall-applies")
+_WATCHDOG_EXPIRES = Text(
+    "HA holds the watchdog on {node}. Unless /etc/pve works again, it resets the node within about a minute, "
+    "possibly before this request runs",
+    code="daemon.watchdog-expires",
+)
 _HA_UNKNOWN = Text(
     "The HA status is unknown. With quorum, HA may arm the watchdog on {node} and start or stop its guests",
     code="daemon.ha-unknown",

@@ -26,6 +26,7 @@ from bot.cluster.pve.members import Members
 from bot.cluster.pve.node_metrics import NodeMetrics
 from bot.cluster.pve.replication import Replication
 from bot.cluster.pve.usage import ClusterUsage
+from bot.cluster.quorum._fingerprints import Fingerprints
 from bot.cluster.quorum.quorumtool import Quorum
 from bot.cluster.quorum.views import ClusterViews
 from bot.core.action import NOT_QUERIED, ApprovedPreconditions, FollowupReads, PerNode
@@ -85,6 +86,7 @@ class Facts:
     fence_log: PerNode[FenceLog] = NOT_QUERIED  # adds HA's recoveries to the record of open measures
     pmxcfs_log: PerNode[PmxcfsLog] = NOT_QUERIED
     stray_files: PerNode[StrayFiles] = NOT_QUERIED
+    files: PerNode[Fingerprints] = NOT_QUERIED
 
     @cached_property
     def views(self) -> ClusterViews:
@@ -171,6 +173,7 @@ def _cluster_reads(node: NodeName, units: Sequence[str], facts: Facts) -> Follow
         reads["stray_files"] = {node: StrayFiles.ARGV}
     if PMXCFS in units:
         reads["pmxcfs_log"] = {node: PmxcfsLog.ARGV}
+        reads["files"] = dict.fromkeys((node, *source), Fingerprints.ARGV)
         reads["fence_log"] = dict.fromkeys(mounted, FenceLog.ARGV)
     return reads
 

@@ -40,12 +40,22 @@ def check_cut(node: NodeName, facts: Facts, *, is_cycle: bool) -> list[Finding]:
 
 
 def _check_broken(fault: NodeFault, facts: Facts, *, is_cycle: bool) -> Iterator[Finding]:
-    """Let the override cover the guests of a broken member, but not the watchdogs of the others."""
+    """Let the override cover the guests of a broken member, but not the quorum or the watchdogs of the others."""
     yield replace(fault.refuse(_BROKEN), override=BROKEN_NODE)
-    if fault.node in facts.nodes and assess_outages(facts, [fault.node])[0].fenced:
-        yield blocker(_VOTE_NEEDED.format(node=fault.node))
+    if fault.node in facts.nodes:
+        yield from _check_vote(assess_outages(facts, [fault.node])[0], is_cycle=is_cycle)
     if is_cycle and fault.part in {Part.DISK, Part.NAME}:
         yield Finding(Severity.WARNING, _OUTLASTS_BOOT.format(node=fault.node))
+
+
+def _check_vote(outage: Outage, *, is_cycle: bool) -> Iterator[Finding]:
+    if outage.fenced:
+        yield blocker(_VOTE_NEEDED.format(node=outage.node))
+    elif outage.votes and not outage.votes.quorate and outage.votes.present:
+        if is_cycle:
+            yield Finding(Severity.BAD, _INTERRUPTS_QUORUM.format(node=outage.node))
+        else:
+            yield blocker(_LOSES_QUORUM.format(node=outage.node))
 
 
 def _check_effects(node: NodeName, facts: Facts, *, is_cycle: bool) -> list[Finding]:
@@ -152,6 +162,14 @@ _BY_HAND = Text("Use the node's power button, or its BMC's own interface")
 _HEALTHY = Text("{node} is running normally, and cutting its power would kill its guests", code="power.node-healthy")
 _BROKEN = Text("{fault}. The node cannot be drained, but its guests may be working", code="power.node-broken")
 _VOTE_NEEDED = Text("The other nodes need the vote of {node} while HA is armed", code="power.vote-needed")
+_LOSES_QUORUM = Text(
+    "Without the vote of {node}, the cluster loses quorum: no guest can start, and /etc/pve becomes read-only",
+    code="power.loses-quorum",
+)
+_INTERRUPTS_QUORUM = Text(
+    "The cluster has no quorum until {node} is back: no guest can start, and /etc/pve is read-only",
+    code="power.interrupts-quorum",
+)
 _OUTLASTS_BOOT = Text(
     "A boot may not repair this fault. {node} may then need its console, and start no guest",
     code="power.fault-may-remain",

@@ -79,7 +79,9 @@ def _advise(verdict: NodeVerdict, facts: Facts) -> list[Finding]:
         return [Finding(Severity.NOTE, _MAY_RUN_GUESTS.format(node=node), command=f"impact {node}")]
     # The harms also apply to a node that someone has to power on by hand.
     checks = [*on.warn_of_boot(node, facts), *on.check_on(node, facts)]
-    offers = [*offer_return(node, facts.views)]
+    hang_risks = [*facts.views.fitness.check_membership_change(node)] if node in facts.views.ids else []
+    checks += hang_risks
+    offers = [] if any(risk.blocks for risk in hang_risks) else [*offer_return(node, facts.views)]
     if offers:
         findings = [finding for finding in checks if finding.command != offers[0].command] + offers
     else:

@@ -5,7 +5,6 @@ from __future__ import annotations
 from dataclasses import replace
 
 from bot.cluster.conf.files import config_version
-from bot.cluster.conf.restore_offer import RESTORE, restore_command
 from bot.cluster.health import link_causes
 from bot.cluster.health._service_repairs import Repair, can_run_repair, protect_newer_disks
 from bot.cluster.health.corosync import has_unreadable_key
@@ -13,6 +12,7 @@ from bot.cluster.health.facts import Facts
 from bot.cluster.health.units import has_bad_certificate_store
 from bot.cluster.host.services import COROSYNC
 from bot.cluster.host.unit_faults import UnitFaults
+from bot.cluster.quorum._restore_offer import RESTORE, restore_command
 from bot.core.i18n import Text
 from bot.core.names import NodeName
 

@@ -6,12 +6,20 @@ from collections.abc import Callable, Iterable
 from dataclasses import replace
 
 from bot.cluster.health._file_repairs import restore_certificates, restore_corosync
-from bot.cluster.health._service_repairs import Repair, down_units, restart_pmxcfs, start_pmxcfs, start_unit
+from bot.cluster.health._service_repairs import (
+    Repair,
+    down_units,
+    repair_hang_first,
+    restart_pmxcfs,
+    start_pmxcfs,
+    start_unit,
+)
 from bot.cluster.health._stuck_sync import check_sync, waiting_nodes
 from bot.cluster.health.evidence import without_evidence
 from bot.cluster.health.facts import Facts
 from bot.cluster.host._cluster_units import LRM, QDEVICE
-from bot.cluster.host.services import CRM
+from bot.cluster.host._repair_advice import start_command
+from bot.cluster.host.services import CRM, PMXCFS
 from bot.cluster.quorum.views import VERSION
 from bot.core.action import Finding
 from bot.core.i18n import Text, join_texts
@@ -19,7 +27,30 @@ from bot.core.names import NodeName
 
 
 def offer_repairs(facts: Facts, findings: Iterable[Finding]) -> list[Finding]:
-    return [_with_repair(facts, finding) for finding in findings]
+    return [_with_hang_first(facts, _with_repair(facts, finding)) for finding in findings]
+
+
+def _with_hang_first(facts: Facts, finding: Finding) -> Finding:
+    """Replace the advice to let a node rejoin while that would reset other members."""
+    fitness = facts.views.fitness
+    hang = fitness.hang
+    if hang is None:
+        return finding
+    for node in facts.views.ids:
+        if not _advises_rejoin(finding, node, is_member=node in fitness.members, has_pmxcfs=node not in hang.stopped):
+            continue
+        if repair := repair_hang_first(facts, node):
+            return repair.apply(finding)
+    return finding
+
+
+def _advises_rejoin(finding: Finding, node: NodeName, *, is_member: bool, has_pmxcfs: bool) -> bool:
+    if is_member and has_pmxcfs:
+        return finding.command == f"daemon restart {PMXCFS} --node {node}"
+    if is_member:
+        return finding.command in {start_command(node), start_command(node, PMXCFS)}
+    is_stopped = finding.code in {"corosync.stopped", "corosync.not-running"} and node in finding.subject.nodes
+    return has_pmxcfs and (is_stopped or finding.command == f"corosync restore --node {node}")
 
 
 def _with_repair(facts: Facts, finding: Finding) -> Finding:

@@ -137,6 +137,17 @@ def restart_pmxcfs(facts: Facts, node: NodeName) -> Repair:
     )
 
 
+def repair_hang_first(facts: Facts, node: NodeName) -> Repair | None:
+    """Return the step that comes first if the node's return would let a hung member get the others reset."""
+    fitness = facts.views.fitness
+    hang = fitness.hang
+    if hang is None or not any(risk.blocks for risk in fitness.check_membership_change(node)):
+        return None
+    repair = restart_pmxcfs(facts, min(hang.nodes)) if hang.is_within_reach else Repair(hang.advise())
+    reason = _HANG_FIRST.format(node=node, hung=", ".join(sorted(hang.nodes - {node})))
+    return Repair(join_texts((reason, repair.fix), ". "), repair.command)
+
+
 def protect_newer_disks(facts: Facts, node: NodeName, *, only_sends: bool = False) -> Repair | None:
     """Return the step that comes first if the node's return would let replication overwrite newer disks."""
     for refusal in check_newer_disks(node, facts.views, ()):
@@ -199,6 +210,7 @@ def _manual(node: NodeName, *steps: Text) -> Repair:
     return Repair(join_texts((step.format(node=node, target=node) for step in steps), ". "))
 
 
+_HANG_FIRST = Text("{node} cannot safely rejoin while /etc/pve does not answer on {hung}")
 _CAUSE = Text("Cause: {meaning}")
 _NAME_UNRESOLVED = Text("Its host name does not resolve to a non-loopback address")
 _INSPECT = Text("On {node}: systemctl status pve-cluster")

@@ -7,6 +7,7 @@ from dataclasses import dataclass, field, replace
 
 from bot.cluster.changes._boot_harm import may_boot_harm
 from bot.cluster.changes._return_offers import find_predecessor, leads_to_return
+from bot.cluster.health._service_repairs import repair_hang_first
 from bot.cluster.health.absence import POWERED_OFF
 from bot.cluster.health.evidence import evidence_of, with_evidence, without_evidence
 from bot.cluster.health.facts import Facts
@@ -155,6 +156,8 @@ def explain_power(facts: Facts, findings: Iterable[Finding]) -> tuple[Finding, .
             found[own[0]] = with_power(
                 found[own[0]], reading, is_clustered=facts.views.best is not None, is_quorate=is_quorate
             )
+            if reading.power is Power.OFF and reading.may_start and (repair := repair_hang_first(facts, node)):
+                found[own[0]] = repair.apply(found[own[0]])
     return tuple(_with_manual_return(facts, finding) for finding in found)
 
 

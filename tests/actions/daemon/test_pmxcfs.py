@@ -1,11 +1,15 @@
 """`daemon restart pve-cluster` runs only where no watchdog can expire."""
 
+import json
 from dataclasses import replace
+
+import pytest
 
 from bot.cluster.corosync.pmxcfs_log import PmxcfsLog
 from bot.cluster.host.shutdown_jobs import ShutdownJobs
+from bot.cluster.quorum._fingerprints import Fingerprints
 from bot.core.action import Severity
-from tests.actions.daemon.test_restart import stopped
+from tests.actions.daemon.test_restart import stopped, swap
 from tests.actions.daemon.test_start import ALL, edited, journal
 from tests.actions.patch_day.harness import PLAIN, PatchDay, codes, with_ha_and_ceph
 
@@ -40,10 +44,10 @@ def test_unknown_watchdog_is_refused():
 
 
 def test_second_hung_member_blocks_only_if_another_could_be_reset():
-    assert "daemon.sync-blocks-peers" in codes(PatchDay(hung("pve02", "pve03")).plan(LINE))
+    assert "node.sync-blocks-peers" in codes(PatchDay(hung("pve02", "pve03")).plan(LINE))
     day = PatchDay(replace(hung("pve03", state=with_ha()), stopped=frozenset({("pve01", "pve-cluster")})))
     refusal = day.ask("daemon start --node pve01").report.findings[0]
-    assert refusal.code == "daemon.sync-resets-peers"
+    assert refusal.code == "node.sync-resets-peers"
     assert day.run(refusal.command).level is Severity.GOOD
 
 
@@ -64,3 +68,44 @@ def test_pmxcfs_that_rejects_writes_can_be_restarted():
 def test_wait_for_an_absent_node_is_refused():
     log = journal("[dcdb] notice: members: 1/10, 2/20, 4/40", "[dcdb] notice: starting data syncronisation")
     assert edited(hung("pve02"), {PmxcfsLog.ARGV: log}).blockers(LINE) == ["daemon.pmxcfs-waits-for-node"]
+
+
+def logged_error(age_s):
+    def edit(output):
+        at_us = output.sent_at_us - age_s * 1_000_000
+        entry = {"__REALTIME_TIMESTAMP": str(at_us), "MESSAGE": "[status] crit: cpg_send_message failed: 9"}
+        return replace(output, stdout=json.dumps(entry) + "\n")
+
+    return {PmxcfsLog.ARGV: edit}
+
+
+def test_only_a_recent_error_justifies_a_restart():
+    assert edited(PLAIN, logged_error(60)).plan(LINE).steps
+    assert edited(PLAIN, logged_error(86_400)).blockers(LINE) == ["daemon.pmxcfs"]
+
+
+def test_reset_is_announced_only_if_writes_fail():
+    state = with_ha()
+    assert PatchDay(hung("pve02", state=state)).ask(LINE).report.findings[0].command == "ha status"
+    refusal = edited(state, logged_error(60)).ask(LINE).report.findings[0]
+    assert (refusal.code, refusal.command) == ("daemon.watchdog-armed", "diagnose")
+
+
+@pytest.mark.parametrize(("node", "is_armed"), [("pve02", True), ("pve03", False)])
+def test_start_warns_of_the_armed_watchdog(node, is_armed):
+    day = PatchDay(replace(with_ha(), stopped=frozenset({(node, "pve-cluster")})))
+    assert ("daemon.watchdog-expires" in codes(day.plan(f"daemon start --node {node}"))) == is_armed
+
+
+def test_database_edited_in_local_mode_does_not_rejoin():
+    day = edited(stopped("pve-cluster"), {Fingerprints.ARGV: swap("shared=", "shared=0")})
+    assert day.blockers(ALL) == ["corosync.restore-diverged"]
+
+
+@pytest.mark.parametrize(
+    "edit",
+    [lambda output: replace(output, exit=1), swap("\nca=", "\nshared=0\nversion=1\nca=")],
+    ids=["unread", "older"],
+)
+def test_unread_or_older_database_may_rejoin(edit):
+    assert edited(stopped("pve-cluster"), {Fingerprints.ARGV: edit}).plan(ALL).steps

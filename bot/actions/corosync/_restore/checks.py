@@ -15,6 +15,7 @@ from bot.cluster.host.identity import CONF
 from bot.cluster.host.leftovers import KEY
 from bot.cluster.operations.corosync_service import checks, messages
 from bot.cluster.operations.corosync_service.facts import Args
+from bot.cluster.quorum._fingerprints import COMPARE_COPIES, check_shared_copy
 from bot.cluster.quorum._outdated import refuse_outdated
 from bot.core import overrides
 from bot.core.action import Finding, Severity, blocker
@@ -87,7 +88,7 @@ def _check_source(comparison: Comparison) -> Iterator[Finding]:
     if len({comparison.members[source].shared for source in comparison.conf_sources}) != 1:
         for member in facts.views.ring:
             yield from checks.require_conf_facts(member, facts.files, facts.local, facts.loaded)
-        yield blocker(_NO_SOURCE, _COMPARE, "corosync show")
+        yield blocker(_NO_SOURCE, COMPARE_COPIES, "corosync show")
     elif comparison.authkey is None:
         yield blocker(_KEYS_DIFFER.format(nodes=", ".join(comparison.members)), _COMPARE_KEYS)
 
@@ -142,13 +143,9 @@ def _check_files(comparison: Comparison) -> Iterator[Finding]:
 
 
 def _check_shared_copies(comparison: Comparison) -> Iterator[Finding]:
-    """Refuse if an /etc/pve was changed apart from the quorum. On a join, pmxcfs may prefer it to the cluster's."""
-    reference = comparison.reference
     for node, files in comparison.facts.files.by_node.items():
-        is_listed = node in comparison.conf.nodes and files.cluster == reference.cluster
-        if is_listed and files.version >= reference.version and files.shared != reference.shared:
-            text = _DIVERGED.format(node=node, version=files.version, current=reference.version)
-            yield blocker(text, _COMPARE, "corosync show")
+        if node in comparison.conf.nodes:
+            yield from check_shared_copy(node, files, comparison.reference)
 
 
 def _check_local_copy(comparison: Comparison) -> Iterator[Finding]:
@@ -159,7 +156,7 @@ def _check_local_copy(comparison: Comparison) -> Iterator[Finding]:
         yield blocker(HAS_KEY)
     if version is not None and version > current:
         text = _NEWER.format(node=node, version=version, current=current)
-        yield blocker(text, _COMPARE, override=overrides.NEWER_CONFIG)
+        yield blocker(text, COMPARE_COPIES, override=overrides.NEWER_CONFIG)
     identity = comparison.facts.identity.by_node.get(node)
     if version is not None and identity and identity.conf:
         keys = ", ".join(".".join(path) for path in changed_keys(identity.conf.root, comparison.conf.root))
@@ -212,11 +209,6 @@ _LOCAL_MODE = Text(
     "/etc/pve is writable on {node} without quorum, as under `pmxcfs -l`. Its changes could replace the cluster's",
     code="corosync.restore-local-mode",
 )
-_DIVERGED = Text(
-    "/etc/pve/corosync.conf was changed on {node} outside the quorum (version {version}; the cluster has {current}). "
-    "On a join, that /etc/pve could replace the cluster's",
-    code="corosync.restore-diverged",
-)
 _NEWER = Text(
     "corosync.conf on {node} (version {version}) is newer than the cluster's (version {current})",
     code="corosync.restore-newer-config",
@@ -238,7 +230,6 @@ _RESTARTS = Text(
 
 _JOIN_ANEW = Text("It has to join as a new node: /pve-cluster help join")
 _DIAGNOSE = Text("Find the cause: /pve-cluster diagnose")
-_COMPARE = Text("Compare the copies: /pve-cluster corosync show")
 _COMPARE_KEYS = Text("Compare /etc/corosync/authkey with a backup before you restart corosync on any node")
 _COPY_FROM_PEER = Text(
     "These files differ: {paths}. If {peer} has the right ones, back up those of {node} and copy them over, then run "

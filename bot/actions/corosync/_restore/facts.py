@@ -11,12 +11,12 @@ from typing import TypeVar
 from bot.actions.corosync.service import start
 from bot.cluster.conf.files import LocalConf
 from bot.cluster.conf.model import CorosyncConf
-from bot.cluster.corosync._fingerprints import Fingerprints, hash_text
 from bot.cluster.corosync.conf_test import ConfTest
 from bot.cluster.host.identity import CONF, Identity
 from bot.cluster.host.leftovers import KEY
 from bot.cluster.host.ssh_trust import LoginStatus, SshTrust
 from bot.cluster.operations.corosync_service.facts import Args, Facts
+from bot.cluster.quorum._fingerprints import Fingerprints, hash_text
 from bot.cluster.quorum.qdevice import NSS_DB, QdeviceDaemon
 from bot.cluster.quorum.quorumtool import Quorum
 from bot.core.action import NOT_QUERIED, FollowupReads, PerNode

@@ -7,11 +7,11 @@ from dataclasses import replace
 from bot.actions.corosync._restore.facts import Comparison, RestoreFacts
 from bot.actions.corosync.service import scripts, start
 from bot.cluster.changes import guards
-from bot.cluster.corosync._fingerprints import FUNCTIONS
 from bot.cluster.host.identity import CONF
 from bot.cluster.host.leftovers import KEY
 from bot.cluster.operations.corosync_service.facts import Args
 from bot.cluster.quorum import qdevice_votes
+from bot.cluster.quorum._fingerprints import FUNCTIONS
 from bot.cluster.quorum.qdevice import NSS_DB
 from bot.cluster.quorum.votes import as_votes
 from bot.core._script_files import load_script

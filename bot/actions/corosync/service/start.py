@@ -11,8 +11,6 @@ from bot.cluster.changes._return_offers import offer_return
 from bot.cluster.conf.files import config_version
 from bot.cluster.conf.lint.engine import lint
 from bot.cluster.conf.model import CorosyncConf
-from bot.cluster.conf.restore_offer import RESTORE, restore_command, with_restore_offer
-from bot.cluster.corosync._fingerprints import Fingerprints
 from bot.cluster.host.reachability import Paths, Port, PortState
 from bot.cluster.operations.boot_check import with_split
 from bot.cluster.operations.corosync_service import checks, messages
@@ -20,7 +18,9 @@ from bot.cluster.operations.corosync_service.checks import LINT_ERROR
 from bot.cluster.operations.corosync_service.facts import Args, Facts
 from bot.cluster.operations.corosync_service.guards import before_start
 from bot.cluster.quorum import qdevice_votes
+from bot.cluster.quorum._fingerprints import Fingerprints
 from bot.cluster.quorum._qnetd_choice import rivals_with
+from bot.cluster.quorum._restore_offer import RESTORE, restore_command, with_restore_offer
 from bot.cluster.quorum._rival_check import advise_on_rivals
 from bot.cluster.quorum.quorumtool import QuorumView
 from bot.cluster.quorum.votes import (

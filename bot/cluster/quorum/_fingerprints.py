@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Mapping
+from collections.abc import Iterator, Mapping
 from dataclasses import dataclass
 from hashlib import sha256
 from typing import ClassVar, Self
@@ -12,8 +12,10 @@ from bot.cluster.host.identity import CONF
 from bot.cluster.host.leftovers import KEY
 from bot.cluster.quorum.qdevice import NSS_DB
 from bot.core._script_files import load_script
-from bot.core.action import CommandResult, ParseError
+from bot.core.action import CommandResult, Finding, ParseError, blocker
+from bot.core.i18n import Text
 from bot.core.masks import NO_SECRETS, Masks
+from bot.core.names import NodeName
 
 # Each node imports the QDevice's certificates into a database of its own, so the files differ between healthy nodes.
 # The nicknames are those of corosync-qdevice-net-certutil.
@@ -79,3 +81,18 @@ class Fingerprints:
             host_keys=tuple(re.findall(f"^ssh=({_HOST_KEY})$", output.stdout, re.MULTILINE)),
             known_hosts=dict(re.findall(rf"^known=(\S+) ({_HOST_KEY})$", output.stdout, re.MULTILINE)),
         )
+
+
+def check_shared_copy(node: NodeName, files: Fingerprints, reference: Fingerprints) -> Iterator[Finding]:
+    """Refuse if an /etc/pve was changed apart from the quorum. On a join, pmxcfs may prefer it to the cluster's."""
+    if files.cluster == reference.cluster and files.version >= reference.version and files.shared != reference.shared:
+        text = _DIVERGED.format(node=node, version=files.version, current=reference.version)
+        yield blocker(text, COMPARE_COPIES, "corosync show")
+
+
+_DIVERGED = Text(
+    "/etc/pve/corosync.conf was changed on {node} outside the quorum (version {version}; the cluster has {current}). "
+    "On a join, that /etc/pve could replace the cluster's",
+    code="corosync.restore-diverged",
+)
+COMPARE_COPIES = Text("Compare the copies: /pve-cluster corosync show")
