@@ -165,3 +165,10 @@ def test_outdated_node_without_its_qdevice_is_not_advised_to_force_quorum():
     drill = play(f"{recovered}; unplug pve01 pve03 qnetd; boot pve02; type expected")
     assert "corosync stop --node pve02" in drill.fresh
     assert "expected 1" not in drill.fresh
+
+
+def test_alert_withdraws_the_repair_of_a_node_that_was_powered_off():
+    restored = f"3 bmcs; wrong-authkey pve01; watch; type corosync restore --node pve01; {RUN}"
+    drill = play(f"{restored}; type poweroff --all; {RUN}; watch")
+    assert "corosync restore --node pve01" in drill.buttons
+    assert "corosync restore --node pve01" not in drill.fresh

@@ -124,7 +124,9 @@ def _restate_entry(line: IncidentEntry, current: HealthSnapshot, *, is_edited: b
         return replace(line, is_outdated=latest is not None)
     if latest is None:
         resolution = describe_resolution(issue, current) if _seems_over(issue, current) else None
-        return replace(line, resolution=resolution, is_outdated=_is_overtaken(issue, current))
+        if issue.command.startswith(("corosync ", "daemon ")):  # a repair needs a node that shows the fault now
+            issue = replace(issue, command="")
+        return replace(line, trouble=issue, resolution=resolution, is_outdated=_is_overtaken(issue, current))
     is_kept_by_node_power = issue.kind in SILENT_KINDS and (line.power or issue.subjects[0] in current.power)
     if not is_kept_by_node_power and (is_edited or issue.kind in OUTAGE_KINDS or issue.command != latest.command):
         # The code, level and subject stay, because they decide whether a later issue is worse.

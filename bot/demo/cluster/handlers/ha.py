@@ -182,7 +182,8 @@ def fence(state: ClusterState, clock: float) -> ClusterState:
     lost = tuple((name, dict(state.lost).get(name, clock)) for name in missing)
     state = state if lost == state.lost else replace(state, lost=lost)
     for name, since_s in lost:
-        is_due = clock >= since_s + delay_s and not state.pve_of(node).ha.disarm
+        is_frozen = state.has_power(name) and (name, Service.LRM) in state.stopped  # LRM.pm, shutdown_request
+        is_due = clock >= since_s + delay_s and not state.pve_of(node).ha.disarm and not is_frozen
         if is_due and (moves := _plan_moves_away(state, node, name, ("started", "stopped"))):
             homes = dict(state.pve_of(node).homes) | {int(sid.partition(":")[2]): to for sid, to in moves.items()}
             manager = state.pve_of(node).ha
