@@ -85,8 +85,8 @@ def predict_votes(args: Args, facts: Facts) -> tuple[Votes | None, Votes | None]
     return now, now
 
 
-def describe_undo(args: Args, facts: Facts) -> Text:
-    return _archive.describe_archive(args.node, facts) or UNDO
+def describe_undo(_args: Args, _facts: Facts) -> Text:
+    return _archive.describe_archive(_args.node, _facts) or UNDO
 
 
 def report(args: Args, before: Facts, after: Facts) -> Report:
