@@ -96,8 +96,20 @@ OF_BROKEN_NODES = {
     "power.vote-needed",
     "remove.cleanup-folder-in-use",
 }
+# The health checks look for these findings to choose the repair that they offer.
+_OF_REPAIR_OFFERS = {
+    "network.address-missing",
+    "network.bridge-without-port",
+    "network.crypto-mismatch",
+    "network.reload-refused",
+    "network.source-rejected",
+    "pmxcfs.sync-stuck",
+    "pmxcfs.unresponsive",
+    "replication.overwrites-on-return",
+}
 # Refusals of shared code that do not apply to one subcommand.
 NOT_APPLICABLE = {
+    "evacuate evacuate": _OF_REPAIR_OFFERS,
     # A reload writes no new file, and loading a newer one is its purpose.
     "corosync reload": {
         "conf.edit-contains-secret",
@@ -115,6 +127,7 @@ NOT_APPLICABLE = {
     "maintenance leave": {"evacuate.insufficient-memory", "placement.return-no-space", *_VOLUMES},
     # The same, and maintenance stops no Ceph daemon.
     "maintenance enter": {
+        *_OF_REPAIR_OFFERS,
         *_VOLUMES,
         "evacuate.cdrom-in-snapshot",
         "evacuate.guest-failed",
