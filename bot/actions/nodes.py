@@ -25,7 +25,7 @@ from bot.cluster.host.pressure import GuestIo, Pressure
 from bot.cluster.host.root_disk import RootDisk, RootInodes
 from bot.cluster.host.services import Daemons
 from bot.cluster.host.versions import Booted, CorosyncVersion, PveVersion
-from bot.cluster.parsing.results import worst_severity
+from bot.cluster.parsing.results import absent_hosts, worst_severity
 from bot.cluster.pve.guests import GuestCount, Guests
 from bot.cluster.pve.members import Members
 from bot.cluster.pve.node_metrics import NodeMetrics
@@ -129,14 +129,16 @@ def _load(node: NodeName, facts: Facts) -> Load:
 
 
 def report(args: Args, facts: Facts, _after: Facts) -> Report:
-    nodes = _node_names(args, facts)
+    absent = set() if args.node else _absent_hosts(facts)
+    nodes = [node for node in _node_names(args, facts) if node not in absent]
     answered = [node for node in nodes if node in facts.booted.by_node or node in facts.members.by_node]
     differences = _check_versions(facts)
     health = NodeHealth(
         facts.members, facts.daemons, facts.metrics, facts.disks, facts.pmxcfs, facts.clock, facts.inodes
     )
     outages = pmxcfs_outages(ClusterViews(facts.quorum, facts.members, NOT_QUERIED))
-    silent = [finding for finding in _failed_read_findings(facts) if finding.text.values["node"] not in outages]
+    explained = {*outages, *absent}
+    silent = [finding for finding in _failed_read_findings(facts) if finding.text.values["node"] not in explained]
     found = (
         *outages.values(),
         *health.findings(),
@@ -154,7 +156,7 @@ def report(args: Args, facts: Facts, _after: Facts) -> Report:
         findings=found,
         tables=(Table(COLUMNS, tuple(_row(node, facts) for node in nodes)),),
         next=tuple(verbatim(f"/pve-cluster {command}") for command in ("status", "links status", "certs status")),
-        data={"nodes": [_data(node, facts) for node in nodes]},
+        data={"nodes": [_data(node, facts) for node in _node_names(args, facts)]},
     )
     if args.node and not answered and (verdict := facts.views.verdict(args.node)).bmc and not verdict.is_running:
         finding = _with_verdict(replace(silent[0], level=Severity.BAD), facts)
@@ -165,6 +167,12 @@ def report(args: Args, facts: Facts, _after: Facts) -> Report:
     if args.node and answered:
         result = with_load(result, _load(args.node, facts))
     return lead_with_cause(result) if answered else result
+
+
+def _absent_hosts(facts: Facts) -> set[NodeName]:
+    """Return the hosts outside the cluster that show no sign of running, as is expected after `remove`."""
+    views = facts.views
+    return {node for node in absent_hosts(facts.booted, views.ids) if not views.verdict(node).is_on_but_silent}
 
 
 def _with_verdict(finding: Finding, facts: Facts) -> Finding:

@@ -6,6 +6,7 @@ from bot.demo.cluster.model.state import QNETD
 
 _POWER_OFF = re.compile(r"power(ed)? (it |them |pve0\d )?off", re.IGNORECASE)
 _POWER_ON = r"[Pp]ower (on {node}|{node} on) by hand|for {node}\\n→ Power it on by hand"
+_AWAITED = r"until [\w, ]*{node}[\w, ]* back online"
 _DISABLE_AT_CONSOLE = re.compile(r"recovered guests on (pve0\d).*?at the console there\. Jobs: ([\d, -]*\d)")
 _RECONNECT = re.compile(r"reconnect|check [^.]*(cable|switch|network|firewall)", re.IGNORECASE)
 _REPAIR = re.compile(r"is repaired|cluster network of pve0\d works")
@@ -49,6 +50,6 @@ def _find_power_step(site, advice):
         if not state.has_power(node) and re.search(_POWER_ON.format(node=node), advice):
             return [f"boot {node}"]
     off = [node for node in site.nodes if not state.has_power(node)]
-    if len(off) == 1 and not site.bmcs and "Bring the missing nodes back online" in advice:
+    if len(off) == 1 and not site.bmcs and re.search(_AWAITED.format(node=off[0]), advice):
         return [f"boot {off[0]}"]
     return []

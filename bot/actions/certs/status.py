@@ -13,7 +13,7 @@ from bot.cluster.certs.checks import acme_queries, check_certificates, format_da
 from bot.cluster.certs.facts import Certificate, Certificates
 from bot.cluster.health.headlines import lead_with_cause
 from bot.cluster.host._repair_advice import FIND_PMXCFS_REPAIR
-from bot.cluster.parsing.results import no_answer_finding, worst_severity
+from bot.cluster.parsing.results import absent_hosts, no_answer_finding, worst_severity
 from bot.cluster.pve.members import Members
 from bot.core.action import NOT_QUERIED, Finding, FollowupReads, Json, NoArgs, PerNode, Report, Severity, Table
 from bot.core.i18n import Text, verbatim
@@ -35,6 +35,8 @@ def followup_facts(_args: NoArgs, facts: Facts) -> FollowupReads:
 def report(_args: NoArgs, facts: Facts, _after: Facts) -> Report:
     by_node = facts.certificates.by_node
     unmounted = [node for node, state in facts.members.by_node.items() if not state.mounted]
+    listed = {node for members in facts.members.by_node.values() for node in members.nodes}
+    absent = absent_hosts(facts.certificates, listed)
     unread = {**facts.members.errors, **facts.certificates.errors}
     found = (
         *check_certificates(by_node, facts.acme, facts.members),
@@ -42,7 +44,7 @@ def report(_args: NoArgs, facts: Facts, _after: Facts) -> Report:
             Finding(Severity.WARNING, NOT_MOUNTED.format(node=node), CHECK_PMXCFS.format(node=node))
             for node in unmounted
         ),
-        *(no_answer_finding(node, reason) for node, reason in unread.items()),
+        *(no_answer_finding(node, reason) for node, reason in unread.items() if node not in absent),
     )
     is_only_unmounted = {finding.code for finding in found} == {NOT_MOUNTED.code}
     level = worst_severity((finding.level for finding in found), answered=bool(by_node))

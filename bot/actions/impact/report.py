@@ -43,7 +43,7 @@ def report_all(
     worst, level = outages[0], severity(outages[0])
     troubled = [outage for outage in outages if severity(outage) is not Severity.GOOD]
     if not worst.is_member and (worst.counts or worst.unstarted or worst.on_old_volumes):
-        headline = _headline(worst)
+        headline = _headline(worst, facts)
     else:
         headline = {Severity.GOOD: ALL_SURVIVED, Severity.UNKNOWN: ALL_UNKNOWN}.get(level, SOME_NOT_SURVIVED)
     return Report(
@@ -81,7 +81,7 @@ def report_node(
     level = severity(outage)
     return Report(
         Severity.NOTE if level is Severity.GOOD and not outage.is_member else level,
-        _headline(outage),
+        _headline(outage, facts),
         pairs=(
             (GUESTS, summarize(outage)),
             (QUORUM, _describe_quorum(outage, facts)),
@@ -106,7 +106,7 @@ def report_node(
     )
 
 
-def _headline(outage: Outage) -> Text:
+def _headline(outage: Outage, facts: ImpactFacts) -> Text:
     total, restarting = outage.counts.total() + len(outage.unstarted), outage.counts[Verdict.RESTARTS]
     if outage.unread:
         text = NODE_UNKNOWN
@@ -115,7 +115,7 @@ def _headline(outage: Outage) -> Text:
     elif not outage.is_member:
         text = IS_OUTSIDE
     elif outage.loses_quorum:
-        text = WOULD_LOSE_QUORUM
+        text = WOULD_LOSE_QUORUM if facts.views.best and facts.views.best.quorate else _ALREADY_LOST
     elif outage.stalled_guests:
         text = WOULD_STALL
     else:
@@ -160,9 +160,11 @@ def _describe_ha(facts: ImpactFacts, outage: Outage) -> Text:
 def _cluster_findings(outage: Outage, facts: ImpactFacts) -> Iterator[Finding]:
     node = outage.node
     if not (outage.is_member or outage.is_down):
-        yield Finding(Severity.BAD, MAY_STILL_RUN.format(node=node), DIAGNOSE, subject=Subject((node,)))
+        text = _RUNS_OUTSIDE if facts.responds(node) else MAY_STILL_RUN
+        yield Finding(Severity.BAD, text.format(node=node), DIAGNOSE, subject=Subject((node,)))
     if outage.fenced:
-        text = FENCES.format(nodes=abbreviate(outage.fenced), n=len(outage.fenced_guests))
+        text = FENCES if outage.fenced_guests else _FENCES_IDLE
+        text = text.format(nodes=abbreviate(outage.fenced), n=len(outage.fenced_guests))
         yield Finding(Severity.BAD, text, subject=Subject(outage.fenced, outage.fenced_guests))
     if failing := [loss.why for loss in outage.storages.values() if not loss.is_unknown]:
         stalled = outage.stalled_guests
@@ -184,7 +186,8 @@ def _common_findings(facts: ImpactFacts, backups: BackupFacts) -> Iterator[Findi
     views = facts.views
     if views.best:
         yield from () if views.best.quorate else check_margin(views, views.best)
-        yield from check_forced_quorum(views, views.best)
+        for finding in check_forced_quorum(views, views.best):
+            yield replace(finding, fix=_END_FORCED) if finding.level is Severity.WARNING else finding
     if problem := facts.master_problem:
         yield problem
     if why := facts.unread or next(iter(facts.placement.configs.errors.values()), None):
@@ -199,9 +202,10 @@ def _recovery_findings(outage: Outage) -> Iterator[Finding]:
     """Call a guest recovered only once it runs on its own data."""
     failed = [guest for guest in outage.unstarted if guest.state == ERROR]
     starting = [guest for guest in outage.unstarted if guest.state != ERROR]
+    pending, advice = (_HA_WAITING, None) if outage.loses_quorum else (_HA_STARTING, _SEE_TASKS)
     kinds = (
         (failed, Severity.BAD, HA_FAILED, SEE_HA),
-        (starting, Severity.WARNING, _HA_STARTING, _SEE_TASKS),
+        (starting, Severity.WARNING, pending, advice),
         ([guest for guest in outage.recovered if guest.is_recovered], Severity.GOOD, HA_MOVED, None),
         ([one for one in outage.recovered if not (one.is_running or one.is_down)], Severity.NOTE, _HA_STOPPED, None),
     )
@@ -327,6 +331,8 @@ def _surviving_data(impact: GuestImpact, now_s: int) -> Text:
         copies.append(BACKUP.format(storage=backup.storage, age=format_age(max(0, now_s - backup.at_s))))
     if copies:
         return join_texts(copies, "; ")
+    if impact.offline_targets:
+        return _TARGET_OFFLINE.format(nodes=abbreviate(impact.offline_targets, 2))
     if impact.verdict is Verdict.UNKNOWN and not impact.has_data:
         return UNKNOWN
     return SHARED if impact.has_data else NO_DATA
@@ -344,6 +350,7 @@ _WENT_DOWN_OLD_VOLUMES = Text("{node} went down, and HA moved guests onto old vo
 WENT_DOWN_EMPTY = Text("{node} went down. No guest is waiting for recovery")
 IS_OUTSIDE = Text("{node} has left the cluster with {guests} {guests:guest|guests}")
 WOULD_LOSE_QUORUM = Text("Losing {node} would cost the cluster its quorum")
+_ALREADY_LOST = Text("Quorum is already lost, so no guest of {node} could restart elsewhere")
 WOULD_STALL = Text("Losing {node} would also block the disks of {stalled} {stalled:guest|guests} on other nodes")
 WOULD_STOP = Text("Losing {node} would stop {guests} {guests:guest|guests}, of which HA would restart {restarting}")
 WOULD_STOP_NONE = Text("Losing {node} would stop no guests")
@@ -370,11 +377,16 @@ MAY_STILL_RUN = Text(
     "{node} is outside the cluster but not known to be down, so its guests may still be running. The verdicts apply if it is lost",
     code="impact.may-still-run",
 )
+_RUNS_OUTSIDE = Text(
+    "{node} is up but outside the cluster, so its guests may still be running. The verdicts apply if it is lost"
+).with_code(MAY_STILL_RUN.code)
 DIAGNOSE = Text("Find out why: /pve-cluster diagnose")
 FENCES = Text(
     "Without quorum, the HA watchdog also resets {nodes} within a minute, which stops {n} more {n:guest|guests}",
     code="impact.fences-others",
 )
+_FENCES_IDLE = Text("Without quorum, the HA watchdog also resets {nodes} within a minute").with_code(FENCES.code)
+_END_FORCED = Text("Do not reload corosync.conf, which can lose quorum. To bring the nodes back: /pve-cluster status")
 STORAGE_FAILS = Text("Without {node}, {why}", code="impact.storage-lost")
 STORAGE_STALLS = Text(
     "Without {node}, {why}. These guests on other nodes have disks there: {guests}", code="impact.guests-stalled"
@@ -391,6 +403,9 @@ LOG_UNREAD = Text("HA may have recovered further guests. Its log could not be re
 SEE_HA_STATE = Text("For their state: /pve-cluster ha status")
 HA_MOVED = Text("HA has recovered {guests}", code="impact.ha-recovered")
 _HA_STARTING = Text("HA has moved these guests, and is still trying to start them: {guests}", code="impact.ha-starting")
+_HA_WAITING = Text("HA has moved these guests, and cannot start them without quorum: {guests}").with_code(
+    _HA_STARTING.code
+)
 _HA_STOPPED = Text("HA has moved these guests and left them stopped: {guests}", code="impact.ha-moved")
 _SEE_TASKS = Text("If this takes over a minute, see why: /pve-cluster tasks {id}")
 _NO_DISKS_THERE = Text(
@@ -451,6 +466,7 @@ TEMPLATE = Text("template; {verdict}")
 SHARED = Text("current, on shared storage")
 REPLICA = Text("replica, {age}")
 BACKUP = Text("backup on {storage}, {age}")
+_TARGET_OFFLINE = Text("unknown: {nodes} offline")
 NO_DATA = Text("none found")
 _MAY_BE_MAJORITY = Text(
     "Quorum is forced here, and the silent side ({nodes}) could have a quorum of its own", code="impact.may-be-majority"

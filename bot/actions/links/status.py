@@ -9,7 +9,7 @@ from bot.cluster.health.headlines import lead_with_cause
 from bot.cluster.host.addresses import Addresses
 from bot.cluster.links.checks import check_links, no_answer_findings, problem_pairs
 from bot.cluster.links.state import LinkFacts, LinkPair, link_pairs, stopped_nodes
-from bot.cluster.parsing.results import worst_severity
+from bot.cluster.parsing.results import absent_hosts, worst_severity
 from bot.core.action import Cell, Finding, FollowupReads, Json, NoArgs, Report, Severity, Table
 from bot.core.i18n import Text, verbatim
 from bot.core.timeparse import format_timestamp
@@ -22,7 +22,8 @@ def report(_args: NoArgs, facts: LinkFacts, _after: LinkFacts) -> Report:
     if conf is None:
         return _report_unknown(facts)
     found = link_pairs(facts, conf)
-    wrong = check_links(found, conf, facts)
+    absent = {(node,) for node in absent_hosts(facts.stats, conf.nodes)}
+    wrong = tuple(finding for finding in check_links(found, conf, facts) if finding.subject.nodes not in absent)
     running = [node for node, stats in facts.stats.by_node.items() if stats.links is not None]
     if conf.transport != "knet" and running and not any(pair.ends for pair in found):
         headline = NOT_KNET.format(nodes=", ".join(running), transport=conf.transport)

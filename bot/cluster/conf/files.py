@@ -3,12 +3,14 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
+from contextlib import suppress
 from dataclasses import dataclass
 from typing import ClassVar, Self
 
 from bot.cluster.conf.diff import changed_keys
-from bot.cluster.conf.model import digest
+from bot.cluster.conf.model import CorosyncConf, digest
 from bot.cluster.conf.parser import ConfSyntaxError, parse
+from bot.cluster.parsing.results import absent_hosts
 from bot.core.action import CommandResult, Finding, ParseError, PerNode, Severity, Subject
 from bot.core.i18n import Text, verbatim
 from bot.core.names import NodeName
@@ -61,6 +63,15 @@ class ConfCopies:
     @property
     def answering(self) -> tuple[NodeName, ...]:
         return tuple(dict.fromkeys([*self.shared.by_node, *self.local.by_node]))
+
+    @property
+    def absent_hosts(self) -> set[NodeName]:
+        """The silent hosts that no copy in /etc/pve lists."""
+        listed: set[NodeName] = set()
+        for text in self.texts.values() if self.shared.errors else ():
+            with suppress(ParseError):
+                listed.update(CorosyncConf.from_text(text).nodes)
+        return absent_hosts(self.shared, listed)
 
 
 def config_version(text: str | None) -> int | None:

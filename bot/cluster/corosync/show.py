@@ -9,7 +9,7 @@ from bot.cluster.conf.files import ConfCopies, LocalConf, SharedConf, check_copi
 from bot.cluster.conf.model import digest
 from bot.cluster.conf.parser import mask_secret_key
 from bot.cluster.corosync.cmap import LoadedTotem, RunningConfig
-from bot.cluster.parsing.results import no_answer_finding
+from bot.cluster.parsing.results import exclude_nodes, no_answer_finding
 from bot.core.action import Cell, CodeBlock, Finding, Json, NoArgs, PerNode, Report, Severity, Subject, Table
 from bot.core.i18n import Text, verbatim
 from bot.core.names import NodeName
@@ -74,13 +74,15 @@ def _findings(copies: ConfCopies, facts: Facts) -> Iterator[Finding]:
     ):  # whether a reload can help depends on the log and the ring
         yield replace(found, fix=DIAGNOSE_FIX.format(**found.text.values))
     yield from _check_timeouts(facts)
+    absent = copies.absent_hosts
     for node, reason in {
         **facts.running.errors,
         **facts.loaded.errors,
         **facts.local.errors,
         **facts.shared.errors,
     }.items():
-        yield no_answer_finding(node, reason)
+        if node not in absent:
+            yield no_answer_finding(node, reason)
 
 
 def check_conf_loaded(loaded: PerNode[LoadedTotem], local: PerNode[LocalConf]) -> Iterator[Finding]:
@@ -113,7 +115,8 @@ def _timeouts_table(facts: Facts) -> Table:
 
 
 def _nodes_table(copies: ConfCopies, facts: Facts) -> Table:
-    rows = tuple(_row(node, facts) for node in dict.fromkeys([*copies.answering, *facts.shared.errors]))
+    unread = exclude_nodes(facts.shared, *copies.absent_hosts).errors
+    rows = tuple(_row(node, facts) for node in dict.fromkeys([*copies.answering, *unread]))
     return Table((NODE, SHARED, LOCAL, LOADED), rows, COPIES)
 
 

@@ -29,7 +29,7 @@ def _copy_by_hand(facts: Facts, node: NodeName) -> Repair | None:
     is_stopped_member = node in facts.views.ids and node in facts.conf.by_node and node not in facts.views.by_node
     if cause is None or not cause.is_from(_OUTDATED) or not is_stopped_member or _has_other_history(facts, node):
         return None
-    return Repair(_COPY.format(node=node, peer=facts.views.lowest_node), cause=cause.format(node=node))
+    return Repair(_COPY.format(node=node, first=node, peer=facts.views.lowest_node), cause=cause.format(node=node))
 
 
 def restore_certificates(facts: Facts, node: NodeName) -> Repair | None:
@@ -107,5 +107,5 @@ _KEY_DIFFERS = Text("The members cannot decrypt the packets of {node}, so its au
 _CERTIFICATES = Text("The QDevice certificates of {node} do not work")
 _COPY = Text(
     "Do not start corosync with that file. Copy /etc/corosync/corosync.conf from {peer} to {node}, then run "
-    "`/pve-cluster corosync start --node {node}`"
-)
+    "`/pve-cluster corosync start --node {first}`"
+).format(is_manual_repair=True)

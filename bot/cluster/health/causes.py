@@ -152,9 +152,9 @@ CONSEQUENCES = {
     "guest.runs-twice",
     "guest.io-error",
 }
-_EXTENDS_FIX = {*CONSEQUENCES, "qdevice.blocks-quorum"} - {"ha.commands-unprocessed"}
+_EXTENDS_FIX = {*CONSEQUENCES, "qdevice.blocks-quorum"} - {"ha.commands-unprocessed", "ha.armed-without-quorum"}
 # Reported per node, with a message and a fix that also read well for a list of nodes. Their value `only` is the
-# optional node argument of a suggested command.
+# optional node argument of a suggested command, and `first` is a required one, which stays a single node.
 _SHAREABLE = {
     "service.not-running",
     "pmxcfs.not-mounted",
@@ -202,12 +202,19 @@ def _join_repairs(groups: list[_Group]) -> list[_Group]:
     """Fold the findings that the same repair ends into the first of them."""
     owners: dict[object, _Group] = {}
     for group in groups:
-        command = group.cause.command
-        is_shared = command.startswith(_REPAIRS) or (command and group.cause.code in _WRONG_CONF)
-        owner = owners.setdefault(command if is_shared else group, group)
+        owner = owners.setdefault(_repair_key(group.cause) or group, group)
         if owner is not group:
             owner.symptoms += [group.cause, *group.symptoms]
     return [*owners.values()]
+
+
+def _repair_key(finding: Finding) -> str:
+    """Return what identifies the finding's repair, or "" if other findings cannot share it."""
+    if finding.code not in _WRONG_CONF:
+        return finding.command if finding.command.startswith(_REPAIRS) else ""
+    if finding.fix and finding.fix.values.get("is_manual_repair"):
+        return finding.fix.render("en")
+    return finding.command
 
 
 def _join_nodes(groups: list[_Group]) -> list[_Group]:
@@ -227,7 +234,7 @@ def _fault(finding: Finding) -> tuple[object, ...] | None:
     return (
         finding.code,
         finding.level,
-        *(_rebind(text, node="", only="", target="", at="", age="").render("en") for text in texts),
+        *(_rebind(text, node="", only="", first="", target="", at="", age="").render("en") for text in texts),
     )
 
 

@@ -211,9 +211,11 @@ def _advise(reading: PowerReading, *, is_clustered: bool, is_quorate: bool) -> t
         return join_texts((_RETURN.format(node=node), _IMPACT.format(node=node)), ". "), f"return {node}"
     if is_off and reading.may_harm:
         return join_texts((_CHECK_BOOT.format(node=node), _IMPACT.format(node=node)), ". "), f"power status {node}"
-    parts = [_POWER_ON] if is_off else [_LOOK, _CYCLE_OR_FENCE if is_quorate else _CYCLE]
+    parts = [_POWER_ON if is_off else _LOOK]
     if is_clustered:
-        parts.append(_IMPACT)
+        parts.append(_SEE_RECOVERY if is_quorate and not is_off else _IMPACT)
+    elif not is_off:
+        parts.append(_SEE_RESTART)
     return join_texts((part.format(node=node) for part in parts), ". "), f"power on {node}" if is_off else ""
 
 
@@ -285,8 +287,8 @@ _CHECK_BOOT = Text(
 )
 _LOOK = Text("Check the console and network of {node}: it may be starting, frozen, or cut off and still running guests")
 _IMPACT = Text("For its guests: /pve-cluster impact {node}")
-_CYCLE = Text("If it is frozen, use `power cycle`")
-_CYCLE_OR_FENCE = Text("If it is frozen, use `power cycle` or `recover --fence`")
+_SEE_RESTART = Text("To see whether it can be restarted: /pve-cluster power status {node}")
+_SEE_RECOVERY = Text("To restart it or recover its guests: /pve-cluster impact {node}")
 _BRIEF_FAULTS = Text("Faults: {faults}")
 _BRIEF_EVENT = Text("Log, {age}: “{message}”")
 _RETURN = Text("To power it on and put it back in service: /pve-cluster return {node}")

@@ -16,6 +16,7 @@ from bot.cluster.health.facts import Facts
 from bot.cluster.quorum import qdevice_checks, qdevice_votes, views
 from bot.cluster.quorum.checks import (
     FIND_OUT,
+    advise_rejoin,
     check_margin,
     check_offline_nodes,
     check_qdevice_vote,
@@ -64,7 +65,10 @@ def explain_lost_quorum(facts: Facts, best: QuorumView) -> Iterator[Finding]:
     fix, ask = _suggest_fix(facts, best)
     yield with_evidence(Finding(Severity.BAD, text, fix, command=ask), partition_evidence(facts.views))
     yield from check_wait_for_all(best)
-    yield from qdevice_votes.blocking_findings(facts.views, facts.daemon)
+    is_decided_by_power = bool(ask and advise_from_power(facts.views, facts.daemon))
+    for finding in qdevice_votes.blocking_findings(facts.views, facts.daemon):
+        # Its own advice to force quorum leaves open whether the missing nodes are off.
+        yield replace(finding, fix=None) if is_decided_by_power and finding.command else finding
     yield from (replace(finding, blocks=False) for finding in qdevice_votes.vote_denied(facts.views, facts.daemon))
     armed = sorted(watchdog.armed_nodes(facts.ha, facts.lrm, facts.clocks))
     if armed:
@@ -76,7 +80,7 @@ def _suggest_fix(facts: Facts, best: QuorumView) -> tuple[Text, str]:
     missing = facts.views.missing()
     alive = [node for node in missing if facts.views.verdict(node).is_running]
     if alive:
-        return REPAIR.format(nodes=", ".join(alive)), ""
+        return advise_rejoin(facts.views) or REPAIR.format(nodes=", ".join(alive)), ""
     if advice := advise_from_power(facts.views, facts.daemon):
         return advice
     wanted = suggest_expected(facts.views.with_configured_qdevice(best))

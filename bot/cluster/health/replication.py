@@ -56,16 +56,17 @@ def check(facts: Facts) -> Iterator[Finding]:
     # Failures come first, because the health watch keeps one finding per source and target.
     for (source, target, _), lags in sorted(groups.items(), key=lambda group: not group[0][2]):
         finding = _finding(source, target, sorted(lags, key=lambda lag: lag.state.last_sync_s))
+        is_target_down = _is_down(facts, target) and all(map(_is_interrupted, lags))
         has_restarted = any(facts.started_within(node, CATCH_UP_S) for node in (source, target))
         if unsynced := [lag.job.id for lag in lags if not lag.state.last_sync_s]:  # as after a recovery from `target`
-            is_writable = any(members.quorate for members in facts.members.by_node.values())
-            advice = _MAY_OVERWRITE if is_writable else _MAY_OVERWRITE_WITHOUT_QUORUM
-            fix = advice.format(source=source, target=target, job=",".join(unsynced))
-            finding = replace(finding, fix=fix)
+            finding = _warn_of_overwrite(finding, facts, unsynced)
         elif has_restarted and finding.level is Severity.WARNING and all(map(_may_catch_up, lags)):
             is_unexplained = any(lag.state.error.strip().endswith("exit code 255") for lag in lags)
             finding = replace(finding, level=Severity.NOTE, fix=_MAY_CATCH_UP if is_unexplained else CATCHING_UP)
-        if finding.level is not Severity.NOTE and (remedies := _remedies(source, target, lags)):
+        elif is_target_down:
+            finding = replace(finding, fix=None)  # a retry cannot succeed
+        remedies = [_TARGET_DOWN.format(target=target)] if is_target_down else _remedies(source, target, lags)
+        if finding.level is not Severity.NOTE and remedies:
             finding = replace(finding, fix=join_texts(filter(None, (*remedies, finding.fix)), ". "))
         if diverged := [lag.job.id for lag in lags if _NO_BASE in lag.state.error]:
             fix = _CHECK_OLD_VOLUMES.format(jobs=abbreviate(diverged), n=len(diverged), target=target)
@@ -73,6 +74,29 @@ def check(facts: Facts) -> Iterator[Finding]:
             finding = replace(finding, fix=fix if is_all else join_texts(filter(None, (fix, finding.fix)), ". "))
         yield finding
     yield from _check_unseen_recovery(facts)
+
+
+def _is_down(facts: Facts, node: NodeName) -> bool:
+    members = facts.from_member(facts.members)
+    entry = members.nodes.get(node) if members else None
+    return entry is not None and not entry.online and node not in facts.members.by_node
+
+
+def _is_interrupted(lag: _Lag) -> bool:
+    return bool(_INTERRUPTED.search(lag.state.error.strip()))
+
+
+def _warn_of_overwrite(finding: Finding, facts: Facts, jobs: list[str]) -> Finding:
+    """Advise on jobs that have not synced yet. A recovery that is not on record may still have happened."""
+    source, target = finding.subject.nodes
+    is_writable = any(members.quorate for members in facts.members.by_node.values())
+    reversed_jobs = {job for disk in facts.views.measures.disks_on(target) for job in disk.jobs}
+    if reversed_jobs.issuperset(jobs):
+        finding = replace(finding, text=finding.text.format(last=_BEFORE_RECOVERY))
+        advice = _OVERWRITES if is_writable else _OVERWRITES_WITHOUT_QUORUM
+    else:
+        advice = _MAY_OVERWRITE if is_writable else _MAY_OVERWRITE_WITHOUT_QUORUM
+    return replace(finding, fix=advice.format(source=source, target=target, job=",".join(jobs)))
 
 
 def _check_unseen_recovery(facts: Facts) -> Iterator[Finding]:
@@ -126,7 +150,7 @@ def _remedies(source: NodeName, target: NodeName, lags: list[_Lag]) -> list[Text
 def _may_catch_up(lag: _Lag) -> bool:
     """Return whether a restart explains the trouble. An error that is not known to pass counts as permanent."""
     failures = lag.state.fail_count
-    return not failures or (failures == 1 and bool(_INTERRUPTED.search(lag.state.error.strip())))
+    return not failures or (failures == 1 and _is_interrupted(lag))
 
 
 def _lagging_jobs(facts: Facts) -> Iterator[tuple[NodeName, _Lag]]:
@@ -210,6 +234,15 @@ _CHECK_OLD_VOLUMES = Text(
     "may hold newer data or an earlier guest's, so copy off what you need before you remove them or re-create a job"
 )
 READ_LOG = Text("Read the job's log under {source} → Replication. To retry, on {source}: pvesr schedule-now {job}")
+_TARGET_DOWN = Text("{target} is offline. Replication resumes once it is back")
+_OVERWRITES = Text(
+    "The first sync overwrites the newer data that the recovery left on {target}. To keep that data: /pve-cluster "
+    "replication disable {job}"
+)
+_OVERWRITES_WITHOUT_QUORUM = Text(
+    "The first sync overwrites the newer data that the recovery left on {target}. To keep that data, restore "
+    "quorum without {target}, then run `replication disable {job}`"
+)
 _MAY_OVERWRITE = Text(
     "Read the job's log under {source} → Replication. If the guest was recovered from {target}, the job's first success "
     "overwrites the newer data there. To keep that data: /pve-cluster replication disable {job}"
@@ -231,6 +264,7 @@ CHECK_SCHEDULER = Text("On {source}: pvesr status; systemctl status pvescheduler
 CATCHING_UP = Text("This is normal after a node restarts: replication should catch up within minutes")
 _MAY_CATCH_UP = Text("A node has just restarted, which can cause this. If the next run fails too, read the job's log")
 NEVER = Text("never")
+_BEFORE_RECOVERY = Text("before recovery")
 
 CHECK = declare(
     "replication",

@@ -1,16 +1,18 @@
-"""An outage in one line, for the list of nodes and for the alert. It has counts only, and names no guest."""
+"""An outage in one line, for the list of nodes and for the alert."""
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 
 from bot.cluster.ha.status import ERROR
 from bot.cluster.impact.outage import Outage
 from bot.cluster.impact.verdicts import GuestImpact, Verdict
+from bot.cluster.packages.summaries import abbreviate
 from bot.core.action import Severity
 from bot.core.i18n import Text, join_texts
 
 _LEVELS = (Severity.BAD, Severity.WARNING, Severity.UNKNOWN, Severity.GOOD)
+_MAX_NAMES = 2  # an alert's headline has to fit a phone's notification
 
 
 def severity(outage: Outage) -> Severity:
@@ -80,6 +82,8 @@ def _guest_effects(outage: Outage) -> list[Text]:
 def _count_text(impact: GuestImpact) -> Text:
     if impact.surviving:
         return _SOME_DISKS_LOST
+    if impact.offline_targets:
+        return _TARGET_OFFLINE
     return _AFTER_QUORUM if impact.waits_for_quorum else COUNTS[impact.verdict]
 
 
@@ -104,7 +108,7 @@ def _recoveries(outage: Outage) -> Iterator[Text]:
     if failed := sum(guest.state == ERROR for guest in outage.recovered):
         yield NOT_RESTARTED.format(n=failed)
     if pending := len(outage.unstarted) - failed:
-        yield _STILL_STARTING.format(n=pending)
+        yield (_AFTER_QUORUM if outage.loses_quorum else _STILL_STARTING).format(n=pending)
 
 
 def summarize_failure(outage: Outage, *, offers_recover: bool, needs_fence: bool = False) -> Text:
@@ -114,6 +118,7 @@ def summarize_failure(outage: Outage, *, offers_recover: bool, needs_fence: bool
     by_command = sum(impact.is_recoverable for impact in down) if offers_recover else 0
     partial, waiting = sum(bool(impact.surviving) for impact in down), sum(one.waits_for_quorum for one in down)
     no_disks = sum(not impact.has_data and not impact.is_unchecked for impact in down) - partial
+    stranded = [impact for impact in down if impact.offline_targets]
     command = outage.recover_command(fence=needs_fence)
     counts = (
         (COUNTS[Verdict.RESTARTS], by_ha),
@@ -123,10 +128,11 @@ def summarize_failure(outage: Outage, *, offers_recover: bool, needs_fence: bool
         (COUNTS[Verdict.MANUAL], outage.counts[Verdict.MANUAL] - by_command - waiting),
         (_SOME_DISKS_LOST, partial),
         (NO_DISKS, no_disks),
-        (COUNTS[Verdict.UNKNOWN], sum(impact.is_unchecked for impact in down)),
+        (_describe_stranded(stranded), len(stranded)),
+        (COUNTS[Verdict.UNKNOWN], sum(impact.is_unchecked for impact in down) - len(stranded)),
     )
     parts = join_texts([text.format(n=count) for text, count in counts if count], ", ")
-    guests = GUESTS_DOWN.format(node=outage.node, n=len(down), parts=parts) if down else NONE_DOWN
+    guests = _describe_down(down).format(parts=parts) if down else NONE_DOWN
     guests = _DOWN if (outage.unstarted or outage.on_old_volumes) and not down else guests
     # The alert has a line that names the guests that HA has restarted.
     setbacks = (text for text in _recoveries(outage) if not text.is_from(RESTARTED))
@@ -134,10 +140,21 @@ def summarize_failure(outage: Outage, *, offers_recover: bool, needs_fence: bool
     return join_texts([guests.format(node=outage.node), *further], "; ")
 
 
+def _describe_down(down: Sequence[GuestImpact]) -> Text:
+    if len(down) > _MAX_NAMES:
+        return GUESTS_DOWN.format(n=len(down))
+    return _NAMED_GUESTS_DOWN.format(n=len(down), guests=", ".join(impact.guest.label for impact in down))
+
+
+def _describe_stranded(stranded: Sequence[GuestImpact]) -> Text:
+    targets = sorted({node for impact in stranded for node in impact.offline_targets})
+    return _REPLICATED_TO_OFFLINE.format(nodes=abbreviate(targets), targets=len(targets))
+
+
 COUNTS = {
     Verdict.NO_COPY: Text("{n} with no known copy"),
     Verdict.BACKUP_ONLY: Text("{n} with only a backup"),
-    Verdict.UNKNOWN: Text("{n} {n:is|are} unknown"),
+    Verdict.UNKNOWN: Text("{n} could not be checked"),
     Verdict.MAY_FAIL: Text("{n} may fail to restart"),
     Verdict.MANUAL: Text("{n} {n:needs|need} manual recovery"),
     Verdict.RESTARTS: Text("{n} {n:restarts by itself|restart by themselves}"),
@@ -146,6 +163,9 @@ NEED_RECOVER = Text("{n} {n:needs|need} manual recovery with /pve-cluster recove
 _NEED_COMMAND = Text("{n} {n:needs|need} manual recovery with /pve-cluster {command}")
 NO_DISKS = Text("{n} {n:has|have} no disks elsewhere")
 GUESTS_DOWN = Text("{node} is down with {n} {n:guest|guests}: {parts}")
+_NAMED_GUESTS_DOWN = Text("{node} is down with {n} {n:guest|guests} ({guests}): {parts}")
+_REPLICATED_TO_OFFLINE = Text("{n} {n:is|are} replicated to {nodes}, which {targets:is|are} offline too")
+_TARGET_OFFLINE = Text("{n} with an offline replication target")
 NONE_DOWN = Text("{node} is down, with no guest waiting for recovery")
 RESTARTED = Text("HA has restarted {n} {n:guest|guests}")
 NOT_RESTARTED = Text("HA failed to start {n} {n:guest|guests}")

@@ -60,6 +60,7 @@ class GuestImpact:
         is_partly_recoverable: Whether `recover` has a target for it without the lost disks.
         waits_for_quorum: Whether HA restarts it once the other nodes have quorum.
         old_volumes: HA's candidates that have, or may have, old volumes with the names of its disks.
+        offline_targets: Its offline replication targets, if no replica is known elsewhere.
     """
 
     guest: Guest
@@ -80,6 +81,7 @@ class GuestImpact:
     is_partly_recoverable: bool = False
     waits_for_quorum: bool = False
     old_volumes: tuple[OldVolumes, ...] = ()
+    offline_targets: tuple[NodeName, ...] = field(default=(), kw_only=True)
 
     @property
     def rank(self) -> tuple[bool, bool, int, int]:
@@ -149,7 +151,7 @@ class GuestAssessor:
             old_volumes=forecast_old_volumes(self.finder.facts, guest, recovery.candidates) if recovery else (),
         )
         if options.is_unknown:
-            return impact
+            return impact if options.has_data else replace(impact, offline_targets=self._offline_targets(guest))
         if not options.has_data:
             is_movable = bool(options.partial) and not self._is_ha(guest)
             impact = replace(impact, lost=options.lost, surviving=options.surviving, is_partly_recoverable=is_movable)
@@ -162,6 +164,11 @@ class GuestAssessor:
             if later.ha is HaOutcome.STARTED:
                 return replace(later, verdict=Verdict.MANUAL, ha=impact.ha, waits_for_quorum=True)
         return impact
+
+    def _offline_targets(self, guest: Guest) -> tuple[NodeName, ...]:
+        facts = self.finder.facts
+        targets = facts.replicas.get(guest.id, {})
+        return tuple(node for node in targets if node != self.finder.lost and node not in facts.online)
 
     def _is_ha(self, guest: Guest) -> bool:
         return guest.is_ha or guest.sid in self.finder.facts.scheduler.status.services

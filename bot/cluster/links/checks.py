@@ -234,7 +234,9 @@ def _check_down_links(found: tuple[LinkPair, ...], outages: tuple[Outage, ...]) 
         elif pair.connected is False and pair not in reported:
             is_carried = (pair.a, pair.b) in carried
             text = _format_pair(pair, DOWN if is_carried else CUT_OFF)
-            yield Finding(Severity.WARNING if is_carried else Severity.BAD, text, DOWN_FIX, subject=pair.subject)
+            are_both_up = is_carried or len(pair.ends) > 1
+            fix = _CHECK_PATH if are_both_up else DOWN_FIX
+            yield Finding(Severity.WARNING if is_carried else Severity.BAD, text, fix, subject=pair.subject)
 
 
 def _check_nodes(facts: LinkFacts, lost: tuple[NodeName, ...]) -> Iterator[Finding]:
@@ -327,6 +329,7 @@ CUT_OFF = Text(
 DOWN_FIX = Text(
     "Check cable, switch and firewall (UDP 5405 + link number), and whether the node is on; testing a UDP port with nc proves nothing"
 )
+_CHECK_PATH = Text("Both nodes are up. Check cable, switch and firewall (UDP 5405 + link number) between them")
 NODE_UNREACHABLE = Text("No link reaches {node}, and it does not respond: {why}", code="link.node-unreachable")
 ISOLATED = Text("No link connects {node} to any other node", code="link.node-isolated")
 LOST_FIX = Text(

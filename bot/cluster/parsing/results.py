@@ -9,6 +9,7 @@ from typing import TypeVar
 from bot.core.action import Finding, PerNode, Severity, Subject
 from bot.core.i18n import Text
 from bot.core.names import NodeName
+from bot.core.silence import is_silence
 
 T = TypeVar("T")
 
@@ -31,6 +32,11 @@ def _filter_nodes(each: PerNode[T], keep: Callable[[NodeName], bool]) -> PerNode
 
 def no_answer_finding(node: NodeName, why: Text) -> Finding:
     return Finding(Severity.WARNING, NO_ANSWER.format(node=node, why=why), subject=Subject((node,)))
+
+
+def absent_hosts(read: PerNode[T], members: Collection[NodeName]) -> set[NodeName]:
+    """Return the silent hosts outside the cluster, such as a removed node. There are none if `members` is empty."""
+    return {node for node, why in read.errors.items() if members and node not in members and is_silence(why)}
 
 
 def worst_severity(levels: Iterable[Severity], *, answered: bool = True) -> Severity:

@@ -22,12 +22,23 @@ def check_margin(views: ClusterViews, view: QuorumView) -> list[Finding]:
             )
         ]
     if not view.quorate:
-        return [Finding(Severity.BAD, BLOCKED, SEE_EXPECTED)]
+        return [Finding(Severity.BAD, BLOCKED, advise_rejoin(views) or SEE_EXPECTED)]
     return (
         [Finding(Severity.WARNING, NO_MARGIN, _margin_fix(views))]
         if failure_tolerance(view) == 0 and view.expected > 1
         else []
     )
+
+
+def advise_rejoin(views: ClusterViews) -> Text | None:
+    """Return the step toward quorum if the cluster is split, or if corosync is stopped on every missing node."""
+    missing = views.missing()
+    if apart := [node for node in missing if node in views.by_node]:
+        members = [node for node in views.ids if node not in missing]
+        return _RECONNECT.format(nodes=", ".join(apart), members=", ".join(members))
+    if missing and all(node in views.quorum.by_node for node in missing):
+        return _REJOIN.format(nodes=", ".join(missing), n=len(missing), first=missing[0])
+    return None
 
 
 def check_wait_for_all(view: QuorumView) -> list[Finding]:
@@ -38,7 +49,9 @@ def check_wait_for_all(view: QuorumView) -> list[Finding]:
 
 def _margin_fix(views: ClusterViews) -> Text:
     """Suggest how to gain a margin. If all nodes are online, only an extra vote helps."""
-    if views.missing() or views.file is None:
+    if missing := views.missing():
+        return _STOP_NONE_UNTIL.format(nodes=", ".join(missing), n=len(missing))
+    if views.file is None:
         return BRING_BACK
     return ONE_MORE_VOTE if views.file.device is None and len(views.ids) % 2 == 0 else STOP_NO_NODE
 
@@ -49,7 +62,7 @@ def check_forced_quorum(views: ClusterViews, view: QuorumView) -> list[Finding]:
         return []
     if holds_majority(view, views.file):
         text = _LOWERED.format(needed=view.needed, configured=configured_votes(views.file))
-        return [Finding(Severity.NOTE, text, BRING_BACK)]
+        return [Finding(Severity.NOTE, text, _margin_fix(views))]
     text = FORCED.format(
         expected=view.expected, configured=configured_votes(views.file), nodes=", ".join(views.missing())
     )
@@ -105,15 +118,24 @@ def describe_sides(views: ClusterViews) -> dict[str, str]:
     return {"heard": ", ".join(views.known_nodes), "unheard": ", ".join(views.unknown_nodes)}
 
 
-BLOCKED = Text("/etc/pve is read-only, so guests cannot be started or changed", code="quorum.blocked")
+BLOCKED = Text("Quorum is lost: /etc/pve is read-only, so guests cannot be started or changed", code="quorum.blocked")
 BLOCKED_ON_REACHABLE = Text(
     "Without quorum on {heard}, /etc/pve is read-only there, so guests cannot be started or changed",
     code="quorum.blocked-on-reachable-nodes",
 )
 FIND_OUT = Text("First check {unheard} at the console: unreachable nodes may still be quorate and running guests")
 SEE_EXPECTED = Text("Bring missing nodes back first. For vote counts: /pve-cluster expected")
+_RECONNECT = Text(
+    "Both sides are running, so do not force quorum. Reconnect {nodes} to {members}; failing that, power one side "
+    "off. See the links: /pve-cluster links status"
+)
+_REJOIN = Text(
+    "{nodes} {n:is|are} up with corosync stopped, so do not force quorum. To see how {first} can rejoin: "
+    "/pve-cluster diagnose corosync {first}"
+)
 NO_MARGIN = Text("One more failure would lose quorum", code="quorum.no-margin")
 BRING_BACK = Text("Do not stop any node. Bring the missing nodes back online")
+_STOP_NONE_UNTIL = Text("Do not stop any node until {nodes} {n:is|are} back online")
 STOP_NO_NODE = Text("Do not stop any node")
 FORCED = Text(
     "Quorum is forced: corosync expects {expected} of the {configured} configured votes. If cut off, {nodes} could "

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from bot.cluster.node_verdict import NodeState, NodeVerdict
 from bot.cluster.quorum import qdevice_votes
-from bot.cluster.quorum._outdated import check_current
+from bot.cluster.quorum._outdated import check_current, find_own_recovery
 from bot.cluster.quorum.qdevice import QdeviceDaemon
 from bot.cluster.quorum.quorumtool import QuorumView
 from bot.cluster.quorum.views import ClusterViews
@@ -49,7 +49,10 @@ def _advise_forcing(
 
     force = f"expected {view.total}"
     if not powered:
-        return _ALL_OFF.format(command=force), force
+        # A node whose guests were recovered must not be the one that completes the quorum.
+        is_any_outdated = any(find_own_recovery(node, views) for node in views.missing())
+        advice = _OFF_AND_OUTDATED if is_any_outdated else _ALL_OFF
+        return advice.format(nodes=", ".join(views.missing()), n=len(verdicts), command=force), force
     # --fence needs the BMC of every missing node.
     command = f"power off {powered[0]}" if is_any_unknown else f"{force} --fence"
     if views.possible_majority:
@@ -59,7 +62,8 @@ def _advise_forcing(
     return advice.format(nodes=", ".join(powered), command=command), command
 
 
-_ALL_OFF = Text("All missing nodes are off. Power them on, or continue without them: /pve-cluster {command}")
+_ALL_OFF = Text("{nodes} {n:is|are} off. Power {n:it|them} on, or continue without {n:it|them}: /pve-cluster {command}")
+_OFF_AND_OUTDATED = Text("{nodes} {n:is|are} off. To restore quorum without {n:it|them}: /pve-cluster {command}")
 _FENCE = Text("To cut the power of {nodes} and restore quorum: /pve-cluster {command}")
 _POWER_OFF = Text("Reconnect or power off {nodes} before you force quorum: /pve-cluster {command}")
 _MAY_BE_MAJORITY = Text(

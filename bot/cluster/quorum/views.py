@@ -356,7 +356,7 @@ def _unreachable_finding(views: ClusterViews, node: NodeName, reason: Text) -> F
     return Finding(
         Severity.NOTE if _is_idle_spare(views, node) else Severity.WARNING,
         text.format(node=node, why=reason),
-        REPORTED_BY_PEERS if known_from_peers else None,
+        REPORTED_BY_PEERS if known_from_peers and not _is_idle_spare(views, node) else None,
         subject=Subject((node,)),
     )
 

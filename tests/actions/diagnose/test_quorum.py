@@ -42,7 +42,7 @@ def test_reachable_missing_nodes_get_repair_advice_not_forced_quorum() -> None:
     two: Fault = lambda now: STOPPED(now.with_service("pve02", Service.COROSYNC, runs=False))  # noqa: E731 - a value
     found = first_finding(run_diagnosis("diagnose quorum", two))
     assert "No quorum on pve01" in en(found.text)
-    assert "Still reachable: pve02, pve03. Restore corosync" in en(found.fix)
+    assert "pve02, pve03 are up with corosync stopped, so do not force quorum" in en(found.fix)
     assert found.command == ""
 
 
@@ -86,8 +86,8 @@ def diagnose_partition(line: str, *changes: Fault) -> Report:
 def test_two_inquorate_partitions_keep_one_without_forcing_quorum(line: str) -> None:
     report = diagnose_partition(line)
     assert "No quorum on pve01, pve02: 1 of 2 votes, 2 needed" in en(first_finding(report).text)
-    assert "Still reachable: pve02. Restore corosync" in en(first_finding(report).fix)
-    assert "power one off" in en(first_finding(report).fix)
+    assert "do not force quorum. Reconnect pve02 to pve01" in en(first_finding(report).fix)
+    assert "power one side off" in en(first_finding(report).fix)
     assert SPLIT_BRAIN.code not in [one.code for one in report.findings]
 
 

@@ -8,7 +8,7 @@ from dataclasses import dataclass
 from bot.cluster.conf.files import ConfCopies, LocalConf, SharedConf, check_copies, config_version
 from bot.cluster.conf.lint.engine import lint
 from bot.cluster.conf.lint.issue import LintIssue
-from bot.cluster.parsing.results import no_answer_finding, worst_severity
+from bot.cluster.parsing.results import exclude_nodes, no_answer_finding, worst_severity
 from bot.core.action import Finding, Json, NoArgs, PerNode, Report, Severity, Table
 from bot.core.i18n import Text, verbatim
 
@@ -22,7 +22,8 @@ class LintFacts:
 def report(_args: NoArgs, facts: LintFacts, _after: LintFacts) -> Report:
     copies = ConfCopies(facts.shared, facts.local)
     by_digest = {name: _lint_copy(copies, name, text) for name, text in copies.texts.items()}
-    found = (*check_copies(copies), *(no_answer_finding(node, reason) for node, reason in facts.shared.errors.items()))
+    unread = exclude_nodes(facts.shared, *copies.absent_hosts).errors
+    found = (*check_copies(copies), *(no_answer_finding(node, reason) for node, reason in unread.items()))
     issues = tuple(issue for each in by_digest.values() for issue in each)
     return Report(
         level=_level(copies, issues, found),
