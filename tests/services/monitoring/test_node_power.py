@@ -72,7 +72,7 @@ def test_report_leads_with_the_power_state(line, state, name, headline, command)
     first = report.findings[0]
     assert (report.level, first.code, first.command) == (Severity.BAD, "node.offline", command)
     assert report.data["power"]["pve02"]["state"] == name
-    assert ("`power cycle` or `recover --fence`" in advice(report)) is (name in {"on", "changing"})
+    assert ("To restart it or recover its guests" in advice(report)) is (name in {"on", "changing"})
 
 
 def test_faults_and_events_have_their_ages_and_slack_stays_short():
