@@ -6,7 +6,7 @@ from bot.demo.cluster.model.state import QNETD
 
 _POWER_OFF = re.compile(r"power(ed)? (it |them |pve0\d )?off", re.IGNORECASE)
 _POWER_ON = r"[Pp]ower (on {node}|{node} on) by hand|for {node}\\n→ Power it on by hand"
-_AWAITED = r"until [\w, ]*{node}[\w, ]* back online"
+_AWAITED = r"Do not stop any node until [\w, ]*{node}[\w, ]* rejoined"
 _DISABLE_AT_CONSOLE = re.compile(r"recovered guests on (pve0\d).*?at the console there\. Jobs: ([\d, -]*\d)")
 _RECONNECT = re.compile(r"reconnect|check [^.]*(cable|switch|network|firewall)", re.IGNORECASE)
 _REPAIR = re.compile(r"is repaired|cluster network of pve0\d works")

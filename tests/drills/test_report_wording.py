@@ -25,7 +25,7 @@ def test_frozen_node_has_one_command():
     assert "pve02 is down with 1 guest (200 guest200): 1 needs manual recovery" in drill.shown
     assert advice(drill, "status")[0].endswith(
         "running guests. To restart it or recover its guests: /pve-cluster impact pve02. "
-        "Do not stop any node until pve02 is back online"
+        "Do not stop any node until pve02 has rejoined"
     )
 
 

@@ -214,7 +214,7 @@ _HANG_FIRST = Text("{node} cannot safely rejoin while /etc/pve does not answer o
 _CAUSE = Text("Cause: {meaning}")
 _NAME_UNRESOLVED = Text("Its host name does not resolve to a non-loopback address")
 _INSPECT = Text("On {node}: systemctl status pve-cluster")
-_SEE_LOG = Text("Log on {node}: journalctl -u {unit}")
+_SEE_LOG = Text("For the cause, on {node}: journalctl -u {unit}")
 _NEEDS_RRDCACHED = Text("rrdcached is not running there, and pmxcfs can block on its socket")
 _RESTART = Text(
     "Run /pve-cluster daemon restart pve-cluster --node {node} (in a shell: systemctl restart pve-cluster). For the "

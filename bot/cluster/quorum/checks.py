@@ -135,7 +135,7 @@ _REJOIN = Text(
 )
 NO_MARGIN = Text("One more failure would lose quorum", code="quorum.no-margin")
 BRING_BACK = Text("Do not stop any node. Bring the missing nodes back online")
-_STOP_NONE_UNTIL = Text("Do not stop any node until {nodes} {n:is|are} back online")
+_STOP_NONE_UNTIL = Text("Do not stop any node until {nodes} {n:has|have} rejoined")
 STOP_NO_NODE = Text("Do not stop any node")
 FORCED = Text(
     "Quorum is forced: corosync expects {expected} of the {configured} configured votes. If cut off, {nodes} could "

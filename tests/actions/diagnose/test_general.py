@@ -133,4 +133,4 @@ def is_margin(found: Finding) -> bool:
 
 def test_healthy_two_node_cluster_needs_a_vote_not_a_repair() -> None:
     assert "/pve-cluster help qdevice" in margin_advice("pve01", "pve02")
-    assert "until pve03 is back online" in margin_advice("pve01", "pve02", "pve03", off=("pve03",))
+    assert "until pve03 has rejoined" in margin_advice("pve01", "pve02", "pve03", off=("pve03",))
