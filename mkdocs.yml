@@ -60,7 +60,6 @@ nav:
       - commands/rollouts.md
       - commands/poweroff.md
       - commands/power.md
-      - commands/broken-nodes.md
       - commands/maintenance.md
       - commands/ha.md
       - commands/certs.md
@@ -85,6 +84,27 @@ nav:
       - policies.md
       - watch.md
       - open-measures.md
+  - Reference:
+      - reference/health-checks.md
+      - reference/findings.md
+      - reference/hardware.md
+      - reference/node-state.md
+      - reference/impact.md
+      - reference/inventory.md
+      - reference/backups-and-tasks.md
+      - reference/placement.md
+      - reference/guests-and-ha.md
+      - reference/watchdog.md
+      - reference/updates.md
+      - reference/rollouts.md
+      - reference/broken-nodes.md
+      - reference/overrides.md
+      - reference/corosync.md
+      - reference/joining.md
+      - reference/daemons.md
+      - reference/certificates.md
+      - reference/declared-commands.md
+      - reference/phrases.md
   - Operate:
       - operating.md
       - backup.md
