@@ -72,6 +72,7 @@ nav:
       - commands/requests.md
       - commands/cli.md
   - Runbooks:
+      - runbooks/dead-node.md
       - runbooks/patch-day.md
       - runbooks/lost-quorum.md
       - runbooks/replace-node.md
@@ -89,6 +90,10 @@ nav:
       - reference/findings.md
       - reference/hardware.md
       - reference/node-state.md
+      - reference/fencing.md
+      - reference/newer-disks.md
+      - reference/quorum.md
+      - reference/removal.md
       - reference/impact.md
       - reference/inventory.md
       - reference/backups-and-tasks.md

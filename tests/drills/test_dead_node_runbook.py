@@ -1,0 +1,52 @@
+"""The commands of docs/runbooks/dead-node.md lead from the alert back to a normal cluster."""
+
+import re
+from pathlib import Path
+
+import pytest
+
+from bot.core.action import Severity
+from tests.drills.drill import play
+from tests.drills.test_return import at_home, disabled_jobs, run
+
+RUNBOOK = (Path(__file__).parents[2] / "docs/runbooks/dead-node.md").read_text(encoding="utf-8")
+
+
+def commands(step):
+    section = RUNBOOK.partition(f"\n## {step}. ")[2].partition("\n##")[0]
+    return re.findall(r"`/pve-cluster ([^`]+)`", section)
+
+
+@pytest.mark.parametrize("cluster", ["3", "3 bmcs", "3 replication", "3 ha replication bmcs"])
+def test_runbook_restores_the_node_its_guests_and_replication(cluster):
+    (impact,) = commands(1)
+    fence_and_recover, recover = commands(3)
+    check_boot, keep_disks, return_node = commands(4)
+    (status,) = commands(5)
+    drill = play(cluster)
+    guests = at_home(drill)
+    assert guests
+
+    for event in ("freeze pve02", "watch", f"type {impact}"):
+        drill.play(event)
+    if "bmcs" in cluster:
+        run(drill, fence_and_recover)
+    else:
+        drill.play("unplug pve02")
+        run(drill, recover)
+    drill.play("watch")
+    assert at_home(drill) == []
+    assert all(drill.site.hosts_of(vmid) for vmid in guests)
+
+    if "bmcs" not in cluster:
+        drill.play(f"type {check_boot}")
+        drill.play("boot pve02")
+    elif "replication" in cluster:
+        run(drill, keep_disks)
+    assert bool(disabled_jobs(drill)) == ("replication" in cluster)
+    run(drill, return_node)
+
+    drill.play(f"type {status}")
+    assert drill.answer.report.level is Severity.GOOD
+    assert at_home(drill) == guests
+    assert disabled_jobs(drill) == []
