@@ -103,15 +103,15 @@ def _merge(group: list[Finding], language: Language) -> list[Finding]:
     is_many = len(group) > LISTED_MAX
     varying = {column for column in (*text, *fix) if len(column) > 1}
     must_be_whole = group[0].level is Severity.BAD or group[0].override
+    if len(varying) <= 1 and (must_be_whole if is_many else varying):
+        whole_text = _first_and_others(text).with_code(group[0].code)
+        return [replace(group[0], text=whole_text, fix=_first_and_others(fix) if fix else None)]
     if is_many and must_be_whole:
-        if len(varying) > 1:
-            return group
-        whole_text, whole_fix = (verbatim("".join(map("/".join, columns))) for columns in (text, fix))
-        return [replace(group[0], text=whole_text.with_code(group[0].code), fix=whole_fix if fix else None)]
+        return group
     # A few findings that differ in several values stay apart, unless they are long and the values pair up in order.
     is_paired = {len(column) for column in varying} == {len(group)}
     is_long = len(group[0].text.render(language)) > SHORT_FINDING
-    if not (is_many or len(varying) == 1 or (is_paired and is_long)):
+    if not (is_many or (is_paired and is_long)):
         return group
     merged = REPEATED.format(text=_join_columns(text), n=len(group)) if is_many else _join_columns(text)
     return [replace(group[0], text=merged.with_code(group[0].code), fix=_join_columns(fix) if fix else None)]
@@ -127,6 +127,13 @@ def _columns(texts: list[Text], language: Language) -> list[tuple[str, ...]]:
     if len(texts) <= LISTED_MAX:
         return [tuple(dict.fromkeys(column)) for column in columns]
     return [tuple(sorted(set(column), key=lambda word: (len(word), word))) for column in columns]
+
+
+def _first_and_others(columns: list[tuple[str, ...]]) -> Text:
+    """Keep the first sentence whole, so that its grammar and commands hold, and list the other values after it."""
+    sentence = verbatim("".join(column[0] for column in columns))
+    others = max(columns, key=len)[1:]
+    return _LIKEWISE.format(text=sentence, others=", ".join(others)) if others else sentence
 
 
 def _join_columns(columns: list[tuple[str, ...]]) -> Text:
@@ -181,3 +188,4 @@ STILL_LOST = Text("Still no quorum: {votes}, {needed} needed.")
 MARGIN = Text("Tolerates {n} more {n:failure|failures}.")
 NO_MARGIN = Text("Tolerates no more failures.")
 REPEATED = Text("{text} (all {n} in the full plan)")
+_LIKEWISE = Text("{text}; likewise for {others}")

@@ -79,7 +79,7 @@ def test_loss_of_quorum_is_stated():
 @pytest.mark.parametrize(
     ("texts", "shown"),
     [
-        (["pve2 is off", "pve3 is full", "pve4 is off"], ["pve2/pve4 is off", "pve3 is full"]),
+        (["pve2 is off", "pve3 is full", "pve4 is off"], ["pve2 is off; likewise for pve4", "pve3 is full"]),
         (["pve2 lags 9 s", "pve3 lags 1 s"], ["pve2 lags 9 s", "pve3 lags 1 s"]),
         ([f"pve2 lags 9 s {'.' * 99}", f"pve3 lags 1 s {'.' * 99}"], [f"pve2/pve3 lags 9/1 s {'.' * 99}"]),
         ([f"lag {n} s" for n in (5, 6, 100, 7, 8)], ["lag 5/6/…/100 s (all 5 in the full plan)"]),

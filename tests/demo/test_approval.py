@@ -85,7 +85,7 @@ def cooled_down(demo: Demo) -> None:
 
 def test_expected_below_current_votes_is_refused_without_request(any_demo: Demo) -> None:
     reply = any_demo.send_command("expected 3")
-    assert "corosync rejects 3: it is below the 4 votes present" in reply
+    assert "The cluster has quorum (4 votes present). Nothing needs forcing" in reply
     assert not [one for one in messages(any_demo) if is_public(one)]
     assert "request.refused" in event_kinds(any_demo)
     assert "request.created" not in event_kinds(any_demo)

@@ -123,7 +123,7 @@ def _predict_votes(args: _Args, facts: Facts) -> tuple[Votes | None, Votes | Non
 
 _SUMMARY = Text("Start {units} on {node}")
 _SERVICES = Text("the cluster services")
-_UNDO = Text("The bot does not stop these services again. No setting changes")
+_UNDO = Text("Nothing to undo: no setting is changed")
 _UNKNOWN = Text("The bot does not start “{unit}”. Choose one of: {known}", code="daemon.start-unknown")
 _IS_COROSYNC = Text(
     "corosync has its own command: /pve-cluster corosync start --node NODE", code="daemon.start-corosync"

@@ -69,6 +69,8 @@ def _check_number(n: int, view: QuorumView) -> list[Finding]:
     found, right = predict_expected(view, n), suggest_expected(view)
     fix = TRY.format(n=right) if right else None
     needs = {"n": n, "needed": votes_needed(max(n, min_expected_votes(view))), "votes": view.total}
+    if n < view.total and view.quorate:
+        return [blocker(_NOTHING_TO_FORCE.format(votes=view.total))]
     if n < view.total:
         return [blocker(TOO_LOW.format(n=n, votes=view.total), fix)]
     if not found.accepted:
@@ -179,7 +181,9 @@ def _describe_impact(facts: Facts, *, fences: bool) -> list[Finding]:
     unverified = [] if fences else off_proof.unverified_nodes(map(facts.views.verdict, facts.absent))
     found = [Finding(Severity.WARNING, SPLIT_BRAIN_RISK.format(nodes=", ".join(unverified)))] if unverified else []
     if device := facts.missing_device:
-        found.append(Finding(Severity.WARNING, DEVICE.format(host=device.host)))
+        are_off = not fences and not unverified
+        text = _DEVICE_DOWN if are_off else DEVICE
+        found.append(Finding(Severity.WARNING, text.format(host=device.host)))
         if facts.suspends_device:
             found.append(
                 Finding(Severity.WARNING, SUSPENDS, RECOVER_LMS if device.algorithm == "lms" else RECOVER_FFSPLIT)
@@ -401,6 +405,7 @@ QUORUM_UNKNOWN = Text(
     "No node reported its quorum state. Start corosync on one node.", code="expected.no-quorum-status"
 )
 TOO_LOW = Text("corosync rejects {n}: it is below the {votes} votes present", code="expected.too-low")
+_NOTHING_TO_FORCE = Text("The cluster has quorum ({votes} votes present). Nothing needs forcing", code=TOO_LOW.code)
 TOO_HIGH = Text(
     "corosync rejects {n}: quorum would be lost ({needed} votes needed, {votes} present)", code="expected.too-high"
 )
@@ -471,6 +476,7 @@ DEVICE = Text(
     "The QDevice on {host} is not voting here: it is down, or voting for the missing nodes",
     code="expected.qdevice-not-voting",
 )
+_DEVICE_DOWN = Text("The QDevice on {host} gives this cluster no vote", code=DEVICE.code)
 SUSPENDS = Text(
     "The QDevice's votes will be suspended. Missing nodes that start and reach the QDevice, but not this side, can form "
     "a second quorate partition",

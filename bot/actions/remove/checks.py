@@ -80,7 +80,8 @@ HARMLESS = Text(
     code="remove.kill-error-expected",
 )
 LEFTOVERS_EXPECTED = Text(
-    "/etc/pve/nodes/{node} and the node's SSH keys remain until you run --cleanup", code="remove.leftovers-expected"
+    "/etc/pve/nodes/{node} and the node's SSH keys remain until you run `remove {node} --cleanup`",
+    code="remove.leftovers-expected",
 )
 IN_MAINTENANCE = Text(
     "{node} is in HA maintenance mode. The plan ends it first, so that a new node with this name does not inherit it",

@@ -254,7 +254,7 @@ DEVICE = Text(
     "remove` needs all nodes online",
     code="remove.qdevice-configured",
 )
-ODD = Text("An odd number of nodes remains: run `qdevice remove` afterwards")
+ODD = Text("An odd number of nodes needs no QDevice: run `qdevice remove` afterwards")
 EVEN = Text(
     "An even number of nodes remains, but the QDevice was set up for an odd number: run `qdevice remove`, "
     "then `qdevice setup`"

@@ -49,7 +49,7 @@ def test_without_quorum_the_numbers_that_bring_it_back_are_not_refused(n: int) -
 @pytest.mark.parametrize(
     ("n", "expected"),
     [
-        (2, "corosync rejects 2: it is below the 3 votes present"),
+        (2, "The cluster has quorum (3 votes present). Nothing needs forcing"),
         (3, "Expected votes are already set to 3"),
         (4, "The cluster is quorate with 3 of 3 votes: raising the value to 4 can only reduce failure tolerance"),
         (6, "corosync rejects 6: quorum would be lost (4 votes needed, 3 present)"),
