@@ -6,7 +6,7 @@ from collections.abc import Iterator
 import pytest
 from playwright.sync_api import Locator, Page, expect
 
-from tests.browser.conftest import Picture, Windows, withdraw
+from tests.browser.conftest import Windows, withdraw
 from tests.demo.demo_process import Demo
 from tests.demo.request_cards import lose_quorum
 
@@ -60,7 +60,7 @@ def test_request_approved_in_second_browser_shows_as_done(
     expect(done.get_by_role("button")).to_have_text(["Full plan"])
 
 
-def test_audit_shows_requester_approver_and_steps(page: Page, pending_card: Locator, picture: Picture) -> None:
+def test_audit_shows_requester_approver_and_steps(page: Page, pending_card: Locator) -> None:
     page.select_option("#person", "U0CAROL")
     page.get_by_role("button", name="Review and approve").last.click()
     form = page.locator("#modal")
@@ -74,7 +74,6 @@ def test_audit_shows_requester_approver_and_steps(page: Page, pending_card: Loca
     entry = page.locator("#messages > li:not(.reply)", has_text="Only visible to you").filter(has_text=request_id).last
     for text in ("alice created the request", "carol approved it", "pve01: pvecm expected 2"):
         expect(entry).to_contain_text(text)
-    picture(entry, "audit")
 
 
 def test_requester_cannot_approve(page: Page, pending_card: Locator) -> None:
@@ -122,12 +121,11 @@ def test_denial_prompts_for_reason_and_card_shows_it(page: Page, pending_card: L
     expect(page.locator("#messages > li", has_text="pve02 still blinks").first).to_be_visible(timeout=RUN_MS)
 
 
-def test_closing_form_changes_nothing(page: Page, pending_card: Locator, picture: Picture) -> None:
+def test_closing_form_changes_nothing(page: Page, pending_card: Locator) -> None:
     page.select_option("#person", "U0CAROL")
     page.get_by_role("button", name="Review and approve").last.click()
     page.locator("#modal label.input input").fill("pve-prod")
     expect(page.locator("#modal textarea")).to_have_count(0)  # the BMCs verify that the nodes are off
-    picture(page, "approval")
     page.locator("#modal footer button").first.click()
     expect(page.locator("#modal")).to_be_hidden()
     expect(page.get_by_role("button", name="Review and approve").last).to_be_visible()

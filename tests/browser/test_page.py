@@ -21,7 +21,7 @@ def type_line(page: Page, line: str) -> None:
     page.press("#line", "Enter")
 
 
-def test_status_answers_on_the_page(page: Page, picture: Picture) -> None:
+def test_status_answers_on_the_page(page: Page) -> None:
     page.get_by_role("button", name="# general").click()
     type_line(page, "/pve-cluster status")
     answer = page.locator("#messages li").last
@@ -30,7 +30,6 @@ def test_status_answers_on_the_page(page: Page, picture: Picture) -> None:
     expect(answer).to_contain_text("Only visible to you")
     page.reload()
     expect(answer).to_contain_text("🔴 offline: pve04")
-    picture(page, "status")
     answer.get_by_role("button", name="Full report").click()
     expect(answer.locator("table")).to_contain_text("🔴 offline")
 

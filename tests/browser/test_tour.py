@@ -17,6 +17,7 @@ def test_tour_covers_status_removal_failure_and_rollout(disposable_demo: Demo, w
     expect(messages).to_contain_text("waiting for approval")
     tour.get_by_role("button", name="Try to approve").click()
     expect(messages).to_contain_text("Someone else must approve your request")
+    expect(tour).to_contain_text("BMC confirms")
     tour.get_by_role("button", name="Review as carol").click()
     form.get_by_label("pve04").fill("pve04")
     expect(form.locator("textarea")).to_have_count(0)  # the BMC verifies that the node is off

@@ -15,6 +15,9 @@ import pytest
 
 from bot.demo.nodes import LAG_S
 from tests.demo.demo_process import START_S, Demo, running_demo
+from tests.demo.recovery_flow import Team
+from tests.demo.request_cards import OPS, submit_request
+from tests.support.doc_commands import readme_example
 
 pytestmark = pytest.mark.integration
 
@@ -268,15 +271,24 @@ def test_the_suggested_shell_commands_work_as_printed(demo: Demo, tmp_path: Path
     assert "pvecm delnode pve04" in done.stdout
 
 
-def test_a_demo_that_ended_leaves_no_page_address_behind(tmp_path: Path) -> None:
-    with running_demo(tmp_path):
-        pass
-    assert not (tmp_path / "demo.json").exists()
+def test_readme_example_works_as_typed_in_a_fresh_demo(tmp_path: Path) -> None:
+    change, confirmation, audit, verify = (line.removeprefix("/pve-cluster ") for line in readme_example())
+    with running_demo(tmp_path) as demo:
+        card = submit_request(demo, change)
+        form = card.open_form("U0CAROL")
+        assert demo.sim("submit", user="U0CAROL", view_id=form, values={"typed": confirmation})["errors"] == {}
+        assert card.request_id in card.becomes("done")
+        team = Team(demo, OPS)
+        entry = team.type(audit.replace("ID", card.request_id))
+        for fact in ("alice created the request", "carol approved it", "pvecm delnode pve04"):
+            assert fact in entry
+        assert "intact" in team.type(verify)
 
 
 def test_a_second_demo_in_the_same_directory_is_the_same_cluster(tmp_path: Path) -> None:
     with running_demo(tmp_path) as first:
         first.send_command("status")
+    assert not (tmp_path / "demo.json").exists()  # its page address no longer works
     with running_demo(tmp_path) as second:
         assert "4 of 5 votes" in second.send_command("status")
         kinds = [event["kind"] for event in second.ask("audit", "list", "--json", "--limit", "1000")["events"]]

@@ -1,4 +1,4 @@
-"""The shell commands of the documentation, for tests that run them as written."""
+"""The commands of the documentation, for tests that run them as written."""
 
 from __future__ import annotations
 
@@ -25,6 +25,13 @@ def shell_blocks(text: str) -> dict[str, list[str]]:
         elif part["language"] in SHELLS and not _MAKE_ONLY.fullmatch(part["code"]):
             blocks.setdefault(heading, []).append(dedent(part["code"]))
     return blocks
+
+
+def readme_example() -> list[str]:
+    """Return what the numbered steps at the top of the README tell people to type, in order."""
+    introduction = (ROOT / "README.md").read_text(encoding="utf-8").partition("\n## ")[0]
+    steps = re.findall(r"^\d\. .+", introduction, re.MULTILINE)
+    return re.findall(r"`([^`]+)`", "\n".join(steps))
 
 
 def sections(page: str) -> dict[str, list[str]]:

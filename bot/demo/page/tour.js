@@ -8,6 +8,11 @@ import { become, doing, go, onChange, state } from "./sim.js";
 const panel = document.getElementById("tour");
 const [ASKS, APPROVES, OPS, SPARE] = ["U0ALICE", "U0CAROL", "C0OPS", "C0NEW"];
 const press = (action) => [...document.querySelectorAll(`#messages [data-action="${action}"]`)].at(-1)?.click();
+const hasBmcs = () => state.cluster?.has_bmcs;
+const proofOfPowerOff = () =>
+  hasBmcs()
+    ? say("The node's BMC confirms that it is powered off.", "Le BMC du nœud confirme qu'il est éteint.")
+    : say("The node has no BMC, so the form also asks how you know that it is powered off.", "Le nœud n'a pas de BMC : le formulaire demande donc aussi comment vous savez qu'il est éteint.");
 
 const BASICS = [
   {
@@ -30,14 +35,14 @@ const BASICS = [
   },
   {
     title: () => say("A second person approves", "Une deuxième personne approuve"),
-    text: () => say("Switch to carol and review the plan. Type the node's name, state how you know it is powered off, and approve.", "Passez sur le compte de carol et relisez le plan. Saisissez le nom du nœud, indiquez comment vous savez qu'il est éteint, puis approuvez."),
+    text: () => `${say("As carol, review the plan, type pve04 and approve.", "En tant que carol, relisez le plan, saisissez pve04 et approuvez.")} ${proofOfPowerOff()}`,
     label: () => say("Review as carol", "Examiner en tant que carol"),
     user: APPROVES,
     act: () => press("form/approve"),
   },
   {
     title: () => say("Now break something", "Provoquez une panne"),
-    text: () => say("Power off pve03 and check the status again. Nodes and Faults simulate more failures. Traffic shows the messages between Slack and the bot.", "Éteignez pve03 et revérifiez l'état. Nœuds et Pannes simulent d'autres incidents. Trafic montre les messages entre Slack et le bot."),
+    text: () => say("Once pve04 is removed, power off pve03 and check the status again. Nodes and Faults simulate more failures. Traffic shows the messages between Slack and the bot.", "Une fois pve04 retiré, éteignez pve03 et revérifiez l'état. Nœuds et Pannes simulent d'autres incidents. Trafic montre les messages entre Slack et le bot."),
     label: () => say("Power off pve03", "Éteindre pve03"),
     act: async () => {
       await doing("pve03 off", "/sim/node", { node: "pve03", power: "off" });
@@ -74,9 +79,28 @@ const approval = (text) => ({
   text,
   label: () => say("Review as carol", "Examiner en tant que carol"),
   user: APPROVES,
-  act: () => [...document.querySelectorAll('#messages [data-action$="approve"]')].at(-1)?.click(),
+  act: () => press("form/approve"),
 });
 const power = (to) => doing(`new03 ${to}`, "/sim/node", { node: "new03", power: to });
+
+const RETURN = [
+  {
+    title: () => say("The node is repaired", "Le nœud est réparé"),
+    text: () => say("Once the recovery is done, one request returns new03 to service, resumes the database's replication and moves the guests back. The alert stays open until then, and has a button for this.", "Une fois la récupération terminée, une seule demande remet new03 en service, reprend la réplication de la base et ramène les invités. L'alerte reste ouverte jusque-là et a un bouton pour cela."),
+    label: () => say("Request the return", "Demander la remise en service"),
+    act: async () => {
+      if (!hasBmcs()) await power("on"); // otherwise the request boots the node
+      await send("/pve-cluster return new03");
+    },
+  },
+  approval(() => say("Replication overwrites the database's last writes on new03. Type pve-new, and state that they are saved or not needed.", "La réplication écrase les dernières écritures de la base sur new03. Saisissez pve-new et indiquez qu'elles sont sauvegardées ou inutiles.")),
+  request(
+    () => say("Back to normal", "Retour à la normale"),
+    () => say("Once the request is done, the guests run on new03 again, the database is replicated, and the alert ends.", "Une fois la demande terminée, les invités tournent de nouveau sur new03, la base est répliquée et l'alerte prend fin."),
+    () => say("Check the result", "Vérifier le résultat"),
+    "status",
+  ),
+];
 
 const RECOVERY = [
   {
@@ -106,31 +130,8 @@ const RECOVERY = [
     () => say("Request recovery", "Demander la récupération"),
     "recover new03 --disable-replication",
   ),
-  approval(() => say("Check the replica's age. Type new03 and state how you know it is off: a guest must never run twice.", "Vérifiez l'âge de la réplique. Saisissez new03 et indiquez comment vous savez qu'il est éteint : un invité ne doit jamais tourner deux fois.")),
-  request(
-    () => say("Remove the node", "Retirer le nœud"),
-    () => say("Once the recovery is done, new03 has no guests. Remove it, with the replication jobs that still use it.", "Une fois la récupération terminée, new03 n'a plus d'invités. Retirez-le, avec les tâches de réplication qui l'utilisent encore."),
-    () => say("Request removal of new03", "Demander le retrait de new03"),
-    "remove new03 --delete-replication",
-  ),
-  approval(() => say("Type new03 and confirm again that it is off.", "Saisissez new03 et confirmez de nouveau qu'il est éteint.")),
-  {
-    title: () => say("The node is repaired", "Le nœud est réparé"),
-    text: () => say("After the removal, boot new03. It still has its old guest configs, but starts nothing without quorum. A reset deletes them.", "Après le retrait, démarrez new03. Il a encore ses anciennes configurations d'invités, mais ne démarre rien sans quorum. Une réinitialisation les supprime."),
-    label: () => say("Power on and request a reset", "Rallumer et demander la réinitialisation"),
-    act: async () => {
-      await power("on");
-      await send("/pve-cluster reset new03");
-    },
-  },
-  approval(() => say("The card lists the outdated configs. Type new03 and approve.", "La carte liste les configurations périmées. Saisissez new03 et approuvez.")),
-  request(
-    () => say("Join it again", "Le réintégrer"),
-    () => say("Once the reset is done, new03 is an empty standalone host.", "Une fois la réinitialisation terminée, new03 est un hôte autonome et vide."),
-    () => say("Request the join", "Demander l'ajout"),
-    "join new01 --node new03",
-  ),
-  approval(() => say("After this, the cluster has three votes again. Nobody needed a shell.", "Le cluster retrouve ensuite ses trois votes. Personne n'a eu besoin d'un shell.")),
+  approval(() => `${say("Check the replica's age, then type new03 and approve.", "Vérifiez l'âge de la réplique, puis saisissez new03 et approuvez.")} ${proofOfPowerOff()}`),
+  ...RETURN,
 ];
 
 const FENCING = [
@@ -143,7 +144,7 @@ const FENCING = [
   },
   request(
     () => say("Off or frozen?", "Éteint ou planté ?"),
-    () => say("The bot asks the node's BMC for its power state, hardware faults and recent events.", "Le bot demande au BMC du nœud son alimentation, ses pannes matérielles et ses événements récents."),
+    () => say("The bot asks the node's BMC for its power state and hardware faults.", "Le bot demande au BMC du nœud l'état de son alimentation et ses pannes matérielles."),
     () => say("Show the status", "Afficher l'état"),
     "status",
   ),
@@ -154,19 +155,7 @@ const FENCING = [
     "recover new03 --fence --disable-replication",
   ),
   approval(() => say("Type new03 and approve. Nobody has to state that it is off, because the BMC confirms it.", "Saisissez new03 et approuvez. Personne n'a à attester qu'il est éteint, car le BMC le confirme.")),
-  request(
-    () => say("The node is repaired", "Le nœud est réparé"),
-    () => say("Once the recovery is done, one request boots new03, resumes the database's replication and moves the guests back. The alert stays open until then, and has a button for this.", "Une fois la récupération terminée, une seule demande démarre new03, reprend la réplication de la base et ramène les invités. L'alerte reste ouverte jusque-là et a un bouton pour cela."),
-    () => say("Request the return", "Demander la remise en service"),
-    "return new03",
-  ),
-  approval(() => say("Replication overwrites the database's last writes on new03. Type pve-new, and state that they are saved or not needed.", "La réplication écrase les dernières écritures de la base sur new03. Saisissez pve-new et indiquez qu'elles sont sauvegardées ou inutiles.")),
-  request(
-    () => say("Back to normal", "Retour à la normale"),
-    () => say("Once the request is done, the guests run on new03 again, the database is replicated, and the alert ends.", "Une fois la demande terminée, les invités tournent de nouveau sur new03, la base est répliquée et l'alerte prend fin."),
-    () => say("Check the result", "Vérifier le résultat"),
-    "status",
-  ),
+  ...RETURN,
 ];
 
 const TOURS = { basics: { steps: BASICS, channel: OPS }, recovery: { steps: RECOVERY, channel: SPARE }, fencing: { steps: FENCING, channel: SPARE } };
@@ -176,7 +165,7 @@ function drawTour() {
   const at = Number(localStorage.tour ?? 0);
   const step = tour().steps[at];
   panel.hidden = !step;
-  const print = step ? at + step.title() : "";
+  const print = step ? at + step.text() : "";
   if (panel.dataset.drawn === print) return;
   panel.dataset.drawn = print;
   if (step) panel.replaceChildren(element("h2", { textContent: step.title() }), element("p", { textContent: step.text() }), footer(step, at));
@@ -221,5 +210,5 @@ function begin(name) {
 document.getElementById("again").addEventListener("click", () => begin("basics"));
 document.getElementById("recovery").addEventListener("click", () => begin("recovery"));
 document.getElementById("fencing").addEventListener("click", () => begin("fencing"));
-onChange(() => (document.getElementById("fencing").hidden = !state.cluster?.has_bmcs));
+onChange(() => (document.getElementById("fencing").hidden = !hasBmcs()));
 onChange(drawTour);
