@@ -45,7 +45,7 @@ _RESULT = (_r.ended_us, _r.by_glass, _r.fence, _r.parent_id, _r.not_before_us)
 
 
 class _Examined(NamedTuple):
-    """A stored row that the search has read. `row` is None if it was ruled out before it was decoded."""
+    """A stored row that the search has read. `row` is None if it was ruled out early."""
 
     position: Position
     cost: int
@@ -164,19 +164,24 @@ def _participant(stored: str, name: str) -> Participant:
 
 def _load_changes(connection: Connection, query: HistoryQuery, ids: list[str]) -> Iterator[_Examined]:
     stored = {row.id: row for row in connection.execute(select(*_SHOWN, *_RESULT).where(_r.id.in_(ids)))}
-    plans = {id_: outline_plan(row.plan_text) for id_, row in stored.items() if may_match(row.plan_text, query)}
+    outlines = {id_: outline_plan(row.plan_text) for id_, row in stored.items() if may_match(row.plan_text, query)}
+    subjects = {query.audit.node.lower(), query.guest} - {""}
+    plans = {id_: plan for id_, plan in outlines.items() if subjects <= plan.involves}
     voted_on = {id_: stored[id_].parent_id or id_ for id_ in plans}
     approvers = _approvers(connection, [*voted_on.values()])
     sent_steps = _sent_steps(connection, plans)
     for id_ in ids:
+        cost = ROW_COST + len(stored[id_].plan_text)
         if id_ not in plans:
-            yield _Examined(Position(stored[id_].created_us, id_), (ROW_COST + len(stored[id_].plan_text)) // 2, None)
+            yield _Examined(Position(stored[id_].created_us, id_), cost if id_ in outlines else cost // 2, None)
             continue
         row = _change_row(stored[id_], plans[id_], tuple(approvers[voted_on[id_]]), sent_steps)
-        yield _Examined(row.position, ROW_COST + len(stored[id_].plan_text), row)
+        yield _Examined(row.position, cost, row)
 
 
 def _approvers(connection: Connection, ids: list[str]) -> Mapping[str, list[Participant]]:
+    if not ids:
+        return {}
     votes = select(_v.request_id, _v.account, _v.name).where(
         _v.request_id.in_(ids), _v.verdict == Verdict.APPROVE.value
     )
@@ -237,7 +242,7 @@ def _incidents(
     events = events.where(_e.at_us >= (query.since_us or 0)).order_by(_e.at_us.desc(), _e.seq.desc())
     events = events.where(_e.at_us < query.until_us) if query.until_us is not None else events
     page, size = events.where(_e.at_us <= before.at_us) if before else events, _FIRST_BATCH
-    reach = query.reach
+    reach, node = query.reach, query.node.lower()
     while batch := connection.execute(page.limit(size)).all():
         for event in batch:
             position = Position(event.at_us, f"{event.seq:019}")
@@ -245,7 +250,8 @@ def _incidents(
             if before and position >= before:
                 continue
             if is_open and query.cluster in {"", event.cluster}:
-                yield _Examined(position, ROW_COST // 2, _incident_row(event, position, _INCIDENT_OUTCOMES[kind]))
+                row = _incident_row(event, position, _INCIDENT_OUTCOMES[kind]) if node in event.body.lower() else None
+                yield _Examined(position, ROW_COST // 2, row)
             else:
                 yield _Examined(position, ROW_COST // 6, None)
         page, size = events.where(tuple_(_e.at_us, _e.seq) < (batch[-1].at_us, batch[-1].seq)), 5 * _BATCH
