@@ -11,7 +11,7 @@ import pytest
 import benchmarks
 from benchmarks.figure import Figure
 
-SUPPORT_MODULES = {"__main__", "baseline", "cluster", "figure", "million", "release", "timing"}
+SUPPORT_MODULES = {"__main__", "baseline", "cluster", "figure", "million", "release", "stored", "timing"}
 
 
 def main() -> int:

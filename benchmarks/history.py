@@ -3,19 +3,16 @@
 from __future__ import annotations
 
 import json
-import sqlite3
 import tempfile
 import time
 from collections.abc import Iterator
-from contextlib import closing
-from pathlib import Path
 from statistics import median
-from typing import Any
 
 from sqlalchemy import Connection, Engine, insert
 
 from benchmarks.figure import Figure
 from benchmarks.million import EVENTS, MEAN_US, START_US, million_event_ledger
+from benchmarks.stored import released_row
 from bot import store
 from bot.commands.parser import parse
 from bot.core.action import Report, Severity
@@ -30,7 +27,6 @@ from bot.store.db.tables import request, request_vote
 from tests.store.postgres import running_postgres
 
 CHANGES, ROUNDS = 10_000, 7
-RELEASES = Path(__file__).parent.parent / "tests/release/upgrade_fixture"
 LINES = (
     "history",
     "history pve02",
@@ -63,20 +59,13 @@ def _answer(database: str, engine: Engine, line: str) -> Figure:
     return Figure(f"{database}: {line}", median(times) * 1000, "ms", 300.0)
 
 
-def _released(folder: str, table: str) -> dict[str, Any]:
-    with closing(sqlite3.connect(":memory:")) as database:
-        database.executescript((RELEASES / folder / "sqlite/dump.sql").read_text("utf-8"))
-        database.row_factory = sqlite3.Row
-        return dict(database.execute(f"SELECT * FROM {table}").fetchone())
-
-
 def _account(number: int) -> str:
     return json.dumps({"team": "T1", "user": f"U{number % 60:03}", "enterprise": ""})
 
 
 def _add_changes(connection: Connection) -> None:
     """Copy real requests: half are updates, whose plans have 41 kB, and half are small HA changes."""
-    models, vote = (_released("", "request"), _released("5407db70", "request")), _released("", "request_vote")
+    models, vote = (released_row("", "request"), released_row("5407db70", "request")), released_row("", "request_vote")
     assert json.loads(models[1]["plan_text"])["action"] == "update"
     for first in range(0, CHANGES, 500):
         rows, votes = [], []

@@ -1,9 +1,10 @@
-"""Resident memory of an idle bot with 32 nodes, beside that of a release: after its start, and after commands from Slack."""
+"""Resident memory of `serve` with 32 nodes and 10,000 stored requests, beside that of a release."""
 
 from __future__ import annotations
 
 import os
 import re
+import shutil
 import sqlite3
 import subprocess
 import sys
@@ -14,33 +15,35 @@ from pathlib import Path
 
 from benchmarks.cluster import LARGEST, Cluster, simulated
 from benchmarks.figure import Figure
-from benchmarks.release import RELEASE, exported
+from benchmarks.release import LIMIT_RATIO, RELEASE, exported
+from benchmarks.stored import create_database
 from bot.app.heap import TRIM_EVERY_S
 from bot.demo.slack.server import LocalSlack
 from tests.cli.server import READY, tables
 from tests.connectors.ssh.sshd import until
 
 _ROOT = Path(__file__).parents[1]
-LIMIT_RATIO = 1.05
 SETTLED_S = TRIM_EVERY_S + 1
 COMMANDS = ("status", "diagnose") * 3
 
 
 def run() -> Iterator[Figure]:
-    current = _measure_mb(_ROOT)
     with exported() as release:
-        released = _measure_mb(release)
+        database = create_database(release)
+        current = _measure_mb(_ROOT, database)
+        released = _measure_mb(release, database)
     for when, current_mb in current.items():
         note = f"{current_mb:.0f} MB against {released[when]:.0f} MB"
         yield Figure(f"serve: memory {when}, against {RELEASE}", current_mb / released[when], "x", LIMIT_RATIO, note)
 
 
-def _measure_mb(tree: Path) -> dict[str, float]:
+def _measure_mb(tree: Path, database: Path) -> dict[str, float]:
     env = {**os.environ, "PYTHONPATH": str(tree)}
     program = [sys.executable, "-m", "bot"]
     # As installed: compiling at startup would add to the memory.
     subprocess.run([sys.executable, "-m", "compileall", "-q", "bot"], cwd=tree, check=True)
     with simulated(LARGEST) as cluster, LocalSlack() as slack:
+        shutil.copy(database, cluster.folder / "bot.db")
         options = ["--config", str(_config(cluster, slack))]
         subprocess.run([*program, "db", "upgrade", *options], cwd=tree, env=env, check=True, stdout=subprocess.DEVNULL)
         log = cluster.folder / "serve.log"

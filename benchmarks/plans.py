@@ -1,4 +1,7 @@
-"""The CPU time and output of a plan on the cluster of `scale`, against 0.5.0. Each version has its own process."""
+"""The CPU time of `status` and of plans on the cluster of `scale`, with 10,000 stored requests, against a release.
+
+Each version has its own process, simulated nodes and copy of the database.
+"""
 
 from __future__ import annotations
 
@@ -12,26 +15,42 @@ from statistics import median
 from typing import NamedTuple
 
 from benchmarks.figure import Figure
-from benchmarks.release import exported
+from benchmarks.release import LIMIT_RATIO, RELEASE, exported
 from benchmarks.scale import ROUND_TRIP_S
+from benchmarks.stored import create_database
 
-BASELINE = "5efb9eb9"
-ROUNDS = 7
-CPU_RATIO = 0.6
+ROUNDS = 9
 LIMIT_MB = 3
+_PLANS = ("reboot pve02", "update pve02")
+# "first" deletes the record of open measures, so the command has to derive it, as after the upgrade.
 _WORKER = """
-import sys, time
+import shutil, sys, time
 from benchmarks.cluster import ALICE, LARGEST, simulated
+from bot import store
+from bot.app.factories import approvals
+from bot.services.clock import now_us
+from bot.store.db import tables
+from bot.store.db.engine import write_tx
 with simulated(LARGEST, float(sys.argv[1])) as cluster, cluster.processor() as processor:
+    url = f"sqlite:///{shutil.copy(sys.argv[2], cluster.folder)}"
+    store.upgrade(url, now_us)
+    engine = store.open_checked_engine(url)
+    requests = approvals.RequestsHandler(store.SqlRequestRepository(engine, now_us), None, None)
+    processor = approvals.with_snoozes(approvals.with_local_handlers(processor, requests, None), engine, now_us)
     for line in sys.stdin:
+        command = line.strip().removeprefix("first ")
         for _attempt in range(10):  # on a busy machine, reads time out until the nodes have cached their answers
+            if line.startswith("first ") and hasattr(tables, "open_measures"):
+                with write_tx(engine) as connection:
+                    assert connection.execute(tables.open_measures.delete()).rowcount, "no record was stored"
             started = time.process_time()
-            answer = processor.process(line.strip(), ALICE)
-            if answer.proposal and all(read.exit is not None for read in answer.outputs):
+            answer = processor.process(command, ALICE)
+            result = answer.report if command == "status" else answer.proposal
+            if result and all(read.exit is not None for read in answer.outputs):
                 break
             time.sleep(10)
         else:
-            sys.exit(f"no complete plan for {line}")
+            sys.exit(f"no complete answer to {line}")
         print(time.process_time() - started, sum(read.bytes for read in answer.outputs) / 1e6, flush=True)
 """
 
@@ -42,29 +61,32 @@ class _Cost(NamedTuple):
 
 
 def run() -> Iterator[Figure]:
-    with exported(BASELINE) as export, _planner(Path(__file__).parents[1]) as plan, _planner(export) as plan_released:
-        for line in ("reboot pve02", "update pve02"):
-            _warm_up, *turns = [(plan(line), plan_released(line)) for _ in range(ROUNDS + 1)]
-            current = _median([cost for cost, _ in turns])
-            released = _median([cost for _, cost in turns])
-            note = f"{current.cpu_s:.2f} s against {released.cpu_s:.2f} s"
-            yield Figure(f"{line}: CPU time against {BASELINE}", current.cpu_s / released.cpu_s, "x", CPU_RATIO, note)
-            yield Figure(f"{line}: output read", current.megabytes, "MB", LIMIT_MB, f"against {released.megabytes:.1f}")
+    with exported() as export:
+        database = create_database(export)
+        with _bot(Path(__file__).parents[1], database) as current, _bot(export, database) as released:
+            for line in ("status", "first status", *_PLANS):
+                _warm_up, *turns = [(current(line), released(line)) for _ in range(ROUNDS + 1)]
+                new, old = map(_median, zip(*turns, strict=True))
+                name = f"{line} after the upgrade" if line.startswith("first ") else line
+                note = f"{new.cpu_s:.2f} s against {old.cpu_s:.2f} s"
+                yield Figure(f"{name}: CPU time against {RELEASE}", new.cpu_s / old.cpu_s, "x", LIMIT_RATIO, note)
+                if line in _PLANS:
+                    yield Figure(f"{line}: output read", new.megabytes, "MB", LIMIT_MB, f"against {old.megabytes:.1f}")
 
 
-def _median(costs: list[_Cost]) -> _Cost:
+def _median(costs: tuple[_Cost, ...]) -> _Cost:
     return _Cost(median(cost.cpu_s for cost in costs), median(cost.megabytes for cost in costs))
 
 
 @contextmanager
-def _planner(tree: Path) -> Iterator[Callable[[str], _Cost]]:
-    argv = [sys.executable, "-c", _WORKER, str(ROUND_TRIP_S)]
+def _bot(tree: Path, database: Path) -> Iterator[Callable[[str], _Cost]]:
+    argv = [sys.executable, "-c", _WORKER, str(ROUND_TRIP_S), database]
     env = {**os.environ, "PYTHONPATH": str(tree)}
     with subprocess.Popen(argv, cwd=tree, env=env, stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True) as process:
 
-        def plan(line: str) -> _Cost:
+        def run_command(line: str) -> _Cost:
             print(line, file=process.stdin, flush=True)
             cpu_s, megabytes = process.stdout.readline().split()
             return _Cost(float(cpu_s), float(megabytes))
 
-        yield plan
+        yield run_command

@@ -3,21 +3,19 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
-from statistics import median
 from unittest.mock import patch
 
 from paramiko import Channel
 
 from benchmarks.cluster import LARGEST, Cluster, simulated
 from benchmarks.figure import Figure
-from benchmarks.release import RELEASE, status_cpu_times
 from benchmarks.timing import measure
 from bot.commands.gather import OutputDigest
 from bot.services.monitoring import snapshot
 
 ROUND_TRIP_S = 0.03
 LIMITS_S = {"status": 1.0, "diagnose": 2.0}
-LIMIT_MB, CPU_RATIO, CPU_ROUNDS = 2.5, 0.75, 15
+LIMIT_MB = 2.5
 
 
 def run() -> Iterator[Figure]:
@@ -32,9 +30,6 @@ def run() -> Iterator[Figure]:
         if watched:
             yield Figure("status: output read", _megabytes(reads), "MB", LIMIT_MB)
             yield Figure("watch round: output read", _megabytes(watched), "MB", LIMIT_MB)
-    ours, theirs = map(median, status_cpu_times(ROUND_TRIP_S, CPU_ROUNDS))
-    note = f"{ours * 1000:.0f} ms against {theirs * 1000:.0f} ms"
-    yield Figure(f"status: CPU time against {RELEASE}", ours / theirs, "x", CPU_RATIO, note)
 
 
 def _watch_round(cluster: Cluster) -> list[OutputDigest]:

@@ -15,7 +15,7 @@ from statistics import median
 
 from benchmarks.cluster import Cluster, simulated
 from benchmarks.figure import Figure
-from benchmarks.release import RELEASE, exported
+from benchmarks.release import LIMIT_RATIO, RELEASE, exported
 from bot.cli.do import shell_account
 from bot.demo.cluster.model.state import ClusterState, Layout
 from bot.demo.sshd import LOOPBACK
@@ -23,9 +23,6 @@ from bot.demo.sshd import LOOPBACK
 MODULES = "bot.cli, bot.app.factories.base, bot.slack.handlers.commands"  # in the order of the program
 _ROOT = Path(__file__).parents[1]
 _ROUNDS = 7
-_IMPORT_RATIO = 1.05
-_COMMAND_RELEASE = "07097cab"  # 0.3.0
-_COMMAND_RATIO = 0.75
 _RENDER_CONFIG = "import sys; from bot.cli.init.template import render; print(render('pve-prod', sys.argv[1]))"
 
 
@@ -37,12 +34,12 @@ def run() -> Iterator[Figure]:
 def _imports() -> Figure:
     with exported() as release:
         contenders = [partial(_cpu_s, tree, "-c", f"import {MODULES}") for tree in (_ROOT, release)]
-        return _compare(f"imports: CPU time against {RELEASE}", _IMPORT_RATIO, *contenders)
+        return _compare(f"imports: CPU time against {RELEASE}", *contenders)
 
 
 def _shell_command() -> Figure:
     with (
-        exported(_COMMAND_RELEASE) as release,
+        exported() as release,
         simulated(ClusterState(Layout())) as cluster,
         tempfile.TemporaryDirectory() as folder,
     ):
@@ -50,13 +47,13 @@ def _shell_command() -> Figure:
         for name, tree in (("current", _ROOT), ("release", release)):
             config = _set_up(tree, cluster, Path(folder, name))
             contenders.append(partial(_cpu_s, tree, "-m", "bot", "do", "--config", config, "nodes"))
-        return _compare(f"do nodes: CPU time against {_COMMAND_RELEASE}", _COMMAND_RATIO, *contenders)
+        return _compare(f"do nodes: CPU time against {RELEASE}", *contenders)
 
 
-def _compare(name: str, limit: float, current: Callable[[], float], released: Callable[[], float]) -> Figure:
+def _compare(name: str, current: Callable[[], float], released: Callable[[], float]) -> Figure:
     samples = [(current(), released()) for _ in range(_ROUNDS + 1)][1:]  # the first turn compiles
     current_s, released_s = map(median, zip(*samples, strict=True))
-    return Figure(name, current_s / released_s, "x", limit, f"{current_s:.2f} s against {released_s:.2f} s")
+    return Figure(name, current_s / released_s, "x", LIMIT_RATIO, f"{current_s:.2f} s against {released_s:.2f} s")
 
 
 def _set_up(tree: Path, cluster: Cluster, folder: Path) -> Path:

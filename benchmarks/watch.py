@@ -1,4 +1,4 @@
-"""What a round of the health watch costs a node with real sshd, sudo and journald, against 0.5.0."""
+"""What a round of the health watch costs a node with real sshd, sudo and journald, against the last release."""
 
 from __future__ import annotations
 
@@ -15,13 +15,13 @@ from statistics import mean, median_low
 import pytest
 
 from benchmarks.figure import Figure
-from benchmarks.release import exported
+from benchmarks.release import RELEASE, exported
 from bot.connectors.ssh.reader import READER_PATH
 from tests.lab.lab import Lab, lab_up
 from tests.lab.requirements import unavailable_reason
 from tests.support.fake_guests import START_GUESTS
 
-RELEASE, NODE, ROUNDS = "5efb9eb9", "pve01", 7
+NODE, ROUNDS = "pve01", 7
 _ROOT = Path(__file__).parents[1]
 # Runs in either tree. Prints its reader and sudo rule, then runs a round for each user name that it is sent.
 _WORKER = """
@@ -101,9 +101,8 @@ def _compare(lab: Lab) -> Iterator[Figure]:
             new, old = map(_typical, zip(*turns, strict=True))
             yield Figure(f"watch, {login}: processes", new.processes, "", 100, f"against {old.processes}")
             yield Figure(f"watch, {login}: journal lines", new.lines, "", 3, f"against {old.lines}")
-            limit = None if user == "root" else 1 / 3
             note = f"{new.cpu_s:.2f} s against {old.cpu_s:.2f} s"
-            yield Figure(f"watch, {login}: CPU time against {RELEASE}", new.cpu_s / old.cpu_s, "x", limit, note)
+            yield Figure(f"watch, {login}: CPU time against {RELEASE}", new.cpu_s / old.cpu_s, "x", None, note)
         _shell(lab, _FORGET_NAME)
         new, old = _round(lab, current, "pvebot"), _round(lab, released, "pvebot")
         yield Figure("watch, read-only, unresolvable name: mails", new.mails, "", 0, f"against {old.mails}")
