@@ -432,7 +432,9 @@ class CommandProcessor:
         if cluster.executor is None:
             raise UserError(READ_ONLY_CLUSTER.format(cluster=cluster.name))
         plan = planner.build_plan(command, cluster.name, line, observation.facts, requirements, findings)
-        unfit = _broken_nodes.check_steps(command, plan.steps, findings, observation.look.fitness)
+        unfit = tuple(_broken_nodes.check_steps(command, plan.steps, findings, observation.look.fitness))
+        if any(finding.blocks for finding in unfit):  # the notes describe a run, and their advice needs the node too
+            plan = replace(plan, findings=tuple(kept for kept in plan.findings if kept.level is not Severity.NOTE))
         plan = replace(plan, findings=(*unfit, *plan.findings))
         if is_rollout(command):
             plan = with_scope(plan, observation.facts, cluster.executor.host, self._now_us())

@@ -71,7 +71,9 @@ class FieldNodes:
 @cache
 def _fallbacks():
     """Return the simulator's answers to the checks' reads and to those recorded in tests/data/host."""
-    recordings = [json.loads(path.read_text(encoding="utf-8")) for path in recorded_host.DATA.glob("*.json")]
+    # The simulator's fingerprints would contradict the case's own files.
+    paths = [path for path in recorded_host.DATA.glob("*.json") if path.stem != "Fingerprints"]
+    recordings = [json.loads(path.read_text(encoding="utf-8")) for path in paths]
     commands = tuple(tuple(recording["argv"]) for recording in recordings if recording.get("argv"))
     return healthy_answers(NOW, commands)
 
