@@ -74,8 +74,9 @@ def test_frozen_member_does_not_block_join(joining: JoinLab) -> None:
     assert report.level is Severity.WARNING, report
     assert report.headline.render("en").startswith(f"{NEW} is a member of lab"), report
     fixes = [found.fix.render("en") for found in report.findings if found.fix]
-    advice = f"Only while {OTHER} is outside the cluster: copy /etc/corosync/corosync.conf from {MEMBER} to it"
-    assert any(advice in fix for fix in fixes), report
+    advice = f"Only while {OTHER} is outside the cluster: run `/pve-cluster corosync restore --node {OTHER}`"
+    by_hand = f"copy /etc/corosync/corosync.conf from {MEMBER} to it"
+    assert any(advice in fix and by_hand in fix for fix in fixes), report
     lab.wait_members(1, [OTHER], quorate=False)
     conf = lab.exec(MEMBER, "cat", "/etc/corosync/corosync.conf", check=True).stdout
     script = "cat >/etc/corosync/corosync.conf; systemctl restart corosync pve-cluster"
