@@ -20,6 +20,7 @@ from bot.cluster.ha.shutdown import _NO_WATCHDOG, require_policy
 from bot.cluster.host._bystanders import Bystanders
 from bot.cluster.host.apt import AptTrial
 from bot.cluster.host.reachability import Paths
+from bot.cluster.host.root_disk import RootInodes
 from bot.cluster.host.ssh_trust import SshTrust
 from bot.cluster.operations.outage import scripts as outage_scripts
 from bot.cluster.operations.reboot import boot, gates, record
@@ -143,6 +144,7 @@ def rare_scripts():
         AptTrial.argv("install", "corosync-qnetd"),
         Bystanders.argv("pvestatd"),
         Paths.argv(()),
+        RootInodes.REPLACEMENT_ARGV,
         SshTrust.argv({}),
         remove_scripts.remove_authorized_keys(NODE),
         remove_scripts.remove_known_hosts([NODE]),

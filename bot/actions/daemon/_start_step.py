@@ -19,7 +19,7 @@ from bot.core.names import NodeName
 from bot.core.preconditions import precondition
 
 _START_S = 120  # systemd's own limit of 90 s does not cover the wait for another unit's job
-_START_COMMAND = 'systemctl start --job-mode=ignore-requirements "$unit"'
+_START_COMMAND = "systemctl start --job-mode=ignore-requirements"
 _STOP_COMMAND = f"systemctl stop --job-mode=ignore-dependencies {PMXCFS}"
 _SCRIPT = load_script(
     __name__,

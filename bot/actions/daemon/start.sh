@@ -53,7 +53,7 @@ for unit; do
     umount --lazy --no-canonicalize /etc/pve || :
   fi
   systemctl reset-failed "$unit" 2>/dev/null || :
-  if timeout @START_S@ @START_COMMAND@; then
+  if timeout @START_S@ @START_COMMAND@ "$unit"; then
     started="$started $unit=$(invocation "$unit")"
   else
     fail "$unit" "did not start"

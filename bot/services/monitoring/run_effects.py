@@ -82,7 +82,8 @@ class StepEffects:
             case "qdevice", _:
                 expected = issue.kind == "qdevice" or (issue.kind == MARGIN and self._has_lost_only("qdevice"))
             case "certs", _:
-                expected = issue.about in {f"daemons {node} pveproxy", f"daemons {node} pvedaemon"}
+                is_reloading = issue.about in {f"daemons {node} pveproxy", f"daemons {node} pvedaemon"}
+                expected = is_reloading or self._by_ca_renewal(issue)
             case "ha", "add" | "arm":  # an idle CRM needs a few rounds to become master
                 expected = issue.text.code in {ha_checks.MASTER_MISSING.code, ha_checks.MASTER_STALE.code}
             case _:
@@ -126,6 +127,11 @@ class StepEffects:
         if len(others) == 1 and (issue.kind == QUORUM or self._by_leaving(others[0], issue)):
             return True
         return issue.about == f"host-keys {newest}" or self._by_outage(newest, issue)
+
+    def _by_ca_renewal(self, issue: HealthIssue) -> bool:
+        """Match the missing CA between its removal and the renewal on the same node, which creates the new one."""
+        is_first_node = self._step.on == self.plan.steps[0].on
+        return self.plan.verb == "renew-ca" and is_first_node and issue.kind == "cluster-ca"
 
     def _by_link_change(self, issue: HealthIssue) -> bool:
         """Match the changed link being down while another one carries the traffic."""

@@ -24,6 +24,7 @@ VALID = (
         "previous",
         "ceph-osd@2.service",
         "ping",
+        "pvestatd",
         "fd00::1",
         "pve-cluster-bot qdevice pve01",
         "/root/.ssh/authorized_keys",
