@@ -118,7 +118,7 @@ class Scope:
 
     @classmethod
     def from_json(cls, document: Mapping[str, Any]) -> Self:
-        decoded = {
+        decoded: dict[str, Any] = {
             "nodes": tuple(NodeScope(**_with_tuples(node)) for node in document["nodes"]),
             "hosts": tuple(HostIdentity(**host) for host in document["hosts"]),
         }
@@ -157,7 +157,7 @@ class Effects:
     def from_json(cls, document: Mapping[str, Any]) -> Self:
         names = {item.name for item in fields(cls)} - {"unknown"}
         known = {key: value for key, value in document.items() if key in names}
-        decoded = {
+        decoded: dict[str, Any] = {
             "work": NodeScope(**_with_tuples(document["work"])),
             "unknown": {key: value for key, value in document.items() if key not in names},
         }

@@ -43,4 +43,4 @@ def _file(upload: Upload) -> dict[str, Any]:
 
 
 def _upload(state: dict[str, Any]) -> Upload:
-    return Upload(**(state | {"content": b64decode(state["content"])}))
+    return replace(Upload(**state), content=b64decode(state["content"]))
