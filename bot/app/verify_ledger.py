@@ -50,7 +50,8 @@ def verify_database(url: str, trust: store.TrustSources, read: store.ProgressCal
     if missing:
         problem = f"database guards are missing, altered or unexpected: {', '.join(missing)}"
         return Verification(EXIT_BROKEN, TRIGGERS_MISSING.format(rows=verdict.rows, guards=", ".join(missing)), problem)
-    summary = INTACT.format(rows=verdict.rows, anchors=len(trust.anchors) - len(verdict.excused))
+    compared = len(trust.anchors) - len(verdict.excused)
+    summary = (INTACT if compared else _INTACT_UNANCHORED).format(rows=verdict.rows, anchors=compared)
     if verdict.unread:
         summary = REST_INTACT.format(first=verdict.unread + 1, last=verdict.rows, unread=verdict.unread)
     if verdict.excused:
@@ -98,7 +99,11 @@ def verify_in_subprocess(url: str, trust: store.TrustSources) -> Verification:
 
 
 INTACT = Text(
-    "All {rows} events are intact, as are the checkpoints, requests, votes and steps. Matching anchors: {anchors}"
+    "All {rows} events are intact, as are the checkpoints, requests, votes and steps. They match {anchors} external "
+    "{anchors:checkpoint|checkpoints}"
+)
+_INTACT_UNANCHORED = Text(
+    "All {rows} events are intact, as are the checkpoints, requests, votes and steps. No external checkpoint was compared"
 )
 REST_INTACT = Text(
     "Events {first} to {last} are intact and continue the signed chain of the {unread} archived events. The "

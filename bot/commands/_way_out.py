@@ -89,9 +89,10 @@ def add_way_out(report: Report, node: NodeName, buttons: ButtonCheck) -> Report:
         findings = tuple(_without_stale_advice(finding, node, buttons.passes) for finding in report.findings)
         report = replace(report, findings=findings)
     if not verdict.is_on_but_silent:
-        if _leads_on(report) or (verdict.is_off and not facts.views.ring):  # `impact` needs a member
+        if verdict.is_off and not facts.views.ring:  # `impact` needs a member
             return report
-        return _insert(report, [*_state_verdict(report, verdict), _next_command(verdict)])
+        next_step = [] if _leads_on(report) else [_next_command(verdict)]
+        return _insert(report, [*_state_verdict(report, verdict), *next_step])
 
     offers = list(_offer_power_cuts(verdict, facts, buttons.passes))
     additions = [*_state_verdict(report, verdict), *(offers or [_advise_check(report, verdict, facts)])]
@@ -184,4 +185,4 @@ _SEE_GUESTS = Text("To see which guests are down with {node}, and how to recover
 _FIND_QUORUM = Text("{node} may be working out of the bot's reach", code="remedy.diagnose")
 _MAY_BOOT = Text("{node} may be starting or shutting down", code="remedy.may-boot")
 _CONSOLE_FIRST = Text("First check its console. Only if it is frozen, use `power cycle {node}`")
-_IF_DOWN = Text("If {node} is down or frozen, see how to recover its guests: /pve-cluster impact")
+_IF_DOWN = Text("If {node} is down or frozen, see how to recover its guests: /pve-cluster impact {node}")

@@ -16,7 +16,6 @@ from bot.core.preconditions import Description, describe
 UNFOLDED_MAX = 300  # characters of titles and commands; beyond that, repeated steps are folded
 COMMAND_MAX = 240
 LISTED_MAX = 4
-SHORT_FINDING = 100  # characters
 _NEVER_MERGED = frozenset({"expected.kills-guests", "power.evidence"})  # merging would mix up the nodes' lists
 _WORD = re.compile(r"[\w-]+")
 _VALUE = re.compile(r"([\w-]+(?:[.,:]\d+)*)")
@@ -96,29 +95,45 @@ def fold_findings(plan: Plan, level: Severity, language: Language) -> list[Findi
 
 
 def _merge(group: list[Finding], language: Language) -> list[Finding]:
-    if group[0].code in _NEVER_MERGED or group[0].question:
+    """Keep whole sentences, so that their grammar and commands hold."""
+    first = group[0]
+    if first.code in _NEVER_MERGED or first.question:
         return group
     text = _columns([finding.text for finding in group], language)
     fix = _columns([finding.fix for finding in group if finding.fix], language)
-    is_many = len(group) > LISTED_MAX
     varying = {column for column in (*text, *fix) if len(column) > 1}
-    must_be_whole = group[0].level is Severity.BAD or group[0].override
-    if len(varying) <= 1 and (must_be_whole if is_many else varying):
-        whole_text = _first_and_others(text).with_code(group[0].code)
-        return [replace(group[0], text=whole_text, fix=_first_and_others(fix) if fix else None)]
-    if is_many and must_be_whole:
+    is_many = len(group) > LISTED_MAX
+    may_abridge = is_many and first.level is not Severity.BAD and not first.override
+    if len(varying) > 1:
+        return _keep_extremes(group, language) if may_abridge else group
+    if not (varying or is_many):
         return group
-    # A few findings that differ in several values stay apart, unless they are long and the values pair up in order.
-    is_paired = {len(column) for column in varying} == {len(group)}
-    is_long = len(group[0].text.render(language)) > SHORT_FINDING
-    if not (is_many or (is_paired and is_long)):
+    merged = _first_and_others(text, is_abridged=may_abridge)
+    if may_abridge:
+        merged = REPEATED.format(text=merged, n=len(group))
+    merged_fix = _first_and_others(fix, is_abridged=may_abridge) if fix else None
+    return [replace(first, text=merged.with_code(first.code), fix=merged_fix)]
+
+
+def _keep_extremes(group: list[Finding], language: Language) -> list[Finding]:
+    """Keep the findings with the lowest and the highest value of each number, and count all."""
+    positions = set()
+    for column in zip(*(_words(finding.text, language) for finding in group), strict=True):
+        if column[0][:1].isdigit():
+            positions.add(column.index(min(column, key=_numeric_order)))
+            positions.add(column.index(max(column, key=_numeric_order)))
+    if len(positions) == len(group):
         return group
-    merged = REPEATED.format(text=_join_columns(text), n=len(group)) if is_many else _join_columns(text)
-    return [replace(group[0], text=merged.with_code(group[0].code), fix=_join_columns(fix) if fix else None)]
+    *shown, last = (group[position] for position in sorted(positions or {0}))
+    return [*shown, replace(last, text=REPEATED.format(text=last.text, n=len(group)).with_code(last.code))]
 
 
 def _words(text: Text, language: Language) -> list[str]:
     return _VALUE.split(text.render(language))
+
+
+def _numeric_order(word: str) -> tuple[int, str]:
+    return len(word), word
 
 
 def _columns(texts: list[Text], language: Language) -> list[tuple[str, ...]]:
@@ -126,18 +141,16 @@ def _columns(texts: list[Text], language: Language) -> list[tuple[str, ...]]:
     columns = zip(*(_words(text, language) for text in texts), strict=True)
     if len(texts) <= LISTED_MAX:
         return [tuple(dict.fromkeys(column)) for column in columns]
-    return [tuple(sorted(set(column), key=lambda word: (len(word), word))) for column in columns]
+    return [tuple(sorted(set(column), key=_numeric_order)) for column in columns]
 
 
-def _first_and_others(columns: list[tuple[str, ...]]) -> Text:
-    """Keep the first sentence whole, so that its grammar and commands hold, and list the other values after it."""
+def _first_and_others(columns: list[tuple[str, ...]], *, is_abridged: bool) -> Text:
+    """Return the first sentence, followed by the other values of the one word that varies."""
     sentence = verbatim("".join(column[0] for column in columns))
     others = max(columns, key=len)[1:]
-    return _LIKEWISE.format(text=sentence, others=", ".join(others)) if others else sentence
-
-
-def _join_columns(columns: list[tuple[str, ...]]) -> Text:
-    return verbatim("".join(_abridge(column, "/") for column in columns))
+    if not others:
+        return sentence
+    return _LIKEWISE.format(text=sentence, others=_abridge(others) if is_abridged else ", ".join(others))
 
 
 def _shape(step: Step, names: set[str]) -> str:
@@ -148,8 +161,8 @@ def _shape(step: Step, names: set[str]) -> str:
     return _IPV6_OR_NUMBER.sub("#", _WORD.sub(lambda word: "#" if word[0] in names else word[0], commands))
 
 
-def _abridge(names: Sequence[str], separator: str = ", ") -> str:
-    return separator.join(names if len(names) <= LISTED_MAX else [*names[:2], "…", names[-1]])
+def _abridge(names: Sequence[str]) -> str:
+    return ", ".join(names if len(names) <= LISTED_MAX else [*names[:2], "…", names[-1]])
 
 
 def describe_preconditions(steps: Sequence[Step]) -> Text | None:

@@ -51,7 +51,7 @@ def without(shell: Shell, capsys: pytest.CaptureFixture[str], *words: str) -> tu
 def test_intact_ledger_exits_0(shell: Shell, capsys: pytest.CaptureFixture[str]) -> None:
     code, output = verify(shell, capsys)
     assert code == 0
-    assert "Matching anchors: 2" in output
+    assert "They match 2 external checkpoints" in output
     url = f"sqlite:///{shell.folder}/pve-cluster-bot.db"
     anchors = ("--anchor", str(shell.folder / "checkpoints.jsonl"))
     code, alone = without(shell, capsys, "--db", url, *anchors)

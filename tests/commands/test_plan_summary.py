@@ -81,8 +81,14 @@ def test_loss_of_quorum_is_stated():
     [
         (["pve2 is off", "pve3 is full", "pve4 is off"], ["pve2 is off; likewise for pve4", "pve3 is full"]),
         (["pve2 lags 9 s", "pve3 lags 1 s"], ["pve2 lags 9 s", "pve3 lags 1 s"]),
-        ([f"pve2 lags 9 s {'.' * 99}", f"pve3 lags 1 s {'.' * 99}"], [f"pve2/pve3 lags 9/1 s {'.' * 99}"]),
-        ([f"lag {n} s" for n in (5, 6, 100, 7, 8)], ["lag 5/6/…/100 s (all 5 in the full plan)"]),
+        (
+            [f"lag {n} s" for n in (5, 6, 100, 7, 8, 9)],
+            ["lag 5 s; likewise for 6, 7, …, 100 (all 6 in the full plan)"],
+        ),
+        (
+            [f"pve{node} lags {lag} s" for node, lag in enumerate((6, 5, 100, 7, 8))],
+            ["pve1 lags 5 s", "pve2 lags 100 s (all 5 in the full plan)"],
+        ),
     ],
 )
 def test_repeated_risks_are_merged_and_keep_their_extremes(texts, shown):

@@ -16,11 +16,19 @@ from tests.demo.demo_process import Demo, running_demo
 from tests.demo.request_cards import Card, lose_quorum, submit_request, until
 from tests.store.ledger.test_chain import without_guards
 
-ENGLISH = ("alice created the request", "bob approved it in the form", "Step 3 succeeded on pve01", "The run succeeded")
+ENGLISH = (
+    "alice created the request",
+    "bob approved it in the form",
+    "Step 1 was sent to the BMC of pve03",
+    "Step 3 was sent to pve01",
+    "Step 3 succeeded",
+    "The run succeeded",
+)
 FRENCH = (
     "alice a créé la demande",
     "bob l'a approuvée dans le formulaire",
-    "Étape 3 réussie sur pve01",
+    "Étape 3 envoyée à pve01",
+    "Étape 3 réussie",
     "L'exécution a réussi",
 )
 

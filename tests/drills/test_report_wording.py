@@ -88,3 +88,10 @@ def test_silent_node_is_reported_only_until_it_is_removed():
         assert report(drill, line).level is Severity.GOOD, line
     assert "reported by the other nodes" not in shown(drill, "status --all")
     assert "pve04 does not respond" in shown(drill, "nodes pve04")
+
+
+def test_node_that_is_off_is_offered_a_recovery_only_if_it_has_guests():
+    assert advice(play("4 bmcs; unplug pve04"), "status")[0].startswith(
+        "To start it: /pve-cluster power on pve04. Do not"
+    )
+    assert "If it has to stay off" in advice(play("4 bmcs; unplug pve02"), "status")[0]

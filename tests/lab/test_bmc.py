@@ -135,7 +135,7 @@ def room(installed: Room) -> Room:
 
 def test_a_frozen_node_is_fenced_recovered_and_powered_on(room: Room) -> None:
     room.freeze()
-    assert "is not off" in room.refusal(f"recover {NODE}")
+    assert "has power" in room.refusal(f"recover {NODE}")
     running_at_fence = []
     room.rack.on_request = lambda *_: running_at_fence.append(room.machines.running_guests())
     room.finish(room.approve(f"recover {NODE} --fence --to {OTHER}"))

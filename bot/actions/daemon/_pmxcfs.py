@@ -24,7 +24,7 @@ def _refusals(node: NodeName, facts: Facts) -> Iterator[Finding]:
     """Yield the reasons against a restart, the most helpful first."""
     cannot_write = _cannot_write(node, facts)
     if not (cannot_write or _has_unresolved_error(node, facts)):
-        yield blocker(IS_PMXCFS, DIAGNOSE)
+        yield blocker(IS_PMXCFS.format(node=node), DIAGNOSE)
     rrdcached = facts.units.by_node[node].by_name.get(RRDCACHED)
     if facts.pmxcfs_hangs(node) and rrdcached and (rrdcached.load, rrdcached.active) == ("loaded", "inactive"):
         yield blocker(_WAITS_FOR_RRDCACHED.format(node=node), _START_RRDCACHED.format(node=node))

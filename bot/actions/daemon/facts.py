@@ -184,8 +184,8 @@ IS_COROSYNC = Text(
     code="daemon.corosync",
 )
 IS_PMXCFS = Text(
-    "pve-cluster shows no fault on this node. The bot restarts it only if /etc/pve hangs or rejects writes, and the node "
-    "cannot be fenced",
+    "pve-cluster shows no fault on {node}. The bot restarts it only if /etc/pve hangs or rejects writes, and HA cannot "
+    "reset the node",
     code="daemon.pmxcfs",
 )
 IS_HA = Text(

@@ -30,7 +30,7 @@ from bot.cluster.quorum.votes import (
 )
 from bot.core import overrides
 from bot.core.action import Finding, Json, RecheckedPreconditions, Report, Severity, Step, Votes, blocker
-from bot.core.i18n import Text, UserError, verbatim
+from bot.core.i18n import Text, UserError, join_texts, verbatim
 from bot.core.introspect import format_command
 from bot.core.names import NodeName
 from bot.core.preconditions import precondition
@@ -43,7 +43,7 @@ fi"""
 
 def check(args: Args, facts: Facts) -> list[Finding]:
     if facts.views.best is None:
-        return [blocker(STANDALONE if facts.views.standalone else QUORUM_UNKNOWN)]
+        return [blocker(STANDALONE) if facts.views.standalone else blocker(QUORUM_UNKNOWN, _DIAGNOSE)]
     refused = _check_number(int(args.n), facts.planned_view)
     findings = [
         *refused,
@@ -189,12 +189,23 @@ def _describe_impact(facts: Facts, *, fences: bool) -> list[Finding]:
                 Finding(Severity.WARNING, SUSPENDS, RECOVER_LMS if device.algorithm == "lms" else RECOVER_FFSPLIT)
             )
     found += warn_of_manual_boot(facts.absent if fences else facts.unreachable, facts.views)
-    if nodes := sorted(armed_nodes(facts.ha, facts.lrm, facts.clocks)):
-        text = _WATCHDOG_BRIEF if fences else WATCHDOG
-        found.append(Finding(Severity.WARNING, text.format(seconds=Ha.WATCHDOG_S, nodes=", ".join(nodes))))
+    found += _describe_ha(facts, fences=fences)
     if fences:  # its undo text says that the value is temporary
         return found
     return [*found, Finding(Severity.NOTE, TEMPORARY)]
+
+
+def _describe_ha(facts: Facts, *, fences: bool) -> Iterator[Finding]:
+    """Name the running nodes that their watchdog resets, and the missing ones whose guests HA takes over."""
+    armed = armed_nodes(facts.ha, facts.lrm, facts.clocks)
+    missing = armed.intersection(facts.absent if fences else facts.unreachable)
+    sentences = []
+    if running := armed - missing:
+        sentences.append(WATCHDOG.format(seconds=Ha.WATCHDOG_S, nodes=", ".join(sorted(running))))
+    if missing:
+        sentences.append(_HA_RECOVERS.format(nodes=", ".join(sorted(missing))))
+    if sentences:
+        yield Finding(Severity.WARNING, join_texts(sentences, ". ").with_code(WATCHDOG.code))
 
 
 def summarize(args: Args, facts: Facts) -> Text:
@@ -401,9 +412,8 @@ def _outcome(after: Facts) -> tuple[Severity, Text]:
 
 
 STANDALONE = Text("Not in a cluster: there are no votes", code="expected.standalone")
-QUORUM_UNKNOWN = Text(
-    "No node reported its quorum state. Start corosync on one node.", code="expected.no-quorum-status"
-)
+QUORUM_UNKNOWN = Text("No node reported its quorum state", code="expected.no-quorum-status")
+_DIAGNOSE = Text("Find the cause: /pve-cluster diagnose")
 TOO_LOW = Text("corosync rejects {n}: it is below the {votes} votes present", code="expected.too-low")
 _NOTHING_TO_FORCE = Text("The cluster has quorum ({votes} votes present). Nothing needs forcing", code=TOO_LOW.code)
 TOO_HIGH = Text(
@@ -486,11 +496,7 @@ RECOVER_FFSPLIT = Text("corosync-qdevice will exit on this side. When the nodes 
 RECOVER_LMS = Text(
     "Bring the QDevice back before the nodes: a returning node makes corosync expect its votes again, which can lose quorum"
 )
-WATCHDOG = Text(
-    "HA is armed: {nodes} will be fenced {seconds} s after losing quorum. HA recovers their resources once "
-    "quorum returns.",
-    code="expected.ha-armed",
-)
+WATCHDOG = Text("HA is armed: the watchdog resets {nodes} after {seconds} s without quorum", code="expected.ha-armed")
 TEMPORARY = Text(
     "The value is temporary: it rises as nodes return, and reloading corosync.conf resets it", code="expected.temporary"
 )
@@ -530,9 +536,7 @@ _UNDO_FENCED = Text(
     "A power cut cannot be undone\n{climbs}. Reloading corosync.conf ends the forced quorum. "
     "`power status` shows how to start each node safely"
 )
-_WATCHDOG_BRIEF = Text(
-    "HA fences {nodes} after {seconds} s without quorum, and recovers the guests once it returns"
-).with_code(WATCHDOG.code)
+_HA_RECOVERS = Text("Once quorum returns, HA recovers its guests from {nodes}")
 _ON_AGAIN = Text("{node} is powered on, but outside this partition", code="expected.node-on-again")
 _SEE_IMPACT = Text("To recover the guests of {node}: /pve-cluster impact {node}")
 _NOT_FORCED = Text("Still no quorum: {votes} of {expected} expected, {needed} needed")

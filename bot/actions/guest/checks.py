@@ -118,7 +118,7 @@ def boot_warnings(guest: Selected) -> list[Finding]:
 
 NO_QUORUM = Text("Guests cannot be changed without quorum ({votes} of {needed} required votes)", code="guest.no-quorum")
 NODE_OFFLINE = Text(
-    "{guest} is on {node}, which is offline or does not respond. The guest may still be running there",
+    "{guest} is on {node}, which is offline or does not respond. Unless {node} is off, the guest may still run there",
     code="guest.node-offline",
 )
 WHICH_STATE = Text("the guest's status")

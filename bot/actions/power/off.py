@@ -222,11 +222,12 @@ _HA_RESTARTS_UNLESS_BACK = Text(
 _HA_MAY_NOT = Text("HA may not restart {guests} on another node", code="power.ha-may-not-restart")
 _SEE_IMPACT = Text("See why: /pve-cluster impact {node}")
 _STAY_DOWN = Text(
-    "HA does not manage {guests}. They stay down until {node} is on again, or until `recover` moves them",
+    "These guests are not in HA, and stay down until {node} is on again or `recover` moves them: {guests}",
     code="power.guests-stay-down",
 )
 _START_AT_BOOT = Text(
-    "HA does not manage {guests}. Only those with onboot start again with {node}", code="power.guests-need-onboot"
+    "These guests are not in HA, and start again with {node} only if they have onboot set: {guests}",
+    code="power.guests-need-onboot",
 )
 _RESETS_OTHERS = Text(
     "Without quorum, the HA watchdog also resets {nodes} within a minute, which stops {n} more {n:guest|guests}",

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from bot.core.i18n import Text
 
-START_COROSYNC = Text("Start corosync on a node first. See /pve-cluster status")
+START_COROSYNC = Text("Find the cause: /pve-cluster diagnose")
 CHECK_CONFIG = Text("Check the nodes in config.toml")
 BRING_ONLINE = Text(
     "Bring {node} back first. If it is gone for good, `remove {node}` works with a QDevice, given quorum and no guests on {node}"

@@ -36,7 +36,8 @@ def check(args: Args, facts: Facts) -> list[Finding]:
     replica_nodes = offer_replica_nodes((guest.id for guest in recovery.stranded), facts, facts.views)
     left = [*notes.describe_left(recovery), *replica_nodes]
     if not recovery.has_work:
-        return [blocker(NOTHING_TO_DO.format(node=args.node)), *left, *manager]
+        text = _NONE_RECOVERABLE if recovery.stranded else NOTHING_TO_DO
+        return [blocker(text.format(node=args.node)), *left, *manager]
     memory = (finding for intake in recovery.intakes for finding in check_memory(intake))
     found = [*memory, *_warn_of_second_copy(recovery), *notes.describe_moves(recovery), *left]
     return overrides.with_offer([*found, *manager], "recover", args)
@@ -202,13 +203,14 @@ CONFLICT = Text("These guests are named both to be recovered and to be abandoned
 NOT_SELECTED = Text("--guests leaves out guests that another option names: {ids}", code="recover.start-not-selected")
 PROTECTED = Text("Protected guests cannot be abandoned: {guests}", code="recover.protected")
 NOTHING_TO_DO = Text("There is no guest to move from {node} or to start", code="recover.nothing-to-do")
+_NONE_RECOVERABLE = Text("The bot cannot recover any guest of {node} now", code=NOTHING_TO_DO.code)
 MUST_BE_OFF = Text(
     "{node} does not respond, which does not prove that it is off. If it still runs its guests, a second copy "
     "corrupts their disks",
     code="recover.must-be-off",
 )
 CONFIRM_OFF = Text("Check its power at the console or BMC before approving")
-_STILL_ON = Text("The BMC reports that {node} is not off, so it may be running its guests", code="recover.still-on")
+_STILL_ON = Text("The BMC reports that {node} has power, so it may be running its guests", code="recover.still-on")
 _FENCE = Text("To cut its power first: {command}")
 _CUT_FIRST = Text("If {node} hangs although it is a member, use `power off` first")
 _WITHOUT_FENCE = Text("Power {node} off by hand, and run `recover` without --fence")

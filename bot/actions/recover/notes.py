@@ -252,14 +252,19 @@ def _describe_stranded(recovery: Recovery) -> Iterator[Finding]:
     for guest in recovery.stranded:
         options = recovery.options[guest.id]
         other_targets = _reachable_targets(recovery, guest)
+        # `offer_replica_nodes` gives the next step for a replica on an offline node.
+        has_offline_replica = any(
+            node not in recovery.facts.online for node in recovery.facts.replicas.get(guest.id, {})
+        )
+        retry = None if has_offline_replica else TRY_AGAIN
         fix: Text | None = None
         if other_targets and recovery.args.to:
             fix = OTHER_TARGETS.format(nodes=", ".join(other_targets))
         elif options.partial and not recovery.args.detaches(guest.id):
-            fix = TRY_AGAIN if options.is_unknown else None
+            fix = retry if options.is_unknown else None
             detachable_ids.append(guest.id)
         elif options.is_unknown:
-            fix = TRY_AGAIN
+            fix = retry
         elif options.is_waiting:
             fix = _REPEAT
         elif options.has_data:
@@ -429,7 +434,7 @@ BACKUP = Text("{age}, on {storage}")
 PARTIAL_BACKUP = Text("{age}, on {storage}, without {disks}")
 NO_BACKUP, BACKUP_UNKNOWN = Text("no backup found"), Text("unknown ({why})")
 OTHER_TARGETS = Text("Without --to, it can go to {nodes}")
-TRY_AGAIN = Text("A copy may exist. Fix the cause and try again")
+TRY_AGAIN = Text("Its disks may survive where the bot could not look. Fix that error, then repeat this command")
 DATA_SURVIVES = Text("Its disks survive. Remove the obstacle and try again, or give it up with --abandon")
 REPAIR_OR_RESTORE = Text(
     "Guests without a copy come back if you repair {node}. It cannot be removed while it has guests",

@@ -217,7 +217,7 @@ _UNDO_REPLICATED = Text(
 )
 _UNDO_DISABLE = Text("`return {node}` resumes replication, which overwrites the newer data there")
 _UNDO_ABANDON = Text("While an abandoned guest's ID is free, rename its ID.conf{suffix} back to ID.conf")
-_UNDO_OVERWRITES = Text("`return {node}`. Migrating back, also by HA, overwrites its newer data")
+_UNDO_OVERWRITES = Text("Run `return {node}`. A migration back, also by HA, overwrites the newer data there")
 _START_ON = Text("Start {guest} on {target}")
 _MOVE_TO = Text("Move {guest} to {target}")
 _UNDO_DELETE = Text("Create the jobs again")

@@ -71,7 +71,7 @@ def _notes(removal: Removal) -> list[Finding]:
     ]
 
 
-START_COROSYNC = Text("Start corosync on another member: /pve-cluster status")
+START_COROSYNC = Text("Find the cause: /pve-cluster diagnose")
 CLEANUP = Text("If it was already removed, delete its leftovers: /pve-cluster remove {node} --cleanup")
 _CLEANUP_WITH_CEPH = Text("If it was already removed, delete its leftovers: /pve-cluster {command}")
 _ONLY_CEPH = Text("Only Ceph has leftovers of {node}, and removing those takes --ceph", code="remove.cleanup-only-ceph")

@@ -108,7 +108,7 @@ def _check_boot(failback: Failback) -> Iterator[Finding]:
     answerable = {overrides.QUORUM} if keeps_disks else {overrides.QUORUM, overrides.REPLICATION}
     for finding in check_boot(node, views, jobs, failback.model.ha):
         is_for_approver = finding.question is not None and finding.override in answerable
-        yield replace(finding, level=Severity.WARNING, blocks=False) if is_for_approver else finding
+        yield replace(finding, level=Severity.WARNING, blocks=False, override="") if is_for_approver else finding
     if not views.measures.fence_of(node):
         yield Finding(Severity.WARNING, _NOT_FENCED.format(node=node), _messages.HANDS_OFF)
 

@@ -140,7 +140,7 @@ _DISKS_KEPT = Text(
 _STILL_DISABLED = Text("These replication jobs are still disabled: {jobs}", code="return.jobs-disabled")
 _STILL_STOPPED = Text("{guest} has not started since its recovery", code="return.guest-stopped")
 _STILL_AWAY = Text("These recovered guests are still on other nodes: {guests}", code="return.guests-away")
-_UNSYNCED = Text("These replication jobs are not known to have synced: {jobs}", code="return.jobs-unsynced")
+_UNSYNCED = Text("These replication jobs have not reported a sync yet: {jobs}", code="return.jobs-unsynced")
 _SYNCED = Text("These replication jobs are enabled and have synced: {jobs}", code="return.jobs-synced")
 _GUESTS_BACK = Text("These guests are back: {guests}", code="return.guests-back")
 _RUN_UNFINISHED = Text("The changes of the interrupted `{command}` are not undone yet", code="return.run-unfinished")

@@ -107,13 +107,19 @@ def _check_unseen(args: Args, facts: ReturnFacts) -> list[Finding]:
     return [*while_off.check(left, facts), *warnings]
 
 
+def _refuse_without_run(node: NodeName, facts: ReturnFacts) -> Finding:
+    if facts.views.verdict(node).is_silent:  # the processor adds the way out
+        return blocker(_NOTHING_TO_UNDO.format(node=node))
+    return blocker(NO_RUN.format(node=node), None if facts.views.is_unjoined(node) else NAME_GUESTS)
+
+
 def _check_seen(args: Args, facts: ReturnFacts) -> list[Finding]:
     if refused := check_node(args.node, facts):
         is_unread = args.node in facts.boots.errors and args.node in facts.records.errors
         return [*refused, *([Finding(Severity.NOTE, _IF_OFF.format(node=args.node))] if is_unread else [])]
     left, recorded = _planned(args, facts), facts.record_of(args.node)
     if recorded is None and args.guests is None:
-        return [blocker(NO_RUN.format(node=args.node), None if facts.views.is_unjoined(args.node) else NAME_GUESTS)]
+        return [_refuse_without_run(args.node, facts)]
     checks = while_off.check(left, facts) if facts.powers_on(args.node) else left.check_return()
     found = [*overrides.apply(checks, args.accept)]
     if any(finding.blocks and not finding.override for finding in found):
@@ -301,6 +307,9 @@ RETURN = Subcommand(
     ),
 )
 NO_RUN = Text("{node} has no unfinished update or reboot", code="return.no-run")
+_NOTHING_TO_UNDO = Text(
+    "{node} does not respond, and no recovery, update or reboot of it is left to finish", code=NO_RUN.code
+)
 NAME_GUESTS = Text("After `evacuate`, name the guests with --guests. To end maintenance mode, use `maintenance leave`")
 NO_SUCH_GUESTS = Text("No such guests in this cluster: {guests}", code="return.no-such-guests")
 NOT_LISTED = Text("--skip lists guests that this request would not restore: {guests}", code="return.skip-unknown")

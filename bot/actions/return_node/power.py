@@ -64,7 +64,8 @@ def planned_nodes(stored: Mapping[str, Any]) -> list[NodeName]:
 _BMC_UNUSABLE = Text("The bot cannot power on {node} through its BMC: {why}", code="return.bmc-unusable")
 _BY_HAND = Text("If {node} is off, someone must power it on by hand")
 _NOT_BY_BOT = Text(
-    "{node} is off, but not because of `poweroff`, so `return` does not power it on", code="return.not-powered-off"
+    "The bot neither powered off {node} nor recovered its guests, so `return` does not power it on",
+    code="return.not-powered-off",
 )
 _NOT_UNDOABLE = Text("Request {id} powered off {node}, but `return {node}` cannot undo it").with_code(_NOT_BY_BOT.code)
 _POWER_ON = Text("If nobody is working on it, see whether it can boot safely: /pve-cluster power status {node}")

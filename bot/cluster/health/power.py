@@ -39,6 +39,7 @@ class PowerReading:
         may_harm: Whether its boot may do harm, so that `power status` has to check it first.
         can_return: Whether `return` boots it and finishes what its outage has left open.
         predecessor: The node that should come back first.
+        has_guests: False if the cluster is known to list no guest on the node.
     """
 
     node: NodeName
@@ -48,6 +49,7 @@ class PowerReading:
     may_harm: bool = False
     can_return: bool = field(default=False, kw_only=True)
     predecessor: NodeName | None = field(default=None, kw_only=True)
+    has_guests: bool = field(default=True, kw_only=True)
 
     @property
     def power(self) -> Power | None:
@@ -128,8 +130,14 @@ def power_readings(facts: Facts) -> dict[NodeName, PowerReading]:
             may_harm=may_boot_harm(node, facts.views, [*find_overwriting_jobs(facts, node)]),
             can_return=leads_to_return(node, facts.views),
             predecessor=find_predecessor(node, facts.views),
+            has_guests=_may_have_guests(facts, node),
         )
     return readings
+
+
+def _may_have_guests(facts: Facts, node: NodeName) -> bool:
+    owners = {guest.node for guest in facts.cluster_usage.guests.values()}
+    return node in owners or not owners  # a list that could not be read is empty too
 
 
 def power_to_json(facts: Facts) -> dict[str, Json]:
@@ -204,19 +212,25 @@ def _advise(reading: PowerReading, *, is_clustered: bool, is_quorate: bool) -> t
     """Give a power cut no button: a node that is on may only be cut off, and still run its guests."""
     if reading.state is None or not reading.may_start:
         return None, ""
-    node, is_off = reading.node, reading.power is Power.OFF
-    if is_off and reading.predecessor:
+    if reading.power is Power.OFF:
+        return _advise_boot(reading, offers_recovery=is_clustered and reading.has_guests)
+    parts = [_LOOK, (_SEE_RECOVERY if is_quorate else _IMPACT) if is_clustered else _SEE_RESTART]
+    return join_texts((part.format(node=reading.node) for part in parts), ". "), ""
+
+
+def _advise_boot(reading: PowerReading, *, offers_recovery: bool) -> tuple[Text, str]:
+    """Give one next step for a node that is off. Recovering its guests is the alternative."""
+    node = reading.node
+    if reading.predecessor:
         return join_texts((_WAIT_FOR.format(node=reading.predecessor), _IMPACT.format(node=node)), ". "), ""
-    if is_off and reading.can_return:
-        return join_texts((_RETURN.format(node=node), _IMPACT.format(node=node)), ". "), f"return {node}"
-    if is_off and reading.may_harm:
-        return join_texts((_CHECK_BOOT.format(node=node), _IMPACT.format(node=node)), ". "), f"power status {node}"
-    parts = [_POWER_ON if is_off else _LOOK]
-    if is_clustered:
-        parts.append(_SEE_RECOVERY if is_quorate and not is_off else _IMPACT)
-    elif not is_off:
-        parts.append(_SEE_RESTART)
-    return join_texts((part.format(node=node) for part in parts), ". "), f"power on {node}" if is_off else ""
+    if reading.can_return:
+        step, command = _RETURN, f"return {node}"
+    elif reading.may_harm:
+        step, command = _CHECK_BOOT, f"power status {node}"
+    else:
+        step, command = _POWER_ON, f"power on {node}"
+    parts = [step, _IF_STAYS_OFF] if offers_recovery else [step]
+    return join_texts((part.format(node=node) for part in parts), ". "), command
 
 
 def reading_of(finding: Finding) -> PowerReading | None:
@@ -287,6 +301,7 @@ _CHECK_BOOT = Text(
 )
 _LOOK = Text("Check the console and network of {node}: it may be starting, frozen, or cut off and still running guests")
 _IMPACT = Text("For its guests: /pve-cluster impact {node}")
+_IF_STAYS_OFF = Text("If it has to stay off, see how to recover its guests: /pve-cluster impact {node}")
 _SEE_RESTART = Text("To see whether it can be restarted: /pve-cluster power status {node}")
 _SEE_RECOVERY = Text("To restart it or recover its guests: /pve-cluster impact {node}")
 _BRIEF_FAULTS = Text("Faults: {faults}")

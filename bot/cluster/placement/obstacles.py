@@ -134,7 +134,10 @@ def _replication_obstacle(model: ClusterModel, guest: Guest, target: NodeName) -
     copies = model.replication_targets(guest)
     # Offline, the replication snapshots move with the volume (pve-storage, ZFSPoolPlugin.pm: volume_export).
     if guest.migrates_live and copies and target not in copies:
-        return NOT_REPLICATED.format(target=target, copies=", ".join(sorted(copies)))
+        jobs = [model.disabled_job(guest, node) for node in sorted(copies)]
+        disabled = [job.id for job in jobs if job]
+        text = _REPLICATION_DISABLED.format(job=disabled[0]) if len(disabled) == len(jobs) else NOT_REPLICATED
+        return text.format(target=target, copies=", ".join(sorted(copies)))
     job = model.replication.find(guest.id, target, home=guest.node) if copies else None
     if job and job.is_being_removed and guest.kind != LXC:  # qemu-server 9.2.6, QemuMigrate.pm: prepare
         return JOB_BEING_REMOVED.format(target=target, job=job.id)
@@ -148,5 +151,9 @@ _DROPS_IDENTITY = Text(
 NO_STORAGE = Text("{target}: storage {storage} is unavailable")
 NO_MAPPING = Text("{target}: mapping {mapping} has no entry for this node")
 TOO_FEW_CPUS = Text("{target}: {cpus} {cpus:CPU is|CPUs are} too few for {vcpus} vCPUs")
-NOT_REPLICATED = Text("{target}: the guest is replicated to {copies} only")
+NOT_REPLICATED = Text("{target}: no replica here, and a running VM can migrate only to its replica on {copies}")
+_REPLICATION_DISABLED = Text(
+    "{target}: no replica here, and a running VM can migrate only to its replica on {copies}, once job {job} has "
+    "resumed and synced"
+)
 JOB_BEING_REMOVED = Text("{target}: replication job {job} is marked for removal, wait until it is gone")

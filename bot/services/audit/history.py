@@ -151,11 +151,12 @@ def _not_counted(entry: Entry) -> Text:
 
 def _started(entry: Entry) -> Text:
     argv = entry.detail.get("argv")
-    command = shlex.join(map(str, argv)) if isinstance(argv, list) else ""
-    return STARTED.format(
+    words = [*map(str, argv)] if isinstance(argv, list) else []
+    is_for_bmc = len(words) > 2 and words[0] == "bmc" and "://" in words[2]  # see `BmcCommand.argv`
+    return (_STARTED_ON_BMC if is_for_bmc else STARTED).format(
         step=_detail_number(entry, "step") + 1,
         node=_detail_text(entry, "node"),
-        command=truncate(command, MAX_TEXT_LENGTH),
+        command=truncate(shlex.join(words), MAX_TEXT_LENGTH),
     )
 
 
@@ -233,9 +234,10 @@ INTERACTION_LABELS: Mapping[str, Text] = {
 SOMETHING = Text("act on it")
 NOT_COUNTED = Text("{who} tried to {deed}{via} and was refused: “{why}”")
 STARTED = Text("Step {step} was sent to {node}: {command}")
+_STARTED_ON_BMC = Text("Step {step} was sent to the BMC of {node}: {command}")
 ENDED: Mapping[str, Text] = {
-    "done": Text("Step {step} succeeded on {node}"),
-    "failed": Text("Step {step} failed on {node}"),
+    "done": Text("Step {step} succeeded"),
+    "failed": Text("Step {step} failed"),
     "refused": Text("Step {step} did not run on {node}: a precondition failed"),
     "never": Text("Step {step} never ran on {node} and can no longer start"),
     "unknown": Text("The outcome of step {step} on {node} is unknown"),

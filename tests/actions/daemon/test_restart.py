@@ -59,7 +59,7 @@ def test_daemon_with_tasks_or_consoles_is_reloaded(unit):
     ("unit", "reason"),
     [
         ("corosync", "/pve-cluster corosync restart"),
-        ("pve-cluster.service", "fenced"),
+        ("pve-cluster.service", "shows no fault on pve02"),
         ("pve-ha-lrm", "fencing"),
         ("pve-ha-crm", "fencing"),
         ("watchdog-mux", "fencing"),

@@ -91,7 +91,7 @@ def test_a_replicated_guest_goes_where_its_copy_is() -> None:
     )
     line = "evacuate pve01 --to pve02"
     assert (
-        "pve02: the guest is replicated to pve03 only"
+        "pve02: no replica here, and a running VM can migrate only to its replica on pve03"
         in blocking(gather_facts(FakeGuest(100), files=jobs, line=line), line)[0]
     )
 

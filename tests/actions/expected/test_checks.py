@@ -92,7 +92,7 @@ def test_a_host_in_no_cluster_has_no_votes() -> None:
 
 def test_unknown_vote_state_is_refused() -> None:
     assert finding_texts(1, gather_facts({**UNREACHABLE, **stopped("pve01", "pve02")})) == [
-        "No node reported its quorum state. Start corosync on one node."
+        "No node reported its quorum state"
     ]
 
 
@@ -229,8 +229,7 @@ def test_watchdog_armed_by_services_is_reported() -> None:
     status_ = {"service_status": {"vm:1": {"node": "pve02", "state": "started"}}}
     overrides = {**UNREACHABLE, ("pve01", "cat /etc/pve/ha/manager_status"): json.dumps(status_)}
     assert any(
-        "pve02 will be fenced 60 s after losing quorum" in one
-        for one in finding_texts(2, gather_facts(overrides), blocks=False)
+        "the watchdog resets pve02 after 60 s" in one for one in finding_texts(2, gather_facts(overrides), blocks=False)
     )
 
 
@@ -238,10 +237,7 @@ def test_watchdog_held_without_services_is_reported() -> None:
     held = finding_texts(
         2, gather_facts({**UNREACHABLE, ("pve01", " ".join(Lrms.ARGV)): lrm_holding("pve02")}), blocks=False
     )
-    assert (
-        "HA is armed: pve02 will be fenced 60 s after losing quorum. HA recovers their resources once quorum returns."
-        in "\n".join(held)
-    )
+    assert "HA is armed: the watchdog resets pve02 after 60 s without quorum" in "\n".join(held)
 
 
 def test_the_watchdog_warning_does_not_depend_on_the_bots_clock() -> None:

@@ -58,7 +58,9 @@ def test_without_quorum_the_power_is_cut_before_quorum_is_forced():
     assert offered() == ["expected 1 --fence", "power cycle new03"]
     assert not in_process.run(site, "expected 1 --fence", bmcs=bmcs).refused
     bmcs.states[DEAD] = Power.OFF
-    assert [one.command for one in site.ask_bot("--fence", bmcs=bmcs).findings] == ["expected 1"]
+    refusal, evidence = site.ask_bot("--fence", bmcs=bmcs).findings
+    assert refusal.command == "expected 1"
+    assert (evidence.code, evidence.command) == ("remedy.evidence", "")
 
 
 def test_fence_comes_first_and_is_confirmed_before_each_guest():

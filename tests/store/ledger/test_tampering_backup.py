@@ -125,8 +125,8 @@ def test_excused_anchors_are_listed_separately(lost: Lost) -> None:
     found = verify_database(url, TrustSources(KEYS, [*lost.old.anchors, *lost.anchors]))
     assert found.code == EXIT_INTACT
     for language, agree, apart in (
-        ("en", "Matching anchors: 3", "anchors 4-5:"),
-        ("fr", "Ancres concordantes : 3", "Ancres 4-5 ignorées"),
+        ("en", "match 3 external checkpoints", "anchors 4-5:"),
+        ("fr", "concordent avec 3 points de contrôle externes", "Ancres 4-5 ignorées"),
     ):
         text = found.said.render(language).replace("\N{NO-BREAK SPACE}", " ")  # type: ignore[arg-type]  # both are languages
         assert agree in text

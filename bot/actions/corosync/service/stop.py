@@ -136,10 +136,13 @@ def _check_ha(args: Args, facts: Facts) -> Iterator[Finding]:
 def _notes(args: Args, facts: Facts) -> Iterator[Finding]:
     node, known = args.node, facts.guests.by_node
     count = known[node].on(node) if node in known else None
-    guests = (
-        GUESTS_KEEP_RUNNING.format(node=node, running=count.running) if count else GUEST_COUNT_UNKNOWN.format(node=node)
-    )
-    yield Finding(Severity.WARNING, guests)
+    if count is None:
+        guests = GUEST_COUNT_UNKNOWN
+    elif count.running:
+        guests = GUESTS_KEEP_RUNNING.format(running=count.running)
+    else:
+        guests = _NO_GUEST_RUNS
+    yield Finding(Severity.WARNING, guests.format(node=node))
     yield Finding(Severity.WARNING, STAYS_STOPPED.format(node=node))
 
 
@@ -229,6 +232,10 @@ GUESTS_KEEP_RUNNING = Text(
     "{running} {running:guest keeps|guests keep} running on {node}, but /etc/pve becomes read-only: no guest "
     "can be started, changed or migrated there",
     code="corosync.stop-running-guests",
+)
+_NO_GUEST_RUNS = Text(
+    "No guest runs on {node}. Its /etc/pve becomes read-only, so none can be started there",
+    code=GUESTS_KEEP_RUNNING.code,
 )
 GUEST_COUNT_UNKNOWN = Text(
     "Guests keep running on {node}, but /etc/pve becomes read-only: no guest can be started, changed or migrated there",

@@ -160,10 +160,9 @@ def check_source(evac: Evacuation) -> list[Finding]:
             *check_args(evac),
         ]
     if evac.node not in evac.views.ring:
-        return [
-            blocker(refusals.NODE_OFFLINE.format(node=evac.node), DIAGNOSE.format(node=evac.node)),
-            *check_args(evac),
-        ]
+        is_down = evac.views.ring and evac.views.verdict(evac.node).is_silent
+        fix = _SEE_IMPACT.format(node=evac.node) if is_down else DIAGNOSE
+        return [blocker(refusals.NODE_OFFLINE.format(node=evac.node), fix), *check_args(evac)]
     broken = [*evac.views.fitness.without(Part.SYNC).check_source(evac.node, by_ha=False)]
     cluster = broken or [*_check_writable(evac), *_require_facts(evac)]
     return [*cluster, *check_args(evac)] if cluster else []
@@ -374,10 +373,8 @@ NOT_IN_MAINTENANCE = Text(
 RUN_FIRST = Text("First: /pve-cluster {line}")
 
 STATUS = Text("Check /pve-cluster status")
-DIAGNOSE = Text(
-    "Find the cause with /pve-cluster diagnose. If {node} is dead, HA recovers its services; start the other guests elsewhere "
-    "by hand once it is known to be off"
-)
+DIAGNOSE = Text("Find the cause: /pve-cluster diagnose")
+_SEE_IMPACT = Text("To recover the guests of {node}: /pve-cluster impact {node}")
 WAIT = Text("This is normal for about 10 s after startup")
 LEAVE = Text("/pve-cluster maintenance leave {target}")
 START_ONE = Text("Bring another node online first")
