@@ -11,7 +11,7 @@ import sys
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from pathlib import Path
-from statistics import median
+from statistics import mean
 from typing import NamedTuple
 
 from benchmarks.figure import Figure
@@ -19,18 +19,19 @@ from benchmarks.release import LIMIT_RATIO, RELEASE, exported
 from benchmarks.scale import ROUND_TRIP_S
 from benchmarks.stored import create_database
 
-ROUNDS = 9
+ROUNDS = 12
 LIMIT_MB = 3
 _PLANS = ("reboot pve02", "update pve02")
 # "first" deletes the record of open measures, so the command has to derive it, as after the upgrade.
 _WORKER = """
-import shutil, sys, time
+import gc, shutil, sys, time
 from benchmarks.cluster import ALICE, LARGEST, simulated
 from bot import store
 from bot.app.factories import approvals
 from bot.services.clock import now_us
 from bot.store.db import tables
 from bot.store.db.engine import write_tx
+gc.freeze()  # as `serve` does after its imports
 with simulated(LARGEST, float(sys.argv[1])) as cluster, cluster.processor() as processor:
     url = f"sqlite:///{shutil.copy(sys.argv[2], cluster.folder)}"
     store.upgrade(url, now_us)
@@ -66,7 +67,7 @@ def run() -> Iterator[Figure]:
         with _bot(Path(__file__).parents[1], database) as current, _bot(export, database) as released:
             for line in ("status", "first status", *_PLANS):
                 _warm_up, *turns = [(current(line), released(line)) for _ in range(ROUNDS + 1)]
-                new, old = map(_median, zip(*turns, strict=True))
+                new, old = map(_mean, zip(*turns, strict=True))
                 name = f"{line} after the upgrade" if line.startswith("first ") else line
                 note = f"{new.cpu_s:.2f} s against {old.cpu_s:.2f} s"
                 yield Figure(f"{name}: CPU time against {RELEASE}", new.cpu_s / old.cpu_s, "x", LIMIT_RATIO, note)
@@ -74,8 +75,9 @@ def run() -> Iterator[Figure]:
                     yield Figure(f"{line}: output read", new.megabytes, "MB", LIMIT_MB, f"against {old.megabytes:.1f}")
 
 
-def _median(costs: tuple[_Cost, ...]) -> _Cost:
-    return _Cost(median(cost.cpu_s for cost in costs), median(cost.megabytes for cost in costs))
+def _mean(costs: tuple[_Cost, ...]) -> _Cost:
+    """About every second command pays for a full garbage collection, so a median would jump between two values."""
+    return _Cost(mean(cost.cpu_s for cost in costs), mean(cost.megabytes for cost in costs))
 
 
 @contextmanager
