@@ -173,6 +173,13 @@ class OpenMeasures:
     def jobs_protecting(self, node: str) -> list[str]:
         return [job.id for job in self.disabled_jobs if job.protects == node]
 
+    def recovery_source(self, job: str) -> str:
+        """Return the node whose `return` resumes this job once it is disabled, or "" if its guest has no newer disks."""
+        guest = int(job.partition("-")[0])
+        disks = [disk for disk in self.newer_disks if disk.guest == guest]
+        overwritten = [disk for disk in disks if job in disk.jobs]
+        return next((disk.node for disk in overwritten or disks), "")
+
     def awaits_return(self, node: NodeName) -> bool:
         """Return whether a fence or a recovery has left something that `return NODE` finishes."""
         return bool(

@@ -62,8 +62,9 @@ def _apply_command(measures: OpenMeasures, request: Request, run: StepRun, origi
             if name != MOVE_NAME:  # the disks that stayed behind would be in the way of its return
                 measures = _without_recovered(measures, {vmid})
         case "recover" | "replication" | "return", ("pvesr", "disable", job) if run.progress is Progress.DONE:
-            holders = (disk.node for disk in measures.newer_disks if job in disk.jobs)
-            protects = next(holders, "") if plan.action == "replication" else str(plan.preconditions["node"])
+            protects = (
+                measures.recovery_source(job) if plan.action == "replication" else str(plan.preconditions["node"])
+            )
             measures = _with_job(measures, job, DisabledJob(origin, job, protects))
         case "replication" | "return", ("pvesr", "enable", job):
             measures = _with_job(measures, job, None)

@@ -24,6 +24,7 @@ SAMPLE = [
     ("3 ha bmcs", "split pve02", 2, []),
     ("3 ha replication", "split pve01 pve03", 1, []),
     ("4 ha bmcs", "split-corosync pve02 pve03", 0, []),
+    ("4 qdevice ha replication", "split-corosync pve02 pve03", 3, []),
     ("2 qdevice ha replication bmcs", "split-corosync pve01", 2, []),
     ("2 qdevice ha replication", "corosync-exits pve02", 3, []),
     ("2 ha", "corosync-exits pve01", 1, []),

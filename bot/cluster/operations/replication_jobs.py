@@ -150,11 +150,11 @@ def _undo_disable(args: _Args, facts: _Facts) -> Text:
 
 
 def _advise_resuming(jobs: list[ReplicationJob], facts: _Facts) -> Iterator[Text]:
-    """Name `return` for a job to newer disks, since a plain `replication enable` refuses it."""
-    holders = {job: disk.node for disk in facts.views.measures.newer_disks for job in disk.jobs}
-    for node in sorted({holders[job.id] for job in jobs if job.id in holders}):
+    """Name `return` for the job of a recovered guest, since a plain `replication enable` refuses it."""
+    sources = {job: facts.views.measures.recovery_source(job.id) for job in jobs}
+    for node in sorted(filter(None, set(sources.values()))):
         yield _RESUME_BY_RETURN.format(node=node)
-    if others := [job for job in jobs if job.id not in holders]:
+    if others := [job for job in jobs if not sources[job]]:
         yield RESUME.format(jobs=format_job_ids(others))
 
 
