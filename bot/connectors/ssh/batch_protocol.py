@@ -25,7 +25,9 @@ TIMED_OUT, SIGNALLED = -1, -2  # in place of an exit code
 SLOTS = _supervisor.SLOTS
 SLOT_S = _supervisor.SLOT_S
 MAX_READS = _supervisor.MAX_READS
-MAX_LINE_BYTES = 32_000  # every server accepts a payload of 32,768 bytes (RFC 4253, 6.1)
+# OpenSSH accepts packets of 256 KiB, and Linux passes the shell an argument of 128 KiB. Only nodes get more than the
+# 32 KiB that every server accepts (RFC 4253, 6.1).
+MAX_LINE_BYTES = 64_000
 CLOCK_TICK_MS = 10  # resolution of /proc/uptime
 
 _CAP_CHARACTERS = 12  # room for the cap in the line

@@ -3,8 +3,10 @@
 from __future__ import annotations
 
 import threading
+import time
 from collections.abc import Callable, Mapping, Sequence
-from concurrent.futures import CancelledError, Future, ThreadPoolExecutor, wait
+from concurrent.futures import CancelledError, Future, ThreadPoolExecutor
+from contextlib import suppress
 from functools import partial
 
 from bot.connectors.ssh import messages
@@ -134,10 +136,12 @@ class SshNodes:
     def ask(self, calls: Sequence[RemoteCommand]) -> list[CommandResult | NodeUnreachableError]:
         """Run the commands concurrently and return their results in order. Node errors are returned, not raised."""
         answers = self.submit(calls)
-        if wait(answers, SUSPECT_AFTER_S).not_done:
-            pending = [call for call, answer in zip(calls, answers, strict=True) if not answer.done()]
-            for node, gate in self._gates.items():
-                gate.suspect([call for call in pending if call.node == node])
+        suspect_at = time.monotonic() + SUSPECT_AFTER_S
+        with suppress(TimeoutError):
+            return [answer.result(suspect_at - time.monotonic()) for answer in answers]
+        pending = [call for call, answer in zip(calls, answers, strict=True) if not answer.done()]
+        for node, gate in self._gates.items():
+            gate.suspect([call for call in pending if call.node == node])
         return [answer.result() for answer in answers]
 
     def submit(self, calls: Sequence[RemoteCommand]) -> list[Future[CommandResult | NodeUnreachableError]]:

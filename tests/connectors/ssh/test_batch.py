@@ -14,7 +14,7 @@ from pathlib import Path
 
 import pytest
 
-from bot.connectors.ssh.batch_protocol import GREETING, MAX_READS, SLOT_S, SLOTS, Frame
+from bot.connectors.ssh.batch_protocol import GREETING, MAX_LINE_BYTES, MAX_READS, SLOT_S, SLOTS, Frame, batch_line
 from bot.connectors.ssh.nodes import SshNodes
 from bot.connectors.ssh.session import MAX_OUTPUT_BYTES
 from bot.core.action import CommandResult
@@ -166,12 +166,20 @@ def test_a_queued_read_waits_for_a_slot_and_reports_when_it_ran(server):
     assert clock.sent_at_us <= int(clock.stdout) <= clock.sent_at_us + clock.took_us
 
 
-@pytest.mark.parametrize(("count", "length"), [(MAX_READS + 2, 1), (4, 12_000)])
+@pytest.mark.parametrize(("count", "length"), [(MAX_READS + 2, 1), (4, MAX_LINE_BYTES // 3)])
 def test_a_round_too_large_for_one_exec_is_split(server, count, length):
     texts = [str(number) * length for number in range(count)]
     with server.nodes() as nodes:
         assert printed(nodes.ask([call("printf", text) for text in texts])) == texts
     assert server.execs == 2
+
+
+def test_sshd_accepts_the_longest_line(server):
+    calls = [call("printf", letter * (MAX_LINE_BYTES // 2 - 1500)) for letter in "ab"]
+    assert len(batch_line(calls, sudo=False)) > MAX_LINE_BYTES - 1000
+    with server.nodes() as nodes:
+        assert printed(nodes.ask(calls)) == [read.argv[1] for read in calls]
+    assert server.execs == 1
 
 
 @pytest.mark.parametrize(

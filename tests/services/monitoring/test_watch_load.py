@@ -41,6 +41,12 @@ def test_round_needs_few_calls_of_sudo(batches):
     assert all(map(node_reader().batch_command, batches))
 
 
+def test_each_batch_fits_one_exec_of_the_root_login(batches):
+    """Without the reader, the scripts themselves are on the command line."""
+    for calls in batches:
+        assert len([*split_batches(calls, sudo=False)]) == 1
+
+
 def test_round_starts_few_processes_with_many_guests(batches, tmp_path):
     if not shutil.which("unshare") or subprocess.run([*ISOLATED, "true"], check=False).returncode:
         pytest.skip("needs user namespaces")
