@@ -68,9 +68,10 @@ def run() -> Iterator[Figure]:
             for line in ("status", "first status", *_PLANS):
                 _warm_up, *turns = [(current(line), released(line)) for _ in range(ROUNDS + 1)]
                 new, old = map(_mean, zip(*turns, strict=True))
-                name = f"{line} after the upgrade" if line.startswith("first ") else line
                 note = f"{new.cpu_s:.2f} s against {old.cpu_s:.2f} s"
-                yield Figure(f"{name}: CPU time against {RELEASE}", new.cpu_s / old.cpu_s, "x", LIMIT_RATIO, note)
+                # The first one includes a migration of data, which happens once per cluster.
+                name, limit = (f"{line} after the upgrade", None) if line.startswith("first ") else (line, LIMIT_RATIO)
+                yield Figure(f"{name}: CPU time against {RELEASE}", new.cpu_s / old.cpu_s, "x", limit, note)
                 if line in _PLANS:
                     yield Figure(f"{line}: output read", new.megabytes, "MB", LIMIT_MB, f"against {old.megabytes:.1f}")
 
