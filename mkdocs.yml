@@ -86,24 +86,27 @@ nav:
       - watch.md
       - open-measures.md
   - Reference:
+      - reference/overrides.md
       - reference/health-checks.md
       - reference/findings.md
+      - reference/alerts.md
       - reference/hardware.md
       - reference/node-state.md
       - reference/fencing.md
+      - reference/recovery.md
       - reference/newer-disks.md
       - reference/quorum.md
       - reference/removal.md
       - reference/impact.md
       - reference/inventory.md
       - reference/backups-and-tasks.md
+      - reference/logs.md
       - reference/placement.md
       - reference/guests-and-ha.md
       - reference/watchdog.md
       - reference/updates.md
       - reference/rollouts.md
       - reference/broken-nodes.md
-      - reference/overrides.md
       - reference/corosync.md
       - reference/joining.md
       - reference/daemons.md
