@@ -111,13 +111,15 @@ def _check_online(standing: QdeviceState) -> Iterator[Finding]:
 
 
 def _check_quorum(standing: QdeviceState) -> Iterator[Finding]:
-    view, node = standing.view, standing.executor
+    view = standing.view
     if not view.quorate:
         values = {"present": view.total, "expected": view.expected, "needed": view.needed}
         yield blocker(NO_QUORUM.format(**values), messages.RESTORE)
-    own = standing.facts.members.by_node.get(node)
-    if view.quorate and own is not None and not own.quorate:
-        yield blocker(READ_ONLY.format(node=node), messages.WAIT)
+        return
+    # Every member takes part, and the executor is chosen to avoid one whose pmxcfs is not in sync.
+    for node, members in standing.facts.members.by_node.items():
+        if node in standing.ring and not members.quorate:
+            yield blocker(READ_ONLY.format(node=node), messages.WAIT)
 
 
 def _check_agreement(standing: QdeviceState) -> Iterator[Finding]:

@@ -279,3 +279,10 @@ def test_temporary_setup_file_counts_as_leftover() -> None:
     says: dict[tuple[str, str], RawAnswer] = {("pve01", NSS_DB): (2, f"{TRANSFER_FILES[1]}\n", "")}
     (found,) = blocker_texts(SETUP, pair(instead=says))
     assert TRANSFER_FILES[1] in found
+
+
+@pytest.mark.parametrize("node", PAIR.nodes)
+def test_read_only_pmxcfs_on_any_member_is_refused(node):
+    members = pair().cluster.run(node, Members.ARGV).stdout.replace('"quorate": 1', '"quorate": 0')
+    nodes = pair(instead={(node, f"={Members.ARGV[-1]}"): (0, members, "")})
+    assert f"/etc/pve is still read-only on {node}, although corosync is quorate" in blocker_texts(SETUP, nodes)
