@@ -8,6 +8,7 @@ from __future__ import annotations
 import json
 from collections.abc import Callable, Iterator, Mapping
 from contextlib import AbstractContextManager, contextmanager
+from functools import partial
 
 from bot.actions.remove.report import LOCKED, STOPPED_AT
 from tests.lab import cables, faults, removal
@@ -96,6 +97,12 @@ def ssh_unreachable(lab: Lab) -> Iterator[None]:
         lab.wait_for(EXECUTOR, command=f"ping -c 1 -W 1 {lab.address(OTHER)}")
 
 
+def set_pmxcfs_quorate(value: int, lab: Lab) -> None:
+    """Change every member, because the bot would run its steps on one that can write."""
+    for node in MEMBERS:
+        run(lab, node, f'sed -i \'s/"quorate": [01]/"quorate": {value}/\' /run/pve-cluster/members')
+
+
 def a_guest(lab: Lab) -> AbstractContextManager[None]:
     return pve_file(lab, EXECUTOR, f"nodes/{NODE}/qemu-server/300.conf", "memory: 512\n")
 
@@ -104,9 +111,7 @@ NO_QUORUM, NO_VIEW = without_corosync(OTHER), without_corosync(*MEMBERS)
 BACK = scenario(removal.power_on, removal.power_off)
 PLUGGED_IN = scenario(plugged_in, removal.unplug)
 LISTED_AGAIN = scenario(removal.list_again, removal.remove_by_hand)
-READ_ONLY = script_scenario(
-    *(f'sed -i \'s/"quorate": {a}/"quorate": {b}/\' /run/pve-cluster/members' for a, b in ((1, 0), (0, 1)))
-)
+READ_ONLY = scenario(partial(set_pmxcfs_quorate, 0), partial(set_pmxcfs_quorate, 1))
 OTHER_CLUSTER = script_scenario(
     f"sed 's/cluster_name: .*/cluster_name: other/' {removal.CONF} >/root/conf; mount --bind /root/conf {removal.CONF}",
     f"umount {removal.CONF}",

@@ -64,7 +64,7 @@ def test_a_minority_is_quorate_again_after_real_power_offs(minority_lab: Minorit
 def test_value_rejected_by_corosync_is_refused_before_approval(minority_lab: Minority) -> None:
     minority_lab.lab.kill("pve03")
     minority_lab.lab.wait_members(2)
-    assert minority_lab.bot.refused("expected 1") == ["corosync rejects 1: it is below the 2 votes present"]
+    assert minority_lab.bot.refused("expected 1") == ["The cluster has quorum (2 votes present). Nothing needs forcing"]
     assert minority_lab.lab.ssh("pve01", "pvecm expected 1").returncode != 0
 
 

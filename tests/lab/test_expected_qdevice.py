@@ -124,6 +124,7 @@ def test_denied_vote_is_refused_and_interrupted_run_can_be_repeated(tmp_path: Pa
         ended = bot.run(request, at_step(1, lambda: lab.exec("pve02", "hostname", "other", check=True)))
         assert ended.state is not State.SUCCEEDED
         assert [finding.code for finding in bot.reports[-1].findings] == ["qdevice.votes-suspended"]
-        assert bot.reports[-1].commands == ("expected 1",)
+        assert bot.reports[-1].commands == ()  # a renamed member runs no step, so the retry would be refused
+        assert bot.ask("expected 1").blocked
         lab.exec("pve02", "hostname", "pve02", check=True)
         succeed(bot, "expected 1")

@@ -18,6 +18,8 @@ from tests.lab.topology import PASSWORD
 __all__ = ["joining", "shared_join_lab"]
 
 LINE = "pve-cluster-bot join pve03"
+# The step's unit compares the boot ID with grep before the step itself begins.
+FAIL = 'case "$*" in *boot_id) exec /usr/bin/grep "$@" ;; esac; exit 9'
 KNOWN, KEYS = "/root/.ssh/known_hosts", "/root/.ssh/authorized_keys"
 
 
@@ -60,9 +62,7 @@ def test_failed_member_check_prevents_pvecm(joining: JoinLab) -> None:
 @pytest.mark.parametrize("number", STEPS)
 def test_failed_ssh_step_leaves_the_reported_state(joining: JoinLab, number: int) -> None:
     broken, lab = STEPS[number], joining.lab
-    fault = (
-        failing_tool_case(NEW, broken.tool) if number == 2 else stub_tool_case(broken.node, broken.tool, "exit 9", "")
-    )
+    fault = failing_tool_case(NEW, broken.tool) if number == 2 else stub_tool_case(broken.node, broken.tool, FAIL, "")
     request = joining.approved(OVER_SSH)
     try:
         ended = joining.bot.run(request, at_step(number, partial(fault.enter, lab)))

@@ -1,6 +1,7 @@
 """The reboot timer under real systemd, on a cluster member that really restarts."""
 
 import time
+from dataclasses import replace
 
 import pytest
 
@@ -64,6 +65,12 @@ def test_the_node_reboots_once_and_keeps_the_result_of_the_step(node, facts):
     assert wait_for(node, boot.recovery_step(PVE01, facts)) == (0, "")
     assert node.found(ticket) == SUCCEEDED
     result, status = run(node, arm)
+    assert result.fate is REFUSED
+    assert "the node has rebooted" in status.err
+    in_this_boot = replace(
+        node.ticket(*arm.argv, guard=arm.guard), boot_id=node.sh("cat /proc/sys/kernel/random/boot_id").strip()
+    )
+    result, status = node.ran(in_this_boot)
     assert (result.fate, status.err.partition(":")[0]) == (REFUSED, "boot ID")
     assert len(node.lab.boots(PVE01)) == boots + 1
 

@@ -9,7 +9,7 @@ from typing import Any
 import blockkit
 import pytest
 import slackblocks
-from blockkit.core import FieldValidationError, RawText, Table
+from blockkit.core import ColumnSettings, FieldValidationError, RawText, Table
 from hypothesis import given, settings
 
 from bot.core.action import Report
@@ -95,7 +95,8 @@ _OF_SLACKBLOCKS: dict[str, Callable[[Object], Any]] = {
     "input": _input_of_slackblocks,
     "rich_text": _rich_of_slackblocks,
     "table": lambda block: slackblocks.TableBlock(
-        [[slackblocks.RawText(cell["text"]) for cell in row] for row in block["rows"]]
+        [[slackblocks.RawText(cell["text"]) for cell in row] for row in block["rows"]],
+        [slackblocks.ColumnSettings(**column) for column in block.get("column_settings", ())] or None,
     ),
 }
 _OF_BLOCKKIT: dict[str, Callable[[Object], Any]] = {
@@ -104,7 +105,10 @@ _OF_BLOCKKIT: dict[str, Callable[[Object], Any]] = {
     "context": lambda block: blockkit.Context([_text(one) for one in block["elements"]]),
     "input": _input_of_blockkit,
     "rich_text": _rich_of_blockkit,
-    "table": lambda block: Table([[RawText(cell["text"]) for cell in row] for row in block["rows"]]),
+    "table": lambda block: Table(
+        [[RawText(cell["text"]) for cell in row] for row in block["rows"]],
+        [ColumnSettings(**column) for column in block.get("column_settings", ())] or None,
+    ),
 }
 
 
