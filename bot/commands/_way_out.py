@@ -185,4 +185,5 @@ _SEE_GUESTS = Text("To see which guests are down with {node}, and how to recover
 _FIND_QUORUM = Text("{node} may be working out of the bot's reach", code="remedy.diagnose")
 _MAY_BOOT = Text("{node} may be starting or shutting down", code="remedy.may-boot")
 _CONSOLE_FIRST = Text("First check its console. Only if it is frozen, use `power cycle {node}`")
-_IF_DOWN = Text("If {node} is down or frozen, see how to recover its guests: /pve-cluster impact {node}")
+# Without the node, which `impact` refuses once it has been removed.
+_IF_DOWN = Text("If {node} is down or frozen, see how to recover its guests: /pve-cluster impact")

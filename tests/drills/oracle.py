@@ -269,8 +269,9 @@ class Oracle:
 
     def _check_watchdogs(self, state):
         starved = set(dict(state.starved_watchdogs))
-        # The simulator arms the watchdog of any node that gets a service, but a real LRM needs /etc/pve for that.
-        if nodes := sorted(filter(state.has_pmxcfs, starved - self._starved)):
+        # The simulator arms the watchdog of any node that gets a service, but a real LRM needs /etc/pve and quorum
+        # for that (pve-ha-manager, LRM.pm: wait_for_agent_lock).
+        if nodes := sorted(filter(state.has_pmxcfs, (starved - self._starved) & self._quorate)):
             self._fail("watchdog reset", nodes)
         self._starved = starved
 

@@ -172,3 +172,31 @@ def test_alert_withdraws_the_repair_of_a_node_that_was_powered_off():
     drill = play(f"{restored}; type poweroff --all; {RUN}; watch")
     assert "corosync restore --node pve01" in drill.buttons
     assert "corosync restore --node pve01" not in drill.fresh
+
+
+def test_corosync_start_asks_the_bmc_of_a_silent_recovered_node():
+    recovered = f"2 ha replication bmcs; unplug pve02; type expected 1; {RUN}; type recover pve02; {RUN}"
+    drill = play(f"{recovered}; corosync-exits pve01; boot pve02; hide pve02; type corosync start --node pve01")
+    assert "quorum.outdated-nodes" in blockers(drill)
+
+
+def test_alert_offers_no_boot_while_no_member_can_check_it():
+    drill = play("2 bmcs; unplug pve02; pmxcfs-hangs pve01; watch")
+    assert "power on pve02" not in drill.fresh
+
+
+def test_alert_offers_its_repair_only_while_the_node_shows_the_fault():
+    repair = "daemon start --node pve01"
+    drill = play("3 ha; lrm-exits pve01; watch")
+    assert repair in drill.fresh
+    for event in ("hide pve01 pve02 pve03", "watch"):
+        drill.play(event)
+    assert repair not in drill.fresh
+    for event in ("reconnect", "watch"):
+        drill.play(event)
+    assert repair in drill.fresh
+
+
+def test_lrm_started_without_quorum_arms_no_watchdog():
+    drill = play(f"2 ha; unplug pve01; corosync-exits pve02; lrm-exits pve02; type daemon start --node pve02; {RUN}")
+    assert drill.request.state is State.SUCCEEDED

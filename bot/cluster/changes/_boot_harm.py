@@ -20,6 +20,7 @@ from bot.cluster.changes._recorded_harm import (
     describe_fence,
     refuse_loss,
 )
+from bot.cluster.fitness import Part
 from bot.cluster.ha.selection import HaScheduler
 from bot.cluster.pve.replication import ReplicationJob, format_job_ids
 from bot.cluster.quorum._outdated import check_early_start
@@ -67,8 +68,11 @@ def check_boot(
 def may_boot_harm(node: NodeName, views: ClusterViews, jobs: Sequence[ReplicationJob]) -> bool:
     """Return whether advice must lead to a check instead of `power on`.
 
-    Beyond the blockers, that covers unseen nodes that votequorum's options could make quorate without a majority.
+    Beyond the blockers, that covers unseen nodes that votequorum's options could make quorate without a majority,
+    and members without a working /etc/pve, on which the check cannot be completed.
     """
+    if views.ring and all(views.fitness.find(member, Part.PMXCFS) for member in views.ring):
+        return True
     return bool(views.possible_majority) or any(finding.blocks for finding in check_boot(node, views, jobs))
 
 

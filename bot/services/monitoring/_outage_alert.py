@@ -26,6 +26,7 @@ OUTAGE_KINDS = frozenset({*SILENT_KINDS, RECOVERY, QUORUM, "split", "forced", "h
 _FURTHER_EFFECTS = frozenset({UNCLEAN_RESTART, "was-off", "start-failed", "osd-down", "replication-reconnect"})
 _CLUSTER_WIDE_EFFECTS = ("ha-", "ceph", "replication")
 _NEED_QUORUM = frozenset({"ha-fence", "ha-recovery", "ha-master"})
+_REPAIRS = ("corosync ", "daemon ")
 _EFFECTS_WITHIN_US = 60 * MINUTE_US  # a node that stays off for weeks does not explain every later fault
 
 
@@ -103,8 +104,11 @@ def _is_progress(line: IncidentEntry, posted: Sequence[Incident]) -> bool:
 
 
 def _restate(incident: Incident, current: HealthSnapshot) -> Incident:
-    if incident.over_us is not None or not is_outage(incident):
+    if incident.over_us is not None:
         return incident
+    if not is_outage(incident):
+        lines = tuple(_follow_repair(line, current) for line in incident.lines)
+        return replace(incident, lines=lines, is_told=incident.is_told and lines == incident.lines)
     verdict = current.verdicts[STATUS].state
     # Figures in the text of an effect can change with each poll, and are not worth an edit of their own.
     is_edited = not incident.is_told or verdict != incident.verdict
@@ -113,6 +117,19 @@ def _restate(incident: Incident, current: HealthSnapshot) -> Incident:
     newer_disks = tuple(node for node in current.newer_disks if node in nodes)
     restated = replace(incident, lines=lines, verdict=verdict, newer_disks=newer_disks)
     return replace(restated, is_told=incident.is_told and restated == incident)
+
+
+def _follow_repair(line: IncidentEntry, current: HealthSnapshot) -> IncidentEntry:
+    """Withdraw the repair while its node cannot be checked, and offer it again once the node shows the fault."""
+    issue = line.trouble
+    if line.over_us is not None:
+        return line
+    latest = next((other for other in current.troubles if topic_of(other) == topic_of(issue)), None)
+    if latest is None and issue.command.startswith(_REPAIRS) and not _seems_over(issue, current):
+        return replace(line, trouble=replace(issue, command=""))
+    if latest and latest.command.startswith(_REPAIRS) and not issue.command:
+        return replace(line, trouble=replace(issue, command=latest.command))
+    return line
 
 
 def _restate_entry(line: IncidentEntry, current: HealthSnapshot, *, is_edited: bool) -> IncidentEntry:
@@ -124,7 +141,7 @@ def _restate_entry(line: IncidentEntry, current: HealthSnapshot, *, is_edited: b
         return replace(line, is_outdated=latest is not None)
     if latest is None:
         resolution = describe_resolution(issue, current) if _seems_over(issue, current) else None
-        if issue.command.startswith(("corosync ", "daemon ")):  # a repair needs a node that shows the fault now
+        if issue.command.startswith(_REPAIRS):  # a repair needs a node that shows the fault now
             issue = replace(issue, command="")
         return replace(line, trouble=issue, resolution=resolution, is_outdated=_is_overtaken(issue, current))
     is_kept_by_node_power = issue.kind in SILENT_KINDS and (line.power or issue.subjects[0] in current.power)

@@ -44,6 +44,8 @@ _DEFAULT_QNETD_PORT = 5403  # corosync-qdevice(8)
 
 def followup_reads(args: Args, facts: Facts) -> FollowupReads:
     reads = {**_second_quorum.followup_reads(args, facts), **_replication.followup_reads(args, facts)}
+    if facts.views.measures.missed:  # a silent node that has power may be waiting for this vote
+        reads["rival_power"] = facts.views.bmc_reads()
     port = _qnetd_port(facts)
     if port and facts.runs(args.node) is False and votes_with_qdevice(facts.views, args.node):
         reads["start_qnetd"] = {args.node: Paths.argv((), (port,))}
