@@ -21,7 +21,7 @@ from bot.core.units import SECOND_US
 from bot.services.monitoring._outage_alert import OUTAGE_KINDS, is_outage, topic_of
 from bot.services.monitoring.health_monitor import MessageNotEditableError
 from bot.services.monitoring.incidents import Incident, IncidentEntry, NodeImpact
-from bot.services.monitoring.snapshot import MARGIN, OFF, QUORUM
+from bot.services.monitoring.snapshot import CEPH, MARGIN, OFF, QUORUM
 from bot.services.monitoring.snoozes import ACK, SNOOZE, command_for
 from bot.slack.api.errors import BAD_BLOCKS, PermanentError, classify_error, parse_failure
 from bot.slack.outbound.delivery import with_link
@@ -388,7 +388,7 @@ def _issue_parts(incident: Incident, lines: list[IncidentEntry], language: Langu
         elif is_data_risk(finding) and finding.code not in risks:
             risks.add(finding.code)
             priority = _Priority.ESSENTIAL
-        elif line.is_snoozed or line.trouble.kind in {MARGIN, RECOVERY}:
+        elif line.is_snoozed or line.trouble.kind in {MARGIN, RECOVERY, CEPH}:
             priority = _Priority.ISSUE
         else:
             priority = _Priority.NEWS if line.power or not line.began_us else _Priority.ISSUE
