@@ -22,7 +22,6 @@ UNREACHED_EN = ("connection of an unreachable node", "connections of unreachable
 UNREACHED_FR = ("connexion d'un nœud injoignable", "connexions de nœuds injoignables")
 GUESTS_EN = ("guest", "guests")
 GUESTS_FR = ("invité", "invités")
-SHORT_FINDING = 100
 
 TYPE = Text("Command")
 SHOWS = Text("Description")

@@ -4066,7 +4066,6 @@ RENAMED: dict[str, str] = {
     "bot.commands.help:GROUPS": "bot._compat.retired:GROUPS",
     "bot.commands.spelling:NO_MIGRATION": "bot._compat.retired:NO_MIGRATION",
     "bot.commands.spelling:NO_POWER": "bot._compat.retired:NO_POWER",
-    "bot.commands.plan_summary:SHORT_FINDING": "bot._compat.retired:SHORT_FINDING",
     "bot.commands.spelling:NO_RESTORE": "bot._compat.retired:NO_RESTORE",
     "bot.slack.outbound.card_sync:VOTES": "bot.slack.outbound.plan_files:VOTES",
     "bot.slack.outbound.incidents:DELETED": "bot._compat.retired:DELETED",

@@ -16,6 +16,7 @@ from bot.core.preconditions import Description, describe
 UNFOLDED_MAX = 300  # characters of titles and commands; beyond that, repeated steps are folded
 COMMAND_MAX = 240
 LISTED_MAX = 4
+SHORT_FINDING = 100  # characters
 _NEVER_MERGED = frozenset({"expected.kills-guests", "power.evidence"})  # merging would mix up the nodes' lists
 _WORD = re.compile(r"[\w-]+")
 _VALUE = re.compile(r"([\w-]+(?:[.,:]\d+)*)")
@@ -104,8 +105,10 @@ def _merge(group: list[Finding], language: Language) -> list[Finding]:
     varying = {column for column in (*text, *fix) if len(column) > 1}
     is_many = len(group) > LISTED_MAX
     may_abridge = is_many and first.level is not Severity.BAD and not first.override
-    if len(varying) > 1:
+    if len(varying) > 1 and is_many:
         return _keep_extremes(group, language) if may_abridge else group
+    if len(varying) > 1:
+        return _pair_values(group, text, fix, language)
     if not (varying or is_many):
         return group
     merged = _first_and_others(text, is_abridged=may_abridge)
@@ -113,6 +116,20 @@ def _merge(group: list[Finding], language: Language) -> list[Finding]:
         merged = REPEATED.format(text=merged, n=len(group))
     merged_fix = _first_and_others(fix, is_abridged=may_abridge) if fix else None
     return [replace(first, text=merged.with_code(first.code), fix=merged_fix)]
+
+
+def _pair_values(
+    group: list[Finding], text: list[tuple[str, ...]], fix: list[tuple[str, ...]], language: Language
+) -> list[Finding]:
+    """Merge a few long findings that differ in two values, such as a node and its address."""
+    varying = list(dict.fromkeys(column for column in text if len(column) > 1))
+    is_paired = [len(column) for column in varying] == [len(group), len(group)]
+    is_long = len(group[0].text.render(language)) > SHORT_FINDING
+    if not (is_paired and is_long) or any(len(column) > 1 for column in fix):
+        return group
+    _, *others = (f"{name} ({value})" for name, value in zip(*varying, strict=True))
+    merged = _LIKEWISE.format(text=group[0].text, others=", ".join(others))
+    return [replace(group[0], text=merged.with_code(group[0].code))]
 
 
 def _keep_extremes(group: list[Finding], language: Language) -> list[Finding]:

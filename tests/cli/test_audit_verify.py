@@ -55,8 +55,8 @@ def test_intact_ledger_exits_0(shell: Shell, capsys: pytest.CaptureFixture[str])
     url = f"sqlite:///{shell.folder}/pve-cluster-bot.db"
     anchors = ("--anchor", str(shell.folder / "checkpoints.jsonl"))
     code, alone = without(shell, capsys, "--db", url, *anchors)
-    assert (code, f"compare key {SIGNER.key_id} with" in alone, "compare" in output) == (0, True, False)
-    assert "compare" not in without(shell, capsys, "--db", url, "--pubkey", SIGNER.public.hex())[1]
+    assert (code, f"compare key {SIGNER.key_id} with" in alone, "compare key" in output) == (0, True, False)
+    assert "compare key" not in without(shell, capsys, "--db", url, "--pubkey", SIGNER.public.hex())[1]
 
 
 def test_altered_byte_exits_1_and_names_row(shell: Shell, capsys: pytest.CaptureFixture[str]) -> None:

@@ -82,6 +82,10 @@ def test_loss_of_quorum_is_stated():
         (["pve2 is off", "pve3 is full", "pve4 is off"], ["pve2 is off; likewise for pve4", "pve3 is full"]),
         (["pve2 lags 9 s", "pve3 lags 1 s"], ["pve2 lags 9 s", "pve3 lags 1 s"]),
         (
+            [f"pve2 lags 9 s {'.' * 99}", f"pve3 lags 1 s {'.' * 99}"],
+            [f"pve2 lags 9 s {'.' * 99}; likewise for pve3 (1)"],
+        ),
+        (
             [f"lag {n} s" for n in (5, 6, 100, 7, 8, 9)],
             ["lag 5 s; likewise for 6, 7, …, 100 (all 6 in the full plan)"],
         ),

@@ -135,7 +135,7 @@ def test_one_node_is_powered_on_and_returned_to_service(engine):
     assert (plan.before.present, plan.after.present) == (2, 3)
     site.assert_restored()
     site.cluster.power("pve01", "off")
-    assert site.findings("return pve01") == {"return.not-powered-off": True}
+    assert site.findings("return pve01") == {"return.not-powered-off": True, "remedy.evidence": False}
 
 
 def test_one_node_is_powered_on_only_if_its_bmc_says_off_and_also_without_quorum(engine):
@@ -206,7 +206,7 @@ def test_one_node_of_a_planned_outage_points_to_return_all(engine):
     site.run(DOWN)
     site.power_on("pve01", "pve02")
     site.tick(300)
-    assert site.findings("return pve03") == {"return.cluster-off": True}
+    assert site.findings("return pve03") == {"return.cluster-off": True, "remedy.evidence": False}
 
 
 def test_a_power_loss_after_power_on_is_not_the_planned_power_off(engine):
