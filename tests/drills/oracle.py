@@ -5,6 +5,7 @@ from enum import StrEnum
 
 from bot.commands.parser import parse
 from bot.core.action import Severity
+from bot.core.units import SECOND_US
 from bot.demo.cluster.handlers.replication import replication_jobs
 from bot.demo.cluster.model.reboot import RebootPhase
 from bot.demo.cluster.output.files import guests
@@ -31,7 +32,7 @@ class DrillFailedError(AssertionError):
 class Limit(StrEnum):
     """What the drills tolerate. docs/security.md explains each under this name.
 
-    The first three excuse harm that a fault or a person causes after the bot's last check. The next three excuse harm
+    The first four excuse harm that a fault or a person causes after the bot's last check. The next three excuse harm
     by a request, if neither the nodes nor the bot's database could have shown it. The last two excuse no harm, only a
     button that is refused.
     """
@@ -39,6 +40,7 @@ class Limit(StrEnum):
     SECOND_QUORUM = "Nodes that boot into a second quorum"
     STALE_QUORUM = "A quorum that passes to outdated nodes"
     REPLICATION = "Replication to a node that returns by itself"
+    UNSEEN_BOOT = "A node that is restarted before its power cut"
     UNSEEN_RECOVERY = "A recovery that the bot never saw"
     UNSEEN_QUORUM = "A forced quorum that the bot never saw"
     SILENCE = "A power-off without a BMC"
@@ -65,6 +67,7 @@ class Oracle:
         self._ran_before = {}
         self._up_at_last_step = set()
         self._booted_by_hand = set()
+        self._booted_since_request = set()  # also those whose boot a BMC could show
         self._protected = set()  # the VMID and node of each disk that is the bot's responsibility
         self._exposed_unknowingly = set()  # the same, if it booted the node after a recovery that it never saw
         self._given_up = set()  # the same, if an approver was asked about its guest
@@ -144,7 +147,9 @@ class Oracle:
         yield
         if fault.startswith("console"):
             self.history.unseen_forced |= {node for node, _ in set(self.site.state.forced) - forced}
-        self._booted_by_hand |= set(filter(self.site.is_up, down))
+        booted = set(filter(self.site.is_up, down))
+        self._booted_by_hand |= booted
+        self._booted_since_request |= booted
         self._starved = set(dict(self.site.state.starved_watchdogs))
         for vmid in serving:
             if not self.site.is_serving(vmid) or self._starved.intersection(self.site.hosts_of(vmid)):
@@ -171,6 +176,7 @@ class Oracle:
     def note_request(self):
         """Hold the bot to every boot before this request, since its checks or its approver could know of them."""
         self._booted_by_hand.clear()
+        self._booted_since_request.clear()
 
     def _note_return(self, node):
         self._booted_by_hand.discard(node)
@@ -182,6 +188,7 @@ class Oracle:
         state = self.site.state
         if state is self._judged:
             return
+        is_reset = self._has_watchdog_expired()
         self._judged = state
         self._check_partitions()
         self._check_early_starts(state)
@@ -190,9 +197,18 @@ class Oracle:
             self._check_guests()
         self._check_starts(state)
         self._check_disks(state)
+        if is_reset:
+            self._starved = set(dict(state.starved_watchdogs))
+            self._quorate = set(filter(state.is_quorate, self.site.nodes))
         self._check_watchdogs(state)
         self._check_quorum(state)
         self._check_drain(state)
+
+    def _has_watchdog_expired(self):
+        """Whoever starved the watchdog was judged at that time, so the quorum that its reset costs is not judged again."""
+        starved = self._judged.starved_watchdogs if self._judged else ()
+        now_s = self.site.clock() / SECOND_US
+        return any(now_s >= since_s + self._judged.layout.watchdog_s for _, since_s in starved)
 
     def _check_partitions(self):
         partitions = self.site.quorate_partitions()
@@ -287,7 +303,13 @@ class Oracle:
     def check_power_cut(self, node):
         if self.site.state.is_quorate(node):
             self._end_if_forced_and_unseen(self.site.state.members(node))
+            if node in self._booted_since_request and self._is_frozen_or_cut_off(node):
+                raise LimitReachedError(Limit.UNSEEN_BOOT)
             self._fail("working member cut", node)
+
+    def _is_frozen_or_cut_off(self, node):
+        """Return whether the bot cannot tell these apart, because the approver's statement is its only evidence."""
+        return bool(self._plan.statement) and self.site.state.is_split_between("bot", node)
 
     def check_result(self, plan, report):
         self.check()

@@ -102,6 +102,8 @@ class Site:
 
     def _inject_on_each(self, hosts, kind):
         inject = self._break if kind in NODE_FAULTS else self._inject_on
+        if kind != "boot":  # a QDevice that fails together with a node has no time to move its vote
+            hosts = sorted(hosts, key=lambda host: host in self.nodes)
         for host in hosts:
             inject(host, kind)
 

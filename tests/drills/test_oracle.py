@@ -14,6 +14,7 @@ from tests.drills.oracle import DrillFailedError, Limit, LimitReachedError
 RUN = "approve; run"
 RECOVER = f"type recover pve02; {RUN}"
 POWER_ON = f"type power on pve02; {RUN}"
+NO_MEMBER_IN_SIGHT = "2 qdevice bmcs; corosync-exits pve01; freeze pve02; split pve02 qnetd"
 OUT_OF_SIGHT = f"split pve01; boot pve03; {POWER_ON}"
 HA_RECOVERY = "3 ha replication bmcs; unplug pve02; wait 180"
 RETURN_BEFORE_SOURCE = f"hide pve01 pve03; {POWER_ON}; wait 900"
@@ -61,6 +62,7 @@ def test_no_limit_excuses_what_the_bot_did_or_saw(script, harm):
         (f"2 qdevice; unplug pve02; {RECOVER}; split pve02 qnetd; boot pve02", Limit.STALE_QUORUM),
         (f"3; unplug pve02; {RECOVER}; unplug pve01 pve03; boot pve02; boot pve01", Limit.STALE_QUORUM),
         (f"3; unplug pve02 pve03; type expected 1; {RUN}; split pve01; boot pve02 pve03", Limit.SECOND_QUORUM),
+        (f"{NO_MEMBER_IN_SIGHT}; type power off pve02; approve; boot pve02; run", Limit.UNSEEN_BOOT),
     ],
 )
 def test_limit_excuses_what_nothing_could_have_shown(script, limit):
@@ -117,3 +119,20 @@ def test_another_process_finishes_the_run_after_a_crash(position):
 )
 def test_simulated_quorum_follows_knet_and_qnetd(script, partitions):
     assert play(script).site.quorate_partitions() == partitions
+
+
+@pytest.mark.parametrize(
+    "script",
+    [
+        "3 qdevice ha; split-corosync pve02; wait 180; qdevice-exits pve01; wait 180",
+        f"2 ha bmcs; unplug pve01; type expected 1; {RUN}; pmxcfs-exits pve02; wait 180",
+    ],
+)
+def test_quorum_that_a_faults_watchdog_reset_costs_is_not_blamed_on_the_bot(script):
+    assert not play(script).site.quorate_partitions()
+
+
+def test_qdevice_that_fails_with_a_node_gives_no_vote_to_another():
+    drill = play(f"2 qdevice replication; unplug pve02; {RECOVER}; split pve01; split pve02; boot pve02")
+    drill.play("unplug pve01 qnetd")
+    assert drill.site.hosts_of(200) == []
