@@ -91,12 +91,18 @@ class RecoveredGuest:
 
 @dataclass(frozen=True)
 class DisabledJob:
-    """A replication job. If it was disabled for a recovery, `protects` is the node whose disks it would overwrite."""
+    """A replication job.
+
+    Attributes:
+        protects: If it was disabled for a recovery, the node whose disks it would overwrite.
+        ends: The node of its guest and its target, once they have been read.
+    """
 
     origin: Origin
     id: str
     protects: str = ""
     has_guest: bool = True
+    ends: tuple[NodeName, ...] = ()
 
     @property
     def guest(self) -> int:

@@ -200,3 +200,31 @@ def test_alert_offers_its_repair_only_while_the_node_shows_the_fault():
 def test_lrm_started_without_quorum_arms_no_watchdog():
     drill = play(f"2 ha; unplug pve01; corosync-exits pve02; lrm-exits pve02; type daemon start --node pve02; {RUN}")
     assert drill.request.state is State.SUCCEEDED
+
+
+ONE_MEMBER_WITHOUT_QUORUM = "3 qdevice bmcs; qdevice-loses-certificates pve02; wait 180; freeze pve01"
+
+
+def test_recovery_runs_on_the_member_that_has_the_qdevices_vote():
+    drill = play(f"{ONE_MEMBER_WITHOUT_QUORUM}; watch; press recover pve01 --fence; {RUN}; type status")
+    assert drill.site.hosts_of(100) == ["pve03"]
+    assert "pve02 has no quorum, unlike the other members" in drill.shown
+
+
+def test_guest_on_a_member_without_quorum_is_refused_for_that_reason():
+    assert blockers(play(f"{ONE_MEMBER_WITHOUT_QUORUM}; type guest shutdown 200")) == ["guest.no-quorum"]
+
+
+@pytest.mark.parametrize(
+    "line", ["remove pve01", "recover pve01", "maintenance enter pve01", "maintenance leave pve01"]
+)
+def test_node_is_not_called_unknown_while_no_member_has_etc_pve(line):
+    drill = play(f"2 qdevice bmcs; pmxcfs-exits pve02; unplug pve01; type {line}")
+    assert blockers(drill) == ["node.list-unknown"]
+    assert "daemon start --node pve02" in drill.fresh
+
+
+def test_jobs_are_not_read_from_a_member_without_etc_pve():
+    drill = play(f"3 replication; pmxcfs-exits pve01; type replication disable 200-0; {RUN}")
+    assert drill.request.state is State.SUCCEEDED
+    assert drill.request.why.render("en").endswith("200-0")

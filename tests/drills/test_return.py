@@ -249,3 +249,41 @@ def test_return_is_not_offered_for_what_it_cannot_finish(script, advice):
     drill.play("type status --all")
     assert advice in drill.shown
     assert "return pve02" not in drill.fresh
+
+
+NO_REPLICA_LEFT = (
+    f"5 ha replication bmcs; type ha add 200; {RUN}; outdated-conf pve01; wait 180; unplug pve02; wait 360"
+)
+
+
+def test_guest_that_ha_moved_without_its_disks_is_named_with_the_way_back():
+    drill = play(NO_REPLICA_LEFT)
+    card = request(drill, "return pve02")
+    assert "200 guest200 to pve03 without its disks, which are still on pve02" in card["return.disks-left-behind"]
+    assert not any(finding.fix and "mv " in finding.fix.render("en") for finding in drill.request.plan.findings)
+
+    drill.play("approve")
+    drill.play("run")
+    assert drill.request.why.render("en") == "pve02 is back, but HA has guests in the error state"
+    assert "/etc/pve/nodes/pve02/qemu-server/" in drill.shown
+
+
+def test_guest_that_cannot_start_anywhere_keeps_the_result_from_being_ok():
+    drill = play("3 ha bmcs; unstartable 201 pve01 pve03; unplug pve02; wait 360")
+    assert "return.disks-left-behind" not in run(drill, "return pve02")
+    assert "ct:201 on pve0" in drill.shown
+    assert drill.request.why.render("en") == "pve02 is back, but HA has guests in the error state"
+
+
+def test_return_is_offered_for_a_job_only_while_its_target_is_a_member():
+    aborted = "3 replication bmcs; unplug pve02; type recover pve02 --disable-replication; approve; run 1+ boot pve02"
+    drill = play(f"{aborted}; wait 180; unplug pve01; wait 180; type status")
+    assert "return pve02" not in drill.fresh
+    assert blockers(drill, "return pve02") == ["return.nothing-to-do"]
+    assert "Job 200-0 cannot resume until pve01 is back" in drill.shown
+
+    for event in ("boot pve01", "wait 180", "type status"):
+        drill.play(event)
+    assert "return pve02" in drill.fresh
+    run(drill, "return pve02")
+    assert measures(drill) == NO_MEASURES

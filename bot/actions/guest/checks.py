@@ -31,6 +31,8 @@ def check_node(guest: Selected) -> list[Finding]:
         return [offer(blocker(NODE_OFFLINE.format(guest=guest.label, node=node)), f"impact {node}")]
     if broken := [*guest.views.fitness.without(Part.SYNC).check_source(node, by_ha=False)]:
         return broken
+    if (own := guest.views.ring.get(node)) and not own.quorate:  # it lacks the QDevice's vote
+        return [blocker(NO_QUORUM.format(votes=own.total, needed=own.needed), STATUS)]
     members = facts.members.by_node.get(node)
     if not guest.is_standalone and not (members and members.quorate):
         return [blocker(refusals.READ_ONLY.format(node=node), WAIT)]

@@ -8,6 +8,7 @@ from dataclasses import replace
 from bot.cluster.backups.facts import BackupFacts
 from bot.cluster.backups.latest import listing_age_note
 from bot.cluster.changes._return_offers import offer_return
+from bot.cluster.ha.checks import advise_config_move
 from bot.cluster.ha.recovery import expects_master
 from bot.cluster.ha.status import ERROR
 from bot.cluster.impact.facts import ImpactFacts
@@ -218,13 +219,13 @@ def _recovery_findings(outage: Outage) -> Iterator[Finding]:
 
 
 def _explain_missing_disks(guest: RecoveredGuest) -> Finding:
-    folder, holders = "lxc" if guest.sid.startswith("ct:") else "qemu-server", guest.replica_nodes
+    holders = guest.replica_nodes
     return Finding(
         Severity.BAD,
         (_REPLICA_ELSEWHERE if guest.is_on_old_volumes else _NO_DISKS_THERE).format(
             guest=guest.label, node=guest.node, holders=", ".join(holders)
         ),
-        _MOVE_TO_REPLICA.format(sid=guest.sid, id=str(guest.id), folder=folder, holder=holders[0]),
+        advise_config_move(guest.sid, holders[0]),
         subject=Subject(holders, (guest.id,)),
     )
 
@@ -415,11 +416,6 @@ _NO_DISKS_THERE = Text(
 _REPLICA_ELSEWHERE = Text(
     "The current replica of {guest} is on {holders}. Moving the guest there leaves behind what it wrote on {node}",
     code="impact.replica-elsewhere",
-)
-_MOVE_TO_REPLICA = Text(
-    "On a member, run `ha-manager set {sid} --state disabled`, which stops the guest. Once `ha status` shows that, run "
-    "`mv /etc/pve/nodes/*/{folder}/{id}.conf /etc/pve/nodes/{holder}/{folder}/`, then "
-    "`ha-manager set {sid} --state started`"
 )
 _PARTLY_RECOVERABLE = Text(
     "These guests can be recovered without their lost disks: {guests}", code="impact.partly-recoverable"

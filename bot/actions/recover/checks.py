@@ -18,6 +18,7 @@ from bot.cluster.placement.checks import check_memory
 from bot.cluster.placement.messages import format_guests
 from bot.cluster.pve.protected import UNPROTECT
 from bot.cluster.quorum.forcing import advise_from_power
+from bot.cluster.quorum.views import NODES_UNKNOWN
 from bot.core import overrides
 from bot.core.action import Finding, Severity, blocker
 from bot.core.bmc import Power
@@ -46,7 +47,9 @@ def check(args: Args, facts: Facts) -> list[Finding]:
 def _check_node(recovery: Recovery) -> Iterator[Finding]:
     """Accept a node that was removed with its guests, too."""
     views = recovery.absence.views
-    if not (recovery.absence.is_listed or recovery.guests or recovery.unstarted):
+    if not views.ids:
+        yield blocker(NODES_UNKNOWN)
+    elif not (recovery.absence.is_listed or recovery.guests or recovery.unstarted):
         yield blocker(UNKNOWN_NODE.format(cluster=views.name, node=recovery.node, known=", ".join(views.ids)))
 
 

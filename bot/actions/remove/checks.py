@@ -6,6 +6,7 @@ from bot.actions.remove import ceph_checks, cleanup, offline, quorum, refusals, 
 from bot.actions.remove.ceph import CephRemoval
 from bot.actions.remove.facts import Args, Facts, Removal
 from bot.cluster.changes import off_proof
+from bot.cluster.quorum.views import NODES_UNKNOWN
 from bot.core import overrides
 from bot.core.action import Finding, Severity, blocker
 from bot.core.i18n import Text
@@ -34,6 +35,8 @@ def _check_cleanup(removal: Removal, args: Args) -> list[Finding]:
 def _check_removal(removal: Removal, args: Args) -> list[Finding]:
     if not removal.ring:
         return [blocker(refusals.QUORUM_UNKNOWN.format(node=removal.node), START_COROSYNC)]
+    if not removal.views.ids:
+        return [blocker(NODES_UNKNOWN)]
     if not removal.is_listed:
         return [_no_such_node(removal)]
     found = [

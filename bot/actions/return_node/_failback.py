@@ -14,6 +14,7 @@ from bot.actions.return_node.power import planned_nodes
 from bot.actions.return_node.while_off import ReturnFacts
 from bot.cluster._overwrites import find_disk
 from bot.cluster.ha.recovery import forecast_recovery
+from bot.cluster.ha.status import ERROR
 from bot.cluster.measures import NewerDisk
 from bot.cluster.operations.reboot import guests
 from bot.cluster.operations.reboot.guests.status import seen_from
@@ -167,6 +168,23 @@ class Failback:
         progress = self.facts.recovery.any
         noted = filter(None, map(self.model.guest, sorted(progress.notes) if progress else ()))
         return [guest for guest in noted if not guest.runs]
+
+    @property
+    def without_disks(self) -> list[Guest]:
+        """The guests that HA moved from the node to one without a replica, and could not start there.
+
+        A recovery onto a replica reverses its job, so no job of these guests leads back to the node.
+        """
+        measures = self.facts.views.measures
+        moved = {entry.guest for entry in measures.recovered_from(self.node)}
+        moved.update(vmid for change in measures.missed if change.source == self.node for vmid in change.guests)
+        moved -= {job.guest for job, guest in self._jobs.items() if job.target_from(guest.node) == self.node}
+        failed = []
+        for guest in filter(None, map(self.model.guest, sorted(moved))):
+            is_in_error = self.model.ha.status.display_state(guest.sid) == ERROR
+            if is_in_error and guest.node != self.node and self.model.local_disks(guest):
+                failed.append(guest)
+        return failed
 
     @property
     def left(self) -> list[Guest]:

@@ -10,15 +10,17 @@ from bot.actions.return_node._failback import Failback, awaits_return
 from bot.actions.return_node.plan import NONE_CAN_RETURN, NOT_LISTED
 from bot.cluster._overwrites import describe_overwrite
 from bot.cluster.changes._return_offers import explain_stalled
+from bot.cluster.ha.checks import advise_config_move
 from bot.cluster.operations.boot_check import check_boot
 from bot.cluster.operations.evacuate.checks import DOWNTIME
 from bot.cluster.operations.reboot import gates
 from bot.cluster.operations.reboot.leftovers import NO_QUORUM, OFFLINE, check_node, format_ids
+from bot.cluster.placement.guest import Guest
 from bot.cluster.placement.messages import format_guests
 from bot.cluster.pve.replication import format_job_ids
 from bot.cluster.quorum.views import ClusterViews, QuorumWithMeasures
 from bot.core import overrides
-from bot.core.action import Finding, Severity, blocker
+from bot.core.action import Finding, Severity, Subject, blocker
 from bot.core.i18n import Text, join_texts
 from bot.core.names import NodeName
 
@@ -152,8 +154,17 @@ def _describe_guests(failback: Failback) -> Iterator[Finding]:
         yield Finding(Severity.WARNING, _CANNOT_MIGRATE.format(guests=format_ids([*failback.obstacles]), why=why))
     if unstarted := [guest for guest in failback.unstarted if guest.node != node]:
         yield Finding(Severity.WARNING, _UNSTARTED.format(guests=format_guests(unstarted)))
+    yield from (describe_missing_disks(guest, failback) for guest in failback.without_disks)
     if failback.left:
         yield Finding(Severity.NOTE, _LEFT.format(guests=format_guests(failback.left)))
+
+
+def describe_missing_disks(guest: Guest, failback: Failback) -> Finding:
+    """Advise the move only once the node is a member. HA would take the guest from an absent node again."""
+    node = failback.node
+    text = _DISKS_LEFT.format(guest=guest.label, host=guest.node, node=node)
+    fix = advise_config_move(guest.sid, node) if node in failback.facts.views.ring else None
+    return Finding(Severity.WARNING, text, fix, subject=Subject((node,), (guest.id,)))
 
 
 def _describe_downtime(failback: Failback) -> Finding:
@@ -207,6 +218,10 @@ _CANNOT_MIGRATE = Text("These guests stay where they are for now: {guests}. {why
 _UNSTARTED = Text(
     "These guests did not start after their recovery, so their present disks are untested. They stay stopped: {guests}",
     code="return.guests-unstarted",
+)
+_DISKS_LEFT = Text(
+    "HA moved {guest} to {host} without its disks, which are still on {node}. It cannot migrate back",
+    code="return.disks-left-behind",
 )
 _LEFT = Text("These guests stay where they are for good: {guests}", code="return.guests-left")
 _DOWNTIME = Text("Downtime: {details}", code="return.downtime")

@@ -6,9 +6,11 @@ from collections.abc import Iterator
 from typing import Any
 
 from bot.actions.return_node._failback import JOBS_KEY, MOVING_KEY, RUNNING_KEY, Failback
+from bot.actions.return_node._failback_checks import describe_missing_disks
 from bot.cluster._overwrites import SAVE_FIRST
 from bot.cluster.changes._return_offers import explain_stalled, leads_to_return
 from bot.cluster.changes._way_back import offer_next_node
+from bot.cluster.ha.checks import check_service_errors
 from bot.cluster.operations.reboot.leftovers import Leftovers, format_ids
 from bot.cluster.operations.reboot.report import IN_SERVICE, NEEDS_ATTENTION, RETRY, UNCONFIRMED, check_back
 from bot.cluster.pve.run_record import RunRecord
@@ -26,6 +28,7 @@ def result(after: Failback, before: Failback) -> Report:
         return Report(Severity.WARNING, _NO_QUORUM_YET.format(node=node), findings=findings, commands=("status",))
 
     problems = [*check_back(left, before.facts), *_check_jobs(after)]
+    ha_errors = list(_check_ha_errors(after, before))
     remaining = [*describe_remaining(after), *_offer_starts(after)]
     if not left.is_online or any(problem.level is Severity.UNKNOWN for problem in problems):
         level, headline = Severity.UNKNOWN, UNCONFIRMED
@@ -33,11 +36,14 @@ def result(after: Failback, before: Failback) -> Report:
         level, headline = Severity.WARNING, NEEDS_ATTENTION
     elif any(finding.level is Severity.WARNING for finding in remaining):
         level, headline = Severity.WARNING, _PARTLY_BACK
+    elif ha_errors:
+        level, headline = Severity.WARNING, _HA_ERRORS
     else:
         level, headline = Severity.GOOD, IN_SERVICE
     details = left.explain_moves() if problems else _describe_success(after, left)
     findings = (
         *problems,
+        *ha_errors,
         *details,
         *remaining,
         *check_qdevice_after_boot(after.facts.views),
@@ -79,6 +85,14 @@ def describe_remaining(after: Failback) -> Iterator[Finding]:
     away = {guest.id for guest in after.recovered}.difference(kept, _approved(after, MOVING_KEY))
     if away:
         yield Finding(Severity.NOTE, _STILL_AWAY.format(guests=format_ids([*away])), command=command)
+
+
+def _check_ha_errors(after: Failback, before: Failback) -> Iterator[Finding]:
+    """Report the guests that HA has given up. Only the record from before the boot may show where they came from."""
+    for error in check_service_errors(after.model.ha.status, after.guest_facts.ha_config):
+        diskless = (*before.without_disks, *after.without_disks)
+        guest = next((guest for guest in diskless if guest.id in error.subject.guests), None)
+        yield describe_missing_disks(guest, after) if guest else error
 
 
 def _offer_starts(after: Failback) -> Iterator[Finding]:
@@ -130,6 +144,7 @@ def _data(after: Failback, left: Leftovers) -> dict[str, Json]:
 
 _NO_QUORUM_YET = Text("{node} is on, but the cluster has no quorum yet")
 _PARTLY_BACK = Text("{node} is back, but its recovery is not finished")
+_HA_ERRORS = Text("{node} is back, but HA has guests in the error state")
 _UNFINISHED = Text("The return of {node} is unfinished")
 _START = Text("Once the cause is fixed: /pve-cluster guest start {id}")
 _SKIP = Text("To go on without a guest, add `--skip ID`")

@@ -7,6 +7,7 @@ from dataclasses import dataclass, field, replace
 
 from bot.actions.return_node import _messages, power, while_off
 from bot.actions.return_node.while_off import ReturnFacts
+from bot.cluster.ha.checks import from_main_partition
 from bot.cluster.operations.boot_check import with_split
 from bot.cluster.operations.outage.steps import ceph_active_step, is_hyperconverged
 from bot.cluster.operations.reboot import boot, gates, phases, record, report
@@ -16,6 +17,7 @@ from bot.cluster.operations.reboot.phases import in_phase
 from bot.cluster.operations.reboot.plan import UNDO_RETURN, UNDO_SINGLE_NODE
 from bot.cluster.pve.args import GuestIds
 from bot.cluster.pve.run_record import RunRecord
+from bot.cluster.pve.storages import Storages
 from bot.cluster.pveceph.health import check_health, cluster_status
 from bot.cluster.pveceph.steps import unset_noout, wait_for_daemons
 from bot.cluster.quorum.votes import likely_votes_with
@@ -192,7 +194,7 @@ def _plan(args: Args, facts: ReturnFacts) -> tuple[Step, ...]:
 def _await_ceph(left: Leftovers) -> Iterator[Step]:
     """Wait for active placement groups if a guest needs them: its migration would hang, and keep it locked."""
     facts, ids = left.facts, left.displaced.away.keys()
-    configs, storages = facts.placement.configs.by_node.values(), facts.storages.any
+    configs, storages = facts.placement.configs.by_node.values(), _storage_config(left)
     used = {disk.storage for own in configs for vmid in ids & own.by_id.keys() for disk in own.by_id[vmid].disks}
     on_ceph = storages and any(is_hyperconverged(one) for id_, one in storages.by_id.items() if id_ in used)
     if on_ceph and cluster_status(facts.ceph_status):
@@ -213,9 +215,13 @@ def _plan_after_power_off(left: Leftovers) -> tuple[Step, ...]:
     return (*in_phase(phases.RECOVER, *awaited), *in_phase(phases.RETURN, *steps))
 
 
+def _storage_config(left: Leftovers) -> Storages | None:
+    return from_main_partition(left.facts.views, left.facts.storages) or left.facts.storages.any
+
+
 def _awaited_storages(left: Leftovers) -> list[str]:
     """Leave out the storages that were removed, disabled or restricted to other nodes meanwhile."""
-    config = left.facts.storages.any
+    config = _storage_config(left)
     if config is None:
         return [*left.record.storages]
     usable = {

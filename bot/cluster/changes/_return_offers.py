@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from bot.cluster.changes._way_back import can_return, next_to_return
+from bot.cluster.measures import DisabledJob
 from bot.cluster.quorum.views import ClusterViews
 from bot.core.action import Finding, Severity, Subject
 from bot.core.i18n import Text
@@ -22,9 +23,16 @@ def leads_to_return(node: NodeName, views: ClusterViews) -> bool:
 
 def _has_work(node: NodeName, views: ClusterViews) -> bool:
     """Return whether a job can resume or a guest can migrate. Both need the guest, on a member."""
+    if any(host in views.ring for host in _find_hosts(node, views).values()):
+        return True
+    return any(views.ring.keys() >= set(job.ends) for job in _find_other_jobs(node, views))
+
+
+def _find_other_jobs(node: NodeName, views: ClusterViews) -> list[DisabledJob]:
+    """Return the jobs that wait for the node although their guests are back, or never left."""
     hosts = _find_hosts(node, views)
-    jobs = (job for job in views.measures.disabled_jobs if job.protects == node and job.guest not in hosts)
-    return any(host in views.ring for host in hosts.values()) or any(job.has_guest for job in jobs)
+    jobs = [job for job in views.measures.disabled_jobs if job.protects == node]
+    return [job for job in jobs if job.has_guest and job.guest not in hosts]
 
 
 def _find_hosts(node: NodeName, views: ClusterViews) -> dict[int, NodeName]:
@@ -39,6 +47,9 @@ def explain_stalled(node: NodeName, views: ClusterViews) -> Iterator[Finding]:
     for host in sorted(set(hosts.values()).difference(views.ring)):
         guests = ", ".join(str(vmid) for vmid in sorted(hosts) if hosts[vmid] == host)
         yield Finding(Severity.WARNING, _HOST_ABSENT.format(host=host, guests=guests), command=f"impact {host}")
+    for job in _find_other_jobs(node, views):
+        if absent := [end for end in job.ends if end != node and end not in views.ring]:
+            yield Finding(Severity.WARNING, _END_ABSENT.format(job=job.id, node=absent[0]), command="status")
     if jobs := [job.id for job in views.measures.disabled_jobs if job.protects == node and not job.has_guest]:
         yield Finding(Severity.WARNING, _NO_GUEST.format(jobs=", ".join(jobs)), _RESTORE_OR_DELETE.format(job=jobs[0]))
 
@@ -77,6 +88,7 @@ _KEEP_DISKS = Text("To save that data first, return the node without replication
 _HOST_ABSENT = Text(
     "These recovered guests are on {host}, which is no longer a responding member: {guests}", code="return.host-absent"
 )
+_END_ABSENT = Text("Job {job} cannot resume until {node} is back", code="return.job-end-absent")
 _NO_GUEST = Text("The guests of these disabled jobs no longer exist: {jobs}", code="return.job-without-guest")
 _RESTORE_OR_DELETE = Text(
     "Restore each missing guest under its ID, or delete its job on a node, which keeps the disks: "

@@ -81,9 +81,16 @@ class Absence(Generic[F_co]):
 
     @property
     def executor(self) -> NodeName:
-        """The node that runs the steps: the working member with the lowest ID. `check` ensures there is one."""
+        """The node that runs the steps: the working member with the lowest ID. `check` ensures there is one.
+
+        A member that gets no vote from the QDevice can lack the quorum that the others have.
+        """
         fitness = ClusterViews(self.facts.quorum, self.facts.members, self.facts.conf).fitness
-        return min(self.ring, key=lambda node: (fitness.step_fault(node) is not None, self.ring[node].node_id))
+
+        def rank(node: NodeName) -> tuple[bool, bool, int]:
+            return not self.ring[node].quorate, fitness.step_fault(node) is not None, self.ring[node].node_id
+
+        return min(self.ring, key=rank)
 
     @property
     def view(self) -> QuorumView:

@@ -120,9 +120,16 @@ def master_age_s(ha: Ha, lrms: Lrms | None, clocks: PerNode[Clock]) -> int | Non
 
 
 def from_main_partition(views: ClusterViews, each: PerNode[T]) -> T | None:
-    """Return an answer from the main partition. Other nodes have an outdated /etc/pve."""
-    ring = views.ring
-    return next((answer for node, answer in each.by_node.items() if node in ring), None)
+    """Return an answer from the main partition. Other nodes have an outdated /etc/pve.
+
+    In an unmounted /etc/pve every file is missing, which would read as a cluster without HA, jobs or storages.
+    """
+    unmounted = {node for node, own in views.members.by_node.items() if not own.mounted}
+    members = [node for node in each.by_node if node in views.ring]
+    reader = min(
+        members, key=lambda node: (node in unmounted, views.fitness.step_fault(node) is not None), default=None
+    )
+    return each.by_node[reader] if reader else None
 
 
 def _online(views: ClusterViews) -> set[str]:
@@ -226,6 +233,12 @@ def check_service_errors(ha: Ha, configured: HaResources | None = None) -> Itera
             yield replace(finding, fix=CLEAR_ERROR.format(sid=sid, node=node), command=f"ha set {sid} --state started")
 
 
+def advise_config_move(sid: str, holder: str) -> Text:
+    """Say how to move an HA guest to the node that has its disks. A migration needs them on the source."""
+    kind, _, vmid = sid.partition(":")
+    return _MOVE_CONFIG.format(sid=sid, id=vmid, folder="lxc" if kind == "ct" else "qemu-server", holder=holder)
+
+
 def _errors_without_commands(ha: Ha) -> list[Finding]:
     return [replace(finding, fix=_CLEAR_LATER, command="") for finding in check_service_errors(ha)]
 
@@ -249,6 +262,11 @@ IN_ERROR = Text("{sid} on {node} is in error state: HA has stopped trying to rec
 CLEAR_ERROR = Text(
     "Fix the cause on {node}, then clear the error and start the guest: `/pve-cluster ha set {sid} --state started`. "
     "To move it to another node first, use `--state stopped`"
+)
+_MOVE_CONFIG = Text(
+    "On a member, run `ha-manager set {sid} --state disabled`, which stops the guest. Once `ha status` shows that, run "
+    "`mv /etc/pve/nodes/*/{folder}/{id}.conf /etc/pve/nodes/{holder}/{folder}/`, then "
+    "`ha-manager set {sid} --state started`"
 )
 _CLEAR_AND_STOP = Text("To clear the error and keep the guest stopped: /pve-cluster ha set {sid} --state stopped")
 _CLEAR_LATER = Text("The error can be cleared once the cluster has quorum, and HA is armed and has a master")

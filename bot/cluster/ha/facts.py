@@ -134,10 +134,8 @@ class HaFacts:
 
     def _prefer_main_partition(self, each: PerNode[T]) -> T | None:
         """Return an answer from the main partition, whose /etc/pve is current, or else any answer."""
-        members = [node for node in each.by_node if node in self.views.ring]
-        # In an unmounted /etc/pve, every file is missing, which would read as a cluster without HA.
-        reader = min(members, key=lambda node: self.views.fitness.step_fault(node) is not None, default=None)
-        return each.by_node[reader] if reader else each.any
+        answer = checks.from_main_partition(self.views, each)
+        return each.any if answer is None else answer
 
 
 def followup_guests(_args: object, facts: HaFacts) -> FollowupReads:

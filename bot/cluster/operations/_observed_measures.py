@@ -363,15 +363,21 @@ def _is_still_away(entry: RecoveredGuest, measures: OpenMeasures, seen: Observat
 
 
 def _follow_jobs(measures: OpenMeasures, seen: Observation) -> Iterator[DisabledJob]:
-    usage = _current_copy(ClusterUsage, measures, seen) if measures.disabled_jobs else None
-    for job in measures.disabled_jobs:
-        if not _has_resumed(job, measures, seen):
-            yield replace(job, has_guest=job.guest in usage.guests) if usage else job
-
-
-def _has_resumed(disabled: DisabledJob, measures: OpenMeasures, seen: Observation) -> bool:
+    if not measures.disabled_jobs:
+        return
+    usage = _current_copy(ClusterUsage, measures, seen)
     config = _current_copy(Replication, measures, seen)
-    return config is not None and all(job.is_enabled for job in config.jobs if job.id == disabled.id)
+    for disabled in measures.disabled_jobs:
+        job = next((job for job in config.jobs if job.id == disabled.id), None) if config else None
+        if config is not None and (job is None or job.is_enabled):
+            continue
+        if usage is None:
+            yield disabled
+        elif job and disabled.guest in usage.guests:
+            host = NodeName(usage.guests[disabled.guest].node)
+            yield replace(disabled, has_guest=True, ends=(host, NodeName(job.target_from(host))))
+        else:
+            yield replace(disabled, has_guest=disabled.guest in usage.guests)
 
 
 def _with_power_states(measures: OpenMeasures, seen: Observation) -> OpenMeasures:

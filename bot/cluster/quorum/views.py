@@ -410,17 +410,21 @@ def _check_agreement(views: ClusterViews) -> list[Finding]:
     # The totals then differ for a reason that `check_qdevice_vote` names.
     lacks_qdevice_vote = best is not None and any(member.lacks_qdevice_vote for member in best.members)
     compared: list[tuple[Text, Mapping[NodeName, object], Text]] = [
-        (QUORATE, {n: v.quorate for n, v in ring.items()}, ASK_AGAIN),
         (EXPECTED, {n: v.expected for n, v in ring.items()}, ASK_AGAIN),
         (VOTES, {} if lacks_qdevice_vote else {n: v.total for n, v in ring.items()}, ASK_AGAIN),
         (MEMBERS, {n: ",".join(map(str, sorted(v.member_ids))) for n, v in ring.items()}, ASK_AGAIN),
         (VERSION, {n: conf.version for n, conf in views.conf.by_node.items()}, OLD_VERSION),
     ]
-    return [
+    findings = [
         Finding(Severity.WARNING, DISAGREE.format(what=what, views=format_by_value(values)), fix)
         for what, values, fix in compared
         if len(set(values.values())) > 1
     ]
+    without_quorum = [node for node, view in ring.items() if not view.quorate]
+    if 0 < len(without_quorum) < len(ring):
+        text = _SOME_LACK_QUORUM.format(nodes=", ".join(without_quorum), n=len(without_quorum))
+        findings.insert(0, Finding(Severity.WARNING, text, None if lacks_qdevice_vote else ASK_AGAIN))
+    return findings
 
 
 def format_by_value(said: Mapping[NodeName, object]) -> str:
@@ -492,10 +496,14 @@ STOP_GUESTS = Text("Choose one side, stop the guests on the other, then power it
 NO_PMXCFS = Text(
     "The cluster file system (pmxcfs) is not running on {node}: /etc/pve is not mounted", code="pmxcfs.not-mounted"
 )
+NODES_UNKNOWN = Text(
+    "The cluster's nodes are unknown: no responding member can read /etc/pve", code="node.list-unknown"
+)
 START_PMXCFS = FIND_PMXCFS_REPAIR
 READ_ONLY = Text("/etc/pve is read-only on {node}, although corosync is quorate", code="pmxcfs.read-only")
 WAIT_FOR_PMXCFS = RESTART_IF_READ_ONLY
 DISAGREE = Text("The nodes do not agree on {what}: {views}", code="quorum.nodes-disagree")
+_SOME_LACK_QUORUM = Text("{nodes} {n:has|have} no quorum, unlike the other members").with_code(DISAGREE.code)
 QUORATE = Text("whether there is quorum")
 EXPECTED = Text("the expected votes")
 VOTES = Text("the votes present")

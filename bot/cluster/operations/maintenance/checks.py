@@ -11,6 +11,7 @@ from bot.cluster.ha.commands import idle_master_problem
 from bot.cluster.operations.maintenance import messages
 from bot.cluster.operations.maintenance.facts import Args, Facts
 from bot.cluster.parsing.results import no_answer_finding
+from bot.cluster.quorum.views import NODES_UNKNOWN
 from bot.core.action import Finding, PerNode, Severity, blocker
 from bot.core.i18n import Text
 
@@ -20,6 +21,8 @@ def check_prerequisites(args: Args, facts: Facts) -> list[Finding]:
     best = facts.views.best
     if best is None:
         return [blocker(NO_VIEW, facts.start_advice)]
+    if not facts.views.ids:
+        return [blocker(NODES_UNKNOWN)]
     if args.node not in facts.views.ids:
         return [blocker(NO_SUCH_NODE.format(node=args.node, known=", ".join(facts.nodes)))]
     return []
