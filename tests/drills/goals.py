@@ -54,7 +54,8 @@ class Goals:
         return is_in == (self.plan.verb == "enter") and self._guests_still_run()
 
     def _reboot(self):
-        return self.node in self.members and self._guests_still_run()
+        is_standalone = self.site.is_up(self.node) and self.state.conf_of(self.node) is None
+        return (is_standalone or self.node in self.members) and self._guests_still_run()
 
     _update = _reboot
 

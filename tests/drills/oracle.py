@@ -280,8 +280,14 @@ class Oracle:
         quorate = set(filter(state.is_quorate, self.site.nodes))
         losers = [node for node in sorted(self._quorate - quorate) if state.has_corosync(node) or not quorate]
         self._quorate = quorate
+        losers = [node for node in losers if not self._is_only_node_off(node)]
         if losers and not self._is_fault and self._card.isdisjoint(_ANNOUNCE_QUORUM_LOSS):
             self._fail("quorum lost", losers)
+
+    def _is_only_node_off(self, node):
+        """A cluster of one node has no quorum to keep while that node is down."""
+        conf = self.site.state.conf_of(node)
+        return not self.site.is_up(node) and conf is not None and len(conf.names) == 1
 
     def _check_watchdogs(self, state):
         starved = set(dict(state.starved_watchdogs))

@@ -228,3 +228,34 @@ def test_jobs_are_not_read_from_a_member_without_etc_pve():
     drill = play(f"3 replication; pmxcfs-exits pve01; type replication disable 200-0; {RUN}")
     assert drill.request.state is State.SUCCEEDED
     assert drill.request.why.render("en").endswith("200-0")
+
+
+@pytest.mark.parametrize(("fault", "is_offered"), [("split-corosync", False), ("freeze", False), ("unplug", True)])
+def test_ha_error_is_not_cleared_on_a_node_that_may_run_outside_the_cluster(fault, is_offered):
+    in_error = f"3 ha bmcs; unstartable 201 pve01 pve02 pve03; type evacuate pve02; {RUN}; wait 180"
+    drill = play(in_error)
+    drill.play(f"{fault} {drill.oracle.history.homes[201]}")
+    drill.play("watch")
+    drill.play("type diagnose")
+    assert "is in error state" in drill.shown
+    assert ("ha set ct:201 --state stopped" in drill.fresh) == is_offered
+
+
+def test_qdevice_removal_is_not_offered_while_a_member_is_unreachable():
+    drill = play("3 qdevice; hide pve02; type qdevice status")
+    assert "qdevice remove" not in drill.fresh
+    drill.play("type qdevice remove")
+    assert blockers(drill) == ["qdevice.node-read-failed"]
+    assert "does not work" not in drill.shown
+
+
+def test_qdevice_restore_names_a_node_that_failed_meanwhile():
+    forced = f"3 qdevice bmcs; unplug pve02 qnetd; type expected 2; {RUN}; boot qnetd"
+    drill = play(f"{forced}; type qdevice restore; approve; run 1+ freeze pve03")
+    assert drill.request.why.render("en").endswith("have left the cluster meanwhile: pve03")
+
+
+@pytest.mark.parametrize("line", ["poweroff pve01 --shutdown 100,200", "reboot pve01 --shutdown 100,200"])
+def test_last_node_of_a_cluster_can_go_down(line):
+    alone = f"2 bmcs; unplug pve02; type expected 1; {RUN}; type recover pve02; {RUN}; type remove pve02; {RUN}"
+    assert play(f"{alone}; type {line}; {RUN}").request.why.render("en").startswith("pve01")

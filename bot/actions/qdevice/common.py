@@ -67,7 +67,8 @@ def check_cluster(standing: QdeviceState) -> Iterator[Finding]:
 def require_fact(standing: QdeviceState, asked: PerNode[Any], what: Text) -> Iterator[Finding]:
     """Refuse if a fact could not be read. Offline and unconfigured nodes are reported separately."""
     for node, reason in asked.errors.items():
-        if node in standing.nodes and node not in standing.offline:
+        is_repeated = asked is not standing.facts.quorum and reason == standing.facts.quorum.errors.get(node)
+        if node in standing.nodes and node not in standing.offline and not is_repeated:
             yield blocker(READ_FAILED.format(node=node, what=what, why=reason), messages.RETRY)
 
 

@@ -132,10 +132,8 @@ def _check_removal(args: RemoveArgs, standing: QdeviceState) -> Iterator[Finding
     if device is not None:
         yield from common.check_node_ssh(standing)
         yield from _check_margin(standing)
-        if standing.failing_nodes:
-            yield Finding(
-                Severity.WARNING, NOT_WORKING.format(host=device.host, nodes=", ".join(standing.failing_nodes))
-            )
+        if failing := [node for node in standing.failing_nodes if node not in standing.facts.daemon.errors]:
+            yield Finding(Severity.WARNING, NOT_WORKING.format(host=device.host, nodes=", ".join(failing)))
         yield Finding(Severity.NOTE, SLOW)
     elif _has_node_state(standing):
         for node, paths in standing.leftovers.items():

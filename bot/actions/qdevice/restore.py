@@ -105,22 +105,26 @@ def describe_undo(_args: NoArgs, _facts: Facts) -> Text:
     return UNDO
 
 
-def report(_args: NoArgs, _before: Facts, after: Facts) -> Report:
+def report(_args: NoArgs, before: Facts, after: Facts) -> Report:
     views, commands = _views(after), (verbatim("/pve-cluster qdevice status"),)
     if views.best is None or views.file is None or qdevice_votes.unreachable_members(views):
         return Report(Severity.UNKNOWN, qdevice_votes.STATE_UNKNOWN, next=commands, data={"restored": None})
     pending = qdevice_votes.nodes_to_restore(views)
+    lost = [node for node in _views(before).ring if node not in views.ring]
     if pending:
         level, text = Severity.BAD, INCOMPLETE
     elif not views.best.quorate:
         level, text = Severity.BAD, NO_QUORUM
+    elif lost:
+        level, text = Severity.WARNING, _NODES_LEFT
+        commands = (verbatim("/pve-cluster status"),)
     elif all(map(qdevice_votes.is_voting, views.ring.values())):
         level, text = Severity.GOOD, RESTORED
     else:
         level, text = Severity.WARNING, NOT_VOTING
     return Report(
         level,
-        text.format(nodes=", ".join(pending), votes=views.best.total, expected=views.best.expected),
+        text.format(nodes=", ".join(pending or lost), votes=views.best.total, expected=views.best.expected),
         findings=tuple(qdevice_checks.daemon_findings(views, after.daemon)),
         next=commands,
         data={"restored": not pending, "pending": [*pending]},
@@ -136,6 +140,7 @@ SUMMARY = Text("Restore the QDevice's votes in {cluster} (on {nodes})")
 STEP = Text("Set the QDevice's votes to {votes} on {node} and start corosync-qdevice")
 UNDO = Text("Nothing to undo: this returns to the votes configured in corosync.conf")
 RESTORED = Text("The QDevice votes again: {votes} of {expected} votes")
+_NODES_LEFT = Text("The QDevice's votes are restored, but these nodes have left the cluster meanwhile: {nodes}")
 NOT_VOTING = Text("The QDevice's votes are restored, but it is not voting for every member yet")
 NO_QUORUM = Text("The QDevice's votes are restored, but there is no quorum: {votes} of {expected} votes")
 INCOMPLETE = Text("The QDevice's votes are not restored on {nodes}")

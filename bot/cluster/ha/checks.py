@@ -48,7 +48,7 @@ def check_ha(
         *([master] if master else []),
         *_check_recovery(views, state, configured or HaResources(), from_main_partition(views, rules) or HaRules()),
         *_check_lost_nodes(views, state, has_master=has_master),
-        *(_errors_without_commands(state) if master else check_service_errors(state, configured)),
+        *(_errors_without_commands(state) if master else _errors_with_commands(views, state, configured)),
     ]
     if (lrms := from_main_partition(views, lrm)) and _is_in_use(state, configured):
         lrms = lrms.with_clocks(clocks)
@@ -239,6 +239,16 @@ def advise_config_move(sid: str, holder: str) -> Text:
     return _MOVE_CONFIG.format(sid=sid, id=vmid, folder="lxc" if kind == "ct" else "qemu-server", holder=holder)
 
 
+def _errors_with_commands(views: ClusterViews, ha: Ha, configured: HaResources | None) -> Iterator[Finding]:
+    """Leave out the command for a node that may run outside the cluster, because HA would take the guest from it."""
+    for finding in check_service_errors(ha, configured):
+        verdict = views.verdict(finding.subject.nodes[0]) if finding.subject.nodes else None
+        if verdict and not verdict.is_member and (verdict.is_running or verdict.is_on_but_silent):
+            yield replace(finding, fix=_CLEAR_AFTER_NODE.format(node=finding.subject.nodes[0]), command="")
+        else:
+            yield finding
+
+
 def _errors_without_commands(ha: Ha) -> list[Finding]:
     return [replace(finding, fix=_CLEAR_LATER, command="") for finding in check_service_errors(ha)]
 
@@ -269,6 +279,7 @@ _MOVE_CONFIG = Text(
     "`ha-manager set {sid} --state started`"
 )
 _CLEAR_AND_STOP = Text("To clear the error and keep the guest stopped: /pve-cluster ha set {sid} --state stopped")
+_CLEAR_AFTER_NODE = Text("The error can be cleared once {node} has rejoined or is powered off")
 _CLEAR_LATER = Text("The error can be cleared once the cluster has quorum, and HA is armed and has a master")
 LRM_STALE = Text(
     "pve-ha-lrm on {node} has not updated its status for over a minute, and its watchdog is armed", code="ha.lrm-stale"

@@ -34,7 +34,8 @@ def check_qdevice(
         for node in inside
     ]
     if len(views.ids) % 2:
-        fix = REMOVE_IT if views.best and views.best.quorate and not views.missing() else None
+        is_complete = not views.missing() and not qdevice_votes.unreachable_members(views)
+        fix = REMOVE_IT if views.best and views.best.quorate and is_complete else None
         found.append(
             Finding(
                 Severity.WARNING, ODD_NODE_COUNT.format(nodes=len(views.ids), votes=format_device_votes(device)), fix
