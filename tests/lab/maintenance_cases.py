@@ -13,7 +13,7 @@ from tests.lab.create_cases import temporary_change
 from tests.lab.lab import Lab
 from tests.lab.matrix import Refusal, Scenario, StepFailure
 from tests.lab.pve_files import MANAGER, RESOURCES, pve_file
-from tests.lab.service_cases import all_stopped
+from tests.lab.service_cases import all_stopped, seemingly_unmounted
 
 FIRST, SECOND, THIRD = "pve01", "pve02", "pve03"
 ENTER, LEAVE = f"maintenance enter {THIRD}", f"maintenance leave {THIRD}"
@@ -145,6 +145,7 @@ def replication_disabled(target: str) -> Scenario:
 ENTER_REFUSALS: Mapping[str, Refusal] = {
     "guests.protected-restart": Refusal(ENTER, protected_service),
     "maintenance.no-corosync": Refusal(ENTER, all_stopped),
+    "node.list-unknown": Refusal(ENTER, seemingly_unmounted),
     "placement.runs-disabled-job": Refusal(ENTER, replication_disabled(SECOND)),
     "maintenance.unknown-node": Refusal("maintenance enter pve09"),
     "maintenance.quorum-required": Refusal(
@@ -163,6 +164,7 @@ ENTER_REFUSALS: Mapping[str, Refusal] = {
 LEAVE_REFUSALS: Mapping[str, Refusal] = {
     "guests.protected-restart": Refusal(LEAVE, lambda lab: _all(lab, protected_service, in_maintenance())),
     "maintenance.no-corosync": Refusal(LEAVE, all_stopped),
+    "node.list-unknown": Refusal(LEAVE, seemingly_unmounted),
     "placement.runs-disabled-job": Refusal(LEAVE, in_maintenance(replication_disabled(THIRD))),
     "maintenance.unknown-node": Refusal("maintenance leave pve09"),
     "maintenance.quorum-required": Refusal(LEAVE, in_maintenance(lambda lab: without_corosync(lab, SECOND, THIRD))),

@@ -16,6 +16,7 @@ from tests.lab.lab import Lab
 from tests.lab.matrix import Refusal, Scenario, StepFailure
 from tests.lab.pve_files import ha_rule, pve_file, replication
 from tests.lab.removal import EXECUTOR, HOSTS, LOGINS, MEMBERS, NODE, OTHER, run
+from tests.lab.service_cases import seemingly_unmounted
 
 REMOVE, CLEANUP = f"remove {NODE}", f"remove {NODE} --cleanup"
 LabAction = Callable[[Lab], object]
@@ -131,6 +132,7 @@ ALIVE = frozenset({"remove.node-online", "remove.node-answers-ssh", "remove.node
 # Keyed by finding code.
 REFUSALS: Mapping[str, Refusal] = {
     "remove.quorum-unknown": Refusal(REMOVE, NO_VIEW),
+    "node.list-unknown": Refusal(REMOVE, lambda lab: seemingly_unmounted(lab, *MEMBERS)),
     "remove.unknown-node": Refusal("remove pve09"),
     "remove.node-not-configured": Refusal(REMOVE),  # uses a bot without this node
     "remove.no-quorum": Refusal(REMOVE, NO_QUORUM, also=frozenset({"remove.other-node-partitioned"})),

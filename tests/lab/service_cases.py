@@ -42,6 +42,18 @@ def all_stopped(lab: Lab) -> Iterator[None]:
 
 
 @contextmanager
+def seemingly_unmounted(lab: Lab, *nodes: str) -> Iterator[None]:
+    """Hide /etc/pve from `cat`. Stopping pve-cluster would also take away the key with which the bot logs in."""
+    script = (
+        'case "$1" in /etc/pve/*) echo "cat: $1: No such file or directory" >&2; exit 1;; esac\nexec /usr/bin/cat "$@"'
+    )
+    with ExitStack() as stack:
+        for node in nodes or lab.members:
+            stack.enter_context(stub_tool(node, "cat", script)(lab))
+        yield
+
+
+@contextmanager
 def partitioned(lab: Lab) -> Iterator[None]:
     """Partition `THIRD` from the other nodes. The bot still reaches all of them."""
     lab.partition(THIRD)
