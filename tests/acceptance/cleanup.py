@@ -34,8 +34,10 @@ for config in $(grep -slx 'tags: {GUEST_TAG}' /etc/pve/local/lxc/*.conf /etc/pve
     *) qm destroy "$id" ;;
   esac
 done
-if grep -sqx 'zfspool: {ZFS_STORAGE}' /etc/pve/storage.cfg; then  # a replica has no config on its node
-  pvesm list {ZFS_STORAGE} --vmid {REPLICATED_CT} | awk 'NR > 1 {{ print $1 }}' | xargs -rn1 pvesm free
+if grep -sqx 'zfspool: {ZFS_STORAGE}' /etc/pve/storage.cfg; then
+  # A replica has no config on its node, so `pvesm list` takes it for a VM's image and omits it.
+  pool=$(awk '/^[a-z]/ {{ id = $2 }} id == "{ZFS_STORAGE}" && $1 == "pool" {{ print $2 }}' /etc/pve/storage.cfg)
+  zfs list -Ho name -d 1 "$pool" | grep '/subvol-{REPLICATED_CT}-disk-[0-9]*$' | xargs -rn1 zfs destroy -r
   zfs list -Ho name | grep '/{SAVED_DISK}$' | xargs -rn1 zfs destroy -r
 fi
 for storage in {SHARED_STORAGE} {ZFS_STORAGE}; do
