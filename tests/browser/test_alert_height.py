@@ -27,6 +27,10 @@ STAGES = {
     "one-back": "type return pve02 --keep-disks; approve; run",
     "both-back": "type return pve03 --keep-disks; approve; run",
 }
+OUTDATED_SURVIVOR = (
+    "unplug pve02 pve03; type expected 1; approve; run; type recover pve02 --disable-replication; approve; run; "
+    "unplug pve01; boot pve02"
+)
 
 
 def with_many_guests(incident):
@@ -44,18 +48,22 @@ def with_many_guests(incident):
     return replace(incident, lines=tuple(lines), impacts=tuple(impacts))
 
 
+def play_stage(drill, events):
+    for event in events.split("; "):
+        drill.play(event)
+    for _ in range(2):
+        drill.play("wait 60")
+        incidents = drill.deployment.poll()
+    (current,) = (incident for incident in incidents if not incident.replaced_by)
+    return current
+
+
 @pytest.fixture
 def alerts(monkeypatch):
     monkeypatch.setattr(deployment, "render_incident", lambda _cluster, incident, _language: incident)
     drill = Drill("3 ha replication bmcs")
-    by_stage = {}
-    for stage, events in STAGES.items():
-        for event in events.split("; "):
-            drill.play(event)
-        for _ in range(2):
-            drill.play("wait 60")
-            incidents = drill.deployment.poll()
-        (by_stage[stage],) = (incident for incident in incidents if not incident.replaced_by)
+    by_stage = {stage: play_stage(drill, events) for stage, events in STAGES.items()}
+    by_stage["outdated"] = play_stage(Drill("3 replication bmcs"), OUTDATED_SURVIVOR)
     return by_stage | {f"{stage}-many": with_many_guests(by_stage[stage]) for stage in ("one-frozen", "forced")}
 
 

@@ -259,3 +259,11 @@ def test_qdevice_restore_names_a_node_that_failed_meanwhile():
 def test_last_node_of_a_cluster_can_go_down(line):
     alone = f"2 bmcs; unplug pve02; type expected 1; {RUN}; type recover pve02; {RUN}; type remove pve02; {RUN}"
     assert play(f"{alone}; type {line}; {RUN}").request.why.render("en").startswith("pve01")
+
+
+def test_alert_explains_why_an_outdated_survivor_must_not_get_quorum():
+    recovered = f"type expected 1; {RUN}; type recover pve02 --disable-replication; {RUN}"
+    drill = play(f"3 replication bmcs; unplug pve02 pve03; watch; {recovered}; watch; unplug pve01; boot pve02; watch")
+    assert "pve02 has missed the recovery of its guests" in drill.shown
+    assert "corosync stop --node pve02" in drill.fresh
+    assert "return pve03" not in drill.fresh

@@ -25,7 +25,7 @@ from bot.services.monitoring.snapshot import (
 OUTAGE_KINDS = frozenset({*SILENT_KINDS, RECOVERY, QUORUM, "split", "forced", "ha-fence", "ha-recovery"})
 _FURTHER_EFFECTS = frozenset({UNCLEAN_RESTART, "was-off", "start-failed", "osd-down", "replication-reconnect"})
 _CLUSTER_WIDE_EFFECTS = ("ha-", "ceph", "replication")
-_NEED_QUORUM = frozenset({"ha-fence", "ha-recovery", "ha-master"})
+_NEED_QUORUM = frozenset({"forced", "ha-fence", "ha-recovery", "ha-master"})
 _REPAIRS = ("corosync ", "daemon ")
 _EFFECTS_WITHIN_US = 60 * MINUTE_US  # a node that stays off for weeks does not explain every later fault
 

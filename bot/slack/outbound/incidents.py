@@ -273,6 +273,8 @@ def _buttons(cluster: str, incident: Incident, ongoing: list[IncidentEntry]) -> 
     issues = [line.trouble for line in ongoing]
     if dead:  # the room goes to the headline, and to the steps that end the outage or protect data
         issues[1:] = [issue for issue in issues[1:] if issue.kind in _URGENT_FIXES]
+    if issues and issues[0].kind == QUORUM and issues[0].command.startswith("corosync stop"):
+        issues[1:] = []  # no node may boot before that
     commands = dict.fromkeys(issue.command for issue in issues)
     fixes = [command for command in commands if command and command not in labels]
     fixes.sort(key=lambda command: not command.startswith(("expected ", "return ")))
@@ -360,9 +362,11 @@ def _headline_parts(cluster: str, incident: Incident, worst: IncidentEntry, lang
         issue = worst.trouble
         text = ONGOING.format(cluster=cluster, what=issue.text).with_code(issue.code)
         advice = block_kit.next_steps((issue.fix,) if issue.fix else (), language)
+        # Without quorum, the advice says which boots are unsafe, and no button can.
+        is_in_button = bool(issue.command) and issue.kind != QUORUM
         return [
             _Part(block_kit.headline(issue.level, text, language), _Priority.ESSENTIAL),
-            _Part(advice, _Priority.NEWS if issue.command else _Priority.ESSENTIAL),
+            _Part(advice, _Priority.NEWS if is_in_button else _Priority.ESSENTIAL),
             _Part(_note(worst, language), _Priority.NEWS),
         ]
     level, when = Severity.NOTE, _UNCONFIRMED
