@@ -167,7 +167,7 @@ class Team:
 
     def change_from_status(self, command: str) -> None:
         """Press a button in the reply to `status`."""
-        asked_at = time.time()
+        asked_at = int(time.time())  # the fraction of a message's ts is a counter
         reply = self.ask("status")
         offer = self._find_button(command, asked_at, public=False)
         assert offer, f"`status` does not offer `{command}`\n{reply}"

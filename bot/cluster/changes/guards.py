@@ -155,10 +155,15 @@ _MEMBERS = (
 
 
 # Shell functions for steps that wait on corosync and pmxcfs. `find` prints the directory only if pmxcfs sets its write
-# bit; .members holds pmxcfs's own quorum state.
+# bit; .members holds pmxcfs's own quorum state. Both can hold while every write still fails with EBUSY: a pmxcfs that
+# joins its group before it learns of quorum leaves it again, and resyncs about 10 s later (observed with 9.1.6).
+_WRITE_PROBE = "/etc/pve/priv/lock/pve-cluster-bot-probe"
 STATUS_FUNCTIONS = f"""say() {{ echo "pve-cluster-bot: $*"; }}
 field() {{ printf '%s\\n' "$said" | sed -n "s/^$1: *//p"; }}
-writes() {{ [ -n "$({join(Writable.ARGV)})" ] && grep -q '"quorate": *1' /etc/pve/.members; }}
+writes() {{
+  [ -n "$({join(Writable.ARGV)})" ] && grep -q '"quorate": *1' /etc/pve/.members &&
+    mkdir -p {_WRITE_PROBE} 2>/dev/null && rmdir {_WRITE_PROBE} 2>/dev/null
+}}
 """
 
 HOSTNAME = Text("hostname matches")

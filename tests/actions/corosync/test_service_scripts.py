@@ -89,6 +89,20 @@ def test_start_skips_a_disabled_qdevice(host: Host, name: str, text: str) -> Non
     assert QDEVICE not in host.lines("units")
 
 
+@pytest.mark.parametrize(("busy_until_s", "code"), [(1010, 0), (2000, 1)])
+@pytest.mark.parametrize(
+    "argv", [scripts.start(members=3, quorate=True), scripts.restart("pve02", members=3, votes=3, disarms=False)]
+)
+def test_step_waits_while_a_quorate_pmxcfs_refuses_writes(host: Host, argv, busy_until_s: int, code: int) -> None:
+    is_ready = f'read -r up _ <{host.root}/uptime; [ "${{up%.*}}" -ge {busy_until_s} ]'
+    host.put("bin/mkdir", f'#!/bin/sh\n{is_ready} && exec /bin/mkdir "$@"\n')
+    (host.root / "bin/mkdir").chmod(0o755)
+    exit_code, output = host.run(argv)
+    assert (exit_code, "/etc/pve is read-only" in output) == (code, bool(code))
+    assert float(host.lines("uptime")[0].split()[0]) >= 1010
+    assert not list(host.root.glob("pve/priv/lock/*"))
+
+
 def restarted(host: Host) -> tuple[int, str]:
     return host.run(scripts.restart("pve02", members=3, votes=3, disarms=True))
 
