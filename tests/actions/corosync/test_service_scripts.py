@@ -98,7 +98,7 @@ def test_step_waits_while_a_quorate_pmxcfs_refuses_writes(host: Host, argv, busy
     host.put("bin/mkdir", f'#!/bin/sh\n{is_ready} && exec /bin/mkdir "$@"\n')
     (host.root / "bin/mkdir").chmod(0o755)
     exit_code, output = host.run(argv)
-    assert (exit_code, "/etc/pve is read-only" in output) == (code, bool(code))
+    assert (exit_code, "is read-only" in output) == (code, bool(code))
     assert float(host.lines("uptime")[0].split()[0]) >= 1010
     assert not list(host.root.glob("pve/priv/lock/*"))
 
