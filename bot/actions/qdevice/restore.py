@@ -105,12 +105,12 @@ def describe_undo(_args: NoArgs, _facts: Facts) -> Text:
     return UNDO
 
 
-def report(_args: NoArgs, before: Facts, after: Facts) -> Report:
+def report(_args: NoArgs, _before: Facts, after: Facts) -> Report:
     views, commands = _views(after), (verbatim("/pve-cluster qdevice status"),)
     if views.best is None or views.file is None or qdevice_votes.unreachable_members(views):
         return Report(Severity.UNKNOWN, qdevice_votes.STATE_UNKNOWN, next=commands, data={"restored": None})
     pending = qdevice_votes.nodes_to_restore(views)
-    lost = [node for node in _views(before).ring if node not in views.ring]
+    lost = [node for node in _views(_before).ring if node not in views.ring]
     if pending:
         level, text = Severity.BAD, INCOMPLETE
     elif not views.best.quorate:
