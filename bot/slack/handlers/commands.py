@@ -54,10 +54,12 @@ class CommandReceiver:
             self.told(time.monotonic() - started, is_recorded)
 
     async def _record(self, command: InboundCommand) -> Text | None:
+        recorded = self.recorder.record(command)
         try:
             async with asyncio.timeout(self.record_s):
-                await asyncio.shield(self.recorder.record(command))
+                await asyncio.shield(recorded)
         except TimeoutError:
+            recorded.add_done_callback(_log_late_failure)
             return TOO_SLOW
         except UserError as error:
             return error.text
@@ -153,3 +155,8 @@ def _render_escaped(text: Text, language: Language) -> str:
 TOO_SLOW = Text("Not recorded in time, so nothing was done yet. If there is no reply within a minute, try again.")
 NOT_RECORDED = Text("Not recorded because of an internal error, so nothing was done. See the bot's log.")
 OTHER_COMMAND = Text("This bot only handles {command}")
+
+
+def _log_late_failure(recorded: asyncio.Future[None]) -> None:
+    if not recorded.cancelled() and (error := recorded.exception()):
+        log.warning("cannot record a command", why=str(error))

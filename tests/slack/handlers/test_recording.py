@@ -12,6 +12,7 @@ from typing import Any
 
 import pytest
 from sqlalchemy import Engine
+from structlog.testing import capture_logs
 
 from bot.app import server
 from bot.config.loader import load
@@ -148,9 +149,12 @@ async def test_command_failing_late_recording_is_not_answered(
     engine, woken = open_engine(f"sqlite:///file:{tmp_path}/bot.db?mode=ro&uri=true"), []
     held = BlockingInbox(SqlInbox(engine, now_us))
     receiver = make_receiver(held, threads, wake=lambda: woken.append(1), record_s=0.05)
-    async with receiving(local_slack, receiver):
-        assert (await delivered(local_slack, "slash_commands", SLASH)).body is not None
-        held.gate.set()
-        threads.shutdown()
+    with capture_logs() as logs:
+        async with receiving(local_slack, receiver):
+            assert (await delivered(local_slack, "slash_commands", SLASH)).body is not None
+            held.gate.set()
+            threads.shutdown()
     engine.dispose()
     assert woken == []
+    (failure,) = (entry for entry in logs if entry["event"] == "cannot record a command")
+    assert "is read-only" in failure["why"]
