@@ -12,7 +12,6 @@ from pathlib import Path
 import pytest
 import typer
 from hypothesis import settings
-from hypothesis import strategies as st
 from sqlalchemy import Engine
 
 from bot.app.logs import log_to_stderr
@@ -20,6 +19,7 @@ from bot.cli.service import layout
 from bot.connectors.charts import renderer
 from bot.store import open_engine, upgrade
 from tests.support import declared_checks, reader_coverage
+from tests.support.ast_guard import guard_ast_parse
 from tests.support.finding_codes import record_uncoded
 from tests.support.guard_cache import cache_guards
 from tests.support.statement_cache import share_compiled_statements
@@ -58,6 +58,7 @@ def pytest_configure() -> None:
 def pytest_sessionstart() -> None:
     share_compiled_statements()
     cache_guards()
+    guard_ast_parse()
 
 
 def pytest_ignore_collect(collection_path: Path, config: pytest.Config) -> bool | None:
@@ -107,15 +108,6 @@ def pytest_runtest_setup() -> None:
     """Make SIGTERM tear down fixtures as Ctrl-C does. Repeated per test, because asyncio removes the handlers."""
     for number in (signal.SIGTERM, signal.SIGINT):
         signal.signal(number, signal.default_int_handler)
-
-
-@pytest.fixture(scope="session", autouse=True)
-def _whole_hypothesis() -> None:
-    """Import the module that Hypothesis would otherwise load during its first draw of a permutation.
-
-    pytest rewrites that module on import, which can fail on CPython before 3.11.8 (recursion depth mismatch).
-    """
-    st.randoms().validate()
 
 
 @pytest.fixture(autouse=True)
