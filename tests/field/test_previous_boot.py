@@ -4,10 +4,12 @@ import os
 
 import pytest
 
+from bot.cluster.health.declaration import Observed
 from bot.cluster.health.host.previous_boot import UNCLEAN_RESTART
 from bot.cluster.host.previous_boot import PreviousBoot
 from bot.core.action import Severity
 from bot.core.i18n import verbatim
+from bot.core.units import SECOND_US
 from bot.services.monitoring.resolution import describe_resolution
 from bot.services.monitoring.snapshot import HealthIssue, HealthSnapshot, issue_keys
 from tests.field.journal import logging
@@ -130,6 +132,19 @@ def test_alert_for_an_offline_node_ends_with_its_unclean_restart():
     resolution = describe_resolution(off, HealthSnapshot(0, {}, tuple(restarts)))
     assert resolution.text.render("en").endswith(". pve02 crashed")
     assert not resolution.is_healthy
+
+
+@pytest.mark.parametrize(
+    ("uptime_s", "is_named"), [(30, True), (220, True), (570, False)], ids=["during", "before the alert", "earlier"]
+)
+def test_end_of_an_absence_names_only_the_restart_that_belongs_to_it(uptime_s, is_named):
+    off = HealthIssue("off pve02", Severity.BAD, verbatim("offline"))
+    restart = HealthIssue(f"{UNCLEAN_RESTART} pve02", Severity.WARNING, verbatim("pve02 crashed"))
+    observed = Observed({"pve02": True}, 1, None, uptime_s={"pve02": uptime_s})
+    snapshot = HealthSnapshot(3600 * SECOND_US, {}, (restart,), observed=observed)
+    resolution = describe_resolution(off, snapshot, since_us=snapshot.at_us - 180 * SECOND_US)
+    assert ("crashed" in resolution.text.render("en")) == is_named
+    assert resolution.is_healthy != is_named
 
 
 @pytest.mark.parametrize("answer", [[1, "now 1 1.0 1.0\n", "Permission denied"], [0, "now 9 1.0 1.0\nlast 1.0\n", ""]])

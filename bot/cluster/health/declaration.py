@@ -91,11 +91,13 @@ class Observed:
     Attributes:
         online: Whether each member is online; None if unknown.
         tolerance: How many more failures keep quorum; None without quorum.
+        uptime_s: That of each node whose previous boot was read.
     """
 
     online: Mapping[str, bool | None]
     tolerance: int | None
     ha: Ha | None
+    uptime_s: Mapping[str, int] = field(default_factory=dict, kw_only=True)
 
 
 @dataclass(frozen=True)

@@ -140,7 +140,8 @@ def _restate_entry(line: IncidentEntry, current: HealthSnapshot, *, is_edited: b
     if line.over_us is not None:
         return replace(line, is_outdated=latest is not None)
     if latest is None:
-        resolution = describe_resolution(issue, current) if _seems_over(issue, current) else None
+        is_over = _seems_over(issue, current)
+        resolution = describe_resolution(issue, current, since_us=line.since_us) if is_over else None
         if issue.command.startswith(_REPAIRS):  # a repair needs a node that shows the fault now
             issue = replace(issue, command="")
         return replace(line, trouble=issue, resolution=resolution, is_outdated=_is_overtaken(issue, current))

@@ -344,7 +344,8 @@ def _resolve(incident: Incident, over: Collection[str], snapshot: HealthSnapshot
 def _describe(line: IncidentEntry, snapshot: HealthSnapshot) -> IncidentEntry:
     if line.over_us is None:
         return replace(line, cleared=cleared_guests(line.trouble, snapshot))
-    return replace(line, resolution=describe_resolution(line.trouble, snapshot), cleared=(), is_outdated=False)
+    resolution = describe_resolution(line.trouble, snapshot, since_us=line.since_us)
+    return replace(line, resolution=resolution, cleared=(), is_outdated=False)
 
 
 def _resolve_entry(line: IncidentEntry, over: Collection[str], at_us: int) -> IncidentEntry:

@@ -10,11 +10,17 @@ from bot.cluster.health.declaration import Alert, Resolution
 from bot.cluster.health.host.previous_boot import UNCLEAN_RESTART
 from bot.cluster.packages.summaries import abbreviate
 from bot.core.i18n import Text, join_texts
+from bot.core.units import MINUTE_US, SECOND_US
 from bot.services.monitoring.snapshot import OFF, WORSE, HealthIssue, HealthSnapshot, freeze_text
 
+_DETECTION_US = 2 * MINUTE_US  # a node can boot again before the watch reports its absence
 
-def describe_resolution(issue: HealthIssue, snapshot: HealthSnapshot | None = None) -> Resolution:
-    """Say what is true now that an issue is absent. Without a snapshot, say only what follows from its absence."""
+
+def describe_resolution(issue: HealthIssue, snapshot: HealthSnapshot | None = None, *, since_us: int = 0) -> Resolution:
+    """Say what is true now that an issue, open since `since_us`, is absent.
+
+    Without a snapshot, say only what follows from its absence.
+    """
     alert = registry.ALERTS[issue.kind][1] if issue.kind in registry.ALERTS else Alert(issue.kind, {})
     parts, guests = _key_parts(alert, issue), issue.subject.guests if issue.subject else ()
     found = Resolution(_declared_text(alert, issue, parts))
@@ -25,7 +31,7 @@ def describe_resolution(issue: HealthIssue, snapshot: HealthSnapshot | None = No
             found = outcome
         elif removed and not issue.follows_guests:
             found = Resolution(_NOT_A_MEMBER.format(node=removed[0]), is_healthy=False)
-    if snapshot and (successor := next((one for one in snapshot.troubles if _succeeds(one, issue)), None)):
+    if snapshot and (successor := _find_successor(issue, since_us, snapshot)):
         found = Resolution(join_texts((found.text, successor.text), ". "), is_healthy=False)
     return replace(found, text=freeze_text(found.text))
 
@@ -60,6 +66,21 @@ def _declared_text(alert: Alert, issue: HealthIssue, parts: Mapping[str, str]) -
         if all(name in values for name in text.placeholders):
             return text.format(**values)
     return _ENDED.format(key=issue.about)
+
+
+def _find_successor(ended: HealthIssue, since_us: int, snapshot: HealthSnapshot) -> HealthIssue | None:
+    for current in snapshot.troubles:
+        if _succeeds(current, ended) and not _is_earlier_restart(current, since_us, snapshot):
+            return current
+    return None
+
+
+def _is_earlier_restart(issue: HealthIssue, since_us: int, snapshot: HealthSnapshot) -> bool:
+    """Return whether an issue is about a restart that was over before an absence began at `since_us`."""
+    if issue.kind != UNCLEAN_RESTART or snapshot.observed is None:
+        return False
+    uptime_s = snapshot.observed.uptime_s.get(issue.subjects[0])
+    return uptime_s is not None and snapshot.at_us - uptime_s * SECOND_US < since_us - _DETECTION_US
 
 
 def _succeeds(current: HealthIssue, ended: HealthIssue) -> bool:

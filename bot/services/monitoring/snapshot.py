@@ -35,6 +35,7 @@ from bot.cluster.health.power import (
     reading_of,
 )
 from bot.cluster.health.reads import NO_ANSWERS, NO_READER, reader_finding
+from bot.cluster.host.previous_boot import PreviousBoot
 from bot.cluster.links import state
 from bot.cluster.pveceph import health as ceph_health
 from bot.cluster.quorum.views import ClusterViews
@@ -394,7 +395,9 @@ def follows_from_outage(issue: HealthIssue) -> bool:
 def _observe(facts: Facts) -> Observed:
     views = facts.views
     tolerance = failure_tolerance(views.best) if views.best and views.best.quorate else None
-    return Observed({node: views.online(node) for node in views.ids}, tolerance, facts.from_member(facts.ha))
+    online: dict[str, bool | None] = {node: views.online(node) for node in views.ids}
+    uptime_s = {str(node): boot.uptime_s for node, boot in facts.read(PreviousBoot).by_node.items()}
+    return Observed(online, tolerance, facts.from_member(facts.ha), uptime_s=uptime_s)
 
 
 def _affected_guests(findings: tuple[Finding, ...]) -> dict[str, set[int]]:
