@@ -1,5 +1,6 @@
-"""Scenarios in which a second failure follows a forced quorum and a recovery, and only the bot's record shows them."""
+"""Scenarios in which a recovery goes wrong, or a second failure follows it."""
 
+import re
 import shlex
 
 from tests.acceptance.audits import read_quorum
@@ -7,6 +8,8 @@ from tests.acceptance.cleanup import REPLICATED_CT, SHARED_STORAGE
 from tests.acceptance.hosts import Node, on_each
 from tests.acceptance.scenario import Scenario
 from tests.acceptance.testbed import SHARED_CT, Stage, Testbed
+
+_SHELL_ADVICE = re.compile(r"ha-manager set \S+ --state \w+|mv /etc/pve/\S+ /etc/pve/\S+/")
 
 
 def _unseen_quorum(bed: Testbed) -> None:
@@ -44,6 +47,39 @@ def _outdated_disks(bed: Testbed) -> None:
     dataset = shlex.quote(f"{bed.inventory.zfs_pool}/subvol-{REPLICATED_CT}-disk-0")
     home.run(f'cd "$(zfs get -Ho value mountpoint {dataset})"; test -e before-recovery; test ! -e after-recovery')
     bed.destroy_replicated_container(survivor)
+
+
+def _replica_elsewhere(bed: Testbed) -> None:
+    """Of two nodes without HA guests, HA picks the first by name, although the replica is on the other."""
+    chosen, home, holder = bed.nodes
+    sid = f"ct:{REPLICATED_CT}"
+    bed.create_replicated_container(home, holder)
+    home.run(f"ha-manager add {sid} --state started --max_restart 0 --max_relocate 0")
+    _wait_for_service(home, sid, "started")
+    home.cut_power()
+    _wait_for_service(chosen, sid, "error")
+
+    reply = bed.team.ask(f"return {home} --dry-run")
+    assert f"without its disks, which are still on {home}" in reply, f"`return` does not warn about {sid}\n{reply}"
+    reply = bed.team.ask(f"impact {home}")
+    advice = _SHELL_ADVICE.findall(reply)
+    assert len(advice) == 3, f"`impact` does not say how to move {sid}\n{reply}"
+    disable, move, start = advice
+    chosen.run(disable)
+    _wait_for_service(chosen, sid, "disabled")
+    chosen.run(f"{move}; {start}")
+    _wait_for_service(holder, sid, "started")
+    holder.wait_for(f"pct status {REPLICATED_CT} | grep -q running")
+
+    home.planned_boots += 1
+    bed.team.change(f"return {home}")
+    assert bed.nodes_running(REPLICATED_CT) == [holder], f"{sid} does not run on {holder} alone"
+    holder.run(f"ha-manager remove {sid}")
+    bed.destroy_replicated_container(holder)
+
+
+def _wait_for_service(node: Node, sid: str, state: str) -> None:
+    node.wait_for(f"ha-manager status | grep -qF '{sid} ({node}, {state})'", 420)
 
 
 def _force_quorum_and_recover(bed: Testbed, vmid: int, recover: str) -> list[str]:
@@ -97,6 +133,12 @@ SCENARIOS = (
         _outdated_disks,
         Stage.CLUSTER,
         "No forced quorum on a node that has missed a recovery from replicas",
+        needs=("power", "bmc", "zfs_pool"),
+    ),
+    Scenario(
+        _replica_elsewhere,
+        Stage.CLUSTER,
+        "The advice of `impact` for a guest that HA has moved to a node without its replica",
         needs=("power", "bmc", "zfs_pool"),
     ),
 )
