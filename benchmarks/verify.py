@@ -30,6 +30,11 @@ url = "env:DATABASE_URL"
 [audit]
 key = "file:audit.key"
 """
+# On Linux, a child's peak memory starts at that of its parent, so a small process has to start the export.
+_PRINT_PEAK_KB = """import resource, subprocess, sys
+subprocess.run(sys.argv[1:], stdout=subprocess.DEVNULL, check=True)
+print(resource.getrusage(resource.RUSAGE_CHILDREN).ru_maxrss)
+"""
 
 
 def run() -> Iterator[Figure]:
@@ -65,10 +70,6 @@ def _exported_kb(url: str, folder: Path, *which: str) -> int:
     (folder / "audit.key").write_text(b64encode(bytes(32)).decode())
     config.write_text(CONFIG)
     argv, environment = [*EXPORT, str(config), "--to", str(file), *which], {**os.environ, "DATABASE_URL": url}
-    process = subprocess.Popen(argv, env=environment, stdout=subprocess.DEVNULL)
-    _, status, used = os.wait4(process.pid, 0)
-    process.returncode = os.waitstatus_to_exitcode(status)
-    if process.returncode:
-        raise RuntimeError(f"{which}: exit code {process.returncode}")
+    peak_kb = subprocess.check_output([sys.executable, "-c", _PRINT_PEAK_KB, *argv], env=environment)
     file.unlink()
-    return used.ru_maxrss
+    return int(peak_kb)
