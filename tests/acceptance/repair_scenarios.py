@@ -69,7 +69,7 @@ def _outdated_conf(bed: Testbed) -> None:
         bed.team.change_by_button(repair, since=broken_at)
     _expect_writable(node)
     _expect_backup(node, outdated)
-    bed.team.wait_for_resolution(broken_at)  # until then, the next fault would only edit this alert
+    bed.team.wait_for_resolution([node.name], broken_at)  # until then, the next fault would only edit this alert
     _expect_ha_undisturbed(bed)
 
 

@@ -99,7 +99,7 @@ def _expect_normal(bed: Testbed, job: str, shared_home: Node, since: float) -> N
 
     status = bed.team.ask("status")
     assert job not in status, f"`status` still names the job\n{status}"
-    bed.team.wait_for_resolution(since)
+    bed.team.wait_for_resolution([home.name, shared_home.name], since)
 
 
 def _remove_guests(bed: Testbed, shared_home: Node) -> None:

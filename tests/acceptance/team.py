@@ -5,7 +5,7 @@ import re
 import subprocess
 import sys
 import time
-from collections.abc import Callable
+from collections.abc import Callable, Collection
 from contextlib import ExitStack
 from pathlib import Path
 from tempfile import TemporaryDirectory
@@ -24,7 +24,8 @@ _BOB = "U0BOB"
 _OPEN_STATES = ("waiting for approval", "approved and queued", "running", "in progress", "scheduled")
 _CONFIRMATION = re.compile(r"(\S+) pour confirmer")  # Bob's Slack is in French
 _PROBLEM = "⛔"
-_RESOLVED = "recovered after"
+_CLOSED = re.compile(r"\((recovered|alert ended) after \d+ min\)")
+_NOTE = "💬"
 _RESULT_ICONS = ("✅", "ℹ️", "⚠️", "❔", _PROBLEM)
 _REPLY_TIMEOUT_S = 120
 _SETTLE_TIMEOUT_S = 360  # after power cuts, the bot distrusts the membership for five minutes
@@ -138,9 +139,20 @@ class Team:
         alert = until(find_alert, lambda: f"no alert says “{quote}”", _ALERT_TIMEOUT_S)
         return [button.get("value", "") for button in _buttons(alert)]
 
-    def wait_for_resolution(self, since: float) -> None:
-        """Wait until an incident after the Unix time `since` is closed, and no alert offers `return`."""
-        self.wait_for_alert(_RESOLVED, since)
+    def wait_for_resolution(self, nodes: Collection[str], since: float) -> None:
+        """Wait until an incident after the Unix time `since` is closed, and no alert offers `return`.
+
+        Only `nodes` must have recovered, because the incident can include a crash from the previous scenario.
+        """
+        self._progress("waiting for the alert to close")
+
+        def find_closed():
+            alerts = (blocks_text(post["blocks"]) for post in reversed(self._posts(since)))
+            return next(filter(_CLOSED.search, alerts), None)
+
+        alert = until(find_closed, lambda: "no alert is closed", _ALERT_TIMEOUT_S)
+        notes = "\n".join(line for line in alert.splitlines() if line.startswith(_NOTE))
+        assert not any(node in notes for node in nodes), f"the alert ended without a recovery\n{alert}"
 
         def is_offered():
             buttons = (button for post in self._posts(since) for button in _buttons(post))
