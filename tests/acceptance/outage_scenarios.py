@@ -76,6 +76,9 @@ def _replica_elsewhere(bed: Testbed) -> None:
     assert bed.nodes_running(REPLICATED_CT) == [holder], f"{sid} does not run on {holder} alone"
     holder.run(f"ha-manager remove {sid}")
     bed.destroy_replicated_container(holder)
+    # The job has usually turned towards the node that HA chose, so its removal leaves the first disk behind.
+    dataset = shlex.quote(f"{bed.inventory.zfs_pool}/subvol-{REPLICATED_CT}-disk-0")
+    home.run(f"! zfs list {dataset} || zfs destroy -r {dataset}")
 
 
 def _wait_for_service(node: Node, sid: str, state: str) -> None:
