@@ -58,7 +58,8 @@ chmod 755 /usr/sbin/sendmail
 install -m 666 /dev/null /run/mails
 perl -e "$1" 32 32
 """
-_INSTALL = f'printf %s "$1" >{READER_PATH}; chmod 755 {READER_PATH}; echo "$2" >/etc/sudoers.d/pvebot'
+# The reader comes on stdin, because it exceeds Linux's limit for one argument.
+_INSTALL = f'cat >{READER_PATH}; chmod 755 {READER_PATH}; echo "$1" >/etc/sudoers.d/pvebot'
 _FORGET_NAME = 'hosts=$(grep -v "$(hostname)" /etc/hosts); echo "$hosts" >/etc/hosts'
 # The CPU time is that of journald, and of sshd with all that it has run.
 _COUNTERS = """
@@ -120,7 +121,7 @@ def _typical(costs: tuple[_Cost, ...]) -> _Cost:
 
 
 def _round(lab: Lab, bot: _Bot, user: str) -> _Cost:
-    _shell(lab, _INSTALL, bot.reader, bot.rule)
+    _shell(lab, _INSTALL, bot.rule, stdin=bot.reader)
     before = _shell(lab, _COUNTERS).split()
     first_pid = int(_shell(lab, "echo $$"))
     bot.watch(user)
@@ -130,8 +131,8 @@ def _round(lab: Lab, bot: _Bot, user: str) -> _Cost:
     return _Cost(processes, lines, mails, ticks / os.sysconf("SC_CLK_TCK"))
 
 
-def _shell(lab: Lab, script: str, *arguments: str) -> str:
-    return lab.exec(NODE, "sh", "-ec", script, "sh", *arguments, check=True).stdout
+def _shell(lab: Lab, script: str, *arguments: str, stdin: str = "") -> str:
+    return lab.exec(NODE, "sh", "-ec", script, "sh", *arguments, check=True, input=stdin).stdout
 
 
 @contextmanager
