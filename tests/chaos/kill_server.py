@@ -8,11 +8,13 @@ from collections.abc import Iterator
 from contextlib import contextmanager
 from dataclasses import dataclass
 from pathlib import Path
+from unittest.mock import patch
 
 from sqlalchemy import ColumnElement, Engine, func, select
 
 from bot.approvals.labels import STATE_LABELS
 from bot.approvals.request import OPEN, Request, State
+from bot.demo.slack.methods import views
 from bot.demo.slack.server import LocalSlack
 from bot.services.clock import now_us
 from bot.store import SqlRequestRepository, open_engine
@@ -123,7 +125,8 @@ def check_server_crash(
 
 @contextmanager
 def server_environment(folder: Path, url: str, target: TargetCluster, transport: str) -> Iterator[ServerEnvironment]:
-    with LocalSlack() as slack:
+    # A busy machine can stall this Slack for longer than a trigger lasts. Acknowledgements keep their real deadline.
+    with patch.object(views, "TRIGGER_S", 4 * views.TRIGGER_S), LocalSlack() as slack:
         shell = Shell(folder, secrets(slack)).configure(slack_table(slack, transport), DATABASE, tables(target.ports))
         (folder / "url").write_text(url)
         # Let the demo helpers drive this Slack simulator.

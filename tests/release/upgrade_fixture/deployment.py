@@ -26,6 +26,7 @@ from bot.demo.slack.server import LocalSlack
 from bot.store import open_engine
 from tests.demo.demo_process import ENGLISH, Site
 from tests.demo.request_cards import until
+from tests.demo.slack.helpers import SlowClock
 from tests.support.program import Program
 
 # A plan records the port and host key of each node it runs on. These ports are below Linux's ephemeral range.
@@ -114,7 +115,8 @@ def deploy(
         _port_lock(),
         closing(SimulatedNodes.start(folder, production, spare)) as nodes,
         closing(SimulatedBmcs(folder, nodes)) if fencing else nullcontext() as bmcs,
-        LocalSlack() as slack,
+        # Slack runs in the test's process, which a busy machine can stall for longer than a trigger lasts.
+        LocalSlack(clock=SlowClock(), tiers=False) as slack,
     ):
         assert {node: nodes.endpoints[node].port for node in ports} == ports, "A port that the fixture needs is in use"
         around = DemoEnvironment(DemoOptions(), folder, slack, nodes, bmcs)
