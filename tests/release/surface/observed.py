@@ -49,6 +49,8 @@ READS = (
     *("audit list", "audit show REQUEST", "audit request REQUEST", "audit verify", "audit chart"),
     *("history", "ack", "snooze", "pmxcfs list", "status --all", "power on pve04 --dry-run"),
     *("power status", "logs pve01", "run list", "run restart-unit pve01 chrony --dry-run"),
+    *("daemon start --node pve01 --dry-run", "daemon restart pve-cluster --node pve01 --dry-run"),
+    "corosync restore --node pve01 --dry-run",
 )
 WORKLOAD_READS = (
     "guests",
@@ -139,6 +141,8 @@ def _run_cluster_commands(cli: Cli, demo: Demo) -> None:
         cli.run(f"do {read}")
     for read in ("update --all", "poweroff pve02", "poweroff --all", "return --all"):
         cli.run(f"do {read} --dry-run")
+    for flag in ("--keep-disks", "--no-migrate"):
+        cli.run(f"do return pve02 {flag} --dry-run")
     cli.run("do --record recording.json status")
     demo.sim("guests", cluster="pve-new")
     for read in WORKLOAD_READS:

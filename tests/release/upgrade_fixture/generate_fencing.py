@@ -9,6 +9,7 @@ import sys
 import tomllib
 from collections.abc import Callable
 from contextlib import closing
+from functools import partial
 from pathlib import Path
 from tempfile import TemporaryDirectory
 
@@ -52,14 +53,19 @@ def generate(url: str, target: Path, populate: Populate) -> None:
 
 
 def main(target: Path, populate: Populate) -> None:
+    write_release(target, partial(generate, populate=populate))
+
+
+def write_release(target: Path, generate: Callable[[str, Path], None]) -> None:
+    """Fill and dump a database of each kind, and save the reader."""
     assert Path(store.__file__).is_relative_to(Path.cwd()), "bot must be imported from the exported release"
     with TemporaryDirectory() as name:
-        generate(f"sqlite:///{name}/bot.db", target / "sqlite", populate)
+        generate(f"sqlite:///{name}/bot.db", target / "sqlite")
         with closing(sqlite3.connect(f"{name}/bot.db")) as database:
             (target / "sqlite/dump.sql").write_text("\n".join(database.iterdump()) + "\n")
     with running_postgres() as server:
         url = server.new("fixture")
-        generate(url, target / "postgresql", populate)
+        generate(url, target / "postgresql")
         (target / "postgresql/dump.sql").write_text(dump_postgres(server, url))
     installed = {"program": node_reader().program, "sudoers": sudoers_rule("pvebot")}
     (target / "reader.json.gz").write_bytes(gzip.compress(json.dumps(installed).encode(), mtime=0))
