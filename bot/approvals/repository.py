@@ -162,8 +162,12 @@ class RequestRepository(Protocol):
     def load_measures(self, cluster: str) -> StoredMeasures:
         """Return the cluster's record. Its text is empty if it has never been stored."""
 
-    def store_measures(self, stored: StoredMeasures) -> bool:
-        """Store the record. Return False if another version has been stored since it was loaded."""
+    def store_measures(self, stored: StoredMeasures, *others: StoredMeasures) -> bool:
+        """Store all these records or none. Return False if another version of one has been stored since it was loaded."""
+
+    def find_measure_clusters(self) -> list[str]:
+        """Return the names of the clusters that have a record."""
+        return []
 
     def find_claims(self, cluster: str, after_seq: int, last_seq: int) -> list[tuple[int, str, str]]:
         """Return the event number, request ID and action of each claim in a range of audit events, oldest first.

@@ -96,7 +96,7 @@ def finish_restore(config: ConfigFile, *, as_json: AsJson = False) -> None:
     closed = app_restore.finish_restore(conf, str(shell_account()))
     advice, next_keys = _advise(conf, config)
     outcome = CLOSED.format(ids=", ".join(closed)) if closed else _NONE_TO_CLOSE
-    _show([_RECORDED, outcome, *advice], {"closed_requests": [*closed], **next_keys}, as_json=as_json)
+    _show([_RECORDED, outcome, _MEASURES_LOST, *advice], {"closed_requests": [*closed], **next_keys}, as_json=as_json)
 
 
 def _advise(config: Config, path: Path) -> tuple[list[Text], dict[str, Json]]:
@@ -129,6 +129,8 @@ def _describe(done: Restored, file: Path, database: Path, *, is_checked: bool) -
         yield DROPPED.format(count=done.dropped)
     elif done.dropped is None:
         yield LATER_LOST if is_checked else UNKNOWN_LOSS
+    if done.dropped != 0:
+        yield _MEASURES_LOST
     yield from (KEPT.format(path=path) for path in (done.kept, done.kept_checkpoints) if path)
     if done.closed:
         yield CLOSED.format(ids=", ".join(done.closed))
@@ -185,6 +187,10 @@ UNKNOWN_LOSS = Text(
 )
 KEPT = Text("Kept the replaced file as {path}")
 CLOSED = Text("Closed the requests that were open in the backup, since they may have run or been stopped: {ids}")
+_MEASURES_LOST = Text(
+    "The bot knows of recoveries, fences and forced quorums after the backup only as far as the nodes still show them. "
+    "Run `status` on each cluster before you boot a node or force quorum."
+)
 _RECORDED = Text("Recorded the restore in the audit log.")
 _NONE_TO_CLOSE = Text("There was no request to close.")
 RECOVER_NEXT = Text(

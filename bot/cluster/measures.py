@@ -81,12 +81,13 @@ class NewerDisk:
 
 @dataclass(frozen=True)
 class RecoveredGuest:
-    """A guest that is still on `target`, where `recover` or HA put it after `source` had failed."""
+    """A guest that is still on `target`, where it was put after `source` had failed. `name` is "" until it is read."""
 
     origin: Origin
     guest: int
     source: NodeName
     target: NodeName
+    name: str = ""
 
 
 @dataclass(frozen=True)
@@ -138,12 +139,23 @@ class PowerOff:
 
 
 @dataclass(frozen=True)
+class RecordDamage:
+    """The stored record was found damaged. It is settled once all nodes have been seen in one quorum."""
+
+    at_us: int
+    is_settled: bool = False
+
+    def describe(self) -> Text:
+        return _DAMAGED.format(at=format_timestamp(self.at_us))
+
+
+@dataclass(frozen=True)
 class OpenMeasures:
     """The open entries, oldest first. The names of all fields but `unread` are keys in the database.
 
     Attributes:
         last_recovery_us: The time of the latest recovery that was added, so that HA's log reopens no entry.
-        unread: Why the record could not be read, if so.
+        unread: Why the record could not be read, or may lack entries.
     """
 
     forced: tuple[ForcedQuorum, ...] = ()
@@ -156,6 +168,10 @@ class OpenMeasures:
     power_offs: tuple[PowerOff, ...] = ()
     last_recovery_us: int = field(default=0, compare=False)
     unread: Text | None = None
+    damage: RecordDamage | None = None
+
+    def with_damage(self, damage: RecordDamage | None) -> Self:
+        return replace(self, damage=damage, unread=damage.describe() if damage and not damage.is_settled else None)
 
     def missed_by(self, node_ids: Collection[int]) -> MissedChange | None:
         """Return the latest change of which none of these nodes knows."""
@@ -197,7 +213,7 @@ class OpenMeasures:
         change = MissedChange(disk.origin, member_ids, disk.node, (disk.guest,))
         missed = list(self.missed)
         if missed and (missed[-1].source, missed[-1].informed_ids) == (disk.node, member_ids):
-            change = replace(change, guests=(*missed.pop().guests, disk.guest))
+            change = replace(change, guests=tuple(dict.fromkeys((*missed.pop().guests, disk.guest))))
         disks = []
         for earlier in self.newer_disks:
             if earlier.guest != disk.guest:
@@ -215,12 +231,14 @@ class OpenMeasures:
     def _with_guest(self, disk: NewerDisk) -> tuple[RecoveredGuest, ...]:
         """Keep the first source of a guest that is recovered twice."""
         others = tuple(entry for entry in self.recovered if entry.guest != disk.guest)
-        earlier = (entry.source for entry in self.recovered if (entry.guest, entry.target) == (disk.guest, disk.node))
+        hosts = {disk.node, disk.home}  # the second if the move was observed before its step ended
+        earlier = (entry.source for entry in self.recovered if entry.guest == disk.guest and entry.target in hosts)
         source = next(earlier, disk.node)
         return others if source == disk.home else (*others, RecoveredGuest(disk.origin, disk.guest, source, disk.home))
 
 
 NO_MEASURES = OpenMeasures()
+_DAMAGED = Text("The bot's record of recoveries and forced quorums was found damaged ({at})")
 _BY_REQUEST = Text("request {id}, {at}")
 _OBSERVED = Text("observed by the bot, {at}")
 _RECOVERY = Text("the recovery of the guests of {source} ({origin})")

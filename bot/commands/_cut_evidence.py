@@ -7,7 +7,8 @@ from contextlib import suppress
 from dataclasses import replace
 
 from bot.cluster.health.power import describe_hardware
-from bot.cluster.operations._observed_measures import Observation, apply_observation
+from bot.cluster.operations._observation import Observation
+from bot.cluster.operations._observed_measures import with_power_states
 from bot.commands.gather import BmcClient, LoadedMeasures
 from bot.commands.step_commands import cuts_power
 from bot.core.action import Finding, PerNode, Severity
@@ -42,7 +43,7 @@ def _record_faults(states: PerNode[BmcState], load_measures: Callable[[], Loaded
     """Keep the faults for the card that boots the node again. Its BMC may no longer report them by then."""
     with suppress(UserError):  # no check depends on them
         record = load_measures()
-        measures = apply_observation(record.measures, Observation({BmcState: states}, record.at_us))
+        measures = with_power_states(record.measures, Observation({BmcState: states}, record.at_us))
         if measures != record.measures:
             record.store(measures)
 

@@ -8,14 +8,15 @@ from dataclasses import dataclass, field, fields, replace
 from functools import reduce
 from hashlib import sha256
 from itertools import islice
-from typing import Any, Protocol, get_args, get_origin
+from typing import Any, Protocol, get_args, get_origin, runtime_checkable
 
 from bot.cluster._node_faults import NodeEvidence, facts_for_change
 from bot.cluster.fitness import Fitness
 from bot.cluster.health.reads import is_reader_error
 from bot.cluster.measures import NO_MEASURES, OpenMeasures
 from bot.cluster.node_verdict import NodeVerdict
-from bot.cluster.operations._observed_measures import Observation, apply_observation, find_missing_reads
+from bot.cluster.operations._observation import Baseline, Observation, WantedRead
+from bot.cluster.operations._observed_measures import apply_observation, find_missing_reads
 from bot.cluster.pve.members import Members
 from bot.cluster.quorum.quorumtool import Quorum
 from bot.cluster.quorum.views import ClusterViews, QuorumWithMeasures
@@ -185,10 +186,18 @@ class LoadedMeasures(Protocol):
     def at_us(self) -> int: ...
 
     def with_running_step(self, measures: OpenMeasures) -> OpenMeasures:
-        """Add what the step in progress may have done. No observation can rule that out yet."""
+        """Add what a step may have done that is running or has an unknown outcome. Nothing is removed."""
 
     def store(self, measures: OpenMeasures) -> None:
         """Store the record, unless another command has since it was loaded."""
+
+
+@runtime_checkable
+class _WithBaseline(LoadedMeasures, Protocol):
+    @property
+    def baseline(self) -> Baseline: ...
+
+    def store(self, measures: OpenMeasures, baseline: Baseline | None = None) -> None: ...
 
 
 @dataclass(frozen=True)
@@ -333,15 +342,25 @@ class FactCollector:
             if get_origin(kind) is PerNode:
                 _add_read(reads, get_args(kind)[0], reduce(getattr, path.split("."), facts))
         seen = Observation(reads, record.at_us)
-        missing = find_missing_reads(record.measures, seen) if record.measures != NO_MEASURES else []
+        earlier = record.baseline if isinstance(record, _WithBaseline) else Baseline()
+        self._read_missing(reads, find_missing_reads(record.measures, earlier, seen))
+        measures, baseline = apply_observation(record.measures, earlier, seen)
+        # An entry that these reads have opened needs further reads, and counts for this command already.
+        while missing := find_missing_reads(measures, earlier, seen):
+            self._read_missing(reads, missing)
+            measures, baseline = apply_observation(record.measures, earlier, seen)
+        if not self.replays_reads:
+            if isinstance(record, _WithBaseline) and baseline != earlier:
+                record.store(measures, baseline)
+            elif measures != record.measures:
+                record.store(measures)
+        return record.with_running_step(measures)
+
+    def _read_missing(self, reads: dict[type, PerNode[Any]], missing: Sequence[WantedRead]) -> None:
         if missing:
             answers = self._read_each([(fact, node, fact.ARGV) for fact, node in missing])
             for (fact, _), (_, parsed) in zip(missing, answers, strict=True):
                 _add_read(reads, fact, parsed)
-        measures = apply_observation(record.measures, seen)
-        if measures != record.measures and not self.replays_reads:
-            record.store(measures)
-        return record.with_running_step(measures)
 
     def _gather_followups(self, facts: Any, followup_reads: FollowupSelector) -> Any:
         """Run follow-up reads, on configured hosts only. Batched facts come last; the rest run in parallel."""

@@ -6,49 +6,45 @@ meanwhile. A step is therefore never ended by reads that were made before it ran
 
 from __future__ import annotations
 
-import json
-from collections.abc import Mapping
 from contextlib import suppress
-from dataclasses import asdict, dataclass, field, replace
-from functools import partial
-from typing import Any, get_args
+from dataclasses import dataclass, replace
+from functools import partial, reduce
+
+import structlog
 
 from bot.approvals.repository import CorruptRequestError, RequestRepository, StoredMeasures
-from bot.approvals.request import Progress, Request, State
-from bot.cluster.measures import NO_MEASURES, OpenMeasures, Origin
+from bot.approvals.request import BUSY, Progress, Request, State
+from bot.cluster.measures import NO_MEASURES, OpenMeasures, RecordDamage
+from bot.cluster.operations._observation import Baseline
+from bot.cluster.operations.outage.record import OUTAGE_KEY
 from bot.commands.processor import Cluster
 from bot.core.i18n import UserError
-from bot.core.introspect import field_types
 from bot.core.units import SECOND_US
-from bot.services._measures_from_runs import OPENING_ACTIONS, apply_membership, apply_step
+from bot.services._measure_document import Document, decode, encode
+from bot.services._measures_from_runs import (
+    IN_DOUBT,
+    OPENING_ACTIONS,
+    apply_membership,
+    apply_step,
+    apply_to_outage,
+    combine,
+    resolved_steps,
+)
 
+log = structlog.get_logger()
+_ENDED = (State.SUCCEEDED, State.FAILED, State.ABORTED, State.RECONCILED)
 _MAX_UNSTORED_EVENTS = 500  # each load searches the audit events since the record was stored
 _POWER_REQUESTS_PER_NODE = 6
 _LONG_OVER_US = 30 * 86_400 * SECOND_US
 
 
-@dataclass(frozen=True)
-class _Document:
-    """The stored form.
-
-    Attributes:
-        last_request: The request whose first `applied_steps` steps were the last to be applied.
-        power_requests: By node, the latest requests that switched its power, which explain its absence and restarts.
-    """
-
-    measures: OpenMeasures = NO_MEASURES
-    last_request: str = ""
-    applied_steps: int = 0
-    power_requests: Mapping[str, list[str]] = field(default_factory=dict)
-
-
 @dataclass
 class MeasureRecord:
-    """A cluster's record as one command has loaded it."""
+    """A cluster's record as one command has loaded it. `running` is running, or waits to be resolved."""
 
     requests: RequestRepository
     stored: StoredMeasures
-    document: _Document
+    document: Document
     running: Request | None = None
 
     @property
@@ -59,45 +55,75 @@ class MeasureRecord:
     def at_us(self) -> int:
         return self.stored.at_us
 
+    @property
+    def baseline(self) -> Baseline:
+        return self.document.baseline
+
+    @property
+    def outage_request(self) -> str:
+        stored = self.document.outage_request or ""
+        return apply_to_outage(stored, self.running) if self.running else stored
+
     def with_running_step(self, measures: OpenMeasures) -> OpenMeasures:
         run = self.running.current_step if self.running else None
-        if self.running and run and run.progress is Progress.STARTED:
+        if self.running and run and run.progress in IN_DOUBT:
             return apply_step(measures, self.running, run)
         return measures
 
-    def store(self, measures: OpenMeasures) -> None:
-        text = json.dumps(asdict(replace(self.document, measures=measures)))
+    def store(self, measures: OpenMeasures, baseline: Baseline | None = None) -> None:
+        text = encode(replace(self.document, measures=measures, baseline=baseline or self.baseline))
         with suppress(UserError):  # the next command derives the same
             if self.requests.store_measures(replace(self.stored, text=text)):
                 self.stored = replace(self.stored, version=self.stored.version + 1)
 
 
 def with_measures(cluster: Cluster, requests: RequestRepository) -> Cluster:
-    return replace(cluster, load_measures=partial(load_record, requests, cluster.name))
+    """Give the record to a cluster that was not built by `SafetyFactory`."""
+    return replace(cluster, load_measures=cluster.load_measures or partial(load_record, requests, cluster.name))
 
 
 def load_record(requests: RequestRepository, cluster: str) -> MeasureRecord:
-    """Return the record with every step that has ended. Raise `UserError` if the database fails."""
+    """Return the record with every step whose outcome is known. Raise `UserError` if the database fails."""
     stored = requests.load_measures(cluster)
-    earlier = _decode(stored)
-    record = MeasureRecord(requests, replace(stored, seq=stored.head_seq), earlier or _Document())
-    for seq, request_id, action in requests.find_claims(cluster, stored.seq if earlier else 0, stored.head_seq):
-        if action not in OPENING_ACTIONS and not _may_end_entry(record, is_first=earlier is None):
-            continue
-        request = get_readable(requests, request_id)
-        if request is None:
-            continue
-        record.document = _apply_request(record.document, request)
-        if earlier is None:
-            measures = _without_old_outages(apply_membership(record.measures, request), stored.at_us)
-            record.document = replace(record.document, measures=measures)
-        if request.state is State.RUNNING:  # no later request can have been claimed
-            record.running = request
-            record.stored = replace(stored, seq=seq - 1)
-            break
+    earlier, damaged = decode(stored.text) if stored.version else (Document(), [])
+    is_first = bool(damaged) or not stored.version
+    record = MeasureRecord(requests, replace(stored, seq=stored.head_seq), earlier)
+    if is_first:
+        record.document = replace(earlier, measures=NO_MEASURES, last_request="", power_requests={}, outage_request="")
+    elif earlier.outage_request is None:
+        record.document = replace(earlier, outage_request=_derive_outage(requests, cluster))
+    _apply_claims(record, 0 if is_first else stored.seq, is_first=is_first)
+    if damaged:
+        log.error("the record of open measures is damaged", cluster=cluster, parts=damaged)
+        measures = combine(record.measures, earlier.measures).with_damage(RecordDamage(stored.at_us))
+        record.document = replace(record.document, measures=measures)
     if record.document != earlier or record.stored.seq > stored.seq + _MAX_UNSTORED_EVENTS:
         record.store(record.measures)
     return record
+
+
+def _apply_claims(record: MeasureRecord, after_seq: int, *, is_first: bool) -> None:
+    stored = record.stored
+    for seq, request_id, action in record.requests.find_claims(stored.cluster, after_seq, stored.head_seq):
+        if action not in OPENING_ACTIONS and not _may_end_entry(record, is_first=is_first):
+            continue
+        request = get_readable(record.requests, request_id)
+        if request is None:
+            continue
+        record.document = _apply_request(record.document, request)
+        if is_first:
+            measures = _without_old_outages(apply_membership(record.measures, request), stored.at_us)
+            record.document = replace(record.document, measures=measures)
+        if request.state in BUSY:  # no later request can have been claimed
+            record.running = request
+            record.stored = replace(stored, seq=seq - 1)
+            break
+
+
+def _derive_outage(requests: RequestRepository, cluster: str) -> str:
+    """Complete a record of 0.7.0."""
+    ended = requests.find_by_precondition(_ENDED, cluster, OUTAGE_KEY)
+    return reduce(apply_to_outage, sorted(ended, key=lambda request: request.steps[0].started_us or 0), "")
 
 
 def find_power_requests(requests: RequestRepository, cluster: str) -> list[Request]:
@@ -105,7 +131,8 @@ def find_power_requests(requests: RequestRepository, cluster: str) -> list[Reque
     by_node = load_record(requests, cluster).document.power_requests
     request_ids = dict.fromkeys(id_ for ids in by_node.values() for id_ in ids)
     readable = filter(None, (get_readable(requests, id_) for id_ in reversed(request_ids)))
-    return sorted(readable, key=lambda request: request.created_us, reverse=True)
+    resolved = (replace(request, steps=resolved_steps(request)) for request in readable)
+    return sorted(resolved, key=lambda request: request.created_us, reverse=True)
 
 
 def _may_end_entry(record: MeasureRecord, *, is_first: bool) -> bool:
@@ -121,11 +148,11 @@ def get_readable(requests: RequestRepository, request_id: str) -> Request | None
         return None
 
 
-def _apply_request(document: _Document, request: Request) -> _Document:
+def _apply_request(document: Document, request: Request) -> Document:
     measures = document.measures
     applied = document.applied_steps if request.id == document.last_request else 0
-    for run in request.steps[applied:]:
-        if request.state is State.RUNNING and run.progress in {Progress.TODO, Progress.STARTED}:
+    for run in resolved_steps(request)[applied:]:
+        if request.state in BUSY and run.progress in {Progress.TODO, *IN_DOUBT}:
             break
         measures = apply_step(measures, request, run)
         applied += 1
@@ -133,8 +160,12 @@ def _apply_request(document: _Document, request: Request) -> _Document:
     power_requests = dict(document.power_requests)
     for node in _switched_nodes(request):
         ids = dict.fromkeys([*power_requests.get(node, ()), request.id])
-        power_requests[node] = list(ids)[-_POWER_REQUESTS_PER_NODE:]
-    return _Document(measures, request.id, applied, power_requests)
+        power_requests[node] = tuple(ids)[-_POWER_REQUESTS_PER_NODE:]
+    if request.state not in BUSY:
+        document = replace(document, outage_request=apply_to_outage(document.outage_request or "", request))
+    return replace(
+        document, measures=measures, last_request=request.id, applied_steps=applied, power_requests=power_requests
+    )
 
 
 def _switched_nodes(request: Request) -> list[str]:
@@ -159,26 +190,3 @@ def _without_old_outages(measures: OpenMeasures, now_us: int) -> OpenMeasures:
         newer_disks=tuple(disks),
         recovered=tuple(entry for entry in measures.recovered if entry.origin.at_us > since_us),
     )
-
-
-def _decode(stored: StoredMeasures) -> _Document | None:
-    """Return None if the record is missing or damaged, and has to be derived from all requests."""
-    if not stored.text:
-        return None
-    try:
-        document = json.loads(stored.text)
-        entries: dict[str, Any] = {}
-        for name, values in document.pop("measures").items():
-            if isinstance(values, int):
-                entries[name] = values
-            elif values:
-                kind = get_args(field_types(OpenMeasures)[name])[0]
-                entries[name] = tuple(_decode_entry(kind, value) for value in values)
-        return _Document(OpenMeasures(**entries), **document)
-    except (ValueError, TypeError, LookupError, AttributeError):
-        return None
-
-
-def _decode_entry(kind: type, entry: dict[str, Any]) -> object:
-    values = {name: tuple(value) if isinstance(value, list) else value for name, value in entry.items()}
-    return kind(**{**values, "origin": Origin(**entry["origin"])})

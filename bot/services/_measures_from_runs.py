@@ -4,11 +4,12 @@ from __future__ import annotations
 
 from collections.abc import Collection
 from dataclasses import replace
-from typing import Any
+from operator import attrgetter
+from typing import Any, TypeVar
 
 from bot.actions.recover.scripts import ABANDON_NAME, DETACH_NAME, MOVE_NAME
 from bot.actions.return_node._failback import LEFT_KEY
-from bot.approvals.request import NEVER_RAN, Progress, Request, StepRun
+from bot.approvals.request import NEVER_RAN, Progress, Request, State, StepRun
 from bot.cluster.measures import (
     DisabledJob,
     Fence,
@@ -19,16 +20,75 @@ from bot.cluster.measures import (
     Origin,
     PowerOff,
 )
+from bot.cluster.operations.outage.record import OUTAGE_KEY
 from bot.core.action import Step
 from bot.core.bmc import BmcCommand, Power, was_not_needed
 from bot.core.names import NodeName
 
+_Entry = TypeVar("_Entry")
+IN_DOUBT = frozenset({Progress.STARTED, Progress.UNKNOWN})
 OPENING_ACTIONS = frozenset({"expected", "power", "poweroff", "recover", "replication", "return"})
 _SEES_NODE_RUN = frozenset({"poweroff", "power", "reboot", "recover", "remove", "return", "update"})
 
 
+def resolved_steps(request: Request) -> tuple[StepRun, ...]:
+    """Return the steps, with the approvers' answer in place of an unknown outcome."""
+    if request.state is not State.RECONCILED:
+        return request.steps
+    runs = []
+    for run in request.steps:
+        if run.progress not in IN_DOUBT:
+            runs.append(run)
+        elif request.did:
+            runs.append(replace(run, progress=Progress.DONE, exit=0))
+        else:
+            runs.append(replace(run, progress=Progress.NEVER))
+    return tuple(runs)
+
+
 def apply_step(measures: OpenMeasures, request: Request, run: StepRun) -> OpenMeasures:
-    """Apply a step that has started. One whose outcome is unknown counts as done, until an observation tells."""
+    """Apply a step. One that may or may not have taken effect, such as a killed one, only adds entries."""
+    applied = _apply_as_done(measures, request, run)
+    is_certain = run.progress is Progress.DONE or run.progress in NEVER_RAN or run.exit
+    return applied if is_certain else combine(measures, applied)
+
+
+def combine(earlier: OpenMeasures, later: OpenMeasures) -> OpenMeasures:
+    """Return the entries of both. Of two about the same thing, the later one counts."""
+    return replace(
+        later,
+        forced=_merge(earlier.forced, later.forced, "member_ids"),
+        missed=_merge(earlier.missed, later.missed, "source", "informed_ids", "guests"),
+        newer_disks=_merge(earlier.newer_disks, later.newer_disks, "guest", "node"),
+        recovered=_merge(earlier.recovered, later.recovered, "guest"),
+        disabled_jobs=_merge(earlier.disabled_jobs, later.disabled_jobs, "id"),
+        fences=_merge(earlier.fences, later.fences, "node"),
+        faults=_merge(earlier.faults, later.faults, "node"),
+        power_offs=_merge(earlier.power_offs, later.power_offs, "node"),
+    )
+
+
+def _merge(earlier: tuple[_Entry, ...], later: tuple[_Entry, ...], *key_fields: str) -> tuple[_Entry, ...]:
+    key = attrgetter(*key_fields)
+    return tuple({key(entry): entry for entry in (*earlier, *later)}.values())
+
+
+def apply_to_outage(outage_request: str, request: Request) -> str:
+    """Return the ID of the `poweroff --all` that is open after this request, or ""."""
+    plan = request.plan
+    if not isinstance(plan.preconditions.get(OUTAGE_KEY), dict):
+        return outage_request
+    runs = resolved_steps(request)
+    if plan.action == "poweroff" and any(
+        run.progress not in NEVER_RAN and not plan.steps[run.number].wait for run in runs
+    ):
+        return request.id
+    if plan.action == "return" and all(run.progress is Progress.DONE for run in runs):
+        return ""
+    return outage_request
+
+
+def _apply_as_done(measures: OpenMeasures, request: Request, run: StepRun) -> OpenMeasures:
     plan = request.plan
     step = plan.steps[run.number]
     origin = Origin(run.started_us or request.created_us, request.id)

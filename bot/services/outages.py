@@ -3,8 +3,8 @@
 from __future__ import annotations
 
 from bot.approvals.repository import RequestRepository
-from bot.approvals.request import NEVER_RAN, Progress, Request, State
-from bot.cluster.operations.outage.record import OUTAGE_KEY, RECOVERED_KEY
+from bot.approvals.request import Request, State
+from bot.cluster.operations.outage.record import RECOVERED_KEY
 from bot.core.action import Json
 from bot.core.events import EventType
 from bot.services._measure_record import get_readable, load_record
@@ -18,12 +18,10 @@ def find_outage(requests: RequestRepository, cluster: str) -> Request | None:
 
     It ends with a `return --all` that ran all its steps, or when its reminder finds the cluster back in service.
     """
-    for request in sorted(requests.find_by_precondition(_STARTED, cluster, OUTAGE_KEY), key=_start_us, reverse=True):
-        if request.plan.action == "poweroff" and _has_changed(request):
-            return None if any(event.kind == EventType.RUN_OVER for event in requests.events(request.id)) else request
-        if request.plan.action == "return" and all(run.progress is Progress.DONE for run in request.steps):
-            return None
-    return None
+    request_id = load_record(requests, cluster).outage_request
+    if not request_id or any(event.kind == EventType.RUN_OVER for event in requests.events(request_id)):
+        return None
+    return get_readable(requests, request_id)
 
 
 def find_started(requests: RequestRepository, cluster: str, *actions: str) -> list[Request]:
@@ -37,16 +35,9 @@ def find_power_offs(requests: RequestRepository, cluster: str) -> dict[str, Json
     Each has the preconditions of that request, its ID, and the guests that `recover` has taken from the node since.
     """
     power_offs: dict[str, Json] = {}
-    for power_off in load_record(requests, cluster).measures.power_offs:
+    record = load_record(requests, cluster)
+    for power_off in record.with_running_step(record.measures).power_offs:
         if request := get_readable(requests, power_off.origin.request):
             details: dict[str, Json] = {"request": request.id, RECOVERED_KEY: [*power_off.recovered]}
             power_offs[power_off.node] = {**request.plan.preconditions, **details}
     return power_offs
-
-
-def _has_changed(request: Request) -> bool:
-    return any(run.progress not in NEVER_RAN and not request.plan.steps[run.number].wait for run in request.steps)
-
-
-def _start_us(request: Request) -> int:
-    return request.steps[0].started_us or 0

@@ -2,22 +2,20 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Mapping, Sequence
 from dataclasses import replace
 from typing import Any
 
 from bot.actions.impact.data import STOPPED_ELSEWHERE
-from bot.actions.recover.facts import TARGETS
-from bot.approvals.repository import CorruptRequestError, RequestRepository
-from bot.approvals.request import Request, State
+from bot.approvals.repository import RequestRepository
+from bot.cluster.measures import OpenMeasures
 from bot.cluster.packages.summaries import abbreviate
 from bot.commands.parser import Command
 from bot.core.action import Finding, Json, Report, Severity, Subject
 from bot.core.i18n import Text, UserError
 from bot.core.names import ClusterName, NodeName
 from bot.core.units import SECOND_US
-
-_HAS_RUN = (State.SUCCEEDED, State.FAILED, State.ABORTED, State.INDETERMINATE, State.RECONCILED)
+from bot.services._measure_record import load_record
 
 
 def with_recoveries(requests: RequestRepository, command: Command, cluster: ClusterName, report: Report) -> Report:
@@ -27,26 +25,27 @@ def with_recoveries(requests: RequestRepository, command: Command, cluster: Clus
     if command.action.name != "impact" or not stopped:
         return report
     try:
-        recent = requests.find(_HAS_RUN, cluster=cluster, with_children=False)
-    except (UserError, CorruptRequestError):  # the nodes' answers are still worth showing
+        record = load_record(requests, cluster)
+    except UserError:  # the nodes' answers are still worth showing
         return replace(report, findings=(*report.findings, Finding(Severity.NOTE, _UNKNOWN)), data=data)
     findings = []
     left: list[Json] = []
     for node, seen in stopped.items():
-        moved = {*_moved_off(node, recent, seen["last_seen"] * SECOND_US)}
+        moved = _moved_off(node, record.with_running_step(record.measures), seen["last_seen"] * SECOND_US)
         if guests := [guest for guest in seen["guests"] if guest["id"] in moved]:
             findings.append(_describe(node, guests))
             left += [{**guest, "from": node} for guest in guests]
     return replace(report, findings=(*findings, *report.findings), data={**data, "left_stopped": left})
 
 
-def _moved_off(node: str, requests: Sequence[Request], since_us: int) -> Iterator[int]:
-    """Skip the requests from before the node's last sign of life: they belong to an earlier failure."""
-    for request in requests:
-        plan, targets = request.plan, request.plan.preconditions.get(TARGETS)
-        is_recovery = plan.action == "recover" and plan.preconditions.get("node") == node
-        if is_recovery and request.created_us >= since_us and isinstance(targets, dict):
-            yield from map(int, targets)
+def _moved_off(node: str, measures: OpenMeasures, since_us: int) -> set[int]:
+    """Skip the recoveries from before the node's last sign of life: they belong to an earlier failure."""
+    origins = {}
+    for change in measures.missed:  # these also have the guests that were recovered without some disks
+        if change.source == node:
+            origins.update(dict.fromkeys(change.guests, change.origin))
+    origins.update({entry.guest: entry.origin for entry in measures.recovered_from(node)})
+    return {vmid for vmid, origin in origins.items() if origin.request and origin.at_us >= since_us}
 
 
 def _describe(node: str, guests: Sequence[Mapping[str, Any]]) -> Finding:

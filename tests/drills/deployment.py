@@ -12,14 +12,17 @@ from pathlib import Path
 from tempfile import TemporaryDirectory
 
 from bot.approvals.messages import InboundCommand
+from bot.approvals.request import BUSY
+from bot.core.names import ClusterName
 from bot.services.execution.runner import Runner
-from bot.services.monitoring.health_monitor import HealthMonitor, WatchSettings
+from bot.services.monitoring.health_monitor import WatchSettings
 from bot.slack.outbound.incidents import render_incident
 from bot.slack.views.block_kit import COMMAND_ACTION_ID
 from bot.store import SqlSnapshotRepository, open_engine, upgrade
+from bot.store.admin.recover import close_open_requests
 from tests.support.builders import ALICE, BOB, NOON_US
 from tests.support.in_process import OPT_IN_RULES
-from tests.support.rollout_harness import CHANNEL, CLUSTER, People, RolloutHarness
+from tests.support.rollout_harness import CHANNEL, People, RolloutHarness
 
 _ABOUT_THE_BOT = {"ack", "snooze", "history", "requests", "audit", "help"}
 
@@ -48,15 +51,31 @@ class Deployment(RolloutHarness):
         super().restart(rules)
         bot = self.bot
         self.bot = replace(bot, runner=_observe(bot.runner, self._observer))
-        self._monitor = HealthMonitor(
-            bot.runner.workflow.clusters,
-            {CLUSTER: WatchSettings(CHANNEL, every_s=1)},
+        self._monitor = bot.factory.build_monitor(
+            {self.cluster_name: WatchSettings(CHANNEL, every_s=1)},
             SqlSnapshotRepository(self.engine, self.clock),
-            bot.requests,
             self._post_alert,
-            self.clock,
-            rules=self.rules,
+            heartbeats={},  # a drill chooses the times of the polls
         )
+
+    def rename(self):
+        """Give the cluster another name in the config, or its first one again. `serve` refuses that for a locked one."""
+        if not self.bot.requests.find(BUSY):
+            self.renamed_to = None if self.renamed_to else ClusterName("renamed")
+            self._alerts.clear()
+            self.restart()
+
+    def back_up(self):
+        self._backup = sqlite3.connect(":memory:")
+        with closing(self.engine.raw_connection()) as connection:
+            connection.driver_connection.backup(self._backup)
+
+    def restore(self):
+        with closing(self.engine.raw_connection()) as connection, closing(self._backup):
+            self._backup.backup(connection.driver_connection)
+        close_open_requests(self.bot.requests, "os/root")
+        self._alerts.clear()
+        self.restart()
 
     def send(self, line):
         """Return the answer to a command, and the ID of the request that it created, if any."""
@@ -70,9 +89,9 @@ class Deployment(RolloutHarness):
 
     def poll(self):
         """Run the health watch once, and return the blocks of the open alerts."""
-        self._monitor.watch(CLUSTER)
+        self._monitor.watch(self.cluster_name)
         assert not self._monitor.why
-        return [render_incident(CLUSTER, incident, "en") for incident in self.open_incidents]
+        return [render_incident(self.cluster_name, incident, "en") for incident in self.open_incidents]
 
     @property
     def open_incidents(self):
@@ -92,7 +111,7 @@ def find_buttons(blocks):
 
     def visit(element):
         if element.get("type") == "button" and element["action_id"].startswith((COMMAND_ACTION_ID, "turn/")):
-            lines.append(re.sub(rf" --cluster {CLUSTER}", "", element["value"]))
+            lines.append(re.sub(r" --cluster \S+", "", element["value"]))
 
     json.loads(json.dumps(blocks), object_hook=visit)
     return [line for line in dict.fromkeys(lines) if line.split()[0] not in _ABOUT_THE_BOT]

@@ -6,6 +6,11 @@ cancel                  the operator cancels it
 run [N FAULT]           the bot runs what is approved; the fault strikes after N steps
 run N+ FAULT            it strikes within the next step: during a wait, or before the result is stored
 crash [FAULT]           a fault too: the bot is killed, and restarts a minute after the other fault
+lose-step, lose-result  faults too: the bot loses the next step's node, before or after the step runs there
+resolve                 the approver states truthfully whether a lost step ran
+move VMID NODE          an administrator recovers a guest by hand, if its node is off
+rename                  the cluster gets another name in the config
+backup, restore         the bot's database is copied, and put back
 watch                   the health watch polls until it alerts
 wait SECONDS            time passes
 anything else           a fault or a repair: see `Site.inject`
@@ -18,8 +23,9 @@ from bot.approvals.messages import Interaction, InteractionType
 from bot.approvals.request import State
 from bot.commands._button_check import FOR_LATER
 from bot.commands.parser import parse
-from bot.core.action import Risk
+from bot.core.action import Risk, Severity
 from bot.core.bmc import Power
+from bot.demo.cluster.handlers.replication import replication_jobs
 from bot.slack.outbound.replies import render_report
 from tests.drills.deployment import Deployment, find_buttons
 from tests.drills.oracle import DrillFailedError, Limit, Oracle
@@ -68,6 +74,14 @@ class Drill:
         self._steps = 0
         self._sleeps = 0
         self._due_faults = {}
+        self._plain_events = {
+            "approve": self._approve,
+            "resolve": self._resolve,
+            "watch": self._watch,
+            "rename": self.deployment.rename,
+            "backup": self.deployment.back_up,
+            "restore": self._restore,
+        }
         if self.site.bmcs:
             self.site.bmcs.on_switch = self._switch
 
@@ -83,8 +97,6 @@ class Drill:
                 self._send(line)
             case ["press", line]:
                 self._press(line)
-            case ["approve"]:
-                self._approve()
             case ["cancel"]:
                 self.deployment.act(InteractionType.CANCEL, self.request_id, ALICE)
             case ["run"]:
@@ -92,8 +104,11 @@ class Drill:
             case ["run", interruption]:
                 steps, fault = interruption.split(maxsplit=1)
                 self._run({steps: fault})
-            case ["watch"]:
-                self._watch()
+            case ["move", guest_and_node]:
+                vmid, node = guest_and_node.split()
+                self._move_by_hand(int(vmid), node)
+            case [name] if name in self._plain_events:
+                self._plain_events[name]()
             case ["wait", seconds]:
                 self._wait(int(seconds))
             case _:
@@ -101,11 +116,37 @@ class Drill:
                 timings = {State.PENDING: "before approval", State.APPROVED: "between approval and run"}
                 self._inject(event, timings.get(state, "between requests"))
 
+    def _move_by_hand(self, vmid, node):
+        self.fresh = {}
+        with self.oracle.during_fault("move"):
+            if self.site.move_config(vmid, node):
+                self.oracle.history.note_move_by_hand(vmid)
+                self.statistics["faults by kind", "move"] += 1
+
+    def _restore(self):
+        self.fresh = {}
+        self.request_id = None
+        self.deployment.restore()
+
+    @property
+    def unresolved(self):
+        return self.deployment.bot.requests.find([State.INDETERMINATE])
+
+    def _resolve(self):
+        answer = InteractionType.DID if self.site.ssh.has_last_step_run else InteractionType.DID_NOT
+        for request in self.unresolved:
+            self.fresh = {}
+            self.deployment.act(answer, request.id)
+            self.statistics["lost steps resolved", str(answer)] += 1
+            self._log(f"  {answer}")
+
     def _inject(self, fault, timing):
         self.statistics["faults by kind", fault.split()[0]] += 1
         self.statistics["faults by timing", timing] += 1
         self.fresh = {}
-        if site_fault := fault.removeprefix("crash").strip():
+        if fault in {"lose-step", "lose-result"}:
+            self.site.ssh.next_loss = fault
+        elif site_fault := fault.removeprefix("crash").strip():
             with self.oracle.during_fault(site_fault):
                 self.site.inject(site_fault)
         if fault.startswith("crash"):
@@ -185,6 +226,15 @@ class Drill:
             self._log(f"  {self.answer.refusal.render('en')}")
         outcome = "requested" if request_id else "refused" if self.answer.blocked or self.answer.refusal else "answered"
         self.statistics["commands", outcome] += 1
+        if line == "status" and self.answer.report.level is Severity.GOOD:
+            self._check_nothing_stranded()
+
+    def _check_nothing_stranded(self):
+        for job in replication_jobs(self.site.state, "pve01"):
+            if not job.is_enabled and (job.guest, job.target) in self.oracle.history.stranded_disks():
+                raise DrillFailedError(
+                    "false OK", f"`status` omits that job {job.id} keeps newer disks on {job.target}"
+                )
 
     def _approve(self):
         self.deployment.advance()

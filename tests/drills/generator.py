@@ -47,6 +47,8 @@ class Generator:
             for _ in range(self.random.choice(self.opening.faults_at_once)):
                 self.drill.play(self._fault())
             self.drill.play(self._choose({"wait 5": 4, "wait 180": 4, "watch": 2}))
+        if self.random.random() < _UNLIKELY:
+            self.drill.play("rename")
         for _ in range(_ATTEMPTS):
             if self._request(self._command()):
                 self._approve_and_run(0.4)
@@ -72,6 +74,9 @@ class Generator:
         if self.random.random() < (0.7 if self._is_ha_about_to_act() else 0.3):
             self.drill.play("wait 180")
         self.drill.play(f"run {self._interruption(request)}" if timing == "running" else "run")
+        if self.drill.unresolved:
+            self.drill.play(self._choose({"reconnect": 3, "watch": 1, "wait 5": 1}))
+            self.drill.play("resolve")
         if self.random.random() < 0.4:
             self.drill.play("wait 180")
 
@@ -85,7 +90,7 @@ class Generator:
         within = self.random.choice(["", "+"])
         fault = self._fault()
         if fault != "crash":
-            fault = self._choose({fault: 6, "crash": 2, f"crash {fault}": 1})
+            fault = self._choose({fault: 6, "crash": 2, f"crash {fault}": 1, "lose-step": 1, "lose-result": 1})
         return f"{steps}{within} {fault}"
 
     def _choose(self, weights):

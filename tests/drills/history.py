@@ -14,7 +14,7 @@ class History:
 
     Attributes:
         homes: Each guest's node, according to the latest quorate partition.
-        unseen_recoveries: The VMID and former node of each recovery by HA that no node could have shown the bot.
+        unseen_recoveries: The VMID and former node of each recovery by HA or by hand that no node has shown the bot.
         unseen_forced: The nodes whose quorum was forced at the console, and which the bot has not reached since.
     """
 
@@ -33,6 +33,11 @@ class History:
             current = {vmid for vmid, _ in homes_seen_from(state, node).items() & self.homes.items()}
             self.unseen_recoveries = {entry for entry in self.unseen_recoveries if entry[0] not in current}
             self.unseen_forced -= set(state.members(node))
+
+    def note_move_by_hand(self, vmid):
+        """The administrator accepts the replica's age, as HA does."""
+        self.unseen_recoveries.add((vmid, self.homes[vmid]))
+        self._writes.pop(vmid, None)
 
     def follow_moves(self, state, member, approved_losses):
         """Adopt a quorate member's view. HA may fall back on a replica, and so may the guests in `approved_losses`."""

@@ -4,7 +4,6 @@ from bot.core.action import Severity
 from bot.demo.cluster.handlers.replication import replication_jobs
 from bot.services._measure_record import load_record
 from tests.drills.node_faults import has_broken_service
-from tests.support.rollout_harness import CLUSTER
 
 
 def stopped_guests(site):
@@ -50,7 +49,7 @@ def _in_cluster(site):
 def _in_bot(drill):
     if has_open_incident(drill):
         yield "the incident is open"
-    measures = load_record(drill.deployment.bot.requests, CLUSTER).measures
+    measures = load_record(drill.deployment.bot.requests, drill.deployment.cluster_name).measures
     yield from (
         f"the record has {name}" for name, entries in vars(measures).items() if entries and name != "last_recovery_us"
     )

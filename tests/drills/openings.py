@@ -51,6 +51,32 @@ def _recover(site, random):
         yield f"{random.choice(['unplug', 'split', 'hide', 'corosync-exits'])} pve01"
 
 
+def _recover_by_hand(site, random):
+    """Some administrators are quicker than the watch."""
+    yield "watch"
+    yield "unplug pve02"
+    yield random.choice(["watch", "wait 60"])
+    if not site.quorate_partitions():
+        yield "console pve01 pvecm expected 1"
+    yield "move 200 pve01"
+    if site.state.disks.copies and random.random() < 0.6:
+        yield "console pve01 pvesr disable 200-0"
+    yield "watch"
+    if random.random() < 0.4:
+        yield "boot pve02"
+        yield "type status"
+
+
+def _restore_older_database(_site, random):
+    yield "watch"
+    yield "backup"
+    yield "unplug pve02"
+    yield "type recover pve02 --disable-replication"
+    yield random.choice(["boot pve02", "wait 180"])
+    yield "restore"
+    yield "type status"
+
+
 def _fail_back(site, random):
     fault, fence = ("freeze", " --fence") if site.bmcs and random.random() < 0.5 else ("unplug", "")
     yield f"{fault} pve02"
@@ -143,6 +169,10 @@ OPENINGS = {
     ),
     "failback": Opening(
         8, _fail_back, (0.4, 0.4), sizes="23334", feature_odds={"replication": 0.8, "bmcs": 0.85, "needs-data": 0.2}
+    ),
+    "recovery by hand": Opening(6, _recover_by_hand, (0.7, 0.4), feature_odds={"qdevice": 0.5, "replication": 0.6}),
+    "restored database": Opening(
+        3, _restore_older_database, (0.6, 0.4), interruption_odds=0, sizes="334", feature_odds={"replication": 0.8}
     ),
     "waiting outdated node": Opening(2, _boot_outdated_node_first, (0.2, 0.3), interruption_odds=0.1, sizes="3"),
     "lost HA node": Opening(

@@ -5,14 +5,17 @@ from dataclasses import replace
 from bot.connectors.ssh import messages
 from bot.core import bmc
 from bot.core.action import CommandResult
+from bot.core.step_ticket import interpret_status
 from bot.core.units import SECOND_US
 from bot.demo.cluster.handlers.dmi import hardware_id
 from bot.demo.cluster.handlers.keys import root_public_key
 from bot.demo.cluster.handlers.processes import running_guests
+from bot.demo.cluster.model import pmxcfs
 from bot.demo.cluster.model.state import Power, Service
 from bot.demo.cluster.units import TIMED_OUT
 from tests.drills.cached_cluster import CachedCluster
 from tests.drills.clusters import build_cluster
+from tests.drills.history import homes_seen_from
 from tests.drills.node_faults import NODE_FAULTS, copy_corosync_files
 from tests.support.fake_bmcs import TIMEOUT, FakeBmcs, bmc_of
 from tests.support.in_process import ssh_failure
@@ -75,6 +78,17 @@ class Site:
     def power_on(self, node):
         if node not in self.broken:
             self.cluster.power(node, Power.ON)
+
+    def move_config(self, vmid, target):
+        """Recover a guest by hand and start it. Return False if its node has power, or the target no quorum."""
+        state = self.state
+        home = homes_seen_from(state, target).get(vmid)
+        if home is None or state.has_power(home) or not state.is_quorate(target):
+            return False
+        pve = state.pve_of(target)
+        homes = tuple(sorted({**dict(pve.homes), vmid: target}.items()))
+        self.cluster.change(lambda state: pmxcfs.write(state, target, homes=homes, power=pve.power_with({vmid: True})))
+        return True
 
     def inject(self, fault):
         """Apply a fault or a repair, given as its name and its hosts."""
@@ -139,6 +153,21 @@ class _Ssh(Nodes):
         super().__init__(site.cluster, site.clock)
         self._site = site
         self._errors = {node: ssh_failure(messages.TIMED_OUT, node, limit=10) for node in site.nodes}
+        self.next_loss = None
+        self.has_last_step_run = False
+
+    def start(self, ticket):
+        """Cut the bot off from the node before the step arrives (`lose-step`), or once it has run (`lose-result`)."""
+        loss = self.next_loss
+        self.next_loss = None
+        self.has_last_step_run = False
+        if loss == "lose-step":
+            self._site.hidden.add(ticket.node)
+        error = super().start(ticket)
+        self.has_last_step_run = interpret_status(self.trace(ticket), self.boot_id(ticket.node)).exit == 0
+        if loss == "lose-result":
+            self._site.hidden.add(ticket.node)
+        return error
 
     def send(self, call, stdin=b"", _key=""):
         result = super().send(call, stdin) if self._site.is_reachable(call.node) else self._errors[call.node]

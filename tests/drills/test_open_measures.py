@@ -56,7 +56,7 @@ def blockers(drill):
 
 
 def record(drill):
-    return load_record(drill.deployment.bot.requests, CLUSTER)
+    return load_record(drill.deployment.bot.requests, drill.deployment.cluster_name)
 
 
 def assert_only_guest_is_away(drill):

@@ -1,10 +1,12 @@
 """`impact` names the guests that `recover` moved and that are stopped."""
 
+from dataclasses import replace
 from types import SimpleNamespace
 
 import pytest
 
-from bot.approvals.request import State
+from bot.approvals.repository import StoredMeasures
+from bot.approvals.request import Progress, State, StepRun
 from bot.commands.parser import parse
 from bot.core.i18n import UserError, verbatim
 from bot.services.recovery_note import with_recoveries
@@ -25,7 +27,19 @@ def recovered():
 
 
 def mark(report, find):
-    requests = SimpleNamespace(find=lambda *_, **__: find())
+    """Derive the record from the request that `find` returns, as if all its steps had run."""
+
+    def get(_id):
+        (request,) = find()
+        runs = (StepRun(number, Progress.DONE, exit=0) for number in range(len(request.plan.steps)))
+        return replace(request, steps=tuple(runs))
+
+    requests = SimpleNamespace(
+        load_measures=lambda cluster: StoredMeasures(cluster, 0, 0, "", 1, 0),
+        find_claims=lambda *_: [(1, "r1", "recover")],
+        get=get,
+        store_measures=lambda _stored: True,
+    )
     return with_recoveries(requests, parse(f"impact {DEAD}", ACTIONS), "lab", report)
 
 

@@ -4,13 +4,13 @@ from __future__ import annotations
 
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass, field, replace
-from functools import partial
 from io import BytesIO
 from itertools import count
 from pathlib import Path
 
 from sqlalchemy import Engine
 
+from bot.app.factories._safety import SafetyFactory
 from bot.approvals.messages import InboundCommand, Interaction, InteractionType
 from bot.approvals.queue import find_runnable
 from bot.approvals.request import Request
@@ -30,13 +30,11 @@ from bot.demo.cluster.model.layout import Layout
 from bot.demo.cluster.model.state import ClusterState, Power
 from bot.demo.cluster.simulated import SimulatedCluster
 from bot.demo.cluster.workloads import with_shared_disks
-from bot.services._measure_record import with_measures
 from bot.services.approval_service import ApprovalService
 from bot.services.execution.children import FreshPlans
 from bot.services.execution.runner import Runner
 from bot.services.execution.step_monitor import StepMonitor
 from bot.services.inbox_worker import CommandHandler
-from bot.services.outages import find_outage, find_power_offs
 from bot.services.request_timers import GroupMembers, RequestTimers
 from bot.services.rollouts import RolloutService
 from bot.slack.outbound.notices import RequestNotices
@@ -155,6 +153,7 @@ class Bot:
     runner: Runner
     rollouts: RolloutService
     timers: RequestTimers
+    factory: SafetyFactory
 
 
 class RolloutHarness:
@@ -164,6 +163,7 @@ class RolloutHarness:
     """
 
     actions = ACTIONS
+    renamed_to = None
 
     def __init__(
         self,
@@ -180,11 +180,15 @@ class RolloutHarness:
         self._numbers = count(1)
         self.bot = self.new_bot()
 
+    @property
+    def cluster_name(self) -> ClusterName:
+        return self.renamed_to or CLUSTER
+
     def new_bot(self) -> Bot:
         """Build another replica, which shares only the database and the cluster."""
         clock, people, fresh = self.clock, self.people, FreshPlans()
         cluster = Cluster(
-            CLUSTER,
+            self.cluster_name,
             self.nodes,
             frozenset({CHANNEL}),
             executor=self.nodes,
@@ -195,14 +199,14 @@ class RolloutHarness:
         requests = SqlRequestRepository(
             self.engine, clock, build_notices=notices.ended, build_rollout_notices=notices.rollout_ended
         )
-        cluster = with_measures(cluster, requests)
-        outage_of = partial(find_outage, requests)
-        flow = CommandProcessor({CLUSTER: cluster}, self.actions, self.rules, now_us=clock, outage_of=outage_of)
-        flow = replace(flow, power_offs_of=partial(find_power_offs, requests))
+        factory = SafetyFactory(
+            CommandProcessor({self.cluster_name: cluster}, self.actions, self.rules, now_us=clock), requests
+        )
+        flow = factory.build_processor()
         record = SqlLedger(self.engine, clock).record
         approvals = ApprovalService(requests, people, record, notices.alarm, "ops", rules=flow, channels=people)
-        monitor = StepMonitor({CLUSTER: self.nodes}, clock, clock.advance, lambda _name: None)
-        monitor = replace(monitor, bmcs={CLUSTER: self.bmcs} if self.bmcs else {})
+        monitor = StepMonitor({self.cluster_name: self.nodes}, clock, clock.advance, lambda _name: None)
+        monitor = replace(monitor, bmcs={self.cluster_name: self.bmcs} if self.bmcs else {})
         return Bot(
             requests,
             CommandHandler(flow, people, people, approvals, clock, self._new_id),
@@ -210,6 +214,7 @@ class RolloutHarness:
             Runner(requests, flow, people, notices.tell, monitor, clock.advance, self._new_id(), "ops", fresh=fresh),
             RolloutService(requests, flow, people, self._new_id, notices.rollout_rechecked, fresh=fresh),
             RequestTimers(requests, flow, notices.remind, lambda _group: GroupMembers(), lambda _id: ()),
+            factory,
         )
 
     def restart(self, rules: Sequence[Rule] | None = None) -> None:

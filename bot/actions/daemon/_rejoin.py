@@ -20,7 +20,7 @@ from bot.cluster.host._cluster_units import LRM, QDEVICE, SCHEDULER
 from bot.cluster.host.services import CRM, PMXCFS
 from bot.cluster.pve.replication import ReplicationJob
 from bot.cluster.quorum._fingerprints import check_shared_copy
-from bot.cluster.quorum._outdated import refuse_outdated
+from bot.cluster.quorum._outdated import check_record_read, refuse_outdated
 from bot.cluster.quorum._qnetd_choice import rivals_with
 from bot.cluster.quorum.qdevice_votes import is_suspended
 from bot.cluster.quorum.quorumtool import QuorumView
@@ -80,6 +80,8 @@ def _check_current(node: NodeName, view: QuorumView, facts: Facts) -> Iterator[F
         if informed := views.names_of(view.member_ids.intersection(change.informed_ids)):
             refusal = replace(refusal, fix=_CURRENT_FIRST.format(node=informed[0]), command="")
         yield refusal
+    elif view.quorate and sharing_ids == {views.ids.get(node)}:
+        yield from check_record_read(views)
 
 
 def _check_replication(node: NodeName, view: QuorumView, units: Collection[str], facts: Facts) -> Iterator[Finding]:

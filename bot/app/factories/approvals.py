@@ -14,6 +14,7 @@ from sqlalchemy import Engine
 
 from bot import store
 from bot.app.factories import attachments, base, signing
+from bot.app.factories._safety import SafetyFactory
 from bot.app.factories.attachments import AttachmentBuilder
 from bot.app.factories.base import SHELL_TEAM, Connect, ShellDirectory
 from bot.app.verify_ledger import Verifier
@@ -21,7 +22,6 @@ from bot.approvals.messages import InboundCommand
 from bot.approvals.request import Request
 from bot.approvals.requirements import ApprovalRequirements
 from bot.commands import policy
-from bot.commands.parser import Command
 from bot.commands.processor import Cluster, CommandProcessor, LocalHandler
 from bot.commands.result import Response
 from bot.config.loader import Config, resolve_secret
@@ -33,8 +33,7 @@ from bot.core.i18n import Language, Text
 from bot.core.identity import Account, User
 from bot.core.names import ClusterName
 from bot.core.redact import redact
-from bot.services import recovery_note, requests_command, rollout_note, rollouts
-from bot.services._measure_record import with_measures
+from bot.services import requests_command, rollouts
 from bot.services.approval_service import ApprovalService, UserLookup
 from bot.services.audit.action import NAME as AUDIT
 from bot.services.audit.history_action import NAME as HISTORY
@@ -46,11 +45,9 @@ from bot.services.execution.retry import RetryScheduler
 from bot.services.execution.runner import Runner
 from bot.services.execution.step_monitor import StepMonitor
 from bot.services.inbox_worker import CommandHandler, HandledCommand
-from bot.services.monitoring.open_runs import mark_open_runs
 from bot.services.monitoring.post_run import INTERVAL_S, DriftCheck, Reminders, ReminderSchedule
 from bot.services.monitoring.snooze_handler import SnoozeHandler
 from bot.services.monitoring.snoozes import ACK, SNOOZE
-from bot.services.outages import find_outage, find_power_offs
 from bot.services.periodic import InterruptibleSleep, ParallelTask, PeriodicTask
 from bot.services.request_timers import RequestTimers
 from bot.services.requests_command import CardPoster, RequestsHandler
@@ -376,21 +373,7 @@ def build_shell_repository(config: Config, engine: Engine) -> store.SqlRequestRe
 def with_local_handlers(workflow: CommandProcessor, requests: RequestsHandler, audit: LocalHandler) -> CommandProcessor:
     """Add the commands that are answered from the bot's own database, and its open requests in reports."""
     answers: dict[str, LocalHandler] = {requests_command.NAME: requests.answer, AUDIT: audit, HISTORY: audit}
-
-    def mark(command: Command, cluster: ClusterName, report: Report) -> Report:
-        report = rollout_note.with_rollout(requests.requests, command, cluster, report)
-        report = recovery_note.with_recoveries(requests.requests, command, cluster, report)
-        return mark_open_runs(requests.requests, command, cluster, report)
-
-    outage_of, power_offs_of = partial(find_outage, requests.requests), partial(find_power_offs, requests.requests)
-    return replace(
-        workflow,
-        clusters={name: with_measures(cluster, requests.requests) for name, cluster in workflow.clusters.items()},
-        own={**answers, **workflow.own},
-        mark=mark,
-        outage_of=outage_of,
-        power_offs_of=power_offs_of,
-    )
+    return replace(SafetyFactory(workflow, requests.requests).build_processor(), own={**answers, **workflow.own})
 
 
 def with_snoozes(workflow: CommandProcessor, engine: Engine, clock: Clock) -> CommandProcessor:

@@ -10,6 +10,7 @@ from sqlalchemy import Engine
 
 from bot import store
 from bot.app.factories import base
+from bot.app.factories._safety import SafetyFactory
 from bot.approvals.repository import RequestRepository
 from bot.cluster.pve._combined_reads import ask_combined
 from bot.commands.processor import Cluster
@@ -59,8 +60,6 @@ def build_health_monitor(
         for name, table in config.clusters.items()
         if table.watch
     }
-    snapshots, rules = store.SqlSnapshotRepository(engine, now_us), base.build_processor(config, clusters).rules
-    snoozes = store.SqlSnoozeRepository(engine, now_us).active
     polled = dict(clusters)
     heartbeats = {}
     for name, cluster in clusters.items():
@@ -68,17 +67,9 @@ def build_health_monitor(
             heartbeat = cluster.nodes.heartbeat(now_us)
             heartbeats[name] = heartbeat.silences
             polled[name] = replace(cluster, nodes=_WatchedNodes(cluster.nodes.names, heartbeat))
-    return HealthMonitor(
-        polled,
-        watched,
-        snapshots,
-        requests,
-        publisher.publish,
-        now_us,
-        rules=rules,
-        snoozes=snoozes,
-        heartbeats=heartbeats,
-    )
+    factory = SafetyFactory(base.build_processor(config, polled), requests)
+    snapshots = store.SqlSnapshotRepository(engine, now_us)
+    return factory.build_monitor(watched, snapshots, publisher.publish, heartbeats=heartbeats)
 
 
 def build_tasks(made: HealthMonitor) -> Iterator[PeriodicTask]:

@@ -10,7 +10,7 @@ from dataclasses import replace
 
 from bot.cluster._overwrites import find_disk, with_loss
 from bot.cluster.measures import NewerDisk
-from bot.cluster.quorum._outdated import refuse_outdated
+from bot.cluster.quorum._outdated import check_record_read, refuse_outdated
 from bot.cluster.quorum.forced import can_gain_quorum
 from bot.cluster.quorum.views import ClusterViews
 from bot.core import overrides
@@ -48,6 +48,8 @@ def check_outdated_quorum(node: NodeName, views: ClusterViews, partners: Collect
         if can_gain_quorum(outdated, views.file):
             yield refuse_outdated(outdated, change, views)
             return
+    if can_gain_quorum({node, *partners}, views.file):
+        yield from check_record_read(views)
 
 
 def check_newer_disks(node: NodeName, views: ClusterViews, reported_jobs: Collection[str]) -> Iterator[Finding]:

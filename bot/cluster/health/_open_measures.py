@@ -24,7 +24,11 @@ RECOVERY = "recovery"
 
 def _check(facts: Facts) -> Iterator[Finding]:
     measures = facts.views.measures
-    if measures.unread:
+    if measures.damage and measures.damage.is_settled:
+        yield Finding(Severity.NOTE, _REBUILT.format(damage=measures.damage.describe()))
+    elif measures.damage:
+        yield Finding(Severity.WARNING, _UNREAD.format(why=measures.unread), _CHECK_BY_HAND)
+    elif measures.unread:
         yield Finding(Severity.NOTE, _UNREAD.format(why=measures.unread))
     nodes = {disk.node for disk in measures.newer_disks}
     nodes.update(entry.source for entry in measures.recovered)
@@ -38,7 +42,7 @@ def _check(facts: Facts) -> Iterator[Finding]:
 
 
 def _check_replication(facts: Facts, node: NodeName) -> Finding | None:
-    """Warn of the jobs that a recovery has interrupted. One that was disabled for another reason is in neither list."""
+    """Warn of the jobs that a recovery has interrupted. A disabled job that keeps no newer disks is in neither list."""
     views = facts.views
     disabled = views.measures.jobs_protecting(node)
     unsynced = [job for disk in views.measures.disks_on(node) for job in disk.due_jobs]
@@ -100,6 +104,10 @@ _UNSYNCED = Text(
 )
 _AWAY = Text("Guests recovered from {node} are still on other nodes: {guests}", code="recovery.guests-away")
 _UNREAD = Text("Unfinished recoveries were not checked: {why}", code="recovery.not-checked")
+_REBUILT = Text("{damage}. It has been rebuilt from the requests and the nodes", code="recovery.record-rebuilt")
+_CHECK_BY_HAND = Text(
+    "Until all nodes have rejoined or been removed, check for recovered guests yourself before you boot a node or force quorum"
+)
 _FINISH = Text("To sync and move the guests back: /pve-cluster return {node}")
 _KEEP_DISKS = Text("`return` overwrites the last writes on {node}, unless you add `--keep-disks`")
 _MOVE_OR_LEAVE = Text("To move them back: /pve-cluster return {node}. To leave them there, add `--no-migrate`")
@@ -117,7 +125,7 @@ CHECK = declare(
     ),
     status=InStatus.ALL,
     rollout=InRollout.IGNORE,  # the placement model refuses the migrations that would overwrite newer disks
-    without_alert=(_AWAY.code, _UNREAD.code),
+    without_alert=(_AWAY.code, _UNREAD.code, _REBUILT.code),
     alerts=(
         Alert(
             RECOVERY,

@@ -41,6 +41,9 @@ def _was_taken(facts: ImpactFacts, job: ReplicationJob, home: NodeName) -> bool:
     states, listing = facts.replication_states.by_node.get(home), facts.snapshots.by_node.get(home)
     if home not in facts.online or job.has_synced_from(home, states):
         return False
+    lost = job.target_from(home)
+    if states is None and lost in facts.online:  # the jobs' state is read only while the node is away
+        return any(disk.guest == job.guest for disk in facts.views.measures.disks_on(lost))
     return listing is None or any(
         f"{one.guest}-{one.job}" == job.id for own in listing.by_dataset.values() for one in own
     )

@@ -2,15 +2,14 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping
-from dataclasses import dataclass, replace
-from functools import cached_property
-from typing import Any, TypeVar
+from collections.abc import Iterator
+from dataclasses import replace
 
 from bot.cluster.conf.model import CorosyncConf
 from bot.cluster.ha.log import FenceLog, Recovery
 from bot.cluster.ha.status import Lrms
 from bot.cluster.measures import (
+    NO_MEASURES,
     DisabledJob,
     Fence,
     ForcedQuorum,
@@ -21,71 +20,40 @@ from bot.cluster.measures import (
     Origin,
     RecoveredGuest,
 )
-from bot.cluster.pve.members import Members
+from bot.cluster.operations._departures import Departures
+from bot.cluster.operations._observation import CLOCK_MARGIN_S, Baseline, Observation, WantedRead
+from bot.cluster.operations._observed_disks import is_erased, wanted_disk_reads, with_unrecorded_disks
 from bot.cluster.pve.node_metrics import NodeMetrics
 from bot.cluster.pve.replicas import ReplicaSnapshots
 from bot.cluster.pve.replication import Replication, ReplicationStates
 from bot.cluster.pve.usage import ClusterUsage
 from bot.cluster.quorum.forced import configured_votes
-from bot.cluster.quorum.quorumtool import Quorum, QuorumView
+from bot.cluster.quorum.quorumtool import QuorumView
 from bot.cluster.quorum.views import ClusterViews
-from bot.core.action import NOT_QUERIED, Fact, PerNode
 from bot.core.bmc import BmcState
 from bot.core.names import NodeName, truncate
 from bot.core.units import SECOND_US
 
-_T = TypeVar("_T")
-_CLOCK_MARGIN_S = 60
 _SHUTDOWN_S = 3600  # a node may go on responding for this long after it was told to power off
 _RECENT_EVENT_S = 86_400
 _MAX_MESSAGES = 3
 
 
-@dataclass(frozen=True)
-class Observation:
-    """The reads of one command or poll, by the type of their fact."""
-
-    reads: Mapping[type, PerNode[Any]]
-    at_us: int
-
-    def read(self, fact: type[_T]) -> PerNode[_T]:
-        return self.reads.get(fact, NOT_QUERIED)
-
-    @cached_property
-    def views(self) -> ClusterViews:
-        return ClusterViews(self.read(Quorum), self.read(Members), self.read(CorosyncConf), self.read(BmcState))
-
-    @cached_property
-    def readers(self) -> list[NodeName]:
-        """The cluster's nodes whose /etc/pve responds, those with quorum first."""
-        lists = self.read(Members).by_node
-        nodes = [node for node in self.views.ids if node in lists and lists[node].cluster]
-        return sorted(nodes, key=lambda node: not lists[node].quorate)
-
-    def is_quorate(self, node: NodeName) -> bool:
-        view = self.views.by_node.get(node)
-        return view is not None and view.quorate and self.read(Members).by_node[node].quorate
-
-    def in_sync_with(self, reader: NodeName) -> set[int]:
-        """Return the IDs of the nodes that share a writable /etc/pve with the reader, and its own."""
-        if not self.is_quorate(reader):
-            return {self.views.ids[reader]}
-        entries = self.read(Members).by_node[reader].nodes.values()
-        return {entry.id for entry in entries if entry.online} & self.views.by_node[reader].member_ids
-
-    def status_times(self, reader: NodeName) -> dict[NodeName, int]:
-        """Return when the reader's /etc/pve last received a write of each node.
-
-        Every LRM writes its status every few seconds while it has quorum, also if HA is unused (pve-ha-manager
-        5.2.0, LRM.pm). That shows a rejoin which the bot did not see.
-        """
-        statuses = self.read(Lrms).by_node.get(reader, Lrms()).by_node
-        return {node: statuses[node].at_s for node in self.views.ids if node in statuses}
+def find_missing_reads(measures: OpenMeasures, baseline: Baseline, seen: Observation) -> list[WantedRead]:
+    """Return the further reads that could open, complete or end an entry. A healthy cluster needs none."""
+    wanted = _reads_for_entries(measures, seen) if measures != NO_MEASURES else []
+    if departures := Departures.find(measures, baseline, seen):
+        wanted.extend(departures.wanted_reads())
+    wanted.extend(wanted_disk_reads(measures, baseline, seen))
+    missing = []
+    for fact, node in dict.fromkeys(wanted):
+        if node not in seen.read(fact).by_node and node not in seen.read(fact).errors:
+            missing.append((fact, node))
+    return missing
 
 
-def find_missing_reads(measures: OpenMeasures, seen: Observation) -> list[tuple[type[Fact], NodeName]]:
-    """Return the further reads that could end or complete an entry. There are none for a cluster without any."""
-    wanted: list[tuple[type[Fact], NodeName]] = []
+def _reads_for_entries(measures: OpenMeasures, seen: Observation) -> list[WantedRead]:
+    wanted: list[WantedRead] = []
     one_per_partition = {frozenset(seen.in_sync_with(reader)): reader for reader in reversed(seen.readers)}
     for reader in one_per_partition.values():
         if measures.missed or measures.fences:
@@ -98,30 +66,54 @@ def find_missing_reads(measures: OpenMeasures, seen: Observation) -> list[tuple[
         wanted += [(ReplicationStates, reader) for reader in seen.readers]
     undated = {disk.home for disk in measures.newer_disks if disk.synced_s is None}
     wanted += [(ReplicaSnapshots, reader) for reader in seen.readers if reader in undated]
-    return [(fact, node) for fact, node in wanted if node not in {*seen.read(fact).by_node, *seen.read(fact).errors}]
+    return wanted
 
 
-def apply_observation(measures: OpenMeasures, seen: Observation) -> OpenMeasures:
+def apply_observation(measures: OpenMeasures, baseline: Baseline, seen: Observation) -> tuple[OpenMeasures, Baseline]:
     views = seen.views
     if views.file:
         earlier = measures.newer_disks
         measures = _with_ha_recoveries(measures, seen)
+        if departures := Departures.find(measures, baseline, seen):
+            measures, baseline = departures.apply()
         seen = _without_older_usage(seen, [disk for disk in measures.newer_disks if disk not in earlier])
         measures = _with_unseen_recoveries(measures, seen)
         missed = (_inform(change, seen) for change in measures.missed)
         measures = replace(measures, missed=tuple(filter(None, missed)))
         measures = _with_forced_quorums(measures, seen, views.file)
         measures = _with_reverted_recoveries(measures, seen)
+        measures, baseline = with_unrecorded_disks(measures, baseline, seen)
         disks = (_follow_disk(disk, measures, seen) for disk in measures.newer_disks)
+        measures = replace(measures, newer_disks=tuple(_with_period(disk, seen) for disk in disks if disk))
+        measures = _with_guarding_jobs(measures, seen)
+        guests = (_follow_guest(entry, measures, seen) for entry in measures.recovered)
         measures = replace(
-            measures,
-            newer_disks=tuple(_with_period(disk, seen) for disk in disks if disk),
-            recovered=tuple(entry for entry in measures.recovered if _is_still_away(entry, measures, seen)),
-            disabled_jobs=tuple(_follow_jobs(measures, seen)),
+            measures, recovered=tuple(filter(None, guests)), disabled_jobs=tuple(_follow_jobs(measures, seen))
         )
-    elif views.standalone and len(views.members.by_node) > 1 and not views.members.errors:  # the cluster was dissolved
+    elif _is_dissolved(views):
         measures = replace(measures, forced=(), missed=(), newer_disks=(), recovered=(), disabled_jobs=())
-    return _with_power_states(measures, seen)
+        baseline = Baseline()
+    return with_power_states(_follow_damage(measures, seen), seen), baseline
+
+
+def _is_dissolved(views: ClusterViews) -> bool:
+    return bool(views.standalone) and len(views.members.by_node) > 1 and not views.members.errors
+
+
+def _follow_damage(measures: OpenMeasures, seen: Observation) -> OpenMeasures:
+    """Once all nodes share /etc/pve, none is outdated, no quorum is forced, and ZFS shows the newer disks."""
+    damage = measures.damage
+    if damage is None:
+        return measures
+    views = seen.views
+    if views.file:
+        is_complete = any(seen.in_sync_with(reader).issuperset(views.ids.values()) for reader in seen.readers)
+    else:
+        is_complete = bool(views.standalone) and not views.members.errors
+    if not (damage.is_settled or is_complete):
+        return measures
+    is_recent = seen.at_us < damage.at_us + _RECENT_EVENT_S * SECOND_US
+    return measures.with_damage(replace(damage, is_settled=True) if is_recent else None)
 
 
 def _with_ha_recoveries(measures: OpenMeasures, seen: Observation) -> OpenMeasures:
@@ -177,9 +169,9 @@ def _with_unseen_recoveries(measures: OpenMeasures, seen: Observation) -> OpenMe
     logged = [recovery for log in seen.read(FenceLog).by_node.values() for recovery in log.recoveries]
     if not logged:
         return measures
-    metrics = _current_copy(NodeMetrics, measures, seen)  # `status` and the watch read all of this anyway
+    metrics = seen.current_copy(NodeMetrics, measures)  # `status` and the watch read all of this anyway
     usage = metrics.usage if metrics else None
-    config = _current_copy(Replication, measures, seen)
+    config = seen.current_copy(Replication, measures)
     if usage is None or config is None:
         return measures
     known = {disk.guest for disk in measures.newer_disks} | {entry.guest for entry in measures.recovered}
@@ -226,7 +218,7 @@ def _inform(change: MissedChange, seen: Observation) -> MissedChange | None:
     if change.clock_lead_s is None and any(times.values()):
         latest_s = max(max(by_node.values(), default=0) for by_node in times.values())
         change = replace(change, clock_lead_s=max(latest_s - seen.at_us // SECOND_US, 0))
-    after_s = change.origin.at_us // SECOND_US + (change.clock_lead_s or 0) + _CLOCK_MARGIN_S
+    after_s = change.origin.at_us // SECOND_US + (change.clock_lead_s or 0) + CLOCK_MARGIN_S
 
     informed = set(change.informed_ids)
     for reader in seen.readers:
@@ -282,7 +274,7 @@ def _has_left(forced: ForcedQuorum, node: NodeName, measures: OpenMeasures, seen
 
 def _with_reverted_recoveries(measures: OpenMeasures, seen: Observation) -> OpenMeasures:
     """Follow a guest that outdated nodes, quorate by themselves, have back on its old disks. The others are now newer."""
-    if not measures.newer_disks or any(_find_current_readers(measures, seen)):
+    if not measures.newer_disks or any(seen.current_readers(measures)):
         return measures
     for reader, usage in seen.read(ClusterUsage).by_node.items():
         if reader not in seen.readers or not seen.is_quorate(reader) or not seen.status_times(reader):
@@ -296,33 +288,20 @@ def _with_reverted_recoveries(measures: OpenMeasures, seen: Observation) -> Open
     return measures
 
 
-def _find_current_readers(measures: OpenMeasures, seen: Observation) -> Iterator[NodeName]:
-    """Yield the quorate nodes that have missed no recovery."""
-    recoveries = [change for change in measures.missed if change.source]
-    for reader in filter(seen.is_quorate, seen.readers):
-        if all(seen.views.ids[reader] in change.informed_ids for change in recoveries):
-            yield reader
-
-
-def _current_copy(fact: type[_T], measures: OpenMeasures, seen: Observation) -> _T | None:
-    copies = seen.read(fact).by_node
-    return next((copies[reader] for reader in _find_current_readers(measures, seen) if reader in copies), None)
-
-
 def _follow_disk(disk: NewerDisk, measures: OpenMeasures, seen: Observation) -> NewerDisk | None:
-    """Follow the guest and its jobs. Return None once the disk is overwritten, in use again or no job's target."""
+    """Follow the guest and its jobs. Return None once the disk is overwritten, erased, in use again or no job's target."""
     if disk.node not in seen.views.ids:
         return None
-    if usage := _current_copy(ClusterUsage, measures, seen):
+    if usage := seen.current_copy(ClusterUsage, measures):
         guest = usage.guests.get(disk.guest)
         if guest is None or guest.node == disk.node:
             return None
         disk = replace(disk, home=NodeName(guest.node), name=guest.name or disk.name)
 
-    if _has_synced(disk, seen):
+    if _has_synced(disk, seen) or is_erased(disk, seen):
         return None
 
-    config = _current_copy(Replication, measures, seen)
+    config = seen.current_copy(Replication, measures)
     disabled = set()
     if config is None and not disk.jobs:  # an older copy has the jobs too, but not what the bot has disabled since
         config = seen.read(Replication).any
@@ -345,7 +324,7 @@ def _with_period(disk: NewerDisk, seen: Observation) -> NewerDisk:
     listing = seen.read(ReplicaSnapshots).by_node.get(disk.home)
     if disk.synced_s is None and listing is not None:
         # Later snapshots are from the guest's new node.
-        failed_s = min(recovered_s, (disk.last_seen_s or recovered_s) + _CLOCK_MARGIN_S)
+        failed_s = min(recovered_s, (disk.last_seen_s or recovered_s) + CLOCK_MARGIN_S)
         times = []
         for snapshots in listing.by_dataset.values():
             own_times = (snapshot.at_s for snapshot in snapshots if snapshot.guest == disk.guest)
@@ -354,19 +333,36 @@ def _with_period(disk: NewerDisk, seen: Observation) -> NewerDisk:
     return disk
 
 
-def _is_still_away(entry: RecoveredGuest, measures: OpenMeasures, seen: Observation) -> bool:
-    """Return whether nobody has moved or deleted the guest, or removed its former node."""
+def _follow_guest(entry: RecoveredGuest, measures: OpenMeasures, seen: Observation) -> RecoveredGuest | None:
+    """Return None once somebody has moved or deleted the guest, or removed its former node."""
     if entry.source not in seen.views.ids:
-        return False
-    usage = _current_copy(ClusterUsage, measures, seen)
-    return usage is None or (entry.guest in usage.guests and usage.guests[entry.guest].node == entry.target)
+        return None
+    usage = seen.current_copy(ClusterUsage, measures)
+    if usage is None:
+        return entry
+    guest = usage.guests.get(entry.guest)
+    if guest is None or guest.node != entry.target:
+        return None
+    may_be_another_guest = entry.name and guest.name and guest.name != entry.name  # VMIDs are reused
+    return None if may_be_another_guest else replace(entry, name=guest.name or entry.name)
+
+
+def _with_guarding_jobs(measures: OpenMeasures, seen: Observation) -> OpenMeasures:
+    """Add each disabled job that keeps newer disks, whoever disabled it."""
+    disabled = {job.id: job for job in measures.disabled_jobs}
+    for disk in measures.newer_disks:
+        for job_id in disk.jobs:
+            job = disabled.get(job_id) or DisabledJob(Origin(seen.at_us), job_id)
+            if job_id not in disk.due_jobs and not job.protects:
+                disabled[job_id] = replace(job, protects=disk.node)
+    return replace(measures, disabled_jobs=tuple(disabled.values()))
 
 
 def _follow_jobs(measures: OpenMeasures, seen: Observation) -> Iterator[DisabledJob]:
     if not measures.disabled_jobs:
         return
-    usage = _current_copy(ClusterUsage, measures, seen)
-    config = _current_copy(Replication, measures, seen)
+    usage = seen.current_copy(ClusterUsage, measures)
+    config = seen.current_copy(Replication, measures)
     for disabled in measures.disabled_jobs:
         job = next((job for job in config.jobs if job.id == disabled.id), None) if config else None
         if config is not None and (job is None or job.is_enabled):
@@ -380,7 +376,7 @@ def _follow_jobs(measures: OpenMeasures, seen: Observation) -> Iterator[Disabled
             yield replace(disabled, has_guest=disabled.guest in usage.guests)
 
 
-def _with_power_states(measures: OpenMeasures, seen: Observation) -> OpenMeasures:
+def with_power_states(measures: OpenMeasures, seen: Observation) -> OpenMeasures:
     faults = [fault for fault in measures.faults if _is_still_down(fault, seen)]
     for node, state in seen.read(BmcState).by_node.items():
         messages = _fault_messages(state)
@@ -403,7 +399,7 @@ def _is_still_down(entry: Fence | HardwareFault, seen: Observation) -> bool:
 
 
 def _has_run(node: NodeName, since: Origin, seen: Observation) -> bool:
-    after_s = since.at_us // SECOND_US + _CLOCK_MARGIN_S
+    after_s = since.at_us // SECOND_US + CLOCK_MARGIN_S
     has_written = any(seen.status_times(reader).get(node, 0) > after_s for reader in seen.readers)
     return has_written or seen.views.verdict(node).has_output
 

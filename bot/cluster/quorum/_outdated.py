@@ -24,10 +24,14 @@ def check_current(views: ClusterViews) -> Iterator[Finding]:
     best = views.best
     if best is None or best.quorate:
         return
+    if change := views.measures.missed_by(best.member_ids):
+        yield refuse_outdated(views.names_of(best.member_ids), change, views)
+    yield from check_record_read(views)
+
+
+def check_record_read(views: ClusterViews) -> Iterator[Finding]:
     if views.measures.unread:
         yield blocker(_UNREAD.format(why=views.measures.unread), override=overrides.OUTDATED)
-    elif change := views.measures.missed_by(best.member_ids):
-        yield refuse_outdated(views.names_of(best.member_ids), change, views)
 
 
 def refuse_outdated(nodes: Collection[NodeName], change: MissedChange, views: ClusterViews) -> Finding:

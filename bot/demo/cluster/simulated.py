@@ -18,6 +18,7 @@ from bot.demo.cluster.changes import resolve_program
 from bot.demo.cluster.handlers import corosync_tools, guest_power, ha, packages, processes, qnetd, replication
 from bot.demo.cluster.handlers.reboot import DOWNTIME_S
 from bot.demo.cluster.host import HostContext
+from bot.demo.cluster.model._uptimes import note_arrivals
 from bot.demo.cluster.model.ca import CaRegistry
 from bot.demo.cluster.model.defects import DEMO, Defects
 from bot.demo.cluster.model.pmxcfs import note_last_writes
@@ -120,7 +121,7 @@ class SimulatedCluster:
         """Apply a state change made outside the bot."""
         with self._lock:
             state = processes.note_early_starts(self._now, converge(changed(self._now)))
-            self._now = note_last_writes(state, self._clock())
+            self._now = note_arrivals(note_last_writes(state, self._clock()), self._clock())
             self._save()
 
     def close(self) -> None:
@@ -164,7 +165,7 @@ class SimulatedCluster:
             return
         if self._now is not last_state:
             with self._lock:
-                self._now = note_last_writes(self._now, clock)
+                self._now = note_arrivals(note_last_writes(self._now, clock), clock)
         self._advance_watchdogs()
         self._advance_reboots(is_awaited=is_awaited)
         self._advance_fencing()

@@ -40,15 +40,26 @@ def find_claims(connection: Connection, cluster: str, after_seq: int, last_seq: 
     return pruned + sorted((event.seq, event.request_id, event.action) for event in events if event.seq <= last_seq)
 
 
-def store(engine: Engine, stored: StoredMeasures) -> bool:
+def find_clusters(connection: Connection) -> list[str]:
+    return list(connection.execute(select(table.c.cluster)).scalars())
+
+
+def store(engine: Engine, records: list[StoredMeasures]) -> bool:
+    with write_tx(engine) as connection, connection.begin_nested() as savepoint:
+        in_lock_order = sorted(records, key=lambda stored: stored.cluster)
+        if all(_store_if_unchanged(connection, stored) for stored in in_lock_order):
+            return True
+        savepoint.rollback()
+        return False
+
+
+def _store_if_unchanged(connection: Connection, stored: StoredMeasures) -> bool:
     values = {"version": stored.version + 1, "seq": stored.seq, "record": stored.text}
-    with write_tx(engine) as connection:
-        if stored.version:
-            is_unchanged = (table.c.cluster == stored.cluster) & (table.c.version == stored.version)
-            return connection.execute(update(table).where(is_unchanged).values(values)).rowcount == 1
-        try:
-            with connection.begin_nested():
-                connection.execute(insert(table).values(cluster=stored.cluster, **values))
-        except IntegrityError:
-            return False
-        return True
+    if stored.version:
+        is_unchanged = (table.c.cluster == stored.cluster) & (table.c.version == stored.version)
+        return connection.execute(update(table).where(is_unchanged).values(values)).rowcount == 1
+    try:
+        connection.execute(insert(table).values(cluster=stored.cluster, **values))
+    except IntegrityError:
+        return False
+    return True

@@ -70,7 +70,6 @@ from bot.store.repositories import _measures
 from bot.store.repositories.cards import add_missing_cards, card_destinations, insert_cards, mark_cards_stale
 
 log = structlog.get_logger()
-_SEARCHED_AGAIN = 200  # the newest requests, since one may be committed after others that were created later
 MAX_REASON_LENGTH = 200
 _FIELDS_WITHOUT_COLUMN = frozenset({"votes", "steps", "parent"})
 # Building these frequent statements takes longer than running them.
@@ -116,9 +115,6 @@ class SqlRequestRepository:
     _clock: DatabaseClock = field(init=False, repr=False, compare=False)
     _logged_ids: set[str] = field(default_factory=set, init=False, repr=False, compare=False)  # of corrupt requests
     # By cluster and key: the creation time before which all plans were searched, and the IDs that were found.
-    _searched: dict[tuple[str, str], tuple[int, frozenset[str]]] = field(
-        default_factory=dict, init=False, repr=False, compare=False
-    )
 
     def __post_init__(self) -> None:
         object.__setattr__(self, "_clock", DatabaseClock(self.now_us))
@@ -171,28 +167,24 @@ class SqlRequestRepository:
             return self._load_readable(connection, lambda _most: query.order_by(table.c.created_us.desc()), among)
 
     def find_by_precondition(self, states: Collection[State], cluster: str, key: str) -> list[Request]:
-        """Return the cluster's requests of any age whose plan has an object under this precondition, newest first.
-
-        The health watch asks on every pass. Plans never change, so only the first call searches the old ones.
-        """
-        since_us, ids = self._searched.get((cluster, key), (0, frozenset()))
-        is_new = table.c.state.in_(sorted(State)) & (table.c.created_us >= since_us) & (table.c.cluster == cluster)
+        """Return the cluster's requests of any age whose plan has an object under this precondition, newest first."""
         has_key = table.c.plan_text.contains(f'"{key}":{{', autoescape=True)  # canonical JSON
-        newest_first = select(table.c.created_us).where(is_new).order_by(table.c.created_us.desc())
+        query = select(table.c.id).where(table.c.state.in_(sorted(states)), table.c.cluster == cluster, has_key)
         with read_tx(self.engine) as connection:
-            since_us = connection.execute(newest_first.offset(_SEARCHED_AGAIN).limit(1)).scalar() or since_us
-            ids = ids.union(connection.execute(select(table.c.id).where(is_new & has_key)).scalars())
-            self._searched[cluster, key] = since_us, ids
-            found = [*filter(None, (self._load_or_skip(connection, id_) for id_ in ids))]
-        wanted = (request for request in found if request.state in states and key in request.plan.preconditions)
+            requests = [self._load_or_skip(connection, id_) for id_ in connection.execute(query).scalars().all()]
+        wanted = (request for request in requests if request and key in request.plan.preconditions)
         return sorted(wanted, key=lambda request: request.created_us, reverse=True)
 
     def load_measures(self, cluster: str) -> StoredMeasures:
         with read_tx(self.engine) as connection:
             return _measures.load(connection, cluster, self._clock.read(connection))
 
-    def store_measures(self, stored: StoredMeasures) -> bool:
-        return _measures.store(self.engine, stored)
+    def store_measures(self, stored: StoredMeasures, *others: StoredMeasures) -> bool:
+        return _measures.store(self.engine, [stored, *others])
+
+    def find_measure_clusters(self) -> list[str]:
+        with read_tx(self.engine) as connection:
+            return _measures.find_clusters(connection)
 
     def find_claims(self, cluster: str, after_seq: int, last_seq: int) -> list[tuple[int, str, str]]:
         with read_tx(self.engine) as connection:

@@ -72,7 +72,7 @@ def _refuse_without_quorum(comparison: Comparison) -> Finding:
     files = comparison.files
     peers = [peer for peer in facts.ids if peer != node]
     reference = facts.files.by_node.get(peers[0]) if len(peers) == 1 and facts.runs(peers[0]) else None
-    if reference is None or facts.views.measures.missed:
+    if reference is None or facts.views.measures.missed or facts.views.measures.unread:
         return blocker(_NO_QUORUM, _DIAGNOSE, "diagnose")
     is_same_cluster = bool(files.shared) and files.ca == reference.ca
     is_behind = files.version < reference.version or files.shared == reference.shared

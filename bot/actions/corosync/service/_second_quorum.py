@@ -42,7 +42,7 @@ def check(args: Args, facts: Facts) -> Iterator[Finding]:
     yield from check_early_start(args.node, views)
     is_ring_current = views.best is not None and not views.measures.missed_by(views.best.member_ids)
     is_split = _probe_failed(args, facts) or views.by_node.keys() != views.ring.keys()
-    if is_split or not is_ring_current:
+    if is_split or not is_ring_current or views.measures.unread:
         member_ids = {id_ for view in views.by_node.values() for id_ in view.member_ids}
         yield from check_outdated_quorum(args.node, views, views.names_of(member_ids))
 

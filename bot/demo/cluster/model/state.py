@@ -117,6 +117,7 @@ class ClusterState:
         starved_watchdogs: Unix time in seconds since which each armed node has lacked quorum.
         disks: The copies of local disks. Without any, every replica is simply up to date.
         last_writes: For two nodes that share no quorum, when the first one's /etc/pve last had a write of the second.
+        arrivals: The VMID, node and start time of each guest that has changed nodes.
         qnetd_clients: Each connected node, its partition and whether it got the vote, when qnetd last decided.
         early_starts: The VMID and node of each start from an outdated /etc/pve, just before pmxcfs synchronized it.
         hung_pmxcfs: A fault: nodes where every access to /etc/pve blocks.
@@ -162,6 +163,7 @@ class ClusterState:
     starved_watchdogs: tuple[tuple[str, float], ...] = ()
     disks: Disks = field(default_factory=Disks)
     last_writes: tuple[tuple[str, str, float], ...] = field(default=(), compare=False)
+    arrivals: tuple[tuple[int, str, float], ...] = field(default=(), compare=False, kw_only=True)
     qnetd_clients: tuple[tuple[str, tuple[str, ...], bool], ...] = field(default=(), compare=False)
     early_starts: tuple[tuple[int, str], ...] = ()
     hung_pmxcfs: frozenset[str] = frozenset()

@@ -7,6 +7,7 @@ import re
 from collections.abc import Iterator, Mapping, Sequence
 
 from bot.cluster.links.failover_test import MARKER
+from bot.demo.cluster.model._uptimes import uptime_s
 from bot.demo.cluster.model.conf import SimulatedConf
 from bot.demo.cluster.model.guests import MEMORY
 from bot.demo.cluster.model.state import DOWN_MS, ClusterState, Service
@@ -95,7 +96,8 @@ def rrd(now: ClusterState, node: str, clock: float, offsets_s: Mapping[str, floa
                 if runs
                 else f"U:{MEMORY[kind]}{':U' * 14}"
             )
-            lines.append(f"pve-vm-9.0/{id_}:{8640 * runs}:{now.layout.guest(id_).name}:{status}:0:{at_s}:2:{usage}\n")
+            uptime = uptime_s(now, id_, clock) if runs else 0
+            lines.append(f"pve-vm-9.0/{id_}:{uptime}:{now.layout.guest(id_).name}:{status}:0:{at_s}:2:{usage}\n")
     return "".join(lines)
 
 

@@ -1,0 +1,77 @@
+"""The one place that gives commands and the health watch what their safety rests on.
+
+The released constructors treat these inputs as optional. Here none has a default, so none can be forgotten.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Mapping
+from dataclasses import dataclass, replace
+from functools import partial
+from typing import TYPE_CHECKING
+
+from bot import store
+from bot.approvals.repository import RequestRepository
+from bot.commands.parser import Command
+from bot.commands.processor import CommandProcessor
+from bot.core.action import Report
+from bot.core.names import ClusterName, NodeName
+from bot.services import recovery_note, rollout_note
+from bot.services._cluster_records import ClusterRecords
+from bot.services.monitoring.open_runs import mark_open_runs
+from bot.services.outages import find_outage, find_power_offs
+
+if TYPE_CHECKING:
+    from bot.services.monitoring.health_monitor import HealthMonitor, IncidentNotifier, WatchSettings
+
+
+@dataclass(frozen=True)
+class SafetyFactory:
+    """Builds the commands and the watch of `serve`, the shell and the drills.
+
+    Attributes:
+        bare: The configured clusters, actions and rules, without a database.
+    """
+
+    bare: CommandProcessor
+    requests: RequestRepository
+
+    def build_processor(self) -> CommandProcessor:
+        records = ClusterRecords(self.requests, self.bare.clusters)
+        clusters = {}
+        for name, cluster in self.bare.clusters.items():
+            clusters[name] = replace(cluster, load_measures=partial(records.load, name))
+        return replace(
+            self.bare,
+            clusters=clusters,
+            mark=self._mark,
+            outage_of=partial(find_outage, self.requests),
+            power_offs_of=partial(find_power_offs, self.requests),
+        )
+
+    def build_monitor(
+        self,
+        watched: Mapping[ClusterName, WatchSettings],
+        snapshots: store.SqlSnapshotRepository,
+        notify: IncidentNotifier,
+        *,
+        heartbeats: Mapping[ClusterName, Callable[[], Mapping[NodeName, int]]],
+    ) -> HealthMonitor:
+        from bot.services.monitoring.health_monitor import HealthMonitor  # deferred for faster startup
+
+        return HealthMonitor(
+            self.build_processor().clusters,
+            watched,
+            snapshots,
+            self.requests,
+            notify,
+            snapshots.now_us,
+            rules=self.bare.rules,
+            snoozes=store.SqlSnoozeRepository(snapshots.engine, snapshots.now_us).active,
+            heartbeats=heartbeats,
+        )
+
+    def _mark(self, command: Command, cluster: ClusterName, report: Report) -> Report:
+        report = rollout_note.with_rollout(self.requests, command, cluster, report)
+        report = recovery_note.with_recoveries(self.requests, command, cluster, report)
+        return mark_open_runs(self.requests, command, cluster, report)

@@ -1,0 +1,146 @@
+"""Notice the guests that leave an absent node, whoever moves them. A migration needs both nodes, so this is a recovery."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from dataclasses import dataclass, replace
+from functools import cached_property
+
+from bot.cluster.ha.status import Lrms
+from bot.cluster.measures import NewerDisk, OpenMeasures, Origin
+from bot.cluster.operations._observation import CLOCK_MARGIN_S, Baseline, Observation, WantedRead
+from bot.cluster.pve.replication import Replication, ReplicationStates
+from bot.cluster.pve.usage import ClusterUsage
+from bot.core.names import NodeName
+from bot.core.units import SECOND_US
+
+_LAST_WRITE_MARGIN_S = 20  # a node's last migration can end after its last status, which it writes every 5 to 10 s
+
+
+@dataclass(frozen=True)
+class Departures:
+    """A comparison of the baseline with the list of guests on `reader`."""
+
+    measures: OpenMeasures
+    baseline: Baseline
+    seen: Observation
+    reader: NodeName
+
+    @classmethod
+    def find(cls, measures: OpenMeasures, baseline: Baseline, seen: Observation) -> Departures | None:
+        """Return None unless a node responds whose /etc/pve is at least as new as the baseline."""
+        readers = list(seen.current_readers(measures))
+        if not readers:
+            readers = [reader for reader in seen.informed_readers(measures) if reader not in baseline.absent_since_s]
+        if not readers:
+            return None
+        reader = next((reader for reader in readers if seen.guest_nodes(reader) is not None), readers[0])
+        return cls(measures, baseline, seen, reader)
+
+    @cached_property
+    def _member_ids(self) -> set[int]:
+        view = self.seen.views.by_node.get(self.reader)
+        return set(view.member_ids) if view and not view.quorate else self.seen.in_sync_with(self.reader)
+
+    @cached_property
+    def _absent(self) -> list[NodeName]:
+        return [node for node, id_ in self.seen.views.ids.items() if id_ not in self._member_ids]
+
+    @cached_property
+    def _guest_nodes(self) -> dict[int, str] | None:
+        return self.seen.guest_nodes(self.reader)
+
+    @cached_property
+    def _last_writes_s(self) -> dict[NodeName, int]:
+        members = (node for node in self.seen.readers if node not in self._absent)
+        return next(filter(None, map(self.seen.status_times, members)), {})
+
+    @cached_property
+    def _sources(self) -> dict[int, NodeName]:
+        """The former node of each guest that has left an absent one, unless the record explains that."""
+        if self._guest_nodes is None:
+            return {}
+        sources = {}
+        for node in self._absent:
+            for vmid in self.baseline.guests.get(node, ()):
+                if self._guest_nodes.get(vmid) != node and not self._is_recorded(vmid, node):
+                    sources[vmid] = node
+        return sources
+
+    def _is_recorded(self, vmid: int, source: NodeName) -> bool:
+        source_id = self.seen.views.ids[source]
+        changes = (change for change in self.measures.missed if source_id not in change.informed_ids)
+        return any(change.source == source and vmid in change.guests for change in changes)
+
+    def wanted_reads(self) -> Iterator[WantedRead]:
+        """Ask for nothing while all nodes are present, or those that are absent have no guests."""
+        if self._guest_nodes is None:
+            if any(node in self.baseline.guests or node not in self.baseline.absent_since_s for node in self._absent):
+                yield ClusterUsage, self.reader
+        elif self._sources:
+            yield from ((fact, self.reader) for fact in (Lrms, Replication))
+            if self.seen.usage(self.reader) is None:
+                yield ClusterUsage, self.reader
+            homes = {self._guest_nodes.get(vmid) for vmid in self._sources}
+            yield from ((ReplicationStates, node) for node in self.seen.readers if node in homes)
+
+    def apply(self) -> tuple[OpenMeasures, Baseline]:
+        """Return the record with the new recoveries, and the next baseline."""
+        if self._guest_nodes is None:
+            still_absent = {node: at_s for node, at_s in self.baseline.absent_since_s.items() if node in self._absent}
+            return self.measures, replace(self.baseline, absent_since_s=still_absent)
+        measures = self.measures
+        undecided: dict[int, str] = {}
+        for vmid, source in self._sources.items():
+            home = self._guest_nodes.get(vmid)
+            was_taken = self._was_taken(vmid, source, home)
+            if was_taken is None:
+                undecided[vmid] = source
+            elif was_taken:
+                disk = NewerDisk(Origin(self.seen.at_us), vmid, source, NodeName(home or source))
+                recovered = measures.with_recovery(disk, tuple(sorted(self._member_ids)))
+                # The absent node would also start a guest whose config was deleted.
+                measures = recovered if home else replace(measures, missed=recovered.missed)
+        return measures, self._next_baseline(self._guest_nodes | undecided, tuple(undecided))
+
+    def _was_taken(self, vmid: int, source: NodeName, home: str | None) -> bool | None:
+        """Tell a recovery from a migration that preceded the node's absence. Return None if nothing shows that yet."""
+        if vmid not in self.baseline.undecided and self._has_stayed_absent(source):
+            return True
+        was_drained = any(power_off.node == source for power_off in self.measures.power_offs)
+        if home is None or was_drained:
+            return False
+        config = self.seen.read(Replication).by_node.get(self.reader)
+        states = self.seen.read(ReplicationStates).by_node.get(NodeName(home))
+        if config is None or states is None:
+            return None
+        if job := config.find(vmid, source, home=home):
+            return not job.has_synced_from(home, states)
+        return self._has_started_since_failure(vmid, source)
+
+    def _has_stayed_absent(self, node: NodeName) -> bool:
+        since_s = self.baseline.absent_since_s.get(node)
+        return since_s is not None and self._last_writes_s.get(node, 0) <= since_s + CLOCK_MARGIN_S
+
+    def _has_started_since_failure(self, vmid: int, source: NodeName) -> bool | None:
+        usage = self.seen.usage(self.reader)
+        guest = usage.guests.get(vmid) if usage else None
+        if guest is None or not guest.uptime_s or source not in self._last_writes_s:
+            return None
+        failed_s = self._last_writes_s[source] + _LAST_WRITE_MARGIN_S
+        if guest.at_s <= failed_s:  # the absent node may have published this status
+            return None
+        return guest.at_s - guest.uptime_s > failed_s
+
+    def _next_baseline(self, guest_nodes: dict[int, str], undecided: tuple[int, ...]) -> Baseline:
+        by_node: dict[str, list[int]] = {}
+        for vmid, home in sorted(guest_nodes.items()):
+            by_node.setdefault(home, []).append(vmid)
+        absent_since_s: dict[str, int] = {}
+        for node in self._absent:
+            if self._has_stayed_absent(node):
+                absent_since_s[node] = self.baseline.absent_since_s[node]
+            else:
+                absent_since_s[node] = max(self.seen.at_us // SECOND_US, self._last_writes_s.get(node, 0))
+        guests = {node: tuple(vmids) for node, vmids in by_node.items()}
+        return replace(self.baseline, guests=guests, absent_since_s=absent_since_s, undecided=undecided)

@@ -1,0 +1,130 @@
+"""Compare the record's newer disks with ZFS: find those of a recovery that it lacks, and those that are gone."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterator
+from dataclasses import dataclass, replace
+
+from bot.cluster.measures import NewerDisk, OpenMeasures, Origin, RecoveredGuest
+from bot.cluster.operations._observation import Baseline, Observation, WantedRead
+from bot.cluster.placement._newer_disks import DiskEvidence
+from bot.cluster.pve.datasets import ZfsDatasets
+from bot.cluster.pve.pools import ZfsPools
+from bot.cluster.pve.replicas import ReplicaSnapshots
+from bot.cluster.pve.replication import Replication, ReplicationJob, ReplicationStates
+from bot.core.names import NodeName
+
+
+@dataclass(frozen=True)
+class _Suspect:
+    """A job that has not synced from `home`, its guest's node, and cannot: it is disabled, or its target is absent."""
+
+    job: ReplicationJob
+    home: NodeName
+    target: NodeName
+    is_target_readable: bool
+
+    @property
+    def ends(self) -> tuple[NodeName, ...]:
+        return (self.home, self.target) if self.is_target_readable else (self.home,)
+
+    @property
+    def key(self) -> str:
+        return " ".join((self.job.id, *self.ends))
+
+
+def _find_suspects(measures: OpenMeasures, seen: Observation) -> list[_Suspect] | None:
+    """Return None if the jobs, their state or the guests were not read."""
+    config = seen.current_copy(Replication, measures)
+    states = seen.read(ReplicationStates).by_node
+    if config is None or not states:
+        return None
+    idle_jobs = [job for job in config.jobs if not job.will_run or {job.target, job.source} - {"", *seen.readers}]
+    if not idle_jobs:
+        return []
+    guest_nodes = next(filter(None, map(seen.guest_nodes, seen.current_readers(measures))), None)
+    if guest_nodes is None:
+        return None
+    recorded = {(disk.guest, disk.node) for disk in measures.newer_disks}
+    recovered = {vmid for vmid, _ in recorded} | {entry.guest for entry in measures.recovered}
+    suspects = []
+    for job in idle_jobs:
+        if guest_nodes.get(job.guest) not in states:
+            continue
+        home = NodeName(guest_nodes[job.guest])
+        target = NodeName(job.target_from(home) or home)
+        is_known = (job.guest, target) in recorded or job.has_synced_from(home, states[home])
+        if is_known or target == home or target not in seen.views.ids:
+            continue
+        is_readable = target in seen.readers
+        # A recovery leaves all of a guest's jobs without a state, not only the one to its former node.
+        if (not job.will_run) if is_readable else (job.guest not in recovered):
+            suspects.append(_Suspect(job, home, target, is_readable))
+    return suspects
+
+
+def wanted_disk_reads(measures: OpenMeasures, baseline: Baseline, seen: Observation) -> Iterator[WantedRead]:
+    for suspect in _find_suspects(measures, seen) or ():
+        if suspect.key not in baseline.cleared_jobs:
+            for node in suspect.ends:
+                yield from ((fact, node) for fact in (ReplicaSnapshots, ZfsDatasets, ZfsPools))
+    for disk in measures.newer_disks:
+        if disk.node in seen.readers and disk.home in seen.readers:
+            yield from ((ZfsDatasets, disk.node), (ZfsDatasets, disk.home), (ZfsPools, disk.node))
+
+
+def with_unrecorded_disks(
+    measures: OpenMeasures, baseline: Baseline, seen: Observation
+) -> tuple[OpenMeasures, Baseline]:
+    """Add the newer disks of a recovery that the bot did not see, or that a restored database has forgotten."""
+    suspects = _find_suspects(measures, seen)
+    if suspects is None:
+        return measures, baseline
+    evidence = DiskEvidence(
+        seen.read(Replication), seen.read(ReplicationStates), seen.read(ReplicaSnapshots), seen.read(ZfsDatasets)
+    )
+    cleared = []
+    for suspect in suspects:
+        if suspect.key in baseline.cleared_jobs:
+            cleared.append(suspect.key)
+        elif suspect.home not in evidence.snapshots.by_node:
+            continue
+        elif evidence.shows_newer_disks(suspect.job, suspect.home, suspect.target):
+            measures = _with_disk(measures, suspect, seen)
+        elif all(_lists_pools(node, suspect.job.guest, suspect.home, seen) for node in suspect.ends):
+            cleared.append(suspect.key)
+    return measures, replace(baseline, cleared_jobs=tuple(cleared))
+
+
+def _with_disk(measures: OpenMeasures, suspect: _Suspect, seen: Observation) -> OpenMeasures:
+    disk = NewerDisk(Origin(seen.at_us), suspect.job.guest, suspect.target, suspect.home)
+    recovered = measures.recovered
+    if all(entry.guest != disk.guest for entry in recovered):
+        recovered += (RecoveredGuest(disk.origin, disk.guest, disk.node, disk.home),)
+    missed = measures.missed
+    member_ids = seen.in_sync_with(next(seen.current_readers(measures)))
+    if seen.views.ids[disk.node] not in member_ids:
+        missed = measures.with_recovery(disk, tuple(sorted(member_ids))).missed
+    return replace(measures, missed=missed, newer_disks=(*measures.newer_disks, disk), recovered=recovered)
+
+
+def is_erased(disk: NewerDisk, seen: Observation) -> bool:
+    """Return whether the node has the guest's pools but none of its disks, as after a reinstallation."""
+    if not _pools_of(disk.guest, disk.home, seen) or _pools_of(disk.guest, disk.node, seen):
+        return False
+    return _lists_pools(disk.node, disk.guest, disk.home, seen)
+
+
+def _lists_pools(node: NodeName, vmid: int, home: NodeName, seen: Observation) -> bool:
+    """`zfs list` omits a pool that is suspended or not imported, and still exits with 0."""
+    pools = seen.read(ZfsPools).by_node.get(node)
+    if pools is None or node not in seen.read(ZfsDatasets).by_node or node in seen.read(ReplicaSnapshots).errors:
+        return False
+    return all(pools.states.get(pool) in {"ONLINE", "DEGRADED"} for pool in _pools_of(vmid, home, seen))
+
+
+def _pools_of(vmid: int, node: NodeName, seen: Observation) -> set[str]:
+    volume = re.compile(rf"/(vm|base|subvol|basevol)-{vmid}-")  # pve-storage 9.1.7, ZFSPoolPlugin.pm: parse_volname
+    datasets = seen.read(ZfsDatasets).by_node.get(node, ZfsDatasets()).written
+    return {dataset.partition("/")[0] for dataset in datasets if volume.search(dataset)}

@@ -1,0 +1,149 @@
+"""What people do without the bot counts: recoveries, disabled jobs, a rename and a restored database."""
+
+from dataclasses import replace
+
+import pytest
+
+from bot.cluster.measures import NO_MEASURES
+from bot.cluster.pve.pools import ZfsPools
+from bot.cluster.pve.replicas import ReplicaSnapshots
+from bot.core.action import Severity
+from bot.demo.cluster.model import pmxcfs
+from bot.demo.cluster.program import ProcessOutput
+from bot.services.outages import find_outage
+from tests.drills.drill import play
+from tests.drills.normal_state import find_leftovers
+from tests.drills.test_doubt import BACK, DISABLED, edit_record, status
+from tests.drills.test_open_measures import OUTDATED, OVERWRITES, RECOVERED, RUN, blockers, go_on, record
+
+DISABLE = "console pve01 pvesr disable 200-0"
+MIGRATE = "console pve02 qm migrate 200 pve01 --online"
+RECOVER = f"type recover pve02 --disable-replication; {RUN}"
+
+
+@pytest.mark.parametrize(
+    "events",
+    [
+        "watch; unplug pve02; watch; move 200 pve01; watch",
+        "watch; unplug pve02; move 200 pve01; watch",
+        "unplug pve02; type expected; move 200 pve01",
+        "type status; unplug pve02; move 200 pve01; wait 900; crash",
+        f"watch; backup; unplug pve02; type recover pve02; {RUN}; wait 60; restore",
+        f"unplug pve02; type recover pve02; {RUN}; rename",
+        "unplug pve02; watch; rename; move 200 pve01; watch; rename",
+    ],
+)
+def test_node_does_not_boot_into_its_own_quorum_after_a_guest_has_left_it(events):
+    drill = play(f"2 qdevice bmcs; {events}; split pve02 qnetd; type power on pve02")
+    assert OUTDATED in blockers(drill)
+    assert "power on pve02" not in go_on(drill, "watch").fresh
+
+
+def test_config_that_is_deleted_from_an_absent_node_makes_it_outdated():
+    drill = play("2 qdevice bmcs; unplug pve02; watch")
+    drill.site.cluster.change(lambda state: pmxcfs.write(state, "pve01", homes=((200, ""),)))
+    measures = record(go_on(drill, "watch")).measures
+    assert (measures.missed_by([2]).guests, measures.recovered) == ((200,), ())
+
+
+@pytest.mark.parametrize("cluster", ["3 bmcs", "3 replication bmcs"])
+@pytest.mark.parametrize(
+    "events",
+    [
+        f"watch; {MIGRATE}; unplug pve02",
+        f"watch; {MIGRATE}; unplug pve02; wait 10000",
+        f"unplug pve02; watch; boot pve02; wait 120; {MIGRATE}; unplug pve02",
+        f"watch; type evacuate pve02; {RUN}; unplug pve02",
+    ],
+)
+def test_migration_before_a_failure_is_no_recovery(cluster, events):
+    drill = play(f"{cluster}; {events}; watch")
+    assert drill.site.is_serving(200)
+    assert record(drill).measures == NO_MEASURES
+
+
+@pytest.mark.parametrize(
+    "events",
+    [
+        f"unplug pve02; type recover pve02; {RUN}; {DISABLE}; boot pve02",
+        f"unplug pve02; watch; move 200 pve01; type power on pve02; press replication disable 200-0; {RUN}; boot pve02",
+        f"unplug pve02; type replication disable 200-0; {RUN}; move 200 pve01; watch; boot pve02",
+        f"wait 900; unplug pve02; move 200 pve01; {DISABLE}; boot pve02",
+        f"backup; unplug pve02; {RECOVER}; boot pve02; restore",
+        f"backup; unplug pve02; {RECOVER}; restore",
+        f"unplug pve02; {RECOVER}; boot pve02; rename",
+    ],
+)
+@pytest.mark.parametrize("looks_first", [True, False])
+def test_disabled_job_that_keeps_newer_disks_is_a_warning_which_return_ends(events, looks_first):
+    drill = play(f"3 replication bmcs; {events}; wait 900")
+    if looks_first:
+        assert status(drill)[DISABLED] is Severity.WARNING
+    assert not blockers(go_on(drill, "type return pve02"))
+    assert drill.request.plan.statement
+    assert find_leftovers(go_on(drill, f"{RUN}; watch; watch")) == []
+
+
+@pytest.mark.parametrize("events", [DISABLE, f"{MIGRATE}; {DISABLE}", f"{DISABLE}; unplug pve01; watch; boot pve01"])
+def test_other_disabled_job_is_no_warning(events):
+    drill = play(f"3 replication; wait 900; {events}; wait 900; type status")
+    assert drill.answer.report.level is Severity.GOOD
+    assert record(drill).measures == NO_MEASURES
+
+
+def test_zfs_is_asked_only_once_about_a_disabled_job_that_never_ran(monkeypatch):
+    drill = play(f"3 replication; {DISABLE}")
+    erase_disks(drill, "pve01")
+    run = drill.site.cluster.run
+    reads = []
+    monkeypatch.setattr(drill.site.cluster, "run", lambda *call: reads.append(call[:2]) or run(*call))
+    assert record(go_on(drill, "watch; watch")).measures == NO_MEASURES
+    assert reads.count(("pve01", ReplicaSnapshots.ARGV)) == 1
+
+
+def erase_disks(drill, node):
+    disks = replace(drill.site.state.disks.without_copy(200, node), syncs=())
+    drill.site.cluster.change(lambda state: replace(state, disks=disks))
+
+
+@pytest.mark.parametrize("is_pool_imported", [True, False])
+def test_newer_disks_end_only_if_their_pool_shows_that_they_are_gone(is_pool_imported, monkeypatch):
+    drill = play(BACK)
+    erase_disks(drill, "pve02")
+    run = drill.site.cluster.run
+    if not is_pool_imported:
+        pools = ("pve02", ZfsPools.ARGV)
+        monkeypatch.setattr(
+            drill.site.cluster, "run", lambda *call: ProcessOutput() if call[:2] == pools else run(*call)
+        )
+    assert DISABLED in status(drill)
+    assert bool(record(drill).measures.newer_disks) != is_pool_imported
+
+
+def test_new_guest_with_a_recovered_guests_id_is_not_migrated_back():
+    drill = play(f"{RECOVERED}; boot pve02; watch")
+    layout = drill.site.state.layout
+    guests = tuple(replace(guest, name="new") if guest.id == 200 else guest for guest in layout.guests)
+    drill.site.cluster.change(lambda state: replace(state, layout=replace(layout, guests=guests)))
+    assert blockers(go_on(drill, "type return pve02"))
+    assert record(drill).measures == NO_MEASURES
+
+
+def test_recovery_that_moved_nothing_does_not_advise_disabling_a_job():
+    drill = play("3 qdevice replication; unplug pve01 pve02; type recover pve01; approve; run 0 boot pve01 pve02")
+    assert list(drill.fresh) == ["nodes"]
+
+
+def test_first_command_after_a_recovery_by_hand_protects_the_newer_disks():
+    drill = play("3 replication bmcs; unplug pve02; watch; move 200 pve01; type expected; unplug pve01")
+    assert OVERWRITES in blockers(go_on(drill, "type power on pve02"))
+
+
+def test_planned_outage_follows_a_rename():
+    drill = play(f"3; type poweroff --all; {RUN}; rename; type status")
+    assert find_outage(drill.deployment.bot.requests, "renamed").id == drill.request_id
+
+
+def test_record_of_0_7_0_follows_a_rename():
+    drill = edit_record(play(f"{RECOVERED}; watch"), lambda document: document.pop("hosts"))
+    assert OUTDATED in blockers(go_on(drill, "rename; split pve02 qnetd; type power on pve02"))
