@@ -8,7 +8,14 @@ import sys
 import time
 from pathlib import Path
 
-from tests.acceptance import cluster_scenarios, guest_scenarios, outage_scenarios, repair_scenarios, return_scenarios
+from tests.acceptance import (
+    by_hand_scenarios,
+    cluster_scenarios,
+    guest_scenarios,
+    outage_scenarios,
+    repair_scenarios,
+    return_scenarios,
+)
 from tests.acceptance.hosts import HostError
 from tests.acceptance.inventory import InventoryError, load_inventory
 from tests.acceptance.results import FAILED, describe_hosts, render_table
@@ -19,6 +26,7 @@ from tests.acceptance.testbed import Testbed
 SCENARIOS = (
     *cluster_scenarios.SCENARIOS,
     *return_scenarios.SCENARIOS,
+    *by_hand_scenarios.SCENARIOS,
     *outage_scenarios.SCENARIOS,
     *guest_scenarios.SCENARIOS,
     *repair_scenarios.SCENARIOS,

@@ -2,11 +2,12 @@
 
 import os
 import re
+import sqlite3
 import subprocess
 import sys
 import time
 from collections.abc import Callable, Collection
-from contextlib import ExitStack
+from contextlib import ExitStack, closing, contextmanager
 from pathlib import Path
 from tempfile import TemporaryDirectory
 
@@ -78,6 +79,19 @@ class Team:
         self._progress("killing and restarting the bot")
         self._bot.kill()
         self._bot.start()
+
+    @contextmanager
+    def stopped_bot(self):
+        self._progress("killing the bot")
+        self._bot.kill()
+        yield
+        self._bot.start()
+
+    def forget_open_measures(self) -> None:
+        """Lose all that the bot has observed, as the restore of an older database does."""
+        (database,) = self._folder.glob("*.db")
+        with self.stopped_bot(), closing(sqlite3.connect(database)) as connection, connection:
+            connection.execute("DELETE FROM open_measures")
 
     def close(self) -> None:
         self._resources.close()

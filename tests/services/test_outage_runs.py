@@ -26,7 +26,6 @@ from bot.demo.cluster.model.state import Power
 from bot.demo.cluster.output.files import guests
 from bot.services.outages import find_outage
 from bot.store.db.tables import request as request_table
-from bot.store.repositories import requests as request_store
 from tests.support.builders import ALICE
 from tests.support.in_process import OPT_IN_RULES
 from tests.support.rollout_harness import CHANNEL, CLUSTER, RolloutHarness, three_nodes
@@ -474,7 +473,6 @@ def test_a_return_with_nothing_to_change_ends_the_outage(engine):
 
 
 def test_the_record_outlasts_any_number_of_later_requests(engine, monkeypatch):
-    monkeypatch.setattr(request_store, "_SEARCHED_AGAIN", 5)
     site = Site(engine, ceph=(), ha=False)
     other = site.run(f"guest shutdown {SECOND}")
     down = site.run(DOWN)
