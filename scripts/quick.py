@@ -12,7 +12,7 @@ from pathlib import Path
 _ROOT = Path(__file__).resolve().parents[1]
 _MARKERS = "not (lab or browser or peer or exhaustive or postgres)"
 _SLOW_SUITES = {"browser", "chaos", "lab", "model", "peers"}
-# A module that more test files import is a building block of their setup, not their subject.
+# A module that more files import is a building block, not the subject of their tests.
 _MAX_IMPORTERS = 12
 _NO_TESTS_COLLECTED = 5
 _FROM_IMPORT = re.compile(r"^\s*from ([\w.]+) import (\([^)]*\)|.*)", re.MULTILINE)
@@ -87,12 +87,8 @@ def _command_tests(root: Path, command: str) -> set[Path]:
     return {test for test in _matching_tests(root, ["actions/**/test_*.py"]) if typed.search(_sources(root)[test])}
 
 
-def _direct_tests(root: Path, path: Path) -> set[Path]:
-    mirrored = _mirrored_tests(root, path)
-    importers = _test_files(_users(root, path))
-    if mirrored and len(importers) > _MAX_IMPORTERS:
-        return mirrored
-    return mirrored | importers
+def _within_limit(importers: set[Path]) -> set[Path]:
+    return importers if len(importers) <= _MAX_IMPORTERS else set()
 
 
 def _script_tests(root: Path, path: Path) -> set[Path]:
@@ -121,10 +117,14 @@ def _tests_of(root: Path, path: Path) -> set[Path]:
     while modules and not tests:
         visited |= modules
         users: set[Path] = set()
+        importers: set[Path] = set()
         for module in modules:
-            tests |= _direct_tests(root, module)
-            users |= _users(root, module)
-        modules = users - visited
+            tests |= _mirrored_tests(root, module)
+            module_users = _users(root, module)
+            importers |= _within_limit(_test_files(module_users))
+            users |= _within_limit(module_users)
+        tests |= _within_limit(importers)
+        modules = _within_limit(users - visited)
     return tests
 
 
@@ -132,7 +132,8 @@ def _main(base: str) -> int:
     tests: set[Path] = set()
     for path in _changed_files(_ROOT, base):
         related = _tests_of(_ROOT, path)
-        print(f"{path}: {len(related)} test file(s)", flush=True)
+        summary = f"{len(related)} test file(s)" if related else "no tests of its own; run `make test`"
+        print(f"{path}: {summary}", flush=True)
         tests |= related
     if not tests:
         print(f"No test belongs to the changes since {base}. To include the last commit: make quick BASE=HEAD~")

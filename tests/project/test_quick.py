@@ -9,9 +9,11 @@ from scripts import quick
 
 PROJECT = {
     "bot/actions/power/off.py": 'from bot.cluster import (\n    _votes,\n)\nload("off.sh")',
-    "bot/actions/power/on.py": "",
+    "bot/actions/power/on.py": "from bot.core import policy",
     "bot/cluster/_votes.py": "",
     "bot/core/names.py": "",
+    "bot/core/policy.py": "from bot.core import _rules",
+    "bot/core/_rules.py": "",
     "bot/unused.py": "from bot import unused",
     "tests/actions/test_power.py": "",
     "tests/actions/test_poweroff.py": "",
@@ -21,7 +23,7 @@ PROJECT = {
     "tests/project/test_docs.py": "",
     "tests/project/test_script_files.py": 'pin("off.sh")',
     "tests/slack/test_card.py": "from bot.actions.power.on import plan",
-} | {f"tests/store/test_{number}.py": "from bot.core.names import NodeName" for number in range(20)}
+} | {f"tests/store/test_{number}.py": "from bot.core import names, policy" for number in range(20)}
 POWER = {"actions/test_power.py", "actions/power/test_boot.py"}
 
 
@@ -41,6 +43,8 @@ def project(tmp_path):
         ("bot/cluster/_votes.py", POWER),
         ("bot/cluster/off.sh", POWER | {"project/test_script_files.py"}),
         ("bot/core/names.py", {"core/test_names.py"}),
+        ("bot/core/policy.py", set()),
+        ("bot/core/_rules.py", set()),
         ("bot/unused.py", set()),
         ("docs/commands/power.md", {"project/test_docs.py"}),
         ("tests/slack/conftest.py", {"slack/test_card.py"}),
