@@ -41,6 +41,18 @@ SWEEPS = (
     "tests/slack/api/test_manifest.py",
     "tests/slack/handlers/test_command_form.py",
 )
+# Keywords for the checks that look at everything at once. The other cases each concern one existing action or fact.
+WHOLE_PROJECT = (
+    "not [",  # a test without parameters
+    "test_allowed_reads.py",
+    "test_check_reads.py",
+    "test_every_link_resolves",
+    "test_import_cycles.py",
+    "test_manifest.py",
+    "test_overview",
+    "test_shapes.py",
+    "test_translations.py",
+)
 CHANGE_SWEEPS = (
     "tests/cli/test_do.py",
     "tests/commands",
@@ -124,7 +136,7 @@ def tree(tmp_path_factory):
     """A copy of the repository with both examples, so that the sweeps run only once."""
     tree = tmp_path_factory.mktemp("guides") / "tree"
     shutil.copytree(
-        ROOT, tree, ignore=shutil.ignore_patterns(".git", ".venv", ".*_cache", "__pycache__", "node_modules")
+        ROOT, tree, ignore=shutil.ignore_patterns(".git", ".venv", "dist", ".*_cache", "__pycache__", "node_modules")
     )
     (tree / ".venv").symlink_to(sys.prefix)
     _follow_guide(READ, tree)
@@ -141,7 +153,8 @@ def test_following_the_guides_passes_the_project_tests(tree):
         tree,
         f".venv/bin/python -m pytest -q --tb=short -k swappiness tests/cli/test_do.py {' '.join(SWEEPS)}",
     )
-    _run(tree, f".venv/bin/python -m pytest -q --tb=short --tier fast {' '.join(SWEEPS)}")
+    keywords = " or ".join(["scheduler", *WHOLE_PROJECT])
+    _run(tree, f".venv/bin/python -m pytest -q --tb=short --tier fast -k '{keywords}' {' '.join(SWEEPS)}")
 
 
 @pytest.mark.integration
