@@ -80,7 +80,7 @@ translations: setup ## update, check and compile the French catalog
 	$(BIN)/python -m scripts.translations
 
 clean: ## remove the virtual environment, build output and caches
-	rm -rf .venv site .pytest_cache .ruff_cache .mypy_cache .hypothesis .import_linter_cache tests/peers/node_modules
+	rm -rf .venv site dist/test-results .pytest_cache .ruff_cache .mypy_cache .hypothesis .import_linter_cache tests/peers/node_modules
 	find . -name __pycache__ -type d -prune -exec rm -rf {} +
 
 lint: setup

@@ -16,10 +16,10 @@ from sqlalchemy import Engine
 
 from bot.app.logs import log_to_stderr
 from bot.cli.service import layout
-from bot.connectors.charts import renderer
 from bot.store import open_engine, upgrade
 from tests.support import declared_checks, reader_coverage
 from tests.support.ast_guard import guard_ast_parse
+from tests.support.deadlines import LIMITS, stretch_limits
 from tests.support.finding_codes import record_uncoded
 from tests.support.guard_cache import cache_guards
 from tests.support.statement_cache import share_compiled_statements
@@ -34,8 +34,6 @@ settings.register_profile("random", settings(), deadline=None, derandomize=False
 # The same commit gives the same result. `pytest --hypothesis-profile=random` explores new examples.
 settings.register_profile("repeatable", settings.get_profile("random"), derandomize=True)
 settings.load_profile("repeatable")
-# Charts are drawn at low priority, so beside other tests one can take most of the usual minute.
-renderer.TIMEOUT_S = 300
 # Building the tree of shell commands takes as long as running a short one.
 typer.main.get_command = cache(typer.main.get_command)
 MARKED_DIRECTORIES = {Path(__file__).parent / name for name in ("lab", "browser")}  # by their conftest.py
@@ -59,6 +57,7 @@ def pytest_sessionstart() -> None:
     share_compiled_statements()
     cache_guards()
     guard_ast_parse()
+    stretch_limits()
 
 
 def pytest_ignore_collect(collection_path: Path, config: pytest.Config) -> bool | None:
@@ -108,6 +107,14 @@ def pytest_runtest_setup() -> None:
     """Make SIGTERM tear down fixtures as Ctrl-C does. Repeated per test, because asyncio removes the handlers."""
     for number in (signal.SIGTERM, signal.SIGINT):
         signal.signal(number, signal.default_int_handler)
+
+
+@pytest.fixture(autouse=True)
+def _real_deadlines(request: pytest.FixtureRequest) -> Iterator[None]:
+    names = [name for marker in request.node.iter_markers("real_deadlines") for name in marker.args or LIMITS]
+    stretch_limits(names, 1)
+    yield
+    stretch_limits(names)
 
 
 @pytest.fixture(autouse=True)

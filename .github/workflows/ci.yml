@@ -17,3 +17,10 @@ jobs:
         with:
           persist-credentials: false
       - run: sudo .ci/run # root installs the packages and runs the lab
+        timeout-minutes: 70 # less than the job's, so that the results are still uploaded
+      - if: always() # a test that passed only on retry leaves its logs too
+        uses: actions/upload-artifact@v4
+        with:
+          name: test-results-${{ github.run_attempt }}
+          path: dist/test-results
+          retention-days: 14

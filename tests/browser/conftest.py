@@ -17,8 +17,9 @@ from bot.demo.slack.server import LocalSlack
 from tests.demo.demo_process import Demo, running_demo
 from tests.demo.request_cards import Card, cards
 from tests.demo.slack.helpers import running_slack
+from tests.support.deadlines import scaled
 
-expect.set_options(timeout=30_000)  # allows for a busy machine
+expect.set_options(timeout=scaled(7500))
 Windows: TypeAlias = Callable[..., Page]
 Picture: TypeAlias = Callable[[Page | Locator, str], None]
 PICTURES = Path(__file__).parents[2] / "dist" / "pictures"  # `make pictures` takes the README's from there

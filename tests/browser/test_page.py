@@ -7,8 +7,9 @@ from playwright.sync_api import Browser, Error, Page, expect
 
 from tests.browser.conftest import Picture
 from tests.demo.demo_process import Demo
+from tests.support.deadlines import scaled
 
-DRAWN_MS = 120_000  # by a process of its own, on a busy machine
+DRAWN_MS = scaled(30_000)  # by a process of its own
 DAY, NIGHT = "rgb(255, 255, 255)", "rgb(23, 25, 28)"
 NAME = re.compile(r"alice|carol|# .*|✉ .*|pve-(prod|new|cluster-bot)|(pve|new)0\d|qnetd|L\d")
 CONTROLS = """[...document.querySelectorAll("a[href], button, input, select, summary")]

@@ -22,9 +22,11 @@ from tests.chaos.torture import TortureSettings, run_torture
 from tests.lab.lab import Lab
 from tests.lab.requirements import unavailable_reason
 from tests.store.postgres import Server, running_postgres
+from tests.support.deadlines import stretch_limits
 
 
 def main() -> None:
+    stretch_limits()
     parser = argparse.ArgumentParser(prog="python -m tests.chaos", description=__doc__)
     parser.add_argument("--times", type=int, default=20, help="a bot is killed so often at each point")
     parser.add_argument(

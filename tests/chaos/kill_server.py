@@ -8,13 +8,11 @@ from collections.abc import Iterator
 from contextlib import contextmanager
 from dataclasses import dataclass
 from pathlib import Path
-from unittest.mock import patch
 
 from sqlalchemy import ColumnElement, Engine, func, select
 
 from bot.approvals.labels import STATE_LABELS
 from bot.approvals.request import OPEN, Request, State
-from bot.demo.slack.methods import views
 from bot.demo.slack.server import LocalSlack
 from bot.services.clock import now_us
 from bot.store import SqlRequestRepository, open_engine
@@ -29,6 +27,7 @@ from tests.cli.shell import Shell
 from tests.connectors.ssh.sshd import until
 from tests.demo.demo_process import Demo, Site
 from tests.demo.request_cards import Card, submit_request
+from tests.support.deadlines import scaled
 
 LINE = "expected 1"
 NODES = (HELD, SURVIVOR, HELD)  # where the steps run: hold corosync, set expected votes, release
@@ -63,7 +62,8 @@ NEVER_STARTED = {
 # Both outcome messages are sent concurrently. One that was delivered but not yet marked as sent is repeated.
 MAY_REPEAT = frozenset(around("sent", 2))
 CARDS = 3  # the channel and two approvers, one of whom reads French
-EXIT_TIMEOUT_S, SETTLE_TIMEOUT_S = 60, 180  # a takeover on PostgreSQL needs 20 s without a heartbeat
+EXIT_TIMEOUT_S = scaled(15)
+SETTLE_TIMEOUT_S = scaled(45)  # a takeover on PostgreSQL needs 20 s without a heartbeat
 
 
 @dataclass(frozen=True)
@@ -125,8 +125,7 @@ def check_server_crash(
 
 @contextmanager
 def server_environment(folder: Path, url: str, target: TargetCluster, transport: str) -> Iterator[ServerEnvironment]:
-    # A busy machine can stall this Slack for longer than a trigger lasts. Acknowledgements keep their real deadline.
-    with patch.object(views, "TRIGGER_S", 4 * views.TRIGGER_S), LocalSlack() as slack:
+    with LocalSlack() as slack:
         shell = Shell(folder, secrets(slack)).configure(slack_table(slack, transport), DATABASE, tables(target.ports))
         (folder / "url").write_text(url)
         # Let the demo helpers drive this Slack simulator.

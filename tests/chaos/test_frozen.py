@@ -22,7 +22,11 @@ from tests.demo.demo_process import Site
 from tests.demo.request_cards import messages, submit_request
 from tests.store.pgbouncer import pooled
 
-pytestmark = [pytest.mark.postgres, pytest.mark.parametrize("empty_url", ["postgres"], indirect=True)]
+pytestmark = [
+    pytest.mark.postgres,
+    pytest.mark.real_deadlines("ack"),
+    pytest.mark.parametrize("empty_url", ["postgres"], indirect=True),
+]
 ANSWER_S = 30
 
 

@@ -14,6 +14,7 @@ from tests.chaos.target_cluster import TargetCluster
 from tests.cli.server import start_server
 from tests.demo.demo_process import Site
 from tests.demo.request_cards import submit_request, until
+from tests.support.deadlines import scaled
 from tests.support.rollout_harness import CLUSTER, three_nodes
 
 pytestmark = [
@@ -21,7 +22,7 @@ pytestmark = [
     pytest.mark.exhaustive,
     pytest.mark.parametrize("empty_url", ["postgres"], indirect=True),
 ]
-RUN_S = 400  # allows for a busy machine
+RUN_S = scaled(100)
 
 
 def test_replicas_finish_a_rollout_and_repeat_no_step(tmp_path, url):

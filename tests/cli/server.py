@@ -14,9 +14,10 @@ from bot.demo.nodes import SimulatedNodes
 from bot.demo.slack.server import LocalSlack
 from tests.cli.shell import Shell
 from tests.connectors.ssh.sshd import until
+from tests.support.deadlines import scaled
 from tests.support.program import Program
 
-READY_S = 60  # allows for a loaded machine
+READY_S = scaled(15)
 READY = re.compile(r"on port (\d+)")
 
 

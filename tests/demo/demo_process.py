@@ -16,9 +16,10 @@ from pathlib import Path
 from typing import Any
 
 from tests.support import program
+from tests.support.deadlines import scaled
 from tests.support.program import Program
 
-START_S = 120  # allows for a busy machine
+START_S = scaled(30)
 ENGLISH = {**os.environ, "LC_ALL": "C.UTF-8"}
 
 
@@ -53,7 +54,7 @@ class Site:
 
     def send_command(self, text: str, user: str = "U0ALICE", channel: str = "C0OPS") -> str:
         """Send a slash command and return the replies."""
-        answer = self.sim("slash", user=user, channel=channel, text=text, wait_s=60)
+        answer = self.sim("slash", user=user, channel=channel, text=text, wait_s=scaled(15))
         assert answer["ack"]["ok"], answer
         return "\n".join(message["text"] for message in answer["messages"])
 

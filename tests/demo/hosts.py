@@ -16,8 +16,9 @@ from bot.demo.cluster.model import pmxcfs
 from bot.demo.cluster.model.pve import root_key_comment
 from bot.demo.cluster.simulated import SimulatedCluster
 from tests.demo.tickets import start, wait_for_end
+from tests.support.deadlines import scaled
 
-FAR, WAIT_S = 4_000_000_000, 60
+FAR, WAIT_S = 4_000_000_000, scaled(15)
 
 
 @dataclass

@@ -9,10 +9,11 @@ from typing import Any
 from bot.slack.views.block_kit import COMMAND_ACTION_ID
 from tests.demo.demo_process import Site
 from tests.demo.request_cards import Card, blocks_text, is_public, messages, request_cards, until
+from tests.support.deadlines import scaled
 
 ALICE, BOB = "U0ALICE", "U0BOB"
 OPEN = ("waiting for approval", "approved and queued", "running")
-WITHIN_S = 60
+WITHIN_S = scaled(15)
 Message = dict[str, Any]
 
 

@@ -11,10 +11,11 @@ from typing import Any, TypeVar
 from bot.demo.slack.user_actions import is_interim
 from bot.slack.handlers.modal_window import PLACEHOLDER
 from tests.demo.demo_process import Site
+from tests.support.deadlines import scaled
 
 T = TypeVar("T")
 OPS = "C0OPS"
-WAIT_S = 120  # allows for a bot restart on a busy machine
+WAIT_S = scaled(30)  # allows for a bot restart
 
 
 @dataclass(frozen=True)

@@ -10,10 +10,11 @@ import pytest
 
 from tests.demo.demo_process import Demo, running_demo
 from tests.demo.request_cards import OPS, blocks_text, messages
+from tests.support.deadlines import scaled
 
 pytestmark = pytest.mark.integration
 
-WITHIN_S = 60
+WITHIN_S = scaled(15)
 
 
 @pytest.fixture(scope="module")

@@ -5,11 +5,12 @@ import pytest
 from bot.demo.cluster.model.packages import NEW_KERNEL
 from tests.demo.demo_process import running_demo
 from tests.demo.request_cards import request_cards, submit_request
+from tests.support.deadlines import scaled
 
 pytestmark = pytest.mark.integration
 
 ORDER = ("pve03", "pve01", "pve02")  # pve03 has the oldest version, and pve04 is off
-RUN_S = 400  # allows for a busy machine
+RUN_S = scaled(100)
 
 
 def test_one_approval_updates_every_online_node(tmp_path):

@@ -22,8 +22,10 @@ from tests.lab.conftest import config_file
 from tests.lab.lab import Lab
 from tests.lab.network import inside
 from tests.lab.topology import CLUSTER, PASSWORD, QNETD
+from tests.support import bot_logs
+from tests.support.deadlines import scaled
 
-READY_S = 20
+READY_S = scaled(5)
 
 
 @asynccontextmanager
@@ -97,6 +99,7 @@ class BotProcess:
         argv = [sys.executable, "-m", "bot", "serve", "--config", str(self.site.folder / "config.toml")]
         with log.open("a") as output:
             self._process = subprocess.Popen(argv, env=ENGLISH, stdout=output, stderr=output)
+        bot_logs.register(log, lambda: self._process.poll() is None)
         command = {"user": "U0ALICE", "channel": OPS, "text": "help"}
         until(lambda: self.site.sim("slash", **command)["ack"]["ok"] or None, log.read_text)
 

@@ -19,12 +19,13 @@ from pathlib import Path
 from tests.lab import cables, disk
 from tests.lab.kernel import MS_PRIVATE, MS_REC, SYSTEM_PATH, cgroup_roots, libc, mount, unshare, write_file
 from tests.lab.topology import Node, Spec
+from tests.support.deadlines import scaled
 
 SOCKET, LOG = "hub.sock", "hub.log"
 UP = b"up"
 _POLL_S = 0.3
 _REBOOT_EXIT = 133  # with --keep-unit, the caller restarts the container (see systemd-nspawn@.service)
-_GREETING_S = 180  # allows for other labs on a busy machine
+_GREETING_S = scaled(45)
 
 
 def main(base: Path) -> None:

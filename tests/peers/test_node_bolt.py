@@ -6,7 +6,7 @@ from contextlib import contextmanager
 
 import pytest
 
-from tests.demo.slack.helpers import Person, SlowClock, running_slack, sim
+from tests.demo.slack.helpers import Person, running_slack, sim
 from tests.peers.node import first_line, node, require_package
 
 pytestmark = pytest.mark.peer
@@ -25,7 +25,7 @@ def _bolt(slack, transport):
 
 @pytest.mark.parametrize("transport", ["socket", "http"])
 def test_node_bolt_takes_a_command_a_click_and_a_modal(transport):
-    with running_slack(clock=SlowClock()) as slack, _bolt(slack, transport):
+    with running_slack() as slack, _bolt(slack, transport):
         alice = Person(slack)
         message = alice.send_command("status")["messages"][0]
         assert message["text"] == "node heard status"
@@ -38,7 +38,7 @@ def test_node_bolt_takes_a_command_a_click_and_a_modal(transport):
 
 @pytest.mark.parametrize("fault", ["disconnect_refresh_requested", "disconnect_warning", "cut_sockets"])
 def test_node_bolt_comes_back_after_a_disconnect(fault):
-    with running_slack(clock=SlowClock()) as slack, _bolt(slack, "socket"):
+    with running_slack() as slack, _bolt(slack, "socket"):
         sim(slack, "fault", {"name": fault, "on": True})
         assert slack.run(slack.workspace.changes.until(lambda: slack.socket_mode.greeted == 2, 60))
         assert Person(slack).send_command("again")["messages"][0]["text"] == "node heard again"

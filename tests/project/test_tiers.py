@@ -1,4 +1,4 @@
-"""`scripts/test` on a miniature project: which tests a tier selects, and which are retried."""
+"""`scripts/test` on a miniature project: which tests a tier selects, which are retried, and what a failure leaves."""
 
 import os
 import re
@@ -24,7 +24,8 @@ def test_it():
 
 @pytest.fixture
 def project(tmp_path):
-    for name in ("scripts/test", "tests/tiers.py", "tests/__init__.py", "pyproject.toml"):
+    plugins = ("tests/__init__.py", "tests/tiers.py", "tests/results.py", "tests/support/bot_logs.py")
+    for name in ("scripts/test", "pyproject.toml", *plugins):
         (tmp_path / name).parent.mkdir(exist_ok=True)
         shutil.copy(ROOT / name, tmp_path / name)
     (tmp_path / ".venv").symlink_to(sys.prefix)
@@ -144,3 +145,61 @@ def test_other_failures_are_never_retried(project, name, markers, workers):
     add(project, "test_late", "lab", failures=1)
     result, runs = run(project, workers=workers)
     assert (result.returncode, runs) == (1, {"test_strict": 1, "test_late": 1})
+
+
+LOGGING_BOTS = """
+import os, pytest
+from tests.support import bot_logs
+def start(folder, name, is_running):
+    (folder / "stderr").write_bytes(b"\\xff\\n" + "".join(f"{name} {n}.\\n" for n in range(200)).encode())
+    bot_logs.register(folder / "stderr", lambda: is_running)
+@pytest.fixture(scope="module")
+def shared(tmp_path_factory):
+    start(tmp_path_factory.mktemp("bot"), "shared", True)
+@pytest.fixture
+def unready(tmp_path):
+    start(tmp_path, "unready", False)
+    raise OSError
+def test_passes(shared, tmp_path):
+    start(tmp_path, "earlier", False)
+@pytest.mark.xfail
+def test_expected(shared):
+    raise OSError
+@pytest.mark.parametrize("line", ['a/b: "c"' * 50])
+def test_fails(shared, tmp_path, line):
+    os.chdir(tmp_path)
+    start(tmp_path, "own", False)
+    bot_logs.register(tmp_path / "deleted", lambda: False)
+    raise OSError
+def test_setup_fails(unready):
+    pass
+"""
+
+
+@pytest.mark.parametrize("workers", [0, 1])
+def test_a_failed_test_leaves_its_logs_and_prints_their_end(project, workers):
+    (project / "tests/test_bots.py").write_text(LOGGING_BOTS)
+    result, _ = run(project, "--tier", "fast", workers=workers)
+    assert result.returncode == 1
+    assert set(re.findall(r"(\w+) 199\.", result.stdout)) == {"shared", "own", "unready"}
+    assert "own 0." not in result.stdout
+    assert re.search(r"\d s  tests/test_bots.py", result.stdout)
+
+    durations, failed, unready = sorted((project / "dist/test-results/fast").iterdir())
+    assert "\tcall\tpassed\ttests/test_bots.py::test_passes\n" in durations.read_text()
+    assert "OSError" in (failed / "call.txt").read_text()
+    assert b"shared 0." in (failed / "call-1-stderr").read_bytes()
+    assert b"own 0." in (failed / "call-2-stderr").read_bytes()
+    assert b"unready 0." in (unready / "setup-2-stderr").read_bytes()
+
+
+def test_results_last_until_the_next_run_of_their_tier(project):
+    add(project, "test_late", "lab", "smoke", failures=1)
+    run(project, "--tier", "ci")
+    run(project, "--tier=fast")
+    results = project / "dist/test-results/ci"
+    assert len(list(results.glob("*/call.txt"))) == 1
+    assert "\tcall\tfailed\t" in (results / "durations.tsv").read_text()
+    assert "\tcall\tpassed\t" in (results / "retry/durations.tsv").read_text()
+    run(project, "--tier", "ci")
+    assert [path.name for path in results.iterdir()] == ["durations.tsv"]

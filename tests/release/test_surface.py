@@ -23,6 +23,7 @@ from tests.release.surface import (
     read_lines,
     released,
 )
+from tests.support.deadlines import scaled
 
 
 def assert_unbroken(kind: str, problems: Iterable[str]) -> None:
@@ -36,7 +37,7 @@ def frozen(tmp_path_factory) -> Path:
     folder = tmp_path_factory.mktemp("surface")
     argv = [sys.executable, "-m", "tests.release.surface", "freeze", "--to", str(folder)]
     env = {**os.environ, "LC_ALL": "C.UTF-8"}
-    result = subprocess.run(argv, cwd=ROOT, env=env, capture_output=True, text=True, timeout=900, check=False)
+    result = subprocess.run(argv, cwd=ROOT, env=env, capture_output=True, text=True, timeout=scaled(225), check=False)
     assert result.returncode == 0, result.stderr
     return folder
 

@@ -30,12 +30,13 @@ from tests.release.upgrade_fixture import pinned_planner
 from tests.release.upgrade_fixture.deployment import Deployment, deploy
 from tests.store.postgres import Server, running_postgres
 from tests.store.sample_rollouts import add_child, store_rollout
+from tests.support.deadlines import scaled
 
 FIXTURE = Path(__file__).with_name("upgrade_fixture")
 ROLLOUTS = FIXTURE / "07097cab"
 RUN_RECORD = "nodes/pve02/pve-cluster-bot.json"
 HISTORY_KEYS = ("kind", "request", "at_us", "action", "nodes", "requester", "approvers", "outcome")
-WAIT_S = 60
+WAIT_S = scaled(15)
 DIALECTS = ["sqlite", pytest.param("postgresql", marks=pytest.mark.postgres)]
 
 

@@ -10,19 +10,20 @@ from sqlalchemy import Engine
 
 from bot.demo.slack.server import LocalSlack
 from bot.slack.handlers import modal_window
-from tests.demo.slack.helpers import SlowClock, running_slack
+from tests.demo.slack.helpers import running_slack
 from tests.slack.harness import SlackHarness
+from tests.support.deadlines import scaled
 
 
 @pytest.fixture(autouse=True)
 def _late_placeholder(monkeypatch: pytest.MonkeyPatch) -> None:
-    """Keep a busy machine from opening a loading modal. With `SlowClock`, a trigger lasts 12 s."""
-    monkeypatch.setattr(modal_window, "PLACEHOLDER_AFTER_S", 10)
+    """These tests expect the form itself, so open a loading modal only just before the trigger expires."""
+    monkeypatch.setattr(modal_window, "PLACEHOLDER_AFTER_S", scaled(2.5))
 
 
 @pytest.fixture
 def local_slack() -> Iterator[LocalSlack]:
-    with running_slack(tiers=False, clock=SlowClock()) as slack:
+    with running_slack(tiers=False) as slack:
         yield slack
 
 

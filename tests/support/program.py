@@ -17,6 +17,10 @@ from multiprocessing import util
 from pathlib import Path
 from typing import Self
 
+from tests.support import bot_logs
+from tests.support.deadlines import scaled
+
+_RUN_S = scaled(15)
 PR_SET_PDEATHSIG = 1  # prctl(2)
 FORKS = multiprocessing.get_context("forkserver")
 FORKS.set_forkserver_preload(["tests.support.preload"])  # a process has one fork server, so set this only here
@@ -28,6 +32,8 @@ class Program:
     def __init__(self, module: str, *words: str, env: Mapping[str, str], out: Path, err: Path) -> None:
         self._process = FORKS.Process(target=_run_child, args=(module, words, dict(env), out, err))
         self._process.start()
+        for log in (out, err):
+            bot_logs.register(log, self._process.is_alive)
         # Terminate the child at exit. Otherwise an interrupted test run would wait for it forever.
         util.Finalize(None, self.send_signal, (signal.SIGTERM,), exitpriority=1)
 
@@ -62,7 +68,9 @@ class Program:
         self.send_signal(signal.SIGKILL)
 
 
-def run(module: str, *words: str, env: Mapping[str, str], timeout_s: float = 60) -> subprocess.CompletedProcess[str]:
+def run(
+    module: str, *words: str, env: Mapping[str, str], timeout_s: float = _RUN_S
+) -> subprocess.CompletedProcess[str]:
     """Run a module to completion, like `subprocess.run`."""
     with tempfile.TemporaryDirectory() as folder:
         out, err = Path(folder, "out"), Path(folder, "err")

@@ -32,11 +32,12 @@ from tests.app.dispatch.nodes import FileNodes, NodeBehavior
 from tests.app.dispatch.sample_action import WORK
 from tests.app.dispatch.worker import WorkerSpec, main
 from tests.connectors.ssh.sshd import until
+from tests.support.deadlines import scaled
 from tests.support.program import FORKS
 
 ALICE, BOB = Account("T1", "alice"), Account("T1", "bob")
 ONE_OTHER = Rule(approvals=(ApproverQuota("ops"),))
-READY_S, DONE_S = 120, 120
+READY_S, DONE_S = scaled(30), scaled(30)
 SILENT_US = 2_000_000
 STACK_DUMP_S = 1
 MAX_LOG_TAIL = 20_000

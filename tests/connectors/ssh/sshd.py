@@ -25,7 +25,9 @@ from bot.connectors.ssh.login import Login
 from bot.connectors.ssh.nodes import SshNodes
 from bot.core.action import CommandResult, NodeUnreachableError, RemoteCommand
 from bot.core.names import NodeName
+from tests.support.deadlines import scaled
 
+_WAIT_S = scaled(15)
 PVE01 = NodeName("pve01")
 
 
@@ -141,7 +143,7 @@ def _is_listening(port: int) -> bool:
     return True
 
 
-def until(is_so: Callable[[], bool], within_s: float = 60) -> None:
+def until(is_so: Callable[[], bool], within_s: float = _WAIT_S) -> None:
     begun = time.monotonic()
     deadline = begun + within_s
     while not is_so():

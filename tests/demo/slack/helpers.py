@@ -23,24 +23,12 @@ from starlette.requests import Request
 from starlette.responses import Response
 from starlette.routing import Route
 
-from bot.demo.slack.clock import WallClock
 from bot.demo.slack.server import LocalSlack
+from tests.support.deadlines import scaled
 
+_WAIT_S = scaled(15)
 SECTION = {"type": "section", "text": {"type": "mrkdwn", "text": "hello"}}
 BUTTON = {"type": "button", "action_id": "go", "value": "1", "text": {"type": "plain_text", "text": "Go"}}
-
-
-class SlowClock(WallClock):
-    """A clock at quarter speed, which stretches Slack's deadlines for busy machines."""
-
-    def __init__(self) -> None:
-        self.begun = time.time()
-
-    def now(self) -> float:
-        return self.begun + (time.time() - self.begun) / 4
-
-    async def sleep(self, seconds: float) -> None:
-        await asyncio.sleep(4 * seconds)
 
 
 @contextmanager
@@ -147,7 +135,7 @@ async def _http(slack: LocalSlack, app: AsyncApp) -> AsyncIterator[None]:
             await serving
 
 
-async def until(true: Callable[[], bool], within_s: float = 60) -> None:
+async def until(true: Callable[[], bool], within_s: float = _WAIT_S) -> None:
     """Wait for a predicate. Raise `AssertionError` on timeout."""
     deadline = time.monotonic() + within_s
     while not true():

@@ -12,6 +12,7 @@ import pytest
 from tests.demo.slack.helpers import SECTION, Person, app_of, call, connected, running_slack, until
 from tests.demo.slack.manual_clock import ManualClock
 
+pytestmark = pytest.mark.real_deadlines("ack", "trigger")
 MODAL = {"type": "modal", "title": {"type": "plain_text", "text": "x"}, "blocks": [SECTION]}
 
 

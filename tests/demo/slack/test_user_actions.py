@@ -71,6 +71,7 @@ async def test_an_ack_may_be_the_answer(local_slack, transport):
 
 
 @BOTH
+@pytest.mark.real_deadlines("ack")
 async def test_user_sees_error_for_unhandled_command(local_slack, transport):
     async with connected(local_slack, app_of(local_slack), transport):
         seen = await asyncio.to_thread(Person(local_slack).send_command, "status")

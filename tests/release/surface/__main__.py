@@ -11,6 +11,7 @@ from bot.actions import load_actions
 from bot.commands.node_reads import list_node_reads
 from bot.connectors.ssh.sudoers import sudoers_line
 from tests.release.surface import ROOT, attributes, declared, format_entries, observed, python_api
+from tests.support import bot_logs
 
 HEADER = "# Generated from the release. Do not edit; see tests/release/surface/__init__.py."
 
@@ -23,7 +24,12 @@ def main() -> None:
     if Path(bot.__file__).parents[1] != ROOT:
         parser.error(f"bot was imported from {bot.__file__}, not from {ROOT}")
     with TemporaryDirectory() as folder:
-        surface = observed.collect(Path(folder))
+        try:
+            surface = observed.collect(Path(folder))
+        except BaseException as error:
+            if (log := Path(folder, "said")).exists():
+                error.add_note(f"End of the demo's log:\n{bot_logs.tail(log.read_bytes())}")
+            raise
     surface |= {kind: format_entries(collect()) for kind, collect in declared.COLLECTORS.items()}
     if args.mode == "show":
         json.dump(surface, sys.stdout, indent=2)

@@ -39,6 +39,7 @@ from bot.store.admin.copy import CopyResult, copy_database
 from tests.demo.demo_process import Demo, running_demo
 from tests.demo.request_cards import Card, cards, until
 from tests.release.surface import Entries, format_entries
+from tests.support.deadlines import scaled
 
 READS = (
     *("status", "nodes", "nodes pve01", "expected", "links status", "qdevice status", "ha status"),
@@ -66,7 +67,7 @@ WORKLOAD_READS = (
 )
 # Keys that are data rather than field names: hosts, guests, link numbers and addresses.
 DATA_KEY = re.compile(r"(pve|new)\d+|(vm|ct):\d+|[\d./]+")
-WAIT_S = 60
+WAIT_S = round(scaled(15))
 
 
 class Cli:

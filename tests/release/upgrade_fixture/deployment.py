@@ -26,7 +26,7 @@ from bot.demo.slack.server import LocalSlack
 from bot.store import open_engine
 from tests.demo.demo_process import ENGLISH, Site
 from tests.demo.request_cards import until
-from tests.demo.slack.helpers import SlowClock
+from tests.support.deadlines import scaled
 from tests.support.program import Program
 
 # A plan records the port and host key of each node it runs on. These ports are below Linux's ephemeral range.
@@ -78,7 +78,7 @@ class Deployment(Site):
                 assert bot.returncode is None, log.read_text()
                 yield
                 bot.send_signal(signal.SIGTERM)
-                assert bot.wait(60) == 0, log.read_text()
+                assert bot.wait(scaled(15)) == 0, log.read_text()
             finally:
                 bot.kill()
 
@@ -115,8 +115,7 @@ def deploy(
         _port_lock(),
         closing(SimulatedNodes.start(folder, production, spare)) as nodes,
         closing(SimulatedBmcs(folder, nodes)) if fencing else nullcontext() as bmcs,
-        # Slack runs in the test's process, which a busy machine can stall for longer than a trigger lasts.
-        LocalSlack(clock=SlowClock(), tiers=False) as slack,
+        LocalSlack(tiers=False) as slack,
     ):
         assert {node: nodes.endpoints[node].port for node in ports} == ports, "A port that the fixture needs is in use"
         around = DemoEnvironment(DemoOptions(), folder, slack, nodes, bmcs)

@@ -32,6 +32,7 @@ from tests.slack.bot_helpers import (
     receiving,
     send_concurrently,
 )
+from tests.support.deadlines import scaled
 
 BUTTON = {"type": "button", "action_id": "x", "block_id": "b", "action_ts": "1.2", "value": "1"}
 VIEW = {"id": "V1", "callback_id": "x", "type": "modal", "hash": "h"}
@@ -70,7 +71,7 @@ async def test_the_101st_command_is_acknowledged_while_100_are_under_way(
             (last,) = await send_concurrently(local_slack, 1)
             gate.set()
     assert last["ok"]
-    assert last["ms"] < 1000
+    assert last["ms"] < scaled(1000)
 
 
 @pytest.mark.parametrize("name", UNEXPECTED)
