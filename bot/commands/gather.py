@@ -15,6 +15,7 @@ from bot.cluster.fitness import Fitness
 from bot.cluster.health.reads import is_reader_error
 from bot.cluster.measures import NO_MEASURES, OpenMeasures
 from bot.cluster.node_verdict import NodeVerdict
+from bot.cluster.operations._departures import with_undecided
 from bot.cluster.operations._observation import Baseline, Observation, WantedRead
 from bot.cluster.operations._observed_measures import apply_observation, find_missing_reads
 from bot.cluster.pve.members import Members
@@ -354,7 +355,7 @@ class FactCollector:
                 record.store(measures, baseline)
             elif measures != record.measures:
                 record.store(measures)
-        return record.with_running_step(measures)
+        return record.with_running_step(with_undecided(measures, baseline, seen))
 
     def _read_missing(self, reads: dict[type, PerNode[Any]], missing: Sequence[WantedRead]) -> None:
         if missing:

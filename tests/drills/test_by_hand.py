@@ -18,6 +18,7 @@ from tests.drills.test_open_measures import OUTDATED, OVERWRITES, RECOVERED, RUN
 
 DISABLE = "console pve01 pvesr disable 200-0"
 MIGRATE = "console pve02 qm migrate 200 pve01 --online"
+MIGRATE_BACK = "console pve01 qm migrate 200 pve02 --online"
 RECOVER = f"type recover pve02 --disable-replication; {RUN}"
 
 
@@ -26,6 +27,9 @@ RECOVER = f"type recover pve02 --disable-replication; {RUN}"
     [
         "watch; unplug pve02; watch; move 200 pve01; watch",
         "watch; unplug pve02; move 200 pve01; watch",
+        "watch; unplug pve02; move 200 pve01",
+        "watch; unplug pve01; watch; boot pve01; wait 120; unplug pve02; move 200 pve01; wait 60",
+        f"type poweroff pve02; {RUN}; boot pve02; wait 120; {MIGRATE_BACK}; watch; unplug pve02; move 200 pve01; watch",
         "unplug pve02; type expected; move 200 pve01",
         "type status; unplug pve02; move 200 pve01; wait 900; crash",
         f"watch; backup; unplug pve02; type recover pve02; {RUN}; wait 60; restore",
@@ -99,6 +103,24 @@ def test_zfs_is_asked_only_once_about_a_disabled_job_that_never_ran(monkeypatch)
     monkeypatch.setattr(drill.site.cluster, "run", lambda *call: reads.append(call[:2]) or run(*call))
     assert record(go_on(drill, "watch; watch")).measures == NO_MEASURES
     assert reads.count(("pve01", ReplicaSnapshots.ARGV)) == 1
+
+
+def test_second_job_that_never_ran_is_no_sign_of_a_recovery():
+    drill = play("3 replication; wait 900")
+    files = dict(drill.site.state.pve_of("pve01").files)
+    files["replication.cfg"] += "local: 200-1\n\tdisable\n\ttarget pve03\n\tsource pve02\n\n"
+    drill.site.cluster.change(lambda state: pmxcfs.write(state, "pve01", files=tuple(files.items())))
+    assert record(go_on(drill, "watch; unplug pve03; watch")).measures == NO_MEASURES
+
+
+def test_survivor_without_quorum_shows_a_recovery_that_the_database_has_lost():
+    drill = play(f"2 qdevice replication bmcs; backup; unplug pve02; {RECOVER}; restore; split pve02 qnetd")
+    assert OUTDATED in blockers(go_on(drill, "watch; type power on pve02"))
+
+
+def test_recovery_by_hand_is_noticed_after_the_node_has_rejoined():
+    drill = play("3 replication; wait 900; unplug pve02; watch; move 200 pve01; wait 30; boot pve02")
+    assert "recovery.replication-unsynced" in status(drill)
 
 
 def erase_disks(drill, node):

@@ -472,7 +472,7 @@ def test_a_return_with_nothing_to_change_ends_the_outage(engine):
     assert site.outage() is None
 
 
-def test_the_record_outlasts_any_number_of_later_requests(engine, monkeypatch):
+def test_the_record_outlasts_any_number_of_later_requests(engine):
     site = Site(engine, ceph=(), ha=False)
     other = site.run(f"guest shutdown {SECOND}")
     down = site.run(DOWN)

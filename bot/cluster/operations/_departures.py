@@ -7,7 +7,7 @@ from dataclasses import dataclass, replace
 from functools import cached_property
 
 from bot.cluster.ha.status import Lrms
-from bot.cluster.measures import NewerDisk, OpenMeasures, Origin
+from bot.cluster.measures import MissedChange, NewerDisk, OpenMeasures, Origin
 from bot.cluster.operations._observation import CLOCK_MARGIN_S, Baseline, Observation, WantedRead
 from bot.cluster.pve.replication import Replication, ReplicationStates
 from bot.cluster.pve.usage import ClusterUsage
@@ -15,6 +15,34 @@ from bot.core.names import NodeName
 from bot.core.units import SECOND_US
 
 _LAST_WRITE_MARGIN_S = 20  # a node's last migration can end after its last status, which it writes every 5 to 10 s
+
+
+def wanted_departure_reads(measures: OpenMeasures, baseline: Baseline, seen: Observation) -> Iterator[WantedRead]:
+    if departures := Departures.find(measures, baseline, seen):
+        yield from departures.wanted_reads()
+    else:
+        yield from ((Lrms, reader) for reader in seen.informed_readers(measures))
+
+
+def with_undecided(measures: OpenMeasures, baseline: Baseline, seen: Observation) -> OpenMeasures:
+    """Treat a node as outdated while a guest may have been taken from it. That is not stored, since it may prove wrong."""
+    if not baseline.undecided:
+        return measures
+    member_ids = tuple(id_ for node, id_ in seen.views.ids.items() if node not in baseline.absent_since_s)
+    missed = list(measures.missed)
+    for node, since_s in baseline.absent_since_s.items():
+        if guests := tuple(vmid for vmid in baseline.undecided if vmid in baseline.guests.get(node, ())):
+            missed.append(MissedChange(Origin(since_s * SECOND_US), member_ids, node, guests))
+    return replace(measures, missed=tuple(missed))
+
+
+def _has_baseline(reader: NodeName, baseline: Baseline, seen: Observation) -> bool:
+    """Return whether the node was present for the baseline, or has received a later write of one that was."""
+    absent = baseline.absent_since_s
+    if reader not in absent:
+        return True
+    writes_s = (at_s for node, at_s in seen.status_times(reader).items() if node not in absent)
+    return max(writes_s, default=0) > absent[reader] + CLOCK_MARGIN_S
 
 
 @dataclass(frozen=True)
@@ -31,7 +59,7 @@ class Departures:
         """Return None unless a node responds whose /etc/pve is at least as new as the baseline."""
         readers = list(seen.current_readers(measures))
         if not readers:
-            readers = [reader for reader in seen.informed_readers(measures) if reader not in baseline.absent_since_s]
+            readers = [reader for reader in seen.informed_readers(measures) if _has_baseline(reader, baseline, seen)]
         if not readers:
             return None
         reader = next((reader for reader in readers if seen.guest_nodes(reader) is not None), readers[0])
@@ -39,12 +67,15 @@ class Departures:
 
     @cached_property
     def _member_ids(self) -> set[int]:
-        view = self.seen.views.by_node.get(self.reader)
-        return set(view.member_ids) if view and not view.quorate else self.seen.in_sync_with(self.reader)
+        return self.seen.partition_of(self.reader)
 
     @cached_property
     def _absent(self) -> list[NodeName]:
         return [node for node, id_ in self.seen.views.ids.items() if id_ not in self._member_ids]
+
+    @cached_property
+    def _absent_now_or_before(self) -> list[NodeName]:
+        return [node for node in self.seen.views.ids if node in self._absent or node in self.baseline.absent_since_s]
 
     @cached_property
     def _guest_nodes(self) -> dict[int, str] | None:
@@ -61,7 +92,7 @@ class Departures:
         if self._guest_nodes is None:
             return {}
         sources = {}
-        for node in self._absent:
+        for node in self._absent_now_or_before:
             for vmid in self.baseline.guests.get(node, ()):
                 if self._guest_nodes.get(vmid) != node and not self._is_recorded(vmid, node):
                     sources[vmid] = node
@@ -75,7 +106,8 @@ class Departures:
     def wanted_reads(self) -> Iterator[WantedRead]:
         """Ask for nothing while all nodes are present, or those that are absent have no guests."""
         if self._guest_nodes is None:
-            if any(node in self.baseline.guests or node not in self.baseline.absent_since_s for node in self._absent):
+            known_empty = self.baseline.absent_since_s.keys() - self.baseline.guests.keys()
+            if not known_empty.issuperset(self._absent_now_or_before):
                 yield ClusterUsage, self.reader
         elif self._sources:
             yield from ((fact, self.reader) for fact in (Lrms, Replication))
@@ -94,7 +126,8 @@ class Departures:
         for vmid, source in self._sources.items():
             home = self._guest_nodes.get(vmid)
             was_taken = self._was_taken(vmid, source, home)
-            if was_taken is None:
+            was_drained = any(power_off.node == source for power_off in measures.power_offs)
+            if was_taken is None and source in self._absent and not was_drained:
                 undecided[vmid] = source
             elif was_taken:
                 disk = NewerDisk(Origin(self.seen.at_us), vmid, source, NodeName(home or source))
@@ -104,11 +137,11 @@ class Departures:
         return measures, self._next_baseline(self._guest_nodes | undecided, tuple(undecided))
 
     def _was_taken(self, vmid: int, source: NodeName, home: str | None) -> bool | None:
-        """Tell a recovery from a migration that preceded the node's absence. Return None if nothing shows that yet."""
-        if vmid not in self.baseline.undecided and self._has_stayed_absent(source):
+        """Tell a recovery from a migration before or after the node's absence. Return None if nothing shows that yet."""
+        is_absent = source in self._absent
+        if is_absent and vmid not in self.baseline.undecided and self._has_stayed_absent(source):
             return True
-        was_drained = any(power_off.node == source for power_off in self.measures.power_offs)
-        if home is None or was_drained:
+        if home is None:
             return False
         config = self.seen.read(Replication).by_node.get(self.reader)
         states = self.seen.read(ReplicationStates).by_node.get(NodeName(home))
@@ -116,7 +149,7 @@ class Departures:
             return None
         if job := config.find(vmid, source, home=home):
             return not job.has_synced_from(home, states)
-        return self._has_started_since_failure(vmid, source)
+        return is_absent and self._has_started_since_failure(vmid, source)
 
     def _has_stayed_absent(self, node: NodeName) -> bool:
         since_s = self.baseline.absent_since_s.get(node)
@@ -125,12 +158,19 @@ class Departures:
     def _has_started_since_failure(self, vmid: int, source: NodeName) -> bool | None:
         usage = self.seen.usage(self.reader)
         guest = usage.guests.get(vmid) if usage else None
-        if guest is None or not guest.uptime_s or source not in self._last_writes_s:
+        if usage is None or guest is None:
             return None
-        failed_s = self._last_writes_s[source] + _LAST_WRITE_MARGIN_S
-        if guest.at_s <= failed_s:  # the absent node may have published this status
+        if not guest.uptime_s:
+            return False if guest.is_template else None
+        started_s = guest.at_s - guest.uptime_s
+        # The published status lasts five minutes. After that only the LRMs tell, unless they are disabled.
+        are_lrms_writing = self._last_writes_s.get(self.reader, 0) >= started_s - CLOCK_MARGIN_S
+        last_write_s = self._last_writes_s.get(source, 0) if are_lrms_writing else 0
+        last_seen_s = max(last_write_s, usage.updated_s.get(source, 0))
+        failed_s = last_seen_s + _LAST_WRITE_MARGIN_S
+        if not last_seen_s or guest.at_s <= failed_s:  # the absent node may have published this status
             return None
-        return guest.at_s - guest.uptime_s > failed_s
+        return started_s > failed_s
 
     def _next_baseline(self, guest_nodes: dict[int, str], undecided: tuple[int, ...]) -> Baseline:
         by_node: dict[str, list[int]] = {}

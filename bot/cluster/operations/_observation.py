@@ -76,6 +76,11 @@ class Observation:
         entries = self.read(Members).by_node[reader].nodes.values()
         return {entry.id for entry in entries if entry.online} & self.views.by_node[reader].member_ids
 
+    def partition_of(self, reader: NodeName) -> set[int]:
+        """Like `in_sync_with`, but also for a partition without quorum."""
+        view = self.views.by_node.get(reader)
+        return set(view.member_ids) if view and not view.quorate else self.in_sync_with(reader)
+
     def status_times(self, reader: NodeName) -> dict[NodeName, int]:
         """Return when the reader's /etc/pve last received a write of each node.
 

@@ -5,6 +5,7 @@ from __future__ import annotations
 import re
 from collections.abc import Iterator
 from dataclasses import dataclass, replace
+from itertools import chain
 
 from bot.cluster.measures import NewerDisk, OpenMeasures, Origin, RecoveredGuest
 from bot.cluster.operations._observation import Baseline, Observation, WantedRead
@@ -12,7 +13,7 @@ from bot.cluster.placement._newer_disks import DiskEvidence
 from bot.cluster.pve.datasets import ZfsDatasets
 from bot.cluster.pve.pools import ZfsPools
 from bot.cluster.pve.replicas import ReplicaSnapshots
-from bot.cluster.pve.replication import Replication, ReplicationJob, ReplicationStates
+from bot.cluster.pve.replication import JobState, Replication, ReplicationJob, ReplicationStates
 from bot.core.names import NodeName
 
 
@@ -36,21 +37,25 @@ class _Suspect:
 
 def _find_suspects(measures: OpenMeasures, seen: Observation) -> list[_Suspect] | None:
     """Return None if the jobs, their state or the guests were not read."""
-    config = seen.current_copy(Replication, measures)
+    readers = list(seen.current_readers(measures))
     states = seen.read(ReplicationStates).by_node
+    if not readers:  # without quorum, a node's /etc/pve speaks only for its own guests
+        readers = list(seen.informed_readers(measures))[:1]
+    config = next(filter(None, map(seen.read(Replication).by_node.get, readers)), None)
     if config is None or not states:
         return None
     idle_jobs = [job for job in config.jobs if not job.will_run or {job.target, job.source} - {"", *seen.readers}]
     if not idle_jobs:
         return []
-    guest_nodes = next(filter(None, map(seen.guest_nodes, seen.current_readers(measures))), None)
+    guest_nodes = next(filter(None, map(seen.guest_nodes, readers)), None)
     if guest_nodes is None:
         return None
     recorded = {(disk.guest, disk.node) for disk in measures.newer_disks}
     recovered = {vmid for vmid, _ in recorded} | {entry.guest for entry in measures.recovered}
+    homes = {node for node in readers if node in states}
     suspects = []
     for job in idle_jobs:
-        if guest_nodes.get(job.guest) not in states:
+        if guest_nodes.get(job.guest) not in homes:
             continue
         home = NodeName(guest_nodes[job.guest])
         target = NodeName(job.target_from(home) or home)
@@ -90,11 +95,23 @@ def with_unrecorded_disks(
             cleared.append(suspect.key)
         elif suspect.home not in evidence.snapshots.by_node:
             continue
-        elif evidence.shows_newer_disks(suspect.job, suspect.home, suspect.target):
+        elif _shows_recovery(suspect, evidence):
             measures = _with_disk(measures, suspect, seen)
         elif all(_lists_pools(node, suspect.job.guest, suspect.home, seen) for node in suspect.ends):
             cleared.append(suspect.key)
     return measures, replace(baseline, cleared_jobs=tuple(cleared))
+
+
+def _shows_recovery(suspect: _Suspect, evidence: DiskEvidence) -> bool:
+    job = suspect.job
+    if suspect.target in evidence.snapshots.by_node and suspect.target in evidence.datasets.by_node:
+        return evidence.shows_newer_disks(job, suspect.home, suspect.target)
+    # Look for a snapshot that this job made on another node. That of a first sync from here is named after its start.
+    state = evidence.states.by_node[suspect.home].by_job.get((job.guest, suspect.target), JobState())
+    snapshots = chain.from_iterable(evidence.snapshots.by_node[suspect.home].by_dataset.values())
+    return any(
+        f"{snapshot.guest}-{snapshot.job}" == job.id and snapshot.at_s != state.last_try_s for snapshot in snapshots
+    )
 
 
 def _with_disk(measures: OpenMeasures, suspect: _Suspect, seen: Observation) -> OpenMeasures:
@@ -103,7 +120,7 @@ def _with_disk(measures: OpenMeasures, suspect: _Suspect, seen: Observation) -> 
     if all(entry.guest != disk.guest for entry in recovered):
         recovered += (RecoveredGuest(disk.origin, disk.guest, disk.node, disk.home),)
     missed = measures.missed
-    member_ids = seen.in_sync_with(next(seen.current_readers(measures)))
+    member_ids = seen.partition_of(disk.home)
     if seen.views.ids[disk.node] not in member_ids:
         missed = measures.with_recovery(disk, tuple(sorted(member_ids))).missed
     return replace(measures, missed=missed, newer_disks=(*measures.newer_disks, disk), recovered=recovered)

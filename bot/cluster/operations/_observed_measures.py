@@ -20,7 +20,7 @@ from bot.cluster.measures import (
     Origin,
     RecoveredGuest,
 )
-from bot.cluster.operations._departures import Departures
+from bot.cluster.operations._departures import Departures, wanted_departure_reads
 from bot.cluster.operations._observation import CLOCK_MARGIN_S, Baseline, Observation, WantedRead
 from bot.cluster.operations._observed_disks import is_erased, wanted_disk_reads, with_unrecorded_disks
 from bot.cluster.pve.node_metrics import NodeMetrics
@@ -42,8 +42,7 @@ _MAX_MESSAGES = 3
 def find_missing_reads(measures: OpenMeasures, baseline: Baseline, seen: Observation) -> list[WantedRead]:
     """Return the further reads that could open, complete or end an entry. A healthy cluster needs none."""
     wanted = _reads_for_entries(measures, seen) if measures != NO_MEASURES else []
-    if departures := Departures.find(measures, baseline, seen):
-        wanted.extend(departures.wanted_reads())
+    wanted.extend(wanted_departure_reads(measures, baseline, seen))
     wanted.extend(wanted_disk_reads(measures, baseline, seen))
     missing = []
     for fact, node in dict.fromkeys(wanted):
