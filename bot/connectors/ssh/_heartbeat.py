@@ -11,6 +11,7 @@ from dataclasses import dataclass, replace
 import structlog
 
 from bot.connectors.ssh import jump, messages
+from bot.connectors.ssh._login_stage import LoginStage
 from bot.connectors.ssh.cache import Answer
 from bot.connectors.ssh.login import Login
 from bot.connectors.ssh.persistent import PersistentConnection
@@ -34,10 +35,10 @@ _NO_ANSWER = messages.ADDRESS_FAILURES | {
 
 @dataclass(frozen=True)
 class _Silence:
-    """A wait for an answer since the monotonic time `since`, when the connection had made `logins` logins."""
+    """A wait for an answer since the monotonic time `since`, when the connection had made `contacts`."""
 
     since: float
-    logins: int
+    contacts: tuple[int, int]
     lost_at_us: int
     error: NodeUnreachableError | None = None
 
@@ -58,22 +59,22 @@ class NodeHeartbeat:
         self._monotonic = monotonic
         self._lost_after_s = _PING_TIMEOUT_S + login.connect_timeout_s + 1
         self._silence: _Silence | None = None
-        self._logins_when_refused: int | None = None
+        self._contacts_when_refused: tuple[int, int] | None = None
 
     def beat(self) -> float:
         """Ask the node for a sign of life, and return the seconds until the next beat."""
-        logins = self._connection.logins
-        if logins == self._logins_when_refused:
+        contacts = self._count_contacts()
+        if contacts == self._contacts_when_refused:
             return _PING_EVERY_S  # only polls repeat a failed login, because sshd and fail2ban count them
         lost_at_us = self._now_us() + round(self._lost_after_s * SECOND_US)
-        self._silence = silence = self._current_silence() or _Silence(self._monotonic(), logins, lost_at_us)
+        self._silence = silence = self._current_silence() or _Silence(self._monotonic(), contacts, lost_at_us)
         try:
             self._connection.ping(_PING_TIMEOUT_S)
         except NodeUnreachableError as error:
             if error.text.code in _NO_ANSWER:
                 self._silence = replace(silence, error=NodeUnreachableError(error.text))
                 return _LATE_RETRY_S if self._is_long(silence) else _RETRY_S
-            self._logins_when_refused = logins
+            self._contacts_when_refused = contacts
         self._silence = None
         return _PING_EVERY_S
 
@@ -93,9 +94,19 @@ class NodeHeartbeat:
         return silence.error or messages.unreachable_error(messages.TIMED_OUT, self._login, limit=limit_s)
 
     def _current_silence(self) -> _Silence | None:
-        """Return the silence, unless a login by any command has ended it."""
+        """Return the silence, unless any command has reached the node since, or a login still has time to."""
         silence = self._silence
-        return silence if silence and silence.logins == self._connection.logins else None
+        if silence is None or self._is_login_promising(silence):
+            return None
+        return silence if silence.contacts == self._count_contacts() else None
+
+    def _is_login_promising(self, silence: _Silence) -> bool:
+        """After a failed ping or connection, only a key exchange counts: a frozen node can still accept TCP."""
+        stage = self._connection.login_stage
+        return stage is LoginStage.AUTHENTICATING or (stage is LoginStage.CONNECTING and silence.error is None)
+
+    def _count_contacts(self) -> tuple[int, int]:
+        return self._connection.logins, self._connection.resumptions
 
     def _is_long(self, silence: _Silence) -> bool:
         return self._monotonic() - silence.since >= _LONG_SILENCE_S

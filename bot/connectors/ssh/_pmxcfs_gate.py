@@ -149,11 +149,12 @@ class PmxcfsGate:
             retry = blocked.retry
         retry.add_done_callback(self._note_retry)
         wait([retry], max(0, blocked.wait_until - time.monotonic()))
-        if self._connection.logins != blocked.logins:
+        outcome = retry if retry.done() else blocked.failure
+        if self._connection.logins != blocked.logins or _has_output(outcome):  # the previous connection may be back
             self._send_observed(reads)
             return
         for read in reads:
-            _forward(read, retry if retry.done() else blocked.failure)
+            _forward(read, outcome)
 
     def _note_retry(self, retry: Future[_Answer]) -> None:
         if _error_code(retry) != messages.LOGIN_TIMEOUT.code:

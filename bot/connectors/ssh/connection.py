@@ -10,6 +10,7 @@ import time
 from collections.abc import Callable, Sequence
 from contextlib import suppress
 from dataclasses import dataclass, replace
+from typing import cast
 
 import paramiko
 
@@ -109,13 +110,31 @@ def _may_need_pmxcfs(login: Login) -> bool:
     return login.user == "root" and not login.is_jump_host
 
 
-def open_connection(login: Login, connect: Connect) -> paramiko.Transport:
-    """Connect, verify and log in. On failure, close everything and raise `NodeUnreachableError`."""
+def open_connection(
+    login: Login,
+    connect: Connect,
+    *,
+    before_login: Callable[[], None] | None = None,
+    on_timeout: Callable[[Transport], None] | None = None,
+) -> paramiko.Transport:
+    """Connect, verify and log in. On failure, close everything and raise `NodeUnreachableError`.
+
+    `before_login` runs once the host is verified, and may raise that error too. `on_timeout` takes over a connection
+    whose authentication has timed out, which then stays open.
+    """
     handshake = perform_handshake(login, connect)
+    is_admitted = False
     try:
+        if before_login and not handshake.refusal:
+            before_login()
+        is_admitted = True
         handshake.log_in()
     except BaseException as error:
-        close_transport(handshake.transport)
+        is_timeout = isinstance(error, NodeUnreachableError) and error.text.code == messages.LOGIN_TIMEOUT.code
+        if on_timeout and is_admitted and is_timeout:
+            on_timeout(cast("Transport", handshake.transport))
+        else:
+            close_transport(handshake.transport)
         if isinstance(error, NodeUnreachableError):
             raise LoginAbortedError(error.text) from error
         raise

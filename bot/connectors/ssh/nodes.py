@@ -11,6 +11,8 @@ from functools import partial
 
 from bot.connectors.ssh import messages
 from bot.connectors.ssh._heartbeat import ClusterHeartbeat, NodeHeartbeat
+from bot.connectors.ssh._login_limiter import LoginLimiter
+from bot.connectors.ssh._peer_progress import observe_peers
 from bot.connectors.ssh._pmxcfs_gate import SUSPECT_AFTER_S, PmxcfsGate
 from bot.connectors.ssh._replacements import Replacements
 from bot.connectors.ssh.batch import PendingRead, unanswered
@@ -37,7 +39,8 @@ class NodeClient:
     def __init__(self, node: NodeName, login: Login, connect: Connect, now_us: Callable[[], int]) -> None:
         self.login = login
         self.connect = connect
-        self.connection = PersistentConnection(login, connect, now_us)
+        self.limiter = LoginLimiter(login)
+        self.connection = PersistentConnection(login, connect, now_us, self.limiter)
         self.once = NodeStepExecutor(node, login, self.connection)
         self.threads = ThreadPoolExecutor(login.channels, thread_name_prefix=f"ssh-{node}")
         self._replacements = Replacements(self._read_singly)
@@ -148,6 +151,7 @@ class SshNodes:
         """Start `calls`, with one exec per node, and return their future answers in the same order."""
         self._start_sweeper()
         reads = [PendingRead(call) for call in calls]
+        observe_peers(reads, {node: client.limiter for node, client in self._clients.items()})
         by_node: dict[NodeName, list[PendingRead]] = {}
         for read in reads:
             if read.call.node in self._clients:

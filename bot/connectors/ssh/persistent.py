@@ -14,6 +14,8 @@ from typing import cast
 import paramiko
 
 from bot.connectors.ssh import messages
+from bot.connectors.ssh._login_limiter import LoginLimiter
+from bot.connectors.ssh._login_stage import LoginStage
 from bot.connectors.ssh._replacements import RETRY_REFUSED_S
 from bot.connectors.ssh.batch import BatchSession, PendingRead, unanswered
 from bot.connectors.ssh.connection import Connect, LoginAbortedError, close_transport, open_connection
@@ -32,6 +34,7 @@ FAST_FAILURE_S = 0.5
 # sshd blocks an address that has over 15 s (PerSourcePenalties in sshd_config(5); srclimit_penalise in srclimit.c).
 FIRST_LOGIN_PAUSE_S, MAX_LOGIN_PAUSE_S = 6, 15
 POLL_KEEPALIVE_S = 2
+_FALLBACK_WAIT_S = 0.3
 
 
 @dataclass(frozen=True)
@@ -55,11 +58,19 @@ class CachedFailure:
 
 
 class PersistentConnection:
-    """A thread-safe connection. Its lock is never held during I/O."""
+    """A thread-safe connection. Its lock is never held during I/O.
 
-    def __init__(self, login: Login, connect: Connect, now_us: Callable[[], int]) -> None:
+    A connection that stops answering is kept as a fallback until a new login succeeds, because root may be unable to
+    log in again while /etc/pve is down.
+    """
+
+    def __init__(
+        self, login: Login, connect: Connect, now_us: Callable[[], int], limiter: LoginLimiter | None = None
+    ) -> None:
         self._login, self._connect, self._now_us = login, connect, now_us
+        self._limiter = limiter or LoginLimiter(login)
         self._lock = threading.Lock()
+        self._fallback: Transport | None = None
         self._opening: Future[paramiko.Transport] | None = None
         self._failure: CachedFailure | None = None
         self._failed_logins = 0
@@ -69,6 +80,8 @@ class PersistentConnection:
         self._without_batches: paramiko.Transport | None = None
         self._reader_batches_at = 0.0
         self.logins = 0  # the successful ones so far
+        self.resumptions = 0  # how often it has returned to the fallback
+        self.login_stage = LoginStage.IDLE
 
     def read(self, call: RemoteCommand) -> CommandResult | NodeUnreachableError:
         """Run a read-only command, reconnecting once if a reused connection turns out to be dead."""
@@ -186,6 +199,7 @@ class PersistentConnection:
             transports = {*self._users, *([current] if current else [])}
         for transport in transports:
             close_transport(transport)
+        self._limiter.reset()
 
     def _run(self, lease: ConnectionLease, call: RemoteCommand, stdin: bytes = b"") -> CommandResult:
         is_healthy = False
@@ -227,6 +241,9 @@ class PersistentConnection:
         with self._lock:
             if self._is_closed:
                 raise unreachable_error(messages.CLOSED, self._login)
+            self._used_at = time.monotonic()
+            if self._failure is not None and self._opening is None:
+                self._resume_fallback(Future())
             if self._failure is not None and time.monotonic() < (
                 self._failure.poll_at if is_poll else self._failure.until
             ):
@@ -245,20 +262,52 @@ class PersistentConnection:
 
     def _open(self, opening: Future[paramiko.Transport]) -> None:
         started = time.monotonic()
+        fallback = self._fallback
         try:
-            transport = open_connection(self._login, self._connect)
+            transport = self._log_in(fallback)
         except BaseException as error:  # noqa: BLE001 - handed on to everyone who waits for this connection
             poll_at = time.monotonic() + FIRST_LOGIN_PAUSE_S if isinstance(error, LoginAbortedError) else 0
-            self._cache_failure(opening, CachedFailure(error, self._retry_at(error, started), poll_at))
-            opening.set_exception(error)
+            failure = CachedFailure(error, self._retry_at(error, started), poll_at)
+            if fallback:  # a refusal can be faster than the answer to the ping
+                fallback.is_ping_answered(max(0, started + _FALLBACK_WAIT_S - time.monotonic()))
+            self._finish_failed_login(opening, failure)
             return
+        self._limiter.reset()
         with self._lock:
             self._failed_logins, self._failure = 0, None
             self.logins += 1
+            self.login_stage = LoginStage.IDLE
             is_too_late = self._is_closed
+            self._fallback = None
+            is_fallback_in_use = fallback in self._users
         if is_too_late:
             close_transport(transport)
         opening.set_result(transport)
+        if fallback and not is_fallback_in_use:
+            close_transport(fallback)
+
+    def _log_in(self, fallback: Transport | None) -> paramiko.Transport:
+        """Exchange keys even while logins are limited. That keeps no slot, and shows whether the host is still on."""
+        if fallback and fallback.is_active():
+            self.login_stage = LoginStage.REPLACING
+            fallback.ping(0)
+        else:
+            self.login_stage = LoginStage.CONNECTING
+        try:
+            return open_connection(
+                self._login, self._connect, before_login=self._begin_authentication, on_timeout=self._limiter.hold
+            )
+        except NodeUnreachableError as error:
+            has_sshd_answered = isinstance(error, LoginAbortedError) or error.text.code == messages.DROPPED.code
+            if not has_sshd_answered:
+                self._limiter.note_absence()
+            if self._is_closed or error.text.code == messages.LOGIN_REFUSED.code:
+                self._limiter.reset()
+            raise
+
+    def _begin_authentication(self) -> None:
+        self._limiter.admit()
+        self.login_stage = LoginStage.AUTHENTICATING
 
     def _retry_at(self, error: BaseException, started: float) -> float:
         now = time.monotonic()
@@ -268,11 +317,26 @@ class PersistentConnection:
         self._failed_logins += 1
         return max(now + pause_s, _failure_expiry(started, now))
 
-    def _cache_failure(self, opening: Future[paramiko.Transport], failure: CachedFailure) -> None:
+    def _finish_failed_login(self, opening: Future[paramiko.Transport], failure: CachedFailure) -> None:
         with self._lock:
+            self.login_stage = LoginStage.IDLE
+            if isinstance(failure.reason, NodeUnreachableError) and self._resume_fallback(opening):
+                return
             self._failure = failure
             if self._opening is opening:
                 self._opening = None
+        opening.set_exception(failure.reason)
+
+    def _resume_fallback(self, opening: Future[paramiko.Transport]) -> bool:
+        """Complete `opening` with the previous connection, if that answers again. The caller holds the lock."""
+        if self._fallback is None or not self._fallback.is_ping_answered():
+            return False
+        opening.set_result(self._fallback)
+        self._opening = opening
+        self._fallback = None
+        self._failure = None
+        self.resumptions += 1
+        return True
 
     def _release(self, transport: paramiko.Transport, *, is_healthy: bool) -> None:
         with self._lock:
@@ -282,7 +346,9 @@ class PersistentConnection:
                 del self._users[transport]
             if not is_healthy and self._is_current(transport):
                 self._opening = None
-            is_unused = transport not in self._users and not self._is_current(transport)
+                self._fallback = cast("Transport", transport) if transport.is_active() else None
+            is_kept = self._is_current(transport) or transport is self._fallback
+            is_unused = transport not in self._users and not is_kept
         if is_unused:
             close_transport(transport)
 
@@ -290,6 +356,9 @@ class PersistentConnection:
         return self._opening is not None and self._opening.done() and self._opening.result() is transport
 
     def _detach(self) -> paramiko.Transport | None:
+        if fallback := self._fallback:  # then there is no current connection
+            self._fallback = None
+            return fallback
         if self._opening is None or not self._opening.done():
             return None
         opening, self._opening = self._opening, None

@@ -131,7 +131,28 @@ class Transport(paramiko.Transport):
             self._send_user_message(request)
         except ERRORS:
             return False
+        return self.is_ping_answered(timeout_s)
+
+    def is_ping_answered(self, timeout_s: float = 0) -> bool:
+        """Return whether the server has sent anything since the last `ping`, even after that gave up."""
+        sock = cast("_BufferedSocket", self.sock)
         return self.is_active() and sock.activity.wait(timeout_s) and not sock.is_closed
+
+    def is_login_answered(self) -> bool:
+        """Return whether the server has accepted or refused the last key, even after the login gave up."""
+        event = self.auth_handler.auth_event if self.auth_handler else None
+        return event is not None and event.is_set() and self.is_active()
+
+    def open_session(
+        self, window_size: int | None = None, max_packet_size: int | None = None, timeout: float | None = None
+    ) -> paramiko.Channel:
+        """Forget a session that was not confirmed in time, so that a late confirmation closes it."""
+        self._caller.channel_id = None
+        try:
+            return super().open_session(window_size, max_packet_size, timeout)
+        except paramiko.SSHException:
+            self._channels.delete(self._caller.channel_id)
+            raise
 
     def open_forward(self, host: str, port: int) -> paramiko.Channel:
         """Have the server connect to `host`. A refusal raises `ChannelException` with the server's own reason.
@@ -152,15 +173,23 @@ class Transport(paramiko.Transport):
 
     def _next_channel(self) -> int:
         channel_id: int = super()._next_channel()
+        self._caller.channel_id = channel_id
         if hasattr(self._caller, "forward_ids"):
             self._caller.forward_ids.append(channel_id)
             self._forward_failures[channel_id] = None
         return channel_id
 
     def _parse_channel_open_success(self, message: paramiko.Message) -> None:
-        if channel := self._channels.get(paramiko.Message(message.get_remainder()).get_int()):
+        fields = paramiko.Message(message.get_remainder())
+        if channel := self._channels.get(fields.get_int()):
             channel.transport = _ChannelSender(self)
-        super()._parse_channel_open_success(message)
+            super()._parse_channel_open_success(message)
+            return
+        # Nobody waits for it any more. Left open, it would count against MaxSessions until the connection ends.
+        request = paramiko.Message()
+        request.add_bytes(cMSG_CHANNEL_CLOSE)
+        request.add_int(fields.get_int())
+        self._send_user_message(request)
 
     def _parse_channel_open_failure(self, message: paramiko.Message) -> None:
         fields = paramiko.Message(message.get_remainder())
