@@ -28,6 +28,8 @@ def _refusals(node: NodeName, facts: Facts) -> Iterator[Finding]:
     rrdcached = facts.units.by_node[node].by_name.get(RRDCACHED)
     if facts.pmxcfs_hangs(node) and rrdcached and (rrdcached.load, rrdcached.active) == ("loaded", "inactive"):
         yield blocker(_WAITS_FOR_RRDCACHED.format(node=node), _START_RRDCACHED.format(node=node))
+    if facts.is_rrdcached_stuck(node):
+        yield blocker(_RRDCACHED_STUCK.format(node=node), _START_RRDCACHED.format(node=node))
     if _waits_for_absent_node(node, facts):
         yield blocker(_WAITS_FOR_NODE.format(node=node), DIAGNOSE)
     if why := facts.jobs.errors.get(node):
@@ -73,6 +75,9 @@ _INTERRUPTS = Text(
 )
 _WAITS_FOR_RRDCACHED = Text(
     "rrdcached is stopped on {node}, and pmxcfs can hang on its socket", code="daemon.pmxcfs-needs-rrdcached"
+)
+_RRDCACHED_STUCK = Text("rrdcached has not finished stopping on {node}, and pmxcfs can hang on its socket").with_code(
+    _WAITS_FOR_RRDCACHED.code
 )
 _START_RRDCACHED = Text("Start it first: /pve-cluster daemon start rrdcached --node {node}")
 _WAITS_FOR_NODE = Text(

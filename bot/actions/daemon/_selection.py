@@ -6,7 +6,7 @@ from dataclasses import dataclass, replace
 
 from bot.actions.daemon._rejoin import find_qdevice_obstacle
 from bot.actions.daemon.facts import Facts
-from bot.cluster.host._cluster_units import FIREWALL, LRM, NEEDS, QDEVICE, STARTABLE, WANTS, ClusterUnits
+from bot.cluster.host._cluster_units import FIREWALL, LRM, NEEDS, QDEVICE, RRDCACHED, STARTABLE, WANTS, ClusterUnits
 from bot.cluster.host.services import CRM, PMXCFS, WATCHDOG_MUX
 from bot.core.action import Finding, Severity, blocker
 from bot.core.i18n import Text
@@ -83,6 +83,8 @@ def _find_obstacle(node: NodeName, unit: str, facts: Facts) -> Finding | None:
     values = {"node": node, "unit": unit}
     if _is_masked(unit, states):
         return blocker(MASKED.format(**values), UNMASK.format(**values))
+    if unit == RRDCACHED and facts.is_rrdcached_stuck(node):
+        return None
     if service.is_changing or service.active == "deactivating":
         return blocker(CHANGING.format(**values))
     if unit == QDEVICE:

@@ -13,7 +13,7 @@ from bot.actions.daemon._start_report import check_not_started, find_errors, nam
 from bot.actions.daemon._start_step import start_units
 from bot.actions.daemon.facts import Facts, _cluster_reads, _unit_name
 from bot.actions.daemon.report import DISABLED, ENABLE
-from bot.cluster.host._cluster_units import FIREWALL, GUESTS, LRM, QDEVICE, SCHEDULER, STARTABLE
+from bot.cluster.host._cluster_units import FIREWALL, GUESTS, LRM, QDEVICE, RRDCACHED, SCHEDULER, STARTABLE
 from bot.cluster.host.services import COROSYNC, CRM, PMXCFS, RESTARTABLE
 from bot.cluster.quorum.votes import unchanged_votes
 from bot.core import overrides
@@ -87,6 +87,8 @@ def _notes(node: NodeName, units: Sequence[str], facts: Facts) -> Iterator[Findi
     for unit in sorted(states.disabled.intersection(units)):
         yield Finding(Severity.WARNING, DISABLED.format(node=node, unit=unit), ENABLE.format(node=node, unit=unit))
     yield from _describe_ha(node, units, facts)
+    if RRDCACHED in units and facts.is_rrdcached_stuck(node):
+        yield Finding(Severity.WARNING, _KILLS_RRDCACHED.format(node=node))
     if FIREWALL in units:
         yield Finding(Severity.WARNING, _FIREWALL_APPLIES.format(node=node))
     if SCHEDULER in units:
@@ -136,6 +138,10 @@ _NOTHING_TO_START = Text("There is no service for `daemon start` to start on {no
 _RUNS = Text("{unit} is already running on {node}", code="daemon.already-running")
 _RESTART = Text("To restart it: /pve-cluster daemon restart {unit} --node {node}")
 _FIREWALL_APPLIES = Text("If the firewall is enabled, its rules take effect on {node}", code="daemon.firewall-applies")
+_KILLS_RRDCACHED = Text(
+    "rrdcached has not finished stopping on {node}, so it is killed first. Usage graphs may lose their latest values",
+    code="daemon.kills-rrdcached",
+)
 _WATCHDOG_EXPIRES = Text(
     "HA holds the watchdog on {node}. Unless /etc/pve works again, it resets the node within about a minute, "
     "possibly before this request runs",

@@ -8,7 +8,7 @@ from bot.actions.daemon._rejoin import REJOINING
 from bot.actions.daemon.facts import Facts
 from bot.actions.daemon.script import STAY_S
 from bot.cluster.changes import guards
-from bot.cluster.host._cluster_units import NEEDS
+from bot.cluster.host._cluster_units import NEEDS, RRDCACHED
 from bot.cluster.host.identity import CONF
 from bot.cluster.host.services import PMXCFS
 from bot.cluster.host.shutdown_jobs import WATCHDOG_MARKER
@@ -36,10 +36,11 @@ _NO_WATCHDOG = f'[ -z "$(ls -d {WATCHDOG_MARKER} 2>/dev/null)" ] || {{ echo "HA 
 
 
 def start_units(node: NodeName, units: Sequence[str], facts: Facts) -> Step:
+    mode = "kill-rrdcached" if RRDCACHED in units and facts.is_rrdcached_stuck(node) else "start"
     return Step(
         node,
         _START.format(units=", ".join(units), n=len(units)),
-        (*_COMMAND, "start", *units),
+        (*_COMMAND, mode, *units),
         guards.build_guard(*_guards(node, units, facts)),
         timeout_s=_START_S * (len(units) + 1),
         key_commands=(_START_COMMAND,),

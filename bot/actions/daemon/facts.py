@@ -15,7 +15,7 @@ from bot.cluster.ha.status import DISARMED, Ha, Lrms
 from bot.cluster.health.facts import LOOPBACK
 from bot.cluster.health.reads import NO_ANSWERS
 from bot.cluster.host._bystanders import Bystanders
-from bot.cluster.host._cluster_units import STARTABLE, ClusterUnits, StrayFiles
+from bot.cluster.host._cluster_units import RRDCACHED, STARTABLE, ClusterUnits, StrayFiles
 from bot.cluster.host.clock import Clock
 from bot.cluster.host.daemon_log import DaemonLog
 from bot.cluster.host.daemon_probe import PROBED, DaemonProbe, DaemonProcess
@@ -108,6 +108,12 @@ class Facts:
     def pmxcfs_hangs(self, node: NodeName) -> bool:
         errors = (self.members.errors.get(node), self.conf.errors.get(node))
         return any(error is not None and error.code == "ssh.command-timeout" for error in errors)
+
+    def is_rrdcached_stuck(self, node: NodeName) -> bool:
+        """Return whether pmxcfs hangs while rrdcached is being stopped. systemd would wait minutes for it."""
+        service = self.units.by_node[node].by_name.get(RRDCACHED)
+        is_stopping = service is not None and (service.load, service.active) == ("loaded", "deactivating")
+        return is_stopping and self.pmxcfs_hangs(node)
 
     def may_hold_watchdog(self, node: NodeName) -> bool:
         if jobs := self.jobs.by_node.get(node):

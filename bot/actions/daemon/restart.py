@@ -8,6 +8,7 @@ from typing import Any
 from bot.actions.daemon import _pmxcfs, _rejoin, _selection, _sparing, _start_report, _start_step, report, script
 from bot.actions.daemon.facts import IS_HA, Args, Facts
 from bot.cluster.changes.guards import build_guard, require_hostname
+from bot.cluster.host._cluster_units import RRDCACHED
 from bot.cluster.host.services import HA_UNITS, PMXCFS, PVESTATD, RESTARTABLE, Service
 from bot.cluster.quorum.votes import unchanged_votes
 from bot.core import overrides
@@ -43,7 +44,8 @@ def _check_cluster_service(args: Args, facts: Facts) -> list[Finding]:
         return [blocker(NOT_INSTALLED.format(**values))]
     if service.load == "masked":
         return [blocker(MASKED.format(**values), _selection.UNMASK.format(**values))]
-    if service.is_changing:
+    is_stuck = args.unit == RRDCACHED and facts.is_rrdcached_stuck(args.node)
+    if service.is_changing and not is_stuck:
         return [blocker(CHANGING.format(**values))]
     if not service.is_running:
         return [blocker(_NOT_RUNNING.format(**values), _START.format(**values))]

@@ -1,13 +1,15 @@
 ## Start units in order, and check that they keep running. A failure skips only the units that need the failed one.
 ##
 ## Arguments: MODE UNIT...
-##   MODE  "start", or "restart" to stop pve-cluster first
+##   MODE  "start"; "restart" to stop pve-cluster first; or "kill-rrdcached" to end a stop of rrdcached first
 ## Exit codes: 0 all keep running; 1 some do not, or HA holds the watchdog; otherwise systemctl's.
 ##
 set -eu
 mode=$1
 shift
-runs() { systemctl is-active --quiet "$1"; }
+## The unit of rrdcached's init script stays active without its process, and a start would then do nothing.
+has_crashed() { [ "$1" = rrdcached ] && [ "$(systemctl show --property=SubState --value "$1")" = exited ]; }
+runs() { systemctl is-active --quiet "$1" && ! has_crashed "$1"; }
 invocation() { systemctl show --property=InvocationID --value "$1"; }
 needs() {
   case $1 in
@@ -43,6 +45,9 @@ stop_pmxcfs() (
   @STOP_COMMAND@
 )
 [ "$mode" != restart ] || stop_pmxcfs
+if [ "$mode" = kill-rrdcached ] && [ "$(systemctl is-active rrdcached)" = deactivating ]; then
+  systemctl kill --signal KILL rrdcached || :
+fi
 
 for unit; do
   for needed in $(needs "$unit"); do
@@ -52,6 +57,7 @@ for unit; do
   if [ "$unit" = pve-cluster ] && ! pgrep -x pmxcfs >/dev/null && grep -q ' /etc/pve ' /proc/mounts; then
     umount --lazy --no-canonicalize /etc/pve || :
   fi
+  if has_crashed "$unit"; then systemctl stop --job-mode=ignore-dependencies "$unit" || :; fi
   systemctl reset-failed "$unit" 2>/dev/null || :
   if timeout @START_S@ @START_COMMAND@ "$unit"; then
     started="$started $unit=$(invocation "$unit")"

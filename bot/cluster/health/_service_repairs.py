@@ -23,6 +23,8 @@ from bot.core.names import NodeName
 
 _NAME_ERRORS = ("Unable to resolve node name", "Unable to get local IP address")
 _SPACE_ERRORS = ("disk is full", "No space left")
+# In these states, `systemctl start` alone does nothing, or waits.
+_END_RRDCACHED = {"crashed": "systemctl stop rrdcached", "stopping": "systemctl kill -s KILL rrdcached"}
 
 
 @dataclass(frozen=True)
@@ -43,6 +45,8 @@ def down_units(facts: Facts, node: NodeName) -> list[str]:
     units = facts.read(UnitFaults).by_node.get(node, UnitFaults())
     down = {fault.name for fault in units.faults if fault.has_failed or fault.name != FIREWALL} - {QDEVICE}
     down |= units.stopped & {RRDCACHED}
+    if units.rrdcached == "crashed":
+        down.add(RRDCACHED)
     for unit, service in _services(facts, node).items():
         is_off_on_purpose = service.load != "loaded" or facts.causes.is_disabled(node, unit)
         if not (service.is_running or service.is_changing or is_off_on_purpose):
@@ -82,7 +86,7 @@ def start_unit(facts: Facts, node: NodeName, unit: str) -> Repair | None:
     if log and log.write_failure:
         return restart_pmxcfs(facts, node)
     protection = protect_newer_disks(facts, node, only_sends=True) if {LRM, SCHEDULER} & set(units) else None
-    return protection or _start(node, units, QDEVICE if units == [QDEVICE] else "")
+    return protection or _start(facts, node, units, QDEVICE if units == [QDEVICE] else "")
 
 
 def _is_unlisted(facts: Facts, node: NodeName) -> bool:
@@ -108,7 +112,7 @@ def start_pmxcfs(facts: Facts, node: NodeName) -> Repair:
     if service is None or service.load != "loaded" or _is_unlisted(facts, node):
         return inspect
     units = list(dict.fromkeys((PMXCFS, *down_units(facts, node))))
-    repair = _start(node, units, PMXCFS if facts.causes.is_disabled(node, PMXCFS) else "")
+    repair = _start(facts, node, units, PMXCFS if facts.causes.is_disabled(node, PMXCFS) else "")
     if obstacle := _host_obstacle(facts, node) or _logged_obstacle(facts, node):
         then_start = THEN_START_UNITS.format(units=" ".join(units))
         repair = replace(_manual(node, obstacle.fix, then_start, _SEE_LOG.format(unit=PMXCFS)), cause=obstacle.cause)
@@ -127,14 +131,23 @@ def restart_pmxcfs(facts: Facts, node: NodeName) -> Repair:
         return Repair(_INSPECT.format(node=node))
     if obstacle := _host_obstacle(facts, node):
         return _manual(node, obstacle.fix, THEN_RESTART_PMXCFS)
-    units = facts.read(UnitFaults).by_node.get(node, UnitFaults())
-    if node in facts.members.errors and RRDCACHED in {*units.inactive, *(fault.name for fault in units.faults)}:
-        return replace(_start(node, [RRDCACHED], RRDCACHED), cause=_NEEDS_RRDCACHED)
+    if node in facts.members.errors and (repair := _repair_rrdcached(facts, node)):
+        return replace(repair, cause=_NEEDS_RRDCACHED)
     if _may_hold_watchdog(facts, node):
         return Repair(_WATCHDOG_ARMED.format(node=node, seconds=Ha.WATCHDOG_S))
     return protect_newer_disks(facts, node) or Repair(
         _RESTART.format(node=node), f"daemon restart {PMXCFS} --node {node}"
     )
+
+
+def _repair_rrdcached(facts: Facts, node: NodeName) -> Repair | None:
+    units = facts.read(UnitFaults).by_node.get(node, UnitFaults())
+    if units.rrdcached == "starting":
+        return _manual(node, _RRDCACHED_STARTS, THEN_RESTART_PMXCFS)
+    has_fault = any(fault.name == RRDCACHED for fault in units.faults)
+    if units.rrdcached or has_fault or RRDCACHED in units.inactive:
+        return _start(facts, node, [RRDCACHED], RRDCACHED)
+    return None
 
 
 def repair_hang_first(facts: Facts, node: NodeName) -> Repair | None:
@@ -201,9 +214,14 @@ def can_run_repair(facts: Facts, node: NodeName) -> bool:
     return node in facts.services.by_node and not _is_disk_full(facts, node)
 
 
-def _start(node: NodeName, units: list[str], named: str) -> Repair:
+def _start(facts: Facts, node: NodeName, units: list[str], named: str) -> Repair:
+    command = start_command(node, named)
+    advice = advise_start(node, units, named)
+    state = facts.read(UnitFaults).by_node.get(node, UnitFaults()).rrdcached
+    if RRDCACHED in units and state in _END_RRDCACHED:
+        advice = _END_AND_START.format(command=command, end=_END_RRDCACHED[state], units=" ".join(units))
     see_log = _SEE_LOG.format(node=node, unit=units[0])
-    return Repair(join_texts((advise_start(node, units, named), see_log), ". "), start_command(node, named))
+    return Repair(join_texts((advice, see_log), ". "), command)
 
 
 def _manual(node: NodeName, *steps: Text) -> Repair:
@@ -216,6 +234,8 @@ _NAME_UNRESOLVED = Text("Its host name does not resolve to a non-loopback addres
 _INSPECT = Text("On {node}: systemctl status pve-cluster")
 _SEE_LOG = Text("For the cause, on {node}: journalctl -u {unit}")
 _NEEDS_RRDCACHED = Text("rrdcached is not running there, and pmxcfs can block on its socket")
+_RRDCACHED_STARTS = Text("Find what holds up its start, on {node}: systemctl list-jobs; journalctl -u rrdcached")
+_END_AND_START = Text("Run /pve-cluster {command} (in a shell: {end}; systemctl start {units})")
 _RESTART = Text(
     "Run /pve-cluster daemon restart pve-cluster --node {node} (in a shell: systemctl restart pve-cluster). For the "
     "cause: journalctl -u pve-cluster"

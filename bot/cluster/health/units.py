@@ -60,6 +60,8 @@ def _check(facts: Facts) -> Iterator[Finding]:
                 minor.append(fault.name)
         if _is_rrdcached_stopped(units):
             yield Finding(Severity.WARNING, _STOPPED.format(node=node, unit=RRDCACHED), subject=subject)
+        elif units.rrdcached == "crashed":
+            yield Finding(Severity.WARNING, _CRASHED.format(node=node, unit=RRDCACHED), subject=subject)
         if minor:
             text = _OTHERS.format(node=node, n=len(minor), units=abbreviate(sorted(minor), _MAX_NAMED))
             yield Finding(Severity.NOTE, text, _fix_leftovers(facts, node, units), subject=subject)
@@ -208,6 +210,9 @@ _FAILED_WITH = Text("{unit} failed on {node} {age}: “{line}”").with_code(_FA
 _NOT_STARTED = Text("{unit} is enabled on {node}, but has not started since the boot", code="unit.not-started")
 _DROPPED = Text("systemd did not start {unit} on {node}: “{line}”").with_code(_NOT_STARTED.code)
 _STOPPED = Text("{unit} is stopped on {node}, although pmxcfs uses it to store usage graphs", code="unit.stopped")
+_CRASHED = Text(
+    "{unit} has exited on {node}, although systemd lists it as active. pmxcfs uses it to store usage graphs"
+).with_code(_STOPPED.code)
 _OTHERS = Text("Failed systemd {n:unit|units} on {node}: {units}", code="unit.others-failed")
 _HELD_UP = Text("Not started as a result: {units}")
 _ALSO_DOWN = Text("Also not running: {units}")

@@ -5,7 +5,7 @@ The order follows `After=` in the unit files of pve-cluster 9.1.6, pve-manager 9
 
 from __future__ import annotations
 
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from typing import ClassVar, Self
 
 from bot.cluster.host.services import CRM, PMXCFS, PVESTATD, WATCHDOG_MUX, RestartableDaemons
@@ -52,6 +52,17 @@ class ClusterUnits(RestartableDaemons):
         *RestartableDaemons.ARGV[:3],
         *(f"{unit}.service" for unit in (*STARTABLE, GUESTS)),
     )
+    REPLACEMENT_ARGV: ClassVar[tuple[str, ...]] = (*ARGV[:2], f"{ARGV[2]},SubState", *ARGV[3:])
+
+    @classmethod
+    def parse(cls, output: CommandResult) -> Self:
+        """Count rrdcached as failed if its unit has no process left. The unit of an init script stays active then."""
+        units = super().parse(output)
+        rrdcached = units.by_name.get(RRDCACHED)
+        if rrdcached is None or rrdcached.sub != "exited":
+            return units
+        crashed = replace(rrdcached, active="failed", result="exited")
+        return replace(units, by_name={**units.by_name, RRDCACHED: crashed})
 
     def runs(self, unit: str) -> bool:
         return unit in self.by_name and self.by_name[unit].is_running

@@ -28,6 +28,7 @@ class Service:
         active: ActiveState, such as "active" or "failed".
         result: Result, such as "success", "exit-code", "signal" or "timeout".
         status: The exit code or signal of its last run.
+        sub: SubState, such as "running" or "exited", if it was read.
     """
 
     load: str
@@ -35,6 +36,7 @@ class Service:
     result: str
     status: int
     has_job: bool = False
+    sub: str = ""
 
     @property
     def is_changing(self) -> bool:
@@ -161,7 +163,7 @@ def _parse_units(text: str) -> Iterator[tuple[str, Service]]:
             load, active, result, status = (properties[key] for key in _KEYS[1:])
             yield (
                 properties["Id"].removesuffix(_SUFFIX),
-                Service(load, active, result, int(status), bool(properties.get("Job"))),
+                Service(load, active, result, int(status), bool(properties.get("Job")), properties.get("SubState", "")),
             )
         except (KeyError, ValueError) as error:
             raise ParseError(f"line 1: {paragraph[:200]!r}") from error

@@ -24,6 +24,7 @@ _PROPERTIES = (
     "Id,ActiveState,SubState,Result,Type,UnitFileState,NRestarts,Requires,BindsTo,WantedBy,TriggeredBy,"
     "InactiveExitTimestampMonotonic,ConditionTimestampMonotonic"
 )
+_MORE_PROPERTIES = f"{_PROPERTIES},ExecMainStatus,RefuseManualStart"
 # Standard error is logged as information, so the priority alone does not identify an error.
 _ERROR_WORDS = "error|fatal|fail|unable|cannot|can.t|could ?n.t|denied|refused|invalid|busy|no such|no space|abort"
 _ASSERTION = re.compile(r"FAILED (?:ceph_)?assert|ceph_abort_msg|Assertion .* failed")
@@ -31,12 +32,24 @@ _MOUNT_HINT = "dmesg(1) may have more information"
 _ENDED = re.compile(r"process exited|timed out|OOM killer|Watchdog timeout")
 
 _SCRIPT = load_script(__name__, "unit_faults.pl")
+# The unit that systemd generates for rrdcached's init script has RemainAfterExit=yes, so it stays active after a crash.
+# The process is found by its PID file, because a container may run an rrdcached too.
+_RRDCACHED_STATE = r"""
+for (grep /^rrdcached\.service +loaded /, @rows) {
+    my (undef, undef, $active, $sub, $job) = split;
+    print "rrdcached stopping" if $active eq "deactivating";
+    print "rrdcached starting" if $active eq "activating" || $active =~ /^(?:inactive|failed)$/ && $job =~ /^(?:re)?start$/;
+    next if $sub ne "exited";
+    my $pid = int((file_lines("/run/rrdcached.pid"))[0]);
+    print "rrdcached crashed" if (file_lines("/proc/$pid/comm"))[0] ne "rrdcached";
+}
+"""
 
 
-def _build_read(properties: str) -> tuple[str, ...]:
+def _build_read(properties: str, epilogue: str = "") -> tuple[str, ...]:
     return perl_read(
         "unit-faults",
-        _SCRIPT,
+        _SCRIPT + epilogue,
         COVERED=UNIT_PATTERN,
         PROPERTIES=properties,
         ERROR_WORDS=_ERROR_WORDS,
@@ -95,10 +108,13 @@ class UnitFaults:
         is_settled: False while the node boots or shuts down.
         inactive: The covered services that do not run and have not failed, whether or not they should run.
         stopped: Those of them that start at boot, and that no socket or timer starts again.
+        rrdcached: "crashed" if its unit is active without a process, "stopping" or "starting". It is "" in any other
+            state, and under an older reader.
     """
 
     ARGV: ClassVar[tuple[str, ...]] = _build_read(_PROPERTIES)
-    REPLACEMENT_ARGV: ClassVar[tuple[str, ...]] = _build_read(f"{_PROPERTIES},ExecMainStatus,RefuseManualStart")
+    REPLACEMENT_ARGV: ClassVar[tuple[str, ...]] = _build_read(_MORE_PROPERTIES, _RRDCACHED_STATE)
+    EARLIER_REPLACEMENTS: ClassVar[tuple[tuple[str, ...], ...]] = (_build_read(_MORE_PROPERTIES),)
     MASKS: ClassVar[Masks] = JOURNAL_JSON
 
     faults: tuple[UnitFault, ...] = ()
@@ -107,6 +123,7 @@ class UnitFaults:
     asked_at_us: int = 0
     inactive: frozenset[str] = frozenset()
     stopped: frozenset[str] = frozenset()
+    rrdcached: str = ""
 
     @classmethod
     def parse(cls, output: CommandResult) -> Self:
@@ -128,7 +145,10 @@ class UnitFaults:
         others = tuple(map(_short_name, rows["other"]))
         inactive = {_short_name(unit["Id"]): unit for unit in units if unit["ActiveState"] == "inactive"}
         stopped = frozenset(name for name, unit in inactive.items() if _starts_only_at_boot(unit))
-        return cls(tuple(filter(None, faults)), others, is_settled, output.sent_at_us, frozenset(inactive), stopped)
+        rrdcached = "".join(rows["rrdcached"])
+        return cls(
+            tuple(filter(None, faults)), others, is_settled, output.sent_at_us, frozenset(inactive), stopped, rrdcached
+        )
 
 
 def _parse_properties(row: str) -> dict[str, str]:
