@@ -32,6 +32,10 @@ def check_key_copy(node: NodeName, keys: RootKeys, command: str, *, wants_copy: 
         yield Finding(Severity.GOOD, _READY.format(node=node, path=keys.copies[0].path))
 
 
+def report_unlisted_files(node: NodeName) -> Finding:
+    return Finding(Severity.WARNING, _UNLISTED.format(node=node))
+
+
 def _missing_copy(node: NodeName, keys: RootKeys, update: Text) -> Finding:
     if keys.first_file("local"):
         return Finding(Severity.WARNING, (_INCOMPLETE if keys.copies else _MISSING).format(node=node), update)
@@ -45,6 +49,9 @@ def _delete_command(line: KeyLine) -> str:
 
 
 _RUN = Text("Run `{command}`")
+_UNLISTED = Text(
+    "{node}: `sshd -T` lists no AuthorizedKeysFile, so the key copies were not checked", code="check.key-copy-unknown"
+)
 _READY = Text("{node}: {path} has a copy of the bot's key, with the same restrictions", code="check.key-copy-ready")
 _MISSING = Text(
     "{node}: the bot's key has no copy outside /etc/pve, so the bot cannot log in while pve-cluster is stopped",

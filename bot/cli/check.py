@@ -17,7 +17,7 @@ from bot.approvals.repository import CorruptRequestError
 from bot.approvals.request import OPEN, State
 from bot.cli import next_steps
 from bot.cli._check_bmcs import check_bmcs
-from bot.cli._check_key_copy import check_key_copy
+from bot.cli._check_key_copy import check_key_copy, report_unlisted_files
 from bot.cli._check_privileges import NO_CHANGES as NO_CHANGES  # noqa: PLC0414 - a released name
 from bot.cli._check_privileges import check_privileges
 from bot.cli._slack_setup import find_token_mistake, unsaved_proxy
@@ -235,6 +235,8 @@ def _check_nodes(config: Config, path: Path) -> Iterator[Section]:
             *_check_shell_speed(probe),
         ):
             yield name, finding
+        if is_node and probe.lacks_key_files:
+            yield name, report_unlisted_files(probe.node)
         if is_node and probe.root_keys:
             init = next_steps.command(path, "init")
             for finding in check_key_copy(probe.node, probe.root_keys, init, wants_copy=not config.read_only):

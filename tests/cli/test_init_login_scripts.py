@@ -75,3 +75,15 @@ def test_an_alias_of_root_is_refused(node):
     node.stand_in("id", "echo 0")
     with pytest.raises(UserError):
         inspect(node)
+
+
+def test_sshd_settings_in_mixed_case_are_read(node):
+    node.stand_in("sshd", 'echo "AuthorizedKeysFile $PWD/etc/ssh/keys/%u"')
+    node.write("/etc/ssh/keys/root", f"{KEY}\n")
+    assert inspect(node).root_lines == {"/etc/ssh/keys/root": [KEY]}
+
+
+def test_sshd_settings_without_key_files_are_an_error(node):
+    node.stand_in("sshd", "echo port 22")
+    with pytest.raises(UserError):
+        inspect(node)

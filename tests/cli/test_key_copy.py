@@ -11,7 +11,7 @@ from bot.cli._check_key_copy import check_key_copy
 from bot.cli.init._key_copy import Edit, plan_edit
 from bot.connectors.ssh._key_copy import COPY_COMMENT, RootKeys, edit_argv
 from bot.connectors.ssh.login import Login
-from bot.core.action import Severity
+from bot.core.action import ParseError, Severity
 from bot.core.i18n import UserError
 from tests.support.script_sandbox import Sandbox
 
@@ -131,3 +131,30 @@ def test_a_failed_write_keeps_the_file(node):
     node.stand_in("sync", "exit 1")
     assert node.run(edit_argv(str(node.path(LOCAL)), [], [COPY])).exit == 1
     assert (node.read(LOCAL), node.files("/root/.ssh")) == (ADMIN, {"authorized_keys", "authorized_keys2"})
+
+
+def test_settings_in_mixed_case_are_read(node):
+    """As OpenSSH 10.5 prints them."""
+    node.write(LOCAL, FORMER)
+    expected = read(node, authority="/etc/ssh/ca.pub")
+    node.stand_in("sshd", "sed 's/^authorizedkeysfile/AuthorizedKeysFile/; s/^strictmodes/StrictModes/' settings")
+    assert read(node, authority="/etc/ssh/ca.pub") == expected
+    node.path("/root/.ssh").chmod(0o777)
+    assert read(node).kinds[LOCAL] == "ignored"
+
+
+def test_no_key_files_is_an_error(node):
+    with pytest.raises(ParseError, match="no AuthorizedKeysFile"):
+        read(node, files="")
+
+
+@pytest.mark.parametrize("shared", [f"#{ADMIN}\n#{ORIGINAL}\n", "", None], ids=["commented out", "empty", "deleted"])
+def test_a_copy_that_outlives_every_shared_key_is_reported(node, shared):
+    node.write("/etc/pve/.members")
+    node.write(LOCAL, COPY)
+    node.path(SHARED).unlink()
+    if shared is not None:
+        node.write(SHARED, shared)
+    assert codes(read(node)) == ["revoked"]
+    with pytest.raises(UserError):
+        plan_edit(read(node), is_wanted=False)

@@ -13,6 +13,7 @@ import bot
 from bot.actions.daemon import _start_step
 from bot.actions.recover import scripts as recover_scripts
 from bot.actions.remove import scripts as remove_scripts
+from bot.cli.init import _copy_first
 from bot.cli.init._node_login import _REPLACE_LINES, NodeLogin
 from bot.cli.init.bot_key import SURVEY
 from bot.cluster.changes.guards import build_guard
@@ -194,7 +195,7 @@ def enrollment_scripts():
     with suppress(UserError):  # the stand-in gives no answer
         PeerSsh(ssh, NODE, "10.0.0.2").run("true")
     yield Script(_REPLACE_LINES, origin="init")
-    for argv in (SURVEY, RootKeys.ARGV, edit_argv("/root/.ssh/authorized_keys2", (), ())):
+    for argv in (SURVEY, _copy_first._ARGV, RootKeys.ARGV, edit_argv("/root/.ssh/authorized_keys2", (), ())):
         yield from in_command(argv, "init")
     for text in (ROOT_SHELL, *ssh.scripts):
         yield Script(text, origin="init")

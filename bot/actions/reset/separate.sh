@@ -134,7 +134,7 @@ if [ ! -s "/etc/pve/nodes/$node/pve-ssl.pem" ]; then
   systemctl reload-or-restart pvedaemon pveproxy
 fi
 count=$(grep -c . "$keys" || true)
-port=$(sshd -T 2>/dev/null | sed -n 's/^port //p' | head -n 1)
+port=$(sshd -T 2>/dev/null | sed -n 's/^port //Ip' | head -n 1)
 ## The node's key is in the same file as the bot's, so its login shows that the bot's works too.
 if ssh -F none -i /root/.ssh/id_rsa -p "${port:-22}" -o BatchMode=yes -o ConnectTimeout=5 -o LogLevel=ERROR   -o StrictHostKeyChecking=no -o UserKnownHostsFile=/dev/null root@127.0.0.1 true; then
   say "$node stands alone; $count keys @PROVED@; backup in $backup"

@@ -11,6 +11,7 @@ from pathlib import Path
 from bot.app.factories import base
 from bot.cli._check_key_copy import check_key_copy
 from bot.cli.init import config_file
+from bot.cli.init._copy_first import CopyFirstOffer
 from bot.cli.init._shells import AccessLog, HostGroup
 from bot.cli.init.prompts import Prompts, tell, warn
 from bot.connectors.ssh import enrollment, key_restrictions
@@ -54,12 +55,14 @@ class KeyCopyStage:
     Attributes:
         is_wanted: The value of `--key-copy`, or None without that option.
         command: How the administrator runs init.
+        is_copy_first: Whether `--copy-first` was given.
     """
 
     path: Path
     prompts: Prompts
     is_wanted: bool | None
     command: str
+    is_copy_first: bool = False
     _unfinished: list[NodeName] = field(default_factory=list, init=False)
 
     def trial_clusters(self) -> set[str]:
@@ -82,6 +85,7 @@ class KeyCopyStage:
             raise UserError(_READ_ONLY)
         if config.read_only and self.is_wanted is None:
             return
+        copy_first = CopyFirstOffer(self.prompts if self.can_ask else None, self.is_copy_first, self.command)
         for group in map(HostGroup, clusters):
             logins = {
                 name: replace(login, sudo=False)  # sudo drops SSH_CONNECTION
@@ -90,17 +94,20 @@ class KeyCopyStage:
             }
             if logins:
                 base.require_head(config)  # a change that cannot be recorded is not made
-                self._update(group, logins)
+                self._update(group, logins, copy_first)
             elif self.is_wanted is not None:
                 tell(_NOT_ROOT.format(cluster=group.cluster))
         if self._unfinished:
             option = "--no-key-copy" if self.is_wanted is False else "--key-copy"
+            if self.is_copy_first:
+                option = "--copy-first"
             text = _UNFINISHED.format(nodes=", ".join(self._unfinished), command=f"{self.command} {option}")
             if self.is_wanted is not None:
                 raise UserError(text)
             tell(text)
+        copy_first.finish()
 
-    def _update(self, group: HostGroup, logins: Mapping[NodeName, Login]) -> None:
+    def _update(self, group: HostGroup, logins: Mapping[NodeName, Login], copy_first: CopyFirstOffer) -> None:
         with closing(SshNodes(logins, now_us=system_time_us)) as nodes, group.recording(self.path) as log:
             keys = self._read(nodes, logins)
             edits = self._plan(keys)
@@ -111,8 +118,11 @@ class KeyCopyStage:
             for name, edit in edits.items():
                 if name not in declined and self._apply(nodes, name, keys[name], edit, log):
                     done.append(name)
-            for name, after in self._read(nodes, {name: logins[name] for name in done}).items():
-                self._report(name, after)
+            updated = self._read(nodes, {name: logins[name] for name in done})
+            for name, node_keys in updated.items():
+                self._report(name, node_keys)
+            if self.is_wanted is not False:
+                copy_first.run(nodes, updated, log)
 
     def _read(self, nodes: SshNodes, logins: Mapping[NodeName, Login]) -> dict[NodeName, RootKeys]:
         keys = {}

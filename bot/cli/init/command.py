@@ -138,6 +138,10 @@ def init(
             help="Keep a copy of the bot's root key on each node, for when /etc/pve is down. Or remove the copies.",
         ),
     ] = None,
+    copy_first: Annotated[
+        bool,
+        typer.Option("--copy-first", help="Keep the key copy, and make sshd read it first, for when /etc/pve hangs."),
+    ] = False,
 ) -> None:
     """Set up the bot or add hosts to it, using your own SSH access.
 
@@ -152,6 +156,9 @@ def init(
         raise typer.BadParameter(CONFLICT.render(language()), param_hint="--no-slack")
     if replace_host_key and not host_key:
         raise typer.BadParameter(NEEDS_HOST_KEY.render(language()), param_hint="--replace-host-key")
+    if copy_first and (key_copy is False or read_only):
+        raise typer.BadParameter(_NEEDS_KEY_COPY.render(language()), param_hint="--copy-first")
+    key_copy = copy_first or key_copy
     if key_copy and read_only:
         raise typer.BadParameter(_NO_ROOT_KEY.render(language()), param_hint="--key-copy")
     if qdevice and len(hosts) != 1:
@@ -184,7 +191,7 @@ def init(
             ssh_arguments=_ssh_arguments(ssh_options),
             command=command,
         )
-        copies = _key_copy.KeyCopyStage(path, prompts, key_copy, command)
+        copies = _key_copy.KeyCopyStage(path, prompts, key_copy, command, copy_first)
         trials = copies.trial_clusters()
         clusters = stage.enroll(destinations) if hosts else [stage.configured_cluster()]
         _set_slack_url(path, slack_url)
@@ -277,6 +284,7 @@ def _resumable() -> Iterator[None]:
 
 EXPECTED = Text("expected format: {form}")
 CONFLICT = Text("cannot be combined with --channel or --operator")
+_NEEDS_KEY_COPY = Text("cannot be combined with --no-key-copy or --read-only")
 _NO_ROOT_KEY = Text("cannot be combined with --read-only, which gives the bot no root key")
 NEEDS_HOST_KEY = Text("needs --host-key with the new fingerprint")
 NEEDS_HOST = Text("name at least one host, such as root@10.0.1.11")

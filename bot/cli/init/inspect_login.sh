@@ -1,7 +1,7 @@
 ## Print the state of the read-only login as "KIND VALUE" lines, and change nothing.
 ##
 ## Arguments: none. It follows login_prelude.sh, and uses its variables and functions.
-## Exit codes: 0 inspected; 1 one of root's key files cannot be read.
+## Exit codes: 0 inspected; 1 root's key files cannot be listed or read.
 
 if [ -n "$home" ]; then
   echo "description $(getent passwd "$user" | cut -d : -f 5)"
@@ -17,11 +17,17 @@ if [ -f "$reader" ] && [ "$(stat -c %a "$reader")" = 755 ] && ! exposed "$reader
 fi
 grep -sxF -e "$rule" "$rule_file" | sed 's/^/rule /'
 grep -sl -e "$(old_rule)" /etc/sudoers /etc/sudoers.d/* | sed 's/^/old /'
+## A QDevice host may have another SSH server.
+configured=''
+if settings=$(sshd -T -C user=root,host=localhost,addr=127.0.0.1 2>/dev/null); then
+  configured=$(printf '%s\n' "$settings" | sed -n 's/^authorizedkeysfile //Ip')
+  [ -n "$configured" ] || fail "sshd -T lists no AuthorizedKeysFile"
+fi
 ## Look for the key in every file that could let it log in as root. Proxmox VE merges authorized_keys.org back into the
 ## shared file (PVE::Cluster::Setup, ssh_merge_keys).
 {
   printf '%s\n' /etc/pve/priv/authorized_keys .ssh/authorized_keys .ssh/authorized_keys2 .ssh/authorized_keys.org
-  sshd -T -C user=root,host=localhost,addr=127.0.0.1 2>/dev/null | sed -n 's/^authorizedkeysfile //p' | tr ' ' '\n'
+  printf %s "$configured" | tr ' ' '\n'
 } | sed 's|%h|/root|; s|%u|root|; s|%U|0|; s|^[^/]|/root/&|' | xargs -d '\n' readlink -m | sort -u |
   while read -r file; do
     [ -e "$file" ] || continue

@@ -64,6 +64,7 @@ class RootKeys:
     """
 
     ARGV: ClassVar[tuple[str, ...]] = ("sh", "-c", _LIST, "key-files")
+    NO_FILES_EXIT: ClassVar[int] = 3
 
     blob: str
     client: str
@@ -108,6 +109,21 @@ class RootKeys:
         return [line for line in self.local if line.key.blob == self.blob]
 
     @property
+    def is_copy_behind_shared_file(self) -> bool:
+        """Whether there is a copy, but sshd would wait for a hung /etc/pve before it got there."""
+        copy_paths = {line.path for line in self.copies if self.kinds[line.path] != "ignored"}
+        for path, kind in self.kinds.items():
+            if path in copy_paths:
+                return False
+            if kind == "shared":
+                return bool(copy_paths)
+        return False
+
+    @property
+    def has_default_files(self) -> bool:
+        return list(self.kinds)[1:] == ["/root/.ssh/authorized_keys2"]
+
+    @property
     def missing(self) -> list[str]:
         """The lines to add, so that each original has a copy that sshd accepts."""
         if self.has_certificate:
@@ -126,4 +142,7 @@ class RootKeys:
     def revoked(self) -> list[KeyLine]:
         """The copies that init made of keys that have since been deleted. Unknown while /etc/pve is not mounted."""
         blobs = {line.key.blob for line in self.shared}
-        return [line for line in self.local if blobs and line.is_from_init and line.key.blob not in blobs]
+        is_mounted = self.first_file("shared") and not self.first_file("absent")
+        if not blobs and not is_mounted:
+            return []
+        return [line for line in self.local if line.is_from_init and line.key.blob not in blobs]

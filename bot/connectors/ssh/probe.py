@@ -37,6 +37,7 @@ class SshProbe:
         sudo_rules: The rules that `sudo -l` lists for a login other than root, such as `(root) NOPASSWD: ALL`.
         reader_version: The version of the reader, if the login uses it and could run it.
         root_keys: The keys that sshd accepts for root, if the login is root's and they could be read.
+        lacks_key_files: Whether sshd's settings could be read, but name no key files.
     """
 
     node: NodeName
@@ -48,6 +49,7 @@ class SshProbe:
     sudo_rules: tuple[str, ...] = ()
     reader_version: str | None = None
     root_keys: RootKeys | None = None
+    lacks_key_files: bool = False
 
 
 def probe_node(node: NodeName, login: Login, connect: Connect, now_us: Callable[[], int]) -> SshProbe:
@@ -95,18 +97,20 @@ def _probe_privileges(result: SshProbe, handshake: Handshake, now_us: Callable[[
         call = RemoteCommand(result.node, (*SUDO, READER_PATH, "version"), TIMEOUT_S)
         return replace(result, reader_version=_run_without_sudo(call, handshake, now_us)[0].strip() or None)
     result = replace(result, obstacles=_probe_prerequisites(result.node, handshake, now_us))
-    return replace(result, root_keys=_probe_root_keys(result.node, handshake, now_us))
+    return _probe_root_keys(result, handshake, now_us)
 
 
-def _probe_root_keys(node: NodeName, handshake: Handshake, now_us: Callable[[], int]) -> RootKeys | None:
+def _probe_root_keys(result: SshProbe, handshake: Handshake, now_us: Callable[[], int]) -> SshProbe:
     if handshake.login.user != "root":
-        return None
+        return result
     login = replace(handshake.login, sudo=False)  # sudo drops SSH_CONNECTION
     try:
-        output = Session(login, RemoteCommand(node, RootKeys.ARGV, TIMEOUT_S), now_us).run(handshake.transport)
-        return RootKeys.from_output(output, login)
+        output = Session(login, RemoteCommand(result.node, RootKeys.ARGV, TIMEOUT_S), now_us).run(handshake.transport)
+        if output.exit == RootKeys.NO_FILES_EXIT:
+            return replace(result, lacks_key_files=True)
+        return replace(result, root_keys=RootKeys.from_output(output, login))
     except (NodeUnreachableError, SessionTimeoutError, ParseError):
-        return None  # the login works all the same
+        return result  # the login works all the same
 
 
 def _probe_prerequisites(node: NodeName, handshake: Handshake, now_us: Callable[[], int]) -> tuple[Text, ...]:
