@@ -20,7 +20,10 @@ perl -pe 's/config_version: \K(\d+)/$1 + 1/e' /etc/pve/corosync.conf >/etc/pve/c
 mv /etc/pve/corosync.conf.new /etc/pve/corosync.conf"""
 _SAFE_HANG_S = 35  # HA feeds its watchdog every 10 s, and the watchdog expires after 60 s
 _LONG_HANG_S = 240
+_LOGIN_HANG_S = 140  # beyond sshd's LoginGraceTime
 _ABORT_WITHIN_S = 60
+_SLOTS_FILE = "/run/acceptance-sshd-slots"
+_RRDCACHED_OVERRIDES = "/run/systemd/system/rrdcached.service.d"
 
 
 def _killed_lrm(bed: Testbed) -> None:
@@ -138,6 +141,65 @@ def _hung_pmxcfs(bed: Testbed) -> None:
     _expect_ha_undisturbed(bed)
 
 
+def _hung_logins(bed: Testbed) -> None:
+    node = _pick_unarmed_node(bed)
+    count_slots = f"pgrep -af 'sshd.*[l]istener' >{_SLOTS_FILE}"
+    node.run(f'systemd-run --quiet --collect sh -c "sleep {_LOGIN_HANG_S - 5}; {count_slots}"')
+    _suspend_pmxcfs(node, _LOGIN_HANG_S)
+    resumes_at = time.monotonic() + _LOGIN_HANG_S
+    bed.team.restart_bot()
+    while time.monotonic() < resumes_at:
+        bed.team.ask("status")
+        time.sleep(5)
+    bed.team.wait_until_allowed(f"daemon restart pvestatd --node {node}")
+    bed.progress(f"the bot was back after {time.monotonic() - resumes_at:.0f} s")
+    slots = int(node.run(f"grep -oP '\\d+(?= of )' {_SLOTS_FILE}; rm {_SLOTS_FILE}"))
+    assert 1 <= slots <= 3, f"{slots} logins were waiting in sshd"
+    _expect_ha_undisturbed(bed)
+
+
+def _copy_first(bed: Testbed) -> None:
+    node = _pick_unarmed_node(bed)
+    try:
+        bed.team.init("--copy-first")
+        _suspend_pmxcfs(node, _LONG_HANG_S)
+        bed.team.restart_bot()
+        bed.team.change_from_status(f"daemon restart pve-cluster --node {node}")
+        _expect_writable(node)
+    finally:
+        for host in bed.nodes:
+            host.run("rm -f /etc/ssh/sshd_config.d/local-keys-first.conf; systemctl restart ssh")
+    _expect_ha_undisturbed(bed)
+
+
+def _broken_rrdcached(bed: Testbed) -> None:
+    node = _pick_unarmed_node(bed)
+    kill = "systemctl kill -s KILL rrdcached"
+    is_running = "systemctl show -p SubState rrdcached | grep -q =running"
+    with _fault(node, kill, undo="systemctl restart rrdcached"):
+        node.wait_for(f"! {is_running}")
+        bed.team.change_from_status(f"daemon start --node {node}")
+        node.run(is_running)
+
+    # pmxcfs blocks on its next update of a graph. The suite cannot log in then, so a timer ends the fault.
+    node.run(f"""# hold up the stop of rrdcached
+systemd-run --quiet --collect --unit=acceptance-rrdcached --on-active={_LONG_HANG_S} {kill}
+mkdir -p {_RRDCACHED_OVERRIDES}
+printf '[Service]\\nExecStop=\\nExecStop=/bin/sleep 300\\nTimeoutStopSec=300\\n' >{_RRDCACHED_OVERRIDES}/acceptance.conf
+systemctl daemon-reload
+systemctl kill -s STOP rrdcached
+systemctl restart --no-block rrdcached""")
+    try:
+        repair = f"daemon start rrdcached --node {node}"
+        bed.team.wait_until_allowed(repair)
+        bed.team.change_from_status(repair)
+        node.run(f"systemctl stop acceptance-rrdcached.timer; {is_running}")
+    finally:
+        node.wait_for(f"rm -f {_RRDCACHED_OVERRIDES}/acceptance.conf && systemctl daemon-reload", _LONG_HANG_S)
+    _expect_writable(node)
+    _expect_ha_undisturbed(bed)
+
+
 def _suspend_pmxcfs(node: Node, seconds: int) -> str:
     """Return its process ID. A timer resumes it, because the suite cannot log in meanwhile."""
     return node.run(f"""# suspend pmxcfs
@@ -229,6 +291,9 @@ SCENARIOS = (
     Scenario(_empty_certificate, Stage.GUESTS, "An alert's `certs renew` for an empty certificate"),
     Scenario(_killed_lrm, Stage.GUESTS, "No guest is sent to a node with a dead LRM; the alert's `daemon start`"),
     Scenario(_hung_pmxcfs, Stage.GUESTS, "`daemon restart pve-cluster` from `status`; refused under an armed watchdog"),
+    Scenario(_hung_logins, Stage.GUESTS, "A restarted bot spares sshd while /etc/pve hangs, and logs in afterwards"),
+    Scenario(_copy_first, Stage.GUESTS, "After `init --copy-first`, a restarted bot repairs a hung /etc/pve"),
+    Scenario(_broken_rrdcached, Stage.GUESTS, "`daemon start` for an rrdcached that crashed, or is stuck in its stop"),
     Scenario(_full_step_directory, Stage.GUESTS, "A step that cannot be stored fails at once and frees the cluster"),
     Scenario(_qdevice_certificates, Stage.GUESTS, "`corosync restore` from `status`, on a member", needs=("qdevice",)),
     Scenario(_broken_reboot, Stage.GUESTS, "`reboot --accept broken-node` without /etc/pve"),

@@ -176,3 +176,12 @@ def test_blocked_root_login_is_retried_once_in_the_background(node):
     node.logins += 1
     node.resumed.set()
     assert node.ask(Members.ARGV) == ["ok"]
+
+
+def test_reads_are_sent_when_the_previous_connection_resumes(node):
+    node.error = messages.LOGIN_TIMEOUT
+    node.ask(Members.ARGV)
+    node.error = None
+    node.resumed.set()
+    until(lambda: node.ask(KEYS) == ["ok"])
+    assert node.limits_of(KEYS) == [20]
