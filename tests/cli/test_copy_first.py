@@ -13,6 +13,8 @@ from tests.cli.test_key_copy import COPY, LOCAL, SHARED
 from tests.connectors.ssh.sshd import SSHD, running_sshd
 from tests.support.script_sandbox import Sandbox
 
+pytestmark = pytest.mark.integration
+
 COPIES = (KeyLine(LOCAL, COPY, parse_key(COPY)),)
 INCLUDE = "Include {root}/etc/ssh/sshd_config.d/*.conf\n"
 
