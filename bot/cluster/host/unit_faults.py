@@ -57,6 +57,9 @@ def _build_read(properties: str, epilogue: str = "") -> tuple[str, ...]:
     )
 
 
+_READ_0_7 = _build_read(_MORE_PROPERTIES)
+
+
 @dataclass(frozen=True)
 class UnitFault:
     """A covered unit that should run and does not.
@@ -114,7 +117,7 @@ class UnitFaults:
 
     ARGV: ClassVar[tuple[str, ...]] = _build_read(_PROPERTIES)
     REPLACEMENT_ARGV: ClassVar[tuple[str, ...]] = _build_read(_MORE_PROPERTIES, _RRDCACHED_STATE)
-    EARLIER_REPLACEMENTS: ClassVar[tuple[tuple[str, ...], ...]] = (_build_read(_MORE_PROPERTIES),)
+    EARLIER_REPLACEMENTS: ClassVar[tuple[tuple[str, ...], ...]] = (_READ_0_7,)
     MASKS: ClassVar[Masks] = JOURNAL_JSON
 
     faults: tuple[UnitFault, ...] = ()
