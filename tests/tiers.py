@@ -23,6 +23,7 @@ START_FIRST = (
     "tests/lab/test_acceptance_suite.py",
     "tests/project/test_contributing.py",
     "tests/demo/test_approval.py",
+    "tests/demo/test_safety_wiring.py",
     "tests/chaos/test_kill.py",
     "tests/chaos/test_frozen.py",
 )
