@@ -16,6 +16,7 @@ from bot.core.step_ticket import PROBE_PREFIX
 from bot.demo.cluster import guard, persistence, probes, reads, tickets
 from bot.demo.cluster.changes import resolve_program
 from bot.demo.cluster.handlers import corosync_tools, guest_power, ha, packages, processes, qnetd, replication
+from bot.demo.cluster.handlers._ha_rounds import HaRounds
 from bot.demo.cluster.handlers.reboot import DOWNTIME_S
 from bot.demo.cluster.host import HostContext
 from bot.demo.cluster.model._uptimes import note_arrivals
@@ -77,6 +78,7 @@ class SimulatedCluster:
         self._units = {node: self._create_units(node, dict(known.tickets.get(node, {}))) for node in nodes}
         self._authorities = CaRegistry(self._now.layout, clock())
         self._advanced: tuple[ClusterState | None, float] = None, 0
+        self._ha_rounds = HaRounds(clock())
 
     @property
     def situation(self) -> ClusterState:
@@ -168,7 +170,7 @@ class SimulatedCluster:
                 self._now = note_arrivals(note_last_writes(self._now, clock), clock)
         self._advance_watchdogs()
         self._advance_reboots(is_awaited=is_awaited)
-        self._advance_fencing()
+        self._advance_ha()
         if self._now.disks.copies:
             if clock // 60 != last_s // 60:
                 self._change_if_different(lambda state: replication.run_scheduler(state, clock))
@@ -192,11 +194,12 @@ class SimulatedCluster:
                 self.power(node, Power.ON)
         self._change_if_different(lambda state: processes.update_watchdogs(state, self._clock()))
 
-    def _advance_fencing(self) -> None:
+    def _advance_ha(self) -> None:
         if self._now.layout.fence_s is not None:
             with self._lock:
                 if (fenced := ha.fence(self._now, self._clock())) is not self._now:
                     self.change(lambda _state: fenced)
+                self._change_if_different(lambda state: self._ha_rounds.run(state, self._clock()))
 
     def _advance_reboots(self, *, is_awaited: bool = False) -> None:
         """Fire due timers and boot due nodes. `pace` shortens a timer only once the bot has its step's result."""

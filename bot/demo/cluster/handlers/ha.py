@@ -17,6 +17,7 @@ from bot.demo.cluster.handlers.etc_pve import ROOT
 from bot.demo.cluster.handlers.replication import migrate_disk
 from bot.demo.cluster.host import Argv, Files, HostContext, ReadHandler
 from bot.demo.cluster.model import pmxcfs
+from bot.demo.cluster.model._ha_rules import HaPlacement
 from bot.demo.cluster.model.guest_starts import run_start_task
 from bot.demo.cluster.model.pve import HaManagerState
 from bot.demo.cluster.model.state import ClusterState, Service
@@ -66,6 +67,12 @@ def _states(state: ClusterState, node: str) -> dict[str, str]:
 def _master(state: ClusterState, node: str) -> str | None:
     candidates = filter(state.has_pmxcfs, state.last_seen(node))
     return next((name for name in candidates if (name, Service.CRM) not in state.stopped), None)
+
+
+def _placement(state: ClusterState, node: str) -> HaPlacement:
+    started = {sid: place for sid, (place, wanted) in services(state, node).items() if wanted == "started"}
+    online = [name for name, mode in _states(state, node).items() if mode == "online"]
+    return HaPlacement(dict(state.pve_of(node).files), _configured(state, node), started, online)
 
 
 def _manager(host: HostContext) -> str:
@@ -255,13 +262,13 @@ def _set_maintenance(
 def _plan_moves_away(
     now: ClusterState, node: str, name: str, states: tuple[str, ...] = ("started",)
 ) -> Mapping[str, str]:
-    """Assign each service of node `name` that is in one of `states` to the node with the fewest services."""
+    """Assign each service of node `name` that is in one of `states` to the preferred node with the fewest services."""
     placed = services(now, node)
-    free = [other for other, state in _states(now, node).items() if state == "online"]
-    load = {other: sum(place == other for place, _ in placed.values()) for other in free}
+    placement = _placement(now, node)
+    load = {other: sum(place == other for place, _ in placed.values()) for other in placement.online}
     found: dict[str, str] = {}
     for sid in sorted(sid for sid, (place, state) in placed.items() if place == name and state in states):
-        if free:
+        if free := placement.preferred_nodes(sid):
             found[sid] = min(free, key=lambda other: (load[other], other))
             load[found[sid]] += 1
     return found

@@ -10,7 +10,7 @@ from bot.cluster.pve._raw_options import RawOptions
 from bot.cluster.pve.machines import QemuPackages
 from bot.demo.cluster.handlers.disk import FOLDERS, NODES
 from bot.demo.cluster.handlers.packages import installed_versions
-from bot.demo.cluster.host import Argv, HostContext, ReadHandler
+from bot.demo.cluster.host import Argv, Files, HostContext, ReadHandler
 from bot.demo.cluster.output.files import guest_config, guests
 from bot.demo.cluster.program import ProcessOutput
 
@@ -45,7 +45,8 @@ def _answer(host: HostContext, argv: Argv) -> ProcessOutput | None:
         case ("grep", "-rE", "--include=*.conf", pattern, *folders):
             return _grep_configs(host, pattern, folders)
         case Processor.ARGV | Interfaces.ARGV:
-            return ProcessOutput(_CPUINFO if argv == Processor.ARGV else "eno1\nlo\nvmbr0\n")
+            cpuinfo = dict(host.now.layout.processors).get(host.node, _CPUINFO)
+            return ProcessOutput(cpuinfo if argv == Processor.ARGV else "eno1\nlo\nvmbr0\n")
         case LoadBalancer.ARGV if options := dict(host.now.pve_of(host.node).files).get("datacenter.cfg"):
             lines = re.findall(r"(?m)^crs:.*\n", options)
             return ProcessOutput("".join(lines), "", int(not lines))
@@ -57,4 +58,8 @@ def _answer(host: HostContext, argv: Argv) -> ProcessOutput | None:
     return _EMPTY_SEARCHES.get(argv)
 
 
-HANDLER = ReadHandler(_answer)
+def _files(host: HostContext) -> Files:
+    return {Processor.ARGV[-1]: lambda: (_answer(host, Processor.ARGV) or ProcessOutput()).stdout}
+
+
+HANDLER = ReadHandler(_answer, _files, guarded=lambda _host: (QemuPackages.ARGV,))

@@ -6,7 +6,7 @@ from dataclasses import dataclass
 
 _DEFAULTS = (("qemu", True), ("qemu", False), ("lxc", True))
 _LINES = {
-    "qemu": ("cores: 2", "cpu: x86-64-v2-AES", "memory: 4096", "net0: virtio,bridge=vmbr0"),
+    "qemu": ("cores: 2", "memory: 4096", "net0: virtio,bridge=vmbr0"),
     "lxc": ("cores: 2", "memory: 1024", "net0: name=eth0,bridge=vmbr0,ip=dhcp,type=veth"),
 }
 MEMORY = {"qemu": 4 << 30, "lxc": 1 << 30}
@@ -33,6 +33,7 @@ class GuestSpec:
     pool: str = ""
     onboot: bool = False
     startup: str = ""
+    cpu: str = "x86-64-v2-AES"
 
     @property
     def volume(self) -> str:
@@ -49,6 +50,7 @@ class GuestSpec:
         optional = {
             name_key: self.name,
             disk_key: self.volume and f"{self.volume},size=32G",
+            "cpu": self.cpu if self.kind == "qemu" else "",
             "onboot": "1" if self.onboot else "",
             "startup": self.startup,
             "tags": ";".join(self.tags),

@@ -27,8 +27,9 @@ class Layout:
         files: Initial files in /etc/pve.
         ceph: Nodes with Ceph daemons.
         guests: The guests, if not the default ones of `guests_per_node`.
-        fence_s: How long HA takes to recover the services of a lost node, or None if it never does.
+        fence_s: How long HA takes to recover the services of a lost node, or None if it moves none by itself.
         watchdog_s: How long a node with HA services survives without quorum, or None if it is never reset.
+        processors: The /proc/cpuinfo of the nodes that do not have the default processor.
     """
 
     cluster: str = "pve-prod"
@@ -51,6 +52,7 @@ class Layout:
     fence_s: float | None = None
     watchdog_s: float | None = None
     has_idle_lrms: bool = True  # as on Proxmox VE, where they write their status even if HA is unused
+    processors: tuple[tuple[str, str], ...] = ()
 
     @cached_property
     def all_guests(self) -> dict[int, GuestSpec]:

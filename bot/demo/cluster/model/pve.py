@@ -64,6 +64,7 @@ class HaManagerState:
         disarm: The resource mode while disarmed, or empty while armed.
         recoveries: The Unix time in seconds and the log message of each recovery from a fenced node.
         errors: The services in the error state.
+        own_moves: The Unix time in seconds, the service and the target of each failback or balancing migration.
     """
 
     asked: tuple[str, ...] = ()
@@ -72,6 +73,7 @@ class HaManagerState:
     disarm: str = ""
     recoveries: tuple[tuple[float, str], ...] = ()
     errors: tuple[str, ...] = ()
+    own_moves: tuple[tuple[float, str, str], ...] = ()
 
 
 BOT = "bot"
