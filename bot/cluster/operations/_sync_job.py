@@ -4,27 +4,23 @@ from __future__ import annotations
 
 from bot.cluster.operations.evacuate.scripts import LOCATE_GUEST, POLL_INTERVAL_S
 from bot.cluster.pve.replication import ReplicationJob
+from bot.core._script_files import load_script
 from bot.core.action import Step
 from bot.core.i18n import Text
 from bot.core.names import NodeName
 
 SYNC_NAME = "sync-job"
-_LOCK_WAIT_S = 600  # the cluster's other changes wait meanwhile
+_LOCK_WAIT_S = 600  # for a lock that no running job explains
 _OVERDUE_S = 3600
 _COMMAND = 'pvesr run --id "$job"'
-# `pvesr status` reverses the job of a recovered guest, which `pvesr run` does not. The scheduler holds a lock while it
-# runs any job (pve-manager 9.2.11, API2/Replication.pm; pve-guest-common 6.0.2, ReplicationState.pm: job_status).
-_SYNC = f"""set -eu
-job=$1 target=$2 id=${{1%-*}} deadline=$(($(date +%s) + {_LOCK_WAIT_S}))
-{LOCATE_GUEST}
-pvesr status --guest "$id" >/dev/null
-until output=$({_COMMAND} 2>&1); do
-  [ "$(locate)" != "$target" ] || {{ echo "guest $id has migrated to $target, which synced it"; exit 0; }}
-  case $output in *"can't lock file"*) ;; *) deadline=0 ;; esac
-  [ "$(date +%s)" -lt "$deadline" ] || {{ printf '%s\\n' "$output" >&2; exit 1; }}
-  sleep {POLL_INTERVAL_S}
-done
-"""
+_SYNC = load_script(
+    __name__,
+    "sync_job.sh",
+    LOCK_WAIT_S=_LOCK_WAIT_S,
+    LOCATE_GUEST=LOCATE_GUEST,
+    COMMAND=_COMMAND,
+    POLL_INTERVAL_S=POLL_INTERVAL_S,
+)
 
 
 def sync_job_step(job: ReplicationJob, label: str, source: NodeName, guard: str) -> Step:
