@@ -2,6 +2,7 @@
 
 from dataclasses import replace
 from itertools import compress, product
+from random import Random
 
 from bot.demo.cluster.model.disks import DiskCopy, Disks
 from bot.demo.cluster.model.guests import NFS, GuestSpec
@@ -16,12 +17,31 @@ ALL = tuple(
     for chosen in product((False, True), repeat=len(FEATURES))
 )
 HA_SERVICES = ("ct:201", "vm:202")
+# With each of these, HA moves guests back to pve02 by itself.
+HA_VARIANTS = {
+    "node-rule": {"ha/rules.cfg": "node-affinity: home\n\tresources ct:201,vm:202\n\tnodes pve02\n"},
+    "group": {
+        "ha/groups.cfg": "group: home\n\tnodes pve02:2\n",
+        "ha/resources.cfg": "ct: 201\n\tgroup home\n\nvm: 202\n\tgroup home\n",
+    },
+    "balancer": {"datacenter.cfg": "crs: ha=dynamic,ha-auto-rebalance=1,ha-auto-rebalance-threshold=0.45\n"},
+}
+_OLD_XEON = (
+    "vendor_id\t: GenuineIntel\ncpu family\t: 6\nmodel\t\t: 45\nmodel name\t: Xeon E5-2620\nflags\t\t: sse4_2 aes\n"
+)
+
+
+def choose_ha_variant(features, random):
+    """Return a variant for about half of the clusters with HA. Dice of its own leave a seed's events unchanged."""
+    dice = Random(hash(random.getstate()[1]))
+    variants = dice.choices([[], ["node-rule"], ["group"], ["balancer"]], [5, 2, 1, 2])[0]
+    return variants if "ha" in features else []
 
 
 def build_cluster(description):
     """Put one guest on pve01 and the others on pve02, so that nodes with and without a watchdog can fail."""
     size, *features = description.split()
-    assert set(features) <= {*FEATURES, "needs-data"}, description
+    assert set(features) <= {*FEATURES, *HA_VARIANTS, "needs-data", "host-cpu", "old-xeon"}, description
     nodes = tuple(f"pve0{number}" for number in range(1, int(size) + 1))
     storage = "tank" if "replication" in features else NFS
     guests = [_guest(100, "lxc", "pve01", NFS), _guest(200, "qemu", "pve02", storage)]
@@ -31,6 +51,12 @@ def build_cluster(description):
         guests += [_guest(201, "lxc", "pve02", NFS), _guest(202, "qemu", "pve02", storage)]
         files["ha/resources.cfg"] = "".join(f"{sid.replace(':', ': ')}\n\tstate started\n\n" for sid in HA_SERVICES)
         targets[202] = [node for node in nodes if node != "pve02"]
+    for feature in features:
+        files |= HA_VARIANTS.get(feature, {})
+    if "balancer" in features:  # these keep the load even while pve02 has its guests
+        guests += [_guest(int(node[-1]) * 100 + 10, "qemu", node, NFS) for node in nodes if node != "pve02"]
+    if "host-cpu" in features:
+        guests = [replace(guest, cpu="host") for guest in guests]
     disks = Disks()
     if "replication" in features:
         files["replication.cfg"] = "".join(_jobs(vmid, targets[vmid]) for vmid in targets)
@@ -38,6 +64,8 @@ def build_cluster(description):
     layout = Layout(
         nodes=nodes, has_qdevice=False, guests=tuple(guests), files=tuple(files.items()), fence_s=120, watchdog_s=60
     )
+    if "old-xeon" in features:
+        layout = replace(layout, processors=(("pve02", _OLD_XEON),))
     state = ClusterState(layout, disks=disks)
     return _with_qdevice(state) if "qdevice" in features else state
 

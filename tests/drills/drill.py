@@ -36,6 +36,16 @@ from tests.support.in_process import ACTIONS
 
 _TICK_S = 60
 _COUNTED_FLAGS = {"--all", "--fence", "--keep-disks", "--no-migrate"}
+# Neither waiting nor a repair of the node ends these refusals of `return`.
+_LASTING_REFUSALS = {
+    "power.failback-overwrites",
+    "return.already-back",
+    "return.no-recovery",
+    "return.no-run",
+    "return.node-removed",
+    "return.not-powered-off",
+    "return.nothing-to-do",
+}
 
 
 class _BotKilled(BaseException):
@@ -204,7 +214,7 @@ class Drill:
     def _judge_refused_button(self, line, source):
         findings = self.answer.report.findings if self.answer.report else ()
         why = next((finding.code for finding in findings if finding.blocks), "") or self.answer.refusal.render("en")
-        if source.startswith("the result") and line.split()[0] in FOR_LATER:
+        if source.startswith("the result") and line.split()[0] in FOR_LATER and why not in _LASTING_REFUSALS:
             limit = Limit.LATER_BUTTON
         elif why == "recover.node-answers" and line.split()[1] in self.site.hidden:
             limit = Limit.UNPROBED

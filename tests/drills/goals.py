@@ -4,7 +4,7 @@ from bot.actions.return_node._failback import JOBS_KEY, MOVING_KEY
 from bot.demo.cluster.handlers import ha
 from bot.demo.cluster.handlers.processes import running_guests
 from bot.demo.cluster.handlers.replication import replication_jobs
-from tests.drills.history import homes_seen_from
+from tests.drills.history import homes_seen_from, moves_by_ha
 
 
 class Goals:
@@ -80,7 +80,8 @@ class Goals:
             if job.id in self.plan.preconditions[JOBS_KEY] and not has_synced:
                 return False
         if self.args.no_migrate:
-            return all(self.site.hosts_of(vmid) == hosts for vmid, hosts in self.before.items())
+            moved = {vmid for vmid, hosts in self.before.items() if self.site.hosts_of(vmid) != hosts}
+            return moved <= {vmid for _, vmid, _ in moves_by_ha(self.state)}  # the oracle judges those
         return all(homes[vmid] == self.node for vmid in self.plan.preconditions[MOVING_KEY])
 
     def _guest(self):

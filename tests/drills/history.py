@@ -9,6 +9,12 @@ def homes_seen_from(state, node):
     return {vmid: home for vmid, home, _, _ in guests(state, node)}
 
 
+def moves_by_ha(state):
+    """Return the time, VMID and target of each migration that HA has started by itself."""
+    moves = {move for node in state.layout.nodes for move in state.pve_of(node).ha.own_moves}
+    return {(at_s, int(sid.partition(":")[2]), target) for at_s, sid, target in moves}
+
+
 class History:
     """Follows the simulator's state, never the bot's record.
 

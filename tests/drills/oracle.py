@@ -3,6 +3,7 @@
 from contextlib import contextmanager
 from enum import StrEnum
 
+from bot.actions.return_node._failback import LEFT_KEY
 from bot.commands.parser import parse
 from bot.core.action import Severity
 from bot.core.units import SECOND_US
@@ -10,7 +11,7 @@ from bot.demo.cluster.handlers.replication import replication_jobs
 from bot.demo.cluster.model.reboot import RebootPhase
 from bot.demo.cluster.output.files import guests
 from tests.drills.goals import Goals
-from tests.drills.history import History, homes_seen_from
+from tests.drills.history import History, homes_seen_from, moves_by_ha
 from tests.drills.node_faults import NODE_FAULTS
 from tests.drills.statements import guests_asked_about
 from tests.support.in_process import ACTIONS
@@ -72,6 +73,9 @@ class Oracle:
         self._exposed_unknowingly = set()  # the same, if it booted the node after a recovery that it never saw
         self._given_up = set()  # the same, if an approver was asked about its guest
         self._judged_overwrites = 0
+        self._judged_ha_moves = set()
+        self._said_to_stay = set()  # the VMID and node of each move by HA that the last card did not announce
+        self._homes_on_card = {}
         self._reverted = {}  # by VMID: the limit, if any, under which a new quorum has forgotten the guest's move
         self._starved = set()
         self._quorate = set(site.nodes)
@@ -98,6 +102,22 @@ class Oracle:
         enabled_jobs = [step.argv[2] for step in plan.steps if step.argv[:2] == ("pvesr", "enable")]
         self._protect({int(job.partition("-")[0]) for job in enabled_jobs})
         self._note_consent(plan)
+        self._said_to_stay = self._find_unannounced(plan)
+
+    def _find_unannounced(self, plan):
+        """Hold a `return` after an outage to its card, until the next fault or request."""
+        if LEFT_KEY not in plan.preconditions or "return.only-boots" in self._card:
+            return set()
+        node = plan.preconditions["node"]
+        texts = {finding.code: finding.text.render("en") for finding in plan.findings}
+        announced = " ".join(texts.get(code, "") for code in ("return.downtime", "placement.ha-moves-back"))
+        promised = " ".join(texts.get(code, "") for code in ("return.guests-left", "return.keeps-disks"))
+        moves = set()
+        for vmid, home in self._homes_on_card.items():
+            is_announced = f"guest{vmid}" in announced or "placement.ha-may-move" in self._card
+            if home != node and (f"guest{vmid}" in promised or not is_announced):
+                moves.add((vmid, node))
+        return moves
 
     def _rejoining_node(self, plan):
         node = getattr(parse(plan.line, ACTIONS).args, "node", None)
@@ -144,6 +164,7 @@ class Oracle:
         down = {node for node in self.site.nodes if not self.site.is_up(node)}
         serving = set(filter(self.site.is_serving, self._ran_before))
         forced = set(self.site.state.forced)
+        self._said_to_stay = set()
         yield
         if fault.startswith("console"):
             self.history.unseen_forced |= {node for node, _ in set(self.site.state.forced) - forced}
@@ -177,6 +198,7 @@ class Oracle:
         """Hold the bot to every boot before this request, since its checks or its approver could know of them."""
         self._booted_by_hand.clear()
         self._booted_since_request.clear()
+        self._homes_on_card = self.history.homes
 
     def _note_return(self, node):
         self._booted_by_hand.discard(node)
@@ -196,7 +218,11 @@ class Oracle:
             self._follow_quorum(state, partition)
             self._check_guests()
         self._check_starts(state)
-        self._check_disks(state)
+        ha_moves = {(vmid, node) for _, vmid, node in moves_by_ha(state) - self._judged_ha_moves}
+        self._judged_ha_moves |= moves_by_ha(state)
+        self._check_disks(state, ha_moves)
+        if unannounced := ha_moves & self._said_to_stay:
+            self._fail("unannounced move", sorted(unannounced))
         if is_reset:
             self._starved = set(dict(state.starved_watchdogs))
             self._quorate = set(filter(state.is_quorate, self.site.nodes))
@@ -259,13 +285,13 @@ class Oracle:
             self._end_if_reverted(vmid)
             self._fail("outdated disk started", f"{vmid} on {node}")
 
-    def _check_disks(self, state):
+    def _check_disks(self, state, ha_moves):
         """The bot answers for its own migrations, even if replication would have overwritten the disk a minute later."""
         for vmid, node, cause in state.disks.overwritten[self._judged_overwrites :]:
             self._judged_overwrites += 1
             if (vmid, node) in self._given_up:
                 continue
-            is_own_migration = cause == "migration" and self._is_bot_acting
+            is_own_migration = cause == "migration" and self._is_bot_acting and (vmid, node) not in ha_moves
             if is_own_migration or (vmid, node) in self._protected:
                 self._fail("newest disk lost", f"{cause} overwrote {vmid} on {node}")
             is_unseen = (vmid, node) in self._exposed_unknowingly

@@ -134,11 +134,11 @@ def test_guest_that_someone_has_shut_down_is_not_started():
     assert (drill.site.hosts_of(200), measures(drill)) == ([], NO_MEASURES)
 
 
-@pytest.mark.parametrize("steps", [3, 4, 5])
+@pytest.mark.parametrize("steps", [4, 5, 6])
 def test_interrupted_return_can_be_repeated(steps):
     drill = play(f"{FENCED}; type return pve02; approve; run {steps} unplug pve02")
     assert drill.request.state is not State.SUCCEEDED
-    has_synced = steps == 5
+    has_synced = steps == 6
     assert (OVERWRITES in run(drill, "return pve02")) != has_synced
     assert (at_home(drill), disabled_jobs(drill), measures(drill)) == ([200], [], NO_MEASURES)
 
@@ -287,3 +287,50 @@ def test_return_is_offered_for_a_job_only_while_its_target_is_a_member():
     assert "return pve02" in drill.fresh
     run(drill, "return pve02")
     assert measures(drill) == NO_MEASURES
+
+
+def test_failed_forcing_of_quorum_offers_no_return():
+    drill = play("3 ha bmcs; unplug pve02 pve03; type expected 1 --fence; approve; run 1+ boot pve02")
+    assert list(drill.fresh) == ["diagnose"]
+    assert blockers(drill, "return pve03") == ["return.not-powered-off"]
+
+
+@pytest.mark.parametrize("outage", [f"{FENCE}; watch", f"type poweroff pve02; {RUN}"])
+def test_boot_and_services_have_their_own_time_limits(outage):
+    drill = play(f"3 ha replication bmcs; {outage}")
+
+    def limits_s(line):
+        request(drill, line)
+        waits = [step for step in drill.request.plan.steps if step.wait and not step.on_bmc]
+        drill.play("cancel")
+        return [step.timeout_s for step in waits if "runs-machine" not in step.argv]
+
+    assert limits_s("return pve02")[:2] == [1200, 600]
+    assert set(limits_s("return pve02 --minutes 45")) == {2700}
+    assert blockers(drill, "return pve02 --minutes 721") == ["reboot.invalid-minutes"]
+
+
+def test_vms_with_the_host_cpu_return_to_an_equal_processor_in_one_request():
+    drill = play(f"3 ha bmcs host-cpu; {FENCE}; watch")
+    assert "200 guest200, 202 guest202" in run(drill, "return pve02")["return.compares-cpu"]
+    assert at_home(drill) == [200, 201, 202]
+
+
+def test_vms_with_a_generic_cpu_return_to_any_processor():
+    drill = play(f"3 ha bmcs old-xeon; {FENCE}; watch")
+    assert "return.compares-cpu" not in run(drill, "return pve02")
+    assert at_home(drill) == [200, 201, 202]
+
+
+@pytest.mark.parametrize(("outage", "back"), [(f"{FENCE}; watch", [201]), (f"type poweroff pve02; {RUN}", [])])
+def test_different_processor_leaves_the_vms_for_a_second_request(outage, back):
+    drill = play(f"3 ha bmcs host-cpu old-xeon; {outage}; type return pve02; {RUN}")
+    assert (drill.request.state, at_home(drill)) == (State.FAILED, back)
+    assert "return pve02" in drill.fresh
+    assert "placement.cpu-differs" in run(drill, "return pve02")
+
+
+def test_card_warns_that_ha_does_not_wait_for_the_comparison():
+    card = request(play(f"3 ha bmcs host-cpu node-rule; {FENCE}; watch"), "return pve02")
+    assert "guest202" in card["placement.ha-ignores-cpu"]
+    assert "guest202" not in card["return.compares-cpu"]

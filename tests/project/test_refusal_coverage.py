@@ -48,6 +48,7 @@ TABLES = {
         service_cases.TESTED_SEPARATELY,
         ("corosync.start-second-quorum",),  # in tests/drills
         ("power.quorum-forced-unseen", "quorum.outdated-nodes", "replication.overwrites-on-return"),  # in tests/drills
+        ("power.failback-overwrites",),  # in tests/drills
         ("corosync.start-key-mismatch",),  # in tests/actions/corosync
         ("corosync.start-self-fences", "corosync.start-loses-quorum"),  # in tests/actions/corosync
         ("qdevice.vote-contested-on-join",),  # in tests/cluster/quorum
@@ -65,7 +66,12 @@ TABLES = {
     "links add remove priority": (links_cases.REFUSALS, links_cases.TESTED_SEPARATELY),
     "links test": (failover_cases.REFUSALS, failover_cases.TESTED_SEPARATELY),
     "maintenance enter": (maintenance_cases.ENTER_REFUSALS, IN_USE, NEWER_DISKS, CONTESTED),
-    "maintenance leave": (maintenance_cases.LEAVE_REFUSALS, IN_USE, NEWER_DISKS),
+    "maintenance leave": (
+        maintenance_cases.LEAVE_REFUSALS,
+        IN_USE,
+        NEWER_DISKS,
+        ("placement.ha-overwrites-newer-disks",),
+    ),
     "qdevice setup remove": (
         qdevice_cases.REFUSALS,
         qdevice_cases.REFUSALS_SETUP,

@@ -159,7 +159,7 @@ def test_without_any_answer_a_member_is_only_powered_on(engine):
     for node in NODES[1:]:
         site.cluster.power(node, "off")
     id_ = site.approved("return pve01")
-    assert [step.on_bmc or step.wait for step in site.get(id_).plan.steps] == [True, True]
+    assert [step.on_bmc or step.wait for step in site.get(id_).plan.steps] == [True, True, True]
     site.bmcs.on_switch = lambda *_: site.power_on()
     site.dispatch()
     assert (site.last_report()[0], site.advice()) == (Severity.WARNING, ["return pve01"])

@@ -359,7 +359,7 @@ def failure_report(args: Args, before: Facts, after: Facts, number: int) -> Repo
     if before.views.best is None:  # a process that took the run over has only the later facts
         return replace(result, next=(verbatim("/pve-cluster diagnose"),), data={**result.data, "step": number + 1})
     steps = plan(args, replace(before, rechecked=RecheckedPreconditions(after.approved)))
-    found = list(result.findings)
+    found = [finding for finding in result.findings if not _offers_needless_return(finding, after)]
     if after.partition and not after.view.quorate:
         votes = {"votes": _format_votes(after.view.total), "expected": after.view.expected}
         result = replace(result, headline=_NOT_FORCED.format(**votes, needed=after.view.needed))
@@ -380,6 +380,12 @@ def failure_report(args: Args, before: Facts, after: Facts, number: int) -> Repo
         next=(verbatim(format_command("expected", args) if can_retry else "/pve-cluster diagnose"),),
         data={**result.data, "step": number + 1},
     )
+
+
+def _offers_needless_return(finding: Finding, after: Facts) -> bool:
+    """Return whether the offer rests only on the failed step, which the record counts as done until it is stored."""
+    action, _, node = finding.command.partition(" ")
+    return action == "return" and not after.views.forced and not after.views.measures.awaits_return(NodeName(node))
 
 
 def _describe_power(after: Facts) -> Iterator[Finding]:

@@ -97,7 +97,7 @@ def report_node(
             *warn_of_old_volumes(outage.node, [(impact.guest, impact.old_volumes) for impact in outage.guests]),
             *_offer_recover(outage, facts, bmc),
             *warn_of_reversal(outage.node, outage.reversed_jobs, is_quorate=not outage.loses_quorum),
-            *(() if outage.is_member else offer_return(outage.node, replace(facts.views, bmc=bmc))),
+            *(() if outage.is_member else offer_return(outage.node, replace(facts.views, bmc=bmc), facts.scheduler)),
             *(explained if show_all else explained[:_MAX_GROUPS]),
             *_common_findings(facts, backups),
         ),

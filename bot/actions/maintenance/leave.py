@@ -9,6 +9,7 @@ from bot.cluster.fitness import Part
 from bot.cluster.operations.maintenance import checks, impact, messages, steps
 from bot.cluster.operations.maintenance.facts import Args, Facts
 from bot.cluster.operations.maintenance.impact import arriving_services, format_list, no_failback_note
+from bot.cluster.placement._ha_moves import check_arrivals
 from bot.cluster.pve import protected
 from bot.core import overrides
 from bot.core.action import Finding, Json, Report, Severity, Step, blocker
@@ -63,7 +64,10 @@ def _impact(args: Args, facts: Facts) -> Iterator[Finding]:
         yield Finding(Severity.NOTE, NOTHING_RETURNS)
     if containers := [sid for sid in back if sid.startswith("ct:")]:
         yield Finding(Severity.WARNING, DOWNTIME.format(services=format_list(containers)))
-    yield from impact.return_warnings(node, facts, arriving_services(node, facts))
+    arriving = arriving_services(node, facts)
+    yield from impact.return_warnings(node, facts, arriving)
+    if facts.views.online(node):  # otherwise, the boot check follows
+        yield from check_arrivals(facts.model, node, [*filter(facts.views.online, facts.nodes)], arriving)
 
 
 def summarize(args: Args, facts: Facts) -> Text:

@@ -8,7 +8,6 @@ from dataclasses import replace
 from bot.actions.power import off, on, report
 from bot.actions.power.facts import Args, BootArgs, Facts, OffArgs, followup_facts, preconditions
 from bot.actions.power.status import STATUS, UNKNOWN_NODE
-from bot.cluster.changes._return_offers import offer_return
 from bot.cluster.operations.fencing import fence_step
 from bot.cluster.operations.reboot.args import MAX_MINUTES
 from bot.cluster.operations.reboot.plan import BAD_MINUTES
@@ -33,7 +32,7 @@ def _check_on(args: BootArgs, facts: Facts) -> list[Finding]:
     findings = overrides.with_offer([*findings, *on.warn_of_boot(args.node, facts)], "power on", args)
     harms = [finding for finding in findings if finding.blocks]
     if harms and all(harm.question for harm in harms):
-        findings += offer_return(args.node, facts.views)
+        findings += on.offer_return_beside(harms, args.node, facts)
     return findings
 
 

@@ -6,12 +6,15 @@ from collections.abc import Iterator
 
 from bot.actions.power.facts import BootArgs, Facts
 from bot.cluster.changes import guards
+from bot.cluster.changes._return_offers import offer_return
 from bot.cluster.changes.power import power_on_step
+from bot.cluster.ha._arrivals import is_deferred
 from bot.cluster.impact.reversal import find_jobs_reversed_by_ha, find_reversed_jobs
 from bot.cluster.operations.boot_check import check_boot
 from bot.cluster.operations.fencing import check_bmc, find_witness
 from bot.cluster.operations.outage.record import Outage
 from bot.cluster.operations.reboot import boot
+from bot.cluster.placement._arrival_notes import describe_arrivals
 from bot.cluster.pve.replication import ReplicationJob
 from bot.cluster.quorum.votes import as_votes, likely_votes_with, votes_with
 from bot.core.action import Finding, Severity, Step, Votes, blocker
@@ -54,10 +57,19 @@ def warn_of_boot(node: NodeName, facts: Facts) -> Iterator[Finding]:
     yield from check_boot(
         node, facts.views, endangering_jobs(node, facts), facts.scheduler, is_planned=is_planned, unread=facts.unread
     )
+    if node in facts.nodes and not is_deferred(facts.scheduler, node):
+        yield from describe_arrivals(facts.model, node, facts.online, facts.protected)
     record = facts.record_of(node)
     if facts.outage or (record and record.powers_off):
         command = "return --all" if facts.outage else f"return {node}"
         yield Finding(Severity.NOTE, _PLANNED.format(node=node), _RETURN.format(command=command))
+
+
+def offer_return_beside(findings: list[Finding], node: NodeName, facts: Facts) -> list[Finding]:
+    """Return the offers of `return`, without the warnings that the boot check has among its `findings`."""
+    shown = {(finding.code, finding.subject) for finding in findings}
+    offers = offer_return(node, facts.views, facts.scheduler)
+    return [offer for offer in offers if (offer.code, offer.subject) not in shown]
 
 
 def endangering_jobs(node: NodeName, facts: Facts) -> list[ReplicationJob]:

@@ -8,6 +8,7 @@ from dataclasses import dataclass, replace
 from bot.actions.power import on
 from bot.actions.power.facts import Args, BootArgs, Facts, followup_facts
 from bot.cluster.changes._return_offers import offer_return
+from bot.cluster.ha.balancer import LoadBalancer
 from bot.cluster.node_verdict import NodeState, NodeVerdict
 from bot.cluster.quorum.views import UNREACHABLE
 from bot.core import overrides
@@ -29,7 +30,10 @@ def _nodes(args: _Args, facts: Facts) -> list[NodeName]:
 def _followups(args: _Args, facts: Facts) -> FollowupReads:
     if args.node and not facts.verdict(args.node).is_running:
         return followup_facts(Args(args.node), facts)
-    return {"power.states": dict.fromkeys(_nodes(args, facts), BmcState.POWER)}
+    reads = {"power.states": dict.fromkeys(_nodes(args, facts), BmcState.POWER)}
+    if args.node and facts.views.ring and facts.views.measures.disks_on(args.node):
+        reads["placement.balancer"] = {facts.views.lowest_node: LoadBalancer.ARGV}
+    return reads
 
 
 def _report(args: _Args, facts: Facts, _after: Facts) -> Report:
@@ -74,14 +78,14 @@ def _check_reads(verdict: NodeVerdict) -> Iterator[Finding]:
 def _advise(verdict: NodeVerdict, facts: Facts) -> list[Finding]:
     node = verdict.node
     if verdict.is_running:
-        return [*offer_return(node, facts.views)]
+        return [*offer_return(node, facts.views, facts.scheduler)]
     if verdict.is_on_but_silent:
         return [Finding(Severity.NOTE, _MAY_RUN_GUESTS.format(node=node), command=f"impact {node}")]
     # The harms also apply to a node that someone has to power on by hand.
     checks = [*on.warn_of_boot(node, facts), *on.check_on(node, facts)]
     hang_risks = [*facts.views.fitness.check_membership_change(node)] if node in facts.views.ids else []
     checks += hang_risks
-    offers = [] if any(risk.blocks for risk in hang_risks) else [*offer_return(node, facts.views)]
+    offers = [] if any(risk.blocks for risk in hang_risks) else on.offer_return_beside(checks, node, facts)
     if offers:
         findings = [finding for finding in checks if finding.command != offers[0].command] + offers
     else:

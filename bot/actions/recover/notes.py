@@ -10,6 +10,7 @@ from bot.actions.recover.recovery import Move, Recovery
 from bot.actions.recover.scripts import ABANDONED, ORIGINAL
 from bot.cluster._overwrites import find_disk, with_loss
 from bot.cluster.backups.latest import latest_backup
+from bot.cluster.changes._ha_overwrites import warn_of_failback
 from bot.cluster.ha.recovery import HaOutcome, expects_master, forecast_recovery
 from bot.cluster.impact.old_volumes import forecast_old_volumes, report_old_volumes, warn_of_old_volumes
 from bot.cluster.impact.outage import find_recovered
@@ -104,6 +105,7 @@ def _describe_replication(recovery: Recovery) -> Iterator[Finding]:
         yield Finding(
             Severity.NOTE, DISABLES.format(node=node, jobs=_format_jobs(stopped)), KEEP_DISABLED.format(node=node)
         )
+        yield from warn_of_failback(node, recovery.facts.views, stopped, recovery.facts.scheduler)
 
     being_removed = []
     reversing = []

@@ -35,7 +35,7 @@ def report(args: Args, _before: Facts, after: Facts) -> Report:
         flaws.append(Finding(Severity.WARNING, _ON_AGAIN.format(node=args.node), _SEE_STATUS))
     findings = [*flaws, *findings, *_describe_replication(recovery, outcomes), *notes.describe_backup_jobs(recovery)]
     if is_done and not is_back and leads_to_return(args.node, after.views):
-        findings.extend(offer_return(args.node, after.views))
+        findings.extend(offer_return(args.node, after.views, after.scheduler))
     elif after.verdict(args.node).is_off and not is_back:
         findings.append(Finding(Severity.NOTE, _STAYS_OFF.format(node=args.node), CHECK_BOOT.format(node=args.node)))
     next_, commands = ((), ()) if is_back else _next_steps(recovery, is_done=is_done)

@@ -12,9 +12,11 @@ from bot.actions.return_node.plan import Args
 from bot.actions.return_node.while_off import ReturnFacts
 from bot.cluster.ha.log import FenceLog
 from bot.cluster.operations.boot_check import with_split
+from bot.cluster.operations.reboot.args import MAX_MINUTES
+from bot.cluster.operations.reboot.plan import BAD_MINUTES
 from bot.cluster.pve.recovery_state import RecoveryState
 from bot.core import overrides
-from bot.core.action import Finding, FollowupReads, Report, Severity, Subcommand
+from bot.core.action import Finding, FollowupReads, Report, Severity, Subcommand, blocker
 
 _T = TypeVar("_T")
 
@@ -27,6 +29,11 @@ def with_failback(undo: Subcommand[Args, ReturnFacts]) -> Subcommand[Args, Retur
 
     def followup_reads(args: Args, facts: ReturnFacts) -> FollowupReads:
         return {**undo.followup_reads(args, facts), **_recovery_reads(args, facts)}
+
+    def check(args: Args, facts: ReturnFacts) -> list[Finding]:
+        if (args.minutes or 0) > MAX_MINUTES:
+            return [blocker(BAD_MINUTES.format(most=MAX_MINUTES))]
+        return _either(_check, change.check)(args, facts)
 
     def report(args: Args, before: ReturnFacts, after: ReturnFacts) -> Report:
         if is_failback(args, after):
@@ -41,7 +48,7 @@ def with_failback(undo: Subcommand[Args, ReturnFacts]) -> Subcommand[Args, Retur
     both = replace(
         change,
         summary=_either(_failback_plan.summarize, change.summary),
-        check=_either(_check, change.check),
+        check=check,
         plan=_either(_failback_plan.plan, change.plan),
         preconditions=_either(_failback_plan.preconditions, change.preconditions),
         undo=_either(_failback_plan.describe_undo, change.undo),

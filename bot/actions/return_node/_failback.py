@@ -13,6 +13,7 @@ from bot.actions.return_node.plan import Args
 from bot.actions.return_node.power import planned_nodes
 from bot.actions.return_node.while_off import ReturnFacts
 from bot.cluster._overwrites import find_disk
+from bot.cluster.ha._arrivals import Arrivals, forecast_arrivals
 from bot.cluster.ha.recovery import forecast_recovery
 from bot.cluster.ha.status import ERROR
 from bot.cluster.measures import NewerDisk
@@ -96,6 +97,16 @@ class Failback:
     def host_of(self, vmid: int) -> NodeName:
         return self.model.resources.guests[vmid].node
 
+    @property
+    def online(self) -> list[NodeName]:
+        views = self.facts.views
+        return [*filter(views.online, views.ids)]
+
+    @cached_property
+    def arrivals(self) -> Arrivals:
+        """The services that HA moves to the node, whatever the plan does."""
+        return forecast_arrivals(self.model.ha, self.node, self.online)
+
     def _is_available(self, node: str) -> bool:
         return node == self.node or node in self.facts.views.ring
 
@@ -121,7 +132,7 @@ class Failback:
         if views.online(self.node) or not self.is_quorate:
             return []
         sids = {guest.sid for guest in self._jobs.values() if guest.node == self.node}
-        forecast = forecast_recovery(self.model.ha, self.node, sids, [*filter(views.online, views.ids)])
+        forecast = forecast_recovery(self.model.ha, self.node, sids, self.online)
         leaving = {sid for sid, recovery in forecast.items() if recovery.candidates}
         return [job for job, guest in self._jobs.items() if guest.sid in leaving]
 
@@ -202,6 +213,12 @@ class Failback:
         return [guest for guest in self._candidates if guest.id not in self.obstacles]
 
     @cached_property
+    def compared(self) -> list[Guest]:
+        """The VMs that migrate only if the node proves to fit them after its boot. HA does not wait for that."""
+        live = [guest for guest in self.moving if guest.migrates_live and guest.sid not in self.arrivals.drawn]
+        return live if self.boots else []
+
+    @cached_property
     def obstacles(self) -> dict[int, Text]:
         """Why guests cannot migrate now. That keeps neither the node nor the other guests from returning."""
         obstacles = {guest.id: why for guest in self._candidates if (why := next(self._find_obstacles(guest), None))}
@@ -246,7 +263,9 @@ class Failback:
         return replace(self.guest_facts, replication=PerNode(dict.fromkeys(self.facts.views.ring, config), {}))
 
     def restore(self, returning: Collection[Guest]) -> guests.Restore:
-        return guests.Restore(self.node, self._synced_facts, [guest.id for guest in returning])
+        return guests.Restore(
+            self.node, self._synced_facts, [guest.id for guest in returning], minutes=self.args.minutes
+        )
 
     def check_moves(self, returning: Collection[Guest]) -> list[Finding]:
         """Check the migrations, except for the newer disks, which the syncs have overwritten by then."""

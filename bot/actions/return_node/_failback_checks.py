@@ -2,27 +2,29 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 from dataclasses import replace
 
 from bot.actions.return_node import _messages
+from bot.actions.return_node._after_boot import describe_comparison
 from bot.actions.return_node._failback import Failback, awaits_return
 from bot.actions.return_node.plan import NONE_CAN_RETURN, NOT_LISTED
 from bot.cluster._overwrites import describe_overwrite
+from bot.cluster.changes._ha_overwrites import check_failback
 from bot.cluster.changes._return_offers import explain_stalled
 from bot.cluster.ha.checks import advise_config_move
 from bot.cluster.operations.boot_check import check_boot
 from bot.cluster.operations.evacuate.checks import DOWNTIME
 from bot.cluster.operations.reboot import gates
 from bot.cluster.operations.reboot.leftovers import NO_QUORUM, OFFLINE, check_node, format_ids
+from bot.cluster.placement._arrival_notes import describe_arrivals, describe_downtime
 from bot.cluster.placement.guest import Guest
 from bot.cluster.placement.messages import format_guests
-from bot.cluster.pve.replication import format_job_ids
+from bot.cluster.pve.replication import ReplicationJob, format_job_ids
 from bot.cluster.quorum.views import ClusterViews, QuorumWithMeasures
 from bot.core import overrides
 from bot.core.action import Finding, Severity, Subject, blocker
 from bot.core.i18n import Text, join_texts
-from bot.core.names import NodeName
 
 _MAX_REASONS = 5
 
@@ -30,9 +32,11 @@ _MAX_REASONS = 5
 def check(failback: Failback) -> list[Finding]:
     if refusals := list(_refuse(failback)):
         return refusals
+    harms = [*(_check_boot(failback) if failback.boots else _check_member(failback))]
     findings = [
         *_describe_disks(failback),
-        *(_check_boot(failback) if failback.boots else gates.check_not_rebooting(failback.node, failback.facts)),
+        *harms,
+        *_describe_kept_disks(failback, harms),
         *_describe_guests(failback),
         *(explain_stalled(failback.node, failback.facts.views) if failback.is_quorate else ()),
     ]
@@ -67,7 +71,7 @@ def _refuse(failback: Failback) -> Iterator[Finding]:
 
 def _why_unread(failback: Failback) -> Text | None:
     facts = failback.facts
-    for read in (facts.resources, facts.replication, facts.services, facts.storages):
+    for read in (facts.resources, facts.replication, facts.services, facts.storages, facts.rules, facts.ha):
         if facts.views.ring.keys().isdisjoint(read.by_node):
             return next(why for node, why in read.errors.items() if node in facts.views.ring)
     return None
@@ -102,21 +106,40 @@ def _check_boot(failback: Failback) -> Iterator[Finding]:
     views = failback.facts.views
     jobs = failback.reversed_jobs
     if failback.is_quorate:
-        views = _without_due_jobs(views, node)
-        jobs = [replace(job, is_enabled=False, is_being_removed=False) for job in failback.held_jobs]
+        views = _as_planned(failback)
+        jobs = _stopped_jobs(failback)
     else:
         yield Finding(Severity.WARNING, _ONLY_BOOTS.format(node=node))
-    keeps_disks = failback.args.keep_disks or failback.skipped
-    answerable = {overrides.QUORUM} if keeps_disks else {overrides.QUORUM, overrides.REPLICATION}
-    for finding in check_boot(node, views, jobs, failback.model.ha):
-        is_for_approver = finding.question is not None and finding.override in answerable
-        yield replace(finding, level=Severity.WARNING, blocks=False, override="") if is_for_approver else finding
+    yield from _leave_to_approver(failback, check_boot(node, views, jobs, failback.model.ha))
     if not views.measures.fence_of(node):
         yield Finding(Severity.WARNING, _NOT_FENCED.format(node=node), _messages.HANDS_OFF)
 
 
-def _without_due_jobs(views: ClusterViews, node: NodeName) -> ClusterViews:
-    disks = (replace(disk, due_jobs=()) if disk.node == node else disk for disk in views.measures.newer_disks)
+def _check_member(failback: Failback) -> Iterator[Finding]:
+    node = failback.node
+    yield from gates.check_not_rebooting(node, failback.facts)
+    harms = check_failback(node, _as_planned(failback), _stopped_jobs(failback), failback.model.ha)
+    yield from _leave_to_approver(failback, (harm for harm in harms if node in harm.subject.nodes))
+
+
+def _leave_to_approver(failback: Failback, findings: Iterable[Finding]) -> Iterator[Finding]:
+    """Turn refusals into questions, except for the loss of disks that the requester wants to keep."""
+    keeps_disks = failback.args.keep_disks or failback.skipped
+    answerable = {overrides.QUORUM} if keeps_disks else {overrides.QUORUM, overrides.REPLICATION}
+    for finding in findings:
+        is_for_approver = finding.question is not None and finding.override in answerable
+        yield replace(finding, level=Severity.WARNING, blocks=False, override="") if is_for_approver else finding
+
+
+def _stopped_jobs(failback: Failback) -> list[ReplicationJob]:
+    return [replace(job, is_enabled=False, is_being_removed=False) for job in failback.held_jobs]
+
+
+def _as_planned(failback: Failback) -> ClusterViews:
+    """Drop the recorded jobs to the node. The plan either stops them, or asks before it runs them."""
+    views = failback.facts.views
+    recorded = views.measures.newer_disks
+    disks = (replace(disk, jobs=(), due_jobs=()) if disk.node == failback.node else disk for disk in recorded)
     measures = replace(views.measures, newer_disks=tuple(disks))
     return replace(views, quorum=QuorumWithMeasures(views.quorum.by_node, views.quorum.errors, measures=measures))
 
@@ -133,7 +156,12 @@ def _describe_disks(failback: Failback) -> Iterator[Finding]:
         guests = format_ids([*{job.guest for job in jobs}])
         text = _HA_PENDING.format(node=node, guests=guests, jobs=format_job_ids(jobs))
         yield Finding(Severity.WARNING, text, _WAIT_FOR_HA)
-    if jobs := [job for job in failback.held_jobs if job in failback.reversed_jobs]:
+
+
+def _describe_kept_disks(failback: Failback, harms: Iterable[Finding]) -> Iterator[Finding]:
+    node = failback.node
+    at_risk = {vmid for harm in harms if harm.question for vmid in harm.subject.guests}
+    if jobs := [job for job in failback.held_jobs if job in failback.reversed_jobs and job.guest not in at_risk]:
         guests = format_guests(filter(None, (failback.model.guest(job.guest) for job in jobs)))
         yield Finding(Severity.WARNING, _KEEPS_DISKS.format(node=node, guests=guests, jobs=format_job_ids(jobs)))
 
@@ -141,22 +169,35 @@ def _describe_disks(failback: Failback) -> Iterator[Finding]:
 def _describe_guests(failback: Failback) -> Iterator[Finding]:
     node = failback.node
     if failback.moving:
-        yield _describe_downtime(failback)
+        yield Finding(Severity.WARNING, _DOWNTIME.format(details=describe_downtime(failback.moving)))
         yield from (finding for finding in failback.check_moves(failback.moving) if finding.code != DOWNTIME.code)
         if failback.boots:
             yield Finding(Severity.WARNING, _messages.UNCHECKED.format(node=node))
-    if failback.obstacles:
-        reasons: list[Text] = []
-        for reason in failback.obstacles.values():
-            if reason not in reasons:
-                reasons.append(reason)
-        why = join_texts(reasons[:_MAX_REASONS], ". ")
-        yield Finding(Severity.WARNING, _CANNOT_MIGRATE.format(guests=format_ids([*failback.obstacles]), why=why))
+            yield from describe_comparison(node, failback.compared)
+    planned = [guest.id for guest in failback.moving]
+    yield from describe_arrivals(failback.model, node, failback.online, failback.facts.protected, planned)
+    yield from _describe_obstacles(failback)
     if unstarted := [guest for guest in failback.unstarted if guest.node != node]:
         yield Finding(Severity.WARNING, _UNSTARTED.format(guests=format_guests(unstarted)))
     yield from (describe_missing_disks(guest, failback) for guest in failback.without_disks)
-    if failback.left:
-        yield Finding(Severity.NOTE, _LEFT.format(guests=format_guests(failback.left)))
+    if staying := [guest for guest in failback.left if guest.sid not in failback.arrivals]:
+        yield Finding(Severity.NOTE, _LEFT.format(guests=format_guests(staying)))
+    omitted = [guest for guest in failback.recovered if guest.id not in planned]
+    if balanced := [guest for guest in omitted if guest.sid in failback.arrivals.balanced]:
+        yield Finding(Severity.WARNING, _LEFT_TO_BALANCER.format(guests=format_guests(balanced)))
+
+
+def _describe_obstacles(failback: Failback) -> Iterator[Finding]:
+    by_ha = {guest.id for guest in failback.recovered if guest.sid in failback.arrivals}
+    blocked = failback.obstacles.keys()
+    for text, vmids in ((_CANNOT_MIGRATE, blocked - by_ha), (_NOT_BY_BOT, blocked & by_ha)):
+        reasons: list[Text] = []
+        for vmid, reason in failback.obstacles.items():
+            if vmid in vmids and reason not in reasons:
+                reasons.append(reason)
+        if reasons:
+            why = join_texts(reasons[:_MAX_REASONS], ". ")
+            yield Finding(Severity.WARNING, text.format(guests=format_ids([*vmids]), why=why))
 
 
 def describe_missing_disks(guest: Guest, failback: Failback) -> Finding:
@@ -165,17 +206,6 @@ def describe_missing_disks(guest: Guest, failback: Failback) -> Finding:
     text = _DISKS_LEFT.format(guest=guest.label, host=guest.node, node=node)
     fix = advise_config_move(guest.sid, node) if node in failback.facts.views.ring else None
     return Finding(Severity.WARNING, text, fix, subject=Subject((node,), (guest.id,)))
-
-
-def _describe_downtime(failback: Failback) -> Finding:
-    moving = failback.moving
-    kinds = (
-        (_RESTARTS, [guest.label for guest in moving if guest.runs and not guest.migrates_live]),
-        (_LIVE, [guest.label for guest in moving if guest.migrates_live]),
-        (_STOPPED, [guest.label for guest in moving if not guest.runs]),
-    )
-    parts = [text.format(guests=", ".join(labels), n=len(labels)) for text, labels in kinds if labels]
-    return Finding(Severity.WARNING, _DOWNTIME.format(details=join_texts(parts, ". ")))
 
 
 _CONFLICT = Text(
@@ -225,6 +255,9 @@ _DISKS_LEFT = Text(
 )
 _LEFT = Text("These guests stay where they are for good: {guests}", code="return.guests-left")
 _DOWNTIME = Text("Downtime: {details}", code="return.downtime")
-_RESTARTS = Text("{guests} {n:is|are} down for a shutdown, the copy of any local changes and a start")
-_LIVE = Text("{guests} {n:migrates|migrate} live, with a pause that is usually under a second")
-_STOPPED = Text("{guests} {n:is|are} stopped already, and not started")
+_NOT_BY_BOT = Text(
+    "The bot does not migrate these guests, but that does not stop HA: {guests}. {why}", code="return.guests-left-to-ha"
+)
+_LEFT_TO_BALANCER = Text(
+    "The request does not migrate these guests, but HA's load balancer may: {guests}", code="return.guests-may-move"
+)

@@ -10,7 +10,7 @@ RETRY_LATER = Text("Try again in a few minutes. If nothing changes, check its co
 HANDS_OFF = Text("Approve only once nobody is working on the machine")
 UNCHECKED = Text(
     "While {node} is off, the bot cannot check its free memory and space, bridges, devices or version for the guests "
-    "that return",
+    "that return. The run compares processors and QEMU machine versions before it migrates a VM live",
     code="return.fit-unchecked",
 )
 POWER_ON_AND_RETURN = Text("Power on {node} and return it to service")

@@ -6,15 +6,19 @@ from collections.abc import Iterator
 from dataclasses import dataclass, field, replace
 
 from bot.actions.return_node import _messages, power, while_off
+from bot.actions.return_node._after_boot import boot_wait, returning_vms
 from bot.actions.return_node.while_off import ReturnFacts
 from bot.cluster.ha.checks import from_main_partition
 from bot.cluster.operations.boot_check import with_split
 from bot.cluster.operations.outage.steps import ceph_active_step, is_hyperconverged
 from bot.cluster.operations.reboot import boot, gates, phases, record, report
+from bot.cluster.operations.reboot.args import Minutes
 from bot.cluster.operations.reboot.facts import RECORD_KEY, Facts, followup_facts
 from bot.cluster.operations.reboot.leftovers import Leftovers, check_node, format_ids
 from bot.cluster.operations.reboot.phases import in_phase
 from bot.cluster.operations.reboot.plan import UNDO_RETURN, UNDO_SINGLE_NODE
+from bot.cluster.placement._arrival_notes import describe_arrivals
+from bot.cluster.placement._live_fit import comparison_steps
 from bot.cluster.pve.args import GuestIds
 from bot.cluster.pve.run_record import RunRecord
 from bot.cluster.pve.storages import Storages
@@ -39,7 +43,8 @@ class Args:
         guests: Replaces the guests that an unfinished run recorded.
         skip: The guests to leave where and as they are.
         keep_disks: After a recovery, leaves the node's newer disks untouched, and their guests where they are.
-        no_migrate: After a recovery, leaves the guests where they are for good.
+        no_migrate: After a recovery, leaves the guests where they are, unless HA moves them.
+        minutes: The time limit of each wait, or None for its default.
     """
 
     node: NodeName
@@ -48,6 +53,7 @@ class Args:
     skip: GuestIds | None = field(default=None, kw_only=True)
     keep_disks: bool = field(default=False, kw_only=True)
     no_migrate: bool = field(default=False, kw_only=True)
+    minutes: Minutes | None = field(default=None, kw_only=True)
 
 
 def _recorded_guests(changes: RunRecord) -> set[int]:
@@ -141,9 +147,18 @@ def _check_seen(args: Args, facts: ReturnFacts) -> list[Finding]:
         found.append(Finding(Severity.WARNING, OMITTED.format(guests=displaced.describe(omitted))))
     return [
         *found,
+        *_describe_arrivals(left, facts),
         *_suggest_skip(args, left, found),
         *(() if facts.views.is_unjoined(args.node) else _warn_ceph(left)),
     ]
+
+
+def _describe_arrivals(left: Leftovers, facts: ReturnFacts) -> Iterator[Finding]:
+    """Name what HA moves besides the planned guests, once the run has ended the maintenance or booted the node."""
+    displaced = left.displaced
+    if displaced.in_maintenance or facts.powers_on(left.node):
+        online = [left.node, *filter(facts.views.online, facts.views.ids)]
+        yield from describe_arrivals(displaced.facts.model, left.node, online, facts.protected, left.record.moved)
 
 
 def _check_ids(args: Args, left: Leftovers, recorded: RunRecord | None) -> Iterator[Finding]:
@@ -179,38 +194,46 @@ def _warn_ceph(left: Leftovers) -> Iterator[Finding]:
 def _plan(args: Args, facts: ReturnFacts) -> tuple[Step, ...]:
     """Undo without waiting for Ceph: one failed disk must not keep the node out of service for good."""
     node, left = args.node, _planned(args, facts)
+    minutes = args.minutes
     if facts.powers_on(node):
-        rest = while_off.unseen_steps(left, facts) if facts.is_unseen(node) else _plan_after_power_off(left)
-        return (*(replace(step, disrupts=(node,)) for step in facts.steps([node])), *rest)
-    if not left.is_recorded:
-        return (*_await_ceph(left), *left.displaced.steps())
+        power_on = (replace(step, disrupts=(node,)) for step in facts.steps([node]))
+        if facts.is_unseen(node):
+            rest = while_off.unseen_steps(left, facts, minutes)
+        else:
+            checks = comparison_steps(left.displaced.facts.model, returning_vms(left), node)
+            rest = _plan_after_power_off(left, minutes, *checks)
+        return (*power_on, *in_phase(phases.RECOVER, boot_wait(node, minutes)), *rest)
     if left.record.powers_off:
-        return _plan_after_power_off(left)
-    guests = left.displaced.steps()
+        return _plan_after_power_off(left, minutes)
+    guests = left.restore(minutes=minutes).steps()
+    if not left.is_recorded:
+        return (*_await_ceph(left, minutes), *guests)
+    waits = left.recovery_steps(minutes) if guests else ()
     steps = (*unset_noout(node, facts.for_ceph, left.record.osds), *guests, record.remove_step(node))
-    return (*in_phase(phases.RECOVER, *(left.recovery_steps() if guests else ())), *in_phase(phases.RETURN, *steps))
+    return (*in_phase(phases.RECOVER, *waits), *in_phase(phases.RETURN, *steps))
 
 
-def _await_ceph(left: Leftovers) -> Iterator[Step]:
+def _await_ceph(left: Leftovers, minutes: int | None) -> Iterator[Step]:
     """Wait for active placement groups if a guest needs them: its migration would hang, and keep it locked."""
     facts, ids = left.facts, left.displaced.away.keys()
     configs, storages = facts.placement.configs.by_node.values(), _storage_config(left)
     used = {disk.storage for own in configs for vmid in ids & own.by_id.keys() for disk in own.by_id[vmid].disks}
     on_ceph = storages and any(is_hyperconverged(one) for id_, one in storages.by_id.items() if id_ in used)
     if on_ceph and cluster_status(facts.ceph_status):
-        yield ceph_active_step(facts.for_ceph.executor(left.node), gates.DEFAULT_WAIT_MINUTES)
+        yield ceph_active_step(facts.for_ceph.executor(left.node), minutes or gates.DEFAULT_WAIT_MINUTES)
 
 
-def _plan_after_power_off(left: Leftovers) -> tuple[Step, ...]:
+def _plan_after_power_off(left: Leftovers, minutes: int | None, *before_moves: Step) -> tuple[Step, ...]:
     """Guests start before the storages are awaited, because one of them may serve a storage."""
     node, ceph, storages = left.node, left.facts.for_ceph, _awaited_storages(left)
+    restore = left.restore(minutes=minutes)
     recovery = (
-        *left.recovery_steps(),
-        *wait_for_daemons(node, ceph),
-        *left.displaced.early_steps(),
-        *((boot.storage_step(node, storages),) if storages else ()),
+        *left.recovery_steps(minutes),
+        *wait_for_daemons(node, ceph, minutes or gates.DEFAULT_WAIT_MINUTES),
+        *restore.early_steps(),
+        *((boot.storage_step(node, storages, minutes),) if storages else ()),
     )
-    steps = (*unset_noout(node, ceph, left.record.osds), *left.displaced.late_steps(), record.remove_step(node))
+    steps = (*unset_noout(node, ceph, left.record.osds), *before_moves, *restore.late_steps(), record.remove_step(node))
     awaited = (replace(step, disrupts=(node,)) for step in recovery)
     return (*in_phase(phases.RECOVER, *awaited), *in_phase(phases.RETURN, *steps))
 

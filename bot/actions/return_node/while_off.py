@@ -7,6 +7,7 @@ from dataclasses import dataclass, replace
 from functools import cached_property
 
 from bot.actions.return_node import _messages
+from bot.actions.return_node._after_boot import describe_comparison, returning_vms
 from bot.actions.return_node.power import PowerFacts, planned_nodes
 from bot.cluster.changes import guards
 from bot.cluster.ha.log import FenceLog
@@ -140,18 +141,19 @@ def check(left: Leftovers, facts: ReturnFacts) -> Iterator[Finding]:
         yield from (finding for finding in check_moves(model, moves) if finding.code in unreported)
     if left.displaced.away:
         yield Finding(Severity.WARNING, _messages.UNCHECKED.format(node=node), _CHECK_FIRST.format(node=node))
+        yield from describe_comparison(node, returning_vms(left))
 
 
-def unseen_steps(left: Leftovers, facts: ReturnFacts) -> tuple[Step, ...]:
+def unseen_steps(left: Leftovers, facts: ReturnFacts, minutes: int | None = None) -> tuple[Step, ...]:
     """Follow the stored request. A guard verifies that the node still has the record that this request wrote."""
     node, stored = left.node, facts.power_off_of(left.node)
-    wait = in_phase(phases.RECOVER, *left.recovery_steps())
+    wait = in_phase(phases.RECOVER, *left.recovery_steps(minutes))
     if facts.only_powers_on(node):
         return wait
     same_record = guards.require_output("run record", f"cat {record_path(node)}", stored[RECORD_KEY], _SAME_RECORD)
     guard = guards.build_guard(guards.require_hostname(node), same_record)
     guests = [StoppedGuest(node=node, **guest) for guest in stored[START_ORDER_KEY]]
-    storages = (boot.storage_step(node, left.record.storages),) if left.record.storages else ()
+    storages = (boot.storage_step(node, left.record.storages, minutes),) if left.record.storages else ()
     starts = start_guests_steps(node, [guest for guest in guests if guest.id in left.record.stopped], *storages)
     steps = (step if step.wait else replace(step, guard=guard) for step in (*starts, record.remove_step(node)))
     return (*wait, *in_phase(phases.RETURN, *steps))

@@ -9,6 +9,7 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
 
+from bot.cluster.changes._ha_overwrites import check_failback
 from bot.cluster.changes._recorded_harm import (
     KEEP_DATA,
     MAX_JOBS,
@@ -58,14 +59,16 @@ def check_boot(
     yield from _check_replication(node, views, jobs)
     yield from check_newer_disks(node, views, [job.id for job in jobs if job.will_run])
     if scheduler:
-        yield from _check_failback(node, views, jobs, scheduler)
+        yield from check_failback(node, views, jobs, scheduler)
     if reason := _why_unchecked(node, views, unread):
         text = _UNCHECKED.format(node=node, why=reason)
         yield Finding(Severity.NOTE, text) if is_planned else blocker(text, override=overrides.UNCHECKED)
     yield from describe_fence(node, views)
 
 
-def may_boot_harm(node: NodeName, views: ClusterViews, jobs: Sequence[ReplicationJob]) -> bool:
+def may_boot_harm(
+    node: NodeName, views: ClusterViews, jobs: Sequence[ReplicationJob], scheduler: HaScheduler | None = None
+) -> bool:
     """Return whether advice must lead to a check instead of `power on`.
 
     Beyond the blockers, that covers unseen nodes that votequorum's options could make quorate without a majority,
@@ -73,7 +76,8 @@ def may_boot_harm(node: NodeName, views: ClusterViews, jobs: Sequence[Replicatio
     """
     if views.ring and all(views.fitness.find(member, Part.PMXCFS) for member in views.ring):
         return True
-    return bool(views.possible_majority) or any(finding.blocks for finding in check_boot(node, views, jobs))
+    findings = check_boot(node, views, jobs, scheduler)
+    return bool(views.possible_majority) or any(finding.blocks for finding in findings)
 
 
 def _check_quorum(node: NodeName, views: ClusterViews) -> Iterator[Finding]:
@@ -133,22 +137,6 @@ def _check_replication(node: NodeName, views: ClusterViews, jobs: Sequence[Repli
     is_quorate = views.best is not None and views.best.quorate
     for warning in warn_of_reversal(node, jobs, is_quorate=is_quorate):
         yield refuse_loss(warning, node, warning.subject.guests, views)
-
-
-def _check_failback(
-    node: NodeName, views: ClusterViews, jobs: Sequence[ReplicationJob], scheduler: HaScheduler
-) -> Iterator[Finding]:
-    """Find the guests that HA moves back. A migration runs their job even if it is disabled."""
-    disabled = {str(job.guest): job for job in jobs if not job.will_run}
-    for sid, (host, _) in scheduler.status.services.items():
-        job = disabled.get(sid.partition(":")[2])
-        resource = scheduler.config.by_sid.get(sid)
-        if job is None or resource is None or resource.state != "started" or node in scheduler.status.asked:
-            continue
-        home = job.target if host == node else NodeName(host)
-        if scheduler.fails_back(sid) and scheduler.priority(sid, node) > scheduler.priority(sid, home):
-            text = _FAILS_BACK.format(sid=sid, node=node, job=job.id)
-            yield refuse_loss(blocker(text, _IGNORE_IN_HA.format(sid=sid)), node, [job.guest], views)
 
 
 def _why_unchecked(node: NodeName, views: ClusterViews, unread: Text | None) -> Text | None:
@@ -216,11 +204,6 @@ _VERIFY_NETWORK = Text(
     "Repair the cluster network, and keep corosync-qnetd stopped on any QDevice host until {node} has rejoined. The "
     "bot cannot verify that, so power {node} on by hand"
 )
-_FAILS_BACK = Text(
-    "HA moves {sid} back once {node} has rejoined. That runs the disabled job {job}, which overwrites the newer data there",
-    code="power.failback-overwrites",
-)
-_IGNORE_IN_HA = Text("To keep that data, first run /pve-cluster ha set {sid} --state ignored")
 _UNCHECKED = Text(
     "Cannot rule out that {node} was removed, that quorum is forced, or that replication will overwrite its disks: {why}",
     code="power.boot-unchecked",

@@ -4,7 +4,10 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
+from bot.cluster.changes._ha_overwrites import warn_of_failback
 from bot.cluster.changes._way_back import can_return, next_to_return
+from bot.cluster.ha._arrivals import is_deferred
+from bot.cluster.ha.selection import HaScheduler
 from bot.cluster.measures import DisabledJob
 from bot.cluster.quorum.views import ClusterViews
 from bot.core.action import Finding, Severity, Subject
@@ -60,7 +63,7 @@ def find_predecessor(node: NodeName, views: ClusterViews) -> NodeName | None:
     return None if first == node else first
 
 
-def offer_return(node: NodeName, views: ClusterViews) -> Iterator[Finding]:
+def offer_return(node: NodeName, views: ClusterViews, ha: HaScheduler | None = None) -> Iterator[Finding]:
     """Yield a note with a button for each form of `return` that has something to do."""
     if not leads_to_return(node, views):
         return
@@ -70,8 +73,16 @@ def offer_return(node: NodeName, views: ClusterViews) -> Iterator[Finding]:
     has_newer_disks = bool(views.measures.disks_on(node))
     caution = OVERWRITES.format(node=node) if has_newer_disks else None
     yield Finding(Severity.NOTE, text, caution, command=f"return {node}", subject=subject)
-    if has_newer_disks and (not is_member or guests_without_newer_disks(node, views)):
+    if ha and (obstacles := explain_unkept(node, views, ha)):
+        yield from obstacles
+    elif has_newer_disks and (not is_member or guests_without_newer_disks(node, views)):
         yield Finding(Severity.NOTE, _KEEP_DISKS, command=f"return {node} --keep-disks", subject=subject)
+
+
+def explain_unkept(node: NodeName, views: ClusterViews, ha: HaScheduler) -> list[Finding]:
+    """Return the warnings about HA for which `return --keep-disks` is refused, each with the command that ends it."""
+    is_quorate = views.best is not None and views.best.quorate
+    return warn_of_failback(node, views, (), ha) if is_quorate and not is_deferred(ha, node) else []
 
 
 def guests_without_newer_disks(node: NodeName, views: ClusterViews) -> list[int]:

@@ -10,8 +10,11 @@ from collections.abc import Collection, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from functools import cached_property
 
+from bot.cluster.ha.balancer import LoadBalancer
 from bot.cluster.ha.config import GROUP, Affinity, HaResources, HaRule, HaRules
 from bot.cluster.ha.status import Ha
+from bot.core.action import PerNode
+from bot.core.i18n import Text
 from bot.core.names import NodeName
 
 _UNLISTED = -1  # the priority of the nodes that a rule omits, unless it is strict
@@ -26,12 +29,19 @@ class HaScheduler:
 
     Attributes:
         nodes: All members of the cluster, online or not.
+        balancer_unread: Why `balancer` could not be read, if so.
     """
 
     nodes: Sequence[NodeName] = ()
     config: HaResources = field(default_factory=HaResources)
     configured_rules: HaRules = field(default_factory=HaRules)
     status: Ha = field(default_factory=Ha)
+    balancer: LoadBalancer = field(default_factory=LoadBalancer, kw_only=True)
+    balancer_unread: Text | None = field(default=None, kw_only=True)
+
+    def with_balancer(self, reads: PerNode[LoadBalancer]) -> HaScheduler:
+        unread = None if reads.by_node else next(iter(reads.errors.values()), None)
+        return replace(self, balancer=reads.any or LoadBalancer(), balancer_unread=unread)
 
     @cached_property
     def rules(self) -> HaRules:

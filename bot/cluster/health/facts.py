@@ -17,8 +17,10 @@ from bot.cluster.corosync.log import CorosyncLog
 from bot.cluster.corosync.pmxcfs_log import PmxcfsLog
 from bot.cluster.corosync.service import CorosyncPackage
 from bot.cluster.corosync.show import check_conf_loaded
+from bot.cluster.ha.balancer import LoadBalancer
 from bot.cluster.ha.config import HaResources, HaRules
 from bot.cluster.ha.log import FenceLog
+from bot.cluster.ha.selection import HaScheduler
 from bot.cluster.ha.status import Ha, Lrms
 from bot.cluster.health.cause_facts import CauseFacts, cause_followups
 from bot.cluster.health.dpkg_status import DpkgStatus
@@ -88,6 +90,7 @@ class Facts(FactGroup):
         guest_index: The guests' owners and locks at the time of that second read.
         digests: A subclass that reads these gets each cluster-wide file from one member of each partition.
         bmc: What the BMCs of silent nodes report. Only `power_followups` requests it.
+        balancer: Read only while HA is in use, and a node is missing or holds newer disks.
     """
 
     quorum: PerNode[Quorum] = NO_ANSWERS
@@ -141,6 +144,7 @@ class Facts(FactGroup):
     records: PerNode[RunRecords] = field(default=NO_ANSWERS, kw_only=True)
     digests: PerNode[ConfigDigest] = field(default=NOT_QUERIED, kw_only=True)
     bmc: PerNode[BmcState] = field(default=NOT_QUERIED, kw_only=True)
+    balancer: PerNode[LoadBalancer] = field(default=NOT_QUERIED, kw_only=True)
 
     @property
     def health(self) -> NodeHealth:
@@ -223,6 +227,13 @@ class Facts(FactGroup):
         """Return one reader's copy of a cluster-wide file, or that of `node` if it is a standalone host."""
         readers = (node,) if node is not None and node in self.standalone_hosts else self.readers
         return next((fact.by_node[reader] for reader in readers if reader in fact.by_node), None)
+
+    @cached_property
+    def scheduler(self) -> HaScheduler:
+        config = self.from_member(self.resources) or HaResources()
+        rules = self.from_member(self.rules) or HaRules()
+        scheduler = HaScheduler(tuple(self.views.ids), config, rules, self.from_member(self.ha) or Ha())
+        return scheduler.with_balancer(self.balancer)
 
     def started_within(self, node: NodeName, seconds: int) -> bool:
         """Return whether pmxcfs started that recently on the node, as it does at boot."""
@@ -336,7 +347,9 @@ def quick_followups(facts: Facts) -> FollowupReads:
         probes=facts.read(DaemonProbe),
     )
     suspects = {name for (node, _), owner in facts.suspected_copies.items() for name in (node, owner)}
+    may_fail_back = (facts.views.measures.newer_disks or facts.views.missing()) and facts.scheduler.config.by_sid
     return {
+        "balancer": dict.fromkeys(facts.readers[:1] if may_fail_back else (), LoadBalancer.ARGV),
         "processes_again": {node: GuestProcesses.ARGV for node in facts.processes.by_node if node in suspects},
         "guest_index": dict.fromkeys(facts.readers[:1] if suspects else (), GuestIndex.ARGV),
         "lrm": dict.fromkeys(sorted(facts.views.ring.keys() & facts.readers)[:1], Lrms.ARGV)

@@ -127,7 +127,7 @@ def power_readings(facts: Facts) -> dict[NodeName, PowerReading]:
             facts.bmc.by_node.get(node),
             facts.bmc.errors.get(node),
             may_start=node in members or not members,
-            may_harm=may_boot_harm(node, facts.views, [*find_overwriting_jobs(facts, node)]),
+            may_harm=may_boot_harm(node, facts.views, [*find_overwriting_jobs(facts, node)], facts.scheduler),
             can_return=leads_to_return(node, facts.views),
             predecessor=find_predecessor(node, facts.views),
             has_guests=_may_have_guests(facts, node),
@@ -177,7 +177,7 @@ def _with_manual_return(facts: Facts, finding: Finding) -> Finding:
     views = facts.views
     if node in facts.bmc.by_node or not (views.verdict(node).is_silent and views.measures.awaits_return(node)):
         return finding
-    may_harm = may_boot_harm(node, views, [*find_overwriting_jobs(facts, node)])
+    may_harm = may_boot_harm(node, views, [*find_overwriting_jobs(facts, node)], facts.scheduler)
     advice = _CHECK_BOOT if may_harm else _BY_HAND_AND_RETURN
     return replace(finding, fix=advice.format(node=node), command=f"power status {node}")
 

@@ -8,6 +8,7 @@ from functools import cached_property
 
 from bot.cluster.ha.facts import HaFacts, followup_guests
 from bot.cluster.ha.log import FenceLog
+from bot.cluster.ha.selection import HaScheduler
 from bot.cluster.health.reads import NO_ANSWERS
 from bot.cluster.host.addresses import Addresses
 from bot.cluster.host.root_disk import RootDisk, RootInodes
@@ -64,6 +65,10 @@ class ImpactFacts(HaFacts, FactGroup):
     daemons: PerNode[Daemons] = field(default=NO_ANSWERS, kw_only=True)
     root_disks: PerNode[RootDisk] = field(default=NO_ANSWERS, kw_only=True)
     root_inodes: PerNode[RootInodes] = field(default=NO_ANSWERS, kw_only=True)
+
+    @cached_property
+    def scheduler(self) -> HaScheduler:
+        return super().scheduler.with_balancer(self.placement.balancer)
 
     @cached_property
     def model(self) -> ClusterModel:

@@ -8,6 +8,8 @@ from typing import ClassVar
 
 from bot.cluster._overwrites import SAVE_FIRST, find_disk, with_loss
 from bot.cluster.changes import guards
+from bot.cluster.changes._ha_overwrites import warn_of_failback
+from bot.cluster.ha.balancer import LoadBalancer
 from bot.cluster.ha.checks import from_main_partition
 from bot.cluster.ha.facts import HaFacts, followup_guests
 from bot.cluster.health.reads import NO_ANSWERS
@@ -16,7 +18,19 @@ from bot.cluster.placement._newer_disks import describe_recorded
 from bot.cluster.pve.replication import JobIds, Replication, ReplicationJob, ReplicationStates, format_job_ids
 from bot.cluster.quorum.votes import unchanged_votes
 from bot.core import overrides
-from bot.core.action import Change, Finding, Json, PerNode, Report, Severity, Step, Subcommand, blocker
+from bot.core.action import (
+    NOT_QUERIED,
+    Change,
+    Finding,
+    FollowupReads,
+    Json,
+    PerNode,
+    Report,
+    Severity,
+    Step,
+    Subcommand,
+    blocker,
+)
 from bot.core.i18n import Text, join_texts, verbatim
 from bot.core.names import NodeName
 from bot.core.overrides import AcceptedRisks
@@ -40,6 +54,7 @@ class _EnableArgs(_Args):
 class _Facts(HaFacts):
     replication: PerNode[Replication] = NO_ANSWERS
     states: PerNode[ReplicationStates] = NO_ANSWERS
+    balancer: PerNode[LoadBalancer] = NOT_QUERIED
 
     @property
     def is_read(self) -> bool:
@@ -91,7 +106,27 @@ def _check_disable(args: _Args, facts: _Facts) -> list[Finding]:
     jobs = [job for job in facts.selected(args) if job.will_run]
     if not jobs:
         return [blocker(_ALREADY_DISABLED.format(jobs=args.jobs))]
-    return [Finding(Severity.WARNING, _REPLICAS_AGE.format(jobs=format_job_ids(jobs)))]
+    return [Finding(Severity.WARNING, _REPLICAS_AGE.format(jobs=format_job_ids(jobs))), *_warn_of_ha(jobs, facts)]
+
+
+def _disable_reads(args: _Args, facts: _Facts) -> FollowupReads:
+    readers = facts.command_nodes[:1] if facts.scheduler.config.by_sid else ()
+    return {**followup_guests(args, facts), "balancer": dict.fromkeys(readers, LoadBalancer.ARGV)}
+
+
+def _warn_of_ha(jobs: list[ReplicationJob], facts: _Facts) -> Iterator[Finding]:
+    """Name the newer disks that HA can overwrite all the same. An offline node's guests are about to leave theirs."""
+    jobs_by_holder: dict[NodeName, list[ReplicationJob]] = {}
+    for job in jobs:
+        home = facts.home(job)
+        if home and not facts.views.online(home):
+            jobs_by_holder.setdefault(home, []).append(job)
+        elif facts.describe_overwrite(job):
+            jobs_by_holder.setdefault(facts.target(job), []).append(job)
+    scheduler = facts.scheduler.with_balancer(facts.balancer)
+    for holder, held in jobs_by_holder.items():
+        if not facts.views.online(holder) or facts.views.measures.disks_on(holder):
+            yield from warn_of_failback(holder, facts.views, held, scheduler)
 
 
 def _check_enable(args: _EnableArgs, facts: _Facts) -> list[Finding]:
@@ -163,7 +198,7 @@ DISABLE = Subcommand(
     summary=Text("Disable replication jobs, to keep the disks on their targets"),
     args=_Args,
     facts=_Facts,
-    followup_reads=followup_guests,
+    followup_reads=_disable_reads,
     report=_report,
     change=Change(
         summary=lambda args, _facts: _DISABLE.format(jobs=args.jobs),

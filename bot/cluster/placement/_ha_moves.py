@@ -6,8 +6,8 @@ from collections.abc import Collection, Iterable, Iterator
 from dataclasses import replace
 
 from bot.cluster._overwrites import with_loss
+from bot.cluster.ha._arrivals import forecast_arrivals, is_allowed, is_drawn, usable_nodes
 from bot.cluster.ha.balancer import LoadBalancer
-from bot.cluster.ha.status import MAINTENANCE
 from bot.cluster.placement.guest import Guest
 from bot.cluster.placement.model import ClusterModel
 from bot.core.action import Finding, Subject, blocker
@@ -18,8 +18,7 @@ from bot.core.overrides import REPLICATION
 
 def check_ha_moves(model: ClusterModel, vmids: Iterable[int], online: Collection[NodeName]) -> Iterator[Finding]:
     """Refuse to let HA run these guests if it may then migrate one onto its newer disks, or to a broken node."""
-    manager = model.ha.status
-    usable = [node for node in model.ha.nodes if node not in manager.asked and manager.nodes.get(node) != MAINTENANCE]
+    usable = usable_nodes(model.ha)
     available = {node for node in usable if node in online}
     for guest in filter(None, map(model.guest, sorted(vmids))):
         if guest.node not in online:  # HA recovers it, which copies nothing
@@ -33,26 +32,36 @@ def check_ha_moves(model: ClusterModel, vmids: Iterable[int], online: Collection
                 continue
             detail = model.describe_newer_disks(guest, target)
             if detail and _may_move(model, guest, target, available | {target}):
-                text = _HA_OVERWRITES.format(guest=guest.label, target=target, detail=detail)
-                refusal = blocker(text, _KEEP_AWAY.format(sid=guest.sid), override=REPLICATION)
-                refusal = with_loss(refusal, [model.disk_at_risk(guest, target)])
-                yield replace(refusal, subject=Subject(guests=(guest.id,)))
+                yield _refuse_overwrite(model, guest, target, detail)
+
+
+def check_arrivals(
+    model: ClusterModel, node: NodeName, online: Collection[NodeName], checked: Collection[str]
+) -> Iterator[Finding]:
+    """Refuse to end a node's maintenance if HA may then migrate a guest, other than the `checked`, onto newer disks."""
+    arrivals = forecast_arrivals(model.ha, node, online)
+    for guest in filter(None, map(model.guest, sorted({job.guest for job in model.replication.jobs}))):
+        may_arrive = guest.sid in arrivals and guest.sid not in checked
+        if may_arrive and (detail := model.describe_newer_disks(guest, node)):
+            yield _refuse_overwrite(model, guest, node, detail)
+
+
+def _refuse_overwrite(model: ClusterModel, guest: Guest, target: NodeName, detail: Text) -> Finding:
+    text = _HA_OVERWRITES.format(guest=guest.label, target=target, detail=detail)
+    refusal = blocker(text, _KEEP_AWAY.format(sid=guest.sid), override=REPLICATION)
+    return replace(with_loss(refusal, [model.disk_at_risk(guest, target)]), subject=Subject(guests=(guest.id,)))
 
 
 def _may_move(model: ClusterModel, guest: Guest, target: NodeName, available: Collection[NodeName]) -> bool:
     """Follow pve-ha-manager 5.2.0, Manager.pm: next_state_request_start, next_state_started and load_balance."""
     ha = model.ha
-    if ha.status.homes.get(guest.sid) == target and ha.fails_back(guest.sid):
-        is_drawn = True  # back to the node that it left for maintenance
-    else:
-        is_drawn = ha.would_relocate(guest.sid, NodeName(guest.node), available)
+    if not is_allowed(ha, guest.sid, target, available):
+        return False
     balancer = model.facts.balancer.any or LoadBalancer()
     is_balanced = balancer.is_on or (balancer.moves_on_start and not guest.runs)
     partners = ha.colocated(guest.sid) - {guest.sid}
     joins_partner = any(ha.status.services.get(sid) == (target, "started") for sid in partners)
-    # The guests that HA keeps together with this one move along, so they do not hold it back.
-    is_allowed = not ha.vetoes(guest.sid, available, dict.fromkeys(partners, target))[target]
-    return is_allowed and (is_drawn or is_balanced or joins_partner)
+    return is_balanced or joins_partner or is_drawn(ha, guest.sid, NodeName(guest.node), target, available)
 
 
 _HA_OVERWRITES = Text(

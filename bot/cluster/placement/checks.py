@@ -227,7 +227,7 @@ def check_return(
     """Check that guests fit on `node`. One that is there now is taken to leave first, for the nodes in `via`.
 
     Only a full storage, overwriting newer disks and a volume that another guest uses block, since they do harm.
-    The rest warns: the guests ran here before. Versions are compared only if `versions` is set, since the caller
+    The rest warns. Versions are compared only if `versions` is set, since the caller
     may be about to update `node`.
     """
     guests = tuple(filter(None, map(model.guest, sorted(set(vmids)))))

@@ -105,7 +105,11 @@ def has_severe_fault(model: ClusterModel, node: NodeName) -> bool:
 def _depends_on_difference(cpu: str, here: Processor, there: Processor) -> bool:
     if cpu in _HOST_TYPES:
         return not here.matches(there)
-    return bool(cpu) and not cpu.startswith(_GENERIC_TYPES) and here.vendor != there.vendor
+    return _is_vendor_specific(cpu) and here.vendor != there.vendor
+
+
+def _is_vendor_specific(cpu: str) -> bool:
+    return bool(cpu) and not cpu.startswith(_GENERIC_TYPES)
 
 
 NO_BRIDGE = Text(

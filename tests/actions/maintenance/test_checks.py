@@ -101,7 +101,10 @@ def test_every_refusal_has_a_test_case(subcommand: str, check: object, seen: dic
     assert callable(check)
     assert blocking(check(stranger, facts())) == {"maintenance.unknown-node"}
     in_placement_tests = {"placement.runs-disabled-job", "placement.overwrites-newer-disks", "placement.volume-in-use"}
-    in_drills = {"node.list-unknown", "qdevice.vote-contested"} if subcommand == "enter" else {"node.list-unknown"}
+    in_drills = {
+        "node.list-unknown",
+        "qdevice.vote-contested" if subcommand == "enter" else "placement.ha-overwrites-newer-disks",
+    }
     assert (
         refusal_codes("maintenance", subcommand) == {*seen, "maintenance.unknown-node", *in_placement_tests} | in_drills
     )

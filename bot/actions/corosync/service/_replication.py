@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 from dataclasses import dataclass, field
 
+from bot.cluster.changes._ha_overwrites import check_failback
 from bot.cluster.changes._recorded_harm import check_newer_disks, refuse_loss
 from bot.cluster.impact.reversal import warn_of_reversal
 from bot.cluster.operations.corosync_service.facts import Args, Facts
@@ -23,9 +24,14 @@ class StartArgs(Args):
 
 def followup_reads(args: Args, facts: Facts) -> FollowupReads:
     views = facts.views
-    if not views.ring or facts.runs(args.node) is not False:
+    if not views.ring:
         return {}
+    uses_ha = any(manager.services for manager in facts.ha.by_node.values())
+    failback = facts.failback.followup_reads([views.lowest_node]) if uses_ha else {}
+    if facts.runs(args.node) is not False:
+        return failback if views.measures.newer_disks else {}  # for the result's buttons
     return {
+        **failback,
         "start_replication": {views.lowest_node: Replication.ARGV},
         "start_usage": dict.fromkeys((views.lowest_node, args.node), ClusterUsage.ARGV),
     }
@@ -34,13 +40,14 @@ def followup_reads(args: Args, facts: Facts) -> FollowupReads:
 def check(args: Args, facts: Facts) -> Iterator[Finding]:
     views = facts.views
     config = facts.start_replication.any
-    errors = [*facts.start_replication.errors.values(), *facts.start_usage.errors.values()]
+    errors = [*facts.start_replication.errors.values(), *facts.start_usage.errors.values(), *facts.failback.errors]
     if errors and (config is None or config.jobs):
         yield Finding(Severity.WARNING, _UNCHECKED.format(node=args.node, why=errors[0]))
     jobs = _find_reversed_jobs(args.node, facts, config) if config else []
     for warning in warn_of_reversal(args.node, jobs, is_quorate=views.best is not None and views.best.quorate):
         yield refuse_loss(warning, args.node, warning.subject.guests, views)
     yield from check_newer_disks(args.node, views, [job.id for job in jobs if job.will_run])
+    yield from check_failback(args.node, views, jobs, facts.failback.scheduler(views))
 
 
 def _find_reversed_jobs(node: NodeName, facts: Facts, config: Replication) -> list[ReplicationJob]:

@@ -302,7 +302,7 @@ def _build_report(args: Args, level: Severity, text: Text, after: Facts) -> Repo
     result = Report(
         level,
         text.format(node=args.node, **counts),
-        findings=tuple(offer_return(args.node, after.views)),
+        findings=tuple(offer_return(args.node, after.views, after.failback.scheduler(after.views))),
         tables=(node_table(after),),
         next=(*log, *again, messages.STATUS),
         data=report_data(after),

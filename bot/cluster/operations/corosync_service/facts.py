@@ -6,6 +6,7 @@ from collections.abc import Mapping
 from dataclasses import dataclass, field
 from functools import cached_property
 
+from bot.cluster.changes._ha_overwrites import FailbackFacts
 from bot.cluster.changes.conf_lock import ConfChange
 from bot.cluster.conf.files import ConfCopies, LocalConf, SharedConf
 from bot.cluster.conf.model import CorosyncConf
@@ -79,6 +80,7 @@ class Facts:
     start_qnetd: PerNode[Paths] = field(default=NOT_QUERIED, kw_only=True)
     start_replication: PerNode[Replication] = field(default=NOT_QUERIED, kw_only=True)
     start_usage: PerNode[ClusterUsage] = field(default=NOT_QUERIED, kw_only=True)
+    failback: FailbackFacts = field(default_factory=FailbackFacts, kw_only=True)
 
     @property
     def nodes(self) -> tuple[NodeName, ...]:

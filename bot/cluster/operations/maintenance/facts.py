@@ -8,6 +8,7 @@ from functools import cached_property
 
 from bot.cluster.ha.config import HaResources
 from bot.cluster.ha.facts import HaFacts, followup_guests, service_id
+from bot.cluster.ha.selection import HaScheduler
 from bot.cluster.ha.status import Ha
 from bot.cluster.health.reads import NO_ANSWERS
 from bot.cluster.host.services import Daemons
@@ -63,6 +64,10 @@ class Facts(HaFacts):
     approved: ApprovedPreconditions = field(default_factory=ApprovedPreconditions)
     task_history: PerNode[TaskHistory] = field(default=NOT_QUERIED, kw_only=True)
     disk_evidence: DiskEvidence = field(default_factory=DiskEvidence, kw_only=True)
+
+    @cached_property
+    def scheduler(self) -> HaScheduler:
+        return super().scheduler.with_balancer(self.placement.balancer)
 
     @cached_property
     def model(self) -> ClusterModel:

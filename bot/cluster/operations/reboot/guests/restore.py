@@ -24,6 +24,7 @@ from bot.cluster.operations.reboot.guests import steps
 from bot.cluster.operations.reboot.guests.drain import Drain
 from bot.cluster.operations.reboot.guests.facts import Facts
 from bot.cluster.operations.reboot.guests.status import seen_from
+from bot.cluster.placement._ha_moves import check_arrivals
 from bot.cluster.placement.checks import check_return
 from bot.cluster.placement.risks import OLDER_TARGET
 from bot.cluster.pve import protected
@@ -219,6 +220,12 @@ class Restore:
             *self._check_fit(away),
             *self._warn_older(),
         ]
+        if self.in_maintenance:
+            ha = self.facts.ha_facts
+            online = [*filter(ha.views.online, ha.nodes)]
+            is_compared = self.node in self.facts.inventory.nodes
+            checked = [*map(service_id, away)] if is_compared else []
+            found += check_arrivals(self.facts.model, self.node, online, checked)
         if containers := steps.labels(guest for guest in away if guest.kind == LXC and may_run(guest)):
             found.append(Finding(Severity.WARNING, checks.DOWNTIME.format(guests=format_list(containers))))
         if stopped := [guest.id for guest in self._restarting if guest.id in self.down and not may_run(guest)]:
