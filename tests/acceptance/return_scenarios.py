@@ -1,15 +1,20 @@
-"""Scenarios that follow the bot's buttons from a frozen node's alert to a normal cluster."""
+"""Scenarios that lead from a failed node to a normal cluster with `return`."""
 
 import json
 import shlex
 import time
 
+from bot.core.step_ticket import NODE_STATE_DIR
 from tests.acceptance.cleanup import REPLICATED_CT, SAVED_DISK, SHARED_STORAGE
 from tests.acceptance.hosts import Node, on_each
+from tests.acceptance.outage_scenarios import _wait_for_service
+from tests.acceptance.safety import GUEST_TAG
 from tests.acceptance.scenario import Scenario
 from tests.acceptance.testbed import SHARED_CT, Stage, Testbed
 
 _DISK = f"subvol-{REPLICATED_CT}-disk-0"
+_VM = 99906
+_BACKLOG_MB = 150  # at 1 MB/s, this outlasts the 60 s for which `pvesr run` waits for its lock
 
 
 def _one_frozen(bed: Testbed) -> None:
@@ -49,6 +54,83 @@ def _two_frozen(bed: Testbed) -> None:
     _expect_normal(bed, job, shared_home=third, since=frozen_at)
     home.run(f'test -e "$(zfs get -Ho value mountpoint {copy})/before-recovery"; zfs destroy -r {copy}')
     _remove_guests(bed, shared_home=third)
+
+
+def _recover_and_return_vm(bed: Testbed, home: Node) -> None:
+    """The VM is emulated and has no disk, so the hosts need no nested virtualization."""
+    home.run(f"qm create {_VM} --kvm 0 --cpu max --memory 32 --onboot 1 --tags {GUEST_TAG}; qm start {_VM}")
+    try:
+        _recover(bed, home)
+        home.planned_boots += 1
+        line = f"return {home} --keep-disks --minutes 15"
+        _wait_for_plan(bed, line, f"depend on their host's processor: {_VM}")
+        bed.team.change(line)
+        home.run(f"qm status {_VM} | grep -q running")
+    finally:  # the cleanup cannot destroy a running VM
+        for node in filter(Node.responds, bed.nodes):
+            node.run(f"test ! -e /etc/pve/local/qemu-server/{_VM}.conf || {{ qm stop {_VM}; qm destroy {_VM}; }}")
+
+
+def _return_backlog(bed: Testbed) -> None:
+    survivor, home, _ = bed.nodes
+    job = bed.create_replicated_container(home, survivor)
+    _recover_and_return_vm(bed, home)
+
+    dataset = shlex.quote(f"{bed.inventory.zfs_pool}/{_DISK}")
+    survivor.run(f'head -c {_BACKLOG_MB}M /dev/urandom >"$(zfs get -Ho value mountpoint {dataset})/backlog"')
+    survivor.run(f"pvesr update {job} --rate 1; pvesr enable {job}")
+    survivor.wait_for("pvesr status | grep -q SYNCING", 180)
+    bed.team.change(f"return {home}")
+    survivor.run(f"grep -rq '^waiting for replication job {job}' {NODE_STATE_DIR}")
+    home.run(f"pct exec {REPLICATED_CT} -- sh -c 'test -s /backlog'")
+    bed.destroy_replicated_container(home)
+
+
+def _return_ha_rule(bed: Testbed) -> None:
+    survivor, home, _ = bed.nodes
+    sid = f"ct:{REPLICATED_CT}"
+    job = bed.create_replicated_container(home, survivor)
+    nodes = f"--nodes {home}:2,{survivor}:1"
+    has_groups = home.run("pveversion").startswith("pve-manager/8.")
+    if has_groups:
+        home.run(f"ha-manager groupadd home {nodes}; ha-manager add {sid} --group home")
+    else:
+        home.run(f"ha-manager add {sid}; ha-manager rules add node-affinity home --resources {sid} {nodes}")
+    _wait_for_service(home, sid, "started")
+    home.cut_power()
+    _wait_for_service(survivor, sid, "started")
+
+    bed.team.change(f"replication disable {job}")
+    for line in (f"power on {home}", f"return {home} --keep-disks"):
+        bed.team.expect_refusal(line, f"HA moves {sid} back")
+    line = f"return {home} --no-migrate"
+    _wait_for_plan(bed, line, f"HA prefers {home}", f"CT{REPLICATED_CT} is down")
+    home.planned_boots += 1
+    bed.team.change(line)
+    _wait_for_service(home, sid, "started")
+
+    if has_groups:
+        home.run(f"ha-manager remove {sid}; ha-manager groupremove home")
+    else:
+        home.run(f"ha-manager rules remove home; ha-manager remove {sid}")
+    bed.destroy_replicated_container(home)
+
+
+def _recover(bed: Testbed, node: Node) -> None:
+    node.cut_power()
+    line = f"recover {node} --disable-replication"
+    bed.team.wait_until_allowed(line)
+    bed.team.change(line)
+
+
+def _wait_for_plan(bed: Testbed, line: str, *quotes: str) -> None:
+    """Repeat a dry run, because pvestatd publishes the status of a recovered guest only every 10 s."""
+    for _ in range(6):
+        reply = bed.team.ask(f"{line} --dry-run")
+        if all(quote in reply for quote in quotes):
+            return
+        time.sleep(5)
+    raise AssertionError(f"the plan of `{line}` lacks one of {quotes}\n{reply}")
 
 
 def _add_guests(bed: Testbed, shared_home: Node) -> str:
@@ -115,5 +197,17 @@ SCENARIOS = (
         Stage.CLUSTER,
         "Two frozen nodes, with one typed command; `return --keep-disks` and saving the newer data",
         _NEEDS,
+    ),
+    Scenario(
+        _return_backlog,
+        Stage.CLUSTER,
+        "`return` compares the node with a VM's host after the boot, and waits while replication catches up",
+        ("power", "bmc", "zfs_pool"),
+    ),
+    Scenario(
+        _return_ha_rule,
+        Stage.CLUSTER,
+        "`return` foresees HA's failback by a node rule or group",
+        ("power", "bmc", "zfs_pool"),
     ),
 )
