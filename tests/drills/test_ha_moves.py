@@ -79,6 +79,12 @@ def test_boot_is_refused_only_if_ha_can_choose_the_node(files, is_refused):
         assert blockers(drill, line) == [FAILS_BACK] * is_refused
 
 
+def test_advice_to_keep_the_disks_begins_with_ha():
+    drill = fenced("balancer")
+    request(drill, "return pve02")
+    assert "--state ignored` for 202, then" in drill.request.plan.findings[0].fix.render("en")
+
+
 def test_unread_balancer_is_not_taken_for_off():
     drill = play(FENCED_WITH_HA)
     send = drill.deployment.nodes.send

@@ -11,7 +11,7 @@ from bot.actions.return_node._failback import Failback, awaits_return
 from bot.actions.return_node.plan import NONE_CAN_RETURN, NOT_LISTED
 from bot.cluster._overwrites import describe_overwrite
 from bot.cluster.changes._ha_overwrites import check_failback
-from bot.cluster.changes._return_offers import explain_stalled
+from bot.cluster.changes._return_offers import explain_stalled, explain_unkept
 from bot.cluster.ha.checks import advise_config_move
 from bot.cluster.operations.boot_check import check_boot
 from bot.cluster.operations.evacuate.checks import DOWNTIME
@@ -148,7 +148,7 @@ def _describe_disks(failback: Failback) -> Iterator[Finding]:
     node = failback.node
     if disks := failback.overwritten:
         names = {disk.guest: failback.model.resources.guests[disk.guest].name for disk in disks}
-        yield replace(describe_overwrite(disks, names), fix=_TO_KEEP.format(node=node))
+        yield replace(describe_overwrite(disks, names), fix=_advise_keeping(failback))
         # A guest that was abandoned and restored, or recovered without some disks, has lost whole volumes.
         if changed := names.keys() - {guest.id for guest in failback.recovered}:
             yield Finding(Severity.WARNING, _DELETES_VOLUMES.format(node=node, guests=format_ids([*changed])))
@@ -156,6 +156,14 @@ def _describe_disks(failback: Failback) -> Iterator[Finding]:
         guests = format_ids([*{job.guest for job in jobs}])
         text = _HA_PENDING.format(node=node, guests=guests, jobs=format_job_ids(jobs))
         yield Finding(Severity.WARNING, text, _WAIT_FOR_HA)
+
+
+def _advise_keeping(failback: Failback) -> Text:
+    node = failback.node
+    ha_moves = explain_unkept(node, failback.facts.views, failback.model.ha)
+    if vmids := [vmid for warning in ha_moves for vmid in warning.subject.guests]:
+        return _TO_KEEP_FROM_HA.format(node=node, guests=format_ids(vmids))
+    return _TO_KEEP.format(node=node)
 
 
 def _describe_kept_disks(failback: Failback, harms: Iterable[Finding]) -> Iterator[Finding]:
@@ -229,6 +237,9 @@ _ONLY_BOOTS = Text(
 )
 _NOT_FENCED = Text("The bot did not power off {node}, and does not know why it is off", code="return.cause-unknown")
 _TO_KEEP = Text("To save that data first, request `return {node} --keep-disks` instead")
+_TO_KEEP_FROM_HA = Text(
+    "To save that data first, run `ha set ID --state ignored` for {guests}, then request `return {node} --keep-disks`"
+)
 _DELETES_VOLUMES = Text(
     "If these guests have lost volumes, replication also deletes the copies of those on {node}: {guests}",
     code="return.deletes-volumes",
