@@ -22,8 +22,9 @@ from bot.store import SqlSnapshotRepository, open_engine, upgrade
 from bot.store.admin.recover import close_open_requests
 from tests.support.builders import ALICE, BOB, NOON_US
 from tests.support.in_process import OPT_IN_RULES
-from tests.support.rollout_harness import CHANNEL, People, RolloutHarness
+from tests.support.rollout_harness import CHANNEL, CLUSTER, People, RolloutHarness
 
+_NEW_NAME = ClusterName("renamed")
 _ABOUT_THE_BOT = {"ack", "snooze", "history", "requests", "audit", "help"}
 
 
@@ -61,7 +62,7 @@ class Deployment(RolloutHarness):
     def rename(self):
         """Give the cluster another name in the config, or its first one again. `serve` refuses that for a locked one."""
         if not self.bot.requests.find(BUSY):
-            self.renamed_to = None if self.renamed_to else ClusterName("renamed")
+            self.renamed_to = None if self.renamed_to else _NEW_NAME
             self._alerts.clear()
             self.restart()
 
@@ -111,7 +112,7 @@ def find_buttons(blocks):
 
     def visit(element):
         if element.get("type") == "button" and element["action_id"].startswith((COMMAND_ACTION_ID, "turn/")):
-            lines.append(re.sub(r" --cluster \S+", "", element["value"]))
+            lines.append(re.sub(rf" --cluster ({CLUSTER}|{_NEW_NAME})", "", element["value"]))
 
     json.loads(json.dumps(blocks), object_hook=visit)
     return [line for line in dict.fromkeys(lines) if line.split()[0] not in _ABOUT_THE_BOT]

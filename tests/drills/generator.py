@@ -4,6 +4,7 @@ from bot.approvals.request import State
 from bot.demo.cluster.handlers import ha
 from bot.demo.cluster.model.state import QNETD
 from tests.drills.changes import READS, TYPED
+from tests.drills.clusters import choose_ha_variant
 from tests.drills.drill import Drill, is_change
 from tests.drills.node_faults import has_broken_service, possible_node_faults
 from tests.drills.openings import OPENINGS
@@ -28,6 +29,7 @@ class Generator:
         self.opening = OPENINGS[self.name]
         odds = _FEATURE_ODDS | self.opening.feature_odds
         features = [feature for feature in odds if random.random() < odds[feature]]
+        features += choose_ha_variant(features, random)
         self.drill = Drill(" ".join([random.choice(self.opening.sizes), *features]))
         self.site = self.drill.site
 

@@ -181,3 +181,19 @@ def test_rule_that_appears_after_the_approval_supersedes_the_request():
 def test_oracle_notices_a_broken_promise(variant, module, check, option, harm):
     with patch.object(module, check, return_value=()), pytest.raises(DrillFailedError, match=harm):
         play(f"3 ha replication bmcs {variant}; {FENCE}; watch; type return pve02 {option}; {RUN}; wait 120")
+
+
+@pytest.mark.parametrize("event", ["watch", "type status"])
+def test_health_offers_the_step_that_keeps_the_disks(event):
+    drill = fenced("balancer")
+    drill.play("wait 1")
+    drill.play(event)
+    assert "ha set vm:202 --state ignored" in drill.fresh
+    assert "return pve02 --keep-disks" not in drill.fresh
+
+
+def test_start_of_pmxcfs_is_refused_like_a_boot():
+    drill = play(f"3 ha replication balancer; unplug pve02; watch; watch; type replication disable 202-1; {RUN}")
+    drill.site.power_on("pve02")
+    drill.play("pmxcfs-exits pve02")
+    assert blockers(drill, "daemon start --node pve02") == [FAILS_BACK]

@@ -10,6 +10,7 @@ from dataclasses import replace
 
 from bot.actions.daemon.facts import Facts
 from bot.cluster.changes._boot_harm import warn_of_reversal
+from bot.cluster.changes._ha_overwrites import check_failback
 from bot.cluster.changes._recorded_harm import (
     check_newer_disks,
     check_outdated_quorum,
@@ -87,13 +88,14 @@ def _check_current(node: NodeName, view: QuorumView, facts: Facts) -> Iterator[F
 def _check_replication(node: NodeName, view: QuorumView, units: Collection[str], facts: Facts) -> Iterator[Finding]:
     views = facts.views
     if PMXCFS in units or not view.quorate:
-        errors = [*facts.replication.errors.values(), *facts.usage.errors.values()]
+        errors = [*facts.replication.errors.values(), *facts.usage.errors.values(), *facts.failback.errors]
         if errors and (facts.replication.any is None or facts.replication.any.jobs):
             yield Finding(Severity.WARNING, _UNCHECKED.format(node=node, why=errors[0]))
         jobs = list(_find_reversed_jobs(node, facts))
         for warning in warn_of_reversal(node, jobs, is_quorate=view.quorate):
             yield refuse_loss(warning, node, warning.subject.guests, views)
         yield from check_newer_disks(node, views, [job.id for job in jobs if job.will_run])
+        yield from check_failback(node, views, jobs, facts.failback.scheduler(views))
     elif SCHEDULER in units or LRM in units:
         # These only send disks. The node receives them whether or not they run.
         yield from (refusal for refusal in check_newer_disks(node, views, ()) if node not in refusal.subject.nodes)

@@ -8,6 +8,7 @@ from functools import cached_property
 from typing import ClassVar, Self
 
 from bot.cluster.certs.facts import ServedCertificate
+from bot.cluster.changes._ha_overwrites import FailbackFacts
 from bot.cluster.conf.model import CorosyncConf
 from bot.cluster.corosync.pmxcfs_log import PmxcfsLog
 from bot.cluster.ha.log import FenceLog
@@ -87,6 +88,7 @@ class Facts:
     pmxcfs_log: PerNode[PmxcfsLog] = NOT_QUERIED
     stray_files: PerNode[StrayFiles] = NOT_QUERIED
     files: PerNode[Fingerprints] = NOT_QUERIED
+    failback: FailbackFacts = field(default_factory=FailbackFacts)
 
     @cached_property
     def views(self) -> ClusterViews:
@@ -181,7 +183,7 @@ def _cluster_reads(node: NodeName, units: Sequence[str], facts: Facts) -> Follow
         reads["pmxcfs_log"] = {node: PmxcfsLog.ARGV}
         reads["files"] = dict.fromkeys((node, *source), Fingerprints.ARGV)
         reads["fence_log"] = dict.fromkeys(mounted, FenceLog.ARGV)
-    return reads
+    return {**reads, **facts.failback.followup_reads(source)}
 
 
 UNKNOWN = Text("The bot does not restart “{unit}”. Choose one of: {known}", code="daemon.unknown")

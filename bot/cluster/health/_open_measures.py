@@ -8,6 +8,7 @@ from dataclasses import replace
 from bot.cluster.changes._return_offers import (
     OVERWRITES,
     explain_stalled,
+    explain_unkept,
     find_predecessor,
     guests_without_newer_disks,
     leads_to_return,
@@ -55,6 +56,14 @@ def _check_replication(facts: Facts, node: NodeName) -> Finding | None:
     warning = Finding(Severity.WARNING, text, subject=Subject((node,), _guests_of([*disabled, *unsynced])))
     if node not in views.ids:
         return replace(warning, command="replication")
+    return _with_next_step(warning, facts, node)
+
+
+def _with_next_step(warning: Finding, facts: Facts, node: NodeName) -> Finding:
+    views = facts.views
+    ha_move = next(iter(explain_unkept(node, views, facts.scheduler)), None)
+    if ha_move and ha_move.fix:  # `return --keep-disks` would be refused
+        return replace(warning, fix=join_texts((ha_move.text, ha_move.fix), ". "), command=ha_move.command)
     if not leads_to_return(node, views) or find_predecessor(node, views):
         # Otherwise, the finding about a missing node or the quorum has the next step.
         return replace(
@@ -82,7 +91,8 @@ def _note_guests(facts: Facts, node: NodeName, *, has_warning: bool) -> Iterator
     if guests:
         text = _AWAY.format(node=node, guests=_name_guests(facts, guests))
         note = Finding(Severity.NOTE, text, subject=Subject((node,), tuple(guests)))
-        yield replace(note, fix=fix.format(node=node), command=command) if leads_to_return(node, views) else note
+        is_offered = leads_to_return(node, views) and not explain_unkept(node, views, facts.scheduler)
+        yield replace(note, fix=fix.format(node=node), command=command) if is_offered else note
 
 
 def _guests_of(jobs: Sequence[str]) -> tuple[int, ...]:

@@ -5,6 +5,7 @@ from __future__ import annotations
 from dataclasses import dataclass, replace
 
 from bot.cluster.changes._recorded_harm import KEEP_DATA, check_newer_disks
+from bot.cluster.changes._return_offers import explain_unkept
 from bot.cluster.corosync.pmxcfs_log import match_pmxcfs_message
 from bot.cluster.ha.status import Ha
 from bot.cluster.ha.watchdog import armed_nodes
@@ -168,6 +169,9 @@ def protect_newer_disks(facts: Facts, node: NodeName, *, only_sends: bool = Fals
             continue
         command = f"replication disable {refusal.fix.values['jobs']}" if refusal.fix.is_from(KEEP_DATA) else ""
         return Repair(join_texts((refusal.text, refusal.fix), ". "), command)
+    for ha_move in () if only_sends else explain_unkept(node, facts.views, facts.scheduler):
+        if ha_move.fix:
+            return Repair(join_texts((ha_move.text, ha_move.fix), ". "), ha_move.command)
     return None
 
 

@@ -13,6 +13,7 @@ from bot.actions import status
 from bot.actions.certs import status as certs
 from bot.actions.links import status as links
 from bot.approvals.request import Request
+from bot.cluster.changes._return_offers import explain_unkept
 from bot.cluster.ha.status import Lrms
 from bot.cluster.health import (
     absence,
@@ -178,7 +179,7 @@ class HealthSnapshot:
         planned: The issues that a planned power-off explains. They neither alert nor count as gone. Not stored.
         power: What the BMCs of the silent nodes report. Not stored.
         can_power_on: Whether nodes are silent, all with a BMC that responds. Not stored.
-        newer_disks: The nodes that hold newer disks of recovered guests. Not stored.
+        newer_disks: The nodes that hold newer disks which `return --keep-disks` can keep. Not stored.
     """
 
     at_us: int
@@ -331,8 +332,13 @@ def build_snapshot(facts: Facts, at_us: int, runs: Sequence[Request] = ()) -> He
         planned=tuple(issue for issue in issues if issue.about in planned),
         power={str(node): reading for node, reading in power_readings(facts).items()},
         can_power_on=can_power_on_all(reports[STATUS].data),
-        newer_disks=tuple(sorted({disk.node for disk in cluster.measures.newer_disks})),
+        newer_disks=_keepable_disks(facts),
     )
+
+
+def _keepable_disks(facts: Facts) -> tuple[str, ...]:
+    holders = sorted({disk.node for disk in facts.views.measures.newer_disks})
+    return tuple(node for node in holders if not explain_unkept(node, facts.views, facts.scheduler))
 
 
 def _dated(finding: Finding, at_us: int) -> Finding:
