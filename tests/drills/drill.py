@@ -43,7 +43,6 @@ _LASTING_REFUSALS = {
     "return.no-recovery",
     "return.no-run",
     "return.node-removed",
-    "return.not-powered-off",
     "return.nothing-to-do",
 }
 
@@ -59,6 +58,13 @@ def play(script, log=lambda _line: None):
     for event in events:
         drill.play(event)
     return drill
+
+
+def _works_later(line, source, why):
+    if why == "return.not-powered-off":  # once the node is back, there is only its own unfinished work to undo
+        action, *arguments = source.split("`")[1].split()
+        return action in FOR_LATER and line.split()[1] in arguments
+    return line.split()[0] in FOR_LATER and why not in _LASTING_REFUSALS
 
 
 def is_change(line):
@@ -214,7 +220,7 @@ class Drill:
     def _judge_refused_button(self, line, source):
         findings = self.answer.report.findings if self.answer.report else ()
         why = next((finding.code for finding in findings if finding.blocks), "") or self.answer.refusal.render("en")
-        if source.startswith("the result") and line.split()[0] in FOR_LATER and why not in _LASTING_REFUSALS:
+        if source.startswith("the result") and _works_later(line, source, why):
             limit = Limit.LATER_BUTTON
         elif why == "recover.node-answers" and line.split()[1] in self.site.hidden:
             limit = Limit.UNPROBED

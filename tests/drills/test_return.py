@@ -334,3 +334,11 @@ def test_card_warns_that_ha_does_not_wait_for_the_comparison():
     card = request(play(f"3 ha bmcs host-cpu node-rule; {FENCE}; watch"), "return pve02")
     assert "guest202" in card["placement.ha-ignores-cpu"]
     assert "guest202" not in card["return.compares-cpu"]
+
+
+def test_node_that_dies_before_its_power_off_is_not_promised_a_boot():
+    drill = play("3 ha bmcs; type poweroff pve02; approve; run 3 unplug pve02")
+    assert "To power it on" not in drill.shown
+    assert "Power it on and let it boot" in drill.shown
+    drill.play("boot pve02")
+    run(drill, "return pve02")

@@ -132,7 +132,7 @@ class Leftovers:
     def describe_offline(self) -> tuple[Text, Text]:
         """Return the message and the advice for a node that is not online."""
         if self.record.powers_off and not self.boot_id:
-            advice = POWER_ON_AND_RETURN if self.node in self.facts.bmcs else _POWER_ON
+            advice = POWER_ON_AND_RETURN if _can_power_on(self.node, self.facts) else _POWER_ON
             return _STILL_OFF.format(node=self.node), advice.format(node=self.node)
         return OFFLINE.format(node=self.node), CHECK_CONSOLE
 
@@ -180,6 +180,11 @@ class Leftovers:
             "away": {str(vmid): host for vmid, host in self.displaced.away.items()},
             "shut_down": [*self.displaced.down],
         }
+
+
+def _can_power_on(node: NodeName, facts: Facts) -> bool:
+    """Return whether `return` boots the node. It does not if the node went down before or after its planned power-off."""
+    return node in facts.bmcs and any(entry.node == node for entry in facts.views.measures.power_offs)
 
 
 def check_node(node: NodeName, facts: Facts) -> list[Finding]:
