@@ -48,7 +48,7 @@ TABLES = {
         service_cases.TESTED_SEPARATELY,
         ("corosync.start-second-quorum",),  # in tests/drills
         ("power.quorum-forced-unseen", "quorum.outdated-nodes", "replication.overwrites-on-return"),  # in tests/drills
-        ("power.failback-overwrites",),  # in tests/drills
+        ("power.failback-overwrites", "quorum.record-unread"),  # in tests/drills
         ("corosync.start-key-mismatch",),  # in tests/actions/corosync
         ("corosync.start-self-fences", "corosync.start-loses-quorum"),  # in tests/actions/corosync
         ("qdevice.vote-contested-on-join",),  # in tests/cluster/quorum
