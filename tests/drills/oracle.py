@@ -90,6 +90,8 @@ class Oracle:
         self.history.note_read()
         self._plan = plan
         self._card = {finding.code for finding in plan.findings}
+        if plan.action == "poweroff" and "--all" in plan.line.split():
+            self._card.add("poweroff.all-guests-stop")  # without guests, only the title says that the cluster stops
         self._is_running = True
         self._has_late_fault = False
         self._booted_by_hand = set(filter(self.site.is_undetectable, self._booted_by_hand))

@@ -169,6 +169,7 @@ def test_buttons_lead_from_an_outdated_survivor_to_the_current_node(script):
     "script",
     [
         "2 qdevice ha bmcs; unplug pve02; wait 180; watch; unplug pve01 qnetd; boot pve02",
+        "2 qdevice ha bmcs; unplug pve02; wait 180; type expected; unplug pve01 qnetd; boot pve02",
         "2 bmcs; unplug pve02; console pve01 pvecm expected 1; watch; unplug pve01; boot pve02",
     ],
 )

@@ -6,6 +6,7 @@ from collections.abc import Iterator
 from dataclasses import dataclass, replace
 from functools import cached_property
 
+from bot.cluster.ha.log import FenceLog
 from bot.cluster.ha.status import Lrms
 from bot.cluster.measures import MissedChange, NewerDisk, OpenMeasures, Origin
 from bot.cluster.operations._observation import CLOCK_MARGIN_S, Baseline, Observation, WantedRead
@@ -104,7 +105,11 @@ class Departures:
         return any(change.source == source and vmid in change.guests for change in changes)
 
     def wanted_reads(self) -> Iterator[WantedRead]:
-        """Ask for nothing while all nodes are present, or those that are absent have no guests."""
+        """Ask for nothing while all nodes are present, or those that have been absent have no guests."""
+        if set(self._absent) - self.baseline.absent_since_s.keys() and not self.seen.read(FenceLog).by_node:
+            # The baseline may be missing or old, but the log of HA's master names the guests that it has recovered.
+            yield Lrms, self.reader
+            yield from ((FenceLog, node) for node in self.seen.readers)
         if self._guest_nodes is None:
             known_empty = self.baseline.absent_since_s.keys() - self.baseline.guests.keys()
             if not known_empty.issuperset(self._absent_now_or_before):
