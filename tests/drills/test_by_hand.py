@@ -55,6 +55,8 @@ def test_config_that_is_deleted_from_an_absent_node_makes_it_outdated():
     "events",
     [
         f"watch; {MIGRATE}; unplug pve02",
+        f"watch; {MIGRATE}; unplug pve02; type status",
+        f"watch; type poweroff pve02; {RUN}",
         f"watch; {MIGRATE}; unplug pve02; wait 10000",
         f"unplug pve02; watch; boot pve02; wait 120; {MIGRATE}; unplug pve02",
         f"watch; type evacuate pve02; {RUN}; unplug pve02",

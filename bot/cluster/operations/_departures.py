@@ -171,7 +171,8 @@ class Departures:
         # The published status lasts five minutes. After that only the LRMs tell, unless they are disabled.
         are_lrms_writing = self._last_writes_s.get(self.reader, 0) >= started_s - CLOCK_MARGIN_S
         last_write_s = self._last_writes_s.get(source, 0) if are_lrms_writing else 0
-        last_seen_s = max(last_write_s, usage.updated_s.get(source, 0))
+        shutdowns_s = (entry.origin.at_us // SECOND_US for entry in self.measures.power_offs if entry.node == source)
+        last_seen_s = max(last_write_s, usage.updated_s.get(source, 0), *shutdowns_s)
         failed_s = last_seen_s + _LAST_WRITE_MARGIN_S
         if not last_seen_s or guest.at_s <= failed_s:  # the absent node may have published this status
             return None

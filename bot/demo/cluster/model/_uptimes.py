@@ -7,7 +7,9 @@ from dataclasses import replace
 from bot.demo.cluster.model.state import ClusterState
 
 _UNMOVED_S = 8640
-_RECOVERY_S = 30  # a simulated recovery takes no time, but a real one begins only after the node has been missed
+# Simulated moves take no time. A real migration starts its process first, and a recovery only once the node is missed.
+_MIGRATION_S = 90
+_RECOVERY_S = 30
 
 
 def note_arrivals(state: ClusterState, clock: float) -> ClusterState:
@@ -20,7 +22,8 @@ def note_arrivals(state: ClusterState, clock: float) -> ClusterState:
             continue
         source = by_guest[vmid][1] if vmid in by_guest else state.layout.guest(vmid).node
         if home != source:
-            by_guest[vmid] = vmid, home, clock if source in state.members(member) else clock + _RECOVERY_S
+            started_s = clock - _MIGRATION_S if source in state.members(member) else clock + _RECOVERY_S
+            by_guest[vmid] = vmid, home, started_s
     arrivals = tuple(by_guest.values())
     return state if arrivals == state.arrivals else replace(state, arrivals=arrivals)
 
