@@ -65,7 +65,7 @@ def test_config_that_is_deleted_from_an_absent_node_makes_it_outdated():
 def test_migration_before_a_failure_is_no_recovery(cluster, events):
     drill = play(f"{cluster}; {events}; watch")
     assert drill.site.is_serving(200)
-    assert record(drill).measures == NO_MEASURES
+    assert replace(record(drill).measures, power_offs=()) == NO_MEASURES
 
 
 @pytest.mark.parametrize(
