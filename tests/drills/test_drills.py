@@ -12,13 +12,13 @@ from tests.drills.search import BATCH, run_batch, run_drills, shrink
 # Each search starts at a drill that ends it. After a change to the generator or the bot, it only takes longer.
 SEARCH_LENGTH = 1000
 FIRST_HARM = {
-    "node-verdict": ("two quorate partitions", 90),
-    "boot-check": ("newest disk lost", 38),
-    "start-check": ("guest left down", 125),
+    "node-verdict": ("two quorate partitions", 2107),
+    "boot-check": ("newest disk lost", 42),
+    "start-check": ("guest left down", 1345),
     "recheck": ("newest disk lost", 19),
     "last-link": ("quorum lost", 88),
-    "early-start": ("early start", 285),
-    "overwrite-question": ("newest disk lost", 29),
+    "early-start": ("early start", 419),
+    "overwrite-question": ("newest disk lost", 12),
 }
 
 

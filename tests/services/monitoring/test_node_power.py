@@ -254,7 +254,8 @@ def test_alert_withdraws_power_on_after_a_plain_recovery(watch):
     site = recover_helpers.Site(watch.site.cluster)
     site.execute(site.ask_bot().plan.steps)
     _, buttons = watch.poll(RECOVER, POWER, times=1)
-    assert buttons == ["impact new03", "power status new03", "diagnose"]
+    assert buttons == ["return new03", "return new03", "impact new03", "diagnose"]
+    assert "return new03 --keep-disks --cluster" in _shown(watch)
 
 
 def test_alert_offers_no_recovery_that_the_policy_refuses(watch):
