@@ -46,6 +46,10 @@ def test_boot_is_refused_until_ha_ignores_the_guest(variant):
     drill.play("wait 960")
     assert drill.site.state.disks.has_unique_writes(202, "pve02")
 
+    run(drill, "return pve02")
+    assert "ha set vm:202 --state started" in drill.fresh
+    run(drill, "ha set vm:202 --state started")
+
 
 @pytest.mark.parametrize("variant", HA_VARIANTS)
 def test_accepted_overwrite_is_not_called_kept(variant):

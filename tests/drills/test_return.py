@@ -326,8 +326,15 @@ def test_vms_with_a_generic_cpu_return_to_any_processor():
 def test_different_processor_leaves_the_vms_for_a_second_request(outage, back):
     drill = play(f"3 ha bmcs host-cpu old-xeon; {outage}; type return pve02; {RUN}")
     assert (drill.request.state, at_home(drill)) == (State.FAILED, back)
-    assert "return pve02" in drill.fresh
+    assert ("return pve02" in drill.fresh) == ("poweroff" in outage)  # then the VMs came from its processor
     assert "placement.cpu-differs" in run(drill, "return pve02")
+
+
+def test_vm_that_does_not_fit_returns_after_the_advised_shutdown():
+    drill = play(f"3 bmcs host-cpu old-xeon; {FENCE}; watch; type return pve02; {RUN}")
+    assert "Shut them down" in drill.shown
+    run(drill, "guest shutdown 200")
+    assert "placement.cpu-differs" not in run(drill, "return pve02")
 
 
 def test_card_warns_that_ha_does_not_wait_for_the_comparison():

@@ -7,13 +7,15 @@ from dataclasses import replace
 from typing import TypeVar
 
 from bot.actions.return_node import _failback_checks, _failback_plan, _failback_report
-from bot.actions.return_node._failback import Failback, is_failback
+from bot.actions.return_node._failback import RUNNING_KEY, Failback, is_failback
 from bot.actions.return_node.plan import Args
+from bot.actions.return_node.power import planned_nodes
 from bot.actions.return_node.while_off import ReturnFacts
 from bot.cluster.ha.log import FenceLog
 from bot.cluster.operations.boot_check import with_split
 from bot.cluster.operations.reboot.args import MAX_MINUTES
 from bot.cluster.operations.reboot.plan import BAD_MINUTES
+from bot.cluster.placement import facts as placement
 from bot.cluster.pve.recovery_state import RecoveryState
 from bot.core import overrides
 from bot.core.action import Finding, FollowupReads, Report, Severity, Subcommand, blocker
@@ -74,6 +76,8 @@ def _recovery_reads(args: Args, facts: ReturnFacts) -> FollowupReads:
         reads["fence_logs"] = dict.fromkeys(views.ring, FenceLog.ARGV)
     if views.ring and is_failback(args, facts):
         reads["recovery"] = {views.lowest_node: RecoveryState.argv(args.node)}
+    if facts.approved.get(RUNNING_KEY) and planned_nodes(facts.approved):  # to name the VMs that do not fit the node
+        return {**reads, **placement.followup_facts(views, live=False)}
     return reads
 
 

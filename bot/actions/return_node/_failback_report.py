@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
+from dataclasses import replace
 from typing import Any
 
 from bot.actions.return_node._failback import JOBS_KEY, MOVING_KEY, RUNNING_KEY, Failback
@@ -13,11 +14,16 @@ from bot.cluster.changes._way_back import offer_next_node
 from bot.cluster.ha.checks import check_service_errors
 from bot.cluster.operations.reboot.leftovers import Leftovers, format_ids
 from bot.cluster.operations.reboot.report import IN_SERVICE, NEEDS_ATTENTION, RETRY, UNCONFIRMED, check_back
+from bot.cluster.placement.guest import Guest
+from bot.cluster.placement.messages import format_guests
+from bot.cluster.placement.risks import OLDER_QEMU, OTHER_CPU, find_risks
+from bot.cluster.pve.args import GuestIds
 from bot.cluster.pve.run_record import RunRecord
 from bot.cluster.quorum.checks import check_qdevice_after_boot
 from bot.core.action import Finding, Json, Report, Severity
 from bot.core.i18n import Text
 from bot.core.introspect import format_command
+from bot.core.names import NodeName
 
 
 def result(after: Failback, before: Failback) -> Report:
@@ -30,6 +36,7 @@ def result(after: Failback, before: Failback) -> Report:
     problems = [*check_back(left, before.facts), *_check_jobs(after)]
     ha_errors = list(_check_ha_errors(after, before))
     remaining = [*describe_remaining(after), *_offer_starts(after)]
+    remaining += _offer_ha(after)
     if not left.is_online or any(problem.level is Severity.UNKNOWN for problem in problems):
         level, headline = Severity.UNKNOWN, UNCONFIRMED
     elif problems:
@@ -60,13 +67,39 @@ def failure(after: Failback) -> Report:
     if not left.is_online:
         findings.insert(0, Finding(Severity.BAD, *left.describe_offline()))
     advice += [_START.format(id=vmid) for vmid in left.failed]
-    if after.facts.views.measures.awaits_return(node):
+    misfits = _find_misfits(after) if left.is_online else []
+    if misfits:
+        text = _MISFITS.format(node=node, guests=format_guests(misfits))
+        findings.insert(0, Finding(Severity.WARNING, text, _SHUT_DOWN_FIRST.format(node=node)))
+        if len(after.moving) > len(misfits):
+            skip = GuestIds(",".join(map(str, [*after.skipped, *(guest.id for guest in misfits)])))
+            advice.append(RETRY.format(command=format_command("return", replace(after.args, skip=skip))))
+    elif after.facts.views.measures.awaits_return(node):
         advice.append(RETRY.format(command=format_command("return", after.args)))
-    if left.is_online and len(left.displaced.away) > 1:
+    if left.is_online and len(left.displaced.away) > 1 and not misfits:
         advice.append(_SKIP)
     level = Severity.WARNING if left.is_online and not left.failed else Severity.BAD
     headline = _UNFINISHED.format(node=node)
     return Report(level, headline, findings=tuple(findings), next=tuple(advice), data=_data(after, left))
+
+
+def _find_misfits(after: Failback) -> list[Guest]:
+    """Return the VMs that a repeated request would migrate live to a processor or a QEMU that does not fit."""
+    misfits = []
+    for guest in after.moving:
+        risks = find_risks(after.model, guest, NodeName(guest.node), after.node)
+        if guest.migrates_live and any(risk in (OTHER_CPU, OLDER_QEMU) for risk, _ in risks):
+            misfits.append(guest)
+    return misfits
+
+
+def _offer_ha(after: Failback) -> Iterator[Finding]:
+    """Remind of the returned guests that HA ignores, as the bot advises while their newer disks are kept."""
+    for guest in filter(None, map(after.model.guest, _approved(after, MOVING_KEY))):
+        resource = after.model.ha.config.by_sid.get(guest.sid)
+        if resource and resource.state == "ignored" and guest.runs and guest.node == after.node:
+            command = f"ha set {guest.sid} --state started"
+            yield Finding(Severity.WARNING, _IGNORED_BY_HA.format(guest=guest.label), command=command)
 
 
 def describe_remaining(after: Failback) -> Iterator[Finding]:
@@ -148,6 +181,12 @@ _HA_ERRORS = Text("{node} is back, but HA has guests in the error state")
 _UNFINISHED = Text("The return of {node} is unfinished")
 _START = Text("Once the cause is fixed: /pve-cluster guest start {id}")
 _SKIP = Text("To go on without a guest, add `--skip ID`")
+_MISFITS = Text(
+    "{node} has a different processor or an older QEMU, so a live migration may crash these VMs: {guests}",
+    code="return.vms-do-not-fit",
+)
+_SHUT_DOWN_FIRST = Text("Shut them down before you repeat `return {node}`")
+_IGNORED_BY_HA = Text("HA still ignores {guest}, and would not recover it", code="return.ignored-by-ha")
 _DISKS_KEPT = Text(
     "{node} still holds the newer disks of these guests, which are not replicated to it: {guests}",
     code="return.disks-kept",

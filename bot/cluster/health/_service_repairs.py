@@ -238,7 +238,7 @@ _NAME_UNRESOLVED = Text("Its host name does not resolve to a non-loopback addres
 _INSPECT = Text("On {node}: systemctl status pve-cluster")
 _SEE_LOG = Text("For the cause, on {node}: journalctl -u {unit}")
 _NEEDS_RRDCACHED = Text("rrdcached is not running there, and pmxcfs can block on its socket")
-_RRDCACHED_STARTS = Text("Find what holds up its start, on {node}: systemctl list-jobs; journalctl -u rrdcached")
+_RRDCACHED_STARTS = Text("Find what holds up its start, on {node}: `systemctl list-jobs; journalctl -u rrdcached`")
 _END_AND_START = Text("Run /pve-cluster {command} (in a shell: {end}; systemctl start {units})")
 _RESTART = Text(
     "Run /pve-cluster daemon restart pve-cluster --node {node} (in a shell: systemctl restart pve-cluster). For the "
