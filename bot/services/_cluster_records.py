@@ -9,7 +9,7 @@ from dataclasses import dataclass, field, replace
 import structlog
 
 from bot.approvals.repository import RequestRepository, StoredMeasures
-from bot.cluster.measures import NO_MEASURES
+from bot.cluster.measures import NO_MEASURES, RecordDamage
 from bot.commands.processor import Cluster
 from bot.core.action import NodeUnreachableError
 from bot.core.i18n import Text, UserError
@@ -29,12 +29,14 @@ class ClusterRecords:
     requests: RequestRepository
     clusters: Mapping[ClusterName, Cluster]
     _hosts: dict[str, set[str]] = field(default_factory=dict, init=False)
+    _logged_damage: dict[str, RecordDamage] = field(default_factory=dict, init=False)
 
     def load(self, name: ClusterName) -> MeasureRecord:
         """Raise `UserError` if the database fails, or if the record cannot follow a rename yet."""
         hosts = self._hosts_of(name)
         for _ in range(_ATTEMPTS):
             record = load_record(self.requests, name)
+            self._log_damage(name, record.measures.damage)
             if not hosts or hosts == set(record.document.hosts):
                 return record
             if hosts.isdisjoint(record.document.hosts) and self._follow_renames(name):
@@ -43,6 +45,11 @@ class ClusterRecords:
             record.store(record.measures)
             return record
         raise UserError(_NOT_MOVED)
+
+    def _log_damage(self, name: str, damage: RecordDamage | None) -> None:
+        if damage and not damage.is_settled and self._logged_damage.get(name) != damage:
+            self._logged_damage[name] = damage
+            log.error("the record of open measures is damaged", cluster=name)
 
     def _hosts_of(self, name: str) -> set[str]:
         if name not in self._hosts:

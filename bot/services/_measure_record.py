@@ -10,8 +10,6 @@ from contextlib import suppress
 from dataclasses import dataclass, replace
 from functools import partial, reduce
 
-import structlog
-
 from bot.approvals.repository import CorruptRequestError, RequestRepository, StoredMeasures
 from bot.approvals.request import BUSY, Progress, Request, State
 from bot.cluster.measures import NO_MEASURES, OpenMeasures, RecordDamage
@@ -31,7 +29,6 @@ from bot.services._measures_from_runs import (
     resolved_steps,
 )
 
-log = structlog.get_logger()
 _ENDED = (State.SUCCEEDED, State.FAILED, State.ABORTED, State.RECONCILED)
 _MAX_UNSTORED_EVENTS = 500  # each load searches the audit events since the record was stored
 _POWER_REQUESTS_PER_NODE = 6
@@ -94,7 +91,6 @@ def load_record(requests: RequestRepository, cluster: str) -> MeasureRecord:
         record.document = replace(earlier, outage_request=_derive_outage(requests, cluster))
     _apply_claims(record, 0 if is_first else stored.seq, is_first=is_first)
     if damaged:
-        log.error("the record of open measures is damaged", cluster=cluster, parts=damaged)
         measures = combine(record.measures, earlier.measures).with_damage(RecordDamage(stored.at_us))
         record.document = replace(record.document, measures=measures)
     if record.document != earlier or record.stored.seq > stored.seq + _MAX_UNSTORED_EVENTS:
