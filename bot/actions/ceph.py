@@ -5,15 +5,24 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, replace
 
-from bot.cluster.health import facts as health
-from bot.cluster.health import registry
 from bot.cluster.health.coverage import not_checked
+from bot.cluster.health.evidence import ceph_check_of, with_evidence
 from bot.cluster.health.listing import format_bytes, with_problems
 from bot.cluster.health.osds import find_down_osds
 from bot.cluster.packages.summaries import abbreviate
 from bot.cluster.pve.ceph import Ceph
 from bot.cluster.pve.storages import Storages
-from bot.cluster.pveceph.health import CephDetails, CephStatus, check_monitor_count, cluster_status, status_to_json
+from bot.cluster.pveceph._detail import PATIENT, CephHealthDetail
+from bot.cluster.pveceph._followups import retry_query, with_retry
+from bot.cluster.pveceph.health import (
+    SEE_DETAIL,
+    CephDetails,
+    CephStatus,
+    check_health,
+    check_monitor_count,
+    cluster_status,
+    status_to_json,
+)
 from bot.cluster.pveceph.osds import OsdStates
 from bot.core.action import (
     NOT_QUERIED,
@@ -28,8 +37,12 @@ from bot.core.action import (
     Subcommand,
 )
 from bot.core.i18n import Text, join_texts, verbatim
+from bot.core.names import truncate
 
 _MAX_PG_STATES = 4
+_MAX_DETAILS = 3
+_MAX_DETAILS_WITH_ALL = 20
+_MAX_DETAIL_CHARS = 200
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -39,27 +52,43 @@ class CephArgs:
 
 @dataclass(frozen=True)
 class Facts:
-    """`daemons` and `osds` name what is down, and are read only if something is."""
+    """The follow-ups name what is wrong. They are read only if something is, or with the `retry` of a slow client."""
 
     ceph: PerNode[CephStatus]
     storages: PerNode[Storages]
     daemons: PerNode[Ceph] = NOT_QUERIED
     osds: PerNode[OsdStates] = NOT_QUERIED
+    retry: PerNode[CephStatus] = NOT_QUERIED
+    detail: PerNode[CephHealthDetail] = NOT_QUERIED
 
 
 def followup_reads(_args: CephArgs, facts: Facts) -> FollowupReads:
+    if retry := retry_query(facts.ceph):
+        argvs = {"detail": CephHealthDetail.ARGV, "daemons": Ceph.ARGV, "osds": (*PATIENT, *OsdStates.ARGV)}
+        return {"retry": retry, **{name: dict.fromkeys(retry, argv) for name, argv in argvs.items()}}
     for node, status in facts.ceph.by_node.items():
-        osds_fine = status.osds_up == status.osds and status.details.osds_in in {None, status.osds}
-        if status.health and not (osds_fine and status.monitors_up == status.monitors):
-            return {"daemons": {node: Ceph.ARGV}, "osds": {} if osds_fine else {node: OsdStates.ARGV}}
+        if argvs := _needed_reads(status):
+            return {name: {node: argv} for name, argv in argvs.items()}
     return {}
 
 
+def _needed_reads(status: CephStatus) -> dict[str, tuple[str, ...]]:
+    argvs = {}
+    if status.checks:
+        argvs["detail"] = CephHealthDetail.ARGV
+    if status.osds_up != status.osds or status.details.osds_in not in {None, status.osds}:
+        argvs["osds"] = OsdStates.ARGV
+    if "osds" in argvs or status.monitors_up != status.monitors:
+        argvs["daemons"] = Ceph.ARGV
+    return argvs
+
+
 def report(args: CephArgs, facts: Facts, _after: Facts) -> Report:
+    facts = replace(facts, ceph=with_retry(facts.ceph, facts.retry))
     status = cluster_status(facts.ceph)
     if status is None:
         return _report_without_ceph(args, facts)
-    found = registry.run(registry.select("ceph"), health.Facts(ceph=facts.ceph))
+    found = [_with_detail(args, finding, facts.detail.any) for finding in check_health(facts.ceph, facts.detail.any)]
     if not status.health:
         headline = UNKNOWN if status.has_conf_error else UNRESPONSIVE
         silent = Report(Severity.BAD, headline, data={"set_up": True, "health": None})
@@ -71,12 +100,29 @@ def report(args: CephArgs, facts: Facts, _after: Facts) -> Report:
         pairs=(*_describe_daemons(status, osds, monitors), *_describe_data(status.details)),
         data=_to_json(facts, status),
     )
-    # Ceph sorts its checks by name, but those about placement groups say whether data is at risk.
-    found.sort(key=lambda finding: not str(finding.text.values.get("check")).startswith("PG_"))
     found += find_down_osds(facts.ceph, facts.osds.any, facts.daemons.any)
     found += check_monitor_count(status.monitors)
-    result = with_problems(result, [*found, *not_checked({"ceph": (facts.daemons, facts.osds)})], show_all=args.all)
+    if "daemons" in _needed_reads(status):
+        found += not_checked({"ceph": (facts.daemons, facts.osds)})
+    result = with_problems(result, found, show_all=args.all)
     return replace(result, findings=_without_repeated_fixes(result.findings))
+
+
+def _with_detail(args: CephArgs, finding: Finding, detail: CephHealthDetail | None) -> Finding:
+    """Show the details for which other reports refer to this one."""
+    finding = replace(finding, command="")
+    if finding.fix == SEE_DETAIL:
+        finding = replace(finding, fix=None if detail else _USE_SHELL)
+    check = ceph_check_of(finding)
+    if detail is None or (check in {"OSD_DOWN", "MON_DOWN"} and not args.all):  # the text names the daemons
+        return finding
+    stated = finding.text.render("en")
+    lines = [line for line in detail.lines(check) if line not in stated]
+    limit = _MAX_DETAILS_WITH_ALL if args.all else _MAX_DETAILS
+    evidence = [verbatim(truncate(line, _MAX_DETAIL_CHARS)) for line in lines[:limit]]
+    if len(lines) > limit:
+        evidence.append(_MORE.format(count=len(lines) - limit))
+    return with_evidence(finding, *evidence)
 
 
 def _without_repeated_fixes(findings: tuple[Finding, ...]) -> tuple[Finding, ...]:
@@ -165,6 +211,8 @@ HELP = Text(
     "Reads `ceph status` on the nodes. Capacity is raw, before replication. For an external Ceph cluster, `storage` "
     "shows whether its storages are active."
 )
+_USE_SHELL = Text("Run `ceph health detail` on a Ceph node")
+_MORE = Text("… and {count} more")
 HEADLINE = Text("Ceph: {health}")
 UNRESPONSIVE = Text("Ceph does not respond")
 UNKNOWN = Text("The state of Ceph is unknown")

@@ -12,6 +12,7 @@ from typing import Self
 from bot.cluster.corosync.pmxcfs_log import PmxcfsLog
 from bot.cluster.health import facts as health
 from bot.cluster.health import registry
+from bot.cluster.health._ceph_storages import CephStorageFacts, is_on_local_ceph
 from bot.cluster.health.declaration import with_reads
 from bot.cluster.health.host.multipath import CHECK as _MULTIPATH
 from bot.cluster.health.host.multipath import MultipathMaps
@@ -22,7 +23,18 @@ from bot.cluster.packages.summaries import abbreviate
 from bot.cluster.pve.pools import StorageLog, ThinPool, ThinPools, ZfsErrors, ZfsPools
 from bot.cluster.pve.storages import Storage, Storages
 from bot.cluster.pve.usage import StorageUsage
-from bot.core.action import Action, Cell, Finding, FollowupReads, Json, PerNode, Report, Severity, Subcommand
+from bot.core.action import (
+    Action,
+    Cell,
+    Finding,
+    FollowupReads,
+    Json,
+    PerNode,
+    Report,
+    Severity,
+    Subcommand,
+    followups_in,
+)
 from bot.core.i18n import Text, UserError, join_texts, verbatim
 from bot.core.names import NodeName, truncate
 
@@ -64,6 +76,7 @@ class Facts(ListingFacts):
     pmxcfs: PerNode[PmxcfsLog] = NO_ANSWERS
     zfs_errors: PerNode[ZfsErrors] = field(default=NO_ANSWERS, kw_only=True)
     multipath: PerNode[MultipathMaps] = field(default=NO_ANSWERS, kw_only=True)
+    ceph: CephStorageFacts = field(default_factory=CephStorageFacts, kw_only=True)
 
     @cached_property
     def health(self) -> health.Facts:
@@ -91,6 +104,8 @@ class _Row:
     zfs_state: str | None
     thin_pool: ThinPool | None
     has_data_errors: bool = False
+    ceph_problems: tuple[Finding, ...] = ()
+    is_blocked: bool = False
 
     @property
     def state(self) -> str:
@@ -103,7 +118,10 @@ class _Row:
         return int(self.thin_pool.metadata_percent) if self.thin_pool and self.thin_pool.has_usage else None
 
 
-def followup_reads(_args: StorageArgs, facts: Facts) -> FollowupReads:
+def followup_reads(args: StorageArgs, facts: Facts) -> FollowupReads:
+    for config in facts.storages.by_node.values():
+        if any(is_on_local_ceph(storage) and args.storage in {None, id_} for id_, storage in config.by_id.items()):
+            return {**facts.followups(), **followups_in("ceph", facts.ceph.followups())}
     return facts.followups()
 
 
@@ -149,7 +167,8 @@ def _build_row(facts: Facts, id_: str, storage: Storage, nodes: Sequence[NodeNam
     thin = (lvm.by_name.get(pool) for node in nodes if (lvm := facts.thin_pools.by_node.get(node)))
     usage = max(usages.values(), key=lambda one: one.percent, default=None)
     has_errors = any(pool in errors.pools for node in nodes if (errors := facts.zfs_errors.by_node.get(node)))
-    return _Row(id_, storage, states, usage, next(zfs, None), next(thin, None), has_errors)
+    row = _Row(id_, storage, states, usage, next(zfs, None), next(thin, None), has_errors)
+    return replace(row, ceph_problems=facts.ceph.problems_of(storage), is_blocked=facts.ceph.blocks_writes(storage))
 
 
 def _find_problems(args: StorageArgs, facts: Facts, rows: Sequence[_Row]) -> Iterator[Finding]:
@@ -158,6 +177,10 @@ def _find_problems(args: StorageArgs, facts: Facts, rows: Sequence[_Row]) -> Ite
         is_here = args.node in finding.subject.nodes if args.node else not nodes.isdisjoint(finding.subject.nodes)
         if is_here and (args.storage is None or any(_concerns(finding, row, facts) for row in rows)):
             yield finding
+    for row in rows:
+        yield from row.ceph_problems
+    if not facts.ceph.status.by_node and any(is_on_local_ceph(row.storage) for row in rows):
+        yield from facts.check_reads(ceph=(facts.ceph.status,))
     yield from facts.check_sources(nodes)
     reads = {**registry.reads_of(_CHECKS, facts.health), "storage": (facts.base.metrics,)}
     for finding in facts.check_reads(**reads):
@@ -179,7 +202,7 @@ def _concerns(finding: Finding, row: _Row, facts: Facts) -> bool:
 
 def _rank(row: _Row, troubled: set[tuple[str, NodeName]]) -> tuple[bool, int, float]:
     is_fine = row.zfs_state in {None, "ONLINE"} and troubled.isdisjoint((row.id, node) for node in row.states)
-    return is_fine, [*_COUNTS].index(row.state), -row.usage.percent if row.usage else 0
+    return is_fine and not row.ceph_problems, [*_COUNTS].index(row.state), -row.usage.percent if row.usage else 0
 
 
 def _headline(rows: Sequence[_Row]) -> Text:
@@ -202,6 +225,8 @@ def _describe_state(row: _Row) -> Iterator[Text]:
     yield INACTIVE_ON.format(nodes=abbreviate(inactive, 2)) if is_partial else _STATES[row.state]
     if row.zfs_state:
         yield verbatim(row.zfs_state)
+    if row.is_blocked:
+        yield _WRITES_BLOCKED
     if row.has_data_errors:
         yield _DATA_ERRORS
     if row.thin_pool:
@@ -247,6 +272,7 @@ INACTIVE_ON = Text("inactive on {nodes}")
 SHARED = Text("shared")
 USED = Text("{percent}% of {total}")
 METADATA = Text("metadata {percent}%")
+_WRITES_BLOCKED = Text("writes blocked")
 _DATA_ERRORS = Text("data errors")
 _METADATA_UNKNOWN = Text("metadata usage unknown")
 NO_MATCH = Text("No storage matches")

@@ -106,7 +106,7 @@ def _last_seen_s(facts: Facts, node: NodeName) -> int:
 
 
 def _placement_query(facts: Facts) -> dict[NodeName, tuple[str, ...]]:
-    with_ceph = [node for node, status in facts.ceph.by_node.items() if status.health]
+    with_ceph = [node for node, status in facts.ceph.by_node.items() if status.health] or [*facts.ceph_retry_query]
     return dict.fromkeys(with_ceph[:1] if absent_nodes(facts) else (), Ceph.ARGV)
 
 

@@ -7,11 +7,13 @@ from collections.abc import Iterable, Sequence
 from dataclasses import dataclass, field
 
 from bot.cluster.health.causes import CONSEQUENCES
-from bot.cluster.health.evidence import is_not_broken_yet, rank_findings, symptom_codes
+from bot.cluster.health.evidence import ceph_check_of, is_not_broken_yet, rank_findings, symptom_codes
 from bot.cluster.health.power import reading_of
+from bot.cluster.pveceph._harm import DATA_AT_RISK
 from bot.core.action import Finding, Report, Severity
 
 _OFFLINE = "node.offline"
+_CEPH_WARNING = "ceph.warning"
 # Code prefixes.
 _OUTAGE = (_OFFLINE, "cluster.powered-off")
 _OUTAGE_IF_PROBLEM = ("quorum.", "corosync.", "pmxcfs.", "link.", "network.", "ha.", "guest.", "storage.", "ceph.")
@@ -92,7 +94,8 @@ def select_findings(report: Report, findings: Iterable[Finding], limit: int | No
     for finding in rank_findings(findings):
         if (is_risk := is_data_risk(finding)) or _is_not_checked(finding):
             reading = reading_of(finding)  # a node that is on is not "like" one that is off
-            alike = by_kind.setdefault((*_codes(finding), *([str(reading.power)] if reading else [])), [])
+            kind = (*_codes(finding), ceph_check_of(finding), str(reading.power) if reading else "")
+            alike = by_kind.setdefault(kind, [])
             if limit is None or len(alike) < (_SAME_RISK_MAX if is_risk else 1):
                 alike.append([])
                 selection.shown.append((finding, alike[-1]))
@@ -115,6 +118,8 @@ def _is_only_offline(finding: Finding) -> bool:
 
 
 def is_data_risk(finding: Finding) -> bool:
+    if finding.code == _CEPH_WARNING and (finding.level is Severity.BAD or ceph_check_of(finding) in DATA_AT_RISK):
+        return True
     return _has_data_risk(_codes(finding))
 
 
@@ -124,7 +129,8 @@ def _is_not_checked(finding: Finding) -> bool:
 
 def needs_evidence(finding: Finding) -> bool:
     """Return whether a risk to data is among the symptoms, which only the evidence states."""
-    return _has_data_risk(symptom_codes(finding))
+    symptoms = symptom_codes(finding)
+    return _CEPH_WARNING in symptoms or _has_data_risk(symptoms)
 
 
 def _has_data_risk(codes: Sequence[str]) -> bool:

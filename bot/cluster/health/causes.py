@@ -20,6 +20,7 @@ class CauseRule:
     symptoms: AbstractSet[str]
     on_any_node: bool = False
     level: Severity | None = None  # that the cause must have
+    marker: str = ""  # a value that the cause's text must have
 
 
 _PMXCFS_DOWN = {"pmxcfs.not-mounted", "pmxcfs.offline", "pmxcfs.unresponsive"}
@@ -59,6 +60,11 @@ _STORAGE_FAILED = {
 }
 _DELAY_LOG = {"corosync.log-token-timeout", "corosync.log-retransmits"}
 _HA_DAEMONS = {"service.not-running:pve-ha-crm", "service.not-running:pve-ha-lrm"}
+_CLOCK_OFF = {"node.clock-ahead", "node.clock-behind"}
+_OSD_DOWN = "ceph.warning:OSD_DOWN"
+_MON_DOWN = "ceph.warning:MON_DOWN"
+_PGS_INACTIVE = "ceph.warning:PG_AVAILABILITY"
+_COPIES_MISSING = {"ceph.warning:OSD_HOST_DOWN", "ceph.warning:PG_DEGRADED"}
 
 # Applied in order. A finding that is folded takes its own symptoms along. `CODE:UNIT` matches one systemd unit or Ceph check.
 RULES = (
@@ -135,8 +141,13 @@ RULES = (
     CauseRule({"service.not-running:pvescheduler", "service.suspended:pvescheduler"}, {"replication.overdue"}),
     CauseRule({"storage.zfs-failed"}, {"storage.inactive"}),
     CauseRule({*_STORAGE_FAILED, *_DISK_FULL}, {"guest.io-error"}, level=Severity.BAD),
-    CauseRule({"node.clock-ahead", "node.clock-behind"}, {"ceph.warning:MON_CLOCK_SKEW"}),
-    CauseRule({"ceph.error", "ceph.warning", "ceph.notice"}, {"ceph.warning", "ceph.notice"}),
+    CauseRule(_CLOCK_OFF, {"ceph.warning:MON_CLOCK_SKEW"}),
+    CauseRule({_OSD_DOWN}, {*_COPIES_MISSING, _MON_DOWN}),
+    CauseRule({_OSD_DOWN, _MON_DOWN}, {*_CLOCK_OFF, "node.clock-not-synchronized"}, marker="has_wrong_clock"),
+    CauseRule({_PGS_INACTIVE}, {_OSD_DOWN, *_COPIES_MISSING}, on_any_node=True, level=Severity.BAD),
+    CauseRule({_OSD_DOWN}, {_PGS_INACTIVE}),
+    CauseRule({"ceph.warning:OSD_NEARFULL"}, {"ceph.warning:POOL_NEARFULL"}),
+    CauseRule({"ceph.warning:OSD_BACKFILLFULL"}, {"ceph.warning:POOL_BACKFILLFULL"}),
 )
 _REPAIRS = (START_PREFIX, "corosync restore ")
 _WRONG_CONF = {*_NODE_OUT, "conf.nodes-differ", "quorum.nodes-disagree"} - {"node.offline"}
@@ -180,9 +191,7 @@ def fold(findings: Iterable[Finding]) -> list[Finding]:
     """Return the findings that no other explains, in their order, each with its symptoms as evidence."""
     groups = [_Group(finding) for finding in findings]
     for rule in RULES:
-        causes = [
-            group for group in groups if _matches(group.cause, rule.causes) and rule.level in {None, group.cause.level}
-        ]
+        causes = [group for group in groups if _is_cause(group.cause, rule)]
         for symptom in [group for group in groups if _matches(group.cause, rule.symptoms)]:
             nodes = set() if rule.on_any_node else _subjects(symptom.cause)
             if _has_power(symptom.cause):
@@ -196,6 +205,12 @@ def fold(findings: Iterable[Finding]) -> list[Finding]:
                 causes = [group for group in causes if group is not symptom]
     groups = _join_nodes(_join_repairs(groups))
     return [_merge(group.cause, group.symptoms) if group.symptoms else group.cause for group in groups]
+
+
+def _is_cause(finding: Finding, rule: CauseRule) -> bool:
+    if rule.marker and rule.marker not in without_evidence(finding.text).values:
+        return False
+    return _matches(finding, rule.causes) and rule.level in {None, finding.level}
 
 
 def _join_repairs(groups: list[_Group]) -> list[_Group]:
@@ -270,6 +285,9 @@ def _has_power(finding: Finding) -> bool:
 
 def _subjects(finding: Finding) -> set[str]:
     """Return the nodes at fault. The nodes that logged a corosync message may only be its witnesses."""
+    hosts = without_evidence(finding.text).values.get("hosts")
+    if finding.code.startswith("ceph.") and isinstance(hosts, tuple):
+        return set(hosts)
     return set() if finding.code.startswith("corosync.log-") else set(finding.subject.nodes)
 
 

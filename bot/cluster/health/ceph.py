@@ -4,9 +4,11 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from bot.cluster.health.declaration import EVERYWHERE, Alert, InRollout, InStatus, Topic, declare
+from bot.cluster.health.declaration import EVERYWHERE, Alert, InRollout, InStatus, Read, Topic, declare
 from bot.cluster.health.facts import Facts
 from bot.cluster.pveceph import health
+from bot.cluster.pveceph._detail import CephHealthDetail
+from bot.cluster.pveceph._followups import detail_query
 from bot.core.i18n import Text, verbatim
 
 CEPH = "ceph"
@@ -14,7 +16,7 @@ _OUTAGES = ("MON_DOWN", "OSD_DOWN", "OSD_HOST_DOWN", "PG_AVAILABILITY", "PG_DEGR
 
 
 def _unknown(facts: Facts) -> Iterator[str]:
-    status, ids = health.cluster_status(facts.ceph), facts.views.ids
+    status, ids = health.cluster_status(facts.ceph_answers), facts.views.ids
     may_have_ceph = status or any(node in ids or not ids for node in facts.ceph.errors)
     if may_have_ceph and not (status and status.health):
         yield EVERYWHERE
@@ -22,13 +24,15 @@ def _unknown(facts: Facts) -> Iterator[str]:
 
 CHECK = declare(
     CEPH,
-    lambda facts: health.check_health(facts.ceph),
+    lambda facts: health.check_health(facts.ceph_answers, facts.read(CephHealthDetail).any),
     Topic(
         CEPH,
         verbatim("Ceph"),
         lambda facts: (facts.ceph,) if health.cluster_status(facts.ceph) or not facts.ceph.by_node else (),
         unknown=_unknown,
     ),
+    # Not among the topic's reads: without it, the findings only lack names.
+    reads=(Read(CephHealthDetail, lambda facts: detail_query(facts.ceph, facts.ceph_retry_query)),),
     status=InStatus.ALL,
     rollout=InRollout.HALT,
     rollout_for={

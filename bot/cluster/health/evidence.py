@@ -7,6 +7,7 @@ from dataclasses import replace
 
 from bot.cluster.host.services import Service
 from bot.cluster.parsing.journal import LogLine
+from bot.cluster.pveceph._harm import DATA_AT_RISK, HOUSEKEEPING, SERVICE_AT_RISK
 from bot.core.action import Finding, Severity
 from bot.core.i18n import Text, join_texts
 from bot.core.names import NodeName
@@ -15,11 +16,13 @@ from bot.core.timeparse import format_timestamp
 ORDER = (Severity.BAD, Severity.WARNING, Severity.UNKNOWN, Severity.NOTE, Severity.GOOD)
 _RESTARTS = ("guest.died-earlier", "ha.node-fenced", "node.unclean-restart", "node.out-of-memory")
 # Code prefixes, from the whole cluster to a dead node, guests and data, part of a node, redundancy, and the past.
+# Ceph's health checks share their codes, so they count by name.
 _IMPACT = (
     ("quorum.split-brain", "node.removed-returned", "guest.runs-twice"),
     ("quorum.lost", "quorum.blocked", "qdevice.vote-denied"),
     ("guest.runs-without-config", "ha.config-moved", "pmxcfs.sync-stuck"),
     ("node.offline", "node.powered-off"),
+    *((check,) for check in DATA_AT_RISK),
     (
         "ha.master-",
         "ha.service-",
@@ -42,6 +45,7 @@ _IMPACT = (
         "disk.root-full",
         "disk.inodes-full",
     ),
+    *((check,) for check in SERVICE_AT_RISK),
     (
         "quorum.",
         "qdevice.",
@@ -54,7 +58,7 @@ _IMPACT = (
         "node.member-unreachable",
         "replication.",
     ),
-    ("ceph.warning", "ceph.osd", "ha.standby-lrm-", "node.drained", "recovery."),
+    ("ceph.warning", "ceph.osd", "ha.standby-lrm-", "node.drained", "node.left-drained", "recovery."),
     _RESTARTS,
 )
 _PAST = ("link.flapping", "corosync.log-")
@@ -117,19 +121,28 @@ def rank_findings(findings: Iterable[Finding]) -> tuple[Finding, ...]:
 
 
 def _rank(finding: Finding) -> tuple[int, int, int]:
-    return impact_rank(finding.level, finding.code, symptom_codes(finding))
+    return impact_rank(finding.level, finding.code, symptom_codes(finding), ceph_check=ceph_check_of(finding))
 
 
-def impact_rank(level: Severity, code: str, symptoms: tuple[str, ...] = ()) -> tuple[int, int, int]:
+def ceph_check_of(finding: Finding) -> str:
+    """Return Ceph's name for the health check that a finding reports, or ""."""
+    return str(without_evidence(finding.text).values.get("check", "")) if finding.code.startswith("ceph.") else ""
+
+
+def impact_rank(
+    level: Severity, code: str, symptoms: tuple[str, ...] = (), *, ceph_check: str = ""
+) -> tuple[int, int, int]:
     """Return the sort key of reports and alerts, which puts the worst impact first."""
-    codes = (code, *symptoms)
+    if ceph_check == "OSDMAP_FLAGS" and level is Severity.BAD:  # a pause blocks every placement group
+        ceph_check = "PG_AVAILABILITY"
+    codes = (code, *symptoms, ceph_check)
     impact = next(
         (rank for rank, kind in enumerate(_IMPACT) if any(one.startswith(kind) for one in codes)), len(_IMPACT)
     )
     urgency = Severity.WARNING if code in _NOT_BROKEN_YET else level
     if code in _RESTARTS:
         impact = _IMPACT.index(_RESTARTS)
-    if code.startswith(_PAST):
+    if code.startswith(_PAST) or (ceph_check in HOUSEKEEPING and level is not Severity.BAD):
         impact = len(_IMPACT) + 1
     # A failure that has used up the margin puts the whole cluster at risk.
     if "quorum.no-margin" in symptoms:

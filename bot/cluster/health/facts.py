@@ -52,6 +52,7 @@ from bot.cluster.pve.replication import Replication, ReplicationStates
 from bot.cluster.pve.run_record import RunRecords
 from bot.cluster.pve.storages import Storage, Storages
 from bot.cluster.pve.usage import ClusterUsage, StorageUsage
+from bot.cluster.pveceph._followups import Queries, retry_query, with_retry
 from bot.cluster.pveceph.health import CephStatus
 from bot.cluster.quorum.qdevice import QdeviceDaemon
 from bot.cluster.quorum.quorumtool import Quorum
@@ -91,6 +92,7 @@ class Facts(FactGroup):
         digests: A subclass that reads these gets each cluster-wide file from one member of each partition.
         bmc: What the BMCs of silent nodes report. Only `power_followups` requests it.
         balancer: Read only while HA is in use, and a node is missing or holds newer disks.
+        ceph: The first, quick read. Checks use `ceph_answers`, which includes `ceph_retry`.
     """
 
     quorum: PerNode[Quorum] = NO_ANSWERS
@@ -145,6 +147,18 @@ class Facts(FactGroup):
     digests: PerNode[ConfigDigest] = field(default=NOT_QUERIED, kw_only=True)
     bmc: PerNode[BmcState] = field(default=NOT_QUERIED, kw_only=True)
     balancer: PerNode[LoadBalancer] = field(default=NOT_QUERIED, kw_only=True)
+    ceph_retry: PerNode[CephStatus] = field(default=NOT_QUERIED, kw_only=True)
+
+    @property
+    def ceph_answers(self) -> PerNode[CephStatus]:
+        return with_retry(self.ceph, self.ceph_retry)
+
+    @property
+    def ceph_retry_query(self) -> Queries:
+        """Empty if quorum and half of the nodes are gone. That explains Ceph's silence, and its report is urgent."""
+        best = self.views.best
+        is_outage = best is not None and not best.quorate and len(self.quorum.errors) >= len(self.quorum.by_node)
+        return {} if is_outage else retry_query(self.ceph)
 
     @property
     def health(self) -> NodeHealth:
@@ -349,6 +363,7 @@ def quick_followups(facts: Facts) -> FollowupReads:
     suspects = {name for (node, _), owner in facts.suspected_copies.items() for name in (node, owner)}
     may_fail_back = (facts.views.measures.newer_disks or facts.views.missing()) and facts.scheduler.config.by_sid
     return {
+        "ceph_retry": facts.ceph_retry_query,
         "balancer": dict.fromkeys(facts.readers[:1] if may_fail_back else (), LoadBalancer.ARGV),
         "processes_again": {node: GuestProcesses.ARGV for node in facts.processes.by_node if node in suspects},
         "guest_index": dict.fromkeys(facts.readers[:1] if suspects else (), GuestIndex.ARGV),

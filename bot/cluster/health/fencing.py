@@ -3,10 +3,12 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
+from dataclasses import replace
 
 from bot.cluster.ha.log import FenceLog
 from bot.cluster.health.declaration import InRollout, InStatus, Topic, declare
 from bot.cluster.health.facts import Facts
+from bot.cluster.host.previous_boot import PreviousBoot
 from bot.cluster.packages.summaries import abbreviate
 from bot.core.action import Finding, PerNode, Severity, Subject
 from bot.core.i18n import Text, join_texts
@@ -17,7 +19,22 @@ WARN_US, NOTE_US = (days * 86_400 * SECOND_US for days in (2, FenceLog.DAYS))
 
 
 def check(facts: Facts) -> Iterator[Finding]:
-    return check_fence_logs(facts.fence_logs)
+    """Make a single fencing a note once the node has its guests back, or has been rebooted in an orderly way."""
+    fences = [fence for log in facts.fence_logs.by_node.values() for fence in log.fences]
+    for finding in check_fence_logs(facts.fence_logs):
+        node = finding.subject.nodes[0]
+        times_us = [at_us for at_us, name in fences if name == node]
+        boot = facts.read(PreviousBoot).by_node.get(node)
+        is_rebooted = boot is not None and not boot.is_unclean and (boot.last_entry_us or 0) > max(times_us)
+        is_over = len(times_us) == 1 and facts.views.online(node) and (is_rebooted or _has_guests_back(facts, finding))
+        fix = _FIND_EARLIER_BOOT.format(node=node) if is_rebooted else finding.fix
+        yield replace(finding, level=Severity.NOTE if is_over else finding.level, fix=fix)
+
+
+def _has_guests_back(facts: Facts, fenced: Finding) -> bool:
+    guests = facts.cluster_usage.guests
+    owners = {guests[vmid].node for vmid in fenced.subject.guests if vmid in guests}
+    return owners == set(fenced.subject.nodes)
 
 
 def check_fence_logs(logs: PerNode[FenceLog]) -> Iterator[Finding]:
@@ -46,6 +63,9 @@ RECOVERED = Text("Recovery of its guests: {moves}")
 REPEATED = Text("{node} was fenced {times} times in {days} days")
 FIND_CAUSE = Text(
     "Find out why {node} lost quorum or stopped: /pve-cluster corosync log, and once it is back, journalctl -b -1 -e there"
+).format(is_out_of_reach=True)
+_FIND_EARLIER_BOOT = Text(
+    "{node} has been rebooted since. There, journalctl --list-boots shows which boot holds the log of that time"
 ).format(is_out_of_reach=True)
 
 CHECK = declare(

@@ -5,13 +5,16 @@ from __future__ import annotations
 import re
 from collections.abc import Callable, Iterator
 from dataclasses import dataclass
+from typing import Any
 
+from bot.cluster.health._ceph_margin import MARGIN_READS
 from bot.cluster.health.declaration import EVERYWHERE, Alert, InRollout, InStatus, Read, Topic, declare
 from bot.cluster.health.facts import Facts
 from bot.cluster.health.nodes import STARTUP_S
 from bot.cluster.host.unit_faults import UnitFaults
 from bot.cluster.packages.summaries import abbreviate
 from bot.cluster.pve.ceph import Ceph
+from bot.cluster.pveceph._detail import PATIENT
 from bot.cluster.pveceph.health import CephStatus, cluster_status
 from bot.cluster.pveceph.osds import OsdStates
 from bot.core.action import Finding, PerNode, Severity, Subject
@@ -73,12 +76,13 @@ def _describe(status: CephStatus, states: OsdStates, host: str, names: list[str]
         parts = [since.format(**values, age=format_age(age_s))]
     if all(states.by_name[name] == "down/out" for name in names):
         parts.append(_OUT.format(n=len(names)))
-    return join_texts(parts, ". ").format(host=host, osd_names=tuple(names)).with_code(_DOWN.code)
+    affected = tuple(f"name {name}" for name in names)
+    return join_texts(parts, ". ").format(host=host, affected=affected, osd_names=tuple(names)).with_code(_DOWN.code)
 
 
 def _check(facts: Facts) -> Iterator[Finding]:
     states, hosts = facts.read(OsdStates).any, facts.read(OsdHosts).any
-    return find_down_osds(facts.ceph, states, hosts, lambda node: _is_away(facts, node))
+    return find_down_osds(facts.ceph_answers, states, hosts, lambda node: _is_away(facts, node))
 
 
 def _is_away(facts: Facts, node: NodeName) -> bool:
@@ -87,28 +91,34 @@ def _is_away(facts: Facts, node: NodeName) -> bool:
 
 
 def _unknown(facts: Facts) -> Iterator[str]:
-    status = cluster_status(facts.ceph)
+    status = cluster_status(facts.ceph_answers)
     is_unread = not status.health if status else bool(facts.ceph.errors)
     is_unnamed = facts.read(OsdStates).any is None or facts.read(OsdHosts).any is None
     if is_unread or (_unreported(status) and (is_unnamed or any(_is_away(facts, node) for node in facts.nodes))):
         yield EVERYWHERE
 
 
-def _query(argv: tuple[str, ...]) -> Callable[[Facts], dict[NodeName, tuple[str, ...]]]:
-    return lambda facts: dict.fromkeys(_nodes_to_ask(facts)[:1], argv)
+def _states_query(facts: Facts) -> dict[NodeName, tuple[str, ...]]:
+    with_retry = dict.fromkeys(facts.ceph_retry_query, (*PATIENT, *OsdStates.ARGV))
+    return with_retry or dict.fromkeys(_nodes_to_ask(facts)[:1], OsdStates.ARGV)
+
+
+def _hosts_query(facts: Facts) -> dict[NodeName, tuple[str, ...]]:
+    return dict.fromkeys(_states_query(facts), Ceph.ARGV)
 
 
 def _nodes_to_ask(facts: Facts) -> list[NodeName]:
     # The check of the units also needs the OSD map, to tell whether a failed OSD still exists.
     faults = [fault for units in facts.read(UnitFaults).by_node.values() for fault in units.faults]
     if any(fault.name.startswith("ceph-osd@") for fault in faults):
-        return [node for node, status in facts.ceph.by_node.items() if status.health]
-    return [node for node, status in facts.ceph.by_node.items() if _unreported(status)]
+        return [node for node, status in facts.ceph_answers.by_node.items() if status.health]
+    return [node for node, status in facts.ceph_answers.by_node.items() if _unreported(status)]
 
 
-def _reads(facts: Facts) -> tuple[PerNode[CephStatus], PerNode[OsdStates], PerNode[OsdHosts]] | tuple[()]:
-    is_relevant = cluster_status(facts.ceph) or not facts.ceph.by_node
-    return (facts.ceph, facts.read(OsdStates), facts.read(OsdHosts)) if is_relevant else ()
+def _reads(facts: Facts) -> tuple[PerNode[Any], ...]:
+    if _nodes_to_ask(facts):
+        return facts.ceph, facts.read(OsdStates), facts.read(OsdHosts)
+    return (facts.ceph,) if cluster_status(facts.ceph) or not facts.ceph.by_node else ()
 
 
 _DOWN = Text("{osds} on {host} {n:is|are} down", code="ceph.osd-down")
@@ -124,7 +134,7 @@ CHECK = declare(
     "osds",
     _check,
     Topic("osds", Text("Ceph OSDs"), _reads, unknown=_unknown),
-    reads=(Read(OsdStates, _query(OsdStates.ARGV)), Read(OsdHosts, _query(Ceph.ARGV))),
+    reads=(Read(OsdStates, _states_query), Read(OsdHosts, _hosts_query), *MARGIN_READS),
     status=InStatus.ALL,
     rollout=InRollout.IGNORE,  # an OSD that fails during a rollout raises OSD_DOWN first
     alerts=(

@@ -34,6 +34,7 @@ from bot.cluster.health import (
     time_sync,
     units,
 )
+from bot.cluster.health._ceph_causes import explain_down_daemons
 from bot.cluster.health._repairs import offer_repairs
 from bot.cluster.health.facts import Facts
 from bot.cluster.health.reads import Reads
@@ -94,7 +95,7 @@ def all_except(*names: str) -> tuple[Check, ...]:
 
 def run(checks: Iterable[Check], facts: Facts) -> list[Finding]:
     findings = [finding for check in checks for finding in check.run(facts)]
-    return units.merge_unit_faults(facts, offer_repairs(facts, findings))
+    return units.merge_unit_faults(facts, offer_repairs(facts, explain_down_daemons(facts, findings)))
 
 
 def topics_of(checks: Iterable[Check]) -> tuple[str, ...]:

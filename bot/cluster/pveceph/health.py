@@ -4,13 +4,17 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterator, Mapping
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from typing import Any, ClassVar, Self
 
+from bot.cluster.packages.summaries import abbreviate
 from bot.cluster.parsing.json_output import read_json
 from bot.cluster.pve.ceph import CONF_ERROR
+from bot.cluster.pveceph._detail import CephHealthDetail
+from bot.cluster.pveceph._harm import harm_rank
 from bot.core.action import CommandResult, Finding, Json, ParseError, PerNode, Severity, Subject
-from bot.core.i18n import Text
+from bot.core.i18n import Text, join_texts, verbatim
+from bot.core.names import truncate
 from bot.core.redact import redact_log
 from bot.core.units import SECOND_US
 
@@ -19,6 +23,11 @@ NO_RESPONSE = 69  # EX_UNAVAILABLE
 _MIN_MONITORS = 3
 _PEERING_S = 120
 _PASSING_PG_STATES = frozenset({"peering", "activating", "creating", "unknown"})
+_MAX_QUOTED = 3
+_MAX_QUOTE_CHARS = 120
+_PAUSE_FLAGS = frozenset({"pauserd", "pausewr"})
+# Their summaries begin with the number of daemons or pools, which stays the same until another one fails.
+_COUNTED_CHECKS = re.compile(r"(OSD|MON)_DOWN|(OSD|POOL)_(NEAR|BACKFILL)?FULL")
 
 CLOCK_SKEW = "MON_CLOCK_SKEW"
 HARMLESS_CHECKS = (
@@ -101,6 +110,7 @@ class CephStatus:
         health: HEALTH_OK, HEALTH_WARN or HEALTH_ERR; empty if Ceph is not set up or did not respond.
         checks: The failing health checks that are not muted.
         has_conf_error: Whether the client could not read ceph.conf, and so never asked the monitors.
+        limit_s: How long the client had to answer.
     """
 
     ARGV: ClassVar[tuple[str, ...]] = ("sh", "-c", _SCRIPT, "ceph-status")
@@ -114,10 +124,11 @@ class CephStatus:
     monitors_up: int = 0
     details: CephDetails = field(default_factory=CephDetails, compare=False)
     has_conf_error: bool = False
+    limit_s: int = field(default=TIMEOUT_S, kw_only=True, compare=False)
 
     @staticmethod
     def argv(timeout_s: int) -> tuple[str, ...]:
-        """Return the command with another time limit, for a change that must not mistake a slow Ceph for a dead one."""
+        """Return the command with another time limit, so that a slow Ceph is not mistaken for a dead one."""
         return ("sh", "-c", _SCRIPT.replace(f"-k 1 {TIMEOUT_S} ", f"-k 1 {timeout_s} "), "ceph-status")
 
     @classmethod
@@ -180,16 +191,21 @@ def cluster_status(each: PerNode[CephStatus]) -> CephStatus | None:
     return max(set_up, key=lambda status: bool(status.health), default=None)
 
 
-def check_health(each: PerNode[CephStatus]) -> Iterator[Finding]:
-    """Yield one finding for each failing health check, with Ceph's code as the text value `check`."""
+def check_health(each: PerNode[CephStatus], detail: CephHealthDetail | None = None) -> Iterator[Finding]:
+    """Yield one finding for each failing health check, the most harmful first.
+
+    Its text has the values `check`, which is Ceph's code, and the `hosts` and `affected` parts that `detail` names.
+    They are not its subject, which must stay the same when `detail` cannot be read.
+    """
     status = cluster_status(each)
     if status is None:
         return
+    detail = detail or CephHealthDetail()
     if status.has_conf_error:
         yield Finding(Severity.BAD, CONF_UNREADABLE, REPAIR_CONF)
     elif not status.health:
-        yield Finding(Severity.BAD, UNRESPONSIVE.format(seconds=TIMEOUT_S), CHECK_MONITORS)
-    for check in status.checks:
+        yield Finding(Severity.BAD, UNRESPONSIVE.format(seconds=status.limit_s), CHECK_MONITORS)
+    for check in sorted(status.checks, key=lambda check: harm_rank(check.code)):
         values = {"check": check.code, "message": check.message}
         if check.code == CLOCK_SKEW:
             yield _clock_skew_finding(check, each)
@@ -197,12 +213,75 @@ def check_health(each: PerNode[CephStatus]) -> Iterator[Finding]:
             yield Finding(Severity.WARNING, INSECURE_KEYS.format(**values), _MIGRATE_KEYS)
         elif check.code in HARMLESS_CHECKS:
             yield Finding(Severity.NOTE, NOTICE.format(**values), SEE_DETAIL)
-        elif check.is_error:
-            yield Finding(Severity.BAD, ERROR.format(**values), SEE_DETAIL)
-        elif blocked := _count_blocked_pgs(check, status.details):
-            yield Finding(Severity.BAD, _PGS_BLOCKED.format(n=blocked, **values), _RESTORE_OSDS)
         else:
-            yield Finding(Severity.WARNING, WARNING.format(**values), SEE_DETAIL)
+            finding = _find_blocked_io(check, status.details, detail) or _find_fault(check, each, detail)
+            text = finding.text.format(**values)
+            if names := _name_subjects(check.code, detail):
+                text = join_texts((text, *names), ". ")
+            affected = tuple(_list_affected(check, status.details, detail))
+            text = text.format(**values, hosts=detail.hosts(check.code), affected=affected)
+            yield replace(finding, text=text.with_code(ERROR.code if check.is_error else WARNING.code))
+
+
+def _find_blocked_io(check: HealthCheck, details: CephDetails, detail: CephHealthDetail) -> Finding | None:
+    """Ceph itself only warns of these, except for a full OSD (OSDMap.cc, check_health)."""
+    if blocked := _count_blocked_pgs(check, details):
+        return Finding(Severity.BAD, _PGS_BLOCKED.format(n=blocked), _RESTORE_OSDS)
+    if check.code == "OSDMAP_FLAGS" and _PAUSE_FLAGS.intersection(details.flags):
+        return Finding(Severity.BAD, _PAUSED, _UNPAUSE)
+    if check.code == "OSD_FULL":
+        return Finding(Severity.BAD, _OSD_FULL, _FREE_SPACE)
+    if check.code != "POOL_FULL":
+        return None
+    pools = detail.pools(check.code)
+    if not pools:
+        return Finding(Severity.BAD, _SOME_POOL_FULL, _FREE_SPACE)
+    is_quota = all(line.endswith("quota)") for line in detail.lines(check.code))
+    text = _POOLS_FULL.format(n=len(pools), pools=abbreviate(pools))
+    return Finding(Severity.BAD, text, _RAISE_QUOTA if is_quota else _FREE_SPACE)
+
+
+def _find_fault(check: HealthCheck, each: PerNode[CephStatus], detail: CephHealthDetail) -> Finding:
+    level, text = (Severity.BAD, ERROR) if check.is_error else (Severity.WARNING, WARNING)
+    if check.code in {"MON_DISK_LOW", "MON_DISK_CRIT"}:
+        return Finding(level, text, _FREE_ROOT_DISK, command="ceph")
+    if check.code in {"OSD_DOWN", "MON_DOWN"}:
+        for daemon, host in detail.daemons(check.code).items():
+            if host in each.by_node:
+                return Finding(level, text, _CHECK_DAEMON.format(host=host, unit=f"ceph-{daemon.replace('.', '@', 1)}"))
+    return Finding(level, text, SEE_DETAIL, command="ceph")
+
+
+def _name_subjects(check: str, detail: CephHealthDetail) -> list[Text]:
+    """Return the sentences that say which daemons or pools a check is about. Placement groups are too many to name."""
+    if check in {"OSD_DOWN", "PG_DEGRADED", "PG_AVAILABILITY"}:
+        return _name_down_osds(detail)
+    if check == "MON_DOWN" and (monitors := detail.daemons(check)):
+        return [_OUT_OF_QUORUM.format(monitors=abbreviate([*monitors]))]
+    lines = [truncate(line, _MAX_QUOTE_CHARS) for line in detail.lines(check)]
+    if not lines or check.startswith("PG_") or check == "POOL_FULL":
+        return []
+    return [verbatim(abbreviate(lines, _MAX_QUOTED))]
+
+
+def _name_down_osds(detail: CephHealthDetail) -> list[Text]:
+    osds = detail.daemons("OSD_DOWN")
+    hosts = detail.hosts("OSD_DOWN")
+    if len(hosts) == 1 and all(osds.values()):
+        return [_OSDS_DOWN_ON.format(n=len(osds), osds=abbreviate([*osds], 6), host=hosts[0])]
+    names = [f"{osd} ({host})" if host else osd for osd, host in osds.items()]
+    return [_OSDS_DOWN.format(osds=abbreviate(names, 6))] if names else []
+
+
+def _list_affected(check: HealthCheck, details: CephDetails, detail: CephHealthDetail) -> Iterator[str]:
+    """Yield `KIND NAME` for each part of the fault, by which the watch notices that it has spread."""
+    if check.code == "OSDMAP_FLAGS":
+        yield from (f"flag {flag}" for flag in details.flags)
+    is_counted = _COUNTED_CHECKS.fullmatch(check.code)
+    if is_counted and (count := re.match(r"\d{1,4}", check.message)):
+        yield from (f"number {number + 1}" for number in range(int(count[0])))
+    if is_counted or check.code.startswith("MON_DISK_"):
+        yield from (f"name {name}" for name in (*detail.daemons(check.code), *detail.pools(check.code)))
 
 
 def _count_blocked_pgs(check: HealthCheck, details: CephDetails) -> int:
@@ -234,7 +313,8 @@ def _clock_skew_finding(check: HealthCheck, each: PerNode[CephStatus]) -> Findin
     named = re.findall(r"\bmon\.([\w-]+)", check.message)
     nodes = tuple(node for node in (*each.by_node, *each.errors) if node in named)
     fix = SYNC_CLOCK.format(nodes=", ".join(nodes)) if nodes else SYNC_MONITOR_CLOCKS
-    text = WARNING.format(check=check.code, message=check.message)
+    affected = tuple(f"name mon.{name}" for name in named)
+    text = WARNING.format(check=check.code, message=check.message, affected=affected)
     return Finding(Severity.WARNING, text, fix, subject=Subject(nodes=nodes))
 
 
@@ -265,7 +345,28 @@ WARNING = Text("Ceph warning {check}: {message}", code="ceph.warning")
 _PGS_BLOCKED = Text(
     "{n} Ceph placement {n:group serves|groups serve} no I/O, so guests can hang ({check}: {message})"
 ).with_code(WARNING.code)
-_RESTORE_OSDS = Text("Stop no other OSD or Ceph node. `ceph health detail` lists the groups and any OSDs that are down")
+_RESTORE_OSDS = Text("Stop no other OSD or Ceph node. `/pve-cluster ceph` lists the groups and any OSDs that are down")
+_PAUSED = Text("Ceph is paused, so guests on Ceph storage cannot read or write ({check}: {message})").with_code(
+    WARNING.code
+)
+_UNPAUSE = Text("Once the reason for the pause is over, run `ceph osd unset pause` on a Ceph node")
+_OSD_FULL = Text("Guests cannot write to the Ceph pools that use a full OSD ({check}: {message})").with_code(ERROR.code)
+_POOLS_FULL = Text(
+    "Ceph {n:pool|pools} {pools} {n:is|are} full, so guests cannot write to {n:it|them} ({check})"
+).with_code(WARNING.code)
+_SOME_POOL_FULL = Text("A Ceph pool is full, so guests cannot write to it ({check}: {message})").with_code(WARNING.code)
+_RAISE_QUOTA = Text(
+    "The quota is used up. On a Ceph node, check it with `ceph df detail`, and raise it with `ceph osd pool set-quota`"
+)
+_FREE_SPACE = Text(
+    "On a Ceph node, `ceph df detail` and `ceph osd df` show the quotas and the space. Raise the quota if one is "
+    "used up. Otherwise add OSDs or free space"
+)
+_FREE_ROOT_DISK = Text("Free space for /var/lib/ceph/mon, which is usually on the node's root disk, not on an OSD")
+_CHECK_DAEMON = Text("On {host}, find out why: `systemctl status {unit}`")
+_OSDS_DOWN_ON = Text("{osds} on {host} {n:is|are} down")
+_OSDS_DOWN = Text("OSDs down: {osds}")
+_OUT_OF_QUORUM = Text("Out of quorum: {monitors}")
 NOTICE = Text("Ceph reports {check}: {message}", code="ceph.notice")
 INSECURE_KEYS = Text(
     "Ceph's authentication can be bypassed (CVE-2025-30156). Ceph reports {check}: {message}", code="ceph.insecure-keys"
@@ -275,7 +376,7 @@ _MIGRATE_KEYS = Text(
     "with /usr/share/pve-manager/migrations/pve-cephx-rotate-service-keys (pve-manager 9.2.19 or later). "
     "Reboots remain allowed"
 )
-SEE_DETAIL = Text("Run `ceph health detail` on a Ceph node")
+SEE_DETAIL = Text("For the details, run /pve-cluster ceph")
 SYNC_CLOCK = Text("Check time synchronization on {nodes}, then on the other monitors: `timedatectl`")
 SYNC_MONITOR_CLOCKS = Text("Check time synchronization on the monitors' nodes: `timedatectl`")
 SUMMARY = Text("{health}: {osds_up}/{osds} OSDs up, {monitors_up}/{monitors} monitors in quorum")

@@ -14,7 +14,8 @@ class Fault:
     """What is wrong with one guest, or with a node's own tasks.
 
     Attributes:
-        owner: The VMID, or the issue's key if the fault is the node's.
+        owner: The VMID, or the issue's key if the fault is the node's. An issue that does not follow guests has
+            `KIND NAME` for each of its parts, as in `name osd.2`.
         storage: "" if it is unknown, which matches any.
         has_failed: Whether a backup failed, which is worse than one that is missing.
         task_nodes: The nodes whose task history shows it. A migration leaves that behind.
@@ -28,6 +29,10 @@ class Fault:
     @property
     def is_of_guest(self) -> bool:
         return self.owner.isdecimal()
+
+    @property
+    def part_kind(self) -> str:
+        return self.owner.partition(" ")[0]
 
 
 class Faults:

@@ -216,7 +216,7 @@ def update_incidents(
     # The alert for a node stays open until it can show what the node's recovery has left to do.
     continued = {f"{OFF} {issue.subjects[0]}" for issue in new if issue.kind == RECOVERY}
     resolved = (set(missed) & set(memory.missed)) - continued
-    incidents = tuple(_resolve(one, resolved, sight) for one in known)
+    incidents = tuple(_resolve(_forget_parts(incident, resolved, sight), resolved, sight) for incident in known)
     confirmed = [
         IncidentEntry(one, memory.suspected[one.about], is_worse=one.about in opened)
         for one in unexpected
@@ -281,15 +281,20 @@ def _in_both_languages(texts: list[Text]) -> Json:
 
 
 def _complete(incident: Incident, snapshot: HealthSnapshot) -> Incident:
-    """Replace the open issues that an earlier release stored, which cannot be compared, with their current state."""
+    """Add what open issues lack to be compared, because an earlier release stored them or a read had failed."""
     current = {issue.about: issue for issue in snapshot.troubles}
-    lines = tuple(
-        replace(line, trouble=current.get(line.trouble.about, line.trouble))
-        if line.over_us is None and line.trouble.subject is None
-        else line
-        for line in incident.lines
-    )
-    return replace(incident, lines=lines)
+    lines = []
+    for line in incident.lines:
+        issue = line.trouble
+        latest = current.get(issue.about) if line.over_us is None else None
+        if latest and issue.subject is None:
+            issue = latest
+        elif latest and not issue.follows_guests:
+            known_kinds = {part.part_kind for part in issue.faults}
+            missing = [part for part in latest.faults if part.part_kind not in known_kinds]
+            issue = replace(issue, faults=(*issue.faults, *missing))
+        lines.append(replace(line, trouble=issue))
+    return replace(incident, lines=tuple(lines))
 
 
 def _reported_faults(issues: Collection[HealthIssue]) -> dict[str, Faults]:
@@ -303,7 +308,7 @@ def _new_faults(issue: HealthIssue, reported: Mapping[str, Faults]) -> list[Faul
 
 
 def _is_news(issue: HealthIssue, reported: list[HealthIssue], faults: Mapping[str, Faults]) -> bool:
-    """Return whether an issue is more severe, or concerns more guests, than all the open ones with its key."""
+    """Return whether an issue is more severe, or concerns more guests or parts, than all the open ones with its key."""
     if issue.follows_guests:
         is_more_severe = bool(reported) and all(rank(issue.level) < rank(one.level) for one in reported)
         return is_more_severe or bool(_new_faults(issue, faults))
@@ -311,7 +316,8 @@ def _is_news(issue: HealthIssue, reported: list[HealthIssue], faults: Mapping[st
         return False  # fencing is the normal sequel of the wait that was reported
     guests = {vmid for one in reported if one.subject for vmid in one.subject.guests}
     is_wider = issue.subject is not None and not guests.issuperset(issue.subject.guests)
-    return is_wider or all(issue.impact < one.impact for one in reported)
+    has_spread = bool(set(issue.faults).difference(*(earlier.faults for earlier in reported)))
+    return is_wider or has_spread or all(issue.impact < one.impact for one in reported)
 
 
 def _absent(
@@ -324,6 +330,32 @@ def _absent(
         yield from (_name(one, fault) for one, fault in faults if not snapshot.may_still_have_fault(one, fault))
     elif not (snapshot.may_still_have(last.about, last.subject.nodes if last.subject else ()) or is_excused(last)):
         yield last.about
+    elif latest := _latest(last, snapshot):
+        read_kinds = {part.part_kind for part in latest.faults}
+        for issue in issues:
+            gone = [part for part in issue.faults if part.part_kind in read_kinds and part not in latest.faults]
+            yield from (_part_name(issue, part) for part in gone)
+
+
+def _latest(issue: HealthIssue, snapshot: HealthSnapshot) -> HealthIssue | None:
+    return next((current for current in snapshot.troubles if current.about == issue.about), None)
+
+
+def _part_name(issue: HealthIssue, part: Fault) -> str:
+    return f"{issue.about} {part.owner}"
+
+
+def _forget_parts(incident: Incident, over: Collection[str], snapshot: HealthSnapshot) -> Incident:
+    """Stop naming the parts of an open issue that have recovered, so that their next failure is reported."""
+    lines = []
+    for line in incident.lines:
+        issue = line.trouble
+        left = tuple(part for part in issue.faults if _part_name(issue, part) not in over)
+        if line.over_us is None and left != issue.faults and (latest := _latest(issue, snapshot)):
+            level = max(issue.level, latest.level, key=rank)  # a worse state needs a message of its own
+            issue = replace(latest, level=level, faults=left)
+        lines.append(replace(line, trouble=issue))
+    return replace(incident, lines=tuple(lines), is_told=incident.is_told and tuple(lines) == incident.lines)
 
 
 def _name(issue: HealthIssue, fault: Fault) -> str:

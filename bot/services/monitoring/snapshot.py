@@ -115,7 +115,8 @@ class HealthIssue:
         by: The command that reports it.
         command: A command that fixes it, without the leading /pve-cluster.
         subject: That of its finding. None if an earlier release stored the issue.
-        faults: Its parts, if its kind follows guests. Empty if an earlier release stored it.
+        faults: Its guests if its kind follows them, or else its finding's `affected` parts.
+            Empty if an earlier release stored it.
     """
 
     about: str
@@ -145,7 +146,8 @@ class HealthIssue:
     @property
     def impact(self) -> tuple[int, int, int]:
         """A sort key that puts the worst first, as in `diagnose` and `status`."""
-        return impact_rank(self.level, self.code)
+        ceph_check = "".join(self.subjects) if self.kind in {CEPH, "ceph-error"} else ""
+        return impact_rank(self.level, self.code, ceph_check=ceph_check)
 
     @property
     def is_severe(self) -> bool:
@@ -448,13 +450,20 @@ def _distinct_issues(findings: Mapping[str, tuple[Finding, ...]], cluster: Clust
     for line, reported in findings.items():
         for issue in _issues_from(reported, cluster):
             known = by_key.get(issue.about)
-            # `status` repeats the Problems of the other commands, and `by` decides who may see an issue.
             if known and issue.kind == backups.AGE:
                 by_key[issue.about] = _combine(known, issue)
-            elif known is None or (known.by == STATUS and known.code == issue.code):
+            elif known is None or _replaces(issue, known):
                 by_key[issue.about] = replace(issue, by=line)
     distinct = (one for one in by_key.values() if by_key.keys().isdisjoint(_explanations(one.about)))
     return tuple(sorted(distinct, key=lambda issue: issue.impact))
+
+
+def _replaces(issue: HealthIssue, known: HealthIssue) -> bool:
+    """Return whether an issue takes the place of another with its key."""
+    if issue.level is not known.level and Severity.BAD in {issue.level, known.level} and issue.kind not in SILENT_KINDS:
+        return issue.level is Severity.BAD
+    # `status` repeats the Problems of the other commands, and `by` decides who may see an issue.
+    return known.by == STATUS and known.code == issue.code
 
 
 def _combine(first: HealthIssue, second: HealthIssue) -> HealthIssue:
@@ -488,6 +497,8 @@ def _issues_from(findings: tuple[Finding, ...], cluster: ClusterViews) -> Iterat
             if issue.follows_guests:
                 task_nodes = tuple(str(text.values.get("task_nodes", "")).split())
                 issue = replace(issue, faults=tuple(faults_of(about, finding.code, subject, task_nodes)))
+            elif isinstance(affected := text.values.get("affected"), tuple):
+                issue = replace(issue, faults=tuple(map(Fault, affected)))
             yield issue
 
 

@@ -392,6 +392,8 @@ def _issue_parts(incident: Incident, lines: list[IncidentEntry], language: Langu
         elif is_data_risk(finding) and finding.code not in risks:
             risks.add(finding.code)
             priority = _Priority.ESSENTIAL
+        elif finding.level is Severity.BAD and not line.is_snoozed and line.trouble.kind not in OUTAGE_KINDS:
+            priority = _Priority.NEWS  # so that no later warning takes its room
         elif line.is_snoozed or line.trouble.kind in {MARGIN, RECOVERY, CEPH}:
             priority = _Priority.ISSUE
         else:

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from bot.cluster.health.brief import Selection, is_data_risk, needs_evidence, select_findings
-from bot.cluster.health.evidence import evidence_of, without_evidence
+from bot.cluster.health.evidence import ceph_check_of, evidence_of, without_evidence
 from bot.cluster.health.headlines import split_lead
 from bot.cluster.packages.summaries import abbreviate
 from bot.commands.parser import SLASH
@@ -36,11 +36,11 @@ def render_brief(report: Report, brief: Brief, language: Language, cluster: str)
     blocks = block_kit.headline(report.level, report.headline, language)
     if lead:
         blocks += [*advice(lead.finding), *details(lead.finding, lead.details.split("\n"))]
-    advised = {lead.finding.code} if lead else set()
+    advised = {_kind(lead.finding)} if lead else set()
     for finding, alike in selection.shown:
         first, *rest = finding.text.render(language).split("\n")
-        is_advised = not is_terse or not advised or (is_data_risk(finding) and finding.code not in advised)
-        advised.add(finding.code)
+        is_advised = not is_terse or not advised or (is_data_risk(finding) and _kind(finding) not in advised)
+        advised.add(_kind(finding))
         title = Finding(finding.level, literal(first, first).with_code(finding.code))
         parts = [*block_kit.finding(title, language), *(advice(finding) if is_advised else ()), *details(finding, rest)]
         blocks += block_kit.merge_rich_text(parts)
@@ -55,6 +55,10 @@ def render_brief(report: Report, brief: Brief, language: Language, cluster: str)
         blocks += block_kit.command_button(command, cluster, language) if command in brief.commands else []
     full = NavButton(_FULL_REPORT, f"{brief.full} --cluster {cluster}" if cluster else brief.full)
     return blocks + block_kit.navigation_buttons((full,) if is_terse or counts else (), language)
+
+
+def _kind(finding: Finding) -> str:
+    return ceph_check_of(finding) or finding.code
 
 
 def _evidence_lines(finding: Finding, language: Language) -> list[str]:

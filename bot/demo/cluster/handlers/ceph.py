@@ -10,7 +10,7 @@ from typing import Any
 
 from bot.cluster.pve.ceph import Ceph
 from bot.cluster.pveceph import conf
-from bot.cluster.pveceph.health import NO_RESPONSE, CephStatus
+from bot.cluster.pveceph.health import NO_RESPONSE
 from bot.cluster.pveceph.scripts import LOCK_PREFIX
 from bot.core.action import READ_TIMEOUT_S
 from bot.demo.cluster.guard import run_guard
@@ -65,6 +65,8 @@ def _health_lines(state: ClusterState) -> Iterator[str]:
         for rank, node in enumerate(_having(state, "mon")):
             if code == "MON_DOWN" and node not in _running(state):
                 yield f"    mon.{node} (rank {rank}) addr v2:{node}:3300/0 is down (out of quorum)"
+            if code == "OSD_DOWN" and node not in _running(state):
+                yield from (f"    osd.{osd} (root=default,host={node}) is down" for osd in _osds(state, node))
 
 
 def _pg_state(state: ClusterState) -> str:
@@ -180,9 +182,9 @@ def _commands(host: HostContext) -> dict[Argv, ProcessOutput]:
 
 def _answer(host: HostContext, argv: Argv) -> ProcessOutput | None:
     match argv:
-        case CephStatus.ARGV if not _is_set_up(host):
+        case ("sh", "-c", _, "ceph-status") if not _is_set_up(host):
             return ProcessOutput()
-        case CephStatus.ARGV:
+        case ("sh", "-c", _, "ceph-status"):
             return _answers(host.now)[STATUS] if _has_quorum(host.now) else ProcessOutput(exit=NO_RESPONSE)
         case Ceph.ARGV:
             return _commands(host)["ceph", *NODES.split()]

@@ -1,0 +1,52 @@
+"""How many more node failures Ceph survives, which can be fewer than corosync's quorum does."""
+
+from __future__ import annotations
+
+import re
+
+from bot.cluster.health.declaration import Read
+from bot.cluster.health.facts import Facts
+from bot.cluster.pveceph.copies import count_copies
+from bot.cluster.pveceph.health import CephStatus, cluster_status
+from bot.cluster.pveceph.maps import CephOsdMap, CephPlacementGroups
+from bot.core.names import NodeName
+
+_LACKS_COPIES = re.compile("undersized|degraded|down|incomplete|stale")
+
+
+def margin_with_ceph(facts: Facts, quorum_margin: int) -> int | None:
+    """Return the smaller of the two margins, or None if Ceph's is in doubt. The pools count only while degraded."""
+    status = cluster_status(facts.ceph_answers)
+    if status is None or not quorum_margin:
+        return quorum_margin
+    if not status.health:
+        return None
+    margin = min(quorum_margin, status.monitors_up - (status.monitors // 2 + 1))
+    if margin > 0 and _lacks_copies(status):
+        osd_map = facts.read(CephOsdMap).any
+        groups = facts.read(CephPlacementGroups).any
+        if osd_map is None or groups is None or not osd_map.pools:
+            return None
+        for pool_id, copies in count_copies(osd_map, groups, ()).items():
+            margin = min(margin, copies - osd_map.pools[pool_id].min_size)
+    return max(0, margin)
+
+
+def _lacks_copies(status: CephStatus) -> bool:
+    # The states of the placement groups lag behind an OSD's failure.
+    has_down_osd = any(check.code == "OSD_DOWN" for check in status.checks)
+    return has_down_osd or any(map(_LACKS_COPIES.search, status.details.pgs))
+
+
+def _nodes_to_ask(facts: Facts) -> list[NodeName]:
+    for node, status in facts.ceph.by_node.items():
+        has_spare_monitor = 2 * (status.monitors_up - 1) > status.monitors
+        if has_spare_monitor and status.details.has_manager and _lacks_copies(status):
+            return [node]
+    return []
+
+
+MARGIN_READS = (
+    Read(CephOsdMap, lambda facts: dict.fromkeys(_nodes_to_ask(facts), CephOsdMap.ARGV)),
+    Read(CephPlacementGroups, lambda facts: dict.fromkeys(_nodes_to_ask(facts), CephPlacementGroups.ARGV)),
+)
