@@ -15,6 +15,7 @@ from bot.cluster.pve.storages import Storages
 from bot.cluster.pveceph._detail import PATIENT, CephHealthDetail
 from bot.cluster.pveceph._followups import retry_query, with_retry
 from bot.cluster.pveceph.health import (
+    HARMLESS_CHECKS,
     SEE_DETAIL,
     CephDetails,
     CephStatus,
@@ -40,6 +41,7 @@ from bot.core.i18n import Text, join_texts, verbatim
 from bot.core.names import truncate
 
 _MAX_PG_STATES = 4
+_NAMED_IN_TEXT = frozenset({"OSD_DOWN", "OSD_HOST_DOWN", "MON_DOWN"})
 _MAX_DETAILS = 3
 _MAX_DETAILS_WITH_ALL = 20
 _MAX_DETAIL_CHARS = 200
@@ -112,11 +114,11 @@ def _with_detail(args: CephArgs, finding: Finding, detail: CephHealthDetail | No
     """Show the details for which other reports refer to this one."""
     finding = replace(finding, command="")
     if finding.fix == SEE_DETAIL:
-        finding = replace(finding, fix=None if detail else _USE_SHELL)
+        finding = replace(finding, fix=None if detail and detail.is_complete else _USE_SHELL)
     check = ceph_check_of(finding)
-    if detail is None or (check in {"OSD_DOWN", "MON_DOWN"} and not args.all):  # the text names the daemons
+    if detail is None or (check in _NAMED_IN_TEXT and not args.all):
         return finding
-    stated = finding.text.render("en")
+    stated = [] if check in HARMLESS_CHECKS else detail.short_lines(check)
     lines = [line for line in detail.lines(check) if line not in stated]
     limit = _MAX_DETAILS_WITH_ALL if args.all else _MAX_DETAILS
     evidence = [verbatim(truncate(line, _MAX_DETAIL_CHARS)) for line in lines[:limit]]

@@ -118,9 +118,9 @@ class _Row:
         return int(self.thin_pool.metadata_percent) if self.thin_pool and self.thin_pool.has_usage else None
 
 
-def followup_reads(args: StorageArgs, facts: Facts) -> FollowupReads:
+def followup_reads(_args: StorageArgs, facts: Facts) -> FollowupReads:
     for config in facts.storages.by_node.values():
-        if any(is_on_local_ceph(storage) and args.storage in {None, id_} for id_, storage in config.by_id.items()):
+        if any(map(is_on_local_ceph, config.by_id.values())):
             return {**facts.followups(), **followups_in("ceph", facts.ceph.followups())}
     return facts.followups()
 

@@ -152,6 +152,7 @@ EVIDENCE = {
     "CephConf": CephRecording(state="dead-node"),
     "CephCrushMap": CephRecording(state="dead-node"),
     "CephDaemonKeys": CephRecording(CephDaemonKeys.argv(), "dead-node"),
+    "CephHealthDetail": CephRecording(state="node-down"),
     "CephMdsMap": CephRecording(state="dead-node-mds-laggy"),
     "CephMonMap": CephRecording(state="dead-node"),
     "CephNode": CephRecording(CephNode.argv(NODE)),

@@ -11,7 +11,9 @@ from bot.cluster.health.general import check_clocks
 from bot.cluster.pveceph._detail import CephHealthDetail
 from bot.core.action import Finding, Severity
 from bot.core.i18n import Text
+from bot.core.units import SECOND_US
 
+_MON_LEASE_US = 5 * SECOND_US  # Ceph's default mon_lease. A smaller skew only raises MON_CLOCK_SKEW.
 _NODE_FAULTS = (
     (("disk.root-full", "disk.inodes-full"), Text("A possible cause is the full root disk of {node}")),
     (
@@ -36,7 +38,8 @@ def explain_down_daemons(facts: Facts, findings: Sequence[Finding]) -> list[Find
 def _explain(facts: Facts, down: Finding, daemons: dict[str, str], findings: Sequence[Finding]) -> Finding:
     for clock in check_clocks(facts):
         node, *others = clock.subject.nodes  # if all nodes agree, the bot's clock is wrong
-        if node in daemons.values() and not others and clock.fix:
+        is_far_off = facts.clocks.by_node[node].is_off_by_more_than(_MON_LEASE_US)
+        if node in daemons.values() and is_far_off and not others and clock.fix:
             units = " ".join(f"ceph-{name.replace('.', '@', 1)}" for name, host in daemons.items() if host == node)
             text = extend_text(down.text, _WRONG_CLOCK.format(node=node, seconds=clock.text.values["seconds"]))
             fix = extend_text(clock.fix, _START.format(node=node, units=units))

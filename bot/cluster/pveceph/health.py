@@ -14,7 +14,6 @@ from bot.cluster.pveceph._detail import CephHealthDetail
 from bot.cluster.pveceph._harm import harm_rank
 from bot.core.action import CommandResult, Finding, Json, ParseError, PerNode, Severity, Subject
 from bot.core.i18n import Text, join_texts, verbatim
-from bot.core.names import truncate
 from bot.core.redact import redact_log
 from bot.core.units import SECOND_US
 
@@ -23,8 +22,6 @@ NO_RESPONSE = 69  # EX_UNAVAILABLE
 _MIN_MONITORS = 3
 _PEERING_S = 120
 _PASSING_PG_STATES = frozenset({"peering", "activating", "creating", "unknown"})
-_MAX_QUOTED = 3
-_MAX_QUOTE_CHARS = 120
 _PAUSE_FLAGS = frozenset({"pauserd", "pausewr"})
 # Their summaries begin with the number of daemons or pools, which stays the same until another one fails.
 _COUNTED_CHECKS = re.compile(r"(OSD|MON)_DOWN|(OSD|POOL)_(NEAR|BACKFILL)?FULL")
@@ -258,10 +255,11 @@ def _name_subjects(check: str, detail: CephHealthDetail) -> list[Text]:
         return _name_down_osds(detail)
     if check == "MON_DOWN" and (monitors := detail.daemons(check)):
         return [_OUT_OF_QUORUM.format(monitors=abbreviate([*monitors]))]
-    lines = [truncate(line, _MAX_QUOTE_CHARS) for line in detail.lines(check)]
-    if not lines or check.startswith("PG_") or check == "POOL_FULL":
-        return []
-    return [verbatim(abbreviate(lines, _MAX_QUOTED))]
+    if check == "OSD_HOST_DOWN" and (hosts := detail.hosts(check)):
+        return [_HOSTS_DOWN.format(hosts=abbreviate(hosts))]
+    quoted = detail.short_lines(check)
+    others = [line for line in detail.lines(check) if line not in quoted]
+    return [verbatim(abbreviate([*quoted, *others], len(quoted)))] if quoted else []
 
 
 def _name_down_osds(detail: CephHealthDetail) -> list[Text]:
@@ -366,6 +364,7 @@ _FREE_ROOT_DISK = Text("Free space for /var/lib/ceph/mon, which is usually on th
 _CHECK_DAEMON = Text("On {host}, find out why: `systemctl status {unit}`")
 _OSDS_DOWN_ON = Text("{osds} on {host} {n:is|are} down")
 _OSDS_DOWN = Text("OSDs down: {osds}")
+_HOSTS_DOWN = Text("No OSD is up on {hosts}")
 _OUT_OF_QUORUM = Text("Out of quorum: {monitors}")
 NOTICE = Text("Ceph reports {check}: {message}", code="ceph.notice")
 INSECURE_KEYS = Text(
@@ -376,7 +375,7 @@ _MIGRATE_KEYS = Text(
     "with /usr/share/pve-manager/migrations/pve-cephx-rotate-service-keys (pve-manager 9.2.19 or later). "
     "Reboots remain allowed"
 )
-SEE_DETAIL = Text("For the details, run /pve-cluster ceph")
+SEE_DETAIL = Text("For the details, run /pve-cluster ceph", code="ceph.see-detail")
 SYNC_CLOCK = Text("Check time synchronization on {nodes}, then on the other monitors: `timedatectl`")
 SYNC_MONITOR_CLOCKS = Text("Check time synchronization on the monitors' nodes: `timedatectl`")
 SUMMARY = Text("{health}: {osds_up}/{osds} OSDs up, {monitors_up}/{monitors} monitors in quorum")

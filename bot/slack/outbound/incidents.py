@@ -13,6 +13,7 @@ from bot.cluster.ha.checks import AWAIT_FENCING
 from bot.cluster.health._open_measures import RECOVERY
 from bot.cluster.health.brief import is_data_risk
 from bot.cluster.packages.summaries import abbreviate
+from bot.cluster.pveceph.health import SEE_DETAIL
 from bot.core._stored_sentences import FENCING_ADVICE
 from bot.core.action import Finding, Severity
 from bot.core.attachments import NavButton
@@ -404,7 +405,8 @@ def _issue_parts(incident: Incident, lines: list[IncidentEntry], language: Langu
         # The advice for a silent node warns of what its power state allows.
         advice_priority = _Priority.ISSUE if line.power else _Priority.ADVICE
         repeats_warning = line.trouble.kind == RECOVERY and line.trouble.subjects[0] in incident.newer_disks
-        if finding.fix and not repeats_warning:
+        only_names_button = finding.fix is not None and finding.fix.code == SEE_DETAIL.code
+        if finding.fix and not (repeats_warning or only_names_button):
             yield _Part(block_kit.next_steps((finding.fix,), language), advice_priority, detail_of=statement)
         if note := _note(line, language):
             yield _Part(note, _Priority.STATE, detail_of=statement)
