@@ -49,7 +49,7 @@ def _warn_of_absence(run: NodeRun) -> Iterator[Finding]:
         yield Finding(Severity.WARNING, _AGAIN.format(node=node), _RETURN_INSTEAD.format(node=node))
     if stopped := run.restore.describe(run.changes.stopped):
         yield Finding(Severity.WARNING, _STAY_DOWN.format(node=node, guests=stopped))
-    if facts.for_ceph.osds:
+    if facts.for_ceph.flagged or facts.for_ceph.unflagged:
         yield Finding(Severity.WARNING, _NO_REBUILD.format(node=node))
     _, votes = run.predict_votes()
     if votes and not votes.survives:

@@ -17,6 +17,7 @@ from bot.cluster.operations.reboot.args import MAX_MINUTES, Args
 from bot.cluster.operations.reboot.facts import Facts
 from bot.cluster.operations.reboot.guests.steps import labels
 from bot.cluster.operations.reboot.plan import BAD_MINUTES, NodeRun
+from bot.cluster.operations.reboot.report import check_ceph_daemons
 from bot.cluster.packages.dpkg import check_dpkg, require_dpkg_clean
 from bot.cluster.pve import protected
 from bot.cluster.pve.resources import Resource
@@ -102,6 +103,7 @@ class _BrokenRun(NodeRun):
             yield Finding(Severity.WARNING, _MAY_STALL.format(node=self.node))
         if self.facts.for_ceph.unflagged:
             yield Finding(Severity.WARNING, _WITHOUT_NOOUT.format(node=self.node))
+        yield from ceph_checks.describe_pause(self.facts.for_ceph)
         if self._guests is None:
             yield Finding(Severity.WARNING, _GUESTS_UNKNOWN.format(node=self.node))
         else:
@@ -132,6 +134,7 @@ class _BrokenRun(NodeRun):
         )
         minutes = self.args.minutes
         steps = boot.guarded_reboot_steps(node, gates.boot_id(node, facts), guard, minutes=minutes)
+        steps = boot.with_preparation(*steps, ceph.stop_order(facts.for_ceph))
         yield from phases.in_phase(phases.REBOOT, *ceph.gate(node, facts.for_ceph, **self._limit), *steps)
         yield from phases.in_phase(phases.RECOVER, boot.recovery_step(node, facts, minutes, resumed=True))
 
@@ -158,7 +161,7 @@ def report(node: NodeName, after: Facts) -> Report:
     members = after.members.by_node.get(node)
     if members is None or not members.quorate:
         return Report(Severity.BAD, _NOT_REPAIRED.format(node=node), next=(_SEE_STATUS,))
-    findings = tuple(_check_guests(node, after))
+    findings = (*_check_guests(node, after), *check_ceph_daemons(node, after))
     return Report(Severity.WARNING if findings else Severity.GOOD, _REPAIRED.format(node=node), findings=findings)
 
 

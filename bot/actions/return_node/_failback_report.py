@@ -13,7 +13,14 @@ from bot.cluster.changes._return_offers import explain_stalled, leads_to_return
 from bot.cluster.changes._way_back import offer_next_node
 from bot.cluster.ha.checks import check_service_errors
 from bot.cluster.operations.reboot.leftovers import Leftovers, format_ids
-from bot.cluster.operations.reboot.report import IN_SERVICE, NEEDS_ATTENTION, RETRY, UNCONFIRMED, check_back
+from bot.cluster.operations.reboot.report import (
+    IN_SERVICE,
+    NEEDS_ATTENTION,
+    RETRY,
+    UNCONFIRMED,
+    check_back,
+    check_ceph_daemons,
+)
 from bot.cluster.placement.guest import Guest
 from bot.cluster.placement.messages import format_guests
 from bot.cluster.placement.risks import OLDER_QEMU, OTHER_CPU, find_risks
@@ -34,12 +41,13 @@ def result(after: Failback, before: Failback) -> Report:
         return Report(Severity.WARNING, _NO_QUORUM_YET.format(node=node), findings=findings, commands=("status",))
 
     problems = [*check_back(left, before.facts), *_check_jobs(after)]
+    daemons = [*check_ceph_daemons(node, after.facts)] if left.is_online else []
     ha_errors = list(_check_ha_errors(after, before))
     remaining = [*describe_remaining(after), *_offer_starts(after)]
     remaining += _offer_ha(after)
     if not left.is_online or any(problem.level is Severity.UNKNOWN for problem in problems):
         level, headline = Severity.UNKNOWN, UNCONFIRMED
-    elif problems:
+    elif problems or daemons:
         level, headline = Severity.WARNING, NEEDS_ATTENTION
     elif any(finding.level is Severity.WARNING for finding in remaining):
         level, headline = Severity.WARNING, _PARTLY_BACK
@@ -50,6 +58,7 @@ def result(after: Failback, before: Failback) -> Report:
     details = left.explain_moves() if problems else _describe_success(after, left)
     findings = (
         *problems,
+        *daemons,
         *ha_errors,
         *details,
         *remaining,

@@ -21,6 +21,7 @@ from bot.cluster.operations.reboot.leftovers import format_ids
 from bot.cluster.operations.reboot.plan import BAD_MINUTES
 from bot.cluster.operations.reboot.report import RETRY, SETTLE_S
 from bot.cluster.pve.args import GuestIds, NodeNames
+from bot.cluster.pveceph._down_daemons import check_daemons_up
 from bot.cluster.pveceph.health import check_health
 from bot.cluster.quorum.checks import check_qdevice_after_boot
 from bot.core.action import Change, Finding, FollowupReads, Json, Report, Severity, Step, Subcommand, blocker
@@ -163,6 +164,7 @@ def _result(_args: _Args, _before: Facts, after: Facts) -> Report:
     inventory = after.inventory
     running = [guest.id for guest in outage.guests if guest.id in inventory and inventory[guest.id].is_running]
     ceph_status = after.ceph_retry if after.ceph_retry.any else after.ceph_status
+    leftovers += tuple(check_daemons_up(_nodes(outage, after), ceph_status, after.ceph_down))
     ceph_findings = tuple(check_health(ceph_status))
     left_out = LeftOut.of(after.approved)
     omitted = tuple(left_out.findings(after))

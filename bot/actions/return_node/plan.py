@@ -22,7 +22,7 @@ from bot.cluster.placement._live_fit import comparison_steps
 from bot.cluster.pve.args import GuestIds
 from bot.cluster.pve.run_record import RunRecord
 from bot.cluster.pve.storages import Storages
-from bot.cluster.pveceph.health import check_health, cluster_status
+from bot.cluster.pveceph.health import UNRESPONSIVE, check_health, cluster_status
 from bot.cluster.pveceph.steps import unset_noout, wait_for_daemons
 from bot.cluster.quorum.votes import likely_votes_with
 from bot.core import overrides
@@ -149,7 +149,7 @@ def _check_seen(args: Args, facts: ReturnFacts) -> list[Finding]:
         *found,
         *_describe_arrivals(left, facts),
         *_suggest_skip(args, left, found),
-        *(() if facts.views.is_unjoined(args.node) else _warn_ceph(left)),
+        *_warn_ceph(left),
     ]
 
 
@@ -185,9 +185,12 @@ def _warn_maintenance(left: Leftovers) -> Iterator[Finding]:
 
 
 def _warn_ceph(left: Leftovers) -> Iterator[Finding]:
+    if left.facts.views.is_unjoined(left.node):
+        return
     for finding in check_health(left.facts.ceph_status):
         is_own_flag = bool(left.osds) and finding.text.values.get("check") == "OSD_FLAGS"
-        if finding.level is not Severity.NOTE and not is_own_flag:
+        was_only_slow = finding.code == UNRESPONSIVE.code and left.facts.ceph_down.osd_map.any is not None
+        if finding.level is not Severity.NOTE and not (is_own_flag or was_only_slow):
             yield finding
 
 
@@ -229,7 +232,7 @@ def _plan_after_power_off(left: Leftovers, minutes: int | None, *before_moves: S
     restore = left.restore(minutes=minutes)
     recovery = (
         *left.recovery_steps(minutes),
-        *wait_for_daemons(node, ceph, minutes or gates.DEFAULT_WAIT_MINUTES),
+        *wait_for_daemons(node, ceph, minutes or gates.DEFAULT_WAIT_MINUTES, without=left.unawaited_osds),
         *restore.early_steps(),
         *((boot.storage_step(node, storages, minutes),) if storages else ()),
     )
@@ -295,13 +298,13 @@ def _result(args: Args, before: Facts, after: Facts) -> Report:
     if power.planned_nodes(after.approved) and after.record_of(args.node):
         advice = (while_off.REPEAT.format(node=args.node),)
         return replace(result, level=Severity.WARNING, headline=_ONLY_ON.format(node=args.node), next=advice)
-    if after.approved.get(RECORD_KEY):
-        return result
+    if not after.approved.get(RECORD_KEY):  # after a plain `evacuate`, updates are beside the point
+        headline = GUESTS_BACK.format(node=args.node) if result.level is Severity.GOOD else result.headline
+        result = replace(result, headline=headline, tables=())
     ceph = tuple(_warn_ceph(_approved(args, after)))
-    if result.level is Severity.GOOD:  # after a plain `evacuate`, updates are beside the point
-        level = Severity.WARNING if any(finding.level is Severity.BAD for finding in ceph) else Severity.GOOD
-        result = replace(result, level=level, headline=GUESTS_BACK.format(node=args.node))
-    return replace(result, findings=(*result.findings, *ceph), tables=())
+    if result.level is Severity.GOOD and any(finding.level is Severity.BAD for finding in ceph):
+        result = replace(result, level=Severity.WARNING)
+    return replace(result, findings=(*result.findings, *ceph))
 
 
 def _failure(args: Args, _before: Facts, after: Facts, _step: int) -> Report:

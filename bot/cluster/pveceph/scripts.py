@@ -40,19 +40,27 @@ done; done; done; }
 query osd dump
 """
 
+DOWN_OSD_CHECKS = "OSD_([A-Z]+_)?DOWN|PG_DEGRADED"
+"""Matches the health checks that a stopped OSD raises."""
+
 # The arguments are the offline nodes. They explain missing replicas only if every missing OSD is theirs.
-_EXCUSE_OFFLINE = r"""absent=$(daemons_on "$@" | xargs)
-are_absent() { for daemon; do case " $absent " in *" $daemon "*) ;; *) return 1 ;; esac; done; }
+_EXCUSE_OFFLINE = rf"""absent=$(daemons_on "$@" | xargs)
+are_absent() {{ for daemon; do case " $absent " in *" $daemon "*) ;; *) return 1 ;; esac; done; }}
 case $absent in *osd.*)
-  are_absent $(lines | grep -E '^osd\.[0-9]+ +down +in ' | cut -d' ' -f1) && excused='OSD_([A-Z]+_)?DOWN|PG_DEGRADED'
+  are_absent $(lines | grep -E '^osd\.[0-9]+ +down +in ' | cut -d' ' -f1) && excused='{DOWN_OSD_CHECKS}'
 esac
 """
 
+_SETTLED = r"(clean|undersized)(\+degraded)?(\+remapped)?"
+_HOUSEKEEPING = r"(\+(scrubbing|deep|snaptrim|snaptrim_wait))*"
+SETTLED_PG_STATE = rf"active\+{_SETTLED}{_HOUSEKEEPING}"
+"""Matches the state of a placement group that serves I/O and is not recovering, though it may lack copies."""
+
 # Placement group states come from the manager and are stale without one. A recovery in progress is never excused.
-_REQUIRE_CLEAN = r"""query_json status
-lines | grep -q 'mgrmap:{available:true' || { refuse 'no response: ceph-mgr'; exit $result; }
-case $excused in *PG_DEGRADED*) settled='(clean|undersized)(\+degraded)?(\+remapped)?' ;; *) settled=clean ;; esac
-unclean=$(lines | grep -o 'state_name:[^}]*' | grep -Ev ":active\+$settled(\+(scrubbing|deep|snaptrim|snaptrim_wait))*," |
+_REQUIRE_CLEAN = rf"""query_json status
+lines | grep -q 'mgrmap:{{available:true' || {{ refuse 'no response: ceph-mgr'; exit $result; }}
+case $excused in *PG_DEGRADED*) settled='{_SETTLED}' ;; *) settled=clean ;; esac
+unclean=$(lines | grep -o 'state_name:[^}}]*' | grep -Ev ":active\+$settled{_HOUSEKEEPING}," |
   sed 's/state_name:\(.*\),count:\(.*\)/\2 \1/' | paste -sd, - | sed 's/,/, /g')
 [ -z "$unclean" ] || refuse "PGs not clean: $unclean"
 """
@@ -90,7 +98,10 @@ _JUDGE = load_script(
 )
 
 MAY_STOP = _COMMON + _FIND_DAEMONS + _JUDGE
-"""Takes the node's name, then those of the offline nodes, whose missing daemons `ok-to-stop` alone judges."""
+"""Takes the node's name, then those of the offline nodes, whose missing daemons `ok-to-stop` alone judges.
+
+To excuse the node's own down OSDs, name it among the offline nodes too.
+"""
 
 INSPECT = _COMMON + _FIND_DAEMONS + _LIST_DAEMONS + _JUDGE
 """`MAY_STOP`, with the node's daemons, their noout flags and the health checks that it lets pass."""

@@ -3,10 +3,12 @@
 from __future__ import annotations
 
 import re
-from dataclasses import dataclass
+from collections.abc import Iterable
+from dataclasses import dataclass, field
 from typing import Self
 
 from bot.cluster.pveceph import scripts
+from bot.cluster.pveceph._down_daemons import DownDaemons
 from bot.cluster.pveceph.health import CHECK_MONITORS, SEE_DETAIL, CephStatus, cluster_status
 from bot.core.action import (
     NOT_QUERIED,
@@ -23,6 +25,8 @@ from bot.core.i18n import Text
 from bot.core.names import NodeName, truncate
 
 _MAX_DETAIL_CHARS = 300
+_NOT_CLEAN = "PGs not clean"
+_PG_PROGRESS = re.compile("recovering|backfilling|_wait|peering|activating|creating|repair")
 # Advice on tuning and housekeeping. Muting is suggested only for these, since it also hides a check from the watch.
 _ADVISORY_CHECK = re.compile(
     r"BLUEFS_SPILLOVER|BLUESTORE_(FRAGMENTATION|FREE_FRAGMENTATION|LEGACY_STATFS|NO_PER_\w+)|MANY_OBJECTS_PER_PG"
@@ -79,6 +83,7 @@ class Facts:
     status: PerNode[CephStatus]
     node: PerNode[CephNode] = NOT_QUERIED
     offline: tuple[NodeName, ...] = ()
+    down: DownDaemons = field(default_factory=DownDaemons)
 
     @property
     def is_unknown(self) -> bool:
@@ -101,7 +106,22 @@ class Facts:
 
     @property
     def unflagged(self) -> tuple[int, ...]:
-        return tuple(osd for osd in self.osds if osd not in self.flagged)
+        """The OSDs that need noout. On one that has failed already, it would only hold up the rebuild."""
+        return tuple(osd for osd in self.osds if osd not in self.flagged and osd not in self.failed_osds)
+
+    @property
+    def failed_osds(self) -> tuple[int, ...]:
+        """The node's OSDs that are down, unless Ceph has marked them out and recovered."""
+        has_obstacles = bool(self.node.any and self.node.any.obstacles)
+        missed = self.down.osds if has_obstacles else self.down.osds_still_in
+        return tuple(osd for osd in self.osds if osd in missed)
+
+    @property
+    def is_stalled(self) -> bool:
+        """Whether placement groups lack the copies of down OSDs, and nothing is recovering."""
+        return bool(
+            self.down.osds and self.node.any and _are_settled(dict(self.node.any.obstacles).get(_NOT_CLEAN, ""))
+        )
 
     def executor(self, node: NodeName) -> NodeName:
         """Return `node`, or another node with Ceph if `node` has none or is unreachable."""
@@ -118,6 +138,9 @@ def check(node: NodeName, facts: Facts) -> list[Finding]:
     found, own = [blocker(text, fix) for text, fix in find_obstacles(node, facts)], facts.node.any
     if found or own is None:
         return found
+    if failed := facts.failed_osds:
+        text = OWN_OSDS_DOWN.format(node=node, n=len(failed), osds=_format_osds(failed))
+        found.append(Finding(Severity.WARNING, text))
     if own.excused:
         text = DEGRADED.format(node=node, offline=", ".join(facts.offline), checks=", ".join(own.excused))
         found.append(Finding(Severity.WARNING, text))
@@ -126,18 +149,51 @@ def check(node: NodeName, facts: Facts) -> list[Finding]:
     return found
 
 
+def describe_pause(facts: Facts) -> list[Finding]:
+    """Placement groups serve no I/O while they peer, which they do whenever an OSD stops or starts."""
+    return [Finding(Severity.NOTE, IO_PAUSE)] if facts.osds else []
+
+
 def find_obstacles(node: NodeName, facts: Facts) -> list[tuple[Text, Text | None]]:
     """Return each reason not to stop `node` with its fix, the most serious first."""
     if facts.node.any is None:
         reason = next(iter(facts.node.errors.values()), None) or facts.status.errors.get(node)
         return [(NOT_CHECKED.format(node=node, why=reason), None)] if reason else []
     found: list[tuple[Text, Text | None]] = []
-    for kind, detail in facts.node.any.obstacles:
+    for kind, detail in _without_failed_osds(dict(facts.node.any.obstacles), facts).items():
         text, fix = _OBSTACLES[kind]
         if kind == "warning":
             fix = _advise_on_warnings(detail)
+        elif kind == _NOT_CLEAN and facts.is_stalled:
+            fix = _REPAIR_OSDS.format(osds=_format_osds(facts.down.osds))
+        elif kind == _NOT_CLEAN and not _PG_PROGRESS.search(detail):
+            fix = SEE_DETAIL
         found.append((text.format(node=node, detail=truncate(detail, _MAX_DETAIL_CHARS)), fix))
     return found
+
+
+def _without_failed_osds(obstacles: dict[str, str], facts: Facts) -> dict[str, str]:
+    """Drop what the node's own down OSDs explain, as the gate will. `ok-to-stop` then decides.
+
+    The read cannot do this: it is sent before they are known, and installed readers accept only its released text.
+    """
+    explained = set(facts.failed_osds).union(*map(facts.down.osds_on, facts.offline))
+    if not facts.failed_osds or not facts.down.osds_still_in <= explained:
+        return obstacles
+    remaining = dict(obstacles)
+    warnings = re.split(r"; (?=[A-Z][A-Z0-9_]+: )", obstacles.get("warning", ""))
+    remaining["warning"] = "; ".join(line for line in warnings if not re.match(f"({scripts.DOWN_OSD_CHECKS}):", line))
+    if facts.is_stalled:
+        del remaining[_NOT_CLEAN]
+    return {kind: detail for kind, detail in remaining.items() if detail}
+
+
+def _are_settled(pg_counts: str) -> bool:
+    return all(re.fullmatch(rf"\d+ {scripts.SETTLED_PG_STATE}", count) for count in pg_counts.split(", "))
+
+
+def _format_osds(osds: Iterable[int]) -> str:
+    return truncate(", ".join(f"osd.{osd}" for osd in sorted(osds)), _MAX_DETAIL_CHARS)
 
 
 def _advise_on_warnings(detail: str) -> Text:
@@ -162,6 +218,13 @@ DEGRADED = Text(
     "Ceph has less redundancy without {offline} ({checks}), but stays available without {node} too",
     code="ceph.stop-degraded",
 )
+OWN_OSDS_DOWN = Text(
+    "{osds} on {node} {n:is|are} already down, and will not be awaited. Ceph stays available without {node}, but "
+    "another failure may block I/O",
+    code="ceph.stop-own-osds-down",
+)
+IO_PAUSE = Text("Guests' I/O on Ceph can pause for several seconds when OSDs stop and start", code="ceph.io-pause")
+_REPAIR_OSDS = Text("Nothing is recovering. First start or replace the OSDs that are down: {osds}")
 TOLERATED = Text("Ceph reports health checks that do not make a restart unsafe: {checks}", code="ceph.stop-tolerated")
 NOT_OK_TO_STOP = Text("Ceph needs the daemons on {node}: {detail}", code="ceph.not-ok-to-stop")
 ADD_REDUNDANCY = Text("Start or add daemons on other nodes first. Each pool must keep min_size replicas")
@@ -174,6 +237,6 @@ _OBSTACLES = {
     "error": (ERRORS, SEE_DETAIL),
     "not ok to stop": (NOT_OK_TO_STOP, ADD_REDUNDANCY),
     "warning": (WARNINGS, SEE_DETAIL),
-    "PGs not clean": (NOT_CLEAN, AWAIT_RECOVERY),
+    _NOT_CLEAN: (NOT_CLEAN, AWAIT_RECOVERY),
     "bulk restart": (BULK_RESTART, AWAIT_TASK),
 }

@@ -13,16 +13,19 @@ from bot.core.i18n import Text
 from bot.core.names import NodeName
 from bot.core.preconditions import precondition
 
+_PEERING_S = 5  # the remaining OSDs need the monitors to peer
+
 
 def gate(node: NodeName, facts: Facts, minutes: int = 10) -> tuple[Step, ...]:
     """Wait until `guard_lines` would pass."""
-    probe = (scripts.MAY_STOP, "ceph-may-stop", node, *facts.offline)
+    probe = (scripts.MAY_STOP, "ceph-may-stop", node, *_excused_nodes(node, facts, facts.failed_osds))
     return _wait(node, facts, GATE.format(node=node), probe, minutes)
 
 
 def guard_lines(node: NodeName, facts: Facts) -> tuple[str, ...]:
     """Require that Ceph can do without the node."""
-    shell = f"(set -- {join((node, *facts.offline))}\n{scripts.MAY_STOP}) >&2 || exit 1"
+    excused = _excused_nodes(node, facts, facts.failed_osds)
+    shell = f"(set -- {join((node, *excused))}\n{scripts.MAY_STOP}) >&2 || exit 1"
     return (precondition(OK_TO_STOP, shell),) if facts.daemons else ()
 
 
@@ -36,14 +39,42 @@ def unset_noout(node: NodeName, facts: Facts, osds: Collection[int]) -> tuple[St
     return _change_flag(_host(node, facts), UNSET_NOOUT.format(node=node), "unset-group", osds)
 
 
-def wait_for_daemons(node: NodeName, facts: Facts, minutes: int = 10) -> tuple[Step, ...]:
-    probe = (scripts.DAEMONS_UP, "ceph-daemons-up", *facts.daemons)
+def wait_for_daemons(
+    node: NodeName, facts: Facts, minutes: int = 10, *, without: Collection[int] = ()
+) -> tuple[Step, ...]:
+    """Wait for all daemons of the node but the OSDs in `without`."""
+    skipped = {f"osd.{osd}" for osd in without}
+    probe = (scripts.DAEMONS_UP, "ceph-daemons-up", *(name for name in facts.daemons if name not in skipped))
     return _wait(node, facts, DAEMONS_UP.format(node=node), probe, minutes)
 
 
-def wait_for_clean(node: NodeName, facts: Facts, minutes: int = 30) -> tuple[Step, ...]:
+def wait_for_clean(
+    node: NodeName, facts: Facts, minutes: int = 30, *, without: Collection[int] = ()
+) -> tuple[Step, ...]:
     """Wait for the placement groups, not for HEALTH_OK, which any flag or harmless warning prevents."""
-    return _wait(node, facts, CLEAN, (scripts.CLEAN, "ceph-clean", *facts.offline), minutes) if facts.osds else ()
+    probe = (scripts.CLEAN, "ceph-clean", *_excused_nodes(node, facts, without))
+    return _wait(node, facts, CLEAN, probe, minutes) if facts.osds else ()
+
+
+def stop_order(facts: Facts) -> str:
+    """Return shell lines that make the coming shutdown stop the node's OSDs before its monitor.
+
+    Ceph's units stop together. An OSD then cannot be marked down until the other monitors have held an election, and
+    its placement groups serve no I/O meanwhile (OSD.cc, prepare_to_stop). The lines start a unit that is only ordered
+    between the two. It stops no daemon, and ends by itself if no shutdown follows.
+    """
+    monitors = [f"ceph-mon@{name.removeprefix('mon.')}.service" for name in facts.daemons if name.startswith("mon.")]
+    osds = [f"ceph-osd@{osd}.service" for osd in facts.osds]
+    if not (monitors and osds):
+        return ""
+    order = join(("-p", f"After={' '.join(monitors)}", "-p", f"Before={' '.join(osds)}"))
+    return f"""systemd-run --quiet --collect --unit="pve-cluster-bot-ceph-order-$$" --description="Stop OSDs before the monitor" \\
+  {order} -p ExecStop="/bin/sleep {_PEERING_S}" sleep 600 || :
+"""
+
+
+def _excused_nodes(node: NodeName, facts: Facts, down_osds: Collection[int]) -> tuple[NodeName, ...]:
+    return (*facts.offline, node) if down_osds else facts.offline
 
 
 def _host(node: NodeName, facts: Facts) -> NodeName:

@@ -8,6 +8,7 @@ from collections.abc import Iterator, Sequence
 from bot.approvals.request import NEVER_RAN, Progress, Request, StepRun
 from bot.cluster.operations.reboot.guests import scripts
 from bot.cluster.operations.reboot.record import without_write
+from bot.cluster.pveceph.shutdown import IO_PAUSE
 from bot.commands.rollout_format import list_guests
 from bot.core.action import Step
 from bot.core.i18n import Text, join_texts
@@ -30,6 +31,8 @@ def describe_guest_downtime(child: Request, impact: GuestImpact) -> Text:
         (RESTARTED, impact.restarted, [max(_migrations_us(ran, vmid), default=None) for vmid in impact.restarted]),
     )
     parts = [_with_limit(text.format(guests=list_guests(ids, {})), times) for text, ids, times in kinds if ids]
+    if any(finding.code == IO_PAUSE.code for finding in child.plan.findings):
+        parts = [*(parts or [_NONE_STOPPED]), _IO_PAUSED]
     return join_texts(parts, " · ") if parts else NONE
 
 
@@ -66,3 +69,5 @@ NONE = Text("no guest downtime")
 SHUT_DOWN = Text("shut down: {guests}")
 RESTARTED = Text("restarted: {guests}")
 UP_TO = Text("{what} (down for at most {took} at a time)")
+_NONE_STOPPED = Text("no guest stopped")
+_IO_PAUSED = Text("Ceph I/O may have paused")

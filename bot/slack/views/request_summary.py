@@ -25,6 +25,7 @@ DIFF_LINES_MAX = 10
 CAUTIONS = frozenset(
     {
         "acme.domains-replaced",
+        "ceph.io-pause",
         "cert.ca-rolling-renewal",
         "cert.sessions-interrupted",
         "conf.single-link",

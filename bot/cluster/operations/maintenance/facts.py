@@ -27,6 +27,7 @@ from bot.cluster.pve.resources import Resource, Resources
 from bot.cluster.pve.storages import Storages
 from bot.cluster.pve.task_history import TaskHistory
 from bot.cluster.pveceph import shutdown
+from bot.cluster.pveceph._down_daemons import DownDaemons, down_daemon_reads
 from bot.cluster.pveceph.health import CephStatus
 from bot.core.action import NOT_QUERIED, ApprovedPreconditions, Finding, FollowupReads, PerNode
 from bot.core.names import NodeName, Number
@@ -64,6 +65,7 @@ class Facts(HaFacts):
     approved: ApprovedPreconditions = field(default_factory=ApprovedPreconditions)
     task_history: PerNode[TaskHistory] = field(default=NOT_QUERIED, kw_only=True)
     disk_evidence: DiskEvidence = field(default_factory=DiskEvidence, kw_only=True)
+    ceph_down: DownDaemons = field(default_factory=DownDaemons, kw_only=True)
 
     @cached_property
     def scheduler(self) -> HaScheduler:
@@ -87,7 +89,7 @@ class Facts(HaFacts):
 
     @property
     def ceph(self) -> shutdown.Facts:
-        return shutdown.Facts(self.ceph_status, self.ceph_node, self.views.offline_nodes())
+        return shutdown.Facts(self.ceph_status, self.ceph_node, self.views.offline_nodes(), self.ceph_down)
 
     def executor(self, node: NodeName) -> NodeName | None:
         """Choose the eligible node with the lowest ID to run the command, avoiding `node`, which may shut down."""
@@ -197,7 +199,8 @@ class Facts(HaFacts):
 def followup_facts(args: Args, facts: Facts) -> FollowupReads:
     """Request what the forecast needs. Ceph is only asked until maintenance has been requested."""
     ceph = {} if facts.is_requested(args.node) else shutdown.followup_facts(args.node, facts.ceph)
-    return {**_followup_migration(args, facts), **({"ceph_node": ceph["node"]} if ceph else {})}
+    ceph_reads = {"ceph_node": ceph["node"], **down_daemon_reads(facts.ceph_status)} if ceph else {}
+    return {**_followup_migration(args, facts), **ceph_reads}
 
 
 def _followup_migration(args: Args, facts: Facts) -> FollowupReads:

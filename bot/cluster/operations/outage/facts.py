@@ -17,6 +17,7 @@ from bot.cluster.pve.onboot import OnBoot, Startup
 from bot.cluster.pve.resources import Resource, Resources
 from bot.cluster.pve.storages import Storages
 from bot.cluster.pve.tasks import Tasks
+from bot.cluster.pveceph._down_daemons import DownDaemons, down_daemon_reads
 from bot.cluster.pveceph.health import CephStatus, cluster_status
 from bot.core.action import (
     NOT_QUERIED,
@@ -45,6 +46,7 @@ class Facts(gates.Facts):
     outage: OpenOutage
     resources: PerNode[Resources] = field(default_factory=lambda: PerNode({}, {}))
     ceph_retry: PerNode[CephStatus] = NOT_QUERIED
+    ceph_down: DownDaemons = field(default_factory=DownDaemons)
     configs: PerNode[GuestConfigs] = NOT_QUERIED
     startup: PerNode[Startup] = NOT_QUERIED
     onboot: PerNode[OnBoot] = NOT_QUERIED
@@ -97,7 +99,7 @@ def followup_facts(facts: Facts) -> FollowupReads:
     is_slow = facts.is_quorate and facts.ceph is not None and not facts.ceph.health
     retry = {"ceph_retry": dict.fromkeys(facts.ceph_nodes[:1], CephStatus.argv(_CEPH_TIMEOUT_S))} if is_slow else {}
     if facts.approved or not facts.responding:
-        return {**retry, **stalled.followup_facts(facts.responding, facts)}
+        return {**retry, **down_daemon_reads(facts.ceph_status), **stalled.followup_facts(facts.responding, facts)}
     first = facts.responding[0]
     return {
         **retry,

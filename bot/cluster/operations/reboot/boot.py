@@ -115,6 +115,12 @@ def keeping_quorum(arm: Step, wait: Step, *, others_follow: bool) -> tuple[Step,
     return arm, wait
 
 
+def with_preparation(arm: Step, wait: Step, lines: str) -> tuple[Step, Step]:
+    """Change a pair of reboot or power-off steps, so that the timer runs shell `lines` once its checks have passed."""
+    script = arm.argv[2].replace(_REPORT_DEADLINE, lines + _REPORT_DEADLINE)
+    return replace(arm, argv=("sh", "-c", script, *arm.argv[3:])), wait
+
+
 def _for_poweroff(script: str) -> str:
     for reboot, poweroff in (
         (REBOOT_COMMAND, POWEROFF_COMMAND),
@@ -231,7 +237,8 @@ _NO_NEW_INTERFACES = (
 )
 _NOW = f"now() {{ cat {UPTIME} | cut -d. -f1; }}"
 _REPORT = f"""report() {{ printf '%s\\n' "$*" >{REBOOT_STATUS}.$$ && mv -f {REBOOT_STATUS}.$$ {REBOOT_STATUS}; }}"""
-_REPORT_REQUEST = f'report "$(($(now) + {SHUTDOWN_S}))" "{REQUESTED}"'
+_REPORT_DEADLINE = f'report "$(($(now) + {SHUTDOWN_S}))"'
+_REPORT_REQUEST = f'{_REPORT_DEADLINE} "{REQUESTED}"'
 # The uptime is read first: if it is past the deadline that is read next, the timer can no longer reboot.
 _IS_PENDING = f"""{_NOW}
 is_pending() {{

@@ -32,6 +32,7 @@ from bot.cluster.pve.run_record import RunRecord, RunRecords
 from bot.cluster.pve.storages import Storages
 from bot.cluster.pve.task_history import TaskHistory
 from bot.cluster.pveceph import shutdown as ceph
+from bot.cluster.pveceph._down_daemons import DownDaemons, down_daemon_reads
 from bot.cluster.pveceph.health import CephStatus
 from bot.cluster.quorum._qnetd_choice import rival_power_reads
 from bot.core.action import NOT_QUERIED, ApprovedPreconditions, FollowupReads, PerNode, ProtectedGuests, followups_in
@@ -63,6 +64,7 @@ class Facts(gates.Facts, PackageFacts):
     onboot: PerNode[OnBoot] = NOT_QUERIED
     startup: PerNode[Startup] = NOT_QUERIED
     ceph_node: PerNode[ceph.CephNode] = NOT_QUERIED
+    ceph_down: DownDaemons = field(default_factory=DownDaemons)
     sdn: PerNode[PendingSdn] = field(default_factory=lambda: PerNode({}, {}))
     health: health_checks.CardFacts = field(default_factory=health_checks.CardFacts)
     placement: PlacementFacts = field(default_factory=PlacementFacts)
@@ -88,7 +90,7 @@ class Facts(gates.Facts, PackageFacts):
         broken = [fault.node for fault in self.views.fitness.faults if fault.part is Part.PMXCFS]
         if broken and (peers := exclude_nodes(status, *broken)).by_node:
             status = PerNode({**peers.by_node, **dict.fromkeys(broken, CephStatus())}, peers.errors)
-        return ceph.Facts(status, self.ceph_node, self.views.offline_nodes())
+        return ceph.Facts(status, self.ceph_node, self.views.offline_nodes(), self.ceph_down)
 
     def records_for(self, node: NodeName) -> RunRecords | None:
         """Return the records as the main partition has them, or as `node` does if corosync runs nowhere."""
@@ -134,5 +136,6 @@ def followup_facts(node: NodeName, facts: Facts, *, drains: bool = True) -> Foll
         **rival_power_reads(facts.views),
         **_update_reads(facts),
         **guests.followup_facts(node, facts.for_guests, drains=drains),
+        **down_daemon_reads(facts.for_ceph.status),
         "ceph_node": ceph.followup_facts(node, facts.for_ceph).get("node", {}),
     }

@@ -117,6 +117,11 @@ class Leftovers:
         return tuple(osd for osd in self.record.osds if ceph.is_unknown or osd in ceph.flagged)
 
     @property
+    def unawaited_osds(self) -> tuple[int, ...]:
+        """The OSDs on which the run set no noout, because they were down already or an operator had flagged them."""
+        return tuple(osd for osd in self.facts.for_ceph.osds if osd not in self.record.osds)
+
+    @property
     def boot_id(self) -> str:
         return gates.boot_id(self.node, self.facts)
 

@@ -219,6 +219,7 @@ class NodeRun:
             found += [*drain.check(), *self.restore.check()]
         if self.reboots and not _is_refused(found):
             found += check_released(node, facts.ha.by_node.get(node))
+            found += ceph_checks.describe_pause(facts.for_ceph)
         if facts.record_of(node) and not _is_refused(found):
             found.append(Finding(Severity.NOTE, CONTINUES.format(node=node)))
         return found
@@ -320,9 +321,11 @@ class NodeRun:
         if self.powers_off:
             guard = boot.shutdown_guard(node, self.facts, slow, late)
             off = boot.poweroff_steps(node, self.earlier.boot_id, guard, minutes)
+            off = boot.with_preparation(*off, ceph.stop_order(storage))
             yield from in_phase(phases.POWER_OFF, *noout, *off, *boot.departure_steps(node, self.facts, minutes))
         else:
             steps = boot.reboot_steps(node, self.facts, slow, late_guard=late, kernel=self.kernel, minutes=minutes)
+            steps = boot.with_preparation(*steps, ceph.stop_order(storage))
             yield from in_phase(phases.REBOOT, *noout, *steps)
 
     def _recover(self) -> Iterator[Step]:
@@ -334,12 +337,13 @@ class NodeRun:
             yield boot.recovery_step(node, self.facts, minutes, storages=False)
         else:
             yield from self.earlier.recovery_steps(minutes)
+        down = storage.failed_osds if self._interrupts_ceph else self.earlier.unawaited_osds
         steps = (
-            *(ceph.wait_for_daemons(node, storage, **self._limit) if was_down else ()),
+            *(ceph.wait_for_daemons(node, storage, without=down, **self._limit) if was_down else ()),
             *ceph.unset_noout(node, storage, self.changes.osds),
             *self.restore.early_steps(),
             *((boot.storage_step(node, awaited, minutes),) if awaited else ()),
-            *(ceph.wait_for_clean(node, storage, **self._limit) if was_down else ()),
+            *(ceph.wait_for_clean(node, storage, without=down, **self._limit) if was_down else ()),
         )
         yield from (replace(step, disrupts=(node,)) if was_down else step for step in steps)
 

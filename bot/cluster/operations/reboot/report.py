@@ -23,6 +23,7 @@ from bot.cluster.operations.reboot.leftovers import (
 )
 from bot.cluster.packages.overview import describe_node, is_reboot_due, next_boot, next_request, pending_count
 from bot.cluster.pve.run_record import RunRecord
+from bot.cluster.pveceph._down_daemons import check_daemons_up
 from bot.cluster.quorum.checks import check_qdevice_after_boot
 from bot.core.action import Finding, Json, Report, Severity, Table
 from bot.core.i18n import Text, UserError
@@ -37,11 +38,12 @@ def result(left: Leftovers, before: Facts, packages: Sequence[Finding] = (), *, 
     """Report a run whose steps all succeeded. The next node is offered only if this one is fully back."""
     node, facts = left.node, left.facts
     placed, problems = _placed_by_ha(left), check_back(left, before)
+    daemons = [*check_ceph_daemons(node, facts)] if left.is_online else []
     kernel = [*_check_new_kernel(left)]
     is_done = bool(left.record.command) and left.has_rebooted == left.record.reboots
     if not (left.is_online and (is_done or is_undo)) or any(problem.level is Severity.UNKNOWN for problem in problems):
         level, headline = Severity.UNKNOWN, UNCONFIRMED
-    elif problems or any(finding.blocks for finding in packages) or any(map(is_caveat, kernel)):
+    elif problems or daemons or any(finding.blocks for finding in packages) or any(map(is_caveat, kernel)):
         level, headline = Severity.WARNING, NEEDS_ATTENTION
     else:
         level, headline = Severity.GOOD, REBOOTED if left.has_rebooted and not left.record.powers_off else IN_SERVICE
@@ -60,7 +62,7 @@ def result(left: Leftovers, before: Facts, packages: Sequence[Finding] = (), *, 
     return Report(
         level,
         headline.format(node=node),
-        findings=(*problems, *(left.explain_moves() if problems else ()), *kernel, *packages, *notes),
+        findings=(*problems, *(left.explain_moves() if problems else ()), *daemons, *kernel, *packages, *notes),
         tables=(_progress_table(facts),),
         next=tuple(advice),
         data=_data(left) | {"next": upcoming or None},
@@ -72,6 +74,13 @@ def check_back(left: Leftovers, before: Facts) -> list[Finding]:
     placed = _placed_by_ha(left)
     problems = [*_check_online(left), *left.findings(placed), *_check_running(left, before)]
     return [*problems, *left.displaced.warn_stranded(placed)] or [*_check_reporting(left)]
+
+
+def check_ceph_daemons(node: NodeName, facts: Facts) -> Iterator[Finding]:
+    """Check apart from `check_back`, because an OSD that failed long ago must not halt a rollout."""
+    ceph = facts.for_ceph
+    if ceph.daemons or ceph.is_unknown:
+        yield from check_daemons_up([node], ceph.status, ceph.down)
 
 
 def _check_new_kernel(left: Leftovers) -> Iterator[Finding]:

@@ -41,7 +41,7 @@ _UNREAD = frozenset(
 _SETTLING = registry.codes_with(InRollout.WAIT) | {
     *("ceph.stop-warnings", "ceph.not-ok-to-stop", "ceph.stop-unresponsive", "evacuate.replica-not-checked"),
     *("evacuate.guest-locked", "reboot.peer-stopping", "reboot.link-down", "maintenance.lrm-stale"),
-    *("node.broken-ha-target", "node.ha-cannot-act"),
+    *("node.broken-ha-target", "node.ha-cannot-act", "ceph.stop-own-osds-down"),
     *(HOST_CLOCK.code, NODE_CLOCK.code, "reboot.clock-skew"),
 }
 

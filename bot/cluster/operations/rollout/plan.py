@@ -21,6 +21,7 @@ from bot.cluster.operations.rollout.args import Args
 from bot.cluster.placement.risks import OLDER_TARGET
 from bot.cluster.pve.args import GuestIds
 from bot.cluster.pve.run_record import unfinished_runs
+from bot.cluster.pveceph.shutdown import IO_PAUSE
 from bot.core import overrides
 from bot.core.action import Finding, Json, Severity, blocker
 from bot.core.i18n import Text
@@ -324,7 +325,8 @@ def _shutdown_ids(command: str) -> list[int]:
 def _is_shown(finding: Finding) -> bool:
     if finding.code in _OFFERS or finding.code in _IN_SCOPE:
         return False
-    return is_caveat(finding) or bool(finding.command) or finding.code.endswith("not-checked")
+    is_caution = finding.code == IO_PAUSE.code or finding.code.endswith("not-checked")
+    return is_caveat(finding) or bool(finding.command) or is_caution
 
 
 def _generalize(finding: Finding) -> Finding:

@@ -19,6 +19,7 @@ from bot.cluster.pve.migration import GuestConditions, MoveConditions
 from bot.cluster.pve.migration_settings import MigrationSettings
 from bot.cluster.pve.onboot import OnBoot, Startup
 from bot.cluster.pve.resources import Resource, Resources
+from bot.cluster.pveceph._down_daemons import down_daemon_reads
 from bot.cluster.pveceph.health import cluster_status
 from bot.cluster.pveceph.shutdown import CephNode
 from bot.core.action import FollowupReads, PerNode, followups_in
@@ -52,6 +53,7 @@ def followup_reads(nodes: Collection[NodeName], facts: Facts) -> FollowupReads:
         "startup": dict.fromkeys(readers, Startup.ARGV),
         "conditions": {node: MoveConditions.argv(node) for node in members},
         "settings": {node: MigrationSettings.argv(node) for node in members},
+        **down_daemon_reads(ceph.status),
         "ceph_node": {executor: CephNode.argv(executor, ceph.offline) for executor in inspected},
     }
 
@@ -122,7 +124,7 @@ def at_rest(facts: Facts) -> Facts:
         resources=_map(resources, facts.resources),
         conditions=_map(conditions, facts.conditions),
         placement=replace(facts.placement, configs=_map(configs, facts.placement.configs)),
-        ceph_node=_map(_after_recovery, facts.ceph_node),
+        ceph_node=facts.ceph_node if facts.for_ceph.is_stalled else _map(_after_recovery, facts.ceph_node),
     )
 
 
@@ -160,6 +162,8 @@ def _with_newer_qemu(node: NodeName, facts: Facts, nodes: Collection[NodeName]) 
 
 
 def is_recovering(facts: Facts) -> bool:
+    if facts.for_ceph.is_stalled:
+        return False
     return any(kind == _RECOVERING for node in facts.ceph_node.by_node.values() for kind, _ in node.obstacles)
 
 
