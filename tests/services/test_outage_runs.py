@@ -26,6 +26,7 @@ from bot.demo.cluster.model.state import Power
 from bot.demo.cluster.output.files import guests
 from bot.services.outages import find_outage
 from bot.store.db.tables import request as request_table
+from tests.actions.patch_day.failed_osds import fail_osds
 from tests.support.builders import ALICE
 from tests.support.in_process import OPT_IN_RULES
 from tests.support.rollout_harness import CHANNEL, CLUSTER, RolloutHarness, three_nodes
@@ -523,3 +524,18 @@ def test_with_ha_every_node_keeps_quorum_for_the_lrms(engine, has_ha):
     assert [keep_quorum(600) in step.argv[2] for step in steps if ARM_POWEROFF_NAME in step.argv] == [has_ha] * 4
     assert [step.on for step in steps if DONE_IF_KEEPING_QUORUM in step.argv[2]] == ["pve04"] * has_ha
     assert [step.on for step in steps if "wait-lrm-idle" in step.argv] == ["pve01"] * has_ha
+
+
+@pytest.mark.parametrize("is_planned", [True, False])
+def test_return_names_an_osd_that_stays_down(engine, monkeypatch, is_planned):
+    site = Site(engine, ha=False)
+    if is_planned:
+        site.run(DOWN)
+    else:
+        site.cluster.power("pve03", "off")
+        site.run("recover pve03")
+    fail_osds(monkeypatch).add(4)
+    site.power_on()
+    site.run(UP if is_planned else "return pve03")
+    level, codes = site.last_report()
+    assert (level, "ceph.daemons-still-down" in codes) == (Severity.WARNING, True)

@@ -32,6 +32,7 @@ from bot.core.names import NodeName
 
 TARGETS, TO_START, TO_ABANDON = "targets", "guests_to_start", "guests_to_abandon"
 TO_STOP, DETACHED, UNEVEN = "jobs_to_stop", "detached_disks", "uneven_guests"
+WAS_RUNNING = "was_running"
 
 
 @dataclass(frozen=True)

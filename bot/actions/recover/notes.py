@@ -11,7 +11,7 @@ from bot.actions.recover.scripts import ABANDONED, ORIGINAL
 from bot.cluster._overwrites import find_disk, with_loss
 from bot.cluster.backups.latest import latest_backup
 from bot.cluster.changes._ha_overwrites import warn_of_failback
-from bot.cluster.ha.recovery import HaOutcome, expects_master, forecast_recovery
+from bot.cluster.ha.recovery import HaOutcome
 from bot.cluster.impact.old_volumes import forecast_old_volumes, report_old_volumes, warn_of_old_volumes
 from bot.cluster.impact.outage import find_recovered
 from bot.cluster.measures import NewerDisk
@@ -220,9 +220,7 @@ def _describe_managed(recovery: Recovery) -> Iterator[Finding]:
     facts = recovery.facts
     node = recovery.node
     managed = [guest for guest in recovery.guests if recovery.is_ha(guest)]
-    sids = [guest.sid for guest in managed]
-    has_master = expects_master(facts.master_problem)
-    forecasts = forecast_recovery(facts.scheduler, node, sids, facts.online, has_master=has_master)
+    forecasts = recovery.ha_forecasts
 
     by_obstacle: dict[HaOutcome | None, list[Guest]] = {}
     old_volume_risks = []

@@ -11,7 +11,7 @@ from dataclasses import replace
 
 from bot.actions.recover import scripts
 from bot.actions.recover.args import Args
-from bot.actions.recover.facts import DETACHED, TARGETS, TO_ABANDON, TO_START, TO_STOP, UNEVEN, Facts
+from bot.actions.recover.facts import DETACHED, TARGETS, TO_ABANDON, TO_START, TO_STOP, UNEVEN, WAS_RUNNING, Facts
 from bot.actions.recover.recovery import Move, Recovery
 from bot.cluster.changes import guards
 from bot.cluster.changes.off_proof import ask_about_accepted
@@ -30,6 +30,7 @@ from bot.core.names import NodeName
 
 _VERIFY_S = 120
 _LISTED_GUESTS_MAX = 12
+_NO_TARGET = "-"  # no later `recover` acts on a start note with this target, but `return` reports the stopped guest
 
 
 def summary(args: Args, facts: Facts) -> Text:
@@ -75,7 +76,7 @@ def _guest_steps(recovery: Recovery, move: Move) -> Iterator[Step]:
     if recovery.args.fence or recovery.facts.verdict(recovery.node).is_off:
         yield confirm_off_step(recovery.node, recovery.facts.power.bmcs[recovery.node])
     if not move.is_moved:
-        yield _move_step(recovery, move, note, pending)
+        yield _move_step(recovery, move, note)
     if move.starts:
         up_s = recovery.startup.of(guest.id).up_s
         words = (scripts.tool(guest), str(guest.id), note, pending, str(up_s), "unlock" if move.unlocks else "")
@@ -90,16 +91,18 @@ def _guest_steps(recovery: Recovery, move: Move) -> Iterator[Step]:
         )
 
 
-def _move_step(recovery: Recovery, move: Move, note: str, pending: str) -> Step:
+def _move_step(recovery: Recovery, move: Move, note: str) -> Step:
     guest, target, missing = move.guest, move.target.node, move.target.missing
     paths: tuple[str, ...] = scripts.config_path(guest, recovery.node), scripts.config_path(guest, target), note
+    starts_on = target if move.starts else _NO_TARGET if recovery.may_have_run(guest) else ""
     if missing:
         title = _MOVE_WITHOUT.format(guest=guest.label, target=target, disks=", ".join(disk.key for disk in missing))
         volumes = " ".join(disk.volume for disk in missing)
-        argv = ("sh", "-c", scripts.DETACH, scripts.DETACH_NAME, *paths, target if move.starts else "", volumes)
+        argv = ("sh", "-c", scripts.DETACH, scripts.DETACH_NAME, *paths, starts_on, volumes)
     else:
         title = MOVE.format(guest=guest.label, target=target)
-        argv = ("sh", "-c", scripts.MOVE, scripts.MOVE_NAME, *paths, pending if move.starts else "")
+        pending = f"{starts_on} {recovery.progress.digests[guest.id]}" if starts_on else ""
+        argv = ("sh", "-c", scripts.MOVE, scripts.MOVE_NAME, *paths, pending)
     guard = _guard(recovery, guest, on=target, owner=recovery.node)
     return Step(target, title, argv, guard, key_commands=(scripts.MOVE_COMMAND,))
 
@@ -149,6 +152,7 @@ def preconditions(args: Args, facts: Facts) -> dict[str, Json]:
             for move in recovery.moves
             if move.target.missing
         },
+        WAS_RUNNING: {str(vmid): ran for vmid, ran in recovery.was_running.items()},
         UNEVEN: [move.guest.id for move in recovery.moves if move.target.replica and move.target.replica.ahead],
     }
     return {

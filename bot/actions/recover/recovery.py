@@ -7,8 +7,9 @@ from dataclasses import dataclass, replace
 from functools import cached_property
 
 from bot.actions.recover.args import Args
-from bot.actions.recover.facts import TARGETS, TO_STOP, Facts
+from bot.actions.recover.facts import TARGETS, TO_STOP, WAS_RUNNING, Facts
 from bot.cluster.changes.absence import Absence
+from bot.cluster.ha.recovery import HaRecovery, expects_master, forecast_recovery
 from bot.cluster.impact.reversal import find_reversed_jobs
 from bot.cluster.impact.targets import Options, Target, TargetFinder
 from bot.cluster.placement.capacity import Intake
@@ -89,6 +90,18 @@ class Recovery:
         index = self.facts.index.any or GuestIndex()
         return index.by_id.get(guest.id) or GuestEntry(guest.id, guest.kind, guest.node)
 
+    @cached_property
+    def was_running(self) -> Mapping[int, bool]:
+        """Whether each guest ran when the node failed, if known. The plan keeps this: .rrd forgets in five minutes."""
+        if planned := self.facts.approved or self.facts.rechecked:
+            saved = planned.get(WAS_RUNNING)
+            return {int(vmid): bool(ran) for vmid, ran in saved.items()} if isinstance(saved, dict) else {}
+        published = self.facts.model.resources.on(self.node)
+        return {guest.id: guest.is_running for guest in published if guest.status != "unknown"}
+
+    def may_have_run(self, guest: Guest) -> bool:
+        return self.was_running.get(guest.id, True) and not self.entry(guest).is_template
+
     def is_ha(self, guest: Guest) -> bool:
         """Whether HA manages the guest or has yet to release it. An ignored resource that HA has released is free."""
         return guest.is_ha or guest.sid in self._ha_services
@@ -100,6 +113,14 @@ class Recovery:
             if node in self.absence.ring:  # the state of any other node may be stale
                 services.update(ha.services)
         return frozenset(services)
+
+    @cached_property
+    def ha_forecasts(self) -> Mapping[str, HaRecovery]:
+        """What HA will do with each of its resources on the node."""
+        facts = self.facts
+        sids = [guest.sid for guest in self.guests if self.is_ha(guest)]
+        has_master = expects_master(facts.master_problem)
+        return forecast_recovery(facts.scheduler, self.node, sids, facts.online, has_master=has_master)
 
     @cached_property
     def abandoned(self) -> tuple[Guest, ...]:

@@ -10,6 +10,7 @@ from bot.actions.recover.args import Args
 from bot.actions.recover.facts import DETACHED, TARGETS, TO_ABANDON, TO_START, TO_STOP, UNEVEN, Facts
 from bot.actions.recover.recovery import Recovery
 from bot.cluster.changes._return_offers import leads_to_return, offer_return
+from bot.cluster.ha.recovery import HaOutcome
 from bot.cluster.impact.reversal import warn_of_reversal
 from bot.cluster.operations.replication_jobs import CHECK_BOOT
 from bot.cluster.placement.messages import format_guests
@@ -19,6 +20,8 @@ from bot.core.i18n import Text
 from bot.core.introspect import format_command
 
 _DONE = frozenset({"started", "moved", "abandoned"})
+_START_BUTTONS_MAX = 4
+_NOT_RESTARTED = frozenset({HaOutcome.FROZEN, HaOutcome.STUCK, HaOutcome.DISARMED, HaOutcome.NO_MASTER})
 
 
 def report(args: Args, _before: Facts, after: Facts) -> Report:
@@ -30,7 +33,9 @@ def report(args: Args, _before: Facts, after: Facts) -> Report:
     is_done = _DONE.issuperset(outcomes.values()) and not any(job.will_run for job in _jobs_to_stop(recovery))
     is_back = bool(recovery.absence.seen_by or checks.signs_of_life(recovery))
     findings = [*_failed_starts(recovery), *(_describe_return(recovery) if is_back else notes.describe_left(recovery))]
-    flaws = [*_describe_lost_targets(after), *_describe_flaws(recovery, outcomes)]
+    flaws = [*_describe_lost_targets(after), *_describe_flaws(recovery, outcomes), *_offer_starts(recovery, outcomes)]
+    if is_done and not is_back:
+        flaws.extend(_describe_still_down(recovery))
     if after.verdict(args.node).is_on_but_silent and not is_back:
         flaws.append(Finding(Severity.WARNING, _ON_AGAIN.format(node=args.node), _SEE_STATUS))
     findings = [*flaws, *findings, *_describe_replication(recovery, outcomes), *notes.describe_backup_jobs(recovery)]
@@ -121,6 +126,37 @@ def _describe_flaws(recovery: Recovery, outcomes: Mapping[int, str]) -> Iterator
             yield Finding(Severity.WARNING, text.format(guests=format_guests(guests)), fix)
 
 
+def _offer_starts(recovery: Recovery, outcomes: Mapping[int, str]) -> Iterator[Finding]:
+    """Warn of the guests that were moved without a start, unless they are known to have been stopped."""
+    moved = (recovery.facts.model.guest(vmid) for vmid, outcome in outcomes.items() if outcome == "moved")
+    stopped = [guest for guest in moved if guest and recovery.may_have_run(guest)]
+    for guest in stopped[:_START_BUTTONS_MAX]:
+        text = _RAN_BEFORE if guest.id in recovery.was_running else _MAY_HAVE_RUN
+        finding = Finding(Severity.WARNING, text.format(guest=guest.label, node=recovery.node))
+        lock = recovery.entry(guest).lock
+        if lock and lock != "suspended":  # a start resumes a hibernated VM
+            yield replace(finding, fix=_CHECK_LOCK.format(lock=lock))
+        else:
+            yield replace(finding, command=f"guest start {guest.id}")
+    if others := stopped[_START_BUTTONS_MAX:]:
+        yield Finding(Severity.WARNING, _ALSO_STOPPED.format(guests=format_guests(others)), _START_EACH)
+
+
+def _describe_still_down(recovery: Recovery) -> Iterator[Finding]:
+    """Warn of the guests that stay on the node. One that the requester left out counts only if it is known to have run."""
+    forecast = recovery.ha_forecasts
+    down = []
+    for guest in filter(recovery.may_have_run, recovery.guests):
+        if recovery.is_ha(guest):
+            is_down = guest.sid in forecast and forecast[guest.sid].outcome in _NOT_RESTARTED
+        else:
+            is_down = recovery.args.selects(guest.id) or guest.id in recovery.was_running
+        if is_down:
+            down.append(guest)
+    if down:
+        yield Finding(Severity.WARNING, _STILL_DOWN.format(guests=format_guests(down)))
+
+
 def _describe_replication(recovery: Recovery, outcomes: Mapping[int, str]) -> Iterator[Finding]:
     """Say what becomes of the node's disks when it returns."""
     node, model = recovery.node, recovery.facts.model
@@ -178,6 +214,12 @@ _UNEVEN = Text(
     "The disks of these guests are from different times. Check the data that spans them: {guests}",
     code="recover.uneven-disks",
 )
+_RAN_BEFORE = Text("{guest} ran before {node} failed, and is still stopped", code="recover.ran-before")
+_MAY_HAVE_RUN = Text("{guest} is still stopped, and may have run before {node} failed", code="recover.may-have-run")
+_CHECK_LOCK = Text("The guest is locked ({lock}). Check its disks and tasks in Proxmox VE before you unlock it")
+_ALSO_STOPPED = Text("These guests are also still stopped: {guests}", code="recover.also-stopped")
+_START_EACH = Text("Use `guest start ID` for each that should run")
+_STILL_DOWN = Text("These guests were not recovered, and stay down: {guests}", code="recover.still-down")
 _DISABLED = Text("These replication jobs are disabled: {jobs}", code="recover.replication-disabled")
 _NOT_FENCED = Text("No guest was moved, because the power-off of {node} was not confirmed")
 _SEE_STATUS = Text("Check the node: /pve-cluster status")

@@ -175,7 +175,7 @@ class Failback:
 
     @property
     def unstarted(self) -> list[Guest]:
-        """The guests that `recover` meant to start, and that are still stopped."""
+        """The guests that `recover` meant to start or that may have run before, and that are still stopped."""
         progress = self.facts.recovery.any
         noted = filter(None, map(self.model.guest, sorted(progress.notes) if progress else ()))
         return [guest for guest in noted if not guest.runs]

@@ -139,7 +139,7 @@ def _check_ha_errors(after: Failback, before: Failback) -> Iterator[Finding]:
 
 def _offer_starts(after: Failback) -> Iterator[Finding]:
     for guest in after.unstarted:
-        if guest.id in _approved(after, MOVING_KEY):
+        if guest.id not in after.skipped:
             yield Finding(Severity.WARNING, _STILL_STOPPED.format(guest=guest.label), command=f"guest start {guest.id}")
 
 
@@ -168,8 +168,8 @@ def _check_jobs(after: Failback) -> Iterator[Finding]:
 def _describe_success(after: Failback, left: Leftovers) -> Iterator[Finding]:
     if jobs := _approved(after, JOBS_KEY):
         yield Finding(Severity.GOOD, _SYNCED.format(jobs=", ".join(jobs)))
-    if left.record.moved:
-        yield Finding(Severity.GOOD, _GUESTS_BACK.format(guests=left.displaced.describe(left.record.moved)))
+    if back := set(left.record.moved).difference(guest.id for guest in after.unstarted):
+        yield Finding(Severity.GOOD, _GUESTS_BACK.format(guests=left.displaced.describe(back)))
     if run := after.facts.record_of(after.node):
         yield Finding(Severity.WARNING, _RUN_UNFINISHED.format(command=run.command), command=f"return {after.node}")
 

@@ -7,6 +7,9 @@ from dataclasses import replace
 
 from bot.approvals.request import Request
 from bot.cluster.changes.conf_update import DIFF
+from bot.cluster.operations.evacuate.scripts import MIGRATE
+from bot.cluster.operations.reboot.guests.scripts import HA_START_COMMAND
+from bot.cluster.operations.reboot.record import without_write
 from bot.cluster.packages.summaries import abbreviate
 from bot.commands.plan_format import FEW_PACKAGES, format_packages, package_changes
 from bot.commands.plan_summary import StepGroup, describe_quorum, fold_findings, group_steps
@@ -204,7 +207,9 @@ def _render_group(group: StepGroup, plan: Plan, language: Language) -> list[Bloc
 
 
 def format_batch(command: str, steps: tuple[Step, ...]) -> str:
-    """Complete a command that scripts run for each argument such as `qm:101:300`. Return "" for any other."""
+    """Complete a command that scripts run for each argument such as `qm:101:300` or `vm:101`. Return "" for any other."""
+    if command in {MIGRATE, HA_START_COMMAND}:
+        return _format_ha_batch(command, steps)
     if not (match := _BATCH_COMMAND.fullmatch(command)):
         return ""
     words = (word for step in steps if command in step.key_commands for word in step.argv[4:])
@@ -212,6 +217,18 @@ def format_batch(command: str, steps: tuple[Step, ...]) -> str:
     if not ids:
         return ""
     return f"{command} {ids[0]}" + (f" (+{len(ids) - 1})" if ids[1:] else "")
+
+
+def _format_ha_batch(command: str, steps: tuple[Step, ...]) -> str:
+    calls = []
+    for step in map(without_write, steps):
+        if command in step.key_commands:
+            arguments = step.argv[4:]
+            ending = arguments[0] if command == MIGRATE else "--state started"
+            calls += [f"{command} {sid} {ending}" for sid in arguments if sid.startswith(("vm:", "ct:"))]
+    if not calls:
+        return ""
+    return calls[0] + (f" (+{len(calls) - 1})" if calls[1:] else "")
 
 
 def render_reference(request: Request, language: Language) -> Block:

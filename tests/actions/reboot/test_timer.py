@@ -8,7 +8,9 @@ import pytest
 
 from bot.cluster.host.boot_state import BOOT_ID, NEW_INTERFACES, SCHEDULED_SHUTDOWN, UPTIME, BootState
 from bot.cluster.operations.reboot import boot
-from bot.core.action import NOT_YET, CommandResult
+from bot.cluster.pveceph import shutdown
+from bot.cluster.pveceph.steps import stop_order
+from bot.core.action import NOT_QUERIED, NOT_YET, CommandResult, PerNode
 from bot.core.step_ticket import NODE_STATE_DIR
 from tests.actions.reboot.node_harness import NODE, Cluster, summarize
 
@@ -143,3 +145,18 @@ def test_pending_files_are_read(host):
     state = host.state()
     assert state.has_scheduled_shutdown
     assert state.has_new_interfaces
+
+
+@pytest.mark.parametrize(("guard", "unit_exit"), [("true", 0), ("true", 1), ("false", 0)])
+@pytest.mark.parametrize("action", ["reboot", "poweroff"])
+def test_osds_are_ordered_before_the_monitor_but_only_the_shutdown_stops_them(
+    tmp_path, steps, action, guard, unit_exit
+):
+    ceph = shutdown.Facts(NOT_QUERIED, PerNode({NODE: shutdown.CephNode(("mon.pve01", "osd.0", "osd.1"))}, {}))
+    pair = steps if action == "reboot" else boot.poweroff_steps(NODE, "boot", "true\n")
+    host = Host(tmp_path, boot.with_preparation(*pair, stop_order(ceph)))
+    host.run(host.arm.argv)
+    host.write(f"{STEP}.guard", guard)
+    host.stub("systemd-run", f"printf '%s\\n' \"$@\" | grep -E '^(After|Before)=' >>calls; exit {unit_exit}")
+    order = ["After=ceph-mon@pve01.service", "Before=ceph-osd@0.service ceph-osd@1.service"]
+    assert host.fire() == ([*order, action] if guard == "true" else [])

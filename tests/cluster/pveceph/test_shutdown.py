@@ -6,8 +6,11 @@ from dataclasses import replace
 import pytest
 
 from bot.cluster.changes.guards import build_guard
+from bot.cluster.pve.ceph import Ceph
 from bot.cluster.pveceph import scripts, shutdown, steps
+from bot.cluster.pveceph._down_daemons import DownDaemons, check_daemons_up
 from bot.cluster.pveceph.health import CephStatus
+from bot.cluster.pveceph.maps import CephOsdMap
 from bot.cluster.pveceph.shutdown import CephNode, Facts
 from bot.core.action import NOT_YET, CommandResult, ParseError, PerNode
 from bot.core.i18n import verbatim
@@ -87,10 +90,19 @@ def test_warnings_are_judged_by_code(line, expected):
     assert blockers(inspect("healthy", changes={"ceph health detail": ProcessOutput(f"{line}: text\n")})) == expected
 
 
+def read(kind, line, state, changes=None):
+    output = (recorded("healthy") | recorded(state) | (changes or {}))[line]
+    return PerNode({NODE: kind.parse(CommandResult(NODE, 0, output.stdout))}, {})
+
+
+def down_daemons(state, changes=None):
+    return DownDaemons(read(CephOsdMap, DUMP, state, changes), read(Ceph, "ceph node ls --format json", state))
+
+
 def verdicts(state, changes=None, node=NODE, offline=()):
     """Return the findings, after checking that the wait and the guard come to the same verdict."""
     own = CephNode.parse(run_recorded(state, CephNode.argv(node, offline), changes))
-    facts = Facts(SET_UP, PerNode({NODE: own}, {}), offline)
+    facts = Facts(SET_UP, PerNode({NODE: own}, {}), offline, down_daemons(state, changes))
     found = shutdown.check(node, facts)
     blocks = any(finding.blocks for finding in found)
     guard = ("sh", "-c", build_guard(*steps.guard_lines(node, facts)))
@@ -270,3 +282,49 @@ def test_recovery_needs_clean_pgs_and_not_health_ok(state, code):
 def test_scrubbing_counts_as_clean(pg_state, code):
     changes = edited(STATUS, "active+clean", pg_state)
     assert run_recorded("healthy", steps.wait_for_clean(NODE, PLANNED)[0].argv, changes).exit == code
+
+
+OK_TO_STOP = {line: output for line, output in recorded("healthy").items() if "ok-to-stop" in line}
+
+
+@pytest.mark.parametrize(
+    ("line", "old", "new", "expected"),
+    [
+        (DUMP, "osd.1 down in ", "osd.1 down in ", {"stop-own-osds-down"}),
+        (DUMP, "osd.1 down in ", "osd.1 down out", {"stop-own-osds-down"}),
+        (DETAIL, "\n[WRN]", "\n(MUTED) [WRN]", {"stop-own-osds-down"}),
+        (DETAIL, "[WRN] OSD_DOWN", "[WRN] OSD_HOST_DOWN: 1 host\n[WRN] OSD_DOWN", {"stop-own-osds-down"}),
+        (DETAIL, "[WRN] OSD_DOWN", "[WRN] OSD_NEARFULL: 1 osd\n[WRN] OSD_DOWN", {"stop-warnings"}),
+        (DUMP, "osd.3 up  ", "osd.3 down", {"stop-warnings", "pgs-not-clean"}),
+        (STATUS, "+degraded", "+degraded+remapped+backfilling", {"pgs-not-clean"}),
+        (STATUS, "active+undersized+degraded", "undersized+degraded+peered", {"pgs-not-clean"}),
+    ],
+)
+def test_own_down_osd_excuses_only_its_effects(line, old, new, expected):
+    output = recorded("osd-down")[line]
+    assert old in output.stdout
+    changes = OK_TO_STOP | {line: replace(output, stdout=output.stdout.replace(old, new))}
+    assert set(verdicts("osd-down", changes)) == expected
+
+
+def test_ok_to_stop_decides_with_an_own_osd_down():
+    refusal = {"ceph osd ok-to-stop 0 1": recorded("osd-down")["ceph osd ok-to-stop 2"]}
+    assert set(verdicts("osd-down", OK_TO_STOP | refusal)) == {"not-ok-to-stop"}
+
+
+def test_advice_names_the_osd_if_nothing_is_recovering():
+    assert verdicts("osd-down", node="pve02")["pgs-not-clean"].fix.values == {"osds": "osd.1"}
+
+
+@pytest.mark.parametrize(
+    ("state", "expected"),
+    [("healthy", []), ("osd-down", ["osd.1"]), ("osd-out", ["osd.1"]), ("node-down", ["osd.0, osd.1, mon.pve01"])],
+)
+def test_result_names_the_daemons_that_stay_down(state, expected):
+    findings = check_daemons_up(["pve01", "pve02"], read(CephStatus, STATUS, state), down_daemons(state))
+    assert [finding.text.values["daemons"] for finding in findings] == expected
+
+
+def test_slow_status_is_a_warning_only_without_the_osd_map():
+    assert not [*check_daemons_up([NODE], SET_UP, down_daemons("healthy"))]
+    assert [finding.code for finding in check_daemons_up([NODE], SET_UP, DownDaemons())] == ["ceph.daemons-not-checked"]

@@ -423,7 +423,7 @@ class Restore:
                 step = steps.return_step(guest, self.node, self.facts, self._limit_s([guest]))
                 is_home = self.drain is None and guest.id not in self.away
                 title = steps.STAYS_HOME.format(guest=steps.label(guest), node=self.node)
-                yield replace(step, title=title) if is_home else step
+                yield replace(step, title=title, key_commands=()) if is_home else step
 
     def _replication_waits(self, guests: Sequence[Resource]) -> Iterator[Step]:
         replicated = {job.guest for job in self._evacuation.replication.jobs}
