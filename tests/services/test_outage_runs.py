@@ -7,6 +7,7 @@ from dataclasses import replace
 import pytest
 from sqlalchemy import insert, select
 
+from bot.approvals.messages import Interaction, InteractionType
 from bot.approvals.request import Progress, State
 from bot.cluster.ha.shutdown import DONE_IF_KEEPING_QUORUM, ShutdownPolicy, keep_quorum
 from bot.cluster.host.addresses import Addresses
@@ -27,7 +28,7 @@ from bot.demo.cluster.output.files import guests
 from bot.services.outages import find_outage
 from bot.store.db.tables import request as request_table
 from tests.actions.patch_day.failed_osds import fail_osds
-from tests.support.builders import ALICE
+from tests.support.builders import ALICE, BOB
 from tests.support.in_process import OPT_IN_RULES
 from tests.support.rollout_harness import CHANNEL, CLUSTER, RolloutHarness, three_nodes
 
@@ -533,7 +534,18 @@ def test_return_names_an_osd_that_stays_down(engine, monkeypatch, is_planned):
         site.run(DOWN)
     else:
         site.cluster.power("pve03", "off")
-        site.run("recover pve03")
+        id_ = site.submit("recover pve03")
+        request = site.get(id_)
+        vote = Interaction(
+            InteractionType.APPROVE,
+            id_,
+            "button",
+            request.plan_hash,
+            typed="pve03",
+            statement="Its power cable is unplugged",
+        )
+        site.bot.approvals.handle(vote, BOB.account)
+        site.finish(id_)
     fail_osds(monkeypatch).add(4)
     site.power_on()
     site.run(UP if is_planned else "return pve03")

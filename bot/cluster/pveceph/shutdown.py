@@ -139,8 +139,8 @@ def check(node: NodeName, facts: Facts) -> list[Finding]:
     if found or own is None:
         return found
     if failed := facts.failed_osds:
-        text = OWN_OSDS_DOWN.format(node=node, n=len(failed), osds=_format_osds(failed))
-        found.append(Finding(Severity.WARNING, text))
+        warning = _OWN_OSDS_DOWN.format(node=node, n=len(failed), osds=_format_osds(failed))
+        found.append(Finding(Severity.WARNING, warning))
     if own.excused:
         text = DEGRADED.format(node=node, offline=", ".join(facts.offline), checks=", ".join(own.excused))
         found.append(Finding(Severity.WARNING, text))
@@ -218,7 +218,7 @@ DEGRADED = Text(
     "Ceph has less redundancy without {offline} ({checks}), but stays available without {node} too",
     code="ceph.stop-degraded",
 )
-OWN_OSDS_DOWN = Text(
+_OWN_OSDS_DOWN = Text(
     "{osds} on {node} {n:is|are} already down, and will not be awaited. Ceph stays available without {node}, but "
     "another failure may block I/O",
     code="ceph.stop-own-osds-down",

@@ -57,11 +57,8 @@ def test_repeating_the_command_does_not_start_the_guest():
 
 
 @pytest.mark.integration
-@pytest.mark.parametrize("options", ["", "--no-migrate"])
-def test_return_still_offers_the_start(options):
-    drill = play(
-        "3 bmcs; unplug pve02; type recover pve02 --start 200; approve; run; type guest start 201; approve; run; "
-        f"type return pve02 {options}; approve; run"
-    )
-    assert "202 guest202 has not started since its recovery" in drill.shown
-    assert "201 guest201 has not started" not in drill.shown
+@pytest.mark.parametrize(("options", "was_started"), [("", False), ("--no-migrate", False), ("", True)])
+def test_return_offers_the_start_until_the_guest_runs(options, was_started):
+    lines = ["recover pve02 --start none", *["guest start 200"] * was_started, f"return pve02 {options}"]
+    drill = play("3 bmcs; unplug pve02; " + "; ".join(f"type {line}; approve; run" for line in lines))
+    assert ("OK ·" in drill.shown, "guest start 200" in drill.shown) == (was_started, not was_started)
