@@ -7,6 +7,7 @@ from collections.abc import Mapping
 from dataclasses import dataclass, field
 from typing import ClassVar, Self
 
+from bot.cluster.pve.ceph import is_ceph_absent
 from bot.cluster.pveceph.osds import OsdStates
 from bot.core.action import CommandResult, ParseError
 from bot.core.masks import LOG_TEXT, Masks
@@ -43,6 +44,8 @@ class CephHealthDetail:
 
     @classmethod
     def parse(cls, output: CommandResult) -> Self:
+        if is_ceph_absent(output):
+            return cls(is_complete=False)
         if output.exit != 0 or output.truncated:
             raise ParseError(f"exit {output.exit}: {output.stderr.strip()[:200]!r}")
         if output.stdout.startswith("epoch "):
