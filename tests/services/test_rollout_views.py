@@ -15,7 +15,7 @@ from bot.store import SqlCards
 from bot.store.db.tables import card, outbox
 from tests.demo.request_cards import blocks_text
 from tests.support.builders import ALICE
-from tests.support.rollout_harness import CHANNEL, RolloutHarness
+from tests.support.rollout_harness import CHANNEL, RolloutHarness, three_nodes
 
 pytestmark = pytest.mark.integration  # simulated guards run in a real shell
 
@@ -130,3 +130,12 @@ def test_other_request_is_queued_only_behind_a_running_node(site):
     site.tick(3 * 3600)
     assert f"in rollout {id_}" in seen[0]
     assert "Stop the rollout" in seen[0]
+
+
+def test_report_admits_the_pause_of_ceph(engine):
+    site = RolloutHarness(engine, three_nodes(ceph=("pve01", "pve02", "pve03")))
+    id_ = site.approved("reboot pve02 --soak 1m")
+    assert site.run_to_end(id_).state is State.SUCCEEDED
+    parent = site.get(id_)
+    [(_, line)] = build_report(parent, parent.plan.scope, site.children(id_)).pairs
+    assert "no guest stopped · Ceph I/O may have paused" in line.render("en")

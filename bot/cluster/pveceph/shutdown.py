@@ -139,8 +139,8 @@ def check(node: NodeName, facts: Facts) -> list[Finding]:
     if found or own is None:
         return found
     if failed := facts.failed_osds:
-        warning = _OWN_OSDS_DOWN.format(node=node, n=len(failed), osds=_format_osds(failed))
-        found.append(Finding(Severity.WARNING, warning))
+        names = _format_osds(failed)
+        found.append(Finding(Severity.WARNING, _OWN_OSDS_DOWN.format(node=node, n=len(failed), osds=names)))
     if own.excused:
         text = DEGRADED.format(node=node, offline=", ".join(facts.offline), checks=", ".join(own.excused))
         found.append(Finding(Severity.WARNING, text))
