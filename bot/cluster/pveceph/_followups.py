@@ -5,14 +5,16 @@ The client needs about half a second of CPU, so on a busy node it can miss the f
 
 from __future__ import annotations
 
-from dataclasses import replace
-
 from bot.cluster.pveceph._detail import RETRY_S, CephHealthDetail
 from bot.cluster.pveceph.health import HARMLESS_CHECKS, CephStatus
 from bot.core.action import PerNode
 from bot.core.names import NodeName
 
 Queries = dict[NodeName, tuple[str, ...]]
+
+
+class _RetriedStatus(CephStatus):
+    LIMIT_S = RETRY_S
 
 
 def retry_query(first: PerNode[CephStatus]) -> Queries:
@@ -24,7 +26,7 @@ def retry_query(first: PerNode[CephStatus]) -> Queries:
 
 
 def with_retry(first: PerNode[CephStatus], retry: PerNode[CephStatus]) -> PerNode[CephStatus]:
-    answers = {node: replace(status, limit_s=RETRY_S) for node, status in retry.by_node.items() if status.is_set_up}
+    answers = {node: _RetriedStatus(**vars(status)) for node, status in retry.by_node.items() if status.is_set_up}
     return PerNode({**first.by_node, **answers}, first.errors) if answers else first
 
 

@@ -107,10 +107,10 @@ class CephStatus:
         health: HEALTH_OK, HEALTH_WARN or HEALTH_ERR; empty if Ceph is not set up or did not respond.
         checks: The failing health checks that are not muted.
         has_conf_error: Whether the client could not read ceph.conf, and so never asked the monitors.
-        limit_s: How long the client had to answer.
     """
 
     ARGV: ClassVar[tuple[str, ...]] = ("sh", "-c", _SCRIPT, "ceph-status")
+    LIMIT_S: ClassVar[int] = TIMEOUT_S
 
     is_set_up: bool = False
     health: str = ""
@@ -121,7 +121,6 @@ class CephStatus:
     monitors_up: int = 0
     details: CephDetails = field(default_factory=CephDetails, compare=False)
     has_conf_error: bool = False
-    limit_s: int = field(default=TIMEOUT_S, kw_only=True, compare=False)
 
     @staticmethod
     def argv(timeout_s: int) -> tuple[str, ...]:
@@ -201,7 +200,7 @@ def check_health(each: PerNode[CephStatus], detail: CephHealthDetail | None = No
     if status.has_conf_error:
         yield Finding(Severity.BAD, CONF_UNREADABLE, REPAIR_CONF)
     elif not status.health:
-        yield Finding(Severity.BAD, UNRESPONSIVE.format(seconds=status.limit_s), CHECK_MONITORS)
+        yield Finding(Severity.BAD, UNRESPONSIVE.format(seconds=status.LIMIT_S), CHECK_MONITORS)
     for check in sorted(status.checks, key=lambda check: harm_rank(check.code)):
         values = {"check": check.code, "message": check.message}
         if check.code == CLOCK_SKEW:
