@@ -276,3 +276,10 @@ def test_osd_map_stands_in_for_the_details_under_an_older_reader():
     result = reporting(osds_down(0, 1)).set("commands", {DETAIL: [0, dump, ""]}).run("ceph")
     assert "osd.0, osd.1" in result.report.headline.render("en")
     assert "ceph health detail" in result.text
+
+
+@pytest.mark.parametrize(("flags", "pools"), [("full,full_quota", 1), ("nearfull", 0)])
+def test_osd_map_names_the_full_pools(flags, pools):
+    """The flags are those of Ceph's osd_types.h, get_flag_name."""
+    dump = recorded("healthy")["ceph osd dump"].stdout.replace("hashpspool", f"hashpspool,{flags}", 1)
+    assert len(CephHealthDetail.parse(CommandResult("pve01", 0, dump)).pools("POOL_FULL")) == pools

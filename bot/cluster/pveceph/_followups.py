@@ -6,15 +6,11 @@ The client needs about half a second of CPU, so on a busy node it can miss the f
 from __future__ import annotations
 
 from bot.cluster.pveceph._detail import RETRY_S, CephHealthDetail
-from bot.cluster.pveceph.health import HARMLESS_CHECKS, CephStatus
+from bot.cluster.pveceph.health import HARMLESS_CHECKS, CephStatus, RetriedStatuses
 from bot.core.action import PerNode
 from bot.core.names import NodeName
 
 Queries = dict[NodeName, tuple[str, ...]]
-
-
-class _RetriedStatus(CephStatus):
-    LIMIT_S = RETRY_S
 
 
 def retry_query(first: PerNode[CephStatus]) -> Queries:
@@ -26,8 +22,8 @@ def retry_query(first: PerNode[CephStatus]) -> Queries:
 
 
 def with_retry(first: PerNode[CephStatus], retry: PerNode[CephStatus]) -> PerNode[CephStatus]:
-    answers = {node: _RetriedStatus(**vars(status)) for node, status in retry.by_node.items() if status.is_set_up}
-    return PerNode({**first.by_node, **answers}, first.errors) if answers else first
+    answers = {node: status for node, status in retry.by_node.items() if status.is_set_up}
+    return RetriedStatuses({**first.by_node, **answers}, first.errors) if answers else first
 
 
 def detail_query(first: PerNode[CephStatus], retry: Queries) -> Queries:

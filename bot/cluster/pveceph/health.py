@@ -10,7 +10,7 @@ from typing import Any, ClassVar, Self
 from bot.cluster.packages.summaries import abbreviate
 from bot.cluster.parsing.json_output import read_json
 from bot.cluster.pve.ceph import CONF_ERROR
-from bot.cluster.pveceph._detail import CephHealthDetail
+from bot.cluster.pveceph._detail import RETRY_S, CephHealthDetail
 from bot.cluster.pveceph._harm import harm_rank
 from bot.core.action import CommandResult, Finding, Json, ParseError, PerNode, Severity, Subject
 from bot.core.i18n import Text, join_texts, verbatim
@@ -110,7 +110,6 @@ class CephStatus:
     """
 
     ARGV: ClassVar[tuple[str, ...]] = ("sh", "-c", _SCRIPT, "ceph-status")
-    LIMIT_S: ClassVar[int] = TIMEOUT_S
 
     is_set_up: bool = False
     health: str = ""
@@ -153,6 +152,10 @@ class CephStatus:
     @property
     def figures(self) -> dict[str, int]:
         return {"osds": self.osds, "osds_up": self.osds_up, "monitors": self.monitors, "monitors_up": self.monitors_up}
+
+
+class RetriedStatuses(PerNode[CephStatus]):
+    """The answers after one node was asked again with the longer limit."""
 
 
 def _parse_details(status: Any, now_s: int) -> CephDetails:
@@ -200,7 +203,8 @@ def check_health(each: PerNode[CephStatus], detail: CephHealthDetail | None = No
     if status.has_conf_error:
         yield Finding(Severity.BAD, CONF_UNREADABLE, REPAIR_CONF)
     elif not status.health:
-        yield Finding(Severity.BAD, UNRESPONSIVE.format(seconds=status.LIMIT_S), CHECK_MONITORS)
+        limit_s = RETRY_S if isinstance(each, RetriedStatuses) else TIMEOUT_S
+        yield Finding(Severity.BAD, UNRESPONSIVE.format(seconds=limit_s), CHECK_MONITORS)
     for check in sorted(status.checks, key=lambda check: harm_rank(check.code)):
         values = {"check": check.code, "message": check.message}
         if check.code == CLOCK_SKEW:
