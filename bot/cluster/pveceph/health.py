@@ -283,6 +283,8 @@ def _list_affected(check: HealthCheck, details: CephDetails, detail: CephHealthD
         yield from (f"number {number + 1}" for number in range(int(count[0])))
     if is_counted or check.code.startswith("MON_DISK_"):
         yield from (f"name {name}" for name in (*detail.daemons(check.code), *detail.pools(check.code)))
+    if check.code == "OSD_DOWN" and all(detail.daemons(check.code).values()):
+        yield from (f"host {host}" for host in detail.hosts(check.code))
 
 
 def _count_blocked_pgs(check: HealthCheck, details: CephDetails) -> int:

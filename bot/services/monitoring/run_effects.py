@@ -39,6 +39,14 @@ def _awaits_qdevice(node: str, issue: HealthIssue) -> bool:
     return issue.kind == "qdevice" and issue.subject is not None and issue.subject.nodes == (node,)
 
 
+def _count_osds_only_on(nodes: tuple[str, ...], issue: HealthIssue) -> int:
+    """Count the down OSDs that Ceph names, unless any is on another node."""
+    hosts = {part.owner for part in issue.faults if part.part_kind == "host"}
+    if not hosts or hosts != {f"host {node}" for node in nodes}:
+        return 0
+    return sum(part.part_kind == "name" for part in issue.faults)
+
+
 def predicts_no_margin(plan: Plan) -> bool:
     return plan.after is not None and plan.after.quorate and plan.after.survives == 0
 
@@ -151,6 +159,8 @@ class StepEffects:
         if not (REBOOT_PHASE.matches(phase, phases.REBOOT) or RECOVERY_PHASE.matches(phase, phases.RECOVER)):
             return False
         daemons = Counter(name.partition(".")[0] for name in self.plan.steps[wait].argv[4:])
+        if check == "OSD_DOWN":  # the run does not wait for an OSD that was down before
+            daemons["osd"] = max(daemons["osd"], _count_osds_only_on(self.plan.steps[wait].disrupts, issue))
         if check == "PG_DEGRADED":
             return daemons["osd"] > 0
         limits = {

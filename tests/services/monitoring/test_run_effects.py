@@ -17,6 +17,7 @@ from bot.demo.cluster.handlers import ceph
 from bot.demo.cluster.handlers.join import ROOT_PASSWORD
 from bot.demo.cluster.model.defects import NONE
 from bot.demo.cluster.simulated import SimulatedCluster
+from bot.services.monitoring.guest_faults import Fault
 from bot.services.monitoring.health_monitor import HealthMonitor
 from bot.services.monitoring.run_effects import StepEffects
 from bot.services.monitoring.snapshot import HealthIssue, HealthSnapshot
@@ -103,6 +104,15 @@ def test_the_storages_of_the_node_are_excused_while_the_run_waits_for_them(updat
     number = next(n for n, step in enumerate(update_plan.steps) if "wait-storages" in step.argv)
     issue = HealthIssue(about, Severity.BAD, verbatim(about))
     assert StepEffects(update_plan, number, HealthSnapshot(0, {}, (issue,))).explains(issue) is is_excused
+
+
+@pytest.mark.parametrize(("hosts", "is_excused"), [(["pve03"], True), (["pve02", "pve03"], False), ([], False)])
+def test_unawaited_osd_is_excused_only_on_the_rebooting_node(update_plan, hosts, is_excused):
+    number = next(n for n, step in enumerate(update_plan.steps) if "wait-boot" in step.argv)
+    parts = [*(f"name osd.{osd}" for osd in range(3)), *(f"host {host}" for host in hosts)]
+    issue = HealthIssue("ceph OSD_DOWN", Severity.WARNING, verbatim("3 osds down"), faults=tuple(map(Fault, parts)))
+    snapshot = HealthSnapshot(0, {}, (issue,), ceph_restart_effects={"OSD_DOWN": 3})
+    assert StepEffects(update_plan, number, snapshot).explains(issue) is is_excused
 
 
 def test_a_second_node_and_lost_quorum_are_reported(run):
