@@ -210,6 +210,8 @@ def test_slow_client_neither_alerts_nor_hides_a_fault():
         (osds_down(2), osds_down(1, 2), "osd.1"),
         (osds_down(2), osds_down(1), "osd.1"),
         (NOOUT, PAUSED, "paused"),
+        (NOOUT, ("OSDMAP_FLAGS", "noout,norecover flag(s) set"), "norecover"),
+        (*(("DEVICE_HEALTH", f"{count} device(s) expected to fail soon") for count in (1, 2)), "2 device"),
         (FULL, ("POOL_FULL", "2 pool(s) full", FULL[2], "pool 'ct' is full (no space)"), "vm, ct"),
         (osds_down(2)[:2], osds_down(1, 2)[:2], "2 osds"),
     ],
@@ -224,6 +226,16 @@ def test_recovered_osd_leaves_the_alert_and_can_alert_again():
     [incident] = watch(both, single)
     assert "osd.1" not in alert_headline(incident)
     assert len(watch(both, single, both)) == 2
+
+
+def test_further_routine_flag_is_no_news():
+    assert len(watch(reporting(NOOUT), reporting(("OSDMAP_FLAGS", "noout,noscrub flag(s) set")))) == 1
+
+
+def test_margin_of_five_monitors_is_that_of_the_pools():
+    nodes = tuple(f"pve0{number}" for number in range(1, 6))
+    cluster = SimulatedCluster(ClusterState(replace(THREE, nodes=nodes, ceph=nodes)))
+    assert "tolerates 2 more failures, but Ceph only 1" in on_phone(run(HealthyNodes(cluster), "status"))
 
 
 def test_names_that_come_and_go_are_no_news():

@@ -24,6 +24,7 @@ _VOLUMES = {
 }
 # Warnings, notes and fixes that reach their Finding through a variable or a helper.
 NEVER_BLOCKING = {
+    "ceph.see-detail",
     "cert.ca-expired",
     "cert.ca-expiring",
     "cert.expired",
@@ -103,6 +104,8 @@ _OF_REPAIR_OFFERS = {
     "network.crypto-mismatch",
     "network.reload-refused",
     "network.source-rejected",
+    "node.clock-ahead",
+    "node.clock-behind",
     "pmxcfs.sync-stuck",
     "pmxcfs.unresponsive",
     "replication.overwrites-on-return",

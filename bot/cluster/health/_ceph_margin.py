@@ -15,7 +15,7 @@ _LACKS_COPIES = re.compile("undersized|degraded|down|incomplete|stale")
 
 
 def margin_with_ceph(facts: Facts, quorum_margin: int) -> int | None:
-    """Return the smaller of the two margins, or None if Ceph's is in doubt. The pools count only while degraded."""
+    """Return the smaller of the two margins, or None if Ceph's is in doubt."""
     status = cluster_status(facts.ceph_answers)
     if status is None or not quorum_margin:
         return quorum_margin
@@ -29,6 +29,12 @@ def margin_with_ceph(facts: Facts, quorum_margin: int) -> int | None:
             return None
         for pool_id, copies in count_copies(osd_map, groups, ()).items():
             margin = min(margin, copies - osd_map.pools[pool_id].min_size)
+    elif margin > 1:
+        osd_map = facts.read(CephOsdMap).any
+        if osd_map is None:
+            return None
+        for pool in osd_map.pools.values():
+            margin = min(margin, pool.size - pool.min_size)
     return max(0, margin)
 
 
@@ -46,7 +52,14 @@ def _nodes_to_ask(facts: Facts) -> list[NodeName]:
     return []
 
 
+def _osd_map_reads(facts: Facts) -> dict[NodeName, tuple[str, ...]]:
+    """Ask a healthy Ceph only if its monitors tolerate more failures than a default pool, since `status` has to wait."""
+    statuses = facts.ceph.by_node.items()
+    with_two_spares = [node for node, status in statuses if 2 * (status.monitors_up - 2) > status.monitors]
+    return dict.fromkeys(_nodes_to_ask(facts) or with_two_spares[:1], CephOsdMap.ARGV)
+
+
 MARGIN_READS = (
-    Read(CephOsdMap, lambda facts: dict.fromkeys(_nodes_to_ask(facts), CephOsdMap.ARGV)),
+    Read(CephOsdMap, _osd_map_reads),
     Read(CephPlacementGroups, lambda facts: dict.fromkeys(_nodes_to_ask(facts), CephPlacementGroups.ARGV)),
 )

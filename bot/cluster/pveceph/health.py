@@ -23,8 +23,9 @@ _MIN_MONITORS = 3
 _PEERING_S = 120
 _PASSING_PG_STATES = frozenset({"peering", "activating", "creating", "unknown"})
 _PAUSE_FLAGS = frozenset({"pauserd", "pausewr"})
-# Their summaries begin with the number of daemons or pools, which stays the same until another one fails.
-_COUNTED_CHECKS = re.compile(r"(OSD|MON)_DOWN|(OSD|POOL)_(NEAR|BACKFILL)?FULL")
+# Their summaries begin with the number of daemons, pools or devices, which stays the same until another one fails.
+_COUNTED_CHECKS = re.compile(r"(OSD|MON)_DOWN|(OSD|POOL)_(NEAR|BACKFILL)?FULL|DEVICE_HEALTH")
+_ROUTINE_FLAGS = frozenset({"noout", "noscrub", "nodeep-scrub", "nosnaptrim", "noautoscale", "notieragent"})
 
 CLOCK_SKEW = "MON_CLOCK_SKEW"
 HARMLESS_CHECKS = (
@@ -277,11 +278,12 @@ def _name_down_osds(detail: CephHealthDetail) -> list[Text]:
 def _list_affected(check: HealthCheck, details: CephDetails, detail: CephHealthDetail) -> Iterator[str]:
     """Yield `KIND NAME` for each part of the fault, by which the watch notices that it has spread."""
     if check.code == "OSDMAP_FLAGS":
-        yield from (f"flag {flag}" for flag in details.flags)
+        yield "flag any"  # stands for the routine ones, of which a further one is no news
+        yield from (f"flag {flag}" for flag in details.flags if flag not in _ROUTINE_FLAGS)
     is_counted = _COUNTED_CHECKS.fullmatch(check.code)
     if is_counted and (count := re.match(r"\d{1,4}", check.message)):
         yield from (f"number {number + 1}" for number in range(int(count[0])))
-    if is_counted or check.code.startswith("MON_DISK_"):
+    if is_counted or check.code.startswith(("MON_DISK_", "OSD_TOO_MANY_REPAIRS")):
         yield from (f"name {name}" for name in (*detail.daemons(check.code), *detail.pools(check.code)))
     if check.code == "OSD_DOWN" and all(detail.daemons(check.code).values()):
         yield from (f"host {host}" for host in detail.hosts(check.code))
