@@ -10,18 +10,22 @@ from pathlib import Path
 
 from tests.acceptance import (
     by_hand_scenarios,
+    ceph_scenarios,
     cluster_scenarios,
     guest_scenarios,
     outage_scenarios,
     repair_scenarios,
     return_scenarios,
+    vm_scenarios,
 )
 from tests.acceptance.hosts import HostError
-from tests.acceptance.inventory import InventoryError, load_inventory
+from tests.acceptance.inventory import Inventory, InventoryError, load_inventory
+from tests.acceptance.readiness import require_ready
 from tests.acceptance.results import FAILED, describe_hosts, render_table
 from tests.acceptance.runner import Runner
 from tests.acceptance.safety import UnsafeHostError, require_disposable
-from tests.acceptance.testbed import Testbed
+from tests.acceptance.scenario import Scenario
+from tests.acceptance.testbed import Stage, Testbed
 
 SCENARIOS = (
     *cluster_scenarios.SCENARIOS,
@@ -30,6 +34,8 @@ SCENARIOS = (
     *outage_scenarios.SCENARIOS,
     *guest_scenarios.SCENARIOS,
     *repair_scenarios.SCENARIOS,
+    *vm_scenarios.SCENARIOS,
+    *ceph_scenarios.SCENARIOS,
 )
 
 
@@ -50,18 +56,33 @@ def _print_progress(message: str) -> None:
     print(time.strftime("%H:%M:%S"), message, file=sys.stderr, flush=True)
 
 
+def _keys_in_use(scenarios: list[Scenario], inventory: Inventory) -> set[str]:
+    keys = set()
+    for scenario in scenarios:
+        if not all(map(inventory.has, scenario.needs)):
+            continue
+        keys.update(scenario.needs)
+        if scenario.stage == Stage.VMS:
+            keys.update(filter(inventory.has, ("storage", "ceph_disk")))
+        elif scenario not in cluster_scenarios.SCENARIOS:
+            keys.update(("storage", "template"))
+    return keys
+
+
 def main(argv: list[str]) -> int:
     arguments = _parse_arguments(argv)
+    scenarios = [scenario for scenario in SCENARIOS if scenario.name in arguments.scenarios]
     try:
         bed = Testbed(load_inventory(arguments.inventory), _print_progress)
         require_disposable(bed.nodes, bed.qdevice)
+        require_ready(bed, _keys_in_use(scenarios, bed.inventory))
         heading = describe_hosts(bed)
     except (InventoryError, UnsafeHostError, HostError) as error:
         print(f"Cannot use {arguments.inventory}. Nothing was changed.\n{error}", file=sys.stderr)
         return 2
     folder = arguments.output / time.strftime("%Y%m%d-%H%M%S")
     folder.mkdir(mode=0o700, parents=True)
-    results = Runner(bed, folder).run([scenario for scenario in SCENARIOS if scenario.name in arguments.scenarios])
+    results = Runner(bed, folder).run(scenarios)
     table = render_table(heading, results)
     (folder / "result.md").write_text(table)
     print(f"\n{table}", flush=True)

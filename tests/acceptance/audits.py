@@ -5,9 +5,13 @@ import re
 from collections.abc import Iterator
 from dataclasses import dataclass
 
+from tests.acceptance import ceph
 from tests.acceptance.hosts import Node, on_each
 from tests.acceptance.team import Team
 from tests.acceptance.testbed import Testbed
+from tests.acceptance.vms import Vm
+
+_PERMANENT_CEPH_FLAGS = {"sortbitwise", "recovery_deletes", "purged_snapdirs", "pglog_hardlimit"}
 
 
 @dataclass(frozen=True)
@@ -26,6 +30,10 @@ def read_baseline(node: Node) -> Baseline:
 def audit(bed: Testbed, baselines: list[Baseline]) -> list[str]:
     """Return the violations."""
     violations = [*_check_quorum(bed.nodes), *_check_confs(bed.nodes), *_check_guests(bed)]
+    for vm in bed.vms.values():
+        violations += check_vm(vm, bed.nodes)
+    if bed.has_ceph:
+        violations += check_osd_map(ceph.query(bed.nodes[0], "osd dump"))
     for node, baseline in zip(bed.nodes, baselines, strict=True):
         violations += _check_node(node, baseline)
     return violations + list(_check_audit_log(bed.team))
@@ -59,6 +67,30 @@ def _check_guests(bed: Testbed) -> Iterator[str]:
     for vmid in sorted(bed.containers):
         if len(nodes := bed.nodes_running(vmid)) != 1:
             yield f"container {vmid} runs on {nodes or 'no node'}"
+
+
+def check_vm(vm: Vm, nodes: list[Node]) -> Iterator[str]:
+    running = vm.running_on(nodes)
+    if len(running) != 1:
+        yield f"{vm} runs on {running or 'no node'}"
+        return
+    counters = vm.wait_for_write(running[0])
+    if counters.boots != vm.planned_boots:
+        yield f"{vm} booted {counters.boots} time(s) instead of {vm.planned_boots}"
+    if counters.conflicts:
+        yield f"{vm} ran twice or lost a write"
+
+
+def check_osd_map(osd_map: dict) -> Iterator[str]:
+    flags = {"the cluster": set(osd_map["flags_set"]) - _PERMANENT_CEPH_FLAGS}
+    flags |= osd_map["crush_node_flags"] | osd_map["device_class_flags"]
+    for osd in osd_map["osds"]:
+        flags[f"osd.{osd['osd']}"] = {"noout", "noin", "noup", "nodown"}.intersection(osd["state"])
+        if not (osd["up"] and osd["in"]):
+            yield f"osd.{osd['osd']} is down or out"
+    for owner, names in flags.items():
+        for name in sorted(names):
+            yield f"Ceph's {name} flag is still set on {owner}"
 
 
 def _check_node(node: Node, before: Baseline) -> Iterator[str]:

@@ -3,11 +3,13 @@
 from collections.abc import Sequence
 from operator import methodcaller
 
+from tests.acceptance import apt_repository, ceph, pebble
 from tests.acceptance.hosts import Host, Node, on_each
 from tests.acceptance.safety import GUEST_TAG
 
 SHARED_STORAGE = "acceptance-shared"
 ZFS_STORAGE = "acceptance-zfs"
+PROBE_STORAGE = "acceptance-probe"
 REPLICATED_CT = 99903
 SAVED_DISK = f"saved-subvol-{REPLICATED_CT}-disk-0"
 
@@ -26,12 +28,15 @@ pmxcfs -l
 rm -f /etc/pve/corosync.conf* /etc/corosync/corosync.conf /etc/pve/ha/* /etc/pve/replication.cfg
 rm -rf /etc/pve/local/pve-cluster-bot* /etc/pve/local/lrm_status /etc/pve/priv/lock/*
 find /etc/pve/nodes -mindepth 1 -maxdepth 1 ! -name "$(uname -n | cut -d. -f1)" -exec rm -r {} +"""
-_REMOVE_GUESTS = f"""# remove the suite's guests and storages
+_REMOVE_GUESTS = f"""# remove the suite's guests
 for config in $(grep -slx 'tags: {GUEST_TAG}' /etc/pve/local/lxc/*.conf /etc/pve/local/qemu-server/*.conf); do
   id=$(basename "$config" .conf)
   case $config in
     */lxc/*) ! grep -q ^lock: "$config" || pct unlock "$id"; pct destroy "$id" --force 1 --purge 1 ;;
-    *) qm destroy "$id" ;;
+    *)
+      qm stop "$id" --skiplock 1
+      # Ceph may be broken, and its disks go with it.
+      if grep -q ' {ceph.STORAGE}:' "$config"; then rm "$config"; else qm destroy "$id" --skiplock 1; fi ;;
   esac
 done
 if grep -sqx 'zfspool: {ZFS_STORAGE}' /etc/pve/storage.cfg; then
@@ -39,11 +44,7 @@ if grep -sqx 'zfspool: {ZFS_STORAGE}' /etc/pve/storage.cfg; then
   pool=$(awk '/^[a-z]/ {{ id = $2 }} id == "{ZFS_STORAGE}" && $1 == "pool" {{ print $2 }}' /etc/pve/storage.cfg)
   zfs list -Ho name -d 1 "$pool" | grep '/subvol-{REPLICATED_CT}-disk-[0-9]*$' | xargs -rn1 zfs destroy -r
   zfs list -Ho name | grep '/{SAVED_DISK}$' | xargs -rn1 zfs destroy -r
-fi
-for storage in {SHARED_STORAGE} {ZFS_STORAGE}; do
-  ! grep -sqx "[a-z]*: $storage" /etc/pve/storage.cfg || pvesm remove $storage
-  ! mountpoint -q /mnt/pve/$storage || umount /mnt/pve/$storage
-done"""
+fi"""
 
 
 def make_standalone(nodes: Sequence[Node]) -> None:
@@ -55,6 +56,19 @@ def make_standalone(nodes: Sequence[Node]) -> None:
     on_each(members, methodcaller("run", _SEPARATE))
     on_each(nodes, _restart_services)
     on_each(nodes, methodcaller("run", _REMOVE_GUESTS))
+    for remove in (_remove_storages, ceph.remove, apt_repository.remove, pebble.remove):
+        on_each(nodes, remove)
+
+
+def _remove_storages(node: Node) -> None:
+    for storage in (SHARED_STORAGE, ZFS_STORAGE, PROBE_STORAGE, ceph.STORAGE):
+        remove_storage(node, storage)
+
+
+def remove_storage(node: Node, storage: str) -> None:
+    node.run(f"""# remove storage {storage}
+! grep -sqx '[a-z]*: {storage}' /etc/pve/storage.cfg || pvesm remove {storage}
+! mountpoint -q /mnt/pve/{storage} || umount /mnt/pve/{storage}""")
 
 
 def _restart_services(node: Node) -> None:

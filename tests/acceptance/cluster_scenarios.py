@@ -2,6 +2,7 @@
 
 import secrets
 
+from tests.acceptance import pebble
 from tests.acceptance.audits import read_quorum
 from tests.acceptance.hosts import Node, on_each
 from tests.acceptance.safety import CLUSTER, GUEST_TAG
@@ -111,6 +112,39 @@ def expect_certificate_served(node: Node) -> None:
     node.wait_for(f"openssl s_client -connect localhost:8006 | openssl x509 | cmp - {CERTIFICATE}", 60)
 
 
+def _acme(bed: Testbed) -> None:
+    node = pebble.choose_node(bed.nodes)
+    other = next(peer for peer in bed.nodes if peer is not node)
+    pebble.start(node)
+    bed.team.change(f"certs acme account register {pebble.ACCOUNT} ops@{pebble.DOMAIN} --directory {pebble.DIRECTORY}")
+    node.run(f"grep -F {pebble.DIRECTORY} /etc/pve/priv/acme/{pebble.ACCOUNT} >/dev/null")
+    bed.team.change(f"certs acme domain {pebble.DOMAIN} --node {node} --account {pebble.ACCOUNT}")
+    node.run(f"grep account={pebble.ACCOUNT} /etc/pve/local/config")  # another account could be a public CA's
+
+    order = f"certs acme order --node {node}"
+    pebble.point_domain(node, other.address)
+    bed.team.expect_failure(order, "port 80")
+    node.run(f"test ! -e {pebble.CERTIFICATE}")
+    pebble.point_domain(node, node.address)
+    reply = bed.team.ask("certs acme list")
+    assert f"{node} has ACME domains but no certificate" in reply, f"`certs acme list` does not warn\n{reply}"
+
+    bed.team.change(order)
+    certificate = _expect_pebble_certificate(node)
+    bed.team.change(f"{order} --force")
+    assert _expect_pebble_certificate(node) != certificate, "`order --force` kept the certificate"
+    pebble.remove(node)
+    expect_certificate_served(node)
+
+
+def _expect_pebble_certificate(node: Node) -> str:
+    served = node.run("openssl s_client -connect localhost:8006 | openssl x509 -text")
+    assert served == node.run(f"openssl x509 -text -in {pebble.CERTIFICATE}"), f"{node} serves another certificate"
+    assert "Pebble" in served, "the certificate is not from Pebble"
+    assert f"DNS:{pebble.DOMAIN}" in served, f"the certificate is not for {pebble.DOMAIN}"
+    return served
+
+
 def _backup(bed: Testbed) -> None:
     started = on_each(bed.nodes, lambda node: node.run("date +%s"))
     bed.team.change("pmxcfs backup")
@@ -175,6 +209,7 @@ SCENARIOS = (
     Scenario(_corosync, Stage.CLUSTER, "`corosync set`, `restart`, `stop` and `start`"),
     Scenario(_qdevice, Stage.CLUSTER, "`qdevice setup --prepare --force` and `remove`", needs=("qdevice",)),
     Scenario(_certs, Stage.CLUSTER, "`certs update`, `renew` and `renew-ca`"),
+    Scenario(_acme, Stage.CLUSTER, "`certs acme`: a failed challenge, an order and a renewal", needs=("pebble",)),
     Scenario(_backup, Stage.CLUSTER, "`pmxcfs backup`"),
     Scenario(_logs, Stage.CLUSTER, "`logs` withholds a VM's notes"),
     Scenario(_forced_quorum, Stage.CLUSTER, "`expected 1` with two nodes off, which then rejoin", needs=("power",)),

@@ -88,14 +88,7 @@ def _recovery(bed: Testbed) -> None:
     assert bed.nodes_running(PLAIN_CT, survivors), f"container {PLAIN_CT} was not recovered"
     failure = f"HA did not recover container {HA_CT}"
     until(lambda: bed.nodes_running(HA_CT, survivors) or None, lambda: failure, _HA_RECOVERY_TIMEOUT_S)
-    if dead.bmc:
-        dead.planned_boots += 1
-        bed.team.change_by_button(f"return {dead}", since=died)
-    else:
-        dead.power_on()
-        dead.wait_until_ready()
-        bed.team.wait_until_allowed(f"return {dead}")
-        bed.team.change(f"return {dead}")
+    bed.return_dead_node(dead, since=died)
     bed.wait_for_ha(dead)
     expect_guests_on(bed, dead)
 

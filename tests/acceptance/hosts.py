@@ -78,6 +78,7 @@ class Node(Host):
         self.links = entry.links
         self.power = entry.power
         self.bmc = entry.bmc
+        self.ceph_disk = entry.ceph_disk
         self.planned_boots = 0
         self.was_frozen = False
         self._freeze_command = entry.freeze

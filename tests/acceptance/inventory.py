@@ -47,6 +47,7 @@ class HostEntry(_Table):
     power: _Power | None = None
     freeze: _Text | None = None
     bmc: _Bmc | None = None
+    ceph_disk: Annotated[str, Field(pattern=r"^/dev/\S+$")] | None = None
 
 
 class Inventory(_Table):
@@ -58,6 +59,9 @@ class Inventory(_Table):
     root_password_env: _Variable | None = None
     qdevice: _Address | None = None
     zfs_pool: _Text | None = None
+    vms: bool = False
+    test_repository: bool = False
+    pebble: bool = False
 
     def has(self, key: str) -> bool:
         """Return whether an optional key is set. A host's key must be set for all hosts."""

@@ -18,7 +18,9 @@ from tests.acceptance.testbed import Testbed
 PASSED = "passed"
 FAILED = "failed"
 SKIPPED = "skipped"
-_PACKAGE = re.compile(r"^(pve-manager|pve-cluster|pve-ha-manager|pve-container|corosync): (\S+)", re.MULTILINE)
+_PACKAGE = re.compile(
+    r"^(pve-manager|pve-cluster|pve-ha-manager|pve-container|qemu-server|corosync|ceph): (\S+)", re.MULTILINE
+)
 
 
 @dataclass(frozen=True)

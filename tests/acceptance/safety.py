@@ -8,6 +8,7 @@ from tests.acceptance.hosts import Host, HostError, Node
 CLUSTER = "acceptance"
 MARKER = "/etc/pve-cluster-bot-disposable"
 GUEST_TAG = "pve-cluster-bot-acceptance"
+CEPH_MARKER = "/etc/pve/priv/acceptance-ceph-fsid"
 
 _FOREIGN_GUESTS = f"""# list the guests
 for config in /etc/pve/nodes/*/lxc/*.conf /etc/pve/nodes/*/qemu-server/*.conf; do
@@ -15,6 +16,12 @@ for config in /etc/pve/nodes/*/lxc/*.conf /etc/pve/nodes/*/qemu-server/*.conf; d
 done"""
 _COROSYNC_CONFS = """# read corosync.conf
 for config in /etc/pve/corosync.conf /etc/corosync/corosync.conf; do test ! -e $config || cat $config; done"""
+_FOREIGN_CEPH = f"""# look for Ceph
+if grep -sqFf {CEPH_MARKER} /etc/pve/ceph.conf; then exit; fi
+for path in /etc/pve/ceph.conf /etc/ceph/ceph.conf /etc/ceph/ceph.client.admin.keyring \\
+  /var/lib/ceph/mon/* /var/lib/ceph/mgr/* /var/lib/ceph/mds/* /var/lib/ceph/osd/*; do
+  test ! -e "$path" || echo "$path"
+done"""
 
 
 class UnsafeHostError(Exception):
@@ -49,6 +56,8 @@ def _check_node(node: Node, nodes: Sequence[Node]) -> Iterator[str]:
         yield f"{node.address} is {hostname}, but the inventory calls it {node}"
     if node.run("test -e /etc/pve/.members || echo missing"):
         yield f"/etc/pve is not mounted on {node}, so its guests are unknown"
+    elif paths := node.run(_FOREIGN_CEPH).split():
+        yield f"{node} has a Ceph that the suite did not create: {', '.join(paths)}"
     yield from _check_members(node, nodes)
 
 

@@ -43,6 +43,7 @@ class Team:
         self._slack = self._resources.enter_context(LocalSlack())
         self._site = Site(self._folder)
         self.request_ids: list[str] = []
+        self.last_result = ""  # of the latest change that succeeded
         describe_site(self._folder, self._slack)
 
     def start_bot(self) -> None:
@@ -141,8 +142,36 @@ class Team:
         report = "\n".join([card.text, *card.thread])
         assert quote in report, f"the report of `{line}` lacks “{quote}”\n{report}"
 
+    def expect_failure(self, line: str, quote: str) -> None:
+        """Request and approve a change that must fail."""
+        card = self._submit(line, lambda: self.ask(line))
+        self._approve(card)
+        _wait_for_end(card)
+        assert card.state.startswith("failed"), f"`{line}` ended as {card.state}\n{card.text}"
+        card.tells(quote)
+
+    def stop_change_at(self, line: str, quote: str) -> None:
+        """Request and approve a change, and stop it once its progress shows `quote`."""
+        card = self._submit(line, lambda: self.ask(line))
+        self._approve(card)
+
+        def has_arrived():
+            assert card.state.startswith(_OPEN_STATES), f"`{line}` ended before “{quote}”\n{card.text}"
+            return quote in "\n".join([card.text, *card.thread]) or None
+
+        until(has_arrived, lambda: f"`{line}` never showed “{quote}”\n{card.text}", _RUN_TIMEOUT_S)
+        self.ask(f"requests stop {card.request_id}")
+        _wait_for_end(card)
+
     def wait_for_alert(self, quote: str, since: float = 0) -> list[str]:
         """Wait for an alert that contains `quote`, and return the commands of its buttons."""
+        return [button.get("value", "") for button in _buttons(self._await_alert(quote, since))]
+
+    def read_alert(self, quote: str, since: float) -> str:
+        """Wait for an alert that contains `quote`, and return its text."""
+        return blocks_text(self._await_alert(quote, since)["blocks"])
+
+    def _await_alert(self, quote: str, since: float) -> dict:
         self._progress("waiting for the alert")
 
         def find_alert():
@@ -150,8 +179,7 @@ class Team:
                 (alert for alert in reversed(self._posts(since)) if quote in blocks_text(alert["blocks"])), None
             )
 
-        alert = until(find_alert, lambda: f"no alert says “{quote}”", _ALERT_TIMEOUT_S)
-        return [button.get("value", "") for button in _buttons(alert)]
+        return until(find_alert, lambda: f"no alert says “{quote}”", _ALERT_TIMEOUT_S)
 
     def wait_for_resolution(self, nodes: Collection[str], since: float) -> None:
         """Wait until an incident after the Unix time `since` is closed, and no alert offers `return`.
@@ -233,10 +261,11 @@ class Team:
     def _complete(self, line: str, request: Callable[[], str]) -> str:
         card = self._submit(line, request)
         shown = self._approve(card)
-        until(lambda: not card.state.startswith(_OPEN_STATES) or None, lambda: card.text, _RUN_TIMEOUT_S)
+        _wait_for_end(card)
         assert card.state == "done", f"`{line}` ended as {card.state}\n{card.text}"
         result = until(lambda: _result_of(card), lambda: f"`{line}` has no result")
         assert not result.startswith(_PROBLEM), f"`{line}` reported a problem\n{result}"
+        self.last_result = result
         return shown
 
     def _approve(self, card: Card) -> str:
@@ -252,6 +281,10 @@ class Team:
             assert not errors, f"the approval was rejected: {errors}"
         until(lambda: card.state != _OPEN_STATES[0] or None, lambda: f"the approval did not count\n{card.text}")
         return shown
+
+
+def _wait_for_end(card: Card) -> None:
+    until(lambda: not card.state.startswith(_OPEN_STATES) or None, lambda: card.text, _RUN_TIMEOUT_S)
 
 
 def _result_of(card: Card) -> str | None:

@@ -5,16 +5,19 @@ from collections.abc import Callable
 from contextlib import suppress
 from enum import IntEnum
 
-from tests.acceptance import cleanup
+from tests.acceptance import ceph, cleanup
 from tests.acceptance.cleanup import REPLICATED_CT
 from tests.acceptance.hosts import Host, HostError, Node, on_each
 from tests.acceptance.inventory import Inventory
 from tests.acceptance.safety import CLUSTER, GUEST_TAG, require_disposable
 from tests.acceptance.team import Team
+from tests.acceptance.vms import Vm, create_vm
 
 PLAIN_CT = 99901
 HA_CT = 99902
 SHARED_CT = 99905
+PLAIN_VM = 99907
+HA_VM = 99908
 _JOB = f"{REPLICATED_CT}-0"
 
 
@@ -22,6 +25,7 @@ class Stage(IntEnum):
     STANDALONE = 1
     CLUSTER = 2  # three nodes on two links, without guests
     GUESTS = 3  # also PLAIN_CT and HA_CT, both running on the third node
+    VMS = 4  # PLAIN_VM and HA_VM in their place, on Ceph if the inventory has disks for it
 
 
 class Testbed:
@@ -36,18 +40,24 @@ class Testbed:
         self.team: Team | None = None
         self.stage: Stage | None = None  # None while the state of the hosts is unknown
         self.containers: set[int] = set()  # those that must be running
+        self.vms: dict[int, Vm] = {}
+        self.has_ceph = False
         self._bot_keys: list[str] = []
 
     def prepare(self, stage: Stage) -> None:
-        if self.stage is None or self.stage > stage:
+        if self.stage == stage:
+            return
+        if self.stage is None or self.stage > min(stage, Stage.CLUSTER):
             self.clean_up()
             self.team = Team(self.inventory, self.progress)
             self.team.start_bot()
             self.stage = Stage.STANDALONE
         if self.stage < Stage.CLUSTER <= stage:
             self.build()
-        if self.stage < Stage.GUESTS <= stage:
+        if stage == Stage.GUESTS:
             self._add_guests()
+        elif stage == Stage.VMS:
+            self._add_vms()
 
     def clean_up(self) -> None:
         self.progress("making the hosts standalone")
@@ -60,6 +70,8 @@ class Testbed:
         require_disposable(self.nodes, self.qdevice)
         cleanup.make_standalone(self.nodes)
         self.containers.clear()
+        self.vms.clear()
+        self.has_ceph = False
         for key in self._bot_keys:
             for host in self.hosts:
                 cleanup.revoke_key(host, key)
@@ -82,7 +94,7 @@ class Testbed:
 
     def create_replicated_container(self, source: Node, target: Node) -> str:
         """Return the ID of its job, once that has synced."""
-        self._add_storage(cleanup.ZFS_STORAGE, {"type": "zfspool", "pool": self.inventory.zfs_pool})
+        add_storage(self.nodes[2], cleanup.ZFS_STORAGE, {"type": "zfspool", "pool": self.inventory.zfs_pool})
         self.create_container(source, REPLICATED_CT, cleanup.ZFS_STORAGE)
         source.run(f"pvesr create-local-job {_JOB} {target} --schedule yearly")  # a new job still syncs at once
         source.wait_for(f"pvesr status | grep -qE '^{_JOB} +Yes +[^ ]+ +[0-9].* OK$'", 300)
@@ -99,20 +111,27 @@ class Testbed:
         self.destroy_container(node, REPLICATED_CT)
 
     def add_shared_storage(self) -> None:
-        self._add_storage(cleanup.SHARED_STORAGE, self.inventory.storage)
-
-    def _add_storage(self, name: str, settings: dict) -> None:
-        options = {"content": "rootdir", **settings}
-        argv = ["pvesm", "add", options.pop("type"), name, *(f"--{key}={value}" for key, value in options.items())]
-        self.nodes[2].run(f"grep -sqx '[a-z]*: {name}' /etc/pve/storage.cfg || {shlex.join(argv)}")
+        content = "rootdir,images" if self.inventory.vms else "rootdir"
+        add_storage(self.nodes[2], cleanup.SHARED_STORAGE, self.inventory.storage | {"content": content})
 
     def nodes_running(self, vmid: int, among: list[Node] | None = None) -> list[Node]:
         """Look for the process, because a second copy has no configuration on its node."""
         search = f"pgrep -f '^[^ ]*lxc-start .*-n {vmid}$' || test $? = 1"
         return [node for node in among or self.nodes if node.run(search)]
 
-    def wait_for_ha(self, node: Node) -> None:
-        node.wait_for(f"ha-manager status | grep -qF 'ct:{HA_CT} ({node}, started)'", 300)
+    def wait_for_ha(self, node: Node, sid: str = f"ct:{HA_CT}") -> None:
+        node.wait_for(f"ha-manager status | grep -qF '{sid} ({node}, started)'", 300)
+
+    def return_dead_node(self, node: Node, since: float) -> None:
+        """Press the button for `return`. Without a BMC, power the node on and type the command."""
+        if node.bmc:
+            node.planned_boots += 1
+            self.team.change_by_button(f"return {node}", since)
+        else:
+            node.power_on()
+            node.wait_until_ready()
+            self.team.wait_until_allowed(f"return {node}")
+            self.team.change(f"return {node}")
 
     def _add_guests(self) -> None:
         node = self.nodes[2]
@@ -122,6 +141,29 @@ class Testbed:
         self.team.change(f"ha add ct:{HA_CT}")
         self.wait_for_ha(node)
         self.stage = Stage.GUESTS
+
+    def _add_vms(self) -> None:
+        if self.inventory.has("ceph_disk"):
+            self.progress("creating Ceph")
+            ceph.create(self.nodes)
+            self.has_ceph = True
+        else:
+            self.add_shared_storage()
+        node = self.nodes[2]
+        storage = ceph.STORAGE if self.has_ceph else cleanup.SHARED_STORAGE
+        self.progress(f"creating VMs {HA_VM} and {PLAIN_VM} on {node}")
+        self.vms[HA_VM] = create_vm(node, HA_VM, storage)
+        node.run(f"ha-manager add vm:{HA_VM}")
+        self.vms[PLAIN_VM] = create_vm(node, PLAIN_VM, storage)
+        self.wait_for_ha(node, f"vm:{HA_VM}")
+        self.stage = Stage.VMS
+
+
+def add_storage(node: Node, name: str, settings: dict) -> None:
+    options = {"content": "rootdir", **settings}
+    argv = ["pvesm", "add", options.pop("type"), name, *(f"--{key}={value}" for key, value in options.items())]
+    # An error quotes the first line, and the options may include a password.
+    node.run(f"# add storage {name}\ngrep -sqx '[a-z]*: {name}' /etc/pve/storage.cfg || {shlex.join(argv)}")
 
 
 def _revive(node: Node) -> None:
