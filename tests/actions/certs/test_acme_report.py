@@ -9,7 +9,7 @@ import pytest
 from bot.actions.certs.acme import account, args, domain, listing, order, plugin
 from bot.actions.certs.acme.facts import Facts
 from bot.cluster.certs.acme import AcmeAccounts, AcmePlugins
-from bot.cluster.certs.facts import ServedCertificate
+from bot.cluster.certs.facts import CUSTOM, ServedCertificate
 from bot.commands.parser import parse
 from bot.core.action import NoArgs, PerNode, Severity
 from bot.core.i18n import UserError, verbatim
@@ -68,7 +68,8 @@ def test_success_requires_the_change_to_be_observed() -> None:
 
 
 def test_list_hides_tokens_and_reports_renewal_problems() -> None:
-    report = listing.report(NoArgs(), with_acme("certs acme list"), with_acme("certs acme list"))
+    facts = having_custom("certs acme list")
+    report = listing.report(NoArgs(), facts, facts)
     assert report.level is Severity.GOOD
     assert "c2VjcmV0" not in str(report)
     assert report.data["plugins"] == {"standalone": "", "cloudflare": "cf"}
@@ -76,6 +77,43 @@ def test_list_hides_tokens_and_reports_renewal_problems() -> None:
     assert [one.code for one in listing.report(NoArgs(), broken, broken).findings] == [listing.NO_PLUGIN.code]
     broken = with_acme("certs acme list", without="priv/acme/default")
     assert [one.code for one in listing.report(NoArgs(), broken, broken).findings] == [listing.NO_ACCOUNT.code]
+
+
+def test_list_offers_the_first_order_to_a_node_with_domains() -> None:
+    facts = with_acme("certs acme list")
+    report = listing.report(NoArgs(), facts, facts)
+    assert report.level is Severity.WARNING
+    assert [(finding.code, finding.command) for finding in report.findings] == [("acme.certificate-missing", ORDER)]
+
+
+@pytest.mark.parametrize("damage", [{"asked_at_us": 2**62}, {"by_file": {}, "unusable": {CUSTOM: "empty"}}])
+def test_list_warns_of_an_expired_or_unusable_certificate(damage: dict) -> None:
+    facts = having_custom("certs acme list")
+    facts = replace(facts, certificates=PerNode({C: replace(facts.certificates.by_node[C], **damage)}, {}))
+    (finding,) = listing.report(NoArgs(), facts, facts).findings
+    assert finding.code == "acme.certificate-unusable"
+
+
+def test_list_is_not_ok_if_a_certificate_was_not_read() -> None:
+    facts = replace(with_acme("certs acme list"), certificates=PerNode({}, {C: verbatim("timeout")}))
+    assert listing.report(NoArgs(), facts, facts).level is Severity.WARNING
+
+
+def test_failed_order_says_what_each_challenge_needs() -> None:
+    facts = with_acme(ORDER)
+    acme = replace(facts.acme.by_node[C], plugin_of={"a.example.com": "cloudflare", "b.example.com": "standalone"})
+    facts = replace(facts, acme=PerNode({C: acme}, {}))
+    dns, http, _ = order.failure_report(order.Args(node=C), facts, facts, 0).findings
+    assert (dns.code, http.code) == ("acme.check-dns-challenge", "acme.check-http-challenge")
+    assert "pvenode acme plugin remove cloudflare" in dns.fix.render("en")
+    assert "resolves b.example.com to pve03" in http.text.render("en")
+
+
+@pytest.mark.parametrize(("name", "is_removable"), [("cloudflare", True), ("standalone", False)])
+def test_existing_dns_plugin_can_get_new_credentials(name: str, *, is_removable: bool) -> None:
+    line = f"certs acme plugin add {name} --api cf"
+    (refusal,) = (finding for finding in found(line, with_acme(line)) if finding.code == "acme.plugin-exists")
+    assert (f"pvenode acme plugin remove {name}" in refusal.fix.render("en")) == is_removable
 
 
 def test_shell_commands_map_to_bot_commands() -> None:

@@ -7,6 +7,10 @@ from bot.core.i18n import Text
 REGISTER = Text("/pve-cluster certs acme account register {name} YOU@EXAMPLE.COM")
 ADD_PLUGIN = Text("/pve-cluster certs acme plugin add {name} --api PROVIDER")
 SEE_LIST = Text("Check /pve-cluster certs acme list", code="acme.check-list")
+REPLACE_CREDENTIALS = Text(
+    "To replace the credentials, correct them where config.toml refers to them and restart the bot. Then run "
+    "`pvenode acme plugin remove {name}` on {node}, and /pve-cluster certs acme plugin add {name} --api {api}"
+)
 FACT_ACCOUNTS = Text("the ACME accounts")
 FACT_PLUGINS = Text("the ACME plugins")
 FACT_NAMES = Text("the ACME domains")

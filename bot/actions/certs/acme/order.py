@@ -111,17 +111,33 @@ def report(args: Args, before: Facts, after: Facts) -> Report:
     node = args.node
     level, text = _outcome(node, before, after)
     fix = messages.RESTART.format(node=node) if text is NOT_SERVED else acme_messages.SEE_LIST
-    findings = () if level is Severity.GOOD else (Finding(Severity.NOTE, fix),)
+    findings = [] if level is Severity.GOOD else [Finding(Severity.NOTE, fix)]
+    if text is NOT_ORDERED:
+        findings = [*_advise_on_challenges(node, before), *findings]
     data: dict[str, Json] = {"fingerprint": after.fingerprint(node, CUSTOM), "served": after.served_fingerprint(node)}
     tables = (renew.certificate_table((node,), before, after),)
     return Report(
         level,
         text.format(node=node),
-        findings=findings,
+        findings=tuple(findings),
         tables=tables,
         next=(verbatim("/pve-cluster certs"),),
         data=data,
     )
+
+
+def _advise_on_challenges(node: NodeName, facts: Facts) -> Iterator[Finding]:
+    """Say what each challenge needs, because pvenode prints only "status: invalid", without the CA's reason."""
+    acme = facts.acme.by_node.get(node)
+    if acme is None:
+        return
+    for plugin in sorted(set(acme.plugin_of.values())):
+        domains = ", ".join(domain for domain, name in acme.plugin_of.items() if name == plugin)
+        if api := facts.api_of.get(plugin):
+            fix = acme_messages.REPLACE_CREDENTIALS.format(name=plugin, node=node, api=api)
+            yield Finding(Severity.WARNING, _CHECK_DNS.format(domains=domains, name=plugin), fix)
+        else:
+            yield Finding(Severity.WARNING, _CHECK_HTTP.format(domains=domains, node=node))
 
 
 def _outcome(node: NodeName, before: Facts, after: Facts) -> tuple[Severity, Text]:
@@ -152,5 +168,13 @@ AUTO_RENEWAL = Text(
 )
 UNDO = Text("On {node}: pvenode acme cert revoke. Port 8006 then serves pve-ssl.pem again")
 ORDERED = Text("{node} serves its new ACME certificate on port 8006")
-NOT_ORDERED = Text("{node} has no new certificate. Check the step output")
+NOT_ORDERED = Text("{node} has no new certificate")
+_CHECK_HTTP = Text(
+    "If the challenge failed, check that DNS resolves {domains} to {node}, and that the CA can reach its port 80",
+    code="acme.check-http-challenge",
+)
+_CHECK_DNS = Text(
+    "If the challenge for {domains} failed, check the credentials and the validation delay of plugin {name}",
+    code="acme.check-dns-challenge",
+)
 NOT_SERVED = Text("{node} has a new certificate, but port 8006 does not serve it")

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Iterator
 from dataclasses import dataclass, field
 
 from bot.actions.certs import steps
@@ -20,14 +21,21 @@ class Args:
 
 
 def check(args: Args, facts: Facts) -> list[Finding]:
-    duplicate = (
-        [blocker(checks.PLUGIN_EXISTS.format(name=args.name), messages.SEE_LIST)] if args.name in facts.api_of else []
-    )
     return [
         *checks.check_node(facts.executor, facts),
-        *duplicate,
+        *_check_name_free(args, facts),
         Finding(Severity.NOTE, SECRET_SOURCE.format(name=args.name)),
     ]
+
+
+def _check_name_free(args: Args, facts: Facts) -> Iterator[Finding]:
+    if args.name not in facts.api_of:
+        return
+    text = checks.PLUGIN_EXISTS.format(name=args.name)
+    if facts.api_of[args.name]:
+        yield blocker(text, messages.REPLACE_CREDENTIALS.format(name=args.name, node=facts.executor, api=args.api))
+    else:  # an HTTP plugin has no provider and no credentials
+        yield blocker(text, messages.SEE_LIST)
 
 
 def summarize(args: Args, _facts: Facts) -> Text:
