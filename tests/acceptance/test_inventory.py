@@ -50,6 +50,7 @@ def test_example_contacts_nothing(refusal):
         ('"127.0.1.3"', '"127.0.1.2"', "hosts[2].links[1]: 127.0.1.2 also belongs to hosts[1]"),
         ('"127.0.1.3"', '"127.0.0.3"', "hosts[2].links: the two addresses must differ"),
         ('"127.0.1.3"', '"127.0.1.3/24"', "hosts[2].links[1]: "),
+        ('name = "b"', 'name = "b", ceph_disk = "sdb"', "hosts[1].ceph_disk: "),
         ('on = "true", ', "", "hosts[0].power.on: is missing"),
         ('{ name = "c"', "#", "hosts: List should have at least 3"),
         ("hosts =", 'qdevice = "127.0.0.2"\nhosts =', "hosts[1].address: 127.0.0.2 also belongs to qdevice"),

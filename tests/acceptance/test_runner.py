@@ -5,6 +5,7 @@ from unittest.mock import Mock
 
 import pytest
 
+from tests.acceptance.__main__ import SCENARIOS
 from tests.acceptance.hosts import HostError
 from tests.acceptance.inventory import load_inventory
 from tests.acceptance.results import FAILED, PASSED, SKIPPED, render_table
@@ -46,6 +47,13 @@ def test_failure_saves_masked_evidence_and_the_run_continues(bed, tmp_path):
     assert r"failed: a \| b" in table
     for secret in (PASSWORD, "hunter2"):
         assert secret not in table + "".join(evidence.values())
+
+
+def test_vms_ceph_updates_and_acme_need_the_inventory(bed, tmp_path):
+    scenarios = [scenario for scenario in SCENARIOS if scenario.stage == Stage.VMS or scenario.name == "acme"]
+    *results, _cleanup = Runner(bed, tmp_path).run(scenarios)
+    assert {result.outcome for result in results} == {SKIPPED}
+    bed.prepare.assert_not_called()
 
 
 def test_interruption_skips_the_rest_and_cleans_up(bed, tmp_path):

@@ -24,6 +24,7 @@ pytestmark = [
 ]
 CONF = "/etc/corosync/corosync.conf"
 GUEST = "/etc/pve/local/qemu-server/100.conf"
+MONITOR = "/var/lib/ceph/mon/ceph-pve03"
 SWITCH = (
     "import sys; from tests.lab import removal; from tests.lab.lab import Lab; lab = Lab(sys.argv[1]); "
     "node = sys.argv[2]; "
@@ -73,6 +74,7 @@ def test_hosts_in_use_are_refused_unchanged(booted, inventory):
     inventory.write_text(inventory.read_text().replace(address, f"{address}0").replace('"pve02"', '"other"'))
     run(booted, QNETD, f"rm {MARKER}")
     run(booted, "pve01", f"echo 'memory: 64' >{GUEST}")
+    run(booted, "pve03", f"mkdir -p {MONITOR}")
     snapshot = f"cat {CONF} {GUEST} /root/.ssh/authorized_keys"
     before = run(booted, "pve01", snapshot)
 
@@ -83,8 +85,28 @@ def test_hosts_in_use_are_refused_unchanged(booted, inventory):
     assert "pve01 has guests that the suite did not create: 100" in suite.stderr
     assert f"the inventory does not list: {address}, pve02" in suite.stderr
     assert "is pve02, but the inventory calls it other" in suite.stderr
+    assert f"pve03 has a Ceph that the suite did not create: {MONITOR}" in suite.stderr
     assert run(booted, "pve01", snapshot) == before
     run(booted, "pve01", f"rm {GUEST}")
+    run(booted, "pve03", f"rmdir {MONITOR}")
+
+
+def test_unprepared_hosts_are_refused(booted, inventory):
+    settings = tomlkit.parse(inventory.read_text()).unwrap() | {"vms": True}
+    for host in settings["hosts"]:
+        host["ceph_disk"] = "/dev/null"
+    inventory.write_text(tomlkit.dumps(settings))
+    address = booted.address("pve03", "link1")
+    interface = run(booted, "pve03", f"ip -o address show to {address}").split()[1]
+    run(booted, "pve03", f"ip link set {interface} down")
+
+    suite = run_suite(booted, inventory, "migrate", "ceph-reboot")
+
+    run(booted, "pve03", f"ip link set {interface} up")
+    assert suite.returncode == 2
+    assert f"links: {address} is not up on pve03" in suite.stderr
+    assert "template: pve01 lacks unused" in suite.stderr
+    assert "ceph_disk: /dev/null on pve02 is not a block device" in suite.stderr
 
 
 def test_audits_notice_each_kind_of_harm(booted, inventory, monkeypatch):
