@@ -61,10 +61,10 @@ def _ceph_recovery(bed: Testbed) -> None:
     died = time.time()
     dead.cut_power()
     bed.team.change_by_button(f"recover {dead}", since=died)
-    if not bed.vms[PLAIN_VM].running_on(survivors):
-        result = bed.team.last_result
-        assert result.startswith("⚠️"), f"`recover` does not warn that VM {PLAIN_VM} is off\n{result}"
-        bed.team.change_by_button(f"guest start {PLAIN_VM}", since=died)
+    assert not bed.vms[PLAIN_VM].running_on(survivors), f"VM {PLAIN_VM} has started, although it lacks `onboot`"
+    result = bed.team.last_result
+    assert result.startswith("⚠️"), f"`recover` does not warn that VM {PLAIN_VM} is off\n{result}"
+    bed.team.change_by_button(f"guest start {PLAIN_VM}", since=died)
     failure = f"HA did not recover VM {HA_VM}"
     until(lambda: bed.vms[HA_VM].running_on(survivors) or None, lambda: failure, _HA_RECOVERY_TIMEOUT_S)
     for vm in bed.vms.values():
