@@ -147,6 +147,9 @@ ALIASES: Mapping[tuple[str, ...], tuple[str, ...]] = {
     ("pvenode", "cert", "info"): ("certs", "status"),
     ("pvenode", "acme", "cert", "list"): ("certs", "status"),  # not a real command, but the intent is clear
     ("pvenode", "acme", "cert", "order"): ("certs", "acme", "order"),
+    # A renewal is a new order. If the node has a certificate, the refusal gives the command with --force.
+    ("pvenode", "acme", "cert", "renew"): ("certs", "acme", "order"),
+    ("certs", "acme", "renew"): ("certs", "acme", "order"),
     ("pvenode", "acme", "account", "list"): ("certs", "acme", "list"),
     ("pvenode", "acme", "plugin", "list"): ("certs", "acme", "list"),
     ("pvenode", "acme", "plugin", "add", "dns"): ("certs", "acme", "plugin", "add"),

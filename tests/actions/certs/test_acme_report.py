@@ -127,6 +127,13 @@ def test_shell_commands_map_to_bot_commands() -> None:
         assert parse(typed_, ACTIONS).verb.name == subcommand
 
 
+@pytest.mark.parametrize("words", ["certs acme renew", "pvenode acme cert renew"])
+def test_renew_points_to_a_forced_order(words: str) -> None:
+    line = f"{words} --node pve03"
+    (refusal,) = (finding for finding in found(line, having_custom(line)) if finding.blocks)
+    assert refusal.fix.render("en").endswith(f"{ORDER} --force")
+
+
 def test_partial_subcommand_lists_its_completions() -> None:
     with pytest.raises(UserError) as why:
         parse("certs acme", ACTIONS)
