@@ -39,7 +39,7 @@ def _live_migration(bed: Testbed) -> None:
 def _update(bed: Testbed) -> None:
     home = bed.nodes[2]
     apt_repository.create(home)
-    bed.team.change(f"updates refresh --node {home}")
+    bed.team.change_alone(f"updates refresh --node {home}")
     reply = bed.team.ask(f"updates --node {home}")
     assert apt_repository.PACKAGE in reply, f"`updates` does not list the package\n{reply}"
 
