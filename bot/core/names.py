@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import re
+from collections.abc import Sequence
 from typing import Self
 
 from bot.core.i18n import Text, UserError
@@ -64,6 +65,11 @@ class Secret(str):
 
     def reveal(self) -> str:
         return str.__str__(self)
+
+
+def abbreviate(names: Sequence[str], limit: int = 5) -> str:
+    rest = f" (+{len(names) - limit})" if len(names) > limit else ""
+    return ", ".join(names[:limit]) + rest
 
 
 def truncate(word: str, most: int = 60) -> str:

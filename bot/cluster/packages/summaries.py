@@ -2,15 +2,9 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
-
+from bot.core.names import abbreviate as abbreviate  # noqa: PLC0414
 from bot.core.names import truncate
 from bot.core.redact import redact_log
-
-
-def abbreviate(names: Sequence[str], limit: int = 5) -> str:
-    rest = f" (+{len(names) - limit})" if len(names) > limit else ""
-    return ", ".join(names[:limit]) + rest
 
 
 def first_error(text: str) -> str:

@@ -7,13 +7,13 @@ from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, field, replace
 from typing import Any, ClassVar, Self
 
-from bot.cluster.packages.summaries import abbreviate
 from bot.cluster.parsing.json_output import read_json
 from bot.cluster.pve.ceph import CONF_ERROR
 from bot.cluster.pveceph._detail import RETRY_S, CephHealthDetail
 from bot.cluster.pveceph._harm import harm_rank
 from bot.core.action import CommandResult, Finding, Json, ParseError, PerNode, Severity, Subject
 from bot.core.i18n import Text, join_texts, verbatim
+from bot.core.names import abbreviate
 from bot.core.redact import redact_log
 from bot.core.units import SECOND_US
 
