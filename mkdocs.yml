@@ -135,6 +135,7 @@ nav:
       - development/reads.md
       - development/changes.md
       - development/health-checks.md
+      - development/suggestions.md
       - development/node-scripts.md
       - development/evidence.md
       - development/testing.md

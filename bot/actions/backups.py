@@ -222,7 +222,7 @@ LOCAL = Text("The newest backup is on the guest's own node, and would be lost wi
 NO_TASKS = Text("{node}: failed backup tasks not checked: {why}", code="backup.tasks-unreadable")
 ONE_HOST = Text("The hosts are not in a running cluster. This shows only the guests of {node}", code="backup.one-host")
 NO_MEMBER = Text("Cannot read the guests and storages. {why}")
-NOT_MOUNTED = Text("No member has /etc/pve mounted. Run /pve-cluster diagnose")
+NOT_MOUNTED = Text("No member has /etc/pve mounted. Run {suggestion}").suggest("diagnose")
 NO_SUCH_NODE = Text("This cluster has no node “{node}”. Nodes: {known}")
 ELSEWHERE = Text("Guest {vmid} is on {home}, not on {node}")
 

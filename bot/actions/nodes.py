@@ -47,7 +47,7 @@ from bot.core.action import (
     followups_in,
 )
 from bot.core.bmc import Bmcs, BmcState
-from bot.core.i18n import Text, verbatim
+from bot.core.i18n import Text, suggest
 from bot.core.names import NodeName
 
 CLOCK_LIMIT_US = 1_000_000  # certificates, HA and Ceph need less than 1 s of skew between nodes
@@ -155,7 +155,7 @@ def report(args: Args, facts: Facts, _after: Facts) -> Report:
         headline=_headline(nodes, answered, differences),
         findings=found,
         tables=(Table(COLUMNS, tuple(_row(node, facts) for node in nodes)),),
-        next=tuple(verbatim(f"/pve-cluster {command}") for command in ("status", "links status", "certs status")),
+        next=tuple(suggest(command) for command in ("status", "links status", "certs status")),
         data={"nodes": [_data(node, facts) for node in _node_names(args, facts)]},
     )
     if args.node and not answered and (verdict := facts.views.verdict(args.node)).bmc and not verdict.is_running:
@@ -349,11 +349,13 @@ COROSYNC = Text("The corosync version")
 CONFIG = Text("The config version")
 UPGRADE = Text("Upgrade all nodes to the same version soon")
 NO_RELOAD = Text("Do not reload corosync.conf before the versions are equal (corosync-cfgtool(8))")
-SEE_STATUS = Text("See: /pve-cluster status")
+SEE_STATUS = Text("See: {suggestion}").suggest("status")
 CLOCK_OFF = Text("The clock of {node} differs from the bot's by {offset}", code="nodes.clock-offset")
 SYNC = Text("On {node}: chronyc tracking, then repair the time source")
 RESTARTED = Text("{node} booted {since} ago", code="nodes.recently-booted")
-SEE_LOG = Text("If the reboot was unplanned, the node may have been fenced: /pve-cluster corosync log {node}")
+SEE_LOG = Text("If the reboot was unplanned, the node may have been fenced: {suggestion}").suggest(
+    "corosync log {node}"
+)
 UNREACHABLE = Text("{node} does not respond: {why}", code="nodes.no-answer")
 READ_FAILED = Text("{node} returned incomplete data: {why}", code="nodes.read-failed")
 UNKNOWN = Text("unknown")
@@ -392,4 +394,4 @@ ACTION = Action(
         "With a node's name, it also shows why that node is slow: CPU, memory, swap, I/O and the busiest guests."
     ),
 )
-_NEXT = Text("Next: /pve-cluster {command}")
+_NEXT = Text("Next: {suggestion}").suggest("{command:words}")

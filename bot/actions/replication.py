@@ -215,7 +215,7 @@ _STATES = {
     "ok": Text("OK"),
 }
 _BEFORE_RECOVERY = Text("before recovery")
-_BRING_BACK = Text("To see how {node} can return: /pve-cluster status")
+_BRING_BACK = Text("To see how {node} can return: {suggestion}").suggest("status")
 NONE = Text("No replication job is configured")
 NO_MATCH = Text("No replication job matches")
 UNREADABLE = Text("Cannot read the replication jobs")

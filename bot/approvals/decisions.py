@@ -375,7 +375,9 @@ OUTCOME_UNKNOWN = Text(
     "This request started, but its outcome is unknown. Check the node, then confirm whether the step ran."
 )
 LAST_STEP_STARTED = Text("The last step has already started and cannot be stopped")
-PLAN_MISMATCH = Text("The plan you saw does not match this request. Reopen the card with /pve-cluster requests")
+PLAN_MISMATCH = Text("The plan you saw does not match this request. Reopen the card with {suggestion}").suggest(
+    "requests"
+)
 CONFIRMATION_REQUIRED = Text("Type “{word}” to confirm")
 ATTESTATION_REQUIRED = Text("An answer is needed: {question}")
 OUTSIDE_WINDOW = Text("This request can be approved and run only during: {hours}")
@@ -386,7 +388,9 @@ NO_TIME_LEFT = Text(
     "Cannot approve: the policy's cooldown and allowed hours leave no time to start within the rollout's window. "
     "Submit it again with a later --until."
 )
-ROLLOUT_STARTED = Text("Too late to cancel: the rollout has started. Stop it with /pve-cluster requests stop {id}")
+ROLLOUT_STARTED = Text("Too late to cancel: the rollout has started. Stop it with {suggestion}").suggest(
+    "requests stop {id}"
+)
 ROLLOUT_STOPPING = Text(
     "The rollout stops, and no new step starts. A command that is already running is not interrupted."
 )

@@ -47,11 +47,12 @@ def require_approvable_in_time(request: Request) -> None:
 OUTSIDE_WINDOW = Text(
     "This request would expire before it could be approved. Submit it during the allowed hours: {hours}"
 )
-ALREADY_PENDING = Text("The same change is already pending as request {id}. Show it with /pve-cluster requests {id}")
+ALREADY_PENDING = Text("The same change is already pending as request {id}. Show it with {suggestion}").suggest(
+    "requests {id}"
+)
 TOO_MANY = Text(
-    "You already have {number} pending requests. Cancel one or wait for a decision (/pve-cluster requests mine)."
-)
+    "You already have {number} pending requests. Cancel one or wait for a decision ({suggestion})."
+).suggest("requests mine")
 ROLLOUT_OPEN = Text(
-    "Rollout {id} is already scheduled or running on {cluster}. Wait for it to end, or stop it: "
-    "/pve-cluster requests {id}"
-)
+    "Rollout {id} is already scheduled or running on {cluster}. Wait for it to end, or stop it: {suggestion}"
+).suggest("requests {id}")

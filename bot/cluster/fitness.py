@@ -159,10 +159,10 @@ _BLOCKS_PEERS = Text(
     "repaired",
     code="node.sync-blocks-peers",
 )
-_RESTART_FIRST = Text("Begin there: /pve-cluster daemon restart pve-cluster --node {hung}")
+_RESTART_FIRST = Text("Begin there: {suggestion}").suggest("daemon restart pve-cluster --node {hung}")
 _STOP_AT_CONSOLE = Text(
     "Check /etc/pve at the console of {hung}. Wherever it hangs, run this at the same time: systemctl stop pve-cluster"
 )
 AWAIT_RESET = Text(
-    "Unless /etc/pve works again, {node} resets within about a minute and HA recovers its guests: /pve-cluster ha status"
-)
+    "Unless /etc/pve works again, {node} resets within about a minute and HA recovers its guests: {suggestion}"
+).suggest("ha status")

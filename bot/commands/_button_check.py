@@ -15,6 +15,7 @@ from bot.commands.gather import FactCollector, NodeReader
 from bot.commands.parser import Command
 from bot.commands.planner import change_of, run_checks
 from bot.commands.rollout_window import is_rollout
+from bot.commands.suggestions import keep_buttons
 from bot.core.action import CommandResult, NodeUnreachableError, RemoteCommand, Report
 from bot.core.bmc import powered_on
 from bot.core.i18n import UserError
@@ -85,11 +86,7 @@ class ButtonCheck:
                 break
             if line and line.partition(" ")[0] not in unchecked and not self.passes(line, if_unknown=True):
                 refused.add(line)
-        findings = (
-            replace(finding, command="") if finding.command in refused else finding for finding in report.findings
-        )
-        commands = (line for line in report.commands if line not in refused)
-        return replace(report, findings=tuple(findings), commands=tuple(commands))
+        return keep_buttons(report, lambda line: line not in refused)
 
     def _has_blocker(self, command: Command) -> bool:
         shared = self.collector

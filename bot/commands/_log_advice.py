@@ -1,7 +1,7 @@
-"""Translate advice to run `journalctl` or `systemctl status` into a `logs` command.
+"""Translate a `LogSuggestion` into a `logs` command.
 
-Only the bot's own templates are searched. Their values may quote a user or a log, and supply only a node or a unit.
-The prose around a shell command is ignored. Advice is for the node that it names, unless it has one of these values:
+A message's values may quote a user or a log, and supply only a node or a unit. Advice is for the node that it names,
+unless it has one of these values:
 
     is_out_of_reach: The bot cannot read that log now, so there is no command.
     is_for_any_node: The command reads the logs of all nodes.
@@ -26,12 +26,15 @@ _NODE_FIELDS = ("node", "host", "source")
 _QDEVICE_UNIT = "corosync-qnetd"  # its host is not a node
 
 
-def logs_for_finding(finding: Finding) -> str:
-    return logs_for_advice(finding.fix, finding.subject.nodes) if finding.fix else ""
+def logs_for_finding(finding: Finding, *, reads_prose: bool = False) -> str:
+    return logs_for_advice(finding.fix, finding.subject.nodes, reads_prose=reads_prose) if finding.fix else ""
 
 
-def logs_for_advice(advice: Text, nodes: Sequence[str] = ()) -> str:
-    """Return the command for the first such advice, or "". `nodes` applies if the advice names no node."""
+def logs_for_advice(advice: Text, nodes: Sequence[str] = (), *, reads_prose: bool = False) -> str:
+    """Return the command for the first such advice, or "". `nodes` applies if the advice names no node.
+
+    With `reads_prose`, a template that spells the shell command out counts too.
+    """
     if advice.is_literal or advice.values.get("is_out_of_reach"):
         return ""
     node_fields = [name for name in _NODE_FIELDS if name in advice.placeholders]
@@ -39,10 +42,13 @@ def logs_for_advice(advice: Text, nodes: Sequence[str] = ()) -> str:
         nodes = []
     elif node_fields:
         nodes = [str(advice.values.get(node_fields[0], ""))]
-    if match := _ADVICE.search(advice.en):
+    template = advice.en if reads_prose else ""
+    if advice.log_suggestion:
+        template = advice.log_suggestion.template
+    if match := _ADVICE.search(template):
         return _build_command(match, advice, nodes)
     parts = (value for value in advice.values.values() if isinstance(value, Text))
-    return next(filter(None, (logs_for_advice(part, nodes) for part in parts)), "")
+    return next(filter(None, (logs_for_advice(part, nodes, reads_prose=reads_prose) for part in parts)), "")
 
 
 def _build_command(match: re.Match[str], advice: Text, nodes: Sequence[str]) -> str:
@@ -59,7 +65,7 @@ def _build_command(match: re.Match[str], advice: Text, nodes: Sequence[str]) -> 
         words.append("--kernel")
     if "-1" in flags:
         words.append("--previous-boot")
-    if search := re.search(r" -g '(\w[\w ]*)'", advice.en):
+    if search := re.search(r" -g '(\w[\w ]*)'", match.string):
         words += ["--grep", search[1]]
     return shlex.join(words)
 

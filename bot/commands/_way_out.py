@@ -19,7 +19,6 @@ from bot.cluster.quorum.forcing import advise_from_power
 from bot.commands._button_check import ButtonCheck
 from bot.commands._refusal_causes import NO_QUORUM, NODE_ABSENT
 from bot.commands.gather import FactCollector
-from bot.commands.parser import SLASH
 from bot.core.action import (
     NOT_QUERIED,
     Finding,
@@ -29,7 +28,7 @@ from bot.core.action import (
     Severity,
 )
 from bot.core.bmc import BmcState, Power
-from bot.core.i18n import Text, join_texts, verbatim
+from bot.core.i18n import Text, join_texts, suggest
 from bot.core.names import NodeName
 
 
@@ -129,7 +128,7 @@ def _offer_power_cuts(verdict: NodeVerdict, facts: _Facts, passes: Callable[[str
 
 
 def _offer(text: Text, node: NodeName, command: str) -> Finding:
-    return Finding(Severity.NOTE, text.format(node=node), verbatim(f"{SLASH} {command}"), command=command)
+    return Finding(Severity.NOTE, text.format(node=node), suggest(command), command=command)
 
 
 def _next_command(verdict: NodeVerdict) -> Finding:
@@ -186,4 +185,4 @@ _FIND_QUORUM = Text("{node} may be working out of the bot's reach", code="remedy
 _MAY_BOOT = Text("{node} may be starting or shutting down", code="remedy.may-boot")
 _CONSOLE_FIRST = Text("First check its console. Only if it is frozen, use `power cycle {node}`")
 # Without the node, which `impact` refuses once it has been removed.
-_IF_DOWN = Text("If {node} is down or frozen, see how to recover its guests: /pve-cluster impact")
+_IF_DOWN = Text("If {node} is down or frozen, see how to recover its guests: {suggestion}").suggest("impact")

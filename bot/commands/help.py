@@ -178,12 +178,12 @@ HELP_HELP = Text(
     "Without `--cluster NAME`, a command uses the channel's cluster, then the default or only one.\n"
     "Familiar shell commands work too, such as `pvecm status` and `corosync-cfgtool -s`."
 )
-FIRST = Text("Start with /pve-cluster status")
+FIRST = Text("Start with {suggestion}").suggest("status")
 _PHRASES = Text("Or plain phrases: `is pve02 up?`")
 _ROLLOUT = Text("`update --all --at 02:00` – rollout")
 EACH = Text("Details: `help ACTION`. Preview: `--dry-run`. Cluster: `--cluster NAME`")
 KNOWN_TOPICS = Text("Guides: {known}")
-MORE = Text("All actions: /pve-cluster help")
+MORE = Text("All actions: {suggestion}").suggest("help")
 ABOUT = Text("{action}: {summary}")
 EXAMPLES = Text("Examples")
 USAGE = Text("Usage")

@@ -314,7 +314,7 @@ def _unknown_word_message(
 
 NO_SUCH_ACTION = Text("Unknown action “{word}”. {hint} All actions: {usage} help")
 NO_SUCH_SUBCOMMAND = Text("Unknown subcommand “{word}”. {hint} Help: {usage} --help")
-_NOT_DECLARED = Text("Your team has declared no command “{word}”. To list its commands: /pve-cluster run")
+_NOT_DECLARED = Text("Your team has declared no command “{word}”. To list its commands: {suggestion}").suggest("run")
 NO_SUCH_OPTION = Text("Unknown option “{word}”. {hint} Usage: {usage} [--cluster NAME]")
 UNKNOWN_ACTION = Text("Unknown action “{word}”. All actions: {usage} help")
 CHOICES = Text("Choose from: {known}.")

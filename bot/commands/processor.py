@@ -191,7 +191,10 @@ class CommandProcessor:
         if response.report is None:
             return response
         report = replace(response.report, findings=self._name_cluster_in_fixes(response.report.findings, where))
-        return replace(response, report=add_suggestions(report, self.actions, self.rules, where))
+        return replace(response, report=self._with_buttons(report, command, where))
+
+    def _with_buttons(self, report: Report, command: Command, cluster: ClusterName | None) -> Report:
+        return add_suggestions(report, self.actions, self.rules, cluster, source=command.action.name)
 
     def _with_node(self, line: str, user: User, channel: str | None) -> str:
         """Add `--node` if link addresses identify it. The line is stored, so an approved request keeps its target."""
@@ -293,7 +296,7 @@ class CommandProcessor:
         node = find_silent_subject(command.args, report, collector)
         if node is None or not self._may_run("status", user, cluster):  # the verdict is part of `status`
             return response
-        report = add_suggestions(report, self.actions, self.rules, cluster.name)
+        report = self._with_buttons(report, command, cluster.name)
         if cluster.bmcs is None:
             is_needless = command.action.name in {"impact", "recover", *_TAKE_NEW_HOSTS}
             return response if is_needless else replace(response, report=point_to_impact(report, node))
@@ -503,7 +506,7 @@ class CommandProcessor:
         report = command.verb.report(command.args, after if before is None else before, after)
         if approved.parent:
             report = with_newer_packages(report, approved, after)
-        return add_suggestions(report, self.actions, self.rules, cluster.name)
+        return self._with_buttons(report, command, cluster.name)
 
     def failure_report(self, approved: Plan, before: Any, number: int) -> Report | None:
         """Describe the state left by unsuccessful step `number`; return None if the action has no such report."""
@@ -513,7 +516,7 @@ class CommandProcessor:
             return None
         after = _gather(self._collector(cluster, command, approved), command)
         report = left(command.args, after if before is None else before, after, number)
-        return add_suggestions(planner.with_last_step(report, approved, number), self.actions, self.rules, cluster.name)
+        return self._with_buttons(planner.with_last_step(report, approved, number), command, cluster.name)
 
     def watch_s(self, approved: Plan) -> int:
         """Return how long to check for drift after the run; 0 if the command or cluster no longer exists."""
@@ -531,7 +534,7 @@ class CommandProcessor:
         result = change.watch(
             args, collector.gather(command.verb.facts, lambda facts: followups(args, facts, approved.preconditions))
         )
-        return add_suggestions(result, self.actions, self.rules, cluster.name) if result else None
+        return self._with_buttons(result, command, cluster.name) if result else None
 
     def reminder_key(self, approved: Plan) -> str | None:
         """Return the plan's reminder key; None if it has none, or its command or cluster no longer exists."""
@@ -547,7 +550,7 @@ class CommandProcessor:
             return None
         facts = self._collector(cluster, command, approved).gather(command.verb.facts, spec.followup_reads)
         result = spec.remind(command.args, facts)
-        return add_suggestions(result, self.actions, self.rules, cluster.name) if result else None
+        return self._with_buttons(result, command, cluster.name) if result else None
 
     def current_requirements(self, approved: Plan) -> ApprovalRequirements | None:
         """Return the requirements under the current policy; None if the command or cluster no longer exists."""

@@ -374,9 +374,9 @@ def _is_ip(word: str) -> bool:
 UNRESOLVED_NODE = Text("“{word}” does not identify a single node")
 SEVERAL_CLUSTERS = Text("The command names several clusters: {names}. Choose one.")
 NOTHING_TO_DELETE = Text(
-    "“{word}” applies only to a configured node. The bot does not delete guests, storage or clusters. "
-    "All actions: /pve-cluster help"
-)
+    "“{word}” applies only to a configured node. The bot does not delete guests, storage or clusters. All "
+    "actions: {suggestion}"
+).suggest("help")
 _TIME_IN_REASON = Text(
     "“{word}” could be a start time or part of the reason. Use --at for a start time, or put the reason in quotes"
 )

@@ -94,6 +94,6 @@ def describe_unused(runs: Sequence[str]) -> Text:
     return _UNUSED.format(words=join_texts((_QUOTED.format(words=redact(run)) for run in runs), ", "))
 
 
-UNDERSTOOD = Text("Understood as: /pve-cluster {line}")
+UNDERSTOOD = Text("Understood as: {suggestion}").suggest("{line:words}")
 _UNUSED = Text("Words not used: {words}")
 _QUOTED = Text("“{words}”")

@@ -22,7 +22,7 @@ from bot.commands.verdicts import Halt, Ready, Skip, Wait
 from bot.core import scope_check
 from bot.core.action import Finding, NodeUnreachableError, Report, blocker
 from bot.core.i18n import Text, UserError, join_texts, verbatim
-from bot.core.introspect import format_command
+from bot.core.introspect import format_line
 from bot.core.plan import Plan, hash_plan
 from bot.core.rollout import PLANNER_VERSION, PREPARATION_KEY, ChildLink, Effects, NodeScope, Scope, caveats_of
 
@@ -163,7 +163,7 @@ def _note_newer(action: str, work: NodeScope, facts: ChildFacts) -> tuple[Findin
 def _line_for(rollout: Command, work: NodeScope, facts: ChildFacts) -> str:
     here = {guest.id for guest in facts.for_guests.inventory.on(work.node)} if work.drains else set()
     args = rollout.args.for_node(rollout.action.subcommands[0].args, work.node, here)
-    return format_command(rollout.action.name, args).removeprefix("/pve-cluster ")
+    return format_line(rollout.action.name, args)
 
 
 def _skipped(parent: Plan, line: str, link: ChildLink, facts: ChildFacts) -> Plan:

@@ -9,10 +9,10 @@ from zoneinfo import ZoneInfo
 
 from bot.approvals.requirements import ApprovalRequirements
 from bot.cluster.operations.rollout.args import Args, When, Zone
-from bot.commands.parser import SLASH, Command
+from bot.commands.parser import Command
 from bot.commands.tokenizer import tokenize
 from bot.core.i18n import Text, UserError
-from bot.core.introspect import format_command
+from bot.core.introspect import format_line
 from bot.core.time_grammar import Moment, parse_moment, parse_window
 from bot.core.time_windows import windows_close_at
 from bot.core.timeparse import fold, future_time, local_time
@@ -107,7 +107,7 @@ def _show(at_us: int, zone: ZoneInfo) -> str:
 
 def pinned_line(command: Command) -> str:
     """Return the line of a command from `pin_window`. It means the same whoever parses it, and whenever."""
-    line = format_command(command.action.name, command.args).removeprefix(f"{SLASH} ")
+    line = format_line(command.action.name, command.args)
     line += f" --cluster {command.cluster}" if command.cluster else ""
     line += " --dry-run" if command.dry_run else ""
     for option, value in (("--ticket", command.ticket), ("--reason", command.reason)):

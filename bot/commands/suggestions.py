@@ -1,13 +1,10 @@
-"""Derive buttons from the /pve-cluster commands mentioned in a report's fixes and next steps.
-
-Actions only have to write the sentence, and users do not have to retype the command.
-"""
+"""Turn the commands that a report suggests into its buttons. docs/development/suggestions.md has the whole path."""
 
 from __future__ import annotations
 
 import re
 import shlex
-from collections.abc import Mapping, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from dataclasses import replace
 
 from bot.commands._log_advice import logs_for_advice, logs_for_finding
@@ -23,6 +20,15 @@ _PLACEHOLDER = re.compile(r"[A-Z…{]")  # NODE, KEY=VALUE…: for the user to f
 _PATCHING = frozenset({"update", "updates", "reboot", "poweroff", "return"})
 _FURTHER_LOGS_MAX = 3
 _CARRIED_MAX = 1_500  # a button's value holds 2,000 characters
+# These suggest commands only as values, so nothing that they quote can become a button.
+_OWN_ACTIONS = frozenset(
+    {
+        *("ack", "audit", "backups", "build", "ceph", "certs", "corosync", "create", "daemon", "diagnose", "evacuate"),
+        *("expected", "guest", "guests", "ha", "help", "history", "impact", "join", "links", "logs", "maintenance"),
+        *("nodes", "pmxcfs", "power", "poweroff", "qdevice", "reboot", "recover", "remove", "replication", "requests"),
+        *("reset", "return", "run", "snooze", "status", "storage", "tasks", "update", "updates", "wizard"),
+    }
+)
 
 
 def add_suggestions(
@@ -30,27 +36,53 @@ def add_suggestions(
     actions: Mapping[str, Action],
     rules: Sequence[Rule] | None = None,
     cluster: ClusterName | None = None,
+    *,
+    source: str = "",
 ) -> Report:
-    """Fill in `Report.commands`, and `Finding.command` where it is empty. Omit commands that `rules` leave off."""
+    """Fill in `Report.commands`, and `Finding.command` where it is empty. Omit commands that `rules` leave off.
 
-    def if_enabled(line: str) -> str:
-        return line if rules is None or _is_line_enabled(line, actions, rules, cluster) else ""
-
-    suggested = (_with_suggestion(found, actions) for found in report.findings)
-    findings = tuple(replace(found, command=if_enabled(found.command)) for found in suggested)
-    steps = dict.fromkeys(if_enabled(extract_command(step, actions)) for step in report.next)
-    has_button = {"", *(found.command for found in findings)}
+    `source` names the action that wrote the report. Unless it is one of the bot's own, its prose is searched too.
+    """
+    findings = tuple(_with_suggestion(finding, actions, source) for finding in report.findings)
+    steps = dict.fromkeys(button_of(step, actions, source) for step in report.next)
+    has_button = {"", *(finding.command for finding in findings)}
     report = replace(report, findings=findings, commands=tuple(line for line in steps if line not in has_button))
-    return _with_log_buttons(report) if rules and is_enabled("logs", Risk.READ, cluster, rules) else report
+    if rules is None:
+        return report
+    report = keep_buttons(report, lambda line: _is_line_enabled(line, actions, rules, cluster))
+    if rules and is_enabled("logs", Risk.READ, cluster, rules):
+        return _with_log_buttons(report, reads_prose=source not in _OWN_ACTIONS)
+    return report
 
 
-def _with_log_buttons(report: Report) -> Report:
+def button_of(advice: Text, actions: Mapping[str, Action], source: str) -> str:
+    """Return the button for advice from the action `source`, or "". A later command depends on the first."""
+    for _, button in advice.suggestions():
+        return button if button and _is_command(button, actions) else ""
+    return "" if source in _OWN_ACTIONS else extract_command(advice, actions)
+
+
+def keep_buttons(report: Report, is_wanted: Callable[[str], bool]) -> Report:
+    """Remove the other buttons. The advice around them stays."""
+    findings = []
+    for finding in report.findings:
+        is_unwanted = bool(finding.command) and not is_wanted(finding.command)
+        findings.append(replace(finding, command="") if is_unwanted else finding)
+    return replace(report, findings=tuple(findings), commands=tuple(filter(is_wanted, report.commands)))
+
+
+def _with_log_buttons(report: Report, *, reads_prose: bool) -> Report:
     """Offer `logs` for shell advice. If a finding already has a button, this one goes to the end of the report."""
-    findings = tuple(replace(each, command=each.command or logs_for_finding(each)) for each in report.findings)
+    findings = []
+    advised = []
+    for finding in report.findings:
+        line = logs_for_finding(finding, reads_prose=reads_prose)
+        advised.append(line)
+        findings.append(replace(finding, command=finding.command or line))
+    advised += [logs_for_advice(step, reads_prose=reads_prose) for step in report.next]
     has_button = {"", *report.commands, *(finding.command for finding in findings)}
-    advised = dict.fromkeys((*map(logs_for_finding, findings), *map(logs_for_advice, report.next)))
-    further = [line for line in advised if line not in has_button]
-    return replace(report, findings=findings, commands=(*report.commands, *further[:_FURTHER_LOGS_MAX]))
+    further = [line for line in dict.fromkeys(advised) if line not in has_button]
+    return replace(report, findings=tuple(findings), commands=(*report.commands, *further[:_FURTHER_LOGS_MAX]))
 
 
 def _is_line_enabled(
@@ -79,15 +111,16 @@ def carry_reason_and_ticket(report: Report, action: str, reason: str, ticket: st
     return replace(report, findings=findings, commands=tuple(map(carried, report.commands)))
 
 
-def _with_suggestion(found: Finding, actions: Mapping[str, Action]) -> Finding:
-    if found.command or found.fix is None or found.code == CAN_ACCEPT.code:  # an override has to be typed
-        return found
-    return replace(found, command=extract_command(found.fix, actions))
+def _with_suggestion(finding: Finding, actions: Mapping[str, Action], source: str) -> Finding:
+    if finding.command or finding.fix is None or finding.code == CAN_ACCEPT.code:  # an override has to be typed
+        return finding
+    return replace(finding, command=button_of(finding.fix, actions, source))
 
 
 def extract_command(fix: Text, actions: Mapping[str, Action]) -> str:
     """Return the first command in the text, without /pve-cluster; empty if there is none or it is incomplete.
 
+    This is only for texts without a `Suggestion`: stored ones, and those of other people's actions.
     A command in backticks has a condition that the user must check first, so it gets no button.
     """
     mention = _COMMAND.search(fix.render("en"))

@@ -11,6 +11,7 @@ from dataclasses import dataclass
 from string import Formatter
 
 from bot.core.i18n import Text
+from bot.core.suggestion import Suggestion
 
 
 @dataclass(frozen=True)
@@ -39,8 +40,11 @@ class StoredSentence:
             pattern = ""
             for words, name, _, _ in Formatter().parse(template):
                 pattern += re.escape(words)
-                if name:
-                    pattern += re.escape(str(current.values[name])) if name in current.values else ".*"
+                value = current.values.get(name or "")
+                if isinstance(value, Suggestion):
+                    pattern += re.escape(value.render(current.values))
+                elif name:
+                    pattern += ".*" if value is None else re.escape(str(value))
             alternatives.append(pattern)
         return re.compile("|".join(alternatives), re.DOTALL)
 

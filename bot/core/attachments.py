@@ -53,5 +53,5 @@ def picture_attachment(drawn: Text, alt: Text, comment: Text, channel: str = "")
     return Attachment("picture", drawn, comment, NO_PICTURE, in_words, channel)
 
 
-COMMENT = Text("{headline} · `/pve-cluster {line}`")
+COMMENT = Text("{headline} · `{suggestion}`").suggest("{line:words}", has_button=False)
 NO_PICTURE = Text("Cannot create the image: {why}")

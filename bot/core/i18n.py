@@ -18,10 +18,12 @@ from string import Formatter
 from typing import Literal
 
 from bot.core.errors import BotError
+from bot.core.suggestion import LogSuggestion, Suggestion
 
 # International English: 18 Dec 2026.
 _LOCALES = {"en": "en_001", "fr": "fr"}
 _FROM_CATALOG = "\0"
+_SUGGESTIONS = (Suggestion, LogSuggestion)
 
 Language = Literal["en", "fr"]
 _LONE_SURROGATES = re.compile("[\ud800-\udfff]")
@@ -58,6 +60,30 @@ class Text:
         """Return a copy with placeholder values bound. A `Text` value is rendered in the same language."""
         return replace(self, values={**self.values, **values})
 
+    def suggest(self, template: str, *, has_button: bool = True) -> Text:
+        """Return a copy whose `{suggestion}` is this command. See `Suggestion`."""
+        return self.format(suggestion=Suggestion(template, has_button=has_button))
+
+    def suggest_log(self, template: str) -> Text:
+        """Return a copy whose `{log_command}` is this shell command. See `LogSuggestion`."""
+        return self.format(log_command=LogSuggestion(template))
+
+    @property
+    def log_suggestion(self) -> LogSuggestion | None:
+        """The log that this text suggests reading, apart from the texts within it."""
+        suggestion = self.values.get("log_command")
+        return suggestion if isinstance(suggestion, LogSuggestion) else None
+
+    def suggestions(self) -> Iterator[tuple[str, str]]:
+        """Yield the line and the button of each command that the text suggests, in the order of the English."""
+        for _, name, _, _ in Formatter().parse(self.en):
+            value = self.values.get(name or "")
+            if isinstance(value, Text):
+                yield from value.suggestions()
+            elif isinstance(value, Suggestion):
+                values = self._render_values("en")
+                yield value.line(values), value.button(values)
+
     def with_code(self, code: str) -> Text:
         """Return this text under `code`, for a text that is composed at run time or wraps another."""
         return replace(self, code=code)
@@ -65,13 +91,17 @@ class Text:
     @property
     def placeholders(self) -> frozenset[str]:
         """The names of the values that the message shows. It can carry others, for decisions."""
-        return _placeholders(self.en)
+        names = _placeholders(self.en)
+        for name, value in self.values.items():
+            if isinstance(value, _SUGGESTIONS) and name in names:
+                names = names - {name} | _placeholders(value.template)
+        return names
 
     def parts(self) -> Iterator[Text]:
         """Yield this text, and every text that it shows, however deeply nested."""
         yield self
         for name, value in self.values.items():
-            if isinstance(value, Text) and name in self.placeholders:
+            if isinstance(value, Text) and name in _placeholders(self.en):
                 yield from value.parts()
 
     def is_from(self, message: Text) -> bool:
@@ -87,7 +117,19 @@ class Text:
         template = self.fr if language == "fr" else self.en
         if language == "fr" and not self.is_literal:
             template = _NO_BREAK_POSITIONS.sub("\N{NO-BREAK SPACE}", template)
-        return template.format(**{name: _render_value(value, language) for name, value in self.values.items()})
+        return template.format(**self._render_values(language))
+
+    def _render_values(self, language: Language) -> dict[str, str | _Number]:
+        rendered = {}
+        suggestions = {}
+        for name, value in self.values.items():
+            if isinstance(value, _SUGGESTIONS):
+                suggestions[name] = value
+            else:
+                rendered[name] = _render_value(value, language)
+        for name, suggestion in suggestions.items():
+            rendered[name] = suggestion.render(rendered)
+        return rendered
 
 
 class UserError(BotError):
@@ -99,8 +141,14 @@ class UserError(BotError):
 
 
 def verbatim(words: str) -> Text:
-    """Wrap a string that needs no translation, such as a name, number or command."""
+    """Wrap a string that needs no translation, such as a name, number or shell command."""
     return Text("{words}", "{words}", {"words": words})
+
+
+def suggest(line: str, *, has_button: bool = True) -> Text:
+    """Return a text that is only a command. `line` is complete, has no /pve-cluster, and is composed by the bot."""
+    suggestion = Suggestion(_escape_braces(replace_surrogates(line)), has_button=has_button)
+    return Text("{suggestion}", "{suggestion}", {"suggestion": suggestion})
 
 
 def literal(en: str, fr: str) -> Text:

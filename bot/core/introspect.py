@@ -19,10 +19,15 @@ def field_types(kind: type) -> Mapping[str, Any]:
 
 def format_command(action: str, args: Any) -> str:
     """Rebuild the full slash command from a subcommand's arguments, omitting defaults."""
+    return f"/pve-cluster {format_line(action, args)}"
+
+
+def format_line(action: str, args: Any) -> str:
+    """Like `format_command`, but without /pve-cluster."""
     in_order = sorted(fields(args), key=lambda field: bool(field.kw_only))
     given = [(field, getattr(args, field.name)) for field in in_order]
     words = (word for field, value in given if value != field.default for word in _field_tokens(field, value))
-    return " ".join(("/pve-cluster", action, *words))
+    return " ".join((action, *words))
 
 
 def _field_tokens(field: Field[Any], value: object) -> Iterator[str]:

@@ -205,7 +205,7 @@ INTERACTIONS: Mapping[str, InteractionType] = {
     "stop": InteractionType.STOP,
 }
 NOT_AN_ID = Text("“{word}” is not a request ID")
-NO_SUCH = Text("There is no request {id}. List open requests: /pve-cluster requests")
+NO_SUCH = Text("There is no request {id}. List open requests: {suggestion}").suggest("requests")
 NOT_SHOWN = Text("Requests for {cluster} are hidden. {why}", code="request.cluster-hidden")
 OPEN_ONES = Text("Open requests: {count}")
 HEADLINES: Mapping[str, Text] = {

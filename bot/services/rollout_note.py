@@ -31,12 +31,16 @@ def with_rollout(requests: RequestRepository, command: Command, cluster: Cluster
     )
     note = Finding(Severity.NOTE, text, fix=_SEE_CARD.format(id=rollout.id))
     # A cluster has one rollout at a time, and any other change ends one that has begun.
-    steps = tuple(step for step in report.next if is_waiting and "--all" not in step.render("en").split())
+    steps = tuple(step for step in report.next if is_waiting and not _suggests_rollout(step))
     data: Json = {"id": rollout.id, "scheduled": is_waiting, "not_before_us": rollout.not_before_us}
     return replace(report, findings=(note, *report.findings), next=steps, data={**report.data, "rollout": data})
+
+
+def _suggests_rollout(step: Text) -> bool:
+    return any("--all" in line.split() for line, _ in step.suggestions())
 
 
 _SCHEDULED = Text("Rollout {id} ({words}): {activity}", code="rollout.scheduled")
 _RUNNING = Text("Rollout {id} ({words}) is in progress: {activity}", code="rollout.in-progress")
 _UNKNOWN = Text("Cannot read the bot's database to check for a rollout", code="rollout.unknown")
-_SEE_CARD = Text("To see or stop it: /pve-cluster requests {id}")
+_SEE_CARD = Text("To see or stop it: {suggestion}").suggest("requests {id}")

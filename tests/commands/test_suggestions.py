@@ -1,17 +1,23 @@
-"""A fix that mentions a bot command gets a button."""
+"""A fix that suggests a bot command gets a button."""
 
 from __future__ import annotations
+
+import re
+from dataclasses import replace
 
 import pytest
 
 from bot.actions import load_actions
+from bot.app.factories.base import all_actions
 from bot.commands.processor import Cluster, CommandProcessor
-from bot.commands.suggestions import add_suggestions, extract_command
-from bot.core.action import Finding, Report, Severity
-from bot.core.i18n import Text, verbatim
+from bot.commands.suggestions import add_suggestions, button_of, extract_command
+from bot.core.action import Finding, NoArgs, Report, Severity
+from bot.core.i18n import Text, join_texts, literal, suggest, verbatim
 from bot.core.names import ClusterName
+from scripts.translations import read_catalog
 from tests.support.builders import ALICE
 from tests.support.healthy_cluster import HealthyNodes
+from tests.support.in_process import OPT_IN_RULES
 
 ACTIONS = load_actions()
 
@@ -76,3 +82,63 @@ def test_refusal_includes_fix_button() -> None:
     report = CommandProcessor({cluster.name: cluster}, ACTIONS).process("remove pve03", ALICE, "C1").report
     assert report is not None
     assert "evacuate pve03" in {one.command for one in report.findings if one.blocks}
+
+
+REMOVE = Text("Run `{suggestion}` now", "Lancez {suggestion}").suggest("remove {node}")
+WARNING = "Do not run /pve-cluster remove pve02 yet. See journalctl -k"
+
+
+def test_suggestion_renders_its_words_and_its_button():
+    advice = REMOVE.format(node="pve02")
+    assert advice.render("en") == "Run `/pve-cluster remove pve02` now"
+    assert advice.render("fr") == "Lancez /pve-cluster remove pve02"
+    assert advice.placeholders == {"node"}
+    assert button_of(advice, ACTIONS, "status") == "remove pve02"
+
+
+def test_complete_line_is_no_template():
+    assert suggest("logs --grep {node}").render("en") == "/pve-cluster logs --grep {node}"
+
+
+@pytest.mark.parametrize(
+    "advice", [Text(WARNING), verbatim(WARNING), literal(WARNING, WARNING), Text("“{error}”").format(error=WARNING)]
+)
+def test_no_action_of_the_bot_makes_a_button_from_prose(advice):
+    report = Report(Severity.BAD, advice, findings=(Finding(Severity.BAD, advice, advice),), next=(advice,))
+    for name in all_actions():
+        assert add_suggestions(report, ACTIONS, OPT_IN_RULES, "lab", source=name) == report, "see _OWN_ACTIONS"
+
+
+def test_quotation_does_not_replace_the_button():
+    assert button_of(join_texts([verbatim(WARNING), suggest("tasks")], ". "), ACTIONS, "status") == "tasks"
+
+
+@pytest.mark.parametrize("value", ["pve02 --fence", "--all", "pve02\n--cluster=other", "'pve02'", "pve01, pve02"])
+def test_value_cannot_extend_a_command(value):
+    advice = Text("{suggestion}").suggest("return {node}").format(node=value)
+    assert list(advice.suggestions()) == [(f"return {value}", "")]
+
+
+@pytest.mark.parametrize("source", ["status", "third-party"])
+def test_command_after_a_conditional_one_has_no_button(source):
+    advice = join_texts([suggest("ha disarm", has_button=False), suggest("corosync restart")], ", then ")
+    assert button_of(advice, ACTIONS, source) == ""
+
+
+@pytest.mark.parametrize(("name", "buttons"), [("nodes", ()), ("inventory", ("ha arm",))])
+def test_processor_reads_only_other_peoples_prose(name, buttons):
+    report = Report(Severity.GOOD, verbatim("x"), next=(verbatim("Then /pve-cluster ha arm"),))
+    subcommand = replace(ACTIONS["nodes"].subcommands[0], name=name, facts=NoArgs, report=lambda *_: report)
+    actions = {**ACTIONS, name: replace(ACTIONS["nodes"], name=name, subcommands=(subcommand,))}
+    assert CommandProcessor({}, actions).process(name, ALICE, "C1").report.commands == buttons
+
+
+def test_no_message_spells_out_a_complete_command():
+    spelled_out = []
+    for message in read_catalog():
+        if all(path.startswith(("bot/cli/", "bot/demo/", "bot/_compat/")) for path, _ in message.locations):
+            continue
+        lines = re.findall(r"(?<!\w)/pve-cluster (.*?)(?:[.,;:] |[`()\n]|$)", message.id)
+        if not all(re.search("[A-Z…]", line) for line in lines):
+            spelled_out.append(message.id)
+    assert spelled_out == [], "see docs/development/suggestions.md"

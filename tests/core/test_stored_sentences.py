@@ -35,7 +35,9 @@ REWORDED = Text("Reworded for {node}", "Reformulé pour {node}").format(node="pv
 def test_table_has_each_current_wording():
     assert {*CURRENT} == {entry for entry in vars(table).values() if isinstance(entry, table.StoredSentence)}
     for sentence, message in CURRENT.items():
-        assert message.en in sentence.wordings, "append the new wording, so that later releases recognize it"
+        suggestion = message.values.get("suggestion")
+        wording = message.en.replace("{suggestion}", f"/pve-cluster {suggestion.template}" if suggestion else "")
+        assert wording in sentence.wordings, "append the new wording, so that later releases recognize it"
     assert NOT_NEEDED.render("fr") in table.POWER_UNCHANGED.wordings
 
 

@@ -10,7 +10,7 @@ from bot.core.i18n import Text
 from scripts.translations import extract, find_problems, read_catalog
 
 # Placeholders, code spans, file names and commands
-NOT_PROSE = re.compile(r"\{[^{}]*\}|`[^`]*`|\w+\.conf|/\S.*|; (?:systemctl|chronyc|df|cp|umount) ")
+NOT_PROSE = re.compile(r"\{[^{}]*\}|`[^`]*`|\w+\.conf|/\S.*|; (?:systemctl|chronyc|df|cp|umount) |; \{log_command\}")
 WORD = re.compile(r"[^\W\d_]{2,}")
 # Colons are exempt, because they also occur in filters and config lines.
 UNSPACED = re.compile(r"\w[;?»](?:\s|$)|«\S")

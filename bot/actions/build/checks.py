@@ -138,10 +138,10 @@ EVEN = Text(
     "with a QDevice",
     code="build.even-votes",
 )
-QDEVICE = Text("Add one later on an external host: /pve-cluster wizard, or /pve-cluster qdevice setup IP")
+QDEVICE = Text("Add one later on an external host: {suggestion}, or /pve-cluster qdevice setup IP").suggest("wizard")
 
 NAME_ONCE = Text("List each host once")
 SAME_NUMBER = Text("Give each host the same number of addresses, in link order")
-SEE_STATUS = Text("Check the cluster: /pve-cluster status")
+SEE_STATUS = Text("Check the cluster: {suggestion}").suggest("status")
 USE_CURRENT_ADDRESSES = Text("Use the current addresses: {node}={own}")
 EACH_JOINING_NODE = Text("each joining node")

@@ -17,6 +17,7 @@ from bot.cluster.host.shell_retry import RETRY_FOR
 from bot.cluster.links.node_args import NodeLinks
 from bot.core.action import Json, Step, Votes
 from bot.core.i18n import Text
+from bot.core.suggestion import Suggestion
 
 WAIT_S = 60  # /etc/pve becomes writable about 5 s after corosync gains quorum (observed)
 _MAX_NAMED_NODES = 8  # the card of a larger build is abbreviated
@@ -144,9 +145,12 @@ BUILD = Text("Create cluster {name} on {first}, then join {nodes}")
 RESUME = Text("Join {nodes} to cluster {name} through {first}")
 OVER_SSH = Text("{summary}, over SSH")
 CREATE = Text("Create cluster {name} on {first}")
-UNDO = Text(
-    "Remove and reset each node\n"
-    "Per node, last first: power off, /pve-cluster remove {last}, power on, /pve-cluster reset {last}. First "
-    "node: reset only"
+UNDO = (
+    Text(
+        "Remove and reset each node\n"
+        "Per node, last first: power off, {suggestion}, power on, {reset_command}. First node: reset only"
+    )
+    .suggest("remove {last}")
+    .format(reset_command=Suggestion("reset {last}", has_button=False))
 )
 NODE_COUNT = Text("{n} nodes")

@@ -15,10 +15,10 @@ from bot.cluster.changes.join import report as join_report
 from bot.cluster.changes.join.report import verify_join
 from bot.cluster.links.node_args import NodeLinks
 from bot.core.action import Finding, Json, Report, Severity
-from bot.core.i18n import Text, verbatim
-from bot.core.introspect import format_command
+from bot.core.i18n import Text, suggest
+from bot.core.introspect import format_line
 
-STATUS = verbatim("/pve-cluster status")
+STATUS = suggest("status")
 
 _PVECM_ADD_STEP = 2  # assumed failed step of a join: at that point the temporary login still exists
 
@@ -55,13 +55,13 @@ def _verify_nodes(now: BuildState) -> Iterator[Finding]:
 
 
 def _next_commands(wants_device: bool) -> tuple[Text, ...]:  # noqa: FBT001 - private, one caller
-    links = verbatim("/pve-cluster links status")
-    return (STATUS, links, verbatim("/pve-cluster qdevice setup IP")) if wants_device else (STATUS, links)
+    links = suggest("links status")
+    return (STATUS, links, suggest("qdevice setup IP", has_button=False)) if wants_device else (STATUS, links)
 
 
 def failure_report(args: Args, before: Facts, after: Facts, number: int) -> Report:
     """Report how far the build got. The same command resumes it, because it skips existing members."""
-    now, retry = BuildState(args, after), verbatim(format_command("build", args))
+    now, retry = BuildState(args, after), suggest(format_line("build", args))
     result = _node_failure_report(now, _failed_node(now, before, number), retry)
     members = ", ".join(each.node for each in now.existing) or "—"
     values = {"name": args.name, "count": len(now.existing), "wanted": len(args.nodes), "nodes": members}
@@ -93,5 +93,5 @@ INCOMPLETE = Text("Cluster {name} needs attention: {count} of {wanted} nodes ({n
 NO_CLUSTER = Text("None of these hosts is in cluster {name}")
 UNREACHABLE = Text("{node} does not respond", code="build.node-unreachable")
 
-USE_WIZARD = Text("Or review the checks first: /pve-cluster wizard")
+USE_WIZARD = Text("Or review the checks first: {suggestion}").suggest("wizard")
 PROGRESS = Text("{count} of {wanted} nodes are in cluster {name}: {nodes}. {what}")

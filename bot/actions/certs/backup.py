@@ -10,7 +10,7 @@ from bot.cluster.certs.ca import KEY
 from bot.cluster.certs.facts import CA, NODE, Certificates, CertificateTexts
 from bot.cluster.parsing.results import no_answer_finding
 from bot.core.action import CodeBlock, Finding, Json, NoArgs, PerNode, Report, Severity, Table
-from bot.core.i18n import Text, verbatim
+from bot.core.i18n import Text, suggest
 
 ARCHIVE = "/root/pve-certificates.tar"
 
@@ -39,7 +39,7 @@ def report(_args: NoArgs, facts: Facts, _after: Facts) -> Report:
         ),
         tables=(_table(facts),),
         code=(*_pem_blocks(facts), CodeBlock(MANUAL_FIX, _backup_commands())),
-        next=(verbatim("/pve-cluster certs"),),
+        next=(suggest("certs"),),
         data={"certificates": data},
     )
 
@@ -93,7 +93,9 @@ AVOID_FULL_COPY = Text(
     "Avoid `cp -a /etc/pve /root/…`: it leaves a copy of every cluster secret", code="cert.backup-copy-unsafe"
 )
 _INCOMPLETE = Text("The export is incomplete. Unusable on {node}: {files}", code="cert.backup-incomplete")
-_FULL_BACKUP = Text("For a verified archive of all of /etc/pve that only root can read: /pve-cluster pmxcfs backup")
+_FULL_BACKUP = Text("For a verified archive of all of /etc/pve that only root can read: {suggestion}").suggest(
+    "pmxcfs backup"
+)
 CLUSTER_FILE = Text("{file} of the cluster")
 NODE_FILE = Text("{file} of {node}")
 MANUAL_FIX = Text("Run on one node, download the archive with scp, then delete it from the node")

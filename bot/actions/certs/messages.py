@@ -17,17 +17,18 @@ CONFIGURE = Text("Select one node at a time with --node, or enroll all members. 
 FIX_CONNECTION = Text("Restore the bot's connection to the node first")
 ONE_BY_ONE = Text("Restore the bot's connection to the node, or select the others one at a time with --node")
 MANUAL_FIX = Text("On {node}: pvecm updatecerts --force; systemctl reload-or-restart pveproxy")
-START_COROSYNC = Text("Check /pve-cluster corosync log")
-STATUS = Text("Check /pve-cluster status first")
+START_COROSYNC = Text("Check {suggestion}").suggest("corosync log")
+STATUS = Text("Check {suggestion} first").suggest("status")
 WAIT = Text(
-    "This is normal just after startup; try again. If it persists, on {node}: journalctl -u pve-cluster; df "
-    "/var/lib/pve-cluster"
-)
+    "This is normal just after startup; try again. If it persists, on {node}: {log_command}; df /var/lib/pve-cluster"
+).suggest_log("journalctl -u pve-cluster")
 RETRY = Text("Try again when the node responds")
 RESTART = Text(
-    "On {node}: systemctl restart pveproxy. If that fails: journalctl -u pveproxy -n 50", code="cert.restart-pveproxy"
-)
-CHECK_LATER = Text("The step is not retried. When the node responds, check /pve-cluster certs", code="cert.check-later")
+    "On {node}: systemctl restart pveproxy. If that fails: {log_command}", code="cert.restart-pveproxy"
+).suggest_log("journalctl -u pveproxy -n 50")
+CHECK_LATER = Text(
+    "The step is not retried. When the node responds, check {suggestion}", code="cert.check-later"
+).suggest("certs")
 NONE = Text("none")
 FACT_CA = Text("the CA files")
 FACT_CERTIFICATES = Text("the certificates")

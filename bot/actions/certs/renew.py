@@ -11,7 +11,7 @@ from bot.actions.certs.status import format_date
 from bot.cluster.certs import _faults
 from bot.cluster.certs.facts import CUSTOM, NODE
 from bot.core.action import Cell, Finding, Json, Report, Severity, Step, Table, Votes
-from bot.core.i18n import Text, verbatim
+from bot.core.i18n import Text, suggest
 from bot.core.names import NodeName
 
 SETTLE_S = 20  # the pveproxy reload returns before all workers are replaced
@@ -128,7 +128,7 @@ def _build_report(node: NodeName, before: Facts, after: Facts, level: Severity, 
         text.format(node=node),
         findings=findings,
         tables=tables,
-        next=(verbatim("/pve-cluster certs"),),
+        next=(suggest("certs"),),
         data=data,
     )
 
@@ -174,7 +174,7 @@ FINGERPRINT_CHANGES = Text(
     "Manager, Terraform, this bot's [clusters.NAME.api])",
     code="cert.fingerprint-changes",
 )
-SEE_FINGERPRINT = Text("Get the new fingerprint with /pve-cluster certs")
+SEE_FINGERPRINT = Text("Get the new fingerprint with {suggestion}").suggest("certs")
 SESSIONS_INTERRUPTED = Text(
     "Web sessions and API calls on {node} are briefly interrupted. Guests and corosync are not affected",
     code="cert.sessions-interrupted",
@@ -195,14 +195,14 @@ NODE_STATE_UNKNOWN = Text("Cannot read the certificate of {node}", code="cert.re
 DONE_DESPITE_ERROR = Text(
     "The step did not finish cleanly, but {node} has a new certificate and port 8006 serves the expected one"
 )
-RETRY = Text(
-    "Nothing was changed. Fix the cause, then run /pve-cluster certs renew --node {node}", code="cert.retry-renewal"
+RETRY = Text("Nothing was changed. Fix the cause, then run {suggestion}", code="cert.retry-renewal").suggest(
+    "certs renew --node {node}"
 )
 _RETRY_AFTER_CHANGE = Text(
     "Certificate files on {node} were already changed, so pveproxy may stop answering. Fix the cause, then run "
-    "/pve-cluster certs renew --node {node}",
+    "{suggestion}",
     code="cert.finish-renewal",
-)
+).suggest("certs renew --node {node}")
 FIXES = {
     NOT_RENEWED.code: RETRY,
     OLD_SERVED.code: messages.RESTART,

@@ -16,13 +16,14 @@ from bot.cluster.certs.facts import CA, CUSTOM
 from bot.cluster.changes import guards
 from bot.cluster.quorum.quorumtool import QuorumView
 from bot.core.action import CodeBlock, Finding, Json, NoArgs, Report, Severity, Step, Votes, blocker
-from bot.core.i18n import Text, verbatim
+from bot.core.i18n import Text, suggest
 from bot.core.names import NodeName
 
 SETTLE_S = 30
 ARCHIVE_S = 60
 
-RETRY = "/pve-cluster certs renew-ca"
+_RETRY = suggest("certs renew-ca")
+RETRY = _RETRY.render("en")
 
 
 def check(_args: NoArgs, facts: Facts) -> list[Finding]:
@@ -160,11 +161,11 @@ def failure_report(args: NoArgs, before: Facts, after: Facts, _number: int) -> R
             after,
             Severity.BAD,
             CA_UNCHANGED if before.authority.by_node[first].files else STILL_NO_CA,
-            verbatim(RETRY),
+            _RETRY,
         )
     if not after.authority.by_node[first].is_complete:
         return replace(
-            _build_report(before, after, Severity.BAD, CA_MISSING, verbatim(RETRY)),
+            _build_report(before, after, Severity.BAD, CA_MISSING, _RETRY),
             code=(restore_instructions(first, before.authority.by_node[first].files),),
         )
     result = report(args, before, after)
@@ -189,7 +190,7 @@ def _build_report(before: Facts, after: Facts, level: Severity, text: Text, *fol
     nodes = before.queried_members
     pending = [node for node in nodes if not _is_done(node, before, after)]
     is_begun = any(after.fingerprint(node, CA) not in {"", before.fingerprint(node, CA)} for node in nodes)
-    again = following or tuple(verbatim(f"/pve-cluster certs renew --node {node}") for node in pending if is_begun)
+    again = following or tuple(suggest(f"certs renew --node {node}") for node in pending if is_begun)
     data: dict[str, Json] = {
         "ca": after.fingerprint(before.first_member, CA),
         "done": [node for node in nodes if node not in pending],
@@ -200,7 +201,7 @@ def _build_report(before: Facts, after: Facts, level: Severity, text: Text, *fol
         text,
         findings=tuple(_incomplete_finding(node, before, after) for node in pending if is_begun),
         tables=(certificate_table(nodes, before, after),),
-        next=(*again, verbatim("/pve-cluster certs")),
+        next=(*again, suggest("certs")),
         data=data,
     )
 
@@ -235,10 +236,10 @@ FINGERPRINTS_CHANGE = Text(
     "Manager, Terraform, this bot's [clusters.NAME.api])",
     code="cert.all-fingerprints-change",
 )
-SEE_FINGERPRINTS = Text("New fingerprints: /pve-cluster certs")
+SEE_FINGERPRINTS = Text("New fingerprints: {suggestion}").suggest("certs")
 TRUST_NEW_CA = Text(
-    "Clients that trust the old CA need the new one: /pve-cluster certs backup", code="cert.ca-trust-update"
-)
+    "Clients that trust the old CA need the new one: {suggestion}", code="cert.ca-trust-update"
+).suggest("certs backup")
 MIXED_CAS = Text(
     "Nodes switch to the new CA one at a time. Web sessions and API calls are briefly interrupted. Guests and "
     "corosync are not affected",
@@ -254,8 +255,8 @@ BRING_BACK = Text("Bring the node online or remove it from the cluster")
 NO_UNDO = Text("There is no previous CA to restore")
 UNDO = Text(
     "Restore the archived CA and renew every node's certificate. Fingerprints change again\n"
-    "On {node} (ARCHIVE is {archives}….tar): {back}; then /pve-cluster certs renew for each node"
-)
+    "On {node} (ARCHIVE is {archives}….tar): {back}; then {suggestion} for each node"
+).suggest("certs renew")
 
 ALL_RENEWED = Text("Every node has a certificate from the new CA, and port 8006 serves the expected one")
 PARTLY_RENEWED = Text("The switch to the new CA is incomplete on {nodes}")

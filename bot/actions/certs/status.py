@@ -16,7 +16,7 @@ from bot.cluster.host._repair_advice import FIND_PMXCFS_REPAIR
 from bot.cluster.parsing.results import absent_hosts, no_answer_finding, worst_severity
 from bot.cluster.pve.members import Members
 from bot.core.action import NOT_QUERIED, Finding, FollowupReads, Json, NoArgs, PerNode, Report, Severity, Table
-from bot.core.i18n import Text, verbatim
+from bot.core.i18n import Text, suggest, verbatim
 from bot.core.names import NodeName
 
 
@@ -54,7 +54,7 @@ def report(_args: NoArgs, facts: Facts, _after: Facts) -> Report:
         pairs=_list_unchecked_keys(by_node),
         findings=found,
         tables=(_table(by_node), _fingerprints(by_node)) if by_node else (),
-        next=(verbatim("/pve-cluster nodes"), verbatim("/pve-cluster help certs")),
+        next=(suggest("nodes"), suggest("help certs")),
         data={
             "nodes": {node: [_data(c, found) for c in found.by_file.values()] for node, found in by_node.items()},
             "silent": {node: reason.render("en") for node, reason in facts.certificates.errors.items()},

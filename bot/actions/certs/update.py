@@ -11,7 +11,7 @@ from bot.cluster.certs import _faults
 from bot.cluster.certs.checks import check_expiry
 from bot.cluster.certs.facts import CUSTOM, NODE
 from bot.core.action import Finding, Json, Report, Severity, Step, Votes, blocker
-from bot.core.i18n import Text, verbatim
+from bot.core.i18n import Text, suggest
 from bot.core.names import NodeName
 
 SETTLE_S = 20  # after a new certificate, the pveproxy reload returns before all workers are replaced
@@ -123,7 +123,7 @@ def report(args: Args, before: Facts, after: Facts) -> Report:
         level, text = Severity.GOOD, DONE.format(nodes=", ".join(nodes))
     findings = tuple(_certificate_note(node, before, after) for node in nodes if node not in silent)
     data: dict[str, Json] = {"written": [node for node in nodes if node not in {*silent, *undone}]}
-    return Report(level, text, findings=findings, next=(verbatim("/pve-cluster certs"),), data=data)
+    return Report(level, text, findings=findings, next=(suggest("certs"),), data=data)
 
 
 def failure_report(args: Args, before: Facts, after: Facts, _number: int) -> Report:
@@ -134,18 +134,14 @@ def failure_report(args: Args, before: Facts, after: Facts, _number: int) -> Rep
     rest = [node for node in nodes if node not in done]
     undone = [node for node in rest if node in after.files.by_node]
     if not rest:
-        return Report(
-            Severity.WARNING, DONE_DESPITE_ERROR.format(nodes=", ".join(done)), next=(verbatim("/pve-cluster certs"),)
-        )
+        return Report(Severity.WARNING, DONE_DESPITE_ERROR.format(nodes=", ".join(done)), next=(suggest("certs"),))
     text = (PARTLY_DONE if done else NONE_DONE).format(done=", ".join(done), rest=", ".join(undone))
     findings = tuple(found for node in rest for found in _incomplete_findings(node, before, after, succeeded))
-    again = (verbatim(f"/pve-cluster certs update --node {node}") for node in rest)
+    again = (suggest(f"certs update --node {node}") for node in rest)
     level, headline = (
         (Severity.BAD, text) if undone else (Severity.UNKNOWN, NODE_STATE_UNKNOWN.format(nodes=", ".join(rest)))
     )
-    return Report(
-        level, headline, findings=findings, next=(*again, verbatim("/pve-cluster status")), data={"left": [*rest]}
-    )
+    return Report(level, headline, findings=findings, next=(*again, suggest("status")), data={"left": [*rest]})
 
 
 def _incomplete_findings(
@@ -189,7 +185,7 @@ RUNS_PER_NODE = Text(
 KEEPS_CERTIFICATES = Text(
     "Without --force, existing certificates are kept, even expired ones", code="cert.update-keeps-existing"
 )
-RENEW = Text("To renew one: /pve-cluster certs renew --node {node}")
+RENEW = Text("To renew one: {suggestion}").suggest("certs renew --node {node}")
 CREATES_CERTIFICATE = Text(
     "{node} has no pve-ssl.pem. This creates one and reloads pveproxy", code="cert.update-creates-missing"
 )

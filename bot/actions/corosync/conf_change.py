@@ -24,7 +24,7 @@ from bot.cluster.conf.packed import Digest, PackedConf
 from bot.cluster.conf.parser import ConfSyntaxError, parse, value_at
 from bot.cluster.corosync.cmap import stale_ping_timeouts
 from bot.core.action import Finding, Json, Report, Severity, Step, Table, Votes, blocker
-from bot.core.i18n import Text, UserError, verbatim
+from bot.core.i18n import Text, UserError, suggest, verbatim
 from bot.core.names import NodeName
 
 
@@ -273,10 +273,9 @@ IMMUTABLE_KEY = Text(
 MEMBERSHIP_KEY = Text("{key} cannot be set directly because it controls membership or votes", code="conf.managed-key")
 NEEDS_RESTART = Text("{key} has no effect until corosync restarts", code="conf.restart-required")
 STALE = Text(
-    "corosync.conf changed after this form was opened. To avoid overwriting that change, start again: "
-    "/pve-cluster corosync edit",
+    "corosync.conf changed after this form was opened. To avoid overwriting that change, start again: {suggestion}",
     code="conf.edit-stale",
-)
+).suggest("corosync edit")
 
 SET_SUMMARY = Text("Set {settings} in corosync.conf")
 
@@ -284,15 +283,15 @@ REPLACE_SUMMARY = Text("Replace corosync.conf with the edited file")
 
 SUMMARY = Text("{what} (cluster {cluster})")
 SWAP = Text("Apply the new corosync.conf to all nodes, with automatic rollback")
-UNDO = Text("/pve-cluster {back}; the step saves a backup on its node as {backups}…")
-UNDO_BY_HAND = Text(
-    "Revert the diff with /pve-cluster corosync edit; the step saves a backup on its node as {backups}…"
+UNDO = Text("{suggestion}; the step saves a backup on its node as {backups}…").suggest("{back:words}")
+UNDO_BY_HAND = Text("Revert the diff with {suggestion}; the step saves a backup on its node as {backups}…").suggest(
+    "corosync edit"
 )
 
 USE_OTHER_COMMANDS = Text("Use create, join, remove, links or qdevice instead")
 USE_AT_RESTART = Text("To save it for the next restart, add --at-restart")
 NOT_LIVE = Text("{key} takes effect at the next restart of corosync on each node", code="conf.applies-at-restart")
-RESTART = Text("Afterwards, one node at a time: /pve-cluster corosync restart")
+RESTART = Text("Afterwards, one node at a time: {suggestion}").suggest("corosync restart")
 TIMEOUTS = Text(
     "Effective timeouts: token {token} → {new_token} ms, consensus {consensus} → {new_consensus} ms",
     code="conf.timeouts-change",
@@ -303,13 +302,13 @@ RELOADS_TWICE = Text(
     code="conf.reloaded-twice",
 )
 
-RELOAD = verbatim("/pve-cluster corosync reload")
+RELOAD = suggest("corosync reload")
 LATE_TIMERS = Text(
     "{node} has outdated timers and needs {ping} ms to detect a failure of link {link}. A member would drop "
     "out before failover.",
     code="conf.link-timers-outdated",
 )
-SHOW = verbatim("/pve-cluster corosync show")
+SHOW = suggest("corosync show")
 NODE = Text("Node")
 LOADED_VERSION = Text("Loaded version")
 TOKEN = verbatim("Token (ms)")

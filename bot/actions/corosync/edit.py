@@ -11,7 +11,7 @@ from bot.cluster.conf.packed import PackedConf
 from bot.cluster.conf.parser import mask_secret_key
 from bot.cluster.parsing.results import no_answer_finding
 from bot.core.action import CodeBlock, NoArgs, PerNode, Report, Severity
-from bot.core.i18n import Text, UserError, verbatim
+from bot.core.i18n import Text, UserError, suggest, verbatim
 
 TEXT, SINCE = "text", "since"
 
@@ -50,5 +50,5 @@ def _form_error(text: str) -> Text | None:
 
 
 FILE = verbatim("/etc/pve/corosync.conf")
-SET = verbatim("/pve-cluster corosync set KEY=VALUE…")
+SET = suggest("corosync set KEY=VALUE…", has_button=False)
 OPEN = Text("corosync.conf, version {version}. The editor is available only in Slack; elsewhere, use `corosync set`")

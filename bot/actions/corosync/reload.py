@@ -26,7 +26,7 @@ from bot.cluster.operations.corosync_service.checks import INCOMPATIBLE_SETTING,
 from bot.cluster.operations.corosync_service.messages import LINT, RESTORE_SETTING, RETRY
 from bot.cluster.quorum.votes import as_votes, predict_reload
 from bot.core.action import Finding, Json, NoArgs, PerNode, Report, Severity, Step, Votes, blocker
-from bot.core.i18n import Text, verbatim
+from bot.core.i18n import Text, suggest
 from bot.core.preconditions import precondition
 
 SHARED_CONF = "/etc/pve/corosync.conf"
@@ -192,9 +192,9 @@ CONF_OUTDATED = Text(
 NOT_KNOWN = Text("Cannot test corosync.conf on {node}: {why}", code="corosync.reload-conf-untested")
 SUMMARY = Text("Reload corosync.conf version {version} on all nodes of {cluster}")
 LOAD = Text("Reload corosync.conf on all nodes and verify it on this node")
-UNDO = Text("No file is changed. To revert a setting: /pve-cluster corosync set")
+UNDO = Text("No file is changed. To revert a setting: {suggestion}").suggest("corosync set")
 
-BUMP = Text("Restore the running config with a higher config_version: /pve-cluster corosync edit")
+BUMP = Text("Restore the running config with a higher config_version: {suggestion}").suggest("corosync edit")
 NODES_BEHIND = Text("Version {version} is not yet loaded on {nodes}", code="corosync.reload-pending")
 NOTHING_NEW = Text(
     "Version {version} is already loaded on all nodes, so a reload only recalculates timers and votes",
@@ -203,9 +203,9 @@ NOTHING_NEW = Text(
 NOT_A_LINK_CHECK = Text(
     "`corosync-cfgtool -R` reloads the whole cluster; it does not show link status", code="corosync.reload-cluster-wide"
 )
-LINKS = Text("To check the links: /pve-cluster links status")
+LINKS = Text("To check the links: {suggestion}").suggest("links status")
 
-LOG = verbatim("/pve-cluster corosync log")
+LOG = suggest("corosync log")
 LOADED_EVERYWHERE = Text(
     "Version {version} of corosync.conf is loaded on all nodes; check the step output to confirm the reload"
 )

@@ -10,7 +10,7 @@ from bot.cluster.changes.create.report import failure_report, verify_creation
 from bot.cluster.links.args import LinkAddress
 from bot.cluster.quorum.votes import votes_needed
 from bot.core.action import Json, Report, Severity, Step, Votes
-from bot.core.i18n import Text, verbatim
+from bot.core.i18n import Text, suggest
 
 SETTLE_S = 30  # /etc/pve stays read-only for about 5 s after corosync has quorum (observed)
 
@@ -55,7 +55,7 @@ def report(args: Args, before: Facts, after: Facts) -> Report:
         CREATED.format(name=args.name, node=node, links=_format_links(link_addresses(args, after).values())),
         next=(
             NEXT.format(address=after.hostname_address(node) or link_addresses(args, after)[0].address),
-            verbatim("/pve-cluster status"),
+            suggest("status"),
         ),
         data={"created": True, "cluster": args.name},
     )
@@ -66,6 +66,6 @@ def _format_links(links: Iterable[LinkAddress]) -> str:
 
 
 SUMMARY = Text("Create cluster {name} on {node} with links {links}")
-UNDO = Text("While {node} is the only node and has no guests: /pve-cluster reset {node}")
+UNDO = Text("While {node} is the only node and has no guests: {suggestion}").suggest("reset {node}")
 CREATED = Text("Cluster {name} created: {node} is quorate and /etc/pve is writable. Links: {links}")
 NEXT = Text("/pve-cluster join {address} --node …")

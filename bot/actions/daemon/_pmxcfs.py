@@ -79,7 +79,7 @@ _WAITS_FOR_RRDCACHED = Text(
 _RRDCACHED_STUCK = Text("rrdcached has not finished stopping on {node}, and pmxcfs can hang on its socket").with_code(
     _WAITS_FOR_RRDCACHED.code
 )
-_START_RRDCACHED = Text("Start it first: /pve-cluster daemon start rrdcached --node {node}")
+_START_RRDCACHED = Text("Start it first: {suggestion}").suggest("daemon start rrdcached --node {node}")
 _WAITS_FOR_NODE = Text(
     "pmxcfs on {node} waits for a node that has left the membership. Restarting pve-cluster does not end that",
     code="daemon.pmxcfs-waits-for-node",

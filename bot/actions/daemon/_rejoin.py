@@ -138,19 +138,21 @@ def find_qdevice_obstacle(node: NodeName, facts: Facts) -> Finding | None:
     return None
 
 
-DIAGNOSE = Text("Find the cause: /pve-cluster diagnose")
-START_COROSYNC = Text("To let {node} rejoin: /pve-cluster corosync start --node {node}")
+DIAGNOSE = Text("Find the cause: {suggestion}").suggest("diagnose")
+START_COROSYNC = Text("To let {node} rejoin: {suggestion}").suggest("corosync start --node {node}")
 _REMOVED = Text(
     "{node} is no longer a node of {cluster}. Its cluster services would act on an outdated configuration",
     code="daemon.removed-node",
 )
-_RESET = Text("To use it again: /pve-cluster help reset")
+_RESET = Text("To use it again: {suggestion}").suggest("help reset")
 _QUORUM_UNKNOWN = Text("Cannot tell whether {node} has quorum: {why}", code="daemon.quorum-unknown")
 _MAY_GAIN_QUORUM = Text(
     "{node} may gain quorum with the QDevice's vote. Guests set to start at boot and HA recoveries may then start",
     code="daemon.may-gain-quorum",
 )
-_CURRENT_FIRST = Text("The current /etc/pve is on {node}. Begin there: /pve-cluster daemon start --node {node}")
+_CURRENT_FIRST = Text("The current /etc/pve is on {node}. Begin there: {suggestion}").suggest(
+    "daemon start --node {node}"
+)
 _UNCHECKED = Text(
     "Cannot rule out that replication will overwrite newer disks on {node}: {why}", code="daemon.replication-unchecked"
 )
@@ -165,4 +167,4 @@ _CONTESTS_VOTE = Text(
 _SUSPENDED = Text(
     "corosync-qdevice cannot start on {node} while the QDevice's votes are suspended", code="daemon.qdevice-suspended"
 )
-_RESTORE_VOTES = Text("Restore them: /pve-cluster qdevice restore")
+_RESTORE_VOTES = Text("Restore them: {suggestion}").suggest("qdevice restore")

@@ -118,12 +118,12 @@ _LEFT_FIREWALL = Text(
     "Someone has stopped {unit} on {node}. It stays stopped, because its rules could cut the node off",
     code="daemon.left-firewall",
 )
-_START_BY_NAME = Text("If it should run: `/pve-cluster daemon start {unit} --node {node}`")
+_START_BY_NAME = Text("If it should run: `{suggestion}`").suggest("daemon start {unit} --node {node}", has_button=False)
 _NO_ANSWER = Text(
     "pve-cluster is running on {node}, but /etc/pve does not answer. Services that need it cannot start",
     code="daemon.pmxcfs-hangs",
 )
-_RESTART_PMXCFS = Text("Restart it: /pve-cluster daemon restart pve-cluster --node {node}")
+_RESTART_PMXCFS = Text("Restart it: {suggestion}").suggest("daemon restart pve-cluster --node {node}")
 _STARTED_BY_HAND = Text(
     "pve-cluster is stopped on {node}, but /etc/pve is mounted. Someone may be running pmxcfs by hand, in local mode",
     code="daemon.pmxcfs-by-hand",

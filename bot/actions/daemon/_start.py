@@ -136,7 +136,7 @@ _IS_GUESTS = Text(
 )
 _NOTHING_TO_START = Text("There is no service for `daemon start` to start on {node}", code="daemon.nothing-to-start")
 _RUNS = Text("{unit} is already running on {node}", code="daemon.already-running")
-_RESTART = Text("To restart it: /pve-cluster daemon restart {unit} --node {node}")
+_RESTART = Text("To restart it: {suggestion}").suggest("daemon restart {unit} --node {node}")
 _FIREWALL_APPLIES = Text("If the firewall is enabled, its rules take effect on {node}", code="daemon.firewall-applies")
 _KILLS_RRDCACHED = Text(
     "rrdcached has not finished stopping on {node}, so it is killed first. Usage graphs may lose their latest values",

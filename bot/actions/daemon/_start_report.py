@@ -105,13 +105,13 @@ _RUNNING = Text("{units} {n:is|are} running on {node}")
 _NOT_WORKING = Text("{units} {n:is|are} running on {node}, but the check after the start did not pass")
 _DOWN = Text("{units} {n:is|are} not running on {node}")
 _UNVERIFIED = Text("Cannot check whether the cluster services are running on {node}")
-READ_JOURNAL = Text("On {node}: journalctl -u {unit} -n 50")
+READ_JOURNAL = Text("On {node}: {log_command}").suggest_log("journalctl -u {unit} -n 50")
 _READ_ONLY = Text("{node} has quorum, but its /etc/pve takes no writes", code="daemon.pmxcfs-read-only")
 _LRM_SILENT = Text("The bot sees no recent status from pve-ha-lrm on {node}", code="daemon.lrm-silent")
 _NO_VOTE = Text("{node} does not get the QDevice's vote", code="daemon.no-qdevice-vote")
-_CHECK_QDEVICE = Text("Find the cause: /pve-cluster qdevice status")
+_CHECK_QDEVICE = Text("Find the cause: {suggestion}").suggest("qdevice status")
 _STILL_STOPPED = Text("Still not running on {node}: {units}", code="daemon.still-stopped")
-START_ALL = Text("Start the stopped services: /pve-cluster daemon start --node {node}")
+START_ALL = Text("Start the stopped services: {suggestion}").suggest("daemon start --node {node}")
 _COROSYNC_STOPPED = Text(
     "corosync stays stopped on {node}, so the node has no quorum and /etc/pve is read-only",
     code="daemon.corosync-stopped",
@@ -120,4 +120,4 @@ _GUESTS_FAILED = Text(
     "pve-guests has failed on {node}, and only a boot runs it again. Guests set to start at boot may still be stopped",
     code="daemon.guests-not-started",
 )
-_LIST_GUESTS = Text("List them: /pve-cluster guests --node {node} --state stopped")
+_LIST_GUESTS = Text("List them: {suggestion}").suggest("guests --node {node} --state stopped")

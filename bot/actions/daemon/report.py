@@ -86,14 +86,14 @@ NOT_SERVING = Text("{unit} is running on {node}, but does not answer on port 800
 _ANSWERS = Text("{unit} is running on {node} and answers")
 _HUNG = Text("{unit} is running on {node}, but is hung")
 _ANSWER_UNVERIFIED = Text("{unit} is running on {node}, but the bot cannot check whether it is hung")
-_TRY_AGAIN = Text("To restart it as a hung daemon: /pve-cluster daemon restart {unit} --node {node}")
+_TRY_AGAIN = Text("To restart it as a hung daemon: {suggestion}").suggest("daemon restart {unit} --node {node}")
 UNSTABLE = Text("{unit} is running on {node}, but its restart did not pass the check")
 DOWN = Text("{unit} is not running on {node}")
 UNVERIFIED = Text("Cannot check whether {unit} is running on {node}")
 ERROR = _start_report.ERROR
 DISABLED = Text("{unit} is disabled on {node}, so it does not start at boot", code="daemon.disabled")
 ENABLE = Text("On {node}: systemctl enable {unit}")
-CHECK_STATUS = Text("On {node}: systemctl status {unit}")
+CHECK_STATUS = Text("On {node}: {log_command}").suggest_log("systemctl status {unit}")
 READ_JOURNAL = _start_report.READ_JOURNAL
 CHECK_STORAGE = Text("On {node}, look for a storage that hangs: pvesm status")
 FULL_RESTART = Text("If it hangs, on {node}: systemctl restart {unit}. This closes open consoles")

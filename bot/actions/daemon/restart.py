@@ -130,7 +130,7 @@ FIND_CAUSE = _rejoin.DIAGNOSE
 _NO_SUCH_NODE = Text("This cluster has no node “{node}”. Nodes: {known}", code="daemon.no-such-node")
 _SHUTS_DOWN = Text("{node} is shutting down", code="daemon.node-shuts-down")
 _NOT_RUNNING = Text("{unit} is not running on {node}", code="daemon.not-running")
-_START = Text("Start it instead: /pve-cluster daemon start {unit} --node {node}")
+_START = Text("Start it instead: {suggestion}").suggest("daemon start {unit} --node {node}")
 _ONLY_STARTED = Text(
     "{unit} is running on {node}. The bot can start it, but not restart it", code="daemon.only-started"
 )

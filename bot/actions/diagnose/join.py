@@ -13,8 +13,9 @@ from bot.cluster.changes.join.state import JoinState
 from bot.cluster.health.evidence import rank_findings
 from bot.cluster.health.facts import NodeArgs
 from bot.core.action import Finding, FollowupReads, Report, Severity
-from bot.core.i18n import Text, verbatim
+from bot.core.i18n import Text, suggest
 from bot.core.names import NodeName
+from bot.core.suggestion import Suggestion
 
 # The bot command to suggest for a fix, by the fix's code.
 SUGGESTED_COMMANDS: Mapping[str, str] = {messages.RESET.code: "reset {node}", messages.RESTORE.code: "diagnose quorum"}
@@ -28,9 +29,9 @@ def report(args: NodeArgs, facts: Facts, _after: Facts) -> Report:
     joining = _simulate_join(args.node, facts)
     found = rank_findings(_with_command(finding, args.node) for finding in _findings(joining))
     done = joining.new_node in joining.views.ids or any(finding.blocks for finding in found)
-    command = f"/pve-cluster join {joining.args.member} --node {args.node}"
+    command = f"join {joining.args.member} --node {args.node}"
     result = build_report("join", found, NO_OBSTACLES.format(node=args.node))
-    return result if done else replace(result, next=(verbatim(command),))
+    return result if done else replace(result, next=(suggest(command),))
 
 
 def _findings(joining: JoinState) -> Iterator[Finding]:
@@ -77,8 +78,14 @@ HALF_JOINED = Text(
     "incomplete or corosync is down",
     code="diagnose.join-incomplete",
 )
-HALF_JOINED_FIX = Text(
-    "Find the cause: /pve-cluster diagnose corosync {node}. To undo the join: /pve-cluster remove {node} "
-    "while it is powered off, then /pve-cluster reset {node}"
+HALF_JOINED_FIX = (
+    Text(
+        "Find the cause: {suggestion}. To undo the join: {remove_command} while it is powered off, then {reset_command}"
+    )
+    .suggest("diagnose corosync {node}")
+    .format(
+        remove_command=Suggestion("remove {node}", has_button=False),
+        reset_command=Suggestion("reset {node}", has_button=False),
+    )
 )
 NO_VIEW = Text("as reported by the node")

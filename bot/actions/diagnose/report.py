@@ -20,7 +20,7 @@ from bot.cluster.quorum import views
 from bot.cluster.quorum.views import pmxcfs_outages
 from bot.core.action import Finding, Json, NoArgs, PerNode, Report, Severity
 from bot.core.enrollment import enroll_new_host
-from bot.core.i18n import Text, verbatim
+from bot.core.i18n import Text, suggest
 
 Diagnostic = Callable[[Facts], Iterable[Finding]]
 ALL_CHECKS: tuple[Diagnostic, ...] = tuple(check.run for check in registry.DIAGNOSE)
@@ -76,7 +76,7 @@ def build_report(chapter: str, found: tuple[Finding, ...], nothing: Text) -> Rep
         if worst and worst.level is Severity.GOOD
         else nothing,
         findings=found,
-        next=tuple(verbatim(f"/pve-cluster {command}") for command in NEXT.get(chapter, ())),
+        next=tuple(suggest(command) for command in NEXT.get(chapter, ())),
         data={"chapter": chapter, "findings": [_data(finding) for finding in found]},
     )
 

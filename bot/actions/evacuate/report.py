@@ -13,8 +13,8 @@ from bot.cluster.operations.evacuate.plan import approved_guests, migration_step
 from bot.cluster.placement.guest import is_seen_running
 from bot.cluster.pve.resources import Resource
 from bot.core.action import Finding, Json, Report, Severity, Table
-from bot.core.i18n import Text, verbatim
-from bot.core.introspect import format_command
+from bot.core.i18n import Text, suggest
+from bot.core.introspect import format_line
 from bot.core.names import NodeName
 
 SETTLE_S = 40  # pvestatd publishes guest states every 10 s
@@ -28,7 +28,7 @@ def report(args: Args, before: Facts, after: Facts) -> Report:
             Severity.UNKNOWN,
             STATE_UNKNOWN.format(node=args.node),
             findings=_offer_return(evac, ()),
-            next=(verbatim("/pve-cluster nodes"),),
+            next=(suggest("nodes"),),
         )
     moves = place_guests(before.of(args)).moves
     level, headline = _outcome(before.of(args), evac, moves)
@@ -43,7 +43,7 @@ def report(args: Args, before: Facts, after: Facts) -> Report:
         ),
         findings=(*causes, *_warn_remaining(evac, moves), *suggest_maintenance(evac), *_offer_return(evac, moves)),
         tables=(guest_table(evac, moves),) if moves else (),
-        next=(verbatim("/pve-cluster nodes"),),
+        next=(suggest("nodes"),),
         data=report_data(evac, moves),
     )
 
@@ -125,7 +125,7 @@ def failure_report(args: Args, before: Facts, after: Facts, number: int) -> Repo
             Severity.UNKNOWN,
             REMAINING_UNKNOWN.format(node=args.node),
             findings=_offer_return(evac, ()),
-            next=(verbatim("/pve-cluster nodes"),),
+            next=(suggest("nodes"),),
         )
     plan = place_guests(before.of(args))
     moves = plan.moves
@@ -141,7 +141,7 @@ def failure_report(args: Args, before: Facts, after: Facts, number: int) -> Repo
         headline.format(node=args.node, number=number + 1, moved=", ".join(gone), left=format_guests(stay)),
         findings=(*_explain_moves(evac), *causes, *_offer_return(evac, moves)),
         tables=(guest_table(evac, moves),) if moves else (),
-        next=(verbatim(format_command("evacuate", args)),) if evac.leaving else (verbatim("/pve-cluster nodes"),),
+        next=(suggest(format_line("evacuate", args)),) if evac.leaving else (suggest("nodes"),),
         data=report_data(evac, moves),
     )
 
@@ -227,9 +227,9 @@ LOCKED = Text("{guest} is still locked ({lock})", code="evacuate.leftover-lock")
 UNLOCK = Text("Once no migration is running, run {tool} unlock {id} on its node. Check the target for leftover disks")
 DOWN = Text("{guest} was running and is now stopped on {node}", code="evacuate.guest-down")
 START = Text("On that node: {command}")
-START_BY_BOT = Text("Run /pve-cluster guest start {id}, or on that node: {command}")
+START_BY_BOT = Text("Run {suggestion}, or on that node: {command}").suggest("guest start {id}")
 HA_MAY_STILL_MOVE = Text(
     "HA may still migrate {guest}: a queued command is not cancelled", code="evacuate.ha-migration-pending"
 )
-SEE_HA_STATUS = Text("Check /pve-cluster ha status")
+SEE_HA_STATUS = Text("Check {suggestion}").suggest("ha status")
 CAN_RETURN = Text("When {node} is ready, bring its guests back", code="evacuate.return-possible")

@@ -105,7 +105,7 @@ _MAY_BE_MAJORITY = Text(
     "This may stop a working majority ({nodes}) that the bot cannot reach. Check the consoles first",
     code="expected.may-be-majority",
 )
-_REPAIR_INSTEAD = Text("A network or corosync fault needs no power cut. See /pve-cluster diagnose")
+_REPAIR_INSTEAD = Text("A network or corosync fault needs no power cut. See {suggestion}").suggest("diagnose")
 _ATTEST_FAILED = Text("What proves the failure of {nodes}?")
 _WITHOUT_FENCE = Text("Power {node} off by hand, and run `expected` without --fence")
 _OFF_BUT_ANSWERS = Text("The BMC reports that {node} is off, but the node responds", code="expected.off-but-answers")

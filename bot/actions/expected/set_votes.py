@@ -30,8 +30,8 @@ from bot.cluster.quorum.votes import (
 )
 from bot.core import overrides
 from bot.core.action import Finding, Json, RecheckedPreconditions, Report, Severity, Step, Votes, blocker
-from bot.core.i18n import Text, UserError, join_texts, verbatim
-from bot.core.introspect import format_command
+from bot.core.i18n import Text, UserError, join_texts, suggest, verbatim
+from bot.core.introspect import format_line
 from bot.core.names import NodeName
 from bot.core.preconditions import precondition
 
@@ -331,7 +331,7 @@ def report(args: Args, _before: Facts, after: Facts) -> Report:
         worst_severity([level, *(finding.level for finding in dangers)]),
         headline,
         findings=(*dangers, *qdevice_votes.restore_findings(after.views), *way_back),
-        next=(*_offer_recovery(after), verbatim("/pve-cluster status")),
+        next=(*_offer_recovery(after), suggest("status")),
         data=votes_to_json(after.views, view),
     )
 
@@ -357,7 +357,7 @@ def failure_report(args: Args, before: Facts, after: Facts, number: int) -> Repo
     """Report what remains after step `number` (counted from 0) failed."""
     result = report(args, before, after)
     if before.views.best is None:  # a process that took the run over has only the later facts
-        return replace(result, next=(verbatim("/pve-cluster diagnose"),), data={**result.data, "step": number + 1})
+        return replace(result, next=(suggest("diagnose"),), data={**result.data, "step": number + 1})
     steps = plan(args, replace(before, rechecked=RecheckedPreconditions(after.approved)))
     found = [finding for finding in result.findings if not _offers_needless_return(finding, after)]
     if after.partition and not after.view.quorate:
@@ -377,7 +377,7 @@ def failure_report(args: Args, before: Facts, after: Facts, number: int) -> Repo
         level=Severity.WARNING if result.level is Severity.GOOD else result.level,
         headline=INTERRUPTED.format(step=number + 1, steps=len(steps), state=result.headline),
         findings=tuple(found),
-        next=(verbatim(format_command("expected", args) if can_retry else "/pve-cluster diagnose"),),
+        next=(suggest(format_line("expected", args) if can_retry else "diagnose"),),
         data={**result.data, "step": number + 1},
     )
 
@@ -419,7 +419,7 @@ def _outcome(after: Facts) -> tuple[Severity, Text]:
 
 STANDALONE = Text("Not in a cluster: there are no votes", code="expected.standalone")
 QUORUM_UNKNOWN = Text("No node reported its quorum state", code="expected.no-quorum-status")
-_DIAGNOSE = Text("Find the cause: /pve-cluster diagnose")
+_DIAGNOSE = Text("Find the cause: {suggestion}").suggest("diagnose")
 TOO_LOW = Text("corosync rejects {n}: it is below the {votes} votes present", code="expected.too-low")
 _NOTHING_TO_FORCE = Text("The cluster has quorum ({votes} votes present). Nothing needs forcing", code=TOO_LOW.code)
 TOO_HIGH = Text(
@@ -455,7 +455,7 @@ STALE = Text(
     code="expected.conf-outdated",
 )
 DISAGREE = Text("The nodes in this partition report different memberships", code="expected.ring-mismatch")
-RETRY = Text("Try again in a few seconds. If it persists: /pve-cluster links status")
+RETRY = Text("Try again in a few seconds. If it persists: {suggestion}").suggest("links status")
 OTHER_PARTITION = Text(
     "{node} is running in another partition: both partitions could become quorate", code="expected.other-partition"
 )
@@ -463,7 +463,7 @@ QUORATE_BY_API = Text(
     "{node} is running and quorate according to its API (port 8006)", code="expected.node-quorate-api"
 )
 QUORATE_BY_FILES = Text("{node} is running and quorate according to its /etc/pve", code="expected.node-quorate-pmxcfs")
-LINKS = Text("Repair the links instead: /pve-cluster links status")
+LINKS = Text("Repair the links instead: {suggestion}").suggest("links status")
 UNCLEAR = Text(
     "{node} is up, but its corosync state is unknown: it may be quorate in another partition",
     code="expected.corosync-state-unknown",
@@ -544,13 +544,13 @@ _UNDO_FENCED = Text(
 )
 _HA_RECOVERS = Text("Once quorum returns, HA recovers its guests from {nodes}")
 _ON_AGAIN = Text("{node} is powered on, but outside this partition", code="expected.node-on-again")
-_SEE_IMPACT = Text("To recover the guests of {node}: /pve-cluster impact {node}")
+_SEE_IMPACT = Text("To recover the guests of {node}: {suggestion}").suggest("impact {node}")
 _NOT_FORCED = Text("Still no quorum: {votes} of {expected} expected, {needed} needed")
 _GUESTS_ELSEWHERE = Text(
     "{node} runs guests that this partition places on other nodes, and could start again: {guests}",
     code="expected.guests-run-elsewhere",
 )
-_REJOIN_INSTEAD = Text("Let {node} rejoin instead: /pve-cluster corosync start --node {node}")
+_REJOIN_INSTEAD = Text("Let {node} rejoin instead: {suggestion}").suggest("corosync start --node {node}")
 _GUESTS_UNCHECKED = Text(
     "Cannot rule out that {node} runs guests that this side would start again: {why}", code="expected.guests-unchecked"
 )

@@ -20,7 +20,7 @@ from bot.cluster.quorum.views_json import votes_to_json
 from bot.cluster.quorum.votes import ExpectedOutcome, failure_tolerance, predict_expected_range, suggest_expected
 from bot.core.action import NOT_QUERIED, Cell, Finding, Json, NoArgs, PerNode, Report, Severity, Table
 from bot.core.bmc import BmcState
-from bot.core.i18n import Text, verbatim
+from bot.core.i18n import Text, suggest
 
 _MAX_ROWS = 12
 
@@ -55,7 +55,7 @@ def report(_args: NoArgs, facts: Facts, _after: Facts) -> Report:
         pairs=_summary_fields(views, view),
         findings=(*forced, *device, *_risk_findings(facts, view), *found),
         tables=(_table(view),),
-        next=tuple(verbatim(f"/pve-cluster {command}") for command in ("status", "nodes")),
+        next=tuple(suggest(command) for command in ("status", "nodes")),
         data=_data(views, view),
     )
     return lead_with_cause(result) if view.quorate else result
@@ -168,7 +168,7 @@ RAISING = Text("A higher value adds no votes and can reduce failure tolerance", 
 STILL_ALIVE = Text(
     "{node} left the membership but still responds: its guests may be running", code="expected.missing-node-running"
 )
-POWER_OFF = Text("Repair its corosync (/pve-cluster corosync log {node}), or power it off")
+POWER_OFF = Text("Repair its corosync ({suggestion}), or power it off").suggest("corosync log {node}")
 LAST_RESORT = Text(
     "Lowering the expected votes while a missing node is running can start guests twice and corrupt their disks",
     code="expected.last-resort",

@@ -131,13 +131,15 @@ BACKUP_RUNNING = Text(
 )
 STALE_LOCK = Text("{guest} has a backup lock, but no backup is running", code="guest.stale-lock")
 LOCKED = Text("{guest} is locked ({lock})", code="guest.locked")
-WAIT_FOR_TASK = Text("Wait for the task to finish. See /pve-cluster tasks")
-SEE_TASKS = Text("Check /pve-cluster tasks. If the task has failed, clean up and unlock the guest in Proxmox VE")
+WAIT_FOR_TASK = Text("Wait for the task to finish. See {suggestion}").suggest("tasks")
+SEE_TASKS = Text("Check {suggestion}. If the task has failed, clean up and unlock the guest in Proxmox VE").suggest(
+    "tasks"
+)
 FAILED = Text("{guest} has halted with an error ({status})", code="guest.halted")
 PAUSED = Text("{guest} is paused ({status})", code="guest.paused")
 RESUME = Text("Resume it in Proxmox VE, or on {node}: qm resume {id}")
 HA_DISARMED = Text("HA manages {guest} and is disarmed, so it would not act", code="guest.ha-disarmed")
-REARM = Text("Once the work that needed this is done: /pve-cluster ha arm")
+REARM = Text("Once the work that needed this is done: {suggestion}").suggest("ha arm")
 _HA_WILL_START = Text(
     "Once HA is armed, it starts {guest} again: the requested state stays {state}", code="guest.ha-will-start"
 )
@@ -146,9 +148,9 @@ _HA_WILL_STOP = Text(
 )
 HA_ERROR = Text("{guest} is in HA's error state", code="guest.ha-error")
 CLEAR_ERROR = Text(
-    "Fix the cause on {node}, then clear the error: `/pve-cluster ha set {sid} --state started` restarts the guest, "
-    "and `--state stopped` leaves it off"
-)
+    "Fix the cause on {node}, then clear the error: `{suggestion}` restarts the guest, and `--state stopped` "
+    "leaves it off"
+).suggest("ha set {sid} --state started", has_button=False)
 HA_BUSY = Text("HA is still working on {guest} (state: {state})", code="guest.ha-busy")
 LRM_STALE = Text("HA manages {guest}, but pve-ha-lrm on {node} is not reporting", code="guest.ha-lrm-stale")
 PENDING = Text("The start applies pending changes to: {options}", code="guest.pending-changes")

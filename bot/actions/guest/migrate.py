@@ -24,7 +24,7 @@ from bot.cluster.pve.resources import Resources
 from bot.cluster.pve.usage import FAILED_STATES
 from bot.core import overrides
 from bot.core.action import Finding, FollowupReads, Json, Report, Severity, Step, Subcommand, blocker
-from bot.core.i18n import Text
+from bot.core.i18n import Text, suggest
 
 
 @dataclass(frozen=True)
@@ -122,7 +122,7 @@ def summarize(args: MigrateArgs, facts: Facts) -> Text:
 
 def describe_undo(args: MigrateArgs, facts: Facts) -> Text:
     guest = select(args, facts)
-    return RUN.format(line=f"/pve-cluster {guest.command('migrate')} {guest.node}")
+    return RUN.format(line=suggest(f"{guest.command('migrate')} {guest.node}"))
 
 
 def report(args: MigrateArgs, before: Facts, after: Facts) -> Report:

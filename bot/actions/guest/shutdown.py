@@ -12,7 +12,7 @@ from bot.cluster.operations.evacuate.plan import RUN
 from bot.cluster.operations.reboot.guests import steps
 from bot.cluster.pve import protected
 from bot.core.action import Finding, Report, Severity, Step, Subcommand, blocker
-from bot.core.i18n import Text
+from bot.core.i18n import Text, suggest
 
 
 def check(args: ShutdownArgs, facts: Facts) -> list[Finding]:
@@ -68,7 +68,7 @@ SUMMARY = Text("Shut down {guest} on {node}")
 DONE = Text("{guest} is stopped on {node}")
 HA_DISAGREES = Text("{guest} is stopped on {node}, but HA has not recorded it as stopped")
 ALREADY_STOPPED = Text("{guest} is already stopped", code="guest.already-stopped")
-KEEP_STOPPED = Text("HA is about to start it. To prevent that: /pve-cluster ha set {sid} --state stopped")
+KEEP_STOPPED = Text("HA is about to start it. To prevent that: {suggestion}").suggest("ha set {sid} --state stopped")
 DOWNTIME = Text(
     "{guest} is down until someone starts it. If it does not shut down within {seconds} s, the run fails; it is not powered off",
     code="guest.shutdown-downtime",
@@ -94,6 +94,6 @@ SUBCOMMAND = Subcommand(
         check=check,
         plan=plan,
         preconditions=binding.preconditions,
-        undo=lambda args, facts: RUN.format(line=f"/pve-cluster {select(args, facts).command('start')}"),
+        undo=lambda args, facts: RUN.format(line=suggest(select(args, facts).command("start"))),
     ),
 )

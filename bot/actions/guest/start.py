@@ -20,7 +20,7 @@ from bot.cluster.pve.power_failures import explain_failures, failed_tasks
 from bot.cluster.pve.task_history import TaskHistory, TaskLogs
 from bot.core import overrides
 from bot.core.action import NOT_QUERIED, Finding, FollowupReads, PerNode, Report, Severity, Step, Subcommand, blocker
-from bot.core.i18n import Text
+from bot.core.i18n import Text, suggest
 from bot.core.overrides import AcceptedRisks
 
 _TIMEOUT_S = 600
@@ -157,7 +157,7 @@ SUBCOMMAND = Subcommand(
         check=check,
         plan=plan,
         preconditions=binding.preconditions,
-        undo=lambda args, facts: RUN.format(line=f"/pve-cluster {select(args, facts).command('shutdown')}"),
+        undo=lambda args, facts: RUN.format(line=suggest(select(args, facts).command("shutdown"))),
         failure_report=_failure_report,
     ),
 )

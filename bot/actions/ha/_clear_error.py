@@ -71,8 +71,8 @@ _INTERRUPTS = Text(
     code="ha.clearing-stops-guest",
 )
 _CHOOSE_STATE = Text(
-    "Clear the error with `--state started` or `--state stopped`. To leave the guest as it is: /pve-cluster ha remove {sid}"
-)
+    "Clear the error with `--state started` or `--state stopped`. To leave the guest as it is: {suggestion}"
+).suggest("ha remove {sid}")
 _NODE_OFFLINE = Text(
     "{sid} is in error state on {node}, which is offline. If the guest still runs there, HA would start a second copy",
     code="ha.error-node-offline",
@@ -80,6 +80,6 @@ _NODE_OFFLINE = Text(
 _RUNS_ELSEWHERE = Text(
     "{sid} still runs on {host}. A second copy on {node} would corrupt its disks", code="ha.error-runs-elsewhere"
 )
-_MOVE_STOPPED = Text(
-    "Bring {node} back, or have HA move the guest without starting it: /pve-cluster ha set {sid} --state stopped"
+_MOVE_STOPPED = Text("Bring {node} back, or have HA move the guest without starting it: {suggestion}").suggest(
+    "ha set {sid} --state stopped"
 )

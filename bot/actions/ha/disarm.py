@@ -118,7 +118,7 @@ _KILLED_AT_POWER_OFF = Text(
     "be changed while HA is disarmed",
     code="ha.freeze-kills-guests",
 )
-_USE_IGNORE = Text("To power nodes off, use /pve-cluster ha disarm --mode ignore instead")
+_USE_IGNORE = Text("To power nodes off, use {suggestion} instead").suggest("ha disarm --mode ignore")
 _SHUTDOWN_HANGS = Text(
     "In mode `ignore`, a node with HA resources hangs with its watchdog armed if it reboots under the shutdown policy "
     "`conditional` (the default) or `freeze`, or powers off under `freeze`",

@@ -13,7 +13,7 @@ from bot.cluster.pve.guest_config import NODES_DIR
 from bot.cluster.pve.resources import QEMU
 from bot.cluster.quorum.votes import as_votes
 from bot.core.action import Json, Step, Votes
-from bot.core.i18n import Text
+from bot.core.i18n import Text, suggest
 from bot.core.names import NodeName
 from bot.core.preconditions import precondition
 
@@ -114,7 +114,7 @@ def predict_votes(_args: object, facts: Facts) -> tuple[Votes | None, Votes | No
 
 
 def undo_command(line: str) -> Text:
-    return UNDO.format(line=f"/pve-cluster {line}")
+    return UNDO.format(line=suggest(line))
 
 
 def manual_undo(*words: str) -> Text:

@@ -27,7 +27,7 @@ from bot.cluster.quorum.checks import check_forced_quorum, check_margin
 from bot.core.action import NOT_QUERIED, Finding, Json, PerNode, Report, Severity, Subject, Table
 from bot.core.ages import format_age
 from bot.core.bmc import BmcState
-from bot.core.i18n import Text, join_texts, verbatim
+from bot.core.i18n import Text, join_texts, suggest, verbatim
 
 _MAX_ROWS, _MAX_GROUPS, _MAX_REASONS, _MAX_BUTTONS = 12, 6, 3, 3
 
@@ -59,7 +59,7 @@ def report_all(
             *(one for outage in outages for one in _offer_recover(outage, facts, bmc)),
         ),
         data=data,
-        next=tuple(verbatim(f"/pve-cluster impact {outage.node}") for outage in troubled[:_MAX_BUTTONS]),
+        next=tuple(suggest(f"impact {outage.node}") for outage in troubled[:_MAX_BUTTONS]),
     )
 
 
@@ -103,7 +103,7 @@ def report_node(
         ),
         tables=(Table((GUEST, VERDICT, DATA), rows, title),) if rows else (),
         data=data,
-        next=(verbatim(f"/pve-cluster impact {outage.node} --all"),) if is_cut else (),
+        next=(suggest(f"impact {outage.node} --all"),) if is_cut else (),
     )
 
 
@@ -381,13 +381,15 @@ MAY_STILL_RUN = Text(
 _RUNS_OUTSIDE = Text(
     "{node} is up but outside the cluster, so its guests may still be running. The verdicts apply if it is lost"
 ).with_code(MAY_STILL_RUN.code)
-DIAGNOSE = Text("Find out why: /pve-cluster diagnose")
+DIAGNOSE = Text("Find out why: {suggestion}").suggest("diagnose")
 FENCES = Text(
     "Without quorum, the HA watchdog also resets {nodes} within a minute, which stops {n} more {n:guest|guests}",
     code="impact.fences-others",
 )
 _FENCES_IDLE = Text("Without quorum, the HA watchdog also resets {nodes} within a minute").with_code(FENCES.code)
-_END_FORCED = Text("Do not reload corosync.conf, which can lose quorum. To bring the nodes back: /pve-cluster status")
+_END_FORCED = Text("Do not reload corosync.conf, which can lose quorum. To bring the nodes back: {suggestion}").suggest(
+    "status"
+)
 STORAGE_FAILS = Text("Without {node}, {why}", code="impact.storage-lost")
 STORAGE_STALLS = Text(
     "Without {node}, {why}. These guests on other nodes have disks there: {guests}", code="impact.guests-stalled"
@@ -399,16 +401,16 @@ CROWDED = Text(
 ALSO_OFFLINE = Text("Already offline, and counted as lost too: {nodes}", code="impact.others-offline")
 NOT_CHECKED = Text("The guests could not be checked: {why}", code="impact.not-checked")
 HA_FAILED = Text("HA moved these guests but could not start them: {guests}", code="impact.ha-failed")
-SEE_HA = Text("See why: /pve-cluster ha status")
+SEE_HA = Text("See why: {suggestion}").suggest("ha status")
 LOG_UNREAD = Text("HA may have recovered further guests. Its log could not be read: {why}", code="impact.log-unread")
-SEE_HA_STATE = Text("For their state: /pve-cluster ha status")
+SEE_HA_STATE = Text("For their state: {suggestion}").suggest("ha status")
 HA_MOVED = Text("HA has recovered {guests}", code="impact.ha-recovered")
 _HA_STARTING = Text("HA has moved these guests, and is still trying to start them: {guests}", code="impact.ha-starting")
 _HA_WAITING = Text("HA has moved these guests, and cannot start them without quorum: {guests}").with_code(
     _HA_STARTING.code
 )
 _HA_STOPPED = Text("HA has moved these guests and left them stopped: {guests}", code="impact.ha-moved")
-_SEE_TASKS = Text("If this takes over a minute, see why: /pve-cluster tasks {id}")
+_SEE_TASKS = Text("If this takes over a minute, see why: {suggestion}").suggest("tasks {id}")
 _NO_DISKS_THERE = Text(
     "{guest} cannot start on {node}, which has no replica of its disks. The replica is on {holders}",
     code="impact.no-disks-there",

@@ -8,6 +8,7 @@ from bot.cluster.changes.join.state import JoinState, routable_addresses, votes_
 from bot.cluster.quorum.votes import as_votes
 from bot.core.action import Json, Step, Votes
 from bot.core.i18n import Text
+from bot.core.suggestion import Suggestion
 
 SETTLE_S = 40
 
@@ -51,7 +52,11 @@ def describe_undo(args: Args, _facts: Facts) -> Text:
 
 SUMMARY_API = Text("Join {node} to {cluster} through {member}, over the API")
 SUMMARY_SSH = Text("Join {node} to {cluster} through {member}, over SSH")
-UNDO = Text(
-    "Power off {node}, /pve-cluster remove {node}, power it on, /pve-cluster reset {node}. Its old /etc/pve "
-    "survives only in /var/lib/pve-cluster/backup"
+UNDO = (
+    Text(
+        "Power off {node}, {suggestion}, power it on, {reset_command}. Its old /etc/pve survives only in "
+        "/var/lib/pve-cluster/backup"
+    )
+    .suggest("remove {node}")
+    .format(reset_command=Suggestion("reset {node}", has_button=False))
 )

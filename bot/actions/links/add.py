@@ -201,4 +201,6 @@ STANDBY_LINK = Text(
     "Link {link} will be a standby: at equal priority, the lowest link number carries the traffic",
     code="links.added-as-fallback",
 )
-RAISE_PRIORITY = Text("For a dedicated corosync network, run afterwards: /pve-cluster links priority {link}=10")
+RAISE_PRIORITY = Text("For a dedicated corosync network, run afterwards: {suggestion}").suggest(
+    "links priority {link}=10"
+)

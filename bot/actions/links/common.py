@@ -19,7 +19,7 @@ from bot.cluster.links.planned import FIRST_UDP_PORT
 from bot.cluster.links.state import LinkPair
 from bot.cluster.parsing.results import worst_severity
 from bot.core.action import Cell, Change, Finding, FollowupReads, Json, Report, Severity, Step, Table, Votes, blocker
-from bot.core.i18n import Text, UserError, verbatim
+from bot.core.i18n import Text, UserError, suggest
 
 F = TypeVar("F", bound=Facts)
 
@@ -224,10 +224,10 @@ def build_change(check: Callable[[A, F], list[Finding]]) -> Change[A, F]:
 SUMMARY = Text("{what} (cluster {cluster})")
 SWAP = Text("Update the links in corosync.conf on all nodes, with automatic rollback")
 REDUNDANCY = Text("Links: {before} → {after}. Network failures tolerated: {now} → {then}", code="links.redundancy")
-UNDO = Text("Run /pve-cluster {back}")
+UNDO = Text("Run {suggestion}").suggest("{back:words}")
 TRAFFIC_MOVES = Text("Traffic will move from link {before} to link {after}", code="links.active-link-changes")
 
-STATUS = verbatim("/pve-cluster links status")
+STATUS = suggest("links status")
 LINK = Text("Link")
 PRIORITY = Text("Priority")
 CONNECTED = Text("Connected pairs")
@@ -239,5 +239,5 @@ MEMBERS = Text("Members")
 YES = Text("yes")
 NOT_CONNECTED = Text("Link {link} is configured but does not connect {pairs}", code="links.not-connected")
 CHECK_NETWORK = Text(
-    "Check the cabling, VLAN and firewall: UDP {port} must pass both ways. To revert: /pve-cluster {back}"
-)
+    "Check the cabling, VLAN and firewall: UDP {port} must pass both ways. To revert: {suggestion}"
+).suggest("{back:words}")

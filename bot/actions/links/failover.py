@@ -38,8 +38,9 @@ from bot.cluster.quorum.quorumtool import Quorum, QuorumView
 from bot.cluster.quorum.views import ClusterViews, errors_by_node
 from bot.cluster.quorum.votes import as_votes
 from bot.core.action import Cell, CodeBlock, Finding, Json, PerNode, Report, Severity, Step, Table, Votes, blocker
-from bot.core.i18n import Text, UserError, verbatim
+from bot.core.i18n import Text, UserError, suggest
 from bot.core.names import NodeName
+from bot.core.suggestion import Suggestion
 from bot.core.timeparse import count_of, format_timestamp
 
 PASSIVE = "passive"
@@ -584,12 +585,16 @@ NO_ADDRESS = Text(
 )
 OTHER_TRANSPORT = Text("Link {link} uses {transport}, but the test supports only UDP", code="links.test-udp-required")
 
-START = Text("/pve-cluster corosync start --node {node}")
-ADD = Text("Add a second link to tolerate a switch failure: /pve-cluster help network")
+START = Text("{suggestion}").suggest("corosync start --node {node}")
+ADD = Text("Add a second link to tolerate a switch failure: {suggestion}").suggest("help network")
 LONGER = Text("Increase --seconds")
 INSTALL = Text("On {node}: apt-get install nftables")
 REMOVE = Text("The table is removed when that test ends. If no test is running, run on {node}: {command}")
-DISARM = Text("Run /pve-cluster ha disarm before the test and /pve-cluster ha arm after it")
+DISARM = (
+    Text("Run {suggestion} before the test and {ha_command} after it")
+    .suggest("ha disarm")
+    .format(ha_command=Suggestion("ha arm", has_button=False))
+)
 ARMED = Text(
     "HA is armed on {nodes}: if a wider failure costs quorum, fencing follows after {seconds} s",
     code="links.test-ha-armed",
@@ -612,7 +617,7 @@ PEERS_UNKNOWN = Text("Cannot read the link status on {peers}", code="links.test-
 SUMMARY = Text("Test failover in {cluster}: block link {link} of {node} for {seconds} s")
 CUT = Text("Block corosync on link {link} of {node} for {seconds} s ({ends} s at most); abort if a member is lost")
 UNDO = Text("The block expires within {ends} s. To remove it sooner, run on {node}: {command}")
-STATUS = verbatim("/pve-cluster links status")
+STATUS = suggest("links status")
 
 SWITCHED = Text(
     "Failover works: another link took over {time} after link {link} of {node} was blocked, and no member was lost"

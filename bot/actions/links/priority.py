@@ -88,11 +88,11 @@ PRIORITIES = Text("Priority by link: {listed}", code="links.priorities")
 OTHER_MODE = Text(
     "The cluster's link_mode is {mode}, but priorities apply only in passive mode", code="links.priority-ignored"
 )
-SET_PASSIVE = Text(
-    "To switch at the next corosync restart: /pve-cluster corosync set totem.link_mode=passive --at-restart"
+SET_PASSIVE = Text("To switch at the next corosync restart: {suggestion}").suggest(
+    "corosync set totem.link_mode=passive --at-restart"
 )
 ACTIVE_LINK_DEGRADED = Text(
     "Link {link} would be preferred but does not connect all nodes; the affected nodes will use another link",
     code="links.preferred-link-down",
 )
-SEE_STATUS = Text("For details: /pve-cluster links status")
+SEE_STATUS = Text("For details: {suggestion}").suggest("links status")

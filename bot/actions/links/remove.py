@@ -87,4 +87,4 @@ LINKS_UNKNOWN = Text(
 SUMMARY = Text("Remove link {link}")
 
 ADD_FIRST = Text("Add another link first: /pve-cluster links add N NODE=ADDRESS…")
-FIX_OTHER_LINKS = Text("Repair the other links first: /pve-cluster links status")
+FIX_OTHER_LINKS = Text("Repair the other links first: {suggestion}").suggest("links status")

@@ -11,7 +11,7 @@ from bot.cluster.links.checks import check_links, no_answer_findings, problem_pa
 from bot.cluster.links.state import LinkFacts, LinkPair, link_pairs, stopped_nodes
 from bot.cluster.parsing.results import absent_hosts, worst_severity
 from bot.core.action import Cell, Finding, FollowupReads, Json, NoArgs, Report, Severity, Table
-from bot.core.i18n import Text, verbatim
+from bot.core.i18n import Text, suggest, verbatim
 from bot.core.timeparse import format_timestamp
 
 MAX_ROWS = 30  # more rows would hide the important ones, and Slack truncates them
@@ -39,9 +39,9 @@ def report(_args: NoArgs, facts: LinkFacts, _after: LinkFacts) -> Report:
         findings=wrong,
         tables=(_table(listed),) if listed else (),
         next=(
-            verbatim("/pve-cluster corosync log"),
-            verbatim("/pve-cluster corosync show"),
-            verbatim("/pve-cluster status"),
+            suggest("corosync log"),
+            suggest("corosync show"),
+            suggest("status"),
         ),
         data=_data(found, conf, facts),
     )

@@ -264,13 +264,13 @@ ALREADY_IN_MAINTENANCE = Text("{node} is already in maintenance or entering it",
 NO_TARGETS = Text("No other node can take the HA resources: {others}", code="maintenance.no-target")
 
 LEAVE = Text("To end maintenance:")
-POWER_ON = Text("Check the node's power and network, then /pve-cluster status")
-WAIT = Text("Wait a few minutes for HA recovery: /pve-cluster ha status")
-BRING_BACK = Text("Bring another node online or out of maintenance: /pve-cluster maintenance")
+POWER_ON = Text("Check the node's power and network, then {suggestion}").suggest("status")
+WAIT = Text("Wait a few minutes for HA recovery: {suggestion}").suggest("ha status")
+BRING_BACK = Text("Bring another node online or out of maintenance: {suggestion}").suggest("maintenance")
 OTHERS_IN_MAINTENANCE = Text(
     "Already in maintenance: {nodes}. Only {left} can take HA resources", code="maintenance.other-nodes"
 )
-ONE_BY_ONE = Text("Work on one node at a time. Check /pve-cluster maintenance")
+ONE_BY_ONE = Text("Work on one node at a time. Check {suggestion}").suggest("maintenance")
 
 SUMMARY = Text("Put {node} ({cluster}) into HA maintenance mode")
 MAINTENANCE_UNKNOWN = Text("Cannot check whether {node} is still in maintenance")
@@ -284,7 +284,9 @@ ENTER_PENDING = Text("Maintenance was requested, but {node} is not in maintenanc
 NOT_ENTERED = Text("{node} is not in maintenance")
 MOVED = Text("Migrated: {services}", code="maintenance.services-moved")
 MOVES_PENDING = Text("Not migrated yet: {services}", code="maintenance.migration-pending")
-SEE_TASKS = Text("HA retries automatically. Check the task log or journalctl -u pve-ha-lrm on {node}")
+SEE_TASKS = Text("HA retries automatically. Check the task log or {log_command} on {node}").suggest_log(
+    "journalctl -u pve-ha-lrm"
+)
 HA_CONTINUES = Text(
     "HA continues in the background. {node} stays in maintenance until you end it", code="maintenance.continues"
 )

@@ -179,6 +179,6 @@ FAILBACK_INCOMPLETE = Text("{node} is out of maintenance, but some HA resources 
 RETURNED = Text("Migrated back: {services}", code="maintenance.services-returned")
 NOT_RETURNED = Text("Not back on {node}: {services}", code="maintenance.return-pending")
 SEE_RULES = Text(
-    "HA migrates them back when it can, unless a rule or an admin has placed them elsewhere: /pve-cluster ha status"
-)
+    "HA migrates them back when it can, unless a rule or an admin has placed them elsewhere: {suggestion}"
+).suggest("ha status")
 ENDED = Text("{node} is out of maintenance")

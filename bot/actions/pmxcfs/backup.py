@@ -28,7 +28,7 @@ from bot.core.action import (
     Votes,
     blocker,
 )
-from bot.core.i18n import Text, verbatim
+from bot.core.i18n import Text, suggest
 from bot.core.names import NodeName
 
 TIMEOUT_S = 300  # /etc/pve holds at most 128 MiB (memdb.h)
@@ -162,7 +162,7 @@ def report(args: Args, before: Facts, after: Facts) -> Report:
         findings=tuple(findings),
         tables=listing.archive_tables(created),
         code=(listing.RESTORE,) if can_restore_files else (),
-        next=tuple(verbatim(f"/pve-cluster pmxcfs backup --node {node}") for node in missing),
+        next=tuple(suggest(f"pmxcfs backup --node {node}") for node in missing),
         data=listing.archive_data(created),
     )
 
@@ -184,7 +184,7 @@ def _check_contents(node: NodeName, archive: Archive) -> Iterator[Finding]:
     if not archive.has_database:
         yield Finding(Severity.WARNING, NO_DATABASE.format(node=node, path=script.DATABASE), KEEP_RUNNING)
     if not archive.has_files:
-        yield Finding(Severity.WARNING, NOT_MOUNTED.format(nodes=node), verbatim("/pve-cluster diagnose"))
+        yield Finding(Severity.WARNING, NOT_MOUNTED.format(nodes=node), suggest("diagnose"))
 
 
 SUMMARY = Text("Back up /etc/pve on {nodes}")

@@ -9,7 +9,7 @@ from bot.cluster.health.headlines import lead_with_cause
 from bot.cluster.parsing.results import no_answer_finding
 from bot.cluster.pve.pmxcfs_archives import DIRECTORY, Archive, PmxcfsArchives
 from bot.core.action import CodeBlock, Json, PerNode, Report, Severity, Table
-from bot.core.i18n import Text, verbatim
+from bot.core.i18n import Text, suggest
 from bot.core.names import NodeName
 
 
@@ -39,7 +39,7 @@ def report(args: Args, facts: Facts, _after: Facts) -> Report:
         findings=unknown,
         tables=archive_tables(found),
         code=(RESTORE,) if count else (),
-        next=(verbatim("/pve-cluster pmxcfs backup" + (f" --node {args.node}" if args.node else "")),),
+        next=(suggest("pmxcfs backup" + (f" --node {args.node}" if args.node else "")),),
         data=archive_data(found),
     )
     return lead_with_cause(result)

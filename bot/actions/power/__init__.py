@@ -153,5 +153,7 @@ _POWER_CYCLE: Text = Text("Cut the power of {node}, and power it on again")
 _UNDO_ON: Text = Text("Shut {node} down with `poweroff`")
 _UNDO_HARMFUL: Text = Text("If {node} does not rejoin, power it off. Overwritten disks cannot be restored")
 _UNDO_FORCED: Text = Text("If {node} does not rejoin, power it off")
-_UNDO_OFF: Text = Text("Run /pve-cluster power on {node}. Data that its guests had not written to disk is lost")
+_UNDO_OFF: Text = Text("Run {suggestion}. Data that its guests had not written to disk is lost").suggest(
+    "power on {node}"
+)
 _UNDO_CYCLE: Text = Text("This cannot be undone. Data that the guests had not written to disk is lost")

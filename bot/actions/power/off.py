@@ -174,7 +174,7 @@ _OUTLASTS_BOOT = Text(
     "A boot may not repair this fault. {node} may then need its console, and start no guest",
     code="power.fault-may-remain",
 )
-_DRAIN_FIRST = Text("To move or shut down its guests first: /pve-cluster {command}")
+_DRAIN_FIRST = Text("To move or shut down its guests first: {suggestion}").suggest("{command:words}")
 _WORKS = Text(
     "{node} is a working member of the cluster. Only the bot cannot reach it: {why}", code="power.member-works"
 )
@@ -183,7 +183,7 @@ _RESPONDS = Text(
     "{node} responds, and no quorate cluster is running without it, so it may hold the only running guests",
     code="power.node-responds",
 )
-_FROM_SHELL = Text("Shut {node} down from its own shell, or find the cause first: /pve-cluster diagnose")
+_FROM_SHELL = Text("Shut {node} down from its own shell, or find the cause first: {suggestion}").suggest("diagnose")
 _CANNOT_TELL = Text("Cannot tell whether {node} is running normally: {why}", code="power.health-unknown")
 _IS_OFF = Text("The BMC reports that {node} is already off", code="power.already-off")
 _ONLY_ON = Text("The BMC reports that {node} is off, so it is only powered on", code="power.off-before-cycle")
@@ -199,7 +199,7 @@ _HUNG_MEMBER = Text(
     code="power.hung-member",
 )
 _ISOLATED = Text("{node} has left the cluster, but still responds. Its guests may be working", code="power.isolated")
-_FIND_CAUSE = Text("A network or corosync fault needs no power cut. See /pve-cluster diagnose")
+_FIND_CAUSE = Text("A network or corosync fault needs no power cut. See {suggestion}").suggest("diagnose")
 _MAY_BE_QUORATE = Text(
     "The nodes that respond have no majority, so {node} may be working in another partition",
     code="power.may-be-quorate",
@@ -220,7 +220,7 @@ _HA_RESTARTS_UNLESS_BACK = Text(
     code="power.ha-restarts-unless-back",
 )
 _HA_MAY_NOT = Text("HA may not restart {guests} on another node", code="power.ha-may-not-restart")
-_SEE_IMPACT = Text("See why: /pve-cluster impact {node}")
+_SEE_IMPACT = Text("See why: {suggestion}").suggest("impact {node}")
 _STAY_DOWN = Text(
     "These guests are not in HA, and stay down until {node} is on again or `recover` moves them: {guests}",
     code="power.guests-stay-down",

@@ -124,6 +124,6 @@ _WAKES = Text(
     code="power.wake-on-lan",
 )
 _PLANNED = Text("The bot powered {node} off, and booting it does not undo the rest of that", code="power.planned-off")
-_RETURN = Text("To put it back in service: /pve-cluster {command}")
+_RETURN = Text("To put it back in service: {suggestion}").suggest("{command:words}")
 _WAKE = Text("Send a Wake-on-LAN packet to {node}")
 _WAIT_SSH = Text("Wait until {node} responds")

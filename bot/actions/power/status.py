@@ -14,7 +14,7 @@ from bot.cluster.quorum.views import UNREACHABLE
 from bot.core import overrides
 from bot.core.action import Finding, FollowupReads, Json, Report, Severity, Subcommand
 from bot.core.bmc import BmcState, Power
-from bot.core.i18n import Text, UserError, join_texts, verbatim
+from bot.core.i18n import Text, UserError, join_texts, suggest
 from bot.core.names import NodeName
 
 
@@ -54,7 +54,7 @@ def _report(args: _Args, facts: Facts, _after: Facts) -> Report:
         _RUNNING.format(n=len(verdicts) - len(absent), total=len(verdicts)),
         summary=join_texts(map(_describe, verdicts), "\n"),
         findings=tuple(findings),
-        next=tuple(verbatim(f"/pve-cluster power status {verdict.node}") for verdict in absent),
+        next=tuple(suggest(f"power status {verdict.node}") for verdict in absent),
         data=data,
     )
 

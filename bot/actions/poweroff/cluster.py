@@ -34,8 +34,8 @@ from bot.core.action import (
     blocker,
 )
 from bot.core.bmc import Bmcs, BmcState
-from bot.core.i18n import Text
-from bot.core.introspect import format_command
+from bot.core.i18n import Text, suggest
+from bot.core.introspect import format_line
 from bot.core.names import NodeName
 
 _LEFT_OUT_KEY = "silent_nodes"
@@ -202,11 +202,13 @@ def _result(args: _Args, before: _Facts, after: _Facts) -> Report:
 def _failure(args: _Args, _before: _Facts, after: _Facts, _step: int) -> Report:
     responding = _responding(after)
     if not after.outage:
-        return Report(Severity.WARNING, _UNCHANGED, next=(_FINISH.format(command=format_command("poweroff", args)),))
+        return Report(
+            Severity.WARNING, _UNCHANGED, next=(_FINISH.format(command=suggest(format_line("poweroff", args))),)
+        )
     if not responding:
         return _report_silence(after, Severity.UNKNOWN, {})
     held = [finding for node in responding for finding in stalled.check(node, after)]
-    finish = _FINISH.format(command=format_command("poweroff", args))
+    finish = _FINISH.format(command=suggest(format_line("poweroff", args)))
     is_under_way = all(stalled.is_stopping(node, after) or after.may_be_off(node) for node in responding)
     once_down, undo = (_ONCE_DOWN_BY_BMC, _UNDO_BY_BMC) if _has_bmcs(after) else (_ONCE_DOWN, _UNDO)
     return Report(
@@ -249,8 +251,10 @@ _NO_PROOF = Text(
     "Silence is not proof that a node is off. Check each power light or BMC before you cut the power",
     code="poweroff.silence-is-no-proof",
 )
-_BRING_BACK: Text = Text("Power on external storage and the nodes, then run /pve-cluster return --all")
-_BRING_BACK_BY_BMC: Text = Text("Once external storage is on, this powers the nodes on: /pve-cluster return --all")
+_BRING_BACK: Text = Text("Power on external storage and the nodes, then run {suggestion}").suggest("return --all")
+_BRING_BACK_BY_BMC: Text = Text("Once external storage is on, this powers the nodes on: {suggestion}").suggest(
+    "return --all"
+)
 _ALL_OFF = Text("All nodes are off, as their BMCs confirm")
 _SOME_OFF = Text("Off, as their BMCs confirm: {nodes}", code="poweroff.confirmed")
 _NO_PROOF_FOR = Text(
@@ -262,18 +266,18 @@ _NOT_SHUT_DOWN = Text(
     code="poweroff.left-on",
 )
 _CHECK_CONSOLES = Text(
-    "Check their consoles: a shutdown may be slow or stuck. To see their power state again: /pve-cluster status"
-)
-_UNDO_BY_BMC = Text("To go back into service: /pve-cluster return --all")
+    "Check their consoles: a shutdown may be slow or stuck. To see their power state again: {suggestion}"
+).suggest("status")
+_UNDO_BY_BMC = Text("To go back into service: {suggestion}").suggest("return --all")
 _ONCE_DOWN_BY_BMC = Text(
-    "These nodes have begun to shut down. To go back into service once they are off: /pve-cluster return --all"
-)
+    "These nodes have begun to shut down. To go back into service once they are off: {suggestion}"
+).suggest("return --all")
 _UNCHANGED = Text("Nothing was shut down")
 _STILL_ON = Text("Do not cut the power. These nodes still run: {nodes}")
 _FINISH = Text("To power off once the cause is fixed: {command}")
-_UNDO = Text("To go back into service, power on any node that is off, then run /pve-cluster return --all")
+_UNDO = Text("To go back into service, power on any node that is off, then run {suggestion}").suggest("return --all")
 _ONCE_DOWN = Text(
     "These nodes have begun to shut down. To go back into service once they are off, power on all nodes, then run "
-    "/pve-cluster return --all"
-)
+    "{suggestion}"
+).suggest("return --all")
 _REMINDER = Text("The cluster has not been returned to service since it was powered off")

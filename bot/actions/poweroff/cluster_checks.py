@@ -271,9 +271,9 @@ _CANNOT_DISARM = Text(
     code="poweroff.cannot-disarm",
 )
 _WITHOUT_DISARM = Text(
-    "Update these nodes. Or note the HA resources, remove them with `ha remove`, and try again once "
-    "/pve-cluster ha shows no armed watchdog, after about 10 minutes"
-)
+    "Update these nodes. Or note the HA resources, remove them with `ha remove`, and try again once {suggestion} "
+    "shows no armed watchdog, after about 10 minutes"
+).suggest("ha")
 _KEEPS_WATCHDOG = Text(
     "These nodes are in maintenance and still have HA resources, so they keep their watchdog: {nodes}",
     code="poweroff.watchdog-kept",

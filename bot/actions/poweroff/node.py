@@ -110,7 +110,7 @@ ONE_NODE: Subcommand[Args, Any] = Subcommand(
 )
 
 _AGAIN = Text("{node} has booted since the last request. This powers it off again", code="poweroff.again")
-_RETURN_INSTEAD = Text("To put it back in service instead: /pve-cluster return {node}")
+_RETURN_INSTEAD = Text("To put it back in service instead: {suggestion}").suggest("return {node}")
 _STAY_DOWN = Text(
     "These guests are shut down, and stay down until {node} is powered on and returned to service: {guests}",
     code="poweroff.guests-stay-down",
@@ -128,13 +128,14 @@ _NO_MARGIN_WITH_HA = Text(
 _SILENT = Text("{node} no longer responds")
 _NO_PROOF = Text("Silence is not proof that {node} is off. Check its power light or BMC before touching it")
 _IS_OFF = Text("{node} is off, as its BMC confirms")
-_RETURN = Text("To power it on and put it back in service: /pve-cluster return {node}")
+_RETURN = Text("To power it on and put it back in service: {suggestion}").suggest("return {node}")
 _STILL_ON = Text("{node} no longer responds, but its BMC does not report it as off")
 _CHECK_CONSOLE = Text(
-    "Do not touch {node} yet. Check its console: its shutdown may be slow or stuck. To cut its power, see "
-    "/pve-cluster help power"
+    "Do not touch {node} yet. Check its console: its shutdown may be slow or stuck. To cut its power, see {suggestion}"
+).suggest("help power")
+_RETURN_IF_BACK = Text("To put it back in service once it is off, or responds again: {suggestion}").suggest(
+    "return {node}"
 )
-_RETURN_IF_BACK = Text("To put it back in service once it is off, or responds again: /pve-cluster return {node}")
 _BOOTED = Text("{node} did not stay off")
 _STILL_PRESENT = Text("{node} still responds, or is still a cluster member")
 _NO_QUORUM = Text("Cannot confirm that the remaining nodes have quorum", code="poweroff.quorum-unconfirmed")

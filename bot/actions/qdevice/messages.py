@@ -3,14 +3,15 @@
 from __future__ import annotations
 
 from bot.core.i18n import Text
+from bot.core.suggestion import Suggestion
 
-START_COROSYNC = Text("Find the cause: /pve-cluster diagnose")
+START_COROSYNC = Text("Find the cause: {suggestion}").suggest("diagnose")
 CHECK_CONFIG = Text("Check the nodes in config.toml")
 BRING_ONLINE = Text(
     "Bring {node} back first. If it is gone for good, `remove {node}` works with a QDevice, given quorum and no guests on {node}"
 )
-RESTORE = Text("Restore quorum first: /pve-cluster expected")
-RETRY = Text("Try again in a few seconds. If this persists: /pve-cluster status")
+RESTORE = Text("Restore quorum first: {suggestion}").suggest("expected")
+RETRY = Text("Try again in a few seconds. If this persists: {suggestion}").suggest("status")
 WAIT = Text("Try again in about 10 s")
 EXPIRES = Text("Wait for `pvecm` to finish; a stale lock expires after {seconds} s")
 FINISH = Text("If no one is editing the file, remove it: rm {path}")
@@ -20,11 +21,13 @@ GIVE_ADDRESS = Text(
     "On {node}, make the hostname resolve to the node's address in /etc/hosts. Check it with hostname --ip-address, "
     "or pve-cluster will not start again and HA fences the node. Then: systemctl restart pve-cluster"
 )
-REMOVE_FIRST = Text("To move the QDevice, remove it first: /pve-cluster qdevice remove")
-UNDO_HALF = Text(
-    "Check the connection to qnetd: /pve-cluster qdevice status. To start over: /pve-cluster qdevice remove"
+REMOVE_FIRST = Text("To move the QDevice, remove it first: {suggestion}").suggest("qdevice remove")
+UNDO_HALF = (
+    Text("Check the connection to qnetd: {suggestion}. To start over: {qdevice_command}")
+    .suggest("qdevice status")
+    .format(qdevice_command=Suggestion("qdevice remove", has_button=False))
 )
-UNDO_LEFTOVERS = Text("Clean up with /pve-cluster qdevice remove, or add --force")
+UNDO_LEFTOVERS = Text("Clean up with {suggestion}, or add --force").suggest("qdevice remove")
 FORCE = Text("To proceed anyway, add --force")
 DROP_MODE = Text("Remove {key} from the quorum section first")
 MOVE_OUT = Text("Use a host outside the cluster")
@@ -47,14 +50,14 @@ ADD_REPOSITORY = Text(
     "subscription); the qnetd host uses Debian's."
 )
 UPGRADE_FIRST = Text("Upgrade {host} with your usual procedure, then try again")
-WITHOUT_SERVER = Text("Keep qnetd installed: /pve-cluster qdevice remove")
+WITHOUT_SERVER = Text("Keep qnetd installed: {suggestion}").suggest("qdevice remove")
 DROP_SIGNED = Text(
     "Omit --server to keep qnetd. If a cluster no longer exists, run on {host}: rm "
     "/etc/corosync/qnetd/nssdb/cluster-NAME.crt"
 )
 MANUAL_FIX = Text("Omit --server, then check the dependencies on {host}: apt-get -s remove corosync-qnetd")
 RENAME = Text("Use a different qnetd host, or identify the other cluster: corosync-qnetd-tool -l -v")
-STATUS = Text("For details: /pve-cluster qdevice status")
+STATUS = Text("For details: {suggestion}").suggest("qdevice status")
 FACT_RING = Text("the membership (node IDs)")
 EXPECTED = Text("the expected votes")
 VERSION = Text("the config version")

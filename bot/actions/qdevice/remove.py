@@ -18,7 +18,7 @@ from bot.cluster.host import apt
 from bot.cluster.host.apt import LOCK_S, AptObstacle
 from bot.cluster.quorum.qnetd import NOT_RUNNING, STORE
 from bot.core.action import Finding, Json, Report, Severity, Step, Votes, blocker
-from bot.core.i18n import Text, verbatim
+from bot.core.i18n import Text, suggest
 from bot.core.names import NodeName
 from bot.core.preconditions import precondition
 
@@ -262,7 +262,7 @@ def _explain_qnetd_kept(now: QdeviceState) -> Iterator[Finding]:
 def report(args: RemoveArgs, before: Facts, after: Facts) -> Report:
     now = QdeviceState(after)
     if not now.ring or now.views.file is None:
-        return Report(Severity.UNKNOWN, STATE_UNKNOWN, next=(verbatim("/pve-cluster status"),), data={"removed": None})
+        return Report(Severity.UNKNOWN, STATE_UNKNOWN, next=(suggest("status"),), data={"removed": None})
     found = (*_leftover_findings(now), *_unanswered_findings(now))
     there = tuple(server_findings(now)) if args.server else ()
     is_complete = not found and (not args.server or is_qnetd_removed(now))
@@ -273,7 +273,7 @@ def report(args: RemoveArgs, before: Facts, after: Facts) -> Report:
         level,
         _headline(text, now),
         findings=(*found, *there, *stays),
-        next=(verbatim("/pve-cluster status"),),
+        next=(suggest("status"),),
         data=_data(now, done=not found),
     )
 
@@ -282,7 +282,7 @@ def failure_report(args: RemoveArgs, _before: Facts, after: Facts, number: int) 
     """Report what remains. Running the same command again removes it."""
     now = QdeviceState(after)
     if not now.ring or now.views.file is None:
-        return Report(Severity.UNKNOWN, STATE_UNKNOWN, next=(verbatim("/pve-cluster status"),), data={"removed": None})
+        return Report(Severity.UNKNOWN, STATE_UNKNOWN, next=(suggest("status"),), data={"removed": None})
     found = (*_leftover_findings(now), *_unanswered_findings(now))
     level = Severity.BAD if now.device or found else Severity.WARNING
     text = STILL_CONFIGURED if now.device else PARTLY_REMOVED if found else REMOVED
@@ -294,7 +294,7 @@ def failure_report(args: RemoveArgs, _before: Facts, after: Facts, number: int) 
         level,
         _headline(text, now),
         findings=(*found, *there, Finding(Severity.NOTE, LOCK)),
-        next=tuple(verbatim(f"/pve-cluster {each}") for each in commands),
+        next=tuple(suggest(each) for each in commands),
         data={**_data(now, done=not found), "step": number + 1},
     )
 
@@ -369,7 +369,7 @@ SUMMARY_CLEANUP = Text("Clean up an interrupted QDevice setup in {cluster}")
 AND_SERVER = Text("{what}; then stop and remove qnetd on {host}")
 SERVER = Text("Stop and remove qnetd on {host}")
 REMOVE = Text("Remove the QDevice from corosync.conf and its certificates from all nodes")
-UNDO = Text("/pve-cluster qdevice setup {host}{prepare}, which creates new certificates")
+UNDO = Text("{suggestion}, which creates new certificates").suggest("qdevice setup {host}{prepare:words}")
 NOT_UNDONE = Text("Cannot be undone, but only unused files are removed")
 
 QNETD_UNKNOWN = Text("Cannot check whether qnetd is still installed on {host}", code="qdevice.qnetd-unknown")

@@ -14,7 +14,7 @@ from bot.cluster.quorum.views import ClusterViews
 from bot.cluster.quorum.votes import as_votes
 from bot.core import overrides
 from bot.core.action import Finding, Json, NoArgs, PerNode, Report, Severity, Step, Votes, blocker
-from bot.core.i18n import Text, verbatim
+from bot.core.i18n import Text, suggest
 from bot.core.names import NodeName
 from bot.core.overrides import AcceptedRisks
 
@@ -106,7 +106,7 @@ def describe_undo(_args: NoArgs, _facts: Facts) -> Text:
 
 
 def report(_args: NoArgs, _before: Facts, after: Facts) -> Report:
-    views, commands = _views(after), (verbatim("/pve-cluster qdevice status"),)
+    views, commands = _views(after), (suggest("qdevice status"),)
     if views.best is None or views.file is None or qdevice_votes.unreachable_members(views):
         return Report(Severity.UNKNOWN, qdevice_votes.STATE_UNKNOWN, next=commands, data={"restored": None})
     pending = qdevice_votes.nodes_to_restore(views)
@@ -117,7 +117,7 @@ def report(_args: NoArgs, _before: Facts, after: Facts) -> Report:
         level, text = Severity.BAD, NO_QUORUM
     elif lost:
         level, text = Severity.WARNING, _NODES_LEFT
-        commands = (verbatim("/pve-cluster status"),)
+        commands = (suggest("status"),)
     elif all(map(qdevice_votes.is_voting, views.ring.values())):
         level, text = Severity.GOOD, RESTORED
     else:

@@ -19,7 +19,7 @@ from bot.cluster.links.preflight import PORT_STATE_LABELS
 from bot.cluster.quorum.qdevice import NSS_DB
 from bot.core.action import CodeBlock, Finding, Json, Report, Severity, Step, Votes, blocker
 from bot.core.enrollment import init_command
-from bot.core.i18n import Text, verbatim
+from bot.core.i18n import Text, suggest
 from bot.core.preconditions import precondition
 
 SETUP_TIMEOUT_S = 180  # took 11 s with two nodes; pvecm waits up to 10 s for the corosync.conf lock
@@ -241,7 +241,7 @@ def report(args: SetupArgs, before: Facts, after: Facts) -> Report:
         level,
         _headline(HEADLINES[state], args, now),
         findings=(*missing, *(_remaining_logins(args, before, now) if state is SetupProgress.WORKS else ())),
-        next=tuple(verbatim(f"/pve-cluster {each}") for each in ("qdevice status", "status")),
+        next=tuple(suggest(each) for each in ("qdevice status", "status")),
         data=_data(now, state),
     )
 
@@ -269,7 +269,7 @@ def failure_report(args: SetupArgs, before: Facts, after: Facts, number: int) ->
         _headline(FAILURE_HEADLINES[state], args, now),
         findings=(*findings, Finding(Severity.NOTE, LOCK)),
         code=tuple(_manual_commands(now, state)),
-        next=tuple(verbatim(f"/pve-cluster {each}") for each in commands),
+        next=tuple(suggest(each) for each in commands),
         data={**_data(now, state), "step": number + 1},
     )
 
@@ -429,8 +429,10 @@ NETWORK_UNUSED = Text(
 
 SUMMARY = Text("Set up a QDevice for {cluster} with qnetd on {address}")
 SETUP = Text("Exchange certificates with {address} and add its vote")
-UNDO = Text("/pve-cluster qdevice remove, with all nodes online; this also cleans up an interrupted setup")
-UNDO_ALL = Text("/pve-cluster qdevice remove --server, with all nodes online; corosync-qdevice stays installed")
+UNDO = Text("{suggestion}, with all nodes online; this also cleans up an interrupted setup").suggest("qdevice remove")
+UNDO_ALL = Text("{suggestion}, with all nodes online; corosync-qdevice stays installed").suggest(
+    "qdevice remove --server"
+)
 
 _LEVELS = {
     SetupProgress.NOTHING: Severity.BAD,

@@ -13,7 +13,7 @@ from bot.cluster.quorum.qdevice_checks import format_device_votes
 from bot.cluster.quorum.quorumtool import Quorum
 from bot.cluster.quorum.views import ClusterViews, check_views
 from bot.core.action import NOT_QUERIED, Cell, Finding, FollowupReads, Json, NoArgs, PerNode, Report, Severity, Table
-from bot.core.i18n import Text, verbatim
+from bot.core.i18n import Text, suggest
 from bot.core.names import NodeName
 
 
@@ -50,7 +50,7 @@ def report(_args: NoArgs, facts: Facts, _after: Facts) -> Report:
         pairs=_summary_fields(facts, device, cast),
         findings=found,
         tables=(_table(facts, views),),
-        next=tuple(verbatim(f"/pve-cluster {command}") for command in ("status", "expected")),
+        next=tuple(suggest(command) for command in ("status", "expected")),
         data=_data(facts, views, device),
     )
     return lead_with_cause(result) if cast else result

@@ -22,8 +22,8 @@ from bot.cluster.quorum.views import NODES_UNKNOWN
 from bot.core import overrides
 from bot.core.action import Finding, Severity, blocker
 from bot.core.bmc import Power
-from bot.core.i18n import Text, join_texts
-from bot.core.introspect import format_command
+from bot.core.i18n import Text, join_texts, suggest
+from bot.core.introspect import format_line
 
 
 def check(args: Args, facts: Facts) -> list[Finding]:
@@ -75,7 +75,7 @@ def _check_off(recovery: Recovery) -> Iterator[Finding]:
 
 def _offer_fence(recovery: Recovery, *, blocks: bool) -> Iterator[Finding]:
     if recovery.power in {Power.ON, Power.CHANGING} and recovery.absence.view.quorate:
-        fix = _FENCE.format(command=format_command("recover", replace(recovery.args_keeping_data, fence=True)))
+        fix = _FENCE.format(command=suggest(format_line("recover", replace(recovery.args_keeping_data, fence=True))))
         text = _STILL_ON.format(node=recovery.node)
         yield blocker(text, fix) if blocks else Finding(Severity.NOTE, text, fix)
 
@@ -190,10 +190,10 @@ ANSWERS = Text("{node} still responds and may be running its guests: {signs}", c
 POWER_OFF = Text("Reconnect {node} to the cluster, or power it off and try again. Stopping corosync is not enough")
 PROBE_FAILED = Text("Cannot probe {node} from {member}: {why}", code="recover.probe-failed")
 NO_QUORUM = Text("No quorum ({votes} of {needed} votes needed): /etc/pve is read-only", code="recover.no-quorum")
-RESTORE_QUORUM = Text("Restore quorum first: /pve-cluster expected")
+RESTORE_QUORUM = Text("Restore quorum first: {suggestion}").suggest("expected")
 SPLIT = Text("A second partition is quorate and could start the same guests: {nodes}", code="recover.split-brain")
 UNSETTLED = Text("The membership is changing, or /etc/pve is not writable yet", code="recover.unsettled")
-TRY_AGAIN = Text("Try again in a few seconds. If it persists: /pve-cluster status")
+TRY_AGAIN = Text("Try again in a few seconds. If it persists: {suggestion}").suggest("status")
 READ_FAILED = Text("Cannot read the guests and their HA state on {member}: {why}", code="recover.read-failed")
 BAD_TARGET = Text(
     "{target} is not an online node that the bot can use. Choose from: {nodes}", code="recover.bad-target"

@@ -23,8 +23,8 @@ from bot.cluster.pve.guest_config import NODES_DIR
 from bot.cluster.pve.replication import ReplicationJob
 from bot.core.action import Finding, Severity
 from bot.core.ages import format_age
-from bot.core.i18n import Text, join_texts, verbatim
-from bot.core.introspect import format_command
+from bot.core.i18n import Text, join_texts, suggest, verbatim
+from bot.core.introspect import format_line
 
 _MAX_REASONS = 3
 
@@ -117,7 +117,7 @@ def _describe_replication(recovery: Recovery) -> Iterator[Finding]:
         else:
             reversing.append(job)
     safe_args = replace(recovery.args, disable_replication=True)
-    fix = KEEP_DATA.format(command=format_command("recover", safe_args))
+    fix = KEEP_DATA.format(command=suggest(format_line("recover", safe_args)))
     if being_removed:
         warning = Finding(Severity.WARNING, BEING_REMOVED.format(node=node, jobs=_format_jobs(being_removed)), fix)
         yield with_loss(warning, (_disk_at_risk(recovery, job.guest) for job in being_removed))
@@ -300,8 +300,8 @@ def _offer_detach(recovery: Recovery, vmids: Sequence[int]) -> Finding:
     if recovery.args.detach_missing:
         all_ids.update(recovery.args.detach_missing.ids)
     detach_missing = GuestIds(",".join(map(str, sorted(all_ids))))
-    command = format_command("recover", replace(recovery.args_keeping_data, detach_missing=detach_missing))
-    return Finding(Severity.NOTE, _CAN_DETACH.format(ids=", ".join(map(str, vmids))), verbatim(command))
+    command = format_line("recover", replace(recovery.args_keeping_data, detach_missing=detach_missing))
+    return Finding(Severity.NOTE, _CAN_DETACH.format(ids=", ".join(map(str, vmids))), suggest(command))
 
 
 def _offer_abandon(recovery: Recovery, vmids: Sequence[int]) -> Finding:
@@ -378,7 +378,7 @@ _ABANDONS_COPY = Text(
     "Other nodes have, or may have, disks of these guests that are newer than a backup: {guests}",
     code="recover.abandons-copy",
 )
-_SEE_IMPACT = Text("To see what survives: /pve-cluster impact {node}")
+_SEE_IMPACT = Text("To see what survives: {suggestion}").suggest("impact {node}")
 ID_IS_FREE = Text(
     "Proxmox VE may give an abandoned ID to the next new guest. That guest inherits its permissions and firewall "
     "rules, and its backups prune those of the abandoned guest",
@@ -386,7 +386,7 @@ ID_IS_FREE = Text(
 )
 PROTECT_BACKUPS = Text("Restore the guests at once, or mark their backups as protected")
 _NOT_BY_HA = Text("HA will not recover {guests}: {why}", code="recover.not-recovered-by-ha")
-_RELEASE = Text("For each, run /pve-cluster ha set {sid} --state ignored, then recover again")
+_RELEASE = Text("For each, run {suggestion}, then recover again").suggest("ha set {sid} --state ignored")
 _HA_OBSTACLES = {
     HaOutcome.ERROR: (
         Text("the resource is in the error state"),
@@ -394,13 +394,18 @@ _HA_OBSTACLES = {
     ),
     HaOutcome.DISABLED: (
         Text("the resource is disabled"),
-        Text("For each, run /pve-cluster ha set {sid} --state stopped. HA then moves the guest without starting it"),
+        Text("For each, run {suggestion}. HA then moves the guest without starting it").suggest(
+            "ha set {sid} --state stopped"
+        ),
     ),
     HaOutcome.FROZEN: (Text("the resource is frozen"), _RELEASE),
     HaOutcome.MAINTENANCE: (Text("the resource is stopped on a node in maintenance"), _RELEASE),
     HaOutcome.STUCK: (Text("no node is eligible"), Text("Allow another node in the guest's HA rule or group")),
-    HaOutcome.DISARMED: (Text("HA is disarmed"), Text("Confirm that {node} is powered off, then: /pve-cluster ha arm")),
-    HaOutcome.NO_MASTER: (Text("HA has no active master"), Text("Check /pve-cluster ha status")),
+    HaOutcome.DISARMED: (
+        Text("HA is disarmed"),
+        Text("Confirm that {node} is powered off, then: {suggestion}").suggest("ha arm"),
+    ),
+    HaOutcome.NO_MASTER: (Text("HA has no active master"), Text("Check {suggestion}").suggest("ha status")),
 }
 BEING_REMOVED = Text(
     "If {node} returns, these jobs may delete the guests' disks there, because they are marked for removal: {jobs}",
@@ -440,8 +445,8 @@ REPAIR_OR_RESTORE = Text(
     "Guests without a copy come back if you repair {node}. It cannot be removed while it has guests",
     code="recover.repair-or-restore",
 )
-GIVE_UP = Text(
-    "To give them up and free their IDs for a restore in Proxmox VE: /pve-cluster recover {node} --abandon {ids}"
+GIVE_UP = Text("To give them up and free their IDs for a restore in Proxmox VE: {suggestion}").suggest(
+    "recover {node} --abandon {ids}"
 )
 UNSTARTED = Text("These guests were moved off {node} but not started: {guests}", code="recover.moved-not-started")
 REBOOT_FIRST = Text(

@@ -16,8 +16,8 @@ from bot.cluster.operations.replication_jobs import CHECK_BOOT
 from bot.cluster.placement.messages import format_guests
 from bot.cluster.pve.replication import ReplicationJob, format_job_ids
 from bot.core.action import Finding, Json, Report, Severity, Table
-from bot.core.i18n import Text
-from bot.core.introspect import format_command
+from bot.core.i18n import Text, suggest
+from bot.core.introspect import format_line
 
 _DONE = frozenset({"started", "moved", "abandoned"})
 _START_BUTTONS_MAX = 4
@@ -191,8 +191,8 @@ def _describe_return(recovery: Recovery) -> list[Finding]:
 def _next_steps(recovery: Recovery, *, is_done: bool) -> tuple[tuple[Text, ...], tuple[str, ...]]:
     node = recovery.node
     if not is_done:
-        command = format_command("recover", recovery.args_keeping_data)
-        return (FINISH.format(command=command),), (command.removeprefix("/pve-cluster "),)
+        command = format_line("recover", recovery.args_keeping_data)
+        return (FINISH.format(command=suggest(command)),), (command,)
     restore = (RESTORE, notes.configs_kept(recovery)) if recovery.facts.approved.get(TO_ABANDON) else ()
     if not recovery.absence.is_listed:
         return restore, ()
@@ -222,7 +222,7 @@ _START_EACH = Text("Use `guest start ID` for each that should run")
 _STILL_DOWN = Text("These guests were not recovered, and stay down: {guests}", code="recover.still-down")
 _DISABLED = Text("These replication jobs are disabled: {jobs}", code="recover.replication-disabled")
 _NOT_FENCED = Text("No guest was moved, because the power-off of {node} was not confirmed")
-_SEE_STATUS = Text("Check the node: /pve-cluster status")
+_SEE_STATUS = Text("Check the node: {suggestion}").suggest("status")
 _STAYS_OFF = Text("The BMC reports that {node} is off", code="recover.left-off")
 _TARGET_LOST = Text(
     "{node} has left the cluster since, so the guests recovered there may be down", code="recover.target-lost"
@@ -252,4 +252,4 @@ RETURN_ALONE = Text(
     "Boot the missing nodes one at a time, and let each rejoin first: together they could gain quorum and start the "
     "guests of {node} again"
 )
-REMOVE = Text("Only if {node} will not come back as it is: /pve-cluster remove {node}")
+REMOVE = Text("Only if {node} will not come back as it is: {suggestion}").suggest("remove {node}")

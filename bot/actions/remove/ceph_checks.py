@@ -14,7 +14,7 @@ from bot.cluster.pveceph.health import CHECK_MONITORS, REPAIR_CONF, check_monito
 from bot.cluster.pveceph.remains import CephRemains
 from bot.core.action import Finding, Severity, blocker
 from bot.core.i18n import Text, join_texts
-from bot.core.introspect import format_command
+from bot.core.introspect import format_line
 
 _MAX_NAMES = 12
 
@@ -31,7 +31,7 @@ def check(args: Args, removal: Removal) -> list[Finding]:
 
 
 def command_with_ceph(args: Args) -> str:
-    return format_command("remove", replace(args, ceph=True)).removeprefix("/pve-cluster ")
+    return format_line("remove", replace(args, ceph=True))
 
 
 def describe_leftovers(args: Args, removal: Removal) -> Iterator[Finding]:
@@ -165,9 +165,11 @@ def _describe_kept(remains: CephRemains) -> Iterator[Finding]:
 
 _UNREAD = Text("Cannot check whether Ceph can do without {node}: {why}", code="remove.ceph-unread")
 _OUTDATED = Text("some placement groups have not reported since their OSDs went down")
-_TRY_AGAIN = Text("Try again in a minute. If it persists: /pve-cluster ceph")
+_TRY_AGAIN = Text("Try again in a minute. If it persists: {suggestion}").suggest("ceph")
 _RUNNING = Text("Ceph still sees daemons of {node} as running: {daemons}", code="remove.ceph-daemons-running")
-_AWAIT_DOWN = Text("Check that {node} is powered off. Ceph usually notices within a minute: /pve-cluster ceph")
+_AWAIT_DOWN = Text("Check that {node} is powered off. Ceph usually notices within a minute: {suggestion}").suggest(
+    "ceph"
+)
 _MOVED = Text("These OSDs last ran on {node}, but CRUSH has them on another node: {osds}", code="remove.ceph-osd-moved")
 _RESOLVE_MOVE = Text(
     "If their disks were moved, start them there with `ceph-volume lvm activate --all`. Otherwise move them back "
@@ -212,6 +214,6 @@ _HOST_KEPT = Text(
 _NO_MDS = Text("CephFS is blocked: no standby has replaced the metadata server {names}", code="remove.ceph-no-mds")
 _CREATE_MDS = Text("Run `pveceph mds create` on a Ceph node that has no metadata server")
 _LEFTOVERS = Text("Ceph has leftovers that can block a replacement for {node}: {names}", code="remove.ceph-leftovers")
-_ADD_FLAG = Text("To remove them: /pve-cluster {command}")
+_ADD_FLAG = Text("To remove them: {suggestion}").suggest("{command:words}")
 _NOT_CHECKED = Text("Ceph was not checked for leftovers of {node}: {why}", code="remove.ceph-not-checked")
 _EXTERNAL = Text("Proxmox VE does not manage this Ceph cluster. Remove {node} from it with that cluster's own tools")

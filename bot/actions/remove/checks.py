@@ -74,9 +74,9 @@ def _notes(removal: Removal) -> list[Finding]:
     ]
 
 
-START_COROSYNC = Text("Find the cause: /pve-cluster diagnose")
-CLEANUP = Text("If it was already removed, delete its leftovers: /pve-cluster remove {node} --cleanup")
-_CLEANUP_WITH_CEPH = Text("If it was already removed, delete its leftovers: /pve-cluster {command}")
+START_COROSYNC = Text("Find the cause: {suggestion}").suggest("diagnose")
+CLEANUP = Text("If it was already removed, delete its leftovers: {suggestion}").suggest("remove {node} --cleanup")
+_CLEANUP_WITH_CEPH = Text("If it was already removed, delete its leftovers: {suggestion}").suggest("{command:words}")
 _ONLY_CEPH = Text("Only Ceph has leftovers of {node}, and removing those takes --ceph", code="remove.cleanup-only-ceph")
 HARMLESS = Text(
     "`Could not kill node (error = CS_ERR_NOT_EXIST)` in the output is harmless: the node is offline",

@@ -169,7 +169,9 @@ _UNDO_CEPH = Text("The changes to Ceph cannot be undone")
 END_MAINTENANCE = Text("End HA maintenance mode for {node}")
 DELNODE = Text("Remove {node} from corosync.conf")
 DELNODE_AND_EXPECT = Text("Remove {node} from corosync.conf, then set the expected votes to {n}")
-UNDO = Text("This cannot be undone. {node} can join as a new node after a reinstall or /pve-cluster reset {node}")
+UNDO = Text("This cannot be undone. {node} can join as a new node after a reinstall or {suggestion}").suggest(
+    "reset {node}"
+)
 UNDO_CLEAN_UP = Text(
     "On the same node: tar -C /etc/pve/nodes -xf {archives}{node}-….tar. Deleted keys are in the output. "
     "Restore storages, rules and jobs manually"

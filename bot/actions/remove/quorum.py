@@ -235,7 +235,7 @@ def lowering_warnings(removal: Removal) -> list[Finding]:
     return [Finding(Severity.WARNING, WITHOUT_QUORUM.format(node=removal.node, n=n), manual_fix), *device, *reset]
 
 
-RESTORE_QUORUM = Text("Restore quorum first: /pve-cluster expected")
+RESTORE_QUORUM = Text("Restore quorum first: {suggestion}").suggest("expected")
 WAIT = Text("This is normal just after startup. Try again in a few seconds")
 BRING_BACK = Text("Bring another node online first: reloading corosync.conf resets lowered expected votes")
 UNCONFIGURED = Text("it is not in config.toml")
@@ -244,8 +244,8 @@ CLUSTER = Text("the cluster name")
 MEMBERSHIP = Text("the membership (node IDs)")
 EXPECTED_VOTES = Text("the expected votes")
 VERSION = Text("the config version")
-RETRY = Text("Try again in a few seconds. If it persists: /pve-cluster status")
-REPAIR = Text("Reconnect it to the cluster (/pve-cluster corosync log {other}), or power it off")
+RETRY = Text("Try again in a few seconds. If it persists: {suggestion}").suggest("status")
+REPAIR = Text("Reconnect it to the cluster ({suggestion}), or power it off").suggest("corosync log {other}")
 EXPIRES = Text("Wait for that `pvecm` to finish. An abandoned lock is ignored {seconds} s after it was taken")
 FINISH = Text("If nobody is editing the file, delete it: rm {path}")
 NO_MARGIN = Text("Afterwards, the cluster tolerates no more failures", code="remove.no-failure-margin")

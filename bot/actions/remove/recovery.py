@@ -96,7 +96,7 @@ def _format_ids(ids: Sequence[int]) -> str:
     return ", ".join(map(str, ids))
 
 
-EVACUATE = Text("Migrate them first: /pve-cluster evacuate {node}")
+EVACUATE = Text("Migrate them first: {suggestion}").suggest("evacuate {node}")
 RECONNECT = Text(
     "{node} still responds and may be running guests. Reconnect it and migrate them, or power it off and try again"
 )
@@ -106,16 +106,16 @@ HA_UNKNOWN = Text("Leave their configs in place: the bot cannot tell which of th
 LEAVE_TO_HA = Text(
     "HA manages {ids}. Wait for fencing and recovery, and never move the config of an HA guest: that stops HA for the whole cluster"
 )
-RECOVER = Text("If {node} is powered off, move {ids} to other nodes: /pve-cluster recover {node}")
+RECOVER = Text("If {node} is powered off, move {ids} to other nodes: {suggestion}").suggest("recover {node}")
 WAIT = Text(
-    "Wait for HA to fence {node} and recover them, which takes about 3 minutes: /pve-cluster ha status. "
-    "Leave their configs in place"
-)
-MOVED_BY_HAND = Text("Their configs are already on another node, which can stall HA: /pve-cluster diagnose")
+    "Wait for HA to fence {node} and recover them, which takes about 3 minutes: {suggestion}. Leave their configs "
+    "in place"
+).suggest("ha status")
+MOVED_BY_HAND = Text("Their configs are already on another node, which can stall HA: {suggestion}").suggest("diagnose")
 ARM = Text(
-    "HA recovers nothing while it is disarmed, and no watchdog has stopped them. Confirm that {node} is powered off, "
-    "then: /pve-cluster ha arm"
-)
+    "HA recovers nothing while it is disarmed, and no watchdog has stopped them. Confirm that {node} is powered "
+    "off, then: {suggestion}"
+).suggest("ha arm")
 CLEAR_ERROR = Text(
     "HA does not recover a resource in the error state. Confirm that {node} is powered off, then run "
     "`ha set {sid} --state stopped` and try again"
@@ -126,9 +126,8 @@ NO_TARGET = Text(
 )
 RELEASE = Text(
     "HA does not recover a frozen resource, or a stopped one from a node in maintenance. Release it with "
-    "/pve-cluster ha set {sid} --state ignored, then try again"
-)
-ENABLE = Text(
-    "HA does not recover a disabled resource. To have it moved without being started: "
-    "/pve-cluster ha set {sid} --state stopped"
+    "{suggestion}, then try again"
+).suggest("ha set {sid} --state ignored")
+ENABLE = Text("HA does not recover a disabled resource. To have it moved without being started: {suggestion}").suggest(
+    "ha set {sid} --state stopped"
 )

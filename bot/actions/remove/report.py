@@ -13,7 +13,7 @@ from bot.cluster.pve.guest_config import NODES_DIR
 from bot.cluster.pve.key_lists import HOSTS, LOGINS
 from bot.cluster.pveceph.health import check_monitor_count
 from bot.core.action import CodeBlock, Finding, Json, Report, Severity, Table
-from bot.core.i18n import Text, verbatim
+from bot.core.i18n import Text, suggest
 from bot.core.names import NodeName
 
 RELOAD = "corosync-cfgtool -R"
@@ -102,7 +102,7 @@ def _with_ceph(args: Args, result: Report, ceph: CephRemoval) -> Report:
         return result
     copies = ceph_checks.describe_copies(ceph) if ceph.groups and ceph.status.health != "HEALTH_OK" else ()
     findings = (*copies, *check_monitor_count(len(ceph.remains.mon_map.addresses)), *result.findings)
-    return replace(result, findings=findings, next=(*result.next, verbatim("/pve-cluster ceph")))
+    return replace(result, findings=findings, next=(*result.next, suggest("ceph")))
 
 
 def _removal_report(before: Removal, after: Removal) -> Report:
@@ -195,13 +195,13 @@ def _row(after: Removal, member: NodeName) -> tuple[str, ...]:
 
 def _next_commands(after: Removal) -> tuple[Text, ...]:
     command = None if after.is_listed else _cleanup_command(after)
-    more = (verbatim(command),) if command else ()
-    return (*more, verbatim("/pve-cluster status")) if after.view.quorate else (verbatim("/pve-cluster expected"),)
+    more = (suggest(command),) if command else ()
+    return (*more, suggest("status")) if after.view.quorate else (suggest("expected"),)
 
 
 def _cleanup_command(after: Removal) -> str | None:
     """Return the command that deletes the node's leftovers, if it has any."""
-    command = f"/pve-cluster remove {after.node} --cleanup"
+    command = f"remove {after.node} --cleanup"
     if CephRemoval(after).names:
         return f"{command} --ceph"
     return command if cleanup.find_leftovers(after).any else None
@@ -238,14 +238,14 @@ def watch(args: Args, facts: Facts) -> Report | None:
         Severity.BAD,
         CAME_BACK.format(node=args.node),
         findings=found,
-        next=(verbatim(f"/pve-cluster reset {args.node}"),),
+        next=(suggest(f"reset {args.node}"),),
     )
 
 
 def failure_report(args: Args, before: Facts, after: Facts, number: int) -> Report:
     removal = after.for_node(args.node)
     if not removal.ring:
-        return Report(Severity.UNKNOWN, STATE_UNKNOWN.format(node=args.node), next=(verbatim(STATUS),))
+        return Report(Severity.UNKNOWN, STATE_UNKNOWN.format(node=args.node), next=(suggest("status"),))
     if args.cleanup:
         return _cleanup_failure(removal, number)
     report = _removal_failure(before.for_node(args.node), removal)
@@ -262,7 +262,7 @@ def failure_report(args: Args, before: Facts, after: Facts, number: int) -> Repo
 def _ceph_failure(args: Args, after: Removal, number: int) -> Report:
     """Earlier steps may have changed Ceph, so this never says that nothing was changed."""
     ceph, text = CephRemoval(after), _STOPPED_IN_CEPH.format(node=after.node, number=number + 1)
-    command = f"/pve-cluster {ceph_checks.command_with_ceph(args)}" if after.view.quorate else "/pve-cluster expected"
+    command = ceph_checks.command_with_ceph(args) if after.view.quorate else "expected"
     result = _build_failure(Severity.WARNING if after.view.quorate else Severity.BAD, text, after, command)
     refusals = (Finding(each.level, each.text, each.fix) for each in ceph_checks.check(args, after) if each.blocks)
     left = ceph_checks.describe_leftovers(args, after) if ceph.remains else ()
@@ -273,7 +273,7 @@ def _removal_failure(before: Removal, after: Removal) -> Report:
     if not after.is_listed:
         return _failure_after_write(before, after)
     if _count_still_listing(after) != len(after.ring):
-        return _build_failure(Severity.BAD, DIFFERENT_FILES.format(node=after.node), after, STATUS)
+        return _build_failure(Severity.BAD, DIFFERENT_FILES.format(node=after.node), after, "status")
     return _failure_before_write(after)
 
 
@@ -284,18 +284,20 @@ def _count_still_listing(after: Removal) -> int:
 def _failure_after_write(before: Removal, after: Removal) -> Report:
     """Report a failure after corosync.conf was written. corosync may still run with the old one."""
     if not after.view.quorate:
-        return _build_failure(Severity.BAD, OUT_WITHOUT_QUORUM.format(node=after.node), after, "/pve-cluster expected")
+        return _build_failure(Severity.BAD, OUT_WITHOUT_QUORUM.format(node=after.node), after, "expected")
     behind = lagging_members(before, after)
     if not behind:
-        return _build_failure(Severity.WARNING, REMOVED_DESPITE_ERROR.format(node=after.node), after, STATUS)
-    result = _build_failure(Severity.BAD, NOT_RELOADED.format(node=after.node, nodes=", ".join(behind)), after, STATUS)
+        return _build_failure(Severity.WARNING, REMOVED_DESPITE_ERROR.format(node=after.node), after, "status")
+    result = _build_failure(
+        Severity.BAD, NOT_RELOADED.format(node=after.node, nodes=", ".join(behind)), after, "status"
+    )
     return replace(result, code=(reload_command(before, after),))
 
 
 def _failure_before_write(after: Removal) -> Report:
     change = after.facts.change.by_node.get(after.executor)
     if not after.view.quorate:
-        return _build_failure(Severity.BAD, LOST_QUORUM.format(node=after.node), after, "/pve-cluster expected")
+        return _build_failure(Severity.BAD, LOST_QUORUM.format(node=after.node), after, "expected")
     if change is not None and (change.locked or change.prepared):
         return _build_failure(
             Severity.WARNING, LOCKED.format(node=after.node, seconds=HELD_S), after, _retry_command(after)
@@ -306,13 +308,13 @@ def _failure_before_write(after: Removal) -> Report:
 
 
 def _retry_command(after: Removal) -> str:
-    return f"/pve-cluster remove {after.node}"
+    return f"remove {after.node}"
 
 
 def _build_failure(level: Severity, headline: Text, after: Removal, command: str) -> Report:
     found = quorum.check(after) if after.is_listed else []
     seen = tuple(Finding(each.level, each.text, each.fix) for each in found)
-    return Report(level, headline, findings=seen, next=(verbatim(command),))
+    return Report(level, headline, findings=seen, next=(suggest(command),))
 
 
 def _cleanup_failure(after: Removal, number: int) -> Report:
@@ -320,7 +322,7 @@ def _cleanup_failure(after: Removal, number: int) -> Report:
     text = (STOPPED_AT if command or CephRemoval(after).unread else NOTHING_LEFT).format(
         number=number + 1, node=after.node
     )
-    again = verbatim(command or STATUS)
+    again = suggest(command or "status")
     return Report(Severity.WARNING, text, findings=leftover_findings(after), next=(again,))
 
 

@@ -229,7 +229,7 @@ PARTLY_SEPARATED = Text(
 MANUAL_FIX = Text("Finish manually: see `reset` in the bot's manual")
 OTHER_CLUSTER = Text("{node} belongs to the cluster {own}, the others to {rest}", code="reset.cluster-mismatch")
 GUESTS = Text("{node} has guests: {ids}", code="reset.has-guests")
-MOVE_AWAY = Text("Migrate them first: /pve-cluster evacuate {node}")
+MOVE_AWAY = Text("Migrate them first: {suggestion}").suggest("evacuate {node}")
 RECOVER_GUESTS = Text(
     "No quorate member reports them on another node. Reconnect {node} and migrate them. Or power it off, and "
     "`remove {node} --dry-run` says how to recover each guest"
@@ -244,7 +244,7 @@ KEEP_RUNNING = Text(
     "No other node reports quorum, so {node} may hold the only live copy of the cluster's /etc/pve and guests. "
     "Keep it running, and bring the other nodes back or `remove` them"
 )
-COMPARE = Text("Find out which side is current first: /pve-cluster status")
+COMPARE = Text("Find out which side is current first: {suggestion}").suggest("status")
 SECOND_QUORUM = Text(
     "{node} has a quorum of its own beside the cluster's, so guests can run twice. Cut its power. "
     "It boots without quorum and can then be reset"
@@ -268,7 +268,9 @@ STALE_STORAGES = Text(
     "{node} still uses the cluster's shared storage: {storages}. The plan disables and unmounts it on {node} only",
     code="reset.storage-detached",
 )
-AWAIT_RECOVERY = Text("Wait until the quorate cluster has recovered them on another node: /pve-cluster ha status")
+AWAIT_RECOVERY = Text("Wait until the quorate cluster has recovered them on another node: {suggestion}").suggest(
+    "ha status"
+)
 NO_PMXCFS = Text("/etc/pve is not mounted on {node}, so its guests cannot be listed", code="reset.pmxcfs-not-mounted")
 START_PMXCFS = START_PMXCFS_FIRST
 SHARED = Text("{node} has shared storage mounted: {mounts}", code="reset.shared-storage-mounted")
@@ -278,9 +280,8 @@ DETACH = Text(
 )
 SERVICES = Text("{node} has HA resources: {services}", code="reset.has-ha-services")
 MOVE_SERVICES = Text(
-    "Migrate them while the node is a member: /pve-cluster maintenance enter {node}. Removing them from HA "
-    "would leave them unprotected"
-)
+    "Migrate them while the node is a member: {suggestion}. Removing them from HA would leave them unprotected"
+).suggest("maintenance enter {node}")
 LAST_NODE = Text("{node} is the last node: cluster {cluster} will cease to exist", code="reset.last-node")
 HEALTHY = Text("{node} is a healthy member of a quorate cluster", code="reset.quorate-member")
 USE_REMOVE = Text(
@@ -290,7 +291,7 @@ IN_RING = Text(
     "{node} is in an inquorate partition with {count} other {count:node|nodes}: its vote helps restore quorum",
     code="reset.inquorate-member",
 )
-RESTORE = Text("Restore quorum first: /pve-cluster expected")
+RESTORE = Text("Restore quorum first: {suggestion}").suggest("expected")
 LOSES_QUORUM = Text(
     "Without {node} the cluster loses quorum: {left} left, {needed} needed", code="reset.would-lose-quorum"
 )
@@ -341,6 +342,6 @@ REST_WITHOUT_QUORUM = Text(
     "The other nodes have no quorum, which is needed to remove {node} afterwards", code="reset.cluster-not-quorate"
 )
 STILL_LISTED = Text(
-    "The cluster still lists {node} and expects its vote. Afterwards, power it off and run /pve-cluster remove {node}",
+    "The cluster still lists {node} and expects its vote. Afterwards, power it off and run {suggestion}",
     code="reset.still-listed",
-)
+).suggest("remove {node}")

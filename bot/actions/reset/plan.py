@@ -16,7 +16,7 @@ from bot.cluster.host.identity import CONF
 from bot.cluster.host.mounts import SHARED
 from bot.cluster.quorum.votes import as_votes
 from bot.core.action import Finding, Json, Report, Severity, Step, Votes
-from bot.core.i18n import Text, verbatim
+from bot.core.i18n import Text, suggest
 from bot.core.names import NodeName
 from bot.core.preconditions import precondition
 
@@ -165,7 +165,7 @@ def report(args: Args, before: Facts, after: Facts) -> Report:
         level,
         text.format(node=node, keys=_key_count(node, after), before=_key_count(node, before)),
         findings=tuple(findings),
-        next=(*(_removal_commands(node) if listed else _join_command(node, after)), verbatim("/pve-cluster status")),
+        next=(*(_removal_commands(node) if listed else _join_command(node, after)), suggest("status")),
         data={"standalone": True, "keys": _key_count(node, after), "still_listed": listed},
     )
 
@@ -175,7 +175,7 @@ def _join_command(node: NodeName, after: Facts) -> tuple[Text, ...]:
     rest = after.other_views(node)
     if rest.best is None or not rest.best.quorate or rest.file is None or rest.file.device:
         return ()
-    return (verbatim(f"/pve-cluster join {rest.lowest_node} --node {node}"),)
+    return (suggest(f"join {rest.lowest_node} --node {node}"),)
 
 
 def _key_count(node: NodeName, facts: Facts) -> int:
@@ -189,7 +189,7 @@ def _removal_findings(node: NodeName, after: Facts) -> tuple[Finding, ...]:
 
 
 def _removal_commands(node: NodeName) -> tuple[Text, ...]:
-    return POWER_OFF.format(node=node), verbatim(f"/pve-cluster remove {node}")
+    return POWER_OFF.format(node=node), suggest(f"remove {node}")
 
 
 SUMMARY = Text("Separate {node} from {cluster} and make it standalone")
@@ -213,7 +213,9 @@ NO_CERTIFICATE = Text(
 )
 FEWER_KEYS = Text("{node} is standalone, but kept only {keys} of {before} authorized SSH keys")
 LISTED = Text("The cluster still lists {node} and expects its vote", code="reset.removal-pending")
-FIRST_QUORUM = Text("Restore quorum before removing the node: /pve-cluster expected", code="reset.removal-needs-quorum")
+FIRST_QUORUM = Text("Restore quorum before removing the node: {suggestion}", code="reset.removal-needs-quorum").suggest(
+    "expected"
+)
 POWER_OFF = Text("Power off {node}: a running node cannot be removed")
 SAME_NODE_ID = Text("the node ID is unchanged")
 NO_GUESTS = Text("{node} has no guests")

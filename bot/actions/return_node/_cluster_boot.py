@@ -55,4 +55,6 @@ _RECOVERED = Text(
     "Guests were recovered from {node}, so replication may overwrite their newer data there",
     code="return.recovered-meanwhile",
 )
-_SEPARATELY = Text("Power on {node} separately first, or use --skip-nodes. See /pve-cluster power status {node}")
+_SEPARATELY = Text("Power on {node} separately first, or use --skip-nodes. See {suggestion}").suggest(
+    "power status {node}"
+)

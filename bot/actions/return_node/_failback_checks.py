@@ -230,7 +230,7 @@ _NOT_YET_BY_HAND = Text("Deal with the risks below before you power {node} on by
 _NOTHING_TO_DO = Text(
     "{node} is running, and this request would resume no job and migrate no guest", code="return.nothing-to-do"
 )
-_ACCEPT_PLACEMENT = Text("To leave them where they are for good: /pve-cluster return {node} --no-migrate")
+_ACCEPT_PLACEMENT = Text("To leave them where they are for good: {suggestion}").suggest("return {node} --no-migrate")
 _ONLY_BOOTS = Text(
     "The bot sees no quorum, so it only powers on {node}. Replication and guests follow in another request",
     code="return.only-boots",

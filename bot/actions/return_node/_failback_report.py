@@ -28,8 +28,8 @@ from bot.cluster.pve.args import GuestIds
 from bot.cluster.pve.run_record import RunRecord
 from bot.cluster.quorum.checks import check_qdevice_after_boot
 from bot.core.action import Finding, Json, Report, Severity
-from bot.core.i18n import Text
-from bot.core.introspect import format_command
+from bot.core.i18n import Text, suggest
+from bot.core.introspect import format_line
 from bot.core.names import NodeName
 
 
@@ -82,9 +82,9 @@ def failure(after: Failback) -> Report:
         findings.insert(0, Finding(Severity.WARNING, text, _SHUT_DOWN_FIRST.format(node=node)))
         if len(after.moving) > len(misfits):
             skip = GuestIds(",".join(map(str, [*after.skipped, *(guest.id for guest in misfits)])))
-            advice.append(RETRY.format(command=format_command("return", replace(after.args, skip=skip))))
+            advice.append(RETRY.format(command=suggest(format_line("return", replace(after.args, skip=skip)))))
     elif after.facts.views.measures.awaits_return(node):
-        advice.append(RETRY.format(command=format_command("return", after.args)))
+        advice.append(RETRY.format(command=suggest(format_line("return", after.args))))
     if left.is_online and len(left.displaced.away) > 1 and not misfits:
         advice.append(_SKIP)
     level = Severity.WARNING if left.is_online and not left.failed else Severity.BAD
@@ -188,7 +188,7 @@ _NO_QUORUM_YET = Text("{node} is on, but the cluster has no quorum yet")
 _PARTLY_BACK = Text("{node} is back, but its recovery is not finished")
 _HA_ERRORS = Text("{node} is back, but HA has guests in the error state")
 _UNFINISHED = Text("The return of {node} is unfinished")
-_START = Text("Once the cause is fixed: /pve-cluster guest start {id}")
+_START = Text("Once the cause is fixed: {suggestion}").suggest("guest start {id}")
 _SKIP = Text("To go on without a guest, add `--skip ID`")
 _MISFITS = Text(
     "{node} has a different processor or an older QEMU, so a live migration may crash these VMs: {guests}",

@@ -26,8 +26,8 @@ from bot.cluster.pveceph.health import check_health
 from bot.cluster.quorum.checks import check_qdevice_after_boot
 from bot.core.action import Change, Finding, FollowupReads, Json, Report, Severity, Step, Subcommand, blocker
 from bot.core.bmc import Power
-from bot.core.i18n import Text
-from bot.core.introspect import format_command
+from bot.core.i18n import Text, suggest
+from bot.core.introspect import format_line
 from bot.core.names import NodeName
 
 
@@ -200,8 +200,8 @@ def _failure(args: _Args, _before: Facts, after: _Facts, step: int) -> Report:
     off = tuple(node for node in down if node not in failed and after.verdict(node).is_off and after.power_off_of(node))
     if off:
         findings.append(Finding(Severity.WARNING, _OFF.format(nodes=format_list(off))))
-    retry = RETRY.format(command=format_command("return", args))
-    way_out = _GO_ON.format(command=format_command("return", reduced_args)) if reduced_args else _WAYS_OUT
+    retry = RETRY.format(command=suggest(format_line("return", args)))
+    way_out = _GO_ON.format(command=suggest(format_line("return", reduced_args))) if reduced_args else _WAYS_OUT
     return Report(Severity.BAD, _UNFINISHED, findings=tuple(findings), next=(retry, way_out))
 
 
@@ -267,9 +267,9 @@ WHOLE_CLUSTER = Subcommand(
     ),
 )
 _SUMMARY: Text = Text("Return {cluster} to service, and start {n} {n:guest|guests}")
-_UNDO: Text = Text("Run /pve-cluster poweroff --all")
+_UNDO: Text = Text("Run {suggestion}").suggest("poweroff --all")
 _NO_OUTAGE = Text("The bot has no record of an unfinished `poweroff --all` on this cluster", code="return.no-outage")
-_BY_HAND = Text("For one node, use `return NODE`. To see what is still stopped: /pve-cluster status")
+_BY_HAND = Text("For one node, use `return NODE`. To see what is still stopped: {suggestion}").suggest("status")
 _NOT_RECORDED = Text("--skip lists guests that were not shut down: {guests}", code="return.skip-not-recorded")
 _UNDOES = Text("This undoes request {id}", code="return.undoes-outage")
 _AWAITED = Text(

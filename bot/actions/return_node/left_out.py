@@ -173,10 +173,10 @@ _REBUILDS = Text(
 _NOOUT_STAYS = Text("Ceph is not awaited, and its noout flag stays set", code="return.noout-stays")
 _UNSET_NOOUT = Text("Once Ceph is repaired: `ceph osd unset noout`")
 _ARM = Text(
-    "Once each missing node is back, or certainly off, arm HA. It then starts its own guests: /pve-cluster ha arm"
-)
+    "Once each missing node is back, or certainly off, arm HA. It then starts its own guests: {suggestion}"
+).suggest("ha arm")
 _START = Text("Once a guest's node and storages are back, start it with `guest start ID`")
-_DIAGNOSE = Text("To follow up on what was left out: /pve-cluster diagnose")
-_RECOVER = Text(
-    "If {node} stays off, move the guests that HA does not manage: /pve-cluster recover {node} --disable-replication"
+_DIAGNOSE = Text("To follow up on what was left out: {suggestion}").suggest("diagnose")
+_RECOVER = Text("If {node} stays off, move the guests that HA does not manage: {suggestion}").suggest(
+    "recover {node} --disable-replication"
 )

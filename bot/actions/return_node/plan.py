@@ -27,8 +27,8 @@ from bot.cluster.pveceph.steps import unset_noout, wait_for_daemons
 from bot.cluster.quorum.votes import likely_votes_with
 from bot.core import overrides
 from bot.core.action import Change, Finding, FollowupReads, Json, Report, Severity, Step, Subcommand, Votes, blocker
-from bot.core.i18n import Text, verbatim
-from bot.core.introspect import format_command
+from bot.core.i18n import Text, suggest
+from bot.core.introspect import format_command, format_line
 from bot.core.names import NodeName
 from bot.core.overrides import AcceptedRisks
 
@@ -175,7 +175,7 @@ def _suggest_skip(args: Args, left: Leftovers, found: list[Finding]) -> Iterator
     known = left.displaced.facts
     if ids and not any(known.is_ha(known.inventory.guests[vmid]) for vmid in ids):
         skip = GuestIds(",".join(map(str, sorted(ids.union(args.skip.ids if args.skip else ())))))
-        yield Finding(Severity.NOTE, CAN_SKIP, verbatim(format_command("return", replace(args, skip=skip))))
+        yield Finding(Severity.NOTE, CAN_SKIP, suggest(format_line("return", replace(args, skip=skip))))
 
 
 def _warn_maintenance(left: Leftovers) -> Iterator[Finding]:

@@ -68,4 +68,6 @@ _NOT_BY_BOT = Text(
     code="return.not-powered-off",
 )
 _NOT_UNDOABLE = Text("Request {id} powered off {node}, but `return {node}` cannot undo it").with_code(_NOT_BY_BOT.code)
-_POWER_ON = Text("If nobody is working on it, see whether it can boot safely: /pve-cluster power status {node}")
+_POWER_ON = Text("If nobody is working on it, see whether it can boot safely: {suggestion}").suggest(
+    "power status {node}"
+)

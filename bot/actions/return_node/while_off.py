@@ -159,7 +159,7 @@ def unseen_steps(left: Leftovers, facts: ReturnFacts, minutes: int | None = None
     return (*wait, *in_phase(phases.RETURN, *steps))
 
 
-REPEAT = Text("To finish once it is up: /pve-cluster return {node}")
+REPEAT = Text("To finish once it is up: {suggestion}").suggest("return {node}")
 _CLUSTER_OFF = Text(
     "The whole cluster was powered off, and has not been returned to service", code="return.cluster-off"
 )

@@ -226,11 +226,11 @@ FAILED_REPEATEDLY = Text("{task} failed {n} times on {node}, last {span} ago: â€
 MAY_INCLUDE = Text(
     "A backup of several guests failed on {nodes}. Whether it included {vmid} is unknown", code="tasks.guests-unknown"
 )
-CHECK_BACKUPS = Text("To see the last good backups: /pve-cluster backups")
+CHECK_BACKUPS = Text("To see the last good backups: {suggestion}").suggest("backups")
 LOGS_UNREAD = Text("Cannot read the task logs on {nodes}: {why}", code="tasks.logs-unread")
 _LOCKS_UNREAD = Text("The guests' locks were not checked: {why}", code="tasks.locks-unread")
 NO_GUEST = Text("This cluster has no guest {vmid} now", code="tasks.no-such-guest")
-MORE = Text("To see {n} more: /pve-cluster tasks {options}")
+MORE = Text("To see {n} more: {suggestion}").suggest("tasks {options:words}")
 MORE_IN_JSON = Text("{n} more are not shown. Select a node or a guest")
 COLUMNS = (Text("Task"), Text("Node"), Text("Running for"), Text("User"))
 DAYS, HOURS, MINUTES = Text("{n} days"), Text("{n} h"), Text("{n} min")

@@ -18,7 +18,7 @@ from bot.cluster.packages.transaction import APPROVED_KEY
 from bot.cluster.quorum._rival_check import VOTE_CONTESTED
 from bot.core.action import Finding, Report, Severity, Subcommand, blocker
 from bot.core.i18n import Text
-from bot.core.introspect import format_command
+from bot.core.introspect import format_command, format_line
 
 _NO_MARGIN = (LOSES_QUORUM.code, gates.NODES_OFFLINE.code, VOTE_CONTESTED.code)
 
@@ -77,7 +77,7 @@ def _check_run(args: Args, run: NodeRun) -> list[Finding]:
 def _offer_no_reboot(args: Args, facts: Facts) -> Iterator[Finding]:
     run = _run(replace(args, reboot=False, no_reboot=True), facts)
     if run.installation and not any(finding.blocks for finding in run.check()):
-        line = format_command("update", run.args).removeprefix("/pve-cluster ")
+        line = format_line("update", run.args)
         yield Finding(Severity.NOTE, WITHOUT_REBOOT, command=line)
 
 

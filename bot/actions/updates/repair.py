@@ -19,7 +19,7 @@ from bot.cluster.pve.members import Members
 from bot.cluster.pve.run_record import RunRecords
 from bot.cluster.quorum.quorumtool import Quorum
 from bot.core.action import Change, Finding, Json, PerNode, Report, Severity, Step, blocker
-from bot.core.i18n import Text, verbatim
+from bot.core.i18n import Text, suggest
 from bot.core.names import NodeName
 
 
@@ -109,7 +109,7 @@ def report(args: Args, _before: Facts, facts: Facts) -> Report:
         Severity.GOOD,
         REPAIRED.format(node=node),
         findings=(*check_boot_warnings(last, node), *check_new_configs(facts.dpkg.by_node[node], node, last)),
-        next=(verbatim(f"/pve-cluster {ask}"),),
+        next=(suggest(ask),),
         commands=(ask,),
     )
 

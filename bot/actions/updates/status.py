@@ -19,7 +19,7 @@ from bot.cluster.pve.run_record import RunRecords, unfinished_runs
 from bot.cluster.quorum.quorumtool import Quorum
 from bot.cluster.quorum.votes import failure_tolerance
 from bot.core.action import Cell, CodeBlock, Finding, Json, PerNode, Report, Severity, Table
-from bot.core.i18n import Text, join_texts, verbatim
+from bot.core.i18n import Text, join_texts, suggest, verbatim
 from bot.core.names import NodeName
 
 MAX_LISTED = 15  # per group of nodes; `--node` lists all
@@ -66,7 +66,7 @@ def report(args: Args, _before: Facts, facts: Facts) -> Report:
         findings=found,
         tables=(Table(COLUMNS, tuple(_row(facts, node) for node in nodes)),),
         code=tuple(_package_lists(facts, nodes)),
-        next=tuple(verbatim(f"/pve-cluster {ask}") for ask in asks),
+        next=tuple(suggest(ask) for ask in asks),
         commands=asks,
         data={"nodes": [_data(facts, node) for node in nodes]},
     )
@@ -198,7 +198,7 @@ AFTER_UPDATE = Text("after update")
 NOT_DUE = Text("not due")
 DAYS = Text("{n} {n:day|days}")
 PENDING_ON = Text("Pending on {nodes}")
-MORE = Text("… and {n} more: /pve-cluster updates --node {node}")
+MORE = Text("… and {n} more: {suggestion}").suggest("updates --node {node}")
 COLUMNS = (
     Text("Node"),
     Text("State"),

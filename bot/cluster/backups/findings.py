@@ -154,8 +154,8 @@ _OVERDUE_ON = Text(
     "The backup to {storage} is overdue for {guests}. {n:Last good backup|Oldest last good backup} there: {last}"
 )
 CHECK_JOB = Text(
-    "Job {job} runs at “{schedule}”. Check its storage and its tasks, and on {node}: systemctl status pvescheduler cron"
-)
+    "Job {job} runs at “{schedule}”. Check its storage and its tasks, and on {node}: {log_command}"
+).suggest_log("systemctl status pvescheduler cron")
 UNCOVERED = Text("No enabled backup job covers {guests}", code="backup.uncovered")
 DISABLED = Text("Job {job} is disabled")
 TIED = Text("Job {job} only backs up guests on {node}")

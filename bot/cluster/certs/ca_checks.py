@@ -40,4 +40,4 @@ CA_EXPIRING = Text(
     code="cert.signing-ca-expiring",
 )
 CA_EXPIRED = Text("The cluster CA expired {days} ago and cannot sign certificates", code="cert.signing-ca-expired")
-RENEW_CA = Text("Replace the CA and all node certificates: /pve-cluster certs renew-ca")
+RENEW_CA = Text("Replace the CA and all node certificates: {suggestion}").suggest("certs renew-ca")

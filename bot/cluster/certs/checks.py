@@ -210,32 +210,32 @@ EXPIRING = Text("{node}: {file} expires in {days}", code="cert.expiring")
 CA_EXPIRED = Text("The cluster CA ({file}) expired {days} ago", code="cert.ca-expired")
 CA_EXPIRING = Text("The cluster CA ({file}) expires in {days}", code="cert.ca-expiring")
 CA_BROKEN = Text("The cluster CA is not a valid certificate: {why}", code="cert.ca-invalid")
-NODE_CERT_FIX = Text(
-    "/pve-cluster certs renew --node {node}. If active, pve-daily-update.timer renews it 14 days before expiry"
+NODE_CERT_FIX = Text("{suggestion}. If active, pve-daily-update.timer renews it 14 days before expiry").suggest(
+    "certs renew --node {node}"
 )
 CUSTOM_FIX = Text(
     "Renew it with its issuer: pvecm never touches pveproxy-ssl.pem. To use ACME: /pve-cluster certs acme "
     "domain DOMAIN… --node {node}"
 )
-ACME_FIX = Text(
-    "/pve-cluster certs acme order --node {node} --force. To see why it was not renewed, on {node}: "
-    "journalctl -u pve-daily-update"
+ACME_FIX = (
+    Text("{suggestion}. To see why it was not renewed, on {node}: {log_command}")
+    .suggest("certs acme order --node {node} --force")
+    .suggest_log("journalctl -u pve-daily-update")
 )
 CA_FIX = Text(
-    "Run /pve-cluster certs renew-ca. Every fingerprint changes. Only pve-manager 9.2.25 and later renew the CA "
-    "automatically"
-)
+    "Run {suggestion}. Every fingerprint changes. Only pve-manager 9.2.25 and later renew the CA automatically"
+).suggest("certs renew-ca")
 FIXES = {CA: CA_FIX, CUSTOM: CUSTOM_FIX, NODE: NODE_CERT_FIX}
 NONE_SERVED = Text("{node} has no certificate for its web server", code="cert.missing")
-NONE_SERVED_FIX = Text("With quorum: /pve-cluster certs renew --node {node}")
+NONE_SERVED_FIX = Text("With quorum: {suggestion}").suggest("certs renew --node {node}")
 UNSIGNED = Text("{node}: pve-ssl.pem is not signed by the current cluster CA", code="cert.not-signed-by-ca")
-UNSIGNED_FIX = Text("/pve-cluster certs renew --node {node}")
+UNSIGNED_FIX = Text("{suggestion}").suggest("certs renew --node {node}")
 DIFFERENT_CA = Text("The nodes have different CAs: /etc/pve is out of sync", code="cert.ca-mismatch")
-DIFFERENT_CA_FIX = Text("Check /pve-cluster status first")
+DIFFERENT_CA_FIX = Text("Check {suggestion} first").suggest("status")
 CA_MISSING = Text("The CA certificate /etc/pve/{file} is missing on {nodes}", code="cert.ca-missing")
 CA_MISSING_FIX = Text(
-    "Restore the file from a backup, or create a new CA, which changes every fingerprint: /pve-cluster certs renew-ca"
-)
+    "Restore the file from a backup, or create a new CA, which changes every fingerprint: {suggestion}"
+).suggest("certs renew-ca")
 ON_NODE = Text("{node} (standalone): {problem}")
 CA_FIRST = Text("Fix the CA first: it cannot sign a new certificate")
 QUORUM_FIRST = Text("Restore quorum on {node}, then renew the certificate")
@@ -246,10 +246,14 @@ STANDALONE_CA_FIX = Text(
     "On {node}, move /etc/pve/pve-root-ca.pem aside if it exists, then run: pvecm updatecerts --force; "
     "systemctl reload-or-restart pveproxy"
 )
-_REPLACE = Text("Issue a new certificate: /pve-cluster certs renew --node {node}")
-_REPLACE_WITH_CA = Text("The cluster CA cannot sign a new certificate, so replace both: /pve-cluster certs renew-ca")
-_FALL_BACK = Text("Archive the custom certificate and serve a new pve-ssl.pem: /pve-cluster certs renew --node {node}")
-_ORDER_AGAIN = Text("Order it again: /pve-cluster certs acme order --node {node} --force")
+_REPLACE = Text("Issue a new certificate: {suggestion}").suggest("certs renew --node {node}")
+_REPLACE_WITH_CA = Text("The cluster CA cannot sign a new certificate, so replace both: {suggestion}").suggest(
+    "certs renew-ca"
+)
+_FALL_BACK = Text("Archive the custom certificate and serve a new pve-ssl.pem: {suggestion}").suggest(
+    "certs renew --node {node}"
+)
+_ORDER_AGAIN = Text("Order it again: {suggestion}").suggest("certs acme order --node {node} --force")
 _STANDALONE_FALL_BACK = Text(
     "On {node}, move /etc/pve/local/pveproxy-ssl.pem aside, then run: systemctl reload-or-restart pveproxy"
 )

@@ -149,6 +149,6 @@ _DEFERRED = Text(
     "disabled, and overwrites the newer data there",
     code="power.failback-deferred",
 )
-_IGNORE_IN_HA = Text("To keep that data, first run /pve-cluster ha set {sid} --state ignored")
+_IGNORE_IN_HA = Text("To keep that data, first run {suggestion}").suggest("ha set {sid} --state ignored")
 _AWAIT_RECOVERY = Text("To keep that data, wait until HA has recovered {sid}, then run `ha set {sid} --state ignored`")
 _QUORUM_FIRST = Text("To keep that data, restore quorum without {node}, then run `ha set {sid} --state ignored`")

@@ -99,7 +99,9 @@ def describe_fence(node: NodeName, views: ClusterViews) -> Iterator[Finding]:
     yield Finding(Severity.WARNING, join_texts(parts, ". ").with_code(_FENCED.code), _REPAIR_FIRST)
 
 
-KEEP_DATA = Text("To keep that data, run this before {node} returns: /pve-cluster replication disable {jobs}")
+KEEP_DATA = Text("To keep that data, run this before {node} returns: {suggestion}").suggest(
+    "replication disable {jobs}"
+)
 QUORUM_FIRST = Text("To keep that data, restore quorum without {node}, then run `replication disable {jobs}`")
 _SHUT_DOWN_FIRST = Text(
     "To keep that data, shut {holder} down from its console, restore quorum without it, then run "

@@ -96,14 +96,16 @@ def _quorate_alone(nodes: Iterable[NodeName], views: ClusterViews) -> list[NodeN
     return [node for node in nodes if views.file and can_gain_quorum([node], views.file)]
 
 
-_RETURN = Text("Once {node} is repaired: /pve-cluster return {node}")
+_RETURN = Text("Once {node} is repaired: {suggestion}").suggest("return {node}")
 _STILL_OFF = Text("{node} is still off, and can come back next", code="quorum.next-node")
 _MAY_REJOIN = Text("The current /etc/pve is back, so {node} can rejoin", code="quorum.may-rejoin")
-_START = Text("Start corosync there: /pve-cluster corosync start --node {node}")
+_START = Text("Start corosync there: {suggestion}").suggest("corosync start --node {node}")
 _ONE_AT_A_TIME = Text(
-    "Do not reload corosync.conf, which can lose quorum. Bring the nodes back one at a time: /pve-cluster return {node}"
+    "Do not reload corosync.conf, which can lose quorum. Bring the nodes back one at a time: {suggestion}"
+).suggest("return {node}")
+_PREPARE_BOOT = Text("{node} has to be powered on by hand. For what to do first: {suggestion}").suggest(
+    "power status {node}"
 )
-_PREPARE_BOOT = Text("{node} has to be powered on by hand. For what to do first: /pve-cluster power status {node}")
 _BY_HAND = Text(
     "While quorum is forced, you will have to power on {nodes} by hand: the bot cannot rule out a second quorum",
     code="power.manual-boot",

@@ -294,8 +294,8 @@ def failed_edit_blockers(facts: ConfUpdateFacts, why: UserError | ConfSyntaxErro
 LINE = Text("line {line}: {why}")
 DIFF = Text("Changes to corosync.conf:\n{lines}", code="conf.diff")
 WAIT = Text("Wait for that change to finish; a stale lock expires after two minutes")
-RELOAD = Text("Once all nodes are online, reload the config: /pve-cluster corosync reload")
-DIAGNOSE = Text("Find out why the file was not loaded: /pve-cluster diagnose")
+RELOAD = Text("Once all nodes are online, reload the config: {suggestion}").suggest("corosync reload")
+DIAGNOSE = Text("Find out why the file was not loaded: {suggestion}").suggest("diagnose")
 UPGRADE = Text("Upgrade all nodes to the same version first")
 
 # A node that was offline during an update joins with the old file and exits at once, which can hang pmxcfs on the

@@ -45,7 +45,9 @@ def ask_about_accepted(verdicts: Iterable[NodeVerdict]) -> Text | None:
 
 
 _MAY_RUN_GUESTS = Text("{evidence}. It may still be running its guests", code="node.on-but-silent")
-_POWER_OFF_FIRST = Text("Reconnect {node} or power it off, then try again. Next: /pve-cluster {command}")
+_POWER_OFF_FIRST = Text("Reconnect {node} or power it off, then try again. Next: {suggestion}").suggest(
+    "{command:words}"
+)
 _ATTEST_HARMLESS = Text(
     "Still powered on: {powered}. How do you know that neither guests nor corosync run, or will start, on {nodes}?"
 )

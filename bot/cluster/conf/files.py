@@ -138,30 +138,28 @@ def _format_version(text: str) -> Text:
 VERSION = Text("version {version}")
 NODES_DIFFER = Text("The nodes do not have the same /etc/pve/corosync.conf ({kinds})", code="conf.nodes-differ")
 NODES_DIFFER_FIX = Text(
-    "Identify the quorate partition: /pve-cluster status. Restarting a node with an outdated file can disrupt "
-    "the others"
-)
+    "Identify the quorate partition: {suggestion}. Restarting a node with an outdated file can disrupt the others"
+).suggest("status")
 NO_SHARED = Text(
     "{node} has no /etc/pve/corosync.conf, only the local copy: pmxcfs is not running", code="conf.shared-copy-missing"
 )
-START_PMXCFS = Text("For the cause and its repair: /pve-cluster diagnose corosync {node}")
+START_PMXCFS = Text("For the cause and its repair: {suggestion}").suggest("diagnose corosync {node}")
 NO_LOCAL = Text(
     "{node} has no /etc/corosync/corosync.conf: corosync cannot start there", code="conf.local-copy-missing"
 )
 NO_LOCAL_FIX = Text(
-    "While other members have quorum, run `/pve-cluster corosync restore --node {node}`. A restart of pve-cluster also "
-    "recreates the file"
-)
+    "While other members have quorum, run `{suggestion}`. A restart of pve-cluster also recreates the file"
+).suggest("corosync restore --node {node}", has_button=False)
 DIFFERENT_COPIES = Text("{node}: /etc/pve has {shared}, /etc/corosync has {local}", code="conf.copies-differ")
 SAME_VERSION = Text(
     "{node}: /etc/corosync/corosync.conf differs from the copy in /etc/pve although both are version {version}: {keys}"
 )
 NO_KEYS = Text("only comments, order or spacing")
 SAME_VERSION_FIX = Text(
-    "The local file was edited without raising config_version. Run `/pve-cluster corosync restore --node {node}` "
-    "(in a shell: cp /etc/pve/corosync.conf /etc/corosync/corosync.conf). "
-    "If the change is wanted, make it for all nodes afterwards with `corosync edit`"
-)
+    "The local file was edited without raising config_version. Run `{suggestion}` (in a shell: cp "
+    "/etc/pve/corosync.conf /etc/corosync/corosync.conf). If the change is wanted, make it for all nodes "
+    "afterwards with `corosync edit`"
+).suggest("corosync restore --node {node}", has_button=False)
 DIFFERENT_COPIES_FIX = Text(
     "Compare both files on {node}; pmxcfs ignores a file whose config_version is lower than the local one"
 )

@@ -29,11 +29,13 @@ def define_message(pattern: str, level: Severity, meaning: Text, fix: Text) -> K
     return KnownMessage(re.compile(pattern), level, meaning, fix)
 
 
-NETWORK = Text("Look at the link with /pve-cluster links; keep storage and migration traffic off corosync's network")
-FILE = Text("Compare the copies with /pve-cluster corosync show")
-LINT = Text("Check the file with /pve-cluster corosync lint")
-STATUS = Text("Check membership with /pve-cluster status")
-DIAGNOSE = Text("If a link is still down, find the cause with /pve-cluster diagnose")
+NETWORK = Text("Look at the link with {suggestion}; keep storage and migration traffic off corosync's network").suggest(
+    "links"
+)
+FILE = Text("Compare the copies with {suggestion}").suggest("corosync show")
+LINT = Text("Check the file with {suggestion}").suggest("corosync lint")
+STATUS = Text("Check membership with {suggestion}").suggest("status")
+DIAGNOSE = Text("If a link is still down, find the cause with {suggestion}").suggest("diagnose")
 
 COROSYNC_MESSAGES: tuple[KnownMessage, ...] = (
     define_message(

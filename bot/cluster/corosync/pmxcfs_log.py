@@ -102,7 +102,7 @@ PMXCFS_MESSAGES: tuple[KnownMessage, ...] = (
         r"database or disk is full|No space left on device|disk I/O error|Read-only file system|readonly database",
         Severity.BAD,
         Text("the disk that holds its database is full, read-only or failing"),
-        Text("Check for free space and disk errors (df /; df -i /; journalctl -k)"),
+        Text("Check for free space and disk errors (df /; df -i /; {log_command})").suggest_log("journalctl -k"),
     ),
     define_message(
         r"mountpoint is not empty|fuse_mount error: File exists",

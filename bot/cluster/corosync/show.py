@@ -11,8 +11,9 @@ from bot.cluster.conf.parser import mask_secret_key
 from bot.cluster.corosync.cmap import LoadedTotem, RunningConfig
 from bot.cluster.parsing.results import exclude_nodes, no_answer_finding
 from bot.core.action import Cell, CodeBlock, Finding, Json, NoArgs, PerNode, Report, Severity, Subject, Table
-from bot.core.i18n import Text, verbatim
+from bot.core.i18n import Text, suggest, verbatim
 from bot.core.names import NodeName
+from bot.core.suggestion import Suggestion
 
 _TIMEOUTS_MS = ("token", "consensus", "join")
 _COUNTS = ("token_retransmits_before_loss_const", "max_messages")
@@ -36,7 +37,7 @@ def report(_args: NoArgs, facts: Facts, _after: Facts) -> Report:
         findings=found,
         tables=(_timeouts_table(facts), _nodes_table(copies, facts)) if copies.texts else (),
         code=tuple(_file_listing(copies, name, text) for name, text in copies.texts.items()),
-        next=(verbatim("/pve-cluster corosync lint"), verbatim("/pve-cluster corosync log")) if copies.texts else (),
+        next=(suggest("corosync lint"), suggest("corosync log")) if copies.texts else (),
         data=_data(copies, facts),
     )
 
@@ -176,14 +177,18 @@ NO_FILE = Text("No /etc/pve/corosync.conf on any node: the nodes are standalone,
 SAME = Text("corosync.conf version {version}: the same on {nodes:the only node|all {nodes} nodes}, and loaded")
 NOT_SAME = Text("corosync.conf version {version}: different, not loaded or unknown on some nodes")
 STOPPED = Text("corosync is not running on {node}", code="corosync.no-running-config")
-STOPPED_FIX = Text("See why with /pve-cluster corosync log {node}")
+STOPPED_FIX = Text("See why with {suggestion}").suggest("corosync log {node}")
 NOT_LOADED = Text(
     "{node} runs config version {loaded} but has {disk} on disk: the reload failed or was skipped",
     code="corosync.config-not-loaded",
 )
-DIAGNOSE_FIX = Text("Find out whether a reload is enough or a restart is needed: /pve-cluster diagnose corosync {node}")
-NOT_LOADED_FIX = Text(
-    "Reload the config: /pve-cluster corosync reload. Before any restart, run /pve-cluster corosync lint"
+DIAGNOSE_FIX = Text("Find out whether a reload is enough or a restart is needed: {suggestion}").suggest(
+    "diagnose corosync {node}"
+)
+NOT_LOADED_FIX = (
+    Text("Reload the config: {suggestion}. Before any restart, run {corosync_command}")
+    .suggest("corosync reload")
+    .format(corosync_command=Suggestion("corosync lint", has_button=False))
 )
 TIMEOUTS_DIFFER = Text("{key} is not the same on all nodes: {shown}", code="corosync.timeouts-differ")
 TIMEOUTS_DIFFER_FIX = Text(

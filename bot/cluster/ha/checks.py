@@ -17,6 +17,7 @@ from bot.core._clock_times import as_age
 from bot.core.action import NOT_QUERIED, Finding, PerNode, Severity, Subject
 from bot.core.i18n import Text, UserError
 from bot.core.names import NodeName
+from bot.core.suggestion import Suggestion
 from bot.core.units import SECOND_US
 
 T = TypeVar("T")
@@ -270,23 +271,27 @@ def check_active_lrms(views: ClusterViews, ha: Ha, lrms: Lrms) -> Iterator[Findi
 _AGO = Text("{duration} ago")
 IN_ERROR = Text("{sid} on {node} is in error state: HA has stopped trying to recover it", code="ha.service-error")
 CLEAR_ERROR = Text(
-    "Fix the cause on {node}, then clear the error and start the guest: `/pve-cluster ha set {sid} --state started`. "
-    "To move it to another node first, use `--state stopped`"
-)
+    "Fix the cause on {node}, then clear the error and start the guest: `{suggestion}`. To move it to another "
+    "node first, use `--state stopped`"
+).suggest("ha set {sid} --state started", has_button=False)
 _MOVE_CONFIG = Text(
     "On a member, run `ha-manager set {sid} --state disabled`, which stops the guest. Once `ha status` shows that, run "
     "`mv /etc/pve/nodes/*/{folder}/{id}.conf /etc/pve/nodes/{holder}/{folder}/`, then "
     "`ha-manager set {sid} --state started`"
 )
-_CLEAR_AND_STOP = Text("To clear the error and keep the guest stopped: /pve-cluster ha set {sid} --state stopped")
+_CLEAR_AND_STOP = Text("To clear the error and keep the guest stopped: {suggestion}").suggest(
+    "ha set {sid} --state stopped"
+)
 _CLEAR_AFTER_NODE = Text("The error can be cleared once {node} has rejoined or is powered off")
 _CLEAR_LATER = Text("The error can be cleared once the cluster has quorum, and HA is armed and has a master")
 LRM_STALE = Text(
     "pve-ha-lrm on {node} has not updated its status for over a minute, and its watchdog is armed", code="ha.lrm-stale"
 )
-CHECK_LRM = Text(
-    "On {node}: systemctl status pve-ha-lrm pve-ha-crm watchdog-mux; compare the clocks: /pve-cluster nodes. "
-    "If one is stopped: `/pve-cluster daemon start --node {node}`"
+CHECK_LRM = (
+    Text("On {node}: {log_command}; compare the clocks: {suggestion}. If one is stopped: `{daemon_command}`")
+    .suggest("nodes")
+    .suggest_log("systemctl status pve-ha-lrm pve-ha-crm watchdog-mux")
+    .format(daemon_command=Suggestion("daemon start --node {node}", has_button=False))
 )
 MASTER_STALE = Text(
     "HA has no active master: pve-ha-crm on {node} last updated its status {age}. No guest is recovered and no HA "
@@ -297,20 +302,25 @@ MASTER_MISSING = Text(
     "HA resources are configured, but no pve-ha-crm has become master yet. No guest is recovered until one does",
     code="ha.master-missing",
 )
-CHECK_CRM = Text(
-    "On each node, check systemctl status pve-ha-crm watchdog-mux, and start them if they are stopped: "
-    "`/pve-cluster daemon start --node NODE`"
-).format(is_for_any_node=True)
-READ_CRM_LOG = Text("Look for the error that stops its rounds: journalctl -u pve-ha-crm on {node}")
+CHECK_CRM = (
+    Text(
+        "On each node, check {log_command}, and start them if they are stopped: `/pve-cluster daemon start --node NODE`"
+    )
+    .suggest_log("systemctl status pve-ha-crm watchdog-mux")
+    .format(is_for_any_node=True)
+)
+READ_CRM_LOG = Text("Look for the error that stops its rounds: {log_command} on {node}").suggest_log(
+    "journalctl -u pve-ha-crm"
+)
 MASTER_OFFLINE = Text(
     "The HA master {node} is offline (last update {age}). HA does nothing until another node takes over",
     code="ha.master-offline",
 )
-AWAIT_TAKEOVER = Text("The takeover takes about two minutes. Then check /pve-cluster ha status")
+AWAIT_TAKEOVER = Text("The takeover takes about two minutes. Then check {suggestion}").suggest("ha status")
 MASTER_STARTING = Text(
     "HA has no master yet, which is normal for about two minutes after all nodes were down", code="ha.master-starting"
 )
-_AWAIT_MASTER = Text("Wait for the previous master's lock to expire, then check /pve-cluster ha status")
+_AWAIT_MASTER = Text("Wait for the previous master's lock to expire, then check {suggestion}").suggest("ha status")
 _BEFORE_ARMING = Text("Before arming HA, bring {nodes} back or make sure that the power is off there")
 NODE_OFFLINE = Text(
     "{node} is offline, and its HA services have not been recovered: {services}", code="ha.service-node-offline"
@@ -318,16 +328,18 @@ NODE_OFFLINE = Text(
 IN_FENCE = Text("HA is waiting to fence {node} before it can recover {services}", code="ha.service-fence")
 AWAIT_FENCING = Text(
     "Fencing {node} and recovery normally take two to three minutes. Do not start or move the guests by hand. "
-    "Follow it with /pve-cluster ha status"
-)
+    "Follow it with {suggestion}"
+).suggest("ha status")
 NEEDS_MASTER = Text(
     "Recovery needs a working HA master, so repair that first. Do not move the guests off {node} by hand"
 )
 FROZEN = Text("HA does not recover services while they are frozen or it is disarmed. Bring {node} back")
 IN_RECOVERY = Text("{node} was fenced, and HA has not found a recovery node for {services}", code="ha.service-recovery")
-CHECK_RECOVERY = Text(
-    "If this persists, bring {node} back, or check the HA rules and journalctl -u pve-ha-crm on the master"
-).format(is_for_any_node=True)
+CHECK_RECOVERY = (
+    Text("If this persists, bring {node} back, or check the HA rules and {log_command} on the master")
+    .suggest_log("journalctl -u pve-ha-crm")
+    .format(is_for_any_node=True)
+)
 RECOVERY_BLOCKED = Text(
     "Recovery of {services} from {node} is blocked: HA rules or groups ({rules}) exclude every available node",
     code="ha.recovery-blocked",
@@ -338,9 +350,11 @@ STANDBY_STALE = Text(
     code="ha.standby-lrm-stale",
 )
 
-START_COROSYNC = Text("Start corosync: /pve-cluster corosync start --node {node}")
-RESTORE_QUORUM = Text("Bring offline nodes back first. For vote counts, see /pve-cluster expected")
-READ_ONLY_FIX = Text("This is normal for about 10 s after startup. If it persists, check /pve-cluster status")
+START_COROSYNC = Text("Start corosync: {suggestion}").suggest("corosync start --node {node}")
+RESTORE_QUORUM = Text("Bring offline nodes back first. For vote counts, see {suggestion}").suggest("expected")
+READ_ONLY_FIX = Text("This is normal for about 10 s after startup. If it persists, check {suggestion}").suggest(
+    "status"
+)
 RETRY_LATER = Text("Try again when a node responds")
 STATE_LABEL = Text("the HA status")
 SERVICES_LABEL = Text("the HA resources")

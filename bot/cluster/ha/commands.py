@@ -93,8 +93,8 @@ CRM_STOPPED = Text(
     "pve-ha-crm is not running on {node}, the last HA master. Without HA resources, no other node processes HA commands",
     code="ha.idle-master-stopped",
 )
-START_CRM = Text(
-    "Run /pve-cluster daemon start pve-ha-crm --node {node} (in a shell: systemctl enable --now pve-ha-crm)"
+START_CRM = Text("Run {suggestion} (in a shell: systemctl enable --now pve-ha-crm)").suggest(
+    "daemon start pve-ha-crm --node {node}"
 )
 MASTER_GONE = Text(
     "The last HA master, {node}, is not in the cluster. Without HA resources, no other node processes HA commands",
@@ -106,6 +106,8 @@ UNPROCESSED = Text(
     "HA has not processed these commands, and will run them once a master is active: {commands}",
     code="ha.commands-unprocessed",
 )
-CHECK_QUEUE = Text("If they are still waiting in a minute, check journalctl -u pve-ha-crm on the nodes").format(
-    is_for_any_node=True
+CHECK_QUEUE = (
+    Text("If they are still waiting in a minute, check {log_command} on the nodes")
+    .suggest_log("journalctl -u pve-ha-crm")
+    .format(is_for_any_node=True)
 )

@@ -90,7 +90,7 @@ STAYS_ARMED = Text(
 )
 ARMED = Text("HA is armed: if quorum is lost, {nodes} will self-fence (reset) after {seconds} s", code="ha.stays-armed")
 DISARMED = Text("HA is {state} now", code="ha.left-disarmed")
-ARM = Text("If this persists and is not intended: /pve-cluster ha arm")
+ARM = Text("If this persists and is not intended: {suggestion}").suggest("ha arm")
 CANNOT_DISARM = Text("HA has no active master, so it cannot be disarmed for this change", code="ha.cannot-disarm")
 NO_MASTER_STATEMENT = Text(
     "HA has no active master to disarm it, so the watchdog may reset {nodes} if quorum is lost. Why is that acceptable now?"

@@ -105,7 +105,11 @@ _DIFFERS = Text("corosync.conf on {node} differs from the cluster's")
 _KEY_UNREADABLE = Text("The authkey of {node} is missing or damaged")
 _KEY_DIFFERS = Text("The members cannot decrypt the packets of {node}, so its authkey probably differs")
 _CERTIFICATES = Text("The QDevice certificates of {node} do not work")
-_COPY = Text(
-    "Do not start corosync with that file. Copy /etc/corosync/corosync.conf from {peer} to {node}, then run "
-    "`/pve-cluster corosync start --node {first}`"
-).format(is_manual_repair=True)
+_COPY = (
+    Text(
+        "Do not start corosync with that file. Copy /etc/corosync/corosync.conf from {peer} to {node}, then run "
+        "`{suggestion}`"
+    )
+    .suggest("corosync start --node {first}", has_button=False)
+    .format(is_manual_repair=True)
+)

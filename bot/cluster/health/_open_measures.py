@@ -118,10 +118,12 @@ _REBUILT = Text("{damage}. It has been rebuilt from the requests and the nodes",
 _CHECK_BY_HAND = Text(
     "Until all nodes have rejoined or been removed, check for recovered guests yourself before you boot a node or force quorum"
 )
-_FINISH = Text("To sync and move the guests back: /pve-cluster return {node}")
+_FINISH = Text("To sync and move the guests back: {suggestion}").suggest("return {node}")
 _KEEP_DISKS = Text("`return` overwrites the last writes on {node}, unless you add `--keep-disks`")
-_MOVE_OR_LEAVE = Text("To move them back: /pve-cluster return {node}. To leave them there, add `--no-migrate`")
-_MOVE_ONLY_THESE = Text("To move only these back: /pve-cluster return {node} --keep-disks")
+_MOVE_OR_LEAVE = Text("To move them back: {suggestion}. To leave them there, add `--no-migrate`").suggest(
+    "return {node}"
+)
+_MOVE_ONLY_THESE = Text("To move only these back: {suggestion}").suggest("return {node} --keep-disks")
 
 CHECK = declare(
     RECOVERY,

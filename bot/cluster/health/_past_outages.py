@@ -108,7 +108,9 @@ WAS_OFF = Text(
 _CAUSE = Text("Before that, {node} logged “{line}”")
 _REQUESTED = Text("The shutdown was requested through the bot")
 _NO_CAUSE = Text("The bot has not found what asked for the shutdown")
-_FIND_CAUSE = Text("If this was not planned, read what led to it. On {node}: journalctl -b -1 -e")
+_FIND_CAUSE = Text("If this was not planned, read what led to it. On {node}: {log_command}").suggest_log(
+    "journalctl -b -1 -e"
+)
 _UP_TO = Text("up to {duration}")
 _DAYS = Text("{n} days")
 _HOURS = Text("{hours} h {minutes} min")

@@ -132,7 +132,9 @@ def _without_cause(repair: Repair | None) -> Repair | None:
     return replace(repair, cause=None) if repair else None
 
 
-_AWAIT_SYNC = Text("pmxcfs is synchronizing with the other members. Check again in a minute: /pve-cluster status")
+_AWAIT_SYNC = Text("pmxcfs is synchronizing with the other members. Check again in a minute: {suggestion}").suggest(
+    "status"
+)
 _REPAIRS: dict[str, Callable[[Facts, NodeName, Finding], Repair | None]] = {
     "service.not-running": _for_unit,
     "unit.failed": _for_unit,

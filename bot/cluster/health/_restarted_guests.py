@@ -12,6 +12,7 @@ from bot.core.action import Finding, Severity, Subject
 from bot.core.ages import format_age
 from bot.core.i18n import Text
 from bot.core.names import NodeName
+from bot.core.suggestion import Suggestion
 from bot.core.units import SECOND_US
 
 _SAME_DEATH_S = 10  # the kernel, systemd and qmeventd each log it
@@ -81,8 +82,10 @@ _DIED_UNDER_HA = Text(
 ).with_code(DIED_EARLIER.code)
 _WHILE_MIGRATING = Text("{age} during a live migration")
 _REPEATEDLY = Text("at least {n} times in a day, most recently {when}")
-_FIND_CAUSE = Text(
-    "It can die again until the cause is fixed. See /pve-cluster logs {node} --guest {vmid} and /pve-cluster tasks {vmid}"
+_FIND_CAUSE = (
+    Text("It can die again until the cause is fixed. See {suggestion} and {tasks_command}")
+    .suggest("logs {node} --guest {vmid}")
+    .format(tasks_command=Suggestion("tasks {vmid}", has_button=False))
 )
 RESTARTED_BY_HA = Text(
     "{kind} {vmid} on {node} stopped without a task {age}, and HA started it again. It was shut down from inside or killed",

@@ -235,16 +235,19 @@ def _manual(node: NodeName, *steps: Text) -> Repair:
 _HANG_FIRST = Text("{node} cannot safely rejoin while /etc/pve does not answer on {hung}")
 _CAUSE = Text("Cause: {meaning}")
 _NAME_UNRESOLVED = Text("Its host name does not resolve to a non-loopback address")
-_INSPECT = Text("On {node}: systemctl status pve-cluster")
-_SEE_LOG = Text("For the cause, on {node}: journalctl -u {unit}")
+_INSPECT = Text("On {node}: {log_command}").suggest_log("systemctl status pve-cluster")
+_SEE_LOG = Text("For the cause, on {node}: {log_command}").suggest_log("journalctl -u {unit}")
 _NEEDS_RRDCACHED = Text("rrdcached is not running there, and pmxcfs can block on its socket")
-_RRDCACHED_STARTS = Text("Find what holds up its start, on {node}: `systemctl list-jobs; journalctl -u rrdcached`")
-_END_AND_START = Text("Run /pve-cluster {command} (in a shell: {end}; systemctl start {units})")
-_RESTART = Text(
-    "Run /pve-cluster daemon restart pve-cluster --node {node} (in a shell: systemctl restart pve-cluster). For the "
-    "cause: journalctl -u pve-cluster"
+_RRDCACHED_STARTS = Text("Find what holds up its start, on {node}: `systemctl list-jobs; {log_command}`").suggest_log(
+    "journalctl -u rrdcached"
+)
+_END_AND_START = Text("Run {suggestion} (in a shell: {end}; systemctl start {units})").suggest("{command:words}")
+_RESTART = (
+    Text("Run {suggestion} (in a shell: systemctl restart pve-cluster). For the cause: {log_command}")
+    .suggest("daemon restart pve-cluster --node {node}")
+    .suggest_log("journalctl -u pve-cluster")
 )
 _WATCHDOG_ARMED = Text(
-    "HA is armed on {node}, so the bot does not restart pmxcfs there. After {seconds} s without /etc/pve, the watchdog "
-    "resets the node and HA recovers its guests. For the cause: journalctl -u pve-cluster"
-)
+    "HA is armed on {node}, so the bot does not restart pmxcfs there. After {seconds} s without /etc/pve, the "
+    "watchdog resets the node and HA recovers its guests. For the cause: {log_command}"
+).suggest_log("journalctl -u pve-cluster")

@@ -73,4 +73,4 @@ _NEW_MEMBERSHIP = Text(
     "Restarting pve-cluster will not help, but a new corosync membership drops the stale entry. You cannot disarm HA "
     "now, and an armed watchdog would already have expired. On {node} only: systemctl restart corosync"
 )
-_CHECK_LINKS = Text("Look for lost packets or a wrong MTU between the members: /pve-cluster links status")
+_CHECK_LINKS = Text("Look for lost packets or a wrong MTU between the members: {suggestion}").suggest("links status")

@@ -114,4 +114,4 @@ CEPH_PLACEMENT = Read(Ceph, _placement_query)
 POWERED_OFF = Text(
     "{node} was powered off as planned. Its silence does not prove that it is off", code="node.powered-off"
 )
-_RETURN = Text("Once {node} is powered on, run `/pve-cluster return {node}`")
+_RETURN = Text("Once {node} is powered on, run `{suggestion}`").suggest("return {node}", has_button=False)

@@ -60,10 +60,10 @@ BALANCING_BOND = Text(
     code="network.bond-load-balancing",
 )
 BOND_FIX = Text(
-    "Use a dedicated NIC: /pve-cluster help links. To change the bond instead, disarm HA. Then, one node at a time and "
-    "from its console: set bond-mode active-backup (or 802.3ad with bond-lacp-rate fast) in /etc/network/interfaces, change "
-    "the switch ports to match, and run ifreload -a"
-)
+    "Use a dedicated NIC: {suggestion}. To change the bond instead, disarm HA. Then, one node at a time and from "
+    "its console: set bond-mode active-backup (or 802.3ad with bond-lacp-rate fast) in /etc/network/interfaces, "
+    "change the switch ports to match, and run ifreload -a"
+).suggest("help links")
 MODES = Text("/sys/class/net/*/bonding/mode: {modes}")
 # pve-docs 9.1.3, pvecm.adoc, "Corosync Over Bonds".
 SLOW_LACP = Text(

@@ -75,14 +75,14 @@ def _check_names(facts: Facts, node: NodeName, found: Certificates) -> Iterator[
 NOT_SERVED = Text(
     "{node} serves no certificate on port 8006: the web interface and the API are down", code="cert.not-served"
 )
-START = Text("On {node}: systemctl status pveproxy; systemctl restart pveproxy")
+START = Text("On {node}: {log_command}; systemctl restart pveproxy").suggest_log("systemctl status pveproxy")
 ERROR_EVIDENCE = Text("{node}, at its own address: {why}")
 STALE_SERVED = Text(
     "{node} serves an outdated certificate: pveproxy was not reloaded after the last renewal",
     code="cert.served-differs",
 )
-RELOAD = Text(
-    "Run /pve-cluster daemon restart pveproxy --node {node}, or on the node: systemctl reload-or-restart pveproxy"
+RELOAD = Text("Run {suggestion}, or on the node: systemctl reload-or-restart pveproxy").suggest(
+    "daemon restart pveproxy --node {node}"
 )
 FINGERPRINTS = Text("{node}: serves {shown}; {file} is {own}")
 NOT_YET_VALID = Text(

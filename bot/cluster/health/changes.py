@@ -155,4 +155,6 @@ def _not_checked(facts: CardFacts, needs: Dependencies) -> list[Finding]:
 
 
 MAY_FENCE = Text("HA is armed, so no node can be taken down until the network is stable")
-NOT_CHECKED = Text("Not checked on every node: {topics}. See /pve-cluster diagnose", code="health.not-checked")
+NOT_CHECKED = Text("Not checked on every node: {topics}. See {suggestion}", code="health.not-checked").suggest(
+    "diagnose"
+)

@@ -98,4 +98,6 @@ RETRANSMITTING = Text(
     "corosync has kept retransmitting in the last {minutes} min: packets are lost, or a node is overloaded",
     code="link.retransmitting",
 )
-FIND_LOSS = Text("Check the load of the nodes and of corosync's network before you restart a node: /pve-cluster links")
+FIND_LOSS = Text(
+    "Check the load of the nodes and of corosync's network before you restart a node: {suggestion}"
+).suggest("links")

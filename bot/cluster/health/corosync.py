@@ -141,15 +141,17 @@ UNMASK = Text(
 FIX_CONF_FIRST = Text("Correct /etc/corosync/corosync.conf on {node} first, line {line}: {what}")
 CRASHED = Text(
     "corosync crashed or was killed. Start it with `corosync start --node {node}`, then check the kernel log for "
-    "segfaults and out-of-memory kills: journalctl -k"
-)
+    "segfaults and out-of-memory kills: {log_command}"
+).suggest_log("journalctl -k")
 COPY_KEY = Text(
     "Copy /etc/corosync/authkey from a working member to {node} (owner root, mode 0400), then start corosync"
 )
-INSPECT = Text(
-    "Fix the error that systemctl status corosync shows on {node}, then start corosync. Full log: "
-    "/pve-cluster corosync log {only}"
-).format(only="")
+INSPECT = (
+    Text("Fix the error that {log_command} shows on {node}, then start corosync. Full log: {suggestion}")
+    .suggest("corosync log {only}")
+    .suggest_log("systemctl status corosync")
+    .format(only="")
+)
 LINT_ISSUE = Text("corosync.conf on {nodes}, line {line}: {what}")
 
 _TOPIC = Topic(

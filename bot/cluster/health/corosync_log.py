@@ -13,7 +13,7 @@ from bot.cluster.links.failover_log import mark_link_tests
 from bot.cluster.parsing.journal import LogLine
 from bot.cluster.parsing.results import no_answer_finding, worst_severity
 from bot.core.action import CodeBlock, Finding, Json, PerNode, Report, Severity, Subject, Table
-from bot.core.i18n import Text, UserError, verbatim
+from bot.core.i18n import Text, UserError, suggest
 from bot.core.names import NodeName
 from bot.core.timeparse import format_timestamp
 
@@ -52,7 +52,7 @@ def report(args: Args, facts: Facts, _after: Facts) -> Report:
         findings=found,
         tables=_table(by_node),
         code=tuple(_log_excerpt(node, log, args.lines) for node, log in by_node.items()),
-        next=(verbatim("/pve-cluster links"), verbatim("/pve-cluster corosync show")),
+        next=(suggest("links"), suggest("corosync show")),
         data={
             "nodes": {
                 node: [_line_to_json(line, log) for line in log.lines[-args.lines :]] for node, log in by_node.items()

@@ -139,10 +139,10 @@ _MEMORY = Text("{kind} {vmid} on {node} is down: the kernel killed it {age} for 
 _FREE_MEMORY = Text("Free memory on {node} or move a guest to another node")
 _RAISE_LIMIT = Text("Raise its memory limit")
 _READ_JOURNAL = Text("Look for the cause in the journal of {node}")
-_START_CT = Text("{first}. Then start it: `/pve-cluster guest start {vmid}`")
+_START_CT = Text("{first}. Then start it: `{suggestion}`").suggest("guest start {vmid}", has_button=False)
 _START_VM = Text(
-    "{first}. Then start it: `/pve-cluster guest start {vmid}`. If it should stay off, run `qm stop {vmid}` on {node}"
-)
+    "{first}. Then start it: `{suggestion}`. If it should stay off, run `qm stop {vmid}` on {node}"
+).suggest("guest start {vmid}", has_button=False)
 _START_FAILED = Text(
     "{guests} on {node} {n:is|are} set to start at boot, but {n:its|their} last start failed", code="guest.start-failed"
 )
@@ -150,12 +150,11 @@ _STOPPED = Text(
     "{guests} on {node} {n:is|are} set to start at boot, but stopped without a task: shut down from inside, or killed",
     code="guest.stopped-without-task",
 )
-_START_IF_NEEDED = Text("If the guest should run: `/pve-cluster guest start {vmid}`")
+_START_IF_NEEDED = Text("If the guest should run: `{suggestion}`").suggest("guest start {vmid}", has_button=False)
 _TASK_ERROR = Text("{guest}, {at}: “{error}”")
 _FIX_START = Text(
-    "Fix that error, then start the guest: `/pve-cluster guest start {vmid}`. If it should stay off, turn off its "
-    "option “Start at boot”"
-)
+    "Fix that error, then start the guest: `{suggestion}`. If it should stay off, turn off its option “Start at boot”"
+).suggest("guest start {vmid}", has_button=False)
 CHECK = declare(
     "down-guests",
     lambda facts: find_down_guests(facts, facts.read(GuestExits), facts.read(KernelLog)),

@@ -61,9 +61,11 @@ def check_fence_logs(logs: PerNode[FenceLog]) -> Iterator[Finding]:
 FENCED = Text("{node} was fenced at {at}", code="ha.node-fenced")
 RECOVERED = Text("Recovery of its guests: {moves}")
 REPEATED = Text("{node} was fenced {times} times in {days} days")
-FIND_CAUSE = Text(
-    "Find out why {node} lost quorum or stopped: /pve-cluster corosync log, and once it is back, journalctl -b -1 -e there"
-).format(is_out_of_reach=True)
+FIND_CAUSE = (
+    Text("Find out why {node} lost quorum or stopped: {suggestion}, and once it is back, journalctl -b -1 -e there")
+    .suggest("corosync log")
+    .format(is_out_of_reach=True)
+)
 _FIND_EARLIER_BOOT = Text(
     "{node} has been rebooted since. There, journalctl --list-boots shows which boot holds the log of that time"
 ).format(is_out_of_reach=True)

@@ -304,7 +304,7 @@ ONE_LINK = Text(
     "HA is armed on {nodes} and corosync has only one link: a network outage of {seconds} s fences all these nodes",
     code="ha.single-link",
 )
-ONE_LINK_FIX = Text("Add a second link on a separate network: /pve-cluster help links")
+ONE_LINK_FIX = Text("Add a second link on a separate network: {suggestion}").suggest("help links")
 DISARMED = Text("HA is {state}: no recovery, migration or fencing until it is armed again", code="diagnose.ha-disarmed")
 _STOPPED_RESOURCES = Text(
     "{n} HA {n:guest is|guests are} stopped but should run, and disarmed HA starts no guest: {services}",
@@ -315,7 +315,9 @@ _WITHOUT_LRM = Text(
     "{services} {n:is|are} down: HA is waiting for pve-ha-lrm on {node}, which no longer updates its status",
     code="ha.service-without-lrm",
 )
-_AWAIT_START = Text("HA normally starts a guest within three minutes. If it does not, check /pve-cluster tasks")
+_AWAIT_START = Text("HA normally starts a guest within three minutes. If it does not, check {suggestion}").suggest(
+    "tasks"
+)
 _END_COPY_FIRST = Text("The guest still runs on {node}. Do not clear the error until that copy has stopped")
 IN_MAINTENANCE = Text("{node} is in maintenance mode: HA places no guests on it", code="ha.left-in-maintenance")
 LRM_EVIDENCE = Text("{node}: {written}; HA resources: {sids}")
@@ -334,7 +336,7 @@ OLD_COROSYNC = Text(
     "corosync.conf: {shown}",
     code="corosync.outdated-with-ha",
 )
-UPGRADE = Text("Fixed in 3.1.10-pve3. Update one node at a time: /pve-cluster help update")
+UPGRADE = Text("Fixed in 3.1.10-pve3. Update one node at a time: {suggestion}").suggest("help update")
 NEEDS_PVE_9 = Text(
     "Fixed in 3.1.10-pve3, which needs Proxmox VE 9. Until then, change corosync.conf only while all nodes are online"
 )

@@ -34,7 +34,9 @@ def check(facts: Facts) -> Iterator[Finding]:
 IO_ERROR = Text("{n:VM|VMs} {guests} on {node} {n:is|are} paused by a disk error (io-error)", code="guest.io-error")
 RESUME = Text("Once the storage has space and works again, resume each VM on {node}: qm resume {vmid}")
 FAILED = Text("{n:VM|VMs} {guests} on {node} stopped working ({state})", code="guest.failed")
-RESTART = Text("Look for the cause in the VM's console and in journalctl -e on {node}, then reset the VM")
+RESTART = Text("Look for the cause in the VM's console and in {log_command} on {node}, then reset the VM").suggest_log(
+    "journalctl -e"
+)
 
 CHECK = declare(
     "guests",

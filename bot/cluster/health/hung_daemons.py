@@ -56,14 +56,20 @@ _REPEATS_ERROR = Text("{unit} on {node} does not answer, and keeps logging “{l
 _WORKERS_EXIT = Text(
     "{unit} on {node} does not answer, because its workers keep exiting with “{line}”: {impact}"
 ).with_code(_SILENT.code)
-_FIX_ERROR = Text("A restart will not help until that error is fixed. For the log, on {node}: journalctl -u {unit}")
+_FIX_ERROR = Text(
+    "A restart will not help until that error is fixed. For the log, on {node}: {log_command}"
+).suggest_log("journalctl -u {unit}")
 _SUSPENDED = Text("{unit} on {node} is hung, because a signal has suspended it: {impact}", code="service.suspended")
 _STARTING = Text("{unit} on {node} has just started and does not answer yet", code="service.starting")
 _RESUME = Text("{only}On {node}: systemctl kill --signal=CONT {unit}").format(only="")
-_RELOAD = Text(
-    "{only}On {node}: systemctl reload {unit}. If it hangs again, check journalctl -u {unit} and the load, and look "
-    "for a storage that hangs: pvesm status"
-).format(only="")
+_RELOAD = (
+    Text(
+        "{only}On {node}: systemctl reload {unit}. If it hangs again, check {log_command} and the load, and look for "
+        "a storage that hangs: pvesm status"
+    )
+    .suggest_log("journalctl -u {unit}")
+    .format(only="")
+)
 _WORKERS_LEFT = Text("its workers still answer, but are not replaced when they exit")
 _IMPACT = {**IMPACT, "spiceproxy": (Severity.WARNING, Text("SPICE consoles do not open"))}
 

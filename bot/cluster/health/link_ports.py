@@ -81,8 +81,8 @@ RENAME_PORT = Text(
     "systemd .link file. If the node has HA resources, disarm HA. Then run ifreload -a from its console"
 )
 FIND_NIC = Text(
-    "Find out why the NIC is missing on {node}, with `lspci -k` and `journalctl -k -b`. Its driver may not be loaded"
-)
+    "Find out why the NIC is missing on {node}, with `lspci -k` and `{log_command}`. Its driver may not be loaded"
+).suggest_log("journalctl -k -b")
 ADD_PORT = Text(
     "Check bridge-ports and bond-slaves in /etc/network/interfaces on {node}. If the node has HA resources, disarm HA. "
     "Then run ifreload -a from its console"

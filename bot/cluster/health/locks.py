@@ -150,7 +150,7 @@ STALE_LOCK = Text(
     "The lock prevents starts, migrations and further backups",
     code="guest.stale-backup-lock",
 )
-UNLOCK = Text("To clear {n:the|the first} lock: /pve-cluster guest unlock {vmid}")
+UNLOCK = Text("To clear {n:the|the first} lock: {suggestion}").suggest("guest unlock {vmid}")
 _STALE = Text(
     "Guest {vmid} on {node} is locked ({lock}), but no task is working on it. The lock blocks backups, snapshots and "
     "migrations",

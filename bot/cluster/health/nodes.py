@@ -184,54 +184,75 @@ INODES_FULL = Text(
 )
 INODES_LOW = Text("The root disk of {node} is low on inodes ({free} of {total} free)", code="disk.inodes-low")
 FREE_INODES = Text(
-    "Delete unneeded files on {node}; du -x --inodes --max-depth=3 / | sort -n shows where most files are. "
-    "If /etc/pve is not writable afterwards, `/pve-cluster status` offers to restart pmxcfs"
-)
+    "Delete unneeded files on {node}; du -x --inodes --max-depth=3 / | sort -n shows where most files are. If "
+    "/etc/pve is not writable afterwards, `{suggestion}` offers to restart pmxcfs"
+).suggest("status", has_button=False)
 WITH_LOG = Text("{finding}. pmxcfs cannot write: “{line}”")
 FREE = Text("Free space on {node}. To find large directories: du -xh --max-depth=3 / | sort -h")
 FREE_AND_RESTART = Text(
-    "Free space on {node}. After one failed write, pmxcfs rejects all writes: `/pve-cluster status` then offers its "
+    "Free space on {node}. After one failed write, pmxcfs rejects all writes: `{suggestion}` then offers its "
     "repair (in a shell: systemctl restart pve-cluster)"
-)
+).suggest("status", has_button=False)
 WRITE_FAILED = Text(
     "pmxcfs on {node} could not write its database and rejects all writes until it is restarted: “{line}”",
     code="pmxcfs.write-failed",
 )
-CHECK_DISK = Text(
-    "On {node}, check for free space and disk errors (df /; df -i /; journalctl -k), then run "
-    "`/pve-cluster daemon restart pve-cluster --node {target}` (in a shell: systemctl restart pve-cluster)"
-).format(target="NODE")
+CHECK_DISK = (
+    Text(
+        "On {node}, check for free space and disk errors (df /; df -i /; {log_command}), then run `{suggestion}` (in "
+        "a shell: systemctl restart pve-cluster)"
+    )
+    .suggest("daemon restart pve-cluster --node {target}", has_button=False)
+    .suggest_log("journalctl -k")
+    .format(target="NODE")
+)
 PMXCFS_ERROR = Text(
     "pmxcfs on {node} logged a critical error and no recovery since: “{line}”", code="pmxcfs.critical-error"
 )
-READ_LOG = Text(
-    "On {node}: journalctl -u pve-cluster. If the error persists, run `/pve-cluster daemon restart pve-cluster "
-    "--node {target}` (in a shell: systemctl restart pve-cluster), one node at a time. "
-    "With HA armed, the node is fenced if pmxcfs does not come back within a minute"
-).format(target="NODE")
+READ_LOG = (
+    Text(
+        "On {node}: {log_command}. If the error persists, run `{suggestion}` (in a shell: systemctl restart "
+        "pve-cluster), one node at a time. With HA armed, the node is fenced if pmxcfs does not come back within a "
+        "minute"
+    )
+    .suggest("daemon restart pve-cluster --node {target}", has_button=False)
+    .suggest_log("journalctl -u pve-cluster")
+    .format(target="NODE")
+)
 DAEMON_DOWN = Text("{unit} is not running on {node} ({state}): {impact}", code="service.not-running")
 DAEMON_FAILED = Text("{unit} failed on {node} with “{line}”: {impact}").with_code(DAEMON_DOWN.code)
 METRICS_STALE = Text(
     "pvestatd on {node} has published no status for {seconds} s: {impact}", code="service.pvestatd-stale"
 )
 METRICS_MISSING = Text("pvestatd on {node} has published no recent status: {impact}", code="service.pvestatd-no-status")
-BY_BOT = Text("Run /pve-cluster daemon restart {unit} --node {node}, or use a shell")
-START = Text("{only}On {node}: journalctl -u {unit}; systemctl start {unit}").format(only="")
-_NOT_INSTALLED = Text(
-    "{unit} is not installed. To see whether its package was removed: /pve-cluster updates --node {node}"
+BY_BOT = Text("Run {suggestion}, or use a shell").suggest("daemon restart {unit} --node {node}")
+START = (
+    Text("{only}On {node}: {log_command}; systemctl start {unit}").suggest_log("journalctl -u {unit}").format(only="")
+)
+_NOT_INSTALLED = Text("{unit} is not installed. To see whether its package was removed: {suggestion}").suggest(
+    "updates --node {node}"
 )
 UNMASK = Text("On {node}: systemctl unmask {unit}; systemctl enable --now {unit}")
 ENABLE = Text("{unit} is disabled, so it does not start at boot. On {node}: systemctl enable --now {unit}")
 START_HA = Text("On {node}: systemctl start watchdog-mux; systemctl enable --now pve-ha-crm pve-ha-lrm")
-REPAIR_WATCHDOG = Text(
-    "On {node}: journalctl -u watchdog-mux. Check that no other program holds the device (fuser -v /dev/watchdog), and "
-    "WATCHDOG_MODULE in /etc/default/pve-ha-manager. Then run `/pve-cluster daemon start --node {target}` (in a shell: "
-    "systemctl start watchdog-mux pve-ha-crm pve-ha-lrm)"
-).format(target="NODE")
-RESTART_PVESTATD = Text(
-    "{only}On {node}: systemctl restart pvestatd. If it stalls again, check journalctl -u pvestatd, and look for a "
-    "storage that hangs: pvesm status"
-).format(only="")
+REPAIR_WATCHDOG = (
+    Text(
+        "On {node}: {log_command}. Check that no other program holds the device (fuser -v /dev/watchdog), and "
+        "WATCHDOG_MODULE in /etc/default/pve-ha-manager. Then run `{suggestion}` (in a shell: systemctl start "
+        "watchdog-mux pve-ha-crm pve-ha-lrm)"
+    )
+    .suggest("daemon start --node {target}", has_button=False)
+    .suggest_log("journalctl -u watchdog-mux")
+    .format(target="NODE")
+)
+RESTART_PVESTATD = (
+    Text(
+        "{only}On {node}: systemctl restart pvestatd. If it stalls again, check {log_command}, and look for a storage "
+        "that hangs: pvesm status"
+    )
+    .suggest_log("journalctl -u pvestatd")
+    .format(only="")
+)
 NO_STATUS = Text("the web interface shows old values, then a grey question mark. Guests keep running")
 NO_HA = Text("HA cannot manage guests there")
 IMPACT = {

@@ -126,8 +126,8 @@ _SINCE = Text("{osds} on {host} went down {age}")
 _SINCE_OR_EARLIER = Text("{osds} on {host} went down {age} or earlier")
 _OUT = Text("{n:It is|They are} marked out, so Ceph does not warn")
 _REPAIR = Text(
-    "On {host}, check the OSD's service and disk: `systemctl status ceph-osd@{id}`. Then restart, replace or remove the OSD"
-)
+    "On {host}, check the OSD's service and disk: `{log_command}`. Then restart, replace or remove the OSD"
+).suggest_log("systemctl status ceph-osd@{id}")
 _SOME_DOWN = Text("{n} of {osds} OSDs {n:is|are} down without a warning from Ceph", code="ceph.osds-down")
 _SHOW_TREE = Text("Run `ceph osd tree down` on a Ceph node. Then restart, replace or remove each OSD that it lists")
 CHECK = declare(

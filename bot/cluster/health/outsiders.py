@@ -39,9 +39,9 @@ RETURNED = Text(
     "{node} was removed from {cluster}, but is running with the cluster's configuration and can start its guests",
     code="node.removed-returned",
 )
-RESET = Text("Make it standalone: /pve-cluster reset {node}. Or power it off until it is reinstalled")
+RESET = Text("Make it standalone: {suggestion}. Or power it off until it is reinstalled").suggest("reset {node}")
 STOP_AND_RESET = Text(
-    "Stop the guests on {node} now, without a shutdown that would write to their disks: {commands}. "
-    "Then make it standalone: /pve-cluster reset {node}. Or cut its power until it is reinstalled"
-)
+    "Stop the guests on {node} now, without a shutdown that would write to their disks: {commands}. Then make it "
+    "standalone: {suggestion}. Or cut its power until it is reinstalled"
+).suggest("reset {node}")
 RUNS_TWICE, STOP_COPIES = guest_copies.RUNS_TWICE, guest_copies.STOP_COPIES

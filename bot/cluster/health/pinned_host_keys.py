@@ -43,4 +43,4 @@ STALE = Text(
     "The SSH host key of {node} is not in /etc/pve/nodes/{node}/ssh_known_hosts: migration and replication to {node} fail",
     code="ssh.pinned-host-key-stale",
 )
-UPDATE = Text("Publish the current key: /pve-cluster certs update --node {node}")
+UPDATE = Text("Publish the current key: {suggestion}").suggest("certs update --node {node}")

@@ -293,20 +293,20 @@ _EVENTS_UNREAD = Text("The BMC's event log was not read")
 _EVENT = Text("BMC event, {age}: “{message}”")
 _UNDATED = Text("age unknown")
 _BY_BMC = Text("By BMC: {states}")
-_POWER_ON = Text("To start it: /pve-cluster power on {node}")
+_POWER_ON = Text("To start it: {suggestion}").suggest("power on {node}")
 _BY_HAND_AND_RETURN = Text("If {node} is off, someone must power it on. Once it has rejoined, run `return {node}`")
 _WAIT_FOR = Text("Keep it off until {node} has rejoined")
-_CHECK_BOOT = Text(
-    "Powering it on may overwrite data or split the cluster. Check first: /pve-cluster power status {node}"
+_CHECK_BOOT = Text("Powering it on may overwrite data or split the cluster. Check first: {suggestion}").suggest(
+    "power status {node}"
 )
 _LOOK = Text("Check the console and network of {node}: it may be starting, frozen, or cut off and still running guests")
-_IMPACT = Text("For its guests: /pve-cluster impact {node}")
-_IF_STAYS_OFF = Text("If it has to stay off, see how to recover its guests: /pve-cluster impact {node}")
-_SEE_RESTART = Text("To see whether it can be restarted: /pve-cluster power status {node}")
-_SEE_RECOVERY = Text("To restart it or recover its guests: /pve-cluster impact {node}")
+_IMPACT = Text("For its guests: {suggestion}").suggest("impact {node}")
+_IF_STAYS_OFF = Text("If it has to stay off, see how to recover its guests: {suggestion}").suggest("impact {node}")
+_SEE_RESTART = Text("To see whether it can be restarted: {suggestion}").suggest("power status {node}")
+_SEE_RECOVERY = Text("To restart it or recover its guests: {suggestion}").suggest("impact {node}")
 _BRIEF_FAULTS = Text("Faults: {faults}")
 _BRIEF_EVENT = Text("Log, {age}: “{message}”")
-_RETURN = Text("To power it on and put it back in service: /pve-cluster return {node}")
+_RETURN = Text("To power it on and put it back in service: {suggestion}").suggest("return {node}")
 _RETURN_OR_LOOK = Text(
-    "Check the console of {node}: it may be shutting down or starting. Once it responds, run `/pve-cluster return {node}`"
-)
+    "Check the console of {node}: it may be shutting down or starting. Once it responds, run `{suggestion}`"
+).suggest("return {node}", has_button=False)

@@ -135,7 +135,9 @@ REPAIR = Text(
     "Still reachable: {nodes}. Restore corosync there as described below. Do not use `expected` while they "
     "are running. If two partitions cannot be reconnected, power one off"
 )
-ONLY_IF_OFF = Text("{find_out}. Bring them back online. Only if they will stay powered off: /pve-cluster expected {n}")
+ONLY_IF_OFF = Text("{find_out}. Bring them back online. Only if they will stay powered off: {suggestion}").suggest(
+    "expected {n}"
+)
 ARMED = Text(
     "HA is armed on {nodes}: nodes are fenced after {seconds} s without quorum", code="ha.armed-without-quorum"
 )

@@ -236,17 +236,16 @@ _CHECK_OLD_VOLUMES = Text(
 READ_LOG = Text("Read the job's log under {source} → Replication. To retry, on {source}: pvesr schedule-now {job}")
 _TARGET_DOWN = Text("{target} is offline. Replication resumes once it is back")
 _OVERWRITES = Text(
-    "The first sync overwrites the newer data that the recovery left on {target}. To keep that data: /pve-cluster "
-    "replication disable {job}"
-)
+    "The first sync overwrites the newer data that the recovery left on {target}. To keep that data: {suggestion}"
+).suggest("replication disable {job}")
 _OVERWRITES_WITHOUT_QUORUM = Text(
     "The first sync overwrites the newer data that the recovery left on {target}. To keep that data, restore "
     "quorum without {target}, then run `replication disable {job}`"
 )
 _MAY_OVERWRITE = Text(
-    "Read the job's log under {source} → Replication. If the guest was recovered from {target}, the job's first success "
-    "overwrites the newer data there. To keep that data: /pve-cluster replication disable {job}"
-)
+    "Read the job's log under {source} → Replication. If the guest was recovered from {target}, the job's first "
+    "success overwrites the newer data there. To keep that data: {suggestion}"
+).suggest("replication disable {job}")
 _MAY_OVERWRITE_WITHOUT_QUORUM = Text(
     "If the guest was recovered from {target}, the job's first success overwrites the newer data there. To keep that "
     "data, restore quorum without {target}, then run `replication disable {job}`"
@@ -260,7 +259,7 @@ OVERDUE = Text(
     "Replication {n:job|jobs} {jobs} from {source} to {target} {n:is|are} overdue. Last success: {last}",
     code="replication.overdue",
 )
-CHECK_SCHEDULER = Text("On {source}: pvesr status; systemctl status pvescheduler")
+CHECK_SCHEDULER = Text("On {source}: pvesr status; {log_command}").suggest_log("systemctl status pvescheduler")
 CATCHING_UP = Text("This is normal after a node restarts: replication should catch up within minutes")
 _MAY_CATCH_UP = Text("A node has just restarted, which can cause this. If the next run fails too, read the job's log")
 NEVER = Text("never")

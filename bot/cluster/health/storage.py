@@ -305,7 +305,9 @@ METADATA_LOW = Text(
 )
 GROW_METADATA = Text("On {node}, if vgs shows free space: lvextend --poolmetadatasize +1G {pool}")
 THIN_FAILED = Text("Thin pool {pool} on {node} has failed or is read-only", code="storage.thin-pool-failed")
-INSPECT_THIN = Text("On {node}, see lvs -a and journalctl -k. Back up its guests before a repair or a reboot")
+INSPECT_THIN = Text(
+    "On {node}, see lvs -a and {log_command}. Back up its guests before a repair or a reboot"
+).suggest_log("journalctl -k")
 ZFS_DEGRADED = Text("ZFS pool {pool} on {node} is DEGRADED: it has lost redundancy", code="storage.zfs-degraded")
 ZFS_FAILED = Text("ZFS pool {pool} on {node} is {state}: its data is unavailable", code="storage.zfs-failed")
 ZFS_FIX = Text("On {node}, zpool status -v {pool} names the failed devices")
@@ -318,7 +320,7 @@ _RESTORE = Text(
     "from a backup. Once no damaged data is left, zpool scrub {pool} clears the errors"
 )
 ZFS_HUNG = Text("ZFS does not respond on {node}: a disk or pool may hang", code="storage.zfs-unresponsive")
-_SEE_KERNEL_LOG = Text("On {node}, journalctl -k shows disk errors and blocked tasks")
+_SEE_KERNEL_LOG = Text("On {node}, {log_command} shows disk errors and blocked tasks").suggest_log("journalctl -k")
 _NO_RESPONSE = Text("zpool status does not respond")
 
 _STORAGE, _POOL = ("node", "storage"), ("node", "pool")

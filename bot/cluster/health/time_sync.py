@@ -55,8 +55,8 @@ _NOT_SYNCHRONIZED = Text(
 )
 _CHECK_SOURCES = Text("On {node}, chronyc sources shows which time servers answer")
 _START = Text(
-    "chronyd is not running. On {node}: systemctl status chrony. Disarm HA before you start it if the clock is far off"
-)
+    "chronyd is not running. On {node}: {log_command}. Disarm HA before you start it if the clock is far off"
+).suggest_log("systemctl status chrony")
 CHECK = declare_per_node(
     "time-sync",
     Text("time synchronization"),

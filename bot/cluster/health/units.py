@@ -188,7 +188,7 @@ def _with_causes(facts: Facts, effect: Finding, causes: Sequence[_Cause]) -> Fin
         return replace(effect, fix=_fix(node, fault), command="")
     if not fault.has_failed:
         return replace(effect, fix=extend_text(effect.fix, _fix(node, fault)))
-    if re.search("journalctl|systemctl status", effect.fix.render("en")):
+    if any(part.log_suggestion for part in effect.fix.parts()):
         return effect
     return replace(effect, fix=extend_text(effect.fix, _SEE_LOG.format(node=node, unit=shlex.quote(fault.name))))
 
@@ -216,15 +216,15 @@ _CRASHED = Text(
 _OTHERS = Text("Failed systemd {n:unit|units} on {node}: {units}", code="unit.others-failed")
 _HELD_UP = Text("Not started as a result: {units}")
 _ALSO_DOWN = Text("Also not running: {units}")
-_SEE_LOG = Text("On {node}: journalctl -u {unit}")
+_SEE_LOG = Text("On {node}: {log_command}").suggest_log("journalctl -u {unit}")
 _READ_LOG = Text(
-    "On {node}: journalctl -u {unit}. Fix the cause before you start the unit. If the failure no longer matters: "
+    "On {node}: {log_command}. Fix the cause before you start the unit. If the failure no longer matters: "
     "systemctl reset-failed {unit}"
-)
+).suggest_log("journalctl -u {unit}")
 _FIX_BEFORE_BOOT = Text(
-    "On {node}: journalctl -u {unit}. This unit refuses a manual start, so fix the cause before the next boot. "
-    "To clear the warning: systemctl reset-failed {unit}"
-)
+    "On {node}: {log_command}. This unit refuses a manual start, so fix the cause before the next boot. To clear "
+    "the warning: systemctl reset-failed {unit}"
+).suggest_log("journalctl -u {unit}")
 _START_GUESTS = Text("Guests with onboot may not have started. Start those that should run")
 _DISABLE = Text("If {node} no longer needs the unit, keep it from failing at the next boot: systemctl disable {unit}")
 _DISABLE_IMPORTS = Text(
@@ -232,9 +232,9 @@ _DISABLE_IMPORTS = Text(
     "systemctl disable {units}; systemctl reset-failed {units}"
 )
 _CHECK_DEPENDENCIES = Text(
-    "On {node}: journalctl -u {unit}. Look for a failed dependency with systemctl list-dependencies {unit}, and for an "
+    "On {node}: {log_command}. Look for a failed dependency with systemctl list-dependencies {unit}, and for an "
     "ordering cycle with systemd-analyze verify default.target"
-)
+).suggest_log("journalctl -u {unit}")
 _REMOVE_CYCLE = Text(
     "Besides starting {unit}, remove the ordering cycle, or any boot can repeat this. On {node}, "
     "systemd-analyze verify default.target shows the cycle, and systemd-delta the local changes to units"

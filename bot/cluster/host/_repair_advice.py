@@ -21,17 +21,19 @@ def advise_start(node: str, units: Iterable[str], named: str = "") -> Text:
     return _START.format(command=start_command(node, named), units=" ".join(units))
 
 
-_START = Text("Run /pve-cluster {command} (in a shell: systemctl start {units})")
-START_PMXCFS_FIRST = Text(
-    "Run `/pve-cluster daemon start --node {node}` (in a shell: systemctl start pve-cluster), then try again"
+_START = Text("Run {suggestion} (in a shell: systemctl start {units})").suggest("{command:words}")
+START_PMXCFS_FIRST = Text("Run `{suggestion}` (in a shell: systemctl start pve-cluster), then try again").suggest(
+    "daemon start --node {node}", has_button=False
 )
 # `target` is the node, or NODE in a finding about several.
-THEN_START_UNITS = Text("Then run `/pve-cluster daemon start --node {target}` (in a shell: systemctl start {units})")
-THEN_RESTART_PMXCFS = Text(
-    "Then run `/pve-cluster daemon restart pve-cluster --node {target}` (in a shell: systemctl restart pve-cluster)"
+THEN_START_UNITS = Text("Then run `{suggestion}` (in a shell: systemctl start {units})").suggest(
+    "daemon start --node {target}", has_button=False
+)
+THEN_RESTART_PMXCFS = Text("Then run `{suggestion}` (in a shell: systemctl restart pve-cluster)").suggest(
+    "daemon restart pve-cluster --node {target}", has_button=False
 )
 RESTART_IF_READ_ONLY = Text(
-    "This is normal for about 10 s after startup. If it persists, run `/pve-cluster daemon restart pve-cluster --node "
-    "{node}` (in a shell: systemctl restart pve-cluster)"
-)
-FIND_PMXCFS_REPAIR = Text("For the cause and its repair: /pve-cluster diagnose corosync {node}")
+    "This is normal for about 10 s after startup. If it persists, run `{suggestion}` (in a shell: systemctl "
+    "restart pve-cluster)"
+).suggest("daemon restart pve-cluster --node {node}", has_button=False)
+FIND_PMXCFS_REPAIR = Text("For the cause and its repair: {suggestion}").suggest("diagnose corosync {node}")

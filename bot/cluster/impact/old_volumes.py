@@ -219,8 +219,8 @@ _USES = Text(
     code="impact.old-volume",
 )
 _CHECK_FIRST = Text("Check their data before they start, and keep the disks of {node}")
-_STOP_AND_CHECK = Text(
-    "Check their data, and keep the disks of {node}. To stop a guest: /pve-cluster guest shutdown {id}"
+_STOP_AND_CHECK = Text("Check their data, and keep the disks of {node}. To stop a guest: {suggestion}").suggest(
+    "guest shutdown {id}"
 )
 _MOVE_UNCHECKED = Text(
     "HA moved these guests. Not checked: whether their local disks there are current or old volumes of the same name: "

@@ -159,8 +159,8 @@ COUNTS = {
     Verdict.MANUAL: Text("{n} {n:needs|need} manual recovery"),
     Verdict.RESTARTS: Text("{n} {n:restarts by itself|restart by themselves}"),
 }
-NEED_RECOVER = Text("{n} {n:needs|need} manual recovery with /pve-cluster recover")
-_NEED_COMMAND = Text("{n} {n:needs|need} manual recovery with /pve-cluster {command}")
+NEED_RECOVER = Text("{n} {n:needs|need} manual recovery with {suggestion}").suggest("recover")
+_NEED_COMMAND = Text("{n} {n:needs|need} manual recovery with {suggestion}").suggest("{command:words}")
 NO_DISKS = Text("{n} {n:has|have} no disks elsewhere")
 GUESTS_DOWN = Text("{node} is down with {n} {n:guest|guests}: {parts}")
 _NAMED_GUESTS_DOWN = Text("{node} is down with {n} {n:guest|guests} ({guests}): {parts}")

@@ -318,9 +318,9 @@ PROBE_FIX = Text(
 MTU_FIX = Text("Look for a switch, bridge or tunnel with a smaller MTU on that path")
 FLAPS = Text("Link {link} between {a} and {b} went down {times} since corosync started", code="link.flapping")
 FLAPS_FIX = Text(
-    "See when in /pve-cluster corosync log. A crash or reset of either node also counts; if there was none, look for a "
-    "bad cable or an overloaded network"
-)
+    "See when in {suggestion}. A crash or reset of either node also counts; if there was none, look for a bad "
+    "cable or an overloaded network"
+).suggest("corosync log")
 
 DOWN = Text("Link {link} between {a} and {b} is down; another link carries the traffic", code="link.down")
 CUT_OFF = Text(
@@ -341,9 +341,9 @@ ISOLATED_FIX = Text(
 ONE_SIDED = Text("Link {link} between {a} and {b} is up for one side only", code="link.one-way")
 ONE_SIDED_FIX = Text("Try again in a few seconds. If it persists, check the firewall in both directions")
 STOPPED = Text("corosync is not running on {node}", code="link.corosync-stopped")
-STOPPED_FIX = Text("See why with /pve-cluster corosync log {node}")
+STOPPED_FIX = Text("See why with {suggestion}").suggest("corosync log {node}")
 DISAGREE = Text("The nodes' files do not list the same links", code="link.config-differs")
-DISAGREE_FIX = Text("Compare them with /pve-cluster corosync show")
+DISAGREE_FIX = Text("Compare them with {suggestion}").suggest("corosync show")
 ONE_LINK = Text(
     "Only one link is configured: if it fails, quorum is lost and HA nodes are fenced", code="link.no-redundancy"
 )
@@ -352,4 +352,4 @@ NO_STATISTICS = Text(
     "Link state, latency and MTU were not checked: transport {transport} has no link statistics",
     code="link.no-statistics",
 )
-NO_STATISTICS_FIX = Text("Check membership with /pve-cluster status")
+NO_STATISTICS_FIX = Text("Check membership with {suggestion}").suggest("status")

@@ -222,7 +222,7 @@ DEDICATED = Text(
     code="network.no-dedicated-link",
 )
 DEDICATED_FIX = Text("Put the dedicated network first: {words}; or give it the higher priority")
-PREFERRED_FIX = Text("Prefer the dedicated network: /pve-cluster links priority {changes}")
+PREFERRED_FIX = Text("Prefer the dedicated network: {suggestion}").suggest("links priority {changes:words}")
 NOT_IN_SUBNET = Text("{node} has no address in the network of link {link}", code="network.no-address-in-subnet")
 NOT_IN_SUBNET_FIX = Text("Add an address in that network: every node needs every link")
 MTU = Text("The ends of link {link} do not have the same MTU: {mtus}", code="network.interface-mtu-mismatch")

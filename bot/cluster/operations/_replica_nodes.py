@@ -34,4 +34,4 @@ def offer_replica_nodes(stranded_ids: Iterable[int], facts: ImpactFacts, views: 
 _TARGET_DOWN = Text(
     "These guests are replicated to {node}, which is offline too: {guests}", code="recover.replica-offline"
 )
-_BRING_BACK = Text("Bring back {node}, then recover them: /pve-cluster {command}")
+_BRING_BACK = Text("Bring back {node}, then recover them: {suggestion}").suggest("{command:words}")

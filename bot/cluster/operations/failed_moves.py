@@ -95,5 +95,5 @@ _FAILED_BEFORE = Text(
     "The last migration of {n:guest|guests} {guests} failed, so this one may too. {node}, {at}: “{error}”",
     code="guest.migration-failed-before",
 )
-_SEE_LOG = Text("For the errors in its log: /pve-cluster tasks {vmid}")
-_FIX_AND_START = Text("Fix that error, then run /pve-cluster guest start {vmid}")
+_SEE_LOG = Text("For the errors in its log: {suggestion}").suggest("tasks {vmid}")
+_FIX_AND_START = Text("Fix that error, then run {suggestion}").suggest("guest start {vmid}")

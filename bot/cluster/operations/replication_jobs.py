@@ -227,10 +227,10 @@ ENABLE = Subcommand(
 )
 
 DISABLE_JOB = Text("Disable replication job {job}")
-CHECK_BOOT = Text("To see whether {node} can be powered on safely: /pve-cluster power status {node}")
+CHECK_BOOT = Text("To see whether {node} can be powered on safely: {suggestion}").suggest("power status {node}")
 # Without /pve-cluster, so that it gets no button.
 RESUME = Text("Once the old disks hold nothing that you need, resume with `replication enable {jobs}`")
-_RESUME_BY_RETURN = Text("Once the disks on {node} hold nothing that you need: /pve-cluster return {node}")
+_RESUME_BY_RETURN = Text("Once the disks on {node} hold nothing that you need: {suggestion}").suggest("return {node}")
 _ENABLE_JOB = Text("Enable replication job {job}")
 _DELETE_JOB = Text("Delete replication job {job} without its cleanup")
 _DISABLE: Text = Text("Disable replication: {jobs}")
@@ -255,4 +255,4 @@ _OVERWRITES = Text(
 _UNCHANGED = Text("These replication jobs did not change: {jobs}")
 _ENABLED = Text("These replication jobs are enabled: {jobs}")
 _DISABLED = Text("These replication jobs no longer run: {jobs}")
-_SEE_JOBS = Text("To follow their next sync: /pve-cluster replication")
+_SEE_JOBS = Text("To follow their next sync: {suggestion}").suggest("replication")

@@ -208,8 +208,8 @@ NOT_FETCHED = Text(
     code="packages.not-fetched",
 )
 STALE = Text("The package lists of {node} are {days} days old", code="packages.lists-stale")
-RETRY = Text("Fix the cause, then run: /pve-cluster updates refresh")
-RUN_REFRESH = Text("To refresh the lists: /pve-cluster updates refresh")
+RETRY = Text("Fix the cause, then run: {suggestion}").suggest("updates refresh")
+RUN_REFRESH = Text("To refresh the lists: {suggestion}").suggest("updates refresh")
 MAJOR = Text("A major upgrade is pending on {node}: {product} {old} to {new}", code="packages.major-upgrade")
 CEPH_CLIENT = Text(
     "The Ceph client on {node} goes from {old} to {new}. Check that any external cluster supports it",

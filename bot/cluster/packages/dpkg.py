@@ -126,7 +126,7 @@ UNREADABLE = Text("Cannot read the package state of {node}", code="packages.unre
 RUNNING = Text("apt or dpkg is running on {node}", code="packages.dpkg-running")
 WAIT = Text("Let the installation finish, then try again")
 UNFINISHED = Text("{node} has an unfinished installation and must not reboot: {what}", code="packages.unfinished")
-REPAIR = Text("To finish the installation: /pve-cluster updates repair {node}")
+REPAIR = Text("To finish the installation: {suggestion}").suggest("updates repair {node}")
 FIRST_ERROR = Text("{finding}. First error: {error}")
 REPAIR_AFTER = Text("{fix}. Then finish the installation with `updates repair {node}`")
 FIX_ERROR = Text("Fix that error first")

@@ -277,8 +277,8 @@ _NOT_COMPARED = Text(
     code="placement.not-compared",
 )
 _HARDWARE_UNREAD = Text(
-    "Not checked: hardware faults on {nodes}. See /pve-cluster status", code="placement.hardware-not-checked"
-)
+    "Not checked: hardware faults on {nodes}. See {suggestion}", code="placement.hardware-not-checked"
+).suggest("status")
 _RAW_OPTIONS_UNREAD = Text(
     "Not checked: devices, mounts and CPU types in the guests' lxc and args options. {why}",
     code="placement.raw-options-not-checked",

@@ -172,7 +172,9 @@ FIXES = {
     NO_BRIDGE.code: Text("Create the bridge on the target first, or apply the SDN configuration there"),
     NO_VLAN.code: Text("Correct the bridge on the target first, under System > Network, or choose another target"),
     OLDER_QEMU.code: Text("Update the target first, or choose another one"),
-    FAULTY_TARGET.code: Text("Choose another target if there is one. /pve-cluster status shows what to check"),
+    FAULTY_TARGET.code: Text("Choose another target if there is one. {suggestion} shows what to check").suggest(
+        "status"
+    ),
     CANNOT_START.code: Text("Choose a CPU type and count that every node supports"),
     OTHER_CPU.code: Text("Shut the VMs down first, or give them a CPU type that every node supports"),
     OLDER_TARGET.code: Text("Upgrade the targets first. An offline migration is safer, if Proxmox VE allows it"),

@@ -96,8 +96,12 @@ def _list(guests: Sequence[NamedGuest]) -> str:
 
 
 INVALID = Text("“{word}” is not a VMID or a guest's name", code="guest.invalid-selector")
-UNKNOWN_ID = Text("This cluster has no guest {id}. To list its guests: /pve-cluster guests", code="guest.unknown-id")
-UNKNOWN_NAME = Text("No guest is named “{word}”. To list the guests: /pve-cluster guests", code="guest.unknown-name")
+UNKNOWN_ID = Text("This cluster has no guest {id}. To list its guests: {suggestion}", code="guest.unknown-id").suggest(
+    "guests"
+)
+UNKNOWN_NAME = Text("No guest is named “{word}”. To list the guests: {suggestion}", code="guest.unknown-name").suggest(
+    "guests"
+)
 SIMILAR = Text("No guest is named “{word}”. Similar names:\n{guests}", code="guest.similar-names")
 AMBIGUOUS = Text("{n} guests are named “{word}”. Use the VMID:\n{guests}", code="guest.ambiguous-name")
 WRONG_TYPE = Text("{word} has the wrong prefix for this guest:\n{guests}", code="guest.wrong-type")

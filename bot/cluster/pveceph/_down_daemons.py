@@ -67,4 +67,4 @@ def _are_all_up(status: CephStatus) -> bool:
 
 _NOT_CHECKED = Text("Cannot check whether Ceph's OSDs and monitors are up again", code="ceph.daemons-not-checked")
 _STILL_DOWN = Text("Ceph's {daemons} on {node} {n:is|are} still down", code="ceph.daemons-still-down")
-_INSPECT = Text("On {node}, check the service and its disk: `systemctl status {unit}`")
+_INSPECT = Text("On {node}, check the service and its disk: `{log_command}`").suggest_log("systemctl status {unit}")

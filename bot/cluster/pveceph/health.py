@@ -344,13 +344,17 @@ UNRESPONSIVE = Text(
     "Ceph did not respond within {seconds} s. If its monitors have lost quorum, guests on Ceph storage can hang",
     code="ceph.unresponsive",
 )
-CHECK_MONITORS = Text("On the Ceph nodes, check `ceph status` and `systemctl status 'ceph-mon@*' 'ceph-mgr@*'`")
+CHECK_MONITORS = Text("On the Ceph nodes, check `ceph status` and `{log_command}`").suggest_log(
+    "systemctl status 'ceph-mon@*' 'ceph-mgr@*'"
+)
 ERROR = Text("Ceph error {check}: {message}", code="ceph.error")
 WARNING = Text("Ceph warning {check}: {message}", code="ceph.warning")
 _PGS_BLOCKED = Text(
     "{n} Ceph placement {n:group serves|groups serve} no I/O, so guests can hang ({check}: {message})"
 ).with_code(WARNING.code)
-_RESTORE_OSDS = Text("Stop no other OSD or Ceph node. `/pve-cluster ceph` lists the groups and any OSDs that are down")
+_RESTORE_OSDS = Text(
+    "Stop no other OSD or Ceph node. `{suggestion}` lists the groups and any OSDs that are down"
+).suggest("ceph", has_button=False)
 _PAUSED = Text("Ceph is paused, so guests on Ceph storage cannot read or write ({check}: {message})").with_code(
     WARNING.code
 )
@@ -368,7 +372,7 @@ _FREE_SPACE = Text(
     "used up. Otherwise add OSDs or free space"
 )
 _FREE_ROOT_DISK = Text("Free space for /var/lib/ceph/mon, which is usually on the node's root disk, not on an OSD")
-_CHECK_DAEMON = Text("On {host}, find out why: `systemctl status {unit}`")
+_CHECK_DAEMON = Text("On {host}, find out why: `{log_command}`").suggest_log("systemctl status {unit}")
 _OSDS_DOWN_ON = Text("{osds} on {host} {n:is|are} down")
 _OSDS_DOWN = Text("OSDs down: {osds}")
 _HOSTS_DOWN = Text("No OSD is up on {hosts}")
@@ -382,7 +386,7 @@ _MIGRATE_KEYS = Text(
     "with /usr/share/pve-manager/migrations/pve-cephx-rotate-service-keys (pve-manager 9.2.19 or later). "
     "Reboots remain allowed"
 )
-SEE_DETAIL = Text("For the details, run /pve-cluster ceph", code="ceph.see-detail")
+SEE_DETAIL = Text("For the details, run {suggestion}", code="ceph.see-detail").suggest("ceph")
 SYNC_CLOCK = Text("Check time synchronization on {nodes}, then on the other monitors: `timedatectl`")
 SYNC_MONITOR_CLOCKS = Text("Check time synchronization on the monitors' nodes: `timedatectl`")
 SUMMARY = Text("{health}: {osds_up}/{osds} OSDs up, {monitors_up}/{monitors} monitors in quorum")

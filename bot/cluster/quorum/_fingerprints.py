@@ -95,4 +95,4 @@ _DIVERGED = Text(
     "On a join, that /etc/pve could replace the cluster's",
     code="corosync.restore-diverged",
 )
-COMPARE_COPIES = Text("Compare the copies: /pve-cluster corosync show")
+COMPARE_COPIES = Text("Compare the copies: {suggestion}").suggest("corosync show")

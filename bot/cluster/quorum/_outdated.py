@@ -126,14 +126,17 @@ _STARTS_EARLY = Text(
     "/etc/pve, and could start them again: {guests}"
 ).with_code(_MISSED_RECOVERY.code)
 _STOP_FIRST = Text(
-    "The current /etc/pve is on {node}. Keep corosync stopped on {source} until {node} is back: "
-    "/pve-cluster corosync stop --node {source}"
-)
+    "The current /etc/pve is on {node}. Keep corosync stopped on {source} until {node} is back: {suggestion}"
+).suggest("corosync stop --node {source}")
 _POWER_OFF_FIRST = Text("The current /etc/pve is on {node}. Keep {source} powered off until {node} is back")
 _UNREAD = Text("Cannot check whether these nodes have missed a recovery: {why}", code="quorum.record-unread")
-_QUORUM_THERE = Text("The current /etc/pve is on {nodes}. Restore quorum there first: /pve-cluster diagnose quorum")
-_START_FIRST = Text("The current /etc/pve is on {node}. Start there: /pve-cluster corosync start --node {node}")
-_BOOT_FIRST = Text("The current /etc/pve is on {node}. Power it on first: /pve-cluster power status {node}")
+_QUORUM_THERE = Text("The current /etc/pve is on {nodes}. Restore quorum there first: {suggestion}").suggest(
+    "diagnose quorum"
+)
+_START_FIRST = Text("The current /etc/pve is on {node}. Start there: {suggestion}").suggest(
+    "corosync start --node {node}"
+)
+_BOOT_FIRST = Text("The current /etc/pve is on {node}. Power it on first: {suggestion}").suggest("power status {node}")
 _REACH_FIRST = Text(
     "The current /etc/pve is on {nodes}, where guests may still run. Check the console, and bring that side back first"
 )

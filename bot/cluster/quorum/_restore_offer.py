@@ -9,7 +9,9 @@ from bot.core.action import Finding
 from bot.core.i18n import Text
 from bot.core.names import NodeName
 
-RESTORE = Text("Restore its cluster files from a quorate member: /pve-cluster corosync restore --node {node}")
+RESTORE = Text("Restore its cluster files from a quorate member: {suggestion}").suggest(
+    "corosync restore --node {node}"
+)
 
 
 def restore_command(node: NodeName, views: ClusterViews) -> str:

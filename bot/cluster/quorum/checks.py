@@ -124,15 +124,14 @@ BLOCKED_ON_REACHABLE = Text(
     code="quorum.blocked-on-reachable-nodes",
 )
 FIND_OUT = Text("First check {unheard} at the console: unreachable nodes may still be quorate and running guests")
-SEE_EXPECTED = Text("Bring missing nodes back first. For vote counts: /pve-cluster expected")
+SEE_EXPECTED = Text("Bring missing nodes back first. For vote counts: {suggestion}").suggest("expected")
 _RECONNECT = Text(
     "Both sides are running, so do not force quorum. Reconnect {nodes} to {members}; failing that, power one side "
-    "off. See the links: /pve-cluster links status"
-)
+    "off. See the links: {suggestion}"
+).suggest("links status")
 _REJOIN = Text(
-    "{nodes} {n:is|are} up with corosync stopped, so do not force quorum. To see how {first} can rejoin: "
-    "/pve-cluster diagnose corosync {first}"
-)
+    "{nodes} {n:is|are} up with corosync stopped, so do not force quorum. To see how {first} can rejoin: {suggestion}"
+).suggest("diagnose corosync {first}")
 NO_MARGIN = Text("One more failure would lose quorum", code="quorum.no-margin")
 BRING_BACK = Text("Do not stop any node. Bring the missing nodes back online")
 _STOP_NONE_UNTIL = Text("Do not stop any node until {nodes} {n:has|have} rejoined")
@@ -151,12 +150,14 @@ END_FORCED = Text(
     "The expected votes rise again as the missing nodes rejoin: start them one at a time, connected to the cluster network, "
     "and remove those that are gone for good. Reloading corosync.conf also resets the value, which can lose quorum"
 )
-ONE_MORE_VOTE = Text("All nodes are online. Add a QDevice or a node to tolerate a failure: /pve-cluster help qdevice")
+ONE_MORE_VOTE = Text("All nodes are online. Add a QDevice or a node to tolerate a failure: {suggestion}").suggest(
+    "help qdevice"
+)
 OFFLINE = Text("{node} is offline: it is not in the corosync membership", code="node.offline")
-POWER = Text("Check power and network on {node}. For its guests: /pve-cluster impact {node}")
+POWER = Text("Check power and network on {node}. For its guests: {suggestion}").suggest("impact {node}")
 QDEVICE_NOT_VOTING = Text("The QDevice is not voting", code="quorum.qdevice-vote-missing")
 _NOT_VOTING_FOR = Text("The QDevice is not voting for {nodes}").with_code(QDEVICE_NOT_VOTING.code)
-SEE_QDEVICE = Text("See why: /pve-cluster qdevice status")
+SEE_QDEVICE = Text("See why: {suggestion}").suggest("qdevice status")
 WAITS_FOR_ALL = Text(
     "After a start, corosync waits for all nodes to be online once before it grants quorum (wait_for_all, implied by two_node)",
     code="quorum.waiting-for-all",

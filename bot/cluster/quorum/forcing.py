@@ -62,10 +62,14 @@ def _advise_forcing(
     return advice.format(nodes=", ".join(powered), command=command), command
 
 
-_ALL_OFF = Text("{nodes} {n:is|are} off. Power {n:it|them} on, or continue without {n:it|them}: /pve-cluster {command}")
-_OFF_AND_OUTDATED = Text("{nodes} {n:is|are} off. To restore quorum without {n:it|them}: /pve-cluster {command}")
-_FENCE = Text("To cut the power of {nodes} and restore quorum: /pve-cluster {command}")
-_POWER_OFF = Text("Reconnect or power off {nodes} before you force quorum: /pve-cluster {command}")
-_MAY_BE_MAJORITY = Text(
-    "First check {nodes} at the console: that side may still run guests. Only if it is frozen: `/pve-cluster {command}`"
+_ALL_OFF = Text("{nodes} {n:is|are} off. Power {n:it|them} on, or continue without {n:it|them}: {suggestion}").suggest(
+    "{command:words}"
 )
+_OFF_AND_OUTDATED = Text("{nodes} {n:is|are} off. To restore quorum without {n:it|them}: {suggestion}").suggest(
+    "{command:words}"
+)
+_FENCE = Text("To cut the power of {nodes} and restore quorum: {suggestion}").suggest("{command:words}")
+_POWER_OFF = Text("Reconnect or power off {nodes} before you force quorum: {suggestion}").suggest("{command:words}")
+_MAY_BE_MAJORITY = Text(
+    "First check {nodes} at the console: that side may still run guests. Only if it is frozen: `{suggestion}`"
+).suggest("{command:words}", has_button=False)

@@ -124,7 +124,7 @@ ODD_NODE_COUNT = Text(
     "{nodes} nodes is an odd number: the QDevice ({votes}) becomes nearly a single point of failure",
     code="qdevice.odd-node-count",
 )
-REMOVE_IT = Text("Add a node, or remove the QDevice: /pve-cluster qdevice remove")
+REMOVE_IT = Text("Add a node, or remove the QDevice: {suggestion}").suggest("qdevice remove")
 DAEMON_UNKNOWN = Text("Cannot read the corosync-qdevice status on {node}: {why}", code="qdevice.daemon-unknown")
 HOST_IN_CLUSTER = Text(
     "The QDevice host {host} is the node {node}: its vote fails together with that node", code="qdevice.host-in-cluster"
@@ -135,10 +135,11 @@ INSTALL = Text("On {node}: apt install corosync-qdevice")
 DAEMON_OFF = Text(
     "corosync-qdevice is not running on {node}: the QDevice's vote is not counted there", code="qdevice.daemon-stopped"
 )
-START = Text(
-    "Run `/pve-cluster daemon start corosync-qdevice --node {target}` (in a shell on {node}: systemctl enable --now "
-    "corosync-qdevice)"
-).format(target="NODE")
+START = (
+    Text("Run `{suggestion}` (in a shell on {node}: systemctl enable --now corosync-qdevice)")
+    .suggest("daemon start corosync-qdevice --node {target}", has_button=False)
+    .format(target="NODE")
+)
 UNCONNECTED = Text("{node} has no connection to qnetd on {host} ({state})", code="qdevice.disconnected")
 DROPPED = Text(
     "qnetd on {host} accepts the connection from {node} and then drops it, probably because their certificates no longer "
@@ -146,9 +147,9 @@ DROPPED = Text(
     code="qdevice.connection-dropped",
 )
 SET_UP_AGAIN = Text(
-    "Confirm it with journalctl -u corosync-qnetd on that host. To issue new certificates, run /pve-cluster qdevice remove, "
-    "then set the QDevice up again"
-)
+    "Confirm it with journalctl -u corosync-qnetd on that host. To issue new certificates, run {suggestion}, then "
+    "set the QDevice up again"
+).suggest("qdevice remove")
 SET_UP_LATER = Text(
     "Confirm it with journalctl -u corosync-qnetd on that host. To issue new certificates, bring all nodes online, then "
     "remove the QDevice and set it up again"

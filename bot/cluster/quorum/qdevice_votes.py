@@ -183,9 +183,9 @@ BLOCKS_QUORUM = Text(
 )
 BRING_BACK = Text("Bring back the missing nodes or the QDevice")
 FORCE_QUORUM = Text(
-    "Bring back the missing nodes or the QDevice. Only if all missing nodes are powered off: /pve-cluster expected {n}, "
-    "which first suspends the QDevice's votes"
-)
+    "Bring back the missing nodes or the QDevice. Only if all missing nodes are powered off: {suggestion}, which "
+    "first suspends the QDevice's votes"
+).suggest("expected {n}")
 VOTE_DENIED = Text(
     "qnetd is connected to {nodes} but withholds its vote. Another partition may be running with that vote",
     code="qdevice.vote-denied",
@@ -202,7 +202,7 @@ REPAIR_ACCESS = Text("Restore the bot's SSH access to {node}")
 STATE_UNKNOWN = Text(
     "Cannot read the quorum status and corosync.conf of every member", code="qdevice.restore-state-unknown"
 )
-DIAGNOSE = Text("Find the cause: /pve-cluster diagnose")
+DIAGNOSE = Text("Find the cause: {suggestion}").suggest("diagnose")
 NOT_CONFIGURED = Text("No QDevice is configured", code="qdevice.not-configured")
 NOTHING_TO_RESTORE = Text(
     "The QDevice's votes are not suspended, and corosync-qdevice runs on every member",
@@ -213,10 +213,10 @@ WOULD_LOSE_QUORUM = Text(
     code="qdevice.restore-loses-quorum",
 )
 NODES_FIRST = Text("Bring back {nodes} first, then run `qdevice restore`")
-REMOVE_DEVICE = Text("The remaining nodes cannot keep quorum with this QDevice: /pve-cluster qdevice remove")
+REMOVE_DEVICE = Text("The remaining nodes cannot keep quorum with this QDevice: {suggestion}").suggest("qdevice remove")
 SUSPENDED = Text("The QDevice's votes are suspended on {nodes}", code="qdevice.votes-suspended")
 NOT_COUNTED = Text(
     "The QDevice's votes are not counted on {nodes}: corosync-qdevice is down there", code="qdevice.votes-not-counted"
 )
-RESTORE = Text("Restore them: /pve-cluster qdevice restore")
+RESTORE = Text("Restore them: {suggestion}").suggest("qdevice restore")
 _DEVICE_FIRST = Text("Bring back the QDevice on {host} first: a node that rejoins without it can cost quorum")

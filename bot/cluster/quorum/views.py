@@ -484,11 +484,11 @@ UNREACHABLE = Text("{node} does not respond: {why}", code="node.unreachable")
 MEMBER_UNREACHABLE = Text("{node} is online but does not respond to the bot: {why}", code="node.member-unreachable")
 REPORTED_BY_PEERS = Text("Its state is shown as reported by the other nodes")
 COROSYNC_STOPPED = Text("{node} responds, but corosync is not running", code="corosync.stopped")
-READ_LOG = Text("See why: /pve-cluster corosync log {node}")
+READ_LOG = Text("See why: {suggestion}").suggest("corosync log {node}")
 OTHER_PARTITION = Text(
     "{node} runs corosync in another partition: the two sides do not see each other", code="quorum.other-partition"
 )
-CHECK_LINKS = Text("See the links: /pve-cluster links status")
+CHECK_LINKS = Text("See the links: {suggestion}").suggest("links status")
 SPLIT_BRAIN = Text(
     "Two partitions are quorate at once: guests may run twice on the same disks", code="quorum.split-brain"
 )
@@ -509,13 +509,13 @@ EXPECTED = Text("the expected votes")
 VOTES = Text("the votes present")
 MEMBERS = Text("the membership (node IDs)")
 VERSION = Text("the version of corosync.conf")
-ASK_AGAIN = Text("Try again in a few seconds. If it persists: /pve-cluster links status")
+ASK_AGAIN = Text("Try again in a few seconds. If it persists: {suggestion}").suggest("links status")
 OLD_VERSION = Text("Do not restart corosync on a node until its corosync.conf is up to date")
 NOT_CONFIGURED = Text("{node} belongs to the cluster, but is missing from the bot's config", code="node.not-configured")
 NOT_IN_CLUSTER = Text("{node} is configured here, but is not a node of {cluster}", code="node.not-a-member")
 UNCONFIGURE = Text("This is expected for a spare host that is off. Otherwise, check the name in config.toml")
 UNJOINED = Text("{node} is a standalone host and has not joined {cluster}", code="node.standalone")
-JOIN = Text("Add it with `join`. To check the prerequisites: /pve-cluster diagnose join {node}")
+JOIN = Text("Add it with `join`. To check the prerequisites: {suggestion}").suggest("diagnose join {node}")
 PMXCFS_HANGS = Text(
     "The cluster file system (pmxcfs) hangs on {node}: reads of /etc/pve time out while other commands work",
     code="pmxcfs.unresponsive",

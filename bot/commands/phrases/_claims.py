@@ -37,7 +37,7 @@ def lead_with_node(report: Report, *, is_about_restart: bool) -> Report:
     return lead_with(report, join_texts(lead, " "))
 
 
-_SILENT = Text("{node} does not respond. For the cause, run /pve-cluster diagnose")
+_SILENT = Text("{node} does not respond. For the cause, run {suggestion}").suggest("diagnose")
 _RESPONDS = Text("{node} responds, and last started {age}.")
 _WAS_UNCLEAN = Text("It had not shut down cleanly.")
 _NO_SIGN = Text("No sign of an unclean restart was found.")

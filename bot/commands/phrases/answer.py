@@ -14,7 +14,7 @@ from bot.commands.phrases.matcher import Interpretation, has_word_as_name, inter
 from bot.commands.planner import DryRunReport
 from bot.commands.processor import CollectorHook, CommandProcessor
 from bot.commands.result import Response, describe_unused
-from bot.commands.suggestions import extract_command
+from bot.commands.suggestions import button_of, keep_buttons
 from bot.core.action import Finding, Report, Severity
 from bot.core.i18n import Text, UserError, join_texts
 from bot.core.identity import User
@@ -111,14 +111,14 @@ class _Asker:
             return replace(response, line=refused.line, is_resolved=False)
         if response.is_incomplete:
             return Response(refused.line, refusal=_choose(1, meaning.unused), offers=(line,))
-        report = response.report and self._adapt(response.report, meaning)
+        report = response.report and self._adapt(response.report, response.action or "", meaning)
         return replace(response, report=report, is_resolved=True, offers=offers, unused=meaning.unused)
 
-    def _adapt(self, report: Report, meaning: Interpretation) -> Report:
+    def _adapt(self, report: Report, action: str, meaning: Interpretation) -> Report:
         if meaning.is_description:
-            report = self._without_disruption(report)
+            report = self._without_disruption(report, action)
         if meaning.is_later:
-            report = _without_buttons(report)
+            report = keep_buttons(report, lambda _line: False)
         if meaning.claim:
             report = lead_with_node(report, is_about_restart=meaning.claim == "restart")
         if meaning.unused or meaning.note or meaning.is_complaint:
@@ -127,19 +127,15 @@ class _Asker:
             return lead_with(report, _ORDER_ALONE.format(words=meaning.unused[0], line=meaning.order))
         return lead_with(report, meaning.note) if meaning.note else report
 
-    def _without_disruption(self, report: Report) -> Report:
+    def _without_disruption(self, report: Report, action: str) -> Report:
         """Drop the buttons and next steps that disrupt. A finding's advice stays, since it rests on facts."""
         actions = self.processor.actions
 
         def is_safe(line: str) -> bool:
             return not line or not is_disruptive(line, actions)
 
-        return replace(
-            report,
-            commands=tuple(filter(is_safe, report.commands)),
-            next=tuple(step for step in report.next if is_safe(extract_command(step, actions))),
-            findings=tuple(one if is_safe(one.command) else replace(one, command="") for one in report.findings),
-        )
+        steps = tuple(step for step in report.next if is_safe(button_of(step, actions, action)))
+        return replace(keep_buttons(report, is_safe), next=steps)
 
     def allowed(self, lines: tuple[str, ...]) -> tuple[tuple[str, ...], Text | None]:
         """Return the lines that the user may run, and why not the first of the others."""
@@ -173,10 +169,6 @@ def _without_ok(report: Report, unused: tuple[str, ...]) -> Report:
     return replace(report, level=Severity.NOTE) if report.level is Severity.GOOD else report
 
 
-def _without_buttons(report: Report) -> Report:
-    return replace(report, commands=(), findings=tuple(replace(one, command="") for one in report.findings))
-
-
 CHOOSE = Text("Nothing was run. Did you mean {n:this command|one of these commands}?")
 CLOSEST = Text("Closest command: pve-cluster-bot do {line}")
-_ORDER_ALONE = Text("“{words}” was not understood. If that changes nothing, run: /pve-cluster {line}")
+_ORDER_ALONE = Text("“{words}” was not understood. If that changes nothing, run: {suggestion}").suggest("{line:words}")

@@ -551,7 +551,9 @@ _NO_SCHEDULE = Text(
     "Nothing was run: this command cannot take “{words}”. Only the update or reboot of named nodes, or of all nodes, "
     "can be scheduled."
 )
-_NO_EXCEPTION = Text("Nothing was run: “{words}” could not be applied. For the options, see /pve-cluster help {action}")
+_NO_EXCEPTION = Text("Nothing was run: “{words}” could not be applied. For the options, see {suggestion}").suggest(
+    "help {action}"
+)
 _RANGE = Text("Nothing was run: name every node from {first} to {last}, separated by commas.")
 _ALL_OR_SOME = Text(
     "Nothing was run: the phrase names both all nodes and {node}. List the nodes, or write “all except {node}”."

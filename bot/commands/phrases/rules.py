@@ -10,6 +10,7 @@ from __future__ import annotations
 from dataclasses import dataclass
 
 from bot.core.i18n import Text
+from bot.core.suggestion import Suggestion
 
 
 @dataclass(frozen=True)
@@ -54,27 +55,31 @@ _NO_JOB_EDIT = Text(
     "To pause or resume a job, use `replication disable JOB` or `replication enable JOB`. For other changes, use Proxmox VE."
 )
 NO_SERVICE = Text(
-    "The bot starts and restarts only corosync and the services in /pve-cluster help daemon, and stops only corosync."
-)
+    "The bot starts and restarts only corosync and the services in {suggestion}, and stops only corosync."
+).suggest("help daemon")
 KEEP_PMXCFS = Text(
-    "To control the corosync service, see /pve-cluster help corosync. In a split brain, leave pve-cluster running: "
-    "without corosync, /etc/pve is read-only."
-)
+    "To control the corosync service, see {suggestion}. In a split brain, leave pve-cluster running: without "
+    "corosync, /etc/pve is read-only."
+).suggest("help corosync")
 CHECK_HOSTNAME = Text("To check a hostname and get the commands that repair it, run /pve-cluster diagnose join NODE.")
 NO_MATCH = Text("No command matches this phrase. These are good places to start:")
 NO_TYPED_APPROVAL = Text("To approve a request, use the button on its card.")
 WHICH_REQUEST = Text("Name the request by its ID, or use the button on its card.")
 
 _AFTER_POWER_CUT = Text(
-    "No restart is offered. After poweroff --all, use /pve-cluster return --all to start the guests again."
-)
+    "No restart is offered. After poweroff --all, use {suggestion} to start the guests again."
+).suggest("return --all")
 _NO_RESCHEDULING = Text(
     "A scheduled rollout cannot be changed. Stop it with /pve-cluster requests stop ID, then request it again with the "
     "nodes and the --at that you want."
 )
-_ONE_GUEST = Text(
-    "The bot takes one guest at a time: name it. To empty a node, use /pve-cluster evacuate. "
-    "If the node is dead, use /pve-cluster recover."
+_ONE_GUEST = (
+    Text(
+        "The bot takes one guest at a time: name it. To empty a node, use {suggestion}. If the node is dead, use "
+        "{recover_command}."
+    )
+    .suggest("evacuate")
+    .format(recover_command=Suggestion("recover", has_button=False))
 )
 
 _ALTER = "create|add|remove|edit|reset"

@@ -101,7 +101,7 @@ def _preconditions(_args: SearchArgs, facts: ExportFacts) -> dict[str, Json]:
 
 
 NOTHING = Text("No matching changes or incidents", code="history.no-rows")
-_NEEDS_VMID = Text("“{word}” has no VMID. Write it as in vm:130. To find a VMID, run: /pve-cluster guests")
+_NEEDS_VMID = Text("“{word}” has no VMID. Write it as in vm:130. To find a VMID, run: {suggestion}").suggest("guests")
 NOT_A_CURSOR = Text("“{word}” is not a position in the history. To go back to a time, use until:")
 TOO_MANY = Text(
     "Cannot export more than {most} rows to Slack. Narrow the range with since: and until:",

@@ -150,4 +150,4 @@ class _HistoryValues:
 
 
 ONE_SUBJECT = Text("Name at most one node and one VMID. Filters have the form who:alice or since:yesterday.")
-EVENTS_ONLY = Text("“{word}” selects events, not changes. Run: /pve-cluster audit what:{word}")
+EVENTS_ONLY = Text("“{word}” selects events, not changes. Run: {suggestion}").suggest("audit what:{word}")

@@ -278,9 +278,9 @@ _UNTIL = Text("Period: until {until} ({zone})", code="history.until")
 _BETWEEN = Text("Period: {since} to {until} ({zone})", code="history.between")
 _POSSIBLE = Text(
     "{n} older {n:incident names|incidents name} only some of the guests concerned, which may include {vmid}. "
-    "List incidents: /pve-cluster history what:incident",
+    "List incidents: {suggestion}",
     code="history.possible-matches",
-)
+).suggest("history what:incident")
 _ONLY_OWN = Text(
     "You can only read the changes that you took part in, and no incidents. Access is set by [audit.reading] in the "
     "config.",
@@ -288,14 +288,13 @@ _ONLY_OWN = Text(
 )
 _GUEST_SCOPE = Text(
     "The history holds the bot's changes and alerts. A node's outage is listed under the node. For what was done "
-    "in Proxmox VE itself, run: /pve-cluster tasks {vmid} --all",
+    "in Proxmox VE itself, run: {suggestion}",
     code="history.guest-scope",
-)
+).suggest("tasks {vmid} --all")
 _NODE_SCOPE = Text(
-    "The history holds the bot's changes and alerts. For what was done in Proxmox VE itself, run: "
-    "/pve-cluster tasks --node {node} --all",
+    "The history holds the bot's changes and alerts. For what was done in Proxmox VE itself, run: {suggestion}",
     code="history.node-scope",
-)
+).suggest("tasks --node {node} --all")
 NEWEST = Text("Newest")
 EXPORT = Text("Export as CSV")
 SEE_REQUEST = Text("Votes and steps of a change: /pve-cluster audit request ID")

@@ -13,7 +13,7 @@ from bot.commands.parser import Command
 from bot.commands.result import LocalChange
 from bot.core.action import Finding, Json, Report, Severity
 from bot.core.attachments import Attachment
-from bot.core.i18n import Text, UserError, verbatim
+from bot.core.i18n import Text, UserError, suggest, verbatim
 from bot.core.identity import Account, User
 from bot.core.plan import Plan
 from bot.core.timeparse import format_iso_utc
@@ -93,7 +93,7 @@ class HistoryService:
             return answer
         if not self._page(search.query, None, 1, 1).rows:
             return answer
-        hint = Finding(Severity.NOTE, IN_HISTORY.format(command=f"/pve-cluster {search.line}"), command=search.line)
+        hint = Finding(Severity.NOTE, IN_HISTORY.format(command=suggest(search.line)), command=search.line)
         return replace(answer, findings=(hint, *answer.findings))
 
     def _propose(self, search: HistorySearch, who: User, channel: str) -> LocalChange:

@@ -201,7 +201,7 @@ ERASED = Text("The output was erased. The request's history shows by whom and wh
 CHAIN = Text("Integrity")
 INTACT = Text("intact")
 ALTERED = Text("Event {seq} has been altered: {problem}", code="audit.event-altered")
-SEE_HISTORY = Text("Request history: /pve-cluster audit request {id}")
+SEE_HISTORY = Text("Request history: {suggestion}").suggest("audit request {id}")
 SEE_EVENT = Text("Event details: /pve-cluster audit show NUMBER. Request history: /pve-cluster audit request ID")
 OLDER = Text("Older")
 NEWER = Text("Newer")

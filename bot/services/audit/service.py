@@ -262,7 +262,7 @@ NOT_HERE = Text(
     "Audit events can be posted only in the cluster and [audit] channels. Run the command there, or without --public."
 )
 NO_CHANNEL = Text("--public only works in a channel. Remove it.")
-NO_SUCH_EVENT = Text("The audit log has no event {seq}. List recent events: /pve-cluster audit")
-NO_SUCH_REQUEST = Text("The audit log has no request {id}. List requests: /pve-cluster audit what:request")
+NO_SUCH_EVENT = Text("The audit log has no event {seq}. List recent events: {suggestion}").suggest("audit")
+NO_SUCH_REQUEST = Text("The audit log has no request {id}. List requests: {suggestion}").suggest("audit what:request")
 NOT_YOURS = Text("You are not allowed to read {what}. Access is set by [audit.reading] and [[policy]] in the config.")
 _NO_CHART = Text("No chart can be drawn: {why}")

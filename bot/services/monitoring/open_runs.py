@@ -238,10 +238,12 @@ def _last_seen_s(finding: Finding) -> int:
 
 _WAS_BACK = Text("{node} had come back when request {id} began")
 _CAME_BACK = Text("{node} had come back during request {id}")
-_STARTING = Text("Request {id} is powering it on and returning it to service: /pve-cluster requests {id}")
+_STARTING = Text("Request {id} is powering it on and returning it to service: {suggestion}").suggest("requests {id}")
 _RETURNING = Text("Request {id} is returning {node} to service")
-_RETURN = Text("Request {id} powered it off. To power it on and put it back in service: /pve-cluster return {node}")
+_RETURN = Text("Request {id} powered it off. To power it on and put it back in service: {suggestion}").suggest(
+    "return {node}"
+)
 _NOT_POWERED_OFF = Text("Request {id} has not powered off {node}")
 _RAN_AFTERWARDS = Text("{node} was running after its power-off request {id} had ended")
 IN_PROGRESS = Text("{node} is drained for request {id}, which is still running", code="node.drained-for-run")
-_RESOLVE_FIRST = Text("The outcome of request {id} is unknown. Resolve it first: /pve-cluster requests {id}")
+_RESOLVE_FIRST = Text("The outcome of request {id} is unknown. Resolve it first: {suggestion}").suggest("requests {id}")

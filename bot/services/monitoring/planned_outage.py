@@ -9,8 +9,9 @@ from bot.approvals.request import NEVER_RAN, Request, State
 from bot.cluster.health.power import reading_of
 from bot.cluster.operations.outage.record import OUTAGE_KEY
 from bot.core.action import Finding, Report, Severity
-from bot.core.i18n import Text
+from bot.core.i18n import Text, suggest
 from bot.core.names import NodeName
+from bot.core.suggestion import Suggestion
 
 # Their usual remedies, such as `expected`, `ha arm` and `recover`, would undo the planned state out of order.
 _PLANNED_STATE = (
@@ -65,7 +66,7 @@ class PlannedOutage:
             headline=finding.text,
             summary=report.summary or report.headline,
             findings=(finding, *map(_without_remedy, report.findings)),
-            next=tuple(text for text in report.next if text.render("en") != "/pve-cluster expected"),
+            next=tuple(text for text in report.next if not text.is_from(suggest("expected"))),
         )
 
     def returned_keys(self, at_us: int, silent: Collection[str], remembered: Collection[str]) -> tuple[str, ...]:
@@ -102,10 +103,15 @@ _POWERED_OFF_WITH_BMCS = Text("Request {id} powered off the cluster as planned")
 _POWERING_OFF = Text("Request {id} is powering off the cluster as planned")
 _UNFINISHED = Text("Request {id} began to power off the cluster, but did not finish")
 _RETURNING = Text("Request {run} is returning the cluster to service after the planned power-off {id}")
-_RETURN = Text("To return the cluster to service, power on all nodes and run `/pve-cluster return --all`")
-_POWER_ON_AND_RETURN = Text("To power the nodes on and return the cluster to service: /pve-cluster return --all")
-_FOLLOW = Text("`return --all` waits for every node. To follow it: /pve-cluster requests {id}")
-_RESOLVE_FIRST = Text(
-    "The outcome of request {id} is unknown. Resolve it with `/pve-cluster requests {id}`, then run "
-    "`/pve-cluster return --all`"
+_RETURN = Text("To return the cluster to service, power on all nodes and run `{suggestion}`").suggest(
+    "return --all", has_button=False
+)
+_POWER_ON_AND_RETURN = Text("To power the nodes on and return the cluster to service: {suggestion}").suggest(
+    "return --all"
+)
+_FOLLOW = Text("`return --all` waits for every node. To follow it: {suggestion}").suggest("requests {id}")
+_RESOLVE_FIRST = (
+    Text("The outcome of request {id} is unknown. Resolve it with `{suggestion}`, then run `{return_command}`")
+    .suggest("requests {id}", has_button=False)
+    .format(return_command=Suggestion("return --all", has_button=False))
 )

@@ -315,6 +315,6 @@ async def _error_response(values: dict[str, str], problem: Text, receiver: Comma
     return replace_modal(render_error_modal(problem, language))
 
 
-NO_SUCH_REQUEST = Text("There is no such request. List requests with /pve-cluster requests")
+NO_SUCH_REQUEST = Text("There is no such request. List requests with {suggestion}").suggest("requests")
 DATABASE_TIMEOUT = Text("The database timed out, so nothing was done. Try again.")
 NOT_OPENED = Text("The form could not be opened in time. Try again.")

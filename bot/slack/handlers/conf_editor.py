@@ -186,6 +186,6 @@ HINT = Text(
     "edit config_version."
 )
 OUTDATED_FORM = Text(
-    "This form is from another version of the bot, so nothing was done. Run /pve-cluster corosync edit again."
-)
+    "This form is from another version of the bot, so nothing was done. Run {suggestion} again."
+).suggest("corosync edit")
 FAILED = Text("The file could not be read because of an internal error. See the bot's log.")

@@ -319,5 +319,5 @@ def _can_cancel(card: Card, request: Request) -> bool:
 MOVED = Text("Request {id} was reposted. Use the newer card.")
 WITHDRAWN = Text(
     "Request {id} is no longer shown here because this channel is shared with another organization. Run "
-    "/pve-cluster requests {id} in a direct message."
-)
+    "{suggestion} in a direct message."
+).suggest("requests {id}")

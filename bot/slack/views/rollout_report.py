@@ -241,8 +241,8 @@ _LAST_ATTEMPT = Text("The last attempt on {node} ({id}) changed nothing: {why}",
 _SOAK_NOT_PASSED = Text("❌ ran, but did not pass its soak")
 _DOWN = Text("{node} is offline, and its guests may be down", code="rollout.node-down")
 _MAY_BE_DOWN = Text("{node} may be offline: its reboot was not confirmed", code="rollout.reboot-unconfirmed")
-_IMPACT = Text("See which guests are affected: /pve-cluster impact {node}")
-_DIAGNOSE = Text("Look for the cause: /pve-cluster diagnose")
+_IMPACT = Text("See which guests are affected: {suggestion}").suggest("impact {node}")
+_DIAGNOSE = Text("Look for the cause: {suggestion}").suggest("diagnose")
 UNKNOWN = Text(
     "The outcome on {node} is unknown, and the cluster is locked until it is confirmed on the card of request {id}",
     code="rollout.outcome-unknown",
@@ -255,14 +255,18 @@ OUT_OF_SERVICE = Text(
     code="rollout.node-out-of-service",
 )
 UNFINISHED = Text("The installation on {node} may be incomplete", code="rollout.installation-incomplete")
-RETURN = Text("Read the node's report in the card's thread, then run /pve-cluster return {node}")
+RETURN = Text("Read the node's report in the card's thread, then run {suggestion}").suggest("return {node}")
 MIXED = Text(
     "Versions are mixed. Updated: {updated}. Not updated: {behind}. Live migration to an older version may fail.",
     code="rollout.mixed-versions",
 )
 ALSO_NEWER = Text("Newer packages were also left on {nodes}", code="rollout.more-newer-packages")
-REST = Text("Request the rest (add --at to schedule it): /pve-cluster {line}")
-_SAME_WINDOW = Text("Request the rest for the same window: /pve-cluster {line}")
-_SAME_WINDOW_AFTERWARDS = Text("Once this is resolved, request the rest for the same window: /pve-cluster {line}")
-_REST_LATER = Text("If that time has passed, request the rest with a new window: /pve-cluster {line}")
-REST_AFTERWARDS = Text("Once this is resolved, request the rest (add --at to schedule it): /pve-cluster {line}")
+REST = Text("Request the rest (add --at to schedule it): {suggestion}").suggest("{line:words}")
+_SAME_WINDOW = Text("Request the rest for the same window: {suggestion}").suggest("{line:words}")
+_SAME_WINDOW_AFTERWARDS = Text("Once this is resolved, request the rest for the same window: {suggestion}").suggest(
+    "{line:words}"
+)
+_REST_LATER = Text("If that time has passed, request the rest with a new window: {suggestion}").suggest("{line:words}")
+REST_AFTERWARDS = Text("Once this is resolved, request the rest (add --at to schedule it): {suggestion}").suggest(
+    "{line:words}"
+)

@@ -12,7 +12,7 @@ from bot.actions.certs.acme.args import AcmeId, DirectoryUrl, EmailAddress
 from bot.actions.certs.acme.facts import Facts
 from bot.cluster.changes import guards
 from bot.core.action import Finding, Json, Report, Severity, Step, blocker
-from bot.core.i18n import Text, verbatim
+from bot.core.i18n import Text, suggest
 
 LETS_ENCRYPT = DirectoryUrl("https://acme-v02.api.letsencrypt.org/directory")
 LETS_ENCRYPT_STAGING = DirectoryUrl("https://acme-staging-v02.api.letsencrypt.org/directory")
@@ -89,9 +89,7 @@ def report(args: Args, before: Facts, after: Facts) -> Report:
         return Report(
             Severity.BAD, messages.NOT_DONE, findings=_eab_note(args, before), next=(messages.SEE_LIST,), data=data
         )
-    return Report(
-        Severity.GOOD, DONE.format(name=args.name), next=(verbatim("/pve-cluster certs acme list"),), data=data
-    )
+    return Report(Severity.GOOD, DONE.format(name=args.name), next=(suggest("certs acme list"),), data=data)
 
 
 def failure_report(args: Args, before: Facts, after: Facts, _number: int) -> Report:

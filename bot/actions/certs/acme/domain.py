@@ -14,7 +14,7 @@ from bot.actions.certs.facts import current_votes
 from bot.cluster.certs.acme import DEFAULT_ACCOUNT, DIGEST_COMMAND, SLOTS, STANDALONE, NodeAcme
 from bot.cluster.changes import guards
 from bot.core.action import Finding, Json, Report, Severity, Step, Votes, blocker
-from bot.core.i18n import Text, verbatim
+from bot.core.i18n import Text, suggest
 from bot.core.names import NodeName
 
 
@@ -140,7 +140,7 @@ def report(args: Args, _before: Facts, after: Facts) -> Report:
         return Report(Severity.UNKNOWN, messages.NO_ANSWER.format(node=args.node), next=(messages.SEE_LIST,), data=data)
     if not _is_configured(args, after):
         return Report(Severity.BAD, messages.NOT_DONE, next=(messages.SEE_LIST,), data=data)
-    following = (verbatim(f"/pve-cluster certs acme order --node {args.node}"),)
+    following = (suggest(f"certs acme order --node {args.node}"),)
     return Report(Severity.GOOD, DONE.format(node=args.node, domains=format_domains(found)), next=following, data=data)
 
 
@@ -156,7 +156,7 @@ PORT_80 = Text(
     code="acme.http-challenge",
 )
 ORDERS_NOTHING = Text("This does not order a certificate", code="acme.order-required")
-ORDER = Text("/pve-cluster certs acme order --node {node}")
+ORDER = Text("{suggestion}").suggest("certs acme order --node {node}")
 UNDO = Text("On {node}: {command}")
 LOSES_ALIAS = Text("These DNS validation aliases are removed: {aliases}", code="acme.alias-removed")
 DONE = Text("ACME domains of {node}: {domains}")

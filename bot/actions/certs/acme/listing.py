@@ -14,7 +14,7 @@ from bot.cluster.certs.facts import CUSTOM, Certificates
 from bot.cluster.health.headlines import lead_with_cause
 from bot.cluster.parsing.results import no_answer_finding
 from bot.core.action import Finding, Json, NoArgs, PerNode, Report, Severity, Table
-from bot.core.i18n import Text, verbatim
+from bot.core.i18n import Text, suggest
 from bot.core.names import NodeName
 
 
@@ -52,7 +52,7 @@ def report(_args: NoArgs, facts: Facts, _after: Facts) -> Report:
         pairs,
         tuple(findings),
         (_table(facts),),
-        next=(verbatim("/pve-cluster help certs"),),
+        next=(suggest("help certs"),),
         data=data,
     )
     return lead_with_cause(result)
@@ -84,9 +84,9 @@ def _check_certificate(node: NodeName, acme: NodeAcme, facts: Facts) -> Iterator
     certificate = certificates.by_file.get(CUSTOM)
     order = f"certs acme order --node {node}"
     if describe_fault(certificates, CUSTOM) or (certificate and certificate.not_after_us < certificates.asked_at_us):
-        yield Finding(Severity.WARNING, _UNUSABLE.format(node=node), verbatim("/pve-cluster certs"), command="certs")
+        yield Finding(Severity.WARNING, _UNUSABLE.format(node=node), suggest("certs"), command="certs")
     elif certificate is None:
-        fix = verbatim(f"/pve-cluster {order}")
+        fix = suggest(order)
         yield Finding(Severity.WARNING, _NO_CERTIFICATE.format(node=node), fix, command=order)
 
 

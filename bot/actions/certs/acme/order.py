@@ -16,7 +16,7 @@ from bot.cluster.certs.acme import DIGEST_COMMAND
 from bot.cluster.certs.facts import CUSTOM
 from bot.cluster.changes import guards
 from bot.core.action import Finding, Json, Report, Severity, Step, Votes, blocker
-from bot.core.i18n import Text, verbatim
+from bot.core.i18n import Text, suggest
 from bot.core.names import NodeName
 
 TIMEOUT_S = 900  # DNS propagation is slow, and pvenode keeps polling the CA
@@ -121,7 +121,7 @@ def report(args: Args, before: Facts, after: Facts) -> Report:
         text.format(node=node),
         findings=tuple(findings),
         tables=tables,
-        next=(verbatim("/pve-cluster certs"),),
+        next=(suggest("certs"),),
         data=data,
     )
 
@@ -157,7 +157,7 @@ SUMMARY = Text("Order an ACME certificate for {node}: {domains}")
 TITLE = Text("Order pveproxy-ssl.pem for {node} and reload pveproxy")
 ORDER_DETAILS = Text("Domains and plugins: {domains}; account {account}", code="acme.order-summary")
 SET_FIRST = Text("/pve-cluster certs acme domain DOMAIN --node {node}")
-FORCE = Text("To replace it: /pve-cluster certs acme order --node {node} --force")
+FORCE = Text("To replace it: {suggestion}").suggest("certs acme order --node {node} --force")
 REPLACED = Text(
     "The current pveproxy-ssl.pem (issuer {issuer}, expires {until}) and its key are overwritten without a backup",
     code="acme.certificate-replaced",

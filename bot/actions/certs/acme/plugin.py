@@ -11,7 +11,7 @@ from bot.actions.certs.acme.args import AcmeId, DnsProvider
 from bot.actions.certs.acme.facts import Facts
 from bot.cluster.changes import guards
 from bot.core.action import Finding, Json, Report, Severity, Step, blocker
-from bot.core.i18n import Text, verbatim
+from bot.core.i18n import Text, suggest
 
 
 @dataclass(frozen=True)
@@ -64,7 +64,7 @@ def report(args: Args, before: Facts, after: Facts) -> Report:
     return Report(
         Severity.GOOD,
         DONE.format(name=args.name, api=args.api),
-        next=(verbatim("/pve-cluster certs acme list"),),
+        next=(suggest("certs acme list"),),
         data=data,
     )
 

@@ -228,8 +228,8 @@ _RESTARTS = Text(
     "corosync runs on {node} without quorum, and is restarted. Guests keep running", code="corosync.restore-restarts"
 )
 
-_JOIN_ANEW = Text("It has to join as a new node: /pve-cluster help join")
-_DIAGNOSE = Text("Find the cause: /pve-cluster diagnose")
+_JOIN_ANEW = Text("It has to join as a new node: {suggestion}").suggest("help join")
+_DIAGNOSE = Text("Find the cause: {suggestion}").suggest("diagnose")
 _COMPARE_KEYS = Text("Compare /etc/corosync/authkey with a backup before you restart corosync on any node")
 _COPY_FROM_PEER = Text(
     "These files differ: {paths}. If {peer} has the right ones, back up those of {node} and copy them over, then run "

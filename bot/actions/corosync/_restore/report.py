@@ -10,7 +10,7 @@ from bot.actions.corosync.service import start
 from bot.cluster.operations.corosync_service import checks, messages
 from bot.cluster.operations.corosync_service.facts import Args
 from bot.core.action import Finding, Report, Severity
-from bot.core.i18n import Text, verbatim
+from bot.core.i18n import Text, suggest
 
 
 def report(args: Args, before: RestoreFacts, after: RestoreFacts) -> Report:
@@ -28,7 +28,7 @@ def report(args: Args, before: RestoreFacts, after: RestoreFacts) -> Report:
         return replace(result, level=Severity.BAD, headline=headline, next=(messages.STATUS,))
     if comparison.is_member and not comparison.has_pmxcfs:
         command = "diagnose" if node in after.members.errors else f"daemon start --node {node}"
-        result = replace(result, headline=_NO_PMXCFS.format(node=node), next=(verbatim(f"/pve-cluster {command}"),))
+        result = replace(result, headline=_NO_PMXCFS.format(node=node), next=(suggest(command),))
     # A member that was not restarted may still run with the file that was replaced.
     stale = [replace(finding, blocks=False) for finding in checks.check_loaded_conf([node], after)]
     level = Severity.WARNING if stale and result.level is Severity.GOOD else result.level

@@ -62,4 +62,4 @@ _SECOND_QUORUM = Text(
     "Quorum is forced, and the cluster network may be split. {node} could form a second quorum and start guests twice",
     code="corosync.start-second-quorum",
 )
-_REPAIR = Text("Repair the cluster network first: /pve-cluster links status")
+_REPAIR = Text("Repair the cluster network first: {suggestion}").suggest("links status")

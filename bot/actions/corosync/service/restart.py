@@ -19,6 +19,7 @@ from bot.cluster.quorum.votes import as_votes
 from bot.core.action import Finding, Json, Report, Severity, Step, Votes, blocker
 from bot.core.i18n import Text
 from bot.core.names import NodeName
+from bot.core.suggestion import Suggestion
 
 SETTLE_S = 60  # rearming HA and reconnecting pmxcfs each take a little over 10 s
 
@@ -252,14 +253,18 @@ SUMMARY_ONE = Text("Restart corosync on {nodes} in {cluster}")
 RESTART = Text("Restart corosync on {node} and wait for it to rejoin")
 UNDO = Text("Nothing to undo: corosync restarts with the node's existing config")
 
-FIND_CAUSE = Text(
-    "Find the cause with /pve-cluster status and /pve-cluster links status. On an isolated node, stop "
-    "corosync and then start it: /pve-cluster corosync stop --node NODE"
+FIND_CAUSE = (
+    Text(
+        "Find the cause with {suggestion} and {links_command}. On an isolated node, stop corosync and then start it: "
+        "/pve-cluster corosync stop --node NODE"
+    )
+    .suggest("status")
+    .format(links_command=Suggestion("links status", has_button=False))
 )
 MANUAL_FIX = Text(
-    "A QDevice would preserve quorum: /pve-cluster help qdevice. Otherwise disarm HA, make sure that nothing "
-    "is writing to /etc/pve, then run on {node}: systemctl restart corosync"
-)
+    "A QDevice would preserve quorum: {suggestion}. Otherwise disarm HA, make sure that nothing is writing to "
+    "/etc/pve, then run on {node}: systemctl restart corosync"
+).suggest("help qdevice")
 MARGIN = Text(
     "During each restart, at least {least} of {present} votes {least:remains|remain}, {needed} needed",
     code="corosync.restart-quorum-margin",
@@ -293,8 +298,8 @@ STOPPED = Text("The restart stopped at {node}: corosync is not running; check th
 ISOLATED = Text("The restart stopped at {node}: corosync is running but has not rejoined the cluster")
 STILL_READ_ONLY = Text(
     "The restart stopped at {node}: the node rejoined, but /etc/pve is still read-only. If this persists, run "
-    "`/pve-cluster daemon restart pve-cluster --node {node}` (in a shell: systemctl restart pve-cluster)"
-)
+    "`{suggestion}` (in a shell: systemctl restart pve-cluster)"
+).suggest("daemon restart pve-cluster --node {node}", has_button=False)
 STOPPED_BEFORE_NODE = Text("The restart stopped before {node}, which is still online and was not restarted")
 RESTART_UNVERIFIED = Text("The restart stopped at {node}: the node is online, but its restart could not be confirmed")
 DONE_DESPITE_ERROR = Text("The step on {node} failed, but corosync restarted and rejoined, and /etc/pve is writable")

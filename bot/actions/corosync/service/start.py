@@ -330,15 +330,15 @@ SUMMARY = Text("Start corosync on {node} in {cluster}")
 START = Text("Start corosync on {node} and wait for quorum and a writable /etc/pve")
 START_WITHOUT_QUORUM = Text("Start corosync on {node} and wait for it to join (no quorum yet)")
 _START_AND_JOIN = Text("Start corosync on {node} and wait for it to join")
-UNDO = Text("Stop it again: /pve-cluster corosync stop --node {node}")
+UNDO = Text("Stop it again: {suggestion}").suggest("corosync stop --node {node}")
 
-CANNOT_START = Text("corosync cannot be started there yet. Find the cause: /pve-cluster diagnose")
-JOIN = Text("To add the node to a cluster: /pve-cluster help join")
+CANNOT_START = Text("corosync cannot be started there yet. Find the cause: {suggestion}").suggest("diagnose")
+JOIN = Text("To add the node to a cluster: {suggestion}").suggest("help join")
 RESTART = Text("To restart it, use `corosync restart --node {node}`, which requires all nodes to be online")
 COPY_CONF = Text(
-    "First copy the cluster's file to /etc/corosync/corosync.conf on this node. If the node was removed from "
-    "the cluster: /pve-cluster help reset"
-)
+    "First copy the cluster's file to /etc/corosync/corosync.conf on this node. If the node was removed from the "
+    "cluster: {suggestion}"
+).suggest("help reset")
 KEEPS_QUORUM = Text(
     "The cluster will have {present} {present:vote|votes}, {needed} needed", code="corosync.start-keeps-quorum"
 )
@@ -379,8 +379,8 @@ READ_ONLY = Text(
 )
 WITHOUT_QDEVICE = Text(
     "corosync is running on {node} and is quorate with {count} {count:node|nodes}, but without the QDevice's "
-    "vote: /pve-cluster qdevice status"
-)
+    "vote: {suggestion}"
+).suggest("qdevice status")
 WITHOUT_QUORUM = Text(
     "corosync is running on {node} without quorum: {present} {present:vote|votes} present, {needed} needed"
 )

@@ -209,9 +209,9 @@ WATCHDOG = Text(
 
 SUMMARY = Text("Stop corosync on {node} in {cluster}")
 STOP = Text("Stop corosync on {node}")
-UNDO = Text("Start it again: /pve-cluster corosync start --node {node}")
+UNDO = Text("Start it again: {suggestion}").suggest("corosync start --node {node}")
 
-BRING_BACK = Text("Bring the offline nodes back first: /pve-cluster status")
+BRING_BACK = Text("Bring the offline nodes back first: {suggestion}").suggest("status")
 MOVE_AWAY = Text("Migrate them first by entering maintenance mode:")
 RELEASE_WATCHDOG = Text(
     "HA releases the watchdog ten minutes after the last resource (running or stopped) leaves the node, or "

@@ -16,6 +16,7 @@ from bot.core.action import Finding, PerNode, Severity, blocker
 from bot.core.enrollment import enroll_new_host
 from bot.core.i18n import Text
 from bot.core.names import NodeName
+from bot.core.suggestion import Suggestion
 
 # corosync does not need accurate clocks, but 1 s is the recommended limit. Above 300 s, Proxmox VE rejects another
 # host's ticket as issued in the future (AccessControl.pm, verify_ticket), so no node could join.
@@ -204,18 +205,22 @@ NAME_TAKEN = Text("Cluster {cluster} already exists on {other}", code="create.na
 CHECK_CONFIG = Text("Check the nodes in config.toml")
 REPAIR_ACCESS = Text("Restore the bot's access to {node} first")
 RETRY = Text("Try again once the node responds")
-JOIN_OR_RESET = Text("To add nodes: /pve-cluster join. To separate {node}: /pve-cluster reset {node}")
-RESET_FIRST = Text("To back up and delete them: /pve-cluster reset {node}")
+JOIN_OR_RESET = (
+    Text("To add nodes: {suggestion}. To separate {node}: {reset_command}")
+    .suggest("join")
+    .format(reset_command=Suggestion("reset {node}", has_button=False))
+)
+RESET_FIRST = Text("To back up and delete them: {suggestion}").suggest("reset {node}")
 MOVE_KEY = Text("On {node}, if no cluster needs it any more: mv {key} {key}.old")
 STOP_COROSYNC = Text("On {node}: systemctl stop corosync")
 START_PMXCFS = START_PMXCFS_FIRST
-SEE_PMXCFS = Text("Check on {node}: journalctl -u pve-cluster; df /var/lib/pve-cluster")
+SEE_PMXCFS = Text("Check on {node}: {log_command}; df /var/lib/pve-cluster").suggest_log("journalctl -u pve-cluster")
 BEGIN_WITH_0 = Text("Use --link0 for the first link")
 SET_CLOCK = Text(
     "Above {limit} s, tickets and new certificates can be rejected, so no node could join. On {node}: "
     "systemctl restart chrony; chronyc tracking"
 )
-JOIN_INSTEAD = Text("Join the existing cluster instead: /pve-cluster join {address} --node {node}")
+JOIN_INSTEAD = Text("Join the existing cluster instead: {suggestion}").suggest("join {address} --node {node}")
 ANOTHER_NAME = Text("Choose a unique name: it cannot be changed later")
 FACT_MEMBERSHIP = Text("the cluster membership")
 FACT_LEFTOVERS = Text("the list of cluster files")

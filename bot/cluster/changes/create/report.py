@@ -5,11 +5,11 @@ from __future__ import annotations
 from bot.cluster.changes.create.facts import Args, Facts, link_addresses
 from bot.cluster.host.leftovers import KEY
 from bot.core.action import CodeBlock, Json, Report, Severity
-from bot.core.i18n import Text, verbatim
-from bot.core.introspect import format_command
+from bot.core.i18n import Text, suggest, verbatim
+from bot.core.introspect import format_line
 from bot.core.names import NodeName
 
-_STATUS = verbatim("/pve-cluster status")
+_STATUS = suggest("status")
 
 
 def verify_creation(args: Args, after: Facts) -> Text | None:
@@ -42,7 +42,7 @@ def _ring_address(after: Facts, node: NodeName) -> str | None:
 
 def failure_report(args: Args, _before: Facts, after: Facts, _number: int) -> Report:
     """Report how far pvecm got, judging by the files on the node. Also used if it only seemed to succeed."""
-    return describe_failure(args, after, verbatim(format_command("create", args)))
+    return describe_failure(args, after, suggest(format_line("create", args)))
 
 
 def describe_failure(args: Args, after: Facts, anew: Text) -> Report:
@@ -74,7 +74,7 @@ def _failure_with_conf(args: Args, after: Facts, retry: Text, data: dict[str, Js
         return Report(Severity.BAD, OTHER_CLUSTER.format(node=args.node, cluster=cluster), next=(_STATUS,), data=data)
     if missing is None:
         return Report(Severity.WARNING, CREATED_DESPITE_ERROR.format(name=args.name), next=(_STATUS,), data=data)
-    next_ = (verbatim(f"/pve-cluster reset {args.node}"), retry)
+    next_ = (suggest(f"reset {args.node}"), retry)
     return Report(Severity.BAD, INCOMPLETE.format(seen=missing), next=next_, data=data)
 
 

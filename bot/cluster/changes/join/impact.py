@@ -149,7 +149,7 @@ OTHER_COROSYNC = Text(
 PRIORITY = Text(
     "Link {link} keeps priority {priority}: pvecm ignores priorities when joining", code="join.priority-ignored"
 )
-SET_PRIORITY = Text("To change it for all nodes, afterwards: /pve-cluster links priority {link}={priority}")
+SET_PRIORITY = Text("To change it for all nodes, afterwards: {suggestion}").suggest("links priority {link}={priority}")
 TOKEN_TIMEOUT_HIGH = Text(
     "With {node}, failure detection takes up to {seconds} s; the HA watchdog fences nodes after 60 s",
     code="join.token-timeout-high",

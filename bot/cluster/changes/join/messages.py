@@ -10,6 +10,7 @@ from bot.cluster.links import preflight
 from bot.core.action import Finding, PerNode, blocker
 from bot.core.i18n import Text
 from bot.core.names import NodeName
+from bot.core.suggestion import Suggestion
 
 
 def require_fact(node: NodeName, asked: PerNode[Any], what: Text) -> list[Finding]:
@@ -118,30 +119,36 @@ CHECK_CONFIG = Text("Check the nodes in config.toml")
 CREATE_FIRST = Text("Create one first: /pve-cluster create NAME --node NODE")
 TYPE_ADDRESS = Text("Use the member's address: /pve-cluster join IP --node {node}")
 ANOTHER_MEMBER = Text("Restore access, or choose another member")
-RESTORE = Text("Restore quorum first: /pve-cluster expected", code="join.restore-quorum")
+RESTORE = Text("Restore quorum first: {suggestion}", code="join.restore-quorum").suggest("expected")
 BRING_BACK = Text(
     "Bring nodes online until {votes} votes are present: {nodes}. If they are permanently lost, join {node} "
     "with --votes {alone}, remove them, then set its quorum_votes back to 1 (corosync edit)"
 )
-RETRY = Text("Try again in a few seconds. If it persists: /pve-cluster links status")
+RETRY = Text("Try again in a few seconds. If it persists: {suggestion}").suggest("links status")
 WAIT = Text("Try again in about 10 s")
 REMOVE_OLD = Text(
-    "To replace an old node of that name, power it off and run /pve-cluster remove {node} first. A host with "
-    "guests or in a cluster cannot be renamed"
-)
-ALREADY_HAS_CONF = Text(
-    "The node already has this cluster's config: /pve-cluster status. If it is stuck: /pve-cluster reset "
-    "{node}. It cannot be renamed"
+    "To replace an old node of that name, power it off and run {suggestion} first. A host with guests or in a "
+    "cluster cannot be renamed"
+).suggest("remove {node}")
+ALREADY_HAS_CONF = (
+    Text(
+        "The node already has this cluster's config: {suggestion}. If it is stuck: {reset_command}. It cannot be "
+        "renamed"
+    )
+    .suggest("status")
+    .format(reset_command=Suggestion("reset {node}", has_button=False))
 )
 OTHER_NAME = Text(
-    "To replace an old node of that name, run /pve-cluster remove {node} first. Otherwise rename the new "
-    "host, there and in config.toml. This command renames and reboots it: `{command}`"
-)
+    "To replace an old node of that name, run {suggestion} first. Otherwise rename the new host, there and in "
+    "config.toml. This command renames and reboots it: `{command}`"
+).suggest("remove {node}")
 MOVE_GUESTS = Text(
     "A node must be empty to join: back up the guests elsewhere, remove them, and restore them afterwards"
 )
 START_PMXCFS = START_PMXCFS_FIRST
-RESET = Text("If it is stuck in a cluster, or was removed from one: /pve-cluster reset {node}", code="join.reset-node")
+RESET = Text("If it is stuck in a cluster, or was removed from one: {suggestion}", code="join.reset-node").suggest(
+    "reset {node}"
+)
 REMOVE_KEY = Text("Move the leftover key aside. On {node}: mv /etc/corosync/authkey /etc/corosync/authkey.old")
 STOP_COROSYNC = Text("On {node}: systemctl disable --now corosync")
 UPGRADE = Text("Upgrade all nodes to the same major version first")
@@ -149,15 +156,18 @@ OPEN_PORT = Text("Open TCP {port} from {node} to {member} in Datacenter → Fire
 GIVE_LINK = Text("Configure an address in that network, or specify one: --link{link} IP")
 SAME_LINKS = Text("Omit this link: all nodes must have the same links")
 FREE_ADDRESS = Text("Choose an unused address")
-FIX_INTERFACES = Text("One section for each link, `interface {{ linknumber: N }}`: /pve-cluster corosync edit")
-DEVICE_FIRST = Text(
-    "While all nodes are online: /pve-cluster qdevice remove. After the join, only if the node count is even: "
-    "/pve-cluster qdevice setup {host}"
+FIX_INTERFACES = Text("One section for each link, `interface {{ linknumber: N }}`: {suggestion}").suggest(
+    "corosync edit"
+)
+DEVICE_FIRST = (
+    Text("While all nodes are online: {suggestion}. After the join, only if the node count is even: {qdevice_command}")
+    .suggest("qdevice remove")
+    .format(qdevice_command=Suggestion("qdevice setup {host}", has_button=False))
 )
 ONLINE_FIRST = Text(
     "Bring all nodes online, then run `qdevice remove` and join. Set up the QDevice again only if the node count is even"
 )
-ALREADY_MEMBER = Text("{node} is already a member of this cluster: /pve-cluster status")
+ALREADY_MEMBER = Text("{node} is already a member of this cluster: {suggestion}").suggest("status")
 OTHER_ID = Text("Omit --nodeid to use a free ID")
 SET_CLOCK = Text(
     "Compare both with chronyc tracking, and repair the time source. On a member with HA resources, disarm HA before "

@@ -14,8 +14,8 @@ from bot.cluster.host.leftovers import SHARED_CONF
 from bot.cluster.links import state
 from bot.cluster.quorum.quorumtool import QuorumView
 from bot.core.action import CodeBlock, Finding, Json, PerNode, Report, Severity
-from bot.core.i18n import Text, verbatim
-from bot.core.introspect import format_command
+from bot.core.i18n import Text, suggest
+from bot.core.introspect import format_line
 
 # The last steps of a join (pve-cluster 9.1.6, Setup.pm, finish_join). Without the reload, proxied API calls return 596.
 _FINISH_JOIN = "pvecm updatecerts -f && systemctl reload-or-restart pvedaemon pveproxy"
@@ -38,7 +38,7 @@ class JoinProgress(StrEnum):
 
 
 def failure_report(args: Args, _before: Facts, after: Facts, number: int) -> Report:
-    return describe_failure(JoinState(args, after), number, verbatim(format_command("join", args)))
+    return describe_failure(JoinState(args, after), number, suggest(format_line("join", args)))
 
 
 def describe_failure(now: JoinState, number: int, anew: Text) -> Report:
@@ -193,7 +193,7 @@ def _recovery_commands(now: JoinState, state: JoinProgress, retry: Text) -> tupl
 
 
 def _slash_command(words: str) -> Text:
-    return verbatim(f"/pve-cluster {words}")
+    return suggest(words)
 
 
 def _data(now: JoinState, state: JoinProgress, number: int) -> dict[str, Json]:
@@ -213,7 +213,7 @@ def report(args: Args, _before: Facts, after: Facts) -> Report:
         level,
         text.format(node=now.new_node, cluster=now.views.name, **votes),
         findings=missing,
-        next=(verbatim("/pve-cluster status"), verbatim("/pve-cluster links status")),
+        next=(suggest("status"), suggest("links status")),
         data={"joined": level is not Severity.BAD, "missing": [found.text.render("en") for found in missing]},
     )
 
@@ -320,7 +320,7 @@ QUORUM_LOST = Text(
     "The cluster lost quorum because it expects the vote of {node}: /etc/pve is read-only everywhere",
     code="join.quorum-lost",
 )
-EXPECTED = Text("Restore quorum with /pve-cluster expected {n}, then remove the node")
+EXPECTED = Text("Restore quorum with {suggestion}, then remove the node").suggest("expected {n}")
 RESET_THEN_EXPECTED = Text("Open the ports. Or reset {node} first, then restore quorum with `expected {n}`")
 LOCK = Text(
     "The next change may fail with “got lock request timeout”: a failed join's lock expires after 120 s",
@@ -329,7 +329,7 @@ LOCK = Text(
 POWER_OFF = Text("Power off {node}: a running node cannot be removed")
 POWER_ON = Text("Power {node} on again")
 INCOMPLETE = Text("{node} has the cluster's config but is not a working member", code="join.incomplete")
-RESET = Text("Make it standalone before joining again: /pve-cluster reset {node}")
+RESET = Text("Make it standalone before joining again: {suggestion}").suggest("reset {node}")
 LOGINS_FAIL = Text(
     "SSH logins to {node} fail during a join until it is quorate, because authorized_keys is in /etc/pve",
     code="join.login-unavailable",
@@ -368,9 +368,9 @@ MAY_BE_BEHIND = Text(
     code="join.result-peer-unreachable",
 )
 COPY_CONF = Text(
-    "Only while {node} is outside the cluster: run `/pve-cluster corosync restore --node {node}`. Without a quorate "
-    "member, copy /etc/corosync/corosync.conf from {other} to it, then run there: systemctl restart corosync pve-cluster"
-)
+    "Only while {node} is outside the cluster: run `{suggestion}`. Without a quorate member, copy "
+    "/etc/corosync/corosync.conf from {other} to it, then run there: systemctl restart corosync pve-cluster"
+).suggest("corosync restore --node {node}", has_button=False)
 READ_ONLY = Text("/etc/pve cannot be written on {node} yet", code="join.result-pmxcfs-read-only")
 NO_LOGIN = Text(
     "The bot's key is not in authorized_keys on {node}: new logins will fail", code="join.result-bot-key-missing"

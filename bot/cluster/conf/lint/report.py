@@ -10,7 +10,7 @@ from bot.cluster.conf.lint.engine import lint
 from bot.cluster.conf.lint.issue import LintIssue
 from bot.cluster.parsing.results import exclude_nodes, no_answer_finding, worst_severity
 from bot.core.action import Finding, Json, NoArgs, PerNode, Report, Severity, Table
-from bot.core.i18n import Text, verbatim
+from bot.core.i18n import Text, suggest
 
 
 @dataclass(frozen=True)
@@ -30,7 +30,7 @@ def report(_args: NoArgs, facts: LintFacts, _after: LintFacts) -> Report:
         headline=_headline(copies, issues),
         findings=found,
         tables=tuple(issue_table(each, _title(copies, name)) for name, each in by_digest.items() if each),
-        next=(verbatim("/pve-cluster corosync show"),) if copies.texts else (),
+        next=(suggest("corosync show"),) if copies.texts else (),
         data={
             "files": [
                 {

@@ -174,16 +174,16 @@ _MISSING = Text("{port} is configured but does not exist")
 _NOT_ENSLAVED = Text("{port} is configured but not in the bond")
 _OTHER_AGGREGATOR = Text("{port} is not in the active LACP aggregator")
 _RELOAD = Text(
-    "Find out why with `journalctl -b`. To apply /etc/network/interfaces again, disarm HA if it is armed, then run "
-    "`ifreload -a` from the node's console"
-)
+    "Find out why with `{log_command}`. To apply /etc/network/interfaces again, disarm HA if it is armed, then "
+    "run `ifreload -a` from the node's console"
+).suggest_log("journalctl -b")
 _FIXES = {
     _NO_LINK.en: Text("Check the cable and the switch port"),
     _DISABLED.en: _RELOAD,
     _NOT_ENSLAVED.en: _RELOAD,
     _MISSING.en: Text(
-        "Compare `ip link` with /etc/network/interfaces: a NIC may have failed or been renamed. See `journalctl -k -b`"
-    ),
+        "Compare `ip link` with /etc/network/interfaces: a NIC may have failed or been renamed. See `{log_command}`"
+    ).suggest_log("journalctl -k -b"),
     _OTHER_AGGREGATOR.en: Text(
         "Check that all of the bond's switch ports are in one LACP group and have the same speed"
     ),

@@ -97,23 +97,23 @@ UNSTABLE_KERNEL = (_LOGGED[FaultKind.OOPS].code, _LOGGED[FaultKind.LOCKUP].code)
 _FIXES = {
     FaultKind.OOPS: Text(
         "The kernel is unreliable until {node} reboots. If this began with a kernel update, boot the previous kernel "
-        "and do not update other nodes. On {node}: journalctl -k"
-    ),
+        "and do not update other nodes. On {node}: {log_command}"
+    ).suggest_log("journalctl -k"),
     FaultKind.LOCKUP: Text(
         "The call trace shows where the CPU was stuck. If this began with a kernel update, boot the previous kernel. "
-        "On {node}: journalctl -k"
-    ),
+        "On {node}: {log_command}"
+    ).suggest_log("journalctl -k"),
     FaultKind.HUNG_TASK: Text(
-        "Slow or unreachable storage is the usual cause. The call trace shows what the task waited for. "
-        "On {node}: journalctl -k"
-    ),
+        "Slow or unreachable storage is the usual cause. The call trace shows what the task waited for. On {node}: "
+        "{log_command}"
+    ).suggest_log("journalctl -k"),
     FaultKind.LOST_DEVICE: Text(
-        "Check the storage or network that depends on {device}, then its power, connection and firmware. "
-        "On {node}: journalctl -k"
-    ),
+        "Check the storage or network that depends on {device}, then its power, connection and firmware. On {node}: "
+        "{log_command}"
+    ).suggest_log("journalctl -k"),
     FaultKind.CONTROLLER: Text(
-        "Check the backups of the guests on its disks, then its cooling and firmware. On {node}: journalctl -k"
-    ),
+        "Check the backups of the guests on its disks, then its cooling and firmware. On {node}: {log_command}"
+    ).suggest_log("journalctl -k"),
     FaultKind.PCIE: Text("On {node}, lspci -tv shows the card at or behind that address. Check its slot and firmware"),
     FaultKind.DEGRADED_ARRAY: Text(
         "On {node}, mdadm --detail /dev/{device} shows the failed or missing disk. Check the backups, then replace it"
@@ -135,8 +135,8 @@ _FIXES = {
         "or are uncorrected"
     ),
     FaultKind.MACHINE_CHECK: Text(
-        "Look for the failing part in the BMC's event log, and on {node}: journalctl -k -g 'Hardware Error'"
-    ),
+        "Look for the failing part in the BMC's event log, and on {node}: {log_command}"
+    ).suggest_log("journalctl -k -g 'Hardware Error'"),
 }
 _AWAIT_REBUILD = Text("Do not remove a disk until it is rebuilt. On {node}, cat /proc/mdstat shows the progress")
 _UPDATE_READER = Text(
@@ -150,12 +150,14 @@ _OUT_OF_MEMORY = Text(
 )
 _PROCESSES = Text("{n} {n:process|processes}")
 _MORE_PROCESSES = Text("at least {n} {n:process|processes}")
-_FREE_MEMORY = Text("Free memory on {node} or move a guest to another node. /pve-cluster nodes {node} shows its usage")
+_FREE_MEMORY = Text("Free memory on {node} or move a guest to another node. {suggestion} shows its usage").suggest(
+    "nodes {node}"
+)
 _FLOODED = Text(
     "The kernel log of {node} was not fully checked: it has too many messages in the last {hours} hours",
     code="node.kernel-log-flooded",
 )
-_FIND_FLOOD = Text("On {node}, journalctl -k -p warning -n 50 shows what floods it")
+_FIND_FLOOD = Text("On {node}, {log_command} shows what floods it").suggest_log("journalctl -k -p warning -n 50")
 _DAMAGE = Topic(
     "damage", Text("kernel faults, lost devices and md arrays"), lambda facts: (covering_damage(facts.read(KernelLog)),)
 )

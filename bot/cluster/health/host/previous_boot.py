@@ -95,21 +95,31 @@ def _with_cause(text: Text, cause: Text) -> Text:
 
 _HA_EXPIRED = Text("HA's watchdog had expired, which resets a node that loses quorum or stalls. It logged “{line}”")
 _CUT_BY_REQUEST = Text("Request {id} had cut its power")
-_READ_REQUEST = Text(
-    "On {node}, journalctl -b -1 -e shows what preceded the power cut. For the request: /pve-cluster requests {id}"
+_READ_REQUEST = (
+    Text("On {node}, {log_command} shows what preceded the power cut. For the request: {suggestion}")
+    .suggest("requests {id}")
+    .suggest_log("journalctl -b -1 -e")
 )
 _AGE_AND_TIME = Text("{age} ({at})")
 _RESTARTED = Text("{node} restarted {when} without shutting down. {cause}", code="node.unclean-restart")
 _LOGGED = Text("Before that, it logged “{line}”")
 _RESET_REASON = Text("When it booted again, it logged “{line}”")
-_CHECK_HARDWARE = Text("Check the BMC's event log, the cooling and the firmware. On {node}: journalctl -b -1 -e")
+_CHECK_HARDWARE = Text("Check the BMC's event log, the cooling and the firmware. On {node}: {log_command}").suggest_log(
+    "journalctl -b -1 -e"
+)
 _NO_CAUSE = Text("Its journal shows no cause, as after a power cut, a hardware reset or a sudden crash")
 _NOTICED = Text("corosync lost {node} when it went down")
-_READ_JOURNAL = Text("On {node}, journalctl -b -1 -e shows the end of the previous boot")
-_CHECK_POWER = Text("Check the power supply and the BMC's event log of {node}, and there: journalctl -b -1 -e")
-_FIND_STALL = Text(
-    "HA's watchdog resets a node that loses quorum or stalls. Find out which: journalctl -b -1 -e on {node}, and "
-    "/pve-cluster corosync log"
+_READ_JOURNAL = Text("On {node}, {log_command} shows the end of the previous boot").suggest_log("journalctl -b -1 -e")
+_CHECK_POWER = Text("Check the power supply and the BMC's event log of {node}, and there: {log_command}").suggest_log(
+    "journalctl -b -1 -e"
+)
+_FIND_STALL = (
+    Text(
+        "HA's watchdog resets a node that loses quorum or stalls. Find out which: {log_command} on {node}, and "
+        "{suggestion}"
+    )
+    .suggest("corosync log")
+    .suggest_log("journalctl -b -1 -e")
 )
 CHECK = declare_per_node(
     "previous-boot",

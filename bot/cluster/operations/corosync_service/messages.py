@@ -1,36 +1,36 @@
 """Messages shared by `corosync start`, `stop` and `restart`: fixes, fact names and column titles."""
 
 from bot.cluster.host._repair_advice import RESTART_IF_READ_ONLY
-from bot.core.i18n import Text, verbatim
+from bot.core.i18n import Text, suggest
 from bot.core.names import NodeName
 
 
 def log_command(node: NodeName) -> Text:
-    return verbatim(f"/pve-cluster corosync log {node}")
+    return suggest(f"corosync log {node}")
 
 
 def start_command(node: NodeName) -> Text:
-    return verbatim(f"/pve-cluster corosync start --node {node}")
+    return suggest(f"corosync start --node {node}")
 
 
 def restart_command(node: NodeName) -> Text:
-    return verbatim(f"/pve-cluster corosync restart --node {node}")
+    return suggest(f"corosync restart --node {node}")
 
 
-STATUS, LINKS = verbatim("/pve-cluster status"), verbatim("/pve-cluster links status")
+STATUS, LINKS = suggest("status"), suggest("links status")
 FIX_CONNECTION = Text("Restore the bot's connection to the node first")
 CHECK_CONFIG = Text("Check the nodes in config.toml")
 UNMASK = Text(
     "If the mask is no longer needed, run on {node}: systemctl unmask --runtime corosync; systemctl unmask corosync"
 )
-RELOAD = verbatim("/pve-cluster corosync reload")
+RELOAD = suggest("corosync reload")
 RESTORE_SETTING = Text(
     "Manually restore the running value in corosync.conf and raise config_version. Or, if a loss of quorum is "
     "acceptable, disarm HA, then run on all nodes at once: systemctl restart corosync"
 )
-LINT = Text("For details: /pve-cluster corosync lint")
+LINT = Text("For details: {suggestion}").suggest("corosync lint")
 RETRY = Text("Try again when the node responds")
-TO_START = Text("To start it: /pve-cluster corosync start --node {node}")
+TO_START = Text("To start it: {suggestion}").suggest("corosync start --node {node}")
 FACT_UNIT = Text("the corosync service")
 FACT_FILE = Text("whether corosync would start")
 FACT_FILES = Text("corosync.conf and its lock")

@@ -370,16 +370,16 @@ BY_HA = Text("HA migrates these guests, and each step waits for it: {guests}", c
 NOT_IN_MAINTENANCE = Text(
     "{node} is not in maintenance: HA or an admin may start guests on it again", code="evacuate.not-in-maintenance"
 )
-RUN_FIRST = Text("First: /pve-cluster {line}")
+RUN_FIRST = Text("First: {suggestion}").suggest("{line:words}")
 
-STATUS = Text("Check /pve-cluster status")
-DIAGNOSE = Text("Find the cause: /pve-cluster diagnose")
-_SEE_IMPACT = Text("To recover the guests of {node}: /pve-cluster impact {node}")
+STATUS = Text("Check {suggestion}").suggest("status")
+DIAGNOSE = Text("Find the cause: {suggestion}").suggest("diagnose")
+_SEE_IMPACT = Text("To recover the guests of {node}: {suggestion}").suggest("impact {node}")
 WAIT = Text("This is normal for about 10 s after startup")
-LEAVE = Text("/pve-cluster maintenance leave {target}")
+LEAVE = Text("{suggestion}").suggest("maintenance leave {target}")
 START_ONE = Text("Bring another node online first")
 OTHERS_CAN_MOVE = Text("The other guests can migrate if these stay on {node}", code="evacuate.partial-possible")
-COMMAND = Text("/pve-cluster {line}")
+COMMAND = Text("{suggestion}").suggest("{line:words}")
 WHICH_GUESTS = Text("the guest list")
 WHICH_OBSTACLES = Text("the migration preconditions")
 WHICH_NODES = Text("the node list")
@@ -397,15 +397,14 @@ FIXES = {
     ),
     refusals.HA_PINNED.code: Text("Change the rule to allow another node, or leave the guest on {node} with --keep"),
     refusals.LOCKED.code: Text(
-        "Wait for the task to finish: /pve-cluster tasks. `guest unlock {id}` clears a stale backup lock. For another "
-        "lock, only if no task is running on any node, on {node}: "
-        "qm unlock {id} (containers: pct unlock {id})"
-    ),
+        "Wait for the task to finish: {suggestion}. `guest unlock {id}` clears a stale backup lock. For another lock, "
+        "only if no task is running on any node, on {node}: qm unlock {id} (containers: pct unlock {id})"
+    ).suggest("tasks"),
     refusals.PRECONDITIONS_UNKNOWN.code: Text("On {node}: pvesh get /nodes/{node}/{kind}/{id}/migrate"),
-    refusals.FAILED.code: Text(
-        "Fix the cause first, which for io-error is often a full storage: /pve-cluster diagnose"
+    refusals.FAILED.code: Text("Fix the cause first, which for io-error is often a full storage: {suggestion}").suggest(
+        "diagnose"
     ),
-    refusals.STATE_UNKNOWN.code: Text("On the node: systemctl status pvestatd"),
+    refusals.STATE_UNKNOWN.code: Text("On the node: {log_command}").suggest_log("systemctl status pvestatd"),
     refusals.DEVICES.code: Text(
         "Remove the devices, use resource mappings, or stop the guest and exclude it with --keep"
     ),
@@ -416,14 +415,14 @@ FIXES = {
         "the disks to shared storage, or delete the snapshots"
     ),
     refusals.CLONES.code: Text("Make a full clone, or move the disks to shared storage"),
-    refusals.HA_DISARMED.code: Text("Rearm HA: /pve-cluster ha arm"),
-    refusals.HA_ERROR.code: Text("Check /pve-cluster ha status"),
+    refusals.HA_DISARMED.code: Text("Rearm HA: {suggestion}").suggest("ha arm"),
+    refusals.HA_ERROR.code: Text("Check {suggestion}").suggest("ha status"),
     refusals.HA_MOVES.code: Text("Try again when the migration has finished"),
     refusals.KEPT_TOGETHER.code: Text(
         "Keep all of these guests or none, or disable the rule temporarily in Datacenter > HA > Affinity Rules"
     ),
-    refusals.HA_FAILS_BACK.code: Text(
-        "Have HA migrate them and keep them off the node: /pve-cluster maintenance enter {node}"
+    refusals.HA_FAILS_BACK.code: Text("Have HA migrate them and keep them off the node: {suggestion}").suggest(
+        "maintenance enter {node}"
     ),
     refusals.NO_ELIGIBLE_TARGET.code: Text(
         "Fix this on one node, or exclude the guests with --keep. If you gave --to, name more targets"

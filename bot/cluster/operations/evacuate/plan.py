@@ -14,7 +14,7 @@ from bot.cluster.placement import transfer
 from bot.cluster.pve.resources import LXC, QEMU
 from bot.cluster.quorum.votes import as_votes
 from bot.core.action import Json, Step, Votes
-from bot.core.i18n import Text, verbatim
+from bot.core.i18n import Text, suggest, verbatim
 from bot.core.names import NodeName
 from bot.core.preconditions import precondition
 
@@ -196,7 +196,7 @@ def describe_undo(args: Args, facts: Facts) -> Text:
     ids = place_guests(facts.of(args)).homes
     if len(ids) > _MAX_LISTED:
         return UNDO.format(node=args.node)
-    return RUN.format(line=f"/pve-cluster {return_command(args.node, ids)}")
+    return RUN.format(line=suggest(return_command(args.node, ids)))
 
 
 def predict_votes(args: Args, facts: Facts) -> tuple[Votes | None, Votes | None]:

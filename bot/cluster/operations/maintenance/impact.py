@@ -358,7 +358,7 @@ UNMANAGED_GUESTS = Text(
     "HA does not migrate these guests running on {node}: {guests}", code="maintenance.running-guests-stay"
 )
 STOPPED_GUESTS = Text("Stopped guests and templates stay on {node}: {guests}", code="maintenance.stopped-guests-stay")
-EVACUATE = Text("Before powering off, shut the guests down or migrate them: /pve-cluster evacuate {node}")
+EVACUATE = Text("Before powering off, shut the guests down or migrate them: {suggestion}").suggest("evacuate {node}")
 PINNED = Text(
     "HA rules ({rules}) allow no other node, so these resources keep running on {node}: {services}",
     code="maintenance.services-pinned",
@@ -377,11 +377,11 @@ CONSTRAINTS_UNKNOWN = Text(
 CANNOT_MIGRATE = Text(
     "HA may fail to migrate these guests, which then stay on {node}: {services}", code="maintenance.migration-obstacle"
 )
-SEE_EVACUATE = Text("For the reasons and fixes: /pve-cluster evacuate {node} --dry-run")
+SEE_EVACUATE = Text("For the reasons and fixes: {suggestion}").suggest("evacuate {node} --dry-run")
 UNFIT_TARGET = Text("HA may choose a node that cannot take the guest: {guests}", code="maintenance.unfit-target")
 RESTRICT_TARGETS = Text("Fix this first, or restrict the guest's nodes with an HA rule or group")
 NOT_RUNNING = Text("These HA resources are not running: {services}", code="maintenance.services-down")
-SEE_HA_STATUS = Text("Check /pve-cluster ha status")
+SEE_HA_STATUS = Text("Check {suggestion}").suggest("ha status")
 MEMORY_UNKNOWN = Text("Free memory is unknown on {nodes}", code="maintenance.memory-unknown")
 TOO_LARGE = Text("No eligible node has enough free memory for {services}", code="maintenance.guest-too-large")
 TOO_LITTLE_MEMORY = Text(
@@ -402,7 +402,7 @@ LOSES_QUORUM = Text(
     code="maintenance.quorum-at-risk",
 )
 CEPH_OK_TO_STOP = Text("Ceph stays available if {node} is powered off", code="maintenance.ceph-ok-to-stop")
-RESTORE_NODES_FIRST = Text("Bring other nodes online first: /pve-cluster status")
+RESTORE_NODES_FIRST = Text("Bring other nodes online first: {suggestion}").suggest("status")
 PERSISTS = Text(
     "{node} stays in maintenance across reboots until you end it. The bot sends reminders in this thread",
     code="maintenance.persists",

@@ -1,6 +1,6 @@
 """Messages shared by the `maintenance` subcommands: fixes, fact names and column titles."""
 
-from bot.core.i18n import Text, verbatim
+from bot.core.i18n import Text, suggest
 from bot.core.names import NodeName
 
 
@@ -13,12 +13,12 @@ def leave_command(node: NodeName) -> str:
 
 
 def slash_command(line: str) -> Text:
-    return verbatim(f"/pve-cluster {line}")
+    return suggest(line)
 
 
-STATUS = verbatim("/pve-cluster maintenance")
-UPGRADE = Text("Migrate the guests manually, or update these nodes one at a time: /pve-cluster help update")
-ARM = Text("If HA no longer needs to be disarmed: /pve-cluster ha arm")
+STATUS = suggest("maintenance")
+UPGRADE = Text("Migrate the guests manually, or update these nodes one at a time: {suggestion}").suggest("help update")
+ARM = Text("If HA no longer needs to be disarmed: {suggestion}").suggest("ha arm")
 FACT_MANAGERS = Text("the LRM status")
 MASTER = Text(
     "The HA master is {node}. If it goes offline, another node takes over within two minutes",
@@ -28,7 +28,7 @@ LRM_STALE = Text(
     "pve-ha-lrm on {nodes} has not updated its status for over a minute: it is stopped, or the clocks differ",
     code="maintenance.lrm-stale",
 )
-CHECK_LRM = Text("On these nodes: systemctl status pve-ha-lrm pve-ha-crm")
+CHECK_LRM = Text("On these nodes: {log_command}").suggest_log("systemctl status pve-ha-lrm pve-ha-crm")
 NODE = Text("Node")
 RING = Text("Online")
 HA_STATE = Text("HA state")

@@ -49,6 +49,7 @@ from bot.core.i18n import Text
 from bot.core.names import NodeName
 from bot.core.preconditions import precondition
 from bot.core.step_ticket import START_WITHIN_S
+from bot.core.suggestion import Suggestion
 from bot.core.units import SECOND_US
 
 DEFAULT_WAIT_MINUTES = 10
@@ -420,8 +421,8 @@ OFFLINE_TOLERATED = Text(
 )
 FENCING = Text("HA has not finished fencing {node} and recovering its guests", code="reboot.fencing-pending")
 AWAIT_FENCING = Text("Try again in a few minutes")
-ADD_VOTE = Text("Add a node or a QDevice first: /pve-cluster help qdevice")
-REPAIR_QDEVICE = Text("Check that the QDevice votes: /pve-cluster qdevice status")
+ADD_VOTE = Text("Add a node or a QDevice first: {suggestion}").suggest("help qdevice")
+REPAIR_QDEVICE = Text("Check that the QDevice votes: {suggestion}").suggest("qdevice status")
 REBOOTING = Text("{node} is about to reboot for an earlier request", code="reboot.already-pending")
 RETRY_WHEN_BACK = Text("Try again when the node is back")
 SHUTDOWN_SCHEDULED = Text("A shutdown or reboot is scheduled on {node}", code="reboot.shutdown-scheduled")
@@ -429,9 +430,10 @@ CANCEL_SHUTDOWN = Text("Wait for it, or cancel it on {node}: shutdown -c")
 PEER_IN_MAINTENANCE = Text(
     "{node} is in maintenance, and only one node may be out of service at a time", code="reboot.peer-in-maintenance"
 )
-END_MAINTENANCE = Text(
-    "Run /pve-cluster return {node} after an unfinished reboot or update, otherwise /pve-cluster maintenance "
-    "leave {node}"
+END_MAINTENANCE = (
+    Text("Run {suggestion} after an unfinished reboot or update, otherwise {maintenance_command}")
+    .suggest("return {node}")
+    .format(maintenance_command=Suggestion("maintenance leave {node}", has_button=False))
 )
 PEER_STOPPING = Text("{node} is shutting down or restarting its HA services", code="reboot.peer-stopping")
 LINK_DOWN = Text("Link {link} is down, which reduces redundancy: {pairs}", code="reboot.link-down")
@@ -440,8 +442,8 @@ BACKUPS_UNKNOWN = Text("The backup schedule was not checked: {why}", code="reboo
 TASKS_RUNNING = Text("Tasks are running that must not be interrupted: {tasks}", code="reboot.tasks-running")
 AWAIT_TASKS = Text("Try again when these tasks have finished")
 _CHECK_OLD_TASKS = Text(
-    "The oldest has run for {hours} h. Before you wait, see whether it is stuck: /pve-cluster tasks"
-)
+    "The oldest has run for {hours} h. Before you wait, see whether it is stuck: {suggestion}"
+).suggest("tasks")
 BACKUP_SOON = Text(
     "A backup starts within an hour and may hold up this run or miss guests: {jobs}", code="reboot.backup-soon"
 )

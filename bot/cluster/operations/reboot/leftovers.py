@@ -217,7 +217,7 @@ def format_ids(ids: list[int]) -> str:
 NO_SUCH_NODE = Text("No node “{node}” is configured for this cluster. Nodes: {known}", code="reboot.no-such-node")
 RECORDS_UNKNOWN = Text("Cannot check /etc/pve for unfinished updates and reboots", code="reboot.records-unknown")
 OFFLINE = Text("{node} is unreachable or has dropped out of the cluster", code="reboot.not-back")
-CHECK_CONSOLE = Text("Check its console, then run /pve-cluster diagnose")
+CHECK_CONSOLE = Text("Check its console, then run {suggestion}").suggest("diagnose")
 NO_QUORUM = Text("Guests cannot migrate or start without quorum", code="return.no-quorum")
 OTHER_UNFINISHED = Text("{node} is still drained for an update or reboot", code="reboot.other-unfinished")
 ONE_AT_A_TIME = Text("Wait for that request, or return the node to service if it has ended:")
@@ -232,10 +232,12 @@ AWAY = Text("Guests still on other nodes: {guests}", code="reboot.left-guests")
 NOT_RUNNING = Text("Guests no longer running: {guests}", code="reboot.guests-stopped")
 DOWN = Text("Guests still shut down: {guests}", code="reboot.left-shut-down")
 _STILL_OFF = Text("{node} was taken out of service for a power-off and does not respond", code="poweroff.still-off")
-_POWER_ON = Text("Power it on and let it boot, then run /pve-cluster return {node}. If it is on, check its console")
-POWER_ON_AND_RETURN = Text("To power it on and put it back in service: /pve-cluster return {node}")
+_POWER_ON = Text("Power it on and let it boot, then run {suggestion}. If it is on, check its console").suggest(
+    "return {node}"
+)
+POWER_ON_AND_RETURN = Text("To power it on and put it back in service: {suggestion}").suggest("return {node}")
 _OTHER_OFF = Text("{node} is still drained for a power-off", code="poweroff.other-unfinished")
 _DOWN_ELSEWHERE = Text(
     "These guests were moved off {node} and are not running: {guests}", code="reboot.moved-guests-down"
 )
-_START_OR_RETURN = Text("Start them first, or put the node back in service: /pve-cluster return {node}")
+_START_OR_RETURN = Text("Start them first, or put the node back in service: {suggestion}").suggest("return {node}")

@@ -28,7 +28,7 @@ from bot.cluster.pveceph import steps as ceph
 from bot.core import overrides
 from bot.core.action import Change, Finding, Json, ReminderSpec, Report, Severity, Step, Votes, blocker
 from bot.core.i18n import Text
-from bot.core.introspect import format_command
+from bot.core.introspect import format_line
 from bot.core.names import NodeName
 
 A = TypeVar("A", bound=Args)
@@ -138,7 +138,7 @@ class NodeRun:
     @cached_property
     def changes(self) -> RunRecord:
         """What this run and earlier ones change. Flags and modes that an operator set are left out."""
-        command = format_command(self.action, self.args).removeprefix("/pve-cluster ")
+        command = format_line(self.action, self.args)
         if self.only_finishes:
             return replace(self.earlier.record, command=command, reboots=self.earlier.has_rebooted)
         return replace(
@@ -440,9 +440,9 @@ FORCE_DRAIN = Text("To drain the node anyway, add --drain")
 UPDATE_AND_REBOOT = Text("Install {n} {n:update|updates} on {node} and reboot{into}")
 FINISH = Text("Return {node} to service: nothing is left to install")
 FINISH_REBOOTED = Text("Return {node} to service: it has already rebooted")
-UNDO_REBOOT = Text("If interrupted: /pve-cluster return {node}")
-UNDO_UPDATE = Text("Packages are not rolled back. If interrupted: /pve-cluster return {node}")
+UNDO_REBOOT = Text("If interrupted: {suggestion}").suggest("return {node}")
+UNDO_UPDATE = Text("Packages are not rolled back. If interrupted: {suggestion}").suggest("return {node}")
 UNDO_SINGLE_NODE = Text("Shut the guests down in Proxmox VE")
-UNDO_RETURN = Text("Run /pve-cluster evacuate {node}")
+UNDO_RETURN = Text("Run {suggestion}").suggest("evacuate {node}")
 _POWER_OFF = Text("Power off {node}")
-_UNDO_POWER_OFF = Text("The bot cannot power {node} on. Once someone has: /pve-cluster return {node}")
+_UNDO_POWER_OFF = Text("The bot cannot power {node} on. Once someone has: {suggestion}").suggest("return {node}")

@@ -26,7 +26,7 @@ from bot.cluster.pve.run_record import RunRecord
 from bot.cluster.pveceph._down_daemons import check_daemons_up
 from bot.cluster.quorum.checks import check_qdevice_after_boot
 from bot.core.action import Finding, Json, Report, Severity, Table
-from bot.core.i18n import Text, UserError
+from bot.core.i18n import Text, UserError, suggest
 from bot.core.names import NodeName
 from bot.core.rollout import is_caveat
 
@@ -104,6 +104,7 @@ def _placed_by_ha(left: Leftovers) -> Collection[int]:
 
 def failure(left: Leftovers, repeat: str, packages: Sequence[Finding] = (), *, can_undo: bool = True) -> Report:
     """List what a failed or stopped run has left. `repeat` is its slash command."""
+    command = suggest(repeat.removeprefix("/pve-cluster "))
     node, facts = left.node, left.facts
     remaining = [*left.findings()]
     held = [*stalled.check(node, facts)] if left.record.reboots else []
@@ -111,13 +112,13 @@ def failure(left: Leftovers, repeat: str, packages: Sequence[Finding] = (), *, c
     found = (*state, *packages, *left.explain_moves(), *remaining, *_warn_locked(left))
     is_undone = all(finding.code == NOT_RUNNING.code for finding in remaining)  # as when no step changed anything
     if is_undone and facts.records_for(node) is not None and facts.record_of(node) is None:
-        retry = () if left.has_rebooted or (remaining and not can_undo) else (RETRY.format(command=repeat),)
+        retry = () if left.has_rebooted or (remaining and not can_undo) else (RETRY.format(command=command),)
         return Report(Severity.WARNING, NOTHING_LEFT.format(node=node), findings=found, next=retry, data=_data(left))
     return Report(
         Severity.WARNING if left.is_online and not held else Severity.BAD,
         UNFINISHED.format(node=node),
         findings=found,
-        next=(*(_finish_or_undo(left, repeat) if can_undo else (RETRY.format(command=repeat),)), *_offer_skip(left)),
+        next=(*(_finish_or_undo(left, command) if can_undo else (RETRY.format(command=command),)), *_offer_skip(left)),
         data=_data(left),
     )
 
@@ -144,7 +145,7 @@ def remind(action: str, node: NodeName, facts: Facts) -> Report | None:
         Severity.WARNING,
         REMINDER.format(node=node),
         findings=(*_check_online(left), *_describe_reboot(left)),
-        next=_finish_or_undo(left, f"/pve-cluster {record.command}"),
+        next=_finish_or_undo(left, suggest(record.command)),
     )
 
 
@@ -157,7 +158,7 @@ def advise_power_on(node: NodeName, facts: Facts) -> Text:
     return (POWER_ON_AND_RETURN if _can_power_on(node, facts) else RETURN_ONCE_ON).format(node=node)
 
 
-def _finish_or_undo(left: Leftovers, repeat: str) -> tuple[Text, ...]:
+def _finish_or_undo(left: Leftovers, repeat: Text) -> tuple[Text, ...]:
     if stalled.is_stopping(left.node, left.facts):
         later = FINISH_LATER.format(command=repeat), UNDO_LATER.format(node=left.node)
         return (advise_power_on(left.node, left.facts),) if left.record.powers_off else later
@@ -295,31 +296,31 @@ IMMINENT = Text(
     "{node} is about to reboot: its timer was already armed. Continue once it is back", code="reboot.imminent"
 )
 _KERNEL_UNREAD = Text(
-    "Not checked: kernel faults on {node} since its reboot. See /pve-cluster status", code="reboot.kernel-not-checked"
-)
+    "Not checked: kernel faults on {node} since its reboot. See {suggestion}", code="reboot.kernel-not-checked"
+).suggest("status")
 NOT_REBOOTED = Text("{node} has not rebooted", code="reboot.not-happened")
 NO_STATUS = Text("Cannot check which guests run on {node}", code="reboot.guest-status-unknown")
-CHECK_PVESTATD = Text("On {node}: systemctl status pvestatd")
+CHECK_PVESTATD = Text("On {node}: {log_command}").suggest_log("systemctl status pvestatd")
 PLACED_BY_HA = Text("HA has placed these guests on other nodes: {guests}", code="reboot.placed-by-ha")
 LOCKED = Text("These guests are locked: {guests}", code="reboot.guests-locked")
 UNLOCK = Text(
-    "Wait for their tasks: /pve-cluster tasks. If none is running, on the guest's node: qm unlock ID or pct unlock ID"
-)
-NEXT = Text("Continue with /pve-cluster {line}")
-BRING_BACK = Text("To bring the guests back: /pve-cluster return {node} --guests {ids}")
+    "Wait for their tasks: {suggestion}. If none is running, on the guest's node: qm unlock ID or pct unlock ID"
+).suggest("tasks")
+NEXT = Text("Continue with {suggestion}").suggest("{line:words}")
+BRING_BACK = Text("To bring the guests back: {suggestion}").suggest("return {node} --guests {ids}")
 RETRY = Text("To try again: {command}")
 FINISH = Text("To finish: {command}")
 _FINISH_ONCE_RUNNING = Text("To finish, repeat the request once the guests run again")
 FINISH_REBOOTED = Text("To finish without another reboot: {command}")
 FINISH_LATER = Text("To finish once the node is back (it never reboots twice): {command}")
-UNDO = Text("To skip the rest and put the node back in service: /pve-cluster return {node}")
-UNDO_LATER = Text("To skip the rest once the node is back: /pve-cluster return {node}")
+UNDO = Text("To skip the rest and put the node back in service: {suggestion}").suggest("return {node}")
+UNDO_LATER = Text("To skip the rest once the node is back: {suggestion}").suggest("return {node}")
 SKIP = Text("If a guest cannot start or should stay stopped, add `--skip {ids}` to `return {node}`")
 PROGRESS = Text("Nodes up to date: {done} of {total}")
 INTERRUPTED = Text("unfinished")
 COLUMNS = (Text("Node"), Text("Kernel"), Text("State"))
-RETURN_ONCE_ON = Text("Once someone has powered it on: /pve-cluster return {node}")
-_RETURN_NOW = Text("To put the node back in service: /pve-cluster return {node}")
+RETURN_ONCE_ON = Text("Once someone has powered it on: {suggestion}").suggest("return {node}")
+_RETURN_NOW = Text("To put the node back in service: {suggestion}").suggest("return {node}")
 _POWER_OFF_AGAIN = Text("To power it off again: {command}")
 _STILL_OUT = Text("{node} is still out of service for a power-off")
 _OFF_IMMINENT = Text("{node} is about to power off: its timer was already armed", code="poweroff.imminent")

@@ -17,9 +17,9 @@ HOST_CLOCK = Text(
     code="rollout.host-clock",
 )
 NODE_CLOCK = Text(
-    "The clock of {node} shows {time}, when no node may start. Compare it with the bot's: /pve-cluster nodes",
+    "The clock of {node} shows {time}, when no node may start. Compare it with the bot's: {suggestion}",
     code="rollout.node-clock",
-)
+).suggest("nodes")
 UNREAD = Text("Cannot check {node}: {why}", code="rollout.read-failed")
 
 # Other work, which ends by itself.

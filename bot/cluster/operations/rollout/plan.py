@@ -25,9 +25,10 @@ from bot.cluster.pveceph.shutdown import IO_PAUSE
 from bot.core import overrides
 from bot.core.action import Finding, Json, Severity, blocker
 from bot.core.i18n import Text
-from bot.core.introspect import format_command
+from bot.core.introspect import format_line
 from bot.core.names import NodeName
 from bot.core.rollout import Effects, GuestImpact, Scope, is_caveat
+from bot.core.suggestion import Suggestion
 
 RunCheck = Callable[[Any, NodeRun], list[Finding]]
 LATER_SOAK_S = 120
@@ -196,7 +197,7 @@ class Rollout:
         if self.args.shutdown:
             ids.update(self.args.shutdown.ids)
         args = replace(self.args, shutdown=GuestIds(",".join(map(str, sorted(ids)))))
-        line = format_command(self.action, args).partition(" ")[2]
+        line = format_line(self.action, args)
         yield Finding(Severity.NOTE, drain.CAN_SHUT_DOWN, evacuate.COMMAND.format(line=line), command=line)
 
     def _left_out(self) -> Iterator[Finding]:
@@ -351,7 +352,11 @@ def _to_json(value: object) -> Json:
 
 ALL_CURRENT = Text("These nodes have nothing to install, and no reboot is due", code="rollout.nothing-to-do")
 UNFINISHED = Text("An earlier update or reboot of {node} has not finished", code="rollout.node-unfinished")
-FINISH = Text("Wait for it. If it has ended, run /pve-cluster return {node}, or repeat /pve-cluster {command}")
+FINISH = (
+    Text("Wait for it. If it has ended, run {suggestion}, or repeat {next_command}")
+    .suggest("return {node}")
+    .format(next_command=Suggestion("{command:words}", has_button=False))
+)
 NOT_ONE_CLUSTER = Text(
     "A rollout covers one cluster, and these hosts are standalone: {nodes}", code="rollout.standalone-hosts"
 )

@@ -176,4 +176,4 @@ def _go_back(wizard: Wizard, sender: Sender, page: Page) -> Body:
     return wizard.render_page(draft, sender.account, sender.language)
 
 
-NOT_SAVED = Text("Your choices could not be saved, so nothing was done. Run /pve-cluster wizard to resume.")
+NOT_SAVED = Text("Your choices could not be saved, so nothing was done. Run {suggestion} to resume.").suggest("wizard")

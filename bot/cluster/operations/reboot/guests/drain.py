@@ -30,7 +30,7 @@ from bot.cluster.pve.resources import LXC, Resource
 from bot.core import overrides
 from bot.core.action import Finding, Json, PerNode, Severity, Step, Subject, blocker
 from bot.core.i18n import Text
-from bot.core.introspect import format_command
+from bot.core.introspect import format_line
 from bot.core.names import NodeName
 
 _CHECK_S = 120
@@ -269,7 +269,7 @@ class Drain:
 
     def _suggest_shutdown(self, stuck: list[Guest]) -> Iterator[Finding]:
         if stuck and not any((other := self._shutting_down(stuck))._check_shutdown()):
-            line = format_command(self.command, other.args).partition(" ")[2]
+            line = format_line(self.command, other.args)
             yield Finding(Severity.NOTE, CAN_SHUT_DOWN, checks.COMMAND.format(line=line), command=line)
 
     def _describe_impact(self) -> Iterator[Finding]:
@@ -374,7 +374,7 @@ CANNOT_SHUT_DOWN = Text(
     "These guests cannot shut down cleanly in their current state: {guests}", code="guests.cannot-shut-down"
 )
 TOO_MANY = Text("{count} guests would migrate, but a request can move only {most}", code="guests.too-many")
-EVACUATE = Text("First: /pve-cluster evacuate {node}")
+EVACUATE = Text("First: {suggestion}").suggest("evacuate {node}")
 FREE_MEMORY = Text("Add targets with --to, or shut guests down with --shutdown")
 CAN_SHUT_DOWN = Text(
     "Guests that cannot migrate can be shut down and started again afterwards", code="guests.shutdown-possible"

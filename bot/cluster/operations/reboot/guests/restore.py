@@ -437,11 +437,11 @@ STAYS_UNFINISHED = Text(
     code="guests.ha-error",
 )
 CLEAR_ERROR = Text(
-    "Clear each error first, as in `/pve-cluster ha set {sid} --state stopped`. `return {node}` then starts them there. "
-    "To go on without them, add `--skip {ids}` to `return {node}`"
-)
-SEE_HA = Text("Check /pve-cluster ha status")
-LATER = Text("Once that is fixed: /pve-cluster {line}")
+    "Clear each error first, as in `{suggestion}`. `return {node}` then starts them there. To go on without them, "
+    "add `--skip {ids}` to `return {node}`"
+).suggest("ha set {sid} --state stopped", has_button=False)
+SEE_HA = Text("Check {suggestion}").suggest("ha status")
+LATER = Text("Once that is fixed: {suggestion}").suggest("{line:words}")
 UNREACHABLE = Text("no status from {node}")
 IN_ERROR = Text("HA error state")
 BARRED = Text("HA rules place it elsewhere")
