@@ -7,6 +7,7 @@ from dataclasses import dataclass, fields
 from functools import cached_property
 from typing import Any, Self
 
+from bot.cluster.conf.files import LocalConf
 from bot.cluster.conf.model import CorosyncConf
 from bot.cluster.corosync.pmxcfs_log import PmxcfsLog
 from bot.cluster.fitness import Fitness, NodeFault, Part, PmxcfsHang
@@ -53,6 +54,7 @@ class NodeEvidence:
     clocks: PerNode[Clock] = NOT_QUERIED
     ha: PerNode[Ha] = NOT_QUERIED
     jobs: PerNode[ShutdownJobs] = NOT_QUERIED
+    local: PerNode[LocalConf] = NOT_QUERIED
 
     @classmethod
     def from_reads(cls, reads: Mapping[Any, Any]) -> Self:
@@ -63,7 +65,16 @@ class NodeEvidence:
     def assess(self) -> Fitness:
         lrm_faults = filter(None, map(self._lrm_fault, self._member_names))
         faults = (*self._disk_faults(), *self.name_faults(), *self._pmxcfs_faults(), *lrm_faults)
-        return Fitness(faults, self._member_names, self._find_hang())
+        return Fitness(faults, self._member_names, self._find_hang(), self._find_unclustered())
+
+    def _find_unclustered(self) -> tuple[NodeName, ...]:
+        hosts = {node for node, members in self.members.by_node.items() if members.mounted and not members.cluster}
+        hosts.update(node for node, file in self.local.by_node.items() if file.text is None)
+        if self._views.ids:
+            return tuple(sorted(hosts.intersection(self._views.ids)))
+        asked = {*self.members.by_node, *self.members.errors, *self.local.by_node, *self.local.errors}
+        may_have_cluster = len(asked) == 1 or any(file.text for file in self.local.by_node.values())
+        return tuple(sorted(hosts)) if may_have_cluster else ()
 
     def followup_reads(self) -> FollowupReads:
         """If a member may hang, ask who holds a watchdog. Read /etc/pve only where it has just answered."""

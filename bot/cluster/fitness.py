@@ -86,6 +86,7 @@ class Fitness:
     faults: tuple[NodeFault, ...] = ()
     members: tuple[NodeName, ...] = ()  # of the main partition
     hang: PmxcfsHang | None = None
+    unclustered: tuple[NodeName, ...] = ()  # hosts without a cluster configuration that a cluster may still list
 
     def find(self, node: str, *parts: Part) -> NodeFault | None:
         return next((fault for fault in self.faults if fault.node == node and fault.part in parts), None)

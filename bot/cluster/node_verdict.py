@@ -6,6 +6,7 @@ from dataclasses import dataclass
 from enum import StrEnum
 
 from bot.cluster.fitness import NodeFault
+from bot.cluster.quorum._reinstalled import LISTED_STANDALONE
 from bot.core.action import Json
 from bot.core.bmc import BmcState, Power
 from bot.core.i18n import Text, join_texts
@@ -37,6 +38,7 @@ class NodeVerdict:
         other_signs: Its answers apart from SSH: to the API, or to a member's probes.
         may_be_quorate: Whether it could be working in a quorate partition that the bot cannot see.
         fault: Why it cannot run a step, although it is running.
+        is_listed_standalone: Whether the cluster lists it, but it has no cluster configuration and cannot rejoin.
     """
 
     node: NodeName
@@ -48,6 +50,7 @@ class NodeVerdict:
     bmc_error: Text | None = None
     may_be_quorate: bool = False
     fault: NodeFault | None = None
+    is_listed_standalone: bool = False
 
     @property
     def state(self) -> NodeState:
@@ -83,6 +86,10 @@ class NodeVerdict:
         return self.has_output or (self.ssh_error is not None and self.ssh_error.code.startswith(SSH_ANSWERS))
 
     @property
+    def has_new_host_key(self) -> bool:
+        return self.ssh_error is not None and self.ssh_error.code == "ssh.host-key-changed"
+
+    @property
     def is_silent(self) -> bool:
         """Whether the bot tried SSH and got no answer. This is the only meaning of "silent" in a decision.
 
@@ -98,6 +105,8 @@ class NodeVerdict:
         """State the verdict with its evidence. A reading has its time, because the text may be read much later."""
         if self.is_member:
             return _MEMBER.format(node=self.node)
+        if self.is_listed_standalone:
+            return LISTED_STANDALONE.format(node=self.node)
         if self.signs_of_life:
             return _OUTSIDE.format(node=self.node, signs=join_texts(self.signs_of_life, "; "))
         if self.bmc:

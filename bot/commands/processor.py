@@ -25,6 +25,7 @@ from bot.cluster.operations.rollout.command import RolloutChange
 from bot.commands import _broken_nodes, link_owner, parser, planner, policy
 from bot.commands._button_check import ButtonCheck
 from bot.commands._cut_evidence import with_cut_evidence
+from bot.commands._reinstalled_nodes import explain_reinstalled, find_suspects
 from bot.commands._way_out import add_way_out, find_silent_subject, point_to_impact
 from bot.commands.gather import (
     BACKGROUND,
@@ -289,10 +290,14 @@ class CommandProcessor:
     def _with_way_out(
         self, response: Response, command: Command, user: User, cluster: Cluster, collector: FactCollector
     ) -> Response:
-        """Complete a read or a refusal that is about a silent node. Any other reply costs no further read."""
+        """Complete a read or a refusal that is about a silent or reinstalled node. No other costs a further read."""
         report = response.report
         if report is None or (command.verb.change and not response.blocked):
             return response
+        if (suspects := find_suspects(command, report, collector)) and self._may_run("status", user, cluster):
+            all_nodes = self._button_check(cluster, replace(collector, nodes=cluster.nodes, is_for_change=False))
+            report = explain_reinstalled(command, report, suspects, all_nodes.collector)
+            response = replace(response, report=report, outputs=tuple(collector.seen))
         node = find_silent_subject(command.args, report, collector)
         if node is None or not self._may_run("status", user, cluster):  # the verdict is part of `status`
             return response

@@ -109,6 +109,15 @@ def _for_outsider(facts: Facts, node: NodeName, _finding: Finding) -> Repair | N
     return repair if repair and repair.command else None
 
 
+def _for_standalone(facts: Facts, node: NodeName, _finding: Finding) -> Repair | None:
+    """Name the guests to recover, or leave that step out."""
+    if facts.from_member(facts.metrics) is None:
+        return None
+    guests = [vmid for vmid, guest in facts.cluster_usage.guests.items() if guest.node == node]
+    finding = facts.views.explain_reinstalled(node, guests)
+    return Repair(finding.fix) if finding and finding.fix else None
+
+
 def _for_file(facts: Facts, node: NodeName, finding: Finding) -> Repair | None:
     """Restore the file, unless the cluster's own copy has the same flaw."""
     if finding.code == "conf.shared-copy-missing" or (finding.command and len(finding.subject.nodes) > 1):
@@ -149,6 +158,7 @@ _REPAIRS: dict[str, Callable[[Facts, NodeName, Finding], Repair | None]] = {
     "pmxcfs.not-mounted": lambda facts, node, _finding: start_pmxcfs(facts, node),
     "pmxcfs.unresponsive": _for_hang,
     "pmxcfs.write-failed": _for_failed_write,
+    "node.listed-standalone": _for_standalone,
     "corosync.stopped": _for_outsider,
     "corosync.not-running": _for_outsider,
     "quorum.other-partition": _for_outsider,

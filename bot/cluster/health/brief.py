@@ -15,7 +15,7 @@ from bot.core.action import Finding, Report, Severity
 _OFFLINE = "node.offline"
 _CEPH_WARNING = "ceph.warning"
 # Code prefixes.
-_OUTAGE = (_OFFLINE, "cluster.powered-off")
+_OUTAGE = (_OFFLINE, "node.listed-standalone", "cluster.powered-off")
 _OUTAGE_IF_PROBLEM = ("quorum.", "corosync.", "pmxcfs.", "link.", "network.", "ha.", "guest.", "storage.", "ceph.")
 _DATA_RISKS = (
     "quorum.forced",

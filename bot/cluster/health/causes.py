@@ -49,7 +49,8 @@ _NETWORK = {
     "network.source-rejected",
     "network.reload-refused",
 }
-_NODE_OUT = {"node.offline", "corosync.not-running", "corosync.stopped", "quorum.other-partition"}
+_STANDALONE = "node.listed-standalone"
+_NODE_OUT = {"node.offline", _STANDALONE, "corosync.not-running", "corosync.stopped", "quorum.other-partition"}
 _QDEVICE = {"qdevice.disconnected", "qdevice.connection-dropped", "qdevice.daemon-stopped", "qdevice.package-missing"}
 _STORAGE_FAILED = {
     "storage.full",
@@ -90,6 +91,9 @@ RULES = (
     CauseRule({"guest.died:oom", "guest.died-earlier:oom"}, {"node.out-of-memory"}),
     CauseRule({"ha.config-moved"}, {"ha.master-stale", "ha.commands-unprocessed", *_HA_WAITING, "ha.service-recovery"}),
     CauseRule({"corosync.not-running"}, {"corosync.stopped", *_EXIT_LOG, *_QDEVICE}),
+    CauseRule(
+        {_STANDALONE}, {"network.address-missing", "ssh.pinned-host-key-stale", "replication.failing", *_QDEVICE}
+    ),
     CauseRule({"node.offline"}, {"node.unreachable", "qdevice.daemon-unknown", "link.node-isolated"}),
     CauseRule({"node.unreachable", "node.member-unreachable", "pmxcfs.offline"}, {"qdevice.daemon-unknown"}),
     CauseRule(_NODE_OUT, {"quorum.no-margin", *_HA_WAITING, *_STALE, "ha.node-fenced"}),
@@ -150,7 +154,7 @@ RULES = (
     CauseRule({"ceph.warning:OSD_BACKFILLFULL"}, {"ceph.warning:POOL_BACKFILLFULL"}),
 )
 _REPAIRS = (START_PREFIX, "corosync restore ")
-_WRONG_CONF = {*_NODE_OUT, "conf.nodes-differ", "quorum.nodes-disagree"} - {"node.offline"}
+_WRONG_CONF = {*_NODE_OUT, "conf.nodes-differ", "quorum.nodes-disagree"} - {"node.offline", _STANDALONE}
 _RESTATEMENTS = {"node.not-a-member", "corosync.stopped", "conf.shared-copy-missing", "corosync.log-error-exit"}
 # Too important for the evidence: these extend the first line of the finding, and its fix.
 CONSEQUENCES = {
@@ -194,7 +198,7 @@ def fold(findings: Iterable[Finding]) -> list[Finding]:
         causes = [group for group in groups if _is_cause(group.cause, rule)]
         for symptom in [group for group in groups if _matches(group.cause, rule.symptoms)]:
             nodes = set() if rule.on_any_node else _subjects(symptom.cause)
-            if _has_power(symptom.cause):
+            if _must_lead(symptom.cause):
                 continue
             if symptom.cause.code in _QDEVICE and nodes.difference(*(_subjects(group.cause) for group in causes)):
                 continue  # it also names a node that none of the causes explains
@@ -278,9 +282,9 @@ def _matches(finding: Finding, codes: AbstractSet[str]) -> bool:
     return finding.code in codes or f"{finding.code}:{values.get('unit') or values.get('check')}" in codes
 
 
-def _has_power(finding: Finding) -> bool:
-    """Return whether it states what a BMC reports, which must not be left to the evidence."""
-    return "bmc" in without_evidence(finding.text).values
+def _must_lead(finding: Finding) -> bool:
+    """Return whether it states what a BMC reports, or a new host key. Neither may be left to the evidence."""
+    return not {"bmc", "has_new_host_key"}.isdisjoint(without_evidence(finding.text).values)
 
 
 def _subjects(finding: Finding) -> set[str]:
@@ -307,7 +311,7 @@ def _merge(cause: Finding, symptoms: list[Finding]) -> Finding:
     # The advice to wait for fencing or for a master does not apply while the manager is stuck.
     prominent = CONSEQUENCES - _HA_WAITING if cause.code == "ha.config-moved" else CONSEQUENCES
     consequences = [symptom for symptom in symptoms if symptom.code in prominent]
-    is_restated = cause.code == "node.offline" and "ha.service-node-offline" in codes and not _has_power(cause)
+    is_restated = cause.code == "node.offline" and "ha.service-node-offline" in codes and not _must_lead(cause)
     summary = join_texts(
         (without_evidence(finding.text) for finding in (consequences if is_restated else [cause, *consequences])), ". "
     )
@@ -321,8 +325,11 @@ def _merge(cause: Finding, symptoms: list[Finding]) -> Finding:
     advice = [finding for finding in symptoms if finding.code in advising]
     fixes = _unique(finding.fix for finding in (cause, *advice) if finding.fix)
     evidence = [*evidence_of(cause.text)]
+    restated = prominent | _RESTATEMENTS
+    if "has_new_host_key" in summary.values:  # its fix quotes the SSH error
+        restated.add("node.unreachable")
     for symptom in symptoms:
-        if symptom.code not in prominent | _RESTATEMENTS:
+        if symptom.code not in restated:
             evidence.append(without_evidence(symptom.text))
         if symptom.code not in _LOSS_LOG | _EXIT_LOG:
             evidence += evidence_of(symptom.text)

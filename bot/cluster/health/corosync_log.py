@@ -6,9 +6,11 @@ from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, field
 from typing import Self
 
+from bot.cluster.conf.files import LocalConf
 from bot.cluster.corosync.log import CorosyncLog
 from bot.cluster.corosync.log_messages import COROSYNC_MESSAGES, match_corosync_message
 from bot.cluster.health.headlines import lead_with_cause
+from bot.cluster.health.reads import NO_ANSWERS
 from bot.cluster.links.failover_log import mark_link_tests
 from bot.cluster.parsing.journal import LogLine
 from bot.cluster.parsing.results import no_answer_finding, worst_severity
@@ -40,6 +42,7 @@ class Args:
 @dataclass(frozen=True)
 class Facts:
     log: PerNode[CorosyncLog]
+    local: PerNode[LocalConf] = NO_ANSWERS  # its absence tells the processor why a log may be empty
 
 
 def report(args: Args, facts: Facts, _after: Facts) -> Report:

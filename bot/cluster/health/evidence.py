@@ -21,7 +21,7 @@ _IMPACT = (
     ("quorum.split-brain", "node.removed-returned", "guest.runs-twice"),
     ("quorum.lost", "quorum.blocked", "qdevice.vote-denied"),
     ("guest.runs-without-config", "ha.config-moved", "pmxcfs.sync-stuck"),
-    ("node.offline", "node.powered-off"),
+    ("node.offline", "node.powered-off", "node.listed-standalone"),
     *((check,) for check in DATA_AT_RISK),
     (
         "ha.master-",

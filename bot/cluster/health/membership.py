@@ -16,6 +16,7 @@ from bot.cluster.links import checks as link_checks
 from bot.cluster.quorum import checks as quorum_checks
 from bot.cluster.quorum import qdevice_votes
 from bot.cluster.quorum import views as quorum_views
+from bot.cluster.quorum._reinstalled import LISTED_STANDALONE
 from bot.cluster.quorum.checks import (
     check_margin,
     check_offline_nodes,
@@ -55,6 +56,7 @@ TOPIC = Topic(
     unknown=lambda facts: facts.quorum.errors,
 )
 _OFF_FINDINGS = (
+    LISTED_STANDALONE,
     *(quorum_checks.OFFLINE, quorum_views.COROSYNC_STOPPED, quorum_views.OTHER_PARTITION),
     *(link_checks.NODE_UNREACHABLE, link_checks.ISOLATED, link_checks.STOPPED),
 )

@@ -9,6 +9,7 @@ from bot.cluster.quorum.views import ClusterViews
 from bot.cluster.quorum.votes import failure_tolerance, min_expected_votes, suggest_expected, votes_needed
 from bot.core.action import Finding, Severity, Subject
 from bot.core.i18n import Text
+from bot.core.names import NodeName
 
 
 def check_margin(views: ClusterViews, view: QuorumView) -> list[Finding]:
@@ -36,8 +37,11 @@ def advise_rejoin(views: ClusterViews) -> Text | None:
     if apart := [node for node in missing if node in views.by_node]:
         members = [node for node in views.ids if node not in missing]
         return _RECONNECT.format(nodes=", ".join(apart), members=", ".join(members))
-    if missing and all(node in views.quorum.by_node for node in missing):
-        return _REJOIN.format(nodes=", ".join(missing), n=len(missing), first=missing[0])
+    can_rejoin = [node for node in missing if not views.verdict(node).is_listed_standalone]
+    if missing and not can_rejoin:
+        return _CANNOT_REJOIN.format(nodes=", ".join(missing), n=len(missing))
+    if can_rejoin and all(node in views.quorum.by_node for node in can_rejoin):
+        return _REJOIN.format(nodes=", ".join(can_rejoin), n=len(can_rejoin), first=can_rejoin[0])
     return None
 
 
@@ -50,7 +54,10 @@ def check_wait_for_all(view: QuorumView) -> list[Finding]:
 def _margin_fix(views: ClusterViews) -> Text:
     """Suggest how to gain a margin. If all nodes are online, only an extra vote helps."""
     if missing := views.missing():
-        return _STOP_NONE_UNTIL.format(nodes=", ".join(missing), n=len(missing))
+        needs_power_off = any(views.verdict(node).is_listed_standalone for node in missing)
+        return (_STOP_NO_OTHER if needs_power_off else _STOP_NONE_UNTIL).format(
+            nodes=", ".join(missing), n=len(missing)
+        )
     if views.file is None:
         return BRING_BACK
     return ONE_MORE_VOTE if views.file.device is None and len(views.ids) % 2 == 0 else STOP_NO_NODE
@@ -72,10 +79,13 @@ def check_forced_quorum(views: ClusterViews, view: QuorumView) -> list[Finding]:
 def check_offline_nodes(views: ClusterViews) -> list[Finding]:
     # A node that responded is stopped or in another partition, which is reported separately.
     unreachable = [node for node in views.offline_nodes() if node not in views.quorum.by_node]
-    return [
-        Finding(Severity.BAD, OFFLINE.format(node=node), POWER.format(node=node), subject=Subject((node,)))
-        for node in unreachable
-    ]
+    return [views.explain_reinstalled(node) or _offline_finding(views, node) for node in unreachable]
+
+
+def _offline_finding(views: ClusterViews, node: NodeName) -> Finding:
+    verdict = views.verdict(node)
+    fix = _RESTORE_LOGIN if verdict.responds and not verdict.has_output else POWER
+    return Finding(Severity.BAD, OFFLINE.format(node=node), fix.format(node=node), subject=Subject((node,)))
 
 
 def check_qdevice_vote(views: ClusterViews, view: QuorumView) -> list[Finding]:
@@ -132,9 +142,14 @@ _RECONNECT = Text(
 _REJOIN = Text(
     "{nodes} {n:is|are} up with corosync stopped, so do not force quorum. To see how {first} can rejoin: {suggestion}"
 ).suggest("diagnose corosync {first}")
+_CANNOT_REJOIN = Text(
+    "{nodes} {n:is|are} standalone and cannot vote. Once {n:it is|they are} off, see how to restore quorum: "
+    "`{suggestion}`"
+).suggest("expected", has_button=False)
 NO_MARGIN = Text("One more failure would lose quorum", code="quorum.no-margin")
 BRING_BACK = Text("Do not stop any node. Bring the missing nodes back online")
 _STOP_NONE_UNTIL = Text("Do not stop any node until {nodes} {n:has|have} rejoined")
+_STOP_NO_OTHER = Text("Do not stop any other node until {nodes} {n:has|have} rejoined")
 STOP_NO_NODE = Text("Do not stop any node")
 FORCED = Text(
     "Quorum is forced: corosync expects {expected} of the {configured} configured votes. If cut off, {nodes} could "
@@ -155,6 +170,10 @@ ONE_MORE_VOTE = Text("All nodes are online. Add a QDevice or a node to tolerate 
 )
 OFFLINE = Text("{node} is offline: it is not in the corosync membership", code="node.offline")
 POWER = Text("Check power and network on {node}. For its guests: {suggestion}").suggest("impact {node}")
+_RESTORE_LOGIN = Text(
+    "{node} answers over SSH, but the bot cannot log in. Check pve-cluster and corosync at its console. If it was "
+    "reinstalled, enroll it again with `pve-cluster-bot init`. For its guests: {suggestion}"
+).suggest("impact {node}")
 QDEVICE_NOT_VOTING = Text("The QDevice is not voting", code="quorum.qdevice-vote-missing")
 _NOT_VOTING_FOR = Text("The QDevice is not voting for {nodes}").with_code(QDEVICE_NOT_VOTING.code)
 SEE_QDEVICE = Text("See why: {suggestion}").suggest("qdevice status")

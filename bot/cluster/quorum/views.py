@@ -16,6 +16,7 @@ from bot.cluster.measures import NO_MEASURES, ForcedQuorum, OpenMeasures
 from bot.cluster.node_verdict import OVER_API, NodeVerdict
 from bot.cluster.pve.api_status import ApiStatus
 from bot.cluster.pve.members import Members
+from bot.cluster.quorum._reinstalled import describe_new_host_key, describe_standalone
 from bot.cluster.quorum.forced import can_gain_quorum, holds_majority, is_lowered
 from bot.cluster.quorum.quorumtool import QdeviceVotes, Quorum, QuorumView
 from bot.core.action import NOT_QUERIED, Finding, ParseError, PerNode, Severity, Subject
@@ -78,7 +79,34 @@ class ClusterViews:
             bmc=self.bmc.by_node.get(node),
             bmc_error=self.bmc.errors.get(node),
             fault=self.fitness.step_fault(node),
+            is_listed_standalone=self._is_listed_standalone(node),
         )
+
+    def _is_listed_standalone(self, node: NodeName) -> bool:
+        members = self.members.by_node.get(node)
+        if members is None or members.cluster or members.me != node or node not in self.ids:
+            return False
+        # If a member has its ID, config.toml points to another machine.
+        if self.best is None or node in self.by_node or self.ids[node] in self.best.member_ids:
+            return False
+        # pmxcfs in local mode reports no cluster either, but keeps corosync.conf.
+        local = self.local.by_node.get(node)
+        if local is None or local.text is not None:
+            return False
+        error = self.conf.errors.get(node)
+        return error is not None and not error.code.startswith("ssh.")
+
+    def explain_reinstalled(self, node: NodeName, guests: Collection[int] | None = None) -> Finding | None:
+        """Report a missing node that is standalone or has a new host key. `guests` are those listed on it, if known."""
+        verdict = self.verdict(node)
+        if self.best is None or verdict.is_member or node not in self.ids:
+            return None
+        if verdict.is_listed_standalone:
+            return describe_standalone(node, self.lowest_node, guests, quorate=self.best.quorate)
+        if not (verdict.has_new_host_key and verdict.ssh_error):
+            return None
+        code = UNREACHABLE.code if node in self.unknown_nodes else "node.offline"
+        return describe_new_host_key(node, verdict.ssh_error, code)
 
     def bmc_reads(self, what: tuple[str, ...] = BmcState.POWER) -> dict[NodeName, tuple[str, ...]]:
         """Return the follow-up reads for `bmc`: one for each node that is not seen to run."""
@@ -351,6 +379,8 @@ def _is_connected(node: NodeName, members: Members) -> bool:
 def _unreachable_finding(views: ClusterViews, node: NodeName, reason: Text) -> Finding:
     """Report a failed read, noting if the node's state is known only from its peers."""
     is_member = views.online(node)
+    if is_member is None and views.verdict(node).has_new_host_key and (cause := views.explain_reinstalled(node)):
+        return cause  # no finding calls this node offline
     known_from_peers = is_member is not None and node not in views.quorum.by_node
     text = MEMBER_UNREACHABLE if is_member and known_from_peers else UNREACHABLE
     return Finding(
@@ -366,7 +396,10 @@ def _check_stopped(views: ClusterViews) -> list[Finding]:
         return []
     off = [node for node, quorum in views.quorum.by_node.items() if quorum.view is None and not views.is_unjoined(node)]
     return [
-        Finding(Severity.BAD, COROSYNC_STOPPED.format(node=node), READ_LOG.format(node=node), subject=Subject((node,)))
+        views.explain_reinstalled(node)
+        or Finding(
+            Severity.BAD, COROSYNC_STOPPED.format(node=node), READ_LOG.format(node=node), subject=Subject((node,))
+        )
         for node in off
     ]
 
