@@ -4059,6 +4059,7 @@ RENAMED: dict[str, str] = {
     "bot.cluster.changes.absence:SSH_ANSWERS": "bot.cluster.node_verdict:SSH_ANSWERS",
     "bot.cluster.changes.absence:OVER_SSH": "bot.cluster.node_verdict:OVER_SSH",
     "bot.cluster.changes.absence:OVER_API": "bot.cluster.node_verdict:OVER_API",
+    "bot.cluster.operations.failed_moves:earlier_failures": "bot._compat.failed_moves:earlier_failures",
     "bot.cluster.health.changes:ChangeFacts": "bot.cluster.health.changes:SoakFacts",
     "bot.commands.aliases:MIGRATION_WORDS": "bot._compat.retired:MIGRATION_WORDS",
     "bot.commands.aliases:POWER_WORDS": "bot._compat.retired:POWER_WORDS",

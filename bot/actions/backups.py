@@ -6,7 +6,10 @@ from collections import Counter
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, field
 
+from bot.cluster._failure_findings import describe_failures, select_persistent
+from bot.cluster._task_failures import FailureFacts
 from bot.cluster.backups import findings
+from bot.cluster.backups._failed_runs import without_judged
 from bot.cluster.backups.facts import Location
 from bot.cluster.backups.jobs import VzdumpJob
 from bot.cluster.backups.latest import Backup, listing_age_note, listing_age_s
@@ -16,7 +19,20 @@ from bot.cluster.health.locks import check_backup_locks
 from bot.cluster.parsing.results import select_nodes
 from bot.cluster.pve.guest_index import GuestIndex
 from bot.cluster.pve.guest_selector import GuestSelector, resolve_guest
-from bot.core.action import Action, Cell, Finding, Json, NodeUnreachableError, Report, Severity, Subcommand, Table
+from bot.cluster.pve.task_history import TaskHistory, TaskLogs
+from bot.core.action import (
+    NOT_QUERIED,
+    Action,
+    Cell,
+    Finding,
+    Json,
+    NodeUnreachableError,
+    PerNode,
+    Report,
+    Severity,
+    Subcommand,
+    Table,
+)
 from bot.core.i18n import Text, UserError, join_texts, verbatim
 from bot.core.names import NodeName, truncate
 
@@ -33,6 +49,12 @@ class BackupsArgs:
 @dataclass(frozen=True)
 class Facts:
     backups: BackupStatusFacts
+    failure_logs: PerNode[TaskLogs] = field(default=NOT_QUERIED, kw_only=True)
+
+    @property
+    def _failures(self) -> FailureFacts:
+        history: PerNode[TaskHistory] = PerNode({**self.backups.tasks.by_node}, {})
+        return FailureFacts(history, self.failure_logs).on(self.backups.readers)
 
 
 def report(args: BackupsArgs, gathered: Facts, _after: Facts) -> Report:
@@ -43,6 +65,7 @@ def report(args: BackupsArgs, gathered: Facts, _after: Facts) -> Report:
     statuses = sorted(_select(args, facts), key=_worst_first)
     problems = [
         *findings.check_backups(facts, statuses),
+        *_failed_runs(gathered, statuses),
         *_stale_locks(facts, statuses),
         *findings.check_unknown(statuses, facts),
     ]
@@ -76,6 +99,15 @@ def _select(args: BackupsArgs, facts: BackupStatusFacts) -> list[GuestBackups]:
     if args.node not in {None, guest.node}:
         raise UserError(ELSEWHERE.format(vmid=guest.id, home=guest.node, node=args.node))
     return [one for one in statuses if one.guest.id == guest.id]
+
+
+def _failed_runs(facts: Facts, statuses: Sequence[GuestBackups]) -> Iterator[Finding]:
+    vmids = {status.guest.id for status in statuses}
+    nodes = {status.guest.node for status in statuses}
+    failures = without_judged(select_persistent(facts._failures.unresolved), facts.backups)
+    return describe_failures(
+        failure for failure in failures if (failure.vmid in vmids if failure.vmid else failure.node in nodes)
+    )
 
 
 def _stale_locks(facts: BackupStatusFacts, statuses: Sequence[GuestBackups]) -> Iterator[Finding]:
@@ -237,7 +269,10 @@ ACTION = Action(
             summary=SUMMARY,
             args=BackupsArgs,
             facts=Facts,
-            followup_reads=lambda _args, facts: followup_facts(facts.backups),
+            followup_reads=lambda _args, facts: {
+                **followup_facts(facts.backups),
+                "failure_logs": facts._failures.log_reads(),
+            },
             report=report,
         ),
     ),

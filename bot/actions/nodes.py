@@ -6,8 +6,10 @@ from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, field, replace
 from functools import cached_property
 
+from bot.cluster._failure_findings import describe_failures
+from bot.cluster._task_failures import FailureFacts
 from bot.cluster.corosync.pmxcfs_log import PmxcfsLog
-from bot.cluster.health import packages, registry
+from bot.cluster.health import _failed_tasks, packages, registry
 from bot.cluster.health.coverage import not_checked
 from bot.cluster.health.declaration import with_reads
 from bot.cluster.health.evidence import rank_findings, without_evidence
@@ -30,6 +32,7 @@ from bot.cluster.pve.guests import GuestCount, Guests
 from bot.cluster.pve.members import Members
 from bot.cluster.pve.node_metrics import NodeMetrics
 from bot.cluster.pve.published_load import published_load
+from bot.cluster.pve.task_history import TaskHistory
 from bot.cluster.quorum.quorumtool import Quorum
 from bot.cluster.quorum.views import ClusterViews, errors_by_node, format_by_value, pmxcfs_outages
 from bot.core.action import (
@@ -90,6 +93,8 @@ class Facts:
     bmc: PerNode[BmcState] = field(default=NOT_QUERIED, kw_only=True)
     peer_quorum: PerNode[Quorum] = field(default=NOT_QUERIED, kw_only=True)
     peer_members: PerNode[Members] = field(default=NOT_QUERIED, kw_only=True)
+    failures: FailureFacts = field(default_factory=FailureFacts, kw_only=True)
+    peer_tasks: PerNode[TaskHistory] = field(default=NOT_QUERIED, kw_only=True)
 
     @cached_property
     def views(self) -> ClusterViews:
@@ -113,6 +118,8 @@ def _followup_facts(args: Args, facts: Facts) -> FollowupReads:
     bmc_reads = facts.views.bmc_reads(BmcState.DETAILS)
     witnesses = [node for node in facts.bmcs if node != args.node] if args.node in bmc_reads else []
     return {
+        **(facts.failures.followup_reads() if args.node else {}),
+        "peer_tasks": dict.fromkeys(peers if facts.failures.unresolved else (), TaskHistory.ARGV),
         "bmc": bmc_reads,
         "peer_quorum": dict.fromkeys(witnesses, Quorum.ARGV),
         "peer_members": dict.fromkeys(witnesses, Members.ARGV),
@@ -202,7 +209,19 @@ def _check_hosts(args: Args, facts: Facts, answered: list[NodeName]) -> Iterator
         ):
             yield finding
     if args.node in answered:
-        yield from not_checked(registry.reads_of(checks, facts.health), facts.health.health.unavailable)
+        yield from _check_tasks(args, facts)
+        reads = {
+            **registry.reads_of(checks, facts.health),
+            _failed_tasks.TOPIC: (facts.failures.history, facts.failures.logs),
+        }
+        yield from not_checked(reads, facts.health.health.unavailable)
+
+
+def _check_tasks(args: Args, facts: Facts) -> Iterator[Finding]:
+    """Include the peers' tasks, because a guest's task may have succeeded there since."""
+    history = PerNode({**facts.peer_tasks.by_node, **facts.failures.history.by_node}, {})
+    failures = _failed_tasks.find_persistent(facts.health, replace(facts.failures, history=history))
+    return describe_failures(failure for failure in failures if args.node in {failure.node, failure.target})
 
 
 def _node_names(args: Args, facts: Facts) -> list[NodeName]:

@@ -9,9 +9,11 @@ from dataclasses import KW_ONLY, dataclass, field, fields, replace
 from functools import cached_property
 from typing import Self
 
+from bot.cluster._failure_findings import describe_failures
+from bot.cluster._task_failures import FailureFacts
 from bot.cluster.corosync.pmxcfs_log import PmxcfsLog
+from bot.cluster.health import _failed_tasks, registry
 from bot.cluster.health import facts as health
-from bot.cluster.health import registry
 from bot.cluster.health._ceph_storages import CephStorageFacts, is_on_local_ceph
 from bot.cluster.health.declaration import with_reads
 from bot.cluster.health.host.multipath import CHECK as _MULTIPATH
@@ -77,6 +79,7 @@ class Facts(ListingFacts):
     zfs_errors: PerNode[ZfsErrors] = field(default=NO_ANSWERS, kw_only=True)
     multipath: PerNode[MultipathMaps] = field(default=NO_ANSWERS, kw_only=True)
     ceph: CephStorageFacts = field(default_factory=CephStorageFacts, kw_only=True)
+    failures: FailureFacts = field(default_factory=FailureFacts, kw_only=True)
 
     @cached_property
     def health(self) -> health.Facts:
@@ -119,10 +122,11 @@ class _Row:
 
 
 def followup_reads(_args: StorageArgs, facts: Facts) -> FollowupReads:
+    reads = {**facts.followups(), **facts.failures.followup_reads()}
     for config in facts.storages.by_node.values():
         if any(map(is_on_local_ceph, config.by_id.values())):
-            return {**facts.followups(), **followups_in("ceph", facts.ceph.followups())}
-    return facts.followups()
+            return {**reads, **followups_in("ceph", facts.ceph.followups())}
+    return reads
 
 
 def report(args: StorageArgs, facts: Facts, _after: Facts) -> Report:
@@ -177,12 +181,18 @@ def _find_problems(args: StorageArgs, facts: Facts, rows: Sequence[_Row]) -> Ite
         is_here = args.node in finding.subject.nodes if args.node else not nodes.isdisjoint(finding.subject.nodes)
         if is_here and (args.storage is None or any(_concerns(finding, row, facts) for row in rows)):
             yield finding
+    listed = {(row.id, node) for row in rows for node in row.states}
+    failures = _failed_tasks.find_persistent(facts.health, facts.failures)
+    yield from describe_failures(
+        failure for failure in failures if (failure.storage, failure.target or failure.node) in listed
+    )
     for row in rows:
         yield from row.ceph_problems
     if not facts.ceph.status.by_node and any(is_on_local_ceph(row.storage) for row in rows):
         yield from facts.check_reads(ceph=(facts.ceph.status,))
     yield from facts.check_sources(nodes)
     reads = {**registry.reads_of(_CHECKS, facts.health), "storage": (facts.base.metrics,)}
+    reads[_failed_tasks.TOPIC] = (facts.failures.history, facts.failures.logs)
     for finding in facts.check_reads(**reads):
         if args.node is None or {args.node, facts.member}.intersection(finding.subject.nodes):
             yield finding

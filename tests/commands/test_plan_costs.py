@@ -70,7 +70,7 @@ def over(limits, counts):
     return {name: counts[name] for name, most in limits.items() if counts[name] > most}
 
 
-@pytest.mark.parametrize(("line", "reads"), [("reboot pve02", 50), ("update pve02", 54)])
+@pytest.mark.parametrize(("line", "reads"), [("reboot pve02", 51), ("update pve02", 55)])
 def test_the_plan_of_one_node_stays_within_its_limits(line, reads):
     limits = {"rounds": 4, "first_reads_per_node": reads, "kB": 420}
     limits |= {"parse_guests": 1, "parse_needs": GUESTS_PER_NODE, "place_guests": 1, "link_pairs": 1, "run": 1}
@@ -78,7 +78,7 @@ def test_the_plan_of_one_node_stays_within_its_limits(line, reads):
 
 
 def test_a_rollout_places_each_node_once_and_judges_the_cluster_once():
-    limits = {"rounds": 4, "first_reads_per_node": 54, "kB": 420}
+    limits = {"rounds": 4, "first_reads_per_node": 55, "kB": 420}
     limits |= {
         "parse_guests": 1,
         "parse_needs": SIZE * GUESTS_PER_NODE,

@@ -3,14 +3,19 @@
 from __future__ import annotations
 
 from collections.abc import Mapping
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from datetime import UTC, datetime
 
 from bot.actions.certs.messages import node_count
+from bot.cluster._failure_findings import describe_failures, select_persistent
+from bot.cluster._task_failures import FailureFacts
 from bot.cluster.certs import _faults
+from bot.cluster.certs._renewals import explain_expiry, failed_orders
 from bot.cluster.certs.acme import NodeAcme
 from bot.cluster.certs.checks import acme_queries, check_certificates, format_days
 from bot.cluster.certs.facts import Certificate, Certificates
+from bot.cluster.health import _failed_tasks
+from bot.cluster.health.coverage import not_checked
 from bot.cluster.health.headlines import lead_with_cause
 from bot.cluster.host._repair_advice import FIND_PMXCFS_REPAIR
 from bot.cluster.parsing.results import absent_hosts, no_answer_finding, worst_severity
@@ -25,11 +30,16 @@ class Facts:
     certificates: PerNode[Certificates]
     acme: PerNode[NodeAcme] = NOT_QUERIED
     members: PerNode[Members] = NOT_QUERIED
+    failures: FailureFacts = field(default_factory=FailureFacts, kw_only=True)
 
 
 def followup_facts(_args: NoArgs, facts: Facts) -> FollowupReads:
     by_node = facts.certificates.by_node
-    return {"acme": acme_queries(by_node), "members": dict.fromkeys(by_node, Members.ARGV)}
+    return {
+        "acme": acme_queries(by_node),
+        "members": dict.fromkeys(by_node, Members.ARGV),
+        **facts.failures.followup_reads(),
+    }
 
 
 def report(_args: NoArgs, facts: Facts, _after: Facts) -> Report:
@@ -39,7 +49,7 @@ def report(_args: NoArgs, facts: Facts, _after: Facts) -> Report:
     absent = absent_hosts(facts.certificates, listed)
     unread = {**facts.members.errors, **facts.certificates.errors}
     found = (
-        *check_certificates(by_node, facts.acme, facts.members),
+        *_check_certificates(facts),
         *(
             Finding(Severity.WARNING, NOT_MOUNTED.format(node=node), CHECK_PMXCFS.format(node=node))
             for node in unmounted
@@ -61,6 +71,17 @@ def report(_args: NoArgs, facts: Facts, _after: Facts) -> Report:
         },
     )
     return lead_with_cause(result) if by_node and not is_only_unmounted else result
+
+
+def _check_certificates(facts: Facts) -> list[Finding]:
+    by_node = facts.certificates.by_node
+    orders = failed_orders(facts.failures, by_node)
+    findings = [
+        *explain_expiry(check_certificates(by_node, facts.acme, facts.members), orders),
+        *describe_failures(select_persistent(orders)),
+    ]
+    tasks = facts.failures.on([node for node, acme in facts.acme.by_node.items() if acme.plugin_of])
+    return [*_failed_tasks.without_restated(findings), *not_checked({_failed_tasks.TOPIC: (tasks.history, tasks.logs)})]
 
 
 def _list_unchecked_keys(by_node: Mapping[NodeName, Certificates]) -> tuple[tuple[Text, Text], ...]:

@@ -31,6 +31,12 @@ class _PartFacts(Facts):
     digests: PerNode[ConfigDigest] = field(default=NO_ANSWERS, kw_only=True)
 
 
+@dataclass(frozen=True)
+@with_reads(registry.select("failed-tasks"))
+class _CertificateFacts(_PartFacts):
+    """With the tasks, which tell why a certificate was not renewed."""
+
+
 @dataclass(frozen=True, kw_only=True)
 class _Args:
     """Arguments of `diagnose`. `all` keeps Slack from folding minor findings."""
@@ -84,7 +90,7 @@ CERTS = Subcommand(
     name="certs",
     summary=Text("Which certificates are invalid, and why"),
     args=NoArgs,
-    facts=_PartFacts,
+    facts=_CertificateFacts,
     followup_reads=followup_facts,
     report=report.report_certs,
 )

@@ -112,7 +112,10 @@ def preconditions(args: MigrateArgs, facts: Facts) -> dict[str, Json]:
     """Add the target, and for each guest that moves along whether it runs."""
     guest, placed = _place(args, facts)
     partners: dict[str, Json] = {str(one.id): one.runs for one, _ in placed.moves if one.id != guest.id}
-    return binding.preconditions(args, facts) | {"target": placed.homes.get(guest.id), "moves_along": partners}
+    avoided = facts.placement.preconditions(placed.homes)
+    return (
+        binding.preconditions(args, facts) | avoided | {"target": placed.homes.get(guest.id), "moves_along": partners}
+    )
 
 
 def summarize(args: MigrateArgs, facts: Facts) -> Text:

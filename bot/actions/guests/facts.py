@@ -3,10 +3,11 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
-from dataclasses import KW_ONLY, dataclass, replace
+from dataclasses import KW_ONLY, dataclass, field, replace
 from functools import cached_property
 from typing import Self
 
+from bot.cluster._task_failures import FailureFacts
 from bot.cluster.backups.guest_files import ChangeTimes
 from bot.cluster.backups.jobs import PoolMembers
 from bot.cluster.corosync.pmxcfs_log import PmxcfsLog
@@ -113,6 +114,7 @@ class Facts(ListingFacts):
     change_times: PerNode[ChangeTimes] = NOT_QUERIED
     exits: PerNode[GuestExits] = NOT_QUERIED
     kernel_logs: PerNode[KernelLog] = NOT_QUERIED
+    failures: FailureFacts = field(default_factory=FailureFacts, kw_only=True)
 
     @cached_property
     def health(self) -> health.Facts:
@@ -181,6 +183,7 @@ def followup_reads(args: GuestsArgs, facts: Facts) -> FollowupReads:
     nodes = (*facts.base.readers, *facts.sources)
     reads = {**reads, **{name: dict.fromkeys(nodes, argv) for name, argv in on_each_node.items()}}
     reads = {**reads, "processes_again": dict.fromkeys(facts.processes.by_node, GuestProcesses.ARGV)}
+    reads = {**reads, **facts.failures.followup_reads()}
     if args.guest is None:
         return reads
     members = facts.base.views.ids

@@ -9,7 +9,8 @@ from typing import TypeVar
 
 from bot.actions.guests.details import describe_guest, describe_state, guest_to_json
 from bot.actions.guests.facts import UNKNOWN, Facts, GuestsArgs, ListedGuest
-from bot.cluster.health import registry
+from bot.cluster._failure_findings import describe_failures
+from bot.cluster.health import _failed_tasks, registry
 from bot.cluster.health.coverage import REFUSED
 from bot.cluster.health.down_guests import find_down_guests
 from bot.cluster.health.host.container_volumes import find_damaged_containers
@@ -21,7 +22,7 @@ from bot.cluster.pve.guest_index import GuestIndex
 from bot.cluster.pve.guest_selector import guest_type, resolve_guest
 from bot.core.action import Cell, Finding, Json, PerNode, Report, Severity
 from bot.core.i18n import Text, UserError, join_texts
-from bot.core.names import truncate
+from bot.core.names import NodeName, truncate
 
 _T = TypeVar("_T")
 _CHECKS = registry.select("ha", "guests", "guest-copies")
@@ -37,7 +38,7 @@ def report(args: GuestsArgs, facts: Facts, _after: Facts) -> Report:
             return facts.unreadable_report(headline, "guests", fact)
     everyone = [guest for source in sources for guest in facts.guests_of(source)]
     guests = _select(args, everyone)
-    found = [*_find_problems(args, facts, guests)]
+    found = _failed_tasks.without_restated([*_find_problems(args, facts, guests)])
     if args.guest is not None and len(guests) == 1:
         details = replace(describe_guest(guests[0], facts), next=_explain_locks(guests))
         return with_problems(details, found, show_all=args.all)
@@ -94,6 +95,7 @@ def _find_problems(args: GuestsArgs, facts: Facts, guests: Sequence[ListedGuest]
     yield from _check_log_reads(args, facts, runnable)
     yield from _check_volumes(facts, [guest for guest in guests if guest.kind == "lxc"])
     yield from _check_locks(facts, [guest for guest in guests if guest.lock])
+    yield from _check_tasks(args, facts, guests)
     yield from facts.check_sources({*nodes, *filter(None, [args.node])})
     yield from facts.check_reads(
         guests=(facts.base.metrics,),
@@ -104,6 +106,20 @@ def _find_problems(args: GuestsArgs, facts: Facts, guests: Sequence[ListedGuest]
         yield from (Finding(Severity.NOTE, text.format(why=why)) for why in fact.errors.values())
     if not facts.member and args.node is None:
         yield from facts.check_reads(guests=(facts.members,))  # a standalone host that is off
+
+
+def _check_tasks(args: GuestsArgs, facts: Facts, guests: Sequence[ListedGuest]) -> Iterator[Finding]:
+    listed = {(guest.source, guest.id) for guest in guests}
+    failures = []
+    for failure in _failed_tasks.find_persistent(facts.health, facts.failures):
+        source = failure.node if failure.node in facts.base.standalone_hosts else facts.member
+        if (source, failure.vmid) in listed:
+            failures.append(failure)
+    yield from describe_failures(failures)
+    tasks = facts.failures.on({NodeName(guest.node) for guest in guests})
+    for finding in facts.check_reads(**{_failed_tasks.TOPIC: (tasks.history, tasks.logs)}):
+        if args.guest is not None or finding.code != REFUSED.code:
+            yield finding
 
 
 def _check_exits(facts: Facts, guests: Sequence[ListedGuest]) -> Iterator[Finding]:

@@ -6,6 +6,7 @@ from collections.abc import Iterator
 from dataclasses import dataclass
 
 from bot.actions.tasks.facts import Args, Facts, is_backup_job, recent_tasks
+from bot.cluster._task_failures import Successes
 from bot.cluster.backups.attempts import Attempt
 from bot.cluster.pve.task_history import BACKUP, TaskEntry, TaskErrors
 from bot.core.names import NodeName
@@ -36,10 +37,14 @@ def find_failures(args: Args, facts: Facts, vmid: int | None) -> list[Failure]:
         for task in tasks:
             for kind in _successes(node, task, facts):
                 succeeded.setdefault(kind, []).append((task, node))
+    successes = Successes(task for tasks in recent.values() for task in tasks)
     failures = []
     for node, tasks in recent.items():
         for group in _group_failed(node, tasks, facts, vmid):
             task, errors = group[0], facts.errors_of(node, group[0])
+            if task.type != BACKUP:
+                failures.append(Failure(node, task, errors, len(group), successes.resolve(task)))
+                continue
             # A later job may cover other guests, so each failed guest needs a later backup.
             guests = [id_ for id_ in (errors.failed_backups if errors else ()) if vmid in {None, id_}]
             kinds = [(BACKUP, id_) for id_ in guests] if is_backup_job(task) else [_kind(node, task)]
@@ -56,7 +61,7 @@ def find_failures(args: Args, facts: Facts, vmid: int | None) -> list[Failure]:
 
 
 def _successes(node: NodeName, task: TaskEntry, facts: Facts) -> Iterator[object]:
-    if not (task.is_running or task.has_failed):
+    if task.type == BACKUP and not (task.is_running or task.has_failed):
         yield _kind(node, task)
     if errors := facts.errors_of(node, task):
         yield from ((BACKUP, vmid) for vmid in errors.finished_backups)

@@ -5,8 +5,10 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from bot.cluster.certs import _faults, checks
+from bot.cluster.certs._renewals import explain_expiry, failed_orders
 from bot.cluster.certs.checks import check_certificates
 from bot.cluster.certs.facts import NODE, Certificates
+from bot.cluster.health import _failed_tasks
 from bot.cluster.health.declaration import Alert, InRollout, InStatus, Topic, declare, unread
 from bot.cluster.health.evidence import with_evidence
 from bot.cluster.health.facts import Facts
@@ -17,7 +19,8 @@ from bot.core.names import NodeName
 
 def check(facts: Facts) -> Iterator[Finding]:
     by_node = facts.certificates.by_node
-    yield from check_certificates(by_node, facts.acme, members=facts.members)
+    findings = check_certificates(by_node, facts.acme, members=facts.members)
+    yield from explain_expiry(findings, failed_orders(_failed_tasks.tasks_of(facts), by_node))
     for node, found in by_node.items():
         yield from _check_served(facts, node, found)
         yield from _check_not_before(node, found)

@@ -6,10 +6,12 @@ from collections.abc import Iterable
 from dataclasses import dataclass, field, replace
 from functools import cached_property
 
+from bot.cluster._failure_findings import describe_failures
+from bot.cluster._task_failures import CERTIFICATE, TaskFailure
 from bot.cluster.certs.facts import Certificates
 from bot.cluster.ha.log import FenceLog
 from bot.cluster.ha.watchdog import armed_nodes
-from bot.cluster.health import overview, registry
+from bot.cluster.health import _failed_tasks, overview, registry
 from bot.cluster.health.causes import group_by_cause
 from bot.cluster.health.coverage import check_names
 from bot.cluster.health.declaration import InRollout, with_reads
@@ -24,6 +26,9 @@ from bot.core.i18n import Text, join_texts
 from bot.core.names import NodeName
 
 _CHECKS = tuple(check for check in registry.CHECKS if check.is_on_cards)
+# Failed tasks are selected for a plan before they are grouped into findings.
+_STATE_CHECKS = tuple(check for check in _CHECKS if check is not _failed_tasks.CHECK)
+_MAX_FAILURES = 5
 _IN_SOAK = tuple(check for check in overview.CHECKS if check.rollout is not InRollout.IGNORE or check.rollout_for)
 _UNSTABLE = frozenset({"link.congested", "link.token-timeouts"})
 _WARNINGS = tuple(prefix for check in _CHECKS for prefix in check.on_card.warnings)
@@ -49,6 +54,10 @@ class CardFacts(Facts):
     def _judged(self) -> dict[tuple[str, ...], tuple[CardFacts, list[Finding]]]:
         """These facts reduced to some storages, and their findings. The nodes of a rollout share them."""
         return {}
+
+    @cached_property
+    def _failures(self) -> list[TaskFailure]:
+        return _failed_tasks.find_persistent(self, _failed_tasks.tasks_of(self))
 
 
 @dataclass(frozen=True)
@@ -82,9 +91,10 @@ def followup_facts(facts: CardFacts) -> FollowupReads:
 def check_dependencies(facts: CardFacts, needs: Dependencies, said: Iterable[Finding] = ()) -> list[Finding]:
     """Return the findings about `needs` that the change's own, `said`, lack. Only an unstable network blocks."""
     own = tuple(said)
+    failures = _check_failures(facts, needs, own)
     if needs.storages not in facts._judged:
         reduced = _with_storages(facts, needs.storages)
-        facts._judged[needs.storages] = reduced, registry.run(_CHECKS, reduced)
+        facts._judged[needs.storages] = reduced, registry.run(_STATE_CHECKS, reduced)
     facts, health = facts._judged[needs.storages]
     may_fence = needs.goes_down and bool(armed_nodes(facts.ha, facts.lrm, facts.clocks))
     found = []
@@ -95,7 +105,28 @@ def check_dependencies(facts: CardFacts, needs: Dependencies, said: Iterable[Fin
             found.append(replace(finding, level=Severity.BAD, fix=fix, blocks=True))
         elif _is_serious(finding) and not _is_said(finding, own):
             found.append(replace(finding, level=Severity.WARNING, text=without_evidence(finding.text), blocks=False))
-    return [*found, *_not_checked(facts, needs)]
+    return [*found, *failures, *_not_checked(facts, needs)]
+
+
+def _check_failures(facts: CardFacts, needs: Dependencies, own: tuple[Finding, ...]) -> list[Finding]:
+    quoted = {(finding.text.values.get("operation"), vmid) for finding in own for vmid in finding.subject.guests}
+    failures = [
+        failure
+        for failure in facts._failures
+        if (failure.operation, failure.vmid) not in quoted and _relies_on(needs, failure)
+    ]
+    findings = [finding for finding in describe_failures(failures) if not _is_elsewhere(finding, facts, needs.node)]
+    return findings[:_MAX_FAILURES]
+
+
+def _relies_on(needs: Dependencies, failure: TaskFailure) -> bool:
+    if failure.vmid in needs.guests:
+        return True
+    may_receive = failure.node in needs.targets if needs.targets else bool(needs.guests)
+    uses_node = failure.node == needs.node or may_receive
+    if failure.storage:
+        return failure.storage in needs.storages and (uses_node or failure.is_storage_shared)
+    return uses_node and failure.vmid is None and failure.operation != CERTIFICATE
 
 
 def _for_card(finding: Finding) -> Finding:
@@ -148,7 +179,7 @@ def _is_said(finding: Finding, own: tuple[Finding, ...]) -> bool:
 
 def _not_checked(facts: CardFacts, needs: Dependencies) -> list[Finding]:
     """Name the topics that could not be read in one note, to keep the card short."""
-    topics = ["links", *(("storage", "pools", "replication") if needs.guests else ())]
+    topics = ["links", _failed_tasks.TOPIC, *(("storage", "pools", "replication") if needs.guests else ())]
     reads, skipped = registry.reads_of(_CHECKS, facts), facts.health.unavailable
     unread = [topic for topic in topics if any(fact.errors.keys() - skipped for fact in reads[topic])]
     return [Finding(Severity.NOTE, NOT_CHECKED.format(topics=check_names(unread)))] if unread else []

@@ -7,6 +7,7 @@ from importlib import import_module
 from pkgutil import iter_modules
 
 from bot.cluster.health import (
+    _failed_tasks,
     _open_measures,
     backups,
     ceph,
@@ -76,6 +77,7 @@ CHECKS = (
     packages.ESSENTIALS_CHECK,
     packages.INSTALLATIONS_CHECK,
     packages.VERSIONS_CHECK,
+    _failed_tasks.CHECK,
     general.LEFTOVERS_CHECK,
     corosync.LOG_CHECK,
 )
@@ -94,7 +96,7 @@ def all_except(*names: str) -> tuple[Check, ...]:
 
 
 def run(checks: Iterable[Check], facts: Facts) -> list[Finding]:
-    findings = [finding for check in checks for finding in check.run(facts)]
+    findings = _failed_tasks.without_restated([finding for check in checks for finding in check.run(facts)])
     return units.merge_unit_faults(facts, offer_repairs(facts, explain_down_daemons(facts, findings)))
 
 

@@ -6,6 +6,7 @@ from collections.abc import Collection, Hashable, Iterator, Mapping
 from dataclasses import dataclass, field, replace
 from functools import cached_property
 
+from bot.cluster._failure_findings import UNRESOLVED, quote_failures
 from bot.cluster.impact import replica_notes
 from bot.cluster.impact.facts import ImpactFacts
 from bot.cluster.impact.storage import CephImpact, StorageLoss, assess_ceph, find_storage_losses
@@ -56,7 +57,7 @@ class Target:
         """Lower is better. A risk that does not prevent the start is worth only a few minutes of data."""
         has_fault = any(risk.is_from(FAULTS_LOGGED) for risk in self.risks)
         other_risks = [risk for risk in self.risks if not risk.is_from(FAULTS_LOGGED)]
-        may_not_start = any(not risk.is_from(_NOT_COMPARED) for risk in other_risks)
+        may_not_start = any(not (risk.is_from(_NOT_COMPARED) or risk.code == UNRESOLVED.code) for risk in other_risks)
         penalty_s = _RISK_S * sum((bool(other_risks), has_fault, self.has_severe_fault))
         return may_not_start, penalty_s - (self.replica_s or 0)
 
@@ -275,7 +276,8 @@ class TargetFinder:
         machine, _ = compatibility.needed_machine(self.facts.model, guest, is_live=False)
         hardware = (needs.bridges, needs.nics, guest.kind, machine, needs.cpu, needs.vcpus, *needs.mappings.values())
         # Guests share a result, so the key must hold everything about a guest that `_judge_hosts` depends on.
-        key = (_storages(disks), guest.runs, needs.snippets, hardware)
+        has_failed = any((guest.id, node) in self.facts.placement.failed_targets for node in self.facts.online)
+        key = (_storages(disks), guest.runs, needs.snippets, hardware, guest.id if has_failed else None)
         if key not in self._hosts:
             self._hosts[key] = self._judge_hosts(guest, disks)
         return self._hosts[key]
@@ -299,6 +301,9 @@ class TargetFinder:
 
     def _target(self, guest: Guest, node: NodeName) -> Target:
         risks = tuple(self._host_risks(guest, node))
+        failure = self.facts.placement.failed_targets.get((guest.id, node))
+        if failure and failure.is_of_start:  # a recovery transfers nothing
+            risks += (quote_failures([failure]),)
         return Target(node, risks=risks, has_severe_fault=has_severe_fault(self.facts.model, node))
 
     def _host_risks(self, guest: Guest, node: NodeName) -> Iterator[Text]:

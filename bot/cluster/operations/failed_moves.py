@@ -7,21 +7,17 @@ from dataclasses import replace
 
 from bot.cluster.ha.checks import check_service_errors
 from bot.cluster.ha.facts import service_id
-from bot.cluster.packages.summaries import abbreviate
 from bot.cluster.placement.model import ClusterModel
 from bot.cluster.pve.power_failures import describe_failure
 from bot.cluster.pve.task_history import TaskEntry, TaskHistory, TaskLogs
 from bot.cluster.quorum.views import ClusterViews
-from bot.core.action import Finding, FollowupReads, PerNode, Severity, Subject
+from bot.core.action import Finding, FollowupReads, PerNode
 from bot.core.i18n import Text
 from bot.core.names import NodeName
-from bot.core.timeparse import format_timestamp
-from bot.core.units import SECOND_US
 
 _STARTS = frozenset({"qmstart", "vzstart"})
 _MIGRATIONS = frozenset({"qmigrate", "vzmigrate"})
 _RECENT_S = 3600
-_DAY_S = 86_400
 
 
 def task_reads(views: ClusterViews) -> FollowupReads:
@@ -47,30 +43,6 @@ def explain(model: ClusterModel, histories: PerNode[TaskHistory], vmids: Collect
             yield error
 
 
-def earlier_failures(histories: PerNode[TaskHistory], vmids: Collection[int]) -> Iterator[Finding]:
-    """Warn of the guests whose last migration, from any node, failed within a day."""
-    latest: dict[int, TaskEntry] = {}
-    for history in histories.by_node.values():
-        for task in history.tasks:
-            if task.type not in _MIGRATIONS or task.vmid is None or task.ended_s is None:
-                continue
-            is_newer = task.vmid not in latest or task.started_s > latest[task.vmid].started_s
-            if is_newer and history.asked_at_s - task.ended_s <= _DAY_S:
-                latest[task.vmid] = task
-    failed = sorted(vmid for vmid in vmids if vmid in latest and latest[vmid].has_failed)
-    if not failed:
-        return
-    task = latest[failed[0]]
-    text = _FAILED_BEFORE.format(
-        n=len(failed),
-        guests=abbreviate([*map(str, failed)], 10),
-        node=task.node,
-        at=format_timestamp(task.started_s * SECOND_US),
-        error=task.status,
-    )
-    yield Finding(Severity.WARNING, text, _SEE_LOG.format(vmid=failed[0]), subject=Subject(guests=tuple(failed)))
-
-
 def failed_start(histories: PerNode[TaskHistory], vmid: int) -> Finding | None:
     """Quote the guest's recent failed start, even if HA has since started it on another node."""
     return _recent_failure(histories, vmid, _STARTS)
@@ -91,9 +63,5 @@ def _recent_failure(histories: PerNode[TaskHistory], vmid: int, types: Collectio
     return replace(quote, fix=_SEE_LOG.format(vmid=vmid))
 
 
-_FAILED_BEFORE = Text(
-    "The last migration of {n:guest|guests} {guests} failed, so this one may too. {node}, {at}: “{error}”",
-    code="guest.migration-failed-before",
-)
 _SEE_LOG = Text("For the errors in its log: {suggestion}").suggest("tasks {vmid}")
 _FIX_AND_START = Text("Fix that error, then run {suggestion}").suggest("guest start {vmid}")

@@ -8,6 +8,7 @@ from dataclasses import replace
 from bot.cluster._overwrites import with_loss
 from bot.cluster.measures import NewerDisk
 from bot.cluster.placement import _volumes, compatibility, refusals, risks
+from bot.cluster.placement._failed_targets import check_earlier_moves
 from bot.cluster.placement.capacity import Intake, Shortage
 from bot.cluster.placement.guest import Guest
 from bot.cluster.placement.messages import DETAIL, format_gib, format_guests
@@ -60,11 +61,19 @@ def check_moves(
             finding = with_loss(replace(finding, level=Severity.BAD, blocks=True, override=REPLICATION), losses[code])
         yield finding
     yield from _check_hardware(model, moves, ha_chooses=ha_chooses)
+    yield from _check_failures(model, moves)
     guests = [*{guest.id: guest for guest, _, _ in moves}.values()]
     yield from _check_borrowers(model, guests)
     yield from _unchecked(model, moves)
     yield from _note_unread_disks(model, moves)
     yield from note_unread_options(model, {target for _, _, target in moves})
+
+
+def _check_failures(model: ClusterModel, moves: Sequence[Move]) -> Iterator[Finding]:
+    targets: dict[int, set[str]] = {}
+    for guest, _, target in moves:
+        targets.setdefault(guest.id, set()).add(target)
+    return check_earlier_moves(model.facts.failures, model.facts.failed_targets, targets)
 
 
 def _check_borrowers(model: ClusterModel, guests: Sequence[Guest]) -> Iterator[Finding]:

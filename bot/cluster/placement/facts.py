@@ -2,28 +2,31 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
-from dataclasses import dataclass
+from collections.abc import Collection, Mapping
+from dataclasses import dataclass, field
 from functools import cached_property, partial
 
+from bot.cluster._task_failures import FailureFacts
 from bot.cluster.ha.balancer import LoadBalancer
 from bot.cluster.host._ovs_bridges import OvsBridges
 from bot.cluster.host.boot_state import BootState
 from bot.cluster.host.bridges import Bridges
 from bot.cluster.host.hardware import Interfaces, Processor
 from bot.cluster.host.kernel_log import KernelLog
+from bot.cluster.placement._failed_targets import FailedTargets, find_failed_targets
 from bot.cluster.pve._raw_options import RawOptions
 from bot.cluster.pve.guest_needs import GuestConfigs, GuestNeeds
 from bot.cluster.pve.machines import MachinePins, QemuPackages, RunningMachines
 from bot.cluster.pve.mappings import Mappings
 from bot.cluster.pve.snippets import Snippets
 from bot.cluster.quorum.views import ClusterViews
-from bot.core.action import NOT_QUERIED, FactGroup, FollowupReads, PerNode, followups_in
+from bot.core.action import NOT_QUERIED, FactGroup, FollowupReads, Json, PerNode, RecheckedPreconditions, followups_in
 from bot.core.lazy import LazyValues
 from bot.core.names import NodeName
 
 FIELD = "placement"
 """The name of the facts field that holds `PlacementFacts`."""
+_AVOIDED_KEY = "avoided_targets"
 
 
 @dataclass(frozen=True)
@@ -42,6 +45,28 @@ class PlacementFacts(FactGroup):
     kernel_logs: PerNode[KernelLog] = NOT_QUERIED
     raw_options: PerNode[RawOptions] = NOT_QUERIED
     ovs: PerNode[OvsBridges] = NOT_QUERIED
+    failures: FailureFacts = field(default_factory=FailureFacts)
+    rechecked: RecheckedPreconditions = field(default_factory=RecheckedPreconditions)
+
+    def log_reads(self) -> FollowupReads:
+        """Request the logs of the failed tasks."""
+        return followups_in(FIELD, self.failures.followup_reads())
+
+    @cached_property
+    def failed_targets(self) -> FailedTargets:
+        return find_failed_targets(self.failures)
+
+    def avoids(self, vmid: int, node: NodeName) -> bool:
+        """Return whether the guest has just failed there. A plan keeps its targets if the failure has lapsed since."""
+        planned = self.rechecked.get(_AVOIDED_KEY)
+        return (vmid, node) in self.failed_targets or (isinstance(planned, list) and f"{vmid} {node}" in planned)
+
+    def preconditions(self, vmids: Collection[int]) -> dict[str, Json]:
+        """Store the targets that these guests avoid, for `avoids`. The value itself never makes a plan stale."""
+        avoided: Json = [f"{vmid} {node}" for vmid, node in sorted(self.failed_targets) if vmid in vmids]
+        if self.rechecked:
+            avoided = self.rechecked.get(_AVOIDED_KEY)
+        return {_AVOIDED_KEY: avoided} if avoided else {}
 
     @cached_property
     def all_bridges(self) -> Mapping[NodeName, Bridges]:

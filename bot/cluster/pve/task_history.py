@@ -29,6 +29,10 @@ _FAILED_BACKUP = re.compile(r"ERROR: Backup of VM (\d{1,9}) failed - (.*)")
 _FINISHED_BACKUP = re.compile(r"INFO: Finished Backup of VM (\d{1,9}) ")
 _LOG_PATTERN = "ERROR: |^INFO: (Finished Backup of VM|starting new backup job:) "
 _BACKUP_COMMAND = re.compile(r"INFO: starting new backup job: (.*)")
+_REMOTE_NODE = re.compile(
+    r"(?:(?:to|remote) node '|HostKeyAlias=|^(?:[\d-]+ [\d:]+ )?\[)([a-zA-Z](?:[a-zA-Z0-9-]{0,61}[a-zA-Z0-9])?)['\]]",
+    re.MULTILINE,
+)
 _WARNINGS = re.compile(r"WARNINGS: \d+")
 _MAX_LOG_LINES = 1000
 _LOG_PATH = r"[^:\n]*(?::[^:\n]*){7}:"
@@ -134,18 +138,21 @@ class TaskErrors:
         failed_backups: The error of each guest that a backup task could not back up, by VMID.
         finished_backups: The VMIDs that it did back up.
         backup_command: The command of a backup task. It is not redacted, so never show it.
+        remote_node: The other node that the lines around an error name, as those of a migration do.
     """
 
     cause: str = ""
     failed_backups: Mapping[int, str] = field(default_factory=dict)
     finished_backups: frozenset[int] = frozenset()
     backup_command: str = ""
+    remote_node: str = field(default="", kw_only=True, compare=False)
 
     def after_status(self, status: str) -> str:
         """Return a task's status, followed by the cause if that adds anything."""
-        if self.cause in status:
+        cause = " ".join(self.cause.split())  # as in the status
+        if cause in status:
             return status
-        return self.cause if status in self.cause else f"{status}: {self.cause}"
+        return cause if status in cause else f"{status}: {cause}"
 
 
 @dataclass(frozen=True)
@@ -190,9 +197,12 @@ def _parse_errors(lines: list[str]) -> TaskErrors:
         elif match := _FAILED_BACKUP.match(line):
             failed[int(match[1])] = find_cause("\n".join([*lines[start:at], f"ERROR: {match[2]}"]))
         start = at + 1 if match else start
-    cause = find_cause("\n".join(lines)) if any("ERROR: " in line for line in lines) else ""
+    # A status has single spaces. A long cause must be cut at the same place to be recognized in it.
+    log = re.sub(r"(?<=\S)[ \t]+", " ", "\n".join(lines))
+    cause = find_cause(log) if any("ERROR: " in line for line in lines) else ""
     command = next((match[1] for match in map(_BACKUP_COMMAND.match, lines) if match), "")
-    return TaskErrors(cause, failed, frozenset(finished), command)
+    remote = None if "can't migrate" in log else _REMOTE_NODE.search(log)  # the source refuses, whatever the target
+    return TaskErrors(cause, failed, frozenset(finished), command, remote_node=remote[1] if remote else "")
 
 
 def _clean(error: str) -> str:

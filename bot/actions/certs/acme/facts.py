@@ -2,10 +2,11 @@
 
 from __future__ import annotations
 
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 
 from bot.actions.certs.facts import Facts as CertificateFacts
 from bot.actions.certs.facts import current_votes
+from bot.cluster._task_failures import FailureFacts
 from bot.cluster.certs.acme import AcmeAccounts, AcmePlugins, NodeAcme
 from bot.core.action import Json, PerNode, Votes
 from bot.core.names import NodeName
@@ -16,6 +17,7 @@ class Facts(CertificateFacts):
     accounts: PerNode[AcmeAccounts]
     plugins: PerNode[AcmePlugins]
     acme: PerNode[NodeAcme]
+    failures: FailureFacts = field(default_factory=FailureFacts)
 
     @property
     def account_names(self) -> frozenset[str]:

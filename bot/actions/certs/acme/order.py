@@ -12,9 +12,13 @@ from bot.actions.certs.acme.domain import format_domains
 from bot.actions.certs.acme.facts import Facts, acme_preconditions
 from bot.actions.certs.facts import current_votes
 from bot.actions.certs.status import format_date
+from bot.cluster._failure_findings import quote_failures
+from bot.cluster.certs._renewals import REPAIR_FIRST, failed_orders
 from bot.cluster.certs.acme import DIGEST_COMMAND
 from bot.cluster.certs.facts import CUSTOM
 from bot.cluster.changes import guards
+from bot.cluster.health import _failed_tasks
+from bot.cluster.health.coverage import not_checked
 from bot.core.action import Finding, Json, Report, Severity, Step, Votes, blocker
 from bot.core.i18n import Text, suggest
 from bot.core.names import NodeName
@@ -37,6 +41,7 @@ def check(args: Args, facts: Facts) -> list[Finding]:
     return [
         *checks.check_node(args.node, facts),
         *_check_settings(args.node, facts),
+        *_check_earlier_orders(args.node, facts),
         *_check_existing_certificate(args, facts),
         *_notes(args, facts),
     ]
@@ -52,6 +57,13 @@ def _check_settings(node: NodeName, facts: Facts) -> Iterator[Finding]:
     yield from checks.check_account(acme.account, facts)
     for plugin in sorted({*acme.plugin_of.values()}):
         yield from checks.check_plugin(plugin, facts)
+
+
+def _check_earlier_orders(node: NodeName, facts: Facts) -> Iterator[Finding]:
+    tasks = facts.failures.on([node])
+    for failure in failed_orders(tasks, facts.certificates.by_node):
+        yield Finding(Severity.WARNING, quote_failures([failure]), REPAIR_FIRST)
+    yield from not_checked({_failed_tasks.TOPIC: (tasks.history, tasks.logs)}, skip=facts.certificates.errors)
 
 
 def _check_existing_certificate(args: Args, facts: Facts) -> Iterator[Finding]:

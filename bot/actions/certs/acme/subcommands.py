@@ -66,7 +66,7 @@ ORDER = Subcommand(
     args=order.Args,
     facts=Facts,
     on=order.nodes_to_query,
-    followup_reads=followup_facts,
+    followup_reads=lambda args, facts: {**followup_facts(args, facts), **facts.failures.followup_reads()},
     report=order.report,
     change=change_from_module(order, order.check, settle_s=order.SETTLE_S, failure_report=order.failure_report),
 )

@@ -8,7 +8,6 @@ from dataclasses import replace
 from bot.cluster.fitness import Part
 from bot.cluster.ha.checks import check_service_errors
 from bot.cluster.health.changes import Dependencies, check_dependencies
-from bot.cluster.operations import failed_moves
 from bot.cluster.operations.evacuate import refusals
 from bot.cluster.operations.evacuate.facts import Args, Evacuation, Facts, Guest
 from bot.cluster.operations.evacuate.messages import format_gib, format_guests, guest_count
@@ -83,7 +82,6 @@ def describe_impact(plan: Placement) -> Iterator[Finding]:
     yield from _disk_copy_warnings(plan)
     yield from _unverified_warnings(plan)
     yield from _risk_warnings(plan)
-    yield from failed_moves.earlier_failures(evac.facts.task_history, [guest.id for guest in moving])
     if turned := [guest for guest, target in plan.moves if target in evac.model.replication_targets(guest)]:
         yield Finding(Severity.NOTE, REPLICATION_REVERSES.format(guests=format_guests(turned), node=evac.node))
     if by_ha := [guest for guest in moving if guest.is_ha]:

@@ -93,6 +93,7 @@ def followup_facts(args: Args, facts: Facts) -> FollowupReads:
         return {}
     return {
         **placement.followup_facts(views, guests_of=args.node),
+        **facts.placement.log_reads(),
         **facts.disk_evidence.followup_reads(views),
         "resources": {args.node: Resources.ARGV},
         "conditions": {args.node: MoveConditions.argv(args.node)},
@@ -102,9 +103,9 @@ def followup_facts(args: Args, facts: Facts) -> FollowupReads:
 
 def all_followup_facts(args: Args, facts: Facts) -> FollowupReads:
     """Add the reads of the tasks and the health checks, which a drain makes by itself."""
-    reads = {**followup_facts(args, facts), **failed_moves.task_reads(facts.of(args).views)}
+    reads = followup_facts(args, facts)
     if facts.approved:
-        return reads
+        return {**reads, **failed_moves.task_reads(facts.of(args).views)}
     health = changes.followup_facts(facts.health)
     return {**reads, **followups_in("health", health)}
 

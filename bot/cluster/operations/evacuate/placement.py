@@ -187,6 +187,7 @@ class Placement:
             intake.expected_memory > intake.free_memory,
             len(risks - {OLDER_TARGET.code, MAY_REJECT_CONFIG.code, FAULTY_TARGET.code}),
             has_severe_fault(evac.model, target),
+            any(evac.model.facts.avoids(guest.id, target) for guest in group),
             FAULTY_TARGET.code in risks,
             -sum(target in evac.model.replication_targets(guest) for guest in group),
             target in tight,

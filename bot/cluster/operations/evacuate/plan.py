@@ -171,6 +171,7 @@ def preconditions(args: Args, facts: Facts) -> dict[str, Json]:
         "config_version": evac.conf.version if evac.conf else None,
         "node": args.node,
         "targets": [*evac.targets],
+        **facts.placement.preconditions([guest.id for guest in evac.leaving]),
     }
     return of_all | {f"guest {guest.id}": guest_state(guest) for guest in evac.guests}
 

@@ -216,6 +216,7 @@ def _followup_migration(args: Args, facts: Facts) -> FollowupReads:
         **followup_guests(args, facts),
         **here,
         **placement.followup_facts(facts.views, guests_of=args.node),
+        **facts.placement.log_reads(),
         **facts.disk_evidence.followup_reads(facts.views),
     }
 
@@ -227,6 +228,7 @@ def followup_return(args: Args, facts: Facts) -> FollowupReads:
     return {
         **followup_guests(args, facts),
         **placement.followup_facts(facts.views),
+        **facts.placement.log_reads(),
         **facts.disk_evidence.followup_reads(facts.views),
     }
 

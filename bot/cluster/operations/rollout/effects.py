@@ -14,6 +14,7 @@ from bot.cluster.operations.reboot.guests import drain
 from bot.cluster.operations.reboot.plan import NodeRun
 from bot.cluster.packages import checks as packages
 from bot.cluster.placement import checks as placement
+from bot.cluster.placement._failed_targets import FAILED_BEFORE
 from bot.cluster.placement.risks import OLDER_TARGET
 from bot.cluster.pveceph import shutdown as ceph
 from bot.core.action import Finding
@@ -29,6 +30,8 @@ TOLERATED = tuple(
             *(gates.BACKUP_SOON.code, OLDER_TARGET.code, "guests.older-home", ceph.TOLERATED.code),
             # These depend on the placement and the load. A real lack of memory blocks.
             *(evacuate.OVERCOMMITTED.code, placement.MEMORY_LIMITS.code),
+            # The move itself shows whether the failure persists.
+            FAILED_BEFORE,
             # These are about packages other than the approved ones.
             *(packages.STALE.code, packages.KEPT_BACK.code, packages.HELD.code, packages.VENDOR_MISSED.code),
             *(code for check in registry.CHECKS if check.is_on_cards for code in check.codes_with(InRollout.IGNORE)),

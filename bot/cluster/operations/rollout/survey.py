@@ -46,6 +46,7 @@ def followup_reads(nodes: Collection[NodeName], facts: Facts) -> FollowupReads:
         **followups_in("health", health_checks.followup_facts(facts.health)),
         **subscription_reads(facts),
         **placing,
+        **facts.placement.log_reads(),
         **facts.disk_evidence.followup_reads(views),
         **gates.followup_logins(facts),
         "resources": dict.fromkeys(readers, Resources.ARGV),

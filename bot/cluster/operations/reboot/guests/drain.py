@@ -313,7 +313,8 @@ class Drain:
 
     def preconditions(self) -> dict[str, Json]:
         guests = {f"guest {guest.id}": plan.guest_state(guest) for guest in self._whole.guests}
-        return {"in_maintenance": [*self.facts.ha_facts.maintenance_nodes], **guests}
+        avoided = self.facts.placement.preconditions([guest.id for guest in self._whole.guests])
+        return {"in_maintenance": [*self.facts.ha_facts.maintenance_nodes], **guests, **avoided}
 
     def guard_lines(self) -> Iterator[str]:
         """Require, on the node, that the drain as planned would still empty it."""

@@ -77,6 +77,7 @@ def followup_facts(node: NodeName, facts: Facts, *, drains: bool = True) -> Foll
         **details,
         **({"onboot": {node: OnBoot.ARGV}} if details else {}),
         **placement.followup_facts(views, live=not details),  # a drain asks only the node for its running VMs
+        **facts.placement.log_reads(),
         **facts.disk_evidence.followup_reads(views),
         **lists,
         "startup": dict.fromkeys(readers[:1], Startup.ARGV),
