@@ -72,7 +72,8 @@ class Text:
     def log_suggestion(self) -> LogSuggestion | None:
         """The log that this text suggests reading, apart from the texts within it."""
         suggestion = self.values.get("log_command")
-        return suggestion if isinstance(suggestion, LogSuggestion) else None
+        is_shown = "log_command" in _placeholders(self.en)  # a wrapper may carry the values of the text within it
+        return suggestion if is_shown and isinstance(suggestion, LogSuggestion) else None
 
     def suggestions(self) -> Iterator[tuple[str, str]]:
         """Yield the line and the button of each command that the text suggests, in the order of the English."""

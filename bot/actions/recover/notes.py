@@ -23,7 +23,7 @@ from bot.cluster.pve.guest_config import NODES_DIR
 from bot.cluster.pve.replication import ReplicationJob
 from bot.core.action import Finding, Severity
 from bot.core.ages import format_age
-from bot.core.i18n import Text, join_texts, suggest, verbatim
+from bot.core.i18n import Text, join_texts, suggest
 from bot.core.introspect import format_line
 
 _MAX_REASONS = 3
@@ -307,7 +307,7 @@ def _offer_detach(recovery: Recovery, vmids: Sequence[int]) -> Finding:
 def _offer_abandon(recovery: Recovery, vmids: Sequence[int]) -> Finding:
     fix = GIVE_UP.format(node=recovery.node, ids=",".join(map(str, vmids)))
     if recovery.args_keeping_data.disable_replication:  # the command also recovers the other guests
-        fix = join_texts((fix, verbatim("--disable-replication")), " ")
+        fix = fix.suggest("recover {node} --abandon {ids} --disable-replication")
     return Finding(Severity.NOTE, REPAIR_OR_RESTORE.format(node=recovery.node), fix)
 
 

@@ -12,7 +12,7 @@ from collections.abc import Sequence
 from bot.actions.remove import offline, quorum
 from bot.actions.remove.facts import Removal
 from bot.cluster.ha.status import ERROR, MAINTENANCE, RECOVERY, Ha
-from bot.core.i18n import Text, join_texts, verbatim
+from bot.core.i18n import Text, join_texts
 
 
 def guests_fix(removal: Removal, ids: Sequence[int]) -> Text:
@@ -32,7 +32,7 @@ def _offer_recover(removal: Removal, ids: Sequence[int]) -> Text:
     advice = RECOVER.format(node=removal.node, ids=_format_ids(ids))
     config = removal.facts.replication.by_node.get(removal.executor)
     if config and any(job.will_run and job.guest in ids for job in config.jobs):
-        return join_texts((advice, verbatim("--disable-replication")), " ")
+        return advice.suggest("recover {node} --disable-replication")
     return advice
 
 

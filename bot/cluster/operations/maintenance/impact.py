@@ -358,7 +358,9 @@ UNMANAGED_GUESTS = Text(
     "HA does not migrate these guests running on {node}: {guests}", code="maintenance.running-guests-stay"
 )
 STOPPED_GUESTS = Text("Stopped guests and templates stay on {node}: {guests}", code="maintenance.stopped-guests-stay")
-EVACUATE = Text("Before powering off, shut the guests down or migrate them: {suggestion}").suggest("evacuate {node}")
+EVACUATE = Text("Before powering off, shut the guests down or migrate them: {suggestion}").suggest(
+    "evacuate {node:words}"
+)
 PINNED = Text(
     "HA rules ({rules}) allow no other node, so these resources keep running on {node}: {services}",
     code="maintenance.services-pinned",
