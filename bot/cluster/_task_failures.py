@@ -196,8 +196,16 @@ class FailureFacts(FactGroup):
             tasks += [task for task in history.tasks if task.ended_s and task.ended_s >= since_s]
         return sorted((task for task in tasks if task.type not in CONSOLE_TYPES), key=_order, reverse=True)
 
+    def has_arrived(self, failure: TaskFailure, node: str) -> bool:
+        """Return whether the guest has since started on the node or, after a failed migration, migrated away from it."""
+        for task in self._by_guest[failure.vmid]:
+            is_later_success = task.started_s > (failure.task.ended_s or 0) and not task.has_failed
+            if is_later_success and task.node == node and operation_of(task) in {START, failure.operation}:
+                return True
+        return False
+
     @cached_property
-    def by_guest(self) -> dict[int | None, list[TaskEntry]]:
+    def _by_guest(self) -> dict[int | None, list[TaskEntry]]:
         tasks: dict[int | None, list[TaskEntry]] = {}
         for task in self.finished:
             tasks.setdefault(guest_of(task), []).append(task)
@@ -223,7 +231,7 @@ class FailureFacts(FactGroup):
         return self.logs.by_node.get(NodeName(task.node), TaskLogs()).by_upid.get(task.upid, TaskErrors())
 
     def _start_on_target(self, migration: TaskEntry) -> TaskEntry | None:
-        for task in self.by_guest[guest_of(migration)]:
+        for task in self._by_guest[guest_of(migration)]:
             is_during = migration.started_s - _CLOCK_SKEW_S <= task.started_s <= (migration.ended_s or 0)
             if is_during and task.node != migration.node and operation_of(task) == START:
                 return task
@@ -247,6 +255,8 @@ class FailureFacts(FactGroup):
             yield replace(failure, vmid=vmid, error=error)
 
     def _is_resolved(self, failure: TaskFailure) -> bool:
+        if failure.task.type == "vzmigrate" and self.has_arrived(failure, failure.target):
+            return True  # a container that fails to start after its migration stays on the target
         if failure.task.type != BACKUP:
             return self._successes.resolve(failure.task)
         for attempt in self._backups:
@@ -261,6 +271,9 @@ def _repeats_backup(later: Attempt, failure: TaskFailure) -> bool:
     """Return whether a later backup did what the failed one did not. Without its log, a success is taken to have."""
     if failure.storage and later.storage not in {None, failure.storage}:
         return False
+    is_same_job = (later.task.node, later.task.id) == (failure.node, failure.task.id)
+    if is_same_job and later.storage and not failure.storage:
+        return True  # it got as far as naming its storage, so its own result is the one to report
     if failure.vmid and later.finished:
         # A task that fails as a whole, as in its hook script, has finished its guests too.
         has_failed = failure.vmid in later.errors

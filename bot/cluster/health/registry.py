@@ -77,7 +77,7 @@ CHECKS = (
     packages.ESSENTIALS_CHECK,
     packages.INSTALLATIONS_CHECK,
     packages.VERSIONS_CHECK,
-    _failed_tasks.CHECK,
+    _failed_tasks.CHECK,  # after ha_migrations, whose read of the task logs it extends
     general.LEFTOVERS_CHECK,
     corosync.LOG_CHECK,
 )

@@ -6,7 +6,7 @@ from collections.abc import Collection, Iterator, Mapping
 from dataclasses import replace
 
 from bot.cluster._failure_findings import describe_failures
-from bot.cluster._task_failures import DAY_S, MIGRATE, START, FailureFacts, TaskFailure, operation_of
+from bot.cluster._task_failures import DAY_S, MIGRATE, START, FailureFacts, TaskFailure
 from bot.core.action import Finding
 from bot.core.i18n import Text
 
@@ -24,16 +24,7 @@ def find_failed_targets(tasks: FailureFacts) -> FailedTargets:
         node = failure.node if failure.operation == START else failure.target
         if failure.vmid and node and failure.age_s <= DAY_S:
             latest.setdefault((failure.vmid, node), failure)
-    return {(vmid, node): failure for (vmid, node), failure in latest.items() if not _has_arrived(tasks, failure, node)}
-
-
-def _has_arrived(tasks: FailureFacts, failure: TaskFailure, node: str) -> bool:
-    """Return whether the guest has since started on the node or, after a failed migration, migrated away from it."""
-    for task in tasks.by_guest[failure.vmid]:
-        is_later_success = task.started_s >= (failure.task.ended_s or 0) and not task.has_failed
-        if is_later_success and task.node == node and operation_of(task) in {START, failure.operation}:
-            return True
-    return False
+    return {(vmid, node): failure for (vmid, node), failure in latest.items() if not tasks.has_arrived(failure, node)}
 
 
 def check_earlier_moves(

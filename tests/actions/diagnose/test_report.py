@@ -13,8 +13,17 @@ from bot.demo.cluster.model.defects import NONE
 from bot.demo.cluster.model.state import ClusterState, Layout
 from bot.demo.cluster.simulated import SimulatedCluster
 from bot.services.clock import now_us
-from tests.actions.diagnose.helpers import MINOR_FAULTS, STOPPED, en, findings_text, first_finding, run_diagnosis
+from tests.actions.diagnose.helpers import (
+    MINOR_FAULTS,
+    STOPPED,
+    OverriddenNodes,
+    en,
+    findings_text,
+    first_finding,
+    run_diagnosis,
+)
 from tests.support.healthy_cluster import THREE
+from tests.support.in_process import run
 
 # The whole
 
@@ -80,6 +89,22 @@ def test_acme_certificate_offers_order_button(line: str, settings: str, ask: str
     answers = {("pve01", "cat /etc/pve/local/config"): (0, settings)}
     report = add_suggestions(run_diagnosis(line, defects=MINOR_FAULTS, said=answers), load_actions())
     assert [one.command for one in report.findings if "pveproxy-ssl.pem expires in" in en(one.text)] == [ask]
+
+
+@pytest.mark.parametrize("line", ["diagnose", "diagnose certs", "certs", "certs acme order --node pve01 --force"])
+def test_a_failing_renewal_is_quoted_once_and_no_order_is_offered(line: str) -> None:
+    nights_s = (now_us() // 1_000_000 - days * 86_400 for days in (1, 2))
+    index = "".join(
+        f"UPID:pve01:00000001:00000001:{at_s:08X}:acmerenew::root@pam: {at_s:08X} Error add txt\n" for at_s in nights_s
+    )
+    answers = {
+        ("pve01", "cat /etc/pve/local/config"): (0, "acmedomain0: domain=pve01.example.com,plugin=cf\n"),
+        ("pve01", "grep -ah ^UPID: "): (0, index),
+    }
+    nodes = OverriddenNodes(SimulatedCluster(ClusterState(THREE), defects=MINOR_FAULTS), frozenset(), said=answers)
+    (finding,) = [finding for finding in run(nodes, line).findings if "Error add txt" in en(finding.text)]
+    assert finding.code == ("tasks.unresolved" if "order" in line else "cert.expiring")
+    assert "order" not in finding.command
 
 
 def test_missing_served_certificate_is_reported_with_the_error() -> None:

@@ -17,8 +17,6 @@ from bot.cluster.certs._renewals import REPAIR_FIRST, failed_orders
 from bot.cluster.certs.acme import DIGEST_COMMAND
 from bot.cluster.certs.facts import CUSTOM
 from bot.cluster.changes import guards
-from bot.cluster.health import _failed_tasks
-from bot.cluster.health.coverage import not_checked
 from bot.core.action import Finding, Json, Report, Severity, Step, Votes, blocker
 from bot.core.i18n import Text, suggest
 from bot.core.names import NodeName
@@ -63,7 +61,8 @@ def _check_earlier_orders(node: NodeName, facts: Facts) -> Iterator[Finding]:
     tasks = facts.failures.on([node])
     for failure in failed_orders(tasks, facts.certificates.by_node):
         yield Finding(Severity.WARNING, quote_failures([failure]), REPAIR_FIRST)
-    yield from not_checked({_failed_tasks.TOPIC: (tasks.history, tasks.logs)}, skip=facts.certificates.errors)
+    if node in tasks.history.errors and node not in facts.certificates.errors:
+        yield Finding(Severity.NOTE, _ORDERS_UNREAD.format(why=tasks.history.errors[node]))
 
 
 def _check_existing_certificate(args: Args, facts: Facts) -> Iterator[Finding]:
@@ -165,6 +164,7 @@ def failure_report(args: Args, before: Facts, after: Facts, _number: int) -> Rep
     return report(args, before, after)
 
 
+_ORDERS_UNREAD = Text("Not checked: whether an earlier order failed. {why}", code="acme.orders-not-checked")
 SUMMARY = Text("Order an ACME certificate for {node}: {domains}")
 TITLE = Text("Order pveproxy-ssl.pem for {node} and reload pveproxy")
 ORDER_DETAILS = Text("Domains and plugins: {domains}; account {account}", code="acme.order-summary")

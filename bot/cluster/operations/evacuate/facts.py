@@ -102,7 +102,7 @@ def followup_facts(args: Args, facts: Facts) -> FollowupReads:
 
 
 def all_followup_facts(args: Args, facts: Facts) -> FollowupReads:
-    """Add the reads of the tasks and the health checks, which a drain makes by itself."""
+    """Add the reads of the health checks, or for a report those of the tasks, which a drain makes by itself."""
     reads = followup_facts(args, facts)
     if facts.approved:
         return {**reads, **failed_moves.task_reads(facts.of(args).views)}
