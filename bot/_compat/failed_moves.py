@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Collection, Iterator
 
-from bot.cluster._task_failures import FailureFacts
+from bot.cluster._failures.tasks import FailureFacts
 from bot.cluster.placement._failed_targets import check_earlier_moves
 from bot.cluster.pve.task_history import TaskHistory
 from bot.core.action import Finding, PerNode

@@ -6,10 +6,10 @@ from collections import Counter
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, field
 
-from bot.cluster._failure_findings import describe_failures, select_persistent
-from bot.cluster._task_failures import FailureFacts
+from bot.cluster._failures.backups import without_judged
+from bot.cluster._failures.findings import describe_failures, select_persistent
+from bot.cluster._failures.tasks import FailureFacts
 from bot.cluster.backups import findings
-from bot.cluster.backups._failed_runs import without_judged
 from bot.cluster.backups.facts import Location
 from bot.cluster.backups.jobs import VzdumpJob
 from bot.cluster.backups.latest import Backup, listing_age_note, listing_age_s

@@ -6,8 +6,8 @@ from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, field, replace
 from functools import cached_property
 
-from bot.cluster._failure_findings import describe_failures
-from bot.cluster._task_failures import FailureFacts
+from bot.cluster._failures.findings import describe_failures
+from bot.cluster._failures.tasks import FailureFacts
 from bot.cluster.corosync.pmxcfs_log import PmxcfsLog
 from bot.cluster.health import _failed_tasks, packages, registry
 from bot.cluster.health.coverage import not_checked

@@ -9,8 +9,8 @@ from dataclasses import KW_ONLY, dataclass, field, fields, replace
 from functools import cached_property
 from typing import Self
 
-from bot.cluster._failure_findings import describe_failures
-from bot.cluster._task_failures import FailureFacts
+from bot.cluster._failures.findings import describe_failures
+from bot.cluster._failures.tasks import FailureFacts
 from bot.cluster.corosync.pmxcfs_log import PmxcfsLog
 from bot.cluster.health import _failed_tasks, registry
 from bot.cluster.health import facts as health

@@ -2,7 +2,7 @@
 
 from pathlib import Path
 
-from bot.cluster._task_failures import FailureFacts
+from bot.cluster._failures.tasks import FailureFacts
 from bot.cluster.placement._failed_targets import find_failed_targets
 from bot.cluster.pve.task_history import TaskHistory
 from bot.core.action import CommandResult, PerNode

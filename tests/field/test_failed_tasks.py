@@ -136,6 +136,12 @@ def test_a_success_on_another_node_resolves_only_a_guests_failure(site, line, fa
     assert len(quotes(site, line)) == count
 
 
+def test_a_shutdown_quotes_the_earlier_ones_that_failed(site):
+    site.fail_twice("qmshutdown:560", "VM quit/powerdown failed - got timeout")
+    (quote,) = quotes(site, "guest shutdown 560")
+    assert "got timeout" in quote
+
+
 def test_errors_are_masked(site):
     site.fail_twice("download:a.iso", "cannot get https://bob:hunter2secret@example.com/a.iso")
     (quote,) = quotes(site)

@@ -81,6 +81,7 @@ NEVER_BLOCKING = {
     "remove.node-unreachable",
     "remove.referenced-by-storage",
     "service.not-running",
+    "tasks.unresolved",
     "unit.failed",
     "unit.not-started",
 }

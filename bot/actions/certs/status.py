@@ -7,14 +7,14 @@ from dataclasses import dataclass, field
 from datetime import UTC, datetime
 
 from bot.actions.certs.messages import node_count
-from bot.cluster._failure_findings import describe_failures, select_persistent
-from bot.cluster._task_failures import FailureFacts
+from bot.cluster._failures.findings import describe_failures, select_persistent
+from bot.cluster._failures.tasks import FailureFacts
 from bot.cluster.certs import _faults
-from bot.cluster.certs._renewals import explain_expiry, failed_orders
 from bot.cluster.certs.acme import NodeAcme
 from bot.cluster.certs.checks import acme_queries, check_certificates, format_days
 from bot.cluster.certs.facts import Certificate, Certificates
 from bot.cluster.health import _failed_tasks
+from bot.cluster.health._renewals import explain_expiry, failed_orders
 from bot.cluster.health.coverage import not_checked
 from bot.cluster.health.headlines import lead_with_cause
 from bot.cluster.host._repair_advice import FIND_PMXCFS_REPAIR

@@ -8,6 +8,8 @@ from dataclasses import replace
 from bot.actions.guest import binding, checks, outcome
 from bot.actions.guest.facts import Facts, PowerFacts, Selected, ShutdownArgs, select, state_reads
 from bot.actions.guest.reads import STOPPED
+from bot.cluster._failures.findings import describe_failures, select_persistent
+from bot.cluster._failures.tasks import STOP
 from bot.cluster.operations.evacuate.plan import RUN
 from bot.cluster.operations.reboot.guests import steps
 from bot.cluster.pve import protected
@@ -25,7 +27,12 @@ def check(args: ShutdownArgs, facts: Facts) -> list[Finding]:
         or [*checks.check_lock(guest)]
         or [*checks.check_responsive(guest), *checks.check_ha(guest, "started")]
     )
-    return refused or [*_describe(guest, args.timeout_s)]
+    return refused or [*_describe(guest, args.timeout_s), *_check_earlier_shutdowns(guest)]
+
+
+def _check_earlier_shutdowns(guest: Selected) -> Iterator[Finding]:
+    failures = select_persistent(guest.facts.placement.failures.on([guest.node]).unresolved)
+    return describe_failures(failure for failure in failures if (failure.vmid, failure.operation) == (guest.id, STOP))
 
 
 def _check_running(guest: Selected) -> Iterator[Finding]:

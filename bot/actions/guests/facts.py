@@ -7,7 +7,7 @@ from dataclasses import KW_ONLY, dataclass, field, replace
 from functools import cached_property
 from typing import Self
 
-from bot.cluster._task_failures import FailureFacts
+from bot.cluster._failures.tasks import FailureFacts
 from bot.cluster.backups.guest_files import ChangeTimes
 from bot.cluster.backups.jobs import PoolMembers
 from bot.cluster.corosync.pmxcfs_log import PmxcfsLog

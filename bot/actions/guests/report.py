@@ -9,7 +9,7 @@ from typing import TypeVar
 
 from bot.actions.guests.details import describe_guest, describe_state, guest_to_json
 from bot.actions.guests.facts import UNKNOWN, Facts, GuestsArgs, ListedGuest
-from bot.cluster._failure_findings import describe_failures
+from bot.cluster._failures.findings import describe_failures
 from bot.cluster.health import _failed_tasks, registry
 from bot.cluster.health.coverage import REFUSED
 from bot.cluster.health.down_guests import find_down_guests

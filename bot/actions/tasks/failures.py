@@ -6,7 +6,7 @@ from collections.abc import Iterator
 from dataclasses import dataclass
 
 from bot.actions.tasks.facts import Args, Facts, is_backup_job, recent_tasks
-from bot.cluster._task_failures import Successes
+from bot.cluster._failures.tasks import Successes
 from bot.cluster.backups.attempts import Attempt
 from bot.cluster.pve.task_history import BACKUP, TaskEntry, TaskErrors
 from bot.core.names import NodeName

@@ -5,16 +5,16 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
 
-from bot.cluster._failure_findings import UNRESOLVED, describe_failures, select_persistent
-from bot.cluster._task_failures import CERTIFICATE, CLONE, CREATE, MIGRATE, START, FailureFacts, TaskFailure
-from bot.cluster.backups._failed_runs import without_judged
-from bot.cluster.certs._renewals import REPAIR_FIRST, is_replaced
+from bot.cluster._failures.backups import without_judged
+from bot.cluster._failures.findings import UNRESOLVED, describe_failures, select_persistent
+from bot.cluster._failures.storages import find_named_storage
+from bot.cluster._failures.tasks import CERTIFICATE, CLONE, CREATE, MIGRATE, START, FailureFacts, TaskFailure
+from bot.cluster.health._renewals import REPAIR_FIRST, is_replaced
 from bot.cluster.health.backups import FactsWithBackups
 from bot.cluster.health.declaration import InRollout, InStatus, Read, Topic, declare
 from bot.cluster.health.facts import Facts
 from bot.cluster.health.ha_migrations import last_attempts
 from bot.cluster.health.task_reads import recent_tasks
-from bot.cluster.pve._named_storage import find_named_storage
 from bot.cluster.pve.task_history import BACKUP, TaskHistory, TaskLogs
 from bot.core.action import Finding
 from bot.core.i18n import Text

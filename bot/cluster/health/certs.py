@@ -5,10 +5,10 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from bot.cluster.certs import _faults, checks
-from bot.cluster.certs._renewals import explain_expiry, failed_orders
 from bot.cluster.certs.checks import check_certificates
 from bot.cluster.certs.facts import NODE, Certificates
 from bot.cluster.health import _failed_tasks
+from bot.cluster.health._renewals import explain_expiry, failed_orders
 from bot.cluster.health.declaration import Alert, InRollout, InStatus, Topic, declare, unread
 from bot.cluster.health.evidence import with_evidence
 from bot.cluster.health.facts import Facts

@@ -6,8 +6,8 @@ from collections.abc import Iterable
 from dataclasses import dataclass, field, replace
 from functools import cached_property
 
-from bot.cluster._failure_findings import describe_failures
-from bot.cluster._task_failures import CERTIFICATE, TaskFailure
+from bot.cluster._failures.findings import describe_failures
+from bot.cluster._failures.tasks import CERTIFICATE, TaskFailure
 from bot.cluster.certs.facts import Certificates
 from bot.cluster.ha.log import FenceLog
 from bot.cluster.ha.watchdog import armed_nodes

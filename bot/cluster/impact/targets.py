@@ -6,7 +6,7 @@ from collections.abc import Collection, Hashable, Iterator, Mapping
 from dataclasses import dataclass, field, replace
 from functools import cached_property
 
-from bot.cluster._failure_findings import UNRESOLVED, quote_failures
+from bot.cluster._failures.findings import UNRESOLVED, quote_failures
 from bot.cluster.impact import replica_notes
 from bot.cluster.impact.facts import ImpactFacts
 from bot.cluster.impact.storage import CephImpact, StorageLoss, assess_ceph, find_storage_losses

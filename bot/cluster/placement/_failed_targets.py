@@ -5,8 +5,8 @@ from __future__ import annotations
 from collections.abc import Collection, Iterator, Mapping
 from dataclasses import replace
 
-from bot.cluster._failure_findings import describe_failures
-from bot.cluster._task_failures import DAY_S, MIGRATE, START, FailureFacts, TaskFailure
+from bot.cluster._failures.findings import describe_failures
+from bot.cluster._failures.tasks import DAY_S, MIGRATE, START, FailureFacts, TaskFailure
 from bot.core.action import Finding
 from bot.core.i18n import Text
 

@@ -6,7 +6,7 @@ from collections.abc import Collection, Mapping
 from dataclasses import dataclass, field
 from functools import cached_property, partial
 
-from bot.cluster._task_failures import FailureFacts
+from bot.cluster._failures.tasks import FailureFacts
 from bot.cluster.ha.balancer import LoadBalancer
 from bot.cluster.host._ovs_bridges import OvsBridges
 from bot.cluster.host.boot_state import BootState

@@ -5,13 +5,12 @@ from __future__ import annotations
 import re
 from collections.abc import Iterable, Iterator, Sequence
 
-from bot.cluster._task_failures import TaskFailure
-from bot.cluster.packages.summaries import abbreviate
+from bot.cluster._failures.tasks import TaskFailure
 from bot.cluster.pve.task_history import BACKUP
 from bot.core.action import Finding, Severity, Subject
 from bot.core.ages import format_age
 from bot.core.i18n import Text
-from bot.core.names import NodeName
+from bot.core.names import NodeName, abbreviate
 
 _MIN_RELATED = 3
 

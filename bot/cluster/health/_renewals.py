@@ -5,8 +5,8 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import replace
 
-from bot.cluster._failure_findings import quote_failures
-from bot.cluster._task_failures import CERTIFICATE, FailureFacts, TaskFailure
+from bot.cluster._failures.findings import quote_failures
+from bot.cluster._failures.tasks import CERTIFICATE, FailureFacts, TaskFailure
 from bot.cluster.certs.checks import ACME_FIX, SOON_DAYS
 from bot.cluster.certs.facts import CUSTOM, Certificates
 from bot.cluster.health.evidence import with_sentence

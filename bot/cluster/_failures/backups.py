@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Iterator
 
-from bot.cluster._task_failures import TaskFailure
+from bot.cluster._failures.tasks import TaskFailure
 from bot.cluster.backups.latest import latest_backup_on
 from bot.cluster.backups.status import BackupState, BackupStatusFacts
 from bot.cluster.pve.task_history import BACKUP

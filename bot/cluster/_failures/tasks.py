@@ -7,17 +7,16 @@ from __future__ import annotations
 
 import re
 from collections.abc import Collection, Iterable, Iterator
-from dataclasses import dataclass, replace
+from dataclasses import dataclass, field, replace
 from functools import cached_property
 
 from bot.cluster.backups.attempts import Attempt
-from bot.cluster.health.reads import NO_ANSWERS
 from bot.cluster.parsing.results import select_nodes
 from bot.cluster.pve.task_history import BACKUP, CONSOLE_TYPES, TaskEntry, TaskErrors, TaskHistory, TaskLogs
 from bot.core.action import NOT_QUERIED, FactGroup, FollowupReads, PerNode, followups_in
 from bot.core.names import NodeName
 
-START, MIGRATE, CREATE, CLONE, CERTIFICATE = "start", "migrate", "create", "clone", "certificate"
+START, STOP, MIGRATE, CREATE, CLONE, CERTIFICATE = "start", "stop", "migrate", "create", "clone", "certificate"
 DAY_S = 86_400
 _REPORTED_S = 7 * DAY_S
 _COUNTED_S = 15 * DAY_S  # two runs of a weekly job
@@ -30,7 +29,7 @@ _TYPES = {
     CREATE: ("qmcreate", "vzcreate", "qmrestore", "vzrestore"),
     CLONE: ("qmclone", "vzclone"),
     CERTIFICATE: ("acmenewcert", "acmerenew"),
-    "stop": ("qmstop", "vzstop", "qmshutdown", "vzshutdown"),
+    STOP: ("qmstop", "vzstop", "qmshutdown", "vzshutdown"),
     "reboot": ("qmreboot", "vzreboot", "qmreset"),
     "resume": ("qmresume", "vzresume"),
     "destroy": ("qmdestroy", "vzdestroy"),
@@ -40,11 +39,11 @@ _OPERATIONS = {type_: operation for operation, types in _TYPES.items() for type_
 # The other operations whose success shows that the goal was reached. HA's tasks only file a request.
 _ALSO_RESOLVED_BY = {
     START: (MIGRATE,),
-    "stop": (START, "reboot"),
+    STOP: (START, "reboot"),
     "reboot": (START,),
     "resume": (START,),
     "hastart": (START,),
-    "hastop": ("stop",),
+    "hastop": (STOP,),
     "hamigrate": (MIGRATE,),
 }
 _GUEST_ID = re.compile(r"([1-9][0-9]{2,8})(?:-\w+>.*)?")  # a disk that changes its owner has 100-scsi0>101-scsi1
@@ -130,7 +129,7 @@ class TaskFailure:
 class FailureFacts(FactGroup):
     """The nodes' tasks, and the answers to `log_reads`."""
 
-    history: PerNode[TaskHistory] = NO_ANSWERS
+    history: PerNode[TaskHistory] = field(default_factory=lambda: PerNode({}, {}))
     logs: PerNode[TaskLogs] = NOT_QUERIED
 
     def on(self, nodes: Collection[NodeName]) -> FailureFacts:

@@ -1,0 +1,1 @@
+"""Failed tasks that no later success has resolved."""
