@@ -8,6 +8,7 @@ from dataclasses import asdict, dataclass, replace
 from bot.cluster.health.coverage import not_checked
 from bot.cluster.health.headlines import lead_with_cause
 from bot.cluster.health.reads import NO_ANSWERS
+from bot.cluster.packages._loader_check import check_loader
 from bot.cluster.packages.checks import check_new_configs, check_packages, check_space, without_vendors
 from bot.cluster.packages.essentials import EssentialPackages, check_essentials
 from bot.cluster.packages.facts import PackageFacts
@@ -110,6 +111,7 @@ def _check_node(facts: Facts, node: NodeName) -> Iterator[Finding]:
         obstacles = (*check_space(facts, node), *next_boot(facts, node).findings())
         yield from (replace(finding, level=Severity.WARNING, blocks=False) for finding in obstacles if finding.blocks)
     if dpkg := facts.dpkg.by_node.get(node):
+        yield from check_loader(facts.efi_boot, node, next_boot(facts, node).changes)
         yield from check_new_configs(dpkg, node, facts.last_install.by_node.get(node))
 
 

@@ -7,6 +7,7 @@ from importlib import import_module
 from pkgutil import iter_modules
 
 from bot.cluster.health import (
+    _boot_loader,
     _failed_tasks,
     _open_measures,
     backups,
@@ -76,6 +77,7 @@ CHECKS = (
     osds.CHECK,
     packages.ESSENTIALS_CHECK,
     packages.INSTALLATIONS_CHECK,
+    _boot_loader.CHECK,
     packages.VERSIONS_CHECK,
     _failed_tasks.CHECK,  # after ha_migrations, whose read of the task logs it extends
     general.LEFTOVERS_CHECK,

@@ -5,6 +5,7 @@ from __future__ import annotations
 from dataclasses import dataclass, field
 from typing import Any
 
+from bot.cluster.packages._efi_boot import EfiBoot
 from bot.cluster.packages.boot_path import BootPath
 from bot.cluster.packages.dpkg import DpkgState
 from bot.cluster.packages.kernels import Kernels
@@ -27,6 +28,7 @@ class BootFacts:
     dpkg: PerNode[DpkgState]
     boot_path: PerNode[BootPath] = field(default_factory=_unread)
     last_install: PerNode[LastInstall] = field(default_factory=_unread)
+    efi_boot: PerNode[EfiBoot] = field(default_factory=_unread)
 
 
 @dataclass(frozen=True, kw_only=True)

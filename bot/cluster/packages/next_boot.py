@@ -9,6 +9,7 @@ from functools import cached_property
 from shlex import join, quote
 
 from bot.cluster.changes.guards import build_guard, require_hostname
+from bot.cluster.packages._loader_check import check_loader
 from bot.cluster.packages.boot_path import DKMS_TREE, ESP_LIST, GRUB_CFG, LIST_BOOT, LIST_DKMS, BootPath, DkmsModule
 from bot.cluster.packages.facts import BootFacts
 from bot.cluster.packages.summaries import abbreviate
@@ -63,13 +64,15 @@ class NextBoot:
 
     def findings(self) -> list[Finding]:
         node, path = self.node, self._path
+        loader = check_loader(self.facts.efi_boot, node, self.changes)
         if path is None or node not in self.facts.kernels.by_node:
             why = self.facts.boot_path.errors.get(node) or self.facts.kernels.errors.get(node)
-            return [Finding(Severity.UNKNOWN, NOT_CHECKED.format(node=node), why)]
+            unchecked = Finding(Severity.UNKNOWN, NOT_CHECKED.format(node=node), why)
+            return [unchecked] if node in self.facts.efi_boot.errors else [unchecked, *loader]
         found = [*self._check_boot(path)]
         if not self.reboots:
             found = [replace(finding, level=Severity.WARNING, blocks=False) for finding in found]
-        return [*found, *self._check_grub_devices(path), *self._describe_later_checks(path, found)]
+        return [*found, *loader, *self._check_grub_devices(path), *self._describe_later_checks(path, found)]
 
     def outcome(self) -> list[Finding]:
         """Return what stands in the way of a reboot that is still to come."""

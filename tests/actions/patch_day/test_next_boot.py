@@ -1,10 +1,15 @@
-"""Whole runs of `update` and `reboot` on a node with a DKMS module or ESPs."""
+"""Whole runs of `update` and `reboot` on a node with a DKMS module, ESPs or an outdated boot loader."""
+
+import time
+from dataclasses import replace
 
 import pytest
 
+from bot.cluster.packages._efi_boot import EfiBoot
 from bot.core.action import Severity
 from bot.demo.cluster.model.packages import KERNEL_PACKAGE, NEW_KERNEL, OLD_KERNEL
 from tests.actions.patch_day.harness import PatchDay, codes
+from tests.support.recorded_host import recorded
 
 pytestmark = pytest.mark.integration
 
@@ -51,3 +56,17 @@ def test_a_full_esp_stops_the_run_before_the_drain():
 
     day.change_packages(NODE, is_esp_full=False)
     assert day.run(f"update {NODE}").level is Severity.GOOD
+
+
+@pytest.mark.parametrize(
+    "line", [f"reboot {NODE}", f"update {NODE}", f"poweroff {NODE}", "update --all", "reboot --all"]
+)
+def test_cards_warn_of_an_outdated_boot_loader(line):
+    day = day_with(efi_boot=recorded(EfiBoot, "other-disk").stdout, needs_reboot=True)
+    day.processor = replace(day.processor, now_us=lambda: time.time_ns() // 1000)
+    assert "packages.loader-outdated" in codes(day.plan(line))
+
+
+def test_updates_warns_of_an_outdated_boot_loader():
+    report = day_with(efi_boot=recorded(EfiBoot, "other-disk").stdout).ask("updates").report
+    assert (report.level, "packages.loader-outdated" in codes(report)) == (Severity.WARNING, True)

@@ -6,6 +6,7 @@ from dataclasses import replace
 from typing import Any
 
 from bot.cluster.packages import dpkg, scripts
+from bot.cluster.packages._efi_boot import EfiBoot
 from bot.cluster.packages.boot_path import DKMS_TREE, LIST_BOOT, LIST_DKMS, BootPath
 from bot.cluster.packages.kernels import NEEDS_REBOOT, Kernels
 from bot.cluster.packages.last_install import REBOOT_MARKER, LastInstall
@@ -109,6 +110,7 @@ def _boot_answers(own: NodePackages) -> dict[Argv, str]:
     return {
         LIST_BOOT: files,
         LIST_DKMS: tree,
+        EfiBoot.ARGV: own.efi_boot,
         BootPath.ARGV: _sections(
             dkms=tree, headers=headers, files=files, menu="", esps=esps, core="", devices="", empty=""
         ),

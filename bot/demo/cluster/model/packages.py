@@ -42,6 +42,7 @@ class NodePackages:
         newer: Updates published after the usual ones. One for the same package becomes its candidate.
         withdrawn: The versions, as NAME=VERSION, that the repository no longer has.
         installed_newer: The packages that have the version in `newer`.
+        efi_boot: The output of the read of the boot loaders. By default, that of a legacy BIOS.
     """
 
     running: str = OLD_KERNEL
@@ -58,6 +59,7 @@ class NodePackages:
     newer: tuple[PackageChange, ...] = ()
     withdrawn: frozenset[str] = frozenset()
     installed_newer: frozenset[str] = frozenset()
+    efi_boot: str = "end\n"
 
     @property
     def kernels(self) -> tuple[str, ...]:
