@@ -81,7 +81,7 @@ def quote_failures(failures: Sequence[TaskFailure]) -> Text:
     )
 
 
-UNRESOLVED = Text("{task} failed {n} times {where}, last {age}: “{error}”", code="tasks.unresolved")
+UNRESOLVED = Text("{task} failed {n} times {where}, most recently {age}: “{error}”", code="tasks.unresolved")
 _FAILED_ONCE = Text("{task} failed {where} {age}: “{error}”").with_code(UNRESOLVED.code)
 _ON = Text("on {nodes}")
 _BETWEEN = Text("from {nodes} to {target}")
