@@ -322,6 +322,31 @@ class FactCollector:
             return _with_measures(gathered, observed, self.fitness)
         return gathered
 
+    def gather_more(
+        self,
+        facts: type[Any],
+        known: Any,
+        is_wanted: Callable[[type, NodeName], bool],
+        followup_reads: FollowupSelector,
+    ) -> Any:
+        """Fill in a class of `PerNode` fields from the `known` facts, and read what they lack where it `is_wanted`.
+
+        Only nodes that have already answered are asked. The record of open measures is not updated.
+        """
+        wanted = [get_args(kind)[0] for _, kind, is_followup in declared_fields(facts) if not is_followup]
+        reads: dict[type, PerNode[Any]] = dict.fromkeys(wanted, PerNode({}, {}))
+        for path, kind, _ in declared_fields(type(known)):
+            if get_origin(kind) is PerNode and (fact := get_args(kind)[0]) in reads:
+                reads[fact] = max(reads[fact], reduce(getattr, path.split("."), known), key=_count_asked)
+        answered = {digest.node for digest in self.seen if digest.exit is not None}.intersection(self.nodes.names)
+        missing: list[WantedRead] = []
+        for fact, read in reads.items():
+            unasked = sorted(answered.difference(read.by_node, read.errors))
+            missing += [(fact, node) for node in unasked if is_wanted(fact, node)]
+        self._read_missing(reads, missing)
+        found = {PerNode[fact]: read for fact, read in reads.items()}  # type: ignore[valid-type]
+        return self._gather_followups(_build(facts, found), followup_reads)
+
     def _assess(self, evidence: NodeEvidence) -> Fitness:
         if self.is_for_change and evidence.followup_reads():
             evidence = self._gather_followups(evidence, NodeEvidence.followup_reads)
@@ -574,6 +599,10 @@ def _build(facts: type[Any], found: Mapping[Any, Any]) -> Any:
     kinds = {each.name: field_types(facts)[each.name] for each in fields(facts) if each.default is not NOT_QUERIED}
     values = {name: _build(kind, found) if _is_group(kind) else found.get(kind) for name, kind in kinds.items()}
     return facts(**values | {each.name: NOT_QUERIED for each in fields(facts) if each.metadata == UNUSED})
+
+
+def _count_asked(read: PerNode[Any]) -> int:
+    return len(read.by_node) + len(read.errors)
 
 
 def _add_read(reads: dict[type, PerNode[Any]], fact: type, read: PerNode[Any]) -> None:

@@ -25,6 +25,7 @@ from bot.cluster.operations.rollout.command import RolloutChange
 from bot.commands import _broken_nodes, link_owner, parser, planner, policy
 from bot.commands._button_check import ButtonCheck
 from bot.commands._cut_evidence import with_cut_evidence
+from bot.commands._receiver_health import with_receiver_health
 from bot.commands._reinstalled_nodes import explain_reinstalled, find_suspects
 from bot.commands._way_out import add_way_out, find_silent_subject, point_to_impact
 from bot.commands.gather import (
@@ -408,7 +409,8 @@ class CommandProcessor:
         plan = make_plan(requirements, findings)
         if _has_blocker(plan.findings):
             return replace(base, report=planner.blocked_report(command, plan.findings), blocked=True)
-        if cluster:
+        if observation and cluster:
+            plan = with_receiver_health(plan, command, facts, observation.look, partial(self.mark, command, cluster))
             plan = with_cut_evidence(plan, self.clusters[cluster].bmcs, self.clusters[cluster].load_measures)
         if command.dry_run:
             return replace(base, report=planner.dry_run_report(plan, describe_approvers(requirements)))

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Iterable, Mapping
 from dataclasses import dataclass, field
 from enum import StrEnum
 from typing import Any, ClassVar, Generic, Literal, Protocol, Self, TypeAlias, TypeVar
@@ -409,6 +409,7 @@ class Change(Generic[A, F]):
         bmc_settle_s: Extends `settle_s` on a cluster with BMCs, for a report that waits for a power state.
         declaration: The digest of the config that defines the change, if any. Plans carry it as the precondition of
             that name, so that an edit supersedes their requests at once.
+        receivers: Returns the nodes to which guests may move. The card shows what `status` says about them.
     """
 
     summary: Callable[[A, F], Text]
@@ -427,6 +428,7 @@ class Change(Generic[A, F]):
     reminder: ReminderSpec[A, F] | None = None
     bmc_settle_s: int = 0
     declaration: str = ""
+    receivers: Callable[[A, F], Iterable[NodeName]] = lambda _args, _facts: ()
 
 
 @dataclass(frozen=True, kw_only=True)

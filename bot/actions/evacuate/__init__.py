@@ -2,14 +2,25 @@
 
 from __future__ import annotations
 
+from dataclasses import replace
+
 from bot.actions.evacuate import report
 from bot.actions.evacuate.report import failure_report
 from bot.cluster.operations.evacuate import plan as migrations
 from bot.cluster.operations.evacuate.checks import check
 from bot.cluster.operations.evacuate.facts import Args, Facts, all_followup_facts
+from bot.cluster.operations.evacuate.placement import place_guests
 from bot.core.action import Action, Subcommand, change_from_module
 from bot.core.i18n import Text
+from bot.core.names import NodeName
 
+
+def _find_receivers(args: Args, facts: Facts) -> set[NodeName]:
+    destinations = place_guests(facts.of(args)).destinations
+    return {node for candidates in destinations.values() for node in candidates}
+
+
+_CHANGE = change_from_module(migrations, check, settle_s=report.SETTLE_S, failure_report=failure_report)
 SUMMARY = Text("Migrate all guests off a node")
 ACTION = Action(
     name="evacuate",
@@ -23,7 +34,7 @@ ACTION = Action(
             facts=Facts,
             followup_reads=all_followup_facts,
             report=report.report,
-            change=change_from_module(migrations, check, settle_s=report.SETTLE_S, failure_report=failure_report),
+            change=replace(_CHANGE, receivers=_find_receivers),
         ),
     ),
     help=Text(

@@ -212,5 +212,6 @@ SUBCOMMAND = Subcommand(
         preconditions=preconditions,
         undo=describe_undo,
         failure_report=_failure_report,
+        receivers=lambda args, facts: place_guests(_migration(args, select(args, facts))).receivers,
     ),
 )

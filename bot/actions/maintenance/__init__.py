@@ -37,6 +37,7 @@ ENTER = Subcommand(
         settle_s=reporting.SETTLE_S,
         failure_report=lambda args, before, after, _number: enter.failure_report(args, before, after),
         reminder=enter.REMINDER,
+        receivers=enter.find_receivers,
     ),
 )
 LEAVE = Subcommand(
@@ -55,6 +56,7 @@ LEAVE = Subcommand(
         votes=ha_steps.predict_votes,
         settle_s=reporting.SETTLE_S,
         failure_report=lambda args, before, after, _number: leave.failure_report(args, before, after),
+        receivers=lambda args, _facts: (args.node,),  # even if nothing returns now, HA may use it again
     ),
 )
 HELP = Text(

@@ -43,6 +43,7 @@ from bot.core.action import (
 )
 from bot.core.bmc import BmcState
 from bot.core.i18n import Text, UserError, verbatim
+from bot.core.names import NodeName
 
 
 def check(args: Args, facts: Facts) -> list[Finding]:
@@ -89,9 +90,17 @@ def check_with_health(args: Args, facts: EnterFacts) -> list[Finding]:
         args.node,
         guests=tuple(guest.id for guest in room.guests),
         storages=tuple(sorted({storage for guest in room.guests for storage in guest.storages})),
-        targets=tuple(sorted({node for sid in room.leaving for node in room.allowed_targets(sid)})),
+        targets=_allowed_targets(room),
     )
     return [*found, *changes.check_dependencies(facts.dependencies, needs, said=found)]
+
+
+def _allowed_targets(room: MigrationForecast) -> tuple[NodeName, ...]:
+    return tuple(sorted({node for sid in room.leaving for node in room.allowed_targets(sid)}))
+
+
+def find_receivers(args: Args, facts: Facts) -> tuple[NodeName, ...]:
+    return _allowed_targets(MigrationForecast(args.node, facts))
 
 
 def _check_node(args: Args, facts: Facts) -> Iterator[Finding]:

@@ -8,12 +8,14 @@ from dataclasses import replace
 from bot.actions.power import off, on, report
 from bot.actions.power.facts import Args, BootArgs, Facts, OffArgs, followup_facts, preconditions
 from bot.actions.power.status import STATUS, UNKNOWN_NODE
+from bot.cluster.ha._arrivals import forecast_arrivals
 from bot.cluster.operations.fencing import fence_step
 from bot.cluster.operations.reboot.args import MAX_MINUTES
 from bot.cluster.operations.reboot.plan import BAD_MINUTES
 from bot.core import overrides
 from bot.core.action import Action, Change, Finding, Json, Severity, Subcommand, blocker
 from bot.core.i18n import Text
+from bot.core.names import NodeName
 
 _SETTLE_S = 30
 
@@ -23,6 +25,11 @@ def _check_arguments(args: Args, facts: Facts) -> Iterator[Finding]:
         yield blocker(UNKNOWN_NODE.format(node=args.node))
     elif isinstance(args, BootArgs) and (args.minutes or 0) > MAX_MINUTES:
         yield blocker(BAD_MINUTES.format(most=MAX_MINUTES))
+
+
+def _find_receivers(args: BootArgs, facts: Facts) -> tuple[NodeName, ...]:
+    arrivals = forecast_arrivals(facts.scheduler, args.node, facts.online)
+    return (args.node,) if arrivals.drawn or arrivals.balanced else ()
 
 
 def _check_on(args: BootArgs, facts: Facts) -> list[Finding]:
@@ -88,6 +95,7 @@ _ON = Subcommand(
         preconditions=_boot_preconditions,
         undo=_describe_undo_of_boot,
         votes=on.predict_votes,
+        receivers=_find_receivers,
         confirm=lambda args, _facts: args.node if args.accept else "",
         settle_s=_SETTLE_S,
         failure_report=lambda args, _before, after, _step: report.report_failure(args, after),

@@ -5,6 +5,7 @@ from __future__ import annotations
 from bot.actions.recover import checks, plan, report
 from bot.actions.recover.args import Args
 from bot.actions.recover.facts import Facts, followup_facts
+from bot.actions.recover.recovery import Recovery
 from bot.core.action import Action, Change, Subcommand
 from bot.core.i18n import Text
 
@@ -22,6 +23,7 @@ ACTION = Action(
             followup_reads=followup_facts,
             report=report.report,
             change=Change(
+                receivers=lambda args, facts: [move.target.node for move in Recovery(args, facts).moves],
                 summary=plan.summary,
                 check=checks.check,
                 plan=plan.plan,

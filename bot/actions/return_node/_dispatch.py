@@ -56,6 +56,7 @@ def with_failback(undo: Subcommand[Args, ReturnFacts]) -> Subcommand[Args, Retur
         undo=_either(_failback_plan.describe_undo, change.undo),
         votes=_either(_failback_plan.predict_votes, change.votes),
         failure_report=report_failure,
+        receivers=lambda args, _facts: (args.node,),
     )
     return replace(undo, followup_reads=followup_reads, report=report, change=both)
 

@@ -6,7 +6,7 @@ from collections.abc import Iterable
 from collections.abc import Set as AbstractSet
 from dataclasses import dataclass, field, replace
 
-from bot.cluster.health.evidence import ORDER, evidence_of, rank_findings, with_evidence, without_evidence
+from bot.cluster.health.evidence import ORDER, evidence_of, is_recurring, rank_findings, with_evidence, without_evidence
 from bot.cluster.host._repair_advice import START_PREFIX
 from bot.core.action import Finding, Severity, Subject
 from bot.core.i18n import Text, join_texts
@@ -310,7 +310,7 @@ def _merge(cause: Finding, symptoms: list[Finding]) -> Finding:
     codes = tuple(dict.fromkeys(symptom.code for symptom in symptoms))
     # The advice to wait for fencing or for a master does not apply while the manager is stuck.
     prominent = CONSEQUENCES - _HA_WAITING if cause.code == "ha.config-moved" else CONSEQUENCES
-    consequences = [symptom for symptom in symptoms if symptom.code in prominent]
+    consequences = [symptom for symptom in symptoms if symptom.code in prominent or is_recurring(symptom)]
     is_restated = cause.code == "node.offline" and "ha.service-node-offline" in codes and not _must_lead(cause)
     summary = join_texts(
         (without_evidence(finding.text) for finding in (consequences if is_restated else [cause, *consequences])), ". "
@@ -329,7 +329,7 @@ def _merge(cause: Finding, symptoms: list[Finding]) -> Finding:
     if "has_new_host_key" in summary.values:  # its fix quotes the SSH error
         restated.add("node.unreachable")
     for symptom in symptoms:
-        if symptom.code not in restated:
+        if symptom.code not in restated and not is_recurring(symptom):
             evidence.append(without_evidence(symptom.text))
         if symptom.code not in _LOSS_LOG | _EXIT_LOG:
             evidence += evidence_of(symptom.text)

@@ -15,6 +15,7 @@ from bot.core.timeparse import format_timestamp
 
 ORDER = (Severity.BAD, Severity.WARNING, Severity.UNKNOWN, Severity.NOTE, Severity.GOOD)
 _RESTARTS = ("guest.died-earlier", "ha.node-fenced", "node.unclean-restart", "node.out-of-memory")
+_RECURRING = "recurring"  # such restarts are not past, and their cause comes before the way back
 # Code prefixes, from the whole cluster to a dead node, guests and data, part of a node, redundancy, and the past.
 # Ceph's health checks share their codes, so they count by name.
 _IMPACT = (
@@ -58,6 +59,7 @@ _IMPACT = (
         "node.member-unreachable",
         "replication.",
     ),
+    (_RECURRING,),
     ("ceph.warning", "ceph.osd", "ha.standby-lrm-", "node.drained", "node.left-drained", "recovery."),
     _RESTARTS,
 )
@@ -121,7 +123,13 @@ def rank_findings(findings: Iterable[Finding]) -> tuple[Finding, ...]:
 
 
 def _rank(finding: Finding) -> tuple[int, int, int]:
-    return impact_rank(finding.level, finding.code, symptom_codes(finding), ceph_check=ceph_check_of(finding))
+    code = _RECURRING if finding.code in _RESTARTS and is_recurring(finding) else finding.code
+    return impact_rank(finding.level, code, symptom_codes(finding), ceph_check=ceph_check_of(finding))
+
+
+def is_recurring(finding: Finding) -> bool:
+    """Return whether it states a series of recent events, so that their cause is probably still there."""
+    return any(part.values.get("is_recurring") for part in without_evidence(finding.text).parts())
 
 
 def ceph_check_of(finding: Finding) -> str:

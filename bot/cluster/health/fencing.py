@@ -4,13 +4,16 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 from dataclasses import replace
+from math import ceil
 
 from bot.cluster.ha.log import FenceLog
 from bot.cluster.health.declaration import InRollout, InStatus, Topic, declare
 from bot.cluster.health.facts import Facts
 from bot.cluster.host.previous_boot import PreviousBoot
 from bot.cluster.packages.summaries import abbreviate
+from bot.core._clock_times import as_age
 from bot.core.action import Finding, PerNode, Severity, Subject
+from bot.core.ages import format_age
 from bot.core.i18n import Text, join_texts
 from bot.core.timeparse import format_timestamp
 from bot.core.units import SECOND_US
@@ -45,20 +48,32 @@ def check_fence_logs(logs: PerNode[FenceLog]) -> Iterator[Finding]:
     for node, at_us in {node: at_us for at_us, node in fences}.items():
         # The manager logs each attempt, and repeats one that fails.
         moved = {one.sid: one for one in recoveries if one.source == node and one.at_us >= at_us}.values()
-        parts = [FENCED.format(node=node, at=format_timestamp(at_us))]
+        age_s = (now_us - at_us) // SECOND_US
+        when = _AGE_AND_TIME.format(age=format_age(age_s), at=format_timestamp(at_us))
+        parts = [_FENCED_AGO.format(node=node, when=as_age(when, age_s))]
+        times_us = [time_us for time_us, name in fences if name == node]
+        if len(times_us) > 1:
+            parts.append(_describe_series(now_us - times_us[0]).format(node=node, times=len(times_us)))
         if moved:
             parts.append(RECOVERED.format(moves=abbreviate([f"{one.sid} → {one.target}" for one in moved], 10)))
-        if (times := sum(name == node for _, name in fences)) > 1:
-            parts.append(REPEATED.format(node=node, times=times, days=FenceLog.DAYS))
+        is_recent = now_us - at_us < WARN_US
         yield Finding(
-            Severity.WARNING if now_us - at_us < WARN_US else Severity.NOTE,
-            join_texts(parts, ". ").with_code(FENCED.code),
+            Severity.WARNING if is_recent else Severity.NOTE,
+            join_texts(parts, ". ").format(is_recurring=is_recent and len(times_us) > 1).with_code(FENCED.code),
             FIND_CAUSE.format(node=node),
             subject=Subject((node,), tuple(sorted({one.vmid for one in moved}))),
         )
 
 
+def _describe_series(span_us: int) -> Text:
+    hours = ceil(span_us / (3600 * SECOND_US))
+    return _REPEATED_WITHIN.format(hours=hours) if span_us < WARN_US else REPEATED.format(days=ceil(hours / 24))
+
+
 FENCED = Text("{node} was fenced at {at}", code="ha.node-fenced")
+_AGE_AND_TIME = Text("{age} ({at})")
+_FENCED_AGO = Text("{node} was fenced {when}")
+_REPEATED_WITHIN = Text("{node} was fenced {times} times in {hours} h")
 RECOVERED = Text("Recovery of its guests: {moves}")
 REPEATED = Text("{node} was fenced {times} times in {days} days")
 FIND_CAUSE = (

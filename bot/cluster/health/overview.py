@@ -51,6 +51,15 @@ def check_overview(facts: Facts) -> list[Finding]:
     return [*found, *_further_problems(facts, found), *not_checked(reads, facts.health.unavailable)]
 
 
+def is_fault_in_status(finding: Finding) -> bool:
+    """Return whether `status` shows this finding of one of its checks as a Problem or a warning."""
+    if finding.code in _ADVICE:
+        return False
+    if finding.level is Severity.WARNING:
+        return any(check.declares(finding.code) for check in _IN_FULL)
+    return finding.level is Severity.BAD
+
+
 def _further_problems(facts: Facts, known: list[Finding]) -> list[Finding]:
     """Return the Problems that do not restate or follow from a `known` one."""
     codes = {finding.code for finding in known}

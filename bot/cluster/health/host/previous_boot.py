@@ -7,7 +7,7 @@ from dataclasses import replace
 
 from bot.cluster.health._past_outages import WAS_OFF, check_outage
 from bot.cluster.health.declaration import Alert, InRollout, declare_per_node
-from bot.cluster.health.evidence import log_evidence, with_evidence, without_evidence
+from bot.cluster.health.evidence import is_recurring, log_evidence, with_evidence, without_evidence
 from bot.cluster.health.facts import Facts
 from bot.cluster.health.restarts import loss_lines
 from bot.cluster.host.previous_boot import REPORTED_S, PreviousBoot
@@ -80,8 +80,8 @@ def with_power_cut(finding: Finding, request_id: str, cut_us: int) -> Finding | 
     if boot.signs:
         cause = join_texts((cause, _LOGGED.format(line=boot.signs[0].text[:200])), ". ")
     fix = _READ_REQUEST.format(id=request_id, node=finding.subject.nodes[0])
-    # The approvers know of the cut. Only a fault that the node logged before it is news.
-    level = finding.level if boot.signs else Severity.NOTE
+    # The approvers know of the cut. Only a fault that the node logged before it is news, or earlier fences.
+    level = finding.level if boot.signs or is_recurring(finding) else Severity.NOTE
     return replace(finding, level=level, text=_with_cause(finding.text, cause), fix=fix)
 
 

@@ -187,6 +187,15 @@ class NodeRun:
         storages = tuple(sorted({disk.storage for disk in disks}))
         return Dependencies(self.node, self.goes_down, tuple(sorted(ids)), storages, targets)
 
+    @property
+    def receivers(self) -> set[NodeName]:
+        """The nodes that may take its guests, and the node itself if they come back in this run."""
+        destinations = self.drain.destinations.values() if self.drain else ()
+        nodes = {node for candidates in destinations for node in candidates}
+        if not self.powers_off and (nodes or self.restore.away):
+            nodes.add(self.node)
+        return nodes
+
     def _check(self) -> list[Finding]:
         node, facts = self.node, self.facts
         if self.args.minutes is not None and not 1 <= self.args.minutes <= MAX_MINUTES:
@@ -406,6 +415,7 @@ def declare_change(
 ) -> NodeChange[A]:
     return NodeChange(
         run=run,
+        receivers=lambda args, facts: run(args, facts).receivers,
         summary=lambda args, facts: run(args, facts).summarize(),
         check=lambda args, facts: run(args, facts).check(),
         plan=lambda args, facts: tuple(run(args, facts).steps()),

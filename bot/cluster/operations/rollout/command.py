@@ -38,6 +38,7 @@ def with_rollout(
         preconditions=lambda _args, rollout: rollout.preconditions(),
         undo=lambda _args, rollout: rollout.describe_undo(),
         votes=lambda _args, rollout: rollout.worst_run.predict_votes(),
+        receivers=lambda _args, rollout: rollout.receivers,
     )
     rollout: Subcommand[Args, Any] = Subcommand(
         name=single.name,

@@ -229,6 +229,12 @@ class Rollout:
             hosts.update(node for node in facts.ids if facts.in_ring(node) and node in facts.identity.by_node)
         return tuple(sorted(hosts))
 
+    @property
+    def receivers(self) -> set[NodeName]:
+        """Guests are placed anew before each node's run, so they may go to any allowed target."""
+        planned = {node for plan in self._nodes for node in plan.run.receivers}
+        return planned.union(self.scope.targets) if planned else planned
+
     @cached_property
     def scope(self) -> Scope:
         """The scope without host keys. Without `--at`, the caller also sets its start."""

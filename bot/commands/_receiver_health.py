@@ -1,0 +1,38 @@
+"""Add the health of the nodes that receive guests to a new plan, for its approvers.
+
+A recheck and the plans of a rollout's nodes do not come here, so these findings never refuse, supersede or halt anything.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from dataclasses import replace
+from typing import Any
+
+from bot.cluster.health import _receivers
+from bot.cluster.operations.rollout.plan import Rollout
+from bot.commands.gather import FactCollector
+from bot.commands.parser import Command
+from bot.commands.planner import change_of
+from bot.core.action import Report, Severity
+from bot.core.plan import Plan
+
+
+def with_receiver_health(
+    plan: Plan, command: Command, facts: Any, collector: FactCollector, mark: Callable[[Report], Report]
+) -> Plan:
+    """`mark` adds what the bot's own requests explain, such as a restart after its power cut."""
+    nodes = frozenset(change_of(command).receivers(command.args, facts))
+    if not nodes:
+        return plan
+    health = collector.gather_more(
+        _receivers.ReceiverFacts,
+        facts.facts if isinstance(facts, Rollout) else facts,
+        lambda fact, node: node in nodes or fact in _receivers.FROM_ALL_MEMBERS,
+        _receivers.followup_facts,
+    )
+    faults = _receivers.check_receivers(health, nodes, plan.findings)
+    marked = mark(Report(Severity.WARNING, plan.summary, findings=faults)).findings
+    return replace(
+        plan, findings=(*_receivers.as_warnings(marked), *plan.findings, *_receivers.note_unread(health, nodes))
+    )
