@@ -10,6 +10,7 @@ import pytest
 from bot.cluster.health import registry
 from bot.cluster.health.changes import SoakFacts
 from bot.cluster.health.facts import field_of
+from bot.cluster.health.host.multipath import MultipathMaps
 from bot.cluster.host.kernel_log import KernelLog
 from bot.cluster.links import state as links
 from bot.cluster.operations.reboot import gates
@@ -72,19 +73,19 @@ def over(limits, counts):
 
 @pytest.mark.parametrize(("line", "reads"), [("reboot pve02", 51), ("update pve02", 55)])
 def test_the_plan_of_one_node_stays_within_its_limits(line, reads):
-    limits = {"rounds": 4, "first_reads_per_node": reads, "kB": 420}
-    limits |= {"parse_guests": 1, "parse_needs": GUESTS_PER_NODE, "place_guests": 1, "link_pairs": 1, "run": 1}
+    limits = {"rounds": 5, "first_reads_per_node": reads, "kB": 420}
+    limits |= {"parse_guests": 1, "parse_needs": GUESTS_PER_NODE, "place_guests": 1, "link_pairs": 1, "run": 2}
     assert over(limits, costs(line)) == {}
 
 
-def test_a_rollout_places_each_node_once_and_judges_the_cluster_once():
-    limits = {"rounds": 4, "first_reads_per_node": 55, "kB": 420}
+def test_a_rollout_places_each_node_once_and_judges_health_only_for_the_cluster_and_the_card():
+    limits = {"rounds": 5, "first_reads_per_node": 55, "kB": 420}
     limits |= {
         "parse_guests": 1,
         "parse_needs": SIZE * GUESTS_PER_NODE,
         "place_guests": SIZE,
         "link_pairs": 1,
-        "run": 1,
+        "run": 2,
     }
     assert over(limits, costs("update --all")) == {}
 
@@ -119,14 +120,14 @@ def test_a_plan_uses_every_fact_of_its_first_round(line, monkeypatch):
     assert {*unused.values()} - CONDITIONAL.keys() <= {"ConfigDigest"}  # which the collector itself uses
 
 
-def test_only_the_soak_makes_the_reads_of_checks_that_no_card_shows():
+def test_a_plan_makes_the_reads_of_the_other_checks_only_on_nodes_that_receive_guests():
     declared = {check.is_on_cards: set() for check in registry.CHECKS}
     for check in registry.CHECKS:
         declared[check.is_on_cards].update(read.fact for read in check.reads if not read.followup)
     for_soak = {fact for fact in declared[False] - declared[True] if hasattr(SoakFacts, field_of(fact))}
-    run(nodes := Nodes(), "update pve02")
+    run(nodes := Nodes(), "update pve02 --to pve01")
     assert for_soak
-    assert [fact for fact in for_soak - {KernelLog} if nodes.asked(fact.ARGV)] == []
+    assert {tuple(nodes.asked(fact.ARGV)) for fact in for_soak - {KernelLog, MultipathMaps}} == {("pve01", "pve02")}
     assert nodes.asked(KernelLog.ARGV) == list(NODES)  # once, for placement
 
 

@@ -18,7 +18,6 @@ from bot.commands.verdicts import Ready
 from bot.connectors.ssh import messages
 from bot.core.action import CommandResult, Severity
 from bot.demo.cluster.model.state import Power
-from bot.slack.outbound.replies import render_report
 from tests.commands.test_plan_costs import LARGE
 from tests.commands.test_shared_reads import Nodes, failing
 from tests.field.journal import logging
@@ -147,10 +146,13 @@ def test_rollout_goes_on():
     assert isinstance(processor.plan_child(proposal.plan, "r1", 0, proposal.requirements), Ready)
 
 
-def test_status_offers_the_cause_first_and_the_card_of_return_names_the_fences(tmp_path):
-    expired = [(2452, 6, "watchdog-mux[9]: client watchdog expired - disable watchdog updates")]
+@pytest.mark.parametrize(
+    "last_line", ["watchdog-mux[9]: client watchdog expired - disable watchdog updates", "cron[9]: hourly"]
+)
+def test_status_offers_the_cause_first_and_the_card_of_return_names_the_fences(tmp_path, last_line):
+    ending = [(2452, 6, last_line)]
     nodes = cluster()
-    nodes.states["pve01"]["commands"] |= logging(PreviousBoot, tmp_path, previous=expired, uptime_s=2300)["commands"]
+    nodes.states["pve01"]["commands"] |= logging(PreviousBoot, tmp_path, previous=ending, uptime_s=2300)["commands"]
     recovered = [2380, "recover service 'vm:560' from fenced node 'pve01' to node 'pve03'"]
     journal = [*([age_s, FENCE_LINE.format("pve01")] for age_s in LAST_NIGHT), recovered]
     nodes.states["pve03"]["journal"] = {**nodes.states["pve03"]["journal"], "pve-ha-crm": journal}
@@ -158,10 +160,9 @@ def test_status_offers_the_cause_first_and_the_card_of_return_names_the_fences(t
     record.store = lambda measures: setattr(record, "measures", measures)
 
     status = run(nodes, "status", load_measures=lambda: record)
-    print(status.text, *(b.text for b in render_report(status.report, "en", "lab")), sep="\n")
     assert "fenced 3 times in 7 h" in status.report.headline.render("en")
     assert [finding.command for finding in status.findings if finding.command] == ["corosync log", "return pve01"]
+    assert status.report.commands[0] == "diagnose"
     lead = run(nodes, "return pve01", load_measures=lambda: record).plan.findings[0]
-    print(lead.text.render("en"))
     assert lead.level is Severity.WARNING
     assert "fenced 3 times in 7 h" in lead.text.render("en")

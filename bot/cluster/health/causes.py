@@ -323,6 +323,8 @@ def _merge(cause: Finding, symptoms: list[Finding]) -> Finding:
     # "Stop no node" would contradict the network fixes that restart corosync.
     advising = _EXTENDS_FIX - (CONSEQUENCES - prominent) - ({"quorum.no-margin"} if cause.code in _NETWORK else set())
     advice = [finding for finding in symptoms if finding.code in advising]
+    if cause.code == "node.unclean-restart" and not (cause.fix and any(cause.fix.suggestions())):
+        advice += filter(is_recurring, symptoms)  # the node's own journal often lacks the watchdog's last line
     fixes = _unique(finding.fix for finding in (cause, *advice) if finding.fix)
     evidence = [*evidence_of(cause.text)]
     restated = prominent | _RESTATEMENTS

@@ -8,6 +8,7 @@ from math import ceil
 
 from bot.cluster.ha.log import FenceLog
 from bot.cluster.health.declaration import InRollout, InStatus, Topic, declare
+from bot.cluster.health.evidence import is_recurring
 from bot.cluster.health.facts import Facts
 from bot.cluster.host.previous_boot import PreviousBoot
 from bot.cluster.packages.summaries import abbreviate
@@ -31,6 +32,8 @@ def check(facts: Facts) -> Iterator[Finding]:
         is_rebooted = boot is not None and not boot.is_unclean and (boot.last_entry_us or 0) > max(times_us)
         is_over = len(times_us) == 1 and facts.views.online(node) and (is_rebooted or _has_guests_back(facts, finding))
         fix = _FIND_EARLIER_BOOT.format(node=node) if is_rebooted else finding.fix
+        if is_rebooted and is_recurring(finding):
+            fix = join_texts((_FIND_COMMON_CAUSE, _FIND_EARLIER_BOOT.format(node=node)), ". ")
         yield replace(finding, level=Severity.NOTE if is_over else finding.level, fix=fix)
 
 
@@ -82,6 +85,7 @@ FIND_CAUSE = (
     .suggest("corosync log")
     .format(is_out_of_reach=True)
 )
+_FIND_COMMON_CAUSE = Text("Find the cause: {suggestion}").suggest("corosync log")
 _FIND_EARLIER_BOOT = Text(
     "{node} has been rebooted since. There, journalctl --list-boots shows which boot holds the log of that time"
 ).format(is_out_of_reach=True)
