@@ -22,17 +22,19 @@ def with_receiver_health(
     plan: Plan, command: Command, facts: Any, collector: FactCollector, mark: Callable[[Report], Report]
 ) -> Plan:
     """`mark` adds what the bot's own requests explain, such as a restart after its power cut."""
-    nodes = frozenset(change_of(command).receivers(command.args, facts))
+    change = change_of(command)
+    nodes = frozenset(change.receivers(command.args, facts))
     if not nodes:
         return plan
+    guests = tuple(change.moved_guests(command.args, facts))
     health = collector.gather_more(
-        _receivers.ReceiverFacts,
+        _receivers.FactsWithTasks if guests else _receivers.ReceiverFacts,
         facts.facts if isinstance(facts, Rollout) else facts,
         lambda fact, node: node in nodes or fact in _receivers.FROM_ALL_MEMBERS,
         _receivers.followup_facts,
     )
     faults = _receivers.check_receivers(health, nodes, plan.findings)
     marked = mark(Report(Severity.WARNING, plan.summary, findings=faults)).findings
-    return replace(
-        plan, findings=(*_receivers.as_warnings(marked), *plan.findings, *_receivers.note_unread(health, nodes))
-    )
+    failures = _receivers.check_tasks(health, nodes, guests, plan.findings) if guests else []
+    findings = (*_receivers.as_warnings(marked), *plan.findings, *failures, *_receivers.note_unread(health, nodes))
+    return replace(plan, findings=findings)

@@ -410,6 +410,7 @@ class Change(Generic[A, F]):
         declaration: The digest of the config that defines the change, if any. Plans carry it as the precondition of
             that name, so that an edit supersedes their requests at once.
         receivers: Returns the nodes to which guests may move. The card shows what `status` says about them.
+        moved_guests: Returns those guests, so that the card shows their failed tasks. Leave it out if `check` does.
     """
 
     summary: Callable[[A, F], Text]
@@ -429,6 +430,7 @@ class Change(Generic[A, F]):
     bmc_settle_s: int = 0
     declaration: str = ""
     receivers: Callable[[A, F], Iterable[NodeName]] = lambda _args, _facts: ()
+    moved_guests: Callable[[A, F], Iterable[int]] = lambda _args, _facts: ()
 
 
 @dataclass(frozen=True, kw_only=True)

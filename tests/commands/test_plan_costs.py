@@ -127,7 +127,7 @@ def test_a_plan_makes_the_reads_of_the_other_checks_only_on_nodes_that_receive_g
     for_soak = {fact for fact in declared[False] - declared[True] if hasattr(SoakFacts, field_of(fact))}
     run(nodes := Nodes(), "update pve02 --to pve01")
     assert for_soak
-    assert {tuple(nodes.asked(fact.ARGV)) for fact in for_soak - {KernelLog, MultipathMaps}} == {("pve01", "pve02")}
+    assert {tuple(nodes.asked(fact.ARGV)) for fact in for_soak - {KernelLog, MultipathMaps}} == {("pve01",)}
     assert nodes.asked(KernelLog.ARGV) == list(NODES)  # once, for placement
 
 

@@ -13,6 +13,7 @@ from bot.cluster.host.kernel_log import KernelLog
 from bot.cluster.host.previous_boot import PreviousBoot
 from bot.cluster.host.root_disk import RootDisk
 from bot.cluster.measures import NO_MEASURES
+from bot.cluster.pve.task_history import DIRECTORY
 from bot.commands import planner
 from bot.commands.verdicts import Ready
 from bot.connectors.ssh import messages
@@ -23,6 +24,7 @@ from tests.commands.test_shared_reads import Nodes, failing
 from tests.field.journal import logging
 from tests.field.node import NOW
 from tests.field.test_migration_targets import cluster
+from tests.field.test_tasks_and_locks import Site
 from tests.support.broken_nodes import state_after, with_ha
 from tests.support.builders import ALICE
 from tests.support.in_process import build_processor, run
@@ -39,7 +41,6 @@ STATES = {
     "maintenance enter pve02": with_ha,
     "maintenance leave pve01": lambda: state_after("ha add 100", "maintenance enter pve01"),
     "reboot pve02": with_ha,
-    "reboot pve01": with_ha,
     "update pve02": with_ha,
     "poweroff pve02": with_ha,
     "reboot --all": with_ha,
@@ -66,9 +67,9 @@ def fences(ages_s=LAST_NIGHT, nodes=("pve01",)):
     return answering("pve02", FenceLog, "".join(f"{json.dumps(entry)}\n" for entry in entries))
 
 
-def kernel_logged(line):
+def kernel_logged(line, label="fault 4"):
     now_s = int(time.time())
-    log = f"now {now_s} 900000.00 1.00\nfault 4 {now_s - 240}.000000 pve01 kernel: {line}\nend\n"
+    log = f"now {now_s} 900000.00 1.00\n{label} {now_s - 240}.000000 pve01 kernel: {line}\nend\n"
     return answering("pve01", KernelLog, log)
 
 
@@ -88,7 +89,7 @@ def test_card_leads_with_repeated_fences(line):
 
 @pytest.mark.parametrize("line", STATES)
 def test_card_shows_a_fault_that_plans_do_not_read_for(line):
-    edit = kernel_logged("Out of memory: Killed process 4242 (rsync) total-vm:1kB, anon-rss:1kB")
+    edit = kernel_logged("Out of memory: Killed process 4242 (rsync) total-vm:1kB, anon-rss:1kB", "kill")
     assert run(Nodes(STATES[line](), edit), line).alarms == ["node.out-of-memory", *healthy_alarms(line)]
 
 
@@ -115,6 +116,22 @@ def test_warning_of_a_check_that_cards_share_is_shown_once(line):
 )
 def test_old_fence_or_that_of_another_node_is_left_out(line, options):
     assert FENCED not in run(Nodes(with_ha(), fences(**options)), line).codes
+
+
+@pytest.mark.parametrize(
+    ("line", "vmid"),
+    [("return pve01 --guests 201", 201), ("maintenance leave pve01", 100), ("recover pve03 --to pve01", 300)],
+)
+def test_failed_tasks_of_the_arriving_guests_are_shown(tmp_path, line, vmid):
+    site = Site(tmp_path)
+    for age_s in (1500, 600):
+        for guest in (vmid, 202):
+            site.task(f"qmsnapshot:{guest}", age_s, "it broke", "pve01", log="TASK ERROR: it broke\n")
+
+    def with_tasks(call, output):
+        return site.ask([call])[0] if call.argv[-1].startswith(DIRECTORY) else output
+
+    assert run(Nodes(STATES[line](), with_tasks), line).finding("tasks.unresolved").subject.guests == (vmid,)
 
 
 def test_failed_read_is_a_note():

@@ -60,6 +60,7 @@ NEVER_BLOCKING = {
     "links.redundancy",
     "network.interface-down",
     "network.tcp-port-unreachable",
+    "node.listed-standalone",
     "placement.bridge-missing",
     "placement.config-check",
     "placement.cpu-differs",

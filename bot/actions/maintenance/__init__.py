@@ -57,6 +57,7 @@ LEAVE = Subcommand(
         settle_s=reporting.SETTLE_S,
         failure_report=lambda args, before, after, _number: leave.failure_report(args, before, after),
         receivers=lambda args, _facts: (args.node,),  # even if nothing returns now, HA may use it again
+        moved_guests=leave.find_moved_guests,
     ),
 )
 HELP = Text(

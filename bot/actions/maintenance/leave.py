@@ -70,6 +70,11 @@ def _impact(args: Args, facts: Facts) -> Iterator[Finding]:
         yield from check_arrivals(facts.model, node, [*filter(facts.views.online, facts.nodes)], arriving)
 
 
+def find_moved_guests(args: Args, facts: Facts) -> list[int]:
+    names = (sid.partition(":")[2] for sid in arriving_services(args.node, facts))
+    return [int(name) for name in names if name.isdecimal()]
+
+
 def summarize(args: Args, facts: Facts) -> Text:
     return SUMMARY.format(node=args.node, cluster=facts.views.name)
 

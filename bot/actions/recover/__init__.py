@@ -24,6 +24,7 @@ ACTION = Action(
             report=report.report,
             change=Change(
                 receivers=lambda args, facts: [move.target.node for move in Recovery(args, facts).moves],
+                moved_guests=lambda args, facts: [move.guest.id for move in Recovery(args, facts).moves],
                 summary=plan.summary,
                 check=checks.check,
                 plan=plan.plan,

@@ -57,6 +57,7 @@ def with_failback(undo: Subcommand[Args, ReturnFacts]) -> Subcommand[Args, Retur
         votes=_either(_failback_plan.predict_votes, change.votes),
         failure_report=report_failure,
         receivers=lambda args, _facts: (args.node,),
+        moved_guests=_either(lambda failback: [guest.id for guest in failback.moving], change.moved_guests),
     )
     return replace(undo, followup_reads=followup_reads, report=report, change=both)
 

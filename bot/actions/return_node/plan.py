@@ -331,6 +331,7 @@ RETURN = Subcommand(
         summary=_summarize,
         check=lambda args, facts: overrides.with_offer(_check(args, facts), "return", args),
         plan=_plan,
+        moved_guests=lambda args, facts: _planned(args, facts).record.moved,
         preconditions=_preconditions,
         undo=_describe_undo,
         votes=_predict_votes,

@@ -10,8 +10,9 @@ from bot.cluster.corosync.log import CorosyncLog
 from bot.cluster.corosync.service import CorosyncPackage
 from bot.cluster.ha.log import FenceLog
 from bot.cluster.ha.status import Lrms
-from bot.cluster.health import overview, registry
+from bot.cluster.health import _failed_tasks, overview, registry
 from bot.cluster.health.causes import group_by_cause
+from bot.cluster.health.changes import Dependencies, check_failures
 from bot.cluster.health.coverage import check_names
 from bot.cluster.health.declaration import with_reads
 from bot.cluster.health.evidence import symptom_codes, without_evidence
@@ -26,6 +27,7 @@ from bot.cluster.packages.summaries import abbreviate
 from bot.cluster.pve.guest_processes import GuestProcesses
 from bot.cluster.pve.node_dirs import NodeFolders
 from bot.cluster.pve.run_record import RunRecords
+from bot.cluster.pve.task_history import TaskHistory
 from bot.cluster.pveceph.health import CephStatus
 from bot.core.action import NOT_QUERIED, Finding, FollowupReads, PerNode, Severity
 from bot.core.i18n import Text
@@ -41,8 +43,8 @@ _CHECKS = tuple(check for check in overview.CHECKS if check not in _LEFT_OUT)
 _HA_RESOURCE_CODES = ("ha.service-", "ha.recovery-", "ha.guests-", "ha.awaiting-start", "ha.left-in-maintenance")
 _MAX_FINDINGS = 5
 
-FROM_ALL_MEMBERS = (FenceLog, MultipathMaps)
-"""Any member may have been the master that fenced a node, and a missing path shows only by comparison."""
+FROM_ALL_MEMBERS = (FenceLog, MultipathMaps, TaskHistory)
+"""Any member may have fenced a node or run a guest's task, and a missing path shows only by comparison."""
 
 
 @dataclass(frozen=True)
@@ -63,6 +65,12 @@ class ReceiverFacts(Facts):
     records: PerNode[RunRecords] = field(default=NOT_QUERIED, kw_only=True)
 
 
+@dataclass(frozen=True)
+@with_reads([_failed_tasks.CHECK])
+class FactsWithTasks(ReceiverFacts):
+    """For a change whose own checks do not report failed tasks."""
+
+
 def followup_facts(facts: ReceiverFacts) -> FollowupReads:
     """Request nothing while the nodes are healthy."""
     return {**quick_followups(facts), "balancer": {}}
@@ -73,6 +81,13 @@ def check_receivers(facts: ReceiverFacts, nodes: Collection[NodeName], shown: Se
     in_status = filter(overview.is_fault_in_status, registry.run(_CHECKS, facts))
     faults = [finding for finding in in_status if _concerns(finding, nodes, facts)]
     return group_by_cause(fault for fault in faults if not any(_states(other, fault) for other in shown))
+
+
+def check_tasks(
+    facts: FactsWithTasks, nodes: Collection[NodeName], guests: tuple[int, ...], shown: Sequence[Finding]
+) -> list[Finding]:
+    unresolved = _failed_tasks.find_persistent(facts, _failed_tasks.tasks_of(facts))
+    return check_failures(facts, unresolved, Dependencies(min(nodes), guests=guests, targets=tuple(nodes)), shown)
 
 
 def as_warnings(findings: Sequence[Finding]) -> Iterator[Finding]:
@@ -88,7 +103,7 @@ def as_warnings(findings: Sequence[Finding]) -> Iterator[Finding]:
 def note_unread(facts: ReceiverFacts, nodes: Collection[NodeName]) -> Iterator[Finding]:
     responding = facts.members.by_node.keys() - facts.health.unavailable
     unread = []
-    for topic, reads in registry.reads_of(_CHECKS, facts).items():
+    for topic, reads in registry.reads_of((*_CHECKS, _failed_tasks.CHECK), facts).items():
         needed = responding if topic == "fencing" else responding.intersection(nodes)
         if any(needed.intersection(read.errors) for read in reads):
             unread.append(topic)

@@ -91,7 +91,7 @@ def followup_facts(facts: CardFacts) -> FollowupReads:
 def check_dependencies(facts: CardFacts, needs: Dependencies, said: Iterable[Finding] = ()) -> list[Finding]:
     """Return the findings about `needs` that the change's own, `said`, lack. Only an unstable network blocks."""
     own = tuple(said)
-    failures = _check_failures(facts, needs, own)
+    failures = check_failures(facts, facts._failures, needs, own)
     if needs.storages not in facts._judged:
         reduced = _with_storages(facts, needs.storages)
         facts._judged[needs.storages] = reduced, registry.run(_STATE_CHECKS, reduced)
@@ -108,11 +108,14 @@ def check_dependencies(facts: CardFacts, needs: Dependencies, said: Iterable[Fin
     return [*found, *failures, *_not_checked(facts, needs)]
 
 
-def _check_failures(facts: CardFacts, needs: Dependencies, own: tuple[Finding, ...]) -> list[Finding]:
+def check_failures(
+    facts: Facts, unresolved: Iterable[TaskFailure], needs: Dependencies, own: Iterable[Finding]
+) -> list[Finding]:
+    """Report the failed tasks that concern `needs`, unless the change's `own` findings quote them."""
     quoted = {(finding.text.values.get("operation"), vmid) for finding in own for vmid in finding.subject.guests}
     failures = [
         failure
-        for failure in facts._failures
+        for failure in unresolved
         if (failure.operation, failure.vmid) not in quoted and _relies_on(needs, failure)
     ]
     findings = [finding for finding in describe_failures(failures) if not _is_elsewhere(finding, facts, needs.node)]

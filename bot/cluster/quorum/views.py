@@ -105,7 +105,7 @@ class ClusterViews:
             return describe_standalone(node, self.lowest_node, guests, quorate=self.best.quorate)
         if not (verdict.has_new_host_key and verdict.ssh_error):
             return None
-        code = UNREACHABLE.code if node in self.unknown_nodes else "node.offline"
+        code = "node.unreachable" if node in self.unknown_nodes else "node.offline"
         return describe_new_host_key(node, verdict.ssh_error, code)
 
     def bmc_reads(self, what: tuple[str, ...] = BmcState.POWER) -> dict[NodeName, tuple[str, ...]]:

@@ -189,10 +189,10 @@ class NodeRun:
 
     @property
     def receivers(self) -> set[NodeName]:
-        """The nodes that may take its guests, and the node itself if they come back in this run."""
+        """The nodes that may take its guests, and the node itself if this run brings back those of an earlier one."""
         destinations = self.drain.destinations.values() if self.drain else ()
         nodes = {node for candidates in destinations for node in candidates}
-        if not self.powers_off and (nodes or self.restore.away):
+        if self.earlier.record.moved and not self.powers_off:
             nodes.add(self.node)
         return nodes
 
