@@ -6,6 +6,7 @@ import pytest
 
 from bot.approvals.request import State
 from bot.cluster.measures import NO_MEASURES
+from bot.core.i18n import UserError
 from bot.demo.cluster.handlers.replication import replication_jobs
 from bot.services._measure_record import load_record
 from tests.drills.drill import play
@@ -349,3 +350,11 @@ def test_node_that_dies_before_its_power_off_is_not_promised_a_boot():
     assert "Power it on and let it boot" in drill.shown
     drill.play("boot pve02")
     run(drill, "return pve02")
+
+
+def test_an_outdated_node_cannot_show_that_nothing_is_left():
+    split = "3 qdevice replication; split-corosync pve03; wait 180"
+    drill = play(f"{split}; type poweroff pve02; wait 10; approve; run 2 freeze pve01 pve02; press return pve02")
+    assert blockers(drill, "return pve02") == ["return.run-unknown"]
+    with pytest.raises(UserError):  # None would end the reminders
+        drill.deployment.bot.runner.workflow.reminder_report(drill.request.plan)

@@ -116,6 +116,8 @@ def _check_unseen(args: Args, facts: ReturnFacts) -> list[Finding]:
 
 
 def _refuse_without_run(node: NodeName, facts: ReturnFacts) -> Finding:
+    if facts.may_miss_record(node):
+        return blocker(_RUN_UNKNOWN.format(node=node), _RETRY_WITH_QUORUM, command="diagnose")
     if facts.views.verdict(node).is_silent:  # the processor adds the way out
         return blocker(_NOTHING_TO_UNDO.format(node=node))
     return blocker(NO_RUN.format(node=node), None if facts.views.is_unjoined(node) else NAME_GUESTS)
@@ -343,6 +345,11 @@ NO_RUN = Text("{node} has no unfinished update or reboot", code="return.no-run")
 _NOTHING_TO_UNDO = Text(
     "{node} does not respond, and no recovery, update or reboot of it is left to finish", code=NO_RUN.code
 )
+_RUN_UNKNOWN = Text(
+    "Cannot tell whether {node} has an unfinished update, reboot or power-off: without quorum, /etc/pve may be outdated",
+    code="return.run-unknown",
+)
+_RETRY_WITH_QUORUM = Text("Try again once the cluster has quorum")
 NAME_GUESTS = Text("After `evacuate`, name the guests with --guests. To end maintenance mode, use `maintenance leave`")
 NO_SUCH_GUESTS = Text("No such guests in this cluster: {guests}", code="return.no-such-guests")
 NOT_LISTED = Text("--skip lists guests that this request would not restore: {guests}", code="return.skip-unknown")

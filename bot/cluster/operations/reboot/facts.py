@@ -101,6 +101,15 @@ class Facts(gates.Facts, PackageFacts):
     def record_of(self, node: NodeName) -> RunRecord | None:
         return (self.records_for(node) or RunRecords()).by_node.get(node)
 
+    def may_miss_record(self, node: NodeName) -> bool:
+        """Return whether the node may have a record that the main partition, which has no quorum, never received."""
+        views = self.views
+        is_quorate = views.best is not None and views.best.quorate
+        if is_quorate or self.record_of(node) or node not in views.ids or views.is_unjoined(node):
+            return False
+        copies = self.records.by_node
+        return any(member not in copies or node in copies[member].by_node for member in views.ids)
+
     def approved_record(self, node: NodeName) -> RunRecord:
         return RunRecord.from_json(node, str(self.approved.get(RECORD_KEY)))
 

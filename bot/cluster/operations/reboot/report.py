@@ -111,7 +111,8 @@ def failure(left: Leftovers, repeat: str, packages: Sequence[Finding] = (), *, c
     state = held or [*_check_online(left), *_describe_reboot(left)]
     found = (*state, *packages, *left.explain_moves(), *remaining, *_warn_locked(left))
     is_undone = all(finding.code == NOT_RUNNING.code for finding in remaining)  # as when no step changed anything
-    if is_undone and facts.records_for(node) is not None and facts.record_of(node) is None:
+    is_known = facts.records_for(node) is not None and not facts.may_miss_record(node)
+    if is_undone and is_known and facts.record_of(node) is None:
         retry = () if left.has_rebooted or (remaining and not can_undo) else (RETRY.format(command=command),)
         return Report(Severity.WARNING, NOTHING_LEFT.format(node=node), findings=found, next=retry, data=_data(left))
     return Report(
@@ -129,7 +130,7 @@ def approved_changes(node: NodeName, facts: Facts) -> Leftovers:
 
 def remind(action: str, node: NodeName, facts: Facts) -> Report | None:
     """Remind until the record is gone or another action has taken it over."""
-    if facts.records_for(node) is None:
+    if facts.records_for(node) is None or facts.may_miss_record(node):
         raise UserError(RECORDS_UNKNOWN)
     record, members = facts.record_of(node), facts.views.ids
     was_removed = bool(members) and node not in members and not facts.views.is_unjoined(node)
