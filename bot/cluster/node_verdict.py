@@ -6,7 +6,6 @@ from dataclasses import dataclass
 from enum import StrEnum
 
 from bot.cluster.fitness import NodeFault
-from bot.cluster.quorum._reinstalled import LISTED_STANDALONE
 from bot.core.action import Json
 from bot.core.bmc import BmcState, Power
 from bot.core.i18n import Text, join_texts
@@ -145,6 +144,10 @@ POWER_STATEMENTS = {
     Power.CHANGING: Text("{node} is silent, and its BMC reports that it is powering on or off"),
 }
 POWER_UNKNOWN = Text("{node} does not respond, and its power state is unknown: {reason}")
+LISTED_STANDALONE = Text(
+    "{node} is still listed in the cluster, but is now a standalone host. It was probably reinstalled or reset",
+    code="node.listed-standalone",
+)
 _MEMBER = Text("{node} is a member of the cluster")
 _OUTSIDE = Text("{node} is running outside the cluster. It answers: {signs}")
 _NO_BMC = Text("no BMC was read")

@@ -64,7 +64,7 @@ def find_suspects(command: Command, report: Report, collector: FactCollector) ->
     if command.action.name == "diagnose" and not named:  # it runs the health check itself
         return []
     suspects = list(collector.fitness.unclustered)
-    suspects += [node for node, verdict in report.verdicts.items() if verdict.has_new_host_key]
+    suspects += [node for node, verdict in collector.verdicts().items() if verdict.has_new_host_key]
     if command.verb.change is None:
         return [node for node in suspects if named in {None, node}]
     blamed = [finding.text.values.get("node") for finding in report.findings if finding.blocks]

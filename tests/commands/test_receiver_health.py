@@ -17,7 +17,9 @@ from bot.cluster.pve.task_history import DIRECTORY
 from bot.commands import planner
 from bot.commands.verdicts import Ready
 from bot.connectors.ssh import messages
+from bot.core import bmc
 from bot.core.action import CommandResult, Severity
+from bot.demo.cluster.model import pmxcfs
 from bot.demo.cluster.model.state import Power
 from tests.commands.test_plan_costs import LARGE
 from tests.commands.test_shared_reads import Nodes, failing
@@ -27,6 +29,7 @@ from tests.field.test_migration_targets import cluster
 from tests.field.test_tasks_and_locks import Site
 from tests.support.broken_nodes import state_after, with_ha
 from tests.support.builders import ALICE
+from tests.support.fake_bmcs import FakeBmcs
 from tests.support.in_process import build_processor, run
 
 pytestmark = pytest.mark.integration
@@ -132,6 +135,20 @@ def test_failed_tasks_of_the_arriving_guests_are_shown(tmp_path, line, vmid):
         return site.ask([call])[0] if call.argv[-1].startswith(DIRECTORY) else output
 
     assert run(Nodes(STATES[line](), with_tasks), line).finding("tasks.unresolved").subject.guests == (vmid,)
+
+
+def test_power_on_shows_the_fences_of_a_node_that_draws_guests():
+    state = with_ha()
+    rule = ("ha/rules.cfg", "node-affinity: home\n\tnodes pve01\n\tresources vm:200\n")
+    with_rule = pmxcfs.write(state, "pve02", files=(*state.pve_of("pve02").files, rule))
+
+    def codes(state):
+        nodes = Nodes(state.with_power("pve01", Power.OFF), fences())
+        result = run(nodes, "power on pve01", bmcs=FakeBmcs({"pve01": bmc.Power.OFF}))
+        return [finding.code for finding in result.plan.findings]
+
+    assert codes(with_rule)[0] == FENCED
+    assert FENCED not in codes(state)
 
 
 def test_failed_read_is_a_note():

@@ -125,10 +125,10 @@ def _states(shown: Finding, fault: Finding) -> bool:
         return has_nodes and shown.subject.storage in {fault.subject.storage, None, ""}
     # Placement quotes a target's kernel faults in its own words.
     kernel_fault = without_evidence(fault.text).values.get("fault")
-    for part in shown.text.parts() if isinstance(kernel_fault, Text) else ():
-        if part.values.get("target") in fault.subject.nodes and kernel_fault in part.parts():
-            return True
-    return False
+    if not isinstance(kernel_fault, Text):
+        return False
+    about_node = (part for part in shown.text.parts() if part.values.get("target") in fault.subject.nodes)
+    return any(kernel_fault in part.parts() for part in about_node)
 
 
 _FURTHER = Text("{n} more {n:finding concerns|findings concern} {nodes}", code="health.more-on-targets")

@@ -145,7 +145,7 @@ def _with_storages(facts: CardFacts, ids: tuple[str, ...]) -> CardFacts:
     return replace(facts, storages=PerNode(used, facts.storages.errors))
 
 
-def _is_elsewhere(finding: Finding, facts: CardFacts, node: NodeName) -> bool:
+def _is_elsewhere(finding: Finding, facts: Facts, node: NodeName) -> bool:
     """Return whether the finding is only about hosts that share no cluster with `node`."""
     nodes, standalone = {*finding.subject.nodes}, {*facts.standalone_hosts}
     return bool(nodes) and node not in nodes and (node in standalone or nodes <= standalone)

@@ -13,10 +13,10 @@ from bot.cluster.health.facts import Facts
 from bot.cluster.health.reads import NO_READER
 from bot.cluster.health.resolutions import describe_node, describe_quorum
 from bot.cluster.links import checks as link_checks
+from bot.cluster.node_verdict import LISTED_STANDALONE
 from bot.cluster.quorum import checks as quorum_checks
 from bot.cluster.quorum import qdevice_votes
 from bot.cluster.quorum import views as quorum_views
-from bot.cluster.quorum._reinstalled import LISTED_STANDALONE
 from bot.cluster.quorum.checks import (
     check_margin,
     check_offline_nodes,

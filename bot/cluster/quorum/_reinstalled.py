@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Collection
 
+from bot.cluster.node_verdict import LISTED_STANDALONE
 from bot.core.action import Finding, Severity, Subject
 from bot.core.i18n import Text, join_texts
 from bot.core.names import NodeName, truncate
@@ -36,10 +37,6 @@ def describe_new_host_key(node: NodeName, error: Text, code: str) -> Finding:
     return Finding(Severity.BAD, text, _VERIFY_KEY.format(error=error), subject=Subject((node,)))
 
 
-LISTED_STANDALONE = Text(
-    "{node} is still listed in the cluster, but is now a standalone host. It was probably reinstalled or reset",
-    code="node.listed-standalone",
-)
 _IN_ORDER = Text(
     "It must join as a new node, without guests, so first back up any that run on it. Then, in this order: {steps}"
 )
