@@ -8,7 +8,7 @@ from bot.commands.phrases.answer import answer_line, answer_script_line
 from bot.commands.phrases.matcher import interpret
 from bot.commands.resolver import KnownNames
 from bot.core.action import Finding, Report, Severity
-from bot.core.i18n import UserError, verbatim
+from bot.core.i18n import UserError, suggest, verbatim
 from tests.commands.phrase_helpers import demo_processor, outcome, unused_words
 from tests.support.builders import ALICE
 
@@ -181,9 +181,7 @@ def test_question_with_a_bad_time_does_not_fall_back_to_a_read(processor):
 @pytest.mark.parametrize(("phrase", "commands"), [("any updates?", ["update --all"]), ("update tonight", [])])
 def test_report_offers_no_change_if_a_time_was_not_used(processor, phrase, commands):
     finding = Finding(Severity.NOTE, verbatim("due"), command="reboot pve01")
-    report = Report(
-        Severity.NOTE, verbatim("updates"), findings=(finding,), next=(verbatim("/pve-cluster update --all"),)
-    )
+    report = Report(Severity.NOTE, verbatim("updates"), findings=(finding,), next=(suggest("update --all"),))
     shown = answer_line(replace(processor, own={"updates": lambda *_: report}), phrase, ALICE).report
     assert list(shown.commands) == commands
     assert bool(shown.findings[0].command) == bool(commands)

@@ -9,7 +9,7 @@ from bot.commands.phrases._grammar import is_disruptive
 from bot.commands.phrases.answer import answer_line, answer_script_line
 from bot.commands.phrases.matcher import interpret
 from bot.core.action import Finding, Report, Severity
-from bot.core.i18n import verbatim
+from bot.core.i18n import suggest, verbatim
 from bot.slack.outbound.replies import _render_response
 from tests.commands.phrase_helpers import demo_processor
 from tests.support.builders import ALICE
@@ -91,7 +91,7 @@ def test_restart_is_described_only_as_far_as_known(processor, uptime_s, code, en
 
 def test_report_on_a_description_has_no_disruptive_button(processor):
     finding = Finding(Severity.NOTE, verbatim("due"), command="reboot pve01")
-    steps = (verbatim("/pve-cluster update pve01"), verbatim("/pve-cluster status"))
+    steps = (suggest("update pve01"), suggest("status"))
     report = Report(Severity.NOTE, verbatim("updates"), findings=(finding,), next=steps)
     shown = answer_line(replace(processor, own={"updates": lambda *_: report}), "pve1 is updating", ALICE).report
     assert (shown.commands, shown.next, shown.findings[0].command) == (("status",), steps[1:], "")

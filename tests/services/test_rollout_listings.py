@@ -10,7 +10,7 @@ from bot.approvals.request import State
 from bot.commands.parser import parse
 from bot.commands.suggestions import add_suggestions
 from bot.core.action import Report, Severity
-from bot.core.i18n import UserError, verbatim
+from bot.core.i18n import UserError, suggest, verbatim
 from bot.core.timeparse import format_timestamp
 from bot.ledger.history import HistoryPage, HistoryQuery, HistoryRow, Position
 from bot.ledger.query import AuditQuery
@@ -23,7 +23,7 @@ from tests.slack.rollout_samples import START_US, rollout
 from tests.support.builders import MINUTE_US, NOON_US
 from tests.support.in_process import ACTIONS
 
-STEPS = (verbatim("/pve-cluster update pve01"), verbatim("/pve-cluster update --all"))
+STEPS = (suggest("update pve01"), suggest("update --all"))
 PENDING = Report(Severity.NOTE, verbatim("3 nodes have updates"), next=STEPS)
 
 

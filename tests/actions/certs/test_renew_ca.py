@@ -16,7 +16,7 @@ from bot.cluster.certs.ca import CERTIFICATE, DIGEST_COMMAND, EMPTY_DIGEST, FILE
 from bot.cluster.certs.facts import CA, CUSTOM, NODE, ServedCertificate
 from bot.cluster.host.identity import Identity
 from bot.core.action import NoArgs, PerNode, Severity
-from bot.core.i18n import verbatim
+from bot.core.i18n import suggest, verbatim
 from bot.core.names import NodeName
 from tests.support.healthy_cluster import THREE, gather_facts
 
@@ -102,7 +102,7 @@ def test_succeeds_when_all_nodes_serve_certificates_of_new_ca() -> None:
     assert renew_ca.report(ARGS, NOW, with_new_ca(*NODES)).headline.en == renew_ca.ALL_RENEWED.en
     some = renew_ca.report(ARGS, NOW, with_new_ca(*NODES[:2]))
     assert (some.headline.en, some.data["left"]) == (renew_ca.PARTLY_RENEWED.en, [NODES[2]])
-    assert verbatim(f"/pve-cluster certs renew --node {NODES[2]}") in some.next
+    assert suggest(f"certs renew --node {NODES[2]}") in some.next
     silent = replace(with_new_ca(*NODES), served=PerNode({}, dict.fromkeys(NODES, verbatim("no"))))
     assert renew_ca.report(ARGS, NOW, silent).level is Severity.UNKNOWN
 

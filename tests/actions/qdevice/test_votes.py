@@ -14,7 +14,7 @@ from bot.cluster.quorum import qdevice_votes
 from bot.cluster.quorum.qdevice import QdeviceDaemon
 from bot.cluster.quorum.votes import predict_reload
 from bot.core.action import NoArgs, PerNode, Severity, Votes
-from bot.core.i18n import UserError, verbatim
+from bot.core.i18n import UserError, suggest, verbatim
 from bot.core.names import Number
 from bot.demo.cluster import guard
 from bot.demo.cluster.handlers import corosync_tools
@@ -100,7 +100,7 @@ def test_interrupted_run_reports_suspended_votes_and_masked_nodes():
     nodes.cluster.change(lambda now: votes.suspend_qdevice(now, "pve01"))
     report = set_votes.failure_report(ONE, before, gather_facts("expected 1", nodes), 2)
     assert [one.code for one in report.findings] == ["qdevice.votes-suspended", "expected.corosync-still-masked"]
-    assert (report.level, report.next) == (Severity.BAD, (verbatim("/pve-cluster expected 1"),))
+    assert (report.level, report.next) == (Severity.BAD, (suggest("expected 1"),))
     nodes.cluster.power("pve01", "off")
     assert (
         set_votes.failure_report(ONE, before, gather_facts("expected 1", nodes), 2).findings[0].code

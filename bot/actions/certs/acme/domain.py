@@ -156,7 +156,7 @@ PORT_80 = Text(
     code="acme.http-challenge",
 )
 ORDERS_NOTHING = Text("This does not order a certificate", code="acme.order-required")
-ORDER = Text("{suggestion}").suggest("certs acme order --node {node}")
+ORDER = Text("Order the certificate: {suggestion}").suggest("certs acme order --node {node}")
 UNDO = Text("On {node}: {command}")
 LOSES_ALIAS = Text("These DNS validation aliases are removed: {aliases}", code="acme.alias-removed")
 DONE = Text("ACME domains of {node}: {domains}")
