@@ -25,6 +25,7 @@ from bot.cluster.host.ssh_trust import SshTrust
 from bot.cluster.host.temporary_login import BriefLogins
 from bot.cluster.operations.outage import facts as outage_facts
 from bot.cluster.pve import migration
+from bot.cluster.pve._migration_targets import MigrationTargets
 from bot.cluster.pve.guest_config import GuestFile
 from bot.cluster.pve.guest_index import GuestEntry
 from bot.cluster.pve.guest_needs import GuestConfigs
@@ -117,7 +118,7 @@ def _guest_reads() -> Iterator[AllowedRead]:
         yield AllowedRead(migration.MoveConditions, ("sh", "-c", script, "move-conditions"), (_NODE, *bounds))
     yield AllowedRead(GuestConfigs, GuestConfigs.argv(), repeated=(_NODE_FOLDER,))
     yield _ending_in(BackupListings, BackupListings.argv(_SAMPLE, "local"), _NODE, _STORAGE)
-    for by_task in (TaskLogs, TaskLogTimes, RunningBackups):
+    for by_task in (TaskLogs, TaskLogTimes, RunningBackups, MigrationTargets):
         yield AllowedRead(by_task, by_task.argv(()), repeated=(_TASK_LOG,))
 
 

@@ -127,6 +127,7 @@ def test_slips_are_reported_only_once_three_share_a_cause(site):
         ("qmshutdown:560", "qmstop:560", 0),
         ("qmsnapshot:560", "qmrestore:560", 0),
         ("qmstart:560", "hastart:560", 1),
+        ("qmstart:560", "qmigrate:560", 1),
         ("aptupdate:", "aptupdate:", 1),
     ],
 )
@@ -192,6 +193,42 @@ def test_impact_prefers_a_node_where_the_guest_has_not_failed(site):
 def test_the_log_alone_names_the_target(site):
     site.task("qmigrate:560", 600, "migration problems", "pve03", log=MIGRATION_LOG)
     assert target_of(site, "evacuate pve03") == "pve02"
+
+
+def fail_disk_copy(site, age_s):
+    log = "2026-12-31 22:22:55 starting migration of VM 560 to node 'pve01' (192.0.2.1)\n" + "progress\n" * 30
+    site.task("qmigrate:560", age_s, "migration aborted", "pve03", log=f"{log}ERROR: out of space\n")
+
+
+@pytest.mark.parametrize(
+    ("ages_s", "target"), [([600], "pve02"), ([2 * DAY_S], "pve01"), ([2 * DAY_S, 2 * DAY_S - 900], "pve02")]
+)
+def test_target_of_a_failed_disk_copy_is_avoided(site, ages_s, target):
+    for age_s in ages_s:
+        fail_disk_copy(site, age_s)
+    assert target_of(site, "evacuate pve03") == target
+
+
+@pytest.mark.parametrize("line", ["diagnose", "nodes pve03"])
+def test_failed_disk_copy_names_its_target(site, line):
+    fail_disk_copy(site, 1500)
+    fail_disk_copy(site, 600)
+    (quote,) = quotes(site, line)
+    assert "from pve03 to pve01" in quote
+
+
+def test_unrelated_slips_and_corrected_failures_are_quiet(site):
+    site.task("qmsnapshot:560", 13 * DAY_S, "snapshot name already used", "pve03")
+    site.task("qmsnapshot:560", 5 * DAY_S, "VM is locked (backup)", "pve03")
+    site.fail_twice("srvrestart:pveproxy")
+    site.fail_twice("download:typo.iso", "404 Not Found")
+    site.task("download:right.iso", 100, "OK", "pve03")
+    assert quotes(site) == []
+
+
+def test_package_lists_do_not_concern_a_migration(site):
+    site.fail_twice("aptupdate:", node="pve01")
+    assert [len(quotes(site, line)) for line in ("diagnose", "reboot pve03", "guest migrate 560 pve01")] == [1, 0, 0]
 
 
 def test_one_failed_migration_only_warns_on_the_card(site):

@@ -276,6 +276,7 @@ EVIDENCE = {
     "Subscription": pve_manager("PVE/API2/Subscription.pm"),
     "TaskHistory": TASK_FILES,
     "TaskLogs": TASK_FILES,
+    "MigrationTargets": TASK_FILES,
     "TaskLogTimes": TASK_FILES,
     "RecentTasks": TASK_FILES,
     "RunningBackups": pve_manager("PVE/VZDump.pm"),

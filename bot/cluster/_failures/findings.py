@@ -2,10 +2,9 @@
 
 from __future__ import annotations
 
-import re
 from collections.abc import Iterable, Iterator, Sequence
 
-from bot.cluster._failures.tasks import TaskFailure
+from bot.cluster._failures.tasks import TaskFailure, without_numbers
 from bot.cluster.pve.task_history import BACKUP
 from bot.core.action import Finding, Severity, Subject
 from bot.core.ages import format_age
@@ -31,18 +30,14 @@ def select_persistent(failures: Sequence[TaskFailure]) -> list[TaskFailure]:
 def _cause_of(failure: TaskFailure) -> object:
     if failure.is_storage_shared:
         return failure.storage
-    return (failure.node, failure.storage or _without_numbers(failure.error))
-
-
-def _without_numbers(error: str) -> str:
-    return re.sub(r"\d+", "", error)
+    return (failure.node, failure.storage or without_numbers(failure.error))
 
 
 def describe_failures(failures: Iterable[TaskFailure]) -> Iterator[Finding]:
     """Yield one finding for the failures of a type with the same error. It quotes the first of them."""
     groups: dict[object, list[TaskFailure]] = {}
     for failure in failures:
-        key = failure.task.type, failure.storage, failure.target, _without_numbers(failure.error)
+        key = failure.task.type, failure.storage, failure.target, without_numbers(failure.error)
         groups.setdefault(key, []).append(failure)
     return map(_describe_group, groups.values())
 

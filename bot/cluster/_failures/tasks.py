@@ -12,11 +12,13 @@ from functools import cached_property
 
 from bot.cluster.backups.attempts import Attempt
 from bot.cluster.parsing.results import select_nodes
+from bot.cluster.pve._migration_targets import MigrationTargets
 from bot.cluster.pve.task_history import BACKUP, CONSOLE_TYPES, TaskEntry, TaskErrors, TaskHistory, TaskLogs
 from bot.core.action import NOT_QUERIED, FactGroup, FollowupReads, PerNode, followups_in
 from bot.core.names import NodeName
 
 START, STOP, MIGRATE, CREATE, CLONE, CERTIFICATE = "start", "stop", "migrate", "create", "clone", "certificate"
+SERVICE, DOWNLOAD = "service", "download"
 DAY_S = 86_400
 _REPORTED_S = 7 * DAY_S
 _COUNTED_S = 15 * DAY_S  # two runs of a weekly job
@@ -33,12 +35,11 @@ _TYPES = {
     "reboot": ("qmreboot", "vzreboot", "qmreset"),
     "resume": ("qmresume", "vzresume"),
     "destroy": ("qmdestroy", "vzdestroy"),
-    "service": ("srvstart", "srvrestart", "srvreload"),
+    SERVICE: ("srvstart", "srvrestart", "srvreload"),
 }
 _OPERATIONS = {type_: operation for operation, types in _TYPES.items() for type_ in types}
 # The other operations whose success shows that the goal was reached. HA's tasks only file a request.
 _ALSO_RESOLVED_BY = {
-    START: (MIGRATE,),
     STOP: (START, "reboot"),
     "reboot": (START,),
     "resume": (START,),
@@ -87,7 +88,8 @@ class Successes:
 
 
 def _object_of(task: TaskEntry) -> object:
-    return guest_of(task) or (task.node, task.id)
+    # A download is named after its file, so its repetition without a typing error has another ID.
+    return guest_of(task) or (task.node, "" if task.type == DOWNLOAD else task.id)
 
 
 def _order(task: TaskEntry) -> tuple[int, str]:
@@ -127,21 +129,30 @@ class TaskFailure:
 
 @dataclass(frozen=True)
 class FailureFacts(FactGroup):
-    """The nodes' tasks, and the answers to `log_reads`."""
+    """The nodes' tasks, and the answers to `log_reads` and `target_reads`."""
 
     history: PerNode[TaskHistory] = field(default_factory=lambda: PerNode({}, {}))
     logs: PerNode[TaskLogs] = NOT_QUERIED
+    targets: PerNode[MigrationTargets] = NOT_QUERIED
 
     def on(self, nodes: Collection[NodeName]) -> FailureFacts:
         """Keep some nodes. Hosts that share no cluster have unrelated VMIDs."""
-        return FailureFacts(select_nodes(self.history, nodes), select_nodes(self.logs, nodes))
+        return FailureFacts(select_nodes(self.history, nodes), select_nodes(self.logs, nodes), self.targets)
 
     def followup_reads(self) -> FollowupReads:
         """Request the logs, for a field named `failures`."""
-        return followups_in("failures", {"logs": self.log_reads()})
+        return followups_in("failures", {"logs": self.log_reads(), "targets": self.target_reads()})
 
     def log_reads(self) -> dict[NodeName, tuple[str, ...]]:
         return {node: TaskLogs.argv(tasks) for node, tasks in self.wanted_logs().items() if tasks}
+
+    def target_reads(self) -> dict[NodeName, tuple[str, ...]]:
+        """Ask for the target of each migration that failed before it started the guest there."""
+        wanted: dict[NodeName, list[TaskEntry]] = {}
+        for task in self._failed:
+            if operation_of(task) == MIGRATE and task.node in self.history.by_node and not self._start_on_target(task):
+                wanted.setdefault(NodeName(task.node), []).append(task)
+        return {node: MigrationTargets.argv(tasks[:_MAX_LOGS]) for node, tasks in wanted.items()}
 
     def wanted_logs(self) -> dict[NodeName, list[TaskEntry]]:
         """Select the failures, each kind's latest first, and the backups that may resolve one."""
@@ -166,7 +177,7 @@ class FailureFacts(FactGroup):
                 key = failure.operation, failure.vmid or _object_of(failure.task), failure.storage
                 series.setdefault(key, []).append(failure)
         return [
-            replace(last, earlier=tuple(failure.task.upid for failure in earlier))
+            replace(last, earlier=tuple(failure.task.upid for failure in earlier if _repeats(last, failure)))
             for last, *earlier in series.values()
             if last.age_s <= _REPORTED_S
         ]
@@ -236,6 +247,12 @@ class FailureFacts(FactGroup):
                 return task
         return None
 
+    def _logged_target(self, migration: TaskEntry, log: TaskErrors) -> str:
+        if log.remote_node or "can't migrate" in log.cause:  # the source refuses, whatever the target
+            return log.remote_node
+        targets = self.targets.by_node.get(NodeName(migration.node), MigrationTargets())
+        return targets.by_upid.get(migration.upid, "")
+
     def _interpret(self, task: TaskEntry, start: TaskEntry | None) -> Iterator[TaskFailure]:
         log = self._log_of(task)
         age_s = max(0, self._now_s - (task.ended_s or 0))
@@ -245,7 +262,7 @@ class FailureFacts(FactGroup):
         if task.type == BACKUP:
             failure = replace(failure, storage=Attempt.of(task, log).storage or "")
         elif failure.operation == MIGRATE:
-            failure = replace(failure, target=start.node if start else log.remote_node)
+            failure = replace(failure, target=start.node if start else self._logged_target(task, log))
             if start and start.has_failed:
                 failure = replace(failure, error=self._log_of(start).after_status(start.status), is_of_start=True)
         if not log.failed_backups:
@@ -264,6 +281,15 @@ class FailureFacts(FactGroup):
             if _repeats_backup(attempt, failure):
                 return True
         return False
+
+
+def without_numbers(error: str) -> str:
+    return re.sub(r"\d+", "", error)
+
+
+def _repeats(last: TaskFailure, earlier: TaskFailure) -> bool:
+    """Different errors that are days apart are separate slips."""
+    return earlier.age_s - last.age_s <= 2 * DAY_S or without_numbers(earlier.error) == without_numbers(last.error)
 
 
 def _repeats_backup(later: Attempt, failure: TaskFailure) -> bool:

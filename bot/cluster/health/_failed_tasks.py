@@ -8,13 +8,14 @@ from dataclasses import replace
 from bot.cluster._failures.backups import without_judged
 from bot.cluster._failures.findings import UNRESOLVED, describe_failures, select_persistent
 from bot.cluster._failures.storages import find_named_storage
-from bot.cluster._failures.tasks import CERTIFICATE, CLONE, CREATE, MIGRATE, START, FailureFacts, TaskFailure
+from bot.cluster._failures.tasks import CERTIFICATE, CLONE, CREATE, MIGRATE, SERVICE, START, FailureFacts, TaskFailure
 from bot.cluster.health._renewals import REPAIR_FIRST, is_replaced
 from bot.cluster.health.backups import FactsWithBackups
 from bot.cluster.health.declaration import InRollout, InStatus, Read, Topic, declare
 from bot.cluster.health.facts import Facts
 from bot.cluster.health.ha_migrations import last_attempts
 from bot.cluster.health.task_reads import recent_tasks
+from bot.cluster.pve._migration_targets import MigrationTargets
 from bot.cluster.pve.task_history import BACKUP, TaskHistory, TaskLogs
 from bot.core.action import Finding
 from bot.core.i18n import Text
@@ -26,7 +27,7 @@ _QUOTED_BY = {START: "guest.start-failed", MIGRATE: "ha.migration-loop"}
 
 
 def tasks_of(facts: Facts) -> FailureFacts:
-    return FailureFacts(facts.read(TaskHistory), facts.read(TaskLogs))
+    return FailureFacts(facts.read(TaskHistory), facts.read(TaskLogs), facts.read(MigrationTargets))
 
 
 def find_persistent(facts: Facts, tasks: FailureFacts) -> list[TaskFailure]:
@@ -41,9 +42,11 @@ def find_persistent(facts: Facts, tasks: FailureFacts) -> list[TaskFailure]:
 
 
 def _is_obsolete(failure: TaskFailure, facts: Facts, tasks: FailureFacts) -> bool:
-    """Return whether the subject is gone, or has moved to a node whose tasks are unknown."""
+    """Return whether the subject is gone or repaired, or has moved to a node whose tasks are unknown."""
     if failure.operation == CERTIFICATE:
         return is_replaced(failure, facts.certificates.by_node.get(failure.node))
+    if failure.operation == SERVICE:  # systemctl leaves no task
+        return _is_running(failure.task.id, failure.node, facts)
     usage = facts.usage_by_node.get(failure.node)
     if failure.vmid is None or usage is None or not usage.asked_at_s:
         return False
@@ -55,6 +58,13 @@ def _is_obsolete(failure: TaskFailure, facts: Facts, tasks: FailureFacts) -> boo
             task.type == failure.task.type and task.node == failure.node and not task.has_failed for task in later
         )
     return failure.task.vmid is not None or failure.task.type == BACKUP
+
+
+def _is_running(unit: str, node: NodeName, facts: Facts) -> bool:
+    for units in (facts.services.by_node.get(node), facts.daemons.by_node.get(node)):
+        if units and unit in units.by_name:
+            return units.by_name[unit].is_running
+    return False
 
 
 def _with_storage(failure: TaskFailure, facts: Facts) -> TaskFailure:
@@ -97,7 +107,11 @@ CHECK = declare(
     TOPIC,
     _check,
     Topic(TOPIC, Text("failed tasks"), lambda facts: (facts.read(TaskHistory), facts.read(TaskLogs))),
-    reads=(Read(TaskHistory), Read(TaskLogs, _log_reads)),
+    reads=(
+        Read(TaskHistory),
+        Read(TaskLogs, _log_reads),
+        Read(MigrationTargets, lambda facts: tasks_of(facts).target_reads()),
+    ),
     status=InStatus.NONE,
     rollout=InRollout.IGNORE,
     is_on_cards=True,

@@ -7,7 +7,7 @@ from dataclasses import dataclass, field, replace
 from functools import cached_property
 
 from bot.cluster._failures.findings import describe_failures
-from bot.cluster._failures.tasks import CERTIFICATE, TaskFailure
+from bot.cluster._failures.tasks import CERTIFICATE, DOWNLOAD, TaskFailure
 from bot.cluster.certs.facts import Certificates
 from bot.cluster.ha.log import FenceLog
 from bot.cluster.ha.watchdog import armed_nodes
@@ -123,13 +123,15 @@ def check_failures(
 
 
 def _relies_on(needs: Dependencies, failure: TaskFailure) -> bool:
-    if failure.vmid in needs.guests:
+    if failure.vmid in needs.guests or failure.target in needs.targets:
         return True
     may_receive = failure.node in needs.targets if needs.targets else bool(needs.guests)
     uses_node = failure.node == needs.node or may_receive
     if failure.storage:
         return failure.storage in needs.storages and (uses_node or failure.is_storage_shared)
-    return uses_node and failure.vmid is None and failure.operation != CERTIFICATE
+    if failure.task.type == "aptupdate":  # no guest depends on it
+        return failure.node == needs.node and needs.goes_down
+    return uses_node and failure.vmid is None and failure.operation not in {CERTIFICATE, DOWNLOAD}
 
 
 def _for_card(finding: Finding) -> Finding:

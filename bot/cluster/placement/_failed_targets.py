@@ -18,11 +18,15 @@ FailedTargets = Mapping[tuple[int, str], TaskFailure]
 
 
 def find_failed_targets(tasks: FailureFacts) -> FailedTargets:
-    """One failure in the last day is enough. A success on another node says nothing about this one."""
+    """One failure in the last day is enough, and a repeated one counts for as long as it is reported.
+
+    A success on another node says nothing about this one.
+    """
+    repeated = {failure.task.upid for failure in tasks.unresolved if failure.earlier}
     latest: dict[tuple[int, str], TaskFailure] = {}
     for failure in tasks.failures:
         node = failure.node if failure.operation == START else failure.target
-        if failure.vmid and node and failure.age_s <= DAY_S:
+        if failure.vmid and node and (failure.age_s <= DAY_S or failure.task.upid in repeated):
             latest.setdefault((failure.vmid, node), failure)
     return {(vmid, node): failure for (vmid, node), failure in latest.items() if not tasks.has_arrived(failure, node)}
 

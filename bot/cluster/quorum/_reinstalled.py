@@ -19,7 +19,8 @@ def describe_standalone(node: NodeName, member: NodeName, guests: Collection[int
         guests: The VMIDs that the cluster has on `node`; None if unknown.
         quorate: Whether the members have quorum.
     """
-    steps = [_POWER_OFF]
+    # A node that was only separated keeps its guests, and would start them on the disks of the recovered ones.
+    steps = [_RELEASE_GUESTS, _POWER_OFF] if guests is None or guests else [_POWER_OFF]
     if not quorate:
         steps.append(_RESTORE_QUORUM)
     if guests is None:
@@ -39,6 +40,10 @@ def describe_new_host_key(node: NodeName, error: Text, code: str) -> Finding:
 
 _IN_ORDER = Text(
     "It must join as a new node, without guests, so first back up any that run on it. Then, in this order: {steps}"
+)
+_RELEASE_GUESTS = Text(
+    "if {node} still has guests of the cluster, shut them down and move their config files out of its /etc/pve "
+    "(destroying them would delete shared disks)"
 )
 _POWER_OFF = Text("power {node} off")
 _RESTORE_QUORUM = Text("restore quorum, as `{suggestion}` describes").suggest("expected", has_button=False)

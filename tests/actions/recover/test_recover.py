@@ -156,6 +156,8 @@ def test_a_guest_without_a_copy_blocks_no_other_and_can_be_abandoned():
         .fix.render("en")
         .endswith(f"{RECOVER} --abandon 131 --disable-replication")
     )
+    offer = site.ask_bot().finding("recover.repair-or-restore")
+    assert [button for _, button in offer.fix.suggestions()] == [f"{RECOVER} --abandon 131 --disable-replication"]
     plan = site.ask_bot("--abandon 131").plan
     site.execute(plan.steps)
     assert site.report(plan).commands == (f"remove {DEAD}",)

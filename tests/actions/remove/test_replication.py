@@ -38,6 +38,11 @@ def test_the_refusal_offers_a_removal_that_deletes_the_job_last(ends: tuple[str,
     assert commands(facts) == ["pvecm delnode pve05", "pvesr delete 100-0 --keep", "jobs-gone 100-0"]
 
 
+def test_recover_button_protects_the_disks_of_a_replicated_guest() -> None:
+    (refusal,) = (each for each in findings(with_job("pve05", "pve05", "pve01")) if each.code == "remove.has-guests")
+    assert [button for _, button in refusal.fix.suggestions()] == ["recover pve05 --disable-replication"]
+
+
 def test_job_without_a_guest_is_dropped_at_once() -> None:
     facts = gather_facts(everywhere(JOBS, "local: 999-0\n\ttarget pve01\n\tsource pve05\n\tdisable 1\n\n"))
     assert commands(facts) == ["pvecm delnode pve05", "pvesr delete 999-0 --force"]

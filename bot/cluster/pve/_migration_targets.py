@@ -1,0 +1,34 @@
+"""The target of a migration, which only the first lines of its task log name."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterable, Mapping
+from dataclasses import dataclass, field
+from typing import ClassVar, Self
+
+from bot.cluster.pve.guest_needs import require_grep_output
+from bot.cluster.pve.task_history import DIRECTORY, TaskEntry
+from bot.core.action import CommandResult
+from bot.core.masks import Masks
+
+_START = "starting migration of (VM|CT) [0-9]+ to node '([a-zA-Z0-9-]+)'"
+_LINE = re.compile(rf"{DIRECTORY}/[0-9A-Fa-f]/(UPID:\S+):{_START}")
+
+
+@dataclass(frozen=True)
+class MigrationTargets:
+    """The target node by UPID. A migration that its source refused has none."""
+
+    MASKS: ClassVar[Masks] = Masks()
+
+    by_upid: Mapping[str, str] = field(default_factory=dict)
+
+    @staticmethod
+    def argv(tasks: Iterable[TaskEntry]) -> tuple[str, ...]:
+        return ("grep", "-aHE", "-om1", _START, *(task.log_path for task in tasks))
+
+    @classmethod
+    def parse(cls, output: CommandResult) -> Self:
+        require_grep_output(output)
+        return cls({upid: node for upid, _, node in _LINE.findall(output.stdout)})
