@@ -151,6 +151,12 @@ def test_power_on_shows_the_fences_of_a_node_that_draws_guests():
     assert FENCED not in codes(state)
 
 
+def test_earlier_fences_stay_out_of_the_headline_of_an_outage():
+    result = run(Nodes(with_ha().with_power("pve01", Power.OFF), fences()), "status")
+    assert "3 times" in result.finding("node.offline").text.render("en")
+    assert "3 times" not in result.report.headline.render("en")
+
+
 def test_failed_read_is_a_note():
     result = run(Nodes(with_ha(), failing(messages.SUDO_REFUSED, ["pve03"], "pve-ha-crm")), "guest migrate 201 pve01")
     assert result.plan.steps

@@ -310,7 +310,9 @@ def _merge(cause: Finding, symptoms: list[Finding]) -> Finding:
     codes = tuple(dict.fromkeys(symptom.code for symptom in symptoms))
     # The advice to wait for fencing or for a master does not apply while the manager is stuck.
     prominent = CONSEQUENCES - _HA_WAITING if cause.code == "ha.config-moved" else CONSEQUENCES
-    consequences = [symptom for symptom in symptoms if symptom.code in prominent or is_recurring(symptom)]
+    # A restart explains only the last of several fences. Beside a present outage, they remain evidence.
+    series = [*filter(is_recurring, symptoms)] if cause.code == "node.unclean-restart" else []
+    consequences = [symptom for symptom in symptoms if symptom.code in prominent or symptom in series]
     is_restated = cause.code == "node.offline" and "ha.service-node-offline" in codes and not _must_lead(cause)
     summary = join_texts(
         (without_evidence(finding.text) for finding in (consequences if is_restated else [cause, *consequences])), ". "
@@ -323,15 +325,15 @@ def _merge(cause: Finding, symptoms: list[Finding]) -> Finding:
     # "Stop no node" would contradict the network fixes that restart corosync.
     advising = _EXTENDS_FIX - (CONSEQUENCES - prominent) - ({"quorum.no-margin"} if cause.code in _NETWORK else set())
     advice = [finding for finding in symptoms if finding.code in advising]
-    if cause.code == "node.unclean-restart" and not (cause.fix and any(cause.fix.suggestions())):
-        advice += filter(is_recurring, symptoms)  # the node's own journal often lacks the watchdog's last line
+    if series and not (cause.fix and any(cause.fix.suggestions())):
+        advice += series  # the node's own journal often lacks the watchdog's last line
     fixes = _unique(finding.fix for finding in (cause, *advice) if finding.fix)
     evidence = [*evidence_of(cause.text)]
     restated = prominent | _RESTATEMENTS
     if "has_new_host_key" in summary.values:  # its fix quotes the SSH error
         restated.add("node.unreachable")
     for symptom in symptoms:
-        if symptom.code not in restated and not is_recurring(symptom):
+        if symptom.code not in restated and symptom not in series:
             evidence.append(without_evidence(symptom.text))
         if symptom.code not in _LOSS_LOG | _EXIT_LOG:
             evidence += evidence_of(symptom.text)
