@@ -39,7 +39,7 @@ def follow_outage(memory: MonitorState, current: HealthSnapshot) -> MonitorState
     incidents = memory.incidents
     parts = _outage_parts(incidents)
     if len(parts) > 1:
-        incidents = (*(incident for incident in incidents if incident not in parts), _merge(parts))
+        incidents = (*(incident for incident in incidents if incident not in parts), merge_incidents(parts))
     return replace(memory, incidents=tuple(_restate(incident, current) for incident in incidents))
 
 
@@ -72,7 +72,7 @@ def _belongs_to(line: IncidentEntry, cause: IncidentEntry) -> bool:
     return not nodes.isdisjoint(cause.trouble.subjects)
 
 
-def _merge(parts: Sequence[Incident]) -> Incident:
+def merge_incidents(parts: Sequence[Incident]) -> Incident:
     """Continue the latest message. An issue that was never posted is due, which gives the outage a new message."""
     newest = parts[-1]
     posted = sorted((part for part in parts if part.ts), key=lambda part: (len(part.ts), part.ts))

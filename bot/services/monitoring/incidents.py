@@ -48,6 +48,7 @@ class IncidentEntry:
         cleared: The guests that the issue names but no longer affects.
         began_us: When its own incident began, if that was merged into a later one. The ledger names this time.
         is_outdated: Whether later events have made its text untrue.
+        is_held: Whether it came with a flapping node, and notifies only if it lasts.
     """
 
     trouble: HealthIssue
@@ -62,6 +63,7 @@ class IncidentEntry:
     power: ShownPower | None = field(default=None, kw_only=True)
     began_us: int = field(default=0, kw_only=True)
     is_outdated: bool = field(default=False, kw_only=True)
+    is_held: bool = field(default=False, kw_only=True)
 
     @property
     def outcome(self) -> Resolution:
@@ -111,6 +113,7 @@ class Incident:
         retired: Those of `earlier` that point to this one, or cannot be edited.
         replaced_by: The current message's timestamp, in the copy that is sent to retire the message `ts`.
         newer_disks: The nodes that hold newer disks of recovered guests.
+        recurrences: How often its nodes have failed, if more than once.
     """
 
     began_us: int
@@ -124,6 +127,7 @@ class Incident:
     retired: tuple[str, ...] = field(default=(), kw_only=True)
     replaced_by: str = field(default="", kw_only=True)
     newer_disks: tuple[str, ...] = field(default=(), kw_only=True)
+    recurrences: Text | None = field(default=None, kw_only=True)
 
     @property
     def unannounced(self) -> list[HealthIssue]:
@@ -147,6 +151,31 @@ class Incident:
 
 
 @dataclass(frozen=True)
+class FailureSeries:
+    """The failures of a node that followed each other within an hour.
+
+    Attributes:
+        latest_us: When the latest failure began.
+        seen_down_us: The last poll that found the node down.
+        longest_us: The length of the longest recurrence that is over.
+        posts: The time of each recent message about the node, by its timestamp in Slack.
+        announced: The key and severity of each issue that those messages reported.
+        closed_alert: The node's resolved alert, which a recurrence reopens.
+    """
+
+    node: str
+    first_us: int
+    latest_us: int
+    seen_down_us: int
+    count: int = 1
+    is_down: bool = True
+    longest_us: int = 0
+    posts: Mapping[str, int] = field(default_factory=dict)
+    announced: tuple[str, ...] = ()
+    closed_alert: Incident | None = None
+
+
+@dataclass(frozen=True)
 class MonitorState:
     """The state carried from one poll of a cluster to the next.
 
@@ -164,6 +193,7 @@ class MonitorState:
     meant: tuple[str, ...] = ()
     incidents: tuple[Incident, ...] = ()
     ahead_us: int = field(default=0, kw_only=True)
+    failures: tuple[FailureSeries, ...] = field(default=(), kw_only=True)
 
     @property
     def text(self) -> str:
@@ -173,6 +203,7 @@ class MonitorState:
 
 def decode_state(text: str) -> MonitorState:
     document = json.loads(text) if text else {}
+    document["failures"] = tuple(map(_decode_series, document.get("failures", ())))
     keys = {name: tuple(document.get(name, ())) for name in ("missed", "meant")}
     return MonitorState(
         **{**document, **keys, "incidents": tuple(map(_decode_incident, document.get("incidents", ())))}
@@ -231,6 +262,7 @@ def update_incidents(
             *(one.about for one in new if one.about in meant),
         ),
         _add_entries(*_join_failed_night(incidents, confirmed, reported, sight.at_us), sight),
+        failures=memory.failures,
     )
 
 
@@ -449,7 +481,7 @@ def _related_incident(incidents: tuple[Incident, ...], line: IncidentEntry) -> I
     last = next((one for one in incidents if one.began_us == line.since_us and one.over_us is None), None)
     if last is None or line.is_worse or rank(line.trouble.level) < rank(last.level):
         return None
-    alerted = [one.trouble for one in last.lines if not (one.is_snoozed or one.began_us)]
+    alerted = [one.trouble for one in last.lines if not (one.is_snoozed or one.is_held or one.began_us)]
     return last if any(one.is_severe >= line.trouble.is_severe for one in alerted) else None
 
 
@@ -478,7 +510,14 @@ def _decode_entry(document: dict[str, Any]) -> IncidentEntry:
     return IncidentEntry(**{**document, **decoded})
 
 
+def _decode_series(document: dict[str, Any]) -> FailureSeries:
+    alert = document["closed_alert"] and _decode_incident(document["closed_alert"])
+    return FailureSeries(**{**document, "announced": tuple(document["announced"]), "closed_alert": alert})
+
+
 def _decode_incident(document: dict[str, Any]) -> Incident:
+    if recurrences := document.get("recurrences"):
+        document = {**document, "recurrences": Text(**recurrences)}
     lines = tuple(map(_decode_entry, document["lines"]))
     ids = {name: tuple(document.get(name, ())) for name in ("mentions", "earlier", "retired", "newer_disks")}
     impacts = tuple(
