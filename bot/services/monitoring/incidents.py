@@ -15,6 +15,7 @@ from bot.core.events import Event, EventType
 from bot.core.i18n import Text, join_texts
 from bot.core.plan import Plan
 from bot.core.units import MINUTE_US
+from bot.services.monitoring._contact import Contact, decode_contact
 from bot.services.monitoring.guest_faults import Fault, Faults
 from bot.services.monitoring.resolution import cleared_guests, describe_resolution
 from bot.services.monitoring.run_effects import predicts_no_margin
@@ -194,6 +195,7 @@ class MonitorState:
     incidents: tuple[Incident, ...] = ()
     ahead_us: int = field(default=0, kw_only=True)
     failures: tuple[FailureSeries, ...] = field(default=(), kw_only=True)
+    contact: Contact = field(default_factory=Contact, kw_only=True)
 
     @property
     def text(self) -> str:
@@ -204,6 +206,7 @@ class MonitorState:
 def decode_state(text: str) -> MonitorState:
     document = json.loads(text) if text else {}
     document["failures"] = tuple(map(_decode_series, document.get("failures", ())))
+    document["contact"] = decode_contact(document.get("contact", {}))
     keys = {name: tuple(document.get(name, ())) for name in ("missed", "meant")}
     return MonitorState(
         **{**document, **keys, "incidents": tuple(map(_decode_incident, document.get("incidents", ())))}

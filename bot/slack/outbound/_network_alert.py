@@ -1,0 +1,48 @@
+"""The message about a channel's clusters that became unreachable together."""
+
+from __future__ import annotations
+
+from bot.cluster.packages.summaries import abbreviate
+from bot.core.action import Severity
+from bot.core.i18n import Language, Text
+from bot.core.units import MINUTE_US
+from bot.services.monitoring._network_alert import cluster_of
+from bot.services.monitoring.incidents import Incident
+from bot.slack.views import block_kit
+from bot.slack.views.block_kit import Block
+
+_HEADLINE_NAMES_MAX = 5
+_NAMES_MAX = 100
+
+
+def render_network_alert(incident: Incident, language: Language) -> list[Block]:
+    lost = sorted(cluster_of(line) for line in incident.lines if line.over_us is None)
+    by_state = {_UNREACHABLE.render(language): lost} if len(lost) > _HEADLINE_NAMES_MAX else {}
+    for line in incident.lines:
+        if line.over_us is not None:
+            by_state.setdefault(line.outcome.text.render(language), []).append(cluster_of(line))
+    blocks = [*_render_headline(incident, lost, language)]
+    for state, clusters in by_state.items():
+        words = _STATE.format(state=state, clusters=abbreviate(sorted(clusters), _NAMES_MAX))
+        blocks += block_kit.paragraph(words.render(language))
+    return [*blocks, *block_kit.next_steps((_ADVICE,) if lost else (), language)]
+
+
+def _render_headline(incident: Incident, lost: list[str], language: Language) -> list[Block]:
+    if incident.over_us is None:
+        return block_kit.headline(Severity.BAD, _LOST.format(clusters=abbreviate(lost, _HEADLINE_NAMES_MAX)), language)
+    minutes = max(1, round((incident.over_us - min(line.since_us for line in incident.lines)) / MINUTE_US))
+    if all(line.outcome.is_healthy for line in incident.lines):
+        return block_kit.headline(Severity.GOOD, _BACK.format(minutes=minutes), language)
+    return block_kit.headline(Severity.NOTE, _ENDED.format(minutes=minutes), language)
+
+
+_LOST = Text("The bot's network may be down: it cannot reach {clusters}")
+_ADVICE = Text(
+    "Several clusters stopped responding together, so their state is unknown. "
+    "Check the bot's network, VPN, jump host and SSH key, then the site's power"
+)
+_UNREACHABLE = Text("Unreachable")
+_STATE = Text("{state}: {clusters}")
+_BACK = Text("The bot's connection is back after {minutes} min")
+_ENDED = Text("The alert about the bot's network ended after {minutes} min")
