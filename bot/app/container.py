@@ -56,6 +56,7 @@ WORKERS = 16
 MAX_CLAIMED = 2 * WORKERS  # so that a worker that is done finds the next command at once
 RECORDERS = 8
 REFRESH_WORKERS = 4  # concurrent cluster refreshes for App Home
+_ALERT_UPKEEP_S = 15
 
 
 @dataclass(frozen=True)
@@ -130,6 +131,7 @@ def _background_tasks(
     yield from (("feeds", "Forwarding", task) for task in feeds.build_tasks(background.forwarders))
     yield from (("watch", "Polling", task) for task in monitoring.build_tasks(background.health_monitor))
     yield from (("watch", "Heartbeat", task) for task in monitoring.build_heartbeat_tasks(background.health_monitor))
+    yield "watch", "Alert upkeep", PeriodicTask((background.health_monitor.tend_alerts,), _ALERT_UPKEEP_S)
     yield "anchors", "Checkpoints", checkpoints.build_task(background.checkpointer)
 
 

@@ -33,7 +33,7 @@ class ClusterRecords:
 
     def load(self, name: ClusterName) -> MeasureRecord:
         """Raise `UserError` if the database fails, or if the record cannot follow a rename yet."""
-        hosts = self._hosts_of(name)
+        hosts = self.hosts_of(name)
         for _ in range(_ATTEMPTS):
             record = load_record(self.requests, name)
             self._log_damage(name, record.measures.damage)
@@ -51,7 +51,7 @@ class ClusterRecords:
             self._logged_damage[name] = damage
             log.error("the record of open measures is damaged", cluster=name)
 
-    def _hosts_of(self, name: str) -> set[str]:
+    def hosts_of(self, name: str) -> set[str]:
         if name not in self._hosts:
             cluster = self.clusters.get(ClusterName(name))
             self._hosts[name] = _identify_nodes(cluster) if cluster else set()
@@ -70,7 +70,7 @@ class ClusterRecords:
                 raise UserError(_LOCKED.format(old=old, id=request.id))
             rows[old] = replace(records[old].stored, text=encode(Document(outage_request="")))
         for old, new in new_names.items():
-            document = replace(records[old].document, hosts=tuple(sorted(self._hosts_of(new))))
+            document = replace(records[old].document, hosts=tuple(sorted(self.hosts_of(new))))
             rows[new] = replace(records[new].stored, text=encode(document))
         if self.requests.store_measures(*rows.values()):
             log.info("open measures moved to the renamed clusters", renamed=new_names)
@@ -79,11 +79,11 @@ class ClusterRecords:
     def _find_renames(self, records: Mapping[str, MeasureRecord]) -> dict[str, str]:
         """Map old names to new ones. A cluster that still has any of its recorded nodes keeps its record."""
         recorded = {name: self._recorded_hosts(record) for name, record in records.items()}
-        unmatched = [name for name in records if recorded[name].isdisjoint(self._hosts_of(name))]
+        unmatched = [name for name in records if recorded[name].isdisjoint(self.hosts_of(name))]
         new_names: dict[str, str] = {}
         for old in unmatched:
             heirs = [
-                name for name in unmatched if name not in new_names.values() and recorded[old] & self._hosts_of(name)
+                name for name in unmatched if name not in new_names.values() and recorded[old] & self.hosts_of(name)
             ]
             if heirs:
                 new_names[old] = heirs[0]

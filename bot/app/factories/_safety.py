@@ -69,6 +69,7 @@ class SafetyFactory:
             rules=self.bare.rules,
             snoozes=store.SqlSnoozeRepository(snapshots.engine, snapshots.now_us).active,
             heartbeats=heartbeats,
+            hosts_of=ClusterRecords(self.requests, self.bare.clusters).hosts_of,
         )
 
     def _mark(self, command: Command, cluster: ClusterName, report: Report) -> Report:

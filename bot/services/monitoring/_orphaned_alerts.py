@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Collection
 from dataclasses import replace
 
 from bot.cluster.health.declaration import Resolution
@@ -17,6 +18,11 @@ _TAKEOVER_US = 3 * MINUTE_US
 def is_abandoned(memory: MonitorState, now_us: int) -> bool:
     """Return whether no replica polls the cluster. One with another configuration may."""
     return abs(now_us - memory.judged_us) > 2 * memory.contact.every_us + _TAKEOVER_US
+
+
+def is_of_other_cluster(memory: MonitorState, hosts: Collection[str]) -> bool:
+    """Return whether the name has passed to a cluster with these host keys, as when two names are swapped."""
+    return bool(hosts and memory.contact.hosts) and set(hosts).isdisjoint(memory.contact.hosts)
 
 
 def close_incidents(memory: MonitorState, now_us: int) -> MonitorState:

@@ -38,7 +38,7 @@ class Witnesses:
         """Whether no member answered. A node that had left the cluster before knows nothing about the others."""
         has_quorum = self.current.observed is not None and self.current.observed.tolerance is not None
         unreachable = self._nodes_with(SILENT_KINDS).intersection(self.current.mute)
-        return bool(unreachable) and not has_quorum and self._members <= unreachable
+        return bool(self._members) and not has_quorum and self._members <= unreachable
 
     @property
     def absent(self) -> tuple[str, ...]:
@@ -60,13 +60,19 @@ class Witnesses:
         if previous and previous.is_lasting:
             return previous
         since_us = self._heartbeat_start(self._members) or (previous.since_us if previous else self.current.at_us)
-        issues = [issue for issue in self.current.troubles if issue.kind in SILENT_KINDS]
-        return Silence(since_us, is_lasting=any(self._has_lasted(issue, self._members) for issue in issues))
+        return Silence(since_us, is_lasting=any(self._has_lasted(issue, self._members) for issue in self.member_issues))
+
+    @property
+    def member_issues(self) -> list[HealthIssue]:
+        """The issues of the silent nodes that were last known to be members."""
+        silent = [issue for issue in self.current.troubles if issue.kind in SILENT_KINDS]
+        return [issue for issue in silent if issue.subjects[0] in self._members]
 
     def doubtful_keys(self) -> set[str]:
         """Return the issues that a short interruption would explain, and that this poll must not confirm."""
         if self.silence and not self.silence.ended_us:
-            return set() if self.silence.is_lasting else {issue.about for issue in self.current.troubles}
+            is_doubtful = self.member_issues and not self.silence.is_lasting  # a planned outage leaves no such issue
+            return {issue.about for issue in self.current.troubles} if is_doubtful else set()
         unconfirmed = self._unconfirmed_nodes()
         keys = set()
         for issue in self.current.troubles:

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
 from contextlib import contextmanager, suppress
 from dataclasses import dataclass, field, replace
 
@@ -21,8 +21,11 @@ from bot.core.time_windows import is_within
 from bot.core.units import MINUTE_US, SECOND_US
 from bot.services._measure_record import with_measures
 from bot.services.clock import host_clock
-from bot.services.monitoring import _early_polls, snapshot
+from bot.services.monitoring import _early_polls, _orphaned_alerts, snapshot
+from bot.services.monitoring._contact import Contact
+from bot.services.monitoring._network_alert import CHANNEL_PREFIX, Fleet, cluster_of, ledger_events
 from bot.services.monitoring._outage_alert import follow_outage
+from bot.services.monitoring._witnesses import OVERDUE_US, Witnesses
 from bot.services.monitoring.incidents import (
     Incident,
     IncidentEntry,
@@ -91,6 +94,7 @@ class HealthMonitor:
         rules: The policy, which decides what an alert shows and offers.
         snoozes: Returns a cluster's unexpired snoozes and acknowledgements.
         heartbeats: By cluster, returns the silent nodes, each with the time from which it counts as lost.
+        hosts_of: Returns the host keys of a cluster's nodes.
     """
 
     clusters: Mapping[ClusterName, Cluster]
@@ -104,62 +108,136 @@ class HealthMonitor:
     rules: Sequence[Rule] = ()
     snoozes: Callable[[str], Sequence[Snooze]] = lambda _cluster: ()
     heartbeats: Mapping[ClusterName, Callable[[], Mapping[NodeName, int]]] = field(default_factory=dict, kw_only=True)
-    _handled: dict[ClusterName, set[_early_polls.Loss]] = field(default_factory=dict, init=False)
+    hosts_of: Callable[[str], Collection[str]] = field(default=lambda _cluster: (), kw_only=True)
+    _schedules: dict[str, _early_polls.Schedule] = field(default_factory=dict, init=False)
+    _unreleased: dict[str, MonitorLease] = field(default_factory=dict, init=False)
+    _unwatched_at_start: set[str] | None = field(default=None, init=False)
     _bmc_asked: dict[ClusterName, set[NodeName]] = field(default_factory=dict, init=False)
 
     def refresh(self, name: ClusterName) -> None:
         """Replace a stale snapshot. Incidents are not updated, because that needs consecutive polls."""
-        lease = self.snapshots.take(name, round(STALE_AFTER_S * SECOND_US))
+        lease = self._take(name, round(STALE_AFTER_S * SECOND_US))
         if lease is not None:
             try:
                 now, _, _ = self._apply_outage(lease, self._take_snapshot(name))
                 self.snapshots.keep(lease, now)
             finally:
-                self.snapshots.release(lease)
+                self._release(lease)
             self.seen()
 
     def watch(self, name: ClusterName) -> None:
         """Poll a cluster if it is due and no other replica is polling it. Record errors in `why`."""
         watched = self.watched[name]
         with self._recording_errors(name):
-            if lease := self.snapshots.take(name, watched.every_us):
-                if _early_polls.must_postpone(lease.memory, self.now_us(), watched.every_us):
-                    self.snapshots.release(lease)
-                else:
-                    self._poll(lease, watched)
-            elif name in self.why and (lease := self.snapshots.take(name, 0)):
-                # Another replica may win every poll, so only the stored incidents can show that the error is over.
+            if lease := self._take(name, watched.every_us):
                 try:
-                    self._notify(lease, watched)
+                    if not _early_polls.must_postpone(lease.memory, self.now_us(), watched.every_us):
+                        self._poll(lease, watched)
                 finally:
-                    self.snapshots.release(lease)
+                    self._release(lease)
+            elif name in self.why:
+                # Another replica may win every poll, so only the stored incidents can show that the error is over.
+                with self._leased(name) as lease:
+                    if lease:
+                        self._notify(lease, watched)
 
     def check_heartbeat(self, name: ClusterName) -> None:
         """Poll at once if a node has just been lost. Until then, this does not touch the database."""
-        watched = self.watched[name]
+        schedule = self._schedule(name)
+        if self._cut_off_since(name):
+            schedule.cut_off_us = self.now_us()
         losses = self._losses(name)
         self._start_bmc_reads(name, losses)
-        self._handled[name] = handled = self._handled.get(name, set()) & losses
-        due = _early_polls.due_losses(losses - handled, self.now_us())
-        if not due:
+        schedule.handled &= losses
+        due = _early_polls.due_losses(losses - schedule.handled, self.now_us())
+        if not due or schedule.is_paused(self.now_us()):
             return
-        handled.update(due)  # after an error, the regular polls take over
         with self._recording_errors(name):
-            lease = self.snapshots.take(name, 0)
-            if lease is None:
-                handled.difference_update(due)  # the poll under way may have begun too soon
-                return
-            is_needed = any(loss.awaits_poll(lease.memory) for loss in due)
-            if is_needed and _early_polls.may_poll_early(lease.memory, watched.every_us):
-                self._poll(lease, watched, is_early=self.now_us() - lease.memory.judged_us < watched.every_us)
+            try:
+                self._poll_early(name, due)
+            except Exception:
+                schedule.note_failure(self.now_us())
+                raise
+            schedule.failures = 0
+
+    def tend_alerts(self) -> None:
+        """Update the alerts that belong to no watched cluster: those of a channel, and orphaned ones."""
+        states = self.snapshots.states()
+        channels = {state.contact.channel for state in states.values() if state.contact.held_silence}
+        orphans = {}
+        for name, state in states.items():
+            if name in self.watched:
+                continue
+            if not (state.incidents or state.judged_us):
+                self.why.pop(name, None)  # another replica has finished the work
+            elif name.startswith(CHANNEL_PREFIX):
+                channels.add(name.removeprefix(CHANNEL_PREFIX))
             else:
-                self.snapshots.release(lease)
+                orphans[name] = state
+        if self._unwatched_at_start is None:
+            self._unwatched_at_start = set(orphans)
+        for name, state in orphans.items():
+            if name in self._unwatched_at_start or _orphaned_alerts.is_abandoned(state, self.now_us()):
+                with self._recording_errors(name), self._leased(name) as lease:
+                    if lease:
+                        self._close_alerts(lease)
+                        self._unwatched_at_start.discard(name)
+        for channel in sorted(channels):
+            self._update_network_alert(channel)
+
+    @contextmanager
+    def _leased(self, name: str) -> Iterator[MonitorLease | None]:
+        lease = self._take(name, 0)
+        try:
+            yield lease
+        finally:
+            if lease:
+                self._release(lease)
+
+    def _take(self, name: str, every_us: int) -> MonitorLease | None:
+        if unreleased := self._unreleased.pop(name, None):
+            self._release(unreleased)
+        return self.snapshots.take(name, every_us)
+
+    def _release(self, lease: MonitorLease) -> None:
+        """If the database fails, try again before the next poll, which would otherwise wait for the lease to expire."""
+        try:
+            self.snapshots.release(lease)
+        except Exception:
+            self._unreleased[lease.cluster] = lease
+            raise
+
+    def _poll_early(self, name: ClusterName, due: Sequence[_early_polls.Loss]) -> None:
+        watched = self.watched[name]
+        schedule = self._schedule(name)
+        with self._leased(name) as lease:
+            if lease is None:
+                return  # try again, because the poll under way may have begun too soon
+            memory = lease.memory
+            schedule.membership_timeout_us = memory.contact.membership_timeout_us
+            if any(loss.awaits_poll(memory) for loss in due) and _early_polls.may_poll_early(memory, watched.every_us):
+                self._poll(lease, watched, is_early=self.now_us() - memory.judged_us < watched.every_us)
+            elif schedule.failures:  # the poll may have failed after it was stored
+                self._notify(replace(lease, memory=_apply_snoozes(memory, self.snoozes(name))), watched)
+        schedule.handled.update(due)
+
+    def _schedule(self, name: str) -> _early_polls.Schedule:
+        return self._schedules.setdefault(name, _early_polls.Schedule())
 
     def _losses(self, name: ClusterName) -> set[_early_polls.Loss]:
         if name not in self.heartbeats:
             return set()
         node_count = len(self.clusters[name].nodes.names)
-        return set(_early_polls.list_losses(self.heartbeats[name](), self.watched[name].every_us, node_count))
+        return self._schedule(name).list_losses(self.heartbeats[name](), self.watched[name].every_us, node_count)
+
+    def _silent_since(self, name: ClusterName) -> dict[str, int]:
+        starts = _early_polls.silent_since(self.heartbeats[name]() if name in self.heartbeats else {})
+        return {node: since_us for node, since_us in starts.items() if self.now_us() - since_us >= OVERDUE_US}
+
+    def _cut_off_since(self, name: ClusterName) -> int:
+        """Return since when no node has answered its heartbeat, or 0."""
+        starts = self._silent_since(name)
+        return max(starts.values()) if starts and len(starts) == len(self.clusters[name].nodes.names) else 0
 
     def _start_bmc_reads(self, name: ClusterName, losses: set[_early_polls.Loss]) -> None:
         """Ask ahead of the poll, which does not wait for a slow BMC."""
@@ -167,13 +245,13 @@ class HealthMonitor:
         if bmcs is None:
             return
         soon_us = self.now_us() + _BMC_HEAD_START_US
-        nodes = {loss.node for loss in losses if loss.due_us <= soon_us and loss.node in bmcs.configured}
+        nodes = {loss.node for loss in losses if loss.node and loss.due_us <= soon_us and loss.node in bmcs.configured}
         if new_nodes := nodes - self._bmc_asked.get(name, set()):
             bmcs.start_reads(dict.fromkeys(new_nodes, BmcState.DETAILS), is_fresh=False)
         self._bmc_asked[name] = nodes
 
     @contextmanager
-    def _recording_errors(self, name: ClusterName) -> Iterator[None]:
+    def _recording_errors(self, name: str) -> Iterator[None]:
         try:
             yield
         except UserError as refused:
@@ -184,28 +262,116 @@ class HealthMonitor:
             raise
 
     def _poll(self, lease: MonitorLease, watched: WatchSettings, *, is_early: bool = False) -> None:
-        try:
-            now, is_in_outage, returned = self._apply_outage(lease, self._take_snapshot(ClusterName(lease.cluster)))
-            before = lease.memory
-            lease = self._evaluate(self._with_sightings(lease, now, is_early=is_early), now, is_in_outage=is_in_outage)
-            suspected = {key: before.suspected.get(key, at_us) for key, at_us in lease.memory.suspected.items()}
-            ahead_us = _early_polls.time_ahead_us(before, now.at_us, watched.every_us)
-            meant = (*(key for key in lease.memory.meant if key.split()[0] != RETURNED), *returned)
-            lease = replace(lease, memory=replace(lease.memory, meant=meant, suspected=suspected, ahead_us=ahead_us))
-            if self.snapshots.keep(lease, now, [*transition_events(lease.cluster, before, lease.memory)]):
-                self.seen()
-                memory = follow_outage(_apply_snoozes(lease.memory, self.snoozes(lease.cluster)), now)
-                memory = add_impacts(add_power(memory, now), now, self._cluster(lease.cluster), self.rules)
-                self._notify(replace(lease, memory=memory), watched)
-        finally:
-            self.snapshots.release(lease)
+        name = ClusterName(lease.cluster)
+        if _orphaned_alerts.is_of_other_cluster(lease.memory, self.hosts_of(name)):
+            lease = self._close_alerts(lease)
+        before = lease.memory
+        self._schedule(name).membership_timeout_us = before.contact.membership_timeout_us
+        silent_since = self._silent_since(name)  # a node may be back by the end of the poll that missed it
+        now, is_in_outage, returned = self._apply_outage(lease, self._take_snapshot(name))
+        nodes = self.clusters[name].nodes.names if now.observed else ()
+        witnesses = Witnesses(before, now, nodes, silent_since | self._silent_since(name), watched.every_us)
+        snoozes = self.snoozes(name)
+        held = self._held_keys(name, witnesses, snoozes)
+        lease = self._with_sightings(lease, now, held, is_early=is_early)
+        memory = self._evaluate(lease, now, is_in_outage=is_in_outage).memory
+        suspected = {key: before.suspected.get(key, at_us) for key, at_us in memory.suspected.items()}
+        contact = self._contact(name, witnesses, is_held=not _silence_keys(witnesses, snoozes).isdisjoint(suspected))
+        ahead_us = _early_polls.time_ahead_us(before, now.at_us, watched.every_us)
+        if contact.open_silence or before.contact.open_silence:  # keep the early polls for real failures
+            ahead_us = min(ahead_us, before.ahead_us)
+        meant = (*(key for key in memory.meant if key.split()[0] != RETURNED), *returned)
+        memory = replace(memory, meant=meant, suspected=suspected, ahead_us=ahead_us, contact=contact)
+        lease = replace(lease, memory=memory)
+        if not self.snapshots.keep(lease, now, [*transition_events(name, before, memory)]):
+            return
+        self.seen()
+        memory = _apply_snoozes(memory, snoozes)
+        if not contact.held_silence:  # otherwise the open alerts keep what was last known
+            memory = follow_outage(memory, now)
+            memory = add_impacts(add_power(memory, now), now, self._cluster(name), self.rules)
+        self._notify(replace(lease, memory=memory), watched)
+        if contact.held_silence or before.contact.held_silence:
+            self._update_network_alert(watched.channel)
 
-    def _with_sightings(self, lease: MonitorLease, now: HealthSnapshot, *, is_early: bool) -> MonitorLease:
+    def _with_sightings(
+        self, lease: MonitorLease, now: HealthSnapshot, held: Collection[str], *, is_early: bool
+    ) -> MonitorLease:
         """Select what this poll may confirm: a dead node, and if a whole interval has passed, what the last one saw."""
         witnessed = _early_polls.witnessed_issues(lease.memory, now, self._losses(ClusterName(lease.cluster)))
-        if is_early:
-            return replace(lease, memory=replace(lease.memory, suspected=witnessed, missed=()))
-        return replace(lease, memory=replace(lease.memory, suspected={**lease.memory.suspected, **witnessed}))
+        sightings = witnessed if is_early else {**lease.memory.suspected, **witnessed}
+        suspected = {key: at_us for key, at_us in sightings.items() if key not in held}
+        missed = () if is_early else lease.memory.missed
+        return replace(lease, memory=replace(lease.memory, suspected=suspected, missed=missed))
+
+    def _held_keys(self, name: ClusterName, witnesses: Witnesses, snoozes: Sequence[Snooze]) -> set[str]:
+        """Return the issues that may be due to the bot's network, as a short interruption or one of several clusters."""
+        silence = witnesses.silence
+        if silence is None or silence.ended_us or not silence.is_lasting:
+            return witnesses.doubtful_keys()
+        if _silence_keys(witnesses, snoozes) and self._fleet().holds_back(name, silence, witnesses.every_us):
+            return {issue.about for issue in witnesses.current.troubles if snapshot.follows_from_outage(issue)}
+        return set()
+
+    def _contact(self, name: ClusterName, witnesses: Witnesses, *, is_held: bool) -> Contact:
+        silence = witnesses.silence
+        return Contact(
+            channel=self.watched[name].channel,
+            every_us=witnesses.every_us,
+            hosts=tuple(sorted(self.hosts_of(name))),
+            membership_timeout_us=self._schedule(name).membership_timeout_us,
+            absent=witnesses.absent,
+            silence=replace(silence, is_held=is_held) if silence and not silence.ended_us else silence,
+        )
+
+    def _fleet(self) -> Fleet:
+        silent_since = {str(name): self._cut_off_since(name) for name in self.heartbeats}
+        return Fleet(self.snapshots.states(), silent_since, self.now_us())
+
+    def _update_network_alert(self, channel: str) -> None:
+        """If another thread or replica is at it, `tend_alerts` catches up."""
+        name = CHANNEL_PREFIX + channel
+        with self._recording_errors(name), self._leased(name) as lease:
+            if lease is None:
+                return
+            updated = replace(lease, memory=self._fleet().update_alerts(channel, lease.memory))
+            if self.snapshots.keep(updated, events=[*ledger_events(lease.memory, updated.memory)]):
+                self._notify(updated, WatchSettings(channel, mentions=self._on_call_for(channel, updated.memory)))
+
+    def _on_call_for(self, channel: str, memory: MonitorState) -> tuple[str, ...]:
+        """Include the clusters whose next poll adds them to the message, because that edit notifies nobody."""
+        named = {cluster_of(line) for incident in memory.incidents if not incident.ts for line in incident.lines}
+        mentions: list[str] = []
+        for name, watched in self.watched.items():
+            if watched.channel == channel and (name in named or self._cut_off_since(name)):
+                mentions += watched.mentions
+        return tuple(dict.fromkeys(mentions))
+
+    def _close_alerts(self, lease: MonitorLease) -> MonitorLease:
+        """End all incidents, and keep those whose messages are still to be edited."""
+        memory = _orphaned_alerts.close_incidents(lease.memory, self.now_us())
+        events = [*transition_events(lease.cluster, lease.memory, memory)]
+        lease = replace(lease, memory=memory)
+        if not self.snapshots.keep(lease, events=events):
+            return lease
+        with self._recording_errors(lease.cluster):
+            for incident in memory.incidents:
+                for ts in filter(None, (incident.ts, *_unretired(incident))):
+                    self._edit_orphan(lease, replace(incident, ts=ts))
+            lease = replace(lease, memory=MonitorState())
+            self.snapshots.keep(lease)
+            self.why.pop(lease.cluster, None)
+        return lease
+
+    def _edit_orphan(self, lease: MonitorLease, incident: Incident) -> None:
+        """Search the configured channels if need be, because 0.7.0 did not store that of a message."""
+        channels = [lease.memory.contact.channel, *(watched.channel for watched in self.watched.values())]
+        channels += sorted(channel for cluster in self.clusters.values() for channel in cluster.channels)
+        for channel in dict.fromkeys(filter(None, channels)):
+            with suppress(MessageNotEditableError):
+                self.notify(channel, lease.cluster, incident)
+                return
+        log.warning("orphaned alert not found", cluster=lease.cluster)
 
     def _cluster(self, name: str) -> Cluster:
         return with_measures(self.clusters[ClusterName(name)], self.requests)
@@ -216,6 +382,8 @@ class HealthMonitor:
         if name in self.watched and self.watched[name].every_s > _SLOW_POLL_S:
             collector = replace(collector, awaits_bmcs=True)
         facts = collector.gather(snapshot.Facts, snapshot.followup_reads)
+        if conf := facts.views.file:
+            self._schedule(name).membership_timeout_us = _early_polls.membership_timeout_us(conf.timeouts)
         runs = [*find_open_runs(self.requests, name), *find_power_offs(self.requests, name)]
         built = snapshot.with_reader_errors(snapshot.build_snapshot(facts, at_us, runs), collector.reader_errors)
         return replace(built, troubles=tuple(self._without_disabled_fix(issue, name) for issue in built.troubles))
@@ -326,6 +494,10 @@ class HealthMonitor:
                 break
             incident = replace(incident, retired=(*incident.retired, ts))
         return incident
+
+
+def _silence_keys(witnesses: Witnesses, snoozes: Sequence[Snooze]) -> set[str]:
+    return {issue.about for issue in witnesses.member_issues if not is_snoozed(issue, snoozes)}
 
 
 def _unretired(incident: Incident) -> list[str]:

@@ -26,6 +26,9 @@ class SnapshotRepository(Protocol):
     def last(self) -> dict[str, HealthSnapshot]:
         """Return the latest snapshot of every cluster ever polled."""
 
+    def states(self) -> dict[str, MonitorState]:
+        """Return every stored monitor state, without a lease."""
+
     def take(self, cluster: str, every_us: int) -> MonitorLease | None:
         """Acquire the lease. Return None if it is held or the last poll was less than `every_us` ago."""
 

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Collection
+from contextlib import suppress
 from dataclasses import dataclass
 
 from sqlalchemy import ColumnElement, Connection, Engine, insert, select, update
@@ -31,6 +32,16 @@ class SqlSnapshotRepository:
         with read_tx(self.engine) as connection:
             rows = connection.execute(select(table.c.cluster, table.c.seen).where(table.c.seen != "")).all()
         return {row.cluster: snapshot.decode_snapshot(row.seen) for row in rows}
+
+    def states(self) -> dict[str, incidents.MonitorState]:
+        with read_tx(self.engine) as connection:
+            rows = connection.execute(select(table.c.cluster, table.c.memory)).all()
+        states = {}
+        for row in rows:
+            # The cluster's own poll reports an unreadable state, which must not stop the alerts of the others.
+            with suppress(ValueError, TypeError, KeyError):
+                states[row.cluster] = incidents.decode_state(row.memory)
+        return states
 
     def open_issues(self, cluster: str) -> tuple[HealthIssue, ...]:
         """Return the unresolved issues of the cluster's incidents, which the last snapshot may not have checked."""
