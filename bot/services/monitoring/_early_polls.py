@@ -86,6 +86,12 @@ class Schedule:
                     losses.add(replace(loss, due_us=due_us, reason=reason))
         return losses
 
+    def note_handled(self, losses: Collection[Loss]) -> None:
+        self.handled.update(losses)
+        self.failures = 0
+        if any(loss.reason is Reason.RECONNECTED for loss in losses):
+            self.cut_off_us = 0
+
     def note_failure(self, now_us: int) -> None:
         self.retry_us = now_us + round(backoff_s(self.failures, first_s=2, max_s=60) * SECOND_US)
         self.failures += 1

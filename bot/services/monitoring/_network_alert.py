@@ -113,7 +113,8 @@ def ledger_events(before: MonitorState, after: MonitorState) -> Iterator[Event]:
 def _part_of(memory: MonitorState, cluster: str) -> MonitorState:
     incidents = []
     for incident in memory.incidents:
-        incidents.append(replace(incident, lines=tuple(line for line in incident.lines if cluster_of(line) == cluster)))
+        lines = tuple(line for line in incident.lines if cluster_of(line) == cluster)
+        incidents.append(replace(incident, lines=lines))
     return MonitorState(incidents=tuple(incidents))
 
 

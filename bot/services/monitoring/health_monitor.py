@@ -158,7 +158,6 @@ class HealthMonitor:
             except Exception:
                 schedule.note_failure(self.now_us())
                 raise
-            schedule.failures = 0
 
     def tend_alerts(self) -> None:
         """Update the alerts that belong to no watched cluster: those of a channel, and orphaned ones."""
@@ -219,7 +218,7 @@ class HealthMonitor:
                 self._poll(lease, watched, is_early=self.now_us() - memory.judged_us < watched.every_us)
             elif schedule.failures:  # the poll may have failed after it was stored
                 self._notify(replace(lease, memory=_apply_snoozes(memory, self.snoozes(name))), watched)
-        schedule.handled.update(due)
+        schedule.note_handled(due)
 
     def _schedule(self, name: str) -> _early_polls.Schedule:
         return self._schedules.setdefault(name, _early_polls.Schedule())
@@ -382,10 +381,10 @@ class HealthMonitor:
         if name in self.watched and self.watched[name].every_s > _SLOW_POLL_S:
             collector = replace(collector, awaits_bmcs=True)
         facts = collector.gather(snapshot.Facts, snapshot.followup_reads)
-        if conf := facts.views.file:
-            self._schedule(name).membership_timeout_us = _early_polls.membership_timeout_us(conf.timeouts)
         runs = [*find_open_runs(self.requests, name), *find_power_offs(self.requests, name)]
         built = snapshot.with_reader_errors(snapshot.build_snapshot(facts, at_us, runs), collector.reader_errors)
+        if built.observed and (conf := facts.views.file):
+            self._schedule(name).membership_timeout_us = _early_polls.membership_timeout_us(conf.timeouts)
         return replace(built, troubles=tuple(self._without_disabled_fix(issue, name) for issue in built.troubles))
 
     def _apply_outage(self, lease: MonitorLease, now: HealthSnapshot) -> tuple[HealthSnapshot, bool, tuple[str, ...]]:
