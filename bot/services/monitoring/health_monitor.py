@@ -214,10 +214,10 @@ class HealthMonitor:
                 return  # try again, because the poll under way may have begun too soon
             memory = lease.memory
             schedule.membership_timeout_us = memory.contact.membership_timeout_us
-            if any(loss.awaits_poll(memory) for loss in due) and _early_polls.may_poll_early(memory, watched.every_us):
+            # A poll that failed may have been stored, but not announced.
+            is_needed = schedule.failures or any(loss.awaits_poll(memory) for loss in due)
+            if is_needed and _early_polls.may_poll_early(memory, watched.every_us):
                 self._poll(lease, watched, is_early=self.now_us() - memory.judged_us < watched.every_us)
-            elif schedule.failures:  # the poll may have failed after it was stored
-                self._notify(replace(lease, memory=_apply_snoozes(memory, self.snoozes(name))), watched)
         schedule.note_handled(due)
 
     def _schedule(self, name: str) -> _early_polls.Schedule:

@@ -6,6 +6,7 @@ from unittest.mock import Mock
 import pytest
 
 from bot.core.action import Severity
+from bot.core.i18n import UserError, verbatim
 from bot.core.units import SECOND_US
 from bot.services.monitoring import health_monitor
 from bot.services.monitoring.health_monitor import HealthMonitor, WatchSettings
@@ -188,3 +189,27 @@ def test_each_replica_asks_the_bmc_once_ahead_of_the_poll(site):
     bmcs.start_reads.assert_not_called()
     site.run_until(20)
     assert bmcs.start_reads.call_count == len(site.replicas)
+
+
+def test_raised_token_delays_the_alert_only_until_corosync_drops_the_node(site):
+    lease = site.snapshots.take("lab", 0)
+    contact = replace(lease.memory.contact, membership_timeout_us=25 * SECOND_US)
+    site.snapshots.keep(replace(lease, memory=replace(lease.memory, contact=contact)))
+    site.snapshots.release(lease)
+    site.silence("pve02", STILL_A_MEMBER)
+    site.run_until(26)
+    site.issues = [OFF_2]
+    site.run_until(60)
+    assert site.opened == {"off pve02": 28}
+
+
+@pytest.mark.parametrize("failing", [["take"], ["keep"], ["keep", "release"]])
+def test_failed_early_poll_is_retried(site, monkeypatch, failing):
+    site.silence("pve02", OFF_2)
+    site.run_until(21)
+    with monkeypatch.context() as busy:
+        for method in failing:
+            busy.setattr(SqlSnapshotRepository, method, Mock(side_effect=UserError(verbatim("database is locked"))))
+        site.run_until(22)
+    site.run_until(30)
+    assert site.opened == {"off pve02": 23}
