@@ -6,6 +6,7 @@ from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import replace
 
 from bot.cluster.measures import NewerDisk, Origin
+from bot.cluster.pve._guest_label import guest_label
 from bot.core.action import Finding, Severity, Subject
 from bot.core.i18n import Text, join_texts
 from bot.core.names import NodeName
@@ -26,7 +27,7 @@ def with_loss(finding: Finding, disks: Iterable[NewerDisk]) -> Finding:
     labels_by_period: dict[tuple[NodeName, int, int], dict[int, str]] = {}
     for disk in disks:
         period = (disk.node, disk.synced_s or 0, disk.last_seen_s)
-        labels_by_period.setdefault(period, {})[disk.guest] = f"{disk.guest} {disk.name}".strip()
+        labels_by_period.setdefault(period, {})[disk.guest] = guest_label(disk.guest, disk.name)
     losses = [_describe_loss([*labels.values()], *period) for period, labels in labels_by_period.items()]
     return replace(finding, text=join_texts((finding.text, *losses), ". ").with_code(finding.code), question=_IS_SAVED)
 

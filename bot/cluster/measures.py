@@ -66,6 +66,7 @@ class NewerDisk:
         name: The guest's name, once that has been read.
         synced_s: The time of the replica. None until the snapshots on `home` have been read, and 0 if they do not tell.
         last_seen_s: When `node` last wrote to /etc/pve before the recovery, or 0 if that is unknown.
+        is_given_up: Whether an approved request has accepted their loss.
     """
 
     origin: Origin
@@ -77,6 +78,7 @@ class NewerDisk:
     name: str = ""
     synced_s: int | None = None
     last_seen_s: int = 0
+    is_given_up: bool = False
 
 
 @dataclass(frozen=True)
@@ -131,11 +133,16 @@ class HardwareFault:
 
 @dataclass(frozen=True)
 class PowerOff:
-    """A planned shutdown, with the guests that `recover` has taken from the node since."""
+    """A planned shutdown, with the guests that `recover` has taken from the node since.
+
+    Attributes:
+        down_us: The time by which the shutdown was over, or 0 if its request did not see it through.
+    """
 
     origin: Origin
     node: NodeName
     recovered: tuple[int, ...] = ()
+    down_us: int = 0
 
 
 @dataclass(frozen=True)
@@ -156,6 +163,9 @@ class OpenMeasures:
     Attributes:
         last_recovery_us: The time of the latest recovery that was added, so that HA's log reopens no entry.
         unread: Why the record could not be read, or may lack entries.
+        overwritten: The newer disks that were lost without an approval. Their origin is when the bot saw that.
+        back_from_power_off: The nodes that have run since their last planned power-off, whose record in /etc/pve
+            stays until `return`.
     """
 
     forced: tuple[ForcedQuorum, ...] = ()
@@ -169,6 +179,17 @@ class OpenMeasures:
     last_recovery_us: int = field(default=0, compare=False)
     unread: Text | None = None
     damage: RecordDamage | None = None
+    overwritten: tuple[NewerDisk, ...] = ()
+    back_from_power_off: tuple[NodeName, ...] = field(default=(), compare=False)
+
+    def without_power_off(self, node: str) -> Self:
+        """End the node's planned power-off, so that its next absence counts as a failure."""
+        ended = [entry.node for entry in self.power_offs if entry.node == node]
+        return replace(
+            self,
+            power_offs=tuple(entry for entry in self.power_offs if entry.node != node),
+            back_from_power_off=tuple(sorted({*self.back_from_power_off, *ended})),
+        )
 
     def with_damage(self, damage: RecordDamage | None) -> Self:
         return replace(self, damage=damage, unread=damage.describe() if damage and not damage.is_settled else None)

@@ -315,7 +315,7 @@ class FactCollector:
         order = self._responsive_first(found)
         found |= {kind: self._read_single(kind, order) for kind in dict.fromkeys(initial) if kind not in per_node}
         gathered = _build(facts, found)
-        if measures != NO_MEASURES or self.fitness.faults or self.fitness.hang:
+        if measures != NO_MEASURES or measures.back_from_power_off or self.fitness.faults or self.fitness.hang:
             gathered = _with_measures(gathered, measures, self.fitness)
         gathered = self._gather_followups(gathered, followup_reads)
         if record and (observed := self._observe(record, gathered)) != measures:

@@ -134,7 +134,8 @@ def find_power_requests(requests: RequestRepository, cluster: str) -> list[Reque
 def _may_end_entry(record: MeasureRecord, *, is_first: bool) -> bool:
     """Return whether a request that opens nothing is worth loading. The first load passes thousands."""
     measures = record.measures
-    return bool(measures.power_offs or measures.fences or (is_first and measures.missed))
+    disks = measures.newer_disks or measures.overwritten
+    return bool(measures.power_offs or measures.fences or disks or (is_first and measures.missed))
 
 
 def get_readable(requests: RequestRepository, request_id: str) -> Request | None:

@@ -21,13 +21,16 @@ from bot.cluster.measures import (
     PowerOff,
 )
 from bot.cluster.operations.outage.record import OUTAGE_KEY
+from bot.core import overrides
 from bot.core.action import Step
 from bot.core.bmc import BmcCommand, Power, was_not_needed
 from bot.core.names import NodeName
+from bot.core.units import MINUTE_US
 
 _Entry = TypeVar("_Entry")
 IN_DOUBT = frozenset({Progress.STARTED, Progress.UNKNOWN})
 OPENING_ACTIONS = frozenset({"expected", "power", "poweroff", "recover", "replication", "return"})
+_AFTER_SILENCE_US = 3 * MINUTE_US
 _SEES_NODE_RUN = frozenset({"poweroff", "power", "reboot", "recover", "remove", "return", "update"})
 
 
@@ -65,6 +68,7 @@ def combine(earlier: OpenMeasures, later: OpenMeasures) -> OpenMeasures:
         fences=_merge(earlier.fences, later.fences, "node"),
         faults=_merge(earlier.faults, later.faults, "node"),
         power_offs=_merge(earlier.power_offs, later.power_offs, "node"),
+        overwritten=_merge(earlier.overwritten, later.overwritten, "guest", "node"),
     )
 
 
@@ -97,16 +101,52 @@ def _apply_as_done(measures: OpenMeasures, request: Request, run: StepRun) -> Op
     if plan.action == "return" and run.number == len(plan.steps) - 1 and run.progress is Progress.DONE:
         left: Any = plan.preconditions.get(LEFT_KEY, ())
         measures = _without_recovered(measures, left)
+    if plan.action == "poweroff" and run.number == len(plan.steps) - 1 and run.progress is Progress.DONE:
+        measures = _with_finished_shutdowns(measures, request, run)
+    if run.progress is Progress.DONE:
+        measures = _with_accepted_losses(measures, request)
     if step.wait or run.progress in NEVER_RAN or run.exit:
         return measures
 
     if step.until_silent:
         measures = _without_power_entries(measures, step.on)
-        return replace(measures, power_offs=(*measures.power_offs, PowerOff(origin, step.on)))
+        back = tuple(node for node in measures.back_from_power_off if node != step.on)
+        return replace(measures, power_offs=(*measures.power_offs, PowerOff(origin, step.on)), back_from_power_off=back)
     if is_power_cut(step, run):
         others = (fence for fence in measures.fences if fence.node != step.on)
         return replace(measures, fences=(*others, Fence(origin, step.on, plan.line, request.reason)))
     return _apply_command(measures, request, run, origin)
+
+
+def _with_finished_shutdowns(measures: OpenMeasures, request: Request, last: StepRun) -> OpenMeasures:
+    if not last.finished_us:
+        return measures
+    is_only_silent = request.plan.steps[last.number].until_silent  # otherwise the members saw the node leave
+    down_us = last.finished_us + (_AFTER_SILENCE_US if is_only_silent else 0)
+    power_offs = (
+        replace(entry, down_us=down_us) if entry.origin.request == request.id else entry
+        for entry in measures.power_offs
+    )
+    return replace(measures, power_offs=tuple(power_offs))
+
+
+def _with_accepted_losses(measures: OpenMeasures, request: Request) -> OpenMeasures:
+    """Keep the loss of the disks that the request gives up from being reported as news."""
+    disks = (replace(disk, is_given_up=True) if _gives_up(request, disk) else disk for disk in measures.newer_disks)
+    overwritten = (disk for disk in measures.overwritten if not _gives_up(request, disk))
+    return replace(measures, newer_disks=tuple(disks), overwritten=tuple(overwritten))
+
+
+def _gives_up(request: Request, disk: NewerDisk) -> bool:
+    plan = request.plan
+    if plan.action == "return" and plan.preconditions.get("node") == disk.node:
+        return "--keep-disks" not in plan.line.split()
+    if any(step.argv == ("pvesr", "enable", job) for step in plan.steps for job in disk.jobs):
+        return True
+    # `recover` accepts only a risk, which can still be averted.
+    if plan.action == "recover" or all(finding.override != overrides.REPLICATION for finding in plan.findings):
+        return False
+    return not {disk.node, str(disk.guest)}.isdisjoint(plan.line.replace(",", " ").split())
 
 
 def _apply_command(measures: OpenMeasures, request: Request, run: StepRun, origin: Origin) -> OpenMeasures:
@@ -166,8 +206,7 @@ def _shows_node_running(step: Step, run: StepRun) -> bool:
 
 def _without_power_entries(measures: OpenMeasures, node: str) -> OpenMeasures:
     return replace(
-        measures,
-        power_offs=tuple(entry for entry in measures.power_offs if entry.node != node),
+        measures.without_power_off(node),
         fences=tuple(entry for entry in measures.fences if entry.node != node),
     )
 
@@ -212,5 +251,6 @@ def _with_job(measures: OpenMeasures, job: str, now_disabled: DisabledJob | None
         due_jobs = [other for other in disk.due_jobs if other != job]
         if job in disk.jobs and not now_disabled:
             due_jobs.append(job)
-        disks.append(replace(disk, due_jobs=tuple(due_jobs)))
+        is_kept = job in disk.jobs and now_disabled is not None
+        disks.append(replace(disk, due_jobs=tuple(due_jobs), is_given_up=disk.is_given_up and not is_kept))
     return replace(measures, disabled_jobs=tuple(disabled), newer_disks=tuple(disks))

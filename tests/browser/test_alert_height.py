@@ -36,10 +36,12 @@ OUTDATED_SURVIVOR = (
 def with_many_guests(incident):
     counts = (COUNTS[Verdict.RESTARTS].format(n=120), COUNTS[Verdict.MANUAL].format(n=150), NO_DISKS.format(n=30))
     text = GUESTS_DOWN.format(n=300, parts=join_texts(counts, ", "))
+    sizes = {"manual": 150, "no-disks": 30, "restarts": 120}
+    outlook = {key: [f"customer-db-{number}" for number in range(size)] for key, size in sizes.items()}
     impacts = []
     for impact in incident.impacts:
         crowded = replace(impact, text=text.format(node=impact.node), guests_down=300, risks_data=True)
-        impacts.append(replace(crowded, offers_recover=not impact.offers_fence))
+        impacts.append(replace(crowded, outlook=outlook, offers_recover=not impact.offers_fence))
     lines = [*incident.lines]
     for sid in (f"vm:{vmid}" for vmid in range(300, 340)):
         error = IN_ERROR.format(sid=sid, node="pve01")

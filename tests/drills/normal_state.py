@@ -5,6 +5,8 @@ from bot.demo.cluster.handlers.replication import replication_jobs
 from bot.services._measure_record import load_record
 from tests.drills.node_faults import has_broken_service
 
+_HISTORY = {"last_recovery_us", "back_from_power_off", "overwritten"}  # nothing in these can be repaired
+
 
 def stopped_guests(site):
     return [vmid for vmid in site.state.layout.all_guests if not site.is_serving(vmid)]
@@ -21,7 +23,9 @@ def has_open_incident(drill):
 
 
 def _is_standing(code, site):
-    """Two nodes without a QDevice tolerate no failure at the best of times."""
+    """Two nodes without a QDevice tolerate no failure at the best of times. A real loss is reported for a day."""
+    if code == "recovery.disks-overwritten":
+        return bool(site.state.disks.overwritten)
     return code == "quorum.no-margin" and len(site.nodes) == 2 and not site.state.layout.has_qdevice
 
 
@@ -51,7 +55,7 @@ def _in_bot(drill):
         yield "the incident is open"
     measures = load_record(drill.deployment.bot.requests, drill.deployment.cluster_name).measures
     yield from (
-        f"the record has {name}" for name, entries in vars(measures).items() if entries and name != "last_recovery_us"
+        f"the record has {name}" for name, entries in vars(measures).items() if entries and name not in _HISTORY
     )
     answer, _ = drill.deployment.send("status")
     for finding in answer.report.findings:

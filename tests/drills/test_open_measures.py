@@ -59,10 +59,11 @@ def record(drill):
     return load_record(drill.deployment.bot.requests, drill.deployment.cluster_name)
 
 
-def assert_only_guest_is_away(drill):
+def assert_only_guest_is_away(drill, overwritten=()):
     measures = record(drill).measures
     assert [entry.guest for entry in measures.recovered] == [200]
-    assert replace(measures, recovered=()) == NO_MEASURES
+    assert tuple(disk.guest for disk in measures.overwritten) == overwritten
+    assert replace(measures, recovered=(), overwritten=()) == NO_MEASURES
 
 
 def execute(drill, statement):
@@ -198,7 +199,7 @@ def test_disk_and_job_stay_open_until_the_job_has_synced():
     drill.site.inject("console pve01 pvesr enable 200-0")  # past the oracle, for which this loses a disk
     drill.site.clock.advance(900)
     drill.deployment.send("expected")
-    assert_only_guest_is_away(drill)
+    assert_only_guest_is_away(drill, overwritten=(200,))
 
 
 def test_accepted_outdated_side_becomes_the_current_one():

@@ -33,7 +33,6 @@ ALLOWED = {
         "commands/_log_advice.py:logs_for_advice": 1,
         "commands/preliminary.py:preliminary": 1,
         "commands/suggestions.py:extract_command": 1,
-        "services/monitoring/node_power.py:_shorten_advice": 1,
         "slack/outbound/notices.py:_direct_reports": 1,
         "slack/views/request_summary.py:requester_rows": 1,
         "slack/views/request_summary.py:render_diff": 1,

@@ -32,7 +32,7 @@ FENCED = (7210, "fencing: acknowledged - got agent lock for node 'pve02'")
 ALREADY_OFF = "No request was needed. The BMC reports that it is off"
 
 
-def store_cut(engine, line, *, age_s=7250, output="", progress=Progress.DONE, step=None):
+def store_cut(engine, line, *, age_s=7250, output="", progress=Progress.DONE, step=None, state=State.FAILED):
     title = verbatim(line)
     action = line.split()[0]
     steps = (
@@ -42,7 +42,7 @@ def store_cut(engine, line, *, age_s=7250, output="", progress=Progress.DONE, st
     plan = Plan("prod", line, action, action, Risk.DESTRUCTIVE, title, steps, title, {})
     cut = StepRun(0, progress, exit=0, said=output, started_us=(NOW - age_s) * SECOND_US)
     request = Request(
-        "r1", State.FAILED, 1, "prod", ALICE.account, "alice", "alice", "C1", plan.text, "0" * 64,
+        "r1", state, 1, "prod", ALICE.account, "alice", "alice", "C1", plan.text, "0" * 64,
         ApprovalRequirements(()), 1, 2, steps=(cut, StepRun(1)),
     )  # fmt: skip
     with write_tx(engine) as connection:
@@ -97,3 +97,16 @@ def test_outage_that_a_request_began_is_only_a_note(engine, tmp_path, age_s, lev
     report = mark_open_runs(store.SqlRequestRepository(engine, now_us), parse("status", ACTIONS), "prod", report)
     assert [finding.level for finding in report.findings if finding.code == WAS_OFF] == [level]
     assert (report.level is Severity.GOOD) == (level is Severity.NOTE)
+
+
+@pytest.mark.parametrize("state", [State.RUNNING, State.SUCCEEDED])
+@pytest.mark.parametrize(("age_s", "is_named"), [(7250, True), (9000, False)])
+def test_boot_by_a_request_is_not_called_a_restart(engine, tmp_path, state, age_s, is_named):
+    step = Step("pve02", verbatim("on"), BmcCommand(Power.ON, bmc_of("pve02")).argv(), on_bmc=True)
+    store_cut(engine, "return pve02", age_s=age_s, step=step, state=state)
+    pve02 = logging(PreviousBoot, tmp_path, previous=ORDINARY, uptime_s=7200)
+    report = play("0-control", "status", {"pve02": pve02}).report
+    report = mark_open_runs(store.SqlRequestRepository(engine, now_us), parse("status", ACTIONS), "prod", report)
+    (finding,) = (finding for finding in report.findings if finding.code == RESTART)
+    assert finding.text.render("en").startswith("Request r1 powered on pve02" if is_named else "pve02 restarted")
+    assert finding.level is (Severity.NOTE if is_named else Severity.WARNING)

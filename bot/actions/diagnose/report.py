@@ -7,6 +7,7 @@ from dataclasses import replace
 
 from bot.cluster.changes.join.messages import NOT_LISTED
 from bot.cluster.health import quorum, registry
+from bot.cluster.health._power_loss import check_power_loss
 from bot.cluster.health._repairs import offer_repairs
 from bot.cluster.health.absence import explain_absences
 from bot.cluster.health.causes import group_by_cause
@@ -94,6 +95,8 @@ def _report(chapter: str, facts: Facts, found: Iterable[Finding], only: NodeArgs
         nodes = Text("{n} {n:node|nodes}").format(n=len(facts.services.by_node))
         report = build_report(chapter, findings, GOOD.format(nodes=nodes, all=len(facts.nodes)))
         report = _with_coverage(report, facts, reads)
+    elif power_loss := tuple(check_power_loss(facts)):
+        report = build_report(chapter, (*power_loss, *findings), GOOD)
     elif findings and findings[0].level is Severity.BAD:
         report = build_report(chapter, findings, GOOD)
     else:

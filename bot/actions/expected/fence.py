@@ -9,6 +9,7 @@ from bot.cluster.changes.off_proof import check_power
 from bot.cluster.changes.power import confirm_off_step, power_off_step
 from bot.cluster.operations.fencing import check_bmc, check_protected_guests, describe_ceph_impact
 from bot.cluster.packages.summaries import abbreviate
+from bot.cluster.pve._guest_label import guest_label
 from bot.core import overrides
 from bot.core.action import Finding, Severity, Step, blocker
 from bot.core.bmc import Power
@@ -80,7 +81,7 @@ def _label_guests(node: NodeName, facts: Facts) -> dict[int, str] | None:
     labels = {}
     for vmid, guest in sorted(usage.guests.items()):
         if guest.node == node and not guest.is_template and guest.state != "stopped":
-            labels[vmid] = f"{vmid} {guest.name}".strip()
+            labels[vmid] = guest_label(vmid, guest.name)
     return labels
 
 

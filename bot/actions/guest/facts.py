@@ -13,6 +13,7 @@ from bot.cluster.operations.reboot.guests import facts as guests
 from bot.cluster.operations.reboot.guests.status import seen_from
 from bot.cluster.operations.reboot.guests.steps import TOOLS
 from bot.cluster.placement import facts as placement
+from bot.cluster.pve._guest_label import guest_label
 from bot.cluster.pve.guest_index import GuestEntry, GuestIndex
 from bot.cluster.pve.guest_selector import GuestSelector, guest_type, resolve_guest
 from bot.cluster.pve.resources import Resource, Resources
@@ -111,7 +112,7 @@ class Selected:
 
     @property
     def label(self) -> str:
-        return f"{guest_type(self.entry.kind)} {self.id} {self.entry.name}".strip()
+        return f"{guest_type(self.entry.kind)} {guest_label(self.id, self.entry.name)}"
 
     @property
     def tool(self) -> str:

@@ -53,14 +53,15 @@ def _check_wake_on_lan(node: NodeName, facts: Facts) -> Iterator[Finding]:
 def warn_of_boot(node: NodeName, facts: Facts) -> Iterator[Finding]:
     """Yield a blocker for each harm of the node's return, and name the command that does more than power it on."""
     outage = Outage.of(facts.outage)
-    is_planned = outage is not None and node in outage.boot_ids
+    has_failed = node in facts.views.measures.back_from_power_off
+    is_planned = outage is not None and node in outage.boot_ids and not has_failed
     yield from check_boot(
         node, facts.views, endangering_jobs(node, facts), facts.scheduler, is_planned=is_planned, unread=facts.unread
     )
     if node in facts.nodes and not is_deferred(facts.scheduler, node):
         yield from describe_arrivals(facts.model, node, facts.online, facts.protected)
     record = facts.record_of(node)
-    if facts.outage or (record and record.powers_off):
+    if not has_failed and (facts.outage or (record and record.powers_off)):
         command = "return --all" if facts.outage else f"return {node}"
         yield Finding(Severity.NOTE, _PLANNED.format(node=node), _RETURN.format(command=command))
 

@@ -15,6 +15,7 @@ from bot.actions.run._fencing import find_fencing_services
 from bot.cluster.changes.guards import build_guard, require_hostname
 from bot.cluster.changes.guest_guards import require_guest
 from bot.cluster.host.clock import Clock
+from bot.cluster.pve._guest_label import guest_label
 from bot.cluster.pve.guest_index import GuestEntry, GuestIndex
 from bot.cluster.pve.guest_selector import GuestSelector, guest_type, resolve_guest
 from bot.cluster.quorum.quorumtool import Quorum
@@ -110,7 +111,7 @@ def _values(command: DeclaredCommand, args: Args, facts: _Facts) -> dict[str, st
 
 
 def _label(guest: GuestEntry) -> str:
-    return f"{guest_type(guest.kind)} {guest.id} {guest.name}".strip()
+    return f"{guest_type(guest.kind)} {guest_label(guest.id, guest.name)}"
 
 
 def _summarize(command: DeclaredCommand, args: Args, facts: _Facts) -> Text:

@@ -6,6 +6,7 @@ from collections.abc import Callable, Iterator, Sequence
 
 from bot.cluster.backups.latest import UNLISTED, Backup
 from bot.cluster.backups.status import BackupState, BackupStatusFacts, Failure, GuestBackups, StorageVerdict
+from bot.cluster.pve._guest_label import guest_label
 from bot.cluster.pve.remedies import Remedy, storage_remedy
 from bot.core.action import Finding, Severity, Subject
 from bot.core.ages import format_age
@@ -111,7 +112,7 @@ def _subject(group: Sequence[GuestBackups], storage: str = "") -> Subject:
 
 
 def name_guests(group: Sequence[GuestBackups]) -> str:
-    return first_few([f"{one.guest.id} {one.guest.name}".strip() for one in group])
+    return first_few([guest_label(one.guest.id, one.guest.name) for one in group])
 
 
 def first_few(names: Sequence[str]) -> str:

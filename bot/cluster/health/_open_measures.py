@@ -2,9 +2,10 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import replace
 
+from bot.cluster.changes._disk_protection import OVERWRITTEN, offer_protection, report_overwrite
 from bot.cluster.changes._return_offers import (
     OVERWRITES,
     explain_stalled,
@@ -13,9 +14,20 @@ from bot.cluster.changes._return_offers import (
     guests_without_newer_disks,
     leads_to_return,
 )
-from bot.cluster.health.declaration import EVERYWHERE, NODE, Alert, InRollout, InStatus, Topic, declare
+from bot.cluster.health.declaration import (
+    EVERYWHERE,
+    NODE,
+    Alert,
+    InRollout,
+    InStatus,
+    Observed,
+    Resolution,
+    Topic,
+    declare,
+)
 from bot.cluster.health.facts import Facts
 from bot.cluster.packages.summaries import abbreviate
+from bot.cluster.pve._guest_label import guest_label
 from bot.core.action import Finding, Severity, Subject
 from bot.core.i18n import Text, join_texts
 from bot.core.names import NodeName
@@ -31,6 +43,7 @@ def _check(facts: Facts) -> Iterator[Finding]:
         yield Finding(Severity.WARNING, _UNREAD.format(why=measures.unread), _CHECK_BY_HAND)
     elif measures.unread:
         yield Finding(Severity.NOTE, _UNREAD.format(why=measures.unread))
+    yield from find_overwrites(facts).values()
     nodes = {disk.node for disk in measures.newer_disks}
     nodes.update(entry.source for entry in measures.recovered)
     nodes.update(NodeName(job.protects) for job in measures.disabled_jobs if job.protects)
@@ -40,6 +53,23 @@ def _check(facts: Facts) -> Iterator[Finding]:
             yield warning
         if node in facts.views.ring:
             yield from _note_guests(facts, node, has_warning=warning is not None)
+
+
+def find_overwrites(facts: Facts) -> dict[str, Finding]:
+    measures = facts.views.measures
+    nodes = sorted({disk.node for disk in measures.overwritten})
+    return {node: finding for node in nodes if (finding := report_overwrite(measures, node))}
+
+
+def find_protection(facts: Facts, node: NodeName) -> Finding | None:
+    """Return the offer to disable the jobs that endanger the node's newer disks, if a member can do that now."""
+    is_writable = any(members.quorate for members in facts.members.by_node.values())
+    return offer_protection(facts.views.measures, node) if is_writable else None
+
+
+def _describe_end(parts: Mapping[str, str], _guests: Sequence[int], observed: Observed) -> Resolution | None:
+    loss = observed.overwritten.get(parts["node"])
+    return Resolution(loss, is_healthy=False) if loss else None
 
 
 def _check_replication(facts: Facts, node: NodeName) -> Finding | None:
@@ -64,7 +94,10 @@ def _with_next_step(warning: Finding, facts: Facts, node: NodeName) -> Finding:
     ha_move = next(iter(explain_unkept(node, views, facts.scheduler)), None)
     if ha_move and ha_move.fix:  # `return --keep-disks` would be refused
         return replace(warning, fix=join_texts((ha_move.text, ha_move.fix), ". "), command=ha_move.command)
+    protection = find_protection(facts, node)
     if not leads_to_return(node, views) or find_predecessor(node, views):
+        if protection:
+            return replace(warning, fix=protection.fix, command=protection.command)
         # Otherwise, the finding about a missing node or the quorum has the next step.
         return replace(
             warning, fix=next((finding.fix for finding in explain_stalled(node, views) if finding.fix), None)
@@ -72,6 +105,8 @@ def _with_next_step(warning: Finding, facts: Facts, node: NodeName) -> Finding:
     has_newer_disks = bool(views.measures.disks_on(node))
     if node in views.ring:
         advice = [OVERWRITES, _FINISH] if has_newer_disks else [_FINISH]
+        if protection and protection.fix:
+            advice.insert(1, protection.fix)
         fix = join_texts((part.format(node=node) for part in advice), ". ")
         return replace(warning, fix=fix, command=f"return {node}")
     if has_newer_disks:  # the finding about the node offers the plain `return`
@@ -101,7 +136,7 @@ def _guests_of(jobs: Sequence[str]) -> tuple[int, ...]:
 
 def _name_guests(facts: Facts, vmids: Sequence[int]) -> str:
     guests = facts.cluster_usage.guests
-    return abbreviate([f"{vmid} {guests[vmid].name}".rstrip() if vmid in guests else str(vmid) for vmid in vmids])
+    return abbreviate([guest_label(vmid, guests[vmid].name) if vmid in guests else str(vmid) for vmid in vmids])
 
 
 _DISABLED = Text(
@@ -118,6 +153,7 @@ _REBUILT = Text("{damage}. It has been rebuilt from the requests and the nodes",
 _CHECK_BY_HAND = Text(
     "Until all nodes have rejoined or been removed, check for recovered guests yourself before you boot a node or force quorum"
 )
+_LOSS_REMAINS = Text("The newer disks on {node} were overwritten")
 _FINISH = Text("To sync and move the guests back: {suggestion}").suggest("return {node}")
 _KEEP_DISKS = Text("`return` overwrites the last writes on {node}, unless you add `--keep-disks`")
 _MOVE_OR_LEAVE = Text("To move them back: {suggestion}. To leave them there, add `--no-migrate`").suggest(
@@ -144,6 +180,14 @@ CHECK = declare(
             {NODE: (_DISABLED, _UNSYNCED)},
             outlasts_node=True,
             resolved=Text("No replication job is waiting for the return of {node}"),
+            outcome=_describe_end,
+        ),
+        Alert(
+            "overwritten",
+            {NODE: (OVERWRITTEN,)},
+            outlasts_node=True,
+            resolved=_LOSS_REMAINS,
+            outcome=lambda parts, _guests, _observed: Resolution(_LOSS_REMAINS.format(**parts), is_healthy=False),
         ),
     ),
 )

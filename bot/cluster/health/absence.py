@@ -28,6 +28,7 @@ def absent_nodes(facts: Facts) -> tuple[NodeName, ...]:
     """Return the nodes that have the record of a power-off, are outside the membership and do not respond."""
     records = facts.from_member(facts.records)
     recorded = {node for node, record in records.by_node.items() if record.powers_off} if records else set()
+    recorded.difference_update(facts.views.measures.back_from_power_off)
     missing = facts.views.missing() if facts.views.best else ()
     return tuple(node for node in missing if node in recorded and is_silent(facts, node))
 

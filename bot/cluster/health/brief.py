@@ -42,6 +42,7 @@ _DATA_RISKS = (
     "ceph.unresponsive",
     "node.leftover-replication",
     "recovery.replication-",
+    "recovery.disks-",
     "replication.overwrites-on-reconnect",
     "backup.verification-failed",
 )

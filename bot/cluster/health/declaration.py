@@ -98,6 +98,7 @@ class Observed:
     tolerance: int | None
     ha: Ha | None
     uptime_s: Mapping[str, int] = field(default_factory=dict, kw_only=True)
+    overwritten: Mapping[str, Text] = field(default_factory=dict, kw_only=True)  # the lost newer disks of each node
 
 
 @dataclass(frozen=True)

@@ -19,7 +19,7 @@ _RECURRING = "recurring"  # such restarts are not past, and their cause comes be
 # Code prefixes, from the whole cluster to a dead node, guests and data, part of a node, redundancy, and the past.
 # Ceph's health checks share their codes, so they count by name.
 _IMPACT = (
-    ("quorum.split-brain", "node.removed-returned", "guest.runs-twice"),
+    ("quorum.split-brain", "node.removed-returned", "guest.runs-twice", "cluster.no-power"),
     ("quorum.lost", "quorum.blocked", "qdevice.vote-denied"),
     ("guest.runs-without-config", "ha.config-moved", "pmxcfs.sync-stuck"),
     ("node.offline", "node.powered-off", "node.listed-standalone"),

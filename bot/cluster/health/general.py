@@ -470,7 +470,7 @@ HA_CHECK = declare(
             {(): (checks.MASTER_STALE, checks.MASTER_MISSING, checks.MASTER_OFFLINE)},
             is_cluster_wide=True,
             is_severe=True,
-            resolved=Text("HA no longer lacks a master"),
+            resolved=Text("HA has a master again, or needs none"),
         ),
         Alert(
             "ha-fence",

@@ -8,6 +8,7 @@ from typing import Any
 
 from bot.cluster.changes._way_back import describe_forced_quorum
 from bot.cluster.health._guests_without_quorum import with_guest_state
+from bot.cluster.health._power_loss import NO_POWER, check_power_loss
 from bot.cluster.health.declaration import NODE, Alert, InRollout, InStatus, Topic, declare, without_ha_view
 from bot.cluster.health.facts import Facts
 from bot.cluster.health.reads import NO_READER
@@ -31,6 +32,7 @@ from bot.core.i18n import Text
 
 def check(facts: Facts) -> Iterator[Finding]:
     views = facts.views
+    yield from check_power_loss(facts)
     yield from check_views(views)
     if best := views.best:
         advice = advise_from_power(views, facts.daemon)
@@ -84,7 +86,7 @@ CHECK = declare(
     alerts=(
         Alert(
             QUORUM,
-            {(): (quorum_checks.BLOCKED, quorum_checks.BLOCKED_ON_REACHABLE)},
+            {(): (quorum_checks.BLOCKED, quorum_checks.BLOCKED_ON_REACHABLE, NO_POWER)},
             is_cluster_wide=True,
             is_severe=True,
             resolved=Text("The cluster has quorum"),

@@ -40,6 +40,7 @@ class PowerReading:
         can_return: Whether `return` boots it and finishes what its outage has left open.
         predecessor: The node that should come back first.
         has_guests: False if the cluster is known to list no guest on the node.
+        was_back: Whether the node has run since its last planned power-off.
     """
 
     node: NodeName
@@ -50,6 +51,7 @@ class PowerReading:
     can_return: bool = field(default=False, kw_only=True)
     predecessor: NodeName | None = field(default=None, kw_only=True)
     has_guests: bool = field(default=True, kw_only=True)
+    was_back: bool = field(default=False, kw_only=True)
 
     @property
     def power(self) -> Power | None:
@@ -131,6 +133,7 @@ def power_readings(facts: Facts) -> dict[NodeName, PowerReading]:
             can_return=leads_to_return(node, facts.views),
             predecessor=find_predecessor(node, facts.views),
             has_guests=_may_have_guests(facts, node),
+            was_back=node in facts.views.measures.back_from_power_off,
         )
     return readings
 
@@ -231,6 +234,11 @@ def _advise_boot(reading: PowerReading, *, offers_recovery: bool) -> tuple[Text,
         step, command = _POWER_ON, f"power on {node}"
     parts = [step, _IF_STAYS_OFF] if offers_recovery else [step]
     return join_texts((part.format(node=node) for part in parts), ". "), command
+
+
+def points_to_impact(advice: Text) -> bool:
+    """Return whether this is the usual advice for a silent member, and not a repair or the way out of a plan."""
+    return any(map(advice.includes, (_IMPACT, _IF_STAYS_OFF, _SEE_RECOVERY)))
 
 
 def reading_of(finding: Finding) -> PowerReading | None:

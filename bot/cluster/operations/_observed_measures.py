@@ -8,6 +8,7 @@ from dataclasses import replace
 from bot.cluster.conf.model import CorosyncConf
 from bot.cluster.ha.log import FenceLog, Recovery
 from bot.cluster.ha.status import Lrms
+from bot.cluster.host.previous_boot import PreviousBoot
 from bot.cluster.measures import (
     NO_MEASURES,
     DisabledJob,
@@ -18,6 +19,7 @@ from bot.cluster.measures import (
     NewerDisk,
     OpenMeasures,
     Origin,
+    PowerOff,
     RecoveredGuest,
 )
 from bot.cluster.operations._departures import Departures, wanted_departure_reads
@@ -35,6 +37,7 @@ from bot.core.names import NodeName, truncate
 from bot.core.units import SECOND_US
 
 _SHUTDOWN_S = 3600  # a node may go on responding for this long after it was told to power off
+_LAST_WRITE_MARGIN_S = 180
 _RECENT_EVENT_S = 86_400
 _MAX_MESSAGES = 3
 
@@ -55,7 +58,7 @@ def _reads_for_entries(measures: OpenMeasures, seen: Observation) -> list[Wanted
     wanted: list[WantedRead] = []
     one_per_partition = {frozenset(seen.in_sync_with(reader)): reader for reader in reversed(seen.readers)}
     for reader in one_per_partition.values():
-        if measures.missed or measures.fences:
+        if measures.missed or measures.fences or measures.power_offs:
             wanted.append((Lrms, reader))
         if measures.newer_disks or measures.disabled_jobs:
             wanted.append((Replication, reader))
@@ -82,6 +85,7 @@ def apply_observation(measures: OpenMeasures, baseline: Baseline, seen: Observat
         measures = _with_forced_quorums(measures, seen, views.file)
         measures = _with_reverted_recoveries(measures, seen)
         measures, baseline = with_unrecorded_disks(measures, baseline, seen)
+        measures = _with_overwritten_disks(measures, seen)
         disks = (_follow_disk(disk, measures, seen) for disk in measures.newer_disks)
         measures = replace(measures, newer_disks=tuple(_with_period(disk, seen) for disk in disks if disk))
         measures = _with_guarding_jobs(measures, seen)
@@ -90,7 +94,9 @@ def apply_observation(measures: OpenMeasures, baseline: Baseline, seen: Observat
             measures, recovered=tuple(filter(None, guests)), disabled_jobs=tuple(_follow_jobs(measures, seen))
         )
     elif _is_dissolved(views):
-        measures = replace(measures, forced=(), missed=(), newer_disks=(), recovered=(), disabled_jobs=())
+        measures = replace(
+            measures, forced=(), missed=(), newer_disks=(), recovered=(), disabled_jobs=(), overwritten=()
+        )
         baseline = Baseline()
     return with_power_states(_follow_damage(measures, seen), seen), baseline
 
@@ -287,6 +293,21 @@ def _with_reverted_recoveries(measures: OpenMeasures, seen: Observation) -> Open
     return measures
 
 
+def _with_overwritten_disks(measures: OpenMeasures, seen: Observation) -> OpenMeasures:
+    """Remember for a day each newer disk that a sync has overwritten, unless approvers had accepted that."""
+    since_us = seen.at_us - _RECENT_EVENT_S * SECOND_US
+    overwritten = {(disk.guest, disk.node): disk for disk in measures.overwritten if disk.origin.at_us > since_us}
+    usage = seen.current_copy(ClusterUsage, measures)
+    for disk in measures.newer_disks:
+        guest = usage.guests.get(disk.guest) if usage else None
+        current = replace(disk, home=NodeName(guest.node), name=guest.name or disk.name) if guest else disk
+        # A migration back syncs first, and then reverses the job and its state.
+        job_ends = replace(current, node=disk.home) if current.home == disk.node else current
+        if not disk.is_given_up and _has_synced(job_ends, seen):
+            overwritten[disk.guest, disk.node] = replace(current, origin=Origin(seen.at_us))
+    return replace(measures, overwritten=tuple(overwritten.values()))
+
+
 def _follow_disk(disk: NewerDisk, measures: OpenMeasures, seen: Observation) -> NewerDisk | None:
     """Follow the guest and its jobs. Return None once the disk is overwritten, erased, in use again or no job's target."""
     if disk.node not in seen.views.ids:
@@ -382,13 +403,26 @@ def with_power_states(measures: OpenMeasures, seen: Observation) -> OpenMeasures
         reported = HardwareFault(Origin(seen.at_us), node, messages)
         if messages and all(fault.node != node for fault in faults) and _is_still_down(reported, seen):
             faults.append(reported)
-    power_offs = []
     for power_off in measures.power_offs:
-        may_be_shutting_down = seen.at_us < power_off.origin.at_us + _SHUTDOWN_S * SECOND_US
-        if may_be_shutting_down or not seen.views.verdict(power_off.node).has_output:
-            power_offs.append(power_off)
+        if _has_come_back(power_off, seen):
+            measures = measures.without_power_off(power_off.node)
     fences = tuple(fence for fence in measures.fences if _is_still_down(fence, seen))
-    return replace(measures, fences=fences, faults=tuple(faults), power_offs=tuple(power_offs))
+    return replace(measures, fences=fences, faults=tuple(faults))
+
+
+def _has_come_back(power_off: PowerOff, seen: Observation) -> bool:
+    boot = seen.read(PreviousBoot).by_node.get(power_off.node)
+    if boot and seen.at_us - boot.uptime_s * SECOND_US > power_off.origin.at_us:
+        return True
+    down_us = power_off.down_us or power_off.origin.at_us + _SHUTDOWN_S * SECOND_US
+    if seen.views.verdict(power_off.node).has_output:
+        return seen.at_us >= down_us
+    for times in map(seen.status_times, seen.readers):
+        if power_off.node in times:
+            clock_lead_s = max(max(times.values()) - seen.at_us // SECOND_US, 0)
+            if times[power_off.node] - clock_lead_s > down_us // SECOND_US + _LAST_WRITE_MARGIN_S:
+                return True
+    return False
 
 
 def _is_still_down(entry: Fence | HardwareFault, seen: Observation) -> bool:

@@ -11,6 +11,7 @@ from collections.abc import Iterator, Sequence
 
 from bot.cluster.placement.guest import Guest
 from bot.cluster.placement.model import ClusterModel
+from bot.cluster.pve._guest_label import guest_label
 from bot.cluster.pve.guest_needs import Disk
 from bot.cluster.pve.resources import LXC
 from bot.core.i18n import Text
@@ -92,7 +93,7 @@ def describe_borrowers(model: ClusterModel, guest: Guest) -> str:
             continue
         for user in model.volume_users(guest.node, disk):
             if user.id != guest.id:
-                label = f"{user.id} {user.name}".strip()
+                label = guest_label(user.id, user.name)
                 details.append(f"{label}: {disk.volume}")
     return ", ".join(details)
 

@@ -6,6 +6,7 @@ from dataclasses import dataclass, field
 from functools import cached_property
 
 from bot.cluster.ha.status import ERROR, Ha
+from bot.cluster.pve._guest_label import guest_label
 from bot.cluster.pve.guest_needs import GuestNeeds
 from bot.cluster.pve.migration import GuestConditions
 from bot.cluster.pve.resources import QEMU, Resource
@@ -80,7 +81,7 @@ class Guest:
     @property
     def label(self) -> str:
         name = self.resource.name if self.resource else ""
-        return f"{self.id} {name}".strip()
+        return guest_label(self.id, name)
 
 
 def is_seen_running(guest: Guest, before: Ha, now: Ha) -> bool:

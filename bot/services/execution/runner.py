@@ -35,6 +35,7 @@ from bot.core.i18n import Text, UserError
 from bot.core.time_windows import is_within
 from bot.core.units import SECOND_US
 from bot.services.approval_service import LookupFactory, UserDirectory
+from bot.services.execution._unprotected_disks import report_unprotected, with_disk_warning
 from bot.services.execution.authorization import approval_error
 from bot.services.execution.bmc_steps import BmcStep
 from bot.services.execution.children import OUTDATED_CODE, RETRY_US, ChildCheck, FreshPlans, scope_error
@@ -100,14 +101,15 @@ class Runner:
             return False
         self._resting_us.pop(request.id, None)
         if transition := self._precheck(request):
-            self._transition(request, transition)
+            self._warn_of_disks(self._transition(request, transition))
             return True
         check = self._child_check(request) if request.is_unstarted else None
         stale, before = self._check_facts(request, check) if request.is_unstarted else (None, None)
         if stale:
             is_outdated = stale.code == OUTDATED_CODE
             end = rollout_outcomes.transition_for_postponement if is_outdated else outcomes.transition_for_unstarted
-            self._transition(request, end(request, stale))
+            why = with_disk_warning(stale, self.requests, request)
+            self._warn_of_disks(self._transition(request, end(request, why)))
             return True
         claimed = self._claim(request, check.earlier if check else ())
         if claimed.state is not State.RUNNING:
@@ -116,8 +118,17 @@ class Runner:
             self._record_end(claimed, Transition(Trigger.ABORT, abort_reason), None)
             return True
         self._run_steps(claimed, before)
-        self._after_run(request, partial(recheck_pending, self.requests, self.workflow, request.cluster, self.sleep))
+        self._after_run(request, partial(self._follow_up, request))
         return True
+
+    def _follow_up(self, request: Request) -> None:
+        with suppress(UserError, CorruptRequestError):  # the run has ended, so it must not be retried
+            self._warn_of_disks(self.requests.get(request.id) or request)
+        recheck_pending(self.requests, self.workflow, request.cluster, self.sleep, on_stale=self._warn_of_disks)
+
+    def _warn_of_disks(self, request: Request) -> None:
+        if not request.is_open and (report := report_unprotected(self.requests, self.workflow, request)):
+            self._post(request, report)
 
     def _child_check(self, request: Request) -> ChildCheck | None:
         if request.parent is None:
@@ -498,7 +509,12 @@ class Runner:
 
 
 def recheck_pending(
-    requests: RequestRepository, workflow: CommandProcessor, cluster: str, sleep: Callable[[float], object]
+    requests: RequestRepository,
+    workflow: CommandProcessor,
+    cluster: str,
+    sleep: Callable[[float], object],
+    *,
+    on_stale: Callable[[Request], None] = lambda _request: None,
 ) -> None:
     """Supersede the cluster's pending requests that a run has made stale.
 
@@ -509,22 +525,28 @@ def recheck_pending(
         for request in requests.find({State.PENDING}, cluster=cluster, limit=MAX_RECHECKED):
             sleep(0)
             if not request.is_rollout:  # its scope allows for drift, and is checked node by node
-                _try_recheck(requests, workflow, request)
+                _try_recheck(requests, workflow, request, on_stale)
 
 
-def _try_recheck(repository: RequestRepository, processor: CommandProcessor, request: Request) -> None:
+def _try_recheck(
+    repository: RequestRepository, processor: CommandProcessor, request: Request, on_stale: Callable[[Request], None]
+) -> None:
     try:
-        _recheck(repository, processor, request)
+        if superseded := _recheck(repository, processor, request):
+            on_stale(superseded)
     except UserError as reason:
         log.info("cannot recheck a queued request", request=request.id, why=str(reason))
     except Exception:
         log.exception("cannot recheck a queued request", request=request.id)
 
 
-def _recheck(repository: RequestRepository, processor: CommandProcessor, request: Request) -> None:
+def _recheck(repository: RequestRepository, processor: CommandProcessor, request: Request) -> Request | None:
     replanned = processor.replan(request.plan, request.requirements)
-    if why := stale_reason(request.plan, replanned.plan):
-        repository.change(request.id, lambda current, _at_us: _supersede_update(current, why))
+    stale = stale_reason(request.plan, replanned.plan)
+    if stale is None:
+        return None
+    why = with_disk_warning(stale, repository, request)
+    return repository.change(request.id, lambda current, _at_us: _supersede_update(current, why))
 
 
 def _supersede_update(current: Request, why: Text) -> RequestUpdate | None:

@@ -390,7 +390,7 @@ class HealthMonitor:
     def _apply_outage(self, lease: MonitorLease, now: HealthSnapshot) -> tuple[HealthSnapshot, bool, tuple[str, ...]]:
         """Return the snapshot, whether a planned outage is in effect, and the keys of the nodes that have been back."""
         outage = find_planned_outage(self.requests, ClusterName(lease.cluster))
-        if outage is None:
+        if outage is None or outage.is_overtaken(now.mute):
             return now, False, ()
         outage = replace(outage, can_power_on=now.can_power_on)
         returned = outage.returned_keys(now.at_us, now.mute, lease.memory.meant)

@@ -82,6 +82,7 @@ class NodeImpact:
         command: The offered command with its options. It is empty in an impact that an older version stored.
         guests_down: How many of its guests should run and do not.
         risks_data: Whether `text` tells of lost or outdated disks.
+        outlook: The names of the guests that are down, by what brings them back.
     """
 
     node: str
@@ -93,6 +94,7 @@ class NodeImpact:
     command: str = field(default="", kw_only=True)
     guests_down: int = field(default=0, kw_only=True)
     risks_data: bool = field(default=False, kw_only=True)
+    outlook: Mapping[str, list[str]] = field(default_factory=dict, kw_only=True, hash=False)
 
     @property
     def recover_command(self) -> str:
@@ -109,6 +111,7 @@ class Incident:
         ts: The message's timestamp, or "" before it is posted.
         is_told: Whether the message is up to date.
         impacts: One for each of its nodes that is dead now.
+        protections: By node, the command that keeps replication from overwriting its newer disks.
         mentions: The Slack IDs of the users and user groups that the message mentioned when it was posted.
         earlier: The timestamps of the messages that this one has replaced.
         retired: Those of `earlier` that point to this one, or cannot be edited.
@@ -123,6 +126,7 @@ class Incident:
     ts: str = ""
     is_told: bool = False
     impacts: tuple[NodeImpact, ...] = ()
+    protections: Mapping[str, str] = field(default_factory=dict, kw_only=True, hash=False)
     mentions: tuple[str, ...] = field(default=(), kw_only=True)
     earlier: tuple[str, ...] = field(default=(), kw_only=True)
     retired: tuple[str, ...] = field(default=(), kw_only=True)

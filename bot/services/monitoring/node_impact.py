@@ -7,7 +7,9 @@ from dataclasses import dataclass, replace
 
 import structlog
 
+from bot.cluster.health._open_measures import RECOVERY
 from bot.cluster.health.declaration import Resolution
+from bot.cluster.impact._outlook import group_by_outlook
 from bot.cluster.impact.facts import ImpactFacts, followup_facts
 from bot.cluster.impact.outage import Outage, assess_outages
 from bot.cluster.impact.summary import summarize_failure
@@ -54,7 +56,18 @@ def add_impacts(
         )
         for node in due
     }
-    return replace(memory, incidents=tuple(_update(incident, nodes, fresh, outages) for incident, nodes in dead))
+    may_disable = policy.is_enabled("replication", Risk.DESTRUCTIVE, cluster.name, rules)
+    protections = current.protections if may_disable else {}
+    incidents = (_update(_offer_protections(incident, protections), nodes, fresh, outages) for incident, nodes in dead)
+    return replace(memory, incidents=tuple(incidents))
+
+
+def _offer_protections(incident: Incident, protections: Mapping[str, str]) -> Incident:
+    """Do not wait for the second poll, which confirms the unfinished recovery: the node may be booting."""
+    issues = (line.trouble for line in incident.lines if line.over_us is None)
+    nodes = {issue.subjects[0] for issue in issues if issue.kind in {OFF, RECOVERY}}
+    offered = {node: command for node, command in protections.items() if node in nodes}
+    return replace(incident, protections=offered, is_told=incident.is_told and offered == incident.protections)
 
 
 def _dead_nodes(incident: Incident, current: HealthSnapshot) -> list[NodeName]:
@@ -114,6 +127,7 @@ def _describe(impact: NodeImpact, outage: Outage | None, *, may_recover: bool) -
         command=outage.recover_command(fence=is_on),
         guests_down=sum(not guest.is_idle for guest in outage.guests) + len(outage.unstarted),
         risks_data=_risks_data(outage),
+        outlook=group_by_outlook(outage),
     )
 
 

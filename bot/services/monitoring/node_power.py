@@ -10,7 +10,14 @@ from bot.core.bmc import Power
 from bot.core.i18n import Text, join_texts
 from bot.core.units import MINUTE_US
 from bot.services.monitoring.incidents import Incident, IncidentEntry, MonitorState, ShownPower
-from bot.services.monitoring.snapshot import QUORUM, SILENT_KINDS, HealthIssue, HealthSnapshot, freeze_text
+from bot.services.monitoring.snapshot import (
+    QUORUM,
+    SILENT_KINDS,
+    USUAL_ADVICE,
+    HealthIssue,
+    HealthSnapshot,
+    freeze_text,
+)
 
 _BOOT_COMMANDS = ("power ", "return ")
 _KEEP_US = 10 * MINUTE_US  # how long a reading stands in for a BMC that has stopped responding
@@ -62,7 +69,7 @@ def _withdraw_boot(line: IncidentEntry) -> IncidentEntry:
 
 def _shorten_advice(issue: HealthIssue, reading: PowerReading) -> Text | None:
     """Keep only the warning of the usual advice, whose commands are the alert's buttons."""
-    if issue.fix is None or f"/pve-cluster impact {reading.node}" not in issue.fix.render("en"):
+    if issue.fix is None or issue.fix.code != USUAL_ADVICE:
         return issue.fix
     if reading.power is not Power.OFF:
         return _MAY_RUN_GUESTS

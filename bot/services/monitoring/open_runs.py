@@ -7,24 +7,24 @@ from dataclasses import replace
 
 from bot.actions.diagnose.report import NO_NODE_ANSWERED, build_report
 from bot.approvals.repository import CorruptRequestError, RequestRepository
-from bot.approvals.request import BUSY, NEVER_RAN, Request, State
+from bot.approvals.request import BUSY, NEVER_RAN, Progress, Request, State
 from bot.cluster.health._past_outages import WAS_OFF, with_power_offs
 from bot.cluster.health.absence import POWERED_OFF
 from bot.cluster.health.drained import DRAINED
 from bot.cluster.health.evidence import ORDER, evidence_of, with_evidence, without_evidence
 from bot.cluster.health.headlines import lead_with_cause
-from bot.cluster.health.host.previous_boot import unclean_boot_of, with_power_cut
+from bot.cluster.health.host.previous_boot import unclean_boot_of, with_power_cut, with_power_on
 from bot.cluster.health.power import can_power_on_all, reading_of, with_power
 from bot.cluster.parsing.results import worst_severity
 from bot.cluster.pve.run_record import record_path
 from bot.cluster.quorum.checks import OFFLINE, POWER
 from bot.commands.parser import Command
 from bot.core.action import Finding, Report, Severity, Step
-from bot.core.bmc import powered_on
+from bot.core.bmc import powered_on, was_not_needed
 from bot.core.i18n import Text, UserError
 from bot.core.names import ClusterName, NodeName
 from bot.core.units import SECOND_US
-from bot.services._measure_record import find_power_requests
+from bot.services._measure_record import find_power_requests, load_record
 from bot.services._measures_from_runs import is_power_cut
 from bot.services.monitoring.planned_outage import PlannedOutage
 from bot.services.outages import find_outage
@@ -78,9 +78,10 @@ def find_planned_outage(requests: RequestRepository, cluster: ClusterName) -> Pl
     """Return the cluster's open `poweroff --all`. If the requests cannot be read, nothing counts as planned."""
     try:
         request = find_outage(requests, cluster)
+        back = load_record(requests, cluster).measures.back_from_power_off if request else ()
     except (UserError, CorruptRequestError):
         return None
-    return PlannedOutage(request, find_open_runs(requests, cluster)) if request else None
+    return PlannedOutage(request, find_open_runs(requests, cluster), back=back) if request else None
 
 
 def mark_open_runs(requests: RequestRepository, command: Command, cluster: ClusterName, report: Report) -> Report:
@@ -183,6 +184,12 @@ def _explain_restart(finding: Finding, runs: Sequence[Request]) -> Finding:
     for at_us, request_id in sorted(cuts):
         if explained := with_power_cut(finding, request_id, at_us):
             return explained
+    for run in runs:
+        for record in run.steps:
+            is_own_boot = finding.subject.nodes[0] in powered_on([run.plan.steps[record.number]])
+            has_switched = is_own_boot and record.progress is Progress.DONE and not was_not_needed(record.said)
+            if has_switched and (explained := with_power_on(finding, run.id, record.started_us or 0)):
+                return explained
     return finding
 
 
@@ -192,7 +199,8 @@ def _has_record(run: Request, node: NodeName) -> bool:
 
 def _without_record(finding: Finding, runs: Sequence[Request]) -> Finding:
     """Point to `return` after a power-off whose record cannot be read, because no member responds."""
-    if not finding.subject.nodes:
+    reading = reading_of(finding)
+    if not finding.subject.nodes or (reading and reading.was_back):
         return finding
     node = finding.subject.nodes[0]
     run = next((run for run in runs if run.plan.preconditions.get("node") == node), None)

@@ -18,6 +18,7 @@ _PLANNED_STATE = (
     *("quorum.lost", "quorum.blocked", "quorum.no-margin", "qdevice.blocks-quorum", "node.offline"),
     *("diagnose.ha-disarmed", "ha.guests-stopped", "ha.armed-without-quorum", "ha.master-", "ha.service-node-offline"),
 )
+_SILENCE = frozenset({"node.offline", "node.unreachable", "node.no-answer"})
 
 
 @dataclass(frozen=True)
@@ -26,11 +27,13 @@ class PlannedOutage:
 
     Attributes:
         can_power_on: Whether `return --all` can power on every silent node.
+        back: The nodes that have run since their power-off.
     """
 
     request: Request
     runs: Sequence[Request]
     can_power_on: bool = False
+    back: Collection[NodeName] = ()
 
     @property
     def active_run(self) -> Request | None:
@@ -60,6 +63,10 @@ class PlannedOutage:
     def lead(self, report: Report) -> Report:
         """Headline the outage in a report of `status` or `diagnose`. The report is at least a warning."""
         finding = self.finding
+        silent = [node for other in report.findings if other.code in _SILENCE for node in other.subject.nodes]
+        if self.is_overtaken(silent):
+            unfinished = replace(finding, text=_NOT_RETURNED.format(id=self.request.id).with_code(finding.code))
+            return replace(report, findings=(*report.findings, replace(unfinished, fix=_RETURN)))
         return replace(
             report,
             level=Severity.WARNING if report.level in {Severity.GOOD, Severity.NOTE} else report.level,
@@ -68,6 +75,11 @@ class PlannedOutage:
             findings=(finding, *map(_without_remedy, report.findings)),
             next=tuple(text for text in report.next if not text.is_from(suggest("expected"))),
         )
+
+    def is_overtaken(self, silent: Collection[str]) -> bool:
+        """Return whether nodes are silent although all had come back, which is a new failure."""
+        were_all_back = bool(self.powered_off) and self.powered_off.issubset(self.back)
+        return were_all_back and self.active_run is None and not self.powered_off.isdisjoint(silent)
 
     def returned_keys(self, at_us: int, silent: Collection[str], remembered: Collection[str]) -> tuple[str, ...]:
         """Return a key for each node that has responded after its power-off, for the watch to remember."""
@@ -100,6 +112,7 @@ _POWERED_OFF = Text(
     code="cluster.powered-off",
 )
 _POWERED_OFF_WITH_BMCS = Text("Request {id} powered off the cluster as planned")
+_NOT_RETURNED = Text("The nodes had come back after request {id}, but `return --all` has not finished")
 _POWERING_OFF = Text("Request {id} is powering off the cluster as planned")
 _UNFINISHED = Text("Request {id} began to power off the cluster, but did not finish")
 _RETURNING = Text("Request {run} is returning the cluster to service after the planned power-off {id}")

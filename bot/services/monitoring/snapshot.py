@@ -12,7 +12,7 @@ from typing import Any
 from bot.actions import status
 from bot.actions.certs import status as certs
 from bot.actions.links import status as links
-from bot.approvals.request import Request
+from bot.approvals.request import BUSY, Request
 from bot.cluster.changes._return_offers import explain_unkept
 from bot.cluster.ha.status import Lrms
 from bot.cluster.health import (
@@ -23,6 +23,8 @@ from bot.cluster.health import (
     registry,
 )
 from bot.cluster.health import certs as certs_check
+from bot.cluster.health._open_measures import find_overwrites, find_protection
+from bot.cluster.health._power_loss import NO_POWER
 from bot.cluster.health.declaration import EVERYWHERE, Alert, InStatus, Observed, with_reads
 from bot.cluster.health.evidence import impact_rank, without_evidence
 from bot.cluster.health.facts import quick_followups
@@ -31,6 +33,7 @@ from bot.cluster.health.power import (
     PowerReading,
     can_power_on_all,
     dated_headline,
+    points_to_impact,
     power_followups,
     power_readings,
     reading_of,
@@ -51,6 +54,7 @@ from bot.services.monitoring.guest_faults import Fault, Faults, faults_of
 from bot.services.monitoring.planned_outage import is_planned_state
 
 STATUS, LINKS, CERTS = "status", "links status", "certs status"
+USUAL_ADVICE = "advice.silent-node"  # the code of a fix whose commands are the buttons of the alert
 _BEYOND_STATUS = tuple(
     check for check in registry.CHECKS if check.alerts and check.status is not InStatus.ALL and not check.command
 )
@@ -182,6 +186,7 @@ class HealthSnapshot:
         power: What the BMCs of the silent nodes report. Not stored.
         can_power_on: Whether nodes are silent, all with a BMC that responds. Not stored.
         newer_disks: The nodes that hold newer disks which `return --keep-disks` can keep. Not stored.
+        protections: By node, the command that keeps replication from overwriting its newer disks. Not stored.
     """
 
     at_us: int
@@ -197,6 +202,12 @@ class HealthSnapshot:
     power: Mapping[str, PowerReading] = field(default_factory=dict, kw_only=True, compare=False)
     can_power_on: bool = field(default=False, kw_only=True, compare=False)
     newer_disks: tuple[str, ...] = field(default=(), kw_only=True, compare=False)
+    protections: Mapping[str, str] = field(default_factory=dict, kw_only=True, compare=False)
+
+    @property
+    def _is_blind(self) -> bool:
+        verdict = self.verdicts[STATUS]
+        return verdict.level is Severity.UNKNOWN or verdict.state.code == NO_POWER.code
 
     def may_still_have(self, about: str, nodes: Sequence[str] = ()) -> bool:
         """Return whether an issue persists, got worse or could not be checked. Missing data never resolves it.
@@ -204,7 +215,6 @@ class HealthSnapshot:
         `nodes` are those of the issue's subject, for a key that names none.
         """
         kind, *names = about.split()
-        is_blind = self.verdicts[STATUS].level is Severity.UNKNOWN
         present = {issue.about for issue in (*self.troubles, *self.planned)}
         is_seen = any(_covers(key, kind, names) for key in present)
         is_explained = not present.isdisjoint(_explanations(about))
@@ -215,13 +225,13 @@ class HealthSnapshot:
             names = [*names, *(nodes or (node for gap in self.unchecked for node in _split(gap)[1]))]
         is_unchecked = any(_split(gap)[0] in topics and {*_split(gap)[1]} <= {*names} for gap in self.unchecked)
         is_unverified = not alert.outlasts_node and self._is_unverified(kind, about.split()[1:])
-        return is_blind or is_seen or is_explained or is_unchecked or is_unverified
+        return self._is_blind or is_seen or is_explained or is_unchecked or is_unverified
 
     def may_still_have_fault(self, issue: HealthIssue, fault: Fault) -> bool:
         """Return whether a part of an issue persists or could not be checked, wherever its guest is now."""
         if not fault.is_of_guest:
             return self.may_still_have(issue.about)
-        is_blind = self.verdicts[STATUS].level is Severity.UNKNOWN or issue.kind in self.unchecked
+        is_blind = self._is_blind or issue.kind in self.unchecked
         witnesses = (Fault(node) for node in fault.task_nodes)
         return is_blind or any(map(self._possible_faults[issue.kind].like, (fault, *witnesses)))
 
@@ -252,6 +262,7 @@ class HealthSnapshot:
             document["power"],
             document["can_power_on"],
             document["newer_disks"],
+            document["protections"],
         )
         return json.dumps(document)
 
@@ -335,7 +346,17 @@ def build_snapshot(facts: Facts, at_us: int, runs: Sequence[Request] = ()) -> He
         power={str(node): reading for node, reading in power_readings(facts).items()},
         can_power_on=can_power_on_all(reports[STATUS].data),
         newer_disks=_keepable_disks(facts),
+        protections=_protections(facts, runs),
     )
+
+
+def _protections(facts: Facts, runs: Sequence[Request]) -> dict[str, str]:
+    """Leave out a node whose `return` is running: its approvers have decided about the disks."""
+    returning = [
+        run.plan.preconditions.get("node") for run in runs if run.state in BUSY and run.plan.action == "return"
+    ]
+    holders = sorted({disk.node for disk in facts.views.measures.newer_disks if disk.node not in returning})
+    return {node: offer.command for node in holders if (offer := find_protection(facts, node))}
 
 
 def _keepable_disks(facts: Facts) -> tuple[str, ...]:
@@ -356,7 +377,10 @@ def _with_power(issue: HealthIssue, findings: Sequence[Finding]) -> HealthIssue:
     if found is None:
         return issue
     text = freeze_text(without_evidence(found.text)).with_code(issue.code)
-    return replace(issue, text=text, fix=freeze_text(found.fix) if found.fix else issue.fix, command=found.command)
+    fix = issue.fix
+    if found.fix:
+        fix = freeze_text(found.fix.with_code(USUAL_ADVICE) if points_to_impact(found.fix) else found.fix)
+    return replace(issue, text=text, fix=fix, command=found.command)
 
 
 def with_reader_errors(snapshot: HealthSnapshot, errors: Mapping[NodeName, Text]) -> HealthSnapshot:
@@ -405,7 +429,8 @@ def _observe(facts: Facts) -> Observed:
     tolerance = failure_tolerance(views.best) if views.best and views.best.quorate else None
     online: dict[str, bool | None] = {node: views.online(node) for node in views.ids}
     uptime_s = {str(node): boot.uptime_s for node, boot in facts.read(PreviousBoot).by_node.items()}
-    return Observed(online, tolerance, facts.from_member(facts.ha), uptime_s=uptime_s)
+    overwritten = {node: finding.text for node, finding in find_overwrites(facts).items()}
+    return Observed(online, tolerance, facts.from_member(facts.ha), uptime_s=uptime_s, overwritten=overwritten)
 
 
 def _affected_guests(findings: tuple[Finding, ...]) -> dict[str, set[int]]:

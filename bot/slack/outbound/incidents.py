@@ -12,6 +12,8 @@ from slack_sdk.errors import SlackApiError, SlackClientError
 from bot.cluster.ha.checks import AWAIT_FENCING
 from bot.cluster.health._open_measures import RECOVERY
 from bot.cluster.health.brief import is_data_risk
+from bot.cluster.health.host.previous_boot import UNCLEAN_RESTART
+from bot.cluster.impact._outlook import describe_outlook
 from bot.cluster.packages.summaries import abbreviate
 from bot.cluster.pveceph.health import SEE_DETAIL
 from bot.core._stored_sentences import FENCING_ADVICE
@@ -177,14 +179,17 @@ def _report_parts(cluster: str, incident: Incident, language: Language) -> list[
     states_margin = False
     if impacts and lines[0].trouble.kind == OFF:
         parts = [_Part(_render_impacts(cluster, impacts, lines[0], language), _Priority.ESSENTIAL)]
+        parts += _outlook_parts(impacts, language)
         parts += _impact_parts(impacts, language) if len(impacts) > 1 else []
         if any(map(_only_awaits_ha, lines)):
             parts.append(_Part(block_kit.next_steps((_LEAVE_TO_HA,), language), _Priority.NEWS))
         lines = [_without_margin_advice(line) for line in lines if not _only_awaits_ha(line)]
         states_margin = any(line.trouble.kind == MARGIN and _is_ongoing(line) for line in lines)
     else:
-        parts = [*_headline_parts(cluster, incident, lines.pop(0), language), *_impact_parts(impacts, language)]
-    parts += _warning_parts(_NEWER_DISKS, incident.newer_disks if incident.over_us is None else (), language)
+        parts = _headline_parts(cluster, incident, lines.pop(0), language)
+        parts += [*_outlook_parts(impacts, language), *_impact_parts(impacts, language)]
+    holders = sorted({*incident.newer_disks, *incident.protections})
+    parts += _warning_parts(_NEWER_DISKS, holders if incident.over_us is None else (), language)
     parts += _issue_parts(incident, lines, language)
     if not states_margin:
         parts.append(_Part(block_kit.pairs(((CLUSTER_LABEL, incident.verdict),), language), _Priority.STATE))
@@ -193,6 +198,11 @@ def _report_parts(cluster: str, incident: Incident, language: Language) -> list[
 
 def _dead_nodes(incident: Incident) -> list[NodeImpact]:
     return sorted(incident.impacts, key=lambda impact: -impact.guests_down) if incident.over_us is None else []
+
+
+def _outlook_parts(impacts: list[NodeImpact], language: Language) -> Iterator[_Part]:
+    if outlook := describe_outlook(impact.outlook for impact in impacts):
+        yield _Part(block_kit.paragraph(outlook.render(language)), _Priority.ESSENTIAL)
 
 
 def _impact_parts(impacts: list[NodeImpact], language: Language) -> Iterator[_Part]:
@@ -267,7 +277,9 @@ def _snooze_buttons(cluster: str, ongoing: list[IncidentEntry]) -> tuple[NavButt
 def _buttons(cluster: str, incident: Incident, ongoing: list[IncidentEntry]) -> tuple[NavButton, ...]:
     """Each runs with the permissions of the user who clicks it."""
     dead = _dead_nodes(incident)[:DEAD_NODES_MAX]
-    labels = {impact.recover_command: _FENCE.format(node=impact.node) for impact in dead if impact.offers_fence}
+    protections = [*incident.protections.items()][:DEAD_NODES_MAX]
+    labels = {command: _PROTECT.format(node=node) for node, command in protections}
+    labels |= {impact.recover_command: _FENCE.format(node=impact.node) for impact in dead if impact.offers_fence}
     if len(dead) == 1:
         labels[f"impact {dead[0].node}"] = IMPACT.format(node=dead[0].node)
     labels |= {impact.recover_command: RECOVER.format(node=impact.node) for impact in dead if impact.offers_recover}
@@ -324,8 +336,11 @@ def _current_lines(incident: Incident) -> list[IncidentEntry]:
     latest = [*by_topic.values()]
     if incident.over_us is not None:
         return latest
+    restarts = [line.trouble.subjects for line in latest if line.trouble.kind == UNCLEAN_RESTART and _is_ongoing(line)]
     lines = []
     for line in latest:
+        if line.trouble.kind == OFF and not _is_ongoing(line) and line.trouble.subjects in restarts:
+            continue  # its resolution quotes the restart
         is_before_worsening = line.over_us is not None and line.over_us < incident.began_us
         is_in_verdict = line.trouble.kind in {QUORUM, MARGIN}
         is_old_news = not _is_ongoing(line) and (is_in_verdict or (is_before_worsening and line.outcome.is_healthy))
@@ -443,6 +458,7 @@ SNOOZE_LABEL = Text("Snooze")
 IMPACT = Text("Impact of {node}")
 RECOVER = Text("Recover {node}")
 _FENCE = Text("Fence and recover {node}")
+_PROTECT = Text("Protect disks on {node}")
 _IMPACT_OF_ALL = Text("Impact")
 _RETURN = Text("Return {node} to service")
 _RETURN_KEEPING_DISKS = Text("Return {node}, keep its disks")

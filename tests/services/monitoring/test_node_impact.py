@@ -80,6 +80,7 @@ def test_recover_is_not_offered_unless_the_policy_enables_it(watch):
 def test_restricted_impact_stays_out_of_the_channel(watch, actions, is_shown):
     headline, _ = watch.poll(RECOVER, Rule(actions=frozenset(actions), groups=OPERATORS))
     assert (IMPACT in headline) is is_shown
+    assert ("wiki" in str(watch.messages[-1])) is is_shown
 
 
 @pytest.mark.parametrize("fault", ["read", "crash"])

@@ -254,7 +254,7 @@ def test_alert_withdraws_power_on_after_a_plain_recovery(watch):
     site = recover_helpers.Site(watch.site.cluster)
     site.execute(site.ask_bot().plan.steps)
     _, buttons = watch.poll(RECOVER, POWER, times=1)
-    assert buttons == ["return new03", "return new03", "impact new03", "diagnose"]
+    assert buttons == ["replication disable 133-0", "return new03", "return new03", "impact new03", "diagnose"]
     assert "return new03 --keep-disks --cluster" in _shown(watch)
 
 

@@ -72,9 +72,7 @@ def unclean_boot_of(finding: Finding) -> PreviousBoot | None:
 def with_power_cut(finding: Finding, request_id: str, cut_us: int) -> Finding | None:
     """Name the request that cut the node's power. Return None unless that was between its last two boots."""
     boot = unclean_boot_of(finding)
-    if boot is None or boot.last_entry_us is None:
-        return None
-    if not boot.last_entry_us - _CLOCK_MARGIN_US <= cut_us <= boot.booted_us + _CLOCK_MARGIN_US:
+    if boot is None or not _was_down_at(boot, cut_us):
         return None
     cause = _CUT_BY_REQUEST.format(id=request_id)
     if boot.signs:
@@ -83,6 +81,29 @@ def with_power_cut(finding: Finding, request_id: str, cut_us: int) -> Finding | 
     # The approvers know of the cut. Only a fault that the node logged before it is news, or earlier fences.
     level = finding.level if boot.signs or is_recurring(finding) else Severity.NOTE
     return replace(finding, level=level, text=_with_cause(finding.text, cause), fix=fix)
+
+
+def with_power_on(finding: Finding, request_id: str, on_us: int) -> Finding | None:
+    """Name the request that booted a failed node. Return None unless that was between its last two boots."""
+    boot = unclean_boot_of(finding)
+    if boot is None or not _was_down_at(boot, on_us):
+        return None
+    # The requester knows of the failure. Only its logged cause is news, or earlier fences.
+    level = finding.level if boot.signs or boot.reset_reason or is_recurring(finding) else Severity.NOTE
+    return replace(finding, level=level, text=_as_powered_on(finding.text, request_id))
+
+
+def _was_down_at(boot: PreviousBoot, at_us: int) -> bool:
+    if boot.last_entry_us is None:
+        return False
+    return boot.last_entry_us - _CLOCK_MARGIN_US <= at_us <= boot.booted_us + _CLOCK_MARGIN_US
+
+
+def _as_powered_on(text: Text, request_id: str) -> Text:
+    if text.is_from(_RESTARTED):
+        return _POWERED_ON.format(**text.values).format(id=request_id).with_code(text.code)
+    parts = {name: _as_powered_on(part, request_id) for name, part in text.values.items() if isinstance(part, Text)}
+    return text.format(**parts)
 
 
 def _with_cause(text: Text, cause: Text) -> Text:
@@ -102,6 +123,7 @@ _READ_REQUEST = (
 )
 _AGE_AND_TIME = Text("{age} ({at})")
 _RESTARTED = Text("{node} restarted {when} without shutting down. {cause}", code="node.unclean-restart")
+_POWERED_ON = Text("Request {id} powered on {node} {when}, after it had gone down unexpectedly. {cause}")
 _LOGGED = Text("Before that, it logged “{line}”")
 _RESET_REASON = Text("When it booted again, it logged “{line}”")
 _CHECK_HARDWARE = Text("Check the BMC's event log, the cooling and the firmware. On {node}: {log_command}").suggest_log(

@@ -8,6 +8,7 @@ from dataclasses import asdict, dataclass, field
 from itertools import groupby
 from typing import Any, Self
 
+from bot.cluster.pve._guest_label import guest_label
 from bot.core.action import Json
 from bot.core.names import NodeName
 
@@ -40,7 +41,7 @@ class StoppedGuest:
 
     @property
     def label(self) -> str:
-        return f"{self.id} {self.name}".strip()
+        return guest_label(self.id, self.name)
 
 
 @dataclass(frozen=True)

@@ -136,7 +136,8 @@ class Leftovers:
 
     def describe_offline(self) -> tuple[Text, Text]:
         """Return the message and the advice for a node that is not online."""
-        if self.record.powers_off and not self.boot_id:
+        has_failed = self.node in self.facts.views.measures.back_from_power_off
+        if self.record.powers_off and not (self.boot_id or has_failed):
             advice = POWER_ON_AND_RETURN if _can_power_on(self.node, self.facts) else _POWER_ON
             return _STILL_OFF.format(node=self.node), advice.format(node=self.node)
         return OFFLINE.format(node=self.node), CHECK_CONSOLE

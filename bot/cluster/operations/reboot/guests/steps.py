@@ -11,6 +11,7 @@ from bot.cluster.operations.evacuate import plan
 from bot.cluster.operations.maintenance.impact import format_list
 from bot.cluster.operations.reboot.guests import scripts
 from bot.cluster.operations.reboot.guests.facts import Facts
+from bot.cluster.pve._guest_label import guest_label
 from bot.cluster.pve.onboot import Startup
 from bot.cluster.pve.resources import LXC, QEMU, Resource
 from bot.core.action import Step
@@ -59,7 +60,7 @@ def split_at_ha(guests: Iterable[Resource], facts: Facts) -> tuple[list[Resource
 
 
 def label(guest: Resource) -> str:
-    return f"{guest.id} {guest.name}".strip()
+    return guest_label(guest.id, guest.name)
 
 
 def labels(guests: Iterable[Resource]) -> list[str]:
