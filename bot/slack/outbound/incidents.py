@@ -21,12 +21,14 @@ from bot.core.action import Finding, Severity
 from bot.core.attachments import NavButton
 from bot.core.i18n import Language, Text, UserError
 from bot.core.units import SECOND_US
+from bot.services.monitoring._network_alert import is_network_alert
 from bot.services.monitoring._outage_alert import OUTAGE_KINDS, is_outage, topic_of
 from bot.services.monitoring.health_monitor import MessageNotEditableError
 from bot.services.monitoring.incidents import Incident, IncidentEntry, NodeImpact
 from bot.services.monitoring.snapshot import CEPH, MARGIN, OFF, QUORUM
 from bot.services.monitoring.snoozes import ACK, SNOOZE, command_for
 from bot.slack.api.errors import BAD_BLOCKS, PermanentError, classify_error, parse_failure
+from bot.slack.outbound._network_alert import render_network_alert
 from bot.slack.outbound.delivery import with_link
 from bot.slack.views import block_kit
 from bot.slack.views._phone_height import estimate_height_px
@@ -172,6 +174,8 @@ def _assemble(parts: list[_Part], kept: list[_Part], language: Language) -> list
 
 def _report_parts(cluster: str, incident: Incident, language: Language) -> list[_Part]:
     """Return all that the message can say, starting with its headline."""
+    if is_network_alert(incident):
+        return [_Part(render_network_alert(incident, language), _Priority.ESSENTIAL)]
     if incident.replaced_by:
         return [_Part(block_kit.paragraph(_REPLACED.format(cluster=cluster).render(language)), _Priority.ESSENTIAL)]
     lines = _ranked(incident)
@@ -254,6 +258,8 @@ def _render_mentions(ids: tuple[str, ...]) -> list[Block]:
 
 
 def _render_buttons(cluster: str, incident: Incident, language: Language) -> list[Block]:
+    if is_network_alert(incident):
+        return []  # a command needs one cluster
     ongoing = [*filter(_is_ongoing, _ranked(incident))]
     return [
         *block_kit.navigation_buttons(_buttons(cluster, incident, ongoing), language),

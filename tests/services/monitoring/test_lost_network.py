@@ -236,6 +236,21 @@ def test_cluster_that_stays_unreachable_gets_its_own_alert(start):
     assert [line.outcome.is_healthy for line in fleet.messages[0].lines] == [True, False]
 
 
+def test_message_suspects_the_network_and_follows_the_returns(start):
+    fleet = start(paris=OPS, lyon=OPS)
+    fleet.cut("paris", "lyon")
+    fleet.run(61)
+    assert "network may be down: it cannot reach lyon, paris" in fleet.shown(0)
+    assert '"button"' not in fleet.shown(0)
+    fleet.reconnect("lyon")
+    fleet.run(10)
+    assert "cannot reach paris" in fleet.shown(0)
+    assert "Reachable again: lyon" in fleet.shown(0)
+    fleet.reconnect("paris")
+    fleet.run(10)
+    assert "connection is back after 1 min" in fleet.shown(0)
+
+
 def test_cluster_that_is_lost_later_notifies(start):
     fleet = start(paris=OPS, lyon=OPS, nice=OPS)
     fleet.cut("paris", "lyon")
