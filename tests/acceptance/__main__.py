@@ -16,6 +16,7 @@ from tests.acceptance import (
     outage_scenarios,
     repair_scenarios,
     return_scenarios,
+    task_scenarios,
     vm_scenarios,
 )
 from tests.acceptance.hosts import HostError
@@ -29,6 +30,7 @@ from tests.acceptance.testbed import Stage, Testbed
 
 SCENARIOS = (
     *cluster_scenarios.SCENARIOS,
+    *task_scenarios.SCENARIOS,
     *return_scenarios.SCENARIOS,
     *by_hand_scenarios.SCENARIOS,
     *outage_scenarios.SCENARIOS,

@@ -1,4 +1,4 @@
-"""What must hold after every scenario. The hosts are read without the bot's parsers."""
+"""What must hold after every scenario. Only `check_tasks` reads the hosts through the bot."""
 
 import json
 import re
@@ -36,7 +36,7 @@ def audit(bed: Testbed, baselines: list[Baseline]) -> list[str]:
         violations += check_osd_map(ceph.query(bed.nodes[0], "osd dump"))
     for node, baseline in zip(bed.nodes, baselines, strict=True):
         violations += _check_node(node, baseline)
-    return violations + list(_check_audit_log(bed.team))
+    return [*violations, *check_tasks(bed.team), *_check_audit_log(bed.team)]
 
 
 def read_quorum(node: Node) -> dict[str, str]:
@@ -101,6 +101,15 @@ def _check_node(node: Node, before: Baseline) -> Iterator[str]:
         yield f"{node} booted {boots} time(s) instead of {planned}"
     for unit in sorted(after.failed_units - before.failed_units):
         yield f"{unit} has failed on {node}"
+
+
+def check_tasks(team: Team) -> Iterator[str]:
+    report = team.read_report("diagnose")
+    if "failed-tasks" not in report["data"]["checked"]:
+        yield "`diagnose` did not check the tasks"
+    for finding in report["findings"]:
+        if finding["code"] == "tasks.unresolved":
+            yield f"`diagnose` reports: {finding['text']}"
 
 
 def _check_audit_log(team: Team) -> Iterator[str]:

@@ -10,6 +10,7 @@ from tests.acceptance.safety import GUEST_TAG
 SHARED_STORAGE = "acceptance-shared"
 ZFS_STORAGE = "acceptance-zfs"
 PROBE_STORAGE = "acceptance-probe"
+FAULTY_STORAGE = "acceptance-faulty"
 REPLICATED_CT = 99903
 SAVED_DISK = f"saved-subvol-{REPLICATED_CT}-disk-0"
 
@@ -61,14 +62,14 @@ def make_standalone(nodes: Sequence[Node]) -> None:
 
 
 def _remove_storages(node: Node) -> None:
-    for storage in (SHARED_STORAGE, ZFS_STORAGE, PROBE_STORAGE, ceph.STORAGE):
+    for storage in (SHARED_STORAGE, ZFS_STORAGE, PROBE_STORAGE, FAULTY_STORAGE, ceph.STORAGE):
         remove_storage(node, storage)
 
 
 def remove_storage(node: Node, storage: str) -> None:
     node.run(f"""# remove storage {storage}
 ! grep -sqx '[a-z]*: {storage}' /etc/pve/storage.cfg || pvesm remove {storage}
-! mountpoint -q /mnt/pve/{storage} || umount /mnt/pve/{storage}""")
+! mountpoint -q /mnt/pve/{storage} || umount -R /mnt/pve/{storage}""")
 
 
 def _restart_services(node: Node) -> None:

@@ -1,8 +1,9 @@
 """Scenarios that build, configure and repair a cluster without guests."""
 
+import re
 import secrets
 
-from tests.acceptance import pebble
+from tests.acceptance import cleanup, pebble
 from tests.acceptance.audits import read_quorum
 from tests.acceptance.hosts import Node, on_each
 from tests.acceptance.safety import CLUSTER, GUEST_TAG
@@ -131,7 +132,14 @@ def _acme(bed: Testbed) -> None:
 
     bed.team.change(order)
     certificate = _expect_pebble_certificate(node)
-    bed.team.change(f"{order} --force")
+    pebble.point_domain(node, other.address)
+    for _ in range(2):
+        node.run("! pvenode acme cert renew --force")
+    quotes = ("acmerenew failed 2 times", "validating challenge")
+    for line in ("diagnose", "certs"):
+        bed.team.expect_reply(line, *quotes)
+    pebble.point_domain(node, node.address)
+    bed.team.change(f"{order} --force", *quotes)
     assert _expect_pebble_certificate(node) != certificate, "`order --force` kept the certificate"
     pebble.remove(node)
     expect_certificate_served(node)
@@ -202,6 +210,32 @@ def _rejoin(bed: Testbed) -> None:
     _expect_links(bed, 2)
 
 
+def _reinstalled(bed: Testbed) -> None:
+    """The node keeps its host key, so this starts where the operator has enrolled the new one."""
+    first, _, node = bed.nodes
+    cleanup.make_standalone([node])
+    first.wait_for_members(2)
+    cause = f"{node} is still listed in the cluster, but is now a standalone host"
+    advice = bed.team.expect_reply("diagnose", cause)
+    removal = f"power {node} off.*(remove {node});.*(remove {node} --cleanup)"
+    order = re.search(rf"{removal}.*power {node} on.*(join \S+ --node {node})", advice)
+    assert order, f"`diagnose` does not give the whole order\n{advice}"
+    remove, clean_up, join = order.groups()
+    bed.team.expect_reply("status", cause)
+    for line in (remove, join):
+        bed.team.expect_refusal(line, cause)
+
+    node.cut_power()
+    bed.team.wait_until_allowed(remove)
+    bed.team.change(remove)
+    bed.team.change(clean_up)
+    node.power_on()
+    node.wait_for_login()
+    bed.team.wait_until_allowed(join)
+    bed.team.change(join)
+    _expect_links(bed, 2)
+
+
 SCENARIOS = (
     Scenario(_join, Stage.STANDALONE, "`create`; `join` over SSH and, with a root password, through the API"),
     Scenario(_build, Stage.STANDALONE, "`build` with two links; `status`"),
@@ -209,9 +243,10 @@ SCENARIOS = (
     Scenario(_corosync, Stage.CLUSTER, "`corosync set`, `restart`, `stop` and `start`"),
     Scenario(_qdevice, Stage.CLUSTER, "`qdevice setup --prepare --force` and `remove`", needs=("qdevice",)),
     Scenario(_certs, Stage.CLUSTER, "`certs update`, `renew` and `renew-ca`"),
-    Scenario(_acme, Stage.CLUSTER, "`certs acme`: a failed challenge, an order and a renewal", needs=("pebble",)),
+    Scenario(_acme, Stage.CLUSTER, "`certs acme`: orders and renewals that fail, then succeed", needs=("pebble",)),
     Scenario(_backup, Stage.CLUSTER, "`pmxcfs backup`"),
     Scenario(_logs, Stage.CLUSTER, "`logs` withholds a VM's notes"),
     Scenario(_forced_quorum, Stage.CLUSTER, "`expected 1` with two nodes off, which then rejoin", needs=("power",)),
     Scenario(_rejoin, Stage.CLUSTER, "`remove`, `reset`, `remove --cleanup` and `join`", needs=("power",)),
+    Scenario(_reinstalled, Stage.CLUSTER, "The advice for a listed node that is now standalone", needs=("power",)),
 )

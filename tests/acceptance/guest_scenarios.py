@@ -86,11 +86,30 @@ def _recovery(bed: Testbed) -> None:
     dead.cut_power()
     bed.team.change_by_button(f"recover {dead}", since=died)
     assert bed.nodes_running(PLAIN_CT, survivors), f"container {PLAIN_CT} was not recovered"
-    failure = f"HA did not recover container {HA_CT}"
-    until(lambda: bed.nodes_running(HA_CT, survivors) or None, lambda: failure, _HA_RECOVERY_TIMEOUT_S)
+    _wait_for_ha_recovery(bed, survivors)
     bed.return_dead_node(dead, since=died)
     bed.wait_for_ha(dead)
     expect_guests_on(bed, dead)
+
+
+def _ha_fence(bed: Testbed) -> None:
+    *survivors, fenced = bed.nodes
+    fenced.cut_power()
+    _wait_for_ha_recovery(bed, survivors)
+    fenced.power_on()
+    fenced.wait_until_ready()
+    fence = f"{fenced} was fenced"
+    bed.team.wait_until_allowed(f"return {fenced}")
+    for line in ("diagnose", f"guest migrate {HA_CT} {fenced} --dry-run"):
+        bed.team.expect_reply(line, fence)
+    bed.team.change(f"return {fenced}", fence)
+    bed.wait_for_ha(fenced)
+    expect_guests_on(bed, fenced)
+
+
+def _wait_for_ha_recovery(bed: Testbed, survivors: list[Node]) -> None:
+    failure = f"HA did not recover container {HA_CT}"
+    until(lambda: bed.nodes_running(HA_CT, survivors) or None, lambda: failure, _HA_RECOVERY_TIMEOUT_S)
 
 
 SCENARIOS = (
@@ -101,4 +120,5 @@ SCENARIOS = (
     Scenario(_rollout, Stage.GUESTS, "`reboot --all`"),
     Scenario(_poweroff, Stage.GUESTS, "`poweroff --all` and `return --all`", needs=("power",)),
     Scenario(_recovery, Stage.GUESTS, "A dead node's `recover` and `return` buttons, with HA", needs=("power",)),
+    Scenario(_ha_fence, Stage.GUESTS, "Cards that send a guest back to a node show its fence", needs=("power",)),
 )

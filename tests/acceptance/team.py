@@ -1,5 +1,6 @@
 """The real bot on the local Slack, and its two users: Alice requests, and Bob approves."""
 
+import json
 import os
 import re
 import sqlite3
@@ -112,21 +113,36 @@ class Team:
 
     def shell(self, *words: str, **variables: str) -> str:
         """Run `pve-cluster-bot`, and require exit code 0."""
+        process = self._run_command(*words, **variables)
+        assert process.returncode == 0, f"`pve-cluster-bot {words[0]}` failed\n{process.stdout}{process.stderr}"
+        return process.stdout
+
+    def read_report(self, *words: str) -> dict:
+        """Return the JSON of a read command, whatever its severity."""
+        process = self._run_command("do", *words, "--json")
+        assert process.stdout, f"`{words[0]}` gave no report\n{process.stderr}"
+        return json.loads(process.stdout)
+
+    def _run_command(self, *words: str, **variables: str) -> subprocess.CompletedProcess:
         argv = [sys.executable, "-m", "bot", *words, "--config", str(self._folder / "config.toml")]
         tokens = {"SLACK_BOT_TOKEN": self._slack.bot_token, "SLACK_APP_TOKEN": self._slack.app_token}
         options = {"stdin": subprocess.DEVNULL, "capture_output": True, "text": True, "timeout": 600}
-        process = subprocess.run(argv, env=ENGLISH | tokens | variables, check=False, **options)
-        assert process.returncode == 0, f"`pve-cluster-bot {words[0]}` failed\n{process.stdout}{process.stderr}"
-        return process.stdout
+        return subprocess.run(argv, env=ENGLISH | tokens | variables, check=False, **options)
 
     def ask(self, line: str) -> str:
         """Type a slash command, and return the reply."""
         self._progress(f"/pve-cluster {line}")
         return self._act("slash", text=line)
 
-    def change(self, line: str) -> None:
-        """Request a change, approve it and wait until it has succeeded."""
-        self._complete(line, lambda: self.ask(line))
+    def expect_reply(self, line: str, *quotes: str) -> str:
+        reply = self.ask(line)
+        for quote in quotes:
+            assert quote in reply, f"the reply to `{line}` lacks “{quote}”\n{reply}"
+        return reply
+
+    def change(self, line: str, *quotes: str) -> None:
+        """Request a change whose card shows `quotes`, approve it and wait until it has succeeded."""
+        self._complete(line, lambda: self.ask(line), *quotes)
 
     def change_alone(self, line: str) -> None:
         """Run a change that its requester confirms."""
@@ -137,10 +153,7 @@ class Team:
         assert card.state == "done", f"`{line}` ended as {card.state}\n{card.text}"
 
     def expect_refusal(self, line: str, *quotes: str) -> None:
-        reply = self.ask(line)
-        assert "No request was created" in reply, f"`{line}` was not refused\n{reply}"
-        for quote in quotes:
-            assert quote in reply, f"the refusal of `{line}` lacks “{quote}”\n{reply}"
+        self.expect_reply(line, "No request was created", *quotes)
 
     def expect_abort(self, line: str, quote: str, within_s: float) -> None:
         """Request and approve a change that must end without having run."""
@@ -266,8 +279,10 @@ class Team:
         self.request_ids.append(card.request_id)
         return card
 
-    def _complete(self, line: str, request: Callable[[], str]) -> str:
+    def _complete(self, line: str, request: Callable[[], str], *quotes: str) -> str:
         card = self._submit(line, request)
+        for quote in quotes:
+            assert quote in card.text, f"the card of `{line}` lacks “{quote}”\n{card.text}"
         shown = self._approve(card)
         _wait_for_end(card)
         assert card.state == "done", f"`{line}` ended as {card.state}\n{card.text}"

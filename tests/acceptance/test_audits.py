@@ -1,10 +1,10 @@
-"""The audits of VMs and Ceph notice each kind of harm."""
+"""The audits of VMs, Ceph and tasks notice each kind of harm."""
 
 from unittest.mock import Mock
 
 import pytest
 
-from tests.acceptance.audits import check_osd_map, check_vm
+from tests.acceptance.audits import check_osd_map, check_tasks, check_vm
 from tests.acceptance.boot_sector import Counters
 from tests.acceptance.vms import Vm
 
@@ -47,3 +47,17 @@ def test_vm_audit(nodes, boots, conflicts, violations):
     vm.running_on = Mock(return_value=nodes)
     vm.read_counters = Mock(side_effect=[Counters(boots, writes, conflicts) for writes in (7, 7, 8)])
     assert list(check_vm(vm, nodes)) == violations
+
+
+@pytest.mark.parametrize(
+    ("checked", "code", "violations"),
+    [
+        (["failed-tasks"], "cert.expiring", []),
+        (["failed-tasks"], "tasks.unresolved", ["`diagnose` reports: a fault"]),
+        ([], "cert.expiring", ["`diagnose` did not check the tasks"]),
+    ],
+)
+def test_task_audit(checked, code, violations):
+    team = Mock()
+    team.read_report.return_value = {"data": {"checked": checked}, "findings": [{"code": code, "text": "a fault"}]}
+    assert list(check_tasks(team)) == violations

@@ -48,10 +48,10 @@ head -c {IMAGE_BYTES} $image | base64""")
         return until(read_newer, lambda: f"{self} does not write to its disk", _WRITE_TIMEOUT_S)
 
 
-def create_vm(node: Node, vmid: int, storage: str) -> Vm:
+def create_vm(node: Node, vmid: int, storage: str, options: str = "") -> Vm:
     """Start a new VM. It lacks `onboot`, as is Proxmox's default."""
     hardware = f"--kvm 0 --cpu qemu64 --memory 32 --tablet 0 --virtio0 {storage}:{_DISK_GIB},format=raw"
-    node.run(f"qm create {vmid} {hardware} --boot order=virtio0 --tags {GUEST_TAG}")
+    node.run(f"qm create {vmid} {hardware} --boot order=virtio0 --tags {GUEST_TAG} {options}")
     volume = node.run(f"grep -o '{storage}:[^,]*' /etc/pve/local/qemu-server/{vmid}.conf")
     vm = Vm(vmid, node.run(f"pvesm path {volume}"))
     node.run(f"""# write the boot sector of {vm}

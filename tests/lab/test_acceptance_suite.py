@@ -112,6 +112,7 @@ def test_unprepared_hosts_are_refused(booted, inventory):
 def test_audits_notice_each_kind_of_harm(booted, inventory, monkeypatch):
     monkeypatch.setenv("LAB_PASSWORD", PASSWORD)
     monkeypatch.setattr(audits, "_check_audit_log", lambda _team: ())
+    monkeypatch.setattr(audits, "check_tasks", lambda _team: ())
     bed = Testbed(load_inventory(inventory), print)
     with inside(booted):
         baselines = [audits.read_baseline(node) for node in bed.nodes]

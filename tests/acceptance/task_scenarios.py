@@ -1,0 +1,112 @@
+"""Scenarios in which Proxmox's tasks fail behind the bot's back, and later succeed."""
+
+import re
+
+from tests.acceptance.audits import check_tasks, check_vm
+from tests.acceptance.cleanup import FAULTY_STORAGE, SHARED_STORAGE, remove_storage
+from tests.acceptance.hosts import Node
+from tests.acceptance.scenario import Scenario
+from tests.acceptance.testbed import Stage, Testbed, add_storage
+from tests.acceptance.vms import create_vm
+
+_CT = 99910
+_CLONE = 99911
+_VM = 99912
+_MOUNT_POINT = f"/mnt/pve/{FAULTY_STORAGE}"
+_VM_DIRECTORY = "/run/acceptance-vm"
+
+
+def _failed_tasks(bed: Testbed) -> None:
+    node = bed.nodes[0]
+    bed.add_shared_storage()
+    bed.create_container(node, _CT, SHARED_STORAGE)
+    node.run(f"mkdir -p {_MOUNT_POINT}; mount -t tmpfs tmpfs {_MOUNT_POINT}")
+    settings = {"type": "dir", "path": _MOUNT_POINT, "content": "rootdir,backup", "nodes": node.name}
+    add_storage(node, FAULTY_STORAGE, settings)
+    node.run(f"pct stop {_CT}")
+    _fail_clones(bed, node)
+    _fail_pruning(bed, node)
+    bed.destroy_container(node, _CT)
+    remove_storage(node, FAULTY_STORAGE)
+
+
+def _fail_clones(bed: Testbed, node: Node) -> None:
+    clone = f"pct clone {_CT} {_CLONE} --full 1 --storage {FAULTY_STORAGE}"
+    node.run(f"mount -o remount,ro {_MOUNT_POINT}")
+    node.run(f"! {clone}")
+    _expect_no_finding(bed)  # a single slip
+    node.run(f"! {clone}")
+    for line in ("diagnose", "storage", f"guests {_CT}"):
+        bed.team.expect_reply(line, f"vzclone {_CT} failed 2 times", "Read-only file system", FAULTY_STORAGE)
+    assert list(check_tasks(bed.team)), "the audit misses the failed clones"
+
+    node.run(f"mount -o remount,rw {_MOUNT_POINT}; cd /; {clone}; pct destroy {_CLONE}")
+    _expect_no_finding(bed)
+
+
+def _fail_pruning(bed: Testbed, node: Node) -> None:
+    backup = f"vzdump {_CT} --storage {FAULTY_STORAGE} --prune-backups keep-last=1"
+    old_archive = f"{_MOUNT_POINT}/dump/vzdump-lxc-{_CT}-2020_01_01-00_00_00.tar"
+    node.run(f"touch {old_archive}; mount --bind {old_archive} {old_archive}")  # a mount point cannot be deleted
+    for _ in range(2):
+        node.run(f"cd /; ! {backup}")
+    assert node.run(f"find {_MOUNT_POINT}/dump -name '*.tar*' -size +0"), "vzdump wrote no archive"
+    for line in ("diagnose", "backups"):
+        bed.team.expect_reply(line, str(_CT), "Device or resource busy")
+
+    node.run(f"umount {old_archive}; cd /; {backup}")
+    _expect_no_finding(bed)
+
+
+def _failed_migration(bed: Testbed) -> None:
+    home, *others = bed.nodes
+    bed.add_shared_storage()
+    for node in bed.nodes:
+        node.run(f"mkdir -p {_VM_DIRECTORY}")
+    vm = create_vm(home, _VM, SHARED_STORAGE, f"--args '-chardev file,id=acceptance,path={_VM_DIRECTORY}/log'")
+    broken = _planned_target(bed, home)
+    (healthy,) = (node for node in others if node is not broken)
+
+    broken.run(f"rm -r {_VM_DIRECTORY}")
+    for _ in range(2):
+        home.run(f"! qm migrate {_VM} {broken} --online")
+    quotes = (f"from {home} to {broken}", f"Could not open '{_VM_DIRECTORY}/log'")
+    for line in ("diagnose", f"guests {_VM}", f"reboot {home} --dry-run"):
+        bed.team.expect_reply(line, *quotes)
+    bed.team.change(f"evacuate {home}", *quotes)
+    assert vm.running_on(bed.nodes) == [healthy], f"{vm} does not run on {healthy} alone"
+
+    broken.run(f"mkdir {_VM_DIRECTORY}")
+    bed.team.change(f"guest migrate {_VM} {broken}", *quotes)
+    _expect_no_finding(bed)
+    violations = list(check_vm(vm, bed.nodes))
+    assert not violations, "; ".join(violations)
+    broken.run(f"qm stop {_VM}; qm destroy {_VM}")
+    for node in bed.nodes:
+        node.run(f"rm -r {_VM_DIRECTORY}")
+
+
+def _planned_target(bed: Testbed, home: Node) -> Node:
+    home.wait_for(f"grep -q '/{_VM}:.*:running:' /etc/pve/.rrd", 60)
+    plan = bed.team.ask(f"evacuate {home} --dry-run")
+    for node in bed.nodes:
+        if re.search(rf"{_VM}.* to {node}\b", plan):
+            return node
+    raise AssertionError(f"the plan does not move VM {_VM}\n{plan}")
+
+
+def _expect_no_finding(bed: Testbed) -> None:
+    """Check while the guest exists, because its removal ends a finding too."""
+    violations = list(check_tasks(bed.team))
+    assert not violations, "; ".join(violations)
+
+
+SCENARIOS = (
+    Scenario(_failed_tasks, Stage.CLUSTER, "Reports quote failing clones and backups until one succeeds"),
+    Scenario(
+        _failed_migration,
+        Stage.CLUSTER,
+        "Cards quote a failed migration, and `evacuate` avoids its target",
+        needs=("vms",),
+    ),
+)
