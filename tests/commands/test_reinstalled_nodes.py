@@ -90,6 +90,12 @@ def test_new_host_key_is_not_folded_into_the_lost_quorum():
     assert "reinstalled" in result.finding("node.unreachable").text.render("en")
 
 
+def test_refused_join_does_not_count_the_node_twice():
+    codes = set(run(Nodes(reinstalled()), "join pve01 --node pve03").codes)
+    assert "join.name-taken" in codes
+    assert codes.isdisjoint({"join.even-votes", "join.temporary-quorum-loss"})
+
+
 def test_refused_login_is_not_blamed_on_power():
     def refuse(call, output):
         error = NodeUnreachableError(verbatim("refused").with_code("ssh.login-refused"))

@@ -180,6 +180,8 @@ def votes_after_join(joining: JoinState) -> Votes | None:
     view, conf, joined = joining.view, joining.conf, joining.votes
     if view is None or conf is None:
         return None
+    if joining.new_node in joining.views.ids:  # the join is refused, and its votes would count twice
+        return None
     present, expected = view.total + joined, conf.votes + joined
     needed = votes_needed(expected)
     return Votes(
