@@ -206,3 +206,5 @@ def test_status_offers_the_cause_first_and_the_card_of_return_names_the_fences(t
     lead = run(nodes, "return pve01", load_measures=lambda: record).plan.findings[0]
     assert lead.level is Severity.WARNING
     assert "fenced 3 times in 7 h" in lead.text.render("en")
+    assert "once it is back" not in lead.fix.render("en")
+    assert lead.fix.render("en").count("journalctl") <= 1

@@ -325,9 +325,9 @@ def _merge(cause: Finding, symptoms: list[Finding]) -> Finding:
     # "Stop no node" would contradict the network fixes that restart corosync.
     advising = _EXTENDS_FIX - (CONSEQUENCES - prominent) - ({"quorum.no-margin"} if cause.code in _NETWORK else set())
     advice = [finding for finding in symptoms if finding.code in advising]
-    if series and not (cause.fix and any(cause.fix.suggestions())):
-        advice += series  # the node's own journal often lacks the watchdog's last line
     fixes = _unique(finding.fix for finding in (cause, *advice) if finding.fix)
+    if series and not (cause.fix and any(cause.fix.suggestions())):
+        fixes.append(_FIND_COMMON_CAUSE)  # the node's own journal often lacks the watchdog's last line
     evidence = [*evidence_of(cause.text)]
     restated = prominent | _RESTATEMENTS
     if "has_new_host_key" in summary.values:  # its fix quotes the SSH error
@@ -360,4 +360,5 @@ def _unique(texts: Iterable[Text]) -> list[Text]:
     return [*{text.render("en"): text for text in texts}.values()]
 
 
+_FIND_COMMON_CAUSE = Text("Find the cause: {suggestion}").suggest("corosync log")
 _ALSO_DOWN = Text("Also not running: {units}")
