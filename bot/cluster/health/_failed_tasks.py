@@ -44,7 +44,7 @@ def find_persistent(facts: Facts, tasks: FailureFacts) -> list[TaskFailure]:
 def _is_obsolete(failure: TaskFailure, facts: Facts, tasks: FailureFacts) -> bool:
     """Return whether the subject is gone or repaired, or has moved to a node whose tasks are unknown."""
     if failure.operation == CERTIFICATE:
-        return is_replaced(failure, facts.certificates.by_node.get(failure.node))
+        return is_replaced(failure, facts.certificates.by_node.get(failure.node), tasks)
     if failure.operation == SERVICE:  # systemctl leaves no task
         return _is_running(failure.task.id, failure.node, facts)
     usage = facts.usage_by_node.get(failure.node)
