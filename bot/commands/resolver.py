@@ -12,6 +12,7 @@ from collections.abc import Iterable, Iterator, Mapping
 from contextlib import suppress
 from dataclasses import dataclass
 from ipaddress import ip_address
+from itertools import pairwise
 
 from bot.cluster.changes.join.facts import Peer
 from bot.cluster.conf.edit import KeyValue, qualify_settings
@@ -33,6 +34,7 @@ from bot.core.timeparse import fold, is_schedule
 
 _TRUE = frozenset({"1", "true", "yes", "on", "oui"})
 _LATER = frozenset({"tonight", "tomorrow", "later", "ce soir", "cette nuit", "demain", "plus tard"})
+_WHOLE_CLUSTER = frozenset({"all", "--all", "cluster"})
 _HOST = re.compile(r"[\w-]+(\.[\w-]+)+\.?")
 _REASON_KEY = re.compile(r"""^([^"'“«‘:]*\s)(?:reason|raison)=""", re.IGNORECASE)
 _NODE_SETTING = re.compile(r"(?<=^nodelist\.node\.)[^.=]+")
@@ -94,6 +96,8 @@ def resolve(line: str, actions: Mapping[str, Action], known: KnownNames) -> str:
     head = _command_words(action, subcommand, tokens, rest)
     arguments = list(_read_arguments(rest, subcommand, known))
     clusters += _take_cluster_words(arguments, subcommand, known)
+    if action.name == "snooze" and positionals(subcommand):
+        clusters += _take_snooze_target(arguments, known, has_cluster=bool(clusters or typed_cluster))
     cluster = _one_cluster([*clusters, *filter(None, [typed_cluster])], known)
     arguments = _bind_positionals(arguments, subcommand, known)
     if tokens[0].lower() in DELETE_WORDS:
@@ -150,6 +154,7 @@ def _quote_reason(line: str, actions: Mapping[str, Action], known: KnownNames) -
         return line
     if has_room and not getattr(command.args, "all", False):
         has_node = any(known.is_node(str(word)) for value in values if isinstance(value, tuple) for word in value)
+        has_node |= command.action.name == "snooze" and _has_snooze_target(before, known)
         if re.search(r"\d|[.:]\w", last) or (len(more) == 1 and not has_node):
             return line
     runs = (" ".join(more[start:end]) for start in range(len(more)) for end in range(start + 1, start + 5))
@@ -157,6 +162,11 @@ def _quote_reason(line: str, actions: Mapping[str, Action], known: KnownNames) -
     if when:
         raise UserError(_TIME_IN_REASON.format(word=truncate(when)))
     return f"{before}--reason {shlex.quote(' '.join((first, *more)))}{after}"
+
+
+def _has_snooze_target(line: str, known: KnownNames) -> bool:
+    words = [word.partition(",")[0] for word in parser.split_line(line)[0][1:]]
+    return any(word.lower() in _WHOLE_CLUSTER or known.cluster(word) or known.is_node(word) for word in words)
 
 
 def _names_start(words: str) -> bool:
@@ -250,6 +260,25 @@ def _take_cluster_words(arguments: list[_Argument], subcommand: AnySubcommand, k
             arguments.remove(argument)
             spare -= 1
     return clusters
+
+
+def _take_snooze_target(arguments: list[_Argument], known: KnownNames, *, has_cluster: bool) -> list[str]:
+    """Drop the `node` before a node, and rewrite each way to name a whole cluster as `all`. Return a cluster so named."""
+    for argument, following in pairwise([*arguments]):
+        is_keyword = (argument.option or argument.value or "").lower() in {"node", "nodes", "--node", "--nodes"}
+        if is_keyword and not following.option and known.is_node((following.value or "").partition(",")[0]):
+            arguments.remove(argument)
+    targets = [argument for argument in arguments if argument.option in {"", "--all"}]
+    if not targets and has_cluster:
+        arguments.insert(0, _Argument("all"))
+    if len(targets) != 1:
+        return []
+    word = targets[0].value or targets[0].option
+    cluster = None if known.is_node(word) else _cluster_word(word, known)
+    if cluster or word.lower() in _WHOLE_CLUSTER:
+        arguments.remove(targets[0])
+        arguments.insert(0, _Argument("all"))
+    return [cluster] if cluster else []
 
 
 def _follows_reason(word: _Argument, arguments: list[_Argument]) -> bool:

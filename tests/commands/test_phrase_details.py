@@ -51,6 +51,8 @@ def _interpret(processor, phrase):
         ("drain pve02 except 101", "evacuate pve02 --keep 101"),
         ("evacuate pve02 to pve01 and pve03", "evacuate pve02 --to pve01,pve03"),
         ("snooze pve03 for two hours", 'snooze pve03 --duration "two hours"'),
+        ("snooze pve01 and pve03 for 2h", "snooze pve01,pve03 --duration 2h"),
+        ("snooze the cluster for 2h", "snooze all --duration 2h"),
         ("silence pve03 pendant 2h --reason disk", "snooze pve03 --duration 2h --reason disk"),
         ("who rebooted vm 101 yesterday", "history 101 what:reboot since:yesterday until:yesterday"),
         ("what happened on monday", "history since:monday until:monday"),

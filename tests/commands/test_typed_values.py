@@ -165,6 +165,8 @@ def test_cluster_named_like_a_zone_stays_the_cluster():
         ("reboot --reason kernel pve01", "kernel"),
         ("reboot pve01 --reason 'see --at 2 am' --dry-run", "see --at 2 am"),
         ("snooze pve01 --reason disk replaced", "disk replaced"),
+        ("snooze pve01,pve02 --reason BIOS update", "BIOS update"),
+        ("snooze all --reason BIOS update", "BIOS update"),
         ("snooze node.offline --reason waiting for parts", "waiting for parts"),
         ("snooze storage.full --reason known local", "known"),
         ("snooze backup.failed --reason known 101", "known"),

@@ -120,8 +120,9 @@ ALWAYS = (
 
 # Apply to orders, and to questions about whether or how to do something.
 CHANGES = (
-    _change("unsnooze", "snooze end NODE", "snooze end GUEST"),
-    _change("snooze !ha !unsnooze", "snooze NODE [--duration DURATION]", "snooze GUEST [--duration DURATION]"),
+    _change("snooze cluster|CLUSTER !NODE !GUEST !ha !unsnooze", "snooze all [--duration DURATION]"),
+    _change("unsnooze", "snooze end NODES", "snooze end GUEST"),
+    _change("snooze !ha !unsnooze", "snooze NODES [--duration DURATION]", "snooze GUEST [--duration DURATION]"),
     _change("ack", "ack NODE [--duration DURATION]", "ack GUEST [--duration DURATION]"),
     PhraseRule("snooze DURATION !ha !unsnooze", "snooze list --duration DURATION"),
     PhraseRule("stop|leave|disarm alert DURATION", "snooze list --duration DURATION"),

@@ -93,14 +93,14 @@ LIST = Text("List the current problems, and who snoozed or acknowledged them")
 ACTIONS = (
     _action(
         SNOOZE,
-        Text("Silence the alerts for a known problem"),
+        Text("Silence a known problem, a node or a cluster"),
         Text(
-            "Name the problem by its code and subject, as `snooze` lists them. A subject alone, such as a node, "
-            "selects all its current problems. The snooze lasts {default} by default and {days} days at most.\n\n"
-            "The problem stays in reports, alerts again if it worsens, and still blocks changes."
+            "Name the problem by its code and subject, as `snooze` lists them. Before work by hand, name nodes, or "
+            "`all` for the cluster. The snooze lasts {default} by default and {days} days at most.\n\n"
+            "Problems stay in reports and still block changes. A loss of quorum still alerts."
         ),
         SnoozeArgs,
-        Text("Silence a problem's alerts until the snooze expires or the problem worsens"),
+        Text("Silence the alerts for a problem, for nodes or for the whole cluster"),
         Text("End a snooze early"),
     ),
     _action(

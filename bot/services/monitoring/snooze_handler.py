@@ -8,6 +8,7 @@ from dataclasses import dataclass, replace
 from typing import TypeVar
 
 from bot.cluster.health.evidence import symptom_codes
+from bot.cluster.packages.summaries import abbreviate
 from bot.commands import policy
 from bot.commands.parser import Command, parse
 from bot.commands.processor import Cluster, CommandProcessor
@@ -20,12 +21,14 @@ from bot.core.names import ClusterName, truncate
 from bot.core.units import SECOND_US
 from bot.services.monitoring import snapshot
 from bot.services.monitoring.repository import SnapshotRepository
-from bot.services.monitoring.snapshot import STATUS, WATCHED, HealthIssue
+from bot.services.monitoring.snapshot import OFF, SILENT_KINDS, STATUS, WATCHED, HealthIssue
 from bot.services.monitoring.snooze_actions import Duration
 from bot.services.monitoring.snoozes import (
     ACK,
     DEFAULT_DURATIONS,
+    NODE_OFFLINE,
     SNOOZE,
+    WHOLE_CLUSTER,
     Snooze,
     SnoozeRepository,
     code_of,
@@ -51,21 +54,21 @@ class SnoozeHandler:
     now_us: Callable[[], int]
 
     def answer(self, command: Command, who: User, channel: str | None) -> Report:
-        """Run a subcommand. Raise `UserError` if it is forbidden or names no current problem."""
+        """Run a subcommand. Raise `UserError` if it is forbidden or names nothing that it applies to."""
         cluster = self.processor.cluster_for(command.cluster, channel)
         for needed in (command, parse(STATUS, self.processor.actions)):  # the replies reveal the cluster's health
             policy.authorize(who, needed, cluster.name, self.processor.rules)
         if command.verb.name == "set":
             return self._set(command, who, cluster)
         if command.verb.name == "end":
-            return self._end(command, who, cluster.name)
+            return self._end(command, who, cluster)
         issues = self._current_issues(who, cluster)
         return _list_report(
             command.action.name, cluster.name, issues, self.snoozes.active(cluster.name), command.args.duration
         )
 
     def mark(self, command: Command, cluster: ClusterName, report: Report) -> Report:
-        """Add who, why and until when to the findings of a health report. Nothing else in it changes."""
+        """Add who, why and until when to a health report. Its findings and severities stay."""
         if command.action.name not in _MARKED_ACTIONS:
             return report
         try:
@@ -76,19 +79,27 @@ class SnoozeHandler:
         if not active:
             return report
         marks = [[one for one in active if _applies(one, finding, followed)] for finding in report.findings]
-        shown: list[Json] = [one.to_json() for one in active if any(one in each for each in marks)]
+        applied = [snooze for snooze in active if any(snooze in each for each in marks)]
+        in_advance = [snooze for snooze in active if _is_wide(snooze) and snooze not in applied]
+        shown: list[Json] = [snooze.to_json() for snooze in (*applied, *in_advance)]
+        report = _with_snoozes_in_advance(report, in_advance)
         findings = tuple(map(_with_marks, report.findings, marks))
         return replace(report, findings=findings, data={**report.data, "snoozes": shown} if shown else report.data)
 
     def _set(self, command: Command, who: User, cluster: Cluster) -> Report:
         kind, args = command.action.name, command.args
         issues = self._current_issues(who, cluster)
-        if _select(args.problem, issues)[1]:  # it may be newer than the last poll
+        if _select(args.problem, issues)[1] and args.problem != (WHOLE_CLUSTER,):  # it may be newer than the last poll
             issues = self._current_issues(who, cluster, max_age_us=0)
-        chosen, unknown = _select(args.problem, issues)
+        if kind == SNOOZE:
+            chosen, unknown = _select_to_snooze(args.problem, issues, cluster)
+        else:
+            chosen, unknown = _select(args.problem, issues)
         if not chosen:  # some of an alert's problems may have cleared since it was posted
             text = NO_SUCH_PROBLEM if issues else NO_PROBLEMS
-            raise UserError(text.format(cluster=cluster.name, words=truncate(unknown[0]), known=_names(issues)))
+            text = text.format(cluster=cluster.name, words=truncate(unknown[0]), known=_names(issues))
+            hint = _NAME_A_NODE.format(nodes=abbreviate(cluster.nodes.names, MAX_SHOWN))
+            raise UserError(join_texts((text, hint), "\n") if kind == SNOOZE else text)
         now_us = self.now_us()
         until_us = now_us + (args.duration or Duration(DEFAULT_DURATIONS[kind])).us
         reason = str(args.reason or "")
@@ -106,18 +117,18 @@ class SnoozeHandler:
                 *(Finding(Severity.NOTE, SKIPPED.format(words=truncate(name))) for name in unknown[:MAX_SHOWN]),
                 *(_as_note(one.text) for one in chosen[:MAX_SHOWN]),
             ),
-            next=(STILL_REPORTED,) if kind == SNOOZE else (),
+            next=(_STILL_ALERTS if any(map(_is_wide, made)) else STILL_REPORTED,) if kind == SNOOZE else (),
             data={"snoozes": [one.to_json() for one in made], "skipped": [*unknown]},
             buttons=(NavButton(END, f"{command_for(f'{kind} end', chosen)} --cluster {cluster.name}"),),
         )
 
-    def _end(self, command: Command, who: User, cluster: ClusterName) -> Report:
+    def _end(self, command: Command, who: User, cluster: Cluster) -> Report:
         kind = command.action.name
-        active = [one for one in self.snoozes.active(cluster) if one.kind == kind]
-        chosen, unknown = _select(command.args.problem, active)
+        active = [one for one in self.snoozes.active(cluster.name) if one.kind == kind]
+        chosen, unknown = _select_to_end(command.args.problem, active, cluster.nodes.names)
         if unknown:
             text = NOT_SNOOZED if kind == SNOOZE else NOT_ACKNOWLEDGED
-            raise UserError(text.format(cluster=cluster, words=truncate(unknown[0]), known=_names(active) or "—"))
+            raise UserError(text.format(cluster=cluster.name, words=truncate(unknown[0]), known=_names(active) or "—"))
         event_type = EventType.INCIDENT_UNSNOOZED if kind == SNOOZE else EventType.INCIDENT_UNACKNOWLEDGED
         self.snoozes.end(chosen, _event(event_type, who, chosen, seen=_names(chosen)))
         headline = (SNOOZE_ENDED if kind == SNOOZE else ACK_ENDED).format(problems=_names(chosen))
@@ -133,6 +144,80 @@ class SnoozeHandler:
         actions, rules = self.processor.actions, self.processor.rules
         visible = [one for one in issues if policy.is_authorized(who, parse(one.by, actions), cluster.name, rules)]
         return sorted(visible, key=lambda one: one.level is not Severity.BAD)
+
+
+def _select_to_snooze(
+    words: Sequence[str], issues: Sequence[HealthIssue], cluster: Cluster
+) -> tuple[list[HealthIssue], list[str]]:
+    """Select as `_select` does, and add the problems to come of the nodes or the cluster that the words name."""
+    if [*words] == [WHOLE_CLUSTER]:
+        text = _ANY_PROBLEM.format(cluster=cluster.name).with_code(WHOLE_CLUSTER)
+        return [HealthIssue(WHOLE_CLUSTER, Severity.BAD, text)], []
+    nodes = cluster.nodes.names
+    chosen, unmatched = _select(words, issues)
+    names_one_problem = len(words) > 1 and bool(chosen)  # such as the link between two nodes
+    absent = [] if names_one_problem else _as_nodes(words, nodes)
+    if absent:
+        chosen = [issue for node in absent for issue in _matching([node.lower()], issues)]
+        unmatched = []
+    unknown = []
+    for name in unmatched:
+        code, _, subjects = name.lower().partition(" ")
+        is_absence = code in WATCHED and WATCHED[code][0] in SILENT_KINDS
+        if is_absence and (named := _as_nodes(subjects.split(), nodes)):
+            absent += named
+        else:
+            unknown.append(name)
+    by_key = {issue.about: issue for issue in chosen}
+    for node in absent:
+        key = f"{OFF} {node}"
+        by_key[key] = HealthIssue(key, Severity.BAD, _ABSENCE.format(node=node).with_code(NODE_OFFLINE))
+    return [*by_key.values()], unknown
+
+
+def _select_to_end(
+    words: Sequence[str], active: Sequence[Snooze], nodes: Sequence[str]
+) -> tuple[list[Snooze], list[str]]:
+    if [*words] == [WHOLE_CLUSTER]:
+        chosen = [snooze for snooze in active if snooze.is_for_cluster]
+        return chosen, [] if chosen else [WHOLE_CLUSTER]
+    chosen, unknown = _select(words, active)
+    named = set(_as_nodes(words, nodes))
+    of_nodes = [snooze for snooze in active if not named.isdisjoint(snooze.subjects)]
+    return (of_nodes, []) if unknown and of_nodes else (chosen, unknown)
+
+
+def _as_nodes(words: Sequence[str], nodes: Sequence[str]) -> list[str]:
+    """Return the nodes that the words list, or none if any word is something else."""
+    by_name = {node.lower(): str(node) for node in nodes}
+    names = " ".join(words).lower().replace(",", " ").split()
+    return [by_name[name] for name in names] if by_name.keys() >= set(names) else []
+
+
+def _is_wide(snooze: Snooze) -> bool:
+    return bool(snooze.node) or snooze.is_for_cluster
+
+
+def _with_snoozes_in_advance(report: Report, snoozes: Sequence[Snooze]) -> Report:
+    """Add a line for each command that set some. The tersest form of a report leaves out its pairs."""
+    by_command: dict[tuple[int, str], list[Snooze]] = {}
+    for snooze in snoozes:
+        by_command.setdefault((snooze.since_us, snooze.note.render("en")), []).append(snooze)
+    lines = []
+    for group in by_command.values():
+        names = abbreviate([snooze.node or snooze.cluster for snooze in group], MAX_SHOWN)
+        lines.append(FOR_SUBJECT.format(subject=names, note=group[0].note))
+    brief = report.brief
+    if brief and brief.findings_max is not None:
+        brief = replace(brief, lines=(*brief.lines, *lines))
+    return replace(report, brief=brief, pairs=(*report.pairs, *((_ALERTS, line) for line in lines)))
+
+
+def _describe_idle(snooze: Snooze) -> Text:
+    if not _is_wide(snooze):
+        return IDLE.format(name=_name(snooze), note=snooze.note)
+    what = _ABSENCE.format(node=snooze.node) if snooze.node else _ANY_PROBLEM.format(cluster=snooze.cluster)
+    return join_texts((NAMED.format(name=_name(snooze), what=what), snooze.note), "\n").with_code(IDLE.code)
 
 
 def _select(words: Sequence[str], problems: Sequence[_Problem]) -> tuple[list[_Problem], list[str]]:
@@ -231,7 +316,7 @@ def _list_report(
     idle = [one for one in active if not any(one.covers(issue.about, issue.level) for issue in issues)]
     findings = [
         *(_finding(issue, note_for(issue, active)) for issue in issues),
-        *(Finding(Severity.NOTE, IDLE.format(name=_name(one), note=one.note)) for one in idle),
+        *(Finding(Severity.NOTE, _describe_idle(one)) for one in idle),
     ]
     own = [one for one in active if one.kind == kind]
     unmarked = [issue for issue in issues if note_for(issue, own) is None]
@@ -267,6 +352,11 @@ NOT_ACKNOWLEDGED = Text("No acknowledgement on {cluster} matches “{words}”. 
 SNOOZE_ENDED = Text("No longer snoozed: {problems}")
 ACK_ENDED = Text("No longer acknowledged: {problems}")
 STILL_REPORTED = Text("A snoozed problem stays in reports, alerts again if it worsens, and still blocks changes")
+_STILL_ALERTS = Text("A loss of quorum or a new risk to data still alerts, and so does whatever is left at the end")
+_ABSENCE = Text("Any outage of {node}, and its effects on links, votes, HA, replication and Ceph")
+_ANY_PROBLEM = Text("Current and new problems anywhere in {cluster}")
+_NAME_A_NODE = Text("To snooze in advance, name the cluster or some of its nodes: {nodes}")
+_ALERTS = Text("Alerts")
 END = Text("End now")
 NAMED = Text("{name} · {what}")
 FOR_SUBJECT = Text("{subject} · {note}")

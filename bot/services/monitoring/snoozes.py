@@ -14,6 +14,8 @@ from bot.core.timeparse import format_timestamp
 from bot.services.monitoring.snapshot import WATCHED, HealthIssue
 
 SNOOZE, ACK = "snooze", "ack"
+WHOLE_CLUSTER = "all"  # the key and the code of a cluster's snooze
+NODE_OFFLINE = "node.offline"
 DEFAULT_DURATIONS = {SNOOZE: "1d", ACK: "4h"}
 MAX_PROBLEMS_LENGTH = 480  # what a form's field holds
 _MAX_BUTTON_PROBLEMS_LENGTH = 1_700  # a button holds 2,000 characters, with the options
@@ -44,6 +46,15 @@ class Snooze:
     @property
     def subjects(self) -> list[str]:
         return self.about.split()[1:]
+
+    @property
+    def node(self) -> str:
+        """The node whose absence is snoozed, with all that follows from it; otherwise empty."""
+        return self.subjects[0] if (self.kind, self.code) == (SNOOZE, NODE_OFFLINE) else ""
+
+    @property
+    def is_for_cluster(self) -> bool:
+        return self.about == WHOLE_CLUSTER
 
     def covers(self, about: str, level: Severity) -> bool:
         """Return whether this applies to a problem. It does not once the problem is more severe than it was."""

@@ -10,12 +10,13 @@ from bot.cluster.backups.status import BackupTasks
 from bot.commands.parser import parse
 from bot.core.action import Severity
 from bot.core.units import SECOND_US
-from bot.services.monitoring.health_monitor import _apply_snoozes
+from bot.services.monitoring._snoozed_alerts import apply_snoozes
 from bot.services.monitoring.incidents import MonitorState, decode_state, update_incidents
 from bot.services.monitoring.snapshot import decode_snapshot
 from bot.services.monitoring.snooze_handler import SnoozeHandler
 from bot.services.monitoring.snoozes import SNOOZE, Snooze
 from tests.cluster.backups.test_watch import REFUSED, poll
+from tests.services.monitoring.test_alerts import seen
 from tests.support.backup_site import DAY, HOUR, Site, job, task
 from tests.support.in_process import ACTIONS, run
 
@@ -68,7 +69,7 @@ def test_migrations_neither_resolve_nor_repeat_an_incident(fault, is_upgraded):
     assert watch.sees({100: "pve03"}, **fault) == [True]
     snooze = Snooze("lab", SNOOZE, watch.state.incidents[0].lines[0].trouble.about, "", Severity.WARNING, "A", "", 0, 1)
     assert snooze.about in {"backups pve01", "backup-coverage pve01"}
-    assert _apply_snoozes(watch.state, [snooze]).incidents[0].unannounced == []
+    assert apply_snoozes(watch.state, [snooze], seen()).incidents[0].unannounced == []
     assert watch.sees({100: "pve03"}, ages={100: HOUR}) == [False]
 
 

@@ -222,3 +222,51 @@ def test_list_passes_its_duration_to_the_buttons(site: Site) -> None:
 def test_duration_before_the_problem_still_sets_a_mark(site: Site) -> None:
     site.report("ack --duration 2h node.offline pve04")
     assert site.active() == [("ack", "off pve04")]
+
+
+@pytest.mark.parametrize(
+    ("target", "keys"),
+    [
+        *((target, ["off pve01"]) for target in ("PVE01", "node pve01", "--node pve01", "node.offline pve01")),
+        *((target, ["off pve01", "off pve03"]) for target in ("pve01,pve03", "pve01, pve03", "pve01 pve03")),
+        ("pve02", [CERT, "off pve02"]),
+        *((target, ["all"]) for target in ("all", "--all", "cluster", PROD, f"cluster {PROD}", f"--cluster {PROD}")),
+    ],
+)
+def test_nodes_or_the_cluster_are_snoozed_in_advance(site: Site, target: str, keys: list[str]) -> None:
+    site.report(f"snooze {target} --duration 2h --reason patching")
+    assert site.active() == [("snooze", key) for key in keys]
+    site.report(f"snooze end {target}")
+    assert (site.active(), [event["detail"]["about"] for event in site.events()]) == ([], [keys, keys])
+
+
+@pytest.mark.parametrize(
+    "target",
+    [
+        "",
+        "pve09",
+        "pve01,pve09",
+        "pve01 pve09",
+        "node.offline pve09",
+        "pve-prd",
+        "all pve01",
+        "cluster pve-prd",
+        f"{PROD} pve09",
+    ],
+)
+def test_mistyped_or_missing_name_snoozes_nothing(site: Site, target: str) -> None:
+    site.refusal(f"snooze {target} --reason patching")
+    assert site.active() == []
+
+
+@pytest.mark.parametrize("target", ["pve01,pve03", "all"])
+def test_snooze_in_advance_is_restricted_shown_and_ended_by_its_button(site: Site, target: str) -> None:
+    site.rules = (Rule(clusters=frozenset({PROD}), groups=frozenset({"ops"})),)
+    assert "for members of: ops" in site.refusal(f"snooze {target} --reason patching", BOB)
+    (button,) = site.report(f"snooze {target} --reason patching").buttons
+    status = site.report("status")
+    assert "patching" in words(site.report("snooze"))
+    assert "patching" in status.pairs[-1][1].render("en")
+    assert len(status.data["snoozes"]) == len(site.active())
+    site.report(button.line)
+    assert site.active() == []

@@ -1,0 +1,79 @@
+"""Decide which issues follow from the absence of nodes that no run of the bot has taken down. No I/O."""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Set
+
+from bot.cluster.ha.checks import MASTER_OFFLINE
+from bot.cluster.health.host.previous_boot import UNCLEAN_RESTART
+from bot.cluster.health.nodes import PMXCFS_ERROR
+from bot.cluster.pveceph.health import _RESTART_EFFECTS, CLOCK_SKEW
+from bot.core.action import Severity
+from bot.core.units import MINUTE_US
+from bot.services.monitoring.incidents import IncidentEntry, MonitorState
+from bot.services.monitoring.run_effects import _MEMBERSHIP_KINDS, _RESTART_KINDS
+from bot.services.monitoring.snapshot import CEPH, MARGIN, OFF, HealthIssue
+
+SETTLE_US = 10 * MINUTE_US  # a node that is back explains new issues for this long
+_OF_THE_NODE = frozenset(
+    {*_MEMBERSHIP_KINDS, *_RESTART_KINDS, UNCLEAN_RESTART, "ha-fence", "ha-start", "time-sync", "osd-down"}
+)
+_CEPH_EFFECTS = frozenset({*_RESTART_EFFECTS, CLOCK_SKEW, "PG_AVAILABILITY"})
+
+
+def open_entries(memory: MonitorState) -> list[IncidentEntry]:
+    return [line for incident in memory.incidents for line in incident.lines if line.over_us is None]
+
+
+def follows_from_absence(
+    line: IncidentEntry, nodes: Set[str], present: Collection[HealthIssue], *, were_away: bool = True
+) -> bool:
+    """Return whether `nodes` can cause an issue by leaving or returning.
+
+    An issue that names no node counts only if they `were_away`, and none of the `present` issues shows another cause.
+    """
+    issue = line.trouble
+    if issue.kind in _OF_THE_NODE or issue.code == PMXCFS_ERROR.code:
+        named = issue.subjects if issue.kind in {"link", "cut"} else issue.subjects[:1]
+        return not nodes.isdisjoint(named)
+    if issue.kind == "replication":
+        return issue.level is not Severity.BAD and not nodes.isdisjoint(issue.subjects)
+    if issue.kind in {"qdevice", "was-off"} or issue.code == MASTER_OFFLINE.code:
+        return _concerns_only(issue, nodes)
+    if issue.kind == CEPH:
+        return _is_ceph_effect(line, nodes, present, were_away=were_away)
+    return issue.kind in {MARGIN, "mtu"} and were_away and not _lacks_other_vote(nodes, present)
+
+
+def _concerns_only(issue: HealthIssue, nodes: Set[str]) -> bool:
+    named = set(issue.subject.nodes if issue.subject else ())
+    is_qnetd_lost = issue.kind == "qdevice" and len(named) > 1
+    return bool(named) and named <= nodes and not is_qnetd_lost
+
+
+def _lacks_other_vote(nodes: Set[str], present: Collection[HealthIssue]) -> bool:
+    is_other_off = any(issue.kind == OFF and issue.subjects[0] not in nodes for issue in present)
+    return is_other_off or any(issue.kind == "qdevice" and not _concerns_only(issue, nodes) for issue in present)
+
+
+def _is_ceph_effect(line: IncidentEntry, nodes: Set[str], present: Collection[HealthIssue], *, were_away: bool) -> bool:
+    issue = line.trouble
+    check = issue.subjects[0]
+    if issue.level is Severity.BAD:
+        return False
+    if check == "OSD_FLAGS" or [part.owner for part in issue.faults] == ["flag any"]:
+        return True  # noout is set before the node leaves
+    if check not in _CEPH_EFFECTS:
+        return False
+    if hosts := _ceph_hosts(issue):
+        return hosts <= nodes
+    is_other_down = any(other.about == f"{CEPH} OSD_DOWN" and not _ceph_hosts(other) <= nodes for other in present)
+    return were_away and not (line.is_worse or is_other_down)
+
+
+def _ceph_hosts(issue: HealthIssue) -> set[str]:
+    """Proxmox VE names each monitor after its node."""
+    hosts: set[str] = set()
+    for prefix in ("host ", "name mon."):
+        hosts.update(part.owner.removeprefix(prefix) for part in issue.faults if part.owner.startswith(prefix))
+    return hosts

@@ -1,0 +1,132 @@
+"""A flapping node has one alert and few notifications, and hides no other fault. Each poll is made by a new bot."""
+
+from dataclasses import replace
+
+import pytest
+
+from bot.core.units import MINUTE_US
+from bot.services.monitoring.guest_faults import Fault
+from bot.store import SqlLedger
+from tests.demo.request_cards import blocks_text
+from tests.drills.deployment import Deployment
+from tests.drills.drill import Drill
+from tests.services.monitoring import test_alerts
+from tests.services.monitoring.test_alerts import BAD, DEAD, MENTIONS, issue
+
+pytestmark = pytest.mark.integration
+channel = test_alerts.channel
+
+
+def osds_down(*hosts):
+    return replace(issue("ceph OSD_DOWN", "ceph.warning"), faults=tuple(Fault(f"host {host}") for host in hosts))
+
+
+OTHER = issue("off pve03", "node.offline", BAD)
+QUORUM = issue("quorum", "quorum.blocked", BAD)
+MARGIN = issue("margin", "quorum.no-margin")
+UNCLEAN = issue("unclean-restart pve04", "node.unclean-restart")
+DEGRADED = issue("ceph PG_DEGRADED", "ceph.warning")
+STORAGE = issue("storage pve04 nfs", "storage.inactive")
+EFFECTS = (
+    MARGIN,
+    DEGRADED,
+    osds_down("pve04"),
+    issue("ha-fence pve04", "ha.service-fence", BAD),
+    issue("link 1 pve01 pve04", "link.down"),
+    issue("replication pve01 pve04", "replication.failing"),
+)
+OTHER_FAULTS = (
+    OTHER,
+    QUORUM,
+    osds_down("pve04", "pve01"),
+    issue("storage pve01 nfs", "storage.inactive"),
+    issue("link 1 pve01 pve02", "link.down"),
+    issue("ceph PG_AVAILABILITY", "ceph.warning", BAD),
+    issue("ha-recovery pve04", "ha.recovery-blocked", BAD),
+    issue("zfs pve04 rpool", "storage.zfs-degraded"),
+    issue("recovery pve04", "recovery.replication-unsynced"),
+)
+
+
+def flap(channel, times, *issues, down=2, up=3):
+    for _ in range(times):
+        channel.sees(DEAD, *issues, times=down)
+        channel.sees(times=up)
+    return len(channel.messages)
+
+
+def current_alerts(channel):
+    return [blocks_text(message["blocks"]) for message in channel.messages if "has replaced" not in message["text"]]
+
+
+@pytest.mark.parametrize(
+    ("issues", "down", "posts"), [((), 2, 2), (EFFECTS, 2, 2), ((QUORUM,), 2, 3), ((OTHER, MARGIN), 2, 2), ((), 7, 2)]
+)
+def test_failures_of_an_hour_share_an_alert_and_are_all_in_the_ledger(channel, issues, down, posts):
+    times = 60 // (down + 3)
+    assert flap(channel, times, *issues, down=down) == posts
+    (alert,) = current_alerts(channel)
+    assert f"pve04 has failed {times} times" in alert
+    kinds = [row.kind for row in SqlLedger(channel.engine, channel.now_us).page() if DEAD.about in row.body]
+    assert kinds == ["incident.began", "incident.over"] * times
+
+
+def test_late_effects_count_towards_the_limit_of_every_hour(channel):
+    posted_us = []
+    for issues in [(DEAD,), (DEAD, *EFFECTS), (UNCLEAN, DEGRADED), (UNCLEAN, STORAGE), (UNCLEAN,)] * 14:
+        posted_us += [channel.at_us] * (len(channel.sees(*issues)) - len(posted_us))
+    assert min(fourth - first for first, fourth in zip(posted_us, posted_us[3:], strict=False)) >= 60 * MINUTE_US
+    assert len(current_alerts(channel)) == 1
+
+
+@pytest.mark.parametrize("up", [1, 3])
+def test_node_that_stays_down_notifies_once(channel, up):
+    posts = flap(channel, 4, QUORUM, up=up)
+    assert len(channel.sees(DEAD, times=5)) == posts
+    assert MENTIONS in channel.sees(DEAD, times=1)[posts]
+    assert "now stays down" in current_alerts(channel)[0]
+    assert len(channel.sees(DEAD, times=15)) == posts + 1
+
+
+@pytest.mark.parametrize("fault", OTHER_FAULTS, ids=lambda fault: fault.about)
+@pytest.mark.parametrize("delay", [0, 1])
+def test_worse_state_or_other_fault_notifies_at_once(channel, fault, delay):
+    flap(channel, 2)
+    assert flap(channel, 1, *EFFECTS) == 3
+    channel.sees(DEAD, times=delay)
+    assert len(channel.sees(DEAD, fault)) == 4
+
+
+def test_effect_that_outlasts_the_failures_notifies(channel):
+    posts = flap(channel, 3, STORAGE)
+    channel.sees(DEAD, STORAGE)
+    assert len(channel.sees(STORAGE, UNCLEAN, times=8)) == posts
+    assert len(channel.sees(STORAGE, UNCLEAN, times=5)) == posts + 1
+
+
+def test_failure_after_a_calm_hour_is_a_new_alert(channel):
+    flap(channel, 4)
+    channel.at_us += 60 * MINUTE_US
+    assert MENTIONS in channel.sees(DEAD)[2]
+    assert ["has failed" in alert for alert in current_alerts(channel)] == [True, False]
+
+
+@pytest.mark.parametrize("cluster", ["3 ha bmcs", "2"])
+def test_simulated_node_that_keeps_losing_power(monkeypatch, cluster):
+    posts = []
+    post_alert = Deployment._post_alert
+
+    def record(deployment, slack_channel, name, incident):
+        if not incident.ts:
+            posts.append([line.trouble.about for line in incident.lines])
+        return post_alert(deployment, slack_channel, name, incident)
+
+    monkeypatch.setattr(Deployment, "_post_alert", record)
+    drill = Drill(cluster)
+    for event in ["unplug pve02", "boot pve02"] * 5:
+        drill.play(event)
+        for _ in range(3):
+            drill.play("wait 60")
+            drill.deployment.poll()
+    assert 1 <= len(posts) <= 3, posts
+    assert len(drill.deployment.open_incidents) <= 1

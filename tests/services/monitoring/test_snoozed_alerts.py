@@ -1,0 +1,98 @@
+"""What the snooze of a node or a cluster silences, and what it leaves."""
+
+import pytest
+
+from bot.services.monitoring.snoozes import SNOOZE
+from bot.store import SqlSnoozeRepository
+from tests.services.monitoring import test_alerts
+from tests.services.monitoring.test_alerts import BAD, DEAD, DISK, MENTIONS, issue
+from tests.services.monitoring.test_flapping import (
+    DEGRADED,
+    EFFECTS,
+    MARGIN,
+    OTHER,
+    OTHER_FAULTS,
+    QUORUM,
+    STORAGE,
+    UNCLEAN,
+    flap,
+    osds_down,
+)
+from tests.services.monitoring.test_health_monitor import MonitorHarness
+from tests.services.monitoring.test_snooze_handler import Site
+
+channel = test_alerts.channel
+CLUSTER = issue("all", "all", BAD)
+
+
+@pytest.mark.parametrize("target", [DEAD, CLUSTER])
+def test_reboot_posts_nothing(channel, target):
+    channel.set(SNOOZE, target)
+    channel.sees(issue(DEAD.about, "corosync.stopped"))
+    channel.sees(DEAD, *EFFECTS)
+    channel.sees(UNCLEAN, DEGRADED, STORAGE, times=5)
+    channel.snoozes.clear()
+    assert channel.sees() == []
+
+
+@pytest.mark.parametrize("fault", OTHER_FAULTS, ids=lambda fault: fault.about)
+def test_snooze_of_a_node_leaves_other_faults(channel, fault):
+    channel.set(SNOOZE, DEAD)
+    channel.sees(DEAD, osds_down("pve04"))
+    assert len(channel.sees(DEAD, fault)) == 1
+
+
+@pytest.mark.parametrize("fault", [MARGIN, DEGRADED])
+def test_node_that_is_online_explains_nothing(channel, fault):
+    channel.set(SNOOZE, DEAD)
+    assert len(channel.sees(fault)) == 1
+
+
+def test_two_snoozed_nodes_explain_their_joint_effects(channel):
+    channel.set(SNOOZE, DEAD)
+    channel.set(SNOOZE, OTHER)
+    assert channel.sees(DEAD, OTHER, MARGIN, osds_down("pve03", "pve04")) == []
+
+
+@pytest.mark.parametrize(
+    "fault", [QUORUM, issue("split", "quorum.split-brain", BAD), issue("zfs pve01 rpool", "storage.zfs-degraded")]
+)
+def test_snooze_of_a_cluster_leaves_quorum_and_risks_to_data(channel, fault):
+    channel.set(SNOOZE, CLUSTER)
+    assert channel.sees(DEAD, OTHER, DISK) == []
+    assert [MENTIONS in text for text in channel.sees(DEAD, OTHER, DISK, fault)] == [True]
+
+
+@pytest.mark.parametrize("target", [DEAD, CLUSTER])
+@pytest.mark.parametrize("left", [(DEAD, *EFFECTS), (STORAGE,)])
+def test_what_is_left_alerts_at_once_even_if_the_node_has_flapped(channel, target, left):
+    posts = flap(channel, 4, STORAGE)
+    channel.set(SNOOZE, target)
+    assert len(channel.sees(*left)) == posts
+    channel.snoozes.clear()
+    assert [MENTIONS in text for text in channel.sees(*left, times=1)[posts:]] == [True]
+
+
+class SnoozedWatch(MonitorHarness):
+    def bot(self):
+        monitor = super().bot()
+        monitor.snoozes = SqlSnoozeRepository(self.engine, self.now_us).active
+        return monitor
+
+
+@pytest.mark.integration
+@pytest.mark.parametrize("target", ["all", "pve01,pve02,pve03,pve04"])
+def test_cluster_that_does_not_answer_alerts_until_it_is_snoozed_again(engine, target):
+    watch = SnoozedWatch(engine)
+    Site(engine, watch.cluster).report(f"snooze {target} --reason patching")
+    watch.cluster.power("pve03", "off")
+    watch.looks(3)
+    assert watch.told == {}
+    for node in watch.cluster.hosts:
+        watch.cluster.power(node, "off")
+    watch.looks(3)
+    assert len(watch.told) == 1
+    Site(engine, watch.cluster, at_us=watch.at_us).report(f"snooze {target} --reason known")
+    watch.looks()
+    (incident,) = watch.bot().snapshots.take("pve-prod", 0).memory.incidents
+    assert all(line.is_snoozed for line in incident.lines)
