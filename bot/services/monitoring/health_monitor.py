@@ -23,12 +23,12 @@ from bot.services._measure_record import with_measures
 from bot.services.clock import host_clock
 from bot.services.monitoring import _early_polls, _orphaned_alerts, snapshot
 from bot.services.monitoring._contact import Contact
+from bot.services.monitoring._flapping import follow_failures
 from bot.services.monitoring._network_alert import CHANNEL_PREFIX, Fleet, cluster_of, ledger_events
-from bot.services.monitoring._outage_alert import follow_outage
+from bot.services.monitoring._snoozed_alerts import apply_snoozes
 from bot.services.monitoring._witnesses import OVERDUE_US, Witnesses
 from bot.services.monitoring.incidents import (
     Incident,
-    IncidentEntry,
     MonitorState,
     expected_issues,
     transition_events,
@@ -40,8 +40,8 @@ from bot.services.monitoring.open_runs import find_open_runs, find_planned_outag
 from bot.services.monitoring.planned_outage import RETURNED
 from bot.services.monitoring.repository import MonitorLease, SnapshotRepository
 from bot.services.monitoring.run_effects import active_steps
-from bot.services.monitoring.snapshot import HealthIssue, HealthSnapshot, freeze_text
-from bot.services.monitoring.snoozes import Snooze, is_snoozed, note_for
+from bot.services.monitoring.snapshot import HealthIssue, HealthSnapshot
+from bot.services.monitoring.snoozes import Snooze, is_snoozed
 from bot.services.periodic import JOB_FAILED
 
 log = structlog.get_logger()
@@ -285,9 +285,9 @@ class HealthMonitor:
         if not self.snapshots.keep(lease, now, [*transition_events(name, before, memory)]):
             return
         self.seen()
-        memory = _apply_snoozes(memory, snoozes)
+        memory = apply_snoozes(memory, snoozes, now)
         if not contact.held_silence:  # otherwise the open alerts keep what was last known
-            memory = follow_outage(memory, now)
+            memory = follow_failures(memory, now)
             memory = add_impacts(add_power(memory, now), now, self._cluster(name), self.rules)
         self._notify(replace(lease, memory=memory), watched)
         if contact.held_silence or before.contact.held_silence:
@@ -527,21 +527,6 @@ def _as_new_message(incident: Incident, mentions: tuple[str, ...]) -> Incident:
     earlier = tuple(dict.fromkeys((*_unretired(incident), *recent)))
     lines = tuple(replace(line, is_due=False) for line in incident.lines)
     return replace(incident, lines=lines, ts="", mentions=mentions, earlier=earlier, retired=())
-
-
-def _apply_snoozes(memory: MonitorState, snoozes: Sequence[Snooze]) -> MonitorState:
-    incidents = []
-    for incident in memory.incidents:
-        lines = tuple(_with_snoozes(line, snoozes) if line.over_us is None else line for line in incident.lines)
-        incidents.append(replace(incident, lines=lines, is_told=incident.is_told and lines == incident.lines))
-    return replace(memory, incidents=tuple(incidents))
-
-
-def _with_snoozes(line: IncidentEntry, snoozes: Sequence[Snooze]) -> IncidentEntry:
-    own = [one for one in snoozes if not line.is_worse or one.since_us >= line.since_us]
-    note, is_silent = note_for(line.trouble, own), is_snoozed(line.trouble, own)
-    is_due = (line.is_due or line.is_snoozed) and not is_silent
-    return replace(line, note=freeze_text(note) if note else None, is_snoozed=is_silent, is_due=is_due)
 
 
 def _is_done(request: Request) -> bool:

@@ -194,6 +194,9 @@ def _report_parts(cluster: str, incident: Incident, language: Language) -> list[
         parts += [*_outlook_parts(impacts, language), *_impact_parts(impacts, language)]
     holders = sorted({*incident.newer_disks, *incident.protections})
     parts += _warning_parts(_NEWER_DISKS, holders if incident.over_us is None else (), language)
+    if incident.recurrences:
+        words = block_kit.clean(incident.recurrences.render(language))
+        parts.insert(1, _Part([block_kit.rich(*block_kit.localize_dates(words), text=words)], _Priority.ESSENTIAL))
     parts += _issue_parts(incident, lines, language)
     if not states_margin:
         parts.append(_Part(block_kit.pairs(((CLUSTER_LABEL, incident.verdict),), language), _Priority.STATE))
