@@ -496,6 +496,9 @@ class HealthMonitor:
 
 
 def _silence_keys(witnesses: Witnesses, snoozes: Sequence[Snooze]) -> set[str]:
+    """Return the issues that would alert. A snooze in advance covers the loss of all nodes only for a single host."""
+    if len(witnesses.nodes) == 1 and any(snooze.is_for_cluster or snooze.node for snooze in snoozes):
+        return set()
     return {issue.about for issue in witnesses.member_issues if not is_snoozed(issue, snoozes)}
 
 

@@ -6,7 +6,7 @@ from functools import partial
 
 import pytest
 
-from bot.core.action import NodeUnreachableError
+from bot.core.action import NodeUnreachableError, Severity
 from bot.core.bmc import Power
 from bot.core.i18n import UserError, verbatim
 from bot.core.units import SECOND_US
@@ -15,6 +15,7 @@ from bot.demo.cluster.model.state import ClusterState, Layout
 from bot.demo.cluster.simulated import SimulatedCluster
 from bot.services.monitoring._contact import Contact
 from bot.services.monitoring.health_monitor import HealthMonitor, MessageNotEditableError, WatchSettings
+from bot.services.monitoring.snoozes import SNOOZE, WHOLE_CLUSTER, Snooze
 from bot.slack.outbound.incidents import render_incident
 from bot.store import SqlLedger, SqlRequestRepository, SqlSnapshotRepository
 from tests.conftest import NOON_US
@@ -30,8 +31,8 @@ OPS = WatchSettings("C0OPS", mentions=("S0OPS",))
 class Nodes(SimulatedNodes):
     """`silences` holds the nodes that the bot cannot reach, once `last_answers` more reads have been answered."""
 
-    def __init__(self, name):
-        super().__init__(SimulatedCluster(ClusterState(Layout(name, NODES, has_qdevice=False)), defects=NONE))
+    def __init__(self, name, nodes=NODES):
+        super().__init__(SimulatedCluster(ClusterState(Layout(name, nodes, has_qdevice=False)), defects=NONE))
         self.silences = {}
         self.last_answers = 0
         self.bmcs = FakeBmcs({})
@@ -47,12 +48,12 @@ class Nodes(SimulatedNodes):
 class Fleet:
     """Two replicas on a fake clock. `posts` holds each message as posted, and `messages` as it is now."""
 
-    def __init__(self, engine, *, has_heartbeats=True, **watched):
+    def __init__(self, engine, *, nodes=NODES, has_heartbeats=True, **watched):
         self.engine = engine
         self.has_heartbeats = has_heartbeats
         self.second = 0
         self.watched = watched
-        self.nodes = {name: Nodes(name) for name in watched}
+        self.nodes = {name: Nodes(name, nodes) for name in watched}
         self.snapshots = SqlSnapshotRepository(engine, self.now_us)
         self.posts, self.messages, self.channels = [], [], []
         self.is_slack_down = False
@@ -249,6 +250,17 @@ def test_message_suspects_the_network_and_follows_the_returns(start):
     fleet.reconnect("paris")
     fleet.run(10)
     assert "connection is back after 1 min" in fleet.shown(0)
+
+
+@pytest.mark.parametrize(("nodes", "senders"), [(NODES[:1], []), (NODES, ["#C0OPS"])])
+def test_snooze_covers_only_clusters_without_a_quorum_to_lose(start, nodes, senders):
+    fleet = start(paris=OPS, lyon=OPS, nodes=nodes)
+    snooze = Snooze("", SNOOZE, WHOLE_CLUSTER, WHOLE_CLUSTER, Severity.BAD, "alice", "", NOON_US, NOON_US + 10**10)
+    for replica in fleet.replicas:
+        replica.snoozes = lambda name: [replace(snooze, cluster=name)]
+    fleet.cut("paris", "lyon", nodes=nodes)
+    fleet.run(150)
+    assert fleet.senders == senders
 
 
 def test_cluster_that_is_lost_later_notifies(start):
