@@ -141,3 +141,13 @@ def test_second_power_off_is_planned_again():
     drill = play(f"{POWERED_OFF}; type return pve02; approve; run; wait 600; type poweroff pve02; approve; run; watch")
     assert "node.powered-off" in codes(drill)
     assert drill.deployment.open_incidents == []
+
+
+def test_one_button_protects_the_disks_of_two_nodes():
+    drill = play(
+        "3 ha replication bmcs; freeze pve02; watch; freeze pve03; type expected 1 --fence; approve; run; watch"
+    )
+    assert "guest200 stays down until you recover it." in drill.shown
+    (line,) = (line for line in drill.fresh if line.startswith("replication"))
+    go_on(drill, f"press {line}; approve; run")
+    assert (drill.request.state, len(drill.request.steps)) == (State.SUCCEEDED, 2)

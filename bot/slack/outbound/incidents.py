@@ -9,6 +9,7 @@ from enum import IntEnum, auto
 from slack_sdk import WebClient
 from slack_sdk.errors import SlackApiError, SlackClientError
 
+from bot.cluster.changes._recorded_harm import MAX_JOBS
 from bot.cluster.ha.checks import AWAIT_FENCING
 from bot.cluster.health._open_measures import RECOVERY
 from bot.cluster.health.brief import is_data_risk
@@ -48,6 +49,7 @@ class _Priority(IntEnum):
     """The order in which the parts of an outage's alert get room."""
 
     ESSENTIAL = auto()
+    GUESTS = auto()
     NEWS = auto()
     ISSUE = auto()
     STATE = auto()
@@ -209,7 +211,7 @@ def _dead_nodes(incident: Incident) -> list[NodeImpact]:
 
 def _outlook_parts(impacts: list[NodeImpact], language: Language) -> Iterator[_Part]:
     if outlook := describe_outlook(impact.outlook for impact in impacts):
-        yield _Part(block_kit.paragraph(outlook.render(language)), _Priority.ESSENTIAL)
+        yield _Part(block_kit.paragraph(outlook.render(language)), _Priority.GUESTS)
 
 
 def _impact_parts(impacts: list[NodeImpact], language: Language) -> Iterator[_Part]:
@@ -286,8 +288,7 @@ def _snooze_buttons(cluster: str, ongoing: list[IncidentEntry]) -> tuple[NavButt
 def _buttons(cluster: str, incident: Incident, ongoing: list[IncidentEntry]) -> tuple[NavButton, ...]:
     """Each runs with the permissions of the user who clicks it."""
     dead = _dead_nodes(incident)[:DEAD_NODES_MAX]
-    protections = [*incident.protections.items()][:DEAD_NODES_MAX]
-    labels = {command: _PROTECT.format(node=node) for node, command in protections}
+    labels = _label_protection(incident)
     labels |= {impact.recover_command: _FENCE.format(node=impact.node) for impact in dead if impact.offers_fence}
     if len(dead) == 1:
         labels[f"impact {dead[0].node}"] = IMPACT.format(node=dead[0].node)
@@ -298,7 +299,7 @@ def _buttons(cluster: str, incident: Incident, ongoing: list[IncidentEntry]) -> 
     if issues and issues[0].kind == QUORUM and issues[0].command.startswith("corosync stop"):
         issues[1:] = []  # no node may boot before that
     commands = dict.fromkeys(issue.command for issue in issues)
-    fixes = [command for command in commands if command and command not in labels]
+    fixes = [command for command in commands if command and command not in (*labels, *incident.protections.values())]
     fixes.sort(key=lambda command: not command.startswith(("expected ", "return ")))
     for command in fixes[:_FIXES_MAX]:
         labels |= _label_fix(command, incident)
@@ -309,6 +310,14 @@ def _buttons(cluster: str, incident: Incident, ongoing: list[IncidentEntry]) -> 
         labels[command] = labels.pop(command)
     labels["diagnose"] = DIAGNOSE
     return tuple(NavButton(label, f"{command} --cluster {cluster}") for command, label in labels.items())
+
+
+def _label_protection(incident: Incident) -> dict[str, Text]:
+    """Join the commands of all nodes, so that one approval protects every disk."""
+    jobs: list[str] = []
+    for command in incident.protections.values():
+        jobs += command.split()[-1].split(",")
+    return {f"replication disable {','.join(jobs[:MAX_JOBS])}": _PROTECT} if jobs else {}
 
 
 def _label_fix(command: str, incident: Incident) -> dict[str, Text]:
@@ -414,6 +423,8 @@ def _issue_parts(incident: Incident, lines: list[IncidentEntry], language: Langu
         finding = _finding(line)
         if not _is_ongoing(line):
             priority = _Priority.HISTORY if line.outcome.is_healthy else _Priority.STATE
+        elif line.trouble.kind == RECOVERY and line.trouble.subjects[0] in incident.protections:
+            priority = _Priority.NEWS  # the warning about newer data states the risk
         elif is_data_risk(finding) and finding.code not in risks:
             risks.add(finding.code)
             priority = _Priority.ESSENTIAL
@@ -467,7 +478,7 @@ SNOOZE_LABEL = Text("Snooze")
 IMPACT = Text("Impact of {node}")
 RECOVER = Text("Recover {node}")
 _FENCE = Text("Fence and recover {node}")
-_PROTECT = Text("Protect disks on {node}")
+_PROTECT = Text("Protect newer disks")
 _IMPACT_OF_ALL = Text("Impact")
 _RETURN = Text("Return {node} to service")
 _RETURN_KEEPING_DISKS = Text("Return {node}, keep its disks")
