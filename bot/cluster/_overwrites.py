@@ -6,7 +6,7 @@ from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import replace
 
 from bot.cluster.measures import NewerDisk, Origin
-from bot.cluster.pve._guest_label import guest_label
+from bot.core._guest_label import guest_label
 from bot.core.action import Finding, Severity, Subject
 from bot.core.i18n import Text, join_texts
 from bot.core.names import NodeName

@@ -3,7 +3,7 @@
 import pytest
 
 from bot.cluster.impact._outlook import describe_outlook
-from bot.cluster.pve._guest_label import guest_label
+from bot.core._guest_label import guest_label
 
 
 @pytest.mark.parametrize(

@@ -13,11 +13,11 @@ from bot.cluster.operations.reboot.guests import facts as guests
 from bot.cluster.operations.reboot.guests.status import seen_from
 from bot.cluster.operations.reboot.guests.steps import TOOLS
 from bot.cluster.placement import facts as placement
-from bot.cluster.pve._guest_label import guest_label
 from bot.cluster.pve.guest_index import GuestEntry, GuestIndex
 from bot.cluster.pve.guest_selector import GuestSelector, guest_type, resolve_guest
 from bot.cluster.pve.resources import Resource, Resources
 from bot.cluster.quorum.views import ClusterViews
+from bot.core._guest_label import guest_label
 from bot.core.action import NOT_QUERIED, FollowupReads, PerNode, followups_in
 from bot.core.i18n import Text, UserError
 from bot.core.names import NodeName, Number

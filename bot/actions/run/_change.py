@@ -15,10 +15,10 @@ from bot.actions.run._fencing import find_fencing_services
 from bot.cluster.changes.guards import build_guard, require_hostname
 from bot.cluster.changes.guest_guards import require_guest
 from bot.cluster.host.clock import Clock
-from bot.cluster.pve._guest_label import guest_label
 from bot.cluster.pve.guest_index import GuestEntry, GuestIndex
 from bot.cluster.pve.guest_selector import GuestSelector, guest_type, resolve_guest
 from bot.cluster.quorum.quorumtool import Quorum
+from bot.core._guest_label import guest_label
 from bot.core.action import (
     NOT_QUERIED,
     AnySubcommand,

@@ -5,7 +5,6 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import replace
 
-from bot.cluster.changes._disk_protection import OVERWRITTEN, offer_protection, report_overwrite
 from bot.cluster.changes._return_offers import (
     OVERWRITES,
     explain_stalled,
@@ -14,6 +13,7 @@ from bot.cluster.changes._return_offers import (
     guests_without_newer_disks,
     leads_to_return,
 )
+from bot.cluster.health._disk_protection import OVERWRITTEN, offer_protection, report_overwrite
 from bot.cluster.health.declaration import (
     EVERYWHERE,
     NODE,
@@ -27,7 +27,7 @@ from bot.cluster.health.declaration import (
 )
 from bot.cluster.health.facts import Facts
 from bot.cluster.packages.summaries import abbreviate
-from bot.cluster.pve._guest_label import guest_label
+from bot.core._guest_label import guest_label
 from bot.core.action import Finding, Severity, Subject
 from bot.core.i18n import Text, join_texts
 from bot.core.names import NodeName

@@ -11,9 +11,9 @@ from collections.abc import Iterator, Sequence
 
 from bot.cluster.placement.guest import Guest
 from bot.cluster.placement.model import ClusterModel
-from bot.cluster.pve._guest_label import guest_label
 from bot.cluster.pve.guest_needs import Disk
 from bot.cluster.pve.resources import LXC
+from bot.core._guest_label import guest_label
 from bot.core.i18n import Text
 
 # The storage types that can migrate local volumes, each with the option that says where it keeps them.

@@ -8,7 +8,7 @@ from dataclasses import asdict, dataclass, field
 from itertools import groupby
 from typing import Any, Self
 
-from bot.cluster.pve._guest_label import guest_label
+from bot.core._guest_label import guest_label
 from bot.core.action import Json
 from bot.core.names import NodeName
 

@@ -11,9 +11,9 @@ from bot.cluster.operations.evacuate import plan
 from bot.cluster.operations.maintenance.impact import format_list
 from bot.cluster.operations.reboot.guests import scripts
 from bot.cluster.operations.reboot.guests.facts import Facts
-from bot.cluster.pve._guest_label import guest_label
 from bot.cluster.pve.onboot import Startup
 from bot.cluster.pve.resources import LXC, QEMU, Resource
+from bot.core._guest_label import guest_label
 from bot.core.action import Step
 from bot.core.i18n import Text
 from bot.core.names import NodeName

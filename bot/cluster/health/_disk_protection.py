@@ -7,7 +7,7 @@ from collections.abc import Iterable, Sequence
 from bot.cluster.changes._recorded_harm import MAX_JOBS
 from bot.cluster.measures import NewerDisk, OpenMeasures
 from bot.cluster.packages.summaries import abbreviate
-from bot.cluster.pve._guest_label import guest_label
+from bot.core._guest_label import guest_label
 from bot.core.action import Finding, Severity, Subject
 from bot.core.i18n import Text, join_texts
 from bot.core.names import NodeName
