@@ -30,7 +30,12 @@ EXAMPLES: Mapping[str, tuple[str, ...]] = {
     "join": ("join new01 --node new02 --link0 10.20.1.12 --cluster pve-new",),
     "remove": ("remove pve04 --dry-run", 'remove pve04 --reason "mainboard dead"', "remove pve04 --cleanup"),
     "ack": ("ack", "ack pve04", 'ack node.offline pve04 --reason "on my way"'),
-    "snooze": ("snooze", 'snooze cert.expiring pve02 --duration 7d --reason "ordered"', 'snooze pve03 --duration 2h --reason "BIOS update"', "snooze end pve02"),
+    "snooze": (
+        "snooze",
+        'snooze cert.expiring pve02 --duration 7d --reason "ordered"',
+        'snooze pve03 --duration 2h --reason "BIOS update"',
+        "snooze end pve02",
+    ),
     "reset": ("reset pve04 --dry-run", 'reset pve04 --reason "join failed"'),
     "requests": ("requests", "requests 62w7tc2bxa", "requests cancel 62w7tc2bxa"),
     "audit": ("audit who:alice since:yesterday", "audit verify", "audit export since:7d --format csv"),
