@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Collection, Sequence
 from dataclasses import replace
 
 from bot.cluster.health._open_measures import RECOVERY
@@ -54,6 +54,13 @@ def follow_failures(memory: MonitorState, current: HealthSnapshot) -> MonitorSta
         incidents.append(_with_recurrences(limited, memory.failures))
     failures = tuple(_with_closed_alert(series, incidents) for series in memory.failures)
     return replace(memory, incidents=tuple(incidents), failures=failures)
+
+
+def forget_failures(memory: MonitorState, nodes: Collection[str]) -> MonitorState:
+    """Stop following nodes. Their alerts keep the count, but not "stays down", which nothing would retract."""
+    final = [replace(series, is_down=False) if series.node in nodes else series for series in memory.failures]
+    incidents = tuple(_with_recurrences(incident, final) for incident in memory.incidents)
+    return replace(memory, incidents=incidents, failures=tuple(series for series in final if series.node not in nodes))
 
 
 def _count_failures(memory: MonitorState, current: HealthSnapshot) -> MonitorState:

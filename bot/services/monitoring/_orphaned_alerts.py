@@ -31,7 +31,7 @@ def close_incidents(memory: MonitorState, now_us: int) -> MonitorState:
     for incident in memory.incidents:
         closed = replace(incident, lines=tuple(_close_entry(line, now_us) for line in incident.lines))
         if incident.over_us is None:
-            closed = replace(closed, verdict=freeze_text(_UNKNOWN), impacts=(), is_told=False)
+            closed = replace(closed, verdict=freeze_text(_UNKNOWN), impacts=(), recurrences=None, is_told=False)
         incidents.append(closed)
     return MonitorState(incidents=tuple(incidents), contact=Contact(memory.contact.channel))
 

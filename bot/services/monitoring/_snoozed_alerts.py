@@ -10,6 +10,7 @@ from bot.cluster.health.brief import is_data_risk
 from bot.core.action import Finding, Severity
 from bot.core.units import SECOND_US
 from bot.services.monitoring._absence_effects import SETTLE_US, follows_from_absence, open_entries
+from bot.services.monitoring._flapping import forget_failures
 from bot.services.monitoring.incidents import IncidentEntry, MonitorState
 from bot.services.monitoring.snapshot import (
     CEPH,
@@ -31,11 +32,20 @@ def apply_snoozes(memory: MonitorState, snoozes: Sequence[Snooze], current: Heal
     for incident in memory.incidents:
         lines = tuple(marker.mark(line) if line.over_us is None else line for line in incident.lines)
         incidents.append(replace(incident, lines=lines, is_told=incident.is_told and lines == incident.lines))
+    memory = replace(memory, incidents=tuple(incidents))
     # Forget that a snoozed node has flapped, so that whatever outlasts the snooze notifies at once.
-    failures = memory.failures
-    for snooze in snoozes:
-        failures = tuple(series for series in failures if not (snooze.is_for_cluster or snooze.node == series.node))
-    return replace(memory, incidents=tuple(incidents), failures=failures)
+    nodes = _snoozed_nodes(memory, snoozes)
+    return forget_failures(memory, nodes) if nodes else memory
+
+
+def _snoozed_nodes(memory: MonitorState, snoozes: Sequence[Snooze]) -> set[str]:
+    """Return those of the recently failed nodes whose absence is snoozed."""
+    failed = {series.node for series in memory.failures}
+    if any(snooze.is_for_cluster for snooze in snoozes):
+        return failed
+    issues = [line.trouble for line in open_entries(memory) if line.is_snoozed]
+    silent = {issue.subjects[0] for issue in issues if issue.kind in SILENT_KINDS}
+    return failed & (silent | {snooze.node for snooze in snoozes})
 
 
 @dataclass(frozen=True)

@@ -74,10 +74,12 @@ class Witnesses:
             is_doubtful = self.member_issues and not self.silence.is_lasting  # a planned outage leaves no such issue
             return {issue.about for issue in self.current.troubles} if is_doubtful else set()
         unconfirmed = self._unconfirmed_nodes()
+        previous = self.memory.contact.held_silence
+        is_reconnecting = bool(previous and previous.is_lasting) and not self.is_cut_off  # logins finish one by one
         keys = set()
         for issue in self.current.troubles:
             nodes = unconfirmed & {*issue.subjects, *(issue.subject.nodes if issue.subject else ())}
-            if nodes and not self._has_lasted(issue, nodes):
+            if nodes and (is_reconnecting or not self._has_lasted(issue, nodes)):
                 keys.add(issue.about)
         return keys
 

@@ -20,6 +20,7 @@ from bot.cluster.pveceph.health import SEE_DETAIL
 from bot.core._stored_sentences import FENCING_ADVICE
 from bot.core.action import Finding, Severity
 from bot.core.attachments import NavButton
+from bot.core.bmc import Power
 from bot.core.i18n import Language, Text, UserError
 from bot.core.units import SECOND_US
 from bot.services.monitoring._network_alert import is_network_alert
@@ -399,7 +400,7 @@ def _headline_parts(cluster: str, incident: Incident, worst: IncidentEntry, lang
         # Without quorum, the advice says which boots are unsafe, and no button can.
         is_in_button = bool(issue.command) and issue.kind != QUORUM
         return [
-            _Part(block_kit.headline(issue.level, text, language), _Priority.ESSENTIAL),
+            _Part(block_kit.headline(_ongoing_level(worst), text, language), _Priority.ESSENTIAL),
             _Part(advice, _Priority.NEWS if is_in_button else _Priority.ESSENTIAL),
             _Part(_note(worst, language), _Priority.NEWS),
         ]
@@ -410,6 +411,12 @@ def _headline_parts(cluster: str, incident: Incident, worst: IncidentEntry, lang
         when = (RECOVERED if worst.outcome.is_healthy else _ENDED).format(minutes=lasted)
     text = _OVER.format(cluster=cluster, what=worst.outcome.text, when=when)
     return [_Part(block_kit.headline(level, text, language), _Priority.ESSENTIAL)]
+
+
+def _ongoing_level(line: IncidentEntry) -> Severity:
+    """Raise the warning about a silent node once its BMC proves the outage."""
+    is_off = line.power is not None and line.power.state == Power.OFF
+    return Severity.BAD if is_off and line.trouble.is_severe else line.trouble.level
 
 
 def _resolved_level(line: IncidentEntry) -> Severity:
@@ -463,7 +470,7 @@ def _finding(line: IncidentEntry) -> Finding:
     if line.over_us is None and line.resolution:
         return Finding(Severity.NOTE, line.resolution.text.with_code(RESOLVED.code))
     if line.over_us is None:
-        return Finding(issue.level, issue.text.with_code(issue.code or "watch.ongoing"), issue.fix)
+        return Finding(_ongoing_level(line), issue.text.with_code(issue.code or "watch.ongoing"), issue.fix)
     minutes = _minutes(line.over_us - line.since_us)
     return Finding(_resolved_level(line), RESOLVED.format(what=line.outcome.text, minutes=minutes))
 

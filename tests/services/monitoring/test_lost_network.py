@@ -237,6 +237,32 @@ def test_cluster_that_stays_unreachable_gets_its_own_alert(start):
     assert [line.outcome.is_healthy for line in fleet.messages[0].lines] == [True, False]
 
 
+@pytest.mark.parametrize(("later_s", "own_alerts"), [(4, []), (65, ["paris", "lyon"])])
+def test_poll_between_the_new_logins_confirms_nothing(start, later_s, own_alerts):
+    fleet = start(paris=OPS, lyon=OPS)
+    fleet.cut("paris", "lyon")
+    fleet.run(119)
+    fleet.reconnect("paris", "lyon", nodes=NODES[:1])
+    fleet.run(later_s)
+    fleet.reconnect("paris", "lyon", nodes=NODES[1:])
+    fleet.run(70)
+    assert fleet.senders == ["#C0OPS", *own_alerts]
+
+
+@pytest.mark.parametrize(
+    ("readings", "level"),
+    [((Power.OFF,), "Problem"), ((Power.OFF, Power.OFF, TIMEOUT), "Problem"), ((Power.ON,), "Warning")],
+)
+def test_silence_is_a_problem_once_a_bmc_proves_the_outage(start, readings, level):
+    nodes = NODES[: len(readings)]
+    fleet = start(paris=OPS, nodes=nodes)
+    fleet.nodes["paris"].bmcs.states.update(zip(nodes, readings, strict=True))
+    fleet.cut("paris", nodes=nodes)
+    fleet.run(61)
+    (message,) = fleet.messages
+    assert f"{level} · paris: pve01" in render_incident("paris", message, "en")["text"]
+
+
 def test_message_suspects_the_network_and_follows_the_returns(start):
     fleet = start(paris=OPS, lyon=OPS)
     fleet.cut("paris", "lyon")

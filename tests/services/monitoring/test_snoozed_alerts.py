@@ -15,6 +15,7 @@ from tests.services.monitoring.test_flapping import (
     QUORUM,
     STORAGE,
     UNCLEAN,
+    current_alerts,
     flap,
     osds_down,
 )
@@ -71,6 +72,19 @@ def test_what_is_left_alerts_at_once_even_if_the_node_has_flapped(channel, targe
     assert len(channel.sees(*left)) == posts
     channel.snoozes.clear()
     assert [MENTIONS in text for text in channel.sees(*left, times=1)[posts:]] == [True]
+
+
+@pytest.mark.parametrize("target", [DEAD, CLUSTER, issue(DEAD.about, "corosync.stopped", BAD)])
+def test_node_that_was_repaired_during_its_snooze_does_not_stay_down(channel, target):
+    flap(channel, 2)
+    channel.sees(DEAD, times=8)
+    assert "now stays down" in current_alerts(channel)[0]
+    channel.set(SNOOZE, target)
+    channel.sees(DEAD)
+    channel.sees()
+    (alert,) = current_alerts(channel)
+    assert "has failed 3 times" in alert
+    assert "stays down" not in alert
 
 
 class SnoozedWatch(MonitorHarness):
