@@ -9,6 +9,7 @@ from itertools import chain
 from typing import Any
 
 from bot.approvals.requirements import ApprovalRequirements, ReadOnlyRequirements, RedeclaredRequirements
+from bot.commands._routine import describe_lapse
 from bot.commands.parser import Command
 from bot.commands.plan_format import abridge_packages, describe_timeout, format_packages, format_steps
 from bot.commands.policy import risk_of
@@ -109,7 +110,9 @@ def stale_reason(approved: Plan, now: Plan) -> Text | None:
         return _NEEDS_STATEMENT
     if approved.hosts != now.hosts:
         return HOST_CHANGED.format(nodes=", ".join(_changed_keys(_logins(approved.hosts), _logins(now.hosts))))
-    return STEPS_CHANGED if _untitled_steps(approved) != _untitled_steps(now) else None
+    if _untitled_steps(approved) != _untitled_steps(now):
+        return STEPS_CHANGED
+    return describe_lapse(approved, now)
 
 
 def _is_unanswered(finding: Finding, approved: Plan) -> bool:

@@ -7,6 +7,7 @@ from dataclasses import dataclass, replace
 
 from bot.approvals.requirements import ANYONE, REQUESTER, ApprovalRequirements, ApproverQuota
 from bot.cluster.host.services import PMXCFS
+from bot.commands import _routine
 from bot.commands.parser import Command
 from bot.core.action import Risk
 from bot.core.declared_command import policy_name
@@ -146,6 +147,8 @@ class Rule:
         typed: Whether approvers must type the cluster name even if the action needs no confirmation word.
         approvals_except: The subcommands, as "ACTION SUBCOMMAND", to which this rule's `approvals` do not apply.
         scheduled_hours: When a rollout with `--at` may start nodes. It replaces this rule's `hours` for that.
+        self_confirm_routine: Whether the requester's confirmation replaces this rule's `approvals`, and the default
+            one, for a routine change. It needs `groups`.
     """
 
     actions: frozenset[str] = frozenset()
@@ -163,6 +166,7 @@ class Rule:
     escalate_to: str | None = None
     approvals_except: frozenset[str] = frozenset()
     scheduled_hours: str = ""
+    self_confirm_routine: bool = False
 
 
 DEFAULTS: Mapping[Risk, ApprovalRequirements] = {
@@ -193,18 +197,26 @@ def governing_actions(command: Command) -> tuple[str, ...]:
     return (name, *(["power"] if getattr(command.args, "fence", False) else []))
 
 
-def requirements_for(command: Command, cluster: ClusterName | None, rules: Sequence[Rule]) -> ApprovalRequirements:
+def requirements_for(
+    command: Command, cluster: ClusterName | None, rules: Sequence[Rule], *, is_routine: bool = False
+) -> ApprovalRequirements:
     """Return the default requirements for the command's risk, tightened by every matching rule.
 
     A command without a cluster may disclose data from any of them, so the rules of all clusters apply to it.
+    `is_routine` is the verdict on its plan, and has no effect on a command that is never routine.
     """
     default = DEFAULTS[risk_of(command)]
     applicable = rules if cluster else [replace(rule, clusters=frozenset()) for rule in rules]
     matching = [rule for rule in applicable if _matches_command(rule, command, cluster)]
     name = f"{command.action.name} {command.verb.name}"
+    approving = [rule for rule in matching if name not in rule.approvals_except]
+    waiving = [rule for rule in matching if rule.self_confirm_routine and rule.groups]
+    if waiving and is_routine and _routine.is_candidate(command):
+        default = DEFAULTS[Risk.CHANGE]
+        approving = [rule for rule in approving if rule not in waiving]
     return replace(
         default,
-        slots=_merge_quotas(default, [rule for rule in matching if name not in rule.approvals_except]),
+        slots=_merge_quotas(default, approving),
         needs_reason=any(rule.reason for rule in matching),
         typed=any(rule.typed for rule in matching),
         tickets=tuple(sorted({rule.ticket for rule in matching if rule.ticket})),

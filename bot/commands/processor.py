@@ -22,7 +22,7 @@ from bot.cluster.host.clock import Clock
 from bot.cluster.operations.outage.record import POWERED_OFF_KEY
 from bot.cluster.operations.rollout.child import ChildFacts
 from bot.cluster.operations.rollout.command import RolloutChange
-from bot.commands import _broken_nodes, link_owner, parser, planner, policy
+from bot.commands import _broken_nodes, _routine, link_owner, parser, planner, policy
 from bot.commands._button_check import ButtonCheck
 from bot.commands._cut_evidence import with_cut_evidence
 from bot.commands._receiver_health import with_receiver_health
@@ -409,12 +409,24 @@ class CommandProcessor:
         plan = make_plan(requirements, findings)
         if _has_blocker(plan.findings):
             return replace(base, report=planner.blocked_report(command, plan.findings), blocked=True)
+        plan = self._judge_routine(plan, command, facts)
+        requirements = self._plan_requirements(plan, command)
         if observation and cluster:
             plan = with_receiver_health(plan, command, facts, observation.look, partial(self.mark, command, cluster))
             plan = with_cut_evidence(plan, self.clusters[cluster].bmcs, self.clusters[cluster].load_measures)
         if command.dry_run:
             return replace(base, report=planner.dry_run_report(plan, describe_approvers(requirements)))
         return replace(base, proposal=Proposal(plan, requirements, command.reason, command.ticket))
+
+    def _judge_routine(self, plan: Plan, command: Command, facts: Any) -> Plan:
+        """Record in the plan whether it is routine, if that decides who approves it."""
+        requirements = partial(policy.requirements_for, command, _cluster_of(plan), self.rules)
+        if requirements(is_routine=True) == requirements(is_routine=False):
+            return plan
+        return _routine.with_verdict(plan, command, facts)
+
+    def _plan_requirements(self, plan: Plan, command: Command) -> ApprovalRequirements:
+        return policy.requirements_for(command, _cluster_of(plan), self.rules, is_routine=_routine.is_routine(plan))
 
     def cluster_name(self, command: Command, channel: str | None) -> ClusterName | None:
         """Return the cluster to record in the ledger, even if the command is refused."""
@@ -466,10 +478,10 @@ class CommandProcessor:
         findings = planner.run_checks(command, facts)
         if _has_blocker(findings):
             return ReplanResult(facts, replace(approved, findings=findings))
-        return ReplanResult(
-            facts,
-            self._build_plan(command, _Observation(cluster, collector, facts), approved.line, requirements, findings),
-        )
+        plan = self._build_plan(command, _Observation(cluster, collector, facts), approved.line, requirements, findings)
+        if _routine.is_routine(approved):
+            plan = _routine.with_verdict(plan, command, facts)
+        return ReplanResult(facts, plan)
 
     def plan_child(
         self, parent: Plan, parent_id: str, position: int, requirements: ApprovalRequirements
@@ -564,7 +576,7 @@ class CommandProcessor:
         command = self._parse_if_valid(approved)
         if command is None:
             return None
-        current = policy.requirements_for(command, _cluster_of(approved), self.rules)
+        current = self._plan_requirements(approved, command)
         if command.verb.change and command.verb.change.declaration != approved.preconditions.get("declaration", ""):
             return RedeclaredRequirements(**vars(current))
         return ReadOnlyRequirements(**vars(current)) if self.is_read_only and approved.cluster else current

@@ -209,7 +209,9 @@ def _check_references(document: Mapping[str, Any]) -> Iterator[Text]:
         for key in ("groups", "clusters"):
             defined = dict(_tables(document, key))
             yield from _unknown_names(f"policy[{number}].{key}", _strings(rule, key), defined)
-        if isinstance(rule, Mapping) and not any(rule.get(key) for key in REQUIREMENT_KEYS):
+        if isinstance(rule, Mapping) and rule.get("self_confirm_routine") and not rule.get("groups"):
+            yield _ROUTINE_NEEDS_GROUPS.format(key=f"policy[{number}].self_confirm_routine")
+        elif isinstance(rule, Mapping) and not any(rule.get(key) for key in REQUIREMENT_KEYS):
             yield EMPTY_RULE.format(key=f"policy[{number}].groups")
         named = [entry.get("group") for entry in _list(rule, "approvals") if isinstance(entry, Mapping)]
         yield from _unknown_groups(f"policy[{number}].approvals", [name for name in named if name != ANYONE], document)
@@ -366,5 +368,6 @@ NO_ACTION = Text("{key}: unknown action “{name}”; {hint}")
 DID_YOU_MEAN = Text("did you mean “{near}”?")
 KNOWN = Text("available: {known}")
 EMPTY_RULE = Text("{key}: the rule has no effect; add groups, approvals or another requirement")
+_ROUTINE_NEEDS_GROUPS = Text("{key}: add groups to the rule, to say who may confirm routine changes alone")
 UNKNOWN_JUMP_HOST = Text("{key}: no jump host is named “{name}”; use the name of an [ssh.jump_hosts.NAME] table")
 JUMP_LOOP = Text("{key}: the jump hosts form a loop ({chain}); remove jump from the first hop")

@@ -426,6 +426,7 @@ class PolicyTable(Table):
     cooldown_min: Annotated[int, Field(ge=0, le=24 * 60)] = 0
     escalate_to: str | None = None
     approvals_except: frozenset[Literal["updates refresh"]] = frozenset()
+    self_confirm_routine: bool = False
 
 
 Hours = Annotated[float, Field(gt=0, le=24 * 365)]

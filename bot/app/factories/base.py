@@ -340,8 +340,9 @@ def config_snapshot(config: Config) -> FlatConfig:
     if not config.slack.proxy:
         del tables["slack"]["proxy"]
     for rule in tables["policy"]:
-        if not rule["approvals_except"]:  # older releases lack the key, and an upgrade is no policy change
-            del rule["approvals_except"]
+        for key in ("approvals_except", "self_confirm_routine"):
+            if not rule[key]:  # older releases lack the key, and an upgrade is no policy change
+                del rule[key]
     for name, command in config.commands.items():  # keep the boundaries of arguments and the order of parameters
         parameters = {key: table.model_dump(exclude_unset=True) for key, table in command.parameters.items()}
         tables["commands"][name].update(
@@ -387,6 +388,7 @@ def _rule(table: PolicyTable) -> Rule:
         cooldown_s=table.cooldown_min * 60,
         escalate_to=table.escalate_to,
         approvals_except=table.approvals_except,
+        self_confirm_routine=table.self_confirm_routine,
     )
 
 

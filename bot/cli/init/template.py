@@ -30,12 +30,13 @@ sign_promptly = true
 [groups.operators]
 people = []
 
-# Only operators can request a change, and a second operator must approve it.
+# Only operators can request a change, and a second operator must approve it, with the exceptions below.
 [[policy]]
 risks = ["change", "destructive"]
 groups = ["operators"]
 approvals = [{{ group = "operators" }}]
 approvals_except = ["updates refresh"]  # installs nothing, so the requester confirms it alone
+self_confirm_routine = true  # if true, likewise for routine changes, such as a guest's start or a live migration
 
 # `poweroff`, `power off` and `power cycle` are off unless a rule names them.
 [[policy]]

@@ -91,6 +91,25 @@ def stop_job_step(job: ReplicationJob, on: NodeName, guard: str) -> Step:
     return Step(on, DISABLE_JOB.format(job=job.id), ("pvesr", "disable", job.id), guard)
 
 
+def keeps_newer_disks(args: _Args, facts: _Facts) -> bool:
+    """Return whether there is evidence of newer disks for every job that `replication disable` stops."""
+    return all(_threatens_newer_disks(job, facts) for job in facts.selected(args) if job.will_run)
+
+
+def _threatens_newer_disks(job: ReplicationJob, facts: _Facts) -> bool:
+    home = facts.home(job)
+    if home is None:
+        return any(disk.guest == job.guest for disk in facts.views.measures.newer_disks)
+    target = facts.target(job)
+    if describe_recorded(facts.views.measures.newer_disks, job, target):
+        return True
+    if facts.views.online(home) is False or job.source == target:  # a recovery is due, or has just happened
+        return True
+    # A recovery that the bot did not see leaves a job without a sync. So does a new job, but its target is online.
+    states = facts.states.by_node.get(home)
+    return states is not None and not job.has_synced_from(home, states) and facts.views.online(target) is False
+
+
 def _check_jobs(args: _Args, facts: _Facts) -> Iterator[Finding]:
     if not facts.command_nodes:
         yield blocker(_NOT_WRITABLE, command="diagnose quorum")

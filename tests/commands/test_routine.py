@@ -1,0 +1,223 @@
+"""Which plans an operator confirms alone, under the policy that `init` writes."""
+
+from dataclasses import replace
+from pathlib import Path
+
+import pytest
+
+from bot.app.factories.base import _rule, all_actions, config_snapshot
+from bot.approvals.requirements import ANYONE, REQUESTER, ApproverQuota
+from bot.cli.init import config_file, template
+from bot.commands import _routine, policy
+from bot.commands.help import examples_of
+from bot.commands.parser import parse
+from bot.commands.planner import stale_reason
+from bot.config.loader import ConfigError
+from bot.core.action import Finding, Severity
+from bot.core.i18n import verbatim
+from bot.core.plan import parse_plan
+from bot.demo.cluster.model.defects import NONE
+from bot.demo.cluster.simulated import SimulatedCluster
+from tests.actions.guest.test_commands import HA, ONE_OFF, TOGETHER, in_ha, locked
+from tests.actions.patch_day.harness import PLAIN
+from tests.actions.recover.helpers import DEAD, FIRST, SECOND, sample_site
+from tests.actions.test_power_boot import recovered
+from tests.support.builders import ALICE
+from tests.support.in_process import Result, build_processor
+from tests.support.simulated_nodes import SimulatedNodes
+
+pytestmark = pytest.mark.integration
+
+NEW = template.render("lab", '{ name = "pve01", host = "192.0.2.1" }')
+OLD = "\n".join(line for line in NEW.splitlines() if not line.startswith("self_confirm_routine"))
+OPERATOR = replace(ALICE, groups=frozenset({"operators"}))
+ALONE = [REQUESTER]
+COLLEAGUE = ["operators"]
+MIGRATE = "guest migrate 100 pve02"
+
+
+def load(text):
+    return config_file.validate(Path("config.toml"), text)
+
+
+RULES = tuple(map(_rule, load(NEW).policy))
+OLD_RULES = tuple(map(_rule, load(OLD).policy))
+
+
+def nodes_in(state=PLAIN):
+    return SimulatedNodes(SimulatedCluster(state, defects=NONE, pace=0))
+
+
+def processor(nodes=None, rules=RULES, **options):
+    return replace(build_processor(nodes or nodes_in(), **options), rules=rules)
+
+
+def propose(line, nodes=None, rules=RULES, **options):
+    answer = processor(nodes, rules, **options).process(line, OPERATOR)
+    assert answer.proposal, Result(answer).text
+    return answer.proposal
+
+
+def approvers(proposal):
+    return [slot.group for slot in proposal.requirements.slots]
+
+
+def healthy():
+    site = sample_site()
+    site.cluster.power(DEAD, "on")
+    return site
+
+
+def with_partner(sid):
+    site = healthy()
+    site.write_file("ha/resources.cfg", f"vm: 130\n\n{sid.replace(':', ': ')}\n\n")
+    site.write_file("ha/rules.cfg", f"resource-affinity: pair\n\tresources vm:130,{sid}\n\taffinity positive\n")
+    return site
+
+
+def with_job(site, text):
+    site.write_file("replication.cfg", text)
+    return site
+
+
+@pytest.mark.parametrize(
+    ("line", "state", "expected"),
+    [
+        (MIGRATE, PLAIN, ALONE),
+        (MIGRATE, HA, ALONE),
+        (MIGRATE, ONE_OFF, ALONE),
+        ("guest start 101", PLAIN, ALONE),
+        ("guest unlock 200", locked(200, "backup"), ALONE),
+        ("pmxcfs backup", ONE_OFF, ALONE),
+        ("updates refresh", PLAIN, ALONE),
+        (MIGRATE, TOGETHER, COLLEAGUE),
+        (f"{MIGRATE} --accept memory", PLAIN, COLLEAGUE),
+        ("guest migrate 102 pve02", PLAIN, COLLEAGUE),
+        ("guest migrate 102 pve02", in_ha("ct:102"), COLLEAGUE),
+        ("guest migrate 101 pve02", PLAIN, COLLEAGUE),
+        ("guest migrate 101 pve02", in_ha("vm:101", "stopped"), COLLEAGUE),
+        ("guest start 101", ONE_OFF, COLLEAGUE),
+        ("guest start 101 --accept memory", PLAIN, COLLEAGUE),
+        ("guest shutdown 100", PLAIN, COLLEAGUE),
+        ("guest reboot 100", PLAIN, COLLEAGUE),
+    ],
+)
+def test_the_plan_decides(line, state, expected):
+    assert approvers(propose(line, nodes_in(state))) == expected
+
+
+@pytest.mark.parametrize(
+    ("line", "build", "expected"),
+    [
+        (f"guest migrate 133 {SECOND}", healthy, ALONE),
+        (f"guest migrate 130 {SECOND}", lambda: with_partner("vm:131"), ALONE),
+        (f"guest migrate 130 {SECOND}", lambda: with_partner("ct:132"), COLLEAGUE),
+        ("replication disable 133-0", sample_site, ALONE),
+        ("replication disable 133-0", recovered, ALONE),
+        ("replication disable 133-0", healthy, COLLEAGUE),
+        ("replication disable 133-0,111-0", sample_site, COLLEAGUE),
+        (
+            "replication disable 133-0",
+            lambda: with_job(sample_site(), f"local: 133-0\n\ttarget {FIRST}\n\tremove_job full\n"),
+            COLLEAGUE,
+        ),
+    ],
+)
+def test_replication_and_affinity(line, build, expected):
+    assert approvers(propose(line, build())) == expected
+
+
+def test_a_protected_vm_migrates_live():
+    assert approvers(propose(MIGRATE, protected_guests=frozenset({100}))) == ALONE
+
+
+@pytest.mark.parametrize(
+    ("level", "code", "expected"),
+    [
+        (Severity.WARNING, "placement.cpu-differs", False),
+        (Severity.WARNING, "placement.added-later", False),
+        (Severity.NOTE, "placement.disks-not-checked", False),
+        (Severity.WARNING, "evacuate.disks-copied", True),
+    ],
+)
+def test_findings_decide(level, code, expected):
+    plan = replace(propose(MIGRATE).plan, findings=(Finding(level, verbatim("").with_code(code)),))
+    assert _routine.is_routine(_routine.with_verdict(plan, parse(MIGRATE, all_actions()), None)) is expected
+
+
+def test_every_step_must_be_a_live_migration():
+    steps = (*propose(MIGRATE).plan.steps, *propose("guest shutdown 100").plan.steps)
+    plan = replace(propose(MIGRATE).plan, steps=steps, findings=())
+    assert not _routine.is_routine(_routine.with_verdict(plan, parse(MIGRATE, all_actions()), None))
+
+
+def test_no_verdict_loosens_a_command_outside_the_list():
+    actions = all_actions()
+    lines = [line for action in actions.values() for line in examples_of(action)]
+    loosened = set()
+    for line in (*lines, "audit export", "history export", "guest start 101", "guest unlock 101"):
+        command = parse(line, actions)
+        before = policy.requirements_for(command, "lab", OLD_RULES)
+        assert policy.requirements_for(command, "lab", OLD_RULES, is_routine=True) == before
+        assert policy.requirements_for(command, "lab", RULES) == before
+        if policy.requirements_for(command, "lab", RULES, is_routine=True) != before:
+            loosened.add(f"{command.action.name} {command.verb.name}")
+    assert loosened == {
+        "audit export",
+        "history export",
+        "guest start",
+        "guest unlock",
+        "guest migrate",
+        "pmxcfs backup",
+        "replication disable",
+    }
+
+
+def test_other_rules_still_apply():
+    other = policy.Rule(actions=frozenset({"guest"}), approvals=(ApproverQuota("network"),))
+    assert approvers(propose(MIGRATE, rules=(*RULES, other))) == ["network"]
+    assert propose(MIGRATE, rules=(replace(RULES[0], cooldown_s=60),)).requirements.cooldown_s == 60
+
+
+def test_the_setting_covers_only_what_its_rule_matches():
+    rules = (replace(RULES[0], clusters=frozenset({"test"})), policy.Rule(actions=frozenset({"guest"})))
+    assert approvers(propose(MIGRATE, rules=rules)) == [ANYONE]
+    assert processor().process(MIGRATE, replace(ALICE, groups=frozenset())).refusal
+
+
+def test_an_older_config_is_unchanged():
+    proposal = propose(MIGRATE, rules=OLD_RULES)
+    assert approvers(proposal) == COLLEAGUE
+    assert "routine" not in proposal.plan.text
+    assert ["routine" in config_snapshot(load(text))["policy"] for text in (OLD, NEW)] == [False, True]
+
+
+def test_the_setting_needs_groups():
+    with pytest.raises(ConfigError, match="self_confirm_routine: add groups"):
+        load(NEW.replace('groups = ["operators"]\n', "", 1))
+
+
+def test_a_reload_only_tightens_an_open_request():
+    routine = propose(MIGRATE)
+    earlier = propose(MIGRATE, rules=OLD_RULES)
+    stored = parse_plan(routine.plan.text)
+    assert processor().current_requirements(stored) == routine.requirements
+    assert processor(rules=OLD_RULES).current_requirements(stored) == earlier.requirements
+    assert processor().current_requirements(earlier.plan) == earlier.requirements
+
+
+@pytest.mark.parametrize(
+    ("line", "before", "after"),
+    [("guest start 101", nodes_in, lambda: nodes_in(ONE_OFF)), ("replication disable 133-0", sample_site, healthy)],
+)
+def test_the_verdict_is_taken_again_before_the_run(line, before, after):
+    proposal = propose(line, before())
+    stored = parse_plan(proposal.plan.text)
+    assert stale_reason(stored, processor(before()).replan(stored, proposal.requirements).plan) is None
+    fresh = processor(after()).replan(stored, proposal.requirements).plan
+    assert stale_reason(stored, fresh).code == "policy.no-longer-routine"
+
+
+@pytest.mark.parametrize(("vmid", "needs"), [(100, "the requester"), (102, "operators")])
+def test_a_dry_run_names_who_is_needed(vmid, needs):
+    assert processor().process(f"guest migrate {vmid} pve02 --dry-run", OPERATOR).report.needs.render("en") == needs
