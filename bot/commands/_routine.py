@@ -52,6 +52,7 @@ _HARMLESS_WARNINGS = frozenset(
         # The ordinary effects of a start or a migration.
         "evacuate.disks-copied",
         "evacuate.memory-overcommitted",
+        "evacuate.replica-not-checked",  # only how much is copied
         "guest.moves-along",
         "guest.pending-changes",
         "placement.ha-rebalances",
