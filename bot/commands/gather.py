@@ -25,6 +25,7 @@ from bot.commands.shared_reads import Answer, Read, SharedReader, can_share, has
 from bot.core import progress
 from bot.core._command_names import name_command
 from bot.core._fallback_reads import FallbackReads
+from bot.core._keyed_reads import KEY_MARK, with_answers
 from bot.core.action import (
     MAX_OUTPUT_BYTES,
     NOT_QUERIED,
@@ -392,6 +393,7 @@ class FactCollector:
         """Run follow-up reads, on configured hosts only. Batched facts come last; the rest run in parallel."""
         kinds = {path: get_args(kind)[0] for path, kind, _ in declared_fields(type(facts)) if get_args(kind)}
         reads = followup_reads(facts)
+        kinds |= {path: kinds[path.partition(KEY_MARK)[0]] for path in reads if KEY_MARK in path}
         on_bmc = {path: self._start_bmc_reads(reads[path]) for path in reads if kinds.get(path) is BmcState}
         wanted = [
             (path, _call(kinds[path], node, argv))
@@ -619,7 +621,10 @@ def _with_measures(facts: Any, measures: OpenMeasures, fitness: Fitness) -> Any:
     return facts
 
 
-def _with_field(facts: Any, path: str, value: object) -> Any:
+def _with_field(facts: Any, path: str, value: Any) -> Any:
+    path, _, key = path.partition(KEY_MARK)
+    if key:
+        value = with_answers(reduce(getattr, path.split("."), facts), key, value)
     name, _, rest = path.partition(".")
     return replace(facts, **{name: _with_field(getattr(facts, name), rest, value) if rest else value})
 

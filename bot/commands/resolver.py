@@ -19,6 +19,7 @@ from bot.cluster.conf.edit import KeyValue, qualify_settings
 from bot.cluster.conf.schema import sections_of
 from bot.cluster.links.node_args import NodeAddress, NodeLinks
 from bot.cluster.pve.args import NodeNames
+from bot.cluster.pve.guest_selector import GuestList
 from bot.commands import parser
 from bot.commands.aliases import DELETE_WORDS, OLD_OPTIONS, expand_alias, translate_action
 from bot.commands.audit_filters import FILTER_NAMES, with_filter_colons
@@ -94,7 +95,7 @@ def resolve(line: str, actions: Mapping[str, Action], known: KnownNames) -> str:
     tokens, clusters = _take_leading_clusters(_join_lists(typed, known), actions, known)
     action, subcommand, rest = parser.find_subcommand(expand_alias(translate_action(tokens)), actions)
     head = _command_words(action, subcommand, tokens, rest)
-    arguments = list(_read_arguments(rest, subcommand, known))
+    arguments = _join_guests(_read_arguments(rest, subcommand, known), subcommand)
     clusters += _take_cluster_words(arguments, subcommand, known)
     if action.name == "snooze" and positionals(subcommand):
         clusters += _take_snooze_target(arguments, known, has_cluster=bool(clusters or typed_cluster))
@@ -188,6 +189,19 @@ def _join_lists(tokens: list[str], known: KnownNames) -> list[str]:
             joined[-1] += word
         else:
             joined.append(word)
+    return joined
+
+
+def _join_guests(arguments: Iterable[_Argument], subcommand: AnySubcommand) -> list[_Argument]:
+    """Close the gaps in `web, db`, which is no prose where a list of guests is due."""
+    takes_guests = any(parameter.kind is GuestList for parameter in positionals(subcommand))
+    joined: list[_Argument] = []
+    for argument in arguments:
+        previous = (joined[-1].value or "") if joined and not joined[-1].option else ""
+        if takes_guests and previous.endswith(",") and not argument.option:
+            joined[-1].value = f"{previous}{argument.value}"
+        else:
+            joined.append(argument)
     return joined
 
 

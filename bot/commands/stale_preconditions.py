@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
+from typing import Any
 
 from bot.core.action import Json
 from bot.core.i18n import Text, join_texts, verbatim
@@ -23,6 +24,8 @@ def describe_changes(keys: Sequence[str], approved: Mapping[str, Json], now: Map
 def _describe(key: str, before: Json, now: Json) -> Text:
     if key.startswith("guest "):
         return _describe_guest(key.removeprefix("guest "), before, now)
+    if key == "guest_list" and before and now:
+        return _describe_guest_list(before, now)
     if key in EVENTS:
         return EVENTS[key]
     label = LABELS.get(key) or verbatim(key.replace("_", " "))
@@ -39,6 +42,16 @@ def _describe_guest(vmid: str, before: Json, now: Json) -> Text:
     return GUEST_CHANGED.format(id=vmid)
 
 
+def _describe_guest_list(before: Any, now: Any) -> Text:
+    old_ids: Json = [guest["vmid"] for guest in before]
+    new_ids: Json = [guest["vmid"] for guest in now]
+    if old_ids != new_ids:
+        return FROM_TO.format(what=LABELS["guest_list"], before=_format_value(old_ids), now=_format_value(new_ids))
+    old, new = next((old, new) for old, new in zip(before, now, strict=True) if old != new)
+    keys = [key for key in {**old, **new} if old.get(key) != new.get(key)]
+    return _OF_GUEST.format(id=str(old["vmid"]), changes=describe_changes(keys, old, new))
+
+
 def _format_value(value: Json) -> Text:
     if isinstance(value, bool):
         return YES if value else NO
@@ -49,6 +62,7 @@ def _format_value(value: Json) -> Text:
 FROM_TO = Text("{what} ({before} → {now})")
 MORE = Text("{n} more")
 YES, NO, NONE = Text("yes"), Text("no"), Text("none")
+_OF_GUEST = Text("for guest {id}, {changes}")
 GUEST_LEFT = Text("guest {id} has left the node")
 GUEST_ARRIVED = Text("guest {id} is new on the node")
 GUEST_STARTED = Text("guest {id} has started")
@@ -96,6 +110,7 @@ LABELS: Mapping[str, Text] = {
     "expected": Text("the expected votes"),
     "folder": Text("the node's files in /etc/pve"),
     "guest": Text("the guest's node and type"),
+    "guest_list": Text("the guests to change"),
     "guest_lock": Text("the guest's lock"),
     "guest_name": Text("the guest's name"),
     "guest_node": Text("the guest's node"),
@@ -133,6 +148,7 @@ LABELS: Mapping[str, Text] = {
     "service": Text("the HA resource"),
     "services": Text("the node's HA resources"),
     "units": Text("the services to start"),
+    "step_count": Text("the number of steps"),
     "storages": Text("the storages restricted to the node"),
     "target": Text("the target node"),
     "targets": Text("the available target nodes"),

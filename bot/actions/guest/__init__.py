@@ -1,8 +1,11 @@
-"""The `guest` command: start, shut down, reboot, migrate or unlock one VM or container."""
+"""The `guest` command: start, shut down, reboot, migrate or unlock VMs and containers."""
 
 from __future__ import annotations
 
-from bot.actions.guest import migrate, reboot, shutdown, start, unlock
+from bot.actions.guest import unlock
+from bot.actions.guest._lists.migration import MigrationList
+from bot.actions.guest._lists.power import RebootList, ShutdownList, StartList
+from bot.actions.guest._lists.subcommands import with_lists
 from bot.core.action import Action
 from bot.core.i18n import Text
 
@@ -10,12 +13,18 @@ ACTION = Action(
     name="guest",
     group="guests",
     summary=Text("Start, shut down, reboot, migrate or unlock a guest"),
-    subcommands=(start.SUBCOMMAND, shutdown.SUBCOMMAND, reboot.SUBCOMMAND, migrate.SUBCOMMAND, unlock.SUBCOMMAND),
+    subcommands=(
+        with_lists(StartList),
+        with_lists(ShutdownList),
+        with_lists(RebootList),
+        with_lists(MigrationList),
+        unlock.SUBCOMMAND,
+    ),
     help=Text(
         "GUEST is the VMID or name of a VM or container. HA resources start and migrate through HA. Without NODE, "
         "`migrate` chooses the target as `evacuate` does. `unlock` clears only a backup lock, and only while no "
         "backup of the guest is running.\n"
         "Forced stops, and creating, editing, snapshotting and restoring guests, are left to Proxmox VE."
     ),
-    examples=("guest start 101", "guest reboot web01", "guest migrate 101 pve02", "guest unlock 101"),
+    examples=("guest start 101", "guest reboot web01", "guest migrate 101,web01 pve02", "guest unlock 101"),
 )

@@ -14,7 +14,7 @@ from bot.cluster.operations.reboot.guests.status import seen_from
 from bot.cluster.operations.reboot.guests.steps import TOOLS
 from bot.cluster.placement import facts as placement
 from bot.cluster.pve.guest_index import GuestEntry, GuestIndex
-from bot.cluster.pve.guest_selector import GuestSelector, guest_type, resolve_guest
+from bot.cluster.pve.guest_selector import GuestList, GuestSelector, guest_type, resolve_guest
 from bot.cluster.pve.resources import Resource, Resources
 from bot.cluster.quorum.views import ClusterViews
 from bot.core._guest_label import guest_label
@@ -47,6 +47,7 @@ class Args:
 
 @dataclass(frozen=True)
 class ShutdownArgs(Args):
+    guest: GuestList
     timeout: ShutdownTimeout | None = field(default=None, kw_only=True)
 
     @property
@@ -56,6 +57,7 @@ class ShutdownArgs(Args):
 
 @dataclass(frozen=True)
 class MigrateArgs(Args):
+    guest: GuestList
     node: NodeName | None = None
     accept: AcceptedRisks | None = field(default=None, kw_only=True)
 

@@ -25,6 +25,9 @@ from bot.cluster.pve.usage import FAILED_STATES
 from bot.core import overrides
 from bot.core.action import Finding, FollowupReads, Json, Report, Severity, Step, Subcommand, blocker
 from bot.core.i18n import Text, suggest
+from bot.core.names import NodeName
+
+_Moves = tuple[tuple[Guest, NodeName], ...]
 
 
 @dataclass(frozen=True)
@@ -38,14 +41,14 @@ class _Migration(Evacuation):
         return next((affinity_group(self, guest) for guest in self.guests if guest.id == self.vmid), ())
 
 
-def _migration(args: MigrateArgs, guest: Selected) -> _Migration:
+def _migration(args: MigrateArgs, guest: Selected, earlier: _Moves = ()) -> _Migration:
     to = NodeNames(args.node) if args.node else None
-    return _Migration(Args(guest.node, to=to, accept=args.accept), guest.facts, vmid=guest.id)
+    return _Migration(Args(guest.node, to=to, accept=args.accept), guest.facts, vmid=guest.id, earlier=earlier)
 
 
-def _place(args: MigrateArgs, facts: Facts) -> tuple[Selected, Placement]:
+def _place(args: MigrateArgs, facts: Facts, earlier: _Moves = ()) -> tuple[Selected, Placement]:
     guest = select(args, facts)
-    return guest, place_guests(_migration(args, guest))
+    return guest, place_guests(_migration(args, guest, earlier))
 
 
 def followup_reads(args: MigrateArgs, facts: Facts) -> FollowupReads:
@@ -55,9 +58,9 @@ def followup_reads(args: MigrateArgs, facts: Facts) -> FollowupReads:
     return {**own, "resources": {guest.node: Resources.ARGV}, **failed_moves.task_reads(guest.views)} if own else {}
 
 
-def check(args: MigrateArgs, facts: Facts) -> list[Finding]:
+def check(args: MigrateArgs, facts: Facts, earlier: _Moves = ()) -> list[Finding]:
     guest = select(args, facts)
-    evac = _migration(args, guest)
+    evac = _migration(args, guest, earlier)
     if refused := (
         checks.check_node(guest)
         or [*_check_route(args, guest)]
@@ -102,15 +105,15 @@ def _describe(guest: Selected, plan: Placement) -> Iterator[Finding]:
     yield from evacuate.headroom_findings(plan)
 
 
-def plan(args: MigrateArgs, facts: Facts) -> tuple[Step, ...]:
-    guest, placed = _place(args, facts)
+def plan(args: MigrateArgs, facts: Facts, earlier: _Moves = ()) -> tuple[Step, ...]:
+    guest, placed = _place(args, facts, earlier)
     ((group, target),) = placed.steps
     return migration_steps(placed.evac, group, target, [binding.identity_guard(guest)])
 
 
-def preconditions(args: MigrateArgs, facts: Facts) -> dict[str, Json]:
+def preconditions(args: MigrateArgs, facts: Facts, earlier: _Moves = ()) -> dict[str, Json]:
     """Add the target, and for each guest that moves along whether it runs."""
-    guest, placed = _place(args, facts)
+    guest, placed = _place(args, facts, earlier)
     partners: dict[str, Json] = {str(one.id): one.runs for one, _ in placed.moves if one.id != guest.id}
     avoided = facts.placement.preconditions(placed.homes)
     return (

@@ -16,6 +16,7 @@ from bot.cluster.operations.reboot.guests import steps
 from bot.cluster.placement._ha_moves import check_ha_moves
 from bot.cluster.placement.capacity import Intake
 from bot.cluster.placement.messages import format_gib
+from bot.cluster.pve.guest_selector import GuestList
 from bot.cluster.pve.power_failures import explain_failures, failed_tasks
 from bot.cluster.pve.task_history import TaskHistory, TaskLogs
 from bot.core import overrides
@@ -28,6 +29,7 @@ _TIMEOUT_S = 600
 
 @dataclass(frozen=True)
 class _StartArgs(Args):
+    guest: GuestList
     accept: AcceptedRisks | None = field(default=None, kw_only=True)
 
 

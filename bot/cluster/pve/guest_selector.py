@@ -1,4 +1,4 @@
-"""Select one guest by its VMID or name."""
+"""Select guests by VMID or name."""
 
 from __future__ import annotations
 
@@ -13,6 +13,7 @@ from bot.core.names import truncate
 _ID = re.compile(r"(?:(vm|ct):)?([0-9]{1,9})", re.IGNORECASE)
 _NAME = re.compile(r"[a-zA-Z0-9][a-zA-Z0-9._-]{0,254}")  # `dns-name` in JSONSchema.pm; old files may have underscores
 _MAX_LISTED = 10
+_MAX_SELECTED = 30  # each costs a `qm status` on its node, all within one round of reads
 
 
 class NamedGuest(Protocol):
@@ -50,6 +51,26 @@ class GuestSelector(str):
         self = super().__new__(cls, word)
         self.id = int(match[2]) if match else None
         self.kind = {"vm": "qemu", "ct": "lxc"}.get((match[1] or "").lower(), "") if match else ""
+        return self
+
+
+class GuestList(GuestSelector):
+    """One guest, or several separated by commas. For several, `id` and `kind` are empty."""
+
+    SHOWN: ClassVar = "GUEST,GUEST…"
+    selectors: tuple[GuestSelector, ...]
+
+    def __new__(cls, word: str) -> Self:
+        items = word.split(",")
+        if not all(items):
+            raise UserError(INVALID.format(word=truncate(word)))
+        selectors = tuple(map(GuestSelector, dict.fromkeys(items)))
+        if len(selectors) > _MAX_SELECTED:
+            raise UserError(_TOO_MANY.format(most=_MAX_SELECTED))
+        self = str.__new__(cls, ",".join(selectors))
+        self.selectors = selectors
+        self.id = selectors[0].id if len(selectors) == 1 else None
+        self.kind = selectors[0].kind if len(selectors) == 1 else ""
         return self
 
 
@@ -96,6 +117,7 @@ def _list(guests: Sequence[NamedGuest]) -> str:
 
 
 INVALID = Text("“{word}” is not a VMID or a guest's name", code="guest.invalid-selector")
+_TOO_MANY = Text("One request takes at most {most} guests. Split the list", code="guest.list-too-long")
 UNKNOWN_ID = Text("This cluster has no guest {id}. To list its guests: {suggestion}", code="guest.unknown-id").suggest(
     "guests"
 )

@@ -10,7 +10,7 @@ from difflib import get_close_matches
 from itertools import pairwise, takewhile
 from typing import Literal
 
-from bot.cluster.pve.guest_selector import GuestSelector
+from bot.cluster.pve.guest_selector import GuestList, GuestSelector
 from bot.commands import parser
 from bot.commands.aliases import expand_alias, fold, translate_action
 from bot.commands.phrases import rules
@@ -47,7 +47,7 @@ _UNKNOWN_NAME = re.compile(r"[a-z][a-z-]{1,30}[0-9]{1,3}")
 _CONDITIONS = frozenset({"if", "unless", "only", "first", "abord", "but", "si", "seulement", "mais"})
 _NOT_CLUSTERS = frozenset({"guest", "snapshot", "user", "backup", "storage", "ceph", "firewall", "replication"})
 _ONE_OR_MORE = ("GUEST", "VMID", "SID", "SOURCE", "NODE", "DAEMON")
-_NAME_KINDS = {NodeName: "NODE", GuestSelector: "GUEST"}
+_NAME_KINDS = {NodeName: "NODE", GuestSelector: "GUEST", GuestList: "GUEST"}
 
 
 @dataclass(frozen=True)
@@ -198,7 +198,8 @@ def has_word_as_name(line: str, actions: Mapping[str, Action], known: KnownNames
 def _has_time(action: Action, subcommand: AnySubcommand, arguments: list[str], known: KnownNames) -> bool:
     if subcommand.change is None and not (action.name in {"snooze", "ack"} and subcommand.is_bare):
         return False
-    after_guest = arguments[positionals(subcommand)[0].kind is GuestSelector :]  # a guest may be called monday
+    takes_guest = positionals(subcommand)[0].kind in {GuestSelector, GuestList}
+    after_guest = arguments[takes_guest:]  # a guest may be called monday
     plain = " ".join(takewhile(lambda word: not word.startswith("-"), after_guest))
     return bool(split_qualifiers(plain, known.is_node).time)
 

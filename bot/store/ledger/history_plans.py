@@ -19,6 +19,7 @@ _NODE_ACTIONS = frozenset(
     {"evacuate", "maintenance", "power", "poweroff", "reboot", "recover", "remove", "reset", "return", "update"}
 )
 _NODE_KEYS = ("node", "guest_node", "target")
+_LIST_KEY = "guest_list"
 _GUEST_OPTIONS = frozenset({"--guests", "--shutdown"})
 _FREE_TEXT_OPTIONS = frozenset({"--reason", "--ticket"})
 _FLAGS = frozenset(
@@ -79,7 +80,8 @@ def _outline(plan: Mapping[str, Any]) -> PlanOutline:
     involves = {*nodes, *map(str, guests), *_affected_guests(plan)}
     power_steps = tuple(_power_steps(plan))
     involves.update(node for _, node in power_steps)
-    involves.update(rests_on[key] for key in _NODE_KEYS if isinstance(rests_on.get(key), str))
+    for part in (rests_on, *rests_on.get(_LIST_KEY, ())):
+        involves.update(part[key] for key in _NODE_KEYS if isinstance(part.get(key), str))
     involves.update(node for step in steps for node in step.get("disrupts", ()))
     involves.update(word for option, word in arguments if option == "--to" or option in _GUEST_OPTIONS)
     if not nodes and not guests:  # otherwise a step's node may be just where the command was run
@@ -139,6 +141,8 @@ def _nodes(plan: Mapping[str, Any], arguments: list[tuple[str, str]]) -> tuple[s
 def _guests(plan: Mapping[str, Any], arguments: list[tuple[str, str]]) -> tuple[int, ...]:
     if isinstance(vmid := plan["rests_on"].get("vmid"), int):
         return (vmid,)
+    if listed := plan["rests_on"].get(_LIST_KEY):
+        return tuple(int(vmid) for guest in listed for vmid in (guest["vmid"], *guest.get("moves_along", ())))
     if plan["action"] == "recover":
         recovered = (plan["rests_on"].get(key) for key in ("targets", "guests_to_abandon"))
         return tuple(sorted({int(vmid) for stored in recovered for vmid in _vmids(stored)}))

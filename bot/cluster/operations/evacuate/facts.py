@@ -117,12 +117,14 @@ class Evacuation:
     Attributes:
         preferred: Of equally safe targets, these are used first.
         by_maintenance: Whether HA guests leave because the node enters maintenance, so that HA chooses their targets.
+        earlier: The migrations that the same request makes first. They take up capacity, and count for HA rules.
     """
 
     args: Args
     facts: Facts
     preferred: frozenset[NodeName] = frozenset()
     by_maintenance: bool = False
+    earlier: tuple[tuple[Guest, NodeName], ...] = field(default=(), kw_only=True)
 
     @property
     def node(self) -> NodeName:

@@ -96,7 +96,7 @@ class Placement:
     @cached_property
     def _by_target(self) -> dict[NodeName, list[Guest]]:
         found: dict[NodeName, list[Guest]] = {}
-        for guest, target in self.moves:
+        for guest, target in (*self.evac.earlier, *self.moves):
             found.setdefault(target, []).append(guest)
         return found
 
@@ -173,6 +173,9 @@ class Placement:
         guest = self.evac.resources.guests.get(int(number)) if number.isdecimal() else None
         if guest is None or not self.evac.services.manages(sid):
             return None
+        for moved, target in self.evac.earlier:
+            if moved.id == guest.id:
+                return target
         return self.homes.get(guest.id) if guest.node == self.evac.node else guest.node
 
     def _sort_key(

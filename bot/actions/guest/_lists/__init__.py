@@ -1,0 +1,1 @@
+"""Several guests in one request. Each keeps the checks, steps and result that it would have alone."""

@@ -1,0 +1,103 @@
+"""Split a list into the arguments and facts of its guests."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Sequence
+from contextlib import suppress
+from dataclasses import dataclass, replace
+from functools import cached_property
+from typing import Any
+
+from bot.actions.guest.facts import Args, Facts, Selected, select
+from bot.cluster.pve.guest_selector import GuestList, GuestSelector
+from bot.core._keyed_reads import KEY_MARK, answers_for
+from bot.core.action import AnySubcommand, ApprovedPreconditions, Change, Finding, FollowupReads, Json, Step
+from bot.core.i18n import UserError
+
+LIST_KEY = "guest_list"  # the precondition that holds each guest's own, in the order of the steps
+STEP_COUNT_KEY = "step_count"
+_PER_GUEST_FIELDS = ("states", "processes", "backup_tasks", "task_logs")
+
+
+@dataclass(frozen=True)
+class GuestPart:
+    """One guest's share of a request, as the subcommand for a single guest sees it."""
+
+    subcommand: AnySubcommand
+    args: Any
+    facts: Facts
+
+    @cached_property
+    def guest(self) -> Selected:
+        return select(self.args, self.facts)
+
+    @property
+    def change(self) -> Change[Any, Any]:
+        if self.subcommand.change is None:
+            raise TypeError("only changes take a list of guests")
+        return self.subcommand.change
+
+    def check(self) -> list[Finding]:
+        return self.change.check(self.args, self.facts)
+
+    def plan(self) -> tuple[Step, ...]:
+        return self.change.plan(self.args, self.facts)
+
+    def preconditions(self) -> dict[str, Json]:
+        return self.change.preconditions(self.args, self.facts)
+
+
+def split(subcommand: AnySubcommand, args: Any, facts: Facts) -> list[GuestPart]:
+    """Return each guest once, in the order typed. After approval, return the plan's guests that still exist."""
+    if "accept" in vars(args):  # it is applied to the findings of the whole list
+        args = replace(args, accept=None)
+    if not facts.approved:
+        typed = [_build_part(subcommand, replace(args, guest=selector), facts) for selector in args.guest.selectors]
+        return [*{_key(part.guest): part for part in typed}.values()]
+    parts = []
+    for approved in approved_guests(facts):
+        with suppress(UserError):
+            parts.append(_build_part(subcommand, args, replace(facts, approved=ApprovedPreconditions(approved))))
+    return parts
+
+
+def approved_guests(facts: Facts) -> list[dict[str, Any]]:
+    stored: Any = facts.approved[LIST_KEY]
+    return list(stored)
+
+
+def _build_part(subcommand: AnySubcommand, args: Args, facts: Facts) -> GuestPart:
+    key = _key(select(args, facts))
+    fields = [name for name in _PER_GUEST_FIELDS if hasattr(facts, name)]
+    answers: dict[str, Any] = {name: answers_for(getattr(facts, name), key) for name in fields}
+    return GuestPart(subcommand, args, replace(facts, **answers))
+
+
+def _key(guest: Selected) -> str:
+    return f"{guest.node}/{guest.id}"  # standalone hosts can share a VMID
+
+
+def followup_reads(subcommand: AnySubcommand, args: Args, facts: Facts) -> FollowupReads:
+    """Combine the guests' reads into one round."""
+    reads: dict[str, Any] = {}
+    # A member reads the configurations of an absent node in place of its own, so the members' guests come last.
+    for part in sorted(split(subcommand, args, facts), key=lambda part: part.guest.node in part.guest.views.ring):
+        for path, by_node in subcommand.followup_reads(part.args, part.facts).items():
+            if path in _PER_GUEST_FIELDS:
+                reads[f"{path}{KEY_MARK}{_key(part.guest)}"] = by_node
+            elif reads.setdefault(path, by_node) != by_node:
+                reads[path] = {**reads[path], **by_node}
+    return reads
+
+
+def format_labels(parts: Iterable[GuestPart]) -> str:
+    return ", ".join(part.guest.label for part in parts)
+
+
+def as_argument(parts: Sequence[GuestPart]) -> GuestSelector:
+    """Name the guests for a command: by VMID, unless another host has the same."""
+    words = []
+    for part in parts:
+        is_shared = sum(entry.id == part.guest.id for entry in part.facts.entries) > 1
+        words.append(part.guest.entry.name if is_shared else str(part.guest.id))
+    return GuestList(",".join(words))

@@ -1,0 +1,68 @@
+"""Start, shut down or reboot a list of guests."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+
+from bot.actions.guest import reboot, shutdown, start
+from bot.actions.guest._lists.parts import as_argument
+from bot.actions.guest._lists.request import ListRequest
+from bot.actions.guest.facts import Selected
+from bot.actions.guest.reads import RUNNING, STOPPED
+from bot.cluster.operations.evacuate.plan import RUN
+from bot.cluster.placement.capacity import Intake
+from bot.cluster.placement.messages import format_gib, format_guests
+from bot.core.action import Finding, Severity
+from bot.core.i18n import Text, suggest
+
+
+class StartList(ListRequest):
+    SUBCOMMAND = start.SUBCOMMAND
+    SUMMARY = start.SUMMARY
+    DONE = Text("Started: {guests}")
+
+    def is_in_wanted_state(self, guest: Selected) -> bool:
+        return guest.status == RUNNING and guest.ha_state in {"", "started"}
+
+    def check_together(self) -> Iterator[Finding]:
+        models = {part.guest.node: part.guest.facts.model for part in self.parts}
+        for node, model in models.items():
+            vmids = [part.guest.id for part in self.parts if part.guest.node == node]
+            guests = [*filter(None, map(model.guest, vmids))]
+            needed = sum(guest.memory for guest in guests)
+            free = Intake(model, node).free_memory
+            if len(guests) > 1 and node in model.resources.nodes and needed > free:
+                sizes = {"free": format_gib(free), "most": format_gib(needed)}
+                yield Finding(Severity.WARNING, _LOW_MEMORY.format(node=node, guests=format_guests(guests), **sizes))
+
+    def undo(self) -> Text:
+        return RUN.format(line=suggest(f"guest shutdown {as_argument(self.parts[::-1])}"))
+
+
+class ShutdownList(ListRequest):
+    SUBCOMMAND = shutdown.SUBCOMMAND
+    SUMMARY = shutdown.SUMMARY
+    DONE = Text("Shut down: {guests}")
+
+    def is_in_wanted_state(self, guest: Selected) -> bool:
+        return guest.status == STOPPED and guest.ha_state in {"", "stopped", "disabled"}
+
+    def undo(self) -> Text:
+        return RUN.format(line=suggest(f"guest start {as_argument(self.parts[::-1])}"))
+
+
+class RebootList(ListRequest):
+    SUBCOMMAND = reboot.SUBCOMMAND
+    SUMMARY = reboot.SUMMARY
+    DONE = Text("Restarted: {guests}")
+
+    def is_in_wanted_state(self, _guest: Selected) -> bool:
+        return False
+
+    def undo(self) -> Text:
+        return reboot.NO_UNDO
+
+
+_LOW_MEMORY = Text(
+    "{node} has {free} of memory free, and {guests} may together use up to {most}", code="guest.low-memory-together"
+)

@@ -1,0 +1,113 @@
+"""The result of a list: which guests are done, which are left, and how to go on."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+from dataclasses import replace
+from typing import Any
+
+from bot.actions.guest import checks
+from bot.actions.guest._lists.parts import STEP_COUNT_KEY, GuestPart, approved_guests, as_argument, format_labels, split
+from bot.actions.guest._lists.request import ListRequest
+from bot.actions.guest.facts import Facts
+from bot.cluster.pve.guest_selector import guest_type
+from bot.core._guest_label import guest_label
+from bot.core.action import Finding, Json, Report, Severity
+from bot.core.i18n import Text, suggest
+from bot.core.introspect import format_line
+
+
+def report(kind: type[ListRequest], args: Any, before: Facts, after: Facts, failed_step: int | None = None) -> Report:
+    """Judge each guest by its own report. `failed_step` is the step that failed or was not started, if any."""
+    parts = split(kind.SUBCOMMAND, args, after)
+    attempted = _attempted_guests(after, failed_step)
+    missing = _missing_guests(parts, after)
+    findings = [Finding(Severity.WARNING, _NOT_FOUND.format(guests=", ".join(missing)))] if missing else []
+    done, left, untouched = [], [], []
+    rows: list[Json] = []
+    for part in parts:
+        result = part.subcommand.report(part.args, before, part.facts)
+        rows.append({**result.data, "done": result.level is Severity.GOOD})
+        if result.level is Severity.GOOD:
+            done.append(part)
+            continue
+        left.append(part)
+        if part.facts.approved not in attempted and _can_repeat(part):
+            untouched.append(part)
+        else:
+            findings += [Finding(Severity.WARNING, result.headline.with_code("guest.not-done")), *result.findings]
+
+    data: dict[str, Json] = {"guests": rows}
+    done_text = kind.DONE.format(guests=_describe_done(done))
+    if not (left or missing):
+        return Report(Severity.GOOD if failed_step is None else Severity.WARNING, done_text, data=data)
+    if done:
+        findings.append(Finding(Severity.NOTE, done_text.with_code("guest.list-done")))
+    level = Severity.BAD if failed_step is None else Severity.WARNING
+    if all(part.guest.state is None for part in left):
+        level = Severity.UNKNOWN
+    names = ", ".join([*(part.guest.label for part in left), *missing])
+    headline = _LEFT.format(done=len(done), total=len(parts) + len(missing), guests=names)
+    return Report(level, headline, findings=tuple(findings), next=tuple(_ways_on(args, left, untouched)), data=data)
+
+
+def _attempted_guests(facts: Facts, failed_step: int | None) -> list[dict[str, Any]]:
+    attempted = []
+    first_step = 0
+    for approved in approved_guests(facts):
+        if failed_step is None or first_step <= failed_step:
+            attempted.append(approved)
+        first_step += approved[STEP_COUNT_KEY]
+    return attempted
+
+
+def _missing_guests(parts: Sequence[GuestPart], facts: Facts) -> list[str]:
+    present = [part.facts.approved for part in parts]
+    return [guest_label(guest["vmid"], guest["guest_name"]) for guest in approved_guests(facts) if guest not in present]
+
+
+def _describe_done(parts: Sequence[GuestPart]) -> str:
+    """Name each guest with its node, including those that HA has moved along."""
+    entries = []
+    for part in parts:
+        partners: Any = part.facts.approved.get("moves_along", ())
+        entries.append(part.guest.entry)
+        entries += [entry for entry in part.facts.entries if str(entry.id) in partners]
+    return ", ".join(
+        f"{guest_type(entry.kind)} {guest_label(entry.id, entry.name)} ({entry.node})" for entry in entries
+    )
+
+
+def _can_repeat(part: GuestPart) -> bool:
+    """Return whether the guest is as it was planned. Any other would get the whole list refused."""
+    guest = part.guest
+    planned = [part.facts.approved[key] for key in ("guest_node", "guest_status", "guest_lock")]
+    if [guest.node, guest.status, guest.entry.lock] != planned:
+        return False
+    return not (checks.check_node(guest) or any(checks.check_ha(guest, "started", "stopped", "disabled")))
+
+
+def _ways_on(args: Any, left: Sequence[GuestPart], untouched: Sequence[GuestPart]) -> Iterator[Text]:
+    repeatable = [part for part in left if _can_repeat(part)]
+    if not repeatable:
+        yield _FIND_CAUSE
+        return
+    target = getattr(args, "node", None)
+    if target and not repeatable[0].guest.views.online(target):
+        args = replace(args, node=None)
+    yield _CONTINUE.format(command=_suggest(args, repeatable))
+    if 0 < len(untouched) < len(repeatable):
+        failed = repeatable[: -len(untouched)]
+        yield _WITHOUT.format(guests=format_labels(failed), command=_suggest(args, untouched))
+
+
+def _suggest(args: Any, parts: Sequence[GuestPart]) -> Text:
+    line = format_line(f"guest {parts[0].subcommand.name}", replace(args, guest=as_argument(parts)))
+    return suggest(line, has_button=not getattr(args, "accept", None))  # an override has to be typed
+
+
+_LEFT = Text("{done} of {total} done. Left: {guests}")
+_NOT_FOUND = Text("No node lists these guests now: {guests}", code="guest.not-listed")
+_CONTINUE = Text("To continue: {command}")
+_WITHOUT = Text("To leave out {guests}: {command}")
+_FIND_CAUSE = Text("Find the cause: {suggestion}").suggest("diagnose")
