@@ -31,6 +31,7 @@ CHANNEL = "C0OPS"
 STAFF = tuple(f"U0STAFF{number:03}" for number in range(120))
 APPROVERS, PENDING, GROUPS = 10, 20, 8
 LATENCY_S, QUIET_S, LIMIT_S, TIMEOUT_S = 0.3, 61, 3, 180
+READING_S = 2  # the card confirms a vote, and changes at most this often
 SMALL, LARGE = "certs update", "corosync reload"
 
 
@@ -109,11 +110,10 @@ def _file(slack: LocalSlack, user: str, line: str) -> float:
 
 
 def _vote(slack: LocalSlack, user: str) -> float:
+    time.sleep(READING_S)
     card, started = _cards(slack, CHANNEL)[-1], time.perf_counter()
     slack.run(slack.acts.click(user, {"channel": CHANNEL, "ts": card.ts}, "approve", None, 0))
-    _wait(
-        slack, lambda: any(one.ephemeral_to == user and "is recorded" in one.text for one in slack.workspace.messages)
-    )
+    _wait(slack, lambda: "Approved by" in str(_cards(slack, CHANNEL)[-1].blocks))
     return time.perf_counter() - started
 
 

@@ -7,6 +7,7 @@ import shlex
 from collections.abc import Sequence
 from dataclasses import dataclass, replace
 
+from bot.commands._whole_commands import whole_commands
 from bot.commands.step_commands import changed_files, is_scripted, main_commands
 from bot.core.action import Finding, Severity, Step, Votes
 from bot.core.i18n import Language, Text, join_texts, verbatim
@@ -20,7 +21,6 @@ SHORT_FINDING = 100  # characters
 _NEVER_MERGED = frozenset({"expected.kills-guests", "power.evidence"})  # merging would mix up the nodes' lists
 _WORD = re.compile(r"[\w-]+")
 _VALUE = re.compile(r"([\w-]+(?:[.,:]\d+)*)")
-_FINGERPRINT = re.compile(r"((?:[0-9A-F]{2}:){4})(?:[0-9A-F]{2}:){27}[0-9A-F]{2}")
 _IPV6_OR_NUMBER = re.compile(r"(?:[0-9a-f]*:){2,}[0-9a-f]*|\d+")
 
 
@@ -33,9 +33,9 @@ class StepGroup:
 
     @property
     def commands(self) -> tuple[str, ...]:
-        """The first step's main commands, with certificate fingerprints and very long commands shortened."""
-        commands = (_FINGERPRINT.sub(r"\1…", command) for command in main_commands(self.steps[0]))
-        return tuple(command if len(command) <= COMMAND_MAX else f"{command[:COMMAND_MAX]} …" for command in commands)
+        """The first step's main commands. They are never cut: if one is too long, all are left to the full plan."""
+        commands = whole_commands(self.steps[0])
+        return commands if all(len(command) <= COMMAND_MAX for command in commands) else ()
 
     @property
     def label(self) -> str:
@@ -48,7 +48,7 @@ class StepGroup:
 
     @property
     def is_abridged(self) -> bool:
-        return len(self.steps) > 1 or not self.commands or self.commands != main_commands(self.steps[0])
+        return len(self.steps) > 1 or not self.commands
 
     @property
     def repeats(self) -> Text | None:

@@ -61,6 +61,7 @@ class Response:
         offers: Commands that a phrase may mean, to be shown as buttons.
         shared: The messages of an earlier report to post in the channel, below `said`.
         unused: The words of a phrase that `line` does not take into account.
+        is_on_card: Whether a card in front of the user shows what `said` says, so that Slack needs no reply.
     """
 
     line: str
@@ -80,6 +81,7 @@ class Response:
     offers: tuple[str, ...] = ()
     shared: tuple[Mapping[str, Any], ...] = ()
     unused: tuple[str, ...] = ()
+    is_on_card: bool = False
 
     @property
     def understood(self) -> Text | None:

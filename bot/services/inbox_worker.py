@@ -12,6 +12,7 @@ from typing import Protocol
 
 import structlog
 
+from bot.approvals import decisions
 from bot.approvals.limits import require_approvable_in_time, require_no_rollout, require_pending_capacity
 from bot.approvals.messages import InboundCommand, OutboundMessage
 from bot.approvals.request import Request, State
@@ -42,6 +43,15 @@ from bot.services.interim_messages import InterimMessages
 log = structlog.get_logger()
 _MANY_PACKAGES = 1_500  # their list then takes about half of a form
 MAX_DIRECT_MESSAGES = 10
+_SHOWN_ON_CARD = (
+    decisions.COUNTED,
+    decisions.DENIED,
+    decisions.EXPLAINED,
+    decisions.CANCELLED,
+    decisions.STOPPED,
+    decisions.BREAK_GLASS_USED,
+    decisions.REVIEWED,
+)
 
 
 class Inbox(Protocol):
@@ -156,7 +166,8 @@ class CommandHandler:
             words=submission.request.plan.summary,
             needs=describe_approvers(submission.request.requirements),
         )
-        return replace(answer, said=message), who, kind, submission
+        is_on_card = _is_beside_card(command, submission.request) and not answer.unused
+        return replace(answer, said=message, is_on_card=is_on_card), who, kind, submission
 
     def _respond(self, command: InboundCommand, track: CollectorHook | None) -> tuple[Response, User, EventType]:
         stranger = User(
@@ -186,9 +197,23 @@ class CommandHandler:
     def _handle_interaction(self, command: InboundCommand) -> Response:
         try:
             message = self.approvals.handle(command.act, command.account, command.channel) if command.act else None
-            return Response(command.line, said=message)
         except UserError as refused:
             return Response(command.line, refusal=refused.text)
+        return Response(
+            command.line, said=message, is_on_card=message in _SHOWN_ON_CARD and self._acts_on_card(command)
+        )
+
+    def _acts_on_card(self, command: InboundCommand) -> bool:
+        """Return whether the user pressed the card or their copy of it, and not, say, a button in the Home tab."""
+        if command.act is None or not command.channel:
+            return False
+        if command.channel.startswith("D"):  # a direct message
+            return True
+        try:
+            request = self.approvals.requests.get(command.act.request_id)
+        except UserError:
+            return False
+        return request is not None and _is_beside_card(command, request)
 
     def _submit(self, proposal: Proposal, command: InboundCommand, who: User) -> Submission:
         """Build a request. Raise `UserError` if it lacks approvers or a channel, or too many are pending."""
@@ -206,7 +231,15 @@ class CommandHandler:
         if not self.can_be_shown(request):
             packages = len(package_changes(proposal.plan))
             raise UserError(TOO_MANY_PACKAGES.format(n=packages) if packages > _MANY_PACKAGES else TOO_LONG)
-        return Submission(request, (channel, *_direct_recipients(request, present)))
+        copies = _direct_recipients(request, present)
+        if _is_beside_card(command, request):
+            copies = [user for user in copies if user != command.account.user]
+        return Submission(request, (channel, *copies))
+
+
+def _is_beside_card(command: InboundCommand, request: Request) -> bool:
+    """Return whether the user is looking at the card's channel. On a phone, a thread hides it."""
+    return command.via == "slack" and command.channel == request.channel and not command.thread
 
 
 def _require_approvable(request: Request, present: Sequence[User]) -> None:

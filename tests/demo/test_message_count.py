@@ -1,6 +1,7 @@
 """An `update` in the demo gives one card, one direct message per person and one result, which holds the receipt."""
 
 import json
+import re
 
 import pytest
 
@@ -19,7 +20,7 @@ def test_update_messages_and_shared_report(tmp_path):
         card.becomes("done")
         result = card.tells("Receipt for request")
 
-        sent = [one for one in messages(demo) if is_public(one)]
+        sent = messages(demo)
         assert sorted((one["channel"], bool(one.get("thread_ts"))) for one in sent) == [
             ("C0OPS", False),
             ("C0OPS", True),
@@ -29,7 +30,8 @@ def test_update_messages_and_shared_report(tmp_path):
         ]
         assert "Nodes up to date: 1 of 4" in result
 
-        line = result.splitlines()[-2]
+        assert "pvecp1/" not in result
+        [line] = re.findall(r"pvecp1/[\w/+=-]+", str(sent))
         anchor = tmp_path / "from-slack.jsonl"
         anchor.write_text(line)
         assert demo.shell("audit", "verify", "--anchor", str(anchor)).returncode == 0

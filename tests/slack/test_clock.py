@@ -17,7 +17,7 @@ async def test_a_request_that_is_made_while_the_clock_is_behind_lives_its_full_t
         assert await slack.asks() == "req1"
         slack.made.sweep.fire_due_timers()
         assert slack.request().state is State.PENDING
-        assert "Your decision is recorded" in await slack.told("U0CAROL", "approve")
+        assert await slack.votes("U0CAROL", "approve")
     request = slack.request()
     assert request.approve_by_us - request.created_us == APPROVE_WITHIN_US
     assert 0 <= slack.requests.clock_us() - request.created_us < MINUTE_US

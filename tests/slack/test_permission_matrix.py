@@ -75,7 +75,8 @@ async def test_approvers_succeed_and_others_get_audited_refusal(slack: SlackHarn
                 )
                 assert why in replies, kind
             else:
-                assert "Your decision is recorded" in replies, kind
+                assert not replies, kind
+                assert "Approved by" in card_text(slack.card()), kind
                 await _again(slack)
 
 
@@ -111,7 +112,7 @@ async def test_vote_never_uses_cached_membership(slack: SlackHarness) -> None:
         slack.knows("U0CAROL", deleted=True)
         assert "is deactivated" in await slack.told("U0CAROL", "approve")
         slack.knows("U0CAROL", deleted=False)
-        assert "Your decision is recorded" in await slack.told("U0CAROL", "approve")
+        assert await slack.votes("U0CAROL", "approve")
 
 
 async def test_vote_is_not_counted_if_voter_lookup_fails(slack: SlackHarness) -> None:
@@ -155,7 +156,7 @@ async def test_missing_approvers_are_listed_by_group(
     crowded = SlackHarness(slack.server, slack.engine, slack.pool, rules=rules)
     async with crowded.open():
         assert "Missing: ops" in await crowded.send_command("gear turn", "U0ALICE")
-        assert "is awaiting approval" in await crowded.send_command("gear turn", "U0CAROL")
+        assert await crowded.asks("gear turn", "U0CAROL")
     assert "2 of: ops" in card_text(crowded.card())
 
 
@@ -165,7 +166,7 @@ async def test_user_unknown_to_slack_blocks_no_one(slack: SlackHarness) -> None:
     group = Group(frozenset({"T0LOCAL/U0GONE", "T0LOCAL/U0BOB"}))
     mixed.directory.settings = replace(mixed.settings, groups={"mixed": group})
     async with mixed.open():
-        assert "is awaiting approval" in await mixed.send_command("gear turn")
+        assert await mixed.asks("gear turn")
 
 
 async def test_large_channel_lookup_stops_at_enough_approvers(slack: SlackHarness) -> None:
@@ -173,6 +174,6 @@ async def test_large_channel_lookup_stops_at_enough_approvers(slack: SlackHarnes
     slack.server.on_loop(lambda: slack.server.workspace.people.update(crowd))
     slack.channel(OPS, members=frozenset(crowd) | {"U0ALICE", BOT_USER})
     async with slack.open():
-        assert "is awaiting approval" in await slack.send_command("gear turn")
+        assert await slack.asks("gear turn")
     calls = slack.server.on_loop(lambda: [name for name, _ in slack.server.web_api.calls])
     assert calls.count("users.info") < 25

@@ -23,7 +23,6 @@ from tests.slack.harness import OPS, SlackHarness
 
 pytestmark = pytest.mark.integration
 
-COUNTED = "Your decision is recorded"
 STAFF = tuple(f"U0STAFF{number:03}" for number in range(120))
 
 
@@ -133,7 +132,7 @@ async def test_votes_and_runs_bypass_the_cache(slack: SlackHarness, change: str,
     async with slack.open():
         await slack.asks(user=STAFF[99])
         if before == "run":
-            assert COUNTED in await slack.told(STAFF[0], "approve")
+            assert await slack.votes(STAFF[0], "approve")
         if change == "voter is deactivated":
             slack.knows(STAFF[0], deleted=True)
         else:
@@ -154,8 +153,9 @@ async def test_grid_members_approve_and_cancel_but_never_approve_their_own_reque
         await slack.asks()
         assert "Someone else must approve" in await slack.told("U0ALICE", "approve")
         assert "another organization" in await slack.told("U0ERIN", "approve")
-        assert COUNTED in await slack.told("U0CAROL", "approve")
-        assert "Cancelled" in await slack.told("U0ALICE", "cancel")
+        assert await slack.votes("U0CAROL", "approve")
+        assert not await slack.told("U0ALICE", "cancel")
+        assert slack.request().state is State.CANCELLED
     assert slack.request().person == "E0LOCAL/U0ALICE"  # as the release stored it
     assert {event["actor"].partition("/")[0] for event in slack.events(EventType.COMMAND_RECEIVED)} == {TEAM}
 

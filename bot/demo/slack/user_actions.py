@@ -8,6 +8,7 @@ from typing import Any
 from bot.approvals.messages import INTERIM
 from bot.core.errors import BotError
 from bot.demo.slack import block_actions, modals, payloads, view_submission
+from bot.demo.slack._card_watch import CardWatch
 from bot.demo.slack.delivery import ACK_S, Ack, Delivery
 from bot.demo.slack.dispatcher import DeliveryDispatcher
 from bot.demo.slack.methods.call import App, MethodError
@@ -56,12 +57,13 @@ class UserActions:
         url = self.urls.new(person.id, where.id)
         trigger = self.workspace.new_trigger(person.id)
         before = self._screen(person, where)
+        cards = CardWatch(self.workspace, person, where.id)
         payload = payloads.slash(person, where, (self.app.command, text), url, trigger)
         ack = await self.post.send(Delivery("slash_commands", payload))
         ack = self._take_command_ack(person, where, ack)
         if not ack.error:
             if not ack.body:
-                await self._wait_for_own_reply(person, url, before, wait_s)
+                await self._wait_for_own_reply(person, url, before, cards, wait_s)
                 await self.workspace.changes.until(lambda: not self._is_partial(url), min(wait_s, REST_S))
             await self._wait_for_reply(person, where, before, min(wait_s, SETTLE_S))
         return {"ack": ack_json(ack)} | self._screen_changes(person, where, before, url)
@@ -130,11 +132,12 @@ class UserActions:
 
     async def _interact(self, person: Person, channel: Channel, payload: Object, wait_s: float) -> Object:
         before = self._screen(person, channel)
-        ack = await self.post.send(Delivery("interactive", payload))
         url = payload.get("response_url") or ""
+        cards = CardWatch(self.workspace, person, channel.id, self._clicks[url].source if url else None)
+        ack = await self.post.send(Delivery("interactive", payload))
         if not ack.error:
             if url:
-                await self._wait_for_own_reply(person, url, before, wait_s)
+                await self._wait_for_own_reply(person, url, before, cards, wait_s)
             await self._wait_for_reply(person, channel, before, min(wait_s, SETTLE_S) if url else wait_s)
         return {"ack": ack_json(ack)} | self._screen_changes(person, channel, before, url)
 
@@ -152,12 +155,14 @@ class UserActions:
             self.workspace.post(message)
         return ack
 
-    async def _wait_for_own_reply(self, person: Person, url: str, before: Object, wait_s: float) -> None:
-        """Wait for the final reply to the action with `url`, or a new modal. Cards and alerts can change at any time."""
+    async def _wait_for_own_reply(
+        self, person: Person, url: str, before: Object, cards: CardWatch, wait_s: float
+    ) -> None:
+        """Wait for the final reply to the action with `url`, a new modal, or a card that answers it."""
 
         def has_come() -> bool:
             own = (one for one in self.workspace.views.values() if (one.user, one.type) == (person.id, "modal"))
-            return bool(self._final_replies(url)) or any(one.id not in before for one in own)
+            return bool(self._final_replies(url)) or any(one.id not in before for one in own) or cards.has_answer()
 
         await self.workspace.changes.until(has_come, wait_s)
 

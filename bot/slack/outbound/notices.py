@@ -8,7 +8,6 @@ from dataclasses import dataclass, replace
 
 from bot.approvals.labels import STATE_LABELS
 from bot.approvals.messages import CARD_LINK_KEY, OutboundMessage
-from bot.approvals.outcomes import describe_outcome
 from bot.approvals.request import Progress, Request, State, Verdict
 from bot.approvals.timers import TimerType
 from bot.cluster.packages.checks import NEW_CONFIGS
@@ -16,11 +15,15 @@ from bot.commands.suggestions import carry_reason_and_ticket
 from bot.core.action import Finding, Report, Severity
 from bot.core.i18n import Language, Text
 from bot.core.timeparse import format_timestamp
+from bot.core.units import SECOND_US
 from bot.services.request_timers import Reminder
 from bot.services.requests_command import PERSON
 from bot.slack.outbound.replies import render_report, split_messages
 from bot.slack.views import block_kit
+from bot.slack.views.request_summary import summarize_outcome
 from bot.slack.views.rollout_report import build_report
+
+_WATCHED_US = 120 * SECOND_US
 
 
 @dataclass(frozen=True)
@@ -123,8 +126,8 @@ class RequestNotices:
         )
         # If the card is in the requester's direct messages, the report already arrives there.
         is_seen = request.state in {State.SUCCEEDED, State.FAILED} and request.channel == request.requester.user
-        # A requester who confirmed their own change has had a direct message, and that copy of the card shows success.
-        is_seen |= request.state is State.SUCCEEDED and request.requester.user in places
+        # The requester's own copy of the card shows success, and so does the card that they have just confirmed.
+        is_seen |= request.state is State.SUCCEEDED and (request.requester.user in places or not _had_to_wait(request))
         persons = _user_ids([request.requester.user]) if request.state is not State.CANCELLED and not is_seen else []
         if request.state is State.INDETERMINATE:
             persons += _user_ids(places)
@@ -155,6 +158,14 @@ class RequestNotices:
 
     def _build_message(self, to: str, notice: Finding, language: Language) -> OutboundMessage:
         return block_kit.build_message(to, block_kit.finding(notice, language), self.now_us())
+
+
+def _had_to_wait(request: Request) -> bool:
+    """Return whether the requester waited for someone else's approval, or long enough to have left the card."""
+    if {vote.person for vote in request.votes_for(Verdict.APPROVE)} != {request.person}:
+        return True
+    finished_us = max((step.finished_us or 0 for step in request.steps), default=0)
+    return finished_us - (request.approved_us or 0) > _WATCHED_US
 
 
 def _is_reported_by_rollout(request: Request) -> bool:
@@ -191,7 +202,7 @@ def _user_ids(places: Sequence[str]) -> list[str]:
 
 
 def _describe_outcome(request: Request) -> Text:
-    why = WHY.format(why=describe_outcome(request)) if request.why else Text("")
+    why = WHY.format(why=summarize_outcome(request)) if request.why else Text("")
     locked = CLUSTER_LOCKED.format(cluster=request.cluster) if request.state is State.INDETERMINATE else Text("")
     return OUTCOME.format(
         id=request.id, words=request.plan.summary, state=STATE_LABELS[request.state], why=why, locked=locked

@@ -34,6 +34,8 @@ def build_replies(answer: Response, asked: InboundCommand, who: User) -> list[Ou
     from bot.slack.api.shared_channels import DM_PREFIXES  # deferred for faster startup
     from bot.slack.outbound.uploads import build_file_message
 
+    if answer.is_on_card:
+        return []
     if answer.is_interim:
         return [_build_interim(answer, asked, who.language)]
     if answer.shared and answer.said:

@@ -9,7 +9,7 @@ from bot.core.plan import Plan
 from bot.slack.views import block_kit
 from bot.slack.views.block_kit import Block
 from bot.slack.views.phases import find_phases
-from bot.slack.views.request_summary import render_effects, render_notes, render_risks, render_undo
+from bot.slack.views.request_summary import render_effects, render_notes, render_risks
 
 
 def is_power_cut(plan: Plan) -> bool:
@@ -18,8 +18,7 @@ def is_power_cut(plan: Plan) -> bool:
 
 def render_power_cut(plan: Plan, language: Language) -> list[Block]:
     """Render every risk, the evidence and an outline. Ordinary notes and the scripts are left to the full plan."""
-    leaves_quorum_alone = plan.before == plan.after and plan.after is not None and plan.after.quorate
-    effects = render_undo(plan, language) if leaves_quorum_alone else render_effects(plan, language)
+    effects = render_effects(plan, language)
     findings = [*render_risks(plan, language), *render_notes(plan, language, room=0)]
     outline = "\n".join(f"{number}. {line}" for number, line in enumerate(_outline(plan, language), 1))
     return [*block_kit.merge_rich_text([*findings, *effects]), *block_kit.preformatted(block_kit.clean(outline))]

@@ -134,6 +134,15 @@ def finding(found: Finding, language: Language) -> list[Block]:
     return [rich(*_spans(piece), text=piece) for piece in _split_text(content + fix)]
 
 
+def bold_finding(risk: Finding, language: Language) -> list[Block]:
+    """Render a finding in bold, and its fix as usual."""
+    blocks = []
+    for part in finding(replace(risk, fix=None), language):
+        spans: list[Object] = [{"style": {"bold": True}, **span} for span in _spans(part.text)]
+        blocks.append(rich(*spans, text=part.text))
+    return merge_rich_text(blocks + next_steps((risk.fix,) if risk.fix else (), language))
+
+
 def lead_details(lead: Lead, language: Language) -> list[Block]:
     """Render the fix, then the evidence, of the finding that the headline states."""
     fix = f"→ {lead.finding.fix.render(language)}" if lead.finding.fix else ""

@@ -60,8 +60,16 @@ class CheckpointNotices:
         return (replace(message, payload={**message.payload, AMENDMENT_KEY: amendment}) if compact else message,)
 
     def _compact_receipt(self, request_id: str, receipt: Receipt) -> list[Block]:
-        """Render the checkpoint in small print, and a button that holds the proof. Return nothing if it cannot."""
+        """Render a button that holds the proof and the checkpoint. Return nothing if it cannot hold the proof.
+
+        With millions of events, the proof leaves no room for the checkpoint, which then goes in small print.
+        """
+        label = RECEIPT_TITLE.render(self.language)
         proof = {key: value for key, value in receipt.document.items() if key != "checkpoint"}
+        value = f"{request_id} {canonical({**proof, 'checkpoint': receipt.signed.compact})}"
+        if len(value) <= VALUE_MAX:
+            caption = block_kit.context(_CAPTION.format(id=request_id).render(self.language))
+            return [caption, block_kit.button_row(RECEIPT_ACTION_ID, value, label)]
         value = f"{request_id} {canonical(proof)}"
         if len(value) > VALUE_MAX:
             return []
@@ -69,7 +77,7 @@ class CheckpointNotices:
         return [
             block_kit.context(COMPACT.format(id=request_id).render(self.language)),
             replace(checkpoint, block={**checkpoint.block, "block_id": _checkpoint_block_id(receipt.seq)}),
-            block_kit.button_row(RECEIPT_ACTION_ID, value, RECEIPT_TITLE.render(self.language)),
+            block_kit.button_row(RECEIPT_ACTION_ID, value, label),
         ]
 
     def _to_channel(self, blocks: list[Block]) -> tuple[OutboundMessage, ...]:
@@ -88,13 +96,20 @@ def render_receipt_modal(value: str, message: Mapping[str, Any], language: Langu
     request_id, _, text = value.partition(" ")
     try:
         proof = json.loads(text)
-        (block,) = (one for one in message["blocks"] if one.get("block_id") == _checkpoint_block_id(proof["seq"]))
-        document = {**proof, "checkpoint": parse_checkpoint(block["elements"][0]["text"]).document}
-        blocks: list[Json] = [part.block for part in _render_receipt(request_id, document, language)]
+        word = proof["checkpoint"] if "checkpoint" in proof else _printed_checkpoint(message, proof["seq"])
+        signed = parse_checkpoint(str(word))
+        advice, *lines = _render_receipt(request_id, {**proof, "checkpoint": signed.document}, language)
     except (ValueError, LookupError, TypeError):
         raise UserError(NO_RECEIPT) from None
+    anchor = block_kit.paragraph(f"{_CHECKPOINT.render(language)}\n{signed.compact}")
+    blocks: list[Json] = [part.block for part in (*block_kit.merge_rich_text([*anchor, advice]), *lines)]
     title, close = plain(RECEIPT_TITLE.render(language)), plain(CLOSE.render(language))
     return {"type": "modal", "title": title, "close": close, "blocks": blocks}
+
+
+def _printed_checkpoint(message: Mapping[str, Any], seq: int) -> str:
+    (block,) = (block for block in message["blocks"] if block.get("block_id") == _checkpoint_block_id(seq))
+    return str(block["elements"][0]["text"])
 
 
 def _render_receipt(request_id: str, document: Mapping[str, Any], language: Language) -> list[Block]:
@@ -113,6 +128,8 @@ def _checkpoint_block_id(seq: int) -> str:
 
 
 RECEIPT_TITLE = Text("Receipt")
+_CAPTION = Text("Receipt for request {id}")
+_CHECKPOINT = Text("Signed checkpoint of the audit log:")
 COMPACT = Text("Receipt for request {id}. Signed checkpoint of the audit log:")
 NO_RECEIPT = Text("Slack did not send the message that holds this receipt. Open the request's thread and try again.")
 ANCHORED = Text(

@@ -173,7 +173,7 @@ def _file_buttons(request: Request, language: Language) -> Object:
 
 
 def _approval_blocks(request: Request, language: Language) -> list[Json]:
-    """Render the card's summary and then all its notes, its packages and a button for the full plan."""
+    """Render the card's summary and then its notes, its packages and a button for the full plan."""
     plan = request.plan
     button = request_button(request, f"form/{PLAN}", TITLES[PLAN].render(language))
     header = [*block_kit.title(plan.summary, language), *block_kit.pairs(tuple(requester_rows(request)), language)]
@@ -185,9 +185,9 @@ def _approval_blocks(request: Request, language: Language) -> list[Json]:
 def _summary_sections(plan: Plan, language: Language) -> tuple[list[Block], ...]:
     if is_power_cut(plan):
         return (render_power_cut(plan, language),)
-    if plan.action == "return" and plan.statement:  # on a phone, the risks must be next to the question about them
+    if plan.action == "return" and plan.statement:  # an outline keeps the risks near the question about them
         outline = [*render_phases(plan, language, _OUTLINE_CHARS), *render_effects(plan, language)]
-        return outline, render_notes(plan, language), render_risks(plan, language)
+        return render_risks(plan, language), render_notes(plan, language), outline
     return (
         [*render_scope(plan, language), *render_risks(plan, language)],
         [*render_diff(plan, language), *render_effects(plan, language)],
@@ -204,6 +204,7 @@ def _full_plan_blocks(request: Request, language: Language) -> list[Json]:
         (CREATED, f"{format_timestamp(request.created_us)} · {request.requester}"),
         *([] if plan.scope else [(EXECUTE, _within(request.requirements.execute_within_s))]),
         (HASH, request.plan_hash),
+        *([(_OUTCOME, request.why)] if request.why else []),
     )
     header = [
         *block_kit.title(plan.summary, language),
@@ -265,4 +266,5 @@ SECONDS = Text("{seconds} s")
 WITHIN = Text("{minutes} min")
 REQUEST = Text("Request")
 CREATED = Text("Created")
+_OUTCOME = Text("Outcome")
 HASH = Text("Plan SHA-256")

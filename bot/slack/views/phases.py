@@ -7,14 +7,14 @@ from itertools import groupby
 
 from bot.approvals.labels import STATE_ICONS
 from bot.approvals.request import Progress, Request, State
-from bot.commands.plan_summary import StepGroup, group_steps
+from bot.commands.plan_summary import group_steps
 from bot.core.i18n import Language, Text
 from bot.core.plan import Plan
 from bot.slack.views import block_kit
 from bot.slack.views.block_kit import Block
 from bot.slack.views.request_summary import format_batch, length
 
-COMMAND_MAX = 70  # characters
+COMMAND_MAX = 70  # unused: commands are never cut
 NOT_STARTED = "▫️"
 
 
@@ -67,17 +67,12 @@ def render_phase_progress(request: Request, language: Language) -> list[Block]:
 def _commands(plan: Plan, phase: Phase) -> list[str]:
     """Return one line for each kind of command that changes something."""
     steps = tuple(plan.steps[number] for number in phase.numbers if not plan.steps[number].wait)
-    lines = [
-        format_batch(command, steps) or _format_command(command, group)
-        for group in group_steps(replace(plan, steps=steps))
-        for command in group.commands
-    ]
+    lines = []
+    for group in group_steps(replace(plan, steps=steps)):
+        repeats = f" (+{len(group.steps) - 1})" if group.repeats else ""
+        for command, key in zip(group.commands, (*group.steps[0].key_commands, ""), strict=False):
+            lines.append(format_batch(key, steps) or command + repeats)
     return [*dict.fromkeys(lines)]
-
-
-def _format_command(command: str, group: StepGroup) -> str:
-    shown = command if len(command) <= COMMAND_MAX else f"{command[:COMMAND_MAX]} …"
-    return shown + (f" (+{len(group.steps) - 1})" if group.repeats else "")
 
 
 DETAILS = Text("The full plan has {n:the step and its|all {n} steps and their} preconditions")

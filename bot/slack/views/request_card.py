@@ -8,7 +8,6 @@ from html import unescape
 
 from bot.approvals.labels import STATE_LABELS
 from bot.approvals.messages import InteractionType
-from bot.approvals.outcomes import describe_outcome
 from bot.approvals.repository import QueueEntry
 from bot.approvals.request import REVIEW_WAIVED, Progress, Request, State, StepRun, Verdict
 from bot.approvals.requirements import describe_approvers, missing_approvals
@@ -43,6 +42,7 @@ from bot.slack.views.request_summary import (
     render_undo,
     request_button,
     requester_rows,
+    summarize_outcome,
 )
 from bot.slack.views.rollout_card import activity_rows, render_downtime, render_nodes, render_scope
 
@@ -67,7 +67,7 @@ def render_header(
     title = TITLE.format(mark=mark, state=state, words=request.plan.summary)
     rows = requester_rows(request)
     rows += [(PART_OF, request.parent_id)] if request.parent_id else []
-    outcome = None if request.state is State.ACTIVE else describe_outcome(request)
+    outcome = None if request.state is State.ACTIVE else summarize_outcome(request)
     rows += [(OUTCOME, outcome)] if outcome else []
     rows += [
         *activity_rows(request, children, now_us),

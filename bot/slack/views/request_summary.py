@@ -5,19 +5,19 @@ from __future__ import annotations
 import re
 from dataclasses import replace
 
+from bot.approvals.outcomes import describe_outcome
 from bot.approvals.request import Request
 from bot.cluster.changes.conf_update import DIFF
-from bot.cluster.operations.evacuate.scripts import MIGRATE
-from bot.cluster.operations.reboot.guests.scripts import HA_START_COMMAND
-from bot.cluster.operations.reboot.record import without_write
 from bot.cluster.packages.summaries import abbreviate
+from bot.commands._whole_commands import format_calls, list_calls
 from bot.commands.plan_format import FEW_PACKAGES, format_packages, package_changes
 from bot.commands.plan_summary import StepGroup, describe_quorum, fold_findings, group_steps
-from bot.commands.step_commands import changed_files
+from bot.commands.step_commands import changed_files, is_scripted
 from bot.core.action import Cell, CodeBlock, Finding, Severity, Step
-from bot.core.i18n import Language, Text, verbatim
+from bot.core.i18n import Language, Text, per_language, verbatim
 from bot.core.plan import Plan
 from bot.slack.views import block_kit
+from bot.slack.views._finding_order import LOSSES, is_harmless, rank_risk
 from bot.slack.views.block_kit import Block, Object
 from bot.slack.views.plan import UNDO, render_preconditions
 
@@ -66,7 +66,7 @@ CAUTIONS = frozenset(
         "reset.storage-config-kept",
     }
 )
-_BATCH_COMMAND = re.compile(r"(qm|pct) (?:shutdown|start)")
+_ACCOUNT = re.compile(r" \((?:[A-Z0-9]+/)+[UW][A-Z0-9]+\)")
 _LASTING_HAZARDS = frozenset({"remove.node-must-stay-off"})
 # Findings whose fix is only advice, which a crowded card leaves to the full plan. Other fixes may state a risk.
 OPTIONAL_ADVICE = frozenset(
@@ -75,19 +75,27 @@ OPTIONAL_ADVICE = frozenset(
 
 
 def requester_rows(request: Request) -> list[tuple[Text, Cell]]:
-    """Say where, who and why. The user ID is shown because anyone can change their display name."""
+    """Say where, who and why. The full plan adds the user ID, because anyone can change their display name."""
     is_named = request.cluster in re.findall(r"[\w-]+", request.plan.summary.render("en"))
     rows = (
         (CLUSTER, "" if is_named else request.cluster),
-        (REQUESTED_BY, f"{request.name} ({request.requester.user})"),
+        (REQUESTED_BY, request.name),
         (REASON, request.reason),
         (TICKET, request.ticket),
     )
     return [(label, value) for label, value in rows if value]
 
 
+def summarize_outcome(request: Request) -> Text | None:
+    """Say why the request ended, without the ID of the user who ended it. The full plan has that."""
+    outcome = describe_outcome(request)
+    if outcome is None or not _ACCOUNT.search(outcome.render("en")):
+        return outcome
+    return per_language(lambda language: _ACCOUNT.sub("", outcome.render(language), count=1))
+
+
 def render_risks(plan: Plan, language: Language, *, is_crowded: bool = False) -> list[Block]:
-    """Render every risk, then the cautions. Overrides and decisions come first, then the worst."""
+    """Render every risk and caution, starting with what is lost and what goes down."""
     risks = _list_risks(plan, language)
     shown = (replace(risk, fix=None) if is_crowded and risk.code in OPTIONAL_ADVICE else risk for risk in risks)
     return [block for risk in shown for block in _render_risk(risk, language)]
@@ -108,8 +116,8 @@ def render_first_risks(plan: Plan, language: Language, room: int) -> list[Block]
 
 def _list_risks(plan: Plan, language: Language) -> list[Finding]:
     risks = [finding for level in RISKS for finding in fold_findings(plan, level, language)]
-    risks.sort(key=lambda risk: not (risk.override or risk.question))
-    return risks + [note for note in fold_findings(plan, Severity.NOTE, language) if note.code in CAUTIONS]
+    risks += [note for note in fold_findings(plan, Severity.NOTE, language) if note.code in CAUTIONS]
+    return sorted(risks, key=rank_risk)
 
 
 def render_lasting_risks(plan: Plan, language: Language) -> list[Block]:
@@ -120,6 +128,8 @@ def render_lasting_risks(plan: Plan, language: Language) -> list[Block]:
 
 
 def _render_risk(risk: Finding, language: Language) -> list[Block]:
+    if risk.code in LOSSES:
+        return block_kit.bold_finding(risk, language)
     if risk.code != DIFF.code:
         return block_kit.finding(risk, language)
     title, _, lines = risk.text.render(language).partition("\n")
@@ -141,9 +151,11 @@ def render_diff(plan: Plan, language: Language, *, is_abridged: bool = False, is
 
 
 def render_effects(plan: Plan, language: Language) -> list[Block]:
-    """Render the effect on quorum, and how to undo the change."""
-    quorum = _line(describe_quorum(plan.before, plan.after), language) if plan.before and plan.after else []
-    return [*quorum, *render_undo(plan, language)]
+    """Render the effect on quorum, unless the cluster stays quorate with the same votes, and how to undo the change."""
+    undo = render_undo(plan, language)
+    if not (plan.before and plan.after) or (plan.before == plan.after and plan.after.quorate):
+        return undo
+    return [*_line(describe_quorum(plan.before, plan.after), language), *undo]
 
 
 def render_undo(plan: Plan, language: Language) -> list[Block]:
@@ -166,11 +178,11 @@ def render_packages(plan: Plan, language: Language) -> list[Block]:
 
 
 def render_notes(plan: Plan, language: Language, room: int | None = None) -> list[Block]:
-    """Render the ordinary notes that fit in `room` characters, and count the others."""
+    """Render the ordinary notes that fit in `room` characters, and count the others. Skip the harmless ones."""
     notes: list[Finding] = [
         finding
         for finding in plan.findings
-        if finding.level is Severity.NOTE and finding.code not in {DIFF.code, *CAUTIONS}
+        if finding.level is Severity.NOTE and finding.code not in {DIFF.code, *CAUTIONS} and not is_harmless(finding)
     ]
     shown: list[Block] = []
     omitted = 0
@@ -196,8 +208,8 @@ def render_steps(
 def _render_group(group: StepGroup, plan: Plan, language: Language) -> list[Block]:
     step = group.steps[0]
     files = ", ".join(changed_files(step))
-    shown = tuple(format_batch(command, (step,)) or command for command in group.commands)
-    commands = shown or ((FILE_SCRIPT.format(files=files) if files else SCRIPT).render(language),)
+    pointer = SCRIPT if is_scripted(step) else _LONG_COMMAND
+    commands = group.commands or ((FILE_SCRIPT.format(files=files) if files else pointer).render(language),)
     repeats_summary = len(plan.steps) == 1 and step.title.render(language) == plan.summary.render(language)
     title = [] if repeats_summary else _line(STEP.format(number=group.label, title=step.title), language)
     # A step that runs `true` exists only for its guard, and a wait changes nothing.
@@ -208,27 +220,7 @@ def _render_group(group: StepGroup, plan: Plan, language: Language) -> list[Bloc
 
 def format_batch(command: str, steps: tuple[Step, ...]) -> str:
     """Complete a command that scripts run for each argument such as `qm:101:300` or `vm:101`. Return "" for any other."""
-    if command in {MIGRATE, HA_START_COMMAND}:
-        return _format_ha_batch(command, steps)
-    if not (match := _BATCH_COMMAND.fullmatch(command)):
-        return ""
-    words = (word for step in steps if command in step.key_commands for word in step.argv[4:])
-    ids = sorted({int(found[1]) for word in words if (found := re.fullmatch(rf"{match[1]}:([0-9]+):[0-9]+", word))})
-    if not ids:
-        return ""
-    return f"{command} {ids[0]}" + (f" (+{len(ids) - 1})" if ids[1:] else "")
-
-
-def _format_ha_batch(command: str, steps: tuple[Step, ...]) -> str:
-    calls = []
-    for step in map(without_write, steps):
-        if command in step.key_commands:
-            arguments = step.argv[4:]
-            ending = arguments[0] if command == MIGRATE else "--state started"
-            calls += [f"{command} {sid} {ending}" for sid in arguments if sid.startswith(("vm:", "ct:"))]
-    if not calls:
-        return ""
-    return calls[0] + (f" (+{len(calls) - 1})" if calls[1:] else "")
+    return format_calls([call for step in steps if command in step.key_commands for call in list_calls(command, step)])
 
 
 def render_reference(request: Request, language: Language) -> Block:
@@ -258,6 +250,7 @@ REASON = Text("Reason")
 TICKET = Text("Ticket")
 STEP = Text("{number}. {title}")
 SCRIPT = Text("(shell script: see the full plan)")
+_LONG_COMMAND = Text("(long command: see the full plan)")
 FILE_SCRIPT = Text("(script that changes {files})")
 SEE_FULL_PLAN = Text("{summary} (see the full plan)")
 MORE_NOTES = Text("💬 {n} {n:note|notes} in the full plan")

@@ -16,13 +16,11 @@ from tests.slack.harness import OPS, SlackHarness
 
 pytestmark = pytest.mark.integration
 
-VOTE = "Your decision is recorded"
-
 
 async def test_a_second_person_approves_with_one_press(slack: SlackHarness, transport: str) -> None:
     async with slack.open(transport):
         assert await slack.asks() == "req1"
-        assert VOTE in await slack.told("U0CAROL", "approve")
+        assert await slack.votes("U0CAROL", "approve")
     assert slack.request().state is State.APPROVED
     (vote,) = slack.request().votes_for(Verdict.APPROVE)
     assert (str(vote.account), vote.plan_hash) == ("T0LOCAL/U0CAROL", slack.request().plan_hash)
@@ -166,7 +164,8 @@ async def test_expired_request_is_resubmitted_and_replanned_in_one_click(
         await slack.settle()
         slack.nodes.number = 8
         answer = await slack.told("U0CAROL", "again")
-        assert "Request req2 is awaiting approval" in answer
+        assert not answer
+        assert "req2" in slack.card()["text"]
     new = slack.request("req2")
     assert (new.state, str(new.requester)) == (State.PENDING, "T0LOCAL/U0CAROL")
     assert new.plan.preconditions == {"number": 8}
@@ -183,7 +182,7 @@ async def test_unknown_outcome_is_reconciled_by_users(
         await slack.settle()
         assert slack.buttons() == ["did", "did_not", "form/plan"]
         assert "not an approver" in await slack.told("U0ALICE", button)
-        assert VOTE in await slack.told("U0CAROL", button)
+        assert await slack.votes("U0CAROL", button)
     assert (slack.request().state, slack.request().did) == (State.RECONCILED, did)
 
 
@@ -212,7 +211,7 @@ async def test_vote_in_newly_shared_channel_is_refused(slack: SlackHarness, tran
         slack.channel(OPS, is_ext_shared=True)
         assert "is shared with another organization" in await slack.told("U0CAROL", "approve")
         assert slack.request().state is State.PENDING
-        assert VOTE in await slack.told("U0CAROL", "approve", slack.card("D0CAROL"))
+        assert await slack.votes("U0CAROL", "approve", slack.card("D0CAROL"))
     (refused,) = slack.events(EventType.VOTE_REFUSED)
     assert (refused["actor"], refused["request_id"]) == ("T0LOCAL/U0CAROL", "req1")
     assert "shared with another organization" in refused["detail"]["why"]

@@ -19,8 +19,6 @@ from tests.slack.harness import JsonObject, SlackHarness
 
 pytestmark = pytest.mark.integration
 
-VOTE = "Your decision is recorded"
-
 
 def press(card: JsonObject, action: str = "approve", user: str = "U0CAROL", **more: Any) -> dict[str, Any]:
     """Build a button click payload. `more` overrides fields of its action."""
@@ -49,7 +47,7 @@ async def test_double_click_gives_one_vote_and_two_replies(slack: SlackHarness, 
         await slack.settle()
     assert (slack.request().state, accepted(slack)) == (State.APPROVED, 1)
     replies = slack.private_messages("U0CAROL")
-    assert sorted(VOTE in one for one in replies) == [False, True]
+    assert len(replies) == 1
     assert sum("Too late: this request is approved" in one for one in replies) == 1
 
 
@@ -61,7 +59,7 @@ async def test_two_people_at_once_are_one_vote_where_one_is_enough(slack: SlackH
         await slack.settle()
     assert (slack.request().state, accepted(slack)) == (State.APPROVED, 1)
     replies = slack.private_messages("U0ALICE") + slack.private_messages("U0CAROL")
-    assert sum(VOTE in one for one in replies) == 1
+    assert len(replies) == 1
     assert sum("Too late" in one for one in replies) == 1
 
 
@@ -158,7 +156,7 @@ async def test_a_card_of_before_a_restart_can_be_pressed_after_it(slack: SlackHa
         await slack.asks()
     again = SlackHarness(slack.server, slack.engine, slack.pool)
     async with again.open(transport):
-        assert VOTE in await again.told("U0CAROL", "approve")
+        assert await again.votes("U0CAROL", "approve")
 
 
 FORGED = {

@@ -115,7 +115,7 @@ async def test_a_card_is_withdrawn_when_its_channel_becomes_shared(slack: SlackH
         assert "Turn the gear" not in card_blocks(slack)
         assert "no longer shown here" in slack.card()["text"]
         assert slack.buttons() == []
-        assert "Your decision is recorded" in await slack.told("U0CAROL", "approve", slack.card("D0CAROL"))
+        assert await slack.votes("U0CAROL", "approve", slack.card("D0CAROL"))
         await slack.settle()
     assert "Turn the gear" not in card_blocks(slack)
     assert "approuvée" in card_blocks(slack, "D0BOB")

@@ -110,5 +110,5 @@ async def test_repost_from_another_channel_goes_to_caller(slack: SlackHarness) -
         assert "sent to you in a direct message" in await slack.send_command("requests req1", "U0ALICE", "C0GENERAL")
         assert "Turn the gear" in card_blocks(slack, "D0ALICE")
         assert len(slack.messages()) == before
-        assert "Your decision is recorded" in await slack.told("U0CAROL", "approve", slack.card("D0CAROL"))
+        assert await slack.votes("U0CAROL", "approve", slack.card("D0CAROL"))
     assert "approved" in card_blocks(slack, "D0ALICE")

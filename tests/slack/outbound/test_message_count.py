@@ -27,7 +27,7 @@ ONE_EACH = {(OPS, False): 1, (OPS, True): 1, ("D0ALICE", False): 1, ("D0BOB", Fa
 
 
 def count(slack):
-    sent = [one for one in slack.state()["messages"] if not one.get("ephemeral_to")]
+    sent = slack.state()["messages"]
     return Counter((one["channel"], bool(one.get("thread_ts"))) for one in sent)
 
 
@@ -60,7 +60,10 @@ async def test_run_has_one_result_with_a_verifiable_receipt(slack, tmp_path, end
         await slack.clicks("U0CAROL", "receipt", result)
         view = await slack.view("U0CAROL")
     assert count(slack) == ONE_EACH
-    outcome, report, _, anchor, _ = blocks_text(result["blocks"]).splitlines()
+    outcome, report, _, _ = blocks_text(result["blocks"]).splitlines()
+    anchor = blocks_text(view["blocks"]).splitlines()[1]
+    assert anchor in json.dumps(result)
+    assert anchor not in result["text"] + blocks_text(result["blocks"])
     assert "the reason" in outcome
     assert "the report" in report
     assert parse_checkpoint(anchor) == checkpointer.checkpoints.since(0)[-1]
@@ -81,15 +84,18 @@ async def test_run_has_one_result_with_a_verifiable_receipt(slack, tmp_path, end
         assert verify(pasted) == verify_audit.UNKNOWN
         with pytest.raises(UserError, match="line 1 of"):
             list(FileAnchor(path).pasted())
-    result["blocks"][-2]["elements"][0]["text"] = signed.line  # as releases up to 0.3.0 posted it
-    older = render_receipt_modal(result["blocks"][-1]["elements"][0]["value"], result, "en")
-    assert blocks_text(older["blocks"]) == blocks_text(view["blocks"])
+    proof = json.loads(result["blocks"][-1]["elements"][0]["value"].partition(" ")[2])
+    del proof["checkpoint"]
+    for printed in (signed.line, anchor):  # as releases up to 0.3.0, and up to 0.7.0, posted it
+        message = {"blocks": [{"block_id": f"checkpoint/{proof['seq']}", "elements": [{"text": printed}]}]}
+        older = render_receipt_modal(f"req1 {json.dumps(proof)}", message, "en")
+        assert blocks_text(older["blocks"]) == blocks_text(view["blocks"])
 
 
 async def test_denial_has_one_result(slack):
     async with slack.open():
         await slack.asks("gear long")
-        await slack.send_command('requests deny req1 --reason "too hot"', "U0CAROL")
+        await slack.told("U0CAROL", "deny")
     assert count(slack) == ONE_EACH
 
 
