@@ -38,7 +38,7 @@ def list_calls(key: str, step: Step) -> list[str]:
             return [f"{key} {sid} --state started" for sid in sids]
         case ["qm" | "pct" as tool, "start" | "shutdown"]:  # the arguments are TOOL:VMID:SECONDS
             return [f"{key} {word.split(':')[1]}" for word in arguments if word.startswith(f"{tool}:")]
-        case ["ceph", "osd", "purge", _, flag]:  # the arguments are ID:UUID
+        case ["ceph", "osd", "purge", _, flag]:  # the arguments start with ID:
             return [f"ceph osd purge osd.{word.partition(':')[0]} {flag}" for word in arguments]
         case ["systemctl", "start", option] if option.startswith("--"):  # the first argument is a mode
             return [f"{key} {unit}" for unit in arguments[1:]]

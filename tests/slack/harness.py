@@ -216,9 +216,9 @@ class SlackHarness:
 
     async def votes(self, user: str, action: str, card: JsonObject | None = None) -> bool:
         """Click a button. Return whether that recorded one vote, with the card as the only answer."""
-        before = len(self.events(EventType.VOTE_ACCEPTED))
+        before = len(self.events(EventType.VOTE_RECORDED))
         reply = await self.told(user, action, card)
-        return not reply and len(self.events(EventType.VOTE_ACCEPTED)) == before + 1
+        return not reply and len(self.events(EventType.VOTE_RECORDED)) == before + 1
 
     async def immediate_reply(self, user: str, action: str) -> str:
         """Click a button and return the listener's immediate reply, without processing the inbox."""

@@ -32,7 +32,9 @@ def report(args: Args, _before: Facts, after: Facts) -> Report:
         return Report(Severity.UNKNOWN, UNKNOWN.format(node=args.node), commands=(f"impact {args.node}",))
     is_done = _DONE.issuperset(outcomes.values()) and not any(job.will_run for job in _jobs_to_stop(recovery))
     is_back = bool(recovery.absence.seen_by or checks.signs_of_life(recovery))
-    findings = [*_failed_starts(recovery), *(_describe_return(recovery) if is_back else notes.describe_left(recovery))]
+    findings = [*_failed_starts(recovery), *(_describe_return(recovery) if is_back else ())]
+    left = [] if is_back else [*map(_without_abandon_button, notes.describe_left(recovery))]
+    findings += [finding for finding in left if finding.level is not Severity.NOTE]
     flaws = [*_describe_lost_targets(after), *_describe_flaws(recovery, outcomes), *_offer_starts(recovery, outcomes)]
     if is_done and not is_back:
         flaws.extend(_describe_still_down(recovery))
@@ -43,6 +45,7 @@ def report(args: Args, _before: Facts, after: Facts) -> Report:
         findings.extend(offer_return(args.node, after.views, after.scheduler))
     elif after.verdict(args.node).is_off and not is_back:
         findings.append(Finding(Severity.NOTE, _STAYS_OFF.format(node=args.node), CHECK_BOOT.format(node=args.node)))
+    findings += [finding for finding in left if finding.level is Severity.NOTE]
     next_, commands = ((), ()) if is_back else _next_steps(recovery, is_done=is_done)
     places = {id_: after.model.guest(id_) for id_ in outcomes}
     rows = tuple(
@@ -67,6 +70,14 @@ def report(args: Args, _before: Facts, after: Facts) -> Report:
         commands=commands,
         data=data,
     )
+
+
+def _without_abandon_button(finding: Finding) -> Finding:
+    """Leave `--abandon` to be typed. It is a last resort, and must not look like the next step."""
+    if finding.code != notes.REPAIR_OR_RESTORE.code or finding.fix is None:
+        return finding
+    line, _ = next(finding.fix.suggestions())
+    return replace(finding, fix=finding.fix.suggest(line, has_button=False))
 
 
 def failure_report(args: Args, before: Facts, after: Facts, _step: int) -> Report:

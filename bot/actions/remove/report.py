@@ -24,16 +24,27 @@ STATUS = "/pve-cluster status"
 
 
 def leftover_findings(removal: Removal) -> tuple[Finding, ...]:
-    """List the node's leftovers, each with the command that deletes it. A node that is still listed has none."""
+    """List the node's leftovers and how to delete them. A node that is still listed has none."""
     if removal.is_listed:
         return ()
     return (
-        *_directory_findings(removal),
-        *_key_findings(removal),
+        *_offer_cleanup_once(removal, [*_directory_findings(removal), *_key_findings(removal)]),
         *resources.reference_notes(removal),
         *_job_findings(removal),
         *ceph_checks.describe_leftovers(Args(removal.node, cleanup=True), removal),
     )
+
+
+def _offer_cleanup_once(removal: Removal, leftovers: list[Finding]) -> list[Finding]:
+    """Replace the advice for each leftover with one button, unless one of them needs something else first."""
+    needs_only_cleanup = all(
+        finding.fix and finding.fix.en in {DROP_DIRECTORY.en, DROP_KEY.en} for finding in leftovers
+    )
+    if not (leftovers and needs_only_cleanup and removal.view.quorate):
+        return leftovers
+    *others, last = (replace(finding, fix=None) for finding in leftovers)
+    fix = _DROP_ALL if leftovers[0].code == LEFTOVER_DIRECTORY.code else _DROP_KEYS
+    return [*others, replace(last, fix=fix, command=_cleanup_command(removal) or "")]
 
 
 def _directory_findings(removal: Removal) -> Iterator[Finding]:
@@ -121,12 +132,14 @@ def _removal_report(before: Removal, after: Removal) -> Report:
         level,
         filled,
         findings=(
-            *(_qdevice_findings(after) if headline is REMOVED else ()),
             *left,
+            *(_qdevice_findings(after) if headline is REMOVED else ()),
             *_deleted_job_findings(before, after),
             *([Finding(Severity.NOTE, KEEP_CONFIGURED.format(node=after.node))] if _is_configured(after) else []),
         ),
-        tables=(_table(after),),
+        # The table shows where members differ. Otherwise it would repeat the headline in each row.
+        pairs=((LISTS, ", ".join(after.conf.nodes)),) if headline is REMOVED and after.conf else (),
+        tables=() if headline is REMOVED else (_table(after),),
         code=(reload_command(before, after),) if headline is NOT_EVERYWHERE else (),
         next=_next_commands(after),
         data=_data(after),
@@ -195,8 +208,7 @@ def _row(after: Removal, member: NodeName) -> tuple[str, ...]:
 
 def _next_commands(after: Removal) -> tuple[Text, ...]:
     command = None if after.is_listed else _cleanup_command(after)
-    more = (suggest(command),) if command else ()
-    return (*more, suggest("status")) if after.view.quorate else (suggest("expected"),)
+    return (suggest(command or "status"),) if after.view.quorate else (suggest("expected"),)
 
 
 def _cleanup_command(after: Removal) -> str | None:
@@ -330,6 +342,8 @@ LEFTOVER_DIRECTORY = Text("{folder} still exists, with {guests}: {entries}", cod
 DROP_DIRECTORY = Text("`remove {node} --cleanup` archives and deletes it")
 LEFTOVER_KEY = Text("{file} still has the key of {node} (lines: {count})", code="remove.leftover-key")
 DROP_KEY = DROP_HOST = Text("`remove {node} --cleanup` deletes this key")
+_DROP_ALL = Text("The cleanup archives and deletes the directory, and deletes any keys")
+_DROP_KEYS = Text("The cleanup deletes the keys")
 _QDEVICE_LEFT = Text("The QDevice ({host}) was set up for the previous number of nodes", code="remove.qdevice-outdated")
 _JOBS_GONE = Text("Deleted replication jobs: {jobs}", code="remove.deleted-replication-jobs")
 LEFTOVER_JOB = Text("Replication job {job} still uses {node}", code="remove.leftover-replication-job")

@@ -20,6 +20,7 @@ from bot.services.request_timers import Reminder
 from bot.services.requests_command import PERSON
 from bot.slack.outbound.replies import render_report, split_messages
 from bot.slack.views import block_kit
+from bot.slack.views._next_step import mark_main_button, without_repeats
 from bot.slack.views.request_summary import summarize_outcome
 from bot.slack.views.rollout_report import build_report
 
@@ -87,8 +88,8 @@ class RequestNotices:
     def _build_report(
         self, request: Request, report: Report, to: str, language: Language
     ) -> tuple[OutboundMessage, ...]:
-        report = carry_reason_and_ticket(report, request.plan.action, request.reason, request.ticket)
-        blocks = render_report(report, language, request.cluster)
+        report = carry_reason_and_ticket(without_repeats(report), request.plan.action, request.reason, request.ticket)
+        blocks = mark_main_button(render_report(report, language, request.cluster))
         return tuple(block_kit.build_message(to, one, self.now_us()) for one in split_messages(blocks, language))
 
     def still(self, request: Request, told: Report) -> tuple[OutboundMessage, ...]:

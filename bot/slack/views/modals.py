@@ -30,10 +30,11 @@ from bot.slack.views.request_summary import (
     render_reference,
     render_risks,
     render_steps,
+    render_work,
     request_button,
     requester_rows,
 )
-from bot.slack.views.rollout_card import render_scope
+from bot.slack.views.rollout_card import render_downtime
 
 
 @dataclass(frozen=True)
@@ -189,7 +190,7 @@ def _summary_sections(plan: Plan, language: Language) -> tuple[list[Block], ...]
         outline = [*render_phases(plan, language, _OUTLINE_CHARS), *render_effects(plan, language)]
         return render_risks(plan, language), render_notes(plan, language), outline
     return (
-        [*render_scope(plan, language), *render_risks(plan, language)],
+        [*render_downtime(plan, language), *render_risks(plan, language), *render_work(plan, language)],
         [*render_diff(plan, language), *render_effects(plan, language)],
         render_steps(plan, language, with_preconditions=False, fold_above=_UNFOLDED_STEPS),
         [*render_notes(plan, language), *render_packages(plan, language)],

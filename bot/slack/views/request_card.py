@@ -40,6 +40,7 @@ from bot.slack.views.request_summary import (
     render_risks,
     render_steps,
     render_undo,
+    render_work,
     request_button,
     requester_rows,
     summarize_outcome,
@@ -300,11 +301,15 @@ def _render_rollout_body(request: Request, children: Sequence[Request], language
         downtime = render_downtime(plan, language) if request.is_open else []
         nodes = render_nodes(request, plan.scope, children, language)
         return block_kit.merge_rich_text([*nodes, *downtime, *render_lasting_risks(plan, language)])
-    scope, effects = render_scope(plan, language), render_effects(plan, language)
-    room -= length([*scope, *effects])
+    downtime, work, effects = (
+        render_downtime(plan, language),
+        render_work(plan, language),
+        render_effects(plan, language),
+    )
+    room -= length([*downtime, *work, *effects])
     risks = render_first_risks(plan, language, room)
     notes = render_notes(plan, language, (room - length(risks)) // 2) if request.state is State.PENDING else []
-    return block_kit.merge_rich_text([*scope, *risks, *notes, *effects])
+    return block_kit.merge_rich_text([*downtime, *risks, *work, *notes, *effects])
 
 
 def _render_body(request: Request, language: Language, room: int) -> list[Block]:

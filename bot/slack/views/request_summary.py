@@ -12,6 +12,7 @@ from bot.cluster.packages.summaries import abbreviate
 from bot.commands._whole_commands import format_calls, list_calls
 from bot.commands.plan_format import FEW_PACKAGES, format_packages, package_changes
 from bot.commands.plan_summary import StepGroup, describe_quorum, fold_findings, group_steps
+from bot.commands.rollout_format import describe_scope
 from bot.commands.step_commands import changed_files, is_scripted
 from bot.core.action import Cell, CodeBlock, Finding, Severity, Step
 from bot.core.i18n import Language, Text, per_language, verbatim
@@ -99,6 +100,11 @@ def render_risks(plan: Plan, language: Language, *, is_crowded: bool = False) ->
     risks = _list_risks(plan, language)
     shown = (replace(risk, fix=None) if is_crowded and risk.code in OPTIONAL_ADVICE else risk for risk in risks)
     return [block for risk in shown for block in _render_risk(risk, language)]
+
+
+def render_work(plan: Plan, language: Language) -> list[Block]:
+    """Render a rollout's nodes, window and packages. Like the steps of other plans, they follow the risks."""
+    return block_kit.pairs(describe_scope(plan.scope), language) if plan.scope else []
 
 
 def render_first_risks(plan: Plan, language: Language, room: int) -> list[Block]:

@@ -186,11 +186,8 @@ def test_removal_succeeds_when_no_member_lists_the_node() -> None:
         Severity.GOOD,
         "pve05 was removed: config version 2 on all online members, 4 votes of 4 expected, 3 needed",
     )
-    assert found.tables[0].rows[0] == ("pve01", "2", "pve01, pve02, pve03, pve04", "4/4")
-    assert [words.render("en") for words in found.next] == [
-        "/pve-cluster remove pve05 --cleanup",
-        "/pve-cluster status",
-    ]
+    assert [nodes for _, nodes in found.pairs] == ["pve01, pve02, pve03, pve04"]
+    assert [words.render("en") for words in found.next] == ["/pve-cluster remove pve05 --cleanup"]
     assert found.data["left"] == {
         "folder": ["lrm_status"],
         "keys": 1,
@@ -201,12 +198,12 @@ def test_removal_succeeds_when_no_member_lists_the_node() -> None:
     }
 
 
-def test_leftovers_are_reported_with_cleanup_commands() -> None:
-    found = {f.text.render("en"): f.fix.render("en") for f in report_for(gone()).findings if f.fix}
+def test_leftovers_are_reported_with_one_cleanup_command() -> None:
+    found = {f.text.render("en"): f.command for f in report_for(gone()).findings if "leftover" in f.code}
     assert found == {
-        "/etc/pve/nodes/pve05 still exists, with 0 guest configs: lrm_status": "`remove pve05 --cleanup` archives and deletes it",
-        "/etc/pve/priv/authorized_keys still has the key of pve05 (lines: 1)": "`remove pve05 --cleanup` deletes this key",
-        "/etc/pve/priv/known_hosts still has the key of pve05 (lines: 1)": "`remove pve05 --cleanup` deletes this key",
+        "/etc/pve/nodes/pve05 still exists, with 0 guest configs: lrm_status": "",
+        "/etc/pve/priv/authorized_keys still has the key of pve05 (lines: 1)": "",
+        "/etc/pve/priv/known_hosts still has the key of pve05 (lines: 1)": "remove pve05 --cleanup",
     }
     nothing = gone({("pve01", FOLDERS): "/etc/pve/nodes/pve01\n", ("pve01", KEYS): head_output(KEYS, "", "")})
     assert [words.render("en") for words in report_for(nothing).next] == ["/pve-cluster status"]

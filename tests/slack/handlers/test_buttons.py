@@ -68,7 +68,8 @@ async def test_form_uses_openers_language(slack: SlackHarness) -> None:
 async def test_denying_is_one_press_and_its_reason_comes_after(slack: SlackHarness, transport: str) -> None:
     async with slack.open(transport):
         await slack.asks()
-        assert "Denied. The request will not run." in await slack.told("U0CAROL", "deny")
+        assert not await slack.told("U0CAROL", "deny")
+        assert "denied" in slack.card()["text"]
         assert slack.request().state is State.DENIED
         await slack.submits("U0CAROL", {"reason": "The gear is hot"})
     assert slack.request().why is not None
@@ -90,7 +91,8 @@ async def test_only_requester_can_cancel(slack: SlackHarness, transport: str) ->
     async with slack.open(transport):
         await slack.asks()
         assert "Only the requester can cancel" in await slack.told("U0CAROL", "cancel")
-        assert "Cancelled" in await slack.told("U0ALICE", "cancel")
+        assert not await slack.told("U0ALICE", "cancel")
+        assert "cancelled" in slack.card()["text"]
     assert slack.request().state is State.CANCELLED
     assert slack.buttons() == ["form/plan"]
 
@@ -100,7 +102,8 @@ async def test_an_approved_request_is_stopped_before_it_runs(slack: SlackHarness
     async with slack.open(transport):
         await slack.asks()
         await slack.told("U0CAROL", "approve")
-        assert "No step was started" in await slack.told(user, "stop")
+        assert not await slack.told(user, "stop")
+        assert "Stopped by" in str(slack.card()["blocks"])
     assert slack.request().state is State.DENIED
 
 
@@ -126,8 +129,9 @@ async def test_break_glass_uses_form_raises_alarm_and_needs_review(
             slack.moves(move)
         await slack.settle()
         assert "review" in slack.buttons()
-        assert "Reviewed" not in await slack.told("U0ALICE", "review")
-        assert "Reviewed" in await slack.told("U0CAROL", "review")
+        assert "not an approver" in await slack.told("U0ALICE", "review")
+        assert not await slack.told("U0CAROL", "review")
+        assert "reviewed by carol" in str(slack.card()["blocks"])
     assert slack.request().reviewed_by == "carol"
     assert "review" not in slack.buttons()
 

@@ -7,10 +7,10 @@ from dataclasses import replace
 import pytest
 
 from bot.approvals.repository import RequestUpdate
-from bot.approvals.request import Progress, State, StepRun, Transition, Trigger
+from bot.approvals.request import Progress, State, StepRun, Transition, Trigger, Verdict, Vote
 from bot.connectors.anchors import FileAnchor
 from bot.core.action import Report, Severity
-from bot.core.i18n import UserError, verbatim
+from bot.core.i18n import UserError, suggest, verbatim
 from bot.ledger import verify_audit
 from bot.ledger.checkpoint import parse_checkpoint
 from bot.services.checkpointer import CheckpointMessages
@@ -97,6 +97,40 @@ async def test_denial_has_one_result(slack):
         await slack.asks("gear long")
         await slack.told("U0CAROL", "deny")
     assert count(slack) == ONE_EACH
+
+
+async def test_approval_on_the_card_adds_no_message(slack):
+    async with slack.open():
+        await slack.asks()
+        assert await slack.votes("U0CAROL", "approve")
+        await slack.runs()
+    assert count(slack) == ONE_EACH
+
+
+@pytest.mark.parametrize("channel", ["C0GENERAL", "D0ALICE"])
+async def test_requester_who_cannot_see_the_card_gets_an_answer(slack, channel):
+    async with slack.open():
+        assert "req1" in await slack.send_command("gear turn --cluster pve-prod", channel=channel)
+
+
+@pytest.mark.parametrize(
+    ("is_alone", "took_s", "recipients"), [(True, 10, []), (True, 600, ["UALICE"]), (False, 10, ["UALICE"])]
+)
+def test_requester_gets_a_note_only_after_waiting(is_alone, took_s, recipients):
+    step = StepRun(0, Progress.DONE, finished_us=took_s * 1_000_000)
+    request = make_request(state=State.SUCCEEDED, steps=(step,), approved_us=1)
+    person = request.person if is_alone else "carol"
+    vote = Vote(Verdict.APPROVE, request.requester, person, person, request.plan_hash, 1, "button")
+    notes = RequestNotices(lambda: 0).ended(replace(request, votes=(vote,)), ("C1",))
+    assert [note.to for note in notes] == recipients
+
+
+def test_result_has_one_main_button_and_repeats_no_command():
+    report = Report(Severity.GOOD, verbatim("done"), next=(suggest("nodes"),), commands=("nodes", "status"))
+    (result,) = RequestNotices(lambda: 0).tell(make_request(), report)
+    buttons = [block["elements"][0] for block in result.payload["blocks"] if block["type"] == "actions"]
+    assert [button.get("style") for button in buttons] == ["primary", None]
+    assert result.payload["text"].count("nodes") == 1
 
 
 async def test_receipt_is_posted_separately_if_the_result_cannot_be_edited(slack):

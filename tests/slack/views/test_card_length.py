@@ -11,9 +11,10 @@ import pytest
 import bot
 from bot.app.factories.base import all_actions
 from bot.approvals.request import Progress, State
-from bot.commands.plan_summary import describe_preconditions, fold_findings
+from bot.commands.plan_summary import describe_preconditions, fold_findings, group_steps
 from bot.commands.step_commands import changed_files, main_commands, missing_commands
 from bot.core.preconditions import UNDESCRIBED, describe
+from bot.slack.views._finding_order import _DOWNTIME, _HARMLESS, LOSSES
 from bot.slack.views.modals import fits_in_modal, render_request_modal
 from bot.slack.views.request_card import CARD_OUTPUT_MAX, render_card
 from bot.slack.views.request_summary import CAUTIONS, OPTIONAL_ADVICE, RISKS
@@ -105,7 +106,9 @@ def test_a_long_reason_does_not_displace_cautions():
 def test_listed_finding_codes_exist():
     source = "".join(path.read_text() for path in Path(bot.__file__).parent.rglob("*.py"))
     source = source.replace("with_code(", "code=")
-    assert [code for code in CAUTIONS | OPTIONAL_ADVICE if f'code="{code}"' not in source] == []
+    assert [
+        code for code in CAUTIONS | OPTIONAL_ADVICE | LOSSES | _DOWNTIME | _HARMLESS if f'code="{code}"' not in source
+    ] == []
 
 
 def test_a_manual_edit_shows_its_diff_once():
@@ -136,6 +139,58 @@ def test_guards_and_scripts_are_described(scenario):
         assert missing_commands(step) == [], title
         assert step.wait or main_commands(step) or changed_files(step), title
         assert "$" not in "".join(main_commands(step)), title
+
+
+HALF_COMMAND = re.compile(
+    r"\$|…|^(ha-manager (migrate|set)|(qm|pct) \w+|apt-get install|systemctl (start|stop)|busctl call)( --\S+)*$"
+    r"|^(tar -czf \S+|mount -o ro|pvecm add \S+|nft -f -)$|^(VACUUM|udp|create) "
+)
+
+
+@every_scenario
+def test_commands_are_whole(scenario):
+    request = demo_request(scenario)
+    commands = [command for group in group_steps(request.plan) for command in group.commands]
+    outline = re.findall(r"^   (\w.*?)(?: \(\+\d+\))?$", card_text(request), re.MULTILINE)
+    assert [command for command in (*commands, *outline) if HALF_COMMAND.search(command)] == []
+    # Only these scripts have key commands that cannot be completed.
+    hidden = [group.steps[0] for group in group_steps(request.plan) if not group.commands]
+    assert {step.argv[3] for step in hidden if step.key_commands} <= {"pmxcfs-backup", "link-test"}
+
+
+@pytest.mark.parametrize(
+    ("scenario", "command"),
+    [
+        (("no-lrm", "daemon start --node pve02"), "systemctl start --job-mode=ignore-requirements pve-ha-lrm"),
+        (("prod", ON, "ha add 100", "guest migrate 100 pve03"), "ha-manager migrate vm:100 pve03"),
+        (("sample", "guest migrate 133 new02"), "qm migrate 133 new02 --online --with-local-disks"),
+    ],
+)
+def test_card_completes_a_scripts_command(scenario, command):
+    assert command in card_text(demo_request(scenario))
+
+
+@every_scenario
+def test_ids_harmless_notes_and_unchanged_quorum_are_only_in_the_full_plan(scenario):
+    request = demo_request(scenario)
+    plan = request.plan
+    shown = normalize(card_text(request) + form_text(request))
+    full = normalize(all_text(render_request_modal("plan", request, "C1", "en")["blocks"]))
+    for detail in (
+        request.requester.user,
+        *(note.text.render("en") for note in plan.findings if note.code in _HARMLESS),
+    ):
+        assert normalize(detail) in full
+        assert normalize(detail) not in shown
+    if plan.before and plan.after and plan.before.quorate and plan.after.quorate:
+        assert (normalize("Quorum is kept") in shown) is (plan.before != plan.after)
+
+
+@pytest.mark.parametrize("render", [card_text, form_text])
+def test_losses_lead_then_downtime_then_the_steps(render):
+    text = render(demo_request(("frozen-sample", "power new03 off", "recover new03 --fence")))
+    places = [text.index(words) for words in ("replication are lost", "kills these guests", "(BMC)", "Undo:")]
+    assert places == sorted(places)
 
 
 def test_scenarios_cover_every_registered_change():

@@ -1,0 +1,39 @@
+"""The main next step of a result. A report lists its most urgent command first."""
+
+from __future__ import annotations
+
+from dataclasses import replace
+
+from bot.commands.parser import SLASH
+from bot.core.action import Report
+from bot.slack.views.block_kit import BUTTON_MAX, COMMAND_ACTION_ID, Block
+
+_LABEL_ROOM = BUTTON_MAX - 15  # for "Run:" in any language, and the mark of omitted options
+
+
+def without_repeats(report: Report) -> Report:
+    """Remove the next steps that only spell out a button."""
+    commands = (*report.commands, *(finding.command for finding in report.findings))
+    on_buttons = {f"{SLASH} {command}" for command in commands if len(command) <= _LABEL_ROOM}
+    return replace(report, next=tuple(step for step in report.next if step.render("en") not in on_buttons))
+
+
+def mark_main_button(blocks: list[Block]) -> list[Block]:
+    """Keep one button for each command and, if there are several commands, highlight the first."""
+    shown: list[Block] = []
+    buttons: list[Block] = []
+    for part in blocks:
+        if part not in buttons:
+            shown.append(part)
+            buttons += [part] if _highlight(part) else []
+    if len(buttons) > 1 and (main := _highlight(buttons[0])):
+        shown[shown.index(buttons[0])] = main
+    return shown
+
+
+def _highlight(part: Block) -> Block | None:
+    """Return a command's button in the primary style, or None for any other block."""
+    match part.block.get("elements"):
+        case [dict(button)] if button.get("action_id") == COMMAND_ACTION_ID:
+            return replace(part, block={**part.block, "elements": [{**button, "style": "primary"}]})
+    return None
