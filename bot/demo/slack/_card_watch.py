@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from bot.demo.slack.people import Person
+from bot.demo.slack.people import Object, Person
 from bot.demo.slack.workspace import Message, Workspace
 
 
@@ -16,14 +16,14 @@ class CardWatch:
         self._name = person.name
         self._channel = channel
         self._pressed = pressed
-        self._known = {_request_of(message) for message in workspace.messages}
+        self._known = {request_of(message.blocks) for message in workspace.messages}
         self._before = self._mentions(pressed) if pressed else set()
 
     def has_answer(self) -> bool:
         if self._pressed and self._pressed.thread_ts:
             return False
         for message in self._workspace.messages:
-            if message.channel != self._channel or not (request := _request_of(message)):
+            if message.channel != self._channel or not (request := request_of(message.blocks)):
                 continue
             if request not in self._known and self._mentions(message):
                 return True
@@ -35,9 +35,9 @@ class CardWatch:
         return {text for text in _strings(message.blocks) if self._name in text}
 
 
-def _request_of(message: Message) -> str:
+def request_of(blocks: list[Object]) -> str:
     """Return the value of a card's Full plan button, or "" for any other message."""
-    for block in message.blocks:
+    for block in blocks:
         for element in block["elements"] if block["type"] == "actions" else ():
             if element.get("action_id") == "form/plan":
                 return str(element.get("value"))

@@ -8,7 +8,7 @@ from typing import Any
 from bot.approvals.messages import INTERIM
 from bot.core.errors import BotError
 from bot.demo.slack import block_actions, modals, payloads, view_submission
-from bot.demo.slack._card_watch import CardWatch
+from bot.demo.slack._card_watch import CardWatch, request_of
 from bot.demo.slack.delivery import ACK_S, Ack, Delivery
 from bot.demo.slack.dispatcher import DeliveryDispatcher
 from bot.demo.slack.methods.call import App, MethodError
@@ -201,13 +201,13 @@ class UserActions:
         return messages | {one.id: one.hash for one in self.workspace.views.values() if one.user == person.id}
 
     def _screen_changes(self, person: Person, channel: Channel, before: Object, url: str) -> Object:
-        """Describe what changed on the user's screen. The action's own replies come first, also from a thread."""
+        """Describe what changed on the user's screen. The action's own replies come first, then request cards."""
         now, own = self._screen(person, channel), {one.ts for one in self._final_replies(url)}
         fresh = {key for key, version in now.items() if before.get(key, "") != version} | own
         messages = [
             message_json(one) for one in self.workspace.messages if one.channel == channel.id and one.ts in fresh
         ]
-        messages.sort(key=lambda one: one["ts"] not in own)
+        messages.sort(key=lambda one: (one["ts"] not in own, not request_of(one["blocks"])))
         final = [one for one in messages if not is_interim(one["blocks"])]
         return {"messages": final or messages, "removed": sorted(set(before) - set(now)), "views": self._views(person)}
 
