@@ -26,6 +26,7 @@ from bot.cli.database_findings import check_anchors, check_other_logs, check_own
 from bot.cli.options import AsJson, ConfigFile
 from bot.cli.output import format_finding, language, print_json
 from bot.cli.progress import notice_if_slow
+from bot.commands._approval_summary import check_routine
 from bot.commands.node_reads import NodeRead
 from bot.commands.policy import OPT_IN_ACTIONS, RISKS
 from bot.config.loader import Config, ConfigError, resolve_secret, secret_references
@@ -111,6 +112,9 @@ def _collect(config: Path, *, slack: bool, ssh: bool) -> list[Section]:
         lines += [("policy", finding) for finding in check_open_changes(read, RISKS, OPT_IN_ACTIONS)]
         lines += _check_empty_groups(read)
         lines += [("policy", finding) for finding in check_disabled_changes(read, RISKS, OPT_IN_ACTIONS)]
+        if not read.read_only:
+            rules = base.build_processor(read, {}).rules
+            lines += [("policy", finding) for finding in check_routine(rules, read.clusters)]
         lines += [*_check_secrets(read), *_check_database(read, config)]
         lines += _check_slack(read) if slack or not ssh else ()
         lines += _check_nodes(read, config) if ssh or not slack else ()

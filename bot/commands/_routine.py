@@ -62,17 +62,12 @@ _HARMLESS_WARNINGS = frozenset(
 _DISKS_NOT_CHECKED = "placement.disks-not-checked"  # only a note, but the migration may overwrite newer disks
 
 
-def is_candidate(command: Command) -> bool:
-    """Return whether some plan of the command can be routine."""
-    return (command.action.name, command.verb.name) in COMMANDS and not getattr(command.args, "accept", None)
-
-
 def is_routine(plan: Plan) -> bool:
     return any(finding.code == _ROUTINE.code for finding in plan.findings)
 
 
 def with_verdict(plan: Plan, command: Command, facts: Any) -> Plan:
-    """Add a note that says whether the plan of a candidate is routine and, if not, why."""
+    """Add a note that says whether the plan of one of `COMMANDS` is routine and, if not, why."""
     objection = _find_objection(plan, command, facts)
     text = _NOT_ROUTINE.format(why=objection) if objection else _ROUTINE
     return replace(plan, findings=(*plan.findings, Finding(Severity.NOTE, text)))

@@ -5,15 +5,16 @@ from __future__ import annotations
 from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass
 
+from bot.commands._approval_summary import ClusterPolicy
 from bot.commands.aliases import expand_alias
 from bot.commands.examples import examples_of
-from bot.commands.policy import RISKS
 from bot.commands.spelling import action_hint
 from bot.commands.usage import usage
-from bot.core.action import Action, AnySubcommand, CodeBlock, Json, NoFacts, Report, Risk, Severity, Subcommand
+from bot.core.action import Action, AnySubcommand, CodeBlock, Json, NoFacts, Report, Severity, Subcommand
 from bot.core.i18n import Text, UserError, join_texts, verbatim
 from bot.core.names import Topic
 
+_DEFAULT_POLICY = ClusterPolicy()
 _SLASH = "/pve-cluster"
 _MAX_DESCRIBED = 3  # a group with more actions outside _HINTS lists those by name only, to fit one screen
 
@@ -40,18 +41,18 @@ def with_help(actions: Mapping[str, Action]) -> dict[str, Action]:
     return {**actions, "help": help_action(actions)}
 
 
-def help_report(actions: Mapping[str, Action], topic: str | None) -> Report:
+def help_report(actions: Mapping[str, Action], topic: str | None, policy: ClusterPolicy = _DEFAULT_POLICY) -> Report:
     """Return the help page for a topic, or raise `UserError` with the closest match."""
     if topic is None:
         return _overview(actions)
     if topic in actions:
-        return _action_help(actions[topic])
+        return _action_help(actions[topic], policy)
     if topic in TOPICS:
         title, drawing = TOPICS[topic]
         return Report(Severity.NOTE, title, code=(CodeBlock(title, drawing),), next=(MORE,), data={"topic": topic})
     alias = expand_alias([topic])
     if alias != [topic]:
-        return help_report(actions, alias[0])
+        return help_report(actions, alias[0], policy)
     raise UserError(NO_SUCH_TOPIC.format(topic=topic, hint=action_hint(topic, actions, TOPICS) or MORE))
 
 
@@ -94,11 +95,11 @@ def _lines(texts: Iterable[Text]) -> Text:
     return join_texts((verbatim(""), *texts), "\n")
 
 
-def _action_help(action: Action) -> Report:
+def _action_help(action: Action, policy: ClusterPolicy) -> Report:
     examples = examples_of(action)
     pairs = [
         (EXAMPLES, _lines(verbatim(f"`{_SLASH} {line}`") for line in examples)),
-        (USAGE, _lines(_usage_line(action, subcommand) for subcommand in forms(action))),
+        (USAGE, _lines(_usage_line(action, subcommand, policy) for subcommand in forms(action))),
     ]
     if any(subcommand.change for subcommand in action.subcommands):
         pairs.append((FOR_CHANGES, CHANGE_OPTIONS))
@@ -119,18 +120,21 @@ def forms(action: Action) -> list[AnySubcommand]:
     return [form for subcommand in action.subcommands for form in subcommand.forms]
 
 
-def _usage_line(action: Action, subcommand: AnySubcommand) -> Text:
+def _usage_line(action: Action, subcommand: AnySubcommand, policy: ClusterPolicy) -> Text:
     return join_texts(
-        (verbatim(f"`{usage(action, subcommand, common=False)}`"), marked_summary(action, subcommand)), " – "
+        (verbatim(f"`{usage(action, subcommand, common=False)}`"), marked_summary(action, subcommand, policy)), " – "
     )
 
 
-def marked_summary(action: Action, verb: AnySubcommand) -> Text:
-    """Return a subcommand's summary with the approval that it needs by default."""
+def marked_summary(action: Action, verb: AnySubcommand, policy: ClusterPolicy = _DEFAULT_POLICY) -> Text:
+    """Return a subcommand's summary with the approval that it needs under the policy."""
     if verb.change is None:
         return verb.summary
-    is_destructive = RISKS.get((action.name, verb.name), Risk.DESTRUCTIVE) is Risk.DESTRUCTIVE
-    return (NEEDS_APPROVAL if is_destructive else NEEDS_CONFIRMATION).format(summary=verb.summary)
+    if policy.confirms_alone(action.name, verb.name):
+        return NEEDS_CONFIRMATION.format(summary=verb.summary)
+    if policy.confirms_alone(action.name, verb.name, is_routine=True):
+        return _MAY_BE_ROUTINE.format(summary=verb.summary)
+    return NEEDS_APPROVAL.format(summary=verb.summary)
 
 
 def _subcommand_data(action: Action, subcommand: AnySubcommand) -> dict[str, Json]:
@@ -194,6 +198,7 @@ CHANGE_OPTIONS = Text(
 )
 NEEDS_APPROVAL = Text("{summary} (needs approval)")
 NEEDS_CONFIRMATION = Text("{summary} (needs confirmation)")
+_MAY_BE_ROUTINE = Text("{summary} (needs confirmation if routine, otherwise approval)")
 NO_SUCH_TOPIC = Text("No help for “{topic}”. {hint}")
 
 

@@ -208,15 +208,12 @@ def requirements_for(
     default = DEFAULTS[risk_of(command)]
     applicable = rules if cluster else [replace(rule, clusters=frozenset()) for rule in rules]
     matching = [rule for rule in applicable if _matches_command(rule, command, cluster)]
-    name = f"{command.action.name} {command.verb.name}"
-    approving = [rule for rule in matching if name not in rule.approvals_except]
-    waiving = [rule for rule in matching if rule.self_confirm_routine and rule.groups]
-    if waiving and is_routine and _routine.is_candidate(command):
-        default = DEFAULTS[Risk.CHANGE]
-        approving = [rule for rule in approving if rule not in waiving]
+    is_routine = is_routine and not getattr(command.args, "accept", None)
     return replace(
         default,
-        slots=_merge_quotas(default, approving),
+        slots=approver_quotas(
+            command.action.name, command.verb.name, matching, risk_of(command), is_routine=is_routine
+        ),
         needs_reason=any(rule.reason for rule in matching),
         typed=any(rule.typed for rule in matching),
         tickets=tuple(sorted({rule.ticket for rule in matching if rule.ticket})),
@@ -228,6 +225,25 @@ def requirements_for(
         seen_by=_viewer_groups(cluster, rules),
         scheduled_hours=_scheduled_hours(matching) if getattr(command.args, "at", None) else (),
     )
+
+
+def matching_rules(action: str, subcommand: str, cluster: ClusterName | None, rules: Sequence[Rule]) -> list[Rule]:
+    """Return the rules that match a subcommand whatever its arguments."""
+    risk = RISKS.get((action, subcommand), Risk.DESTRUCTIVE)
+    return [rule for rule in rules if _matches(rule, policy_name(action, subcommand), risk, cluster)]
+
+
+def approver_quotas(
+    action: str, subcommand: str, matching: Sequence[Rule], risk: Risk | None = None, *, is_routine: bool = False
+) -> tuple[ApproverQuota, ...]:
+    """Return who must approve under the `matching` rules. `risk` defaults to the listed one."""
+    default = DEFAULTS[risk or RISKS.get((action, subcommand), Risk.DESTRUCTIVE)]
+    approving = [rule for rule in matching if f"{action} {subcommand}" not in rule.approvals_except]
+    waiving = [rule for rule in matching if rule.self_confirm_routine and rule.groups]
+    if waiving and is_routine and (action, subcommand) in _routine.COMMANDS:
+        default = DEFAULTS[Risk.CHANGE]
+        approving = [rule for rule in approving if rule not in waiving]
+    return _merge_quotas(default, approving)
 
 
 def _scheduled_hours(rules: Sequence[Rule]) -> tuple[str, ...]:

@@ -23,6 +23,7 @@ from bot.cluster.operations.outage.record import POWERED_OFF_KEY
 from bot.cluster.operations.rollout.child import ChildFacts
 from bot.cluster.operations.rollout.command import RolloutChange
 from bot.commands import _broken_nodes, _routine, link_owner, parser, planner, policy
+from bot.commands._approval_summary import ClusterPolicy
 from bot.commands._button_check import ButtonCheck
 from bot.commands._cut_evidence import with_cut_evidence
 from bot.commands._receiver_health import with_receiver_health
@@ -39,6 +40,7 @@ from bot.commands.gather import (
     SlowReader,
     StepExecutor,
 )
+from bot.commands.help import help_report
 from bot.commands.parser import Command
 from bot.commands.phrases.matcher import has_word_as_name, interpret
 from bot.commands.resolver import KnownNames, UnresolvedNodeError, resolve
@@ -155,6 +157,7 @@ class CommandProcessor:
         power_offs_of: Returns the nodes that the bot has powered off, with what it stored of each.
         precheck: Raises `UserError` for a command that the caller does not accept, before it has any effect.
         is_read_only: Whether every change to a cluster is refused.
+        shell_only: The people without a Slack account. They cannot confirm, so none of their requests is routine.
     """
 
     clusters: Mapping[ClusterName, Cluster]
@@ -169,9 +172,13 @@ class CommandProcessor:
     precheck: Callable[[Command], None] = lambda _command: None
     is_read_only: bool = False
     power_offs_of: Callable[[ClusterName], dict[str, Json]] = lambda _cluster: {}
+    shell_only: frozenset[str] = frozenset()
 
     def process(self, line: str, who: User, channel: str | None = None, track: CollectorHook | None = None) -> Response:
         """Process a command line. Refusals are returned as responses; any exception is a bug."""
+        if who.person in self.shell_only:
+            rules = [replace(rule, self_confirm_routine=False) for rule in self.rules]
+            return replace(self, rules=rules, shell_only=frozenset()).process(line, who, channel, track)
         try:
             resolved = self._with_node(resolve(line, self.actions, self.known_names(channel)), who, channel)
             command = parser.parse(resolved, self.actions)
@@ -250,10 +257,13 @@ class CommandProcessor:
             name: {node: cluster.hosts.get(node, "") for node in cluster.nodes.names}
             for name, cluster in self.clusters.items()
         }
+        return KnownNames(hosts, self._default_cluster(channel))
+
+    def _default_cluster(self, channel: str | None) -> ClusterName | None:
         try:
-            return KnownNames(hosts, self.cluster_for(None, channel).name)
+            return self.cluster_for(None, channel).name
         except UserError:
-            return KnownNames(hosts)
+            return None
 
     def _node_candidates(self, error: UnresolvedNodeError, user: User, channel: str | None) -> Text:
         try:
@@ -272,6 +282,9 @@ class CommandProcessor:
         self.precheck(command)
         if command.action.name in self.own:
             return self._local_response(base, command, self.own[command.action.name](command, user, channel))
+        if command.action.name == "help":
+            applied = ClusterPolicy(self.rules, command.cluster or self._default_cluster(channel))
+            return replace(base, report=help_report(self.actions, command.args.topic, applied))
         if field_types(command.verb.facts) == {}:
             facts = command.verb.facts()
             return replace(base, report=command.verb.report(command.args, facts, facts))

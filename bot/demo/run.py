@@ -14,6 +14,7 @@ from contextlib import ExitStack, closing, contextmanager
 from dataclasses import dataclass
 from importlib.util import find_spec
 from pathlib import Path
+from threading import Event
 
 from bot.app.factories import base
 from bot.config.loader import load
@@ -29,6 +30,19 @@ from bot.demo.slack.server import LocalSlack
 from bot.demo.suggestions import command_suggestions
 
 WATCH_S = 3
+_RELOAD_TIMEOUT_S = 30
+_ROUTINE_FILE = "routine.toml"
+_ROUTINE_POLICY = """\
+# Written by the tour. To turn it off, delete routine.toml and restart the demo.
+[groups.tour-operators]
+people = ["T0LOCAL/U0ALICE", "T0LOCAL/U0BOB", "T0LOCAL/U0CAROL"]
+
+[[policy]]
+risks = ["change", "destructive"]
+groups = ["tour-operators"]
+approvals = [{ group = "tour-operators" }]
+self_confirm_routine = true
+"""
 
 
 @dataclass(frozen=True)
@@ -62,7 +76,7 @@ class DemoEnvironment:
             _write(self.folder / "audit.key", secrets.token_hex(32))
 
     def _config(self) -> str:
-        policy = _policy(self.folder / "policy.toml")
+        policy = _policy(self.folder / "policy.toml") + _policy(self.folder / _ROUTINE_FILE)
         wanted = self.wanted
         slack = {
             "base_url": f"{self.slack.url}/api/",
@@ -105,8 +119,27 @@ def demo(wanted: DemoOptions, say: Callable[[str], None]) -> None:
             environment.write()
             bot.reload()
 
+        is_ready = Event()
+
+        def allow_routine() -> None:
+            _write(folder / _ROUTINE_FILE, _ROUTINE_POLICY)
+            environment.write()
+            is_ready.clear()
+            bot.reload()
+            if not is_ready.wait(_RELOAD_TIMEOUT_S):
+                raise ValueError("the bot did not load the new policy")
+
+        def on_ready(port: int) -> None:
+            _on_ready(environment, port, say)
+            is_ready.set()
+
         switches = NodeControls(
-            lambda: nodes.state() | {"has_bmcs": bmcs is not None}, nodes.power, nodes.link, add_guests, nodes.service
+            lambda: nodes.state() | {"has_bmcs": bmcs is not None},
+            nodes.power,
+            nodes.link,
+            add_guests,
+            nodes.service,
+            allow_routine,
         )
         state_file = folder / "slack.json"
         slack = stack.enter_context(
@@ -116,7 +149,7 @@ def demo(wanted: DemoOptions, say: Callable[[str], None]) -> None:
         environment.write()
         base.upgrade(load(folder / "config.toml"))
         slack.faults.on_switch.append(lambda name, _on: bot.kill() if name == "bot_killed" else None)
-        bot.run(folder / "config.toml", lambda port: _on_ready(environment, port, say))
+        bot.run(folder / "config.toml", on_ready)
         (folder / "demo.json").unlink(missing_ok=True)
 
 

@@ -243,3 +243,43 @@ def test_an_outage_is_not_taken_for_a_wrong_token(finish, path, slack):
     path.write_text(path.read_text().replace(slack.url, "http://127.0.0.1:9"))
     with pytest.raises(UserError, match="Allow outbound HTTPS"):
         finish()
+
+
+def without_routine(path):
+    lines = path.read_text().splitlines(keepends=True)
+    path.write_text("".join(line for line in lines if not line.startswith("self_confirm_routine")))
+
+
+@pytest.mark.parametrize(("answer", "is_on"), [("", True), ("n", False)])
+def test_a_new_config_asks_about_routine_changes(finish, answer, is_on):
+    assert finish(answers=["", "", "", answer]).policy[0].self_confirm_routine is is_on
+    assert finish().policy[0].self_confirm_routine is is_on
+
+
+@pytest.mark.parametrize("answers", [None, ["en", "n", "", "y", "y"]])
+def test_a_script_does_not_make_changes_routine(finish, path, answers):
+    without_routine(path)
+    assert not finish(answers=answers).policy[0].self_confirm_routine
+
+
+@pytest.mark.parametrize(("answer", "is_on"), [("", False), ("y", True)])
+def test_an_existing_config_is_offered_routine_changes_once(finish, path, monkeypatch, answer, is_on):
+    without_routine(path)
+    finish(EVERYTHING)
+    terminal = io.StringIO(f"{answer}\ny\n")
+    terminal.isatty = lambda: True
+    monkeypatch.setattr("sys.stdin", terminal)
+    for _ in range(2):
+        SettingsStage(path, Prompts(is_unattended=False), "pve-prod", SettingsOptions()).run()
+    assert base.load_config(path).policy[0].self_confirm_routine is is_on
+
+
+def test_the_routine_option_changes_only_the_rule_from_init(finish, path):
+    without_routine(path)
+    for is_on in (True, False):
+        rules = finish(SettingsOptions(routine=is_on)).policy
+        assert [rule.self_confirm_routine for rule in rules] == [is_on, False, False]
+        assert "policy[0].self_confirm_routine" in recorded(path)[-1].detail["settings"]
+    path.write_text(path.read_text().replace('group = "operators" }', 'group = "operators", count = 2 }'))
+    with pytest.raises(UserError, match="your own rule"):
+        finish(SettingsOptions(routine=True))

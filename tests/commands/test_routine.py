@@ -9,7 +9,9 @@ from bot.app.factories.base import _rule, all_actions, config_snapshot
 from bot.approvals.requirements import ANYONE, REQUESTER, ApproverQuota
 from bot.cli.init import config_file, template
 from bot.commands import _routine, policy
-from bot.commands.help import examples_of
+from bot.commands._approval_summary import check_routine
+from bot.commands.examples import examples_of
+from bot.commands.help import with_help
 from bot.commands.parser import parse
 from bot.commands.planner import stale_reason
 from bot.config.loader import ConfigError
@@ -86,6 +88,12 @@ def with_job(site, text):
         (MIGRATE, PLAIN, ALONE),
         (MIGRATE, HA, ALONE),
         (MIGRATE, ONE_OFF, ALONE),
+        ("guest migrate 100,200 pve03", PLAIN, ALONE),
+        ("guest migrate 100,102,200 pve03", PLAIN, COLLEAGUE),
+        ("guest migrate 200,101 pve03", in_ha("vm:101", "stopped"), COLLEAGUE),
+        ("guest migrate 200,100 pve03", TOGETHER, COLLEAGUE),
+        ("guest start 101,201", PLAIN, ALONE),
+        ("guest start 101,201", ONE_OFF, COLLEAGUE),
         ("guest start 101", PLAIN, ALONE),
         ("guest unlock 200", locked(200, "backup"), ALONE),
         ("pmxcfs backup", ONE_OFF, ALONE),
@@ -221,3 +229,25 @@ def test_the_verdict_is_taken_again_before_the_run(line, before, after):
 @pytest.mark.parametrize(("vmid", "needs"), [(100, "the requester"), (102, "operators")])
 def test_a_dry_run_names_who_is_needed(vmid, needs):
     assert processor().process(f"guest migrate {vmid} pve02 --dry-run", OPERATOR).report.needs.render("en") == needs
+
+
+def test_a_requester_without_slack_asks_a_colleague():
+    shell = replace(processor(), shell_only=frozenset({OPERATOR.person}))
+    proposal = shell.process(MIGRATE, OPERATOR).proposal
+    assert approvers(proposal) == COLLEAGUE
+    assert shell.current_requirements(proposal.plan) == proposal.requirements
+
+
+@pytest.mark.parametrize(("rules", "routine", "approved"), [(RULES, 3, 2), (OLD_RULES, 0, 5), ((), 0, 3)])
+def test_help_follows_the_policy(rules, routine, approved):
+    answer = replace(processor(rules=rules), actions=with_help(all_actions())).process("help guest", OPERATOR)
+    text = " ".join(Result(answer).text.split())
+    assert (text.count("confirmation if routine"), text.count("(needs approval)")) == (routine, approved)
+
+
+def test_check_names_what_one_person_can_do():
+    other = policy.Rule(actions=frozenset({"audit"}), approvals=(ApproverQuota("auditors"),))
+    alone, overridden = (finding.text.render("en") for finding in check_routine((*RULES, other), ["lab"]))
+    assert "guest migrate" in alone
+    assert overridden.endswith(": audit export, history export")
+    assert not [*check_routine(OLD_RULES, ["lab"])]

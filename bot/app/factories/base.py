@@ -311,7 +311,13 @@ def build_processor(config: Config, known: Mapping[ClusterName, Cluster]) -> Com
     rules = tuple(_rule(rule) for rule in config.policy)
     actions = all_actions() | {RUN_ACTION: _build_run_action(config, rules)}
     return CommandProcessor(
-        known, with_help(actions), rules, now_us=system_time_us, zone_of=zone_of, is_read_only=config.read_only
+        known,
+        with_help(actions),
+        rules,
+        now_us=system_time_us,
+        zone_of=zone_of,
+        is_read_only=config.read_only,
+        shell_only=frozenset(name for name, person in config.people.items() if not person.accounts),
     )
 
 

@@ -142,6 +142,12 @@ def init(
         bool,
         typer.Option("--copy-first", help="Keep the key copy, and make sshd read it first, for when /etc/pve hangs."),
     ] = False,
+    routine: Annotated[
+        bool | None,
+        typer.Option(
+            "--routine/--no-routine", help="Let an operator confirm routine changes alone. Default: on in a new config."
+        ),
+    ] = None,
 ) -> None:
     """Set up the bot or add hosts to it, using your own SSH access.
 
@@ -169,7 +175,7 @@ def init(
     path, prompts = locate_config(config), Prompts(is_unattended=yes)
     if not hosts and (host_key or sources or node or not os.path.lexists(path)):
         raise typer.BadParameter(NEEDS_HOST.render(language()), param_hint="HOST")
-    settings = SettingsOptions(language_code, break_glass, shell_user or (), watch)
+    settings = SettingsOptions(language_code, break_glass, shell_user or (), watch, routine)
     option = f" --config {shlex.quote(str(config))}" if config and not layout.is_installed_config(path) else ""
     with _resumable():
         mode = _read_only.ReadOnlyStage(path, prompts, read_only)

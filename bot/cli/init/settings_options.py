@@ -68,6 +68,7 @@ class SettingsOptions:
     break_glass: bool | None = None
     shell_users: Sequence[str] = ()
     watch: bool | None = None
+    routine: bool | None = None
 
 
 SHELL_USER_FORM = Text("expected LOGIN=NAME: a login on this machine and its owner's name in Slack")

@@ -1,4 +1,4 @@
-"""The last stage of `init`: the language, break-glass, shell users, the health watch and the checkpoint file."""
+"""The last stage of `init`: the language, break-glass, shell users, the watch, checkpoints and routine changes."""
 
 from __future__ import annotations
 
@@ -13,7 +13,7 @@ import tomlkit
 
 from bot.app.factories import base
 from bot.cli.do import shell_account
-from bot.cli.init import config_file, files
+from bot.cli.init import _routine_rule, config_file, files
 from bot.cli.init.audit_trail import record_setup_change
 from bot.cli.init.prompts import YES, Prompts, tell, warn
 from bot.cli.init.settings_options import LANGUAGE_FORM, LANGUAGES, SettingsOptions, split_shell_user
@@ -34,7 +34,9 @@ CHECKPOINTS = "checkpoints.jsonl"
 
 @dataclass
 class SettingsStage:
-    """Adds settings and never replaces one. Each topic is offered once, and only in a config that init created.
+    """Adds settings. Each topic is offered once, and only in a config that init created.
+
+    Only `self_confirm_routine` is ever replaced, because a new config has it before the question is asked.
 
     Attributes:
         may_ask: Whether to ask questions. They follow the Slack stage, because they need its channel and members.
@@ -55,11 +57,14 @@ class SettingsStage:
         if not (sys.stdin.isatty() or self.options.language or self._is_language_open()):
             self.may_ask = False
         try:
+            if self.options.routine is not None:  # first, so that no other failure can leave it on
+                self._set_routine(is_on=self.options.routine)
             self._choose_language()
             self._choose_break_glass()
             self._choose_shell_users()
             self._choose_watch(must_offer=is_earlier_release)
             self._choose_checkpoint_file(must_offer=is_earlier_release)
+            self._offer_routine()
         finally:
             if self._changed:
                 record_setup_change(self.path, settings=self._changed)
@@ -210,6 +215,36 @@ class SettingsStage:
             values["audit", "sign_promptly"] = True
         self._save("audit.file", values)
 
+    def _offer_routine(self) -> None:
+        """Offer the present value as the default. Only a yes at a terminal loosens a config, never piped input."""
+        config = self._config
+        number = _routine_rule.find_rule(config, OPERATORS)
+        if number is None or not self.may_ask or self.prompts.is_unattended or not self._is_open(_routine_rule.TOPIC):
+            return
+        rule = config.policy[number]
+        if rule.self_confirm_routine:
+            self._set_routine(is_on=self._offer(_ROUTINE.format(choices=_DEFAULT_YES)))
+        elif sys.stdin.isatty() and _routine_rule.KEY not in rule.model_fields_set:
+            if self._ask(_ROUTINE.format(choices=_DEFAULT_NO), lambda answer: _parse_yes_or_no(answer, default=False)):
+                self._set_routine(is_on=True)
+            else:
+                self._save(_routine_rule.TOPIC, {})
+
+    def _set_routine(self, *, is_on: bool) -> None:
+        """Turn the setting on in init's own rule, or off in every rule."""
+        config = self._config
+        numbers = [number for number, rule in enumerate(config.policy) if rule.self_confirm_routine]
+        if is_on:
+            own_rule = _routine_rule.find_rule(config, OPERATORS)
+            if own_rule is None:
+                raise UserError(_ROUTINE_NEEDS_RULE.format(path=self.path))
+            numbers = [] if own_rule in numbers else [own_rule]
+        _routine_rule.save(self.path, numbers, is_on=is_on)
+        for number in numbers:
+            key = f"policy[{number}].{_routine_rule.KEY}"
+            self._changed.append(key)
+            tell(config_file.FILLED.format(key=key, path=self.path, value=_as_toml(is_on)))
+
     def _offer(self, question: Text) -> bool:
         return self._ask(question, lambda answer: _parse_yes_or_no(answer, default=True)) is not False
 
@@ -275,6 +310,16 @@ SHELL_USERS = Text(
 )
 WATCH = Text("\nTurn on the health watch, which posts new problems of {cluster} in Slack? [Y/n]")
 CHECKPOINT_FILE = Text("\nKeep signed checkpoints in {path}, so that a restore that drops events is noticed? [Y/n]")
+_ROUTINE = Text(
+    "\nRoutine changes stop no guest and destroy no data: starting or unlocking a guest, a live migration, refreshing "
+    "package lists, backing up /etc/pve, exporting the audit log, and disabling a replication job to keep newer disks."
+    "\nLet an operator confirm them alone? {choices}"
+)
+_DEFAULT_YES = Text("[Y/n]")
+_DEFAULT_NO = Text("[y/N]")
+_ROUTINE_NEEDS_RULE = Text(
+    "--routine needs the [[policy]] rule that init writes. Add self_confirm_routine = true to your own rule in {path}"
+)
 NEITHER = Text("Answer yes or no")
 KEPT = Text("Kept {key}: init does not replace existing settings. To change it, edit {path}")
 LOGIN_TAKEN = Text("Kept the login {login} linked to {name}. To change that, edit [people] in {path}")

@@ -1,4 +1,4 @@
-// The tour for the first visit, and two about a dead and a frozen node. Each step explains an action and can perform it.
+// The tour for the first visit, one about routine work, and two about a dead and a frozen node. Each step explains an action and can perform it.
 
 import { send } from "./composer.js";
 import { element } from "./dom.js";
@@ -158,7 +158,28 @@ const FENCING = [
   ...RETURN,
 ];
 
-const TOURS = { basics: { steps: BASICS, channel: OPS }, recovery: { steps: RECOVERY, channel: SPARE }, fencing: { steps: FENCING, channel: SPARE } };
+const ROUTINE = [
+  {
+    title: () => say("Routine changes", "Modifications courantes"),
+    text: () => say("A policy can let an operator confirm routine changes alone, such as a live migration. This adds such a rule for alice, bob and carol.", "Une politique peut autoriser un opérateur à confirmer seul les modifications courantes, comme une migration à chaud. Ceci ajoute une telle règle pour alice, bob et carol."),
+    label: () => say("Switch it on", "L'activer"),
+    act: () => doing("routine", "/sim/routine", {}),
+  },
+  request(
+    () => say("One line and one tap", "Une ligne et un clic"),
+    () => say("VM 100 keeps running while it migrates, so you confirm the card yourself. The checks and the audit log still apply.", "La VM 100 continue de tourner pendant sa migration : vous confirmez donc la carte vous-même. Les vérifications et le journal d'audit s'appliquent toujours."),
+    () => say("Migrate VM 100", "Migrer la VM 100"),
+    "guest migrate 100",
+  ),
+  request(
+    () => say("The plan decides", "Le plan décide"),
+    () => say("Confirm the card, then try a container. It restarts when it migrates, so the same command needs a second person.", "Confirmez la carte, puis essayez avec un conteneur. Il redémarre lors de sa migration : la même commande exige donc une deuxième personne."),
+    () => say("Migrate CT 102", "Migrer le CT 102"),
+    "guest migrate 102",
+  ),
+];
+
+const TOURS = { routine: { steps: ROUTINE, channel: OPS }, basics: { steps: BASICS, channel: OPS }, recovery: { steps: RECOVERY, channel: SPARE }, fencing: { steps: FENCING, channel: SPARE } };
 const tour = () => TOURS[localStorage.tourName] ?? TOURS.basics;
 
 function drawTour() {
@@ -208,6 +229,7 @@ function begin(name) {
 }
 
 document.getElementById("again").addEventListener("click", () => begin("basics"));
+document.getElementById("routine").addEventListener("click", () => begin("routine"));
 document.getElementById("recovery").addEventListener("click", () => begin("recovery"));
 document.getElementById("fencing").addEventListener("click", () => begin("fencing"));
 onChange(() => (document.getElementById("fencing").hidden = !hasBmcs()));

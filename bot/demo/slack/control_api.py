@@ -35,6 +35,7 @@ class NodeControls:
     link: Callable[[str, int, bool], None] | None = None
     add_guests: Callable[[str], None] | None = None
     service: Callable[[str, str, bool], None] | None = None
+    allow_routine: Callable[[], None] | None = None
 
 
 @dataclass
@@ -62,6 +63,7 @@ class ControlApi:
             "link": self._link,
             "service": self._service,
             "guests": self._guests,
+            "routine": self._routine,
         }
         routes: list[BaseRoute] = [
             Route(f"/sim/{name}", self._guarded(_json_endpoint(act)), methods=["POST"]) for name, act in posts.items()
@@ -174,6 +176,12 @@ class ControlApi:
         if self.nodes.add_guests is None:
             raise ImpossibleActionError("there are no simulated nodes here")
         await asyncio.to_thread(self.nodes.add_guests, body["cluster"])
+        return self._cluster()
+
+    async def _routine(self, _body: Object) -> Object:
+        if self.nodes.allow_routine is None:
+            raise ImpossibleActionError("there is no bot to configure here")
+        await asyncio.to_thread(self.nodes.allow_routine)
         return self._cluster()
 
     def _cluster(self) -> Object:
