@@ -30,7 +30,7 @@ from bot.demo.slack.server import LocalSlack
 from bot.demo.suggestions import command_suggestions
 
 WATCH_S = 3
-_RELOAD_TIMEOUT_S = 30
+_RESTART_TIMEOUT_S = 30
 _ROUTINE_FILE = "routine.toml"
 _ROUTINE_POLICY = """\
 # Written by the tour. To turn it off, delete routine.toml and restart the demo.
@@ -122,11 +122,13 @@ def demo(wanted: DemoOptions, say: Callable[[str], None]) -> None:
         is_ready = Event()
 
         def allow_routine() -> None:
+            if (folder / _ROUTINE_FILE).exists():
+                return
             _write(folder / _ROUTINE_FILE, _ROUTINE_POLICY)
             environment.write()
             is_ready.clear()
-            bot.reload()
-            if not is_ready.wait(_RELOAD_TIMEOUT_S):
+            bot.kill()  # unlike a reload, a restart reports when the new policy applies
+            if not is_ready.wait(_RESTART_TIMEOUT_S):
                 raise ValueError("the bot did not load the new policy")
 
         def on_ready(port: int) -> None:

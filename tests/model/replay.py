@@ -67,6 +67,7 @@ class Replay:
     name: str
     node: FakeNode = field(default_factory=FakeNode)
     people: FakePeople = field(default_factory=FakePeople)
+    line: str = "turn"
 
     def __post_init__(self) -> None:
         looking = cast("NodeReader", ReadOnlyNodes(self.node))
@@ -177,10 +178,10 @@ class Replay:
 
     def _submit(self) -> None:
         requester = self.people.look_up_user(account("r"))
-        answer = self.workflow.process("turn", requester, "C1")
+        answer = self.workflow.process(self.line, requester, "C1")
         assert answer.proposal is not None, answer
         self.start_us = self.now_us()
-        asked = InboundCommand(self.name, "turn", requester.account, "slack", self.start_us, "C1")
+        asked = InboundCommand(self.name, self.line, requester.account, "slack", self.start_us, "C1")
         request = build_request(answer.proposal, asked, requester, self.name, "C1", self.start_us)
         assert request.state is State.PENDING
         with write_tx(self.engine) as connection:

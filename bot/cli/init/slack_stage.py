@@ -228,7 +228,9 @@ CONNECTED = Text("Connected to the Slack workspace {team} as @{bot}")
 CHANNEL = Text("Channel for approval requests:")
 INVITE = Text("Type /invite @{bot} in {channel}, then press Enter here.")
 OPERATORS = Text("Operators who may request and approve changes (two or more names, separated by commas):")
-ONE_OPERATOR = Text("No change can be approved until you add a second operator to [groups.operators] in {path}")
+ONE_OPERATOR = Text(
+    "Changes that need approval cannot run until you add a second operator to [groups.operators] in {path}"
+)
 NEEDS_VALID_TOKEN = Text("{why}\nPut a valid token in {where} and run the same command again.")
 UNREACHABLE = Text(
     "{why}\nAllow outbound HTTPS to Slack (firewall, HTTPS_PROXY or slack.proxy) and run the same command again."
