@@ -10,11 +10,10 @@ RUN_MS = 60_000
 
 def test_one_tap_migrates_a_vm_but_not_a_container(windows, picture, tmp_path):
     with running_demo(tmp_path) as demo:
-        page = windows(demo.about["page"])
+        page = windows(demo.about["page"], viewport={"width": 390, "height": 844})
         tour = page.locator("#tour")
         messages = page.locator("#messages")
         page.get_by_role("button", name="Routine work").click()
-        page.set_viewport_size({"width": 390, "height": 844})
         tour.get_by_role("button", name="Switch it on").click()
         tour.get_by_role("button", name="Migrate VM 100").click()
         confirm = messages.locator('[data-action="approve"]')

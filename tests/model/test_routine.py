@@ -75,5 +75,5 @@ def test_it_runs_only_if_confirmed_and_still_routine(clock, obstacle):
 def test_a_shutdown_still_needs_its_approvers(clock):
     request, runs = play(clock, "alone", "guest shutdown", ("r", "r2", "run"))
     assert (request.state, request.votes, runs) == (State.PENDING, (), 0)
-    request, runs = play(clock, "approved", "guest shutdown", ("a", "b", "run"))
-    assert runs == 1, (request.state, request.why, request.votes)
+    request, runs = play(clock, "approved", "guest shutdown", ("a", "m", "run"))
+    assert (request.state, runs) == (State.RUNNING, 1)
