@@ -11,15 +11,26 @@ import pytest
 import benchmarks
 from benchmarks.figure import Figure
 
-SUPPORT_MODULES = {"__main__", "baseline", "cluster", "figure", "million", "release", "stored", "timing"}
+SUPPORT_MODULES = {
+    "__main__",
+    "baseline",
+    "cluster",
+    "figure",
+    "million",
+    "release",
+    "served_fleet",
+    "stored",
+    "timing",
+}
 
 
 def main() -> int:
     wanted = sys.argv[1:] or sorted(m.name for m in iter_modules(benchmarks.__path__) if m.name not in SUPPORT_MODULES)
     is_over = False
     for name in wanted:
+        module, _, part = name.partition(":")  # as in fleet:memory
         try:
-            for figure in importlib.import_module(f"benchmarks.{name}").run():
+            for figure in getattr(importlib.import_module(f"benchmarks.{module}"), part or "run")():
                 print(_line(figure), flush=True)
                 is_over |= _is_over(figure)
         except pytest.skip.Exception as missing:  # how the tests' servers report a missing program
