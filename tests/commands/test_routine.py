@@ -16,6 +16,7 @@ from bot.commands.parser import parse
 from bot.commands.planner import stale_reason
 from bot.config.loader import ConfigError
 from bot.core.action import Finding, Severity
+from bot.core.bmc import Power
 from bot.core.i18n import verbatim
 from bot.core.plan import parse_plan
 from bot.demo.cluster.model.defects import NONE
@@ -25,6 +26,7 @@ from tests.actions.patch_day.harness import PLAIN
 from tests.actions.recover.helpers import DEAD, FIRST, SECOND, sample_site
 from tests.actions.test_power_boot import recovered
 from tests.support.builders import ALICE
+from tests.support.fake_bmcs import TIMEOUT, FakeBmcs
 from tests.support.in_process import Result, build_processor
 from tests.support.simulated_nodes import SimulatedNodes
 
@@ -133,6 +135,12 @@ def test_the_plan_decides(line, state, expected):
 )
 def test_replication_and_affinity(line, build, expected):
     assert approvers(propose(line, build())) == expected
+
+
+@pytest.mark.parametrize("guests", ["101", "101,201"])
+@pytest.mark.parametrize(("power", "expected"), [(Power.OFF, ALONE), (Power.ON, COLLEAGUE), (TIMEOUT, COLLEAGUE)])
+def test_only_a_bmc_rules_out_a_copy_on_a_silent_node(guests, power, expected):
+    assert approvers(propose(f"guest start {guests}", nodes_in(ONE_OFF), bmcs=FakeBmcs({"pve03": power}))) == expected
 
 
 def test_a_protected_vm_migrates_live():

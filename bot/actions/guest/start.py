@@ -21,6 +21,7 @@ from bot.cluster.pve.power_failures import explain_failures, failed_tasks
 from bot.cluster.pve.task_history import TaskHistory, TaskLogs
 from bot.core import overrides
 from bot.core.action import NOT_QUERIED, Finding, FollowupReads, PerNode, Report, Severity, Step, Subcommand, blocker
+from bot.core.bmc import BmcState
 from bot.core.i18n import Text, suggest
 from bot.core.overrides import AcceptedRisks
 
@@ -39,13 +40,14 @@ class _StartFacts(PowerFacts):
 
     history: PerNode[TaskHistory] = NO_ANSWERS
     task_logs: PerNode[TaskLogs] = NOT_QUERIED
+    power_states: PerNode[BmcState] = NOT_QUERIED
 
 
 def _followup_reads(args: Args, facts: Facts) -> FollowupReads:
     if not (facts.approved and isinstance(facts, _StartFacts)):
         guest = select(args, facts)
         on_zfs = facts.disk_evidence.followup_reads(guest.views) if guest.is_ha else {}
-        return {**start_reads(args, facts), **on_zfs}
+        return {**start_reads(args, facts), **on_zfs, "power_states": guest.views.bmc_reads()}
     failed = failed_tasks(facts.history, {select(args, facts).id})
     return {**start_reads(args, facts), "task_logs": {node: TaskLogs.argv(tasks) for node, tasks in failed.items()}}
 
@@ -77,9 +79,17 @@ def _check_not_running(guest: Selected) -> Iterator[Finding]:
         yield blocker(RUNS_ELSEWHERE.format(guest=guest.label, nodes=", ".join(nodes), node=guest.node), STOP_COPY)
 
 
+def _unchecked_nodes(guest: Selected) -> list[str]:
+    """Return the nodes that may run a copy: they did not answer, and no BMC shows that they are off."""
+    facts = guest.facts
+    views = replace(guest.views, bmc=facts.power_states) if isinstance(facts, _StartFacts) else guest.views
+    unread = (node for node in guest.other_nodes if node not in facts.processes.by_node)
+    return [node for node in unread if not views.verdict(node).is_off]
+
+
 def _describe(guest: Selected) -> Iterator[Finding]:
     facts, values = guest.facts, {"guest": guest.label, "node": guest.node}
-    if unchecked := [node for node in guest.other_nodes if node not in facts.processes.by_node]:
+    if unchecked := _unchecked_nodes(guest):
         yield Finding(Severity.WARNING, NOT_CHECKED.format(nodes=", ".join(unchecked)), CONFIRM_OFF)
     if guest.is_ha:
         yield Finding(Severity.NOTE, BY_HA.format(guest=guest.label))
