@@ -24,7 +24,6 @@ from bot.app.web.app import SlackEndpoint, build_web_app
 from bot.app.web.metrics import Metrics
 from bot.app.web.reloadable import ReloadableApp
 from bot.app.web.signature import SignatureGuard
-from bot.approvals.decisions import BreakGlassPolicy
 from bot.approvals.messages import OutboundMessage
 from bot.config.loader import Config
 from bot.connectors.charts.renderer import ChartRenderer
@@ -204,7 +203,15 @@ def _build_card_sync(
         CurrentPolicyView(services.users.who, services.handler.workflow).of,
     )
     return CardSync(
-        services.cards, services.requests, client, now_us, language, has_glass, services.language_of, today=today
+        services.cards,
+        services.requests,
+        client,
+        now_us,
+        language,
+        has_glass,
+        services.language_of,
+        today=today,
+        name_approvers=services.name_approvers,
     )
 
 
@@ -215,8 +222,8 @@ def _build_app_home(
     client: AsyncWebClient,
     refresh_pool: Executor,
 ) -> HomePublisher:
-    repository, group, handler = services.requests, services.approvals.glass_group, services.handler
-    glass = lambda: BreakGlassPolicy(group, repository.unreviewed())  # noqa: E731 - one use
+    repository, handler = services.requests, services.handler
+    glass = services.approvals.load_break_glass_policy
     snapshots = store.SqlSnapshotRepository(engine, now_us)
     snoozes = store.SqlSnoozeRepository(engine, now_us).active
     loader = HomeLoader(handler.workflow, repository, snapshots, services.audit, services.users.who, glass, snoozes)

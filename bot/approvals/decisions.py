@@ -9,9 +9,21 @@ from __future__ import annotations
 from collections.abc import Callable, Iterable, Mapping
 from dataclasses import dataclass, replace
 
+from bot.approvals._waiting import waits_for_others
 from bot.approvals.labels import STATE_LABELS
 from bot.approvals.messages import Interaction, InteractionType
-from bot.approvals.request import BUSY, REVIEW_WAIVED, Progress, Request, State, Transition, Trigger, Verdict, Vote
+from bot.approvals.request import (
+    BUSY,
+    REVIEW_DUE,
+    REVIEW_WAIVED,
+    Progress,
+    Request,
+    State,
+    Transition,
+    Trigger,
+    Verdict,
+    Vote,
+)
 from bot.approvals.requirements import (
     ApprovalRequirements,
     can_approve,
@@ -21,12 +33,14 @@ from bot.approvals.requirements import (
     describe_viewers,
     missing_approvals,
 )
+from bot.approvals.timers import quiet_until_us
 from bot.core.free_text import require_short
 from bot.core.i18n import Text, UserError
 from bot.core.identity import MembershipStatus, User, check_membership
 from bot.core.plan import hash_plan
 from bot.core.rollout import Scope
 from bot.core.time_windows import is_within, windows_open_between
+from bot.core.timeparse import format_timestamp
 from bot.core.units import SECOND_US
 
 
@@ -37,10 +51,22 @@ class BreakGlassPolicy:
     Attributes:
         group: The group allowed to use break-glass; empty if it is disabled.
         unreviewed: The ID of an earlier break-glass request that blocks further use until it is reviewed.
+        window_s: How long a first use covers further ones; 0 for not at all.
+        first_use: The request that opened the window to which `unreviewed` belongs.
     """
 
     group: str = ""
     unreviewed: str = ""
+    window_s: int = 0
+    first_use: Request | None = None
+
+    def covers(self, request: Request, at_us: int) -> bool:
+        """Return whether the request is by the same person, on the same cluster and within the window."""
+        first = self.first_use
+        if first is None or first.approved_us is None:
+            return False
+        is_in_time = first.approved_us <= at_us < first.approved_us + self.window_s * SECOND_US
+        return is_in_time and first.person == request.person and first.cluster == request.cluster
 
 
 @dataclass(frozen=True)
@@ -154,6 +180,17 @@ def _explain(request: Request, interaction: Interaction, user: User, _at_us: int
     return Decision(EXPLAINED, fields={"why": _with_reason(message, user, interaction.reason)})
 
 
+def _remind(request: Request, _interaction: Interaction, user: User, at_us: int, _glass: BreakGlassPolicy) -> Decision:
+    _require_pending(request, at_us)
+    if not waits_for_others(request):
+        raise UserError(_NOBODY_TO_REMIND)
+    if not (_is_requester(request, user) or _is_eligible(request, user)):
+        raise UserError(_REMIND_FORBIDDEN)
+    if at_us < quiet_until_us(request):
+        raise UserError(_REMINDED_RECENTLY.format(moment=format_timestamp(quiet_until_us(request))))
+    return Decision(_REMINDED)
+
+
 def _cancel(request: Request, interaction: Interaction, user: User, at_us: int, _glass: BreakGlassPolicy) -> Decision:
     if not _is_requester(request, user):
         raise UserError(NOT_YOURS)
@@ -217,21 +254,27 @@ def _break_glass(
     _require_confirmation(request, interaction)
     if user.person != request.person or not check_membership(lambda candidate: glass.group in candidate.groups, user):
         raise UserError(BREAK_GLASS_FORBIDDEN.format(group=glass.group))
-    if glass.unreviewed:
+    if glass.unreviewed and not glass.covers(request, at_us):
         raise UserError(UNREVIEWED.format(id=glass.unreviewed))
     if not interaction.reason.strip():
         raise UserError(BREAK_GLASS_NEEDS_REASON)
-    fields = {**_execution_window(replace(request.requirements, cooldown_s=0), at_us), "by_glass": True}
+    fields: dict[str, object] = {
+        **_execution_window(replace(request.requirements, cooldown_s=0), at_us),
+        "by_glass": True,
+    }
+    if glass.unreviewed:
+        fields["reviewed_by"] = REVIEW_DUE
     transition = Transition(Trigger.APPROVE, why=_with_reason(BREAK_GLASS_BY, user, interaction.reason), fields=fields)
-    return Decision(
-        BREAK_GLASS_USED, vote=_build_vote(Verdict.APPROVE, request, interaction, user, at_us), moved=transition
-    )
+    reply = BREAK_GLASS_USED
+    if glass.window_s and not glass.unreviewed:
+        reply = _WINDOW_OPENED.format(used=reply, moment=format_timestamp(at_us + glass.window_s * SECOND_US))
+    return Decision(reply, vote=_build_vote(Verdict.APPROVE, request, interaction, user, at_us), moved=transition)
 
 
 def _review(request: Request, _interaction: Interaction, user: User, _at_us: int, _glass: BreakGlassPolicy) -> Decision:
     if not request.is_break_glass or request.is_open or request.reviewed_by == REVIEW_WAIVED:
         raise UserError(NOTHING_TO_REVIEW)
-    if request.reviewed_by:
+    if not request.waits_for_review:
         raise UserError(REVIEWED_BY.format(name=request.reviewed_by))
     _require_eligible(request, user)
     return Decision(REVIEWED, fields={"reviewed_by": user.name})
@@ -311,7 +354,7 @@ def _final_transition(trigger: Trigger, text: Text, user: User, interaction: Int
 
 def _with_reason(text: Text, user: User, reason: str) -> Text:
     message = BECAUSE.format(reason=reason.strip()) if reason.strip() else Text("")
-    return text.format(name=user.name, account=str(user.account), because=message)
+    return text.format(name=user.name, because=message)
 
 
 def _too_late_message(request: Request) -> Text:
@@ -331,6 +374,7 @@ _HANDLERS: Mapping[InteractionType, DecisionHandler] = {
     InteractionType.DID_NOT: _report_outcome,
     InteractionType.BREAK_GLASS: _break_glass,
     InteractionType.REVIEW: _review,
+    InteractionType.REMIND: _remind,
 }
 
 
@@ -351,16 +395,16 @@ ACCESS_DENIED = Text("Request {id} is restricted to members of {groups}")
 BECAUSE = Text(": {reason}")
 COUNTED = Text("Your decision is recorded")
 DENIED = Text("Denied. The request will not run.")
-DENIED_BY = Text("Denied by {name} ({account}){because}")
+DENIED_BY = Text("Denied by {name}{because}")
 EXPLAINED = Text("Your reason is recorded")
 CANCELLED = Text("Cancelled. The request will not run.")
-CANCELLED_BY = Text("Cancelled by {name} ({account}){because}")
+CANCELLED_BY = Text("Cancelled by {name}{because}")
 STOPPED = Text("Stopped. No step was started.")
-STOPPED_BY = Text("Stopped by {name} ({account}){because}")
+STOPPED_BY = Text("Stopped by {name}{because}")
 STOPPING_NOW = Text("The bot stops waiting now. Earlier steps are not undone, and anything they started continues.")
 STOPPING = Text("The request stops before its next step. The current step cannot be interrupted.")
 BREAK_GLASS_USED = Text("Break-glass used. The request runs now, and an alert was sent.")
-BREAK_GLASS_BY = Text("Break-glass by {name} ({account}){because}")
+BREAK_GLASS_BY = Text("Break-glass by {name}{because}")
 REVIEWED = Text("Reviewed: break-glass can be used again")
 CONFIRMED_RAN = Text("{names} confirmed that the step ran")
 CONFIRMED_NOT_RUN = Text("{names} confirmed that the step did not run")
@@ -401,3 +445,8 @@ UNREVIEWED = Text("Break-glass is unavailable until its last use ({id}) has been
 BREAK_GLASS_NEEDS_REASON = Text("Break-glass needs a reason")
 NOTHING_TO_REVIEW = Text("There is nothing to review here")
 REVIEWED_BY = Text("Already reviewed by {name}")
+_WINDOW_OPENED = Text("{used} Until {moment}, you can use it again on this cluster without waiting for the review.")
+_REMINDED = Text("Reminder sent")
+_REMINDED_RECENTLY = Text("The approvers were reminded recently. You can remind them again from {moment}")
+_REMIND_FORBIDDEN = Text("Only the requester and the approvers can send a reminder")
+_NOBODY_TO_REMIND = Text("There is nobody to remind: this request needs only its requester's confirmation")

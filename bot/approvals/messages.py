@@ -35,6 +35,7 @@ class InteractionType(StrEnum):
     DID_NOT = "did_not"
     BREAK_GLASS = "break_glass"
     REVIEW = "review"
+    REMIND = "remind"
 
 
 @dataclass(frozen=True)

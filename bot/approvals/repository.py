@@ -240,7 +240,7 @@ class RequestRepository(Protocol):
         """Return the request's ledger events, oldest first."""
 
     def unreviewed(self) -> str:
-        """Return the ID of the newest unreviewed break-glass request, or an empty string."""
+        """Return the ID of the oldest unreviewed break-glass request, or an empty string."""
 
     def restored_us(self) -> int | None:
         """Return the time of the last recorded restore from a backup, if any."""

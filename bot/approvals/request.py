@@ -105,6 +105,9 @@ OPEN = frozenset(state for state, moves in TRANSITIONS.items() if moves)
 BUSY = frozenset({State.RUNNING, State.INDETERMINATE})  # the cluster is locked
 ABANDONED = frozenset({State.DENIED, State.CANCELLED, State.EXPIRED, State.SUPERSEDED, State.ABORTED})
 REVIEW_WAIVED = "nobody, for it never ran"
+# Marks a further use within a break-glass window. Only the first has "", which a unique index allows once.
+REVIEW_DUE = "nobody yet"
+UNREVIEWED_MARKS = ("", REVIEW_DUE)
 
 STATE_EVENTS: Mapping[State, EventType] = {
     State.PENDING: EventType.REQUEST_CREATED,
@@ -226,9 +229,10 @@ class Request:
         requirements: The approval requirements, fixed when the request is created.
         fence: The fencing token of the current claim.
         is_break_glass: Whether it was approved by break-glass.
-        reviewed_by: Who reviewed the use of break-glass, or `REVIEW_WAIVED`.
+        reviewed_by: Who reviewed the use of break-glass, `REVIEW_WAIVED`, or one of `UNREVIEWED_MARKS`.
         why: The user-facing reason for the last transition.
-        reminded: The number of approval reminders so far.
+        reminded: The number of scheduled approval reminders so far.
+        reminded_us: While it is pending, the time of the last reminder of any kind, read from the ledger.
         parent_id: The ID of the rollout that this request is a child of, or "".
         did: Whether a reconciled run took effect. Also false for a postponed child.
         position: How many children the rollout had before this one, including postponed ones.
@@ -268,6 +272,7 @@ class Request:
     parent_id: str = ""
     position: int = 0
     parent: Request | None = field(default=None, compare=False, repr=False)
+    reminded_us: int | None = field(default=None, compare=False)
 
     @property
     def plan(self) -> Plan:
@@ -299,7 +304,7 @@ class Request:
 
     @property
     def waits_for_review(self) -> bool:
-        return self.is_break_glass and not self.is_open and not self.reviewed_by
+        return self.is_break_glass and not self.is_open and self.reviewed_by in UNREVIEWED_MARKS
 
     @property
     def may_have_begun(self) -> bool:

@@ -5,10 +5,14 @@ from __future__ import annotations
 from dataclasses import dataclass
 from enum import StrEnum
 
+from bot.approvals._waiting import waits_for_others
 from bot.approvals.request import Request, State, Transition, Trigger
 from bot.core.i18n import Text
+from bot.core.units import MINUTE_US
 
 REMIND_AT = (0.5, 0.8)  # fractions of the approval period
+_ALERT_REMINDERS_MIN = (5, 15, 30, 60)  # after the request was created
+_REMINDER_PAUSE_US = 5 * MINUTE_US
 
 
 class TimerType(StrEnum):
@@ -68,6 +72,19 @@ def reminder_us(request: Request, number: int) -> int:
     """Return when reminder `number` (counted from 0) is due."""
     whole_us = request.approve_by_us - request.created_us
     return request.created_us + round(whole_us * REMIND_AT[number])
+
+
+def quiet_until_us(request: Request) -> int:
+    """Return the time before which neither a person nor an alert may cause another reminder."""
+    return 0 if request.reminded_us is None else request.reminded_us + _REMINDER_PAUSE_US
+
+
+def is_alert_reminder_due(request: Request, at_us: int) -> bool:
+    """Return whether the approvers are due a reminder, provided that the cluster has an open alert."""
+    if not waits_for_others(request) or not quiet_until_us(request) <= at_us < request.approve_by_us:
+        return False
+    last_us = request.reminded_us or request.created_us
+    return any(last_us < request.created_us + minutes * MINUTE_US <= at_us for minutes in _ALERT_REMINDERS_MIN)
 
 
 def escalation_deadline_us(request: Request) -> int:

@@ -444,3 +444,4 @@ class BreakGlassTable(Table):
 
     group: str
     channel: str
+    window_min: Annotated[int, Field(ge=0, le=240)] = 0

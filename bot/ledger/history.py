@@ -61,6 +61,7 @@ class HistoryRow:
         resolution: What was observed when an incident ended. Earlier releases did not record it.
         omits_guests: Whether an incident's event names only the first of its guests.
         switched_nodes: The nodes for which a step that switches their power was started, in lowercase.
+        denial: Who denied the change, and why.
     """
 
     position: Position
@@ -88,6 +89,7 @@ class HistoryRow:
     resolution: Text | None = None
     omits_guests: bool = False
     switched_nodes: frozenset[str] = frozenset()
+    denial: Text | None = None
 
 
 @dataclass(frozen=True)

@@ -30,6 +30,7 @@ from bot.approvals.repository import (
 )
 from bot.approvals.request import Request, State, Transition, Trigger, Verdict, Vote
 from bot.approvals.requirements import ANYONE, MEMBER, REQUESTER, ApprovalRequirements, ApproverQuota, can_view
+from bot.approvals.timers import TimerType
 from bot.commands.planner import describe_policy_change
 from bot.core.action import Json
 from bot.core.errors import BotError
@@ -40,6 +41,7 @@ from bot.core.names import truncate
 from bot.core.plan import Plan
 from bot.core.redact import redact
 from bot.core.timeparse import format_timestamp
+from bot.services.request_timers import Reminder, ReminderRenderer
 
 Alert = Callable[[Request, Text], tuple[OutboundMessage, ...]]
 """Render the messages that announce a break-glass."""
@@ -100,7 +102,13 @@ class CurrentPolicyView:
 
 @dataclass(frozen=True)
 class ApprovalService:
-    """The entry point for approving, denying, cancelling, stopping and reconciling requests."""
+    """The entry point for approving, denying, cancelling, stopping and reconciling requests.
+
+    Attributes:
+        glass_window_s: How long a break-glass covers the same person's next requests on that cluster.
+        awaited: Looks up the users whom Remind notifies.
+        explain: Renders the messages about a reason that was added to a denial.
+    """
 
     requests: RequestRepository
     users: UserDirectory
@@ -110,6 +118,10 @@ class ApprovalService:
     rules: PolicySource = field(kw_only=True)
     channels: ChannelDirectory = field(kw_only=True)
     look_up: LookupFactory | None = field(default=None, kw_only=True)
+    glass_window_s: int = field(default=0, kw_only=True)
+    awaited: Callable[[Request], tuple[str, ...]] = field(default=lambda _request: (), kw_only=True)
+    remind: ReminderRenderer = field(default=lambda _request, _reminder: (), kw_only=True)
+    explain: Callable[[Request], tuple[OutboundMessage, ...]] = field(default=lambda _request: (), kw_only=True)
 
     def handle(self, act: Interaction, account: Account, channel: str | None = None) -> Text:
         """Apply an interaction and return a confirmation. `channel` defaults to the request's.
@@ -121,10 +133,13 @@ class ApprovalService:
         act = replace(act, statement=redact(act.statement), reason=redact(act.reason))
         request = self._load_request(act, account)
         try:
-            return self._authorize_and_record(request, act, account, channel or request.channel)
+            reply = self._authorize_and_record(request, act, account, channel or request.channel)
         except UserError as refused:
             self._record_refusal(request, act, account, refused.text)
             raise
+        if act.deed is InteractionType.REVIEW and (unreviewed := self.requests.unreviewed()):
+            return _REVIEW_NEXT.format(id=unreviewed)
+        return reply
 
     def precheck(self, act: Interaction, who: User, at_us: int) -> None:
         """Record and raise the refusal an interaction would get, before asking for more input. Decide nothing."""
@@ -140,6 +155,19 @@ class ApprovalService:
         except UserError as refused:
             self._record_refusal(request, act, who.account, refused.text)
             raise
+
+    def load_break_glass_policy(self) -> BreakGlassPolicy:
+        """Return the conditions under which break-glass can be used now."""
+        unreviewed = self.requests.unreviewed()
+        first_use = self._first_use(unreviewed) if unreviewed and self.glass_window_s else None
+        return BreakGlassPolicy(self.glass_group, unreviewed, self.glass_window_s, first_use)
+
+    def _first_use(self, id_: str) -> Request | None:
+        """Return the request that opened a break-glass request's window. It may have been reviewed since."""
+        for event in self.requests.events(id_):
+            if event.kind == EventType.BREAKGLASS_OPENED:
+                return self.requests.get(event.detail.get("covered_by", id_))
+        return None
 
     def _load_request(self, interaction: Interaction, account: Account) -> Request:
         """Load the request. Record a refusal and raise `UserError` if it is missing or corrupt."""
@@ -160,9 +188,9 @@ class ApprovalService:
         )
 
     def _break_glass_policy(self, interaction: Interaction) -> BreakGlassPolicy:
-        return BreakGlassPolicy(
-            self.glass_group, self.requests.unreviewed() if interaction.deed is InteractionType.BREAK_GLASS else ""
-        )
+        if interaction.deed is InteractionType.BREAK_GLASS:
+            return self.load_break_glass_policy()
+        return BreakGlassPolicy(self.glass_group)
 
     def _unknown_request(self, interaction: Interaction, account: Account) -> Text:
         """Record and return the refusal for an unknown request, with its ID truncated."""
@@ -177,6 +205,7 @@ class ApprovalService:
         who = look_up_user(account)
         requester = self._current_requester(request, interaction, who, channel, look_up_user)
         glass = self._break_glass_policy(interaction)
+        awaited = self.awaited(request) if interaction.deed is InteractionType.REMIND else ()
         voters = {str(who.account): who}
         replies: list[Text] = []
         lead_us = self.requests.clock_lead_us() if request.requirements.hours else 0
@@ -192,7 +221,17 @@ class ApprovalService:
                 _require_first_approval(current, interaction, who)
                 _require_known(current, decision.vote.verdict, voters)
             replies.append(decision.said)
-            return self._build_update(current, interaction, who, at_us, decision, voters)
+            transition = decision.moved
+            if transition is None and decision.vote is not None:
+                transition = _transition_for(current, decision.vote, voters, at_us)
+            return RequestUpdate(
+                str(who.account),
+                transition,
+                decision.fields or {},
+                decision.vote,
+                events=_extra_events(current, interaction, who, glass),
+                messages=self._build_messages(current, interaction, decision, awaited),
+            )
 
         while not replies:
             try:
@@ -228,24 +267,18 @@ class ApprovalService:
             raise UserError(why)
         return None
 
-    def _build_update(
-        self,
-        current: Request,
-        interaction: Interaction,
-        who: User,
-        at_us: int,
-        decision: Decision,
-        voters: dict[str, User],
-    ) -> RequestUpdate:
-        fields = decision.fields or {}
-        if decision.vote is None:
-            return RequestUpdate(
-                str(who.account), decision.moved, fields, events=_extra_events(current, interaction, who)
-            )
-        transition = decision.moved or _transition_for(current, decision.vote, voters, at_us)
-        messages = self.alert(current, decision.said) if interaction.deed is InteractionType.BREAK_GLASS else ()
-        events = _extra_events(current, interaction, who)
-        return RequestUpdate(str(who.account), transition, fields, decision.vote, events=events, messages=messages)
+    def _build_messages(
+        self, current: Request, interaction: Interaction, decision: Decision, awaited: tuple[str, ...]
+    ) -> tuple[OutboundMessage, ...]:
+        if interaction.deed is InteractionType.BREAK_GLASS:
+            return self.alert(current, decision.said)
+        if interaction.deed is InteractionType.REMIND:
+            return self.remind(current, Reminder(TimerType.REMIND, awaited, is_urgent=True))
+        why = (decision.fields or {}).get("why")
+        if interaction.deed is InteractionType.EXPLAIN and isinstance(why, Text):
+            is_repeated = current.why is not None and current.why.render("en") == why.render("en")
+            return () if is_repeated else self.explain(replace(current, why=why))
+        return ()
 
 
 def describe_missing(requests: RequestRepository, id_: str, otherwise: Text) -> Text:
@@ -335,17 +368,19 @@ def _agreeing(verdict: Verdict, votes: list[tuple[Vote, User]]) -> tuple[User, .
     return tuple({who.account: who for one, who in votes if one.verdict is verdict is last[who.person]}.values())
 
 
-def _extra_events(current: Request, interaction: Interaction, who: User) -> tuple[Event, ...]:
+def _extra_events(current: Request, interaction: Interaction, who: User, glass: BreakGlassPolicy) -> tuple[Event, ...]:
     kinds = {
         InteractionType.BREAK_GLASS: EventType.BREAKGLASS_OPENED,
         InteractionType.REVIEW: EventType.BREAKGLASS_REVIEWED,
         InteractionType.STOP: EventType.RUN_STOPPING,
         InteractionType.EXPLAIN: EventType.REQUEST_EXPLAINED,
+        InteractionType.REMIND: EventType.REQUEST_REMINDED,
     }
     if interaction.deed not in kinds or (
         interaction.deed is InteractionType.STOP and current.state not in {State.RUNNING, State.ACTIVE}
     ):
         return ()
+    window = {"covered_by": glass.first_use.id} if glass.first_use else {}
     return (
         request_event(
             current,
@@ -354,6 +389,7 @@ def _extra_events(current: Request, interaction: Interaction, who: User) -> tupl
             interaction.deed,
             reason=interaction.reason,
             via=interaction.via,
+            **window,
         ),
     )
 
@@ -370,3 +406,4 @@ _LOST = Text(
     "that backup and the restore are lost and will not start, whatever their cards show. Some may already have run, "
     "so check the cluster before you submit a new one."
 )
+_REVIEW_NEXT = Text("Reviewed. Another use of break-glass still needs a review: {suggestion}").suggest("requests {id}")

@@ -36,12 +36,14 @@ class Reminder:
         hangs: The channels and users that already have the card.
         added: The users who receive the card through this escalation.
         left_out: Whether some of the escalation group may not see the request.
+        is_urgent: Whether a person or an alert caused it. `hangs` then holds the users to remind.
     """
 
     due: TimerType
     hangs: tuple[str, ...] = ()
     added: tuple[str, ...] = ()
     left_out: bool = False
+    is_urgent: bool = False
 
 
 ReminderRenderer = Callable[[Request, Reminder], tuple[OutboundMessage, ...]]
@@ -70,6 +72,8 @@ class RequestTimers:
     remind: ReminderRenderer
     members: GroupLookup
     hangs: CardLocator
+    has_alert: Callable[[str], bool] = field(default=lambda _cluster: False, kw_only=True)
+    awaited: Callable[[Request], tuple[str, ...]] = field(default=lambda _request: (), kw_only=True)
     failures: ItemFailures = field(default_factory=ItemFailures, init=False)
     _again_us: dict[str, int] = field(default_factory=dict, init=False)
 
@@ -77,6 +81,9 @@ class RequestTimers:
         at_us = self.requests.clock_us()
         for request in self.requests.due(at_us):
             self._safely(partial(self._on_time, at_us), request)
+        for request in self.requests.find((State.PENDING,), limit=MAX_REQUESTS):
+            if timers.is_alert_reminder_due(request, at_us) and self.has_alert(request.cluster):
+                self._safely(self._on_alert, request)
 
     def supersede_on_policy_change(self) -> None:
         """Supersede the waiting requests whose approval requirements have changed."""
@@ -119,6 +126,17 @@ class RequestTimers:
         if reminder:
             reminder = replace(reminder, hangs=tuple(self.hangs(request.id)))
             self.requests.change(request.id, partial(self._timer_update, reminder))
+
+    def _on_alert(self, request: Request) -> None:
+        reminder = Reminder(TimerType.REMIND, self.awaited(request), is_urgent=True)
+
+        def remind(current: Request, at_us: int) -> RequestUpdate | None:
+            if not timers.is_alert_reminder_due(current, at_us):  # another replica or a person was first
+                return None
+            event = request_event(current, EventType.REQUEST_REMINDED, "bot", reminder.due, during_alert=True)
+            return RequestUpdate(events=(event,), messages=self.remind(current, reminder))
+
+        self.requests.change(request.id, remind)
 
     def _escalation(self, at_us: int, request: Request) -> Reminder | None:
         """Escalate to the users who may see the request. Return None to retry an incomplete lookup in a minute."""

@@ -125,7 +125,16 @@ class SlackHarness:
         client = async_client(self.settings)
         glass, of = bool(self.glass), self.directory.language_of
         today = CurrentPolicyView(self.made.users.who, self.made.handler.workflow).of
-        return CardSync(self.cards, self.requests, client, self.now_us, has_glass=glass, language_of=of, today=today)
+        return CardSync(
+            self.cards,
+            self.requests,
+            client,
+            self.now_us,
+            has_glass=glass,
+            language_of=of,
+            today=today,
+            name_approvers=self.made.name_approvers,
+        )
 
     def now_us(self) -> int:
         return next(self.clock_us) + self.later_us

@@ -126,6 +126,7 @@ class ApprovalServices:
     make: FileGenerator
     drafts: store.SqlDrafts
     rollouts: PeriodicTask | None = None
+    name_approvers: Callable[[Request], Text | None] = lambda _request: None
 
     def language_of(self, user: str) -> Language:
         """Return a Slack user's language, as far as it is known."""
@@ -158,6 +159,8 @@ def build_approval_services(
     origin: Dependencies | None = None,
 ) -> ApprovalServices:
     """Build the services without starting them."""
+    from bot.slack.api._awaited_approvers import AwaitedApprovers  # deferred for faster startup
+
     dependencies = origin or Dependencies()
     clock, glass, language = dependencies.now_us, config.break_glass, config.slack.language
     people = CombinedDirectory(slack, ShellDirectory(config, language))
@@ -175,8 +178,20 @@ def build_approval_services(
     cards, pause = store.SqlCards(engine), InterruptibleSleep()
     glass_group, record = glass.group if glass else "", store.SqlLedger(engine, clock).record
     look_up = partial(people.look_up, workflow)
+    awaited = AwaitedApprovers(slack, cards.places)
     approval_service = dependencies.approvals(
-        repository, people, record, notices.alarm, glass_group, rules=workflow, channels=slack, look_up=look_up
+        repository,
+        people,
+        record,
+        notices.alarm,
+        glass_group,
+        rules=workflow,
+        channels=slack,
+        look_up=look_up,
+        glass_window_s=glass.window_min * 60 if glass else 0,
+        awaited=awaited.recipients,
+        remind=notices.remind,
+        explain=notices.explained,
     )
     audit = _build_audit_service(config, engine, workflow, slack, clock)
     exports = attachments.build_export_service(config, engine, audit, people.look_up_user, gate.require_now)
@@ -197,7 +212,16 @@ def build_approval_services(
     runner = Runner(
         repository, workflow, people, notices.tell, step_monitor, pause.sleep, new_worker_id(), glass_group, look_up
     )
-    timers = RequestTimers(repository, workflow, notices.remind, slack.called, cards.places)
+    has_alert = partial(_has_alert, store.SqlSnapshotRepository(engine, clock))
+    timers = RequestTimers(
+        repository,
+        workflow,
+        notices.remind,
+        slack.called,
+        cards.places,
+        has_alert=has_alert,
+        awaited=awaited.recipients,
+    )
     dispatcher = _build_dispatcher(repository, RetryScheduler(runner.run, clock), timers, pause)
     post_run = _build_post_run_task(config, repository, workflow, notices, clock, pause)
     make, drafts = AttachmentBuilder(history.write_files).make, store.SqlDrafts(engine, clock)
@@ -216,7 +240,15 @@ def build_approval_services(
         make,
         drafts,
         _build_rollout_task(runner, notices, dependencies.new_id, dispatcher),
+        awaited.describe,
     )
+
+
+def _has_alert(snapshots: store.SqlSnapshotRepository, cluster: str) -> bool:
+    try:
+        return bool(snapshots.open_issues(cluster))
+    except (ValueError, TypeError, KeyError):  # the health watch reports an unreadable state
+        return False
 
 
 def _build_rollout_task(

@@ -345,6 +345,8 @@ def config_snapshot(config: Config) -> FlatConfig:
         del tables["read_only"]
     if not config.slack.proxy:
         del tables["slack"]["proxy"]
+    if config.break_glass and not config.break_glass.window_min:
+        del tables["break_glass"]["window_min"]
     for rule in tables["policy"]:
         for key in ("approvals_except", "self_confirm_routine"):
             if not rule[key]:  # older releases lack the key, and an upgrade is no policy change

@@ -227,6 +227,7 @@ INTERACTION_LABELS: Mapping[str, Text] = {
     "stop": Text("stop it"),
     "explain": Text("add a reason"),
     "break_glass": Text("use break-glass"),
+    "remind": Text("remind the approvers"),
     "review": Text("review it"),
     "did": Text("confirm that the step ran"),
     "did_not": Text("confirm that the step did not run"),

@@ -25,7 +25,7 @@ from bot.services.audit.listing import DisplayContext, zone_name
 CSV_COLUMNS = (
     "at", "kind", "cluster", "nodes", "guests", "action", "summary", "requester", "requester_account", "approvers",
     "approver_accounts", "break_glass", "approved_in", "reason", "ticket", "outcome", "rebooted", "ended_at",
-    "request", "event",
+    "request", "event", "denial",
 )  # fmt: skip
 _MAX_CELL_LENGTH = 200
 _MAX_INCIDENT_LENGTH = 500
@@ -188,6 +188,8 @@ def _icon(row: HistoryRow) -> str:
 
 
 def _outcome(row: HistoryRow) -> Text:
+    if denial := row.denial:
+        return per_language(lambda language: _shorten(denial.render(language)))
     labels = ROLLOUT_STATE_LABELS if row.is_rollout else STATE_LABELS
     return _INCIDENT_LABELS.get(row.outcome) or labels[State(row.outcome)]
 
@@ -246,6 +248,7 @@ def csv_lines(rows: Iterable[HistoryRow]) -> Iterator[str]:
             "requester": row.requester.name if row.requester else "",
             "requester_account": row.requester.account if row.requester else "",
             "approvers": [one.name for one in row.approval.approvers],
+            "denial": row.denial.render("en") if row.denial else "",
             "approver_accounts": [one.account for one in row.approval.approvers],
         }
         yield text_line(_csv_cell(cells[column]) for column in CSV_COLUMNS)

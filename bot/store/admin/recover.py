@@ -82,7 +82,8 @@ def close_open_requests(requests: SqlRequestRepository, actor: str) -> tuple[str
 def _close_request(request: Request, actor: str) -> RequestUpdate | None:
     trigger = CLOSING_TRIGGERS.get(request.state)
     # The request may have run after the backup, so a break-glass request needs a review.
-    return RequestUpdate(actor, Transition(trigger, RESTORED_FROM_BACKUP, {"reviewed_by": ""})) if trigger else None
+    unwaived = {"reviewed_by": request.reviewed_by}
+    return RequestUpdate(actor, Transition(trigger, RESTORED_FROM_BACKUP, unwaived)) if trigger else None
 
 
 RESTORED_FROM_BACKUP = Text(

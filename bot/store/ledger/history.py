@@ -14,7 +14,7 @@ from sqlalchemy import ColumnElement, Connection, Row, false, func, or_, select,
 from bot.approvals.request import Progress, State, Verdict
 from bot.core.bmc import was_not_needed
 from bot.core.events import EventType
-from bot.core.i18n import verbatim
+from bot.core.i18n import Text, literal, verbatim
 from bot.core.units import SECOND_US
 from bot.ledger.history import (
     BEGAN,
@@ -41,7 +41,7 @@ _INCIDENT_OUTCOMES = {EventType.INCIDENT_BEGAN: BEGAN, EventType.INCIDENT_OVER: 
 _LONGEST_CHANGE_US = 7 * 86_400 * SECOND_US  # from request to end; each node of a rollout has its own request
 _r, _v, _e = request.c, request_vote.c, audit_event.c
 _SHOWN = (_r.id, _r.state, _r.cluster, _r.requester, _r.name, _r.plan_text, _r.reason, _r.ticket, _r.created_us)
-_RESULT = (_r.ended_us, _r.by_glass, _r.fence, _r.parent_id, _r.not_before_us)
+_RESULT = (_r.ended_us, _r.by_glass, _r.fence, _r.parent_id, _r.not_before_us, _r.why)
 
 
 class _Examined(NamedTuple):
@@ -231,7 +231,15 @@ def _change_row(
         switched_nodes=frozenset(node for number, node in plan.power_steps if (row.id, number) in sent_steps),
         is_rollout=plan.is_rollout,
         not_before_us=row.not_before_us,
+        denial=_decode_denial(row.why) if row.state == State.DENIED else None,
     )
+
+
+def _decode_denial(stored: str | None) -> Text | None:
+    try:
+        return literal(**json.loads(stored or ""))
+    except (ValueError, TypeError, RecursionError):  # a corrupt value must not hide its row
+        return None
 
 
 def _incidents(

@@ -10,7 +10,7 @@ from typing import Any
 
 from sqlalchemy import Connection, Engine, and_, delete, func, insert, or_, select, text
 
-from bot.approvals.request import BUSY, OPEN, STATE_EVENTS
+from bot.approvals.request import BUSY, OPEN, STATE_EVENTS, UNREVIEWED_MARKS
 from bot.core.events import Event, EventType
 from bot.core.i18n import Text, UserError
 from bot.ledger.checkpoint import SignedCheckpoint, Signer
@@ -131,7 +131,10 @@ def _last_signed_size(connection: Connection, signer: Signer) -> int:
 
 def _first_open_seq(connection: Connection) -> int:
     """Return the first event of any open or unreviewed request, or a number past the end."""
-    live = or_(request.c.state.in_(sorted({*OPEN, *BUSY})), and_(request.c.by_glass, request.c.reviewed_by == ""))
+    live = or_(
+        request.c.state.in_(sorted({*OPEN, *BUSY})),
+        and_(request.c.by_glass, request.c.reviewed_by.in_(UNREVIEWED_MARKS)),
+    )
     condition = audit_event.c.request_id.in_(select(request.c.id).where(live))
     return int(connection.execute(select(func.min(audit_event.c.seq)).where(condition)).scalar_one() or 2**62)
 

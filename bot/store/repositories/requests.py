@@ -44,6 +44,7 @@ from bot.approvals.request import (
     BUSY,
     COLUMN_NAMES,
     OPEN,
+    REVIEW_DUE,
     Progress,
     Request,
     State,
@@ -71,7 +72,7 @@ from bot.store.repositories.cards import add_missing_cards, card_destinations, i
 
 log = structlog.get_logger()
 MAX_REASON_LENGTH = 200
-_FIELDS_WITHOUT_COLUMN = frozenset({"votes", "steps", "parent"})
+_FIELDS_WITHOUT_COLUMN = frozenset({"votes", "steps", "parent", "reminded_us"})
 # Building these frequent statements takes longer than running them.
 _REQUEST = select(table).where(table.c.id == bindparam("id"))
 _LOCKED_REQUEST = _REQUEST.with_for_update()
@@ -82,6 +83,8 @@ _VOTES = (
     .order_by(request_vote.c.at_us, request_vote.c.number)
 )
 _STEPS = select(request_step).where(request_step.c.request_id == bindparam("id")).order_by(request_step.c.number)
+_EVENT_TIMES = select(audit_event.c.kind, audit_event.c.at_us).where(audit_event.c.request_id == bindparam("id"))
+_REMINDERS = frozenset({EventType.REQUEST_REMINDED, EventType.REQUEST_ESCALATED})
 
 ApprovalHook = Callable[[Connection, Request], None]
 """A function that hands an approved request to a dispatcher, in the same transaction."""
@@ -276,10 +279,15 @@ class SqlRequestRepository:
         ]
 
     def unreviewed(self) -> str:
-        waiting = table.c.by_glass & (table.c.reviewed_by == "")
-        query = select(table.c.id).where(waiting).order_by(table.c.created_us.desc()).limit(1)
+        # No index of requests has the further uses within a window, but that of events does.
+        used = select(audit_event.c.request_id).where(audit_event.c.kind == EventType.BREAKGLASS_OPENED)
+        first = table.c.by_glass & (table.c.reviewed_by == "")
+        further = table.c.id.in_(used) & (table.c.reviewed_by == REVIEW_DUE)
         with read_tx(self.engine) as connection:
-            return connection.execute(query).scalar_one_or_none() or ""
+            for waiting in (first, further):
+                if id_ := connection.execute(select(table.c.id).where(waiting).order_by(table.c.approved_us)).scalar():
+                    return str(id_)
+        return ""
 
     def restored_us(self) -> int | None:
         kinds = (EventType.LEDGER_RESTORED, EventType.AUDIT_RECOVERED)
@@ -451,9 +459,13 @@ def _select_children(parent_id: str) -> Select[Any]:
 
 def _load_alone(connection: Connection, id_: str, *, locked: bool = False) -> Request | None:
     try:
-        return _read_request(connection, id_, locked=locked)
+        request = _read_request(connection, id_, locked=locked)
     except (ValueError, TypeError, LookupError, AttributeError, RecursionError) as error:
         raise CorruptRequestError(id_, f"{type(error).__name__}: {error}"[:MAX_REASON_LENGTH]) from None
+    if request is None or request.state is not State.PENDING or request.version == 1:  # a reminder raises the version
+        return request
+    events = connection.execute(_EVENT_TIMES, {"id": id_})
+    return replace(request, reminded_us=max((at_us for kind, at_us in events if kind in _REMINDERS), default=None))
 
 
 def _read_request(connection: Connection, id_: str, *, locked: bool) -> Request | None:
