@@ -35,6 +35,7 @@ HERS = ApprovalRequirements((ApproverQuota(REQUESTER),), seen_by=(("storage",),)
 # Who could, and in which state, were it not closed to them.
 COULD: dict[InteractionType, tuple[User, Request]] = {
     InteractionType.APPROVE: (BOB, make_request(requirements=OWNED)),
+    InteractionType.REMIND: (BOB, make_request(requirements=OWNED)),
     InteractionType.DENY: (BOB, make_request(requirements=OWNED)),
     InteractionType.EXPLAIN: (BOB, make_request(requirements=OWNED, state=State.DENIED, ended_by="bob")),
     InteractionType.STOP: (BOB, make_request(requirements=OWNED, state=State.RUNNING, made=make_plan(steps=2))),

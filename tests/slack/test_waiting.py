@@ -77,7 +77,9 @@ async def test_long_list_is_counted_and_still_reminded(slack, count, rest, is_br
         assert rest in shown(slack.card())
         await slack.told("U0ALICE", "remind")
     assert bool(reminders(slack, "D0CAROL")) != is_broadcast
-    assert (reminders(slack, OPS)[0].get("subtype") == "thread_broadcast") == is_broadcast
+    with slack.engine.connect() as connection:  # the local Slack ignores this flag
+        payloads = connection.exec_driver_sql("SELECT payload FROM outbox").scalars().all()
+    assert any("reply_broadcast" in payload for payload in payloads) == is_broadcast
 
 
 def test_own_confirmation_has_nobody_to_name_or_remind(slack):

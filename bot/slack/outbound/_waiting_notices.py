@@ -33,6 +33,8 @@ class WaitingNotices:
         excluded = {request.channel, *(vote.account.user for vote in request.votes_for(Verdict.APPROVE))}
         if waits_for_others(request):
             excluded.add(request.requester.user)
+        else:
+            places = [*places, request.requester.user]
         users = [place for place in dict.fromkeys(places) if PERSON.fullmatch(place) and place not in excluded]
         reply = block_kit.build_message(self.thread, self._reminder(text, self.language), self.at_us)
         if is_urgent and not users:  # a thread reply alone reaches no approver

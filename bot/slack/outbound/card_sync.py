@@ -73,6 +73,7 @@ class CardSync:
         png: Unused: `PlanFiles` sends diagrams on request.
         today: Returns a request with its current approval requirements. It may raise `UserError`.
         news: Set it to wake the loop.
+        name_approvers: Names the people whose approval a request is waiting for.
     """
 
     cards: CardRepository
@@ -85,6 +86,7 @@ class CardSync:
     png: Callable[[str], bytes] | None = None
     today: Callable[[Request], Request] = lambda request: request
     news: asyncio.Event = field(default_factory=asyncio.Event)
+    name_approvers: Callable[[Request], Text | None] = lambda _request: None
     failures: ItemFailures = field(default_factory=ItemFailures, init=False)
     _is_closed: bool = field(default=False, init=False)
 
@@ -188,6 +190,7 @@ class CardSync:
             children=self.requests.children(request.id) if request.plan.scope else (),
             rollout_ahead=self._rollout_of(waits_for),
             can_cancel=_can_cancel(card, request),
+            approvers=self.name_approvers(request),
         )
 
     def _rollout_of(self, ahead: QueueEntry | None) -> Request | None:

@@ -18,6 +18,7 @@ from bot.core.timeparse import format_timestamp
 from bot.core.units import SECOND_US
 from bot.services.request_timers import Reminder
 from bot.services.requests_command import PERSON
+from bot.slack.outbound._waiting_notices import WaitingNotices
 from bot.slack.outbound.replies import render_report, split_messages
 from bot.slack.views import block_kit
 from bot.slack.views._next_step import mark_main_button, without_repeats
@@ -110,11 +111,14 @@ class RequestNotices:
             moment=format_timestamp(request.approve_by_us),
             group=request.requirements.escalate_to,
         )
-        notice = Finding(Severity.WARNING, reminder_text)
-        return (
-            self._build_message(_thread_address(request), notice, self.language),
-            *self._direct_messages(_user_ids(reminder.hangs), notice),
-        )
+        return self._waiting(request).remind(reminder_text, reminder.hangs, is_urgent=reminder.is_urgent)
+
+    def explained(self, request: Request) -> tuple[OutboundMessage, ...]:
+        """Tell the requester the reason that was added to a denial."""
+        return self._waiting(request).explain()
+
+    def _waiting(self, request: Request) -> WaitingNotices:
+        return WaitingNotices(request, _thread_address(request), self.now_us(), self.language, self._language_of)
 
     def ended(self, request: Request, places: Sequence[str]) -> tuple[OutboundMessage, ...]:
         """Report the outcome to the requester, and an unknown outcome also to everyone who can resolve it."""

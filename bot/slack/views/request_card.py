@@ -6,10 +6,11 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from html import unescape
 
+from bot.approvals._waiting import waits_for_others
 from bot.approvals.labels import STATE_LABELS
 from bot.approvals.messages import InteractionType
 from bot.approvals.repository import QueueEntry
-from bot.approvals.request import REVIEW_WAIVED, Progress, Request, State, StepRun, Verdict
+from bot.approvals.request import REVIEW_WAIVED, UNREVIEWED_MARKS, Progress, Request, State, StepRun, Verdict
 from bot.approvals.requirements import describe_approvers, missing_approvals
 from bot.commands.plan_summary import group_steps
 from bot.commands.rollout_status import is_scheduled, label_state
@@ -93,13 +94,15 @@ def summary(request: Request, language: Language, now_us: int | None = None) -> 
     return shorten(block_kit.clean(" · ".join([title, *filter(None, facts)])))
 
 
-def render_footer(request: Request, language: Language) -> list[Block]:
+def render_footer(request: Request, language: Language, approvers: Text | None = None) -> list[Block]:
     needs_votes = request.state in {State.PENDING, State.INDETERMINATE} or request.waits_for_review
     rows: list[tuple[Text, Cell]] = [(NEEDS, describe_approvers(request.requirements))] if needs_votes else []
     rows += [(_VERDICTS[vote.verdict], _vote(vote.name, vote.at_us, vote.statement)) for vote in request.votes]
     is_begun = request.state is State.PENDING and request.votes_for(Verdict.APPROVE)
     if is_begun and (needed := still_needed(request)):
         rows.append((STILL_NEEDED, needed))
+    if approvers:
+        rows.append((_CAN_APPROVE, approvers))
     # The output of a failure explains it, so it gets more room.
     output_max = OUTPUT_MAX if request.state in {State.FAILED, State.INDETERMINATE} else CARD_OUTPUT_MAX
     limits = (1, CARD_OUTPUT_MAX) if find_phases(request.plan) else (CARD_STEPS_MAX, output_max)
@@ -188,7 +191,9 @@ def _break_glass_rows(request: Request) -> list[tuple[Text, Cell]]:
         return []
     if request.reviewed_by == REVIEW_WAIVED:
         return [(BY_GLASS, NO_REVIEW)]
-    return [(BY_GLASS, REVIEWED_BY.format(name=request.reviewed_by) if request.reviewed_by else UNREVIEWED)]
+    if request.reviewed_by in UNREVIEWED_MARKS:
+        return [(BY_GLASS, UNREVIEWED)]
+    return [(BY_GLASS, REVIEWED_BY.format(name=request.reviewed_by))]
 
 
 def _vote(name: str, at_us: int, statement: str) -> str:
@@ -222,6 +227,7 @@ EVIDENCE_LOCATION = Text(
     "on {node}: `systemctl status {unit}`, and {id}.result, .spent, .out and .err in {folder} (see docs/run-once.md)"
 )
 NEEDS = Text("Approvers")
+_CAN_APPROVE = Text("Can approve")
 STILL_NEEDED = Text("Still needed")
 _VERDICTS: Mapping[Verdict, Text] = {
     Verdict.APPROVE: Text("Approved by"),
@@ -252,15 +258,17 @@ def render_card(
     children: Sequence[Request] = (),
     rollout_ahead: Request | None = None,
     can_cancel: bool = True,
+    approvers: Text | None = None,
 ) -> RenderedCard:
     """Render a card. `ahead` is the request that this one is queued behind.
 
     One click approves only a short plan whose steps are all on the card. `children` are those of a rollout, and
     `rollout_ahead` is the rollout that `ahead` belongs to. `can_cancel` is false where the requester cannot see it.
+    `approvers` names the people whose approval is awaited.
     """
     plan = request.plan
     top = render_header(request, now_us, language, ahead, children=children, rollout_ahead=rollout_ahead)
-    bottom = render_footer(request, language)
+    bottom = render_footer(request, language, approvers)
     top += [] if fits_in_modal(request) else block_kit.finding(Finding(Severity.BAD, TOO_LONG), language)
     used, has_phases = length([*top, *bottom]), bool(find_phases(plan))
     if plan.scope:
@@ -413,6 +421,8 @@ def render_buttons(
         buttons.insert(
             0, ("form/approve", REVIEW, "primary") if needs_form else (InteractionType.APPROVE, APPROVE, "primary")
         )
+        if can_cancel and waits_for_others(request):
+            buttons.append((InteractionType.REMIND, _REMIND, ""))
         buttons.append(("form/plan", FULL_PLAN, ""))
         buttons += [("form/break_glass", BREAK_GLASS, "danger")] if has_glass else []
     if request.waits_for_review:
@@ -449,6 +459,7 @@ REJECTED = Text("Slack rejected the full card")
 IN_HOME = Text("Open the request in the bot's Home tab")
 APPROVE = Text("Approve")
 REVIEW = Text("Review and approve")
+_REMIND = Text("Remind")
 FULL_PLAN = Text("Full plan")
 BREAK_GLASS = Text("Break-glass…")
 REVIEWED = Text("Mark as reviewed")

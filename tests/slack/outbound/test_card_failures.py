@@ -126,7 +126,7 @@ async def test_card_with_rejected_blocks_is_approved_only_through_the_form(slack
     monkeypatch.setattr(card_sync, "render_card", lambda *_, **__: RenderedCard("text", [{"type": "unknown"}]))
     await slack.settle()
     assert "Turn the gear" in card_blocks(slack)
-    assert slack.buttons() == ["form/approve", "deny", "cancel", "form/plan"]
+    assert slack.buttons() == ["form/approve", "deny", "cancel", "remind", "form/plan"]
 
 
 async def test_card_with_multibyte_text_is_still_updated(slack):

@@ -28,7 +28,7 @@ def buttons(asked: Request, language: Language = "en", *, glass: bool = False) -
 
 
 BUTTONS = {
-    State.PENDING: ["approve", "deny", "cancel"],
+    State.PENDING: ["approve", "deny", "cancel", "remind"],
     State.APPROVED: ["stop", "cancel"],
     State.ACTIVE: ["stop"],
     State.RUNNING: ["stop"],

@@ -62,7 +62,7 @@ async def test_requester_sees_own_request_with_cancel_only(app_home: HomeHarness
         text = await app_home.open_home("U0ALICE")
         assert "No requests need your attention" in text
         assert "Your latest requests" in text
-        assert [one for one in app_home.buttons("U0ALICE") if "turn" not in one] == ["cancel", "form/plan"]
+        assert [one for one in app_home.buttons("U0ALICE") if "turn" not in one] == ["cancel", "remind", "form/plan"]
         await app_home.click_button("U0ALICE", "cancel")
         await app_home.slack.settle()
     assert app_home.slack.request().state is State.CANCELLED

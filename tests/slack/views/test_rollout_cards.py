@@ -135,7 +135,7 @@ def test_live_card_of_32_nodes_fits_a_phone(language):
 @pytest.mark.parametrize(
     ("fields", "now_us", "offered"),
     [
-        ({"state": State.PENDING}, NOON_US, ["form/approve", "deny", "cancel", "form/plan"]),
+        ({"state": State.PENDING}, NOON_US, ["form/approve", "deny", "cancel", "remind", "form/plan"]),
         ({}, NOON_US, ["stop", "form/plan"]),
         ({}, START_US, ["stop", "form/plan"]),
         ({"stop_by": "Bob"}, START_US, ["form/plan"]),
