@@ -25,7 +25,7 @@ from bot.commands.shared_reads import Answer, Read, SharedReader, can_share, has
 from bot.core import progress
 from bot.core._command_names import name_command
 from bot.core._fallback_reads import FallbackReads
-from bot.core._keyed_reads import KEY_MARK, with_answers
+from bot.core._keyed_reads import KEY_MARK, split_rounds, with_answers
 from bot.core.action import (
     MAX_OUTPUT_BYTES,
     NOT_QUERIED,
@@ -404,8 +404,9 @@ class FactCollector:
         batched = {path: kinds[path] for path, _ in wanted if hasattr(kinds[path], "batches")}
         slow = {path: kinds[path] for path, _ in wanted if hasattr(kinds[path], "TIMEOUT_S")}
         parallel = [read for read in wanted if read[0] not in batched and read[0] not in slow]
-        for path, fact in self._read_with_fallbacks(parallel, kinds, reads).items():
-            facts = _with_field(facts, path, fact)
+        for one_round in split_rounds(parallel):
+            for path, fact in self._read_with_fallbacks(one_round, kinds, reads).items():
+                facts = _with_field(facts, path, fact)
         for path, kind in slow.items():
             calls = [call for of_field, call in wanted if of_field == path]
             facts = _with_field(facts, path, self._read_slow(kind, calls))

@@ -78,7 +78,7 @@ def _key(guest: Selected) -> str:
 
 
 def followup_reads(subcommand: AnySubcommand, args: Args, facts: Facts) -> FollowupReads:
-    """Combine the guests' reads into one round."""
+    """Combine the guests' reads. What they share is read once."""
     reads: dict[str, Any] = {}
     # A member reads the configurations of an absent node in place of its own, so the members' guests come last.
     for part in sorted(split(subcommand, args, facts), key=lambda part: part.guest.node in part.guest.views.ring):
