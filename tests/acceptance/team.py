@@ -148,9 +148,11 @@ class Team:
         """Run a change that its requester confirms."""
         card = self._submit(line, lambda: self.ask(line))
         self.request_ids.remove(card.request_id)  # the audit requires a second person for those listed
+        assert "Not routine" not in card.text, f"`{line}` needs a second person\n{card.text}"
         card.click(_ALICE, "approve")
         _wait_for_end(card)
         assert card.state == "done", f"`{line}` ended as {card.state}\n{card.text}"
+        self._check_result(line, card)
 
     def expect_refusal(self, line: str, *quotes: str) -> None:
         self.expect_reply(line, "No request was created", *quotes)
@@ -187,6 +189,11 @@ class Team:
     def wait_for_alert(self, quote: str, since: float = 0) -> list[str]:
         """Wait for an alert that contains `quote`, and return the commands of its buttons."""
         return [button.get("value", "") for button in _buttons(self._await_alert(quote, since))]
+
+    def expect_no_alert_about(self, names: Collection[str], since: float) -> None:
+        for post in self._posts(since):
+            text = blocks_text(post["blocks"])
+            assert not any(name in text for name in names), f"unexpected alert\n{text}"
 
     def read_alert(self, quote: str, since: float) -> str:
         """Wait for an alert that contains `quote`, and return its text."""
@@ -286,10 +293,13 @@ class Team:
         shown = self._approve(card)
         _wait_for_end(card)
         assert card.state == "done", f"`{line}` ended as {card.state}\n{card.text}"
+        self._check_result(line, card)
+        return shown
+
+    def _check_result(self, line: str, card: Card) -> None:
         result = until(lambda: _result_of(card), lambda: f"`{line}` has no result")
         assert not result.startswith(_PROBLEM), f"`{line}` reported a problem\n{result}"
         self.last_result = result
-        return shown
 
     def _approve(self, card: Card) -> str:
         shown = card.text

@@ -1,5 +1,7 @@
 """Scenarios with running VMs, one under HA and one outside it. The audits count their boots."""
 
+import time
+
 from tests.acceptance import apt_repository
 from tests.acceptance.audits import check_vm
 from tests.acceptance.cleanup import SHARED_STORAGE
@@ -36,6 +38,35 @@ def _live_migration(bed: Testbed) -> None:
     other.run(f"qm shutdown {vm.vmid}; qm destroy {vm.vmid}")
 
 
+def _guest_lists(bed: Testbed) -> None:
+    _, other, home = bed.nodes
+    both = f"{PLAIN_VM},{HA_VM}"
+    started = time.time()
+    bed.team.change_alone(f"guest migrate {both} {other}")
+    expect_vms_on(bed, other)
+
+    bed.team.change(f"guest shutdown {PLAIN_VM}, {HA_VM}")
+    for vm in bed.vms.values():
+        assert not vm.running_on(bed.nodes), f"{vm} still runs"
+    bed.team.change_alone(f"guest start {both}")
+    _count_boots(bed, other)
+    bed.team.change(f"guest reboot {both}")
+    _count_boots(bed, other)
+
+    other.run(f"qm set {PLAIN_VM} --name listed; qm migrate {PLAIN_VM} {bed.nodes[0]} --online")
+    bed.team.wait_until_allowed(f"guest migrate {both} {home}")
+    bed.team.change_alone(f"guest migrate {HA_VM},listed {home}")
+    expect_vms_on(bed, home)
+    bed.team.expect_reply(f"history {PLAIN_VM}", "Migrate", "Shut down", "Start", "Reboot")
+    bed.team.expect_no_alert_about([str(PLAIN_VM), str(HA_VM)], since=started)
+
+
+def _count_boots(bed: Testbed, node: Node) -> None:
+    for vm in bed.vms.values():
+        vm.planned_boots += 1
+        assert vm.wait_for_write(node).boots == vm.planned_boots, f"{vm} did not boot exactly once"
+
+
 def _update(bed: Testbed) -> None:
     home = bed.nodes[2]
     apt_repository.create(home)
@@ -61,6 +92,12 @@ def _read_invocations(node: Node) -> set[str]:
 
 SCENARIOS = (
     Scenario(_live_migration, Stage.VMS, "`guest migrate` of running VMs, in and outside HA", needs=("vms",)),
+    Scenario(
+        _guest_lists,
+        Stage.VMS,
+        "Two VMs in one request: `guest migrate` and `start` by one person, `shutdown` and `reboot`",
+        needs=("vms",),
+    ),
     Scenario(
         _update,
         Stage.VMS,
