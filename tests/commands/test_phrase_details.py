@@ -146,7 +146,7 @@ def test_time_taken_for_a_name_opens_no_form(processor, line):
         ("health --reason x", ("--reason x",)),
         ("move 101 to pve09", ("pve09",)),
         ("stop 101 and start 102", ("start 102",)),
-        ("start 100 101 102 200 201", ("201",)),
+        ("unlock 100 101 102 200 201", ("201",)),
     ],
 )
 def test_unused_words(processor, phrase, unused):

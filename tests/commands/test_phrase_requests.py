@@ -40,6 +40,46 @@ def test_request_is_offered(processor, phrase, offer):
     assert _interpret(processor, phrase).offers == (offer,)
 
 
+@pytest.mark.parametrize(
+    "phrase",
+    [
+        "guest migrate 100-105 to pve03",
+        "guest suspend 100",
+        "ha migrate 100 pve02",
+        "replication disable 100 102",
+        "corosync restore pve01 pve02",
+        "links remove 0,1 pve01",
+        "updates repair pve01,pve02",
+        "expected 1 2 pve01",
+        "recover 100,102",
+        "move foo to pve03",
+        "upgrade ceph",
+        "reboot all nodes anon",
+    ],
+)
+def test_a_change_that_is_not_understood_runs_no_read(processor, phrase):
+    answer = answer_line(processor, phrase, ALICE)
+    assert answer.refusal
+    assert (answer.report, answer.proposal) == (None, None)
+
+
+@pytest.mark.parametrize("phrase", ["guest reboot failed", "update status", "reboot loop on pve2", "restore quorum"])
+def test_a_verb_alone_does_not_withhold_a_read(processor, phrase):
+    assert _interpret(processor, phrase).reads
+
+
+@pytest.mark.parametrize(
+    ("phrase", "offer"),
+    [
+        ("guest migrate 100 102 pve03", "guest migrate 100,102 pve03"),
+        ("shut down vm 100 and ct 102", "guest shutdown 100,102"),
+        ("start the vms, pve2 is down", "recover pve02 --disable-replication"),
+    ],
+)
+def test_several_guests_get_one_offer(processor, phrase, offer):
+    assert _interpret(processor, phrase).offers == (offer,)
+
+
 def test_a_hard_reset_is_a_power_cycle_and_not_a_cluster_reset(processor):
     assert _interpret(processor, "hard reset pve3").offers == ("power cycle pve03",)
 
@@ -61,7 +101,8 @@ def test_shell_suggests_no_change_for_a_description(processor):
         ("postpone the update to saturday 2am", "requests", "A scheduled rollout cannot be changed"),
         ("skip pve3 in tonight's update", "requests", "A scheduled rollout cannot be changed"),
         ("décale la mise à jour à samedi", "requests", "A scheduled rollout cannot be changed"),
-        ("shut down all vms on pve2", "guests --node pve02", "The bot takes one guest at a time"),
+        ("shut down all vms on pve2", "guests --node pve02", "Name the guests"),
+        ("start all stopped vms on pve2", "guests --node pve02 --state stopped", "Name the guests"),
         ("éteins tout, coupure de courant dans 20 min", "help poweroff", "poweroff:"),
     ],
 )

@@ -48,7 +48,10 @@ _ASKING = (
 _ARRANGING = (
     r"(?:schedule|do|(?:i|we) (?:need|want)|planifie[rz]?|programme[rz]?|fais|faire|lance[rz]?) (?:an?|une?|the|le|la)"
 )
-_COMMAND = r"(?:guest|daemon|corosync|ha|qdevice|links?)(?= (?:restart|reboot|stop|start|reload|remove|add|disable) )"
+_COMMAND = (
+    r"(?:(?:guest|daemon|corosync|ha|qdevice|links?)(?= (?:restart|reboot|stop|start|reload|remove|add|disable) )|"
+    r"(?:guest|vm|ct)(?= (?:migrate|move|shutdown|reboot) GUEST ))"
+)
 _OPENING = re.compile(
     rf"(?:(?:(?P<noun>{_ARRANGING})|(?P<asks>{_ASKING})|{_COURTESY}|{_MANNER}|{_COMMAND}|schedule|(?:on|sur) NODE) )*"
 )
@@ -73,6 +76,12 @@ _BEFORE_SUBJECT = _set("because car parce que qu the le la l ok so and et")
 _COPULAS = _set("is are has seems looks went got still again very est a ne n semble encore tres s on sur")
 _STATES = _set("down problem slow lock")
 _NAMES = _set("NODE GUEST DAEMON")
+# The others are answered by a read: `test the links`, `refresh the status`.
+_CHANGING = VERBS.keys() - _set("verify test run refresh export copy repair snooze unsnooze ack")
+_ALSO_NOUNS = _set("restart start stop update")
+_ASKS_OR_TELLS = _set(
+    "QUESTION ask whatif howto why who when past not problem progress slow need status history log picture"
+)
 
 
 def is_disruptive(line: str, actions: Mapping[str, Action]) -> bool:
@@ -133,6 +142,23 @@ class Sentence:
         return any(map(self._is_imperative, self._verbs(0)))
 
     @property
+    def asks_or_tells(self) -> bool:
+        return any(map(self.reading.has, _ASKS_OR_TELLS)) or "seul" in self.reading.words  # `redémarre tout seul`
+
+    @property
+    def orders_change(self) -> bool:
+        """Whether the phrase opens by ordering a change, as `pause vm 100` and `guest suspend 100` do."""
+        after_topic = [1] if self._means(0, {"guest", "ha", "node"}) and self._has_object(1) else []
+        verbs = (at for at in (*self._verbs(0), *after_topic) if self._means(at, _CHANGING))
+        return any(self._is_imperative(at) and not self._may_be_noun(at) for at in verbs)
+
+    def _may_be_noun(self, at: int) -> bool:
+        """Recognize `move of 100` and `reboot loop`."""
+        if self._word(at + 1) in {"", *_NOUN_MARKS}:
+            return True
+        return self._means(at, _ALSO_NOUNS) and not (self._has_object(at) or self._means(at + 1, {"ceph", "storage"}))
+
+    @property
     def _terms(self) -> Sequence[Term]:
         return self.reading.sequence
 
@@ -149,7 +175,7 @@ class Sentence:
     def _opening(self, start: int, at: int) -> re.Match[str] | None:
         """Match the words from `start` to the verb at `at`."""
         words = "".join(f"{self._word(one)} " for one in range(start, at))
-        is_command = re.match(_COMMAND, f"{words}{self._word(at)} ") and at == start + 1
+        is_command = re.match(_COMMAND, f"{words}{self._word(at)} {self._word(at + 1)} ") and at == start + 1
         is_addressed = words in {"NODE ", "GUEST "} and self._means(at + 1, {"polite"})  # `pve02 reboot please`
         return _OPENING.fullmatch("" if is_command or is_addressed else words)
 

@@ -22,6 +22,7 @@ from bot.commands.phrases.reading import GuestNames, Reading, read_phrase
 from bot.commands.phrases.rules import PhraseRule
 from bot.commands.phrases.vocabulary import VERBS
 from bot.commands.resolver import KnownNames, resolve
+from bot.commands.result import describe_unused
 from bot.commands.spelling import action_hint
 from bot.commands.tokenizer import tokenize
 from bot.commands.usage import common_options, options, positionals
@@ -47,6 +48,8 @@ _UNKNOWN_NAME = re.compile(r"[a-z][a-z-]{1,30}[0-9]{1,3}")
 _CONDITIONS = frozenset({"if", "unless", "only", "first", "abord", "but", "si", "seulement", "mais"})
 _NOT_CLUSTERS = frozenset({"guest", "snapshot", "user", "backup", "storage", "ceph", "firewall", "replication"})
 _ONE_OR_MORE = ("GUEST", "VMID", "SID", "SOURCE", "NODE", "DAEMON")
+_TAKE_GUEST_LISTS = ("guest start", "guest shutdown", "guest reboot", "guest migrate")
+_GUEST_LIST = re.compile(r"GUEST(?: (?:and |et )?(?:vm |ct )?GUEST)+")
 _NAME_KINDS = {NodeName: "NODE", GuestSelector: "GUEST", GuestList: "GUEST"}
 
 
@@ -64,6 +67,7 @@ class Interpretation:
         claim: What the phrase says about a node, which the report must answer first.
         is_complaint: Whether the phrase states a fault, which a report without findings does not disprove.
         order: The command for the phrase without its `unused` remark. It is named, but gets no button.
+        answers_order: Whether a rule chose the read for this very order, as `diagnose quorum` for `restore quorum`.
     """
 
     reads: tuple[str, ...] = ()
@@ -75,6 +79,7 @@ class Interpretation:
     claim: Literal["", "state", "restart"] = ""
     is_complaint: bool = False
     order: str = ""
+    answers_order: bool = False
 
 
 def interpret(
@@ -109,9 +114,36 @@ def interpret(
     meaning = matcher.match(has_fallback=is_hopeless)
     if meaning is None or meaning.note or not meaning.offers:
         meaning = matcher.match_without_remark(text, guest_names) or meaning
+    meaning = meaning and _without_unrelated_read(meaning, reading, names_change=_names_change(named, actions))
     if named[0] != RUN_ACTION and _may_mean_declared_command(text, meaning, actions):
         meaning = matcher.point_to_run_list(meaning or Interpretation())
     return meaning
+
+
+def _without_unrelated_read(meaning: Interpretation, reading: Reading, *, names_change: bool) -> Interpretation | None:
+    """Refuse an order for a change that only the rules for reads have matched. Its report would pass for the result."""
+    sentence = Sentence(reading)
+    if not meaning.reads or meaning.note or meaning.answers_order or sentence.asks_or_tells:
+        return meaning
+    if names_change:
+        return None  # the parser's message has the syntax
+    if sentence.orders_change:
+        return Interpretation(offers=("help",), note=_refuse_change(reading))
+    return meaning
+
+
+def _refuse_change(reading: Reading) -> Text:
+    return _UNKNOWN_CHANGE.format(words=truncate(reading.text.strip(), 60))
+
+
+def _names_change(words: list[str], actions: Mapping[str, Action]) -> bool:
+    """Return whether the words begin with an action and one of its changes, such as `replication disable`."""
+    name, *rest = expand_alias(translate_action(words))
+    subcommands = actions[name].subcommands if name in actions else ()
+    changes = [subcommand for subcommand in subcommands if subcommand.change]
+    if rest and rest[0].isdecimal() and any(change.is_bare for change in changes):
+        return True
+    return bool(parser.longest_match(rest, (change.name for change in changes)))
 
 
 def _may_mean_declared_command(text: str, meaning: Interpretation | None, actions: Mapping[str, Action]) -> bool:
@@ -232,6 +264,7 @@ class _Matcher:
             return Interpretation(offers=self._lines(("requests",)), note=_PROHIBITED)
         for rule in (*self._keyword_rules(), *rules.ALWAYS, *(rules.CHANGES if may_change else ()), *rules.READS):
             if self._fits(rule.when) and (found := self._apply(rule)):
+                found = replace(found, answers_order=rule not in rules.READS)
                 return (self._unknown_name() if rule.note is None else None) or self._guard(rule, found)
         return self._unknown_name() or (self._fallback() if has_fallback else None)
 
@@ -285,9 +318,11 @@ class _Matcher:
             return self._describe()
         if found.note:
             return Interpretation(note=found.note)
-        read = self._lines(("" if "--all" in lines[0] else rule.read, "status"))[:1]
+        read = self._lines(("" if "--all" in lines[0] else rule.read,))[:1]
         unused = found.unused or (truncate(self.reading.text, 60),)
         note = _NOT_UNDERSTOOD.format(words=", ".join(unused))
+        if found.unused and not read:
+            note = join_texts((_refuse_change(self.reading), describe_unused(found.unused)), " ")
         return Interpretation(read, note=note, unused=found.unused, is_description=True)
 
     @property
@@ -454,6 +489,8 @@ class _Matcher:
         template = _OPTIONAL.sub(
             lambda part: f" {part[1]}" if values.keys() >= set(_PLACEHOLDER.findall(part[1])) else "", template
         )
+        if template.startswith(_TAKE_GUEST_LISTS) and _has_guest_list(self.reading):
+            values = {**values, "GUEST": [",".join(values["GUEST"])]}
         used = _PLACEHOLDER.findall(template)
         if not all(values.get(name) for name in used):
             return
@@ -481,6 +518,13 @@ class _Matcher:
         for _, action, subcommand in sorted(scored, key=lambda entry: -entry[0]):
             template = _template(action, subcommand)
             yield PhraseRule("", offers=(template,)) if subcommand.change else PhraseRule("", template)
+
+
+def _has_guest_list(reading: Reading) -> bool:
+    """Return whether the phrase names all its guests in a row, so that it asks the same for each."""
+    words = [word for term in reading.sequence for word in term.words]
+    listed = _GUEST_LIST.search(" ".join(words))
+    return reading.has("GUEST") and listed is not None and listed[0].count("GUEST") == words.count("GUEST")
 
 
 def _find_range(words: Sequence[str], nodes: Sequence[str]) -> tuple[str, str] | None:
@@ -539,6 +583,7 @@ NO_SUCH_NAME = Text("No node or guest is named “{word}”.")
 _SEE_RUN_LIST = Text("`run list` shows your team's own commands.")
 _PROHIBITED = Text("Nothing was run, as you asked. To cancel or stop an earlier request, list the open ones:")
 _NOT_UNDERSTOOD = Text("No change is offered, because “{words}” was not understood. Write only what to do.")
+_UNKNOWN_CHANGE = Text("Nothing was run: “{words}” was not understood as a change that the bot can make.")
 _UNCLEAR_TIME = Text(
     "Nothing was run: “{words}” is not a start time. Give one day and time, such as “tonight at 2am” or "
     "“saturday 22:00”."

@@ -343,7 +343,10 @@ def _add_split_verbs(words: list[str], reading: Reading) -> None:
             "power_state",
         ),
         (r"^(are|is|est ce que|les) ", "yes_or_no"),
-        (r"\bNODE (is |has |est |a )?(dead|died|down|crashed|frozen|froze|mort|hs|plante|fige|tombe)\b", "dead_node"),
+        (
+            r"\bNODE (is |has |est |a )?(dead|died|down|offline|crashed|frozen|froze|mort|hs|plante|fige|tombe)\b",
+            "dead_node",
+        ),
         # Without these words, the BMC itself is meant: `reset the idrac of pve02`.
         (rf"\b(via|through|with|using|over|from|par|avec|depuis) (the |its |l |le |la |son )?({_BMC})\b", "via_bmc"),
         (rf"^({_BMC}) (chassis )?(power|reset|reboot|restart)\b", "via_bmc"),

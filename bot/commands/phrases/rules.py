@@ -73,9 +73,9 @@ _NO_RESCHEDULING = Text(
     "A scheduled rollout cannot be changed. Stop it with /pve-cluster requests stop ID, then request it again with the "
     "nodes and the --at that you want."
 )
-_ONE_GUEST = (
+_NAME_GUESTS = (
     Text(
-        "The bot takes one guest at a time: name it. To empty a node, use {suggestion}. If the node is dead, use "
+        "Name the guests, separated by commas. To empty a node, use {suggestion}. If the node is dead, use "
         "{recover_command}."
     )
     .suggest("evacuate")
@@ -202,6 +202,7 @@ CHANGES = (
     _change(
         "restart|migrate NODE guest dead_node !GUEST !OTHER", "recover NODE --disable-replication", read="impact NODE"
     ),
+    PhraseRule("start guest stopped NODE !dead_node !GUEST", "guests --node NODE --state stopped", note=_NAME_GUESTS),
     _change("start NODE guest down|problem !GUEST", "recover NODE --disable-replication", read="impact NODE"),
     _change("enter GUEST NODE !maintenance", "guest migrate GUEST [TARGET]", read="guests GUEST"),
     _change("return NODE !GUEST", "return NODE", read="nodes NODE"),
@@ -212,7 +213,7 @@ CHANGES = (
     _change("migrate SOURCE guest|all|down !object", "evacuate SOURCE [--to OTHER]", read="impact SOURCE"),
     _unsupported("GUEST stop force", NO_FORCED_STOP, "guest shutdown GUEST"),
     _unsupported("GUEST reset", NO_FORCED_STOP, "guest reboot GUEST"),
-    PhraseRule("restart|stop|start guest all|NODE !GUEST", "guests [--node NODE]", note=_ONE_GUEST),
+    PhraseRule("restart|stop|start guest all|NODE !GUEST", "guests [--node NODE]", note=_NAME_GUESTS),
     _change(f"restart {_GUEST} !object", "guest reboot [GUEST]", read="guests [GUEST]"),
     _change(f"stop {_GUEST} !object", "guest shutdown [GUEST]", read="guests [GUEST]"),
     _change(f"start {_GUEST} !create !object", "guest start [GUEST]", read="guests [GUEST]"),
