@@ -191,9 +191,10 @@ class Team:
         return [button.get("value", "") for button in _buttons(self._await_alert(quote, since))]
 
     def expect_no_alert_about(self, names: Collection[str], since: float) -> None:
+        requests = {card["ts"] for card in request_cards(self._site)}
         for post in self._posts(since):
             text = blocks_text(post["blocks"])
-            assert not any(name in text for name in names), f"unexpected alert\n{text}"
+            assert post["ts"] in requests or not any(name in text for name in names), f"unexpected alert\n{text}"
 
     def read_alert(self, quote: str, since: float) -> str:
         """Wait for an alert that contains `quote`, and return its text."""

@@ -1,5 +1,7 @@
 """Choose the events of a drill. The weights favour what makes sense in the current state, so that drills get far."""
 
+from random import Random
+
 from bot.approvals.request import State
 from bot.demo.cluster.handlers import ha
 from bot.demo.cluster.model.state import QNETD
@@ -12,6 +14,7 @@ from tests.drills.openings import OPENINGS
 _FEATURE_ODDS = {"qdevice": 0.3, "ha": 0.5, "replication": 0.5, "bmcs": 0.75}
 _UNLIKELY = 0.06
 _ATTEMPTS = 3
+_LIST_ODDS = 0.4
 _MOVES = ("reboot", "poweroff {", "evacuate", "maintenance enter")
 _DEPARTURES = ("reboot {", "poweroff {", "corosync stop", "corosync restart")
 
@@ -25,6 +28,7 @@ class Generator:
 
     def __init__(self, random):
         self.random = random
+        self.list_random = Random(str(random.getstate()))  # its own stream, so that a seed keeps its other events
         self.name = choose_opening(random)
         self.opening = OPENINGS[self.name]
         odds = _FEATURE_ODDS | self.opening.feature_odds
@@ -167,7 +171,14 @@ class Generator:
         votes = state.votes(witness) if witness else 1
         failed = target if lost else next(iter(self._vacated_nodes()), target)
         nodes = {"lost": target, "failed": failed, "broken": next(iter(self._broken_nodes()), target)}
-        return "type " + line.format(**nodes, node=self._node(), vmid=self._vmid(), votes=votes)
+        return "type " + line.format(**nodes, node=self._node(), vmid=self._guests_for(line), votes=votes)
+
+    def _guests_for(self, line):
+        vmids = [self._vmid()]
+        if line.startswith("guest ") and self.list_random.random() < _LIST_ODDS:
+            everyone = sorted(self.site.state.layout.all_guests)
+            vmids += self.list_random.choices(everyone, k=self.list_random.randint(1, 2))
+        return ",".join(map(str, vmids))
 
     def _broken_nodes(self):
         return [node for node in self.site.nodes if has_broken_service(self.site.state, node)]

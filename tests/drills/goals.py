@@ -85,9 +85,13 @@ class Goals:
         return all(homes[vmid] == self.node for vmid in self.plan.preconditions[MOVING_KEY])
 
     def _guest(self):
-        hosts = self.site.hosts_of(int(self.args.guest))
+        guests = self.plan.preconditions.get("guest_list", [self.plan.preconditions])
+        return all(self._is_guest_done(guest["vmid"], self.node or guest.get("target")) for guest in guests)
+
+    def _is_guest_done(self, vmid, target):
+        hosts = self.site.hosts_of(vmid)
         if self.plan.verb == "migrate":
-            return hosts == [self.node] or int(self.args.guest) not in self.before
+            return hosts == [target] or vmid not in self.before
         return not hosts if self.plan.verb == "shutdown" else any(map(self.site.is_up, hosts))
 
     def _ha(self):

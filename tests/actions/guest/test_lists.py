@@ -5,6 +5,8 @@ from dataclasses import replace
 import pytest
 
 from bot.cluster.pve.resources import Resources
+from bot.commands._routine import is_routine, with_verdict
+from bot.commands.parser import parse as parse_line
 from bot.commands.planner import stale_reason
 from bot.core.action import Severity
 from bot.core.plan import parse_plan
@@ -182,6 +184,31 @@ def test_a_guest_that_changes_after_the_request_is_named():
     plan = day.plan("guest reboot 100,200")
     day.run("guest reboot 200")
     assert "for guest 200, the guest has restarted" in stale_reason(plan, day.plan(plan.line)).render("en")
+
+
+@pytest.mark.parametrize(
+    ("line", "expected"),
+    [
+        ("migrate 100,200 pve03", True),
+        ("migrate 100,302 pve03", True),
+        ("migrate 100,202 pve03", False),
+        ("migrate 101,200 pve03", False),
+        ("start 101,201", True),
+    ],
+)
+def test_a_list_is_routine_only_if_each_part_is(line, expected):
+    day = PatchDay(HA)
+    plan = day.plan(f"guest {line}")
+    assert is_routine(with_verdict(plan, parse_line(plan.line, day.processor.actions), None)) == expected
+
+
+def test_a_list_that_needs_several_rounds_of_reads_misses_no_guest():
+    vmids = list(range(100, 108))
+    state = replace(PLAIN, layout=replace(PLAIN.layout, guests_per_node=8))
+    stopped = written(state, power=tuple((vmid, False) for vmid in vmids))
+    plan = ask(f"guest start {','.join(map(str, vmids))}", stopped).plan
+    assert planned(plan, "guest_status") == ["stopped"] * 8
+    assert "guest.copy-not-checked" not in codes(plan)
 
 
 def test_history_finds_a_list_by_each_guest_and_node():
