@@ -11,6 +11,7 @@ from bot.commands._log_advice import logs_for_advice, logs_for_finding
 from bot.commands.parser import SLASH, parse
 from bot.commands.policy import OPT_IN_ACTIONS, RISKS, Rule, governing_actions, is_enabled, risk_of
 from bot.core.action import Action, Finding, Report, Risk
+from bot.core.attachments import NavButton
 from bot.core.i18n import Text, UserError
 from bot.core.names import ClusterName
 from bot.core.overrides import CAN_ACCEPT
@@ -50,6 +51,7 @@ def add_suggestions(
     if rules is None:
         return report
     report = keep_buttons(report, lambda line: _is_line_enabled(line, actions, rules, cluster))
+    report = replace(report, buttons=tuple(_with_cluster(button, cluster) for button in report.buttons))
     if rules and is_enabled("logs", Risk.READ, cluster, rules):
         return _with_log_buttons(report, reads_prose=source not in _OWN_ACTIONS)
     return report
@@ -68,7 +70,21 @@ def keep_buttons(report: Report, is_wanted: Callable[[str], bool]) -> Report:
     for finding in report.findings:
         is_unwanted = bool(finding.command) and not is_wanted(finding.command)
         findings.append(replace(finding, command="") if is_unwanted else finding)
-    return replace(report, findings=tuple(findings), commands=tuple(filter(is_wanted, report.commands)))
+    buttons = tuple(button for button in report.buttons if not _changes_guest(button) or is_wanted(button.line))
+    return replace(
+        report, findings=tuple(findings), commands=tuple(filter(is_wanted, report.commands)), buttons=buttons
+    )
+
+
+def _changes_guest(button: NavButton) -> bool:
+    """Tell the buttons in a guest's details, which are suggestions too, from those for paging."""
+    return button.line.startswith("guest ")
+
+
+def _with_cluster(button: NavButton, cluster: ClusterName | None) -> NavButton:
+    if cluster and _changes_guest(button) and "--cluster" not in button.line.split():
+        return replace(button, line=f"{button.line} --cluster {cluster}")
+    return button
 
 
 def _with_log_buttons(report: Report, *, reads_prose: bool) -> Report:

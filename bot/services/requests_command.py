@@ -18,6 +18,7 @@ from bot.commands.policy import Rule
 from bot.commands.rollout_format import describe_downtime, describe_scope, guest_labels
 from bot.commands.rollout_status import STARTS, describe_activity, label_state, rollout_data, scheduled_start_us
 from bot.core.action import Action, Cell, Finding, Json, NoFacts, Report, Severity, Subcommand, Table
+from bot.core.attachments import NavButton
 from bot.core.i18n import Text, UserError, verbatim
 from bot.core.identity import User
 from bot.core.names import ClusterName, truncate
@@ -27,6 +28,7 @@ from bot.services.approval_service import ApprovalService, describe_missing
 NAME = "requests"
 _ID = re.compile(r"[a-z0-9-]{1,20}")
 MAX_LISTED = 50
+_MAX_BUTTONS = 10
 PENDING, MINE = "pending", "mine"
 PERSON = re.compile(r"[UW][A-Z0-9]+")
 
@@ -138,7 +140,11 @@ def list_report(
         Finding(Severity.NOTE, NOT_SHOWN.format(cluster=name, why=why)) for name, why in (closed or {}).items()
     )
     data: dict[str, Json] = {"requests": [_data(request) for request in found]}
-    return Report(Severity.NOTE, headline, findings=hidden, tables=tables, next=(ONE_OF_THEM,), data=data)
+    pending = [request for request in found if request.state is State.PENDING][:_MAX_BUTTONS]
+    buttons = tuple(NavButton(_REVIEW.format(id=request.id), f"{NAME} {request.id}") for request in pending)
+    return Report(
+        Severity.NOTE, headline, findings=hidden, tables=tables, next=(ONE_OF_THEM,), data=data, buttons=buttons
+    )
 
 
 def request_report(
@@ -214,6 +220,7 @@ HEADLINES: Mapping[str, Text] = {
 }
 ONE = Text("Request {id}: {words}")
 ONE_OF_THEM = Text("To repost a card: /pve-cluster requests ID")
+_REVIEW = Text("Review {id}")
 IN_ITS_CHANNEL = Text("The card will be reposted in its channel")
 TO_YOU = Text("The card will be sent to you in a direct message")
 MARKED = Text("{mark} {state}")

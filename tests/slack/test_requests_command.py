@@ -42,6 +42,11 @@ async def test_lists_show_open_waiting_and_own_requests(slack: SlackHarness, tra
     assert "cancelled by the requester" in mine
 
 
+def test_only_a_pending_request_has_a_review_button() -> None:
+    requests = [make_request(id="req1", state=State.PENDING), make_request(id="req2", state=State.APPROVED)]
+    assert [button.line for button in list_report(requests, None).buttons] == ["requests req1"]
+
+
 async def test_list_uses_users_language(slack: SlackHarness) -> None:
     async with slack.open():
         await slack.asks()

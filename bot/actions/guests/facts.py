@@ -26,7 +26,7 @@ from bot.cluster.pve.guest_snapshots import UnfinishedSnapshots
 from bot.cluster.pve.replication import Replication
 from bot.cluster.pve.task_activity import RecentTasks
 from bot.cluster.pve.usage import ClusterUsage, GuestStatus
-from bot.core.action import NOT_QUERIED, FollowupReads, PerNode
+from bot.core.action import NOT_QUERIED, FollowupReads, PerNode, ProtectedGuests
 from bot.core.i18n import Text, UserError
 from bot.core.names import NodeName, truncate
 
@@ -115,6 +115,7 @@ class Facts(ListingFacts):
     exits: PerNode[GuestExits] = NOT_QUERIED
     kernel_logs: PerNode[KernelLog] = NOT_QUERIED
     failures: FailureFacts = field(default_factory=FailureFacts, kw_only=True)
+    protected: ProtectedGuests = field(default_factory=ProtectedGuests, kw_only=True)
 
     @cached_property
     def health(self) -> health.Facts:

@@ -7,6 +7,7 @@ from collections.abc import Container, Iterator, Sequence
 from dataclasses import replace
 from typing import TypeVar
 
+from bot.actions.guests._buttons import change_buttons
 from bot.actions.guests.details import describe_guest, describe_state, guest_to_json
 from bot.actions.guests.facts import UNKNOWN, Facts, GuestsArgs, ListedGuest
 from bot.cluster._failures.findings import describe_failures
@@ -40,7 +41,8 @@ def report(args: GuestsArgs, facts: Facts, _after: Facts) -> Report:
     guests = _select(args, everyone)
     found = _failed_tasks.without_restated([*_find_problems(args, facts, guests)])
     if args.guest is not None and len(guests) == 1:
-        details = replace(describe_guest(guests[0], facts), next=_explain_locks(guests))
+        buttons = change_buttons(guests[0], everyone, facts, found)
+        details = replace(describe_guest(guests[0], facts), next=_explain_locks(guests), buttons=buttons)
         return with_problems(details, found, show_all=args.all)
     if not guests:
         hints = tuple(_list_choices(args, everyone))
