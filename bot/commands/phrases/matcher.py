@@ -128,12 +128,13 @@ def _without_unrelated_read(meaning: Interpretation, reading: Reading, *, names_
     if names_change:
         return None  # the parser's message has the syntax
     if sentence.orders_change:
-        return Interpretation(offers=("help",), note=_refuse_change(reading))
+        return Interpretation(offers=("help",), note=_refuse_change(reading, meaning.unused))
     return meaning
 
 
-def _refuse_change(reading: Reading) -> Text:
-    return _UNKNOWN_CHANGE.format(words=truncate(reading.text.strip(), 60))
+def _refuse_change(reading: Reading, unused: tuple[str, ...]) -> Text:
+    refusal = _UNKNOWN_CHANGE.format(words=truncate(reading.text.strip(), 60))
+    return join_texts((refusal, describe_unused(unused)), " ") if unused else refusal
 
 
 def _names_change(words: list[str], actions: Mapping[str, Action]) -> bool:
@@ -321,8 +322,6 @@ class _Matcher:
         read = self._lines(("" if "--all" in lines[0] else rule.read,))[:1]
         unused = found.unused or (truncate(self.reading.text, 60),)
         note = _NOT_UNDERSTOOD.format(words=", ".join(unused))
-        if found.unused and not read:
-            note = join_texts((_refuse_change(self.reading), describe_unused(found.unused)), " ")
         return Interpretation(read, note=note, unused=found.unused, is_description=True)
 
     @property
