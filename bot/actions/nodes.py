@@ -24,6 +24,7 @@ from bot.cluster.health.power import PowerReading, with_power
 from bot.cluster.health.reads import NO_ANSWERS
 from bot.cluster.host.clock import Clock
 from bot.cluster.host.pressure import GuestIo, Pressure
+from bot.cluster.host.previous_boot import PreviousBoot
 from bot.cluster.host.root_disk import RootDisk, RootInodes
 from bot.cluster.host.services import Daemons
 from bot.cluster.host.versions import Booted, CorosyncVersion, PveVersion
@@ -270,11 +271,16 @@ def _check_clocks(facts: Facts) -> list[Finding]:
 
 
 def _check_recent_boots(facts: Facts) -> list[Finding]:
-    recent = [(node, up.uptime_s) for node, up in facts.booted.by_node.items() if up.uptime_s < RECENT_S]
-    return [
-        Finding(Severity.NOTE, RESTARTED.format(node=node, since=_format_uptime(up)), SEE_LOG.format(node=node))
-        for node, up in recent
-    ]
+    """Mention fencing unless the journal shows a shutdown."""
+    findings = []
+    for node, booted in facts.booted.by_node.items():
+        if booted.uptime_s >= RECENT_S:
+            continue
+        previous = facts.health.read(PreviousBoot).by_node.get(node)
+        was_clean = previous is not None and previous.last_entry_us is not None and not previous.is_unclean
+        text = RESTARTED.format(node=node, since=_format_uptime(booted.uptime_s))
+        findings.append(Finding(Severity.NOTE, text, None if was_clean else SEE_LOG.format(node=node)))
+    return findings
 
 
 def _failed_read_findings(facts: Facts) -> list[Finding]:

@@ -10,6 +10,8 @@ from bot.core import _stored_sentences
 from bot.core.i18n import Text
 from bot.core.rollout import PREPARATION_KEY, EarlierChild
 
+_RIVAL_PREFIX = "rollout:"  # in `ended_by`
+
 
 def node_runs(children: Sequence[Request]) -> list[Request]:
     """Return the children without the postponed ones: one for each node that the rollout has reached."""
@@ -84,6 +86,22 @@ def failed_soak(parent: Request, child: Request) -> bool:
 def transition_for_lapsed_approval(children: Sequence[Request], why: Text) -> Transition:
     """End a rollout whose approval no longer holds: supersede it before its first node, halt it afterwards."""
     return Transition(Trigger.FAIL if children else Trigger.SUPERSEDE, why)
+
+
+def transition_for_rival(rival: Request, why: Text) -> Transition:
+    """End a rollout that has not begun, because another one has its window or its nodes."""
+    return Transition(Trigger.SUPERSEDE, why, {"ended_by": _RIVAL_PREFIX + rival.id})
+
+
+def was_ended_by_rival(parent: Request) -> bool:
+    return parent.state is State.SUPERSEDED and parent.ended_by.startswith(_RIVAL_PREFIX)
+
+
+def holds_later_rollouts(parent: Request, children: Sequence[Request]) -> bool:
+    """Return whether a rollout's end is a sign of trouble: a halt, a Stop after it began, or a failed soak."""
+    if parent.state is State.ABORTED:
+        return any(child.steps and child.may_have_begun for child in node_runs(children))
+    return parent.state is State.FAILED or any(failed_soak(parent, child) for child in children)
 
 
 def node_of(child: Request) -> str:

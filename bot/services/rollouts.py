@@ -19,11 +19,12 @@ from bot.approvals.integrity import integrity_error
 from bot.approvals.messages import OutboundMessage
 from bot.approvals.repository import BOT, ClusterBusyError, NewChild, RequestRepository, RequestUpdate, request_event
 from bot.approvals.request import Request, State, Transition, Trigger
+from bot.commands._rollout_schedule import HELD, describe_release, find_conflict, find_schedule, replaces
 from bot.commands.planner import describe_policy_change
 from bot.commands.processor import CommandProcessor
 from bot.commands.verdicts import Halt, Ready, Skip, Wait
 from bot.core.events import EventType
-from bot.core.i18n import Text, UserError
+from bot.core.i18n import Text, UserError, join_texts
 from bot.core.plan import Plan
 from bot.core.rollout import PLANNER_VERSION, Scope, soak_ends_us
 from bot.core.scope_check import PLANNER_CHANGED
@@ -46,7 +47,7 @@ _MAX_BACKOFF_US = 15 * MINUTE_US  # for a guard that keeps refusing what plannin
 _MAX_OPEN = 1_000
 
 RecheckRenderer = Callable[[Request, Sequence[Text]], tuple[OutboundMessage, ...]]
-"""Render the reminder before the start, given the reasons why the rollout would fail."""
+"""Render the reminder before the start, given the reasons why the rollout would fail or is held."""
 
 
 @dataclass(frozen=True)
@@ -130,7 +131,7 @@ class RolloutService:
                 cache.pop(id_, None)
                 self.failures.clear(id_)
         by_cluster: dict[str, list[Request]] = {}
-        for parent in sorted(parents, key=lambda one: one.approved_us or 0):
+        for parent in sorted(parents, key=_approval_order):
             by_cluster.setdefault(parent.cluster, []).append(parent)
         return {cluster: partial(self._advance_each, own) for cluster, own in by_cluster.items()}
 
@@ -157,13 +158,19 @@ class RolloutService:
         self._rest(parent)
 
     def _activate(self, parent: Request) -> Request:
-        try:
-            return self._change(parent, RequestUpdate(moved=Transition(Trigger.ACTIVATE)))
-        except ClusterBusyError:
-            for other in self.requests.find((State.ACTIVE,), cluster=parent.cluster, limit=1):
-                why = ALREADY_ACTIVE.format(id=other.id, cluster=parent.cluster)
-                return self._change(parent, RequestUpdate(moved=Transition(Trigger.SUPERSEDE, why)))
-            return parent
+        """Activate a rollout, unless a conflicting one was approved while it was pending."""
+        earlier = []
+        for other in find_schedule(self.requests, parent.cluster):
+            is_earlier = other.state is State.ACTIVE or _approval_order(other) < _approval_order(parent)
+            if is_earlier and other.id != parent.id:
+                earlier.append(other)
+        if conflict := find_conflict(self.requests, parent, earlier):
+            return self._change(parent, RequestUpdate(moved=rollout_outcomes.transition_for_rival(*conflict)))
+        for other in earlier:
+            if replaces(parent, other):  # it is held, or the two would conflict
+                ending = rollout_outcomes.transition_for_rival(parent, _REPLACED.format(id=parent.id))
+                self._change(other, RequestUpdate(moved=ending))
+        return self._change(parent, RequestUpdate(moved=Transition(Trigger.ACTIVATE)))
 
     def _advance(self, parent: Request) -> Transition | Ready | Skip | Wait | None:
         """Take the rollout's next step, and return it."""
@@ -222,6 +229,8 @@ class RolloutService:
         parent, now_us = rollout.parent, rollout.now_us
         if rollout.unclaimed or self._is_soaking(rollout):
             return None
+        if not rollout.children and (halted_id := self.requests.find_holding_rollout(parent)):
+            return self._hold(rollout, halted_id)
         if now_us < (parent.not_before_us or 0):
             if not self._note_lead(parent):
                 self._recheck_if_due(rollout)
@@ -235,6 +244,19 @@ class RolloutService:
         if now_us < self._retry_us.get(parent.id, 0):
             return None
         return self._finish(rollout) if rollout.is_complete else self._prepare_child(rollout)
+
+    def _hold(self, rollout: _Rollout, halted_id: str) -> Transition | None:
+        """Tell the requester at once, and again when the window opens, which changes the command for the release."""
+        parent = rollout.parent
+        held = HELD.format(id=halted_id)
+        if rollout.now_us >= rollout.until_us:
+            return rollout_outcomes.transition_for_window(rollout.scope.nodes[0].node, held)
+        why = join_texts((held, describe_release(parent, rollout.now_us)), ". ")
+        if parent.why is None or parent.why.render("en") != why.render("en"):
+            event = request_event(parent, EventType.REQUEST_WAITING, BOT, "waiting", held_by=halted_id)
+            messages = self.render_recheck(parent, [held])
+            self._change(parent, RequestUpdate(fields={"why": why}, events=(event,), messages=messages))
+        return None
 
     def _is_soaking(self, rollout: _Rollout) -> bool:
         """Return whether the last node is in its soak. A lead that the bot's time gained since does not count."""
@@ -278,7 +300,7 @@ class RolloutService:
         hours = parent.requirements.start_hours
         if not all(is_within(window, rollout.now_us) for window in hours):
             return Wait(OUTSIDE_HOURS.format(hours=" · ".join(hours)))
-        if other := competing_request(self.requests, parent.cluster):
+        if other := self.requests.find_rollout_ahead(parent) or competing_request(self.requests, parent.cluster):
             return Wait(BEHIND.format(id=other))
         match self._check_approval(rollout):
             case Halt(why):
@@ -329,7 +351,7 @@ class RolloutService:
         parent = self._record_wait(rollout.parent, None)
         try:
             child = self.requests.add_child(parent.id, build)
-        except ClusterBusyError:  # a skip, while another request runs; the next pass sees it
+        except ClusterBusyError:  # another request or rollout came first; the next pass sees it
             return
         if child:
             self._leads_us[parent.id] = self.requests.clock_lead_us()
@@ -346,6 +368,8 @@ class RolloutService:
         if rollout.now_us - self.requests.clock_lead_us() < due_us - MAX_LEAD_US:
             return
         self._rest(parent)
+        if self.requests.find_rollout_ahead(parent):  # its drained node would raise a false alarm
+            return
         if any(event.kind == EventType.REQUEST_RECHECKED for event in self.requests.events(parent.id)):
             return
         recheck = partial(self.workflow.recheck_rollout, parent.plan, parent.requirements)
@@ -381,6 +405,10 @@ class RolloutService:
         )
 
 
+def _approval_order(parent: Request) -> tuple[int, str]:
+    return parent.approved_us or 0, parent.id
+
+
 def _halt(rollout: _Rollout, verdict: Halt, *, in_soak: bool) -> Transition:
     if in_soak:
         return rollout_outcomes.transition_for_soak(rollout.children[-1], verdict.why)
@@ -401,6 +429,7 @@ def _or_wait(parent: Request, query: Callable[[], T]) -> T | Wait:
 ALREADY_ACTIVE = Text(
     "Rollout {id} is already scheduled or running on {cluster}. Stop it or let it finish, then submit this one again."
 )
+_REPLACED = Text("Replaced by rollout {id}")
 BEHIND = Text("Request {id} runs first on this cluster")
 OUTSIDE_HOURS = Text("The policy allows a node to start only during: {hours}")
 SOAK_UNCONFIRMED = Text("The last node could not be confirmed healthy after its soak. {why}")

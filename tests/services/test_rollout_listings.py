@@ -76,7 +76,7 @@ def test_updates_names_a_running_rollout_and_offers_no_change_that_would_end_it(
 
 
 def test_reports_are_unchanged_without_a_rollout_or_for_other_commands():
-    assert updates(list) == updates(lambda: [rollout()], line="status") == PENDING
+    assert updates(list) == updates(lambda: [rollout()], line="nodes") == PENDING
 
 
 def test_updates_answers_while_the_database_is_unreadable():

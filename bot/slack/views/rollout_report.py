@@ -10,9 +10,10 @@ from itertools import takewhile
 from bot.approvals.labels import STATE_ICONS, STATE_LABELS
 from bot.approvals.outcomes import describe_outcome
 from bot.approvals.request import NEVER_RAN, Progress, Request, State
-from bot.approvals.rollout_outcomes import failed_soak, node_runs, preparation_steps
+from bot.approvals.rollout_outcomes import failed_soak, node_runs, preparation_steps, was_ended_by_rival
 from bot.approvals.step_output import last_message
 from bot.cluster.operations.reboot.leftovers import OFFLINE
+from bot.commands._rollout_schedule import describe_release, release_line
 from bot.commands.rollout_format import list_nodes
 from bot.commands.rollout_status import label_state
 from bot.commands.tokenizer import tokenize
@@ -52,7 +53,7 @@ def build_report(parent: Request, scope: Scope, children: Sequence[Request]) -> 
     causes = (*_causes(parent, children, level), *map(_postponement, postponed))
     findings = (*left, *causes, *_mixed_versions(scope, children), *_newer_packages(children))
     report = Report(level, headline, tuple(rows), findings, findings_first=True)
-    if not (rest := rest_command(parent, scope, children)):
+    if was_ended_by_rival(parent) or not (rest := rest_command(parent, scope, children)):
         return report
     is_blocked = left or parent.state is State.FAILED or any(failed_soak(parent, child) for child in children)
     advice = {rest: REST_AFTERWARDS if is_blocked else REST}
@@ -61,6 +62,18 @@ def build_report(parent: Request, scope: Scope, children: Sequence[Request]) -> 
     else:  # the report of a night is often read after the window has ended
         advice.setdefault(_rest_command(parent, scope, children, ()), _REST_LATER)
     return replace(report, next=tuple(text.format(line=line) for line, text in advice.items()), commands=tuple(advice))
+
+
+def build_hold_report(parent: Request, why: Text, now_us: int) -> Report:
+    """Report that a halted rollout holds this one. The sender adds the reason and ticket to the button."""
+    line = release_line(parent, now_us)
+    return Report(
+        Severity.WARNING,
+        _HELD.format(words=parent.plan.summary, id=parent.id),
+        findings=(Finding(Severity.WARNING, why, command=f"requests {why.values['id']}"),),
+        next=(describe_release(parent, now_us),),
+        commands=(line,),
+    )
 
 
 def rest_command(parent: Request, scope: Scope, children: Sequence[Request]) -> str:
@@ -227,6 +240,7 @@ def _newer_packages(children: Sequence[Request]) -> Iterator[Finding]:
 
 
 HEADLINE = Text("{words} ({id}) — {state}. Nodes done: {done} of {n}")
+_HELD = Text("{words} ({id}) will not start unless it is released")
 NOT_STARTED = Text("Not started")
 MARKED = Text("{mark} {what}")
 SKIPPED = Text("skipped, because the work was already done")

@@ -81,16 +81,14 @@ def lock_indexes(dialect: str) -> Mapping[str, str]:
 
 
 _BUSY_INDEX, _GLASS_INDEX = "uq_request_busy_cluster", "uq_request_unreviewed_glass"
-_ACTIVE_INDEX, _CHILD_INDEX = "uq_request_active_cluster", "uq_request_child"
+_CHILD_INDEX = "uq_request_child"
 _SQLITE_LOCKS = {
-    _ACTIVE_INDEX: f"CREATE UNIQUE INDEX {_ACTIVE_INDEX} ON request (cluster) WHERE state = 'active'",
     _CHILD_INDEX: f"CREATE UNIQUE INDEX {_CHILD_INDEX} ON request (parent_id, position) WHERE parent_id <> ''",
     _BUSY_INDEX: f"CREATE UNIQUE INDEX {_BUSY_INDEX} ON request (cluster) WHERE state IN ('indeterminate', 'running')",
     _GLASS_INDEX: f"CREATE UNIQUE INDEX {_GLASS_INDEX} ON request (by_glass) WHERE by_glass AND reviewed_by = ''",
 }
 # As normalized by _CASTS_AND_PARENTHESES.
 _POSTGRES_LOCKS = {
-    _ACTIVE_INDEX: f"CREATE UNIQUE INDEX {_ACTIVE_INDEX} ON request USING btree cluster WHERE state = 'active'",
     _CHILD_INDEX: f"CREATE UNIQUE INDEX {_CHILD_INDEX} ON request USING btree parent_id, \"position\" WHERE parent_id <> ''",
     _BUSY_INDEX: f"CREATE UNIQUE INDEX {_BUSY_INDEX} ON request USING btree cluster WHERE state = ANY ARRAY['indeterminate', 'running']",
     _GLASS_INDEX: f"CREATE UNIQUE INDEX {_GLASS_INDEX} ON request USING btree by_glass WHERE by_glass AND reviewed_by = ''",

@@ -212,8 +212,7 @@ request = Table(
 )
 # The cluster lock. As a constraint it cannot leak, and it also holds while an outcome is unknown.
 _partial_index("uq_request_busy_cluster", _state_in(BUSY), request.c.cluster, unique=True)
-# One active rollout per cluster, and one child per position, even if replicas act concurrently.
-_partial_index("uq_request_active_cluster", "state = 'active'", request.c.cluster, unique=True)
+# One child per position, even if replicas act concurrently.
 _partial_index("uq_request_child", "parent_id <> ''", request.c.parent_id, request.c.position, unique=True)
 _partial_index("ix_request_timer", "timer_us IS NOT NULL", request.c.timer_us)
 # At most one break-glass request can await review, even if replicas decide concurrently.

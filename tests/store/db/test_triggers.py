@@ -120,7 +120,7 @@ def test_triggers_on_foreign_tables_are_ignored(url: str, engine: Engine) -> Non
     assert missing_triggers(url) == ()
 
 
-LOCKS = ("uq_request_busy_cluster", "uq_request_unreviewed_glass", "uq_request_active_cluster", "uq_request_child")
+LOCKS = ("uq_request_busy_cluster", "uq_request_unreviewed_glass", "uq_request_child")
 LOOSE = {
     "gone": "",
     "not unique": "CREATE INDEX {} ON request (cluster) WHERE state IN ('indeterminate', 'running')",

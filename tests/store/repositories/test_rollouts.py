@@ -71,12 +71,34 @@ def test_concurrent_replicas_create_one_child(request_repo: SqlRequestRepository
     assert [one.id for one in added if one] == ["all-0"]
 
 
+def test_concurrent_replicas_begin_one_rollout(request_repo: SqlRequestRepository) -> None:
+    ids = [store_rollout(request_repo, f"r{number}").id for number in range(4)]
+    with ThreadPoolExecutor(4) as pool:
+        attempts = [pool.submit(add_child, request_repo, id_) for id_ in ids]
+    assert sum(isinstance(attempt.exception(), ClusterBusyError) for attempt in attempts) == 3
+    assert len(request_repo.line()) == 1
+
+
+@pytest.mark.parametrize("end", [Trigger.SUCCEED, Trigger.EXPIRE, Trigger.FAIL])
+def test_next_rollout_begins_only_after_an_end_without_a_halt(request_repo: SqlRequestRepository, end: Trigger) -> None:
+    store_rollout(request_repo)
+    store_rollout(request_repo, "next")
+    add_child(request_repo, steps=0)
+    with pytest.raises(ClusterBusyError):
+        add_child(request_repo, "next")
+    apply_triggers(request_repo, "all", end)
+    if end is Trigger.FAIL:
+        with pytest.raises(ClusterBusyError):
+            add_child(request_repo, "next")
+        assert add_child(request_repo, store_rollout(request_repo, "new").id)
+    else:
+        assert add_child(request_repo, "next")
+
+
 def test_rollout_does_not_occupy_the_cluster(engine: Engine, request_repo: SqlRequestRepository) -> None:
     store_rollout(request_repo)
     store_rollout(request_repo, "second", is_active=False)
     assert request_repo.line() == []
-    with pytest.raises(ClusterBusyError):
-        apply_triggers(request_repo, "second", Trigger.ACTIVATE)
     apply_triggers(request_repo, store_request(engine, "urgent").id, Trigger.APPROVE)
     claim = RequestUpdate(moved=Transition(Trigger.CLAIM, fields={"fence": 1}))
     request_repo.change("urgent", lambda _current, _at_us: claim)

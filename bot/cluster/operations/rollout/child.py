@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, field, replace
 from statistics import median
@@ -96,9 +97,15 @@ def is_done(work: NodeScope, facts: Facts) -> bool:
         return bool(work.packages)
     kernels = facts.kernels.by_node.get(node)
     has_rebooted = gates.boot_id(node, facts) not in {"", work.boot_id}
-    return (
-        has_rebooted and kernels is not None and work.kernel in {"", kernels.running} and not is_reboot_due(facts, node)
-    )
+    if not has_rebooted or kernels is None or is_reboot_due(facts, node):
+        return False
+    # An earlier rollout may have installed a newer kernel. Another reboot would only start the same one again.
+    is_newer = kernels.running == kernels.next_boot and _release_numbers(kernels.running) > _release_numbers(work.kernel)
+    return work.kernel in {"", kernels.running} or is_newer
+
+
+def _release_numbers(kernel: str) -> list[int]:
+    return [int(digits) for digits in re.findall(r"\d{1,9}", kernel)]
 
 
 def check_remaining(scope: Scope, remaining: Sequence[NodeScope], facts: ChildFacts) -> list[Finding]:
