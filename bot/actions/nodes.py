@@ -271,16 +271,21 @@ def _check_clocks(facts: Facts) -> list[Finding]:
 
 
 def _check_recent_boots(facts: Facts) -> list[Finding]:
-    """Mention fencing unless the journal shows a shutdown."""
     findings = []
     for node, booted in facts.booted.by_node.items():
         if booted.uptime_s >= RECENT_S:
             continue
         previous = facts.health.read(PreviousBoot).by_node.get(node)
-        was_clean = previous is not None and previous.last_entry_us is not None and not previous.is_unclean
         text = RESTARTED.format(node=node, since=_format_uptime(booted.uptime_s))
-        findings.append(Finding(Severity.NOTE, text, None if was_clean else SEE_LOG.format(node=node)))
+        findings.append(Finding(Severity.NOTE, text, _advise_on_boot(node, previous)))
     return findings
+
+
+def _advise_on_boot(node: NodeName, previous: PreviousBoot | None) -> Text | None:
+    """Suspect fencing only if the previous boot's journal ends without a shutdown."""
+    if previous is None or previous.last_entry_us is None:
+        return _FIND_CAUSE.format(node=node)
+    return SEE_LOG.format(node=node) if previous.is_unclean else None
 
 
 def _failed_read_findings(facts: Facts) -> list[Finding]:
@@ -381,6 +386,7 @@ RESTARTED = Text("{node} booted {since} ago", code="nodes.recently-booted")
 SEE_LOG = Text("If the reboot was unplanned, the node may have been fenced: {suggestion}").suggest(
     "corosync log {node}"
 )
+_FIND_CAUSE = Text("If the reboot was unplanned, look for its cause: {suggestion}").suggest("corosync log {node}")
 UNREACHABLE = Text("{node} does not respond: {why}", code="nodes.no-answer")
 READ_FAILED = Text("{node} returned incomplete data: {why}", code="nodes.read-failed")
 UNKNOWN = Text("unknown")

@@ -15,6 +15,7 @@ from bot.cluster.packages.transaction import PackageChange
 from bot.commands.rollout_format import list_nodes
 from bot.commands.rollout_window import MAX_DAYS
 from bot.commands.tokenizer import tokenize
+from bot.core.action import Finding, Severity
 from bot.core.i18n import Text, UserError, join_texts
 from bot.core.rollout import NodeScope, Scope
 from bot.core.time_windows import windows_close_at
@@ -65,6 +66,12 @@ def replaces(rollout: Request, held: Request) -> bool:
     scope = _scope(rollout)
     shared = {work.node for work in scope.nodes} & {work.node for work in _scope(held).nodes}
     return scope.action == held.plan.action and bool(shared) and _overlaps(held, scope.start_us, scope.until_us)
+
+
+def describe_waits(listed: Sequence[Request]) -> list[Finding]:
+    """Say why listed rollouts are held or waiting, which their state does not show."""
+    waiting = [request for request in listed if request.state is State.ACTIVE and request.why]
+    return [Finding(Severity.NOTE, _WAITING.format(id=request.id, why=request.why)) for request in waiting]
 
 
 def describe_release(held: Request, now_us: int) -> Text:
@@ -181,6 +188,7 @@ def _scope(rollout: Request) -> Scope:
 
 
 HELD = Text("Held, because rollout {id} did not finish", code="rollout.held")
+_WAITING = Text("Rollout {id}: {why}", code="rollout.waiting")
 _RELEASE = Text(
     "Resolve the cause in that rollout's report, then release this one with a new approval: {suggestion}"
 ).suggest("{line:words}")

@@ -1,10 +1,13 @@
 """Several rollouts on one cluster: separate windows, one at a time, and a halt that holds the next."""
 
+from dataclasses import replace
+
 import pytest
 from sqlalchemy import select
 
 from bot.approvals.messages import InboundCommand, InteractionType
 from bot.approvals.request import State
+from bot.cluster.host.previous_boot import PreviousBoot
 from bot.commands.policy import Rule
 from bot.services.requests_command import list_report
 from bot.slack.views.rollout_report import build_report
@@ -148,7 +151,7 @@ def test_release_takes_an_approval_and_keeps_the_window(site, wait_s):
     assert build_report(replaced, replaced.plan.scope, []).commands == ()
     assert site.get(release).execute_by_us == replaced.execute_by_us
     assert bool(site.children(release)) == bool(wait_s)
-    assert verify_database(site.engine).is_intact
+    assert verify_database(site.engine).problem is None
 
 
 @pytest.mark.parametrize("has_begun", [False, True])
@@ -164,9 +167,25 @@ def test_stop_holds_the_next_only_after_a_node_began(site, has_begun):
     assert bool(site.children(second)) != has_begun
 
 
-def test_nodes_does_not_suspect_fencing_after_a_clean_reboot(site):
+def test_nodes_suspects_fencing_only_after_an_unclean_end(site, monkeypatch):
+    def advice():
+        findings = answer(site, "nodes").report.findings
+        (booted,) = (finding for finding in findings if finding.code == "nodes.recently-booted")
+        return booted.fix.render("en") if booted.fix else ""
+
+    def send_with_journal(call, *args):
+        result = send(call, *args)
+        if call.argv not in {PreviousBoot.ARGV, PreviousBoot.REPLACEMENT_ARGV}:
+            return result
+        now_s = site.clock() // 1_000_000
+        return replace(result, stdout=f"now {now_s} 60.00 1.00\nlast {now_s - 120}.000000\n{ending}\n")
+
     site.approved("reboot pve01")
     site.tick()
-    for line in ("nodes", "nodes pve01"):
-        findings = answer(site, line).report.findings
-        assert [finding.fix for finding in findings if finding.code == "nodes.recently-booted"] == [None]
+    assert "fenced" not in advice()  # the simulator keeps no journal
+    send = site.nodes.send
+    monkeypatch.setattr(site.nodes, "send", send_with_journal)
+    ending = "clean"
+    assert advice() == ""
+    ending = "unclean"
+    assert "fenced" in advice()
