@@ -252,10 +252,7 @@ class RolloutService:
         if rollout.now_us >= rollout.until_us:
             return rollout_outcomes.transition_for_window(rollout.scope.nodes[0].node, held)
         why = join_texts((held, describe_release(parent, rollout.now_us)), ". ")
-        if parent.why is None or parent.why.render("en") != why.render("en"):
-            event = request_event(parent, EventType.REQUEST_WAITING, BOT, "waiting", held_by=halted_id)
-            messages = self.render_recheck(parent, [held])
-            self._change(parent, RequestUpdate(fields={"why": why}, events=(event,), messages=messages))
+        self._record_wait(parent, why, announce=[held])
         return None
 
     def _is_soaking(self, rollout: _Rollout) -> bool:
@@ -387,12 +384,13 @@ class RolloutService:
         lead_us = self.requests.clock_lead_us()
         return self._record_wait(parent, describe_lead(lead_us) if lead_us > MAX_LEAD_US else None) is not parent
 
-    def _record_wait(self, parent: Request, why: Text | None) -> Request:
+    def _record_wait(self, parent: Request, why: Text | None, announce: Sequence[Text] = ()) -> Request:
         """Store what the rollout waits for, if that has changed."""
         if (why and why.render("en")) == (parent.why and parent.why.render("en")):
             return parent
         event = request_event(parent, EventType.REQUEST_WAITING, BOT, "waiting" if why else "continuing")
-        return self._change(parent, RequestUpdate(fields={"why": why}, events=(event,)))
+        messages = self.render_recheck(parent, announce) if announce else ()
+        return self._change(parent, RequestUpdate(fields={"why": why}, events=(event,), messages=messages))
 
     def _rest(self, parent: Request) -> None:
         now_us, start_us = self.requests.clock_us(), parent.not_before_us or 0

@@ -10,6 +10,7 @@ from bot.approvals.request import State
 from bot.cluster.host.previous_boot import PreviousBoot
 from bot.commands.policy import Rule
 from bot.services.requests_command import list_report
+from bot.slack.outbound.replies import render_report
 from bot.slack.views.rollout_report import build_report
 from bot.store import verify_database
 from bot.store.db.tables import outbox
@@ -79,6 +80,7 @@ def test_status_and_updates_name_the_earliest_window(site):
     for line in ("status", "updates"):
         upcoming, more = notes(site, line)
         assert (upcoming.text.values["id"], more.text.values["n"]) == (tonight, 1)
+        assert f"Rollout {tonight}" in str(render_report(answer(site, line).report, "en", "pve-prod"))
 
 
 @pytest.mark.parametrize(
