@@ -69,7 +69,7 @@ class NewChild:
 
 
 class ClusterBusyError(BotError):
-    """Another request on the cluster is running or has an unknown outcome, or another rollout is active there."""
+    """Another request on the cluster is running or has an unknown outcome, or a rollout has to wait for another."""
 
 
 class RolloutEndedError(UserError):
@@ -203,7 +203,7 @@ class RequestRepository(Protocol):
         parent's version. An update that stops or ends a rollout reaches its open child in the same transaction.
 
         Raises:
-            ClusterBusyError: The update claims a cluster that is already taken, or activates a second rollout on it.
+            ClusterBusyError: The update claims a cluster that is already taken.
             RolloutEndedError: The update starts a child whose rollout has ended or was stopped.
             UnreviewedBreakGlassError: The update uses break-glass while an earlier use awaits review.
             RequestNotFoundError: The request does not exist.
@@ -228,10 +228,17 @@ class RequestRepository(Protocol):
         node. A child without steps succeeds at once; any other is handed to the dispatcher.
 
         Raises:
-            ClusterBusyError: The child has no steps and the cluster is locked.
+            ClusterBusyError: The child has no steps and the cluster is locked, or another rollout is ahead of this
+                one or holds it.
             RequestNotFoundError: The rollout does not exist.
             CorruptRequestError: The rollout or one of its children cannot be decoded.
         """
+
+    def find_rollout_ahead(self, rollout: Request) -> str:
+        """Return the ID of another rollout that has begun on the cluster and has not ended, or an empty string."""
+
+    def find_holding_rollout(self, rollout: Request) -> str:
+        """Return the ID of a rollout that halted on the cluster after this one was requested, or an empty string."""
 
     def ran_since(self, cluster: str, since_us: int) -> list[Request]:
         """Return the cluster's requests outside rollouts that were claimed and have ended since a time."""

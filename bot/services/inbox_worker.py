@@ -13,7 +13,7 @@ from typing import Protocol
 import structlog
 
 from bot.approvals import decisions
-from bot.approvals.limits import require_approvable_in_time, require_no_rollout, require_pending_capacity
+from bot.approvals.limits import require_approvable_in_time, require_pending_capacity
 from bot.approvals.messages import InboundCommand, OutboundMessage
 from bot.approvals.request import Request, State
 from bot.approvals.requirements import (
@@ -23,6 +23,7 @@ from bot.approvals.requirements import (
     describe_approvers,
     missing_approvals,
 )
+from bot.commands._rollout_schedule import require_free_window
 from bot.commands.gather import OutputDigest
 from bot.commands.phrases.answer import answer_line, answer_script_line
 from bot.commands.plan_format import package_changes
@@ -219,13 +220,13 @@ class CommandHandler:
         """Build a request. Raise `UserError` if it lacks approvers or a channel, or too many are pending."""
         self.approvals.requests.require_open()
         require_pending_capacity(self.approvals.requests.find((State.PENDING,), person=who.person), proposal.plan)
-        if proposal.plan.scope:
-            require_no_rollout(self.approvals.requests.find((State.ACTIVE,), cluster=proposal.plan.cluster))
         is_own = not proposal.plan.cluster and {slot.group for slot in proposal.requirements.slots} == {REQUESTER}
         # Keep a self-approved request about the bot's own records private.
         channel = command.account.user if is_own else self.workflow.channel_of(proposal.plan, command.channel)
         present = [*self.approvers.of(proposal.requirements, channel), who]
         request = build_request(proposal, command, who, self.new_id(), channel, self.approvals.requests.clock_us())
+        if request.is_rollout:
+            require_free_window(self.approvals.requests, request)
         if self.approvals.glass_group not in who.groups:
             _require_approvable(request, present)
         if not self.can_be_shown(request):

@@ -6,6 +6,8 @@ from dataclasses import replace
 
 from bot.approvals.repository import CorruptRequestError, RequestRepository
 from bot.approvals.request import Request
+from bot.cluster.health.brief import select_findings
+from bot.cluster.health.headlines import split_lead
 from bot.commands._rollout_schedule import HELD, find_schedule
 from bot.commands.parser import Command
 from bot.commands.rollout_status import describe_activity, is_scheduled
@@ -39,9 +41,17 @@ def with_rollout(requests: RequestRepository, command: Command, cluster: Cluster
 
 
 def _with_notes(command: Command, report: Report, notes: list[Finding]) -> Report:
-    if command.action.name == "status":  # the cluster's faults matter more
-        return replace(report, findings=(*report.findings, *notes))
-    return replace(report, findings=(*notes, *report.findings))
+    if command.action.name == "updates":
+        return replace(report, findings=(*notes, *report.findings))
+    report = replace(report, findings=(*report.findings, *notes))
+    if report.brief is None:
+        return report
+    # Faults take the few places of a brief report. The first rollout then gets a line below them.
+    _, findings = split_lead(report, "en")
+    selection = select_findings(report, findings, report.brief.findings_max)
+    if notes[0] not in (*selection.further, *selection.minor):
+        return report
+    return replace(report, brief=replace(report.brief, lines=(*report.brief.lines, notes[0].text)))
 
 
 def _describe_schedule(requests: RequestRepository, schedule: list[Request], now_us: int) -> list[Finding]:

@@ -226,11 +226,14 @@ class RolloutService:
         return intervening_request(self.requests, rollout.parent.cluster, since_us, own_id)
 
     def _next_step(self, rollout: _Rollout) -> Transition | Ready | Skip | Wait | None:
+        if not rollout.children and (halted_id := self.requests.find_holding_rollout(rollout.parent)):
+            return self._hold(rollout, halted_id)
+        return self._follow_window(rollout)
+
+    def _follow_window(self, rollout: _Rollout) -> Transition | Ready | Skip | Wait | None:
         parent, now_us = rollout.parent, rollout.now_us
         if rollout.unclaimed or self._is_soaking(rollout):
             return None
-        if not rollout.children and (halted_id := self.requests.find_holding_rollout(parent)):
-            return self._hold(rollout, halted_id)
         if now_us < (parent.not_before_us or 0):
             if not self._note_lead(parent):
                 self._recheck_if_due(rollout)

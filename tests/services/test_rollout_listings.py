@@ -9,7 +9,7 @@ import pytest
 from bot.approvals.request import State
 from bot.commands.parser import parse
 from bot.commands.suggestions import add_suggestions
-from bot.core.action import Report, Severity
+from bot.core.action import Brief, Finding, Report, Severity
 from bot.core.i18n import UserError, suggest, verbatim
 from bot.core.timeparse import format_timestamp
 from bot.ledger.history import HistoryPage, HistoryQuery, HistoryRow, Position
@@ -19,6 +19,7 @@ from bot.services.audit.history_rows import slack_report, table_report
 from bot.services.audit.listing import DisplayContext
 from bot.services.requests_command import ACTION, list_report
 from bot.services.rollout_note import with_rollout
+from bot.slack.outbound.replies import render_report
 from tests.slack.rollout_samples import START_US, rollout
 from tests.support.builders import MINUTE_US, NOON_US
 from tests.support.in_process import ACTIONS
@@ -27,9 +28,9 @@ STEPS = (suggest("update pve01"), suggest("update --all"))
 PENDING = Report(Severity.NOTE, verbatim("3 nodes have updates"), next=STEPS)
 
 
-def updates(find, now_us=NOON_US, line="updates"):
+def updates(find, now_us=NOON_US, line="updates", report=PENDING):
     requests = SimpleNamespace(find=lambda *_, **__: find(), children=lambda _id: [], clock_us=lambda: now_us)
-    return with_rollout(requests, parse(line, ACTIONS), "prod", PENDING)
+    return with_rollout(requests, parse(line, ACTIONS), "prod", report)
 
 
 @pytest.mark.parametrize("start_us", [START_US, START_US + 30 * MINUTE_US], ids=["window", "cooldown"])
@@ -73,6 +74,14 @@ def test_updates_names_a_running_rollout_and_offers_no_change_that_would_end_it(
     report = add_suggestions(updates(lambda: [rollout()], START_US), {**ACTIONS, ACTION.name: ACTION})
     assert [note.text.code for note in report.findings] == ["rollout.in-progress"]
     assert report.commands == ()
+
+
+@pytest.mark.parametrize("count", [0, 3])
+def test_brief_status_names_the_next_rollout_once_among_warnings(count):
+    warnings = tuple(Finding(Severity.WARNING, verbatim(f"fault {n}").with_code("unit.failed")) for n in range(count))
+    status = replace(PENDING, findings=warnings, brief=Brief(full="status --all", findings_max=2))
+    report = updates(lambda: [rollout()], line="status", report=status)
+    assert sum(block.text.count("Rollout all") for block in render_report(report, "en", "prod")) == 1
 
 
 def test_reports_are_unchanged_without_a_rollout_or_for_other_commands():

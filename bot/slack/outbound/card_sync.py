@@ -228,7 +228,7 @@ class CardSync:
     def _should_probe(self, card: Card, request: Request) -> bool:
         """Return whether to send an unchanged card, since only a failed update reveals that it was deleted.
 
-        A rollout's card holds its Stop button and may not change for days. A cluster has at most one active rollout.
+        A rollout's card holds its Stop button and may not change for days. A cluster has few active rollouts.
         """
         is_idle = request.state is State.ACTIVE and card.drawn == request.version
         return is_idle and not _is_copy(card, request) and self._budget.is_below(BACKGROUND_MAX)

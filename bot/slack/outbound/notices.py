@@ -11,6 +11,7 @@ from bot.approvals.messages import CARD_LINK_KEY, OutboundMessage
 from bot.approvals.request import Progress, Request, State, Verdict
 from bot.approvals.timers import TimerType
 from bot.cluster.packages.checks import NEW_CONFIGS
+from bot.commands._rollout_schedule import HELD
 from bot.commands.suggestions import carry_reason_and_ticket
 from bot.core.action import Finding, Report, Severity
 from bot.core.i18n import Language, Text
@@ -23,7 +24,7 @@ from bot.slack.outbound.replies import render_report, split_messages
 from bot.slack.views import block_kit
 from bot.slack.views._next_step import mark_main_button, without_repeats
 from bot.slack.views.request_summary import summarize_outcome
-from bot.slack.views.rollout_report import build_report
+from bot.slack.views.rollout_report import build_hold_report, build_report
 
 _WATCHED_US = 120 * SECOND_US
 
@@ -72,6 +73,8 @@ class RequestNotices:
             return self.tell(parent, Report(Severity.NOTE, STARTS_SOON.format(**about)))
         findings = tuple(Finding(Severity.WARNING, text.with_code(text.code or "rollout.recheck")) for text in problems)
         report = Report(Severity.WARNING, WOULD_HALT.format(**about), findings=findings, next=(FIX,))
+        if problems[0].code == HELD.code:
+            report = build_hold_report(parent, problems[0], self.now_us())
         return (*self.tell(parent, report), *self._direct_reports(parent, report, [parent.requester.user]))
 
     def _direct_reports(self, request: Request, report: Report, persons: Sequence[str]) -> list[OutboundMessage]:

@@ -157,7 +157,8 @@ class HomeLoader:
             [*filter(is_listed, self.requests.find(OPEN, but=closed)), *others], who, at_us, glass
         )
         waiting = [one for one in found if one.deeds & AWAITED_INTERACTIONS][:WAITING_MAX]
-        rollouts = [one for one in found if one.activity][:ROLLOUTS_MAX]
+        approved = [entry for entry in found if entry.activity]
+        rollouts = sorted(approved, key=lambda entry: entry.request.not_before_us or 0)[:ROLLOUTS_MAX]
         known = {one.request.id for one in (*waiting, *rollouts)}
         own = find_own(self.requests, who, self.audit.setting.people, but=closed, limit=OWN_REQUESTS_MAX + len(known))
         mine = [one for one in own if one.id not in known][:OWN_REQUESTS_MAX]

@@ -55,6 +55,7 @@ from bot.approvals.request import (
     field_values,
     next_state,
 )
+from bot.approvals.rollout_outcomes import holds_later_rollouts
 from bot.commands.submission import Submission, creation_event
 from bot.core.events import Event, EventType
 from bot.core.i18n import Text, literal
@@ -67,7 +68,7 @@ from bot.store.db.tables import CHAIN, IS_CHILD, audit_event, outbox, request_st
 from bot.store.db.tables import request as table
 from bot.store.ledger.chain import append_event
 from bot.store.ledger.outputs import TAIL_CHARS, store_output
-from bot.store.repositories import _measures
+from bot.store.repositories import _measures, _rollout_turns
 from bot.store.repositories.cards import add_missing_cards, card_destinations, insert_cards, mark_cards_stale
 
 log = structlog.get_logger()
@@ -238,12 +239,30 @@ class SqlRequestRepository:
             if not child.steps and any(e.cluster == child.cluster and e.state in BUSY for e in load_queue(connection)):
                 raise ClusterBusyError(child.cluster)
             insert_request(connection, child, (), at_us, self.stamp)
+            # The child's event has locked the audit log, so no other rollout can begin or end until the commit.
+            is_held = not earlier and self._find_holding_rollout(connection, parent)
+            if is_held or _rollout_turns.find_rollout_ahead(connection, parent):
+                raise ClusterBusyError(child.cluster)
             for change in family.initial_updates(parent, new, at_us):
                 child = self._apply_update(connection, child, change, at_us)
             if child.state is State.APPROVED:
                 self.approved(connection, child)
         self.moved(child)
         return child
+
+    def find_rollout_ahead(self, rollout: Request) -> str:
+        with read_tx(self.engine) as connection:
+            return _rollout_turns.find_rollout_ahead(connection, rollout)
+
+    def find_holding_rollout(self, rollout: Request) -> str:
+        with read_tx(self.engine) as connection:
+            return self._find_holding_rollout(connection, rollout)
+
+    def _find_holding_rollout(self, connection: Connection, rollout: Request) -> str:
+        for other in self._load_all(connection, _rollout_turns.select_unfinished_since(rollout)):
+            if holds_later_rollouts(other, self._readable_children(connection, other)):
+                return other.id
+        return ""
 
     def ran_since(self, cluster: str, since_us: int) -> list[Request]:
         """Return the cluster's requests outside rollouts that were claimed and have ended since a time."""
@@ -531,7 +550,7 @@ def _compare_and_set(connection: Connection, request: Request, fields: dict[str,
     try:
         done = connection.execute(update(table).where(condition).values(encode_fields(fields)))
     except IntegrityError:
-        if fields.get("state") in {*BUSY, State.ACTIVE}:
+        if fields.get("state") in BUSY:
             raise ClusterBusyError(request.cluster) from None
         if fields.get("by_glass"):
             raise UnreviewedBreakGlassError(request.id) from None
