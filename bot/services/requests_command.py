@@ -12,6 +12,7 @@ from bot.approvals.repository import RequestRepository
 from bot.approvals.request import OPEN, Request, State
 from bot.approvals.requirements import describe_approvers
 from bot.commands import policy
+from bot.commands._rollout_schedule import describe_waits
 from bot.commands.parser import Command
 from bot.commands.plan_format import format_steps
 from bot.commands.policy import Rule
@@ -143,7 +144,13 @@ def list_report(
     pending = [request for request in found if request.state is State.PENDING][:_MAX_BUTTONS]
     buttons = tuple(NavButton(_REVIEW.format(id=request.id), f"{NAME} {request.id}") for request in pending)
     return Report(
-        Severity.NOTE, headline, findings=hidden, tables=tables, next=(ONE_OF_THEM,), data=data, buttons=buttons
+        Severity.NOTE,
+        headline,
+        findings=(*describe_waits(found), *hidden),
+        tables=tables,
+        next=(ONE_OF_THEM,),
+        data=data,
+        buttons=buttons,
     )
 
 
