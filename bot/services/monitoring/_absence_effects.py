@@ -2,7 +2,8 @@
 
 from __future__ import annotations
 
-from collections.abc import Collection, Set
+from collections.abc import Collection
+from collections.abc import Set as AbstractSet
 
 from bot.cluster.ha.checks import MASTER_OFFLINE
 from bot.cluster.health.host.previous_boot import UNCLEAN_RESTART
@@ -26,7 +27,7 @@ def open_entries(memory: MonitorState) -> list[IncidentEntry]:
 
 
 def follows_from_absence(
-    line: IncidentEntry, nodes: Set[str], present: Collection[HealthIssue], *, were_away: bool = True
+    line: IncidentEntry, nodes: AbstractSet[str], present: Collection[HealthIssue], *, were_away: bool = True
 ) -> bool:
     """Return whether `nodes` can cause an issue by leaving or returning.
 
@@ -45,18 +46,20 @@ def follows_from_absence(
     return issue.kind in {MARGIN, "mtu"} and were_away and not _lacks_other_vote(nodes, present)
 
 
-def _concerns_only(issue: HealthIssue, nodes: Set[str]) -> bool:
+def _concerns_only(issue: HealthIssue, nodes: AbstractSet[str]) -> bool:
     named = set(issue.subject.nodes if issue.subject else ())
     is_qnetd_lost = issue.kind == "qdevice" and len(named) > 1
     return bool(named) and named <= nodes and not is_qnetd_lost
 
 
-def _lacks_other_vote(nodes: Set[str], present: Collection[HealthIssue]) -> bool:
+def _lacks_other_vote(nodes: AbstractSet[str], present: Collection[HealthIssue]) -> bool:
     is_other_off = any(issue.kind == OFF and issue.subjects[0] not in nodes for issue in present)
     return is_other_off or any(issue.kind == "qdevice" and not _concerns_only(issue, nodes) for issue in present)
 
 
-def _is_ceph_effect(line: IncidentEntry, nodes: Set[str], present: Collection[HealthIssue], *, were_away: bool) -> bool:
+def _is_ceph_effect(
+    line: IncidentEntry, nodes: AbstractSet[str], present: Collection[HealthIssue], *, were_away: bool
+) -> bool:
     issue = line.trouble
     check = issue.subjects[0]
     if issue.level is Severity.BAD:
