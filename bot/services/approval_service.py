@@ -276,8 +276,7 @@ class ApprovalService:
             return self.remind(current, Reminder(TimerType.REMIND, awaited, is_urgent=True))
         why = (decision.fields or {}).get("why")
         if interaction.deed is InteractionType.EXPLAIN and isinstance(why, Text):
-            is_repeated = current.why is not None and current.why.render("en") == why.render("en")
-            return () if is_repeated else self.explain(replace(current, why=why))
+            return self.explain(replace(current, why=why))
         return ()
 
 
