@@ -21,11 +21,13 @@ from bot.core.i18n import verbatim
 from bot.core.plan import parse_plan
 from bot.demo.cluster.model.defects import NONE
 from bot.demo.cluster.simulated import SimulatedCluster
+from bot.slack.views.request_card import render_card
 from tests.actions.guest.test_commands import HA, ONE_OFF, TOGETHER, in_ha, locked
 from tests.actions.patch_day.harness import PLAIN
 from tests.actions.recover.helpers import DEAD, FIRST, SECOND, sample_site
 from tests.actions.test_power_boot import recovered
-from tests.support.builders import ALICE
+from tests.demo.request_cards import blocks_text
+from tests.support.builders import ALICE, NOON_US, make_request
 from tests.support.fake_bmcs import TIMEOUT, FakeBmcs
 from tests.support.in_process import Result, build_processor
 from tests.support.simulated_nodes import SimulatedNodes
@@ -259,3 +261,12 @@ def test_check_names_what_one_person_can_do():
     assert "guest migrate" in alone
     assert overridden.endswith(": audit export, history export")
     assert not [*check_routine(OLD_RULES, ["lab"])]
+
+
+@pytest.mark.parametrize(("rules", "button"), [(RULES, "approve"), (OLD_RULES, "form/approve")])
+@pytest.mark.parametrize("line", ["guest start 121", f"guest migrate 133 {SECOND}", f"guest migrate 130,133 {SECOND}"])
+def test_a_routine_plan_takes_one_tap(line, rules, button):
+    proposal = propose(line, healthy(), rules)
+    card = render_card(make_request(made=proposal.plan, requirements=proposal.requirements), NOON_US, "en")
+    assert card.blocks[-1]["elements"][0]["action_id"] == button
+    assert ("Approvers: the requester" in blocks_text(card.blocks)) is (rules is RULES)

@@ -12,6 +12,7 @@ from bot.approvals.messages import InteractionType
 from bot.approvals.repository import QueueEntry
 from bot.approvals.request import REVIEW_WAIVED, UNREVIEWED_MARKS, Progress, Request, State, StepRun, Verdict
 from bot.approvals.requirements import describe_approvers, missing_approvals
+from bot.commands._routine import is_routine
 from bot.commands.plan_summary import group_steps
 from bot.commands.rollout_status import is_scheduled, label_state
 from bot.core.action import Cell, Finding, Severity
@@ -262,7 +263,8 @@ def render_card(
 ) -> RenderedCard:
     """Render a card. `ahead` is the request that this one is queued behind.
 
-    One click approves only a short plan whose steps are all on the card. `children` are those of a rollout, and
+    One click approves only a routine plan, or a short one whose steps are all on the card.
+    `children` are those of a rollout, and
     `rollout_ahead` is the rollout that `ahead` belongs to. `can_cancel` is false where the requester cannot see it.
     `approvers` names the people whose approval is awaited.
     """
@@ -283,7 +285,8 @@ def render_card(
         body = _render_body(request, language, TARGET_LENGTH - used)
     # Depends only on the plan, so the card stays consistent in every state.
     is_short = _fits(render_plan(plan, language))
-    is_complete = is_short and _fits(body) and not any(group.is_abridged for group in group_steps(plan))
+    shows_steps = is_short and not any(group.is_abridged for group in group_steps(plan))
+    is_complete = _fits(body) and (shows_steps or is_routine(plan))
     buttons = render_buttons(
         request,
         language,
