@@ -304,7 +304,10 @@ class Team:
 
     def _approve(self, card: Card) -> str:
         shown = card.text
-        if "approve" in card.buttons:
+        if "Approvers: the requester" in shown:  # a routine change
+            self.request_ids.remove(card.request_id)
+            card.click(_ALICE, "approve")
+        elif "approve" in card.buttons:
             card.click(_BOB, "approve")
         else:
             form_id = card.open_form(_BOB)
