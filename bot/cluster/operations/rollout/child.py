@@ -100,7 +100,9 @@ def is_done(work: NodeScope, facts: Facts) -> bool:
     if not has_rebooted or kernels is None or is_reboot_due(facts, node):
         return False
     # An earlier rollout may have installed a newer kernel. Another reboot would only start the same one again.
-    is_newer = kernels.running == kernels.next_boot and _release_numbers(kernels.running) > _release_numbers(work.kernel)
+    is_newer = kernels.running == kernels.next_boot and _release_numbers(kernels.running) > _release_numbers(
+        work.kernel
+    )
     return work.kernel in {"", kernels.running} or is_newer
 
 
