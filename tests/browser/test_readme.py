@@ -33,7 +33,13 @@ def test_example_shows_what_the_readme_promises(windows, picture, tmp_path):
         picture(page, "approval")
         request_id = re.search(r"Request (\w+) · plan", form.inner_text())[1]
         form.get_by_role("button", name="Approve").click()
-        expect(messages.filter(has_text=f"Receipt for request {request_id}")).to_be_visible(timeout=RUN_MS)
+        result = messages.filter(has_text=f"Receipt for request {request_id}")
+        expect(result).to_be_visible(timeout=RUN_MS)
+        page.set_viewport_size({"width": 390, "height": 2000})
+        picture(result, "result")
+        assert result.inner_text().count("--cleanup") == 1
+        expect(result.get_by_role("button").first).to_contain_text("--cleanup")
+        page.set_viewport_size({"width": 1180, "height": 900})
 
         type_line(page, audit.replace("ID", request_id))
         for fact in ("alice created the request", "carol approved it", "pvecm delnode pve04"):

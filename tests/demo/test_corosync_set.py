@@ -37,7 +37,7 @@ def test_the_token_is_changed_on_all_nodes(demo: Demo) -> None:
 def test_reload_applies_conf_on_all_nodes(demo: Demo) -> None:
     """The command uses the shell's spelling."""
     card = submit_request(demo, "corosync-cfgtool -R")
-    assert "it does not show link status" in card.text
+    assert "it does not show link status" in card.full_plan()
     card.click("U0BOB", "approve") if "approve" in card.buttons else card.send(card.open_form("U0BOB"), "U0BOB")
     card.becomes("done")
     assert "corosync.conf is loaded on all nodes" in card.text

@@ -45,7 +45,7 @@ def receipts(engine: Engine, clock: Clock) -> list[tuple[str, str, Any]]:
             if message.to != "CAUDIT":
                 payload: Any = message.payload
                 modal = render_receipt_modal(payload["blocks"][-1]["elements"][0]["value"], payload, "en")
-                text, proof = blocks_text(modal["blocks"]).splitlines()
+                _, _, text, proof = blocks_text(modal["blocks"]).splitlines()
                 found.append((message.to, text, json.loads(proof)))
     return found
 

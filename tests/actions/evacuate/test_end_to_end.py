@@ -196,11 +196,10 @@ def test_ha_guests_need_a_running_master():
 def test_200_guests_are_planned_and_rechecked_with_progress(engine):
     nodes = CrowdedCluster(operation("failing migration: target is off"))
     bot = Bot(engine, nodes)
-    [answer] = bot.receive(LINE)
+    assert bot.receive(LINE) == []  # the card is the answer
     [notice] = [one for one in bot.interim if progress.WORKING.en not in one.payload["text"]]
-    assert (notice.way, answer.way) == ("ephemeral", "response")
+    assert notice.way == "ephemeral"
     assert "0 of 202" in notice.payload["text"]
-    assert ID in answer.payload["text"]
     bot.approve_and_run()
     assert nodes.started == ["qm migrate 1000 pve03 --online"]
     recheck = bot.messages()[0]

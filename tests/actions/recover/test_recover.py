@@ -149,7 +149,10 @@ def test_a_guest_without_a_copy_blocks_no_other_and_can_be_abandoned():
     assert acted_on(result.plan, MOVE) == [132, 133]
     assert "local-lvm" in result.finding("recover.stranded").text.render("en")
     site.execute(result.plan.steps)
-    assert site.report(result.plan).commands == ()
+    report = site.report(result.plan)
+    assert report.commands == ()
+    (last_resort,) = (finding for finding in report.findings if finding.code == "recover.repair-or-restore")
+    assert [("--abandon 131" in line, button) for line, button in last_resort.fix.suggestions()] == [(True, "")]
     assert (
         site.ask_bot()
         .finding("recover.repair-or-restore")
