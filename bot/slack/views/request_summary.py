@@ -226,7 +226,8 @@ def _render_group(group: StepGroup, plan: Plan, language: Language) -> list[Bloc
 
 def format_batch(command: str, steps: tuple[Step, ...]) -> str:
     """Complete a command that scripts run for each argument such as `qm:101:300` or `vm:101`. Return "" for any other."""
-    return format_calls([call for step in steps if command in step.key_commands for call in list_calls(command, step)])
+    calls = {call for step in steps if command in step.key_commands for call in list_calls(command, step)}
+    return format_calls(sorted(calls, key=lambda call: (len(call), call)))  # the lowest ID first
 
 
 def render_reference(request: Request, language: Language) -> Block:
