@@ -36,6 +36,7 @@ ALLOWED = {
         "slack/outbound/notices.py:_direct_reports": 1,
         "slack/views/request_summary.py:requester_rows": 1,
         "slack/views/request_summary.py:render_diff": 1,
+        "slack/views/request_summary.py:summarize_outcome": 1,
         "slack/views/brief.py:_evidence_lines": 2,
     },
     "avoids saying the same thing twice, whatever it is": {
@@ -45,6 +46,7 @@ ALLOWED = {
         "services/rollouts.py:_record_wait": 1,
         "slack/outbound/replies.py:render_report": 1,
         "slack/outbound/replies.py:_render_finding": 2,
+        "slack/views/_next_step.py:without_repeats": 1,
         "slack/views/brief.py:render_brief": 2,
         "slack/views/request_summary.py:_render_group": 1,
         "slack/views/rollout_report.py:_causes": 3,

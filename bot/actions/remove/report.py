@@ -38,7 +38,7 @@ def leftover_findings(removal: Removal) -> tuple[Finding, ...]:
 def _offer_cleanup_once(removal: Removal, leftovers: list[Finding]) -> list[Finding]:
     """Replace the advice for each leftover with one button, unless one of them needs something else first."""
     needs_only_cleanup = all(
-        finding.fix and finding.fix.en in {DROP_DIRECTORY.en, DROP_KEY.en} for finding in leftovers
+        finding.fix and (finding.fix.is_from(DROP_DIRECTORY) or finding.fix.is_from(DROP_KEY)) for finding in leftovers
     )
     if not (leftovers and needs_only_cleanup and removal.view.quorate):
         return leftovers

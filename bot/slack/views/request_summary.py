@@ -88,7 +88,7 @@ def requester_rows(request: Request) -> list[tuple[Text, Cell]]:
 
 
 def summarize_outcome(request: Request) -> Text | None:
-    """Say why the request ended, without the ID of the user who ended it. The full plan has that."""
+    """Say why the request ended, without the user ID that releases up to 0.7.0 stored in that sentence."""
     outcome = describe_outcome(request)
     if outcome is None or not _ACCOUNT.search(outcome.render("en")):
         return outcome

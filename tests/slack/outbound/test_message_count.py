@@ -103,7 +103,9 @@ async def test_approval_on_the_card_adds_no_message(slack):
     async with slack.open():
         await slack.asks()
         assert await slack.votes("U0CAROL", "approve")
-        await slack.runs()
+        slack.moves(Trigger.CLAIM)
+        slack.moves(Trigger.SUCCEED)
+        await slack.settle()
     assert count(slack) == ONE_EACH
 
 
