@@ -48,7 +48,10 @@ _HARMLESS_WARNINGS = frozenset(
         "guest.ha-will-stop",
         "guest.in-maintenance",
         "guest.may-not-start",
+        "guest.migration-failed-before",
         "placement.config-check",
+        # With any reason to suspect a copy, the plan also has guest.may-run-elsewhere.
+        "guest.copy-not-checked",
         # The ordinary effects of a start or a migration.
         "evacuate.disks-copied",
         "evacuate.memory-overcommitted",

@@ -2,12 +2,14 @@
 
 from dataclasses import replace
 from pathlib import Path
+from types import SimpleNamespace
 
 import pytest
 
 from bot.app.factories.base import _rule, all_actions, config_snapshot
 from bot.approvals.requirements import ANYONE, REQUESTER, ApproverQuota
 from bot.cli.init import config_file, template
+from bot.cluster.measures import MissedChange, NewerDisk, OpenMeasures, Origin, RecoveredGuest
 from bot.commands import _routine, policy
 from bot.commands._approval_summary import check_routine
 from bot.commands.examples import examples_of
@@ -19,6 +21,7 @@ from bot.core.action import Finding, Severity
 from bot.core.bmc import Power
 from bot.core.i18n import verbatim
 from bot.core.plan import parse_plan
+from bot.demo.cluster.model import votes
 from bot.demo.cluster.model.defects import NONE
 from bot.demo.cluster.simulated import SimulatedCluster
 from bot.slack.views.request_card import render_card
@@ -40,6 +43,7 @@ OPERATOR = replace(ALICE, groups=frozenset({"operators"}))
 ALONE = [REQUESTER]
 COLLEAGUE = ["operators"]
 MIGRATE = "guest migrate 100 pve02"
+TAKEN = OpenMeasures(missed=(MissedChange(Origin(1), (1, 2), "pve03", (101,)),))
 
 
 def load(text):
@@ -66,6 +70,12 @@ def propose(line, nodes=None, rules=RULES, **options):
 
 def approvers(proposal):
     return [slot.group for slot in proposal.requirements.slots]
+
+
+def record_of(measures):
+    return lambda: SimpleNamespace(
+        measures=measures, at_us=NOON_US, with_running_step=lambda _observed: measures, store=lambda _observed: None
+    )
 
 
 def healthy():
@@ -97,7 +107,7 @@ def with_job(site, text):
         ("guest migrate 200,101 pve03", in_ha("vm:101", "stopped"), COLLEAGUE),
         ("guest migrate 200,100 pve03", TOGETHER, COLLEAGUE),
         ("guest start 101,201", PLAIN, ALONE),
-        ("guest start 101,201", ONE_OFF, COLLEAGUE),
+        ("guest start 101,201", ONE_OFF, ALONE),
         ("guest start 101", PLAIN, ALONE),
         ("guest unlock 200", locked(200, "backup"), ALONE),
         ("pmxcfs backup", ONE_OFF, ALONE),
@@ -108,7 +118,7 @@ def with_job(site, text):
         ("guest migrate 102 pve02", in_ha("ct:102"), COLLEAGUE),
         ("guest migrate 101 pve02", PLAIN, COLLEAGUE),
         ("guest migrate 101 pve02", in_ha("vm:101", "stopped"), COLLEAGUE),
-        ("guest start 101", ONE_OFF, COLLEAGUE),
+        ("guest start 101", ONE_OFF, ALONE),
         ("guest start 101 --accept memory", PLAIN, COLLEAGUE),
         ("guest shutdown 100", PLAIN, COLLEAGUE),
         ("guest reboot 100", PLAIN, COLLEAGUE),
@@ -142,7 +152,31 @@ def test_replication_and_affinity(line, build, expected):
 @pytest.mark.parametrize("guests", ["101", "101,201"])
 @pytest.mark.parametrize(("power", "expected"), [(Power.OFF, ALONE), (Power.ON, COLLEAGUE), (TIMEOUT, COLLEAGUE)])
 def test_only_a_bmc_rules_out_a_copy_on_a_silent_node(guests, power, expected):
-    assert approvers(propose(f"guest start {guests}", nodes_in(ONE_OFF), bmcs=FakeBmcs({"pve03": power}))) == expected
+    options = {"bmcs": FakeBmcs({"pve03": power}), "load_measures": record_of(TAKEN)}
+    assert approvers(propose(f"guest start {guests}", nodes_in(ONE_OFF), **options)) == expected
+
+
+@pytest.mark.parametrize(
+    ("vmid", "measures", "expected"),
+    [
+        (201, TAKEN, ALONE),
+        (101, OpenMeasures(recovered=(RecoveredGuest(Origin(1), 101, "pve02", "pve01"),)), ALONE),
+        (101, OpenMeasures(recovered=(RecoveredGuest(Origin(1), 101, "pve03", "pve01"),)), COLLEAGUE),
+        (101, OpenMeasures(newer_disks=(NewerDisk(Origin(1), 101, "pve03", "pve01"),)), COLLEAGUE),
+        (101, OpenMeasures(unread=verbatim("damaged")), COLLEAGUE),
+    ],
+)
+def test_a_silent_node_counts_only_if_it_may_have_this_guest(vmid, measures, expected):
+    proposal = propose(f"guest start {vmid}", nodes_in(ONE_OFF), load_measures=record_of(measures))
+    assert approvers(proposal) == expected
+    assert "guest.copy-not-checked" in {finding.code for finding in proposal.plan.findings}
+
+
+def test_a_start_under_a_forced_quorum_needs_a_colleague():
+    site = sample_site(web1={"runs": False})
+    site.cluster.power(SECOND, "off")
+    site.cluster.change(lambda now: votes.force(now, FIRST, 1))
+    assert approvers(propose("guest start web1", site)) == COLLEAGUE
 
 
 def test_a_protected_vm_migrates_live():
@@ -156,6 +190,8 @@ def test_a_protected_vm_migrates_live():
         (Severity.WARNING, "placement.added-later", False),
         (Severity.NOTE, "placement.disks-not-checked", False),
         (Severity.WARNING, "evacuate.disks-copied", True),
+        (Severity.WARNING, "guest.migration-failed-before", True),
+        (Severity.WARNING, "tasks.unresolved", True),
     ],
 )
 def test_findings_decide(level, code, expected):
@@ -232,7 +268,7 @@ def test_the_verdict_is_taken_again_before_the_run(line, before, after):
     proposal = propose(line, before())
     stored = parse_plan(proposal.plan.text)
     assert stale_reason(stored, processor(before()).replan(stored, proposal.requirements).plan) is None
-    fresh = processor(after()).replan(stored, proposal.requirements).plan
+    fresh = processor(after(), load_measures=record_of(TAKEN)).replan(stored, proposal.requirements).plan
     assert stale_reason(stored, fresh).code == "policy.no-longer-routine"
 
 

@@ -14,7 +14,7 @@ from tests.model.sample_action import TURN
 from tests.model.stepping import IDLE
 
 ROUTINE_RULE = replace(RULE, groups=frozenset({"g1"}), self_confirm_routine=True)
-RISK = Finding(Severity.WARNING, verbatim("may run twice").with_code("guest.copy-not-checked"))
+RISK = Finding(Severity.WARNING, verbatim("may run twice").with_code("guest.may-run-elsewhere"))
 
 
 class RoutineReplay(Replay):

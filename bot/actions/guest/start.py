@@ -23,6 +23,7 @@ from bot.core import overrides
 from bot.core.action import NOT_QUERIED, Finding, FollowupReads, PerNode, Report, Severity, Step, Subcommand, blocker
 from bot.core.bmc import BmcState
 from bot.core.i18n import Text, suggest
+from bot.core.names import NodeName
 from bot.core.overrides import AcceptedRisks
 
 _TIMEOUT_S = 600
@@ -79,7 +80,7 @@ def _check_not_running(guest: Selected) -> Iterator[Finding]:
         yield blocker(RUNS_ELSEWHERE.format(guest=guest.label, nodes=", ".join(nodes), node=guest.node), STOP_COPY)
 
 
-def _unchecked_nodes(guest: Selected) -> list[str]:
+def _unchecked_nodes(guest: Selected) -> list[NodeName]:
     """Return the nodes that may run a copy: they did not answer, and no BMC shows that they are off."""
     facts = guest.facts
     views = replace(guest.views, bmc=facts.power_states) if isinstance(facts, _StartFacts) else guest.views
@@ -87,10 +88,26 @@ def _unchecked_nodes(guest: Selected) -> list[str]:
     return [node for node in unread if not views.verdict(node).is_off]
 
 
+def _suspect_copy(guest: Selected, node: NodeName) -> Text | None:
+    """Return why an unchecked node may consider the guest its own. The record also has moves by HA or by hand."""
+    measures = guest.views.measures
+    taken = {entry.guest for entry in measures.recovered_from(node)}
+    taken.update(disk.guest for disk in measures.disks_on(node))
+    taken.update(vmid for change in measures.missed if change.source == node for vmid in change.guests)
+    if guest.id in taken:
+        return _WAS_THERE
+    if measures.forced or guest.views.verdict(node).may_be_quorate:
+        return _MAY_BE_SPLIT
+    return measures.unread
+
+
 def _describe(guest: Selected) -> Iterator[Finding]:
     facts, values = guest.facts, {"guest": guest.label, "node": guest.node}
     if unchecked := _unchecked_nodes(guest):
         yield Finding(Severity.WARNING, NOT_CHECKED.format(nodes=", ".join(unchecked)), CONFIRM_OFF)
+    for node in unchecked:
+        if why := _suspect_copy(guest, node):
+            yield Finding(Severity.WARNING, _MAY_RUN_ELSEWHERE.format(guest=guest.label, node=node, why=why))
     if guest.is_ha:
         yield Finding(Severity.NOTE, BY_HA.format(guest=guest.label))
     yield from checks.warn_of_rearming(guest, will_run=True)
@@ -149,6 +166,11 @@ RUNS_ELSEWHERE = Text(
 STOP_COPY = Text("Unless it is migrating, shut that copy down from inside the guest first")
 NOT_CHECKED = Text("Not checked: whether the guest is running on {nodes}", code="guest.copy-not-checked")
 CONFIRM_OFF = Text("If the guest was recovered from there, approve only if that node is powered off")
+_MAY_RUN_ELSEWHERE = Text(
+    "{guest} may be running on {node}, and a second copy would corrupt its disks. {why}", code="guest.may-run-elsewhere"
+)
+_WAS_THERE = Text("Its configuration was moved away from that node")
+_MAY_BE_SPLIT = Text("That node may belong to another partition with quorum")
 BY_HA = Text("HA starts {guest} and keeps it running: its requested state becomes started", code="guest.ha-start")
 ARMS_WATCHDOG = Text(
     "With an active HA resource, {node} resets {seconds} s after losing quorum", code="guest.arms-watchdog"
