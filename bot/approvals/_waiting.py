@@ -14,6 +14,10 @@ def waits_for_others(request: Request) -> bool:
     return any(slot.group != REQUESTER for slot in request.requirements.slots)
 
 
+def waits_for_requester(request: Request) -> bool:
+    return request.state is State.PENDING and not waits_for_others(request)
+
+
 def is_awaited(request: Request, user: User) -> bool:
     """Return whether this is someone other than the requester whose approval would fill an empty seat."""
     requirements = request.requirements

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
+from bot.approvals._waiting import waits_for_requester
 from bot.approvals.labels import ROLLOUT_STATE_LABELS, STATE_ICONS, STATE_LABELS
 from bot.approvals.request import Progress, Request, State
 from bot.approvals.rollout_outcomes import node_runs
@@ -17,6 +18,8 @@ def label_state(request: Request, now_us: int | None = None) -> tuple[str, Text]
     """Return the icon and label of any request's state. Only with the time can a rollout be shown as scheduled."""
     if now_us is not None and is_scheduled(request, now_us):
         return SCHEDULED_ICON, SCHEDULED
+    if waits_for_requester(request):
+        return STATE_ICONS[request.state], _UNCONFIRMED
     return STATE_ICONS[request.state], (ROLLOUT_STATE_LABELS if request.plan.scope else STATE_LABELS)[request.state]
 
 
@@ -102,6 +105,7 @@ def _describe_child(child: Request) -> Text:
 
 SCHEDULED_ICON = "🕑"
 SCHEDULED = Text("scheduled")
+_UNCONFIRMED = Text("waiting for confirmation")
 NODE = Text("node {number} of {n}, {node}")
 AT_NODE = Text("{node}: {doing}")
 CHECKING = Text("checking before it starts")

@@ -23,7 +23,8 @@ from tests.lab.bot_server import BotProcess, describe_site
 
 _ALICE = "U0ALICE"
 _BOB = "U0BOB"
-_OPEN_STATES = ("waiting for approval", "approved and queued", "running", "in progress", "scheduled")
+_PENDING_STATES = ("waiting for approval", "waiting for confirmation")
+_OPEN_STATES = (*_PENDING_STATES, "approved and queued", "running", "in progress", "scheduled")
 _CONFIRMATION = re.compile(r"(\S+) pour confirmer")  # Bob's Slack is in French
 _PROBLEM = "⛔"
 _CLOSED = re.compile(r"\((recovered|alert ended) after \d+ min\)")
@@ -304,7 +305,7 @@ class Team:
 
     def _approve(self, card: Card) -> str:
         shown = card.text
-        if "Approvers: the requester" in shown:  # a routine change
+        if "waiting for confirmation" in shown:  # a routine change
             self.request_ids.remove(card.request_id)
             card.click(_ALICE, "approve")
         elif "approve" in card.buttons:
@@ -316,7 +317,7 @@ class Team:
             prompt = _CONFIRMATION.search(shown)
             errors = card.send(form_id, _BOB, prompt[1] if prompt else "", "The suite controls the power")["errors"]
             assert not errors, f"the approval was rejected: {errors}"
-        until(lambda: card.state != _OPEN_STATES[0] or None, lambda: f"the approval did not count\n{card.text}")
+        until(lambda: card.state not in _PENDING_STATES or None, lambda: f"the approval did not count\n{card.text}")
         return shown
 
 

@@ -173,10 +173,10 @@ def test_a_silent_node_counts_only_if_it_may_have_this_guest(vmid, measures, exp
 
 
 def test_a_start_under_a_forced_quorum_needs_a_colleague():
-    site = sample_site(web1={"runs": False})
-    site.cluster.power(SECOND, "off")
-    site.cluster.change(lambda now: votes.force(now, FIRST, 1))
-    assert approvers(propose("guest start web1", site)) == COLLEAGUE
+    site = sample_site()
+    site.cluster.power(FIRST, "off")
+    site.cluster.change(lambda now: votes.force(now, SECOND, 1))
+    assert approvers(propose("guest start 121", site)) == COLLEAGUE
 
 
 def test_a_protected_vm_migrates_live():
@@ -305,4 +305,8 @@ def test_a_routine_plan_takes_one_tap(line, rules, button):
     proposal = propose(line, healthy(), rules)
     card = render_card(make_request(made=proposal.plan, requirements=proposal.requirements), NOON_US, "en")
     assert card.blocks[-1]["elements"][0]["action_id"] == button
-    assert ("Approvers: the requester" in blocks_text(card.blocks)) is (rules is RULES)
+    text = blocks_text(card.blocks)
+    for words in ("waiting for confirmation", "Can approve: alice, without a second person"):
+        assert (words in text) is (rules is RULES)
+    for words in ("waiting for approval", "Approvers:"):
+        assert (words in text) is (rules is OLD_RULES)

@@ -12,7 +12,7 @@ from tests.demo.request_cards import Card, blocks_text, is_public, messages, req
 from tests.support.deadlines import scaled
 
 ALICE, BOB = "U0ALICE", "U0BOB"
-OPEN = ("waiting for approval", "approved and queued", "running")
+OPEN = ("waiting for approval", "waiting for confirmation", "approved and queued", "running")
 WITHIN_S = scaled(15)
 Message = dict[str, Any]
 

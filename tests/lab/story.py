@@ -22,7 +22,7 @@ STATEMENT = "I stand before them"
 GOOD = "✅ "
 WITH_QDEVICE = "corosync-quorumtool -s | grep -q 'Total votes: *4$'"
 ENDS_S = 120
-OPEN = ("waiting for approval", "approved and queued", "running")
+OPEN = ("waiting for approval", "waiting for confirmation", "approved and queued", "running")
 
 
 @dataclass(frozen=True)

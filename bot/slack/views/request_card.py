@@ -6,7 +6,7 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from html import unescape
 
-from bot.approvals._waiting import waits_for_others
+from bot.approvals._waiting import waits_for_others, waits_for_requester
 from bot.approvals.labels import STATE_LABELS
 from bot.approvals.messages import InteractionType
 from bot.approvals.repository import QueueEntry
@@ -97,7 +97,11 @@ def summary(request: Request, language: Language, now_us: int | None = None) -> 
 
 def render_footer(request: Request, language: Language, approvers: Text | None = None) -> list[Block]:
     needs_votes = request.state in {State.PENDING, State.INDETERMINATE} or request.waits_for_review
-    rows: list[tuple[Text, Cell]] = [(NEEDS, describe_approvers(request.requirements))] if needs_votes else []
+    rows: list[tuple[Text, Cell]] = []
+    if waits_for_requester(request):
+        rows.append((_CAN_APPROVE, _ALONE.format(name=request.name)))
+    elif needs_votes:
+        rows.append((NEEDS, describe_approvers(request.requirements)))
     rows += [(_VERDICTS[vote.verdict], _vote(vote.name, vote.at_us, vote.statement)) for vote in request.votes]
     is_begun = request.state is State.PENDING and request.votes_for(Verdict.APPROVE)
     if is_begun and (needed := still_needed(request)):
@@ -229,6 +233,7 @@ EVIDENCE_LOCATION = Text(
 )
 NEEDS = Text("Approvers")
 _CAN_APPROVE = Text("Can approve")
+_ALONE = Text("{name}, without a second person")
 STILL_NEEDED = Text("Still needed")
 _VERDICTS: Mapping[Verdict, Text] = {
     Verdict.APPROVE: Text("Approved by"),
