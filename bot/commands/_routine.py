@@ -62,7 +62,8 @@ _HARMLESS_WARNINGS = frozenset(
         "placement.memory-limits",
     }
 )
-_DISKS_NOT_CHECKED = "placement.disks-not-checked"  # only a note, but the migration may overwrite newer disks
+# Only notes, but the migration may overwrite newer disks, or crash the VM on another processor.
+_UNCHECKED_RISKS = frozenset({"placement.disks-not-checked", "placement.not-checked"})
 
 
 def is_routine(plan: Plan) -> bool:
@@ -98,7 +99,7 @@ def _find_objection(plan: Plan, command: Command, facts: Any) -> Text | None:
 
 
 def _is_risk(finding: Finding) -> bool:
-    if finding.blocks or finding.code == _DISKS_NOT_CHECKED:
+    if finding.blocks or finding.code in _UNCHECKED_RISKS:
         return True
     is_warning = finding.level not in {Severity.GOOD, Severity.NOTE}
     return is_warning and finding.code.startswith(_GUEST_TOPICS) and finding.code not in _HARMLESS_WARNINGS

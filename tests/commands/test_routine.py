@@ -189,6 +189,7 @@ def test_a_protected_vm_migrates_live():
         (Severity.WARNING, "placement.cpu-differs", False),
         (Severity.WARNING, "placement.added-later", False),
         (Severity.NOTE, "placement.disks-not-checked", False),
+        (Severity.NOTE, "placement.not-checked", False),
         (Severity.WARNING, "evacuate.disks-copied", True),
         (Severity.WARNING, "guest.migration-failed-before", True),
         (Severity.WARNING, "tasks.unresolved", True),
