@@ -75,7 +75,7 @@ async def test_approvers_succeed_and_others_get_audited_refusal(slack: SlackHarn
                 )
                 assert why in replies, kind
             else:
-                assert not replies, kind
+                assert ("is recorded" in replies) is (where == "private"), kind  # that channel has no card
                 assert "Approved by" in card_text(slack.card()), kind
                 await _again(slack)
 
@@ -91,7 +91,7 @@ async def _pressed(
     await delivered(slack.server, "interactive", payload | {"response_url": url})
     await slack.settle()
     replies = [one["text"] for one in slack.state()["messages"] if one.get("ephemeral_to") == user]
-    return replies[-1], slack.events(EventType.VOTE_REFUSED), slack.request(id_).state is State.PENDING
+    return "".join(replies), slack.events(EventType.VOTE_REFUSED), slack.request(id_).state is State.PENDING
 
 
 def _arrive(slack: SlackHarness, person: Person, channel: str) -> str:
