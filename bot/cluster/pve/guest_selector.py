@@ -61,7 +61,7 @@ class GuestList(GuestSelector):
     selectors: tuple[GuestSelector, ...]
 
     def __new__(cls, word: str) -> Self:
-        items = word.split(",")
+        items = re.split(" *, *", word)  # a form's field arrives with its spaces
         if not all(items):
             raise UserError(INVALID.format(word=truncate(word)))
         selectors = tuple(map(GuestSelector, dict.fromkeys(items)))

@@ -65,6 +65,7 @@ def set_memory(monkeypatch):
     [
         ("migrate 102,qemu200,100 pve03", HA, [102, 200, 100]),
         ("migrate 100, 200", PLAIN, [100, 200]),
+        ("migrate 'qemu100, 200' pve03", PLAIN, [100, 200]),
         ("migrate 100,qemu100,300 pve03", PLAIN, [100]),
         ("start 201,100,101", in_ha("vm:101", "stopped"), [201, 101]),
         ("shutdown 100, ct:102 ,101,200", HA, [100, 102, 200]),
