@@ -150,7 +150,7 @@ class Team:
         card = self._submit(line, lambda: self.ask(line))
         self.request_ids.remove(card.request_id)  # the audit requires a second person for those listed
         assert "Not routine" not in card.text, f"`{line}` needs a second person\n{card.text}"
-        card.click(_ALICE, "approve")
+        self._approve(card, _ALICE)
         _wait_for_end(card)
         assert card.state == "done", f"`{line}` ended as {card.state}\n{card.text}"
         self._check_result(line, card)
@@ -303,19 +303,19 @@ class Team:
         assert not result.startswith(_PROBLEM), f"`{line}` reported a problem\n{result}"
         self.last_result = result
 
-    def _approve(self, card: Card) -> str:
+    def _approve(self, card: Card, user: str = _BOB) -> str:
         shown = card.text
         if "waiting for confirmation" in shown:  # a routine change
             self.request_ids.remove(card.request_id)
             card.click(_ALICE, "approve")
         elif "approve" in card.buttons:
-            card.click(_BOB, "approve")
+            card.click(user, "approve")
         else:
-            form_id = card.open_form(_BOB)
+            form_id = card.open_form(user)
             (form,) = (view for view in self._site.sim("state")["views"] if view["id"] == form_id)
             shown = blocks_text(form["blocks"])
             prompt = _CONFIRMATION.search(shown)
-            errors = card.send(form_id, _BOB, prompt[1] if prompt else "", "The suite controls the power")["errors"]
+            errors = card.send(form_id, user, prompt[1] if prompt else "", "The suite controls the power")["errors"]
             assert not errors, f"the approval was rejected: {errors}"
         until(lambda: card.state not in _PENDING_STATES or None, lambda: f"the approval did not count\n{card.text}")
         return shown
