@@ -309,7 +309,7 @@ def test_directory_from_earlier_version_is_reused(tmp_path: Path) -> None:
     nodes = {"boots": {}, "tickets": {}, **nodes, "situation": {**old, "separated": ["pve04"]}}
     (tmp_path / "nodes.json").write_text(json.dumps(nodes))
     with running_demo(tmp_path) as demo:
-        assert "pve04 responds, but corosync is not running" in demo.send_command("status")
+        assert "pve04 is still listed in the cluster, but is now a standalone host" in demo.send_command("status")
         assert "are standalone" in demo.send_command("status", channel="C0NEW")
 
 
