@@ -26,6 +26,7 @@ from bot.approvals.request import Progress, Request, State
 from bot.cli.options import AsJson, ConfigFile
 from bot.cli.output import language, message_keys, print_json, print_report, print_stderr
 from bot.cli.progress import notice_if_slow, status_line
+from bot.cluster.health._power_loss import NO_POWER
 from bot.commands.result import Response
 from bot.commands.rollout_status import describe_activity, label_state, rollout_data
 from bot.commands.tokenizer import truncate_line
@@ -226,7 +227,9 @@ def _exit_code(done: HandledCommand) -> int:
         return EXIT_UNKNOWN if done.answer.unknown else 1
     if done.answer.report is None or done.answer.blocked:
         return int(done.answer.blocked)
-    return EXIT_UNKNOWN if done.answer.report.level is Severity.UNKNOWN else 0
+    # A Problem exits with 0, but scripts rely on this code when no node answers.
+    has_no_power = any(finding.code == NO_POWER.code for finding in done.answer.report.findings)
+    return EXIT_UNKNOWN if has_no_power or done.answer.report.level is Severity.UNKNOWN else 0
 
 
 def exit_code_of(ended: Request, children: Sequence[Request] = ()) -> int:
