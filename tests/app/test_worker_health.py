@@ -102,7 +102,7 @@ async def test_every_worker_reaches_a_component(tmp_path, engine):
             parts.services.sweep.failures.clear("r5")
 
             tasks = [task for task in parts.rounds if type(task) is PeriodicTask]
-            for task, name in zip(tasks, ("dispatcher", "clock", "anchors"), strict=True):
+            for task, name in zip(tasks, ("dispatcher", "clock", "watch", "anchors"), strict=True):
                 task.calls = (Mock(side_effect=KeyError("x")),)
                 task.wake()
                 assert "internal error" in await asyncio.to_thread(until, checks[name])
