@@ -17,6 +17,7 @@ from starlette.applications import Starlette
 from bot import store
 from bot.app import health as app_health
 from bot.app.factories import base, checkpoints, clock, feeds, monitoring, signing
+from bot.app.factories._overview import build_refresh_task
 from bot.app.factories.approvals import ApprovalServices, Dependencies, Dispatcher, build_approval_services
 from bot.app.factories.base import Connect
 from bot.app.health import BackgroundServices, WorkerCheck
@@ -131,6 +132,8 @@ def _background_tasks(
     yield from (("watch", "Polling", task) for task in monitoring.build_tasks(background.health_monitor))
     yield from (("watch", "Heartbeat", task) for task in monitoring.build_heartbeat_tasks(background.health_monitor))
     yield "watch", "Alert upkeep", PeriodicTask((background.health_monitor.tend_alerts,), _ALERT_UPKEEP_S)
+    if services.overview and services.overview.watched:
+        yield "watch", "Updates and failed tasks", build_refresh_task(services.overview)
     yield "anchors", "Checkpoints", checkpoints.build_task(background.checkpointer)
 
 

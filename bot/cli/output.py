@@ -16,7 +16,7 @@ from rich.text import Text as Styled
 from bot.approvals.labels import with_severity
 from bot.cluster.health.headlines import split_lead
 from bot.commands.parser import SLASH
-from bot.core.action import Cell, CodeBlock, Finding, Json, Report, Severity, Table
+from bot.core.action import Cell, CodeBlock, Finding, Json, Report, Section, Severity, Table
 from bot.core.i18n import Language, Text, replace_surrogates
 from bot.core.overrides import end_with_safe_way
 
@@ -66,12 +66,30 @@ def print_report(report: Report, spoken: Language) -> None:
         console.print(f"  {LABEL.format(label=label).render(spoken)}{content}")
     for finding in () if report.findings_first else findings:
         console.print(f"\n{format_finding(finding, spoken)}")
+    _print_details(console, report, spoken)
+
+
+def _print_details(console: Console, report: Report, spoken: Language) -> None:
+    for section in report.sections:
+        _print_section(console, section, spoken)
     for table in report.tables:
         _print_table(console, table, spoken)
     for code in report.code:
         _print_code(console, code, spoken)
     for step in report.next:
         console.print(f"→ {step.render(spoken)}")
+
+
+def _print_section(console: Console, section: Section, lang: Language) -> None:
+    console.print(f"{MARKS[section.level]} {section.title.render(lang)}", style=None if section.is_short else "bold")
+    for finding in section.findings:
+        console.print(f"   {MARKS[finding.level]} {with_severity(finding.level, finding.text).render(lang)}")
+    for line in filter(None, (*section.lines, section.footer)):
+        console.print(f"   {line.render(lang)}")
+    for button in section.buttons:
+        console.print(f"   → {SLASH} {button.line}")
+    if not section.is_short:
+        console.print()
 
 
 def _console() -> Console:

@@ -149,7 +149,7 @@ _GROUP_TITLES: Mapping[str, Text] = {
 }
 # To fit a phone, related actions share a line, and each description fits the rest of it. Others show their summary.
 _HINTS: Mapping[str, Text] = {
-    "status diagnose": Text("state, causes"),
+    "overview status diagnose": Text("state, causes"),
     "nodes tasks logs": Text("load, activity"),
     "ack snooze": Text("claim, mute an alert"),
     "impact": Text("what would we lose?"),

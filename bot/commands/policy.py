@@ -20,6 +20,7 @@ from bot.core.overrides import REPLICATION, accepts
 # The risk of each (action, subcommand). Anything not listed is treated as destructive.
 RISKS: Mapping[tuple[str, str], Risk] = {
     ("status", "status"): Risk.READ,
+    ("overview", "overview"): Risk.READ,
     ("nodes", "nodes"): Risk.READ,
     ("expected", "expected"): Risk.READ,
     ("expected", "set"): Risk.DESTRUCTIVE,
@@ -131,7 +132,7 @@ OPT_IN_ACTIONS = frozenset({"daemon", "guest", "logs", "power", "poweroff", "rec
 _POWER_ON = ("power", "on")
 _DAEMON_RESTART = ("daemon", "restart")  # destructive for pve-cluster
 _RAISED_BY_ACCEPT = frozenset({_POWER_ON, ("guest", "start"), ("maintenance", "enter"), ("maintenance", "leave")})
-_ALSO_GOVERNED_BY = {"history": "audit"}  # it shows the same data
+_ALSO_GOVERNED_BY = {"history": "audit", "overview": "status"}  # they show the same data
 VISIBILITY_ACTION = "requests"  # seeing a cluster's requests takes permission to list them
 
 

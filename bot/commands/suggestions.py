@@ -28,6 +28,7 @@ _OWN_ACTIONS = frozenset(
         *("expected", "guest", "guests", "ha", "help", "history", "impact", "join", "links", "logs", "maintenance"),
         *("nodes", "pmxcfs", "power", "poweroff", "qdevice", "reboot", "recover", "remove", "replication", "requests"),
         *("reset", "return", "run", "snooze", "status", "storage", "tasks", "update", "updates", "wizard"),
+        "overview",
     }
 )
 

@@ -315,6 +315,25 @@ class Brief:
     commands: tuple[str, ...] = ()
 
 
+@dataclass(frozen=True, kw_only=True)
+class Section:
+    """A part of a report with its own verdict and buttons, such as one of several clusters.
+
+    Attributes:
+        footer: Says how old the content is.
+        is_short: Whether it is a line in a list, with at most one button.
+    """
+
+    level: Severity
+    title: Text
+    findings: tuple[Finding, ...] = ()
+    lines: tuple[Text, ...] = ()
+    footer: Text | None = None
+    buttons: tuple[NavButton, ...] = ()
+    cluster: str = ""
+    is_short: bool = False
+
+
 class _NodeVerdict(Protocol):
     """What a report's readers need of `bot.cluster.node_verdict.NodeVerdict`, which is in a higher layer."""
 
@@ -348,6 +367,7 @@ class Report:
         findings_first: Whether the findings come before `pairs`.
         summary: The overall state, if the headline names a finding instead. It follows that finding's advice.
         brief: The shorter form for Slack, if any.
+        sections: Shown before the tables.
         verdicts: The state of each node that ran none of the command's reads. The processor fills it in, also for a
             refusal. It is not shown or stored.
     """
@@ -367,6 +387,7 @@ class Report:
     findings_first: bool = False
     summary: Text | None = field(default=None, kw_only=True)
     brief: Brief | None = field(default=None, kw_only=True)
+    sections: tuple[Section, ...] = field(default=(), kw_only=True)
     verdicts: Mapping[NodeName, _NodeVerdict] = field(default_factory=dict, kw_only=True, compare=False)
 
 

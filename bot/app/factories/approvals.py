@@ -22,6 +22,7 @@ from bot.approvals.messages import InboundCommand
 from bot.approvals.request import Request
 from bot.approvals.requirements import ApprovalRequirements
 from bot.commands import policy
+from bot.commands.parser import Command
 from bot.commands.processor import Cluster, CommandProcessor, LocalHandler
 from bot.commands.result import Response
 from bot.config.loader import Config, resolve_secret
@@ -34,6 +35,7 @@ from bot.core.identity import Account, User
 from bot.core.names import ClusterName
 from bot.core.redact import redact
 from bot.services import requests_command, rollouts
+from bot.services._overview.action import NAME as _OVERVIEW
 from bot.services.approval_service import ApprovalService, UserLookup
 from bot.services.audit.action import NAME as AUDIT
 from bot.services.audit.history_action import NAME as HISTORY
@@ -56,6 +58,7 @@ from bot.slack.outbound.notices import RequestNotices
 from bot.slack.views.modals import fits_in_modal
 
 if TYPE_CHECKING:
+    from bot.services._overview.service import OverviewService
     from bot.slack.api.directory import SlackDirectory
     from bot.slack.outbound.uploads import FileGenerator
 
@@ -127,6 +130,7 @@ class ApprovalServices:
     drafts: store.SqlDrafts
     rollouts: PeriodicTask | None = None
     name_approvers: Callable[[Request], Text | None] = lambda _request: None
+    overview: OverviewService | None = None
 
     def language_of(self, user: str) -> Language:
         """Return a Slack user's language, as far as it is known."""
@@ -159,6 +163,7 @@ def build_approval_services(
     origin: Dependencies | None = None,
 ) -> ApprovalServices:
     """Build the services without starting them."""
+    from bot.app.factories._overview import build_overview
     from bot.slack.api._awaited_approvers import AwaitedApprovers  # deferred for faster startup
 
     dependencies = origin or Dependencies()
@@ -204,6 +209,8 @@ def build_approval_services(
     workflow = replace(
         with_snoozes(workflow, engine, clock), carried_out={AUDIT: exports.execute, HISTORY: history.execute}
     )
+    overview = build_overview(config, engine, workflow, repository, clock)
+    workflow = _with_overview(workflow, lambda: overview)
     share = ReportSharing(workflow, store.SqlOutbox(engine).shareable, slack.require_internal).share
     handler = CommandHandler(
         workflow, people, slack, approval_service, clock, dependencies.new_id, language, fits_in_modal, share
@@ -241,6 +248,7 @@ def build_approval_services(
         drafts,
         _build_rollout_task(runner, notices, dependencies.new_id, dispatcher),
         awaited.describe,
+        overview,
     )
 
 
@@ -379,6 +387,7 @@ def run_shell_command(
         )
         processor = with_local_handlers(processor, requests, HistoryService(audit).answer)
         processor = with_snoozes(processor, engine, now_us)
+        processor = _with_overview(processor, partial(_build_shell_overview, config, engine, processor, repository))
         processor = wrap(processor) if wrap else processor
         done = CommandHandler(
             processor, operators, approvers, approval_service, now_us, new_request_id, language, fits_in_modal
@@ -417,6 +426,21 @@ def with_snoozes(workflow: CommandProcessor, engine: Engine, clock: Clock) -> Co
         own={SNOOZE: handler.answer, ACK: handler.answer, **workflow.own},
         mark=lambda command, cluster, report: handler.mark(command, cluster, workflow.mark(command, cluster, report)),
     )
+
+
+def _with_overview(processor: CommandProcessor, service: Callable[[], OverviewService]) -> CommandProcessor:
+    def answer(command: Command, who: User, channel: str | None) -> Report:
+        return service().answer(command, who, channel)
+
+    return replace(processor, own={_OVERVIEW: answer, **processor.own})
+
+
+def _build_shell_overview(
+    config: Config, engine: Engine, processor: CommandProcessor, requests: store.SqlRequestRepository
+) -> OverviewService:
+    from bot.app.factories._overview import build_overview  # deferred for faster startup
+
+    return build_overview(config, engine, processor, requests)
 
 
 def card_poster(cards: store.SqlCards, clock: Clock) -> CardPoster:

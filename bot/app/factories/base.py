@@ -62,6 +62,7 @@ from bot.core.identity import Account, MembershipStatus, User
 from bot.core.names import ClusterName, NodeName
 from bot.ledger.config_events import FlatConfig, flatten
 from bot.services import requests_command
+from bot.services._overview.action import ACTION as OVERVIEW
 from bot.services.audit.action import ACTION as AUDIT
 from bot.services.audit.history_action import ACTION as HISTORY
 from bot.services.audit.permissions import ReadPermissions
@@ -299,7 +300,7 @@ def _is_reachable_node(nodes: SshNodes, probe: SshProbe) -> bool:
 
 
 def all_actions() -> dict[str, Action]:
-    own = (requests_command.ACTION, *snooze_actions.ACTIONS, HISTORY, AUDIT)
+    own = (OVERVIEW, requests_command.ACTION, *snooze_actions.ACTIONS, HISTORY, AUDIT)
     return {**load_actions(), **{action.name: action for action in own}}
 
 

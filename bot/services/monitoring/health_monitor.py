@@ -11,6 +11,7 @@ import structlog
 from bot.approvals.repository import RequestRepository
 from bot.approvals.request import Request, State
 from bot.cluster.host.services import PMXCFS
+from bot.commands.gather import INTERACTIVE
 from bot.commands.policy import Rule, is_enabled
 from bot.commands.processor import Cluster
 from bot.core.action import Risk
@@ -124,6 +125,16 @@ class HealthMonitor:
             finally:
                 self._release(lease)
             self.seen()
+
+    def read_now(self, name: ClusterName, *, is_stored: bool) -> HealthSnapshot:
+        """Take a snapshot for a user who is waiting. The read holds no lease and updates no incident."""
+        unleased = MonitorLease(name, 0, self.snapshots.states().get(name, MonitorState()))
+        now, _, _ = self._apply_outage(unleased, self._take_snapshot(name, is_awaited=True))
+        if is_stored:
+            with self._leased(name) as lease:
+                if lease:
+                    self.snapshots.keep(lease, now)
+        return now
 
     def watch(self, name: ClusterName) -> None:
         """Poll a cluster if it is due and no other replica is polling it. Record errors in `why`."""
@@ -375,9 +386,11 @@ class HealthMonitor:
     def _cluster(self, name: str) -> Cluster:
         return with_measures(self.clusters[ClusterName(name)], self.requests)
 
-    def _take_snapshot(self, name: ClusterName) -> HealthSnapshot:
+    def _take_snapshot(self, name: ClusterName, *, is_awaited: bool = False) -> HealthSnapshot:
         at_us = self.now_us()
         collector = self._cluster(name).background_collector()
+        if is_awaited:
+            collector = replace(collector, cache_policy=INTERACTIVE)
         if name in self.watched and self.watched[name].every_s > _SLOW_POLL_S:
             collector = replace(collector, awaits_bmcs=True)
         facts = collector.gather(snapshot.Facts, snapshot.followup_reads)

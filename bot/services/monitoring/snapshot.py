@@ -50,6 +50,7 @@ from bot.core.action import NOT_QUERIED, Finding, FollowupReads, NoArgs, PerNode
 from bot.core.i18n import Text, join_texts, literal
 from bot.core.names import NodeName
 from bot.services.monitoring import open_runs
+from bot.services.monitoring._figures import Figures, build_figures, decode_figures
 from bot.services.monitoring.guest_faults import Fault, Faults, faults_of
 from bot.services.monitoring.planned_outage import is_planned_state
 
@@ -180,6 +181,7 @@ class HealthSnapshot:
         unchecked: The checks that could not run, such as `disk pve03`, or `ha` for the whole cluster.
         ceph_restart_effects: The Ceph warnings that a reboot can cause, each with the number of daemons concerned.
         unchecked_guests: The same as `unchecked`, for faults that follow a guest.
+        figures: The counts and usage for `overview`.
         observed: The state that resolutions describe. Not stored.
         affected_guests: By key, the guests of all its findings. Not stored.
         planned: The issues that a planned power-off explains. They neither alert nor count as gone. Not stored.
@@ -196,6 +198,7 @@ class HealthSnapshot:
     unchecked: tuple[str, ...] = ()
     ceph_restart_effects: Mapping[str, int] = field(default_factory=dict)
     unchecked_guests: tuple[str, ...] = field(default=(), kw_only=True)
+    figures: Figures = field(default_factory=Figures, kw_only=True, compare=False)
     observed: Observed | None = field(default=None, kw_only=True, compare=False)
     affected_guests: Mapping[str, set[int]] = field(default_factory=dict, kw_only=True, compare=False)
     planned: tuple[HealthIssue, ...] = field(default=(), kw_only=True, compare=False)
@@ -284,6 +287,7 @@ def decode_snapshot(text: str) -> HealthSnapshot:
         tuple(document.get("unchecked", ())),
         document.get("ceph_restart_effects", {}),
         unchecked_guests=tuple(document.get("unchecked_guests", ())),
+        figures=decode_figures(document.get("figures")),
     )
 
 
@@ -340,6 +344,7 @@ def build_snapshot(facts: Facts, at_us: int, runs: Sequence[Request] = ()) -> He
         unchecked,
         dict(map(absence.count_ceph_effect, filter(ceph_health.is_restart_effect, findings[STATUS]))),
         unchecked_guests=tuple(backups.unchecked_guests(facts)),
+        figures=build_figures(facts),
         observed=_observe(facts),
         affected_guests=_affected_guests(findings[STATUS]),
         planned=tuple(issue for issue in issues if issue.about in planned),

@@ -41,7 +41,8 @@ from bot.slack.handlers.payloads import (
 )
 from bot.slack.outbound.plan_files import PlanFiles
 from bot.slack.views import modals
-from bot.slack.views.block_kit import COMMAND_ACTION_ID, PAGE_ACTION_IDS, SHARE_ACTION_ID, escape
+from bot.slack.views._sections import COMMAND_ACTION_IDS
+from bot.slack.views.block_kit import PAGE_ACTION_IDS, SHARE_ACTION_ID, escape
 from bot.slack.views.checkpoints import RECEIPT_ACTION_ID, render_receipt_modal
 from bot.slack.views.modals import (
     RequestMetadata,
@@ -236,7 +237,7 @@ def _register_reply_buttons(app: AsyncApp, handler: ButtonHandler) -> None:
         if problem:
             await handler.reply(body, respond, problem)
 
-    @app.action(COMMAND_ACTION_ID)
+    @app.action(COMMAND_ACTION_IDS)
     async def on_command_button(ack: AsyncAck, body: Body, action: Body, respond: AsyncRespond) -> None:
         command = parse_command_button(body, action, receiver.now_us())
         problem = await receiver.receive(command)

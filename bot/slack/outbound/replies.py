@@ -20,6 +20,7 @@ from bot.core.timeparse import format_timestamp
 from bot.services.monitoring.snoozes import ACK
 from bot.services.sharing import is_shareable
 from bot.slack.views import block_kit
+from bot.slack.views._sections import render_sections
 from bot.slack.views.block_kit import EMPTY, FORM_ACTION_ID, SHARE_ACTION_ID, VALUE_MAX, Block, escape
 from bot.slack.views.brief import render_brief
 from bot.slack.views.dry_run import render_dry_run
@@ -169,6 +170,7 @@ def render_report(told: Report, language: Language, cluster: str) -> list[Block]
     for finding, following in zip_longest(ordered, ordered[1:]):
         findings += _render_finding(finding, following, cluster, language)
     blocks += findings + pairs if told.findings_first else pairs + findings
+    blocks += render_sections(told.sections, language)
     for number, one in enumerate(told.tables):
         blocks += (block_kit.plain_table if number else block_kit.table)(one, language)
     for lines in told.code:

@@ -16,6 +16,7 @@ from bot.store.db.engine import read_tx, write_tx
 from bot.store.db.tables import CHAIN, audit_head
 from bot.store.db.tables import sight as table
 from bot.store.ledger.chain import append_event
+from bot.store.repositories._slow_facts import ROW_PREFIX
 from bot.store.repositories.snoozes import end_acknowledgements
 
 LEASE_US = 120 * 1_000_000  # longer than the slowest poll
@@ -34,8 +35,9 @@ class SqlSnapshotRepository:
         return {row.cluster: snapshot.decode_snapshot(row.seen) for row in rows}
 
     def states(self) -> dict[str, incidents.MonitorState]:
+        query = select(table.c.cluster, table.c.memory).where(~table.c.cluster.startswith(ROW_PREFIX))
         with read_tx(self.engine) as connection:
-            rows = connection.execute(select(table.c.cluster, table.c.memory)).all()
+            rows = connection.execute(query).all()
         states = {}
         for row in rows:
             # The cluster's own poll reports an unreadable state, which must not stop the alerts of the others.

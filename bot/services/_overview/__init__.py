@@ -1,0 +1,1 @@
+"""`overview`: all clusters on one screen."""

@@ -1,0 +1,102 @@
+"""What is known of one cluster, and its totals."""
+
+from __future__ import annotations
+
+from collections import Counter
+from collections.abc import Callable, Sequence
+from dataclasses import dataclass
+
+from bot.approvals.request import Request
+from bot.cluster.pve._node_usage import NodeUsage
+from bot.core.names import ClusterName
+from bot.core.units import SECOND_US
+from bot.services._overview.slow_facts import STALE_US, SlowFacts
+from bot.services.monitoring._figures import Figures, NodeFigures
+from bot.services.monitoring.snapshot import HealthSnapshot
+from bot.services.monitoring.snoozes import Snooze
+
+
+@dataclass(frozen=True, kw_only=True)
+class ClusterState:
+    """A part may be shown only if the reader `may_run` the command that it comes from."""
+
+    name: ClusterName
+    now_us: int
+    permissions: Callable[[str, ClusterName], bool]
+    snapshot: HealthSnapshot | None
+    is_watched: bool
+    is_stale: bool
+    slow: SlowFacts
+    requests: Sequence[Request]
+    snoozes: Sequence[Snooze]
+
+    def may_run(self, line: str) -> bool:
+        return self.permissions(line, self.name)
+
+    def age_s(self, at_us: int) -> int:
+        return max(0, self.now_us - at_us) // SECOND_US
+
+    @property
+    def figures(self) -> Figures:
+        return self.snapshot.figures if self.snapshot else Figures()
+
+    @property
+    def current_slow(self) -> SlowFacts:
+        """The slow facts, which are empty if they are outdated."""
+        is_outdated = self.slow.is_superseded or self.slow.is_older_than(STALE_US, self.now_us)
+        return SlowFacts() if is_outdated else self.slow
+
+    @property
+    def online_count(self) -> int | None:
+        states = [node.is_online for node in self.figures.nodes if node.is_online is not None]
+        return sum(states) if states else None
+
+    @property
+    def failures(self) -> int | None:
+        """None if there is no known failure, but the tasks of a responding node are unread."""
+        slow = self.current_slow
+        is_complete = bool(slow.tasks_read) and self.figures.responding.issubset(slow.tasks_read)
+        return slow.failures if slow.failures or is_complete else None
+
+    @property
+    def updates(self) -> dict[str, int] | None:
+        slow = self.current_slow
+        if not slow.updates or not self.figures.nodes:
+            return None
+        counts = [slow.updates.get(node.name) for node in self.figures.nodes]
+        reboots = [slow.reboots.get(node.name) for node in self.figures.nodes]
+        return {
+            "nodes": sum(map(bool, counts)),
+            "packages": sum(filter(None, counts)),
+            "reboots": reboots.count(True),
+            "unknown": sum(None in pair for pair in zip(counts, reboots, strict=True)),
+        }
+
+
+def sum_usage(nodes: Sequence[NodeFigures]) -> NodeUsage | None:
+    """Weigh each node by its CPUs, as Datacenter → Summary does. An offline node adds no capacity."""
+    usages = [node.usage for node in nodes if node.usage]
+    if not usages:
+        return None
+    cpus = sum(usage.cpus for usage in usages)
+    return NodeUsage(
+        cpus=cpus,
+        cpu=sum(usage.cpu * usage.cpus for usage in usages) / cpus,
+        memory_total=sum(usage.memory_total for usage in usages),
+        memory_used=sum(usage.memory_used for usage in usages),
+    )
+
+
+def sum_guests(nodes: Sequence[NodeFigures]) -> dict[str, int] | None:
+    counts: Counter[str] = Counter()
+    for node in nodes:
+        counts.update(node.guests or {})
+    return dict(counts) or None
+
+
+def cpu_percent(usage: NodeUsage) -> int:
+    return round(100 * usage.cpu)
+
+
+def memory_percent(usage: NodeUsage) -> int:
+    return round(100 * usage.memory_used / usage.memory_total)
