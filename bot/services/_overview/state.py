@@ -60,11 +60,13 @@ class ClusterState:
 
     @property
     def updates(self) -> dict[str, int] | None:
+        """The totals, without the nodes that are reported as offline."""
         slow = self.current_slow
-        if not slow.updates or not self.figures.nodes:
+        nodes = [node for node in self.figures.nodes if node.is_online or node.responds]
+        if not slow.updates or not nodes:
             return None
-        counts = [slow.updates.get(node.name) for node in self.figures.nodes]
-        reboots = [slow.reboots.get(node.name) for node in self.figures.nodes]
+        counts = [slow.updates.get(node.name) for node in nodes]
+        reboots = [slow.reboots.get(node.name) for node in nodes]
         return {
             "nodes": sum(map(bool, counts)),
             "packages": sum(filter(None, counts)),

@@ -18,7 +18,7 @@ from bot.demo.cluster.handlers.replication import migrate_disk
 from bot.demo.cluster.host import Argv, Files, HostContext, ReadHandler
 from bot.demo.cluster.model import pmxcfs
 from bot.demo.cluster.model.guest_starts import run_start_task, start_guest
-from bot.demo.cluster.model.guests import MEMORY, GuestSpec
+from bot.demo.cluster.model.guests import HOST_MEMORY_USED, MEMORY, NODE_CPUS, NODE_MEMORY, GuestSpec
 from bot.demo.cluster.model.state import ClusterState
 from bot.demo.cluster.output.files import guest_config, guests
 from bot.demo.cluster.program import (
@@ -34,7 +34,7 @@ from bot.demo.cluster.program import (
 )
 
 _GIB = 1024**3
-NODE_MEMORY, USED, CPUS = 64 * _GIB, 6 * _GIB, 16
+USED, CPUS = HOST_MEMORY_USED, NODE_CPUS
 NFS = {"status": "available", "shared": 1, "maxdisk": 2048 * _GIB, "disk": 512 * _GIB}
 _LOCAL_TYPES = {"tank": "zfspool", "local-lvm": "lvmthin"}
 TOOLS = {"qm": (QEMU, "VM"), "pct": (LXC, "CT")}

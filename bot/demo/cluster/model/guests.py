@@ -10,6 +10,9 @@ _LINES = {
     "lxc": ("cores: 2", "memory: 1024", "net0: name=eth0,bridge=vmbr0,ip=dhcp,type=veth"),
 }
 MEMORY = {"qemu": 4 << 30, "lxc": 1 << 30}
+NODE_MEMORY = 64 << 30
+HOST_MEMORY_USED = 6 << 30
+NODE_CPUS = 16
 NFS = "nfs"
 
 

@@ -9,7 +9,7 @@ from collections.abc import Iterator, Mapping, Sequence
 from bot.cluster.links.failover_test import MARKER
 from bot.demo.cluster.model._uptimes import uptime_s
 from bot.demo.cluster.model.conf import SimulatedConf
-from bot.demo.cluster.model.guests import MEMORY
+from bot.demo.cluster.model.guests import HOST_MEMORY_USED, MEMORY, NODE_CPUS, NODE_MEMORY
 from bot.demo.cluster.model.state import DOWN_MS, ClusterState, Service
 from bot.demo.cluster.output.cmap import COEFFICIENT_MS
 
@@ -106,9 +106,11 @@ def node_metrics(now: ClusterState, node: str, clock: float, offsets_s: Mapping[
     config = dict(now.pve_of(node).files).get("storage.cfg", "")
     storages = dict.fromkeys([*re.findall(r"^\w+: (\S+)$", config, re.MULTILINE), "nfs"])
     lines = []
+    running = [(owner, kind) for _, owner, kind, runs in guests(now, node) if runs]
     for name in sorted({node, *now.last_seen(node)}):
         at_s = int(clock + offsets_s.get(name, 0))
-        lines.append(f"pve-node-9.0/{name}:86400::{at_s}:0.2:8:0.02{':0' * 16}\n")
+        used = HOST_MEMORY_USED + sum(MEMORY[kind] // 2 for owner, kind in running if owner == name)
+        lines.append(f"pve-node-9.0/{name}:86400::{at_s}:0.2:{NODE_CPUS}:0.02:0:{NODE_MEMORY}:{used}{':0' * 13}\n")
         lines += [f"pve-storage-9.0/{name}/{id_}:{at_s}:{96 << 30}:{12 << 30}\n" for id_ in storages]
     return "".join(lines)
 
