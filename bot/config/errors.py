@@ -105,6 +105,7 @@ MESSAGES: Mapping[str, Text] = {
     "pattern": Text("{key}: invalid regular expression: {error}"),
     "repeated_group": Text("{key}: repeated groups are not allowed; use a character class such as [A-Z]+"),
     "zone": Text("{key}: unknown time zone; use a name such as Europe/Paris"),
+    "daily_time": Text("{key}: expected a time and a known time zone, such as “08:00 Europe/Paris”"),
     "hours": Text("{key}: {error}"),
     "too_short": Text("{key}: empty; add at least one entry"),
     "literal_error": Text("{key}: must be {expected}"),

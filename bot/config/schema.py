@@ -14,6 +14,7 @@ from bot.approvals.requirements import ApprovalRequirements
 from bot.config._proxy import has_credentials, normalize_proxy
 from bot.config.cross_checks import ACCOUNT, BMC_PORTS
 from bot.core import time_windows
+from bot.core._daily_time import DailyTime
 from bot.core.action import Risk
 from bot.core.i18n import UserError
 from bot.core.names import NodeName
@@ -97,6 +98,15 @@ def _validate_time_window(value: str) -> str:
             time_windows.parse(value)
         except ValueError as error:
             raise PydanticCustomError("hours", "", {"error": str(error)}) from None
+    return value
+
+
+def _validate_daily_time(value: str) -> str:
+    if value:
+        try:
+            DailyTime.parse(value)
+        except ValueError:
+            raise PydanticCustomError("daily_time", "") from None
     return value
 
 
@@ -262,12 +272,14 @@ class WatchTable(Table):
         channel: Where incidents are posted; defaults to the cluster's channel.
         hours: The time window in which minor findings are posted; empty for always.
         mention: The group that severe alerts mention.
+        daily_overview: When to post the overview of the channel's clusters, such as `08:00 Europe/Paris`.
     """
 
     channel: Annotated[str, Field(pattern=r"^[CG][A-Z0-9]+$")] | None = None
     every_s: Annotated[float, Field(ge=1, le=3600)] = 60
     hours: TimeWindowSpec = ""
     mention: Annotated[str, Field(min_length=1)] | None = None
+    daily_overview: Annotated[str, AfterValidator(_validate_daily_time)] | None = None
 
 
 PluginId = Annotated[str, Field(pattern=r"^[A-Za-z][A-Za-z0-9_-]{1,62}$")]

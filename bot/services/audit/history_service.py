@@ -11,7 +11,7 @@ from typing import Any
 from bot.commands import policy
 from bot.commands.parser import Command
 from bot.commands.result import LocalChange
-from bot.core.action import Finding, Json, Report, Severity
+from bot.core.action import Cell, Finding, Json, Report, Severity
 from bot.core.attachments import Attachment
 from bot.core.i18n import Text, UserError, suggest, verbatim
 from bot.core.identity import Account, User
@@ -55,6 +55,17 @@ class HistoryService:
         if command.verb.change is not None:
             return self._propose(search, who, (channel or "") if command.args.public else "")
         return replace(self._list(search, command.args, who), is_public=command.args.public)
+
+    def recent(self, who: User, limit: int, *, is_opened: bool) -> tuple[tuple[Text, Cell], ...]:
+        """Return the newest rows that the user may read. Record the read if `is_opened`, but not on a refresh."""
+        if not policy.is_authorized(who, _READING, None, self.audit.setting.rules):
+            return ()
+        if is_opened:
+            self.audit.record_read(who, "home", None)
+        search = self._search(PageArgs(), None, who)
+        page = self._page(search.query, None, limit, 1)
+        reader = DisplayContext(self.audit.zone(who), {})
+        return history_rows.slack_report(page, search, reader, is_first=True, now_us=self.audit.now_us()).pairs
 
     def _search(self, args: SearchArgs, cluster: str | None, who: User) -> HistorySearch:
         values = KnownFilterValues(self.audit.records, self.audit.setting)

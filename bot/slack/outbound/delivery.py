@@ -17,6 +17,7 @@ from slack_sdk.web.async_slack_response import AsyncSlackResponse
 from bot.approvals.messages import (
     AMENDMENT_KEY,
     CARD_LINK_KEY,
+    DEADLINE_KEY,
     DRY_RUN_KEY,
     POSTED_KEY,
     SET_ASIDE,
@@ -59,7 +60,17 @@ RESPONSE_ATTEMPTS = 5  # then a reply's other route is tried too: a proxy may bl
 AMENDMENT_ATTEMPTS = 3  # of waiting for the message to amend
 IF_PRIVATE_KEY = "if_private"  # what the user gets instead of a reply that cannot be posted in the channel
 _STORED_KEYS = frozenset(
-    {ALARM_KEY, AMENDMENT_KEY, CARD_LINK_KEY, DRY_RUN_KEY, IF_PRIVATE_KEY, POSTED_KEY, SHARE_KEY, THREAD_KEY}
+    {
+        ALARM_KEY,
+        AMENDMENT_KEY,
+        CARD_LINK_KEY,
+        DEADLINE_KEY,
+        DRY_RUN_KEY,
+        IF_PRIVATE_KEY,
+        POSTED_KEY,
+        SHARE_KEY,
+        THREAD_KEY,
+    }
 )
 _RESPONSE_URL_KEYS = frozenset({"response_type", "replace_original"})
 SLACK_HOSTS = frozenset({"hooks.slack.com", "hooks.slack-gov.com"})
@@ -303,8 +314,11 @@ class OutboxSender:
         """
         place, _, user = message.to.partition("/")
         channel, _, request_id = place.partition("#")
+        deadline_us = message.payload.get(DEADLINE_KEY)
+        if isinstance(deadline_us, int) and self.now_us() > deadline_us:
+            raise PermanentError("the message is out of date")
         try:
-            if request_id:
+            if request_id or deadline_us:
                 await self._sharing.require_internal(channel)
             return await self._call("chat.postMessage", message=message, **await self._thread_args(channel, request_id))
         except PermanentError as error:
