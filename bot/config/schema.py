@@ -331,6 +331,11 @@ class ClusterTable(Table):
     bmc: dict[Node, BmcTable] = {}
 
     @property
+    def watch_channel(self) -> str:
+        """The channel of the health watch, or "" without one."""
+        return (self.watch.channel or min(self.channels)) if self.watch else ""
+
+    @property
     def listed_bmcs(self) -> dict[str, BmcTable]:
         """The BMCs of the listed nodes. The table of a removed node is ignored, and `check` reports it."""
         return {node.name: self.bmc[node.name] for node in self.nodes if node.name in self.bmc}

@@ -2,11 +2,11 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass
 from typing import Any
 
-from bot.approvals.messages import InboundCommand
+from bot.approvals.messages import InboundCommand, OutboundMessage
 from bot.commands import parser, policy
 from bot.commands.processor import CommandProcessor
 from bot.commands.result import Response
@@ -14,6 +14,8 @@ from bot.core.action import Risk
 from bot.core.i18n import Text, UserError
 from bot.core.identity import User
 from bot.core.names import ClusterName
+from bot.core.timeparse import format_timestamp
+from bot.services._overview.action import NAME as OVERVIEW
 
 # Reads that concern keys or accounts, that may hold secrets, or that only open a form.
 _PRIVATE = frozenset(
@@ -25,7 +27,8 @@ def is_shareable(answer: Response) -> bool:
     """Return whether the response is a private report read from a cluster. The bot's own records have no cluster."""
     key = (answer.action or "", answer.verb or "")
     is_read = policy.RISKS.get(key) is Risk.READ and key not in _PRIVATE
-    return is_read and bool(answer.cluster) and answer.report is not None and not answer.report.is_public
+    is_of_clusters = bool(answer.cluster) or answer.action == OVERVIEW
+    return is_read and is_of_clusters and answer.report is not None and not answer.report.is_public
 
 
 @dataclass(frozen=True)
@@ -35,11 +38,13 @@ class ReportSharing:
     Attributes:
         find: Returns the copy that was stored with the reply, by its ID.
         require_internal: Raises `UserError` if a channel is shared with another organization.
+        render_overview: Renders an `overview` command for a user and a channel, or raises `UserError`.
     """
 
     workflow: CommandProcessor
     find: Callable[[str], Mapping[str, Any] | None]
     require_internal: Callable[[str], None]
+    render_overview: Callable[[str, User, str], Sequence[OutboundMessage]] | None = None
 
     def share(self, asked: InboundCommand, who: User) -> Response:
         """Return the stored report for posting, or a refusal. The nodes are not read again."""
@@ -47,12 +52,25 @@ class ReportSharing:
         if copy is None or (copy["user"], copy["channel"]) != (asked.account.user, asked.channel):
             return Response(asked.line, refusal=EXPIRED)
         subject = {"action": copy["action"], "verb": copy["verb"], "cluster": copy["cluster"]}
+        messages = copy["messages"]
+        moment = copy["moment"]
         try:
-            self._authorize(who, copy["line"], ClusterName(copy["cluster"]), copy["channel"])
+            if copy["action"] == OVERVIEW:
+                messages = self._narrow_overview(who, copy["line"], copy["channel"])
+                moment = format_timestamp(asked.at_us)
+            else:
+                self._authorize(who, copy["line"], ClusterName(copy["cluster"]), copy["channel"])
         except UserError as refused:
             return Response(asked.line, refusal=refused.text, **subject)
-        attribution = SHARED_BY.format(name=who.name, moment=copy["moment"])
-        return Response(asked.line, said=attribution, shared=tuple(copy["messages"]), **subject)
+        attribution = SHARED_BY.format(name=who.name, moment=moment)
+        return Response(asked.line, said=attribution, shared=tuple(messages), **subject)
+
+    def _narrow_overview(self, who: User, line: str, channel: str) -> list[Mapping[str, Any]]:
+        """Render it again, because the user's copy also shows the clusters of other channels."""
+        if self.render_overview is None:
+            raise UserError(EXPIRED)
+        self.require_internal(channel)
+        return [message.payload for message in self.render_overview(line, who, channel)]
 
     def _authorize(self, who: User, line: str, name: ClusterName, channel: str) -> None:
         """Apply today's policy. What only some groups may read goes only to the cluster's own channels."""

@@ -94,7 +94,7 @@ def _watch_settings(table: ClusterTable, watch: WatchTable, groups: Mapping[str,
     on_call = groups[watch.mention] if watch.mention else Group()
     users = {account.rpartition("/")[2] for account in on_call.accounts}
     mentions = (*sorted(on_call.usergroups), *sorted(users))
-    return WatchSettings(watch.channel or min(table.channels), watch.every_s, watch.hours, mentions)
+    return WatchSettings(table.watch_channel, watch.every_s, watch.hours, mentions)
 
 
 def age_s(made: HealthMonitor, name: str) -> float:

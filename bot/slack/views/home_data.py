@@ -13,11 +13,13 @@ from bot.commands import policy
 from bot.commands.parser import parse
 from bot.commands.processor import CommandProcessor
 from bot.commands.rollout_status import describe_activity
-from bot.core.events import EventType
+from bot.core.action import Cell, Report
 from bot.core.i18n import Text, UserError
 from bot.core.identity import Account, User
 from bot.core.names import ClusterName
+from bot.services._overview.service import OverviewService
 from bot.services.approval_service import CurrentPolicyView
+from bot.services.audit.history_service import HistoryService
 from bot.services.audit.service import AuditService, RecentEvents
 from bot.services.monitoring.repository import SnapshotRepository
 from bot.services.monitoring.snapshot import CERTS, LINKS, STATUS, HealthSnapshot
@@ -32,22 +34,6 @@ OWN_REQUESTS_MAX, EVENTS_MAX = 5, 8
 EXECUTED_STATES = (State.SUCCEEDED, State.FAILED, State.ABORTED, State.RECONCILED)
 AWAITED_INTERACTIONS = frozenset(
     {InteractionType.APPROVE, InteractionType.DID, InteractionType.DID_NOT, InteractionType.REVIEW}
-)
-SHOWN_EVENT_TYPES = frozenset(
-    {
-        *(
-            kind
-            for kind in EventType
-            if kind.startswith(("incident.", "breakglass.", "request.", "config.", "policy."))
-        ),
-        *(
-            EventType.RUN_SUCCEEDED,
-            EventType.RUN_FAILED,
-            EventType.RUN_ABORTED,
-            EventType.RUN_INDETERMINATE,
-            EventType.RUN_UNDONE,
-        ),
-    }
 )
 
 
@@ -85,9 +71,11 @@ class HomeData:
     Attributes:
         waiting: Requests that need the user's decision.
         mine: The user's other requests.
-        recent: Recent events, or None if the user may not read the ledger.
+        recent: Not shown; see `activity`.
         refused: The reason, if the user may see nothing.
         rollouts: The approved rollouts, whoever requested them.
+        overview: The report on the clusters. Without it, one is built from `healths`.
+        activity: The newest rows of `history`.
     """
 
     who: User | None = None
@@ -97,6 +85,8 @@ class HomeData:
     recent: RecentEvents | None = None
     refused: Text | None = None
     rollouts: tuple[ActionableRequest, ...] = ()
+    overview: Report | None = None
+    activity: tuple[tuple[Text, Cell], ...] = ()
 
 
 @dataclass(frozen=True)
@@ -110,6 +100,7 @@ class HomeLoader:
     who: Callable[[Account], User]
     glass: Callable[[], BreakGlassPolicy]
     snoozes: Callable[[str], tuple[Snooze, ...]] = lambda _cluster: ()
+    overview: OverviewService | None = None
 
     def load_home(self, account: Account, *, is_opened: bool = False) -> HomeData:
         """Load a user's data. With `is_opened`, this is a new visit, so the ledger access is audited."""
@@ -129,14 +120,15 @@ class HomeLoader:
             if self._may_run(who, STATUS, name)
         )
         waiting, rollouts, mine = self._load_requests(who) if self._may_run(who, "requests") else ((), (), ())
-        recent = (
-            self.audit.recent(who, SHOWN_EVENT_TYPES, EVENTS_MAX, is_opened=is_opened)
-            if self._may_run(who, "audit")
-            else None
-        )
-        return HomeData(who, clusters, waiting, mine, recent, rollouts=rollouts)
+        activity = HistoryService(self.audit).recent(who, EVENTS_MAX, is_opened=is_opened)
+        report = None
+        if self.overview:
+            report = self.overview.stored_report(self.workflow.clusters, self.overview.permissions_of(who))
+        return HomeData(who, clusters, waiting, mine, rollouts=rollouts, overview=report, activity=activity)
 
     def _load_cluster(self, who: User, name: ClusterName, snapshot: HealthSnapshot | None) -> ClusterOverview:
+        if self.overview:  # the snapshot then only tells the publisher whether to refresh it
+            return ClusterOverview(name, frozenset(), snapshot, None)
         commands = frozenset(line for line in COMMANDS if self._may_run(who, line, name))
         if snapshot is not None:
             verdicts = {line: one for line, one in snapshot.verdicts.items() if line in commands}

@@ -1,0 +1,37 @@
+"""Build the overview's posts in channels, and their daily schedule."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from functools import partial
+
+from sqlalchemy import Engine
+
+from bot.config.loader import Config
+from bot.core._daily_time import DailyTime
+from bot.core.names import ClusterName
+from bot.services._daily_post import DailyPost
+from bot.services._overview.service import OverviewService
+from bot.slack.outbound._overview_posts import OverviewPosts
+from bot.store.repositories._daily_posts import SqlDailyPosts
+
+
+def build_overview_posts(config: Config, overview: OverviewService, clock: Callable[[], int]) -> OverviewPosts:
+    channels = {ClusterName(name): table.watch_channel for name, table in config.clusters.items() if table.watch}
+    return OverviewPosts(overview, channels, clock)
+
+
+def build_daily_posts(
+    config: Config, engine: Engine, overview: OverviewService, clock: Callable[[], int]
+) -> list[DailyPost]:
+    times_by_channel: dict[str, list[DailyTime]] = {}
+    for table in config.clusters.values():
+        if table.watch and table.watch.daily_overview:
+            times_by_channel.setdefault(table.watch_channel, []).append(DailyTime.parse(table.watch.daily_overview))
+    posts = build_overview_posts(config, overview, clock)
+    schedules = []
+    for channel, times in times_by_channel.items():
+        is_polled = partial(posts.is_polled, channel)
+        render = partial(posts.render_daily, channel, config.slack.language)
+        schedules.append(DailyPost(channel, times, SqlDailyPosts(engine), is_polled, render, clock))
+    return schedules

@@ -1,0 +1,81 @@
+"""The overview as a whole channel sees it: the daily post, and a shared report. No node is contacted."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Mapping
+from contextlib import suppress
+from dataclasses import dataclass
+
+from bot.approvals.messages import OutboundMessage
+from bot.commands import parser, policy
+from bot.core.i18n import Language, Text, UserError
+from bot.core.identity import User
+from bot.core.names import ClusterName
+from bot.core.timeparse import format_timestamp
+from bot.services._overview.action import NAME
+from bot.services._overview.service import OverviewService, Permissions
+from bot.services.monitoring.snapshot import CERTS, LINKS, STATUS
+from bot.slack.outbound.replies import render_report, split_messages
+from bot.slack.views import block_kit
+from bot.slack.views.block_kit import Block
+
+# The watch posts the findings of these commands in its channel, whatever the policy says.
+_SHOWN_BY_ALERTS = frozenset({NAME, STATUS, LINKS, CERTS, "backups"})
+
+
+@dataclass(frozen=True)
+class OverviewPosts:
+    overview: OverviewService
+    watch_channels: Mapping[ClusterName, str]
+    now_us: Callable[[], int]
+
+    def render_daily(self, channel: str, language: Language) -> list[OutboundMessage]:
+        may_share = self.overview.permissions_in(channel)
+        report = self.overview.stored_report(
+            self._watched_in(channel), lambda line, name: line in _SHOWN_BY_ALERTS or may_share(line, name)
+        )
+        footer = _DAILY.format(moment=format_timestamp(self.now_us())).render(language)
+        return self._pack(channel, [*render_report(report, language, ""), *block_kit.paragraph(footer)], language)
+
+    def is_polled(self, channel: str) -> bool:
+        snapshots = self.overview.monitor.snapshots.last()
+        return not any(self.overview.is_stale(name, snapshots.get(name)) for name in self._watched_in(channel))
+
+    def render_shared(self, line: str, who: User, channel: str) -> list[OutboundMessage]:
+        """Raise `UserError` if the command covers no cluster that the user may share in the channel."""
+        processor = self.overview.processor
+        command = parser.parse(line, processor.actions)
+        policy.authorize(who, command, command.cluster, processor.rules)
+        may_run = self._shared_permissions(who, channel)
+        names = [name for name in self._clusters_of(channel) if command.cluster in {None, name} and may_run(NAME, name)]
+        if not names:
+            raise UserError(_NOTHING_TO_SHARE)
+        report = self.overview.stored_report(names, may_run, with_nodes=bool(command.cluster))
+        return self._pack(channel, render_report(report, who.language, ""), who.language)
+
+    def _shared_permissions(self, who: User, channel: str) -> Permissions:
+        may_read = self.overview.permissions_of(who)
+        may_share = self.overview.permissions_in(channel)
+        return lambda line, name: may_read(line, name) and may_share(line, name)
+
+    def _watched_in(self, channel: str) -> list[ClusterName]:
+        return [name for name, watch_channel in self.watch_channels.items() if watch_channel == channel]
+
+    def _clusters_of(self, channel: str) -> set[ClusterName]:
+        """A channel that no cluster names belongs to the default cluster, as it does for commands."""
+        processor = self.overview.processor
+        names = {name for name, cluster in processor.clusters.items() if channel in cluster.channels}
+        names.update(self._watched_in(channel))
+        if not names:
+            with suppress(UserError):
+                names.add(processor.cluster_for(None, channel).name)
+        return names
+
+    def _pack(self, channel: str, blocks: list[Block], language: Language) -> list[OutboundMessage]:
+        return [block_kit.build_message(channel, part, self.now_us()) for part in split_messages(blocks, language)]
+
+
+_DAILY = Text("Daily overview · {moment}")
+_NOTHING_TO_SHARE = Text(
+    "This overview has no cluster that you can share here. Run the command in the cluster's own channel, then share it."
+)
