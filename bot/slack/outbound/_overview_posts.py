@@ -62,7 +62,7 @@ class OverviewPosts:
         return [name for name, watch_channel in self.watch_channels.items() if watch_channel == channel]
 
     def _clusters_of(self, channel: str) -> set[ClusterName]:
-        """A channel that no cluster names belongs to the default cluster, as it does for commands."""
+        """Fall back to the default cluster, as commands do."""
         processor = self.overview.processor
         names = {name for name, cluster in processor.clusters.items() if channel in cluster.channels}
         names.update(self._watched_in(channel))

@@ -1,0 +1,86 @@
+"""On a phone, every form of the overview fits the width and begins with the broken cluster."""
+
+from concurrent.futures import ThreadPoolExecutor
+from dataclasses import replace
+
+import pytest
+from playwright.sync_api import expect
+
+from bot.app.factories._overview_posts import build_overview_posts
+from bot.approvals.messages import InboundCommand
+from bot.core.action import Severity
+from bot.services.monitoring.snapshot import STATUS, Verdict
+from bot.slack.api.client import sync_client
+from bot.slack.outbound.replies import build_replies
+from tests.browser.conftest import post
+from tests.browser.test_gallery import layout_problems
+from tests.slack.fleet_harness import ALICE, Fleet, watched
+from tests.slack.harness import OPS, SlackHarness
+
+SCREEN_PX = 700
+
+
+def observe(fleet, names):
+    """The last cluster has a dead node, and some before it are unreachable. The others are healthy."""
+    *others, broken = names
+    fleet.poll(broken)
+    if not others:
+        return
+    count = min(5, len(others) // 2)
+    healthy, silent = others[:-count], others[-count:]
+    for host in fleet.simulated[silent[0]].hosts:
+        fleet.simulated[silent[0]].power(host, "off")
+    fleet.poll(*silent)
+    fleet.simulated[healthy[0]].power("pve04", "on")
+    fleet.poll(*healthy)
+    # The simulated cluster always has an expiring certificate and faulty backups.
+    snapshot = fleet.snapshots.last()[healthy[0]]
+    verdicts = {STATUS: Verdict(Severity.GOOD, snapshot.verdicts[STATUS].state)}
+    figures = replace(snapshot.figures, backups=dict.fromkeys(("failed", "overdue", "uncovered", "unknown"), 0))
+    for name in healthy:
+        fleet.keep(name, replace(snapshot, verdicts=verdicts, troubles=(), figures=figures))
+
+
+def reply(fleet, line, language):
+    command = InboundCommand(key=line, account=ALICE, line=line, channel=OPS, at_us=fleet.slack.now_us())
+    handled = fleet.services.handler.handle(command)
+    if handled.filing:
+        fleet.services.requests.file(handled.filing, handled.event)
+    return build_replies(handled.answer, command, replace(handled.who, language=language))
+
+
+def check_layout(view, broken):
+    assert layout_problems(view) == []
+    button = view.get_by_role("button", name=broken).first
+    assert button.bounding_box()["y"] - view.bounding_box()["y"] < SCREEN_PX
+
+
+@pytest.mark.parametrize("size", [1, 3, 30])
+def test_overview_fits_a_phone(slack, engine, windows, picture, size):
+    names = [f"site-{number:02}" for number in range(1, size + 1)]
+    broken = names[-1]
+    fleet = Fleet(SlackHarness(slack, engine, ThreadPoolExecutor()), dict.fromkeys(names, watched(OPS)))
+    observe(fleet, names)
+    reply(fleet, f"remove pve04 --cluster {broken}", "en")
+    posts = build_overview_posts(fleet.config, fleet.overview, fleet.slack.now_us)
+    page = windows(slack.page_url, viewport={"width": 390, "height": 4000})
+    messages = page.locator("#messages > li")
+    for language in ("en", "fr"):
+        forms = {
+            "all": reply(fleet, "overview", language),
+            "cluster": reply(fleet, f"overview --cluster {broken}", language),
+            "daily": posts.render_daily(OPS, language),
+        }
+        for form, (message,) in forms.items():
+            before = messages.count()
+            post(slack, *message.payload["blocks"])
+            expect(messages).to_have_count(before + 1)
+            picture(messages.last, f"overview-{size}-{language}-{form}")
+            check_layout(messages.last, broken)
+    page.get_by_role("button", name="App Home").click()
+    home = page.locator("#messages .home")
+    for language, title in (("en", "Recent activity"), ("fr", "Activité récente")):
+        sync_client(fleet.slack.settings).views_publish(user_id=ALICE.user, view=fleet.render_home(language))
+        expect(home).to_contain_text(title)
+        picture(home, f"overview-{size}-{language}-home")
+        check_layout(home, broken)

@@ -1,0 +1,154 @@
+"""The overview in a channel and on the Home tab."""
+
+import json
+from threading import Barrier
+
+import pytest
+
+from bot.approvals.messages import InteractionType
+from bot.commands.policy import Rule
+from bot.core._daily_time import DailyTime
+from bot.core.i18n import verbatim
+from bot.core.units import MINUTE_US
+from bot.demo.slack.kit.lint import lint_blocks
+from bot.slack.views import home_data
+from tests.slack.fleet_harness import Fleet, watched
+from tests.slack.harness import OPS
+from tests.support.builders import make_request
+
+pytestmark = pytest.mark.integration
+GENERAL = "C0GENERAL"
+HOUR_US = 60 * MINUTE_US
+
+
+def public(slack, channel=OPS):
+    return [json.dumps(message) for message in slack.messages(channel) if not message.get("ephemeral_to")]
+
+
+def start(slack, *, late_us=0, rules=(), **tables):
+    """Start the bot `late_us` after a post is due."""
+    now_us = slack.now_us()
+    slack.later_us += DailyTime.parse("08:00 UTC").latest_us(now_us + 48 * HOUR_US) - now_us + late_us
+    fleet = Fleet(slack, tables or {"paris": watched(OPS)}, rules)
+    return fleet, fleet.start_daily_posts()
+
+
+async def tick(slack, posts, after_us=0):
+    slack.later_us += after_us
+    for post in posts:
+        post.queue_if_due()
+    await slack.delivery.send_due()
+    return len(public(slack))
+
+
+async def test_channel_gets_one_post_a_day_with_its_own_clusters(slack):
+    tables = {"paris": watched(OPS), "lyon": watched(GENERAL, alerts=OPS), "oslo": watched(GENERAL, daily=None)}
+    fleet, posts = start(slack, late_us=-MINUTE_US, **tables)
+    fleet.poll(*tables)
+    assert await tick(slack, posts) == 0
+    assert await tick(slack, posts, MINUTE_US) == 1
+    assert await tick(slack, fleet.start_daily_posts()) == 1
+    (post,) = public(slack)
+    assert [name for name in tables if name in post] == ["paris", "lyon"]
+    assert "pve04 is offline" in post
+    assert not any(mention in post for mention in ("<@", "<!", "user_id", "usergroup"))
+    assert public(slack, GENERAL) == []
+    assert await tick(slack, posts, 23 * HOUR_US) == 1
+    assert await tick(slack, posts, HOUR_US) == 2
+
+
+async def test_each_time_of_a_shared_channel_has_one_post(slack):
+    _, posts = start(slack, paris=watched(OPS), lyon=watched(OPS, daily="10:00 UTC"))
+    assert [await tick(slack, posts, HOUR_US) for _ in range(3)] == [1, 2, 2]
+
+
+async def test_racing_replicas_post_once(slack):
+    fleet, posts = start(slack)
+    posts += fleet.start_daily_posts()
+    slack.later_us += HOUR_US
+    messages = posts[0].render()
+    barrier = Barrier(2, timeout=60)
+
+    def render():
+        barrier.wait()
+        return messages
+
+    for post in posts:
+        post.render = render
+    list(slack.pool.map(lambda post: post.queue_if_due(), posts))
+    assert await tick(slack, []) == 1
+
+
+@pytest.mark.parametrize(("hours", "count"), [(3, 1), (13, 0)])
+async def test_missed_post_follows_the_first_poll_unless_too_late(slack, hours, count):
+    fleet, posts = start(slack, late_us=hours * HOUR_US)
+    assert await tick(slack, posts) == 0
+    fleet.poll("paris")
+    assert await tick(slack, posts) == count
+
+
+@pytest.mark.parametrize("hours", [1, 48])
+async def test_slack_outage_ends_with_one_post(slack, hours):
+    _, posts = start(slack)
+    slack.fault("web_api_down")
+    assert await tick(slack, posts, HOUR_US) == 0
+    slack.fault("web_api_down", on=False)
+    assert await tick(slack, posts, hours * HOUR_US) == 1
+
+
+async def test_nothing_is_posted_in_an_external_channel(slack):
+    fleet, posts = start(slack)
+    fleet.poll("paris")
+    async with slack.open():
+        await slack.send_command("overview")
+        slack.channel(OPS, is_ext_shared=True)
+        assert "another organization" in await slack.told("U0ALICE", "share", slack.messages()[-1])
+    assert await tick(slack, posts) == 0
+
+
+@pytest.mark.parametrize("own_channel", [OPS, GENERAL])
+async def test_restricted_cluster_shows_only_its_alerts_outside_its_channels(slack, own_channel):
+    rules = (Rule(clusters=frozenset({"paris"}), groups=frozenset({"ops"})),)
+    fleet, posts = start(slack, rules=rules, paris=watched(own_channel, alerts=OPS))
+    fleet.poll("paris")
+    await tick(slack, posts)
+    (post,) = public(slack)
+    assert "pve04 is offline" in post
+    assert {part in post for part in ("CPU", "updates")} == {own_channel == OPS}
+
+
+@pytest.mark.parametrize(
+    ("line", "channel", "restricted", "shown"),
+    [
+        ("overview", OPS, "audit", ["paris", "lyon"]),
+        ("overview", OPS, "status", ["paris"]),
+        ("overview", OPS, "overview", ["paris"]),
+        ("overview --cluster paris", OPS, "audit", ["paris"]),
+        ("overview --cluster oslo", OPS, "audit", []),
+        ("overview", "C0RANDOM", "audit", []),
+    ],
+)
+async def test_share_shows_only_the_channels_clusters(slack, line, channel, restricted, shown):
+    tables = {"paris": watched(OPS), "lyon": watched(GENERAL, alerts=OPS), "oslo": watched(GENERAL)}
+    Fleet(slack, tables, (Rule(actions=frozenset({restricted}), groups=frozenset({"ops"})),)).poll(*tables)
+    async with slack.open():
+        await slack.send_command(line, channel=channel)
+        await slack.told("U0ALICE", "share", slack.messages(channel)[-1])
+    assert [name for name in tables if name in str(public(slack, channel))] == shown
+    assert ("no cluster that you can share" in slack.messages(channel)[-1]["text"]) == (not shown)
+
+
+def test_fullest_home_tab_leads_to_every_broken_cluster(slack):
+    tables = {f"site-{number:02}": watched(OPS) for number in range(60)}
+    fleet = Fleet(slack, tables)
+    fleet.poll(*tables)
+    offer = (home_data.ActionableRequest(make_request(), frozenset(InteractionType)),)
+    blocks = fleet.render_home(
+        "fr",
+        waiting=offer * home_data.WAITING_MAX,
+        rollouts=offer * home_data.ROLLOUTS_MAX,
+        mine=offer * home_data.OWN_REQUESTS_MAX,
+        activity=((verbatim("change"), "x" * 900),) * home_data.EVENTS_MAX,
+    )["blocks"]
+    assert lint_blocks(blocks, "home") == []
+    assert [name for name in tables if f"--cluster {name}" not in str(blocks)] == []
