@@ -18,6 +18,7 @@ from bot import store
 from bot.app import health as app_health
 from bot.app.factories import base, checkpoints, clock, feeds, monitoring, signing
 from bot.app.factories._overview import build_refresh_task
+from bot.app.factories._overview_posts import build_daily_posts
 from bot.app.factories.approvals import ApprovalServices, Dependencies, Dispatcher, build_approval_services
 from bot.app.factories.base import Connect
 from bot.app.health import BackgroundServices, WorkerCheck
@@ -30,6 +31,8 @@ from bot.config.loader import Config
 from bot.connectors.charts.renderer import ChartRenderer
 from bot.core.events import Event
 from bot.core.i18n import Language
+from bot.core.names import ClusterName
+from bot.core.units import MINUTE_US
 from bot.services.approval_service import CurrentPolicyView
 from bot.services.clock import now_us, system_time_us
 from bot.services.inbox_worker import InboxWorker
@@ -57,6 +60,7 @@ MAX_CLAIMED = 2 * WORKERS  # so that a worker that is done finds the next comman
 RECORDERS = 8
 REFRESH_WORKERS = 4  # concurrent cluster refreshes for App Home
 _ALERT_UPKEEP_S = 15
+_DAILY_POST_CHECK_S = 10
 
 
 @dataclass(frozen=True)
@@ -134,6 +138,9 @@ def _background_tasks(
     yield "watch", "Alert upkeep", PeriodicTask((background.health_monitor.tend_alerts,), _ALERT_UPKEEP_S)
     if services.overview and services.overview.watched:
         yield "watch", "Updates and failed tasks", build_refresh_task(services.overview)
+        if posts := build_daily_posts(config, services.requests.engine, services.overview, now_us):
+            jobs = tuple(post.queue_if_due for post in posts)
+            yield "watch", "Daily overview", PeriodicTask(jobs, _DAILY_POST_CHECK_S)
     yield "anchors", "Checkpoints", checkpoints.build_task(background.checkpointer)
 
 
@@ -228,11 +235,20 @@ def _build_app_home(
     repository, handler = services.requests, services.handler
     glass = services.approvals.load_break_glass_policy
     snapshots = store.SqlSnapshotRepository(engine, now_us)
-    snoozes = store.SqlSnoozeRepository(engine, now_us).active
-    loader = HomeLoader(handler.workflow, repository, snapshots, services.audit, services.users.who, glass, snoozes)
-    return HomePublisher(
-        client, loader, snapshots.changed, background.health_monitor.refresh, refresh_pool, now_us, handler.language
+    overview = services.overview
+    loader = HomeLoader(
+        handler.workflow, repository, snapshots, services.audit, services.users.who, glass, overview=overview
     )
+
+    def changed() -> object:
+        return snapshots.changed(), now_us() // MINUTE_US  # an observation also becomes stale without any event
+
+    def refresh(name: ClusterName) -> None:
+        background.health_monitor.refresh(name)
+        if overview and name not in overview.watched:
+            overview.refresh_slow_facts(name)
+
+    return HomePublisher(client, loader, changed, refresh, refresh_pool, now_us, handler.language)
 
 
 def _register_handlers(app: AsyncApp, services: ApprovalServices, receiver: CommandReceiver) -> None:

@@ -42,7 +42,7 @@ def observe(fleet, names):
 
 
 def reply(fleet, line, language):
-    command = InboundCommand(key=line, account=ALICE, line=line, channel=OPS, at_us=fleet.slack.now_us())
+    command = InboundCommand(key=line, account=ALICE, line=line, via="slack", channel=OPS, at_us=fleet.slack.now_us())
     handled = fleet.services.handler.handle(command)
     if handled.filing:
         fleet.services.requests.file(handled.filing, handled.event)

@@ -27,7 +27,6 @@ ALLOWED = {
         "core/_stored_sentences.py:starts": 1,
         "core/i18n.py:__post_init__": 1,
         "core/i18n.py:is_from": 1,
-        "slack/views/home.py:_wizard_button": 1,
     },
     "looks for a command, a name or the marks of a list or diff, never for prose": {
         "commands/_log_advice.py:logs_for_advice": 1,

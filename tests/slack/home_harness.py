@@ -16,6 +16,7 @@ from bot.approvals.decisions import BreakGlassPolicy
 from bot.core.identity import Account
 from bot.core.names import ClusterName
 from bot.demo.cluster.simulated import SimulatedCluster
+from bot.services._overview.action import ACTION as OVERVIEW
 from bot.services.monitoring.health_monitor import HealthMonitor
 from bot.slack.api.client import async_client
 from bot.slack.handlers.app_home import REFRESH_INTERVAL_US, HomePublisher, register_home_handler
@@ -50,10 +51,13 @@ class HomeHarness:
         made, now = slack.made, slack.now_us
         snapshots = SqlSnapshotRepository(slack.engine, now)
         health_monitor = HealthMonitor(clusters, {}, snapshots, made.requests, lambda *_told: "", now)
-        actions = {**made.handler.workflow.actions, **load_actions()}
+        actions = {**made.handler.workflow.actions, **load_actions(), OVERVIEW.name: OVERVIEW}
         processor = replace(made.handler.workflow, clusters=clusters, actions=actions)
         glass = lambda: BreakGlassPolicy(made.approvals.glass_group, made.requests.unreviewed())  # noqa: E731 - one use
-        source = HomeLoader(processor, made.requests, snapshots, made.audit, slack.directory.who, glass)
+        overview = replace(made.overview, processor=processor, monitor=health_monitor)
+        source = HomeLoader(
+            processor, made.requests, snapshots, made.audit, slack.directory.who, glass, overview=overview
+        )
         client = async_client(slack.settings)
         return cls(
             slack,

@@ -164,6 +164,7 @@ def build_approval_services(
 ) -> ApprovalServices:
     """Build the services without starting them."""
     from bot.app.factories._overview import build_overview
+    from bot.app.factories._overview_posts import build_overview_posts
     from bot.slack.api._awaited_approvers import AwaitedApprovers  # deferred for faster startup
 
     dependencies = origin or Dependencies()
@@ -211,7 +212,10 @@ def build_approval_services(
     )
     overview = build_overview(config, engine, workflow, repository, clock)
     workflow = _with_overview(workflow, lambda: overview)
-    share = ReportSharing(workflow, store.SqlOutbox(engine).shareable, slack.require_internal).share
+    posts = build_overview_posts(config, overview, clock)
+    share = ReportSharing(
+        workflow, store.SqlOutbox(engine).shareable, slack.require_internal, posts.render_shared
+    ).share
     handler = CommandHandler(
         workflow, people, slack, approval_service, clock, dependencies.new_id, language, fits_in_modal, share
     )

@@ -12,6 +12,7 @@ from bot.core.i18n import Language, Text, UserError
 from bot.core.identity import User
 from bot.core.names import ClusterName
 from bot.core.timeparse import format_timestamp
+from bot.core.units import MINUTE_US
 from bot.services._overview.action import NAME
 from bot.services._overview.service import OverviewService, Permissions
 from bot.services.monitoring.snapshot import CERTS, LINKS, STATUS
@@ -39,7 +40,10 @@ class OverviewPosts:
 
     def is_polled(self, channel: str) -> bool:
         snapshots = self.overview.monitor.snapshots.last()
-        return not any(self.overview.is_stale(name, snapshots.get(name)) for name in self._watched_in(channel))
+        for name in self._watched_in(channel):
+            if name not in snapshots or self.now_us() - snapshots[name].at_us > self.overview.watched[name] + MINUTE_US:
+                return False
+        return True
 
     def render_shared(self, line: str, who: User, channel: str) -> list[OutboundMessage]:
         """Raise `UserError` if the command covers no cluster that the user may share in the channel."""
@@ -56,7 +60,7 @@ class OverviewPosts:
     def _shared_permissions(self, who: User, channel: str) -> Permissions:
         may_read = self.overview.permissions_of(who)
         may_share = self.overview.permissions_in(channel)
-        return lambda line, name: may_read(line, name) and may_share(line, name)
+        return lambda line, name: may_read(line, name) and may_share(line, name) and may_share(STATUS, name)
 
     def _watched_in(self, channel: str) -> list[ClusterName]:
         return [name for name, watch_channel in self.watch_channels.items() if watch_channel == channel]

@@ -23,9 +23,9 @@ from bot.core.timeparse import Calendar
 from bot.demo.slack.kit.lint import lint_blocks
 from bot.demo.slack.server import LocalSlack
 from bot.ledger.query import Scope
-from bot.services.monitoring.snapshot import LINKS, STATUS, HealthSnapshot, Verdict
+from bot.services.monitoring.snapshot import STATUS, HealthSnapshot, Verdict
 from bot.slack.outbound.card_sync import RECHECK_US
-from bot.slack.views.home import COMMAND_LABELS, render_home
+from bot.slack.views.home import render_home
 from bot.slack.views.home_data import ClusterOverview, HomeData
 from tests.conftest import NOON_US
 from tests.demo.slack.helpers import until
@@ -33,7 +33,6 @@ from tests.slack.bot_helpers import delivered
 from tests.slack.card_helpers import card_text
 from tests.slack.harness import SlackHarness
 from tests.slack.home_harness import HomeHarness
-from tests.support.builders import make_request
 
 pytestmark = pytest.mark.integration
 
@@ -62,7 +61,11 @@ async def test_requester_sees_own_request_with_cancel_only(app_home: HomeHarness
         text = await app_home.open_home("U0ALICE")
         assert "No requests need your attention" in text
         assert "Your latest requests" in text
-        assert [one for one in app_home.buttons("U0ALICE") if "turn" not in one] == ["cancel", "remind", "form/plan"]
+        assert [one for one in app_home.buttons("U0ALICE") if not one.startswith("ask")] == [
+            "cancel",
+            "remind",
+            "form/plan",
+        ]
         await app_home.click_button("U0ALICE", "cancel")
         await app_home.slack.settle()
     assert app_home.slack.request().state is State.CANCELLED
@@ -104,17 +107,17 @@ async def test_refusal_is_sent_directly_to_clicking_user(app_home: HomeHarness) 
 
 async def test_opening_home_refreshes_cluster(app_home: HomeHarness) -> None:
     async with app_home.open():
-        assert "for the first time" in await app_home.open_home("U0ALICE")
+        assert "Not checked yet" in await app_home.open_home("U0ALICE")
         await app_home.happens()
-        assert "4 of 5 votes" in app_home.sees("U0ALICE")
+        assert "4/5 nodes online" in app_home.sees("U0ALICE")
         app_home.cluster.power("pve03", "off")
-        assert "4 of 5 votes" in await app_home.open_home("U0ALICE")
+        assert "4/5 nodes online" in await app_home.open_home("U0ALICE")
         await app_home.happens()
-        assert "4 of 5 votes" in app_home.sees("U0ALICE")  # seen a moment ago: not old
+        assert "4/5 nodes online" in app_home.sees("U0ALICE")  # seen a moment ago: not old
         app_home.slack.later_us += 180_000_000
         await app_home.open_home("U0ALICE")
         await app_home.happens()
-        assert "3 of 5 votes" in app_home.sees("U0ALICE")
+        assert "3/5 nodes online" in app_home.sees("U0ALICE")
 
 
 @pytest.mark.parametrize(("user", "why"), [("U0DAVE", "guest"), ("U0ERIN", "another organization")])
@@ -145,23 +148,22 @@ def test_hosts_that_stand_alone_have_the_wizard(asks: set[str], buttons: int, ve
     assert drawn.count("'value': 'wizard --cluster pve-new'") == buttons * are_alone
 
 
-@pytest.mark.parametrize("asks", [{"diagnose", "status"}, set()])
+@pytest.mark.parametrize("asks", [{"diagnose"}, set()])
 def test_cluster_shows_only_permitted_buttons(asks: set[str]) -> None:
-    health = HealthSnapshot(1, {STATUS: Verdict(Severity.GOOD, verbatim("fine"))})
+    health = HealthSnapshot(NOON_US, {STATUS: Verdict(Severity.BAD, verbatim("no quorum"))})
     load_home = HomeData(healths=(ClusterOverview(ClusterName("pve-new"), frozenset(asks), health, None),))
     drawn = str(render_home(load_home, Calendar.at(NOON_US, UTC), "en")["blocks"])
-    assert {line for line in COMMAND_LABELS if f"'{line} --cluster pve-new'" in drawn} == asks
+    assert ("'diagnose --cluster pve-new'" in drawn) == bool(asks)
 
 
-def test_each_cluster_shows_its_links_and_what_last_changed_it() -> None:
-    health = HealthSnapshot(
-        1, {STATUS: Verdict(Severity.GOOD, verbatim("fine")), LINKS: Verdict(Severity.BAD, verbatim("link 1 is down"))}
-    )
-    ran = make_request(state=State.SUCCEEDED, ended_us=NOON_US)
-    load_home = HomeData(healths=(ClusterOverview(ClusterName("pve-new"), frozenset({LINKS}), health, ran),))
-    drawn = str(render_home(load_home, Calendar.at(NOON_US, UTC), "en")["blocks"])
-    assert "⛔ Problem · link 1 is down" in drawn
-    assert f"{ran.plan.summary.render('en')} ({Calendar.at(NOON_US, UTC).now:%Y-%m-%d %H:%M:%S})" in drawn
+async def test_activity_has_one_row_per_change_with_its_people(app_home: HomeHarness) -> None:
+    async with app_home.open():
+        await app_home.slack.asks()
+        await app_home.slack.told("U0CAROL", "approve")
+        await app_home.slack.runs()
+        activity = (await app_home.open_home("U0CAROL")).partition("Recent activity")[2]
+    assert activity.count("Turn the gear") == 1
+    assert "Requested by alice · approved by carol" in activity
 
 
 async def test_restricted_items_are_hidden_from_home(app_home: HomeHarness) -> None:
@@ -197,8 +199,8 @@ async def test_recent_events_follow_read_scope(slack: SlackHarness) -> None:
     app_home = HomeHarness.of(slack)
     async with app_home.open():
         await slack.asks()
-        assert "change requested" in await app_home.open_home("U0ALICE")
-        assert "change requested" not in await app_home.open_home("U0CAROL")
+        assert "Requested by alice" in await app_home.open_home("U0ALICE")
+        assert "Requested by alice" not in await app_home.open_home("U0CAROL")
     assert ReadingTable().everybody is Scope.CLUSTERS
 
 

@@ -9,6 +9,7 @@ from bot.core.i18n import verbatim
 from bot.core.timeparse import Calendar
 from bot.demo.cluster import SimulatedCluster
 from bot.services.monitoring.snapshot import (
+    CERTS,
     LINKS,
     STATUS,
     Facts,
@@ -25,27 +26,23 @@ from tests.support.simulated_nodes import SimulatedNodes
 
 
 def render(snapshot):
-    data = HomeData(healths=(ClusterOverview("pve-prod", frozenset(), snapshot, None),))
+    data = HomeData(healths=(ClusterOverview("pve-prod", frozenset({LINKS, CERTS, "backups"}), snapshot, None),))
     return str(render_home(data, Calendar.at(NOON_US, UTC), "en"))
-
-
-def shows_links(snapshot):
-    return "Links" in render(snapshot)
 
 
 def test_links_are_a_problem_only_with_a_fault_of_their_own():
     snapshot = build_snapshot(FactCollector(SimulatedNodes(SimulatedCluster())).gather(Facts), NOON_US)
     assert snapshot.verdicts[LINKS].level is Severity.BAD
-    assert not shows_links(snapshot)
+    assert "links" not in render(snapshot).lower()
     down = HealthIssue("link 1", Severity.BAD, verbatim("link 1 is down"), by=LINKS)
-    assert shows_links(replace(snapshot, troubles=(*snapshot.troubles, down)))
+    assert "link 1 is down" in render(replace(snapshot, troubles=(*snapshot.troubles, down)))
     text = render(decode_snapshot(snapshot.text))
     assert "pve-prod · Problem · pve04 is offline" in text
-    assert (text.count("pve04 is offline"), text.count("has quorum: 4 of 5"), text.count("expires in")) == (1, 1, 1)
+    assert (text.count("pve04 is offline"), text.count("4/5 nodes online"), text.count("expires in")) == (1, 1, 1)
 
 
 def test_cluster_is_not_ok_with_an_issue_that_status_does_not_show():
     failed = HealthIssue("backups pve01", Severity.WARNING, verbatim("backup failed"))
     text = render(HealthSnapshot(NOON_US, {STATUS: Verdict(Severity.GOOD, verbatim("has quorum"))}, (failed,)))
     assert "pve-prod · Warning · backup failed" in text
-    assert (text.count("backup failed"), text.count("has quorum")) == (1, 1)
+    assert (text.count("backup failed"), text.count("has quorum")) == (1, 0)
