@@ -17,11 +17,13 @@ from bot.core.identity import Account
 from bot.core.names import ClusterName
 from bot.demo.cluster.simulated import SimulatedCluster
 from bot.services._overview.action import ACTION as OVERVIEW
+from bot.services._overview.service import OverviewService
 from bot.services.monitoring.health_monitor import HealthMonitor
 from bot.slack.api.client import async_client
 from bot.slack.handlers.app_home import REFRESH_INTERVAL_US, HomePublisher, register_home_handler
 from bot.slack.views.home_data import HomeLoader
 from bot.store import SqlSnapshotRepository
+from bot.store.repositories._slow_facts import SqlSlowFacts
 from tests.demo.slack.helpers import sim, until
 from tests.slack.harness import SlackHarness
 from tests.support.simulated_nodes import SimulatedNodes
@@ -54,7 +56,7 @@ class HomeHarness:
         actions = {**made.handler.workflow.actions, **load_actions(), OVERVIEW.name: OVERVIEW}
         processor = replace(made.handler.workflow, clusters=clusters, actions=actions)
         glass = lambda: BreakGlassPolicy(made.approvals.glass_group, made.requests.unreviewed())  # noqa: E731 - one use
-        overview = replace(made.overview, processor=processor, monitor=health_monitor)
+        overview = OverviewService(processor, health_monitor, SqlSlowFacts(slack.engine, now), {})
         source = HomeLoader(
             processor, made.requests, snapshots, made.audit, slack.directory.who, glass, overview=overview
         )

@@ -210,12 +210,12 @@ def build_approval_services(
     workflow = replace(
         with_snoozes(workflow, engine, clock), carried_out={AUDIT: exports.execute, HISTORY: history.execute}
     )
-    overview = build_overview(config, engine, workflow, repository, clock)
-    workflow = _with_overview(workflow, lambda: overview)
-    posts = build_overview_posts(config, overview, clock)
-    share = ReportSharing(
-        workflow, store.SqlOutbox(engine).shareable, slack.require_internal, posts.render_shared
-    ).share
+    overview = build_overview(config, engine, workflow, repository, clock) if _OVERVIEW in workflow.actions else None
+    render_overview = None
+    if overview:
+        workflow = _with_overview(workflow, lambda: overview)
+        render_overview = build_overview_posts(config, overview, clock).render_shared
+    share = ReportSharing(workflow, store.SqlOutbox(engine).shareable, slack.require_internal, render_overview).share
     handler = CommandHandler(
         workflow, people, slack, approval_service, clock, dependencies.new_id, language, fits_in_modal, share
     )

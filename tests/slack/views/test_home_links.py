@@ -38,7 +38,7 @@ def test_links_are_a_problem_only_with_a_fault_of_their_own():
     assert "link 1 is down" in render(replace(snapshot, troubles=(*snapshot.troubles, down)))
     text = render(decode_snapshot(snapshot.text))
     assert "pve-prod · Problem · pve04 is offline" in text
-    assert (text.count("pve04 is offline"), text.count("4/5 nodes online"), text.count("expires in")) == (1, 1, 1)
+    assert (text.count("pve04 is offline"), text.count("expires in")) == (1, 1)
 
 
 def test_cluster_is_not_ok_with_an_issue_that_status_does_not_show():
