@@ -109,15 +109,15 @@ async def test_opening_home_refreshes_cluster(app_home: HomeHarness) -> None:
     async with app_home.open():
         assert "Not checked yet" in await app_home.open_home("U0ALICE")
         await app_home.happens()
-        assert "4/5 nodes online" in app_home.sees("U0ALICE")
+        assert "3/4 nodes online" in app_home.sees("U0ALICE")
         app_home.cluster.power("pve03", "off")
-        assert "4/5 nodes online" in await app_home.open_home("U0ALICE")
+        assert "3/4 nodes online" in await app_home.open_home("U0ALICE")
         await app_home.happens()
-        assert "4/5 nodes online" in app_home.sees("U0ALICE")  # seen a moment ago: not old
+        assert "3/4 nodes online" in app_home.sees("U0ALICE")  # seen a moment ago: not old
         app_home.slack.later_us += 180_000_000
         await app_home.open_home("U0ALICE")
         await app_home.happens()
-        assert "3/5 nodes online" in app_home.sees("U0ALICE")
+        assert "2/4 nodes online" in app_home.sees("U0ALICE")
 
 
 @pytest.mark.parametrize(("user", "why"), [("U0DAVE", "guest"), ("U0ERIN", "another organization")])
