@@ -1,4 +1,4 @@
-"""`/pve-cluster nodes`: compare the nodes' versions, uptime, guests and clocks, and show one node's load."""
+"""`/pve-cluster nodes`: compare the nodes' CPU, memory, guests, versions and clocks, and show one node's load."""
 
 from __future__ import annotations
 
@@ -16,6 +16,7 @@ from bot.cluster.health.evidence import rank_findings, without_evidence
 from bot.cluster.health.facts import field_of, quick_followups
 from bot.cluster.health.headlines import lead_with_cause
 from bot.cluster.health.host.multipath import MultipathMaps
+from bot.cluster.health.listing import format_bytes
 from bot.cluster.health.load import Load, with_load
 from bot.cluster.health.nodes import NodeHealth
 from bot.cluster.health.overview import OverviewFacts
@@ -29,6 +30,7 @@ from bot.cluster.host.root_disk import RootDisk, RootInodes
 from bot.cluster.host.services import Daemons
 from bot.cluster.host.versions import Booted, CorosyncVersion, PveVersion
 from bot.cluster.parsing.results import absent_hosts, worst_severity
+from bot.cluster.pve._node_usage import NodeUsage, parse_node_usage
 from bot.cluster.pve.guests import GuestCount, Guests
 from bot.cluster.pve.members import Members
 from bot.cluster.pve.node_metrics import NodeMetrics
@@ -158,13 +160,15 @@ def report(args: Args, facts: Facts, _after: Facts) -> Report:
         *(_with_verdict(finding, facts) for finding in silent),
         *not_checked(health.reads, health.unavailable),
     )
+    usage = {node: _usage(node, facts) for node in _node_names(args, facts)}
     result = Report(
         level=_level(answered, found),
         headline=_headline(nodes, answered, differences),
+        pairs=_describe_common_version(facts),
         findings=found,
-        tables=(Table(COLUMNS, tuple(_row(node, facts) for node in nodes)),),
+        tables=(Table(COLUMNS, tuple(_row(node, facts, usage[node]) for node in nodes)),),
         next=tuple(suggest(command) for command in ("status", "links status", "certs status")),
-        data={"nodes": [_data(node, facts) for node in _node_names(args, facts)]},
+        data={"nodes": [_data(node, facts, usage[node]) for node in usage]},
     )
     if args.node and not answered and (verdict := facts.views.verdict(args.node)).bmc and not verdict.is_running:
         finding = _with_verdict(replace(silent[0], level=Severity.BAD), facts)
@@ -174,6 +178,7 @@ def report(args: Args, facts: Facts, _after: Facts) -> Report:
         return Report(Severity.BAD, headline, findings=(finding,), next=result.next[:1], data=result.data)
     if args.node and answered:
         result = with_load(result, _load(args.node, facts))
+        result = replace(result, pairs=(*result.pairs, *_describe_node(args.node, facts)))
     return lead_with_cause(result) if answered else result
 
 
@@ -302,19 +307,51 @@ def _failed_read_findings(facts: Facts) -> list[Finding]:
     ]
 
 
-def _row(node: NodeName, facts: Facts) -> tuple[Cell, ...]:
-    pve, corosync = facts.pve.by_node.get(node), facts.corosync.by_node.get(node)
-    booted, clock = facts.booted.by_node.get(node), facts.clock.by_node.get(node)
-    members = facts.members.by_node.get(node)
+def _usage(node: NodeName, facts: Facts) -> NodeUsage | None:
+    """Return the figures that the web interface shows, if they are current.
+
+    For a node that the bot cannot reach, use the copy of a member that sees it: an entry outlives its node.
+    """
+    clock = facts.clock.by_node.get(node)
+    peers = [peer for peer, view in facts.members.by_node.items() if node in view.nodes and view.nodes[node].online]
+    for reader in (node, *peers):
+        metrics = facts.metrics.by_node.get(reader)
+        if metrics and metrics.is_current(node, clock.offset_us if clock else 0):
+            return parse_node_usage(metrics).get(node)
+    return None
+
+
+def _row(node: NodeName, facts: Facts, usage: NodeUsage | None) -> tuple[Cell, ...]:
+    booted = facts.booted.by_node.get(node)
     return (
         node,
-        pve.version if pve else UNKNOWN,
-        corosync.version if corosync else UNKNOWN,
-        _format_uptime(booted.uptime_s) if booted else UNKNOWN,
+        _PERCENT.format(percent=round(100 * usage.cpu)) if usage else "?",
+        _format_memory(usage) if usage else UNKNOWN,
         _format_guests(_guest_count(node, facts)),
-        str(members.version) if members and members.cluster else UNKNOWN,
-        _format_offset(clock) if clock else UNKNOWN,
+        _format_uptime(booted.uptime_s) if booted else UNKNOWN,
     )
+
+
+def _format_memory(usage: NodeUsage) -> Text:
+    free = format_bytes(usage.memory_total - usage.memory_used)
+    return _MEMORY.format(percent=round(100 * usage.memory_used / usage.memory_total), free=free)
+
+
+def _describe_common_version(facts: Facts) -> tuple[tuple[Text, Cell], ...]:
+    """Versions and clocks that differ are findings, which name each node."""
+    versions = {pve.version for pve in facts.pve.by_node.values()}
+    return ((_PVE_LABEL, versions.pop()),) if len(versions) == 1 else ()
+
+
+def _describe_node(node: NodeName, facts: Facts) -> Iterator[tuple[Text, Cell]]:
+    if (pressure := facts.pressure.by_node.get(node)) and pressure.arc:
+        yield _ARC_LABEL, _ARC.format(size=format_bytes(pressure.arc))
+    if pve := facts.pve.by_node.get(node):
+        yield _PVE_LABEL, pve.version
+    if corosync := facts.corosync.by_node.get(node):
+        yield _COROSYNC_LABEL, corosync.version
+    if clock := facts.clock.by_node.get(node):
+        yield _CLOCK_LABEL, _format_offset(clock)
 
 
 def _guest_count(node: NodeName, facts: Facts) -> GuestCount | None:
@@ -350,7 +387,7 @@ def _format_offset(clock: Clock) -> str:
     return f"{sign}{thousandths // 1000}.{thousandths % 1000:03} s ± {(clock.error_us + 999) // 1000} ms"
 
 
-def _data(node: NodeName, facts: Facts) -> dict[str, Json]:
+def _data(node: NodeName, facts: Facts, usage: NodeUsage | None) -> dict[str, Json]:
     pve, corosync = facts.pve.by_node.get(node), facts.corosync.by_node.get(node)
     booted, clock = facts.booted.by_node.get(node), facts.clock.by_node.get(node)
     members = facts.members.by_node.get(node)
@@ -367,6 +404,11 @@ def _data(node: NodeName, facts: Facts) -> dict[str, Json]:
         "config_version": members.version if members and members.cluster else None,
         "clock_offset_us": clock.offset_us if clock else None,
         "clock_error_us": clock.error_us if clock else None,
+        "cpus": usage.cpus if usage else None,
+        "cpu_percent": round(100 * usage.cpu) if usage else None,
+        "memory_total_bytes": usage.memory_total if usage else None,
+        "memory_used_bytes": usage.memory_used if usage else None,
+        "memory_free_bytes": usage.memory_total - usage.memory_used if usage else None,
     }
 
 
@@ -390,20 +432,19 @@ _FIND_CAUSE = Text("If the reboot was unplanned, look for its cause: {suggestion
 UNREACHABLE = Text("{node} does not respond: {why}", code="nodes.no-answer")
 READ_FAILED = Text("{node} returned incomplete data: {why}", code="nodes.read-failed")
 UNKNOWN = Text("unknown")
-COLUMNS = (
-    Text("Node"),
-    Text("PVE"),
-    Text("corosync"),
-    Text("Uptime"),
-    Text("Guests running"),
-    Text("Config"),
-    Text("Clock offset"),
-)
+COLUMNS = (Text("Node"), Text("CPU"), Text("Memory"), Text("Guests"), Text("Uptime"))
+_PERCENT = Text("{percent}%")
+_MEMORY = Text("{percent}%, {free} free")
+_PVE_LABEL = Text("PVE")
+_COROSYNC_LABEL = Text("corosync")
+_CLOCK_LABEL = Text("Clock offset")
+_ARC_LABEL = Text("ZFS cache")
+_ARC = Text("{size}, which the table counts as used")
 
 ACTION = Action(
     name="nodes",
     group="health",
-    summary=Text("Versions, uptime, guests, clock of each node"),
+    summary=Text("CPU, memory, guests and uptime of each node"),
     subcommands=(
         Subcommand(
             name="nodes",
@@ -416,7 +457,7 @@ ACTION = Action(
         ),
     ),
     help=Text(
-        "Shows each node's pve-manager, corosync and kernel versions, uptime, config version, guests and clock. "
+        "Shows each node's CPU, memory, guests and uptime, and any versions or clocks that differ. "
         "Works without quorum.\n"
         "\n"
         "Guests are shown as running/total, excluding templates. The clock offset is relative to the bot and "

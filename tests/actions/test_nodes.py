@@ -2,6 +2,8 @@
 
 import json
 
+import pytest
+
 from bot.actions.nodes import Args, Facts, nodes_to_query, report
 from bot.cluster.host.clock import Clock
 from bot.cluster.host.versions import Booted, PveVersion
@@ -16,6 +18,7 @@ from tests.support.recorded_nodes import RecordedNodes
 NAMES = ("pve01", "pve02", "pve03")
 VERSION, BOOTED, CLOCK = (" ".join(fact.ARGV) for fact in (PveVersion, Booted, Clock))
 IDS = json.dumps({"version": 1, "ids": {"100": {"node": "pve01"}, "101": {"node": "pve01"}}})
+USAGE = "5533::0:0.93:2:0.441641397474513:0.00099:25273536512:3567407104:0:0:270553174016:28564041728:0:0"
 STATES = "pve-vm-9.0/100:600:web:running:0:1767268800:2\npve-vm-9.0/101:0:db:stopped:0:1767268800:2\n"
 
 
@@ -47,8 +50,26 @@ def findings_text(seen: Report) -> str:
 def test_identical_nodes_are_ok_without_findings() -> None:
     seen = asked()
     assert (seen.level, seen.findings) == (Severity.GOOD, ())
-    row = ("pve01", "9.1.1", "3.1.9", "1 d 1 h", "1/2", "1", "+0.000 s ± 0 ms")
-    assert seen.tables[0].rows[0] == row
+    assert [value for _, value in seen.pairs] == ["9.1.1"]
+
+
+def publishing(entry: str) -> dict[str, str]:
+    command = " ".join(Guests.ARGV)
+    return {command: SAID[command].replace("pve-node-9.0/pve01:600::0:0.2", entry)}
+
+
+@pytest.mark.parametrize("key", ["pve2-node", "pve-node-9.0"])
+def test_row_shows_published_cpu_and_memory(key) -> None:
+    seen = asked(pve01=publishing(f"{key}/pve01:{USAGE}"))
+    row = [cell if isinstance(cell, str) else cell.render("en") for cell in seen.tables[0].rows[0]]
+    assert row == ["pve01", "44%", "14%, 20.2 GiB free", "1/2", "1 d 1 h"]
+    assert seen.data["nodes"][0]["memory_free_bytes"] == 21706129408
+    assert seen.data["nodes"][0]["corosync_version"] == "3.1.9"
+
+
+def test_old_figures_are_unknown() -> None:
+    seen = asked(pve01=publishing(f"pve-node-9.0/pve01:{USAGE}") | {CLOCK: "200.000000000\n"})
+    assert seen.data["nodes"][0]["memory_free_bytes"] is None
 
 
 def test_one_node_can_be_asked_alone() -> None:

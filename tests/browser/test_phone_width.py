@@ -36,3 +36,14 @@ def test_logs_fit_one_screen_and_turn_pages(demo, windows, picture):
     assert answer.bounding_box()["height"] <= 844
     answer.get_by_role("button", name="Older lines").click()
     expect(answer).to_contain_text("Shutting down")
+
+
+@pytest.mark.parametrize(("person", "free"), [("U0ALICE", "GiB free"), ("U0BOB", "libres")])
+def test_nodes_needs_no_sideways_scrolling(demo, windows, picture, person, free):
+    page = windows(demo.about["page"], viewport={"width": 390, "height": 1500})
+    page.select_option("#person", person)
+    type_line(page, "/pve-cluster nodes")
+    answer = page.locator("#messages > li").last
+    expect(answer).to_contain_text(free)
+    picture(answer, f"nodes-390-{person}")
+    assert answer.locator("td").last.evaluate("cell => cell.getBoundingClientRect().right") <= 390
