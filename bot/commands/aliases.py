@@ -186,6 +186,7 @@ ALIASES: Mapping[tuple[str, ...], tuple[str, ...]] = {
     **{(word,): ("ack",) for word in ("acknowledge", "acquitter")},
     ("unack",): ("ack", "end"),
     ("upgrades",): ("updates",),
+    ("clusters",): ("overview",),
     ("quorum",): ("status",),
     ("node",): ("nodes",),
     ("members",): ("nodes",),

@@ -158,6 +158,7 @@ class CommandProcessor:
         precheck: Raises `UserError` for a command that the caller does not accept, before it has any effect.
         is_read_only: Whether every change to a cluster is refused.
         shell_only: The people without a Slack account. They cannot confirm, so none of their requests is routine.
+        known_guests: Returns the names of a cluster's guests by VMID, as last observed. It asks no node.
     """
 
     clusters: Mapping[ClusterName, Cluster]
@@ -173,6 +174,7 @@ class CommandProcessor:
     is_read_only: bool = False
     power_offs_of: Callable[[ClusterName], dict[str, Json]] = lambda _cluster: {}
     shell_only: frozenset[str] = frozenset()
+    known_guests: Callable[[ClusterName], Mapping[int, str]] = lambda _cluster: {}
 
     def process(self, line: str, who: User, channel: str | None = None, track: CollectorHook | None = None) -> Response:
         """Process a command line. Refusals are returned as responses; any exception is a bug."""

@@ -5,6 +5,7 @@ from __future__ import annotations
 from dataclasses import replace
 
 from bot.cluster.health.coverage import FAILED, REFUSED
+from bot.cluster.health.listing import format_bytes
 from bot.cluster.health.power import reading_of
 from bot.core.action import Report
 from bot.core.ages import format_age
@@ -37,6 +38,21 @@ def lead_with_node(report: Report, *, is_about_restart: bool) -> Report:
     return lead_with(report, join_texts(lead, " "))
 
 
+def lead_with_free_memory(report: Report) -> Report:
+    """Say first which node of a `nodes` report has the most free memory."""
+    nodes = report.data.get("nodes")
+    free: dict[str, int] = {}
+    for node in nodes if isinstance(nodes, list) else ():
+        if isinstance(node, dict) and isinstance(size := node.get("memory_free_bytes"), int):
+            free[str(node["name"])] = size
+    if not free:
+        return report
+    name = max(free, key=free.__getitem__)
+    total = format_bytes(sum(free.values()))
+    return lead_with(report, _MOST_FREE.format(node=name, size=format_bytes(free[name]), total=total, n=len(free)))
+
+
+_MOST_FREE = Text("{node} has the most free memory: {size}. Total on {n} {n:node|nodes}: {total}")
 _SILENT = Text("{node} does not respond. For the cause, run {suggestion}").suggest("diagnose")
 _RESPONDS = Text("{node} responds, and last started {age}.")
 _WAS_UNCLEAN = Text("It had not shut down cleanly.")

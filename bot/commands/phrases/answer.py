@@ -8,11 +8,13 @@ from functools import cache
 
 from bot.commands import parser, policy
 from bot.commands.gather import OutputDigest
-from bot.commands.phrases._claims import lead_with, lead_with_node
+from bot.commands.phrases._claims import lead_with, lead_with_free_memory, lead_with_node
 from bot.commands.phrases._grammar import is_disruptive
+from bot.commands.phrases._other_clusters import Locator
 from bot.commands.phrases.matcher import Interpretation, has_word_as_name, interpret
 from bot.commands.planner import DryRunReport
-from bot.commands.processor import CollectorHook, CommandProcessor
+from bot.commands.processor import WHICH_CLUSTER, CollectorHook, CommandProcessor
+from bot.commands.resolver import KnownNames
 from bot.commands.result import Response, describe_unused
 from bot.commands.suggestions import button_of, keep_buttons
 from bot.core.action import Finding, Report, Severity
@@ -29,11 +31,13 @@ def answer_line(
     Only a line that is a valid command can create a request.
     """
     response = processor.process(line, who, channel, track)
-    if not _may_be_phrase(processor, response, channel):
-        return response
     asker = _Asker(processor, who, channel)
-    meaning = interpret(line, processor.actions, processor.known_names(channel), cache(asker.guest_names))
+    if not _may_be_phrase(processor, response, channel):
+        return asker.locator.complete_command(asker.with_overview(response), line)
+    guest_names = cache(asker.guest_names)
+    meaning = interpret(line, processor.actions, asker.visible_names(), guest_names)
     answer = asker.answer(response, meaning, track) if meaning else response
+    answer = asker.locator.complete_phrase(answer, line, guest_names)
     return replace(answer, outputs=(*asker.outputs, *answer.outputs))
 
 
@@ -42,15 +46,26 @@ def answer_script_line(
 ) -> Response:
     """Process a line from the shell. A phrase stays refused, so that a script's typo fails, but gets a suggestion."""
     response = processor.process(line, who, channel, track)
+    asker = _Asker(processor, who, channel)
+    response = asker.locator.complete_command(response, line)
+    if _is_status_without_cluster(response):
+        response = replace(response, offers=asker.allowed(("overview",))[0])
+    if response.refusal and response.offers:
+        closest = (CLOSEST.format(line=offer) for offer in response.offers)
+        return replace(response, refusal=join_texts((response.refusal, *closest), "\n"))
     if response.refusal is None or response.action is not None or response.is_incomplete:
         return response
     meaning = interpret(line, processor.actions, processor.known_names(channel))
     if meaning is None:
         return response
-    lines = _Asker(processor, who, channel).allowed(meaning.reads[:1] or meaning.offers)[0]
+    lines = asker.allowed(meaning.reads[:1] or meaning.offers)[0]
     hints = [*filter(None, [meaning.note]), *(CLOSEST.format(line=one) for one in lines)]
     hints += [describe_unused(meaning.unused)] if lines and meaning.unused else []
     return replace(response, refusal=join_texts((response.refusal, *hints), "\n")) if hints else response
+
+
+def _is_status_without_cluster(response: Response) -> bool:
+    return response.action == "status" and response.refusal is not None and response.refusal.is_from(WHICH_CLUSTER)
 
 
 def _may_be_phrase(processor: CommandProcessor, response: Response, channel: str | None) -> bool:
@@ -69,6 +84,30 @@ class _Asker:
     who: User
     channel: str | None
     outputs: list[OutputDigest] = field(default_factory=list)
+
+    @property
+    def locator(self) -> Locator:
+        return Locator(self.processor, self.processor.known_names(self.channel), self._may_run)
+
+    def visible_names(self) -> KnownNames:
+        """Leave out the nodes of other clusters that the user may not read: a phrase's node selects its cluster."""
+        known = self.processor.known_names(self.channel)
+        hosts = dict(known.hosts)
+        for name in known.hosts.keys() - {known.default}:
+            if not any(self._may_run(f"{read} --cluster {name}") for read in ("nodes", "status", "guests")):
+                hosts[name] = {}
+        return replace(known, hosts=hosts)
+
+    def with_overview(self, response: Response) -> Response:
+        """Read `status --all` as all clusters where none applies. Elsewhere, it stays that cluster's full report."""
+        if response.action != "status" or len(self.processor.clusters) < 2 or not self._may_run("overview"):
+            return response
+        command = parser.parse(response.line, self.processor.actions)
+        lacks_cluster = _is_status_without_cluster(response)
+        may_mean_all = command.args.all and command.cluster is None
+        if lacks_cluster and may_mean_all and not command.args.picture:
+            return replace(self.processor.process("overview", self.who, self.channel), is_resolved=True)
+        return replace(response, offers=("overview",)) if lacks_cluster or may_mean_all else response
 
     def guest_names(self, cluster: ClusterName | None) -> Collection[str] | None:
         line = f"guests --all --cluster {cluster}" if cluster else "guests --all"
@@ -107,6 +146,8 @@ class _Asker:
             response = self.processor.process(line, self.who, self.channel, track)
             if response.refusal is None or response.unknown:
                 break
+        if line == "status" and _is_status_without_cluster(response) and self._may_run("overview"):
+            response = self.processor.process("overview", self.who, self.channel)
         if self._denial(line):  # the line names nodes, which unauthorized users must not learn
             return replace(response, line=refused.line, is_resolved=False)
         if response.is_incomplete:
@@ -119,7 +160,9 @@ class _Asker:
             report = self._without_disruption(report, action)
         if meaning.is_later:
             report = keep_buttons(report, lambda _line: False)
-        if meaning.claim:
+        if meaning.claim == "memory":
+            report = lead_with_free_memory(report)
+        elif meaning.claim:
             report = lead_with_node(report, is_about_restart=meaning.claim == "restart")
         if meaning.unused or meaning.note or meaning.is_complaint:
             report = _without_ok(report, meaning.unused)
@@ -141,6 +184,12 @@ class _Asker:
         """Return the lines that the user may run, and why not the first of the others."""
         denials = {line: self._denial(line) for line in lines}
         return tuple(line for line in lines if not denials[line]), next(filter(None, denials.values()), None)
+
+    def _may_run(self, line: str) -> bool:
+        try:
+            return self._denial(line) is None
+        except UserError:  # the line is no command
+            return False
 
     def _denial(self, line: str) -> Text | None:
         try:

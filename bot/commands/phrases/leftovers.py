@@ -20,14 +20,15 @@ _WORDING = frozenset(
 # A report on one subject answers all of these. A list or a change would have to filter by them.
 _ANSWERED_BY_REPORT = frozenset(["all", "problem", "down", "past", "not", "where", "progress", "verify", "load"])
 # With a named node or guest, these only describe it: `vm 101 is down, restart it`.
-_ABOUT_NAMED = frozenset({"guest", "down", "problem"})
+_ABOUT_NAMED = frozenset({"guest", "down", "problem", "fleet"})
 _LISTS = frozenset({"guests", "history", "audit", "requests"})
 # What a command covers although its rules do not ask for it.
 _IMPLIED = {
     "guests": "guest all where lock load config",
-    "history": "history past all",
-    "audit": "history past all log",
-    "requests": "request approve all past progress",
+    "history": "history past all fleet",
+    "audit": "history past all log fleet",
+    "requests": "request approve all past progress fleet",
+    "overview": "guest storage backup update updates restart compute spare task quorum alert",
     "backups": "guest task run",
     "replication": "guest task",
     "tasks": "guest history",
@@ -43,7 +44,7 @@ _IMPLIED = {
     "corosync": "config",
     "maintenance": "run",
     "daemon": "down problem",
-    "nodes": "restart stop start back",
+    "nodes": "restart stop start back least",
     "status": "mains back",
     "guest": "guest",
     "snooze": "alert problem all enter",
@@ -68,6 +69,8 @@ def _covered_concepts(rule: PhraseRule, line: str) -> set[str]:
     covered = {*_WORDING, *rule_concepts(rule, line)}
     if action == "history" and "what:" not in line:
         return covered - VERBS.keys()
+    if "scheduled" in covered:
+        return covered | {"update", "updates", "restart", "rollout", "maintenance", "task", "history", "work"}
     if "what:power" in line:
         return covered | {"stopped", "via_bmc"}
     if rule.offers or action in _LISTS:

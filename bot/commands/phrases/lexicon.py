@@ -11,7 +11,9 @@ from bot.commands.phrases.vocabulary import FILLER, MOODS, TOPICS, VERBS
 from bot.commands.spelling import closest
 
 _WORD = re.compile(r"[^\W_]+(?:[-_.:][^\W_]+)*")
-_CONTRACTION = re.compile(r"(?<=\d)'s\b|(?<=\w\w)'(?=[st]\b)|(?<=\bi)'(?=m\b)|'(?:re|ve|ll|d)\b", re.IGNORECASE)
+_CONTRACTION = re.compile(
+    r"(?:(?<=\d)|(?<=cluster))'s\b|(?<=\w\w)'(?=[st]\b)|(?<=\bi)'(?=m\b)|'(?:re|ve|ll|d)\b", re.IGNORECASE
+)
 _MIN_TYPO_LENGTH = 4
 _MIN_SIMILARITY = 0.84
 

@@ -64,7 +64,7 @@ class Interpretation:
         unused: The words, as typed, that these commands do not take into account.
         is_later: Whether an unused word may put a change off or limit it, so that the report must not offer one.
         is_description: Whether the phrase tells of a symptom or an event, so that the report offers nothing disruptive.
-        claim: What the phrase says about a node, which the report must answer first.
+        claim: What the phrase says or asks about nodes, which the report must answer first.
         is_complaint: Whether the phrase states a fault, which a report without findings does not disprove.
         order: The command for the phrase without its `unused` remark. It is named, but gets no button.
         answers_order: Whether a rule chose the read for this very order, as `diagnose quorum` for `restore quorum`.
@@ -76,7 +76,7 @@ class Interpretation:
     unused: tuple[str, ...] = ()
     is_later: bool = False
     is_description: bool = False
-    claim: Literal["", "state", "restart"] = ""
+    claim: Literal["", "state", "restart", "memory"] = ""
     is_complaint: bool = False
     order: str = ""
     answers_order: bool = False
@@ -352,6 +352,8 @@ class _Matcher:
         opens_as_question = any("ask" in term.concepts for term in self.reading.sequence[:1])
         is_complaint = not opens_as_question and self._fits("down|problem|slow|not|lock !QUESTION")
         found = replace(found, is_description=is_description, is_complaint=is_complaint or self._fits("why"))
+        if self._fits("memory spare !NODE !least") and "".join(found.reads).startswith("nodes"):
+            return replace(found, claim="memory")
         if not (self.reading.has("NODE") and "".join(found.reads).startswith("nodes ")):
             return found
         if self._fits("restart|stop|start"):

@@ -355,6 +355,14 @@ def _add_split_verbs(words: list[str], reading: Reading) -> None:
         (r"\b(get|take) .+ off NODE", "drain"),
         (r"\bdid .+ (do|change)\b|\ba fait\b", "history"),
         (r"^(can|could|should) .+ be\b", "whatif"),
+        # Filler elsewhere: `schedule` and `planifie` also open an order.
+        (r"\b(the|s|show|update|reboot|maintenance) schedule\b|^schedule$|\bau programme\b", "scheduled"),
+        (r"\b(est|il|de|rien|redemarrage|reboot|deploiement) (planifie|programme)\b", "scheduled"),
+        (
+            r"\b(next|prochaine?s?) (reboot|update|rollout|maintenance|redemarrage|mises? a jour|deploiement)",
+            "scheduled",
+        ),
+        (r"\b(ram|memory) (\w+ ){0,3}left\b|\breste\b.* (ram|memoire)\b|\b(ram|memoire) rest", "spare"),
         (r"\bkick .+ out\b", "remove"),
         (r"^comment (?!va|vont|se|ca|est|sont)", "howto"),
     ):

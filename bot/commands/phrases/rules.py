@@ -93,6 +93,11 @@ _ONLY_THE_NODE = (
 _ONLY_POWER = _ONLY_THE_NODE.replace(" !history", "")
 _POWER_HISTORY = "history what:power [node:NODE] [since:SINCE] [until:UNTIL]"
 _EXPORT = "audit export [node:NODE] [since:SINCE] [until:UNTIL]"
+_SCHEDULED = "scheduled !backup !replication !cert !cancel !deny !stop !approve !howto !whatif !why !problem !who !ID"
+# What `overview` does not show, or shows less well than the topic's own command.
+_NOT_IN_OVERVIEW = (
+    "!NODE !GUEST !cert !ceph !ha !link !log !replication !qdevice !corosync !version !history !audit !who !request"
+)
 
 # Apply however the phrase is worded.
 ALWAYS = (
@@ -111,6 +116,10 @@ ALWAYS = (
     PhraseRule("postpone update|updates|restart|rollout", "requests", note=_NO_RESCHEDULING),
     PhraseRule("migrate update|updates|restart|rollout AT !GUEST !guest", "requests", note=_NO_RESCHEDULING),
     PhraseRule("remove NODE update|updates|rollout", "requests", note=_NO_RESCHEDULING),
+    PhraseRule(f"{_SCHEDULED} ask|when", "requests"),
+    PhraseRule(f"{_SCHEDULED} QUESTION !polite", "requests"),
+    PhraseRule(f"{_SCHEDULED} !NODE !GUEST !all !cluster !CLUSTER !snooze", "requests"),
+    PhraseRule(f"fleet need ask|QUESTION {_NOT_IN_OVERVIEW}", "overview"),
     PhraseRule("update|restart need ask|QUESTION !whatif !GUEST !DAEMON !corosync !cert", "updates [--node NODE]"),
     PhraseRule("restart need !NODE !GUEST !guest !DAEMON !corosync !webui", "updates"),
     PhraseRule("impact down|problem|remove !GUEST !link !whatif", "impact [NODE]"),
@@ -253,6 +262,8 @@ CHANGES = (
 
 READS = (
     PhraseRule("ID", "requests ID"),
+    PhraseRule(f"fleet {_NOT_IN_OVERVIEW}", "overview"),
+    PhraseRule("memory spare !NODE !GUEST !ceph", "nodes"),
     PhraseRule("slow|compute NODE !GUEST !ceph !backup !replication !migrate !link !task !corosync !log", "nodes NODE"),
     PhraseRule("load NODE why|problem|who !GUEST !storage !link", "nodes NODE"),
     PhraseRule("audit", "audit [node:NODE] [since:SINCE] [until:UNTIL]"),
@@ -326,6 +337,7 @@ READS = (
     PhraseRule("DAEMON|webui|daemon|pmxcfs", "diagnose"),
     PhraseRule("config", "corosync"),
     PhraseRule("restart|stop past|why NODE", "history node:NODE [since:SINCE] [until:UNTIL]"),
+    PhraseRule("dashboard !NODE !node", "overview"),
     PhraseRule("why|problem|alert|repair", "diagnose"),
     PhraseRule("restart !need !NODE", "nodes"),
     PhraseRule("restart", "updates [--node NODE]"),

@@ -73,13 +73,22 @@ TOPICS: Mapping[str, str] = {
     "gray question_mark not_running not_responding unresponsive hung hang* frozen locked_up wedged freezes gele no_ssh no_ping fenced mort meurt hors_ligne hs "
     "injoignable tomb* perd* perte plant* en_panne froze fige* eteint eteinte arretee repond_pas repond_plus ko",
     "alert": "alert alarm incident notification page paged paging alerte alarme",
-    "node": "node which_node which_host what_node host server member membership hypervisor box noeud hote serveur membre hyperviseur",
+    "node": "node every_cluster_node each_cluster_node any_cluster_node which_cluster_node which_node which_host what_node host server member membership hypervisor box noeud hote serveur membre hyperviseur",
     "load": "uptime usage load cpu ram memory mem free top htop busy utilization utilisation resource charge memoire "
     "ressource overloaded swap ip address adresse time_sync ntp clock chrony* timedatectl horloge",
     "slow": "slow* sluggish lag laggy lagging crawl* overload* busy busiest hog* perf performance bottleneck pressure psi "
     "iowait io io_wait io_delay i_o swapping thrash* under_load lent lente lenteur lentement rame ralenti* surcharg* "
     "pression performant",
     "compute": "cpu processor ram memory mem swap processeur memoire",
+    "memory": "ram memory mem memoire more_ram more_memory plus_de_ram",
+    "spare": "free available spare unused remaining headroom room capacity enough libre dispo disponible capacite assez",
+    "fleet": "clusters grappes every_cluster each_cluster any_cluster which_cluster what_cluster other_cluster fleet "
+    "all_site every_site chaque_cluster quel_cluster autre_cluster parc flotte tous_les_sites",
+    "dashboard": "overview dashboard everywhere big_picture morning_check apercu vue_d_ensemble vue_globale "
+    "tableau_de_bord partout",
+    "scheduled": "scheduled planned upcoming coming_up agenda calendar planning prevu prevue planifiee planifies "
+    "programmee programmes a_venir calendrier",
+    "work": "travaux intervention operation prochain prochaine",
     "cluster": "cluster mon_cluster grappe datacenter pvecm prod production infra",
     "guest": "guest vm ct lxc container qemu kvm vmid virtual_machine machine qm pct workload instance invite "
     "conteneur machine_virtuelle",
@@ -170,7 +179,8 @@ MOODS: Mapping[str, str] = {
     "running": "running started tournent en_marche demarree allumee",
     "in_turn": "one_at_a_time one_by_one un_par_un in_turn rolling un_a_la_fois",
     "condition": "if unless first other only because si seulement autre car parce_que parce_qu",
-    "all": "all everything every everyone whole entire everywhere tout tous toute partout",
+    "all": "all every_cluster_node everything every everyone whole entire everywhere tout tous toute partout",
+    "least": "least lowest moins",
     "mine": "my mine mes ma mon_dernier",
     "back": "back revenu revenue de_retour retabli*",
     "force": "force forced hard kill forcer",
