@@ -14,6 +14,7 @@ from tests.acceptance import (
     cluster_scenarios,
     guest_scenarios,
     outage_scenarios,
+    overview_scenarios,
     repair_scenarios,
     return_scenarios,
     task_scenarios,
@@ -30,6 +31,7 @@ from tests.acceptance.testbed import Stage, Testbed
 
 SCENARIOS = (
     *cluster_scenarios.SCENARIOS,
+    *overview_scenarios.SCENARIOS,
     *task_scenarios.SCENARIOS,
     *return_scenarios.SCENARIOS,
     *by_hand_scenarios.SCENARIOS,
