@@ -1,4 +1,4 @@
-"""One `serve` with 30 clusters: its notifications, the time to a real alert, its CPU time and its memory.
+"""One `serve` with 30 clusters: its notifications, the time to a real alert and to `overview`, its CPU time and its memory.
 
 FLEET_COMMIT measures that commit instead of this tree. FLEET_CLUSTERS and FLEET_ROUNDS resize the `memory` part.
 """
@@ -7,17 +7,21 @@ from __future__ import annotations
 
 import math
 import os
+import re
 import time
 from collections.abc import Iterator, Sequence
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import contextmanager, nullcontext
+from functools import partial
 from pathlib import Path
 from statistics import median
 
 from benchmarks.figure import Figure
 from benchmarks.release import exported
-from benchmarks.served_fleet import Fleet, Site, served
+from benchmarks.served_fleet import Fleet, Site, counted_execs, served
+from benchmarks.timing import measure
 from bot.demo.cluster.output.cmap import COEFFICIENT_MS, TOKEN_MS
+from bot.demo.slack.user_actions import SETTLE_S
 
 # Cases that run side by side have their own clusters and channels.
 _LOST = (Site(1, "C0EAST"), Site(2, "C0EAST"), Site(3, "C0EAST"), Site(4, "C0WEST"), Site(5, "C0WEST"))
@@ -40,7 +44,7 @@ _MEMORY_WINDOWS = 5
 
 
 def run() -> Iterator[Figure]:
-    for part in (network, outages, memory):
+    for part in (network, outages, overview, memory):
         yield from part()
 
 
@@ -73,6 +77,30 @@ def outages() -> Iterator[Figure]:
         for channel in sorted({site.channel for site in _LOST}):
             yield from _judge_unreachable(fleet, channel)
         yield Figure("fleet, healthy clusters: messages", len(fleet.posts_in("C0OPS")), "", 0)
+
+
+def overview() -> Iterator[Figure]:
+    """Time `overview` against the `status` of the smallest cluster, while the last five clusters are unreachable."""
+    lost = _SITES[-5:]
+    with _fleet(_SITES) as fleet, fleet.unreachable([node for site in lost for node in site.nodes]):
+        time.sleep(_POLL_S / 2)  # for the slow reads of the first round
+        with counted_execs() as execs:
+            end_s = time.monotonic() + 2 * _POLL_S
+            while time.monotonic() < end_s:
+                reply = fleet.command("overview", "C0OPS")
+                time.sleep(max(0, min(10, end_s - time.monotonic())))
+        note = f"median {median(execs.values()) / 2:g}, with an `overview` every 10 s"
+        yield Figure("fleet, SSH execs per poll on the busiest node", max(execs.values()) / 2, "", 3, note)
+        leading = list(dict.fromkeys(re.findall(r"\bc\d\d\b", reply)))[: len(lost)]
+        misplaced = [site for site in lost if site.name not in leading]
+        yield Figure("fleet, overview: unreachable clusters not listed first", len(misplaced), "", 0)
+        lines = ("overview", f"status --cluster {_SITES[0].name}")
+        whole, single = measure(*(partial(fleet.command, line, "C0OPS") for line in lines), rounds=9)
+        # After each reply, the local Slack waits for a further message.
+        overview_s = whole.wall_s - SETTLE_S
+        status_s = single.wall_s - SETTLE_S
+        note = f"{overview_s:.2f} s against {status_s:.2f} s, {_load()}"
+        yield Figure("fleet, overview against one status", overview_s / status_s, "x", 2, note)
 
 
 def memory() -> Iterator[Figure]:

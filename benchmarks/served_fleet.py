@@ -10,12 +10,14 @@ import subprocess
 import sys
 import tempfile
 import time
+from collections import Counter
 from collections.abc import Iterable, Iterator, Sequence
 from contextlib import ExitStack, closing, contextmanager
 from dataclasses import dataclass, replace
 from pathlib import Path
 from unittest.mock import patch
 
+import paramiko
 import pytest
 import tomlkit
 
@@ -26,7 +28,8 @@ from bot.demo.cluster.workloads import with_shared_disks
 from bot.demo.nodes import SimulatedNodes
 from bot.demo.slack.server import LocalSlack
 from bot.demo.slack.workspace import Message
-from bot.demo.sshd import LOOPBACK
+from bot.demo.sshd import LOOPBACK, _ExecServer
+from tests.demo.request_cards import blocks_text
 from tests.lab.kernel import CLONE, enter_network, libc, sh
 
 _STALLED_S = 300
@@ -97,9 +100,10 @@ class Fleet:
             finally:
                 self.nodes.power(node, "on")
 
-    def command(self, line: str, channel: str) -> None:
-        """Type a slash command, and wait for its reply."""
-        self.slack.run(self.slack.acts.slash("U0ALICE", channel, line, wait_s=60))
+    def command(self, line: str, channel: str) -> str:
+        """Type a slash command, and return its reply."""
+        answer = self.slack.run(self.slack.acts.slash("U0ALICE", channel, line, wait_s=60))
+        return "\n".join(blocks_text(message["blocks"]) for message in answer["messages"])
 
     def posts_in(self, channel: str, since_s: float = 0) -> list[Post]:
         return [post for post in self.posts if post.channel == channel and post.at_s >= since_s]
@@ -159,6 +163,20 @@ def served(tree: Path, sites: Sequence[Site], every_s: float = 60) -> Iterator[F
         fleet = Fleet(folder, nodes, slack, bot, posts)
         fleet.await_polls(len(sites))
         yield fleet
+
+
+@contextmanager
+def counted_execs() -> Iterator[Counter[int]]:
+    """Count the SSH execs that each simulated node receives, by its port."""
+    counts: Counter[int] = Counter()
+    execute = _ExecServer.check_channel_exec_request
+
+    def count(server: _ExecServer, channel: paramiko.Channel, command: bytes) -> bool:
+        counts[channel.get_transport().sock.getsockname()[1]] += 1
+        return execute(server, channel, command)
+
+    with patch.object(_ExecServer, "check_channel_exec_request", count):
+        yield counts
 
 
 @contextmanager
