@@ -436,7 +436,8 @@ def _with_overview(processor: CommandProcessor, service: Callable[[], OverviewSe
     def answer(command: Command, who: User, channel: str | None) -> Report:
         return service().answer(command, who, channel)
 
-    return replace(processor, own={_OVERVIEW: answer, **processor.own})
+    own = {_OVERVIEW: answer, **processor.own}
+    return replace(processor, own=own, known_guests=lambda cluster: service().known_guests(cluster))
 
 
 def _build_shell_overview(
