@@ -28,7 +28,7 @@ _IMPLIED = {
     "history": "history past all fleet",
     "audit": "history past all log fleet",
     "requests": "request approve all past progress fleet",
-    "overview": "guest storage backup update updates restart compute spare task quorum alert",
+    "overview": "guest storage backup update updates restart compute spare task quorum alert mine",
     "backups": "guest task run",
     "replication": "guest task",
     "tasks": "guest history",
