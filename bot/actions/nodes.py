@@ -164,8 +164,9 @@ def report(args: Args, facts: Facts, _after: Facts) -> Report:
     result = Report(
         level=_level(answered, found),
         headline=_headline(nodes, answered, differences),
-        pairs=_describe_common_version(facts),
+        pairs=tuple(_describe_nodes(facts)),
         findings=found,
+        findings_first=True,
         tables=(Table(COLUMNS, tuple(_row(node, facts, usage[node]) for node in nodes)),),
         next=tuple(suggest(command) for command in ("status", "links status", "certs status")),
         data={"nodes": [_data(node, facts, usage[node]) for node in usage]},
@@ -322,13 +323,11 @@ def _usage(node: NodeName, facts: Facts) -> NodeUsage | None:
 
 
 def _row(node: NodeName, facts: Facts, usage: NodeUsage | None) -> tuple[Cell, ...]:
-    booted = facts.booted.by_node.get(node)
     return (
         node,
         _PERCENT.format(percent=round(100 * usage.cpu)) if usage else "?",
         _format_memory(usage) if usage else UNKNOWN,
         _format_guests(_guest_count(node, facts)),
-        _format_uptime(booted.uptime_s) if booted else UNKNOWN,
     )
 
 
@@ -337,15 +336,20 @@ def _format_memory(usage: NodeUsage) -> Text:
     return _MEMORY.format(percent=round(100 * usage.memory_used / usage.memory_total), free=free)
 
 
-def _describe_common_version(facts: Facts) -> tuple[tuple[Text, Cell], ...]:
+def _describe_nodes(facts: Facts) -> Iterator[tuple[Text, Cell]]:
     """Versions and clocks that differ are findings, which name each node."""
     versions = {pve.version for pve in facts.pve.by_node.values()}
-    return ((_PVE_LABEL, versions.pop()),) if len(versions) == 1 else ()
+    if len(versions) == 1:
+        yield _PVE_LABEL, versions.pop()
+    if uptimes := {node: _format_uptime(booted.uptime_s) for node, booted in facts.booted.by_node.items()}:
+        yield _UPTIME_LABEL, format_by_value(uptimes)
 
 
 def _describe_node(node: NodeName, facts: Facts) -> Iterator[tuple[Text, Cell]]:
     if (pressure := facts.pressure.by_node.get(node)) and pressure.arc:
         yield _ARC_LABEL, _ARC.format(size=format_bytes(pressure.arc))
+    if booted := facts.booted.by_node.get(node):
+        yield _UPTIME_LABEL, _format_uptime(booted.uptime_s)
     if pve := facts.pve.by_node.get(node):
         yield _PVE_LABEL, pve.version
     if corosync := facts.corosync.by_node.get(node):
@@ -432,9 +436,10 @@ _FIND_CAUSE = Text("If the reboot was unplanned, look for its cause: {suggestion
 UNREACHABLE = Text("{node} does not respond: {why}", code="nodes.no-answer")
 READ_FAILED = Text("{node} returned incomplete data: {why}", code="nodes.read-failed")
 UNKNOWN = Text("unknown")
-COLUMNS = (Text("Node"), Text("CPU"), Text("Memory"), Text("Guests"), Text("Uptime"))
+COLUMNS = (Text("Node"), Text("CPU"), Text("Memory"), Text("Guests"))
 _PERCENT = Text("{percent}%")
 _MEMORY = Text("{percent}%, {free} free")
+_UPTIME_LABEL = Text("Uptime")
 _PVE_LABEL = Text("PVE")
 _COROSYNC_LABEL = Text("corosync")
 _CLOCK_LABEL = Text("Clock offset")

@@ -50,7 +50,7 @@ def findings_text(seen: Report) -> str:
 def test_identical_nodes_are_ok_without_findings() -> None:
     seen = asked()
     assert (seen.level, seen.findings) == (Severity.GOOD, ())
-    assert [value for _, value in seen.pairs] == ["9.1.1"]
+    assert [value for _, value in seen.pairs] == ["9.1.1", "pve01, pve02, pve03: 1 d 1 h"]
 
 
 def publishing(entry: str) -> dict[str, str]:
@@ -62,7 +62,7 @@ def publishing(entry: str) -> dict[str, str]:
 def test_row_shows_published_cpu_and_memory(key) -> None:
     seen = asked(pve01=publishing(f"{key}/pve01:{USAGE}"))
     row = [cell if isinstance(cell, str) else cell.render("en") for cell in seen.tables[0].rows[0]]
-    assert row == ["pve01", "44%", "14%, 20.2 GiB free", "1/2", "1 d 1 h"]
+    assert row == ["pve01", "44%", "14%, 20.2 GiB free", "1/2"]
     assert seen.data["nodes"][0]["memory_free_bytes"] == 21706129408
     assert seen.data["nodes"][0]["corosync_version"] == "3.1.9"
 

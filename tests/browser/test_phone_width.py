@@ -46,4 +46,5 @@ def test_nodes_needs_no_sideways_scrolling(demo, windows, picture, person, free)
     answer = page.locator("#messages > li").last
     expect(answer).to_contain_text(free)
     picture(answer, f"nodes-390-{person}")
-    assert answer.locator("td").last.evaluate("cell => cell.getBoundingClientRect().right") <= 390
+    right = "element => element.getBoundingClientRect().right"
+    assert answer.locator("td").last.evaluate(right) <= answer.evaluate(right) <= 390
