@@ -43,6 +43,7 @@ nav:
       - commands/index.md
       - commands/phrases.md
       - commands/times.md
+      - commands/overview.md
       - commands/status.md
       - commands/machine.md
       - commands/snooze.md

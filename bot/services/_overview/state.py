@@ -55,7 +55,7 @@ class ClusterState:
     def failures(self) -> int | None:
         """None if there is no known failure, but the tasks of a responding node are unread."""
         slow = self.current_slow
-        is_complete = bool(slow.tasks_read) and self.figures.responding.issubset(slow.tasks_read)
+        is_complete = bool(self.figures.responding) and self.figures.responding.issubset(slow.tasks_read)
         return slow.failures if slow.failures or is_complete else None
 
     @property

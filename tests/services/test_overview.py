@@ -1,0 +1,308 @@
+"""`overview` on simulated clusters: its figures, sources, policy and layout."""
+
+import json
+import re
+import threading
+from dataclasses import replace
+from types import SimpleNamespace
+
+import pytest
+
+from bot import store
+from bot.app.factories._overview import build_overview
+from bot.app.factories.base import all_actions
+from bot.approvals.request import State
+from bot.cluster.packages.transaction import PendingUpgrade
+from bot.cluster.pve.node_metrics import NodeMetrics
+from bot.cluster.pve.task_history import TaskHistory
+from bot.commands.parser import parse
+from bot.commands.policy import Rule
+from bot.commands.processor import Cluster, CommandProcessor
+from bot.core.action import CommandResult, Severity
+from bot.core.events import Event, EventType
+from bot.core.i18n import UserError
+from bot.core.units import MINUTE_US, SECOND_US
+from bot.services.clock import now_us
+from bot.services.monitoring.snapshot import decode_snapshot
+from bot.slack.outbound.replies import render_report, split_messages
+from bot.slack.views._sections import COMMAND_ACTION_IDS, render_sections
+from tests.support import backup_site
+from tests.support.builders import ALICE, CAROL, make_request
+from tests.support.healthy_cluster import THREE, HealthyNodes, powered_off
+
+ACTIONS = all_actions()
+GIB = 1 << 30
+
+
+class Nodes:
+    """Records the reads, and passes the output of those in `edits` through a function."""
+
+    def __init__(self, inner=None, edits=None):
+        self.inner = inner or HealthyNodes()
+        self.names = self.inner.names
+        self.edits = edits or {}
+        self.asked = []
+
+    def ask(self, calls):
+        self.asked += [call.argv for call in calls]
+        answers = self.inner.ask(calls)
+        for index, (call, answer) in enumerate(zip(calls, answers, strict=True)):
+            if call.argv in self.edits and isinstance(answer, CommandResult):
+                answers[index] = replace(answer, exit=0, stdout=self.edits[call.argv](answer))
+        return answers
+
+
+class Fleet:
+    def __init__(self, engine, *, is_watched=True, rules=(), **nodes):
+        self.engine = engine
+        self.ahead_us = 0
+        table = SimpleNamespace(watch=SimpleNamespace(every_s=60) if is_watched else None)
+        clusters = {name: Cluster(name, reader, frozenset({"C0OPS"})) for name, reader in nodes.items()}
+        self.service = build_overview(
+            SimpleNamespace(clusters=dict.fromkeys(nodes, table)),
+            engine,
+            CommandProcessor(clusters, ACTIONS, rules),
+            store.SqlRequestRepository(engine, self.now_us),
+            self.now_us,
+        )
+
+    def now_us(self):
+        return now_us() + self.ahead_us
+
+    def poll(self, name="lab"):
+        snapshot = self.service.monitor.read_now(name, is_stored=True)
+        for job in self.service.list_due_refreshes().values():
+            job()
+        return snapshot
+
+    def keep(self, name, snapshot):
+        snapshots = self.service.monitor.snapshots
+        lease = snapshots.take(name, 0)
+        snapshots.keep(lease, snapshot)
+        snapshots.release(lease)
+
+    def ask(self, line="overview", who=ALICE):
+        return self.service.answer(parse(line, ACTIONS), who, None)
+
+    def stored(self):
+        return self.service.stored_report(self.service.processor.clusters, self.service.permissions_of(ALICE))
+
+
+def first(report):
+    return report.data["clusters"][0]
+
+
+def text_of(report):
+    return "\n".join(block.text for block in render_report(report, "en", ""))
+
+
+def only_ops(action, *clusters):
+    return (Rule(frozenset({action}), frozenset(clusters), groups=frozenset({"ops"})),)
+
+
+def test_figures_follow_the_published_status(engine):
+    def publish(answer):
+        text = re.sub(r"(pve01:86400::\d+:0.2):.*", rf"\1:96:0.5:0:{128 * GIB}:{100 * GIB}:0", answer.stdout)
+        text = re.sub(r"(pve0[23]:86400::\d+:0.2):.*", rf"\1:16:1e-05:0:{64 * GIB}:{14 * GIB}:0", text)
+        text = re.sub(r"(/nfs:\d+):.*", r"\1:1000:700", text)
+        return text.replace(":stopped:0:", ":stopped:1:", 1)
+
+    cluster = first(Fleet(engine, lab=Nodes(edits={NodeMetrics.ARGV: publish})).ask())
+    assert cluster["cpu"] == {"percent": 38, "cpus": 128}
+    assert cluster["memory"] == {"used": 128 * GIB, "total": 256 * GIB, "percent": 50}
+    assert cluster["storage"] == {"id": "nfs", "node": None, "used": 700, "total": 1000, "percent": 70}
+    assert cluster["guests"] == {"running": 6, "total": 8, "unknown": 0, "templates": 1}
+
+
+def test_offline_node_has_a_row_but_no_capacity(engine):
+    report = Fleet(engine, lab=powered_off("pve03")).ask("overview --cluster lab")
+    cluster = first(report)
+    assert report.level is Severity.BAD
+    assert cluster["nodes"] == {"online": 2, "total": 3}
+    assert cluster["memory"]["total"] == 128 * GIB
+    assert cluster["guests"]["unknown"] == 3
+    assert [row[1] for row in report.tables[0].rows] == ["?/3", "2/3", "2/3"]
+
+
+def test_watched_cluster_is_not_read(engine):
+    nodes = Nodes()
+    fleet = Fleet(engine, lab=nodes)
+    fleet.poll()
+    nodes.asked.clear()
+    fleet.ahead_us = MINUTE_US
+    report = fleet.ask()
+    assert (report.level, nodes.asked) == (Severity.GOOD, [])
+    assert "Checked: 1 min ago" in text_of(report)
+    assert "updates --cluster lab" in first(report)["commands"]
+
+
+def test_stopped_watch_is_not_green_until_the_command_reads(engine):
+    fleet = Fleet(engine, lab=Nodes())
+    assert fleet.stored().level is Severity.UNKNOWN
+    polled = fleet.poll()
+    fleet.ahead_us = 4 * MINUTE_US
+    assert fleet.stored().level is Severity.UNKNOWN
+    assert fleet.ask().level is Severity.GOOD
+    assert fleet.service.monitor.snapshots.last()["lab"].at_us == polled.at_us  # so the next poll is still due
+
+
+def test_snapshot_of_an_earlier_release_is_not_green(engine):
+    fleet = Fleet(engine, lab=Nodes())
+    document = json.loads(fleet.poll().text)
+    del document["figures"]
+    fleet.keep("lab", decode_snapshot(json.dumps(document)))
+    assert fleet.stored().level is Severity.UNKNOWN
+
+
+def test_unwatched_clusters_are_read_in_parallel_and_fail_alone(engine):
+    barrier = threading.Barrier(2, timeout=20)
+
+    class Meeting(Nodes):
+        def ask(self, calls):
+            if not self.asked:
+                barrier.wait()
+            return super().ask(calls)
+
+    faulty = Nodes(edits={NodeMetrics.ARGV: lambda _answer: 1 / 0})
+    report = Fleet(engine, is_watched=False, a=Meeting(), b=Meeting(), c=faulty).ask()
+    levels = [(cluster["name"], cluster["level"]) for cluster in report.data["clusters"]]
+    assert levels == [("c", "unknown"), ("a", "good"), ("b", "good")]
+
+
+def test_replicas_read_slow_facts_once_an_hour(engine):
+    nodes = Nodes()
+    for minutes, reads in ((0, 3), (59, 3), (61, 6)):
+        replica = Fleet(engine, lab=nodes)
+        replica.ahead_us = minutes * MINUTE_US
+        replica.poll()
+        assert nodes.asked.count(PendingUpgrade.ARGV) == reads
+
+
+def test_slow_read_excludes_another_but_not_a_poll(engine):
+    service = Fleet(engine, lab=Nodes()).service
+    assert service.slow_facts.claim("lab", 0)
+    assert not service.slow_facts.claim("lab", 0)
+    assert service.monitor.snapshots.take("lab", MINUTE_US)
+    assert list(service.monitor.snapshots.states()) == ["lab"]
+
+
+@pytest.mark.parametrize(("action", "is_outdated"), [("update", True), ("reboot", True), ("guest", False)])
+def test_own_change_outdates_the_updates(engine, action, is_outdated):
+    fleet = Fleet(engine, lab=Nodes())
+    fleet.poll()
+    store.SqlLedger(engine, now_us).record(Event(EventType.RUN_SUCCEEDED, "bot", "lab", action))
+    assert (first(fleet.stored())["updates"] is None) is is_outdated
+    assert bool(fleet.service.list_due_refreshes()) is is_outdated
+    fleet.poll()
+    assert first(fleet.stored())["updates"]["nodes"] == 3
+
+
+def test_returning_node_is_read_within_the_hour(engine):
+    nodes = Nodes(powered_off("pve03"))
+    fleet = Fleet(engine, lab=nodes)
+    fleet.poll()
+    assert not fleet.service.list_due_refreshes()
+    nodes.inner = HealthyNodes()
+    fleet.poll()
+    assert first(fleet.stored())["updates"]["nodes"] == 3
+
+
+def test_unreachable_cluster_keeps_only_its_guest_names(engine):
+    nodes = HealthyNodes()
+    fleet = Fleet(engine, lab=nodes)
+    fleet.poll()
+    nodes.silent = frozenset(THREE.nodes)
+    fleet.poll()
+    cluster = first(fleet.ask())
+    assert cluster["level"] == "unknown"
+    assert [cluster[key] for key in ("cpu", "guests", "backups", "failures", "updates")] == [None] * 5
+    assert len(fleet.service.known_guests("lab")) == 9
+
+
+def test_repeated_failure_is_a_warning(engine):
+    def history(answer):
+        times = [now_us() // SECOND_US - age_s for age_s in (600, 1200)] if answer.node == "pve01" else []
+        return "".join(
+            f"UPID:pve01:00000EAB:00078A54:{at:08X}:qmsnapshot:100:root@pam: {at:08X} full\n" for at in times
+        )
+
+    cluster = first(Fleet(engine, lab=Nodes(edits={TaskHistory.ARGV: history})).ask())
+    assert (cluster["level"], cluster["failures"]) == ("warning", 1)
+    assert "tasks --cluster lab" in cluster["commands"]
+
+
+def test_overdue_backup_is_shown_to_those_who_may_read_backups(engine):
+    site = backup_site.Site(backups={"pbs": [(100, "qemu", 5 * backup_site.DAY)]})
+    fleet = Fleet(engine, lab=site, rules=only_ops("backups"))
+    fleet.poll()
+    assert first(fleet.ask())["backups"]["overdue"] == 1
+    assert "backups --cluster lab" in first(fleet.ask())["commands"]
+    hidden = fleet.ask(who=CAROL)
+    assert "backup" not in (text_of(hidden) + json.dumps(hidden.data)).lower()
+
+
+@pytest.mark.parametrize(("state", "level"), [(State.PENDING, "good"), (State.INDETERMINATE, "warning")])
+def test_open_request_has_a_button(engine, state, level):
+    fleet = Fleet(engine, lab=Nodes(), rules=only_ops("requests"))
+    fleet.poll()
+    request = make_request(state=state, cluster="lab")
+    fleet.service.monitor.requests = SimpleNamespace(find=lambda *_states, **_limits: [request])
+    assert first(fleet.ask())["level"] == level
+    assert "requests abc-1 --cluster lab" in first(fleet.ask())["commands"]
+    assert "abc-1" not in json.dumps(fleet.ask(who=CAROL).data)
+
+
+@pytest.mark.parametrize(
+    ("action", "key", "words"),
+    [
+        ("nodes", "cpu", "CPU"),
+        ("guests", "guests", "2/3"),
+        ("storage", "storage", "12%"),
+        ("updates", "updates", "8 updates"),
+    ],
+)
+def test_policy_hides_a_part(engine, action, key, words):
+    fleet = Fleet(engine, lab=Nodes(), rules=only_ops(action))
+    fleet.poll()
+    for who in (ALICE, CAROL):
+        report = fleet.ask("overview --cluster lab", who)
+        assert (f'"{key}"' in json.dumps(report.data)) is (who is ALICE)
+        assert (words in text_of(report)) is (who is ALICE)
+    assert fleet.service.permissions_in("C0OPS")(action, "lab")
+    assert not fleet.service.permissions_in("C0OTHER")(action, "lab")
+
+
+@pytest.mark.parametrize("action", ["status", "overview"])
+def test_policy_hides_a_cluster(engine, action):
+    secret = Nodes()
+    fleet = Fleet(engine, lab=Nodes(), secret=secret, rules=only_ops(action, "secret"))
+    assert "secret" not in text_of(fleet.ask(who=CAROL))
+    with pytest.raises(UserError):
+        fleet.ask("overview --cluster secret", CAROL)
+    assert not secret.asked
+
+
+@pytest.mark.parametrize("broken_count", [1, 30])
+def test_thirty_clusters_fit_and_every_broken_one_has_a_button(engine, broken_count):
+    samples = Fleet(engine, good=Nodes(), bad=powered_off("pve03"))
+    snapshots = {name: samples.poll(name) for name in ("good", "bad")}
+    at_us, text = samples.service.slow_facts.load()["good"]
+    up_to_date = json.dumps({**json.loads(text), "updates": dict.fromkeys(THREE.nodes, 0)})
+    names = [f"c{number:02}" for number in range(30)]
+    broken = names[-broken_count:]
+    fleet = Fleet(engine, **dict.fromkeys(names, Nodes()))
+    for name in names:
+        fleet.keep(name, snapshots["bad" if name in broken else "good"])
+        fleet.service.slow_facts.claim(name, 0)
+        fleet.service.slow_facts.store(name, at_us, up_to_date)
+    report = fleet.ask()
+    assert [section.cluster for section in report.sections][:broken_count] == broken
+    assert len(split_messages(render_report(report, "fr", ""), "fr")) == 1
+    for max_blocks in (40, 8):
+        blocks = render_sections(report.sections, "en", max_blocks)
+        rows = [block.block["elements"] for block in blocks if block.block["type"] == "actions"]
+        buttons = [button for row in rows for button in row]
+        assert len(blocks) <= max_blocks
+        assert all(len({button["action_id"] for button in row}) == len(row) <= 25 for row in rows)
+        assert all(COMMAND_ACTION_IDS.match(button["action_id"]) for button in buttons)
+        assert {parse(button["value"], ACTIONS).cluster for button in buttons} == set(broken)
