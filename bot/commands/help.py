@@ -149,10 +149,10 @@ _GROUP_TITLES: Mapping[str, Text] = {
 }
 # To fit a phone, related actions share a line, and each description fits the rest of it. Others show their summary.
 _HINTS: Mapping[str, Text] = {
-    "overview status diagnose": Text("state, causes"),
+    "overview status": Text("all clusters, or one"),
+    "diagnose impact": Text("causes, what we lose"),
     "nodes tasks logs": Text("load, activity"),
     "ack snooze": Text("claim, mute an alert"),
-    "impact": Text("what would we lose?"),
     "requests": Text("open requests"),
     "history audit": Text("past changes"),
     "guests": Text("find a guest"),

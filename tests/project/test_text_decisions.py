@@ -24,6 +24,7 @@ ALLOWED = {
     "implements the matching": {
         "core/_stored_sentences.py:matches": 1,
         "core/_stored_sentences.py:occurs_in": 1,
+        "services/_overview/findings.py:is_standalone": 1,
         "core/_stored_sentences.py:starts": 1,
         "core/i18n.py:__post_init__": 1,
         "core/i18n.py:is_from": 1,

@@ -14,6 +14,7 @@ from bot.app.factories.base import all_actions
 from bot.approvals.request import State
 from bot.cluster.packages.transaction import PendingUpgrade
 from bot.cluster.pve.node_metrics import NodeMetrics
+from bot.cluster.pve.storages import Storages
 from bot.cluster.pve.task_history import TaskHistory
 from bot.commands.parser import parse
 from bot.commands.policy import Rule
@@ -22,6 +23,9 @@ from bot.core.action import CommandResult, Severity
 from bot.core.events import Event, EventType
 from bot.core.i18n import UserError
 from bot.core.units import MINUTE_US, SECOND_US
+from bot.demo.cluster.model.defects import Defects
+from bot.demo.cluster.model.state import ClusterState
+from bot.demo.cluster.simulated import SimulatedCluster
 from bot.services.clock import now_us
 from bot.services.monitoring.snapshot import decode_snapshot
 from bot.slack.outbound.replies import render_report, split_messages
@@ -38,7 +42,7 @@ class Nodes:
     """Records the reads, and passes the output of those in `edits` through a function."""
 
     def __init__(self, inner=None, edits=None):
-        self.inner = inner or HealthyNodes()
+        self.inner = inner or HealthyNodes(SimulatedCluster(ClusterState(THREE), defects=Defects()))
         self.names = self.inner.names
         self.edits = edits or {}
         self.asked = []
@@ -107,7 +111,8 @@ def test_figures_follow_the_published_status(engine):
         text = re.sub(r"(/nfs:\d+):.*", r"\1:1000:700", text)
         return text.replace(":stopped:0:", ":stopped:1:", 1)
 
-    cluster = first(Fleet(engine, lab=Nodes(edits={NodeMetrics.ARGV: publish})).ask())
+    edits = {NodeMetrics.ARGV: publish, Storages.ARGV: lambda answer: answer.stdout + "\nnfs: nfs\n\tserver nas\n"}
+    cluster = first(Fleet(engine, lab=Nodes(edits=edits)).ask())
     assert cluster["cpu"] == {"percent": 38, "cpus": 128}
     assert cluster["memory"] == {"used": 128 * GIB, "total": 256 * GIB, "percent": 50}
     assert cluster["storage"] == {"id": "nfs", "node": None, "used": 700, "total": 1000, "percent": 70}
