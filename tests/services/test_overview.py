@@ -19,7 +19,7 @@ from bot.cluster.pve.task_history import TaskHistory
 from bot.commands.parser import parse
 from bot.commands.policy import Rule
 from bot.commands.processor import Cluster, CommandProcessor
-from bot.core.action import CommandResult, Severity
+from bot.core.action import BackupExemptions, CommandResult, Severity
 from bot.core.events import Event, EventType
 from bot.core.i18n import UserError
 from bot.core.units import MINUTE_US, SECOND_US
@@ -290,6 +290,8 @@ def test_policy_hides_a_cluster(engine, action):
 @pytest.mark.parametrize("broken_count", [1, 30])
 def test_thirty_clusters_fit_and_every_broken_one_has_a_button(engine, broken_count):
     samples = Fleet(engine, good=Nodes(), bad=powered_off("pve03"))
+    clusters = samples.service.monitor.clusters
+    clusters["good"] = replace(clusters["good"], backup_exemptions=BackupExemptions(all=True))
     snapshots = {name: samples.poll(name) for name in ("good", "bad")}
     at_us, text = samples.service.slow_facts.load()["good"]
     up_to_date = json.dumps({**json.loads(text), "updates": dict.fromkeys(THREE.nodes, 0)})

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable, Collection
 from contextlib import suppress
 from dataclasses import dataclass
+from functools import lru_cache
 
 from sqlalchemy import ColumnElement, Connection, Engine, insert, select, update
 
@@ -20,6 +21,7 @@ from bot.store.repositories._slow_facts import ROW_PREFIX
 from bot.store.repositories.snoozes import end_acknowledgements
 
 LEASE_US = 120 * 1_000_000  # longer than the slowest poll
+_decode_snapshot = lru_cache(maxsize=64)(snapshot.decode_snapshot)  # each is loaded many times between two polls
 
 
 @dataclass(frozen=True)
@@ -32,7 +34,7 @@ class SqlSnapshotRepository:
     def last(self) -> dict[str, HealthSnapshot]:
         with read_tx(self.engine) as connection:
             rows = connection.execute(select(table.c.cluster, table.c.seen).where(table.c.seen != "")).all()
-        return {row.cluster: snapshot.decode_snapshot(row.seen) for row in rows}
+        return {row.cluster: _decode_snapshot(row.seen) for row in rows}
 
     def states(self) -> dict[str, incidents.MonitorState]:
         query = select(table.c.cluster, table.c.memory).where(~table.c.cluster.startswith(ROW_PREFIX))
