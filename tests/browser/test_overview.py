@@ -64,7 +64,8 @@ def test_overview_fits_a_phone(slack, engine, windows, picture, size):
     reply(fleet, f"remove pve04 --cluster {broken}", "en")
     posts = build_overview_posts(fleet.config, fleet.overview, fleet.slack.now_us)
     page = windows(slack.page_url, viewport={"width": 390, "height": 4000})
-    messages = page.locator("#messages > li")
+    messages = page.locator("#messages > li", has_text=broken)
+    posted = 0
     for language in ("en", "fr"):
         forms = {
             "all": reply(fleet, "overview", language),
@@ -72,9 +73,9 @@ def test_overview_fits_a_phone(slack, engine, windows, picture, size):
             "daily": posts.render_daily(OPS, language),
         }
         for form, (message,) in forms.items():
-            before = messages.count()
             post(slack, *message.payload["blocks"])
-            expect(messages).to_have_count(before + 1)
+            posted += 1
+            expect(messages).to_have_count(posted)
             picture(messages.last, f"overview-{size}-{language}-{form}")
             check_layout(messages.last, broken)
     page.get_by_role("button", name="App Home").click()
