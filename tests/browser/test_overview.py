@@ -1,5 +1,6 @@
 """On a phone, every form of the overview fits the width and begins with the broken cluster."""
 
+import re
 from concurrent.futures import ThreadPoolExecutor
 from dataclasses import replace
 
@@ -8,6 +9,7 @@ from playwright.sync_api import expect
 
 from bot.app.factories._overview_posts import build_overview_posts
 from bot.approvals.messages import InboundCommand
+from bot.approvals.request import OPEN
 from bot.core.action import Severity
 from bot.services.monitoring.snapshot import STATUS, Verdict
 from bot.slack.api.client import sync_client
@@ -51,7 +53,9 @@ def reply(fleet, line, language):
 
 def check_layout(view, broken):
     assert layout_problems(view) == []
-    button = view.get_by_role("button", name=broken).first
+    assert re.search(r"site-\d+", view.inner_text())[0] == broken
+    assert view.bounding_box()["height"] < 4 * SCREEN_PX
+    button = view.get_by_role("button").first
     assert button.bounding_box()["y"] - view.bounding_box()["y"] < SCREEN_PX
 
 
@@ -62,6 +66,7 @@ def test_overview_fits_a_phone(slack, engine, windows, picture, size):
     fleet = Fleet(SlackHarness(slack, engine, ThreadPoolExecutor()), dict.fromkeys(names, watched(OPS)))
     observe(fleet, names)
     reply(fleet, f"remove pve04 --cluster {broken}", "en")
+    assert fleet.services.requests.find(OPEN)
     posts = build_overview_posts(fleet.config, fleet.overview, fleet.slack.now_us)
     page = windows(slack.page_url, viewport={"width": 390, "height": 4000})
     messages = page.locator("#messages > li", has_text=broken)

@@ -34,7 +34,8 @@ class Fleet:
         self.simulated = {name: SimulatedCluster() for name in tables}
         clusters = {}
         for name, table in tables.items():
-            clusters[name] = replace(SimulatedNodes(self.simulated[name]).as_cluster(name), channels=table.channels)
+            cluster = SimulatedNodes(self.simulated[name]).as_cluster(name)
+            clusters[name] = replace(cluster, channels=table.channels, executor=slack.nodes)
         processor = replace(base.build_processor(self.config, clusters), rules=rules)
         self.services = build_approval_services(
             self.config, slack.engine, clusters, processor, slack.directory, Dependencies(slack.now_us)

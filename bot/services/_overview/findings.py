@@ -118,7 +118,9 @@ def _check_backups(state: ClusterState) -> Iterator[Finding]:
         return
     parts = []
     for name, count in counts.items():
-        if count:
+        if count and name == "uncovered":
+            parts.append(_UNCOVERED.format(n=count))
+        elif count:
             parts.append(backups_action.COUNT.format(n=count, state=backups_action.STATES[BackupState[name.upper()]]))
     # The health check decides whether a guest without a job deserves a warning.
     level = Severity.UNKNOWN if counts["unknown"] else Severity.NOTE
@@ -176,5 +178,6 @@ _NO_BACKUPS = Text("Backups not checked", code="overview.backups-unknown")
 _NO_TASKS = Text("Failed tasks not checked", code="overview.tasks-unknown")
 _NO_UPDATES = Text("Updates not checked", code="overview.updates-unknown")
 _BACKUPS = Text("Backups: {counts}", code="overview.backups")
+_UNCOVERED = Text("{n} {n:guest|guests} without a job")
 _FAILURES = Text("{n} unresolved task {n:failure|failures}", code="overview.failures")
 _MORE_REQUESTS = Text("… and {n} more open {n:request|requests}", code="overview.more-requests")

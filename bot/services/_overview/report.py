@@ -90,7 +90,7 @@ def _verdict(entries: Sequence[_Entry]) -> tuple[Severity, Text]:
 
 
 def _button(line: str, cluster: str) -> NavButton:
-    return NavButton(_join(verbatim(cluster), _LABELS.get(line, verbatim(line))), f"{line} --cluster {cluster}")
+    return NavButton(_LABELS.get(line, verbatim(line)), f"{line} --cluster {cluster}")
 
 
 def _join(*texts: Text) -> Text:
@@ -135,7 +135,10 @@ def _short_section(entry: _Entry) -> Section:
     if entry.level in HEALTHY:
         notes = [finding.text for finding in entry.findings[1:]] or [_count_up(entry.state)]
         title = _join(verbatim(name), *notes)
-    buttons = entry.buttons if len(entry.buttons) <= 1 else (_button(NAME, name),)
+    # A healthy cluster's button shows only its name, so it must not request a change.
+    has_fix = any(finding.command not in _LABELS for finding in entry.findings if finding.command)
+    needs_details = len(entry.buttons) > 1 or (entry.level is Severity.GOOD and has_fix)
+    buttons = (_button(NAME, name),) if needs_details else entry.buttons
     return Section(level=entry.level, title=title, buttons=buttons, cluster=name, is_short=True)
 
 
@@ -201,10 +204,19 @@ def _node_cells(state: ClusterState, node: NodeFigures) -> tuple[Cell, ...]:
     return (
         _join(*notes),
         f"{'?' if guests['unknown'] else guests['running']}/{guests['total']}" if guests else "?",
-        f"{cpu_percent(node.usage)}%" if node.usage else "?",
-        f"{memory_percent(node.usage)}%" if node.usage else "?",
-        f"{node.storage.percent}%" if node.storage else "?",
+        _describe_usage(state, node),
     )
+
+
+def _describe_usage(state: ClusterState, node: NodeFigures) -> Cell:
+    """Share one cell, because five columns do not fit a phone."""
+    percents = []
+    if node.usage and state.may_run("nodes"):
+        percents += [(Text("CPU"), cpu_percent(node.usage)), (Text("RAM"), memory_percent(node.usage))]
+    if node.storage and state.may_run("storage"):
+        percents.append((Text("Storage"), node.storage.percent))
+    parts = [join_texts((label, verbatim(f"{percent}%")), "\N{NO-BREAK SPACE}") for label, percent in percents]
+    return join_texts(parts, " ") if parts else "?"
 
 
 _NO_CLUSTER = Text("No cluster to show")
@@ -224,9 +236,7 @@ _OFFLINE = Text("offline")
 _COLUMNS = (
     (Text("Node"), NAME),
     (Text("Guests"), "guests"),
-    (Text("CPU"), "nodes"),
-    (Text("RAM"), "nodes"),
-    (Text("Storage"), "storage"),
+    (Text("In use"), NAME),
 )
 _LABELS = {
     NAME: Text("Details"),

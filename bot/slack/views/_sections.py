@@ -6,7 +6,7 @@ import re
 from collections.abc import Sequence
 from dataclasses import replace
 
-from bot.core.action import Json, Section
+from bot.core.action import Json, Section, Severity
 from bot.core.attachments import NavButton
 from bot.core.i18n import Language, join_texts, verbatim
 from bot.core.names import truncate
@@ -32,16 +32,29 @@ def render_sections(sections: Sequence[Section], language: Language, max_blocks:
 def _render(sections: Sequence[Section], language: Language, group_size: int) -> list[Block]:
     blocks: list[Block] = []
     buttons: list[NavButton] = []
+    was_healthy = False
     for section in sections:
-        if not section.buttons:
+        is_healthy = section.level is Severity.GOOD
+        if not section.buttons or is_healthy != was_healthy:
             blocks += _render_buttons(buttons, language)
             buttons = []
         blocks += _render_text(section, language)
-        buttons += section.buttons
-        if not section.is_short or len(buttons) >= group_size:
+        buttons += _label_buttons(section)
+        was_healthy = is_healthy
+        if not section.is_short or len(buttons) >= (_GROUP_SIZES[-1] if is_healthy else group_size):
             blocks += _render_buttons(buttons, language)
             buttons = []
     return block_kit.merge_rich_text(blocks + _render_buttons(buttons, language))
+
+
+def _label_buttons(section: Section) -> Sequence[NavButton]:
+    """Name the cluster on buttons that may share a row. A healthy one's only opens a report, so its name is enough."""
+    if not section.is_short:
+        return section.buttons
+    name = verbatim(section.cluster)
+    if section.level is Severity.GOOD:
+        return [replace(button, label=name) for button in section.buttons]
+    return [replace(button, label=join_texts((name, button.label), " · ")) for button in section.buttons]
 
 
 def _render_text(section: Section, language: Language) -> list[Block]:
