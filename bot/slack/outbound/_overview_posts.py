@@ -43,7 +43,7 @@ class OverviewPosts:
         for name in self._watched_in(channel):
             if name not in snapshots or self.now_us() - snapshots[name].at_us > self.overview.watched[name] + MINUTE_US:
                 return False
-        return True
+        return self.overview.list_due_refreshes().keys().isdisjoint(self._watched_in(channel))
 
     def render_shared(self, line: str, who: User, channel: str) -> list[OutboundMessage]:
         """Raise `UserError` if the command covers no cluster that the user may share in the channel."""
