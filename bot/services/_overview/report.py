@@ -90,7 +90,10 @@ def _verdict(entries: Sequence[_Entry]) -> tuple[Severity, Text]:
 
 
 def _button(line: str, cluster: str) -> NavButton:
-    return NavButton(_LABELS.get(line, verbatim(line)), f"{line} --cluster {cluster}")
+    label = _LABELS.get(line, verbatim(line))
+    if line.startswith("requests "):
+        label = _REVIEW.format(id=line.removeprefix("requests "))
+    return NavButton(label, f"{line} --cluster {cluster}")
 
 
 def _join(*texts: Text) -> Text:
@@ -232,6 +235,7 @@ _STORAGE_BAR = Text("{bar} storage {storage}")
 _SECONDS_AGO = Text("{n} s ago")
 _CHECKED = Text("Checked: {when}")
 _SLOW_CHECKED = Text("updates and tasks: {when}")
+_REVIEW = Text("Review {id}")
 _OFFLINE = Text("offline")
 _COLUMNS = (
     (Text("Node"), NAME),
