@@ -61,7 +61,7 @@ def test_main_page_has_no_serious_axe_violations(
 
 def test_home_with_fault_panel_has_no_serious_axe_violations(axe_page: Page) -> None:
     axe_page.locator("#channels button").first.click()
-    expect(axe_page.locator(".home .header")).to_be_visible()
+    expect(axe_page.locator(".home .header").first).to_be_visible()
     axe_page.locator("summary", has_text="Pannes").click()
     assert serious_violations(axe_page) == []
 
