@@ -11,7 +11,7 @@ import re
 import time
 from collections.abc import Iterator, Sequence
 from concurrent.futures import ThreadPoolExecutor
-from contextlib import contextmanager, nullcontext
+from contextlib import ExitStack, contextmanager, nullcontext
 from functools import partial
 from pathlib import Path
 from statistics import median
@@ -82,8 +82,9 @@ def outages() -> Iterator[Figure]:
 def overview() -> Iterator[Figure]:
     """Time `overview` against the `status` of the smallest cluster, while the last five clusters are unreachable."""
     lost = _SITES[-5:]
-    with _fleet(_SITES) as fleet, fleet.unreachable([node for site in lost for node in site.nodes]):
-        time.sleep(_POLL_S / 2)  # for the slow reads of the first round
+    with _fleet(_SITES) as fleet, ExitStack() as outage:
+        fleet.await_slow_facts(len(_SITES))
+        outage.enter_context(fleet.unreachable([node for site in lost for node in site.nodes]))
         with counted_execs() as execs:
             end_s = time.monotonic() + 2 * _POLL_S
             while time.monotonic() < end_s:
@@ -93,7 +94,9 @@ def overview() -> Iterator[Figure]:
         yield Figure("fleet, SSH execs per poll on the busiest node", max(execs.values()) / 2, "", 3, note)
         leading = list(dict.fromkeys(re.findall(r"\bc\d\d\b", reply)))[: len(lost)]
         misplaced = [site for site in lost if site.name not in leading]
-        yield Figure("fleet, overview: unreachable clusters not listed first", len(misplaced), "", 0)
+        yield Figure(
+            "fleet, overview: unreachable clusters not listed first", len(misplaced), "", 0, reply if misplaced else ""
+        )
         lines = ("overview", f"status --cluster {_SITES[0].name}")
         whole, single = measure(*(partial(fleet.command, line, "C0OPS") for line in lines), rounds=9)
         # After each reply, the local Slack waits for a further message.

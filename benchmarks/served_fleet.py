@@ -29,6 +29,7 @@ from bot.demo.nodes import SimulatedNodes
 from bot.demo.slack.server import LocalSlack
 from bot.demo.slack.workspace import Message
 from bot.demo.sshd import LOOPBACK, _ExecServer
+from bot.store.repositories._slow_facts import ROW_PREFIX
 from tests.demo.request_cards import blocks_text
 from tests.lab.kernel import CLONE, enter_network, libc, sh
 
@@ -113,7 +114,17 @@ class Fleet:
         if self.bot.poll() is not None:
             raise RuntimeError(f"serve has exited:\n{(self.folder / 'serve.log').read_text()}")
         with closing(sqlite3.connect(self.folder / "bot.db")) as database:
-            return set(database.execute("SELECT cluster, looked_us FROM sight WHERE looked_us > 0"))
+            return set(database.execute("SELECT cluster, looked_us FROM sight WHERE looked_us > 0 AND seen != ''"))
+
+    def await_slow_facts(self, count: int) -> None:
+        """Wait until `count` clusters have had the hourly round for `overview`."""
+        query = "SELECT count(*) FROM sight WHERE looked_us > 0 AND cluster LIKE ?"
+        for _ in range(_STALLED_S):
+            with closing(sqlite3.connect(self.folder / "bot.db")) as database:
+                if database.execute(query, [f"{ROW_PREFIX}%"]).fetchone()[0] >= count:
+                    return
+            time.sleep(1)
+        raise RuntimeError("the slow facts are not read")
 
     def await_polls(self, count: int) -> None:
         """Wait for `count` more polls, of whichever clusters."""
