@@ -7,7 +7,6 @@ from __future__ import annotations
 
 import math
 import os
-import re
 import time
 from collections.abc import Iterator, Sequence
 from concurrent.futures import ThreadPoolExecutor
@@ -44,8 +43,10 @@ _MEMORY_WINDOWS = 5
 
 
 def run() -> Iterator[Figure]:
-    for part in (network, outages, overview, memory):
+    for part in (network, outages, memory):
         yield from part()
+    if not os.environ.get("FLEET_COMMIT"):  # an older commit may lack the command
+        yield from overview()
 
 
 def network() -> Iterator[Figure]:
@@ -92,10 +93,14 @@ def overview() -> Iterator[Figure]:
                 time.sleep(max(0, min(10, end_s - time.monotonic())))
         note = f"median {median(execs.values()) / 2:g}, with an `overview` every 10 s"
         yield Figure("fleet, SSH execs per poll on the busiest node", max(execs.values()) / 2, "", 3, note)
-        leading = list(dict.fromkeys(re.findall(r"\bc\d\d\b", reply)))[: len(lost)]
+        leading = reply.partition("✅")[0]
         misplaced = [site for site in lost if site.name not in leading]
         yield Figure(
-            "fleet, overview: unreachable clusters not listed first", len(misplaced), "", 0, reply if misplaced else ""
+            "fleet, overview: unreachable clusters not above the healthy ones",
+            len(misplaced),
+            "",
+            0,
+            reply if misplaced else "",
         )
         lines = ("overview", f"status --cluster {_SITES[0].name}")
         whole, single = measure(*(partial(fleet.command, line, "C0OPS") for line in lines), rounds=9)
