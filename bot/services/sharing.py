@@ -8,6 +8,7 @@ from typing import Any
 
 from bot.approvals.messages import InboundCommand, OutboundMessage
 from bot.commands import parser, policy
+from bot.commands.phrases._other_clusters import points_elsewhere
 from bot.commands.processor import CommandProcessor
 from bot.commands.result import Response
 from bot.core.action import Risk
@@ -25,6 +26,8 @@ _PRIVATE = frozenset(
 
 def is_shareable(answer: Response) -> bool:
     """Return whether the response is a private report read from a cluster. The bot's own records have no cluster."""
+    if points_elsewhere(answer):
+        return False
     key = (answer.action or "", answer.verb or "")
     is_read = policy.RISKS.get(key) is Risk.READ and key not in _PRIVATE
     is_of_clusters = bool(answer.cluster) or answer.action == OVERVIEW

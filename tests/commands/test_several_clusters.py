@@ -8,6 +8,7 @@ import pytest
 from bot.commands.phrases.answer import answer_line, answer_script_line
 from bot.commands.policy import Rule
 from bot.commands.processor import Cluster
+from bot.services.sharing import is_shareable
 from tests.commands.phrase_helpers import demo_processor
 from tests.support.builders import ALICE
 
@@ -138,6 +139,18 @@ def test_buttons_for_mixed_names_and_phrases(processor, line, offers):
 def test_question_about_a_node_is_answered_from_its_cluster(processor):
     answer = answer_line(processor, "which cluster is pve01 in?", ALICE)
     assert answer.report.findings[-1].text.render("en") == "pve01 is in pve-prod"
+
+
+@pytest.mark.parametrize("line", ["guests 901", "tasks 901", "backups kiwi", "impact east1", "status of kiwi please"])
+def test_location_in_another_cluster_cannot_be_shared(processor, line):
+    answer = answer_line(processor, line, ALICE, HERE)
+    assert " is in east" in shown(answer)
+    assert not is_shareable(answer)
+
+
+@pytest.mark.parametrize(("line", "channel"), [("guests 101", HERE), ("which cluster is pve01 in?", None)])
+def test_report_on_one_cluster_can_be_shared(processor, line, channel):
+    assert is_shareable(answer_line(processor, line, ALICE, channel))
 
 
 def test_name_answers_which_cluster(processor):

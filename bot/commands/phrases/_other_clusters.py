@@ -116,6 +116,11 @@ class Locator:
             return False
 
 
+def points_elsewhere(response: Response) -> bool:
+    """Return whether a report opens with what another cluster has, which only the user who asked may be told."""
+    return response.report is not None and response.report.headline.includes(_IS_IN)
+
+
 def _messages(response: Response) -> Iterator[Text]:
     if response.refusal:
         yield from response.refusal.parts()
