@@ -8,6 +8,9 @@ import pytest
 from bot.commands.phrases.answer import answer_line, answer_script_line
 from bot.commands.policy import Rule
 from bot.commands.processor import Cluster
+from bot.core.action import Report, Section, Severity
+from bot.core.attachments import NavButton
+from bot.core.i18n import verbatim
 from bot.services.sharing import is_shareable
 from tests.commands.phrase_helpers import demo_processor
 from tests.support.builders import ALICE
@@ -85,6 +88,18 @@ def test_free_memory_names_the_node_first(processor, phrase):
 @pytest.mark.parametrize("line", ["clusters", "status --all", "is everything ok?"])
 def test_channel_without_cluster_gets_overview(processor, line):
     assert answer_line(processor, line, ALICE).action == "overview"
+
+
+@pytest.mark.parametrize(
+    ("phrase", "count"), [("overview", 2), ("all clusters are down", 1), ("are all clusters ok tonight?", 1)]
+)
+def test_symptom_gets_an_overview_without_disruptive_buttons(processor, phrase, count):
+    lines = ("diagnose --cluster east", "recover east1 --cluster east")
+    buttons = tuple(NavButton(verbatim(line), line) for line in lines)
+    section = Section(level=Severity.BAD, title=verbatim("east"), buttons=buttons)
+    report = Report(Severity.BAD, section.title, sections=(section,))
+    answer = answer_line(replace(processor, own={"overview": lambda *_: report}), phrase, ALICE, HERE)
+    assert answer.report.sections[0].buttons == buttons[:count]
 
 
 def test_status_all_stays_the_full_report_of_the_channel(processor):

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Collection
+from collections.abc import Callable, Collection
 from dataclasses import dataclass, field, replace
 from functools import cache
 
@@ -159,7 +159,7 @@ class _Asker:
         if meaning.is_description:
             report = self._without_disruption(report, action)
         if meaning.is_later:
-            report = keep_buttons(report, lambda _line: False)
+            report = _keep_section_buttons(keep_buttons(report, lambda _line: False), self._is_read)
         if meaning.claim == "memory":
             report = lead_with_free_memory(report)
         elif meaning.claim:
@@ -178,12 +178,15 @@ class _Asker:
             return not line or not is_disruptive(line, actions)
 
         steps = tuple(step for step in report.next if is_safe(button_of(step, actions, action)))
-        return replace(keep_buttons(report, is_safe), next=steps)
+        return replace(_keep_section_buttons(keep_buttons(report, is_safe), is_safe), next=steps)
 
     def allowed(self, lines: tuple[str, ...]) -> tuple[tuple[str, ...], Text | None]:
         """Return the lines that the user may run, and why not the first of the others."""
         denials = {line: self._denial(line) for line in lines}
         return tuple(line for line in lines if not denials[line]), next(filter(None, denials.values()), None)
+
+    def _is_read(self, line: str) -> bool:
+        return parser.parse(line, self.processor.actions).verb.change is None
 
     def _may_run(self, line: str) -> bool:
         try:
@@ -203,6 +206,14 @@ class _Asker:
         except UserError as refused:
             return refused.text
         return None
+
+
+def _keep_section_buttons(report: Report, is_wanted: Callable[[str], bool]) -> Report:
+    sections = []
+    for section in report.sections:
+        buttons = tuple(button for button in section.buttons if is_wanted(button.line))
+        sections.append(replace(section, buttons=buttons))
+    return replace(report, sections=tuple(sections))
 
 
 def _choose(count: int, unused: tuple[str, ...]) -> Text:
