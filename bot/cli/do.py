@@ -228,7 +228,7 @@ def _exit_code(done: HandledCommand) -> int:
     if done.answer.report is None or done.answer.blocked:
         return int(done.answer.blocked)
     # A Problem exits with 0, but scripts rely on this code when no node answers.
-    has_no_power = any(finding.code == NO_POWER.code for finding in done.answer.report.findings)
+    has_no_power = done.answer.report.headline.includes(NO_POWER)
     return EXIT_UNKNOWN if has_no_power or done.answer.report.level is Severity.UNKNOWN else 0
 
 

@@ -1,8 +1,11 @@
 """The alert says which guests need a person, protects newer disks, and does not understate an outage."""
 
+from types import SimpleNamespace
+
 import pytest
 
 from bot.approvals.request import State
+from bot.cli.do import EXIT_UNKNOWN, _exit_code
 from bot.core.action import Severity
 from tests.drills.clusters import HA_VARIANTS
 from tests.drills.drill import play
@@ -114,6 +117,7 @@ def test_cluster_without_power_is_a_problem(before):
         answer = report(drill, line)
         assert answer.level is Severity.BAD
         assert answer.headline.render("en").startswith("The whole cluster is down")
+        assert _exit_code(SimpleNamespace(answer=drill.answer)) == EXIT_UNKNOWN
     assert "whole cluster" not in go_on(drill, "boot pve01; watch").shown
 
 
