@@ -58,7 +58,7 @@ class ReportSharing:
         messages = copy["messages"]
         moment = copy["moment"]
         try:
-            if copy["action"] == OVERVIEW:
+            if copy["action"] == OVERVIEW and not copy["cluster"]:
                 messages = self._narrow_overview(who, copy["line"], copy["channel"])
                 moment = format_timestamp(asked.at_us)
             else:

@@ -10,9 +10,12 @@ from pathlib import Path
 import pytest
 
 from bot._compat.table import RENAMED
+from bot.app.factories import base
 from bot.approvals.request import State
 from bot.cluster.operations.rollout.args import Soak, When
-from bot.core.action import CommandResult
+from bot.commands.parser import parse
+from bot.commands.policy import risk_of
+from bot.core.action import CommandResult, Risk
 from bot.core.i18n import Text
 from tests.actions.evacuate import test_end_to_end as end_to_end
 from tests.release.surface import ROOT
@@ -111,6 +114,15 @@ def test_retired_class_constants_keep_their_values():
         assert When("tonight").CONTINUES.fullmatch("2AM")
     assert Soak.CONTINUES.fullmatch("minutes")
     assert not Soak.CONTINUES.fullmatch("2am")
+
+
+def test_a_teams_own_overview_is_not_replaced(tmp_path, monkeypatch):
+    source = Path(__file__).with_name("released_action.py.txt").read_text(encoding="utf-8")
+    actions = load_with(tmp_path, "overview", source.replace('name="statd"', 'name="overview"'))
+    monkeypatch.setattr(base, "load_actions", lambda: actions)
+    command = parse("overview pve02", base.all_actions())
+    assert command.action is actions["overview"]
+    assert risk_of(command) is Risk.DESTRUCTIVE
 
 
 def test_a_released_action_is_loaded_approved_and_run(engine, tmp_path, monkeypatch):

@@ -35,7 +35,7 @@ from bot.core.identity import Account, User
 from bot.core.names import ClusterName
 from bot.core.redact import redact
 from bot.services import requests_command, rollouts
-from bot.services._overview.action import NAME as _OVERVIEW
+from bot.services._overview.action import ACTION as _OVERVIEW
 from bot.services.approval_service import ApprovalService, UserLookup
 from bot.services.audit.action import NAME as AUDIT
 from bot.services.audit.history_action import NAME as HISTORY
@@ -210,7 +210,7 @@ def build_approval_services(
     workflow = replace(
         with_snoozes(workflow, engine, clock), carried_out={AUDIT: exports.execute, HISTORY: history.execute}
     )
-    overview = build_overview(config, engine, workflow, repository, clock) if _OVERVIEW in workflow.actions else None
+    overview = build_overview(config, engine, workflow, repository, clock) if _has_overview(workflow) else None
     render_overview = None
     if overview:
         workflow = _with_overview(workflow, lambda: overview)
@@ -391,7 +391,8 @@ def run_shell_command(
         )
         processor = with_local_handlers(processor, requests, HistoryService(audit).answer)
         processor = with_snoozes(processor, engine, now_us)
-        processor = _with_overview(processor, partial(_build_shell_overview, config, engine, processor, repository))
+        if _has_overview(processor):
+            processor = _with_overview(processor, partial(_build_shell_overview, config, engine, processor, repository))
         processor = wrap(processor) if wrap else processor
         done = CommandHandler(
             processor, operators, approvers, approval_service, now_us, new_request_id, language, fits_in_modal
@@ -432,11 +433,15 @@ def with_snoozes(workflow: CommandProcessor, engine: Engine, clock: Clock) -> Co
     )
 
 
+def _has_overview(processor: CommandProcessor) -> bool:
+    return processor.actions.get(_OVERVIEW.name) is _OVERVIEW
+
+
 def _with_overview(processor: CommandProcessor, service: Callable[[], OverviewService]) -> CommandProcessor:
     def answer(command: Command, who: User, channel: str | None) -> Report:
         return service().answer(command, who, channel)
 
-    own = {_OVERVIEW: answer, **processor.own}
+    own = {_OVERVIEW.name: answer, **processor.own}
     return replace(processor, own=own, known_guests=lambda cluster: service().known_guests(cluster))
 
 

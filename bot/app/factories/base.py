@@ -300,8 +300,9 @@ def _is_reachable_node(nodes: SshNodes, probe: SshProbe) -> bool:
 
 
 def all_actions() -> dict[str, Action]:
-    own = (OVERVIEW, requests_command.ACTION, *snooze_actions.ACTIONS, HISTORY, AUDIT)
-    return {**load_actions(), **{action.name: action for action in own}}
+    own = (requests_command.ACTION, *snooze_actions.ACTIONS, HISTORY, AUDIT)
+    # A team may have had an action called `overview` before the bot did.
+    return {OVERVIEW.name: OVERVIEW, **load_actions(), **{action.name: action for action in own}}
 
 
 def build_processor(config: Config, known: Mapping[ClusterName, Cluster]) -> CommandProcessor:
