@@ -16,7 +16,7 @@ from bot.cluster.conf.edit import KeyValue
 from bot.cluster.conf.packed import Digest, PackedConf
 from bot.cluster.links.args import LinkNumber
 from bot.cluster.links.node_args import LinkPriority, NodeAddress, NodeLinks
-from bot.cluster.pve.guest_selector import GuestSelector
+from bot.cluster.pve.guest_selector import GuestList, GuestSelector
 from bot.cluster.pve.replication import JobIds
 from bot.cluster.quorum.qdevice_args import DeviceAddress
 from bot.commands.help import with_help
@@ -222,6 +222,7 @@ EXAMPLES = {
     ServiceId: "vm:100",
     JobIds: "100-0",
     GuestSelector: "web01",
+    GuestList: "100,101",
     RequestedState: "stopped",
     DaemonName: "pvestatd",
 }
