@@ -33,7 +33,7 @@ def test_a_stuck_node_is_separated_after_its_name_was_typed(demo: Demo) -> None:
     done = card.becomes("done")
     assert "stands alone; 5 keys may log in again" in done
     card.tells("/pve-cluster remove pve04")
-    assert "pve04 responds, but corosync is not running" in demo.send_command("status")
+    assert "pve04 is still listed in the cluster, but is now a standalone host" in demo.send_command("status")
 
 
 def test_long_plan_is_sent_in_full_on_request(demo: Demo) -> None:

@@ -3,6 +3,7 @@
 import json
 import os
 import socket
+import threading
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import closing
 from unittest.mock import Mock
@@ -28,20 +29,25 @@ LOOKUP = 'cd "$1"; echo >>lookups; while [ -e hangs ]; do sleep 0.1; done; cat k
 
 
 class PausableSocket(socket.socket):
-    held = None
+    def __init__(self):
+        super().__init__()
+        self.held = None
+        self.lock = threading.Lock()  # paramiko's thread may answer the held packets before `resume` returns
 
     def send(self, data):
-        if self.held is None:
-            return super().send(data)
-        self.held += data
-        return len(data)
+        with self.lock:
+            if self.held is None:
+                return super().send(data)
+            self.held += data
+            return len(data)
 
     def pause(self):
         self.held = b""
 
     def resume(self):
-        self.sendall(self.held)
-        self.held = None
+        with self.lock:
+            self.sendall(self.held)
+            self.held = None
 
 
 class Node:
