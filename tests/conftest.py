@@ -16,6 +16,7 @@ from sqlalchemy import Engine
 
 from bot.app.logs import log_to_stderr
 from bot.cli.service import layout
+from bot.services.clock import forget_lead
 from bot.store import open_engine, upgrade
 from tests.support import declared_checks, reader_coverage
 from tests.support.ast_guard import guard_ast_parse
@@ -115,6 +116,13 @@ def _real_deadlines(request: pytest.FixtureRequest) -> Iterator[None]:
     stretch_limits(names, 1)
     yield
     stretch_limits(names)
+
+
+@pytest.fixture(autouse=True)
+def _clock_has_no_lead() -> Iterator[None]:
+    """A test that advances the bot's clock would make the nodes' clocks look wrong in the next."""
+    yield
+    forget_lead()
 
 
 @pytest.fixture(autouse=True)
