@@ -48,7 +48,9 @@ def _followup_reads(args: Args, facts: Facts) -> FollowupReads:
     if not (facts.approved and isinstance(facts, _StartFacts)):
         guest = select(args, facts)
         on_zfs = facts.disk_evidence.followup_reads(guest.views) if guest.is_ha else {}
-        return {**start_reads(args, facts), **on_zfs, "power_states": guest.views.bmc_reads()}
+        # A BMC can be slow, so an ordinary start does not wait for one.
+        on_bmcs = {node: read for node, read in guest.views.bmc_reads().items() if _suspect_copy(guest, node)}
+        return {**start_reads(args, facts), **on_zfs, "power_states": on_bmcs}
     failed = failed_tasks(facts.history, {select(args, facts).id})
     return {**start_reads(args, facts), "task_logs": {node: TaskLogs.argv(tasks) for node, tasks in failed.items()}}
 
