@@ -337,3 +337,13 @@ def test_unreadable_record_is_not_taken_for_an_empty_one(monkeypatch):
     monkeypatch.setattr(SqlRequestRepository, "load_measures", fail)
     assert "quorum.record-unread" in blockers(go_on(drill, "type expected 1"))
     assert go_on(drill, "type status").answer.report.findings
+
+
+def test_failed_return_names_the_absent_host_instead_of_offering_a_retry():
+    drill = play(
+        "4 qdevice ha bmcs balancer; watch; backup; unplug pve02; type recover pve02 --disable-replication; wait 10; "
+        "approve; run; wait 180; restore; type status; press return pve02; wait 180; approve; wait 180; "
+        "run 8 crash split-corosync pve01"
+    )
+    assert "impact pve01" in drill.shown
+    assert "Run: return pve02" not in drill.shown

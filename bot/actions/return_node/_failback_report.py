@@ -83,6 +83,8 @@ def failure(after: Failback) -> Report:
         if len(after.moving) > len(misfits):
             skip = GuestIds(",".join(map(str, [*after.skipped, *(guest.id for guest in misfits)])))
             advice.append(RETRY.format(command=suggest(format_line("return", replace(after.args, skip=skip)))))
+    elif obstacles := _explain_no_retry(after):
+        findings += obstacles
     elif after.facts.views.measures.awaits_return(node):
         advice.append(RETRY.format(command=suggest(format_line("return", after.args))))
     if left.is_online and len(left.displaced.away) > 1 and not misfits:
@@ -90,6 +92,14 @@ def failure(after: Failback) -> Report:
     level = Severity.WARNING if left.is_online and not left.failed else Severity.BAD
     headline = _UNFINISHED.format(node=node)
     return Report(level, headline, findings=tuple(findings), next=tuple(advice), data=_data(after, left))
+
+
+def _explain_no_retry(after: Failback) -> list[Finding]:
+    """Say why a repeated request would have nothing to do, such as a guest whose node has left the cluster."""
+    views = after.facts.views
+    if not after.is_quorate or leads_to_return(after.node, views):
+        return []
+    return list(explain_stalled(after.node, views))
 
 
 def _find_misfits(after: Failback) -> list[Guest]:
