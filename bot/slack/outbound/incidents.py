@@ -219,8 +219,8 @@ def _impact_parts(impacts: list[NodeImpact], language: Language) -> Iterator[_Pa
     for impact in impacts[:DEAD_NODES_MAX]:
         if impact.text:
             priority = _Priority.NEWS if impact.guests_down or impact.risks_data else _Priority.HISTORY
-            if impact.guests_down and not impact.risks_data and describe_outlook([impact.outlook]):
-                priority = _Priority.STATE  # it counts the guests that are named above
+            if impact.outlook.keys() == {"manual"} and not impact.risks_data:
+                priority = _Priority.STATE  # it only counts the guests that are named above
             yield _Part(block_kit.paragraph(impact.text.render(language)), priority)
     yield from _warning_parts(_DISKS_AT_RISK, [impact.node for impact in impacts if impact.risks_data], language)
 
