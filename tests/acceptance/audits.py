@@ -117,6 +117,7 @@ def _check_audit_log(team: Team) -> Iterator[str]:
     events = json.loads(team.shell("audit", "list", "--json", "--limit", "10000"))["events"]
     for request_id in team.request_ids:
         actors = {event["kind"]: event["actor"] for event in events if event["request_id"] == request_id}
-        people = {actors.get("request.created"), actors.get("request.approved")} - {None}
-        if len(people) != 2:
-            yield f"the audit log lacks the requester or the second person of request {request_id}"
+        people = {actors.get("request.created"), actors.get("request.approved")}
+        expected = 1 if request_id in team.routine_ids else 2
+        if None in people or len(people) != expected:
+            yield f"the audit log does not show who made and who approved request {request_id}"

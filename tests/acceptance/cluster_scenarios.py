@@ -155,7 +155,7 @@ def _expect_pebble_certificate(node: Node) -> str:
 
 def _backup(bed: Testbed) -> None:
     started = on_each(bed.nodes, lambda node: node.run("date +%s"))
-    bed.team.change("pmxcfs backup")
+    bed.team.change_alone("pmxcfs backup")
     for node, since in zip(bed.nodes, started, strict=True):
         archive = node.run(f"find /var/backups -path '*/pmxcfs/*.tar.gz' -newermt @{since} -perm 600")
         assert archive, f"{node} has no new archive that only root can read"

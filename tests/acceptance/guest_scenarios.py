@@ -22,7 +22,7 @@ def _migrate(bed: Testbed) -> None:
     _, other, home = bed.nodes
     for target in (other, home):
         for vmid in (PLAIN_CT, HA_CT):
-            bed.team.change(f"guest migrate {vmid} {target}")
+            bed.team.change(f"guest migrate {vmid} {target}", "waiting for approval")  # a container restarts
         expect_guests_on(bed, target)
 
 

@@ -1,4 +1,4 @@
-"""The real bot on the local Slack, and its two users: Alice requests, and Bob approves."""
+"""The real bot on the local Slack, and its two users: Alice requests, and Bob approves what is not routine."""
 
 import json
 import os
@@ -23,7 +23,9 @@ from tests.lab.bot_server import BotProcess, describe_site
 
 _ALICE = "U0ALICE"
 _BOB = "U0BOB"
-_PENDING_STATES = ("waiting for approval", "waiting for confirmation")
+_UNCONFIRMED = "waiting for confirmation"
+_PENDING_STATES = ("waiting for approval", _UNCONFIRMED)
+_ROUTINE_COMMANDS = ("guest start", "guest migrate", "replication disable", "updates refresh", "pmxcfs backup")
 _OPEN_STATES = (*_PENDING_STATES, "approved and queued", "running", "in progress", "scheduled")
 _CONFIRMATION = re.compile(r"(\S+) pour confirmer")  # Bob's Slack is in French
 _PROBLEM = "⛔"
@@ -45,6 +47,7 @@ class Team:
         self._slack = self._resources.enter_context(LocalSlack())
         self._site = Site(self._folder)
         self.request_ids: list[str] = []
+        self.routine_ids: set[str] = set()  # the requests that Alice confirms herself
         self.last_result = ""  # of the latest change that succeeded
         describe_site(self._folder, self._slack)
 
@@ -147,13 +150,7 @@ class Team:
 
     def change_alone(self, line: str) -> None:
         """Run a change that its requester confirms."""
-        card = self._submit(line, lambda: self.ask(line))
-        self.request_ids.remove(card.request_id)  # the audit requires a second person for those listed
-        assert "Not routine" not in card.text, f"`{line}` needs a second person\n{card.text}"
-        self._approve(card, _ALICE)
-        _wait_for_end(card)
-        assert card.state == "done", f"`{line}` ended as {card.state}\n{card.text}"
-        self._check_result(line, card)
+        self.change(line, _UNCONFIRMED)
 
     def expect_refusal(self, line: str, *quotes: str) -> None:
         self.expect_reply(line, "No request was created", *quotes)
@@ -286,6 +283,9 @@ class Team:
         posted = until(lambda: request_cards(self._site)[earlier:] or None, lambda: f"`{line}` got no card\n{reply}")
         card = Card(self._site, posted[0]["ts"])
         self.request_ids.append(card.request_id)
+        if card.state == _UNCONFIRMED:
+            assert line.startswith(_ROUTINE_COMMANDS), f"`{line}` needs no second person\n{card.text}"
+            self.routine_ids.add(card.request_id)
         return card
 
     def _complete(self, line: str, request: Callable[[], str], *quotes: str) -> str:
@@ -303,12 +303,10 @@ class Team:
         assert not result.startswith(_PROBLEM), f"`{line}` reported a problem\n{result}"
         self.last_result = result
 
-    def _approve(self, card: Card, user: str = _BOB) -> str:
+    def _approve(self, card: Card) -> str:
         shown = card.text
-        if "waiting for confirmation" in shown:  # a routine change
-            self.request_ids.remove(card.request_id)
-            card.click(_ALICE, "approve")
-        elif "approve" in card.buttons:
+        user = _ALICE if card.request_id in self.routine_ids else _BOB
+        if "approve" in card.buttons:
             card.click(user, "approve")
         else:
             form_id = card.open_form(user)
