@@ -11,6 +11,7 @@ import typer
 
 from bot.cli.output import language
 from bot.cli.service import layout
+from bot.commands._bare_periods import name_period
 from bot.core.i18n import Text, UserError
 from bot.services.audit.args import Filter
 
@@ -89,9 +90,18 @@ def as_filter(word: str) -> Filter:
         raise typer.BadParameter(refused.text.render(language())) from None
 
 
+def _as_filters(words: list[str] | None) -> list[Filter]:
+    return [as_filter(word) for word in name_period(words or ())]
+
+
 Filters = Annotated[
     list[Filter] | None,
-    typer.Argument(metavar="[NAME:VALUE]…", parser=as_filter, help="Filters, such as who:alice since:yesterday."),
+    typer.Argument(
+        metavar="[NAME:VALUE]…",
+        parser=str,
+        callback=_as_filters,
+        help="Filters, such as who:alice since:yesterday, and a period, such as november.",
+    ),
 ]
 
 

@@ -30,7 +30,6 @@ _AROUND_NAME = re.compile(rf"{_DASH}|[\s:=]")
 _OPENED, _CLOSED = '"\u201c-\u201f\u00ab\u00bb\u2033', '"\u201c-\u201f\u00ab\u00bb\u2033'
 _SHELL = r"""(?:'[^']*'|"(?:\\.|[^"\\])*")+"""
 _AUDIT_COMMAND = re.compile(r"\s*(?:/pve-cluster\s+)?(?:audit|history|registre|historique)\b", re.IGNORECASE)
-_HISTORY_COMMAND = re.compile(r"\s*(?:/pve-cluster\s+)?(?:history|historique)\b", re.IGNORECASE)
 _LETTERS = re.compile(r"(?<!\S)[^\W\d_]+(?:['’-][^\W\d_]+)*(?!\S)")
 _FILTER = re.compile(
     rf"(?<!\S)(?:(?P<key>{_KEY})\s*(?:[{_OPENED}](?P<quoted>[^{_CLOSED}]*)[{_CLOSED}](?!\S)"
@@ -73,8 +72,8 @@ def find_filters(line: str) -> Iterator[FreeTextSpan]:
 
 
 def _french_words(line: str) -> Iterator[FreeTextSpan]:
-    """Yield words such as `aujourd'hui` and `dernière`, which `history` takes without a filter's name."""
-    for match in _LETTERS.finditer(line) if _HISTORY_COMMAND.match(line) else ():
+    """Yield words such as `aujourd'hui` and `dernière`, which need no filter's name."""
+    for match in _LETTERS.finditer(line):
         word = fold(match[0])
         if word.isascii() and ("'" in word or not match[0].isascii()) and word not in FILTER_ALIASES:
             yield FreeTextSpan((word,), match[0], match.start(), match.end())

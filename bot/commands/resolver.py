@@ -21,6 +21,7 @@ from bot.cluster.links.node_args import NodeAddress, NodeLinks
 from bot.cluster.pve.args import NodeNames
 from bot.cluster.pve.guest_selector import GuestList
 from bot.commands import parser
+from bot.commands._bare_periods import name_period
 from bot.commands.aliases import DELETE_WORDS, OLD_OPTIONS, expand_alias, translate_action
 from bot.commands.audit_filters import FILTER_NAMES, with_filter_colons
 from bot.commands.tokenizer import MAX_LINE_LENGTH, tokenize
@@ -100,6 +101,8 @@ def resolve(line: str, actions: Mapping[str, Action], known: KnownNames) -> str:
     if action.name == "snooze" and positionals(subcommand):
         clusters += _take_snooze_target(arguments, known, has_cluster=bool(clusters or typed_cluster))
     cluster = _one_cluster([*clusters, *filter(None, [typed_cluster])], known)
+    if action.name == "audit" and subcommand.name in {"list", "chart", "export"}:
+        arguments = _with_named_period(arguments)
     arguments = _bind_positionals(arguments, subcommand, known)
     if tokens[0].lower() in DELETE_WORDS:
         _require_one_node(tokens[0], arguments, known)
@@ -127,6 +130,14 @@ class _Argument:
         if self.value is None or not self.option or self.option.endswith("="):
             return [self.option + value]
         return [self.option, value]
+
+
+def _with_named_period(arguments: list[_Argument]) -> list[_Argument]:
+    typed = [argument.value or "" for argument in arguments if not argument.option]
+    filters = name_period(typed)
+    if filters == typed:
+        return arguments
+    return [*map(_Argument, filters), *(argument for argument in arguments if argument.option)]
 
 
 def _mark_free_text(line: str) -> str:

@@ -42,6 +42,13 @@ PERIODS: Mapping[str, tuple[PeriodUnit, int]] = {
     ),
 }
 _AGO = re.compile(r"(?:il y a |(?:in |over )?(?:the )?(?:last|past) |depuis |les |ces |la |le )?(.+?)(?: ago)?")
+_NAMED_MONTH = re.compile(
+    r"(?:in |en |(?P<last>last ))?(?P<name>[a-z]+)\.?(?:,? (?P<year>[0-9]{4})|(?P<dernier> dernier))?"
+)
+_NUMBERED_MONTHS = (
+    re.compile(r"(?:in |en )?(?P<year>[0-9]{4})[-/](?P<month>[0-9]{1,2})"),
+    re.compile(r"(?:in |en )?(?P<month>[0-9]{1,2})[-/](?P<year>[0-9]{4})"),
+)
 _HOURS_OF_PART = {"morning": (0, 12), "afternoon": (12, 18), "evening": (18, 24), "night": (18, 32)}
 _ALSO_WORDS = frozenset({"west", "wet", "est", "et", "pt", "ct", "mt"})  # zones only in capitals
 
@@ -144,7 +151,7 @@ def fold(words: str) -> str:
 def parse_time_range(words: str, calendar: Calendar) -> TimeRange:
     """Parse a past time, day or period, or raise `UserError` with the closest known phrase."""
     normalized = fold(words)
-    for parser in (_parse_period, _parse_ago, _parse_past):
+    for parser in (_parse_period, _parse_month, _parse_ago, _parse_past):
         found = parser(normalized, calendar)
         if found is not None:
             return found
@@ -296,6 +303,34 @@ def _parse_period(normalized: str, calendar: Calendar) -> TimeRange | None:
     return _day_range(calendar, start, _period_start(start, length, -1))
 
 
+def _parse_month(normalized: str, calendar: Calendar) -> TimeRange | None:
+    year_and_month = _find_month(normalized, calendar.now.date())
+    if year_and_month is None:
+        return None
+    try:
+        start = date(*year_and_month, 1)
+        return _day_range(calendar, start, _period_start(start, "month", -1))
+    except ValueError:
+        raise UserError(_NO_SUCH_MONTH.format(word=normalized)) from None
+
+
+def _find_month(normalized: str, today: date) -> tuple[int, int] | None:
+    """Return the year and month. `november` is the latest one that has begun, and `last november` has ended."""
+    for pattern in _NUMBERED_MONTHS:
+        if numbered := pattern.fullmatch(normalized):
+            return int(numbered["year"]), int(numbered["month"])
+    named = _NAMED_MONTH.fullmatch(normalized)
+    month = calendar_names("months").get(named["name"]) if named else None
+    if named is None or month is None:
+        return None
+    if named["year"]:
+        return int(named["year"]), month
+    if named["name"] in calendar_names("days"):  # `mar` is mardi
+        return None
+    latest_month = today.month - 1 if named["last"] or named["dernier"] else today.month
+    return (today.year if month <= latest_month else today.year - 1), month
+
+
 def _parse_ago(normalized: str, calendar: Calendar) -> TimeRange | None:
     """In a filter, `2h` is two hours ago. `14h30` is a time of day, unless it comes with `ago` or the like."""
     found = _AGO.fullmatch(normalized)
@@ -394,7 +429,8 @@ def _day_range(calendar: Calendar, first: date, after: date) -> TimeRange:
 
 
 def _unknown_time_message(words: str, normalized: str) -> Text:
-    near = get_close_matches(normalized, calendar_words(), n=1, cutoff=0.6)
+    near = get_close_matches(normalized, calendar_names("months"), n=1, cutoff=0.8)
+    near = near or get_close_matches(normalized, calendar_words(), n=1, cutoff=0.6)
     hint = DID_YOU_MEAN.format(near=near[0]) if near else EXAMPLES
     return NO_TIME.format(word=truncate(words), hint=hint)
 
@@ -403,6 +439,7 @@ NO_TIME = Text("“{word}” is not a recognized date or time. {hint}")
 DID_YOU_MEAN = Text("Did you mean “{near}”?")
 EXAMPLES = Text("Examples: yesterday, 2h, last week, monday 9:00, 2026-11-25, 2026-11-25 14:30")
 NO_SUCH_DAY = Text("“{word}” is not a valid date. Use year-month-day, as in 2026-11-25, or day/month/year.")
+_NO_SUCH_MONTH = Text("“{word}” is not a valid month. Use year-month, as in 2026-11.")
 NO_SUCH_TIME = Text("“{word}” is not a valid time. Use hours:minutes, as in 14:30.")
 TOO_LONG_AGO = Text("“{word}” is too far in the past. Use a date such as 2026-11-25.")
 NO_FUTURE_TIME = Text(

@@ -133,3 +133,15 @@ def on_a_terminal(audited: Shell, *words: str) -> str:
                 shown += read
     assert process.returncode == 0
     return shown.decode()
+
+
+def test_period_needs_no_filter_name(audited, capsys):
+    assert audited.here(capsys, "audit list", "--json", "last", "2", "days").json["events"]
+    assert audited.here(capsys, "audit list", "--json", "2024-11").json["events"] == []
+    assert audited.here(capsys, "audit list", "--json", "november", "2024").json["events"] == []
+    assert audited.here(capsys, "audit list", "nonsense").code == 2
+
+
+def test_shell_lists_every_read(audited, capsys):
+    reads = audited.here(capsys, "do", "audit").stdout.count("audit.read")
+    assert audited.here(capsys, "do", "audit").stdout.count("audit.read") == reads + 1

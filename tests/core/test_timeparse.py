@@ -50,6 +50,16 @@ def parsed_range(words: str) -> tuple[str, str]:
         ("cette semaine", "2026-11-23", "2026-11-30"),
         ("le mois dernier", "2026-10-01", "2026-11-01"),
         ("this month", "2026-11-01", "2026-12-01"),
+        ("November", "2026-11-01", "2026-12-01"),
+        ("last november", "2025-11-01", "2025-12-01"),
+        ("octobre dernier", "2026-10-01", "2026-11-01"),
+        ("december", "2025-12-01", "2026-01-01"),
+        ("en août", "2026-08-01", "2026-09-01"),
+        ("sept", "2026-09-01", "2026-10-01"),
+        ("mar", "2026-11-24", "2026-11-25"),
+        ("mar 2024", "2024-03-01", "2024-04-01"),
+        ("2026-11", "2026-11-01", "2026-12-01"),
+        ("2/2024", "2024-02-01", "2024-03-01"),
         ("l’an dernier", "2025-01-01", "2026-01-01"),
         ("monday", "2026-11-23", "2026-11-24"),
         ("mercredi", "2026-11-25", "2026-11-26"),
@@ -204,3 +214,12 @@ def test_duration(spellings: str, seconds: int | None) -> None:
     assert {words: parse_duration_s(words) for words in spellings.split("|")} == dict.fromkeys(
         spellings.split("|"), seconds
     )
+
+
+@pytest.mark.parametrize(
+    ("words", "error"),
+    [("2026-13", "not a valid month"), ("9999-12", "not a valid month"), ("novmber", "Did you mean “november”")],
+)
+def test_invalid_month_is_named(words, error):
+    with pytest.raises(UserError, match=error):
+        parse_time_range(words, PARIS)

@@ -87,7 +87,7 @@ async def test_unconfigured_channel_gets_no_public_reply(slack: SlackHarness) ->
 async def test_paging_does_not_replace_public_page(slack: SlackHarness) -> None:
     record_events(slack, 15)
     async with slack.open():
-        await slack.send_command("audit --public")
+        await slack.send_command("audit who:bob --public")
         public = [one for one in slack.messages(OPS) if not one.get("ephemeral_to")][-1]
         await slack.clicks("U0CAROL", "turn/0", public)
         await slack.settle()

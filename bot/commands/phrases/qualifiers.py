@@ -24,7 +24,7 @@ from bot.core.timeparse import (
 PUNCTUATION = ',.!?:()"“”«»'
 _MAX_TIME_WORDS = 12
 _ANY_DAY = Calendar.at(1_735_600_000_000_000, UTC)  # to check syntax only
-_OTHER_DAY = Calendar.at(1_735_500_000_000_000, UTC)
+_OTHER_DAY = Calendar.at(1_735_759_200_000_000, UTC)  # on another weekday, in another month
 _SPELLINGS = [*calendar_words(), "tonight", "midnight", "minuit"]
 
 
@@ -213,6 +213,8 @@ class _Phrase:
         return any(concepts_of("_".join(span)) for span in spans if len(span) > 1 and span != ["il", "y", "a"])
 
     def _is_time_word(self, at: int) -> bool:
+        if self.words[at] == "may":
+            return self.word(at - 1) in {"in", "during", "since", "last", "for", "from", "of"}
         return any(
             mentions_time(part) or (concepts_of(part) is None and _resembles_time(part))
             for part in self.words[at].split()

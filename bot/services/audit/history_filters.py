@@ -6,13 +6,15 @@ from collections.abc import Collection, Iterator, Mapping, Sequence
 from contextlib import suppress
 from dataclasses import dataclass, replace
 from difflib import get_close_matches
+from itertools import pairwise
 
 from bot.approvals.request import State
 from bot.core.i18n import Text, UserError
 from bot.core.names import truncate
+from bot.core.time_grammar import calendar_names
 from bot.core.timeparse import calendar_words, fold
 from bot.ledger.history import BREAK_GLASS, CHANGE, INCIDENT, INCIDENT_OUTCOMES, RUN, HistoryQuery
-from bot.ledger.query import LedgerReader
+from bot.ledger.query import AuditQuery, LedgerReader
 from bot.services.audit.args import Filter, ListArgs
 from bot.services.audit.filters import OUTCOMES, WHAT, Caller, FilterValues, resolve_filters
 from bot.services.audit.history_action import NAME, SearchArgs, Selector
@@ -61,7 +63,7 @@ def resolve_search(
     nodes: Collection[str] | None = None,
 ) -> HistorySearch:
     """Build the search, given the configured `nodes`. Raise `UserError` for unknown or contradictory values."""
-    known = _HistoryValues(values, records, nodes or ())
+    known = _HistoryValues(values, records, {*(nodes or ()), *_nodes_named_like_months(args, caller, records)})
     try:
         search = _resolve(args.filters, cluster, caller, known, mine=args.mine)
     except UserError:
@@ -78,6 +80,16 @@ def resolve_search(
     names = [] if caller.reach.but else [*sorted(nodes), *sorted(values.clusters())]
     near = get_close_matches(node, [*names, *(calendar_words() if search.bare_node else ())], n=1, cutoff=0.7)
     return replace(search, is_unknown_node=True, near="".join(near))
+
+
+def _nodes_named_like_months(args: SearchArgs, caller: Caller, records: LedgerReader) -> Iterator[str]:
+    """Yield names such as mars if they have changes: a removed node is not configured, but has a history."""
+    for previous, word in pairwise(("", *args.filters)):
+        follows_day = previous[:1].isdecimal()
+        if word.isalpha() and not follows_day and word.lower() in calendar_names("months"):
+            changes = records.history(HistoryQuery(AuditQuery(node=word, reach=caller.reach), CHANGE), limit=1)
+            if changes.rows:
+                yield word
 
 
 def _shorter_values(words: Sequence[Selector]) -> Iterator[tuple[Selector, ...]]:

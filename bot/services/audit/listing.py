@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import json
 import shlex
-from collections.abc import Iterable, Mapping
+from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass, replace
 from datetime import tzinfo
 
@@ -39,23 +39,28 @@ class DisplayContext:
         return self.names.get(actor) or actor
 
 
-def page_report(page: Page, count: int | None, again: str, reader: DisplayContext) -> Report:
+def page_report(
+    page: Page, count: int | None, again: str, reader: DisplayContext, *, runs: Sequence[Sequence[Entry]] | None = None
+) -> Report:
     """Build the report for one page.
 
     `count` is the number of matches (above `MAX_COUNT` if capped), or None on later pages.
     `again` is the command line that the navigation buttons repeat.
+    `runs` groups the events into rows, where a row of several stands for reads.
     """
     shown = str(count) if count is not None and count <= MAX_COUNT else f"{MAX_COUNT}+"
     shown += "+" if page.looked_back_us is not None else ""
     headline = EVENTS.format(count=shown) if count is not None else OLDER_ONES.format(span=_span(page, reader))
     columns = (SEQ, WHEN.format(zone=zone_name(reader.zone)), WHO, WHAT, CLUSTER, OUTCOME, DETAILS_COLUMN)
-    table = Table(columns, tuple(_row(entry, reader) for entry in page.entries))
+    runs = runs or [(entry,) for entry in page.entries]
+    table = Table(columns, tuple(_row(run[0], reader) if len(run) == 1 else _reads_row(run, reader) for run in runs))
+    hints = (SEE_EVENT, _SEE_READS) if len(runs) < len(page.entries) else (SEE_EVENT,)
     return Report(
         Severity.NOTE,
         headline if page.entries else NOTHING,
         findings=tuple(_search_limit_note(page, reader)),
         tables=(table,) if page.entries else (),
-        next=(SEE_EVENT,) if page.entries else (),
+        next=hints if page.entries else (),
         buttons=tuple(_nav_buttons(page, again)),
         data={"events": [event_data(entry) for entry in page.entries], "older": page.older, "newer": page.newer},
     )
@@ -152,6 +157,22 @@ def _row(entry: Entry, reader: DisplayContext) -> tuple[Cell, ...]:
     )
 
 
+def _reads_row(run: Sequence[Entry], reader: DisplayContext) -> tuple[Cell, ...]:
+    return (
+        f"{run[-1].seq}–{run[0].seq}",
+        reader.time(run[0].at_us),
+        _list_distinct(reader.name(entry.actor) for entry in run),
+        _READS,
+        _list_distinct(entry.cluster for entry in run),
+        "",
+        _list_distinct(entry.action for entry in run),
+    )
+
+
+def _list_distinct(values: Iterable[str | None]) -> str:
+    return truncate(", ".join(dict.fromkeys(filter(None, values))), MAX_DETAIL_LENGTH)
+
+
 def _nav_buttons(page: Page, again: str) -> Iterable[NavButton]:
     if page.newer is not None:
         yield NavButton(NEWER, f"{again} --after {page.newer}")
@@ -203,6 +224,8 @@ INTACT = Text("intact")
 ALTERED = Text("Event {seq} has been altered: {problem}", code="audit.event-altered")
 SEE_HISTORY = Text("Request history: {suggestion}").suggest("audit request {id}")
 SEE_EVENT = Text("Event details: /pve-cluster audit show NUMBER. Request history: /pve-cluster audit request ID")
+_READS = Text("reads")
+_SEE_READS = Text("With a filter, reads are listed one by one: {suggestion}").suggest("audit what:command")
 OLDER = Text("Older")
 NEWER = Text("Newer")
 FILTER = Text("Filter…")

@@ -27,7 +27,9 @@ ROW = HistoryRow(Position(1, "1"), "prod", INCIDENT, verbatim("One more failure 
 def search(*words: str, reach: ReadAccess = FULL_ACCESS) -> HistorySearch:
     values = Mock(clusters=lambda: ["prod"], actions=lambda: ["reboot"])
     caller, args = Caller(Scope.ALL, frozenset(), reach, CALENDAR), SearchArgs(tuple(map(Selector, words)))
-    return resolve_search(args, None, caller, values, Mock(), nodes=["pve02", "mon"])
+    # A node called mars has been removed.
+    records = Mock(history=lambda query, **_: HistoryPage((ROW,) if query.audit.node == "mars" else ()))
+    return resolve_search(args, None, caller, values, records, nodes=["pve02", "mon"])
 
 
 def report(page: HistoryPage, found: HistorySearch) -> Report:
@@ -52,6 +54,10 @@ def codes(answer: Report) -> list[str]:
         (["1", "dec", "2026"], "since:2026-12-01T00:00:00Z until:2026-12-02T00:00:00Z"),
         (["what:reboot pve02 2 hours"], "node:pve02 what:reboot since:2026-12-16T10:00:00Z"),
         (["mon"], "node:mon"),
+        (["november"], "since:2026-11-01T00:00:00Z until:2026-12-01T00:00:00Z"),
+        (["2026-11", "130"], "130 since:2026-11-01T00:00:00Z until:2026-12-01T00:00:00Z"),
+        (["mars"], "node:mars"),
+        (["1er", "mars"], "since:2026-03-01T00:00:00Z until:2026-03-02T00:00:00Z"),
         (["guest:2026"], "2026"),
     ],
 )

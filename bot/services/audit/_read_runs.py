@@ -1,0 +1,67 @@
+"""Fold consecutive reads into one row of `audit`, so that they do not push changes off the page."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from dataclasses import replace
+from itertools import chain, groupby, pairwise
+
+from bot.core.action import Severity
+from bot.core.events import EventType
+from bot.ledger.query import AuditQuery, Entry, LedgerReader, Page
+
+EventRun = tuple[Entry, ...]
+"""The events of one row, newest first. Only reads share a row."""
+
+_EVENT_LIMITS = (40, 400)  # the second applies if the first does not fill the page
+_REPORT_OUTCOMES = frozenset(Severity)
+_ACTING_COMMANDS = frozenset({"ack", "snooze", "requests"})  # these answer with a report even when they act
+
+
+def fetch_folded_page(
+    records: LedgerReader, query: AuditQuery, *, before: int | None, after: int | None, rows: int
+) -> tuple[Page, list[EventRun]]:
+    """Return a page whose events fill at most that many rows, and the events of each row."""
+    for limit in _EVENT_LIMITS:
+        page = records.page(query, before=before, after=after, limit=limit)
+        runs = _fold(page.entries)
+        if len(runs) > rows or len(page.entries) < limit:
+            break
+    if len(runs) <= rows:
+        return page, runs
+    if after is None:
+        runs = runs[:rows]
+        page = replace(page, older=runs[-1][-1].seq, looked_back_us=None)
+    else:
+        runs = runs[-rows:]
+        page = replace(page, newer=runs[0][0].seq)
+    return replace(page, entries=tuple(chain.from_iterable(runs))), runs
+
+
+def _fold(entries: Sequence[Entry]) -> list[EventRun]:
+    reads = _find_reads(entries)
+    runs: list[EventRun] = []
+    for is_read, events in groupby(entries, key=lambda entry: entry.seq in reads):
+        run = tuple(events)
+        runs += [run] if is_read else [(entry,) for entry in run]
+    return runs
+
+
+def _find_reads(entries: Sequence[Entry]) -> set[int]:
+    """Return the numbers of the events that reads wrote. Refused and failed commands are not among them."""
+    answers = [entry for entry in entries if _answers_read(entry)]
+    keys = {str(entry.detail.get("key")) for entry in answers if "key" in entry.detail}
+    reads = {entry.seq for entry in answers}
+    for newer, entry in pairwise(entries):
+        # The `audit` command that shows this page has no answer yet.
+        is_search = newer.kind == EventType.AUDIT_READ and newer.actor == entry.actor and newer is entries[0]
+        if entry.kind == EventType.COMMAND_RECEIVED and (is_search or str(entry.detail.get("key")) in keys):
+            reads.add(entry.seq)
+    return reads
+
+
+def _answers_read(entry: Entry) -> bool:
+    if entry.kind == EventType.COMMAND_ANSWERED:
+        has_acted = entry.action in _ACTING_COMMANDS and entry.detail.get("verb") != "list"
+        return entry.outcome in _REPORT_OUTCOMES and not has_acted
+    return entry.kind == EventType.AUDIT_READ
