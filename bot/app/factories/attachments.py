@@ -75,7 +75,7 @@ class ExportFileWriter:
         path = folder / f"audit-{moment}.{sealed.format.value}"
         only = store.query_condition(sealed.inquiry)
         if sealed.format is not Format.JSONL or self.signer is None:
-            write_plain(self.engine, path, sealed.format.value, only)
+            write_plain(self.engine, path, sealed.format.value, only, access=sealed.inquiry.reach)
             return (path,)
         signed = self.checkpoints.by_number(sealed.checkpoint)
         if signed.checkpoint.key_id != self.signer.key_id:

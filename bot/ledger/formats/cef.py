@@ -5,9 +5,9 @@ from __future__ import annotations
 import re
 from collections.abc import Mapping
 
-from bot.core.action import Json
 from bot.core.events import canonical
 from bot.core.names import truncate
+from bot.ledger.formats._shortening import show_command
 from bot.ledger.formats.product import NAME, VERSION
 from bot.ledger.formats.record import Record
 from bot.ledger.formats.severity import EventSeverity, event_severity, event_status
@@ -24,7 +24,7 @@ _IN_VALUE = re.compile(r"([\\=])")
 
 
 def format_cef(record: Record) -> str:
-    """Format an event as one line. Long details are truncated in `msg`; the hash in `cs3` covers the full event."""
+    """Format an event as one line. Long details are truncated in `msg`, and `cs4` then says where the rest is."""
     kind = record.get_str("kind") or "unreadable"
     head = ("CEF:0", NAME, NAME, VERSION, kind, kind.replace(".", " "), str(_SEVERITIES[event_severity(record)]))
     pairs = (f"{key}={_escape_value(value)}" for key, value in _extension(record).items() if value)
@@ -32,7 +32,8 @@ def format_cef(record: Record) -> str:
 
 
 def _extension(record: Record) -> dict[str, str]:
-    detail: Mapping[str, Json] = record.detail
+    detail = canonical(record.detail)
+    is_shortened = len(detail) > MAX_MSG_LENGTH or record.full_text is not None
     return {
         "rt": str(record.at_us // 1000),
         "externalId": record.get_str("event_id"),
@@ -44,7 +45,8 @@ def _extension(record: Record) -> dict[str, str]:
         **_custom_field("cs2", "request", record.get_str("request_id")),
         **_custom_field("cs3", "hash", record.hash),
         **_custom_field("cn1", "seq", str(record.seq)),
-        "msg": truncate(canonical(detail), MAX_MSG_LENGTH),
+        **_custom_field("cs4", "shortened", show_command(record.seq) if is_shortened else ""),
+        "msg": truncate(detail, MAX_MSG_LENGTH),
     }
 
 

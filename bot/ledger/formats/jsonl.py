@@ -3,10 +3,12 @@
 from __future__ import annotations
 
 from bot.core.events import canonical
+from bot.ledger.formats._shortening import body_fields
 from bot.ledger.formats.record import Record
 
 
 def format_jsonl(record: Record) -> str:
     """Format an event in ASCII, so that no reader mistakes a Unicode character for a line break."""
     chain = {"prev_hash": record.prev_hash, "hash": record.hash}
-    return canonical({"type": "event", "v": 1, "seq": record.seq, **chain, "body": record.text})
+    line_type = "event" if record.full_text is None else "shortened_event"
+    return canonical({"type": line_type, "v": 1, "seq": record.seq, **chain, **body_fields(record)})

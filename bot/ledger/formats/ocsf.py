@@ -10,6 +10,7 @@ from enum import IntEnum
 
 from bot.core.action import Json
 from bot.core.events import EventType, canonical
+from bot.ledger.formats._shortening import body_fields
 from bot.ledger.formats.product import NAME, VERSION
 from bot.ledger.formats.record import Record
 from bot.ledger.formats.severity import event_severity, event_status
@@ -71,7 +72,7 @@ def _context(record: Record) -> dict[str, Json]:
     api: dict[str, Json] = {"operation": record.get_str("action") or record.get_str("kind"), "service": {"name": NAME}}
     request_fields: dict[str, Json] = {"request": {"uid": request}} if request else {}
     chain: dict[str, Json] = {"seq": record.seq, "prev_hash": record.prev_hash, "hash": record.hash}
-    return {"api": api | request_fields, "metadata": _metadata(record), "unmapped": {**chain, "body": record.text}}
+    return {"api": api | request_fields, "metadata": _metadata(record), "unmapped": chain | body_fields(record)}
 
 
 def _metadata(record: Record) -> dict[str, Json]:

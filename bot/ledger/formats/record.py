@@ -14,12 +14,16 @@ NO_BODY: Mapping[str, Json] = {}
 
 @dataclass(frozen=True)
 class Record:
-    """A ledger row to export. `text` is the exact body that was hashed; the hashes are 64 hex digits."""
+    """A ledger row to export. `text` is the exact body that was hashed; the hashes are 64 hex digits.
+
+    In a shortened event, `text` is an excerpt and `full_text` is the hashed body.
+    """
 
     seq: int
     text: str
     prev_hash: str
     hash: str
+    full_text: str | None = None
 
     @cached_property
     def body(self) -> Mapping[str, Json]:

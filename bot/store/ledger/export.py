@@ -19,9 +19,11 @@ from bot.ledger.checkpoint import SignedCheckpoint
 from bot.ledger.formats import FORMATTERS, Record
 from bot.ledger.formats.csv_export import csv_lines
 from bot.ledger.merkle import AuditPaths
+from bot.ledger.query import FULL_ACCESS, ReadAccess
 from bot.ledger.verify_audit import FORMAT
 from bot.store.db.engine import read_tx
 from bot.store.db.tables import audit_event
+from bot.store.ledger._attribution import Attribution
 from bot.store.ledger.archives import ChainStart, load_chain_start
 from bot.store.ledger.chain import LedgerRow, decode_row, select_rows
 from bot.store.ledger.checkpoints import leaves_between
@@ -119,11 +121,18 @@ def write_signed(engine: Engine, path: Path, export: SignedExport) -> int:
     return write_atomically(path, export.lines(engine), verifier=True) - 3
 
 
-def write_plain(engine: Engine, path: Path, form: str, only: ColumnElement[bool]) -> int:
-    """Write an export with sequence numbers and hashes but no proofs, and return the event count."""
+def write_plain(
+    engine: Engine, path: Path, form: str, only: ColumnElement[bool], *, access: ReadAccess = FULL_ACCESS
+) -> int:
+    """Write an export with sequence numbers and hashes but no proofs, and return the event count.
+
+    `access` limits what a CSV adds from outside the selected events.
+    """
     records = stream_records(engine, only)
     if form == "csv":
-        return write_atomically(path, (line.removesuffix("\r\n") for line in csv_lines(records)), end="\r\n") - 1
+        attribution = Attribution(engine, access)
+        lines = csv_lines(records, name=attribution.name, command=attribution.command)
+        return write_atomically(path, lines, end="") - 1
     return write_atomically(path, _format_records(records, form))
 
 
