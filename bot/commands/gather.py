@@ -21,6 +21,8 @@ from bot.cluster.operations._observed_measures import apply_observation, find_mi
 from bot.cluster.pve.members import Members
 from bot.cluster.quorum.quorumtool import Quorum
 from bot.cluster.quorum.views import ClusterViews, QuorumWithMeasures
+from bot.commands._read_log import OutputDigest as OutputDigest  # noqa: PLC0414 - its public name
+from bot.commands._read_log import log_read
 from bot.commands.shared_reads import Answer, Read, SharedReader, can_share, has_timed_out, is_answer
 from bot.core import progress
 from bot.core._command_names import name_command
@@ -215,18 +217,6 @@ BACKGROUND = CachePolicy(max_age_s=1800, wait_s=0)
 
 FollowupSelector = Callable[[Any], FollowupReads]
 """Given the facts gathered so far, return the additional reads by field and node."""
-
-
-@dataclass(frozen=True)
-class OutputDigest:
-    """The ledger's record of a read: the length and hash of its output, never the text."""
-
-    node: NodeName
-    argv: tuple[str, ...]
-    exit: int | None
-    bytes: int
-    sha256: str
-    took_us: int
 
 
 @dataclass
@@ -576,7 +566,9 @@ class FactCollector:
 
     def _note(self, calls: Sequence[RemoteCommand], outputs: Sequence[CommandResult | NodeUnreachableError]) -> None:
         for call, output in zip(calls, outputs, strict=True):
-            self.seen.append(_digest(call, output))
+            digest = _digest(call, output)
+            self.seen.append(digest)
+            log_read(digest)
             if isinstance(output, NodeUnreachableError):
                 self.read_errors[call.node] = output
                 if is_reader_error(output.text):

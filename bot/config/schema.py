@@ -380,6 +380,7 @@ class AuditTable(Table):
         former_keys: The public keys of earlier signing keys.
         sign_promptly: Sign new events into `file` within seconds, instead of at the next interval.
         owners: The group that may run `audit recover`.
+        digest_reads: Record a command's reads as one digest per node, instead of one entry per read.
     """
 
     key: SecretRef | None = None
@@ -391,6 +392,7 @@ class AuditTable(Table):
     owners: str | None = None
     reading: ReadingTable = ReadingTable()
     sign_promptly: bool = False
+    digest_reads: bool = False
 
 
 FeedFormat = Literal["jsonl", "ocsf", "cef"]

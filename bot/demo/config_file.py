@@ -28,7 +28,8 @@ def render_config(
     config: dict[str, Any] = {
         "slack": {"bot_token": "file:bot_token", "app_token": "file:app_token", **slack},
         "database": {"url": "sqlite:///bot.db"},
-        "audit": {"key": "file:audit.key"},  # no checkpoint file, so that deleting bot.db resets the demo
+        # No checkpoint file, so that deleting bot.db resets the demo.
+        "audit": {"key": "file:audit.key", "digest_reads": True},
     }
     config["clusters"] = {
         cluster.situation.layout.cluster: _cluster_table(cluster, channel, nodes, bmcs)

@@ -23,8 +23,8 @@ from bot.approvals.requirements import (
     describe_approvers,
     missing_approvals,
 )
+from bot.commands._read_log import LoggedRead, collecting_reads
 from bot.commands._rollout_schedule import require_free_window
-from bot.commands.gather import OutputDigest
 from bot.commands.phrases.answer import answer_line, answer_script_line
 from bot.commands.plan_format import package_changes
 from bot.commands.processor import CollectorHook, CommandProcessor
@@ -35,14 +35,17 @@ from bot.core.action import Json
 from bot.core.events import Event, EventType
 from bot.core.i18n import Language, Text, UserError
 from bot.core.identity import Account, MembershipStatus, User
+from bot.core.names import truncate
 from bot.core.redact import redact
 from bot.core.units import SECOND_US
+from bot.services._audited_reads import list_each_read, list_node_digests, merge_reads
 from bot.services.approval_service import ApprovalService
 from bot.services.execution.stopping import refine_or_keep
 from bot.services.interim_messages import InterimMessages
 
 log = structlog.get_logger()
 _MANY_PACKAGES = 1_500  # their list then takes about half of a form
+_MAX_REPEATED_LINE_CHARS = 300
 MAX_DIRECT_MESSAGES = 10
 _SHOWN_ON_CARD = (
     decisions.COUNTED,
@@ -132,6 +135,7 @@ class CommandHandler:
         new_id: Generates a request ID.
         can_be_shown: Returns whether approvers can be shown a request's whole plan.
         share: Answers a press of a report's Share button.
+        digest_reads: Whether an event has one entry per node instead of one per read.
     """
 
     workflow: CommandProcessor
@@ -143,11 +147,34 @@ class CommandHandler:
     language: Language = "en"
     can_be_shown: Callable[[Request], bool] = lambda _request: True
     share: Callable[[InboundCommand, User], Response] | None = None
+    digest_reads: bool = False
 
     def handle(self, asked: InboundCommand, track: CollectorHook | None = None) -> HandledCommand:
-        answer, who, kind, submission = self._handle(asked, track)
-        event = _event(kind, asked, answer, who, took_us=self.now_us() - asked.at_us)
+        with collecting_reads() as logged:
+            answer, who, kind, submission = self._handle(asked, track)
+        event = self._build_event(kind, asked, answer, who, merge_reads(answer.outputs, logged))
         return HandledCommand(answer, who, event, submission)
+
+    def _build_event(
+        self, kind: EventType, command: InboundCommand, answer: Response, who: User, reads: Sequence[LoggedRead]
+    ) -> Event:
+        outcome = answer.report.level if answer.report else kind.partition(".")[2]
+        message = answer.report.headline if answer.report else answer.refusal or answer.said
+        line = redact(answer.line if answer.is_resolved else command.line)  # `command.received` has it as typed
+        if self.digest_reads and answer.proposal is None:
+            line = truncate(line, _MAX_REPEATED_LINE_CHARS)
+        detail: dict[str, Json] = {
+            "key": command.key,
+            "line": line,
+            "name": who.name,
+            "via": command.via,
+            "channel": command.channel,
+            "verb": answer.verb,
+            "said": redact(message.render("en")) if message else None,
+            "took_us": self.now_us() - command.at_us,
+            "outputs": list_node_digests(reads) if self.digest_reads else list_each_read(reads),
+        }
+        return Event(kind, str(command.account), answer.cluster, answer.action, outcome=outcome, detail=detail)
 
     def _handle(
         self, command: InboundCommand, track: CollectorHook | None
@@ -322,34 +349,6 @@ class InboxWorker:
             log.exception("cannot record the command result", **command.names)
         else:
             self.answered(handled.event)
-
-
-def _event(kind: EventType, command: InboundCommand, answer: Response, who: User, *, took_us: int) -> Event:
-    outcome = answer.report.level if answer.report else kind.partition(".")[2]
-    message = answer.report.headline if answer.report else answer.refusal or answer.said
-    detail: dict[str, Json] = {
-        "key": command.key,
-        "line": redact(answer.line if answer.is_resolved else command.line),  # `command.received` has it as typed
-        "name": who.name,
-        "via": command.via,
-        "channel": command.channel,
-        "verb": answer.verb,
-        "said": redact(message.render("en")) if message else None,
-        "took_us": took_us,
-        "outputs": [_output(seen) for seen in answer.outputs],
-    }
-    return Event(kind, str(command.account), answer.cluster, answer.action, outcome=outcome, detail=detail)
-
-
-def _output(seen: OutputDigest) -> dict[str, Json]:
-    return {
-        "node": seen.node,
-        "argv": list(seen.argv),
-        "exit": seen.exit,
-        "bytes": seen.bytes,
-        "sha256": seen.sha256,
-        "took_us": seen.took_us,
-    }
 
 
 SUBMITTED = Text("Request {id} is awaiting approval: {words}. Needed: {needs}")

@@ -204,6 +204,14 @@ def test_ledger_records_each_commands_actor_and_duration(demo: Demo) -> None:
     assert detail["took_us"] > 0
     assert detail["channel"] == "C0OPS"
     assert {len(output["sha256"]) for output in detail["outputs"] if output["exit"] is not None} == {64}
+    assert [output["node"] for output in detail["outputs"]] == ["pve01", "pve02", "pve03", "pve04"]
+
+
+def test_shell_command_records_a_digest_of_each_node_that_it_reads(demo: Demo) -> None:
+    demo.shell("do", "status")
+    event = demo.ask("audit", "list", "--json", "what:command.answered", "node:pve04")["events"][-1]
+    assert event["detail"]["via"] == "cli"
+    assert [output["argv"][0] for output in event["detail"]["outputs"]] == ["digest"] * 4
 
 
 def test_ledger_reads_are_audited(demo: Demo) -> None:

@@ -217,7 +217,16 @@ def build_approval_services(
         render_overview = build_overview_posts(config, overview, clock).render_shared
     share = ReportSharing(workflow, store.SqlOutbox(engine).shareable, slack.require_internal, render_overview).share
     handler = CommandHandler(
-        workflow, people, slack, approval_service, clock, dependencies.new_id, language, fits_in_modal, share
+        workflow,
+        people,
+        slack,
+        approval_service,
+        clock,
+        dependencies.new_id,
+        language,
+        fits_in_modal,
+        share,
+        digest_reads=config.audit.digest_reads,
     )
     step_monitor = _build_step_monitor(config, clusters, pause)
     runner = Runner(
@@ -395,7 +404,15 @@ def run_shell_command(
             processor = _with_overview(processor, partial(_build_shell_overview, config, engine, processor, repository))
         processor = wrap(processor) if wrap else processor
         done = CommandHandler(
-            processor, operators, approvers, approval_service, now_us, new_request_id, language, fits_in_modal
+            processor,
+            operators,
+            approvers,
+            approval_service,
+            now_us,
+            new_request_id,
+            language,
+            fits_in_modal,
+            digest_reads=config.audit.digest_reads,
         ).handle(asked)
     if done.filing is None:
         ledger.record(done.event)

@@ -25,6 +25,7 @@ url = "sqlite:///pve-cluster-bot.db"
 key = "file:audit.key"
 file = "checkpoints.jsonl"  # reveals a restored or truncated database
 sign_promptly = true
+digest_reads = true  # one entry per node instead of one per read, which keeps the log small
 
 # Operators, as WORKSPACE_ID/MEMBER_ID or a name in [people]. While this list is empty, nobody can request a change.
 [groups.operators]

@@ -12,6 +12,7 @@ import structlog
 
 from bot.approvals.request import OPEN
 from bot.commands import policy
+from bot.commands._read_log import LoggedRead, collecting_reads, log_read
 from bot.commands.parser import Command, parse
 from bot.commands.processor import CommandProcessor
 from bot.core.action import Report
@@ -64,7 +65,9 @@ class OverviewService:
         snapshots = self.monitor.snapshots.last()
         unread = [name for name in names if name not in self.watched or self._is_stale(name, snapshots.get(name))]
         with ThreadPoolExecutor(_MAX_PARALLEL_READS, NAME) as pool:
-            for name, snapshot in zip(unread, pool.map(self._read_now, unread), strict=True):
+            for name, (snapshot, reads) in zip(unread, pool.map(self._read_now, unread), strict=True):
+                for _, read in reads:
+                    log_read(read, name)
                 if snapshot:
                     snapshots[name] = snapshot
         states = self._load_states(names, snapshots, self.permissions_of(who))
@@ -144,15 +147,16 @@ class OverviewService:
     def _load_slow_facts(self) -> dict[str, SlowFacts]:
         return load_slow_facts(self.slow_facts, self.monitor.now_us())
 
-    def _read_now(self, name: ClusterName) -> HealthSnapshot | None:
+    def _read_now(self, name: ClusterName) -> tuple[HealthSnapshot | None, list[LoggedRead]]:
         snapshot = None
-        try:
-            # A stored snapshot would postpone the watch's next poll.
-            snapshot = self.monitor.read_now(name, is_stored=name not in self.watched)
-            self._refresh(name, snapshot.figures)
-        except Exception:  # one cluster must not hide the others
-            log.exception("cluster not read for the overview", cluster=name)
-        return snapshot
+        with collecting_reads() as reads:
+            try:
+                # A stored snapshot would postpone the watch's next poll.
+                snapshot = self.monitor.read_now(name, is_stored=name not in self.watched)
+                self._refresh(name, snapshot.figures)
+            except Exception:  # one cluster must not hide the others
+                log.exception("cluster not read for the overview", cluster=name)
+        return snapshot, reads
 
     def _is_stale(self, name: ClusterName, snapshot: HealthSnapshot | None) -> bool:
         """Allow for one missed poll and a slow one."""
