@@ -260,6 +260,8 @@ def _check_sinks(config: Config) -> Iterator[Section]:
             yield "feeds", Finding(Severity.BAD, HANDSHAKE_FAILED.format(name=name, why=refused.text))
         else:
             yield "feeds", Finding(Severity.GOOD, HANDSHAKE_OK.format(name=name, host=table.host))
+            if table.max_message_bytes is None and table.form != "cef":  # CEF messages are always short
+                yield "feeds", Finding(Severity.WARNING, _NO_SIZE_LIMIT.format(name=name), _SET_SIZE_LIMIT)
 
 
 def _check_login(probe: SshProbe, answers: base.ReadResults, *, is_node: bool) -> Iterator[Finding]:
@@ -393,5 +395,12 @@ THROUGH_JUMP_HOST = Text(
 )
 HANDSHAKE_OK = Text("syslog.{name}: connected to {host} over TLS, certificate verified", code="check.syslog-reachable")
 HANDSHAKE_FAILED = Text("syslog.{name}: {why}", code="check.syslog-unreachable")
+_NO_SIZE_LIMIT = Text(
+    "syslog.{name}: long events are sent whole, and rsyslog at its default settings splits them into invalid messages",
+    code="check.syslog-size-unknown",
+)
+_SET_SIZE_LIMIT = Text(
+    "Set max_message_bytes to the receiver's limit. For rsyslog, that is maxMessageSize: 8096 by default."
+)
 SLOW = Text("{node}: the login shell takes {milliseconds} ms to run an empty command", code="check.node-slow")
 SLOW_FIX = Text("Check the shell's startup files, such as ~/.bashrc")

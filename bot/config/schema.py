@@ -407,6 +407,7 @@ class SyslogTable(Table):
     ca: FilePath | None = None
     certificate: FilePath | None = None
     key: FilePath | None = None
+    max_message_bytes: Annotated[int, Field(ge=2048)] | None = None  # RFC 5425 requires receivers to accept 2048
 
 
 class WebhookTable(Table):

@@ -52,7 +52,14 @@ def health_error(made: Sequence[EventForwarder]) -> str | None:
 def build_syslog_sink(table: SyslogTable) -> SyslogTlsSink:
     own_name = socket.gethostname()
     return SyslogTlsSink(
-        table.host, table.port, FORMATTERS[table.form], own_name, table.ca, table.certificate, table.key
+        table.host,
+        table.port,
+        FORMATTERS[table.form],
+        own_name,
+        table.ca,
+        table.certificate,
+        table.key,
+        max_message_bytes=table.max_message_bytes,
     )
 
 

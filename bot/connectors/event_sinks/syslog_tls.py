@@ -19,11 +19,16 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import ClassVar
 
+import structlog
+
 from bot.connectors.event_sinks.errors import SinkError
 from bot.core.i18n import Text
 from bot.ledger.formats import Record
+from bot.ledger.formats._shortening import excerpts
 from bot.ledger.formats.syslog import format_syslog, frame_message
 
+_log = structlog.get_logger()
+_RSYSLOG_MAX_BYTES = 8096  # its default maxMessageSize
 POLL_S = 0.005
 TCP_CLOSE = 7  # tcp_states.h
 
@@ -40,6 +45,8 @@ class SyslogTlsSink:
         key: The client certificate's private key.
         wait_s: The timeout for each operation.
         whole_s: The timeout for a whole batch.
+        max_message_bytes: The receiver's limit, to which longer events are shortened. If it is
+            unknown (None), events are sent whole, because the receiver may verify them.
     """
 
     host: str
@@ -51,6 +58,7 @@ class SyslogTlsSink:
     key: Path | None = None
     wait_s: float = 10.0
     whole_s: float = 30.0
+    max_message_bytes: int | None = None
     says_what_it_keeps: ClassVar = False
 
     def send(self, records: Sequence[Record]) -> None:
@@ -60,7 +68,7 @@ class SyslogTlsSink:
                 until = time.monotonic() + self.whole_s
                 for record in records:
                     stream.settimeout(self._remaining_s(until))
-                    stream.sendall(frame_message(format_syslog(record, self.own_name, self.form(record))))
+                    stream.sendall(frame_message(self._message(record)))
                 stream.settimeout(self._remaining_s(until))
                 _shut_down_tls(stream)
                 while _is_in_flight(stream):
@@ -73,6 +81,23 @@ class SyslogTlsSink:
     def check_connection(self) -> None:
         """Complete a TLS handshake and disconnect. Raise `SinkError` on failure."""
         self.send(())
+
+    def _message(self, record: Record) -> bytes:
+        message = format_syslog(record, self.own_name, self.form(record))
+        limit = self.max_message_bytes
+        if limit is None and len(message) > _RSYSLOG_MAX_BYTES:
+            _log.warning(
+                "the syslog receiver may cut this event; set max_message_bytes",
+                host=self.host,
+                seq=record.seq,
+                bytes=len(message),
+            )
+        if limit and len(message) > limit:
+            for excerpt in excerpts(record, limit):
+                message = format_syslog(excerpt, self.own_name, self.form(excerpt))
+                if len(message) <= limit:
+                    break
+        return message
 
     @contextmanager
     def _connect(self) -> Iterator[ssl.SSLSocket]:

@@ -20,7 +20,7 @@ from tests.connectors.event_sinks.certificates import TlsFiles
 from tests.store.postgres import free_port
 
 CONF = """\
-global(workDirectory="{folder}" maxMessageSize="64k" parser.escapeControlCharactersOnReceive="off"
+global(workDirectory="{folder}" {settings}
   defaultNetstreamDriver="gtls" defaultNetstreamDriverCAFile="{papers.ca}"
   defaultNetstreamDriverCertFile="{papers.certificate}" defaultNetstreamDriverKeyFile="{papers.key}")
 module(load="imtcp" streamDriver.name="gtls" streamDriver.mode="1" streamDriver.authMode="{mode}")
@@ -62,12 +62,16 @@ class Rsyslog:
 
 
 @contextmanager
-def running_rsyslog(folder: Path, tls_files: TlsFiles, *, port: int = 0, mode: str = "anon") -> Iterator[Rsyslog]:
-    """Run rsyslogd. Raise `FileNotFoundError` if it is not installed."""
+def running_rsyslog(
+    folder: Path, tls_files: TlsFiles, *, port: int = 0, mode: str = "anon", settings: str = "", inputs: str = ""
+) -> Iterator[Rsyslog]:
+    """Run rsyslogd with its defaults, except for `settings`. Raise `FileNotFoundError` if it is not installed."""
     if which("rsyslogd") is None:
         raise FileNotFoundError("rsyslogd")
     port, out, conf = port or free_port(), folder / "told.jsonl", folder / "rsyslog.conf"
-    conf.write_text(CONF.format(folder=folder, papers=tls_files, port=port, out=out, mode=mode))
+    conf.write_text(
+        CONF.format(folder=folder, papers=tls_files, port=port, out=out, mode=mode, settings=settings) + inputs
+    )
     argv = ["rsyslogd", "-n", "-f", str(conf), "-i", str(folder / "pid")]
     with (folder / "rsyslogd.log").open("ab") as log, subprocess.Popen(argv, stdout=log, stderr=log) as process:
         try:
