@@ -1,4 +1,4 @@
-"""Events that released versions wrote, of up to 89 kB, pass through a real rsyslog."""
+"""Events of every size, including those that released versions wrote, pass through a real rsyslog."""
 
 from __future__ import annotations
 
@@ -14,6 +14,7 @@ from typing import Any
 
 import pycef
 import pytest
+from sqlalchemy import Engine
 from structlog.testing import capture_logs
 
 from bot.app.factories.feeds import build_syslog_sink
@@ -26,6 +27,8 @@ from tests.cli.shell import NODES, ROOT, SLACK, Shell
 from tests.connectors.event_sinks.certificates import TlsFiles
 from tests.connectors.event_sinks.rsyslog import Rsyslog, running_rsyslog
 from tests.ledger.formats.builders import AT_US, record
+from tests.services.test_audited_reads import send
+from tests.support.rollout_harness import RolloutHarness, three_nodes
 
 pytestmark = [pytest.mark.integration, pytest.mark.skipif(not which("rsyslogd"), reason="rsyslog is not installed")]
 
@@ -82,6 +85,17 @@ def test_each_event_is_whole_or_says_where_the_rest_is(
             assert excerpt["detail"]["line"] == json.loads(str(event.detail["plan"]))["line"]
         shortened_kinds.add(excerpt["kind"])
     assert shortened_kinds >= {"command.answered", "request.created"}
+
+
+@pytest.mark.parametrize("form", FORMATTERS)
+def test_reads_in_both_current_forms_arrive(tmp_path: Path, tls_files: TlsFiles, engine: Engine, form: str) -> None:
+    site = RolloutHarness(engine, three_nodes())
+    reads = [send(site, "status", digest_reads=is_digest)[0] for is_digest in (True, False)]
+    events = [record(kind=read.kind, detail=read.detail) for read in reads]
+    with running_rsyslog(tmp_path, tls_files) as rsyslog:
+        digest, each_read = deliver(rsyslog, tls_files, events, form=form, max_message_bytes=RSYSLOG_DEFAULT)
+    assert digest == FORMATTERS[form](events[0])
+    assert "pve-cluster-bot audit show 7" in each_read
 
 
 def test_cef_needs_no_limit(tmp_path: Path, tls_files: TlsFiles, events: list[Record]) -> None:
