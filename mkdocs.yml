@@ -71,6 +71,7 @@ nav:
       - commands/cluster.md
       - commands/remove.md
       - commands/requests.md
+      - commands/history.md
       - commands/cli.md
   - Runbooks:
       - runbooks/dead-node.md

@@ -155,7 +155,9 @@ def _assemble(
     loop, settings, inbox = asyncio.get_running_loop(), base.slack_settings(config), shared.inbox
     client = async_client(settings)
     outbox = store.SqlOutbox(shared.engine)
-    delivery = OutboxSender(outbox, client, now_us, services.cards.hung, services.make)
+    delivery = OutboxSender(
+        outbox, client, now_us, services.cards.hung, services.make, read_sequel=services.read_sequel
+    )
     card_sync = _build_card_sync(config, services, client, settings.language)
     homes = _build_app_home(shared.engine, services, background, client, threads.looks)
     background.health_monitor.seen = partial(loop.call_soon_threadsafe, homes.news.set)

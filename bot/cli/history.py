@@ -15,11 +15,13 @@ from bot.cli.audit_list import history_search
 from bot.cli.do import shell_account
 from bot.cli.options import AsJson, ConfigFile
 from bot.cli.output import language, print_json, print_report, print_stderr
-from bot.core.action import Json
+from bot.config.loader import Config
+from bot.core.action import Json, Report
 from bot.core.events import Event, EventType
 from bot.core.i18n import Text, UserError
 from bot.ledger.history import HistoryPage
-from bot.services.audit import history_rows
+from bot.services.audit import _history_task_rows, history_rows
+from bot.services.audit._history_tasks import NO_TASKS, SHELL_HINT, read_tasks, task_clusters, why_no_tasks
 from bot.services.audit.history_action import Cursor, SearchArgs, Selector
 from bot.services.audit.history_filters import HistorySearch
 from bot.services.audit.listing import DisplayContext
@@ -62,9 +64,14 @@ def history(
     ] = None,
     to: Annotated[Path | None, typer.Option("--to", metavar="FILE", help="CSV file to create. Must not exist.")] = None,
     mine: Annotated[bool, typer.Option("--mine", help="Include only what you requested or approved.")] = False,
+    tasks: Annotated[
+        bool, typer.Option("--tasks", help="Also ask the nodes for Proxmox's tasks of the node or guest.")
+    ] = False,
     as_json: AsJson = False,
 ) -> None:
     """List who changed what, with incidents, newest first."""
+    if tasks and to:
+        raise typer.BadParameter(_TASKS_ALONE.render(language()))
     with base.LedgerSession.open(base.load_config(config)) as session:
         records = store.SqlRecords(session.ledger.engine)
         search = history_search(session, records, SearchArgs(tuple(filters or ()), mine=mine))
@@ -79,18 +86,38 @@ def history(
             session.ledger.record(
                 Event(EventType.AUDIT_EXPORTED, str(shell_account()), outcome="exported", detail=detail)
             )
-    if to is None:
-        _print(page, search, is_first=before is None, as_json=as_json)
-    else:
+    if to is not None:
         _write(page, search, to, as_json=as_json)
-
-
-def _print(page: HistoryPage, search: HistorySearch, *, is_first: bool, as_json: bool) -> None:
-    report = history_rows.table_report(page, search, DisplayContext(None, {}), is_first=is_first, now_us=now_us())
+        return
+    report = history_rows.table_report(page, search, DisplayContext(None, {}), is_first=not before, now_us=now_us())
     if as_json:
-        print_json({"ok": True, **report.data})
-    else:
-        print_report(replace(report, next=(OLDER.format(position=str(page.older)),) if page.older else ()), language())
+        task_data = _task_report(session.config, search, most).data if tasks else {}
+        print_json({"ok": True, **report.data, **task_data})
+        return
+    print_report(replace(report, next=_hints(page, search, has_tasks=tasks)), language())
+    if tasks:
+        typer.echo()  # also flushes the stored rows, before any wait for a node
+        print_report(_task_report(session.config, search, most), language())
+
+
+def _hints(page: HistoryPage, search: HistorySearch, *, has_tasks: bool) -> tuple[Text, ...]:
+    if page.older:
+        return (OLDER.format(position=str(page.older)),)
+    has_subject = search.query.guest or (search.query.audit.node and not search.is_unknown_node)
+    return (SHELL_HINT,) if has_subject and not (has_tasks or page.rows) else ()
+
+
+def _task_report(config: Config, search: HistorySearch, limit: int) -> Report:
+    """Read the task lists under the policy for `tasks`. Raise `UserError` if there are none to read."""
+    if reason := why_no_tasks(search.query):
+        raise UserError(reason)
+    who = base.ShellDirectory(config).who(shell_account())
+    with base.open_clusters(config) as known:
+        clusters = task_clusters(base.build_processor(config, known), search.query, who)
+        if not clusters:
+            raise UserError(NO_TASKS)
+        page = read_tasks(clusters, search.query, limit)
+    return _history_task_rows.table_report(page, search, DisplayContext(None, {}))
 
 
 def _write(page: HistoryPage, search: HistorySearch, to: Path, *, as_json: bool) -> None:
@@ -105,4 +132,5 @@ def _write(page: HistoryPage, search: HistorySearch, to: Path, *, as_json: bool)
 
 
 OLDER = Text("For older rows, repeat the command with --before {position}")
+_TASKS_ALONE = Text("The CSV file holds only stored rows. To save Proxmox's tasks, use --tasks with --json")
 WRITTEN = Text("Exported {count} {count:row|rows} to {path}")

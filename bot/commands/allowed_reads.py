@@ -10,6 +10,7 @@ from bot.actions.guest import reads as guest_reads
 from bot.actions.logs.journal import Journal
 from bot.actions.qdevice import prepare
 from bot.actions.remove import ceph as ceph_removal
+from bot.cluster._task_records.evidence import TaskMarkers, TaskUnits
 from bot.cluster.backups.listing import BackupListings
 from bot.cluster.certs.facts import PeerCertificate, ServedCertificate
 from bot.cluster.corosync.conf_test import Candidate
@@ -118,8 +119,9 @@ def _guest_reads() -> Iterator[AllowedRead]:
         yield AllowedRead(migration.MoveConditions, ("sh", "-c", script, "move-conditions"), (_NODE, *bounds))
     yield AllowedRead(GuestConfigs, GuestConfigs.argv(), repeated=(_NODE_FOLDER,))
     yield _ending_in(BackupListings, BackupListings.argv(_SAMPLE, "local"), _NODE, _STORAGE)
-    for by_task in (TaskLogs, TaskLogTimes, RunningBackups, MigrationTargets):
+    for by_task in (TaskLogs, TaskLogTimes, RunningBackups, MigrationTargets, TaskMarkers):
         yield AllowedRead(by_task, by_task.argv(()), repeated=(_TASK_LOG,))
+    yield AllowedRead(TaskUnits, TaskUnits.argv(()), repeated=(TaskUnits.ARGUMENT,))
 
 
 def _host_reads() -> Iterator[AllowedRead]:

@@ -277,6 +277,8 @@ EVIDENCE = {
     "TaskHistory": TASK_FILES,
     "TaskLogs": TASK_FILES,
     "MigrationTargets": TASK_FILES,
+    "TaskMarkers": TASK_FILES,
+    "TaskUnits": TASK_FILES,
     "TaskLogTimes": TASK_FILES,
     "RecentTasks": TASK_FILES,
     "RunningBackups": pve_manager("PVE/VZDump.pm"),

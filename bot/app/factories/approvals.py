@@ -131,6 +131,7 @@ class ApprovalServices:
     rollouts: PeriodicTask | None = None
     name_approvers: Callable[[Request], Text | None] = lambda _request: None
     overview: OverviewService | None = None
+    read_sequel: Callable[[str], Report] | None = None
 
     def language_of(self, user: str) -> Language:
         """Return a Slack user's language, as far as it is known."""
@@ -201,7 +202,7 @@ def build_approval_services(
     )
     audit = _build_audit_service(config, engine, workflow, slack, clock)
     exports = attachments.build_export_service(config, engine, audit, people.look_up_user, gate.require_now)
-    history = HistoryService(audit, exports)
+    history = HistoryService(audit, exports, lambda: workflow)
     workflow = with_local_handlers(
         workflow,
         RequestsHandler(repository, approval_service, card_poster(cards, clock), workflow.rules, audit.setting.people),
@@ -262,6 +263,7 @@ def build_approval_services(
         _build_rollout_task(runner, notices, dependencies.new_id, dispatcher),
         awaited.describe,
         overview,
+        history.read_sequel,
     )
 
 
@@ -398,7 +400,7 @@ def run_shell_command(
             processor.rules,
             audit.setting.people,
         )
-        processor = with_local_handlers(processor, requests, HistoryService(audit).answer)
+        processor = with_local_handlers(processor, requests, HistoryService(audit, None, lambda: processor).answer)
         processor = with_snoozes(processor, engine, now_us)
         if _has_overview(processor):
             processor = _with_overview(processor, partial(_build_shell_overview, config, engine, processor, repository))

@@ -21,6 +21,8 @@ _WORDING = frozenset(
 _ANSWERED_BY_REPORT = frozenset(["all", "problem", "down", "past", "not", "where", "progress", "verify", "load"])
 # With a named node or guest, these only describe it: `vm 101 is down, restart it`.
 _ABOUT_NAMED = frozenset({"guest", "down", "problem", "fleet"})
+# No concepts, because they must not make an order or a complaint look understood.
+_IN_TASK_ROWS = frozenset({"started", "destroyed", "created", "paused", "suspended", "resumed", "opened", "ouvert"})
 _LISTS = frozenset({"guests", "history", "audit", "requests"})
 # What a command covers although its rules do not ask for it.
 _IMPLIED = {
@@ -68,7 +70,8 @@ def _covered_concepts(rule: PhraseRule, line: str) -> set[str]:
     action = line.split(maxsplit=1)[0]
     covered = {*_WORDING, *rule_concepts(rule, line)}
     if action == "history" and "what:" not in line:
-        return covered - VERBS.keys()
+        is_in_task_rows = "GUEST" in _terms(rule)
+        return covered if is_in_task_rows else covered - VERBS.keys()
     if "scheduled" in covered:
         return covered | {"update", "updates", "restart", "rollout", "maintenance", "task", "history", "work"}
     if "what:power" in line:
@@ -105,6 +108,8 @@ def _is_used(term: Term, covered: set[str], arguments: set[str], reading: Readin
         return True
     if "--state" in arguments and not term.concepts.isdisjoint({"running", "stopped"}):
         return True
+    if "history" in arguments and _IN_TASK_ROWS.issuperset(term.words):
+        return reading.has("GUEST") or reading.has("console")
     if "subset" in term.concepts and "guests" in arguments and not reading.has("GUEST"):
         return False
     return not covered.isdisjoint(term.concepts)

@@ -91,6 +91,9 @@ _ONLY_THE_NODE = (
 )
 
 _ONLY_POWER = _ONLY_THE_NODE.replace(" !history", "")
+_GUEST_HISTORY = "history GUEST [node:NODE] [since:SINCE] [until:UNTIL]"
+_GUEST_EVENTS = "start|stop|stopped|down|switched|power_state|reset|migrate|remove|create"
+_NOT_OF_A_PART = "!restart !backup !replication !storage"
 _POWER_HISTORY = "history what:power [node:NODE] [since:SINCE] [until:UNTIL]"
 _EXPORT = "audit export [node:NODE] [since:SINCE] [until:UNTIL]"
 _SCHEDULED = "scheduled !backup !replication !cert !cancel !deny !stop !approve !howto !whatif !why !problem !who !ID"
@@ -102,6 +105,8 @@ _NOT_IN_OVERVIEW = (
 # Apply however the phrase is worded.
 ALWAYS = (
     _unsupported("snapshot !config_lock", NO_SNAPSHOT),
+    PhraseRule("who console NODE !GUEST", "history node:NODE [since:SINCE] [until:UNTIL]"),
+    PhraseRule("who restore GUEST", _GUEST_HISTORY),
     _unsupported("console !cert !DAEMON !problem !down", NO_CONSOLE),
     _unsupported("user !acme !history !audit !who", NO_USERS),
     _unsupported("firewall !link !corosync", NO_FIREWALL),
@@ -270,6 +275,7 @@ READS = (
     PhraseRule("snooze|unsnooze", "snooze"),
     PhraseRule("ack", "ack"),
     PhraseRule("config_lock backup|snapshot|migrate", "guests [GUEST] [--node NODE]"),
+    PhraseRule(f"who {_GUEST_EVENTS} GUEST {_NOT_OF_A_PART}", _GUEST_HISTORY),
     PhraseRule(
         f"who switched|power_state|power_cycle|power_cut|mains|fence|stop|start|reset NODE {_ONLY_POWER}",
         _POWER_HISTORY,
@@ -281,17 +287,20 @@ READS = (
     PhraseRule(f"NODE restart|stop|start {_ONLY_THE_NODE} !who !when !need", "nodes NODE"),
     PhraseRule(f"NODE down|back {_ONLY_THE_NODE} !why !who !when", "nodes NODE"),
     PhraseRule("corosync restart|stop !who !when !log", "diagnose"),
-    PhraseRule("past restart !corosync !why", "history [VMID] what:reboot [node:NODE] [since:SINCE] [until:UNTIL]"),
+    PhraseRule("past restart !corosync !why", "history [GUEST] what:reboot [node:NODE] [since:SINCE] [until:UNTIL]"),
     PhraseRule("past update who|when|SINCE !need", "history what:update [node:NODE] [since:SINCE] [until:UNTIL]"),
     PhraseRule(
-        "past migrate|remove|add|drain|maintenance !problem", "history [VMID] [node:NODE] [since:SINCE] [until:UNTIL]"
+        "past migrate|remove|add|drain|maintenance !problem", "history [GUEST] [node:NODE] [since:SINCE] [until:UNTIL]"
     ),
     PhraseRule("who past VMID", "history VMID [since:SINCE] [until:UNTIL]"),
     PhraseRule(
-        "who !ha !request !where !load !storage !down !quorum", "history [VMID] [node:NODE] [since:SINCE] [until:UNTIL]"
+        "who !ha !request !where !load !storage !down !quorum",
+        "history [GUEST] [node:NODE] [since:SINCE] [until:UNTIL]",
     ),
-    PhraseRule("history !backup !task !replication !updates", "history [VMID] [node:NODE] [since:SINCE] [until:UNTIL]"),
-    PhraseRule("past alert", "history [VMID] [node:NODE] [since:SINCE] [until:UNTIL]"),
+    PhraseRule(
+        "history !backup !task !replication !updates", "history [GUEST] [node:NODE] [since:SINCE] [until:UNTIL]"
+    ),
+    PhraseRule("past alert", "history [GUEST] [node:NODE] [since:SINCE] [until:UNTIL]"),
     PhraseRule("request mine !updates", "requests mine"),
     PhraseRule("request|approve !updates !update !task !restart !backup !migrate", "requests"),
     PhraseRule("join NODE", "diagnose join NODE"),
@@ -347,7 +356,7 @@ READS = (
     PhraseRule("slow", "diagnose"),
     PhraseRule("wizard", offers=("wizard",)),
     PhraseRule("help", "help"),
-    PhraseRule("SINCE past", "history [VMID] since:SINCE [until:UNTIL]"),
+    PhraseRule("SINCE past", "history [GUEST] since:SINCE [until:UNTIL]"),
     PhraseRule("status|down|cluster|CLUSTER|mains", "status"),
     PhraseRule("where !UNKNOWN", "guests"),
     PhraseRule("ask|all|verify !UNKNOWN", "status"),

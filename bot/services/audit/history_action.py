@@ -114,6 +114,7 @@ HELP = Text(
     "Name a node, a VMID or a period such as `today` or `7d`, and add any filter of `audit`. `who:` finds requesters "
     "and approvers. `what:` takes an action, `change`, `incident` or `breakglass`; `what:reboot` includes the reboots "
     "made by `update`.\n\n"
+    "For a guest or a node, Proxmox's own tasks follow with their users, if you may run `tasks`.\n\n"
     "The read permissions and policies of `audit` apply."
 )
 ACTION = Action(

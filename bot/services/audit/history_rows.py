@@ -107,9 +107,9 @@ def search_notes(page: HistoryPage, search: HistorySearch, reader: DisplayContex
     if is_unknown and search.bare_node and not search.near:
         yield TAKEN_AS_NODE.format(word=search.bare_node)
     if query.guest and not page.rows:
-        yield _GUEST_SCOPE.format(vmid=query.guest)
+        yield _GUEST_SCOPE
     elif query.audit.node and not (page.rows or is_unknown):
-        yield _NODE_SCOPE.format(node=query.audit.node)
+        yield _NODE_SCOPE
 
 
 def _limits(page: HistoryPage, search: HistorySearch, reader: DisplayContext) -> Iterator[Text]:
@@ -290,14 +290,10 @@ _ONLY_OWN = Text(
     code="history.only-own",
 )
 _GUEST_SCOPE = Text(
-    "The history holds the bot's changes and alerts. A node's outage is listed under the node. For what was done "
-    "in Proxmox VE itself, run: {suggestion}",
+    "The history holds the bot's changes and alerts. A node's outage is listed under the node.",
     code="history.guest-scope",
-).suggest("tasks {vmid} --all")
-_NODE_SCOPE = Text(
-    "The history holds the bot's changes and alerts. For what was done in Proxmox VE itself, run: {suggestion}",
-    code="history.node-scope",
-).suggest("tasks --node {node} --all")
+)
+_NODE_SCOPE = Text("The history holds the bot's changes and alerts.", code="history.node-scope")
 NEWEST = Text("Newest")
 EXPORT = Text("Export as CSV")
 SEE_REQUEST = Text("Votes and steps of a change: /pve-cluster audit request ID")
@@ -305,6 +301,6 @@ PRUNED = Text(
     "Incidents up to {time} were pruned and are only in the archive. Changes are still listed.", code="history.pruned"
 )
 TAKEN_AS_NODE = Text(
-    "“{word}” was read as a node name. For a person, action or time, use who:, what: or since:",
+    "“{word}” was read as a node name. For a guest, use its VMID. For a person, action or time, use who:, what: or since:",
     code="history.taken-as-node",
 )

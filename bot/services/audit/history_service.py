@@ -3,13 +3,14 @@
 from __future__ import annotations
 
 import json
-from collections.abc import Mapping, Sequence
-from dataclasses import dataclass, replace
+from collections.abc import Callable, Mapping, Sequence
+from dataclasses import dataclass, field, replace
 from pathlib import Path
 from typing import Any
 
 from bot.commands import policy
 from bot.commands.parser import Command
+from bot.commands.processor import CommandProcessor
 from bot.commands.result import LocalChange
 from bot.core.action import Cell, Finding, Json, Report, Severity
 from bot.core.attachments import Attachment
@@ -18,7 +19,16 @@ from bot.core.identity import Account, User
 from bot.core.plan import Plan
 from bot.core.timeparse import format_iso_utc
 from bot.ledger.history import HistoryPage, HistoryQuery
-from bot.services.audit import history_rows
+from bot.services.audit import _history_task_rows, history_rows
+from bot.services.audit._history_names import find_guest
+from bot.services.audit._history_tasks import (
+    NO_TASKS,
+    SHELL_HINT,
+    read_tasks,
+    readable_clusters,
+    task_clusters,
+    why_no_tasks,
+)
 from bot.services.audit.args import ListArgs
 from bot.services.audit.export_plan import MAX_EVENTS, ExportFacts
 from bot.services.audit.export_service import ExportService, decode_query, encode_query, export_event
@@ -38,10 +48,12 @@ class HistoryService:
 
     Attributes:
         exports: The service behind `audit export`; None at the shell, where files are not sent to Slack.
+        processor: Returns the processor that this service is part of, for its clusters and their guests.
     """
 
     audit: AuditService
     exports: ExportService | None = None
+    processor: Callable[[], CommandProcessor] = field(default=lambda: CommandProcessor({}, {}))
 
     def answer(self, command: Command, who: User, channel: str | None) -> Report | LocalChange:
         """Answer `history`, or pass `audit` on. Raise `UserError` if the command is forbidden or invalid."""
@@ -51,7 +63,7 @@ class HistoryService:
             raise UserError(AT_SHELL)
         if command.args.public:
             self.audit.require_channel(channel)
-        search = self._search(command.args, command.cluster, who)
+        search = self._search_with_names(command.args, command.cluster, who)
         if command.verb.change is not None:
             return self._propose(search, who, (channel or "") if command.args.public else "")
         return replace(self._list(search, command.args, who), is_public=command.args.public)
@@ -72,6 +84,32 @@ class HistoryService:
         caller = self.audit.caller(who, _READING)
         return resolve_search(args, cluster, caller, values, self.audit.records, nodes=self.audit.setting.nodes)
 
+    def _search_with_names(self, args: SearchArgs, cluster: str | None, who: User) -> HistorySearch:
+        """Take a word for a guest's name only if it means nothing else."""
+        try:
+            search = self._search(args, cluster, who)
+        except UserError:
+            if by_name := self._search_guest(args, cluster, who):
+                return by_name
+            raise
+        if not (search.bare_node and search.is_unknown_node):
+            return search
+        by_name = self._search_guest(args, cluster, who)
+        # A removed node keeps its history.
+        if by_name is None or any(row.request for row in self._page(search.query, None, PAGE_SIZE, 1).rows):
+            return search
+        return by_name
+
+    def _search_guest(self, args: SearchArgs, cluster: str | None, who: User) -> HistorySearch | None:
+        processor = self.processor()
+        readable = readable_clusters(processor, "guests", who, self.audit.caller(who, _READING).reach)
+        guests = {each.name: processor.known_guests(each.name) for each in readable if cluster in {None, each.name}}
+        guest = find_guest([word for word in args.filters if word not in self.audit.setting.nodes], guests)
+        if guest is None:
+            return None
+        words = (Selector(str(guest.vmid)) if word == guest.name else word for word in args.filters)
+        return self._search(replace(args, filters=tuple(words)), guest.cluster, who)
+
     def _list(self, search: HistorySearch, args: PageArgs, who: User) -> Report:
         cluster = search.query.audit.cluster
         self.audit.record_read(who, search.line, cluster or None)
@@ -83,8 +121,32 @@ class HistoryService:
         is_sentence = search.bare_node.isalpha() and sum(not word.is_filter for word in args.filters) > 1
         if is_sentence and search.is_unknown_node and not page.rows:
             raise UserError(report.headline)  # `history of last week` is then read as a phrase
+        if args.before is None:
+            report = self._announce_tasks(report, search, who)
         hidden = self.audit.forbidden_clusters(who, _READING)
         return note_hidden_clusters(report, {name: why for name, why in hidden.items() if cluster in {"", name}})
+
+    def _announce_tasks(self, report: Report, search: HistorySearch, who: User) -> Report:
+        """Have Proxmox's tasks follow in Slack, or say how to get them. No node is asked yet."""
+        query = search.query
+        if not task_clusters(self.processor(), query, who):
+            return report
+        note = why_no_tasks(query) if self.exports else SHELL_HINT
+        if note is None:
+            sequel = {"account": str(who.account), NAME: _encode(query), "arguments": search.arguments}
+            return replace(report, sequel=json.dumps(sequel))
+        return replace(report, findings=(*report.findings, Finding(Severity.NOTE, note)))
+
+    def read_sequel(self, sequel: str) -> Report:
+        """Read the tasks that a report announced. Raise `UserError` if the user may no longer see them."""
+        spec = json.loads(sequel)
+        who, query = self._decode(spec)
+        clusters = task_clusters(self.processor(), query, who)
+        if not clusters:
+            raise UserError(NO_TASKS)
+        page = read_tasks(clusters, query, PAGE_SIZE)
+        reader = DisplayContext(self.audit.zone(who), {})
+        return _history_task_rows.slack_report(page, HistorySearch(query, spec["arguments"]), reader)
 
     def _page(self, query: HistoryQuery, before: Cursor | None, limit: int, pages: int | None) -> HistoryPage:
         page = self.audit.records.history(query, before=before.position if before else None, limit=limit, pages=pages)
@@ -113,10 +175,9 @@ class HistoryService:
         line = f"{NAME} export{search.arguments}"
         self.audit.record_read(who, line, audit.cluster or None)
         page = self._page(query, None, MAX_EVENTS + 1, _EXPORT_PAGES)
-        asked: dict[str, Json] = {"audit": encode_query(query.audit), "what": query.what, "guest": query.guest}
         facts = ExportFacts(
             events=None if page.is_cut_short else len(page.rows),
-            asked=asked,
+            asked=_encode(query),
             account=str(who.account),
             channel=channel,
             filters=search.arguments,
@@ -150,12 +211,16 @@ class HistoryService:
             raise UserError(verbatim(error.strerror or str(error))) from None
         return (path,)
 
-    def _export(self, spec: Mapping[str, Any]) -> tuple[User, HistoryQuery, HistoryPage]:
-        """Read the rows that the requester may see now. Raise `UserError` if there are none."""
+    def _decode(self, spec: Mapping[str, Any]) -> tuple[User, HistoryQuery]:
+        """Return a stored query's user, and the query with their current access."""
         team, _, user = spec["account"].partition("/")
         who, asked = self._exports.look_up_user(Account(team, user)), spec[NAME]
         audit = decode_query(asked["audit"], self.audit.access_for(who, _READING))
-        query = HistoryQuery(audit, asked["what"], asked["guest"])
+        return who, HistoryQuery(audit, asked["what"], asked["guest"])
+
+    def _export(self, spec: Mapping[str, Any]) -> tuple[User, HistoryQuery, HistoryPage]:
+        """Read the rows that the requester may see now. Raise `UserError` if there are none."""
+        who, query = self._decode(spec)
         page = self._page(query, None, MAX_EVENTS, None)
         if not page.rows:
             raise UserError(NOTHING)
@@ -166,6 +231,10 @@ class HistoryService:
         if self.exports is None:
             raise UserError(AT_SHELL)
         return self.exports
+
+
+def _encode(query: HistoryQuery) -> dict[str, Json]:
+    return {"audit": encode_query(query.audit), "what": query.what, "guest": query.guest}
 
 
 IN_HISTORY = Text("The history of changes has matches: {command}", code="audit.found-in-history")

@@ -20,6 +20,7 @@ from bot.approvals.messages import (
     DEADLINE_KEY,
     DRY_RUN_KEY,
     POSTED_KEY,
+    SEQUEL_KEY,
     SET_ASIDE,
     SHARE_KEY,
     THREAD_KEY,
@@ -45,6 +46,7 @@ from bot.slack.api.errors import (
 )
 from bot.slack.api.rate_limit import RateLimits
 from bot.slack.api.shared_channels import SharedChannelGuard
+from bot.slack.outbound._sequels import SequelReader, fill_sequel
 from bot.slack.outbound.uploads import FileGenerator, FileUploader, no_files
 from bot.slack.views.block_kit import ALARM_KEY, rich
 from bot.slack.views.notification import with_short_text
@@ -68,6 +70,7 @@ _STORED_KEYS = frozenset(
         DRY_RUN_KEY,
         IF_PRIVATE_KEY,
         POSTED_KEY,
+        SEQUEL_KEY,
         SHARE_KEY,
         THREAD_KEY,
     }
@@ -99,6 +102,7 @@ class OutboxSender:
     _under_way: set[asyncio.Task[None]] = field(default_factory=set)
     _is_closed: bool = False
     failures: ItemFailures = field(default_factory=ItemFailures, init=False)
+    read_sequel: SequelReader | None = field(default=None, kw_only=True)
 
     def __post_init__(self) -> None:
         self._sharing = SharedChannelGuard(self.client, self.now_us)
@@ -158,7 +162,8 @@ class OutboxSender:
 
     async def _send_and_record(self, message: OutboundMessage, web: aiohttp.ClientSession) -> None:
         try:
-            sent = await self._amend(message) or await self._send_with_fallback(await self._link(message), web)
+            filled = await self._fill(message)
+            sent = await self._amend(filled) or await self._send_with_fallback(await self._link(filled), web)
         except PermanentError as error:
             await self._give_up(message, str(error))
         except RetryableError as error:
@@ -187,6 +192,13 @@ class OutboxSender:
             with suppress(RetryableError, PermanentError):
                 await self._uploader.report_failure(message, SLACK_SAYS.format(why=why))
         await asyncio.to_thread(self.outbox.mark_failed, message, why=why, now_us=self.now_us())
+
+    async def _fill(self, message: OutboundMessage) -> OutboundMessage:
+        """Read a sequel's content. One that keeps failing must not load the nodes for a week."""
+        if SEQUEL_KEY not in message.payload or self.read_sequel is None or message.attempts > RESPONSE_ATTEMPTS:
+            return message
+        async with self._keep_leased(message):
+            return await fill_sequel(message, self.read_sequel)
 
     async def _amend(self, message: OutboundMessage) -> OutboundMessage | None:
         """Append an amendment to the last message of its thread. Return None if it must be posted on its own."""

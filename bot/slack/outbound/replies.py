@@ -6,7 +6,15 @@ from dataclasses import dataclass, replace
 from hashlib import sha256
 from itertools import zip_longest
 
-from bot.approvals.messages import DRY_RUN_KEY, SHARE_KEY, SLASH_COMMAND, THREAD_KEY, InboundCommand, OutboundMessage
+from bot.approvals.messages import (
+    DRY_RUN_KEY,
+    SEQUEL_KEY,
+    SHARE_KEY,
+    SLASH_COMMAND,
+    THREAD_KEY,
+    InboundCommand,
+    OutboundMessage,
+)
 from bot.cluster.health.headlines import split_lead
 from bot.commands.parser import SLASH
 from bot.commands.planner import DryRunReport
@@ -58,6 +66,9 @@ def build_replies(answer: Response, asked: InboundCommand, who: User) -> list[Ou
     share = [_share_button(answer, asked, who.language)] if can_share else []
     offers = [block for line in answer.offers for block in block_kit.command_button(line, "", who.language)]
     blocks = [*body, *offers, *follows, *share, *understood, footer]
+    sequel = answer.report.sequel if answer.report else ""
+    if sequel:
+        blocks[-1] = block_kit.context(_TASKS_FOLLOW.render(who.language))  # the sequel has the footer
     packed = split_messages(blocks, who.language)
     is_public = answer.report is not None and answer.report.is_public
     found = [
@@ -70,10 +81,19 @@ def build_replies(answer: Response, asked: InboundCommand, who: User) -> list[Ou
     if details:
         subject = {"id": _share_id(asked), "user": asked.account.user, "line": answer.line, "cluster": answer.cluster}
         found[0] = replace(found[0], payload={**found[0].payload, DRY_RUN_KEY: {**subject, "modal": details}})
+    if sequel:
+        found.append(_build_sequel(sequel, _footer_text(answer, asked), asked, who.language))
     return [
         *found,
         *([build_file_message(attachment, asked.account.user, who.language, asked.at_us)] if attachment else []),
     ]
+
+
+def _build_sequel(sequel: str, footer: str, command: InboundCommand, language: Language) -> OutboundMessage:
+    """Build the message that stands for a sequel. Its own text is sent only if the sequel is not read."""
+    message = _build_message([block_kit.context(_TASKS_NOT_READ.render(language))], _ReplyRoute(command, {}))
+    description: Json = {"of": sequel, "footer": footer, "language": language}
+    return replace(message, payload={**message.payload, SEQUEL_KEY: description})
 
 
 def _share_id(command: InboundCommand) -> str:
@@ -270,6 +290,8 @@ _NOT_SHARED = Text(
 _PART_NOT_SHARED = Text(
     "Part of the report was not shared: Slack did not accept it. Run the command again, then share the new report."
 )
+_TASKS_FOLLOW = Text("Proxmox's own tasks follow in a private message")
+_TASKS_NOT_READ = Text("Proxmox's tasks could not be sent. Run the command again.")
 FILL_IN = Text("Fill in the form")
 CHART_IN_CHANNEL = Text("The chart will be posted here")
 CHART_IN_DM = Text("The chart will be sent to you in a direct message")

@@ -4,16 +4,19 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
+from bot.cluster._task_records.evidence import ROOT, TaskUnits
 from bot.cluster.pve.task_activity import RecentTasks
 from bot.cluster.pve.task_history import DIRECTORY, TaskHistory
 from bot.demo.cluster.host import Argv, HostContext, ReadHandler
 from bot.demo.cluster.program import ProcessOutput
 
 _HOUR_S = 3600
+_DAY_S = 24 * _HOUR_S
+_ADMINISTRATOR = "dana@pve"
 
 
-def _upid(node: str, pid: int, started_s: int, type_: str, id_: str) -> str:
-    return f"UPID:{node}:{pid:08X}:{pid * 100:08X}:{started_s:08X}:{type_}:{id_}:root@pam:"
+def _upid(node: str, pid: int, started_s: int, type_: str, id_: str, user: str = ROOT) -> str:
+    return f"UPID:{node}:{pid:08X}:{pid * 100:08X}:{started_s:08X}:{type_}:{id_}:{user}:"
 
 
 def _starts(host: HostContext, flag: str) -> Iterator[str]:
@@ -21,6 +24,17 @@ def _starts(host: HostContext, flag: str) -> Iterator[str]:
         if node == host.node:
             type_ = "vzstart" if host.now.layout.guest(vmid).kind == "lxc" else "qmstart"
             yield f"{_upid(node, 5000 + number, at_s, type_, str(vmid))}{flag} {at_s:08X} {status}\n"
+
+
+def _by_hand(host: HostContext) -> Iterator[str]:
+    """Yield yesterday's work in the web interface: a shell, and the stop of each guest that is off at first."""
+    at_s = int(host.clock) // _DAY_S * _DAY_S - 10 * _HOUR_S
+    yield f"{_upid(host.node, 1000, at_s, 'vncshell', '')} {at_s + 300:08X} OK\n"
+    at_s += 420
+    for vmid, guest in host.now.layout.all_guests.items():
+        if guest.node == host.node and not guest.runs:
+            type_ = "vzstop" if guest.kind == "lxc" else "qmstop"
+            yield f"{_upid(host.node, 1001, at_s, type_, str(vmid), _ADMINISTRATOR)} {at_s + 1:08X} OK\n"
 
 
 def _history(host: HostContext, *, with_index: bool) -> ProcessOutput:
@@ -32,6 +46,7 @@ def _history(host: HostContext, *, with_index: bool) -> ProcessOutput:
     ]
     started_s = hour_s - 9 * _HOUR_S
     finished = f"{_upid(host.node, 2000, started_s, 'aptupdate', '')} {started_s + 4:08X} OK\n"
+    finished = "".join(_by_hand(host)) + finished
     missing = f"grep: {DIRECTORY}/index.1: No such file or directory\n"
     return ProcessOutput(
         "".join([*running, *_starts(host, flag="" if with_index else " 1")]) + finished * with_index, missing, 2
@@ -45,6 +60,8 @@ def _answer(host: HostContext, argv: Argv) -> ProcessOutput | None:
         return ProcessOutput("".join(f"{int(host.clock)} {path}\n" for path in argv[3:]))
     if argv[:2] == ("grep", "-aHE") and argv[-1].startswith(DIRECTORY):
         return ProcessOutput(exit=1)
+    if argv[: len(TaskUnits.argv(()))] == TaskUnits.argv(()):
+        return ProcessOutput()
     return None
 
 

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from bot.cluster._task_records.evidence import SCOPE_PREFIX
 from bot.cluster.operations.evacuate.scripts import (
     LOCATE_GUEST,
     POLL_INTERVAL_S,
@@ -55,7 +56,8 @@ done
 state=stopped
 """
 
-OWN_SCOPE = "${INVOCATION_ID:+systemd-run --scope --quiet --collect}"
+_SCOPE_NAME = f"{SCOPE_PREFIX}$(cat /proc/sys/kernel/random/uuid)"  # proves to `history` that a task is the bot's
+OWN_SCOPE = f'${{INVOCATION_ID:+systemd-run --scope --quiet --collect --unit="{_SCOPE_NAME}"}}'
 """A prefix for commands that start a guest. systemd ends all processes of a step's unit with the step, including those
 of a hook script and a container's DHCP client (pve-container 6.1.10, LXC.pm: manage_dhclient)."""
 START_COMMAND = '"$tool" start "$id"'

@@ -1,0 +1,1 @@
+"""Who did what according to Proxmox's task lists, for `history`."""

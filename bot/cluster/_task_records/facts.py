@@ -1,0 +1,98 @@
+"""The tasks that concern a guest or a node, and the reads that show their origin."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+
+from bot.cluster._task_records.evidence import ROOT, TaskMarkers, TaskUnits
+from bot.cluster.pve._migration_targets import MigrationTargets
+from bot.cluster.pve.task_history import TaskEntry, TaskHistory
+from bot.core.action import NOT_QUERIED, FollowupReads, PerNode
+from bot.core.names import NodeName
+
+# Worker names in pve-manager 9.2.11, qemu-server 9.2.6 and pve-container 6.1.10.
+_TYPES = {
+    "start": "qmstart vzstart hastart",
+    "stop": "qmstop vzstop hastop",
+    "shutdown": "qmshutdown vzshutdown",
+    "reboot": "qmreboot vzreboot",
+    "reset": "qmreset",
+    "suspend": "qmsuspend qmpause vzsuspend",
+    "resume": "qmresume vzresume",
+    "migrate": "qmigrate vzmigrate hamigrate",
+    "create": "qmcreate vzcreate",  # shows where a VMID was used again
+    "restore": "qmrestore vzrestore",
+    "rollback": "qmrollback vzrollback",  # stops the guest without a task for that
+    "destroy": "qmdestroy vzdestroy",
+    "shell": "vncshell spiceshell",
+    "bulk-start": "startall bulk-start",
+    "bulk-shutdown": "stopall bulk-shutdown",
+    "bulk-suspend": "suspendall bulk-suspend",
+    "bulk-migrate": "migrateall bulk-migrate",
+}
+OPERATIONS = {type_: operation for operation, types in _TYPES.items() for type_ in types.split()}
+RELATED_WITHIN_S = 120  # HA's CRM and LRM each work in rounds of 10 s
+_MAX_EXAMINED = 150  # each is an argument of the follow-up reads
+
+
+@dataclass(frozen=True)
+class TaskScope:
+    """A guest, a node or both, and a period whose end is exclusive. `node` is in lowercase."""
+
+    vmid: int | None = None
+    node: str = ""
+    since_s: float = 0
+    until_s: float = float("inf")
+
+
+@dataclass(frozen=True)
+class TaskFacts:
+    """None of these reads opens /etc/pve, so they work without quorum."""
+
+    history: PerNode[TaskHistory]
+    units: PerNode[TaskUnits] = NOT_QUERIED
+    markers: PerNode[TaskMarkers] = NOT_QUERIED
+    targets: PerNode[MigrationTargets] = NOT_QUERIED
+
+
+def examined_since_s(scope: TaskScope, facts: TaskFacts) -> float:
+    """Return the start of the period, or a later time if it has too many tasks for one read."""
+    starts = []
+    for node in facts.history.by_node:
+        starts += [task.started_s for task in _relevant_tasks(scope, facts, node) if task.started_s < scope.until_s]
+    if len(starts) <= _MAX_EXAMINED:
+        return scope.since_s
+    return max(scope.since_s, sorted(starts)[-_MAX_EXAMINED])
+
+
+def select_tasks(scope: TaskScope, facts: TaskFacts) -> dict[NodeName, list[TaskEntry]]:
+    """Return the tasks to examine, with those just outside the period that may be part of the same operations."""
+    since_s = examined_since_s(scope, facts) - RELATED_WITHIN_S
+    until_s = scope.until_s + RELATED_WITHIN_S
+    selected = {}
+    for node in facts.history.by_node:
+        tasks = _relevant_tasks(scope, facts, node)
+        selected[node] = [task for task in tasks if task.started_s < until_s and since_s <= (task.ended_s or until_s)]
+    return selected
+
+
+def _relevant_tasks(scope: TaskScope, facts: TaskFacts, node: NodeName) -> list[TaskEntry]:
+    tasks = [task for task in facts.history.by_node[node].tasks if task.type in OPERATIONS]
+    if scope.vmid:
+        tasks = [task for task in tasks if task.vmid == scope.vmid]
+    if scope.node not in {"", node.lower()}:  # a migration to the node is in its source's list
+        tasks = [task for task in tasks if OPERATIONS[task.type] == "migrate"]
+    return tasks
+
+
+def followup_reads(scope: TaskScope, facts: TaskFacts) -> FollowupReads:
+    units = {}
+    markers = {}
+    targets = {}
+    for node, tasks in select_tasks(scope, facts).items():
+        if by_root := [task for task in tasks if task.user == ROOT]:
+            units[node] = TaskUnits.argv(by_root)
+            markers[node] = TaskMarkers.argv(by_root)
+        if migrations := [task for task in tasks if OPERATIONS[task.type] == "migrate"]:
+            targets[node] = MigrationTargets.argv(migrations)
+    return {"units": units, "markers": markers, "targets": targets}
