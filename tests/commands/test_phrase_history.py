@@ -9,7 +9,7 @@ FRENCH = ("arrêté", "démarré", "éteint", "migré", "déplacé", "supprimé"
 QUESTIONS = {
     **{f"who {verb} vm 101?": "101" for verb in ENGLISH},
     **{f"qui a {verb} la vm 101 ?": "101" for verb in FRENCH},
-    "who started qemu101": "qemu101",
+    "who started qemu101": "101",
     "who moved 101 to pve02": "101 node:pve02",
     "who opened a shell on pve02?": "node:pve02",
 }

@@ -2,13 +2,11 @@
 
 import json
 import sqlite3
-import subprocess
-import sys
 from contextlib import closing
 
 import pytest
 
-from tests.demo.demo_process import ENGLISH, running_demo
+from tests.demo.demo_process import running_demo
 from tests.demo.request_cards import OPS, blocks_text, is_public, messages, until
 
 pytestmark = pytest.mark.integration
@@ -34,7 +32,7 @@ def ask(demo, line):
     return until(find_both, lambda: f"no tasks follow `{line}`")
 
 
-@pytest.mark.parametrize("line", ["history 101", "who stopped vm 101?", "history pve01 --public"])
+@pytest.mark.parametrize("line", ["history 101", "who stopped vm 101?", "who stopped qemu101?", "history pve01 --public"])
 def test_tasks_follow_in_private_and_are_not_stored(demo, line):
     stored, tasks = ask(demo, line)
     assert "dana" not in blocks_text(stored["blocks"])
@@ -46,18 +44,9 @@ def test_tasks_follow_in_private_and_are_not_stored(demo, line):
         assert not [statement for statement in connection.iterdump() if "dana@pve" in statement]
 
 
-def test_guest_by_name(demo):
-    def is_known():
-        return "There is no node" not in demo.send_command("history qemu101 what:incident") or None
-
-    until(is_known, lambda: "the watch has not seen the guest")
-    assert STOP in blocks_text(ask(demo, "who stopped qemu101?")[1]["blocks"])
-
-
 def test_shell_reads_tasks_only_with_flag(demo):
     def history(*options):
-        argv = [sys.executable, "-m", "bot", "history", "101", "--config", str(demo.folder / "config.toml"), *options]
-        return subprocess.run(argv, env=ENGLISH, check=True, capture_output=True, text=True).stdout
+        return demo.shell("history", "101", *options).stdout
 
     assert "proxmox_tasks" not in json.loads(history("--json"))
     answer = json.loads(history("--json", "--tasks"))

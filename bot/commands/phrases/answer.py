@@ -84,6 +84,7 @@ class _Asker:
     who: User
     channel: str | None
     outputs: list[OutputDigest] = field(default_factory=list)
+    vmids: dict[str, set[str]] = field(default_factory=dict)  # of the names that were looked up
 
     @property
     def locator(self) -> Locator:
@@ -116,10 +117,23 @@ class _Asker:
         guests = response.report.data.get("guests") if response.report else None
         if not isinstance(guests, list):
             return None
-        return [str(guest["name"]) for guest in guests if isinstance(guest, dict) and guest.get("name")]
+        named = [guest for guest in guests if isinstance(guest, dict) and guest.get("name")]
+        for guest in named:
+            self.vmids.setdefault(str(guest["name"]).lower(), set()).add(str(guest["id"]))
+        return [str(guest["name"]) for guest in named]
+
+    def _with_vmid(self, line: str) -> str:
+        """Give `history` a guest's VMID. It asks no node for names, so it knows none without the health watch."""
+        action, *words = line.split(" ")
+        vmids = self.vmids.get(words[0].lower(), set()) if action == "history" and words else set()
+        if len(vmids) != 1 or words[0].isdecimal():
+            return line
+        if len(self.processor.clusters) > 1 and "--cluster" not in words:
+            words += ["--cluster", self.processor.cluster_for(None, self.channel).name]
+        return " ".join([action, *vmids, *words[1:]])
 
     def answer(self, refused: Response, meaning: Interpretation, track: CollectorHook | None) -> Response:
-        offers, denial = self.allowed(meaning.offers)
+        offers, denial = self.allowed(tuple(map(self._with_vmid, meaning.offers)))
         if meaning.reads:
             return self._run(refused, meaning, offers, track)
         if not offers:
@@ -142,7 +156,7 @@ class _Asker:
     def _run(
         self, refused: Response, meaning: Interpretation, offers: tuple[str, ...], track: CollectorHook | None
     ) -> Response:
-        for line in meaning.reads:
+        for line in map(self._with_vmid, meaning.reads):
             response = self.processor.process(line, self.who, self.channel, track)
             if response.refusal is None or response.unknown:
                 break

@@ -290,7 +290,7 @@ _NOT_SHARED = Text(
 _PART_NOT_SHARED = Text(
     "Part of the report was not shared: Slack did not accept it. Run the command again, then share the new report."
 )
-_TASKS_FOLLOW = Text("Proxmox's own tasks follow in a private message")
+_TASKS_FOLLOW = Text("Proxmox's own tasks follow, visible only to you")
 _TASKS_NOT_READ = Text("Proxmox's tasks could not be sent. Run the command again.")
 FILL_IN = Text("Fill in the form")
 CHART_IN_CHANNEL = Text("The chart will be posted here")
