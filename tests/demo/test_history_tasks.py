@@ -32,7 +32,9 @@ def ask(demo, line):
     return until(find_both, lambda: f"no tasks follow `{line}`")
 
 
-@pytest.mark.parametrize("line", ["history 101", "who stopped vm 101?", "who stopped qemu101?", "history pve01 --public"])
+@pytest.mark.parametrize(
+    "line", ["history 101", "who stopped vm 101?", "who stopped qemu101?", "history pve01 --public"]
+)
 def test_tasks_follow_in_private_and_are_not_stored(demo, line):
     stored, tasks = ask(demo, line)
     assert "dana" not in blocks_text(stored["blocks"])

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import json
-from collections.abc import AsyncIterator, Callable, Mapping
+from collections.abc import AsyncIterator, Awaitable, Callable, Mapping
 from contextlib import asynccontextmanager, suppress
 from dataclasses import dataclass, field, replace
 from urllib.parse import urlsplit
@@ -46,7 +46,6 @@ from bot.slack.api.errors import (
 )
 from bot.slack.api.rate_limit import RateLimits
 from bot.slack.api.shared_channels import SharedChannelGuard
-from bot.slack.outbound._sequels import SequelReader, fill_sequel
 from bot.slack.outbound.uploads import FileGenerator, FileUploader, no_files
 from bot.slack.views.block_kit import ALARM_KEY, rich
 from bot.slack.views.notification import with_short_text
@@ -91,6 +90,7 @@ class OutboxSender:
         thread: Returns the ts of a request's card in a channel, or "".
         make: Generates the files of an attachment.
         news: Set it to wake the sender.
+        fill_sequel: Returns the message of a `Report.sequel` with its content.
     """
 
     outbox: Outbox
@@ -102,7 +102,7 @@ class OutboxSender:
     _under_way: set[asyncio.Task[None]] = field(default_factory=set)
     _is_closed: bool = False
     failures: ItemFailures = field(default_factory=ItemFailures, init=False)
-    read_sequel: SequelReader | None = field(default=None, kw_only=True)
+    fill_sequel: Callable[[OutboundMessage], Awaitable[OutboundMessage]] | None = field(default=None, kw_only=True)
 
     def __post_init__(self) -> None:
         self._sharing = SharedChannelGuard(self.client, self.now_us)
@@ -195,10 +195,10 @@ class OutboxSender:
 
     async def _fill(self, message: OutboundMessage) -> OutboundMessage:
         """Read a sequel's content. One that keeps failing must not load the nodes for a week."""
-        if SEQUEL_KEY not in message.payload or self.read_sequel is None or message.attempts > RESPONSE_ATTEMPTS:
+        if SEQUEL_KEY not in message.payload or self.fill_sequel is None or message.attempts > RESPONSE_ATTEMPTS:
             return message
         async with self._keep_leased(message):
-            return await fill_sequel(message, self.read_sequel)
+            return await self.fill_sequel(message)
 
     async def _amend(self, message: OutboundMessage) -> OutboundMessage | None:
         """Append an amendment to the last message of its thread. Return None if it must be posted on its own."""

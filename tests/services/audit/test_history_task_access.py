@@ -61,7 +61,11 @@ def test_no_tasks_follow(words):
 
 @pytest.mark.parametrize(
     ("words", "vmid", "cluster"),
-    [("WEB.example.com 7d", "101", "pve-prod"), ("vm db1 other", "201", "other"), ("db1 cluster:other", "201", "other")],
+    [
+        ("WEB.example.com 7d", "101", "pve-prod"),
+        ("vm db1 other", "201", "other"),
+        ("db1 cluster:other", "201", "other"),
+    ],
 )
 def test_name_selects_guest_and_cluster(words, vmid, cluster):
     query = json.loads(answer(service(), f"history {words}").sequel)["history"]
