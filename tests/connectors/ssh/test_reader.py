@@ -24,6 +24,7 @@ VALID = (
         "previous",
         "ceph-osd@2.service",
         "ping",
+        "MESSAGE=<root@pam> starting task UPID:pve01:00004482:0001B91B:6B36C054:qmstart:101:root@pam:",
         "pvestatd",
         "fd00::1",
         "pve-cluster-bot qdevice pve01",
