@@ -91,3 +91,11 @@ def test_refused_vote_does_not_reveal_the_request(shell: Shell, ledger: store.Sq
     write_plain(ledger.engine, path, "csv", true(), access=ReadAccess(accounts=frozenset({"T1/U9"})))
     assert read(path)[-1]["command"] == ""
     assert export(shell, "audit export", "what:vote.refused")[-1]["command"].startswith("update pve0")
+
+
+def test_shortened_history_cell_names_the_command_that_prints_it(shell: Shell, ledger: store.SqlLedger) -> None:
+    seen = "pve01 is offline. " * 3000 + "The end"
+    detail = {"about": ["off pve01"], "seen": seen, "began_us": 1}
+    ledger.record(Event(EventType.INCIDENT_BEGAN, "bot", "pve-prod", outcome="bad", detail=detail))
+    [summary] = [row["summary"] for row in export(shell, "history") if row["summary"].startswith("[Shortened")]
+    assert seen in follow_note(shell, summary)

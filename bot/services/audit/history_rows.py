@@ -251,7 +251,8 @@ def csv_lines(rows: Iterable[HistoryRow]) -> Iterator[str]:
             "denial": row.denial.render("en") if row.denial else "",
             "approver_accounts": [one.account for one in row.approval.approvers],
         }
-        yield text_line(_csv_cell(cells[column]) for column in CSV_COLUMNS)
+        command = f"history request:{row.request} --json" if row.request else f"audit show {row.seq}"
+        yield text_line((_csv_cell(cells[column]) for column in CSV_COLUMNS), full_text_at=f"pve-cluster-bot {command}")
 
 
 def _csv_cell(value: Json) -> str:
