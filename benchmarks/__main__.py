@@ -1,9 +1,11 @@
-"""Run the benchmarks for `make bench`, and exit with 1 if a figure exceeds its limit."""
+"""Run the benchmarks for `make bench`, and exit with 1 if one crashes or a ratio or count exceeds its limit."""
 
 from __future__ import annotations
 
 import importlib
 import sys
+import time
+import traceback
 from pkgutil import iter_modules
 
 import pytest
@@ -26,24 +28,42 @@ SUPPORT_MODULES = {
 
 def main() -> int:
     wanted = sys.argv[1:] or sorted(m.name for m in iter_modules(benchmarks.__path__) if m.name not in SUPPORT_MODULES)
-    is_over = False
+    failed = []
     for name in wanted:
-        module, _, part = name.partition(":")  # as in fleet:memory
-        try:
-            for figure in getattr(importlib.import_module(f"benchmarks.{module}"), part or "run")():
-                print(_line(figure), flush=True)
-                is_over |= _is_over(figure)
-        except pytest.skip.Exception as missing:  # how the tests' servers report a missing program
-            print(f"skipped: {name}: {missing.msg}", flush=True)
-    return int(is_over)
+        started_s = time.monotonic()
+        if not _run(name):
+            failed.append(name)
+        print(f"{name} took {time.monotonic() - started_s:.0f} s", flush=True)
+    if failed:
+        print("failed:", *failed)
+    return 1 if failed else 0
 
 
-def _is_over(figure: Figure) -> bool:
-    return figure.limit is not None and figure.value > figure.limit
+def _run(name: str) -> bool:
+    """Print the figures of a benchmark, and return whether it passed."""
+    module, _, part = name.partition(":")  # as in fleet:memory
+    has_passed = True
+    try:
+        for figure in getattr(importlib.import_module(f"benchmarks.{module}"), part or "run")():
+            print(_line(figure), flush=True)
+            has_passed &= not figure.fails
+    except pytest.skip.Exception as missing:  # how the tests' servers report a missing program
+        print(f"skipped: {name}: {missing.msg}", flush=True)
+    except (Exception, SystemExit, pytest.fail.Exception):
+        print(f"crashed: {name}\n{traceback.format_exc()}", flush=True)
+        return False
+    return has_passed
+
+
+def _verdict(figure: Figure) -> str:
+    if figure.fails:
+        return "OVER"
+    return "slow" if figure.is_over else "ok"
 
 
 def _line(figure: Figure) -> str:
-    limit = "" if figure.limit is None else f"at most {figure.limit:g}  {'OVER' if _is_over(figure) else 'ok'}"
+    label = "target" if figure.is_time else "at most"
+    limit = "" if figure.limit is None else f"{label} {figure.limit:g}  {_verdict(figure)}"
     return f"{figure.name:<64} {figure.value:>10.3f} {figure.unit:<6} {limit}  {figure.note}".rstrip()
 
 

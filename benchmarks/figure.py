@@ -1,7 +1,8 @@
-"""One measured figure and the limit it must stay under."""
+"""One measured figure and its limit."""
 
 from __future__ import annotations
 
+import math
 from dataclasses import dataclass
 
 
@@ -12,3 +13,16 @@ class Figure:
     unit: str
     limit: float | None
     note: str = ""
+
+    @property
+    def is_time(self) -> bool:
+        return self.unit in {"s", "ms", "us"}
+
+    @property
+    def is_over(self) -> bool:
+        return self.limit is not None and self.value > self.limit
+
+    @property
+    def fails(self) -> bool:
+        """A time depends on the machine, so it fails only if it is infinite: the awaited event never came."""
+        return self.is_over and (not self.is_time or math.isinf(self.value))

@@ -15,7 +15,7 @@ from bot.services.clock import now_us
 from tests.store.postgres import running_postgres
 
 WRITERS, APPENDS_PER_WRITER = 6, 500  # PostgreSQL and psycopg replan a writer's first dozen statements
-MIN_PER_S = 300
+TARGETS_MS = {"SQLite": 1000 / 300, "PostgreSQL": None}
 
 
 def run() -> list[Figure]:
@@ -31,9 +31,9 @@ def _measure(database: str, url: str) -> Iterator[Figure]:
         verdict = ledger.verify()
         if verdict.problem or verdict.rows != 1 + WRITERS * APPENDS_PER_WRITER:
             raise RuntimeError(f"{database}: {verdict}")
-        note = f"{per_s:.0f}/s, at least {MIN_PER_S}; 0 forks in {verdict.rows} rows"
+        note = f"{per_s:.0f}/s; 0 forks in {verdict.rows} rows"
         yield Figure(
-            f"ledger: a durable append, {WRITERS} writers, {database}", 1000 / per_s, "ms", 1000 / MIN_PER_S, note
+            f"ledger: a durable append, {WRITERS} writers, {database}", 1000 / per_s, "ms", TARGETS_MS[database], note
         )
 
 

@@ -10,7 +10,7 @@ from pathlib import Path
 
 import pytest
 
-RELEASE = "1cdcae78"  # 0.6.0
+RELEASE = "f881f0bd"  # 0.7.0
 LIMIT_RATIO = 1.1
 _ROOT = Path(__file__).parents[1]
 
