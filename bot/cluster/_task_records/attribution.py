@@ -103,10 +103,16 @@ def _merge_ha_requests(oldest_first: list[TaskRecord]) -> list[TaskRecord]:
         position = latest.get(record.task.vmid)
         if position is not None and _carries_out(record, merged[position]):
             merged[position] = replace(merged[position], ha_task=record.task, target=record.target)
-        else:
+            continue
+        if position is None or not _prepares(record, merged[position]):
             latest[record.task.vmid] = len(merged)
-            merged.append(record)
+        merged.append(record)
     return merged
+
+
+def _prepares(record: TaskRecord, request: TaskRecord) -> bool:
+    """HA shuts a container down in a task of its own before it migrates it."""
+    return request.last_task.type == "hamigrate" and record.origin is Origin.HA and record.operation == "shutdown"
 
 
 def _carries_out(record: TaskRecord, request: TaskRecord) -> bool:

@@ -2,11 +2,13 @@
 
 from __future__ import annotations
 
+import json
 from collections.abc import Iterator
 
-from bot.cluster._task_records.evidence import ROOT, TaskUnits
+from bot.cluster._task_records.evidence import ROOT, SCOPE_PREFIX, TaskUnits
 from bot.cluster.pve.task_activity import RecentTasks
 from bot.cluster.pve.task_history import DIRECTORY, TaskHistory
+from bot.demo.cluster.handlers import ha
 from bot.demo.cluster.host import Argv, HostContext, ReadHandler
 from bot.demo.cluster.program import ProcessOutput
 
@@ -53,6 +55,17 @@ def _history(host: HostContext, *, with_index: bool) -> ProcessOutput:
     )
 
 
+def _journal(host: HostContext, matches: Argv) -> Iterator[str]:
+    """The state does not keep who started a guest, so a start counts as HA's for its resources, else as the bot's."""
+    managed = {sid.partition(":")[2] for sid in ha.services(host.now, host.node)}
+    for match in matches:
+        type_, vmid = match.split(":")[5:7]
+        unit = "pvedaemon.service"
+        if type_ in {"qmstart", "vzstart"}:
+            unit = "pve-ha-lrm.service" if vmid in managed else f"{SCOPE_PREFIX}{host.boot_id}.scope"
+        yield json.dumps({"MESSAGE": match.removeprefix("MESSAGE="), "_SYSTEMD_UNIT": unit}) + "\n"
+
+
 def _answer(host: HostContext, argv: Argv) -> ProcessOutput | None:
     if argv in {TaskHistory.ARGV, RecentTasks.ARGV}:
         return _history(host, with_index=argv == TaskHistory.ARGV)
@@ -61,7 +74,7 @@ def _answer(host: HostContext, argv: Argv) -> ProcessOutput | None:
     if argv[:2] == ("grep", "-aHE") and argv[-1].startswith(DIRECTORY):
         return ProcessOutput(exit=1)
     if argv[: len(TaskUnits.argv(()))] == TaskUnits.argv(()):
-        return ProcessOutput()
+        return ProcessOutput("".join(_journal(host, argv[len(TaskUnits.argv(())) :])))
     return None
 
 
