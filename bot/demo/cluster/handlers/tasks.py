@@ -56,7 +56,7 @@ def _history(host: HostContext, *, with_index: bool) -> ProcessOutput:
 
 
 def _journal(host: HostContext, matches: Argv) -> Iterator[str]:
-    """The state does not keep who started a guest, so a start counts as HA's for its resources, else as the bot's."""
+    """Log a start as HA's for its resources, else as the bot's: the state does not keep who started a guest."""
     managed = {sid.partition(":")[2] for sid in ha.services(host.now, host.node)}
     for match in matches:
         type_, vmid = match.split(":")[5:7]
