@@ -7,9 +7,9 @@ from collections import defaultdict
 from collections.abc import Collection, Iterator, Mapping
 from dataclasses import replace
 from heapq import merge
-from typing import Any, NamedTuple
+from typing import Any, NamedTuple, TypeAlias
 
-from sqlalchemy import ColumnElement, Connection, Row, false, func, or_, select, tuple_
+from sqlalchemy import ColumnElement, Connection, Row, bindparam, false, func, or_, select, tuple_
 
 from bot.approvals.request import Progress, State, Verdict
 from bot.core.bmc import was_not_needed
@@ -29,19 +29,30 @@ from bot.ledger.history import (
 )
 from bot.ledger.query import AuditQuery
 from bot.store.db.tables import IS_CHILD, audit_archive, audit_event, request, request_step, request_vote
+from bot.store.ledger._history_text import change_may_contain, incident_may_contain
 from bot.store.ledger.history_incidents import describe_incident
 from bot.store.ledger.history_plans import PlanOutline, may_match, outline_plan
 
 # The work of a search is counted in bytes of stored plans. Each row costs about as much as this on top.
 ROW_COST = 12_000
 PAGE_BUDGET = 12_000_000
-_IDS_AT_ONCE, _FIRST_BATCH, _BATCH = 2_500, 12, 100
+_IDS_AT_ONCE, _FIRST_BATCH, _BATCH = 2_500, 12, 50
+_RECENT = 800  # about as many requests as a page examines
+_UNKNOWN = "?"
 _SENT = (Progress.STARTED, Progress.DONE, Progress.UNKNOWN)
 _INCIDENT_OUTCOMES = {EventType.INCIDENT_BEGAN: BEGAN, EventType.INCIDENT_OVER: RESOLVED}
 _LONGEST_CHANGE_US = 7 * 86_400 * SECOND_US  # from request to end; each node of a rollout has its own request
 _r, _v, _e = request.c, request_vote.c, audit_event.c
 _SHOWN = (_r.id, _r.state, _r.cluster, _r.requester, _r.name, _r.plan_text, _r.reason, _r.ticket, _r.created_us)
 _RESULT = (_r.ended_us, _r.by_glass, _r.fence, _r.parent_id, _r.not_before_us, _r.why)
+# Built once, because building a statement costs about as much as running it.
+_REQUESTS = select(*_SHOWN, *_RESULT).where(_r.id.in_(bindparam("ids")))
+_APPROVALS = (
+    select(_v.request_id, _v.account, _v.name)
+    .where(_v.request_id.in_(bindparam("ids")), _v.verdict == Verdict.APPROVE.value)
+    .order_by(_v.at_us, _v.person)
+)
+_StoredRow: TypeAlias = "Row[*tuple[Any, ...]]"
 
 
 class _Examined(NamedTuple):
@@ -58,7 +69,7 @@ def search_history(
     """Return the newest matches before a position, doing at most the work allowed for that many `pages`."""
     sources = [_changes(connection, query, before)] if query.what != INCIDENT else []
     if query.wants_incidents:
-        sources += [_incidents(connection, query.audit, before, kind) for kind in _INCIDENT_OUTCOMES]
+        sources += [_incidents(connection, query, before, kind) for kind in _INCIDENT_OUTCOMES]
     rows: list[HistoryRow] = []
     spent, possible, last = 0, 0, None
     any_guest = replace(query, guest="")
@@ -105,10 +116,16 @@ def _changes(connection: Connection, query: HistoryQuery, before: Position | Non
 def _request_positions(connection: Connection, query: AuditQuery, before: Position | None) -> Iterator[list[Position]]:
     """Yield the requests that pass the filters which need no plan, newest first."""
     newest = select(_r.created_us, _r.id).where(*_request_filters(query)).order_by(_r.created_us.desc())
+    if recent_us := _recent_since_us(connection, query, before):
+        recent = newest.where(_r.created_us >= recent_us)
+        recent = recent.where(_r.created_us <= before.at_us) if before else recent
+        positions = sorted(map(Position._make, connection.execute(recent).all()), reverse=True)
+        yield [position for position in positions if not before or position < before]
+        before = Position(recent_us, "")
     size = _IDS_AT_ONCE
     while True:
         older = newest.where(_r.created_us <= before.at_us) if before else newest
-        found = sorted((Position(*row) for row in connection.execute(older.limit(size))), reverse=True)
+        found = sorted((Position(*row) for row in connection.execute(older.limit(size)).all()), reverse=True)
         is_last = len(found) < size
         # Ties are ordered here, whatever the database's collation, and the limit may have split the oldest one.
         complete = [one for one in found if (not before or one < before) and (is_last or one.at_us > found[-1].at_us)]
@@ -116,6 +133,18 @@ def _request_positions(connection: Connection, query: AuditQuery, before: Positi
         yield complete
         if is_last:
             return
+
+
+def _recent_since_us(connection: Connection, query: AuditQuery, before: Position | None) -> int | None:
+    """Return the start of the period to search first, if that helps.
+
+    The index is by state, then time. Without a period, PostgreSQL sorts all requests to find the newest.
+    """
+    if query.actors or query.outcomes or query.request or query.since_us or query.until_us:
+        return None
+    times = select(_r.created_us).where(_r.state == State.SUCCEEDED.value).order_by(_r.created_us.desc())
+    times = times.where(_r.created_us < before.at_us) if before else times
+    return connection.execute(times.offset(_RECENT).limit(1)).scalar()
 
 
 def _request_filters(query: AuditQuery) -> Iterator[ColumnElement[bool]]:
@@ -163,8 +192,11 @@ def _participant(stored: str, name: str) -> Participant:
 
 
 def _load_changes(connection: Connection, query: HistoryQuery, ids: list[str]) -> Iterator[_Examined]:
-    stored = {row.id: row for row in connection.execute(select(*_SHOWN, *_RESULT).where(_r.id.in_(ids)))}
-    outlines = {id_: outline_plan(row.plan_text) for id_, row in stored.items() if may_match(row.plan_text, query)}
+    stored = {row.id: row for row in connection.execute(_REQUESTS, {"ids": ids}).all()}
+    candidates = {id_: row for id_, row in stored.items() if may_match(row.plan_text, query)}
+    outlines = {
+        row.id: outline_plan(row.plan_text) for row in _with_text(connection, candidates.values(), query.audit.text)
+    }
     subjects = {query.audit.node.lower(), query.guest} - {""}
     plans = {id_: plan for id_, plan in outlines.items() if subjects <= plan.involves}
     voted_on = {id_: stored[id_].parent_id or id_ for id_ in plans}
@@ -173,20 +205,29 @@ def _load_changes(connection: Connection, query: HistoryQuery, ids: list[str]) -
     for id_ in ids:
         cost = ROW_COST + len(stored[id_].plan_text)
         if id_ not in plans:
-            yield _Examined(Position(stored[id_].created_us, id_), cost if id_ in outlines else cost // 2, None)
+            yield _Examined(Position(stored[id_].created_us, id_), cost if id_ in candidates else cost // 2, None)
             continue
         row = _change_row(stored[id_], plans[id_], tuple(approvers[voted_on[id_]]), sent_steps)
         yield _Examined(row.position, cost, row)
 
 
+def _with_text(connection: Connection, rows: Collection[_StoredRow], text: str) -> Iterator[_StoredRow]:
+    """Yield the requests that may contain the text."""
+    if not text:
+        yield from rows
+        return
+    approvers = _approvers(connection, [row.parent_id or row.id for row in rows])
+    for row in rows:
+        names = [approver.name for approver in approvers[row.parent_id or row.id]]
+        if change_may_contain(text, row.plan_text, (row.id, row.cluster, row.reason, row.ticket, row.name, *names)):
+            yield row
+
+
 def _approvers(connection: Connection, ids: list[str]) -> Mapping[str, list[Participant]]:
     if not ids:
         return {}
-    votes = select(_v.request_id, _v.account, _v.name).where(
-        _v.request_id.in_(ids), _v.verdict == Verdict.APPROVE.value
-    )
     found = defaultdict(list)
-    for id_, account, name in connection.execute(votes.order_by(_v.at_us, _v.person)):
+    for id_, account, name in connection.execute(_APPROVALS, {"ids": ids}).all():
         found[id_].append(_participant(account, name))
     return found
 
@@ -207,7 +248,7 @@ def _sent_steps(connection: Connection, plans: Mapping[str, PlanOutline]) -> set
 
 
 def _change_row(
-    row: Row[*tuple[Any, ...]], plan: PlanOutline, approvers: tuple[Participant, ...], sent_steps: set[tuple[str, int]]
+    row: _StoredRow, plan: PlanOutline, approvers: tuple[Participant, ...], sent_steps: set[tuple[str, int]]
 ) -> HistoryRow:
     return HistoryRow(
         Position(row.created_us, row.id),
@@ -243,14 +284,15 @@ def _decode_denial(stored: str | None) -> Text | None:
 
 
 def _incidents(
-    connection: Connection, query: AuditQuery, before: Position | None, kind: EventType
+    connection: Connection, search: HistoryQuery, before: Position | None, kind: EventType
 ) -> Iterator[_Examined]:
     """Yield events along the index of their type. A cluster filter in SQL could make the database leave it."""
+    query = search.audit
     events = select(_e.seq, _e.at_us, _e.cluster, _e.outcome, _e.body).where(_e.kind == kind.value)
     events = events.where(_e.at_us >= (query.since_us or 0)).order_by(_e.at_us.desc(), _e.seq.desc())
     events = events.where(_e.at_us < query.until_us) if query.until_us is not None else events
     page, size = events.where(_e.at_us <= before.at_us) if before else events, _FIRST_BATCH
-    reach, node = query.reach, query.node.lower()
+    reach = query.reach
     while batch := connection.execute(page.limit(size)).all():
         for event in batch:
             position = Position(event.at_us, f"{event.seq:019}")
@@ -258,14 +300,22 @@ def _incidents(
             if before and position >= before:
                 continue
             if is_open and query.cluster in {"", event.cluster}:
-                row = _incident_row(event, position, _INCIDENT_OUTCOMES[kind]) if node in event.body.lower() else None
+                row = _incident_row(event, position, _INCIDENT_OUTCOMES[kind]) if _may_concern(event, search) else None
                 yield _Examined(position, ROW_COST // 2, row)
             else:
                 yield _Examined(position, ROW_COST // 6, None)
         page, size = events.where(tuple_(_e.at_us, _e.seq) < (batch[-1].at_us, batch[-1].seq)), 5 * _BATCH
 
 
-def _incident_row(event: Row[*tuple[Any, ...]], position: Position, outcome: str) -> HistoryRow:
+def _may_concern(event: _StoredRow, query: HistoryQuery) -> bool:
+    body = event.body
+    has_guest = query.guest in body or "(+" in body  # as in "100, 101 (+3)", which omits guests
+    if not has_guest or query.audit.node.lower() not in body.lower():
+        return False
+    return not query.audit.text or incident_may_contain(query.audit.text, body, (event.cluster or "", _UNKNOWN))
+
+
+def _incident_row(event: _StoredRow, position: Position, outcome: str) -> HistoryRow:
     level = event.outcome or "" if outcome == BEGAN else ""
-    row = HistoryRow(position, event.cluster or "", INCIDENT, verbatim("?"), outcome, level=level, seq=event.seq)
+    row = HistoryRow(position, event.cluster or "", INCIDENT, verbatim(_UNKNOWN), outcome, level=level, seq=event.seq)
     return describe_incident(row, event.body)

@@ -4,9 +4,12 @@ from __future__ import annotations
 
 import json
 import re
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterator
 from dataclasses import dataclass
-from typing import Any
+from typing import Any, TypedDict
+
+from msgspec import DecodeError
+from msgspec.json import Decoder
 
 from bot.core.i18n import Text, literal
 from bot.ledger.history import BREAK_GLASS, CHANGE, POWER, REBOOT, RUN, HistoryQuery
@@ -30,13 +33,40 @@ _HA_RESOURCE = re.compile(r"(?:vm:|ct:)?([0-9]{3,9})")
 _GUEST_IN_COMMAND = re.compile(
     r"(?:\b(?:qm|pct)[ :](?:[a-z]+ )?|\b(?:vm|ct):|/qemu/|/qemu-server/|/lxc/)([0-9]{3,9})\b"
 )
-_GUEST_HINTS = ("qm", "pct", "vm:", "ct:", "/qemu", "/lxc/")
+_GUEST_HINT = re.compile(r"qm|pct|vm:|ct:|/qemu|/lxc/")
 # The preconditions that hold VMIDs, HA resources, replication jobs or config files, as values or as keys.
 _GUEST_KEYS = (
     *("guests", "guests_running", "guests_to_return", "guests_to_start", "moves_along"),
     *("back", "service", "services", "folder", "jobs_to_stop", "replication"),
 )
 _STORED_GUEST = re.compile(r"(?:vm:|ct:|.*\b(?:qemu-server|lxc)/)?([0-9]{3,9})(?:-[0-9]+|\.conf)?")
+
+
+class _Step(TypedDict, total=False):
+    on: Any
+    argv: Any
+    key_commands: Any
+    disrupts: Any
+    wait: Any
+    on_bmc: Any
+    until_silent: Any
+
+
+class _Plan(TypedDict, total=False):
+    """The keys that an outline needs. The decoder skips all others, such as guards and findings."""
+
+    action: Any
+    verb: Any
+    line: Any
+    words: Any
+    hosts: Any
+    rests_on: Any
+    scope: Any
+    parent: Any
+    steps: list[_Step]
+
+
+_DECODER = Decoder(_Plan)
 
 
 @dataclass(frozen=True)
@@ -59,7 +89,7 @@ class PlanOutline:
 def outline_plan(text: str) -> PlanOutline:
     """Outline a plan without decoding all of it. A corrupt plan must not hide its row."""
     try:
-        return _outline(json.loads(text))
+        return _outline(_decode(text))
     except (ValueError, TypeError, LookupError, AttributeError, RecursionError):
         return PlanOutline(UNREADABLE)
 
@@ -69,10 +99,19 @@ def may_match(text: str, query: HistoryQuery) -> bool:
     is_any_action = query.what in {"", BREAK_GLASS, CHANGE, RUN}
     has_step = any(hint in text for hint in _STEP_HINTS.get(query.what, ()))
     has_action = is_any_action or f'"action":"{query.what}"' in text or has_step
-    return has_action and query.guest in text and (not query.audit.node or query.audit.node.lower() in text.lower())
+    node = query.audit.node.lower()
+    return has_action and query.guest in text and (node in text or node in text.lower())
 
 
-def _outline(plan: Mapping[str, Any]) -> PlanOutline:
+def _decode(text: str) -> _Plan:
+    try:
+        plan = _DECODER.decode(text)
+    except DecodeError:  # msgspec rejects lone surrogates, which a node's output can leave in a plan
+        plan = json.loads(text)
+    return plan
+
+
+def _outline(plan: _Plan) -> PlanOutline:
     steps, rests_on = plan["steps"], plan["rests_on"]
     arguments = list(_arguments(plan))
     guests = _guests(plan, arguments)
@@ -101,7 +140,7 @@ def _outline(plan: Mapping[str, Any]) -> PlanOutline:
     )
 
 
-def _power_steps(plan: Mapping[str, Any]) -> Iterator[tuple[int, str]]:
+def _power_steps(plan: _Plan) -> Iterator[tuple[int, str]]:
     for number, step in enumerate(plan["steps"]):
         if step.get("wait"):
             continue
@@ -111,7 +150,7 @@ def _power_steps(plan: Mapping[str, Any]) -> Iterator[tuple[int, str]]:
             yield number, step["argv"][-1].lower()
 
 
-def _arguments(plan: Mapping[str, Any]) -> Iterator[tuple[str, str]]:
+def _arguments(plan: _Plan) -> Iterator[tuple[str, str]]:
     """Yield each word of the command line with the option that it belongs to, or "". Lists are split."""
     option = ""
     for word in _WORD.findall(plan["line"].removeprefix("/pve-cluster"))[1:]:
@@ -124,7 +163,7 @@ def _arguments(plan: Mapping[str, Any]) -> Iterator[tuple[str, str]]:
             option = ""
 
 
-def _nodes(plan: Mapping[str, Any], arguments: list[tuple[str, str]]) -> tuple[str, ...]:
+def _nodes(plan: _Plan, arguments: list[tuple[str, str]]) -> tuple[str, ...]:
     if "scope" in plan:
         return tuple(str(work["node"]) for work in plan["scope"]["nodes"])
     if "parent" in plan:
@@ -138,7 +177,7 @@ def _nodes(plan: Mapping[str, Any], arguments: list[tuple[str, str]]) -> tuple[s
     return tuple(dict.fromkeys(word for word in plain if word in plan["hosts"]))
 
 
-def _guests(plan: Mapping[str, Any], arguments: list[tuple[str, str]]) -> tuple[int, ...]:
+def _guests(plan: _Plan, arguments: list[tuple[str, str]]) -> tuple[int, ...]:
     if isinstance(vmid := plan["rests_on"].get("vmid"), int):
         return (vmid,)
     if listed := plan["rests_on"].get(_LIST_KEY):
@@ -150,11 +189,12 @@ def _guests(plan: Mapping[str, Any], arguments: list[tuple[str, str]]) -> tuple[
     return tuple(int(found[1]) for found in resources if found)
 
 
-def _affected_guests(plan: Mapping[str, Any]) -> Iterator[str]:
+def _affected_guests(plan: _Plan) -> Iterator[str]:
     """Yield the VMIDs that the steps act on, or that HA moves because of them."""
     rests_on = plan["rests_on"]
     for stored in (*map(rests_on.get, _GUEST_KEYS), *rests_on.get("missing_nodes", {}).values()):
-        yield from _vmids(stored)
+        if stored:
+            yield from _vmids(stored)
     for key, state in rests_on.items():
         # A drain also records the stopped guests that it leaves alone.
         if key.startswith("guest ") and (plan["action"] == "evacuate" or state.get("runs")):
@@ -163,7 +203,7 @@ def _affected_guests(plan: Mapping[str, Any]) -> Iterator[str]:
         argv = step["argv"]
         words = argv[3:] if argv[:2] == ["sh", "-c"] else argv  # scripts get their guests as arguments
         for command in (*step.get("key_commands", ()), " ".join(words)):
-            if any(hint in command for hint in _GUEST_HINTS):  # the pattern is slow on long package lists
+            if _GUEST_HINT.search(command):  # the full pattern is slow on long package lists
                 yield from _GUEST_IN_COMMAND.findall(command)
 
 

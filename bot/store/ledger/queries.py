@@ -6,10 +6,24 @@ import json
 from collections import Counter
 from collections.abc import Collection, Iterator, Sequence
 from dataclasses import dataclass, fields
-from itertools import chain, islice
+from functools import cache
+from itertools import chain
 from typing import Any
 
-from sqlalchemy import ColumnElement, Connection, Engine, and_, bindparam, false, func, or_, select, true, tuple_
+from sqlalchemy import (
+    ColumnElement,
+    Connection,
+    Engine,
+    Executable,
+    and_,
+    bindparam,
+    false,
+    func,
+    or_,
+    select,
+    true,
+    tuple_,
+)
 
 from bot.core.action import Json
 from bot.core.events import EventType
@@ -187,7 +201,7 @@ class SqlRecords:
 
     def known(self, what: FilterColumn) -> list[str]:
         with read_tx(self.engine) as connection:
-            return list(islice(_distinct_values(connection, c[what]), MAX_DISTINCT))
+            return list(connection.scalars(_distinct_values(what), {"most": MAX_DISTINCT}))
 
     def names(self, actors: Collection[str]) -> dict[str, str]:
         with read_tx(self.engine) as connection:
@@ -291,12 +305,14 @@ def _at_us(connection: Connection, seq: int) -> int | None:
     return connection.execute(select(c.at_us).where(c.chain == 1, c.seq == seq)).scalar_one_or_none()
 
 
-def _distinct_values(connection: Connection, column: ColumnElement[str | None]) -> Iterator[str]:
-    """Yield a column's distinct values, with one index lookup each."""
-    following = select(func.min(column)).where(column > bindparam("after"))
-    value: str | None = ""
-    while (value := connection.execute(following, {"after": value}).scalar_one()) is not None:
-        yield value
+@cache
+def _distinct_values(what: FilterColumn) -> Executable:
+    """Select a column's distinct values in order, with one index lookup each and a single round trip."""
+    column = c[what]
+    values = select(func.min(column).label("value")).where(column > "").cte(recursive=True)
+    following = select(func.min(column)).where(column > values.c.value).scalar_subquery()
+    values = values.union_all(select(following).where(values.c.value.is_not(None)))
+    return select(values.c.value).where(values.c.value.is_not(None)).limit(bindparam("most"))
 
 
 def _display_name(connection: Connection, actor: str) -> str:

@@ -3,25 +3,27 @@
 from __future__ import annotations
 
 import json
+from itertools import pairwise
 
 import pytest
 from sqlalchemy import Engine
 
 from bot import store
-from bot.approvals.request import Request, State
+from bot.approvals.request import Request, State, Verdict
 from bot.approvals.requirements import ApprovalRequirements
 from bot.core.action import Risk
 from bot.core.events import Event, EventType
-from bot.core.i18n import verbatim
+from bot.core.i18n import literal, verbatim
 from bot.core.identity import Account
 from bot.core.plan import Plan
-from bot.ledger.history import BEGAN, INCIDENT, HistoryQuery, HistoryRow, Position
+from bot.ledger.history import BEGAN, INCIDENT, HistoryQuery, HistoryRow, Position, _searchable
 from bot.ledger.query import AuditQuery
+from bot.store.db import tables
 from bot.store.db.engine import write_tx
 from bot.store.ledger import history
 from bot.store.ledger.history_incidents import describe_incident
 from bot.store.ledger.history_plans import UNREADABLE, outline_plan
-from bot.store.repositories.requests import insert_request
+from bot.store.repositories.requests import encode_request, insert_request
 
 
 def plan(line: str, rests_on: object = None, **step: object) -> str:
@@ -120,6 +122,35 @@ def test_corrupt_plan_is_reported(text: str) -> None:
     assert outline_plan(text).summary == UNREADABLE
 
 
+def test_plan_with_a_lone_surrogate_is_readable() -> None:
+    assert outline_plan(plan("reboot pve02", argv=["echo", "\ud800"])).nodes == ("pve02",)
+
+
+@pytest.mark.integration
+def test_text_search_finds_each_phrase_of_each_row(engine: Engine) -> None:
+    words = literal('Reboot "Straße" {now}', "Redémarrer le nœud")
+    intact = Plan("prod", "reboot pve02", "reboot", "reboot", Risk.DESTRUCTIVE, words, (), words, {}).text
+    with write_tx(engine) as connection:
+        for number, text in enumerate([intact, intact[:-1], intact.replace('"steps"', '"lost"')]):
+            request = Request(
+                f"r{number}", State.PENDING, 1, "prod", Account("T1", "U1"), "alice", "Alice", "C1", text, "0" * 64,
+                ApprovalRequirements(()), 1, 2, reason="new kernel", ticket="OPS-7",
+            )  # fmt: skip
+            connection.execute(tables.request.insert(), encode_request(request))
+        vote = dict.fromkeys(tables.request_vote.c.keys(), "")
+        vote.update(request_id="r0", number=1, at_us=1, verdict=Verdict.APPROVE.value, name="Zoë")
+        connection.execute(tables.request_vote.insert(), vote)
+    translated = {"seen_text": {"en": "is down", "fr": "est arrêté"}, "resolution": {"en": "back", "fr": "revenu"}}
+    for detail in ({}, {"seen": "no key"}, {"about": [], "seen": "off"}, {"about": [], "seen": "", **translated}):
+        store.SqlLedger(engine, lambda: 1).record(Event(EventType.INCIDENT_OVER, "bot", "lab", detail=detail))
+    records = store.SqlRecords(engine)
+    rows = records.history(HistoryQuery(AuditQuery())).rows
+    assert len(rows) == 7
+    for phrase in {" ".join(pair) for row in rows for pair in pairwise(_searchable(row).upper().split(" "))}:
+        query = HistoryQuery(AuditQuery(text=phrase))
+        assert records.history(query).rows == tuple(filter(query.matches, rows)) != (), phrase
+
+
 @pytest.mark.integration
 @pytest.mark.parametrize(("fence", "ended_us", "count"), [(1, 11, 1), (1, 9, 0), (0, 11, 0)])
 def test_period_includes_a_change_that_was_requested_earlier_and_ran_in_it(
@@ -144,14 +175,16 @@ def test_pages_return_each_row_once_despite_equal_times(
 ) -> None:
     monkeypatch.setattr(history, "PAGE_BUDGET", budget)
     monkeypatch.setattr(history, "_IDS_AT_ONCE", 3)
+    monkeypatch.setattr(history, "_RECENT", 3)
     records = store.SqlRecords(engine)
     start_us = records.page(AuditQuery()).entries[0].at_us
     for number in range(20):
         at_us, subject = start_us + number // 5, f"pve0{number % 7}"
         words, alice = verbatim("Reboot"), Account("T1", "U1")
         text = Plan("prod", f"reboot {subject}", "reboot", "reboot", Risk.DESTRUCTIVE, words, (), words, {}).text
+        state = State.SUCCEEDED if number % 2 else State.PENDING
         request = Request(
-            f"r{number}", State.PENDING, 1, "prod", alice, "alice", "alice", "C1", text, "0" * 64,
+            f"r{number}", state, 1, "prod", alice, "alice", "alice", "C1", text, "0" * 64,
             ApprovalRequirements(()), at_us, at_us + 1,
         )  # fmt: skip
         with write_tx(engine) as connection:
