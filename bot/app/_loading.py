@@ -1,4 +1,4 @@
-"""Keep the garbage collector away from imported code, which lives as long as the process."""
+"""Make imports cheaper: keep the garbage collector away from them, and skip unused parts of libraries."""
 
 from __future__ import annotations
 
@@ -6,6 +6,7 @@ import gc
 import sys
 from collections.abc import Iterator
 from contextlib import contextmanager
+from importlib import import_module
 
 
 @contextmanager
@@ -24,3 +25,15 @@ def loading_code() -> Iterator[None]:
             gc.freeze()
         if was_enabled:
             gc.enable()
+
+
+def import_without(library: str, optional: str) -> None:
+    """Import a library as if one of its optional dependencies were not installed. Others can still import that."""
+    if optional in sys.modules:
+        import_module(library)
+        return
+    sys.modules[optional] = None  # type: ignore[assignment]  # makes its import raise ModuleNotFoundError
+    try:
+        import_module(library)
+    finally:
+        del sys.modules[optional]

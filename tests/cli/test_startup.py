@@ -4,10 +4,11 @@ import gc
 import subprocess
 import sys
 from base64 import b64encode
+from importlib import import_module
 
 import pytest
 
-from bot.app._loading import loading_code
+from bot.app._loading import import_without, loading_code
 from bot.app.factories import base
 from bot.cli.do import shell_account
 from tests.cli.shell import NODES, SLACK, Shell
@@ -36,7 +37,7 @@ ONLY_SERVER = {
     "bot.slack.outbound.delivery",
     "bot.slack.outbound.uploads",
 }
-NEITHER = {"alembic", "matplotlib", "proxmoxer", "psycopg", "tomlkit", "bot.demo"}
+NEITHER = {"alembic", "invoke", "matplotlib", "proxmoxer", "psycopg", "rich.traceback", "tomlkit", "bot.demo"}
 
 
 @pytest.mark.integration
@@ -53,6 +54,17 @@ def test_do_skips_the_libraries_that_the_server_loads_at_start(tmp_path):
     assert ONLY_SERVER.intersection(after_do) == set()
     assert ONLY_SERVER.difference(after_server) == set()
     assert NEITHER.intersection(after_server) == set()
+
+
+def test_skipped_dependency_stays_importable(tmp_path, monkeypatch):
+    (tmp_path / "an_extra.py").write_text("VALUE = 1")
+    (tmp_path / "a_library.py").write_text("try: import an_extra\nexcept ImportError: an_extra = None")
+    monkeypatch.syspath_prepend(tmp_path)
+    import_without("a_library", "an_extra")
+    assert sys.modules.pop("a_library").an_extra is None
+    extra = import_module("an_extra")
+    import_without("a_library", "an_extra")
+    assert sys.modules.pop("a_library").an_extra is sys.modules.pop("an_extra") is extra
 
 
 def test_a_failed_import_leaves_the_collector_as_it_was():
