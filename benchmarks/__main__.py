@@ -24,10 +24,12 @@ SUPPORT_MODULES = {
     "stored",
     "timing",
 }
+_IN_LARGE_LOG = {"audit", "history", "verify"}
 
 
 def main() -> int:
-    wanted = sys.argv[1:] or sorted(m.name for m in iter_modules(benchmarks.__path__) if m.name not in SUPPORT_MODULES)
+    modules = {module.name for module in iter_modules(benchmarks.__path__)}
+    wanted = sys.argv[1:] or sorted(modules - SUPPORT_MODULES - _IN_LARGE_LOG)
     failed = []
     for name in wanted:
         started_s = time.monotonic()

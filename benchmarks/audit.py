@@ -2,14 +2,13 @@
 
 from __future__ import annotations
 
-import tempfile
 import time
 from collections.abc import Callable, Iterator
 from functools import partial
 from statistics import median
 
 from benchmarks.figure import Figure
-from benchmarks.million import EVENTS, MEAN_US, START_US, million_event_ledger
+from benchmarks.million import EVENTS, MEAN_US, START_US, Log, million_event_log
 from bot import store
 from bot.commands.parser import parse
 from bot.core.action import Report, Severity
@@ -45,10 +44,14 @@ LINES = (
 
 
 def run() -> list[Figure]:
-    with tempfile.TemporaryDirectory() as name, million_event_ledger(f"sqlite:///{name}/bot.db") as engine:
-        records = store.SqlRecords(engine)
-        queries = [_query(name, records, inquiry) for name, inquiry in QUERIES.items()]
-        return [*queries, *_others(records), *(_answer(records, line) for line in LINES)]
+    with million_event_log("SQLite") as log:
+        return measure(log)
+
+
+def measure(log: Log) -> list[Figure]:
+    records = store.SqlRecords(log.engine)
+    queries = [_query(name, records, inquiry) for name, inquiry in QUERIES.items()]
+    return [*queries, *_others(records), *(_answer(records, line) for line in LINES)]
 
 
 def _query(name: str, records: store.SqlRecords, inquiry: AuditQuery) -> Figure:

@@ -1,4 +1,4 @@
-"""Time from a node's death to its alert at the default settings, and the load on the other nodes, against 0.6.0."""
+"""Time from a node's death to its alert at the default settings, and the load on the other nodes."""
 
 from __future__ import annotations
 
@@ -23,20 +23,18 @@ from unittest.mock import patch
 
 from benchmarks.cluster import node_names
 from benchmarks.figure import Figure
-from benchmarks.release import exported
 from bot.demo import sshd
 from bot.demo.cluster.model.state import ClusterState, Layout, Power
 from bot.demo.cluster.simulated import SimulatedCluster
 from bot.demo.nodes import KEY, KNOWN_HOSTS, SimulatedNodes
 
-RELEASE = "1cdcae78"
 DURATION_S = 350
-_SETTLED_S = 170  # both versions have alerted by then
+_SETTLED_S = 170  # the alerts are out by then
 PHASES_S = (5, 30, 58)
 _ROOT = Path(__file__).parents[1]
 _NODES = node_names(3)
 _STANDING_ISSUE = "ends pve02 pveproxy-ssl.pem"  # every simulated cluster has this expiring certificate
-# Runs the watch of either tree as `serve` does. Prints a line for each alert instead of posting it.
+# Runs the watch as `serve` does. Prints a line for each alert instead of posting it.
 _WORKER = """
 import json, sys
 from pathlib import Path
@@ -56,7 +54,7 @@ engine = store.open_engine(database_url(config))
 with base.open_clusters(config) as clusters:
     monitor = monitoring.build_health_monitor(config, engine, clusters, store.SqlRequestRepository(engine, now_us), Mock())
     monitor.notify = notify
-    tasks = [*monitoring.build_tasks(monitor), *getattr(monitoring, "build_heartbeat_tasks", lambda _: ())(monitor)]
+    tasks = [*monitoring.build_tasks(monitor), *monitoring.build_heartbeat_tasks(monitor)]
     for task in tasks:
         task.start()
     sys.stdin.read()
@@ -163,29 +161,23 @@ class _Site:
 
 
 def run() -> Iterator[Figure]:
-    with exported(RELEASE) as export:
-        yield from _compare(_play_cases(_ROOT), _play_cases(export))
-
-
-def _play_cases(tree: Path) -> list[_Site]:
     with ExitStack() as stack:
         sites = [_start_site(stack, case) for case in _CASES]
-        with _counting_execs(sites), _watching(tree, sites), ThreadPoolExecutor(len(sites)) as pool:
+        with _counting_execs(sites), _watching(sites), ThreadPoolExecutor(len(sites)) as pool:
             list(pool.map(_Site.play, sites))
-    return sites
+    yield from _figures(sites)
 
 
-def _compare(current: list[_Site], released: list[_Site]) -> Iterator[Figure]:
-    for new, old in zip(current, released, strict=True):
-        name = f"dead_node, {new.case.kind} {new.case.phase_s} s after a poll"
-        if new.case.kind == "interrupted":
-            yield Figure(f"{name}: messages", len(new.alerts), "", 0, f"{RELEASE}: {len(old.alerts)}")
-        elif new.case.kind not in {"flapping", "healthy"}:
-            yield Figure(f"{name}: alert", new.delay_s, "s", 40, f"{RELEASE}: {old.delay_s:.0f} s")
+def _figures(sites: list[_Site]) -> Iterator[Figure]:
+    for site in sites:
+        name = f"dead_node, {site.case.kind} {site.case.phase_s} s after a poll"
+        if site.case.kind == "interrupted":
+            yield Figure(f"{name}: messages", len(site.alerts), "", 0)
+        elif site.case.kind not in {"flapping", "healthy"}:
+            yield Figure(f"{name}: alert", site.delay_s, "s", 40)
     for kind, from_s in product(("healthy", "closed", "silent", "flapping"), (0, _SETTLED_S)):
         name = f"dead_node, {kind}: execs on a healthy node from {from_s} s"
-        note = f"{RELEASE}: {_exec_rate(released, kind, from_s):.1f}"
-        yield Figure(name, _exec_rate(current, kind, from_s), "/min", None, note)
+        yield Figure(name, _exec_rate(sites, kind, from_s), "/min", None)
 
 
 def _exec_rate(sites: list[_Site], kind: str, from_s: int) -> float:
@@ -224,10 +216,10 @@ def _counting_execs(sites: list[_Site]) -> Iterator[None]:
 
 
 @contextmanager
-def _watching(tree: Path, sites: list[_Site]) -> Iterator[None]:
+def _watching(sites: list[_Site]) -> Iterator[None]:
     by_name = {f"case-{number}": site for number, site in enumerate(sites)}
     tables = json.dumps({name: site.table for name, site in by_name.items()})
-    env = {**os.environ, "PYTHONPATH": str(tree), "TOKEN": "unused"}
+    env = {**os.environ, "PYTHONPATH": str(_ROOT), "TOKEN": "unused"}
 
     def record_alerts(lines) -> None:
         for line in lines:
@@ -238,7 +230,9 @@ def _watching(tree: Path, sites: list[_Site]) -> Iterator[None]:
 
     with tempfile.TemporaryDirectory() as folder:
         argv = [sys.executable, "-u", "-c", _WORKER, folder, tables]
-        with subprocess.Popen(argv, cwd=tree, env=env, stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True) as bot:
+        with subprocess.Popen(
+            argv, cwd=_ROOT, env=env, stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True
+        ) as bot:
             reader = threading.Thread(target=record_alerts, args=(bot.stdout,))
             reader.start()
             try:

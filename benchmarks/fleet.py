@@ -113,7 +113,7 @@ def overview() -> Iterator[Figure]:
 
 def memory() -> Iterator[Figure]:
     """Poll as often as the bot can, and compare the median memory of the last fifth of the rounds with the third."""
-    sites = [Site(index + 1) for index in range(int(os.environ.get("FLEET_CLUSTERS", len(_SITES))))]
+    sites = [Site(index + 1) for index in range(int(os.environ.get("FLEET_CLUSTERS", "3")))]
     rounds_per_window = int(os.environ.get("FLEET_ROUNDS", "500")) // _MEMORY_WINDOWS
     name = f"fleet, {len(sites)} clusters: memory"
     medians_mb = []

@@ -1,62 +1,111 @@
-"""Reply times of `history` with 1,000,000 events, 10,000 of them incidents, and 10,000 changes."""
+"""Reply times of `history` with 1,000,000 events, 10,000 of them incidents, and 10,000 changes, against a release."""
 
 from __future__ import annotations
 
 import json
-import tempfile
-import time
-from collections.abc import Iterator
+import os
+import subprocess
+import sys
+from collections.abc import Callable, Iterator
+from contextlib import contextmanager
+from pathlib import Path
 from statistics import median
 
-from sqlalchemy import Connection, Engine, insert
+from sqlalchemy import Connection, insert
 
 from benchmarks.figure import Figure
-from benchmarks.million import EVENTS, MEAN_US, START_US, million_event_ledger
+from benchmarks.million import DATABASES, EVENTS, MEAN_US, START_US, Log, million_event_log
+from benchmarks.release import RELEASE, exported
 from benchmarks.stored import released_row
-from bot import store
-from bot.commands.parser import parse
-from bot.core.action import Report, Severity
-from bot.core.i18n import verbatim
-from bot.core.identity import Account, MembershipStatus, User
-from bot.services.audit.action import ACTION as AUDIT
-from bot.services.audit.history_action import ACTION
-from bot.services.audit.history_service import HistoryService
-from bot.services.audit.service import AuditService, AuditSettings
-from bot.services.clock import now_us
 from bot.store.db.tables import request, request_vote
-from tests.store.postgres import running_postgres
 
-CHANGES, ROUNDS = 10_000, 7
+CHANGES, ROUNDS = 10_000, 21
+# These decode the most plans. Every update mentions pve02, and the stopped guest 301, which it leaves alone.
+SLOW_LINES = ("history pve02", "history 301", 'history text:"nobody ever said this"')
+SLOW_LIMITS = {"SQLite": 1.0, "PostgreSQL": 0.6}
 LINES = (
+    *SLOW_LINES,
     "history",
-    "history pve02",
+    "history 100",
     "history who:007 until:2024-03-01",
     "history outcome:failed",
     "history what:remove",  # this and the following match nothing
     "history pve99",
-    'history text:"nobody ever said this"',
+    "history 999",
     "history what:incident pve99",
 )
+# Runs in either tree. Times each command up to its report, including its own audit event but not Slack.
+_WORKER = """
+import gc, json, sys, time
+from bot import store
+from bot.commands.parser import parse
+from bot.core.identity import Account, MembershipStatus, User
+from bot.services.audit import action, history_action
+from bot.services.audit.history_service import HistoryService
+from bot.services.audit.service import AuditService, AuditSettings
+from bot.services.clock import now_us
+gc.freeze()  # as `serve` does after its imports
+class Records(store.SqlRecords):
+    def history(self, *args, **options):
+        global page
+        page = super().history(*args, **options)
+        return page
+engine = store.open_engine(sys.argv[1])  # unchecked, because the schema is newer than the release
+audit = AuditService(Records(engine), store.SqlLedger(engine, now_us).record, AuditSettings(), now_us, None, None)
+who = User(Account("T1", "U007"), "T1/U007", "007", MembershipStatus.MEMBER, "en")
+for line in sys.stdin:
+    command = parse(line.strip(), {"history": history_action.ACTION, "audit": action.ACTION})
+    started = time.perf_counter()
+    HistoryService(audit).answer(command, who, None)
+    took_ms = (time.perf_counter() - started) * 1000
+    rows = [(row.position, row.summary.render("en"), sorted(row.involves), repr(row.approval)) for row in page.rows]
+    print(json.dumps([took_ms, [*rows, page.older]]), flush=True)
+"""
+_Search = Callable[[str], tuple[float, list[object]]]
 
 
 def run() -> Iterator[Figure]:
-    with tempfile.TemporaryDirectory() as name, running_postgres() as server:
-        for database, url in (("SQLite", f"sqlite:///{name}/bot.db"), ("PostgreSQL", server.new("history"))):
-            with million_event_ledger(url, incident_every=100, fill_more=_add_changes) as engine:
-                yield from (_answer(database, engine, line) for line in LINES)
+    for database in DATABASES:
+        with million_event_log(database) as log:
+            yield from measure(log)
 
 
-def _answer(database: str, engine: Engine, line: str) -> Figure:
-    """Time a command up to its report, including its own audit event but not Slack."""
-    record, intact = store.SqlLedger(engine, now_us).record, Report(Severity.GOOD, verbatim("not read here"))
-    audit = AuditService(store.SqlRecords(engine), record, AuditSettings(), now_us, lambda _: None, lambda: intact)
-    who = User(Account("T1", "U007"), "T1/U007", "007", MembershipStatus.MEMBER, "en")
-    command, times = parse(line, {"history": ACTION, "audit": AUDIT}), []
+def measure(log: Log) -> Iterator[Figure]:
+    with log.bulk_load() as connection:
+        _add_changes(connection)
+    with exported() as release, _bot(Path(__file__).parents[1], log.url) as current, _bot(release, log.url) as released:
+        for search in (current, released):
+            search("history outcome:denied")  # connects and loads the locale, but reads no plan
+        for line in LINES:
+            yield from _compare(log.database, line, current, released)
+
+
+def _compare(database: str, line: str, current: _Search, released: _Search) -> Iterator[Figure]:
+    times_ms, ratios = [], []
     for _ in range(ROUNDS):
-        started = time.perf_counter()
-        HistoryService(audit).answer(command, who, None)
-        times.append(time.perf_counter() - started)
-    return Figure(f"{database}: {line}", median(times) * 1000, "ms", 300.0)
+        current_ms, current_page = current(line)
+        released_ms, released_page = released(line)
+        if current_page != released_page:
+            raise RuntimeError(f"`{line}` gives {current_page}, but {released_page} in {RELEASE}")
+        times_ms.append(current_ms)
+        ratios.append(current_ms / released_ms)
+    yield Figure(f"{database}: {line}", median(times_ms), "ms", 300.0)
+    limit = SLOW_LIMITS[database] if line in SLOW_LINES else None
+    yield Figure(f"{database}: {line}, against {RELEASE}", median(ratios), "x", limit, f"first {ratios[0]:.2f}")
+
+
+@contextmanager
+def _bot(tree: Path, url: str) -> Iterator[_Search]:
+    argv = [sys.executable, "-c", _WORKER, url]
+    env = {**os.environ, "PYTHONPATH": str(tree)}
+    with subprocess.Popen(argv, cwd=tree, env=env, stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True) as worker:
+
+        def search(line: str) -> tuple[float, list[object]]:
+            print(line, file=worker.stdin, flush=True)
+            took_ms, page = json.loads(worker.stdout.readline())
+            return took_ms, page
+
+        yield search
 
 
 def _account(number: int) -> str:
@@ -73,6 +122,7 @@ def _add_changes(connection: Connection) -> None:
             model, id_ = models[number % 2], f"c{number}"
             own = {"id": id_, "cluster": f"pve-{number % 8}", "requester": _account(number), "timer_us": None}
             plan = model["plan_text"].replace("pve03", f"pve{number // 2 % 40:02}")
+            plan = plan.replace('"words":{"en":"', f'"words":{{"en":"{id_}: ')  # no two plans are equal
             state = "succeeded" if number % 3000 else "failed"
             at_us = START_US + number * (EVENTS // CHANGES) * MEAN_US
             rows.append({**model, **own, "plan_text": plan, "state": state, "created_us": at_us})

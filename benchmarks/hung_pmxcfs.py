@@ -1,4 +1,4 @@
-"""Time `status` and plans while /etc/pve hangs on a node, in this version and in 0.6.0.
+"""Time `status` and plans while /etc/pve hangs on a node.
 
 The simulated node blocks each read of /etc/pve until its time limit, as a suspended pmxcfs does.
 """
@@ -6,14 +6,13 @@ The simulated node blocks each read of /etc/pve until its time limit, as a suspe
 from __future__ import annotations
 
 import json
-import os
 import shlex
-import shutil
 import subprocess
 import sys
 import tempfile
 import threading
 import time
+from collections.abc import Iterator
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import suppress
 from itertools import islice
@@ -22,7 +21,6 @@ from unittest.mock import patch
 
 from benchmarks.cluster import ALICE, Cluster, node_names
 from benchmarks.figure import Figure
-from benchmarks.release import exported
 from bot.connectors.ssh import batch_protocol
 from bot.demo import sshd
 from bot.demo.cluster.model.state import ClusterState, Layout
@@ -30,30 +28,22 @@ from bot.demo.cluster.program import ProcessOutput
 from bot.demo.cluster.simulated import SimulatedCluster
 from bot.demo.nodes import SimulatedNodes
 
-BASELINE = "1cdcae78"  # 0.6.0
 NEW_LIMIT_S = 25
 KNOWN_LIMIT_S = 5
 CASES = (("status", "pve01"), ("reboot pve01 --dry-run", "pve01"), ("reboot pve03 --dry-run", "pve01,pve02"))
 _ROOT = Path(__file__).parents[1]
 
 
-def run() -> list[Figure]:
-    """Each case has its own process. The two versions mostly wait, so they run side by side."""
-    with exported(BASELINE) as export, ThreadPoolExecutor(1) as thread:
-        shutil.copy(__file__, export / "benchmarks")
-        theirs = [thread.submit(_run_case, export, *case) for case in CASES]
-        ours = [_run_case(_ROOT, *case) for case in CASES]
-    figures = []
-    for (line, hung), own, released in zip(CASES, ours, theirs, strict=True):
+def run() -> Iterator[Figure]:
+    for line, hung in CASES:
+        times_s = _run_case(line, hung)
         for phase, limit_s in (("new", NEW_LIMIT_S), ("known", KNOWN_LIMIT_S), ("ended", KNOWN_LIMIT_S)):
-            note = f"0.6.0: {released.result()[phase]:.1f} s"
-            figures.append(Figure(f"{line}, {phase} hang on {hung}", own[phase], "s", limit_s, note))
-    return figures
+            yield Figure(f"{line}, {phase} hang on {hung}", times_s[phase], "s", limit_s)
 
 
-def _run_case(tree: Path, line: str, hung: str) -> dict[str, float]:
+def _run_case(line: str, hung: str) -> dict[str, float]:
     argv = [sys.executable, "-m", "benchmarks.hung_pmxcfs", line, hung]
-    output = subprocess.check_output(argv, cwd=tree, env={**os.environ, "PYTHONPATH": str(tree)}, text=True)
+    output = subprocess.check_output(argv, cwd=_ROOT, text=True)
     return json.loads(output.splitlines()[-1])
 
 

@@ -3,17 +3,23 @@
 from __future__ import annotations
 
 import random
-from collections.abc import Callable, Iterator
-from contextlib import contextmanager
+import tempfile
+from collections.abc import Iterator
+from contextlib import ExitStack, contextmanager
+from dataclasses import dataclass
 from itertools import islice
 
+import psycopg
 from sqlalchemy import Connection, Engine, text
 
 from bot import store
 from bot.core.action import Json
 from bot.core.events import canonical, chain_hash
 from bot.store.db.engine import write_tx
+from tests.store.postgres import running_postgres
 
+DATABASES = ("SQLite", "PostgreSQL")
+INCIDENT_EVERY = 100
 EVENTS, BATCH_SIZE = 1_000_000, 20_000
 START_US, MEAN_US = 1_700_000_000_000_000, 30_000_000
 # No event types that change a request, since the database has no request rows.
@@ -23,21 +29,34 @@ COLUMNS = "chain,seq,event_id,at_us,kind,actor,cluster,action,request_id,outcome
 Values = tuple[object, ...]
 
 
+@dataclass(frozen=True)
+class Log:
+    database: str
+    url: str
+    engine: Engine
+
+    @contextmanager
+    def bulk_load(self) -> Iterator[Connection]:
+        with write_tx(self.engine) as connection, _without_triggers(connection):
+            yield connection
+        if self.database == "PostgreSQL":  # autovacuum would otherwise do this during a measurement
+            with psycopg.connect(self.url, autocommit=True) as admin:
+                admin.execute("VACUUM ANALYZE")
+
+
 @contextmanager
-def million_event_ledger(
-    url: str, incident_every: int = 0, fill_more: Callable[[Connection], None] | None = None
-) -> Iterator[Engine]:
-    """Fill the new database at `url` and yield its engine. `fill_more` also runs without the triggers."""
-    store.upgrade(url, lambda: 1)
-    engine = store.open_checked_engine(url)
-    try:
-        with write_tx(engine) as connection, _without_triggers(connection):
-            _fill(connection, incident_every)
-            if fill_more:
-                fill_more(connection)
-        yield engine
-    finally:
-        engine.dispose()
+def million_event_log(database: str) -> Iterator[Log]:
+    with ExitStack() as stack:
+        if database == "SQLite":
+            url = f"sqlite:///{stack.enter_context(tempfile.TemporaryDirectory())}/bot.db"
+        else:
+            url = stack.enter_context(running_postgres()).new("ledger")
+        store.upgrade(url, lambda: 1)
+        log = Log(database, url, store.open_checked_engine(url))
+        stack.callback(log.engine.dispose)
+        with log.bulk_load() as connection:
+            _fill(connection)
+        yield log
 
 
 @contextmanager
@@ -65,9 +84,9 @@ _TRIGGER_QUERIES = {
 }
 
 
-def _fill(connection: Connection, incident_every: int) -> None:
+def _fill(connection: Connection) -> None:
     seq, previous = connection.execute(text("SELECT seq, hash FROM audit_head")).one()
-    rows = _rows(seq, previous, incident_every)
+    rows = _rows(seq, previous)
     for batch in iter(lambda: [*islice(rows, BATCH_SIZE)], []):
         _write(connection, batch)
         head = {"seq": batch[-1][1], "hash": batch[-1][12], "at_us": batch[-1][3]}
@@ -83,12 +102,12 @@ def _write(connection: Connection, batch: list[Values]) -> None:
             copy.write_row(row)
 
 
-def _rows(seq: int, previous: str, incident_every: int) -> Iterator[Values]:
+def _rows(seq: int, previous: str) -> Iterator[Values]:
     chance = random.Random(1)  # the same ledger each time
     for number in range(EVENTS):
         seq += 1
         event = _event(chance, number)
-        if incident_every and number % incident_every == 0:
+        if number % INCIDENT_EVERY == 0:
             node = f"pve{chance.randrange(40):02}"
             detail: Json = {"about": [f"off {node}"], "seen": f"{node} is offline"}
             event |= {"kind": "incident.began", "actor": "bot", "action": None, "request_id": None, "detail": detail}

@@ -20,7 +20,7 @@ from bot.core.names import NodeName
 from tests.connectors.ssh.sshd import running_sshd
 
 QUICK, HALF_A_SECOND = ("true",), ("sleep", "0.5")
-ROUNDS = {1: 15, 8: 7, 32: 3}
+ROUNDS = {1: 101, 8: 51, 32: 31}
 
 
 def run() -> list[Figure]:

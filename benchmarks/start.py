@@ -8,8 +8,8 @@ import shutil
 import subprocess
 import sys
 import tempfile
-from collections.abc import Callable, Iterator
-from functools import partial
+from collections.abc import Iterator, Sequence
+from contextlib import ExitStack
 from pathlib import Path
 from statistics import median
 
@@ -33,8 +33,8 @@ def run() -> Iterator[Figure]:
 
 def _imports() -> Figure:
     with exported() as release:
-        contenders = [partial(_cpu_s, tree, "-c", f"import {MODULES}") for tree in (_ROOT, release)]
-        return _compare(f"imports: CPU time against {RELEASE}", *contenders)
+        contenders = dict.fromkeys((_ROOT, release), ("-c", f"import {MODULES}"))
+        return _compare(f"imports: CPU time against {RELEASE}", contenders, 1.0)
 
 
 def _shell_command() -> Figure:
@@ -43,17 +43,19 @@ def _shell_command() -> Figure:
         simulated(ClusterState(Layout())) as cluster,
         tempfile.TemporaryDirectory() as folder,
     ):
-        contenders = []
+        contenders = {}
         for name, tree in (("current", _ROOT), ("release", release)):
             config = _set_up(tree, cluster, Path(folder, name))
-            contenders.append(partial(_cpu_s, tree, "-m", "bot", "do", "--config", config, "nodes"))
-        return _compare(f"do nodes: CPU time against {RELEASE}", *contenders)
+            contenders[tree] = ("-m", "bot", "do", "--config", config, "nodes")
+        return _compare(f"do nodes: CPU time against {RELEASE}", contenders, LIMIT_RATIO)
 
 
-def _compare(name: str, current: Callable[[], float], released: Callable[[], float]) -> Figure:
-    samples = [(current(), released()) for _ in range(_ROUNDS + 1)][1:]  # the first turn compiles
+def _compare(name: str, contenders: dict[Path, Sequence[str | Path]], limit: float) -> Figure:
+    samples = [_cpu_times_s(contenders) for _ in range(_ROUNDS + 1)][1:]  # the first turn compiles
+    ratios = [current_s / released_s for current_s, released_s in samples]
     current_s, released_s = map(median, zip(*samples, strict=True))
-    return Figure(name, current_s / released_s, "x", LIMIT_RATIO, f"{current_s:.2f} s against {released_s:.2f} s")
+    note = f"{current_s:.2f} s against {released_s:.2f} s; ratios from {min(ratios):.3f} to {max(ratios):.3f}"
+    return Figure(name, median(ratios), "x", limit, note)
 
 
 def _set_up(tree: Path, cluster: Cluster, folder: Path) -> Path:
@@ -70,13 +72,27 @@ def _set_up(tree: Path, cluster: Cluster, folder: Path) -> Path:
     return config
 
 
-def _cpu_s(tree: Path, *args: str | Path) -> float:
-    before = os.times()
-    _python(tree, *args)
-    after = os.times()
-    return after.children_user + after.children_system - before.children_user - before.children_system
+def _cpu_times_s(contenders: dict[Path, Sequence[str | Path]]) -> list[float]:
+    """Run the contenders at once on one core, so that changes in its speed affect them alike."""
+    python = ("taskset", "--cpu-list", str(max(os.sched_getaffinity(0))), sys.executable)
+    with ExitStack() as stack:
+        processes = []
+        for tree, args in contenders.items():
+            process = subprocess.Popen([*python, *args], cwd=tree, env=_environment(tree), stdout=subprocess.DEVNULL)
+            processes.append(stack.enter_context(process))
+        return [_await_cpu_s(process) for process in processes]
+
+
+def _await_cpu_s(process: subprocess.Popen) -> float:
+    _, status, usage = os.wait4(process.pid, 0)
+    if status:
+        raise subprocess.CalledProcessError(os.waitstatus_to_exitcode(status), process.args)
+    return usage.ru_utime + usage.ru_stime
 
 
 def _python(tree: Path, *args: str | Path) -> bytes:
-    env = {**os.environ, "PYTHONPATH": str(tree), "PYTHONDONTWRITEBYTECODE": ""}  # as installed, with compiled modules
-    return subprocess.run([sys.executable, *args], cwd=tree, env=env, check=True, stdout=subprocess.PIPE).stdout
+    return subprocess.check_output([sys.executable, *args], cwd=tree, env=_environment(tree))
+
+
+def _environment(tree: Path) -> dict[str, str]:
+    return {**os.environ, "PYTHONPATH": str(tree), "PYTHONDONTWRITEBYTECODE": ""}  # as installed, with compiled modules

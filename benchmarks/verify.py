@@ -14,11 +14,10 @@ from pathlib import Path
 from sqlalchemy import Engine
 
 from benchmarks.figure import Figure
-from benchmarks.million import million_event_ledger
+from benchmarks.million import DATABASES, Log, million_event_log
 from bot import store
-from tests.store.postgres import running_postgres
 
-TIMES = 5  # take the fastest: the server does background work right after the bulk load
+TIMES = 3  # take the fastest: the server does background work right after the bulk load
 EXPORT = (sys.executable, "-m", "bot", "audit", "export", "--config")
 CONFIG = """[slack]
 bot_token = "env:HOME"
@@ -38,17 +37,17 @@ print(resource.getrusage(resource.RUSAGE_CHILDREN).ru_maxrss)
 
 
 def run() -> Iterator[Figure]:
-    with tempfile.TemporaryDirectory() as name, running_postgres() as server:
-        yield from _measure("SQLite", f"sqlite:///{name}/bot.db", Path(name))
-        yield from _measure("PostgreSQL", server.new("ledger"), Path(name))
+    for database in DATABASES:
+        with million_event_log(database) as log:
+            yield from measure(log)
 
 
-def _measure(database: str, url: str, folder: Path) -> Iterator[Figure]:
-    with million_event_ledger(url) as engine:
-        yield _measure_verify(database, engine)
-    few, all_ = (_exported_kb(url, folder, *which) for which in (["request:r1"], []))
+def measure(log: Log) -> Iterator[Figure]:
+    yield _measure_verify(log.database, log.engine)
+    with tempfile.TemporaryDirectory() as folder:
+        few, all_ = (_exported_kb(log.url, Path(folder), *which) for which in (["request:r1"], []))
     note = f"{all_ / 1024:.0f} MB, against {few / 1024:.0f} MB for one request"
-    yield Figure(f"audit: memory of a full export, {database}", all_ / few, "x", 1.2, note)
+    yield Figure(f"audit: memory of a full export, {log.database}", all_ / few, "x", 1.2, note)
 
 
 def _measure_verify(database: str, engine: Engine) -> Figure:
