@@ -155,6 +155,9 @@ _WITHHELD_SETTINGS = tuple(
         r"""(?P<before>--(?:comment|description|mailto|notes-template)[ =])
         (?:\\*'[^\n]*?(?:'(?=[ ]--[a-z]|'[ ]failed)|(?![^\n])) | (?![-<])\S+)""",
         rf"(?P<before>(?:up|down)[ ]cmd[ ]'(?:[\w./-]+[ ])?+)(?![\w./-]+'[ ]failed){_REST_OF_COMMAND}",  # ifupdown2
+        # The variables of ACME DNS plugins and hook scripts, such as CF_Key, at any length.
+        rf"""(?P<before>_(?<!PUBLIC_)(?<!Public_)(?:Key|KEY|Pass|PASS|PWD?|Token|TOKEN|(?<=OVH_)(?:AK|AS|CK))={_QUOTE})
+        (?!/\w+/|[\w.@-]+![\w.-]+[=:]){_WORD}""",
         # A webhook's path or query is its password. Proxmox VE 8 logs the URL when a notification fails.
         rf"(?P<before>ould[ ]not[ ](?:notify|test[ ]target)[^\n]{{0,500}}?://[^\s/?]+[/?]){_URL_PATH}",
         rf"(?P<before>redirected[ ]from[ ]https?://[^\s/?]+[/?]){_URL_PATH}",

@@ -9,7 +9,7 @@ import pytest
 
 from bot.actions.logs.journal import Journal
 from bot.cluster.parsing.journal import parse_journal
-from bot.cluster.pve.task_history import DIRECTORY, TaskLogs
+from bot.cluster.pve.task_history import DIRECTORY, TaskHistory, TaskLogs
 from bot.core.action import CommandResult
 from bot.core.redact import has_credential, redact_log
 from bot.services.execution.step_monitor import StepMonitor
@@ -42,6 +42,7 @@ MESSAGES = [
     "could not notify via endpoint(s): chat: https://chat.example/«a/hunter?b=hunter»: status code 404",
     "Could not test target: https://chat.example?«hunter»: status code 404 (redirected from https://a.example/«hunter»)",
     "POST https://hooks.slack.com/«services/T0/B0/hunter» https://discord.com/api/webhooks/«1/hunter»",
+    "hook failed: CF_Key=«hunter» DB_PASS='«a hunter»' OVH_AS=«hunter» GD_Key=«123» exit code 1",
     "POST https://api.telegram.org/«bot1:hunter/sendMessage»",
 ]
 
@@ -113,6 +114,13 @@ def test_step_output_withholds_settings(message):
     assert object.__new__(StepMonitor)._combined_output(request, status) == f"{shown(message)}\nVM is locked"
 
 
+def test_task_status_withholds_short_secret(tmp_path):
+    index = "UPID:pve01:0000A1B2:0001C3D4:65A1B2C0:acmenewcert::root@pam: 65A1B2C1 invalid CF_Key=abc\n"
+    assert "abc" not in through_reader(tmp_path, "TaskHistory", index)
+    [task] = TaskHistory.parse(CommandResult("pve01", 0, index)).tasks
+    assert task.status == "invalid CF_Key=***"
+
+
 def test_only_notes_hide_later_lines():
     assert redact_log(f"{UPDATE} -args hunter\nstarted") == f"{UPDATE} -args ***\nstarted"
     assert redact_log(f"{UPDATE} -args a -description b\nhunter") == f"{UPDATE} -args ***"
@@ -143,6 +151,7 @@ def test_task_log_withholds_notes(tmp_path, task_type, lines):
         f"{UPDATE} -delete description -lock backup -net0 virtio,bridge=vmbr0 -scsi0 local-lvm:32",
         "vm 100 - unable to parse value of 'cores' - type check ('integer') failed - got 'x'",
         "kvm: -device vfio-pci,host=0000:01:00.0,id=hostpci0: vfio 0000:01:00.0: failed to open /dev/vfio/1",
+        "SSH_KEY=/root/id PUBLIC_KEY=abc sort_key=name",
         "kvm: -nope: invalid option",
         "post-up cmd '/root/routes' failed: returned 1",
         "E: Failed to fetch https://enterprise.proxmox.com/debian/pve/dists/trixie/InRelease 401",
@@ -154,6 +163,7 @@ def test_other_settings_stay(message):
 
 def test_withheld_setting_in_a_command_is_no_credential():
     assert not has_credential("vzdump 100 --notes-template nightly --mailto ops@a.example")
+    assert not has_credential("SORT_KEY=name report")
     assert has_credential("tool --api-key hunter")
 
 

@@ -29,7 +29,7 @@ SECRETS = [
     ("sshpass -e; curl --token-secret=hunter2 x", "sshpass -e; curl --token-secret=*** x"),
     # By name.
     ("password: correct horse battery\nnode: pve01", "password: ***\nnode: pve01"),
-    ("CF_Key=5f3a\nROOT_PASSWORD=a,b;c&d\nHOME=/root", "CF_Key=5f3a\nROOT_PASSWORD=***\nHOME=/root"),
+    ("sort_key=5f3a\nROOT_PASSWORD=a,b;c&d\nHOME=/root", "sort_key=5f3a\nROOT_PASSWORD=***\nHOME=/root"),
     ("GET /login?user=root&password=hunter2&realm=pam", "GET /login?user=root&password=***&realm=pam"),
     ('{"user":"root@pam","password":"hun\\"ter2","id":7}', '{"user":"root@pam","password":"***","id":7}'),
     (r'"{\"password\": \"hunter2\", \"id\": 7}"', r'"{\"password\": \"***\", \"id\": 7}"'),
