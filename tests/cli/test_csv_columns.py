@@ -91,6 +91,9 @@ def test_refused_vote_does_not_reveal_the_request(shell: Shell, ledger: store.Sq
     write_plain(ledger.engine, path, "csv", true(), access=ReadAccess(accounts=frozenset({"T1/U9"})))
     assert read(path)[-1]["command"] == ""
     assert export(shell, "audit export", "what:vote.refused")[-1]["command"].startswith("update pve0")
+    ledger.record(Event(EventType.VOTE_REFUSED, "T1/U9", request_id=step.request_id))
+    write_plain(ledger.engine, path.with_stem("all"), "csv", true(), access=ReadAccess(is_all=True, but={step.cluster}))
+    assert read(path.with_stem("all"))[-1]["command"] == ""
 
 
 def test_shortened_history_cell_names_the_command_that_prints_it(shell: Shell, ledger: store.SqlLedger) -> None:

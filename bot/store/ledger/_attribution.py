@@ -46,7 +46,8 @@ class Attribution:
         """Anyone can cause a refused vote and read it as their own event, which must not reveal the request."""
         if record.get_str("kind") != EventType.VOTE_REFUSED:
             return True
-        return self._access.is_all or record.get_str("cluster") in self._access.clusters
+        cluster = record.get_str("cluster")  # empty if the request was unreadable, and then it may be a hidden one
+        return bool(cluster) and (self._access.is_all or cluster in self._access.clusters)
 
     def _load_request_command(self, request_id: str) -> str:
         """Read the request table, which pruning keeps."""
@@ -59,8 +60,9 @@ def _nearest_name(connection: Connection, record: Record) -> str:
     """Return the actor's last recorded name before the event, or else the first one after it."""
     event = audit_event.c
     named = select_rows().where(event.actor == record.get_str("actor"), event.body.contains('"name":"'))
-    before = named.where(event.seq < record.seq).order_by(event.at_us.desc(), event.seq.desc())
-    after = named.where(event.seq > record.seq).order_by(event.at_us, event.seq)
+    seq = event.seq + 0  # or SQLite scans the primary key, and so the whole log, instead of the actor's index
+    before = named.where(seq < record.seq).order_by(event.at_us.desc(), event.seq.desc())
+    after = named.where(seq > record.seq).order_by(event.at_us, event.seq)
     for query in (before, after):
         for row in map(decode_row, connection.execute(query.limit(_CANDIDATES)).all()):
             if name := detail_text(Record(row.seq, row.body, row.prev_hash, row.hash), "name"):
