@@ -50,7 +50,7 @@ from bot.slack.handlers.dry_run import DryRunDetails, register_dry_run_handler
 from bot.slack.handlers.recorder import InboxRecorder
 from bot.slack.handlers.wizard.controller import Wizard
 from bot.slack.handlers.wizard.listeners import register_wizard_handlers
-from bot.slack.outbound._sequels import fill_sequel
+from bot.slack.outbound._deferred_reports import fill_deferred
 from bot.slack.outbound.card_sync import CardSync
 from bot.slack.outbound.delivery import OutboxSender
 from bot.slack.outbound.replies import build_replies
@@ -156,8 +156,8 @@ def _assemble(
     loop, settings, inbox = asyncio.get_running_loop(), base.slack_settings(config), shared.inbox
     client = async_client(settings)
     outbox = store.SqlOutbox(shared.engine)
-    fill = partial(fill_sequel, read=services.read_sequel) if services.read_sequel else None
-    delivery = OutboxSender(outbox, client, now_us, services.cards.hung, services.make, fill_sequel=fill)
+    fill = partial(fill_deferred, read=services.read_deferred) if services.read_deferred else None
+    delivery = OutboxSender(outbox, client, now_us, services.cards.hung, services.make, fill_deferred=fill)
     card_sync = _build_card_sync(config, services, client, settings.language)
     homes = _build_app_home(shared.engine, services, background, client, threads.looks)
     background.health_monitor.seen = partial(loop.call_soon_threadsafe, homes.news.set)

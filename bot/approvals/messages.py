@@ -20,7 +20,7 @@ DRY_RUN_KEY = "dry_run"  # the details that a dry run's button opens
 CARD_LINK_KEY = "card_link"  # the request whose card the message links to, with its channel and the link's label
 DEADLINE_KEY = "deadline_us"  # of a daily post, which is dropped after that time or if its channel is external
 AMENDMENT_KEY = "amendment"  # blocks to append to the thread's last message, instead of posting this one
-SEQUEL_KEY = "sequel"  # describes a report that is read on delivery, and replaces the message's content
+DEFERRED_KEY = "deferred"  # describes a report that is read on delivery, and replaces the message's content
 POSTED_KEY = "posted"  # the channel and ts that Slack gave a message in a request's thread
 THREAD_KEY = "thread"  # the ts of the thread that a reply belongs in
 

@@ -370,7 +370,7 @@ class Report:
         sections: Shown before the tables.
         verdicts: The state of each node that ran none of the command's reads. The processor fills it in, also for a
             refusal. It is not shown or stored.
-        sequel: The JSON description of a private report that follows in Slack. That report is never stored.
+        deferred: The JSON description of a private report that follows in Slack. That report is never stored.
     """
 
     level: Severity
@@ -390,7 +390,7 @@ class Report:
     brief: Brief | None = field(default=None, kw_only=True)
     sections: tuple[Section, ...] = field(default=(), kw_only=True)
     verdicts: Mapping[NodeName, _NodeVerdict] = field(default_factory=dict, kw_only=True, compare=False)
-    sequel: str = field(default="", kw_only=True)
+    deferred: str = field(default="", kw_only=True)
 
 
 @dataclass(frozen=True, kw_only=True)

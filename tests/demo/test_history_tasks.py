@@ -25,8 +25,11 @@ def ask(demo, line):
     earlier = len(messages(demo))
     demo.sim("slash", user="U0ALICE", channel=OPS, text=line, wait_s=0)
 
+    def is_answer(message):
+        return (line if is_public(message) else "tasks") in blocks_text(message["blocks"])
+
     def find_both():
-        replies = [message for message in messages(demo)[earlier:] if "tasks" in blocks_text(message["blocks"])]
+        replies = [message for message in messages(demo)[earlier:] if is_answer(message)]
         return replies if len(replies) == 2 else None
 
     return until(find_both, lambda: f"no tasks follow `{line}`")
@@ -41,6 +44,7 @@ def test_tasks_follow_in_private_and_are_not_stored(demo, line):
     assert blocks_text(tasks["blocks"]).count(STOP) == 1
     assert "The tasks on pve04 are missing" in blocks_text(tasks["blocks"]).replace(" (pve-prod)", "")
     assert not is_public(tasks)
+    assert ("only to you" in blocks_text(stored["blocks"])) != is_public(stored)
     (database,) = demo.folder.glob("*.db")
     with closing(sqlite3.connect(database)) as connection:
         assert not [statement for statement in connection.iterdump() if "dana@pve" in statement]

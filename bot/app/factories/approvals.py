@@ -131,7 +131,7 @@ class ApprovalServices:
     rollouts: PeriodicTask | None = None
     name_approvers: Callable[[Request], Text | None] = lambda _request: None
     overview: OverviewService | None = None
-    read_sequel: Callable[[str], Report] | None = None
+    read_deferred: Callable[[str], Report] | None = None
 
     def language_of(self, user: str) -> Language:
         """Return a Slack user's language, as far as it is known."""
@@ -263,7 +263,7 @@ def build_approval_services(
         _build_rollout_task(runner, notices, dependencies.new_id, dispatcher),
         awaited.describe,
         overview,
-        history.read_sequel,
+        history.read_deferred,
     )
 
 

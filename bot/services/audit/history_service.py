@@ -133,13 +133,15 @@ class HistoryService:
             return report
         note = why_no_tasks(query) if self.exports else SHELL_HINT
         if note is None:
-            sequel = {"account": str(who.account), NAME: _encode(query), "arguments": search.arguments}
-            return replace(report, sequel=json.dumps(sequel))
+            deferred = {"account": str(who.account), NAME: _encode(query), "arguments": search.arguments}
+            if report.headline.code == NOTHING.code:  # the tasks may still hold the answer
+                report = replace(report, headline=_NOTHING_STORED.with_code(report.headline.code))
+            return replace(report, deferred=json.dumps(deferred))
         return replace(report, findings=(*report.findings, Finding(Severity.NOTE, note)))
 
-    def read_sequel(self, sequel: str) -> Report:
+    def read_deferred(self, deferred: str) -> Report:
         """Read the tasks that a report announced. Raise `UserError` if the user may no longer see them."""
-        spec = json.loads(sequel)
+        spec = json.loads(deferred)
         who, query = self._decode(spec)
         clusters = task_clusters(self.processor(), query, who)
         if not clusters:
@@ -243,3 +245,4 @@ DONE = Text("{count} {count:row|rows} of the history")
 NOT_SENT = Text(
     "The history export could not be sent: {why}. Run `pve-cluster-bot history --to FILE` on the bot's server."
 )
+_NOTHING_STORED = Text("The bot itself recorded no matching change or incident")

@@ -18,9 +18,9 @@ from bot.approvals.messages import (
     AMENDMENT_KEY,
     CARD_LINK_KEY,
     DEADLINE_KEY,
+    DEFERRED_KEY,
     DRY_RUN_KEY,
     POSTED_KEY,
-    SEQUEL_KEY,
     SET_ASIDE,
     SHARE_KEY,
     THREAD_KEY,
@@ -53,6 +53,7 @@ from bot.slack.views.notification import with_short_text
 log = structlog.get_logger()
 POLL_S = 2.0  # finds due retries and messages left by another process
 MAX_CONCURRENT = 20
+_MAX_DEFERRED_READS = 5  # the other slots stay free for alerts and replies while a cluster does not answer
 POST_TIMEOUT_S = 8
 LEASE_RENEWAL_S = 8.0  # a lease lasts 25 s
 RESPONSE_URL_US = 29 * 60 * SECOND_US  # Slack: 30 minutes
@@ -69,7 +70,7 @@ _STORED_KEYS = frozenset(
         DRY_RUN_KEY,
         IF_PRIVATE_KEY,
         POSTED_KEY,
-        SEQUEL_KEY,
+        DEFERRED_KEY,
         SHARE_KEY,
         THREAD_KEY,
     }
@@ -90,7 +91,7 @@ class OutboxSender:
         thread: Returns the ts of a request's card in a channel, or "".
         make: Generates the files of an attachment.
         news: Set it to wake the sender.
-        fill_sequel: Returns the message of a `Report.sequel` with its content.
+        fill_deferred: Returns the message of a `Report.deferred` with its content.
     """
 
     outbox: Outbox
@@ -102,11 +103,12 @@ class OutboxSender:
     _under_way: set[asyncio.Task[None]] = field(default_factory=set)
     _is_closed: bool = False
     failures: ItemFailures = field(default_factory=ItemFailures, init=False)
-    fill_sequel: Callable[[OutboundMessage], Awaitable[OutboundMessage]] | None = field(default=None, kw_only=True)
+    fill_deferred: Callable[[OutboundMessage], Awaitable[OutboundMessage]] | None = field(default=None, kw_only=True)
 
     def __post_init__(self) -> None:
         self._sharing = SharedChannelGuard(self.client, self.now_us)
         self._limits = RateLimits(self.now_us)
+        self._read_slots = asyncio.Semaphore(_MAX_DEFERRED_READS)
         self._uploader = FileUploader(self.client, self._sharing, self.make)
 
     async def run(self) -> None:
@@ -156,9 +158,18 @@ class OutboxSender:
     async def _deliver(self, message: OutboundMessage, web: aiohttp.ClientSession) -> None:
         """Deliver one message without raising. If the result cannot be stored, it is resent when its lease expires."""
         try:
-            await self._send_and_record(message, web)
+            if DEFERRED_KEY in message.payload and self._read_slots.locked():
+                await self._postpone(message)
+            else:
+                await self._send_and_record(message, web)
         except UserError as error:
             log.warning("cannot record the delivery result", **message.names, why=str(error))
+
+    async def _postpone(self, message: OutboundMessage) -> None:
+        """Return a message to the outbox without counting an attempt."""
+        uncounted = replace(message, attempts=message.attempts - 1)
+        due_us = self.now_us() + round(POLL_S * SECOND_US)
+        await asyncio.to_thread(self.outbox.later, uncounted, due_us=due_us, why="waiting for other reads")
 
     async def _send_and_record(self, message: OutboundMessage, web: aiohttp.ClientSession) -> None:
         try:
@@ -194,11 +205,11 @@ class OutboxSender:
         await asyncio.to_thread(self.outbox.mark_failed, message, why=why, now_us=self.now_us())
 
     async def _fill(self, message: OutboundMessage) -> OutboundMessage:
-        """Read a sequel's content. One that keeps failing must not load the nodes for a week."""
-        if SEQUEL_KEY not in message.payload or self.fill_sequel is None or message.attempts > RESPONSE_ATTEMPTS:
+        """Read a deferred report's content. One that keeps failing must not load the nodes for a week."""
+        if DEFERRED_KEY not in message.payload or self.fill_deferred is None or message.attempts > RESPONSE_ATTEMPTS:
             return message
-        async with self._keep_leased(message):
-            return await self.fill_sequel(message)
+        async with self._read_slots, self._keep_leased(message):
+            return await self.fill_deferred(message)
 
     async def _amend(self, message: OutboundMessage) -> OutboundMessage | None:
         """Append an amendment to the last message of its thread. Return None if it must be posted on its own."""

@@ -7,8 +7,8 @@ from hashlib import sha256
 from itertools import zip_longest
 
 from bot.approvals.messages import (
+    DEFERRED_KEY,
     DRY_RUN_KEY,
-    SEQUEL_KEY,
     SHARE_KEY,
     SLASH_COMMAND,
     THREAD_KEY,
@@ -66,11 +66,11 @@ def build_replies(answer: Response, asked: InboundCommand, who: User) -> list[Ou
     share = [_share_button(answer, asked, who.language)] if can_share else []
     offers = [block for line in answer.offers for block in block_kit.command_button(line, "", who.language)]
     blocks = [*body, *offers, *follows, *share, *understood, footer]
-    sequel = answer.report.sequel if answer.report else ""
-    if sequel:
-        blocks[-1] = block_kit.context(_TASKS_FOLLOW.render(who.language))  # the sequel has the footer
-    packed = split_messages(blocks, who.language)
+    deferred = answer.report.deferred if answer.report else ""
     is_public = answer.report is not None and answer.report.is_public
+    if deferred and not is_public:
+        blocks[-1] = block_kit.context(_TASKS_FOLLOW.render(who.language))  # the deferred report has the footer
+    packed = split_messages(blocks, who.language)
     found = [
         _build_message(message, _choose_route(asked, number, is_public=is_public))
         for number, message in enumerate(packed)
@@ -81,19 +81,25 @@ def build_replies(answer: Response, asked: InboundCommand, who: User) -> list[Ou
     if details:
         subject = {"id": _share_id(asked), "user": asked.account.user, "line": answer.line, "cluster": answer.cluster}
         found[0] = replace(found[0], payload={**found[0].payload, DRY_RUN_KEY: {**subject, "modal": details}})
-    if sequel:
-        found.append(_build_sequel(sequel, _footer_text(answer, asked), asked, who.language))
+    if deferred:
+        found.append(_build_deferred(deferred, _footer_text(answer, asked), asked, who.language))
+        found = [_in_own_queue(message, asked) for message in found]
     return [
         *found,
         *([build_file_message(attachment, asked.account.user, who.language, asked.at_us)] if attachment else []),
     ]
 
 
-def _build_sequel(sequel: str, footer: str, command: InboundCommand, language: Language) -> OutboundMessage:
-    """Build the message that stands for a sequel. Its own text is sent only if the sequel is not read."""
+def _build_deferred(deferred: str, footer: str, command: InboundCommand, language: Language) -> OutboundMessage:
+    """Build the placeholder of a deferred report. Its own text is sent only if the report is not read."""
     message = _build_message([block_kit.context(_TASKS_NOT_READ.render(language))], _ReplyRoute(command, {}))
-    description: Json = {"of": sequel, "footer": footer, "language": language}
-    return replace(message, payload={**message.payload, SEQUEL_KEY: description})
+    description: Json = {"of": deferred, "footer": footer, "language": language}
+    return replace(message, payload={**message.payload, DEFERRED_KEY: description})
+
+
+def _in_own_queue(message: OutboundMessage, command: InboundCommand) -> OutboundMessage:
+    """Make the address unique, as a response_url does, so that the user's later replies do not wait for this one."""
+    return message if command.reply_url else replace(message, to=f"{_share_id(command)} {message.to}")
 
 
 def _share_id(command: InboundCommand) -> str:

@@ -42,21 +42,27 @@ def forbid(action, *clusters):
 @pytest.mark.parametrize("action", ["tasks", "history", "audit"])
 def test_forbidden_cluster_is_not_read(action):
     history = service(forbid(action, "other"))
-    report = history.read_sequel(answer(history, "history 101").sequel)
+    report = history.read_deferred(answer(history, "history 101").deferred)
     assert [*report.data["proxmox_tasks"]["clusters"]] == ["pve-prod"]
 
 
+def test_empty_history_does_not_speak_for_the_tasks():
+    headline = answer(service(), "history 101").headline
+    assert headline.render("en") == "The bot itself recorded no matching change or incident"
+    assert headline.code == answer(service(), "history").headline.code
+
+
 def test_access_is_checked_at_both_times():
-    sequel = answer(service(), "history 101").sequel
+    deferred = answer(service(), "history 101").deferred
     for restricted in (service(forbid("tasks")), service(scope=Scope.OWN)):
-        assert not answer(restricted, "history 101").sequel
+        assert not answer(restricted, "history 101").deferred
         with pytest.raises(UserError):
-            restricted.read_sequel(sequel)
+            restricted.read_deferred(deferred)
 
 
 @pytest.mark.parametrize("words", ["", "today", "pve9", "101 --mine", "101 what:incident", "101 --before 1-a"])
 def test_no_tasks_follow(words):
-    assert not answer(service(), f"history {words}").sequel
+    assert not answer(service(), f"history {words}").deferred
 
 
 @pytest.mark.parametrize(
@@ -68,7 +74,7 @@ def test_no_tasks_follow(words):
     ],
 )
 def test_name_selects_guest_and_cluster(words, vmid, cluster):
-    query = json.loads(answer(service(), f"history {words}").sequel)["history"]
+    query = json.loads(answer(service(), f"history {words}").deferred)["history"]
     assert (query["guest"], query["audit"]["cluster"]) == (vmid, cluster)
 
 
@@ -76,4 +82,4 @@ def test_only_readable_namesakes_are_ambiguous():
     with pytest.raises(UserError) as refused:
         answer(service(), "history db1")
     assert refused.value.text.code == "guest.ambiguous-name"
-    assert json.loads(answer(service(forbid("guests", "other")), "history db1").sequel)["history"]["guest"] == "102"
+    assert json.loads(answer(service(forbid("guests", "other")), "history db1").deferred)["history"]["guest"] == "102"

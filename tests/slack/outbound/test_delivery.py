@@ -12,9 +12,14 @@ from aiohttp import web
 from sqlalchemy import Engine
 from structlog.testing import capture_logs
 
-from bot.approvals.messages import OutboundMessage
+from bot.approvals.messages import InboundCommand, OutboundMessage
+from bot.commands.result import Response
+from bot.core.action import Report, Severity
+from bot.core.i18n import verbatim
+from bot.core.identity import Account
 from bot.slack.api.errors import retry_delay_s
-from bot.slack.outbound.delivery import ATTEMPTS_MAX
+from bot.slack.outbound.delivery import ATTEMPTS_MAX, MAX_CONCURRENT, POLL_S
+from bot.slack.outbound.replies import build_replies
 from bot.store import SqlOutbox, StorageError
 from bot.store.db.errors import BUSY
 from bot.store.db.outbox import LEASE_US
@@ -22,6 +27,7 @@ from tests.conftest import NOON_US
 from tests.demo.slack.helpers import running_slack, until
 from tests.demo.slack.manual_clock import ManualClock
 from tests.slack.outbox_harness import SECOND_US, OutboxHarness, sender_for, stub_server
+from tests.support.builders import ALICE
 
 HALF_AN_HOUR_S = 30 * 60 + 1
 
@@ -356,3 +362,32 @@ async def test_failing_message_is_overtaken_except_in_an_outage(
     outbox_env.passes(60)
     await outbox_env.delivery().send_due()
     assert (outbox_env.seen, outbox_env.left) == (order, [])
+
+
+async def test_dead_cluster_holds_up_only_its_deferred_reports(outbox_env: OutboxHarness) -> None:
+    nodes_answer = asyncio.Event()
+
+    async def fill(message: OutboundMessage) -> OutboundMessage:
+        await nodes_answer.wait()
+        return replace(message, payload={"text": "tasks"})
+
+    answer = Response("history 101", report=Report(Severity.NOTE, verbatim("stored"), deferred="{}"))
+    for key in map(str, range(MAX_CONCURRENT)):
+        command = InboundCommand(key, answer.line, Account("T0LOCAL", "U0ALICE"), "slack", NOON_US, "C0OPS")
+        outbox_env.put(build_replies(answer, command, ALICE)[-1])
+    outbox_env.put(
+        OutboundMessage("message", "C0OPS", {"text": "alert"}, NOON_US),
+        OutboundMessage("ephemeral", "C0OPS/U0ALICE", {"text": "reply"}, NOON_US),
+    )
+    sender = replace(outbox_env.delivery(), fill_deferred=fill)
+    async with asyncio.timeout(30), asyncio.TaskGroup() as group:
+        group.create_task(sender.run())
+        await until(lambda: len(outbox_env.left) == MAX_CONCURRENT)
+        assert sorted(outbox_env.seen) == ["alert", "reply"]
+        assert {row.attempts for row in outbox_env.left} == {0}
+        sender.close()
+        nodes_answer.set()
+    outbox_env.passes(POLL_S)
+    await sender.send_due()
+    assert outbox_env.seen.count("tasks") == MAX_CONCURRENT
+    assert outbox_env.seen_by[-1] == ("C0OPS", "U0ALICE")
