@@ -89,7 +89,10 @@ class Fitness:
     unclustered: tuple[NodeName, ...] = ()  # hosts without a cluster configuration that a cluster may still list
 
     def find(self, node: str, *parts: Part) -> NodeFault | None:
-        return next((fault for fault in self.faults if fault.node == node and fault.part in parts), None)
+        for fault in self.faults:
+            if fault.node == node and fault.part in parts:
+                return fault
+        return None
 
     def without(self, *parts: Part) -> Fitness:
         return replace(self, faults=tuple(fault for fault in self.faults if fault.part not in parts))
@@ -105,6 +108,8 @@ class Fitness:
 
     def target_fault(self, node: str, *, by_ha: bool) -> NodeFault | None:
         """Return why the node cannot receive a guest. One whose disk is about to fail it can still be emptied."""
+        if not self.faults:
+            return None
         return self.source_fault(node, by_ha=by_ha) or self.find(node, Part.SPACE)
 
     def check_source(self, node: str, *, by_ha: bool) -> Iterator[Finding]:

@@ -376,8 +376,11 @@ class FactCollector:
     def _read_missing(self, reads: dict[type, PerNode[Any]], missing: Sequence[WantedRead]) -> None:
         if missing:
             answers = self._read_each([(fact, node, fact.ARGV) for fact, node in missing])
+            parts: dict[type, list[PerNode[Any]]] = {}
             for (fact, _), (_, parsed) in zip(missing, answers, strict=True):
-                _add_read(reads, fact, parsed)
+                parts.setdefault(fact, []).append(parsed)
+            for fact, parsed_parts in parts.items():
+                _add_read(reads, fact, _merged(parsed_parts))
 
     def _gather_followups(self, facts: Any, followup_reads: FollowupSelector) -> Any:
         """Run follow-up reads, on configured hosts only. Batched facts come last; the rest run in parallel."""
@@ -385,11 +388,12 @@ class FactCollector:
         reads = followup_reads(facts)
         kinds |= {path: kinds[path.partition(KEY_MARK)[0]] for path in reads if KEY_MARK in path}
         on_bmc = {path: self._start_bmc_reads(reads[path]) for path in reads if kinds.get(path) is BmcState}
+        hosts = {*self.nodes.names, *self.beside}
         wanted = [
             (path, _call(kinds[path], node, argv))
             for path, by_node in reads.items()
             for node, argv in by_node.items()
-            if node in {*self.nodes.names, *self.beside} and path not in on_bmc
+            if node in hosts and path not in on_bmc
         ]
         batched = {path: kinds[path] for path, _ in wanted if hasattr(kinds[path], "batches")}
         slow = {path: kinds[path] for path, _ in wanted if hasattr(kinds[path], "TIMEOUT_S")}
@@ -510,10 +514,11 @@ class FactCollector:
         calls = {read: _call(*read) for read in reads}
         outputs = self._run_each_once([*calls.values()])
         distinct: dict[Hashable, Any] = {}
-        return {
-            read: (outputs[call], _parse_results(read[0], [(call.node, outputs[call])], distinct))
-            for read, call in calls.items()
-        }
+        answers = {}
+        for read, call in calls.items():
+            output = outputs[call]
+            answers[read] = output, _parse_results(read[0], [(call.node, output)], distinct)
+        return answers
 
     def _read_over_api(
         self, kind: type[ApiFact], nodes: Sequence[NodeName], hung: Mapping[NodeName, Text]

@@ -19,6 +19,8 @@ class NodeName(str):
     """
 
     def __new__(cls, name: str) -> Self:
+        if type(name) is cls:
+            return name
         if not _HOST_LABEL.fullmatch(name):
             raise UserError(NOT_A_NODE_NAME.format(name=truncate(name)))
         return super().__new__(cls, name)

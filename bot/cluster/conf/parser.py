@@ -6,7 +6,7 @@ import re
 from collections.abc import Iterator
 from dataclasses import dataclass, replace
 from difflib import unified_diff
-from functools import lru_cache
+from functools import cached_property, lru_cache
 from typing import TypeAlias
 
 from bot.core.action import ParseError
@@ -63,7 +63,11 @@ class Section:
 
     def setting(self, key: str) -> Setting | None:
         """Return the last setting of `key`, which is the one corosync uses."""
-        return next((e for e in reversed(self.settings) if e.key == key), None)
+        return self._last_settings.get(key)
+
+    @cached_property
+    def _last_settings(self) -> dict[str, Setting]:
+        return {setting.key: setting for setting in self.settings}
 
     def get(self, key: str, default: str = "") -> str:
         found = self.setting(key)
@@ -75,17 +79,22 @@ class Section:
 
     def sections(self, *path: str) -> Iterator[Section]:
         """Yield every section at `path` in file order. Corosync merges repeated sections."""
-        if not path:
-            yield self
-            return
-        for entry in self.entries:
-            if isinstance(entry, Section) and entry.name == path[0]:
-                yield from entry.sections(*path[1:])
+        yield from self._by_path.get(path, ()) if path else (self,)
+
+    @cached_property
+    def _by_path(self) -> dict[tuple[str, ...], list[Section]]:
+        by_path: dict[tuple[str, ...], list[Section]] = {}
+        for path, section in self.walk():
+            if path:
+                by_path.setdefault(path, []).append(section)
+        return by_path
 
     def last(self, *path: str) -> Setting | None:
         """Return the effective setting at `path`, across repeated sections."""
-        found = [section.setting(path[-1]) for section in self.sections(*path[:-1])]
-        return next((setting for setting in reversed(found) if setting), None)
+        effective = None
+        for section in self.sections(*path[:-1]):
+            effective = section.setting(path[-1]) or effective
+        return effective
 
     def walk(self, *above: str) -> Iterator[tuple[tuple[str, ...], Section]]:
         """Yield the section and all below it, each with its path."""

@@ -125,12 +125,18 @@ def from_main_partition(views: ClusterViews, each: PerNode[T]) -> T | None:
 
     In an unmounted /etc/pve every file is missing, which would read as a cluster without HA, jobs or storages.
     """
-    unmounted = {node for node, own in views.members.by_node.items() if not own.mounted}
-    members = [node for node in each.by_node if node in views.ring]
-    reader = min(
-        members, key=lambda node: (node in unmounted, views.fitness.step_fault(node) is not None), default=None
-    )
-    return each.by_node[reader] if reader else None
+    fitness = views.fitness
+    flaws: dict[NodeName, tuple[bool, bool]] = {}
+    for node, answer in each.by_node.items():
+        if node not in views.ring:
+            continue
+        members = views.members.by_node.get(node)
+        is_unmounted = members is not None and not members.mounted
+        has_fault = fitness.step_fault(node) is not None
+        if not is_unmounted and not has_fault:
+            return answer
+        flaws[node] = is_unmounted, has_fault
+    return each.by_node[min(flaws, key=flaws.__getitem__)] if flaws else None
 
 
 def _online(views: ClusterViews) -> set[str]:

@@ -16,5 +16,6 @@ def offset_s(clocks: PerNode[Clock], node: str) -> int:
 
     This is the lower bound, so a slow connection never makes a timestamp look older.
     """
-    offsets = {str(name): round((item.offset_us - item.error_us) / 1_000_000) for name, item in clocks.by_node.items()}
-    return offsets.get(node, median_low(offsets.values())) if offsets else 0
+    sources = [clock for name, clock in clocks.by_node.items() if name == node] or clocks.by_node.values()
+    offsets = [round((clock.offset_us - clock.error_us) / 1_000_000) for clock in sources]
+    return median_low(offsets) if offsets else 0

@@ -66,7 +66,7 @@ class HaScheduler:
 
     def node_rule(self, sid: str) -> HaRule | None:
         """Return the service's node rule, which those kept together share."""
-        return self._node_rules.get(self.colocated(sid))
+        return self._node_rules.get(self.colocated(sid)) if self._node_rules else None
 
     @cached_property
     def _node_rules(self) -> dict[frozenset[str], HaRule]:
@@ -95,6 +95,8 @@ class HaScheduler:
         places = ChainMap(dict(planned), self._active) if planned else self._active
         found = self._own_vetoes(sid, available, places)
         partners = Counter(places[item] for item in self.colocated(sid) - {sid} if item in places)
+        if not partners:
+            return found
         counts = {node: partners[node] for node, veto in found.items() if not veto}
         most = max(counts.values(), default=0)
         return found | {node: self.together_rule(sid) for node, count in counts.items() if count < most}
@@ -102,11 +104,13 @@ class HaScheduler:
     def _own_vetoes(self, sid: str, available: Collection[NodeName], places: Mapping[str, str]) -> dict[NodeName, str]:
         """Apply the node rule and negative affinity, which do not depend on where the service's partners are."""
         rule = self.node_rule(sid)
+        taken = {places[item]: name for item, name in self.rules.separated(sid).items() if item in places}
+        if rule is None:
+            return {node: taken.get(node, "") for node in available}
         priorities = {node: _priority(rule, node) for node in available}
         best = max(priorities.values(), default=0)
-        taken = {places[item]: name for item, name in self.rules.separated(sid).items() if item in places}
         return {
-            node: rule.name if rule and (priority < best or not rule.allows(node)) else taken.get(node, "")
+            node: rule.name if priority < best or not rule.allows(node) else taken.get(node, "")
             for node, priority in priorities.items()
         }
 

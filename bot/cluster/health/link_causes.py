@@ -87,8 +87,10 @@ def _missing_addresses(facts: Facts, conf: CorosyncConf) -> Iterator[Cause]:
 
 def _dead_interfaces(facts: Facts) -> Iterator[Cause]:
     """Look at the interfaces of each node that has lost all its connections on a link."""
-    connected = {(node, pair.link) for pair in facts.pairs if pair.connected for node in (pair.a, pair.b)}
     failed = {(node, pair.link) for pair in failed_pairs(facts) for node in (pair.a, pair.b)}
+    if not failed:
+        return
+    connected = {(node, pair.link) for pair in facts.pairs if pair.connected for node in (pair.a, pair.b)}
     for node, link in sorted(failed - connected):
         pairs = frozenset(pair for pair in failed_pairs(facts) if pair.link == link and node in (pair.a, pair.b))
         if found := link_ports.explain(facts, node, link, _severity(facts, pairs)):

@@ -41,7 +41,7 @@ class PveVersion:
     def numbers(self) -> tuple[int, ...]:
         return tuple(map(int, re.findall(r"\d+", self.version)))
 
-    @property
+    @cached_property
     def release(self) -> tuple[int, ...]:
         """The major and minor version. Later components only denote bug fixes."""
         return self.numbers[:2]

@@ -133,12 +133,13 @@ def check_quality(found: tuple[LinkPair, ...]) -> Iterator[Finding]:
 
 
 def _check_pair(pair: LinkPair, usual_mtu: int) -> Iterator[QualityIssue]:
-    if pair.connected and pair.latency_us is not None and pair.latency_us >= SLOW_US:
-        level = Severity.BAD if pair.latency_us >= TOO_SLOW_US else Severity.WARNING
+    latency_us = pair.latency_us
+    if latency_us is not None and latency_us >= SLOW_US and pair.connected:
+        level = Severity.BAD if latency_us >= TOO_SLOW_US else Severity.WARNING
         yield QualityIssue(
             pair,
-            pair.latency_us,
-            Finding(level, _format_pair(pair, SLOW).format(ms=pair.latency_us / 1000), SLOW_FIX, subject=pair.subject),
+            latency_us,
+            Finding(level, _format_pair(pair, SLOW).format(ms=latency_us / 1000), SLOW_FIX, subject=pair.subject),
         )
     yield from _check_mtu(pair, usual_mtu)
     failures = pair.downs - pair.orderly_downs
@@ -176,6 +177,8 @@ def _check_mtu(pair: LinkPair, usual_mtu: int) -> Iterator[QualityIssue]:
 
 def check_links(found: tuple[LinkPair, ...], conf: CorosyncConf, facts: LinkFacts) -> tuple[Finding, ...]:
     """Return one finding per cause, grouping the pairs that share an outage."""
+    if all(pair.connected for pair in found):
+        return (*check_quality(found), *_check_nodes(facts, ()), *_check_conf(conf))
     lost = isolated_nodes(found, facts)
     outages, reached = tuple(find_outages(found, lost)), _exclude_nodes(found, lost)
     down = _check_down_links(reached, outages)

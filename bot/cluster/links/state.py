@@ -6,7 +6,6 @@ import re
 from collections import defaultdict
 from collections.abc import Collection, Mapping
 from dataclasses import dataclass, replace
-from functools import cached_property
 from itertools import combinations
 from typing import ClassVar, Self
 
@@ -19,7 +18,7 @@ from bot.core.action import NOT_QUERIED, CommandResult, ParseError, PerNode, Sub
 from bot.core.names import NodeName
 
 _KEYS = "connected|enabled|latency_ave|latency_max|latency_samples|mtu|down_count|tx_total_errors"
-_STAT = re.compile(rf"^stats\.knet\.node(\d{{1,10}})\.link(\d{{1,9}})\.({_KEYS}) \(\w+\) = (\d{{1,20}})$", re.MULTILINE)
+_STAT = re.compile(rf"^stats\.knet\.node(\d{{1,10}}\.link\d{{1,9}})\.({_KEYS}) \(\w+\) = (\d{{1,20}})$", re.MULTILINE)
 _BRIEF = f"all=$(corosync-cmapctl -m stats stats.knet) || exit; echo \"$all\" | grep -Ew '{_KEYS}'"
 _NOT_A_NUMBER = re.compile(r"\) = (?<=\d\) = )[^\d-]")  # the value of an integer type such as (u64)
 
@@ -67,10 +66,13 @@ class LinkStats:
         )
         if (not is_regular or _NOT_A_NUMBER.search(output.stdout)) and parse_cmap(output) is None:
             return cls(None)
-        found: dict[tuple[str, str], dict[str, int]] = defaultdict(dict)
-        for peer, link, key, value in _STAT.findall(output.stdout):
-            found[peer, link][key] = int(value)
-        by_link = {(int(peer), int(link)): values for (peer, link), values in found.items()}
+        by_prefix: dict[str, dict[str, int]] = defaultdict(dict)
+        for prefix, key, value in _STAT.findall(output.stdout):
+            by_prefix[prefix][key] = int(value)
+        by_link = {}
+        for prefix, values in by_prefix.items():
+            peer, _, link = prefix.partition(".link")
+            by_link[int(peer), int(link)] = values
         return cls({at: _parse_stat(at, by_link[at]) for at in sorted(by_link)})
 
 
@@ -123,41 +125,51 @@ class LinkPair:
     def subject(self) -> Subject:
         return Subject((self.a, self.b), link=self.link)
 
-    @cached_property
+    @property
     def ends(self) -> tuple[LinkStat, ...]:
-        return tuple(end for end in (self.from_a, self.from_b) if end)
+        if self.from_a and self.from_b:
+            return self.from_a, self.from_b
+        end = self.from_a or self.from_b
+        return (end,) if end else ()
 
-    @cached_property
+    @property
     def connected(self) -> bool | None:
         """Whether all responding ends report a connection; None if neither responded."""
-        return all(end.connected for end in self.ends) if self.ends else None
+        if self.from_a and self.from_b:
+            return self.from_a.connected and self.from_b.connected
+        end = self.from_a or self.from_b
+        return end.connected if end else None
 
     @property
     def one_sided(self) -> bool:
         return self.from_a is not None and self.from_b is not None and self.from_a.connected != self.from_b.connected
 
-    @cached_property
+    @property
     def latency_us(self) -> int | None:
         """The higher average of both ends. None if unmeasured or down, since a dead link keeps its last value."""
-        return max((end.latency_us for end in self._measured), default=None)
+        averages = [end.latency_us for end in self._measured]
+        return max(averages) if averages else None
 
     @property
     def latency_max_us(self) -> int | None:
         return max((end.latency_max_us for end in self._measured), default=None)
 
     @property
-    def _measured(self) -> tuple[LinkStat, ...]:
-        return tuple(end for end in self.ends if end.connected and end.samples)
+    def _measured(self) -> list[LinkStat]:
+        return [end for end in self.ends if end.connected and end.samples]
 
     @property
     def mtu(self) -> int | None:
         """The smaller MTU of both ends. None if down, since a dead link keeps its last value."""
-        return min((end.mtu for end in self.ends if end.connected), default=None)
+        mtus = [end.mtu for end in self.ends if end.connected]
+        return min(mtus) if mtus else None
 
     @property
     def downs(self) -> int:
         """The number of times the link went down since corosync started, using the higher count of both ends."""
-        return max((max(0, end.down_count - _FIRST_DOWN) for end in self.ends), default=0)
+        count_a = self.from_a.down_count if self.from_a else 0
+        count_b = self.from_b.down_count if self.from_b else 0
+        return max(count_a, count_b, _FIRST_DOWN) - _FIRST_DOWN
 
     @property
     def errors(self) -> int:
@@ -177,13 +189,15 @@ def link_pairs(facts: LinkFacts, conf: CorosyncConf) -> tuple[LinkPair, ...]:
     names, event_times = sorted(conf.nodes), _last_event_times(facts)
     ips = {(name, link): link_ip(facts, conf, name, link) for name in names for link in conf.links}
     mtus = {(name, link): _interface_mtu(facts, conf, name, ip) for (name, link), ip in ips.items()}
+    ids = {name: node.id for name, node in conf.nodes.items()}
+    stats = {name: facts.stats.by_node.get(name, LinkStats(None)).links or {} for name in names}
     pairs = []
     for link in conf.links:
         for a, b in combinations(names, 2):
-            from_a = _find_stat(facts, conf, a, b, link)
-            from_b = _find_stat(facts, conf, b, a, link)
-            turned_on_a_us = event_times.get((a, conf.nodes[b].id, link), 0)
-            turned_on_b_us = event_times.get((b, conf.nodes[a].id, link), 0)
+            from_a = stats[a].get((ids[b], link))
+            from_b = stats[b].get((ids[a], link))
+            turned_on_a_us = event_times.get((a, ids[b], link), 0)
+            turned_on_b_us = event_times.get((b, ids[a], link), 0)
             has_gone_down = _has_gone_down(from_a) or _has_gone_down(from_b)
             pair = LinkPair(
                 link,

@@ -52,7 +52,8 @@ def check_moves(
                     and (one := _detail(detail, target, ha_chooses=ha_chooses and guest.is_ha)) not in details
                 ):
                     details.append(one)
-    labels = {guest.id: guest.label for guest, _, _ in moves}
+    guests = [*{guest.id: guest for guest, _, _ in moves}.values()]
+    labels = {guest.id: guest.label for guest in guests}
     for code, by_guest in found.items():
         named = join_texts((DETAIL.format(guest=labels[id_], why=_some(why)) for id_, why in by_guest.items()), ", ")
         text = texts[code].format(node=", ".join(sorted(sources[code])), guests=named)
@@ -62,7 +63,6 @@ def check_moves(
         yield finding
     yield from _check_hardware(model, moves, ha_chooses=ha_chooses)
     yield from _check_failures(model, moves)
-    guests = [*{guest.id: guest for guest, _, _ in moves}.values()]
     yield from _check_borrowers(model, guests)
     yield from _unchecked(model, moves)
     yield from _note_unread_disks(model, moves)

@@ -109,7 +109,9 @@ def needed_machine(model: ClusterModel, guest: Guest, *, is_live: bool) -> tuple
     pinned = pins.by_id.get(guest.id) if pins else None
     if not is_live or guest.kind != QEMU:
         return pinned, True
-    running, installed = facts.machines.by_node.get(NodeName(guest.node)), facts.qemu.by_node.get(NodeName(guest.node))
+    home = NodeName(guest.node)
+    running = facts.machines.by_node.get(home)
+    installed = facts.qemu.by_node.get(home)
     if machine := (running.by_id.get(guest.id) if running else None) or pinned:
         return machine, True
     if installed is None:

@@ -58,8 +58,17 @@ class PlacementFacts(FactGroup):
 
     def avoids(self, vmid: int, node: NodeName) -> bool:
         """Return whether the guest has just failed there. A plan keeps its targets if the failure has lapsed since."""
+        return node in self.avoided_targets(vmid)
+
+    def avoided_targets(self, vmid: int) -> set[str]:
+        """Return the nodes that the guest `avoids`."""
+        nodes: set[str] = {node for failed, node in self.failed_targets if failed == vmid}
         planned = self.rechecked.get(_AVOIDED_KEY)
-        return (vmid, node) in self.failed_targets or (isinstance(planned, list) and f"{vmid} {node}" in planned)
+        for entry in planned if isinstance(planned, list) else ():
+            guest, _, node = str(entry).partition(" ")
+            if guest == str(vmid):
+                nodes.add(node)
+        return nodes
 
     def preconditions(self, vmids: Collection[int]) -> dict[str, Json]:
         """Store the targets that these guests avoid, for `avoids`. The value itself never makes a plan stale."""

@@ -37,7 +37,7 @@ class Guest:
     needs: GuestNeeds = field(default_factory=GuestNeeds)
     is_known: bool = True
 
-    @property
+    @cached_property
     def id(self) -> int:
         return self.conditions.id
 
@@ -58,7 +58,7 @@ class Guest:
     def has_failed(self) -> bool:
         return self.resource is not None and self.resource.status in _FAILED
 
-    @property
+    @cached_property
     def migrates_live(self) -> bool:
         """Whether the guest keeps running during migration. Containers restart instead."""
         return self.kind == QEMU and self.runs

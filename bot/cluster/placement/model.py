@@ -5,7 +5,7 @@ from __future__ import annotations
 import re
 from collections.abc import Mapping
 from dataclasses import dataclass, field, replace
-from functools import cached_property, partial
+from functools import cached_property
 
 from bot.cluster._overwrites import find_disk
 from bot.cluster.fitness import Fitness
@@ -23,7 +23,6 @@ from bot.cluster.pve.resources import QEMU, Resource, Resources
 from bot.cluster.pve.storages import Storage, Storages
 from bot.core.action import NOT_QUERIED, PerNode
 from bot.core.i18n import Text, verbatim
-from bot.core.lazy import LazyValues
 from bot.core.names import NodeName
 
 _VOLUME_IN_PATH = re.compile(r"/([a-z-]+-\d+-[^/]+)")  # as in /tank/subvol-102-disk-0/media
@@ -58,14 +57,24 @@ class ClusterModel:
         """Return a guest on any node, or None if there is none with this ID."""
         for node, reported in self.conditions.by_node.items():
             if vmid in reported.by_id:
-                return self._guest(node, reported.by_id[vmid])
+                return self._reported_guest(node, reported.by_id[vmid])
         resource = self.resources.guests.get(vmid)
         return self._guest(resource.node, GuestConditions(vmid, resource.kind, is_asked=False)) if resource else None
 
     def reported_guests(self, node: NodeName) -> tuple[Guest, ...]:
         """Return the guests that `node` itself listed, in VMID order."""
         known = (self.conditions.by_node.get(node) or MoveConditions()).by_id
-        return tuple(self._guest(node, known[id_]) for id_ in sorted(known))
+        return tuple(self._reported_guest(node, known[id_]) for id_ in sorted(known))
+
+    def _reported_guest(self, node: NodeName, reported: GuestConditions) -> Guest:
+        if (node, reported.id) not in self._joined:
+            self._joined[node, reported.id] = self._guest(node, reported)
+        return self._joined[node, reported.id]
+
+    @cached_property
+    def _joined(self) -> dict[tuple[NodeName, int], Guest]:
+        """The guests of `conditions` that have been asked for. A model with other facts starts without any."""
+        return {}
 
     def _guest(self, node: NodeName, reported: GuestConditions) -> Guest:
         needs = self._needs_of(reported.id)
@@ -80,9 +89,9 @@ class ClusterModel:
             wants=tuple(dict.fromkeys((*reported.wants, *needs.wants))),
         )
         config = self.ha.config
-        return replace(
-            guest, conditions=conditions, is_in_ha=guest.sid in config.by_sid, is_ha=config.manages(guest.sid)
-        )
+        is_in_ha = guest.sid in config.by_sid
+        is_ha = config.manages(guest.sid)
+        return Guest(conditions, guest.resource, is_in_ha, is_ha, node, needs, is_known)
 
     @property
     def needs(self) -> Mapping[int, GuestNeeds]:
@@ -91,7 +100,7 @@ class ClusterModel:
 
     def _needs_of(self, vmid: int) -> GuestNeeds:
         """Return the guest's configuration, with what its raw options add or override."""
-        needs = self.needs.get(vmid, GuestNeeds())
+        needs = self.needs.get(vmid) or GuestNeeds()
         options = self.facts.raw_options.any
         raw = options.by_id.get(vmid) if options else None
         if raw is None:
@@ -116,14 +125,17 @@ class ClusterModel:
 
     def volume_users(self, node: str, disk: Disk) -> tuple[Resource, ...]:
         """Return the guests on `node` that have the volume attached, by its ID or by a host path with its name."""
-        users = self._volume_users.get(node, {})
+        if node not in self._volume_users:
+            self._volume_users[node] = self._index_volume_users(node)
+        users = self._volume_users[node]
         name = disk.volume.partition(":")[2].rpartition("/")[2]
         vmids = {*users.get(disk.volume, ()), *users.get(name, ())}
         return tuple(self.resources.guests[vmid] for vmid in sorted(vmids))
 
     @cached_property
-    def _volume_users(self) -> Mapping[str, Mapping[str, list[int]]]:
-        return LazyValues({node: partial(self._index_volume_users, node) for node in self._residents})
+    def _volume_users(self) -> dict[str, Mapping[str, list[int]]]:
+        """The index of each node that has been asked about."""
+        return {}
 
     def _index_volume_users(self, node: str) -> Mapping[str, list[int]]:
         users: dict[str, list[int]] = {}
@@ -151,29 +163,17 @@ class ClusterModel:
         return (*needs.devices, *((*needs.live_devices, *mapped) if guest.runs else ()))
 
     def residents(self, node: str) -> tuple[Resource, ...]:
-        return self._residents.get(node, ())
-
-    @cached_property
-    def _residents(self) -> Mapping[str, tuple[Resource, ...]]:
-        found: dict[str, list[Resource]] = {}
-        for _, guest in sorted(self.resources.guests.items()):
-            found.setdefault(guest.node, []).append(guest)
-        return {node: tuple(guests) for node, guests in found.items()}
+        return self.resources.on(node)
 
     def allocated_memory(self, node: str, *, stopped_too: bool = False) -> int:
         """Return the configured memory of the node's running guests, or of all, in bytes."""
-        return self._allocated_memory.get((node, stopped_too), 0)
-
-    @cached_property
-    def _allocated_memory(self) -> Mapping[tuple[str, bool], int]:
-        return {
-            (node, stopped_too): sum(guest.memory for guest in guests if guest.is_running or stopped_too)
-            for node, guests in self._residents.items()
-            for stopped_too in (False, True)
-        }
+        return self.resources.allocated_memory(node, stopped_too=stopped_too)
 
     def settings_of(self, guest: Guest) -> MigrationSettings:
-        return next((own for node, own in self.settings.by_node.items() if node == guest.node), MigrationSettings())
+        for node, settings in self.settings.by_node.items():
+            if node == guest.node:
+                return settings
+        return MigrationSettings()
 
     def storage_of(self, disk: Disk) -> Storage:
         return self.storages.by_id.get(disk.storage) or Storage("")
@@ -191,7 +191,9 @@ class ClusterModel:
 
     def replication_targets(self, guest: Guest) -> frozenset[NodeName]:
         """Return the nodes that the guest replicates to. Only ZFS supports replication."""
-        targets = (job.target_from(guest.node) for job in self._jobs.get(guest.id, ()))
+        if guest.id not in self._jobs:
+            return frozenset()
+        targets = (job.target_from(guest.node) for job in self._jobs[guest.id])
         return frozenset(NodeName(target) for target in targets if target)
 
     def disabled_job(self, guest: Guest, target: NodeName) -> ReplicationJob | None:
@@ -219,8 +221,10 @@ class ClusterModel:
 
     def _job_to(self, guest: Guest, target: NodeName) -> ReplicationJob | None:
         """Return the job that a migration runs. Without one, it gives its copies unused names."""
-        job = next((job for job in self._jobs.get(guest.id, ()) if job.target_from(guest.node) == target), None)
-        return job if job and (self.local_disks(guest) or not guest.is_known) else None
+        for job in self._jobs.get(guest.id, ()):
+            if job.target_from(guest.node) == target:
+                return job if self.local_disks(guest) or not guest.is_known else None
+        return None
 
     @cached_property
     def _jobs(self) -> Mapping[int, list[ReplicationJob]]:
@@ -236,8 +240,11 @@ class ClusterModel:
 
     def drops_identities(self, source: str, target: NodeName) -> bool:
         """Return whether `source` gives guests a unique ID, and `target` is known to be too old to keep it."""
-        here, there = (self.versions.by_node.get(NodeName(node)) if node else None for node in (source, target))
-        return bool(here and there and here.is_at_least(*_IDENTITY_SINCE) and not there.is_at_least(*_IDENTITY_SINCE))
+        return self._keeps_identities.get(source, False) and not self._keeps_identities.get(target, True)
+
+    @cached_property
+    def _keeps_identities(self) -> Mapping[str, bool]:
+        return {node: version.is_at_least(*_IDENTITY_SINCE) for node, version in self.versions.by_node.items()}
 
     def may_reject_config(self, source: NodeName, target: NodeName) -> bool:
         """Return whether a migration checks that `target` can parse the configuration, and its release is older."""

@@ -76,8 +76,8 @@ def host_obstacle(model: ClusterModel, guest: Guest, node: NodeName) -> Text | N
     for disk in guest.conditions.disks:
         if disk.storage and not _has_storage(model, guest, disk, node):
             return NO_STORAGE.format(target=node, storage=disk.storage)
-    mappings = model.facts.mappings.any
     for mapping in guest.needs.mappings.values():
+        mappings = model.facts.mappings.any
         if mappings is not None and node not in mappings.nodes.get(mapping, ()):
             return NO_MAPPING.format(target=node, mapping=mapping[1])
     return too_few_cpus(model, guest, node) if guest.runs else None

@@ -27,7 +27,8 @@ def find_risks(
     """Yield (warning, detail) for each risk of moving the guest from `source` to `target`."""
     if missing := missing_bridges(model, guest, target):
         yield NO_BRIDGE, f"{target}: {', '.join(missing)}"
-    yield from ((NO_VLAN, gap) for gap in network_gaps(model, guest, target))
+    for gap in network_gaps(model, guest, target):
+        yield NO_VLAN, gap
     if too_old := machine_gap(model, guest, target, is_live=guest.migrates_live):
         yield OLDER_QEMU, too_old
     if missing := missing_snippets(model, guest, target):
@@ -45,7 +46,8 @@ def find_risks(
 
 def _host_risks(model: ClusterModel, guest: Guest, source: NodeName, target: NodeName) -> Iterator[tuple[Text, str]]:
     """Compare the processors and the releases."""
-    here, there = (model.facts.processors.by_node.get(node) for node in (source, target))
+    here = model.facts.processors.by_node.get(source)
+    there = model.facts.processors.by_node.get(target)
     if lacks_cpu_type(model, guest, target):
         yield CANNOT_START, f"{target}: {guest.needs.cpu}"
     elif not guest.runs and too_few_cpus(model, guest, target):
@@ -70,12 +72,16 @@ def missing_bridges(model: ClusterModel, guest: Guest, target: NodeName) -> list
     if target not in known:
         return []
     missing = [bridge for bridge in guest.needs.bridges if bridge not in known[target].names]
-    own = known.get(NodeName(guest.node)) if missing and guest.node else None
+    if not missing:
+        return []
+    own = known.get(NodeName(guest.node)) if guest.node else None
     return [bridge for bridge in missing if own is None or bridge in own.names]
 
 
 def missing_snippets(model: ClusterModel, guest: Guest, target: NodeName) -> list[str]:
     """Return the guest's snippets on unshared storage that the target is not known to have."""
+    if not guest.needs.snippets:
+        return []
     listed = model.facts.snippets.by_node.get(target)
     local = (volume for volume in guest.needs.snippets if not model.is_shared(Disk(volume)))
     return [volume for volume in local if listed is None or volume not in listed.volumes]
@@ -99,7 +105,9 @@ def hardware_faults(model: ClusterModel, node: NodeName) -> Text | None:
 def has_severe_fault(model: ClusterModel, node: NodeName) -> bool:
     """Return whether the node's kernel reports a fault that was not corrected."""
     log = model.facts.kernel_logs.by_node.get(node)
-    return log is not None and any(fault.is_severe for fault in log.hardware_faults)
+    if log is None or not log.hardware_faults:
+        return False
+    return any(fault.is_severe for fault in log.hardware_faults)
 
 
 def _depends_on_difference(cpu: str, here: Processor, there: Processor) -> bool:

@@ -5,7 +5,7 @@ from __future__ import annotations
 import re
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
-from functools import partial
+from functools import cached_property, partial
 from typing import ClassVar, Self
 
 from bot.cluster.host.bridges import vlan_range
@@ -28,6 +28,9 @@ _LIVE_ONLY = frozenset({"amd-sev", "intel-tdx"})
 _UNIVERSAL_DEVICES = frozenset({"/dev/net/tun", "/dev/fuse"})
 # local-lvm:base-9-disk-0/vm-100-disk-0, local:9/base-9-disk-0.qcow2/100/vm-100-disk-0.qcow2 (Storage, parse_volname)
 _BASE = re.compile(r"([^:]+:(?:\d+/)?base(?:vol)?-\d+-[^/]+)/(?:\d+/)?[^/]+")
+_NIC_KEY = re.compile(r"net\d+")
+_CONTAINER_DEVICE_KEY = re.compile(r"dev\d+")
+_NUMBER = re.compile(r"[0-9]{1,12}")
 _CLOUDINIT = re.compile(r"vm-\d+-cloudinit")
 _SIZE = re.compile(r"(\d{1,15}(?:\.\d+)?)([KMGT]?)")
 _RELEASE = re.compile(r"^([0-9]{1,4})\.([0-9]{1,4})")
@@ -67,7 +70,7 @@ class Disk:
         """Whether the guest keeps files there, unlike in an EFI disk, a TPM state or a saved memory state."""
         return not (self.is_cdrom or self.is_cloudinit or self.key.startswith(("efidisk", "tpmstate", "vmstate")))
 
-    @property
+    @cached_property
     def storage(self) -> str:
         """The storage ID, or "" for a host path or the host's CD drive."""
         return "" if self.volume.startswith("/") or ":" not in self.volume else self.volume.partition(":")[0]
@@ -187,7 +190,7 @@ def parse_needs(kind: str, lines: Sequence[str]) -> GuestNeeds:
     """Parse the lines of a configuration file. Unknown keys are ignored."""
     entries = [*_entries(lines)]
     now = {key: value for section, key, value in entries if not section}
-    nics = [_options(value) for key, value in now.items() if re.fullmatch(r"net\d+", key)]
+    nics = [_options(value) for key, value in now.items() if _NIC_KEY.fullmatch(key)]
     disks, meta = _disks(kind, entries), _options(now.get("meta", ""))
     needs = GuestNeeds(
         lock=now.get("lock", ""),
@@ -313,7 +316,7 @@ def _host_paths(now: Mapping[str, str]) -> Iterator[str]:
 
 
 def _with_container_paths(needs: GuestNeeds, now: Mapping[str, str]) -> GuestNeeds:
-    paths = (_main(value, "path") for key, value in now.items() if re.fullmatch(r"dev\d+", key))
+    paths = (_main(value, "path") for key, value in now.items() if _CONTAINER_DEVICE_KEY.fullmatch(key))
     wants = tuple(path for path in paths if path not in _UNIVERSAL_DEVICES)
     return replace(needs, mounts=_local_paths(now.items()), wants=wants)
 
@@ -344,13 +347,22 @@ def _mapping(key: str, value: str) -> tuple[str, str] | None:
 
 def _options(value: str) -> dict[str, str]:
     """Parse a property string. The value without a key is stored under ""."""
-    parts = (part.partition("=") for part in value.split(","))
-    return {key if equals else "": option if equals else key for key, equals, option in parts if key}
+    options = {}
+    for part in value.split(","):
+        key, equals, option = part.partition("=")
+        if key and equals:
+            options[key] = option
+        elif key:
+            options[""] = key
+    return options
 
 
 def _main(value: str, *default_keys: str) -> str:
     options = _options(value)
-    return next((options[key] for key in ("", *default_keys) if key in options), "")
+    for key in ("", *default_keys):
+        if key in options:
+            return options[key]
+    return ""
 
 
 def _volume(value: str) -> str:
@@ -358,4 +370,4 @@ def _volume(value: str) -> str:
 
 
 def _number(value: str, default: int) -> int:
-    return int(value) if re.fullmatch(r"[0-9]{1,12}", value) else default
+    return int(value) if _NUMBER.fullmatch(value) else default

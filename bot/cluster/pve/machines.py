@@ -5,6 +5,7 @@ from __future__ import annotations
 import re
 from collections.abc import Mapping
 from dataclasses import dataclass, field
+from functools import cached_property
 from typing import ClassVar, NamedTuple, Self
 
 from bot.cluster.pve.guest_config import NODES_DIR
@@ -72,7 +73,7 @@ class QemuPackages:
         found = _parse_packages("\n".join(f"{name}\t{version}" for name, version in versions.items()))
         return type(self)(found.get("pve-qemu-kvm", self.qemu), found.get("qemu-server", self.server))
 
-    @property
+    @cached_property
     def newest(self) -> Machine:
         """The highest machine version that the node can run."""
         major, minor = self.qemu[:2]

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
+from functools import cached_property
 from typing import Any, ClassVar, Self
 
 from bot.cluster.parsing.json_output import read_json
@@ -88,7 +89,26 @@ class Resources:
 
     def on(self, node: str) -> tuple[Resource, ...]:
         """Return the guests on `node`, ordered by ID."""
-        return tuple(self.guests[id_] for id_ in sorted(self.guests) if self.guests[id_].node == node)
+        return self._by_node.get(node, ())
+
+    @cached_property
+    def _by_node(self) -> Mapping[str, tuple[Resource, ...]]:
+        by_node: dict[str, list[Resource]] = {}
+        for _, guest in sorted(self.guests.items()):
+            by_node.setdefault(guest.node, []).append(guest)
+        return {node: tuple(guests) for node, guests in by_node.items()}
+
+    def allocated_memory(self, node: str, *, stopped_too: bool = False) -> int:
+        """Return the configured memory of the node's running guests, or of all, in bytes."""
+        return self._allocated_memory.get((node, stopped_too), 0)
+
+    @cached_property
+    def _allocated_memory(self) -> Mapping[tuple[str, bool], int]:
+        return {
+            (node, stopped_too): sum(guest.memory for guest in guests if guest.is_running or stopped_too)
+            for node, guests in self._by_node.items()
+            for stopped_too in (False, True)
+        }
 
 
 def _parse_guests(rows: Sequence[Mapping[str, Any]]) -> dict[int, Resource]:

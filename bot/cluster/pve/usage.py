@@ -8,6 +8,7 @@ from __future__ import annotations
 import re
 from collections.abc import Mapping
 from dataclasses import dataclass, field
+from sys import float_info
 from typing import ClassVar, Self
 
 from bot.cluster.parsing.json_output import read_json
@@ -149,4 +150,6 @@ def _parse_guest(node: str, kind: str, row: tuple[str, ...] | None) -> GuestStat
 
 def _to_int(word: str) -> int:
     """Convert a value, which is "U" if undefined. Perl prints very large numbers with an exponent."""
+    if len(word) <= float_info.dig and word.isdecimal():
+        return int(word)
     return int(float(word)) if _NUMBER.fullmatch(word) else 0

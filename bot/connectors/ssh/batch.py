@@ -95,7 +95,7 @@ class BatchSession(Session):
         finally:
             _close(channel)
             self.stdout = OutputBuffer()  # the reference cycle would keep every output until a full garbage collection
-        if unanswered(self._reads) and not transport.is_active():
+        if not transport.is_active() and unanswered(self._reads):
             raise ConnectionLostError
 
     def _line(self) -> str:
@@ -109,14 +109,15 @@ class BatchSession(Session):
         read.answer.set_result(self._answer(read.call, frame))
 
     def _answer(self, call: RemoteCommand, frame: Frame) -> CommandResult | NodeUnreachableError:
-        single = Session(self.login, call, self.now_us)
+        stdout = OutputBuffer(max_bytes=call.max_bytes)
+        stderr = OutputBuffer(max_bytes=call.max_bytes)
+        single = Session(self.login, call, self.now_us, stdout=stdout, stderr=stderr)
         if frame.status == TIMED_OUT:
             return single._timeout_error()
         if frame.status == SIGNALLED:
             return unreachable_error(messages.SIGNALLED, self.login, command=single._command)
-        single._reset(call.max_bytes)
-        single.stdout.add(frame.stdout)
-        single.stderr.add(frame.stderr)
+        stdout.add(frame.stdout)
+        stderr.add(frame.stderr)
         # Clock checks need an interval that contains the read, so the time in the queue is rounded down.
         elapsed_s = time.monotonic() - self._start
         queued_s = min(max(0, frame.started_ms - CLOCK_TICK_MS) / 1000, elapsed_s)

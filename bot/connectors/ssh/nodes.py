@@ -141,7 +141,8 @@ class SshNodes:
         answers = self.submit(calls)
         suspect_at = time.monotonic() + SUSPECT_AFTER_S
         with suppress(TimeoutError):
-            return [answer.result(suspect_at - time.monotonic()) for answer in answers]
+            # The last reads tend to end last, so this thread is seldom woken up.
+            return [answer.result(suspect_at - time.monotonic()) for answer in reversed(answers)][::-1]
         pending = [call for call, answer in zip(calls, answers, strict=True) if not answer.done()]
         for node, gate in self._gates.items():
             gate.suspect([call for call in pending if call.node == node])

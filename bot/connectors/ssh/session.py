@@ -7,6 +7,7 @@ import time
 from collections.abc import Callable
 from contextlib import suppress
 from dataclasses import dataclass, field, replace
+from functools import lru_cache
 from weakref import WeakSet
 
 import paramiko
@@ -34,6 +35,8 @@ TIMED_OUT, KILLED = 124, 137  # timeout(1); 137 also after its KILL
 _BY_SIGNAL = range(129, 160)  # how the shell that prints the marks reports a command's death
 _LOGIN_OUTPUT_BYTES = 1 << 20  # room for what the login prints around a command's output
 _REFUSING_MARKS: WeakSet[paramiko.Transport] = WeakSet()  # connections whose forced command takes only bare commands
+_MAX_CACHED_CHARS = 2000
+_redact_cached = lru_cache(maxsize=64)(redact_log)  # every node reports the same missing files
 
 
 class ConnectionLostError(BotError):
@@ -241,7 +244,7 @@ class Session:
             raise self._timeout_error()
         raw_stderr = strip_sudo_warnings(self.stderr.text) if self.login.sudo else self.stderr.text
         # stderr is shown to users; stdout is parsed and must stay unchanged
-        stderr = redact_log(raw_stderr) if raw_stderr else ""
+        stderr = self._redact(raw_stderr) if raw_stderr else ""
         if self.login.sudo and is_sudo_refusal(exit_, self.stdout.text, stderr):
             error = truncate(stderr.strip(), 200)
             if self.login.reader:
@@ -252,6 +255,10 @@ class Session:
         truncated = self.stdout.truncated or self.stderr.truncated
         took_us = round(took_s * 1e6)
         return CommandResult(self.call.node, exit_, self.stdout.text, stderr, truncated, sent_at_us, took_us, key=key)
+
+    def _redact(self, stderr: str) -> str:
+        may_keep = len(stderr) <= _MAX_CACHED_CHARS and not self.stdin  # stdin may be a secret, and get echoed
+        return _redact_cached(stderr) if may_keep else redact_log(stderr)
 
     def _timeout_error(self) -> NodeUnreachableError:
         return unreachable_error(messages.COMMAND_TIMEOUT, self.login, command=self._command, limit=self.call.timeout_s)

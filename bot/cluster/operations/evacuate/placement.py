@@ -6,7 +6,8 @@ matters where it would get the plan refused.
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Mapping
+from collections.abc import Collection, Iterable, Mapping
+from collections.abc import Set as AbstractSet
 from dataclasses import dataclass, field, replace
 from functools import cached_property, reduce
 from itertools import accumulate
@@ -35,6 +36,7 @@ from bot.core.names import NodeName
 GuestGroup = tuple[Guest, ...]  # the guests migrated in one step: a single guest or an HA affinity group
 MAX_GUESTS = 100
 """The most guests in one request, limited by what a Slack form can show."""
+_LESSER_RISKS = frozenset({OLDER_TARGET.code, MAY_REJECT_CONFIG.code, FAULTY_TARGET.code})
 
 
 @dataclass(frozen=True)
@@ -87,7 +89,7 @@ class Placement:
 
     def _may_overwrite(self, guest: Guest) -> bool:
         model = self.evac.model
-        targets = self.destinations[guest.id]
+        targets = model.replication_targets(guest).intersection(self.destinations[guest.id])
         return any(model.disabled_job(guest, node) or model.describe_newer_disks(guest, node) for node in targets)
 
     def arriving(self, target: NodeName) -> tuple[Guest, ...]:
@@ -117,7 +119,11 @@ class Placement:
 
     def place(self, group: GuestGroup) -> Placement:
         ids = [guest.id for guest in group]
-        obstacles = self._obstacles(group)
+        vetoes = self._vetoes(group)
+        if favorite := self._flawless_favorite(group, vetoes):
+            return replace(self, homes={**self.homes, **dict.fromkeys(ids, favorite)})
+
+        obstacles = {target: self._obstacle(group, target, rule) for target, rule in vetoes.items()}
         possible = [target for target, obstacle in obstacles.items() if obstacle is None]
         intakes = {target: self.intake(target) for target in possible}
         tight = {target for target, intake in intakes.items() if lack_of_space(intake, group, worst_case=True)}
@@ -126,16 +132,19 @@ class Placement:
         if not possible:
             return replace(self, without={**self.without, **why})
         roomy = [target for target in possible if reasons[target] is None]
-        best = self._best(group, [intakes[target] for target in roomy or possible], tight)
+        risks = {target: self._risks(group, target) for target in roomy or possible}
+        best = self._rank(group, risks, tight)[0]
         homes = {**self.homes, **dict.fromkeys(ids, best)}
         return replace(self, homes=homes, cramped=self.cramped if roomy else {**self.cramped, **why})
 
-    def _best(self, group: GuestGroup, intakes: list[Intake], tight: set[NodeName]) -> NodeName:
-        """Risks are slow to find and only lower a rank, so a favorite without any wins."""
-        _, favorite = min(self._sort_key(group, intake, tight, set()) for intake in intakes)
-        if not self._risks(group, favorite):
-            return favorite
-        return min(self._sort_key(group, intake, tight, self._risks(group, intake.node)) for intake in intakes)[1]
+    def _flawless_favorite(self, group: GuestGroup, vetoes: Mapping[NodeName, str]) -> NodeName | None:
+        """Risks and lack of space are slow to find and only lower a rank, so a favorite without either wins."""
+        no_risks = dict.fromkeys((target for target, rule in vetoes.items() if not rule), frozenset[str]())
+        for target in self._rank(group, no_risks, tight=()):
+            if self._obstacle(group, target) is None:
+                is_tight = lack_of_space(self.intake(target), group, worst_case=True)
+                return None if is_tight or self._risks(group, target) else target
+        return None
 
     def _risks(self, group: GuestGroup, target: NodeName) -> set[str]:
         return {text.code for guest in group for text, _ in find_risks(self.evac.model, guest, self.evac.node, target)}
@@ -143,20 +152,19 @@ class Placement:
     def _ha_chooses(self, guest: Guest) -> bool:
         return guest.is_ha and self.evac.by_maintenance
 
-    def _obstacles(self, group: GuestGroup) -> dict[NodeName, Text | None]:
-        """Return each node's first obstacle for any guest in the group. HA knows nothing of `--to`."""
+    def _vetoes(self, group: GuestGroup) -> dict[NodeName, str]:
+        """Name the HA rule that excludes each node, or "" if none does. HA knows nothing of `--to`."""
         evac, first = self.evac, group[0]
         if self._ha_chooses(first):
             planned = {guest.sid: target for guest, target in self.moves}
-            rules = evac.model.ha.vetoes(first.sid, evac.others, planned)
-        else:
-            rules = {target: self._manual_veto(group, target) for target in evac.targets}
-        return {
-            target: BY_RULE.format(target=target, rule=rule)
-            if rule
-            else next(filter(None, (target_obstacle(evac, guest, target) for guest in group)), None)
-            for target, rule in rules.items()
-        }
+            return evac.model.ha.vetoes(first.sid, evac.others, planned)
+        return {target: self._manual_veto(group, target) for target in evac.targets}
+
+    def _obstacle(self, group: GuestGroup, target: NodeName, veto: str = "") -> Text | None:
+        """Return the node's first obstacle for any guest in the group."""
+        if veto:
+            return BY_RULE.format(target=target, rule=veto)
+        return next(filter(None, (target_obstacle(self.evac, guest, target) for guest in group)), None)
 
     def _manual_veto(self, group: GuestGroup, target: NodeName) -> str:
         """Name the resource affinity rule that forbids a manual migration, for which stopped guests count too."""
@@ -178,32 +186,47 @@ class Placement:
                 return target
         return self.homes.get(guest.id) if guest.node == self.evac.node else guest.node
 
-    def _sort_key(
-        self, group: GuestGroup, before: Intake, tight: set[NodeName], risks: set[str]
-    ) -> tuple[tuple[int, ...], NodeName]:
-        """Rank a target for a group; the lowest key wins. Stopped guests are placed as if all guests were running."""
-        evac, target, intake = self.evac, before.node, before.plus(group)
-        left = self._uncommitted_bytes(target, stopped_too=not _any_running(group))
-        return (
-            -sum(ha_priority(evac, guest, target) for guest in group),
-            not DATA_LOSS_CODES.isdisjoint(risks),
-            intake.expected_memory > intake.free_memory,
-            len(risks - {OLDER_TARGET.code, MAY_REJECT_CONFIG.code, FAULTY_TARGET.code}),
-            has_severe_fault(evac.model, target),
-            any(evac.model.facts.avoids(guest.id, target) for guest in group),
-            FAULTY_TARGET.code in risks,
-            -sum(target in evac.model.replication_targets(guest) for guest in group),
-            target in tight,
-            bool(risks) or left < sum(guest.memory for guest in group),
-            target not in evac.targets,
-            target not in evac.preferred,
-            -left,
-        ), target
+    def _rank(
+        self, group: GuestGroup, risks: Mapping[NodeName, AbstractSet[str]], tight: Collection[NodeName]
+    ) -> list[NodeName]:
+        """Sort the targets in `risks`, best first. Stopped guests are placed as if all guests were running."""
+        evac, model = self.evac, self.evac.model
+        stopped_too = not _any_running(group)
+        memory = sum(guest.memory for guest in group)
+        with_rule = [guest for guest in group if model.ha.node_rule(guest.sid)]
+        replicas = [node for guest in group for node in model.replication_targets(guest)]
+        avoided = {node for guest in group for node in model.facts.avoided_targets(guest.id)}
+        allowed = set(evac.targets)
+
+        def sort_key(target: NodeName) -> tuple[int | NodeName, ...]:
+            codes = risks[target]
+            intake = Intake(model, target, self.arriving(target) + group)
+            left = self._uncommitted_bytes(target, stopped_too=stopped_too)
+            return (
+                -sum(ha_priority(evac, guest, target) for guest in with_rule) if with_rule else 0,
+                not DATA_LOSS_CODES.isdisjoint(codes),
+                intake.expected_memory > intake.free_memory,
+                len(codes - _LESSER_RISKS),
+                has_severe_fault(model, target),
+                target in avoided,
+                FAULTY_TARGET.code in codes,
+                -replicas.count(target),
+                target in tight,
+                bool(codes) or left < memory,
+                target not in allowed,
+                target not in evac.preferred,
+                -left,
+                target,
+            )
+
+        return sorted(risks, key=sort_key)
 
     def _uncommitted_bytes(self, target: NodeName, *, stopped_too: bool) -> int:
-        resident = self.evac.model.allocated_memory(target, stopped_too=stopped_too)
-        coming = [guest.memory for guest in self.arriving(target) if guest.runs or stopped_too]
-        return self.evac.resources.nodes[target].memory - resident - sum(coming)
+        committed = self.evac.resources.allocated_memory(target, stopped_too=stopped_too)
+        for guest in self._by_target.get(target, ()):
+            if guest.runs or stopped_too:
+                committed += guest.memory
+        return self.evac.resources.nodes[target].memory - committed
 
 
 def place_guests(evac: Evacuation) -> Placement:

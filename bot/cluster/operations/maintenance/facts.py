@@ -143,8 +143,8 @@ class Facts(HaFacts):
         status = self.state.services if self.state else {}
         found = {sid: where for sid, (where, _) in status.items()}
         for sid in self.resource_config.by_sid if self.resource_config else ():
-            if guest := self.guest(sid):
-                found.setdefault(sid, guest.node)
+            if sid not in found and (guest := self.guest(sid)):
+                found[sid] = guest.node
         return found
 
     def movable_services(self, node: NodeName) -> tuple[str, ...]:

@@ -95,8 +95,11 @@ class Facts(gates.Facts, PackageFacts):
     def records_for(self, node: NodeName) -> RunRecords | None:
         """Return the records as the main partition has them, or as `node` does if corosync runs nowhere."""
         readers = {node} if self.views.is_unjoined(node) else self.views.ring or {node}
-        copies = sorted(self.records.by_node.items(), key=lambda copy: bool(self.views.fitness.step_fault(copy[0])))
-        return next((answer for reader, answer in copies if reader in readers), None)
+        copies = self.records.by_node
+        for reader, records in copies.items():
+            if reader in readers and not self.views.fitness.step_fault(reader):
+                return records
+        return next((records for reader, records in copies.items() if reader in readers), None)
 
     def record_of(self, node: NodeName) -> RunRecord | None:
         return (self.records_for(node) or RunRecords()).by_node.get(node)

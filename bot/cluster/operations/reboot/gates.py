@@ -94,7 +94,7 @@ class Facts(CorosyncFacts):
         """The links between online nodes."""
         file, online = self.views.file, set(filter(self.in_ring, self.ids))
         pairs = link_pairs(LinkFacts(self.conf, self.links, NOT_QUERIED), file) if file else ()
-        return tuple(pair for pair in pairs if {pair.a, pair.b} <= online)
+        return tuple(pair for pair in pairs if pair.a in online and pair.b in online)
 
     def working_links(self, node: NodeName) -> list[int]:
         """Return the links on which the node reaches all online peers."""

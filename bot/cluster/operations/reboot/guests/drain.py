@@ -109,6 +109,7 @@ class Drain:
         found = {
             guest.id
             for guest, _ in self._placement.moves
+            if evac.model.local_disks(guest)
             for target in {*self.destinations[guest.id], *(() if guest.is_ha else evac.targets)}
             if copied_disks(evac.model, guest, target)
             if target in self.destinations[guest.id] or not migration_obstacle(evac.model, guest, target)
