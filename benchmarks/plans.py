@@ -5,23 +5,18 @@ Each version has its own process, simulated nodes and copy of the database.
 
 from __future__ import annotations
 
-import os
-import subprocess
-import sys
-from collections.abc import Callable, Iterator
-from contextlib import contextmanager
-from pathlib import Path
-from statistics import mean
-from typing import NamedTuple
+from collections.abc import Iterator
 
 from benchmarks.figure import Figure
-from benchmarks.release import LIMIT_RATIO, RELEASE, exported
+from benchmarks.release import LIMIT_RATIO, exported
 from benchmarks.scale import ROUND_TRIP_S
 from benchmarks.stored import create_database
+from benchmarks.turns import ROOT, cpu_ratio, take_turns, worker
 
 ROUNDS = 12
 LIMIT_MB = 3
 _PLANS = ("reboot pve02", "update pve02")
+_LIMIT_RATIOS = {"status": 1.0, "first status": None, "reboot pve02": 0.8, "update pve02": LIMIT_RATIO}
 # "first" deletes the record of open measures, so the command has to derive it, as after the upgrade.
 _WORKER = """
 import gc, shutil, sys, time
@@ -44,7 +39,7 @@ with simulated(LARGEST, float(sys.argv[1])) as cluster, cluster.processor() as p
             if line.startswith("first ") and hasattr(tables, "open_measures"):
                 with write_tx(engine) as connection:
                     assert connection.execute(tables.open_measures.delete()).rowcount, "no record was stored"
-            started = time.process_time()
+            cpu_s, wall_s = time.process_time(), time.perf_counter()
             answer = processor.process(command, ALICE)
             result = answer.report if command == "status" else answer.proposal
             if result and all(read.exit is not None for read in answer.outputs):
@@ -52,44 +47,18 @@ with simulated(LARGEST, float(sys.argv[1])) as cluster, cluster.processor() as p
             time.sleep(10)
         else:
             sys.exit(f"no complete answer to {line}")
-        print(time.process_time() - started, sum(read.bytes for read in answer.outputs) / 1e6, flush=True)
+        megabytes = sum(read.bytes for read in answer.outputs) / 1e6
+        print(time.process_time() - cpu_s, time.perf_counter() - wall_s, megabytes, flush=True)
 """
-
-
-class _Cost(NamedTuple):
-    cpu_s: float
-    megabytes: float
 
 
 def run() -> Iterator[Figure]:
     with exported() as export:
-        database = create_database(export)
-        with _bot(Path(__file__).parents[1], database) as current, _bot(export, database) as released:
-            for line in ("status", "first status", *_PLANS):
-                _warm_up, *turns = [(current(line), released(line)) for _ in range(ROUNDS + 1)]
-                new, old = map(_mean, zip(*turns, strict=True))
-                note = f"{new.cpu_s:.2f} s against {old.cpu_s:.2f} s"
+        arguments = (str(ROUND_TRIP_S), str(create_database(export)))
+        with worker(ROOT, _WORKER, *arguments) as current, worker(export, _WORKER, *arguments) as released:
+            for line, limit in _LIMIT_RATIOS.items():
+                new, old = take_turns(current, released, line, ROUNDS)
                 # The first one includes a migration of data, which happens once per cluster.
-                name, limit = (f"{line} after the upgrade", None) if line.startswith("first ") else (line, LIMIT_RATIO)
-                yield Figure(f"{name}: CPU time against {RELEASE}", new.cpu_s / old.cpu_s, "x", limit, note)
+                yield cpu_ratio(f"{line} after the upgrade" if line.startswith("first ") else line, new, old, limit)
                 if line in _PLANS:
                     yield Figure(f"{line}: output read", new.megabytes, "MB", LIMIT_MB, f"against {old.megabytes:.1f}")
-
-
-def _mean(costs: tuple[_Cost, ...]) -> _Cost:
-    """About every second command pays for a full garbage collection, so a median would jump between two values."""
-    return _Cost(mean(cost.cpu_s for cost in costs), mean(cost.megabytes for cost in costs))
-
-
-@contextmanager
-def _bot(tree: Path, database: Path) -> Iterator[Callable[[str], _Cost]]:
-    argv = [sys.executable, "-c", _WORKER, str(ROUND_TRIP_S), database]
-    env = {**os.environ, "PYTHONPATH": str(tree)}
-    with subprocess.Popen(argv, cwd=tree, env=env, stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True) as process:
-
-        def run_command(line: str) -> _Cost:
-            print(line, file=process.stdin, flush=True)
-            cpu_s, megabytes = process.stdout.readline().split()
-            return _Cost(float(cpu_s), float(megabytes))
-
-        yield run_command

@@ -9,25 +9,48 @@ from benchmarks.cluster import simulated, with_guests
 from benchmarks.figure import Figure
 from benchmarks.guests import ROUND_TRIP_S, SMALL
 from benchmarks.impact import warm_up, with_ha
+from benchmarks.release import exported
 from benchmarks.timing import measure
+from benchmarks.turns import ROOT, cpu_ratio, take_turns, worker
 from bot.cluster.operations.reboot.leftovers import NOT_RUNNING
 from bot.commands.processor import CommandProcessor
 from bot.commands.result import Proposal
 from bot.commands.verdicts import Ready, Skip
 
 LINE = "update --all"  # without --at, so that a node may start whenever the benchmark runs
+ROUNDS = 8
+LIMIT_RATIO = 0.5
+_WORKER = """
+import gc, sys, time
+from benchmarks.cluster import simulated, with_guests
+from benchmarks.guests import ROUND_TRIP_S, SMALL
+from benchmarks.impact import warm_up, with_ha
+gc.freeze()  # as `serve` does after its imports
+line = sys.stdin.readline()  # first, so that the two versions do not warm up at the same time
+with simulated(with_ha(with_guests(SMALL)), ROUND_TRIP_S) as cluster, cluster.command(line.strip()) as command:
+    warm_up(command)
+    while line:
+        cpu_s, wall_s = time.process_time(), time.perf_counter()
+        answer = command()
+        assert len(answer.proposal.plan.scope.nodes) == 32, "not every node was planned"
+        megabytes = sum(read.bytes for read in answer.outputs) / 1e6
+        print(time.process_time() - cpu_s, time.perf_counter() - wall_s, megabytes, flush=True)
+        line = sys.stdin.readline()
+"""
 
 
 def run() -> Iterator[Figure]:
+    with exported() as export, worker(ROOT, _WORKER) as current, worker(export, _WORKER) as released:
+        new, old = take_turns(current, released, LINE, ROUNDS)
+    yield cpu_ratio("rollout's plan", new, old, LIMIT_RATIO)
+    yield Figure("rollout: plan 32 nodes, 1,000 guests, 30 ms round trips", new.wall_s, "s", 4)
+
     with simulated(with_ha(with_guests(SMALL)), ROUND_TRIP_S) as cluster:
         with cluster.command(LINE) as command:
             warm_up(command)
-            (timing,) = measure(command, rounds=3)
             answer = command()
-        if answer.proposal is None or not answer.proposal.plan.scope or len(answer.proposal.plan.scope.nodes) != 32:
-            raise RuntimeError(f"`{LINE}` did not plan 32 nodes")
-        note = f"{timing}, {len(answer.outputs)} reads"
-        yield Figure("rollout: plan 32 nodes, 1,000 guests, 30 ms round trips", timing.wall_s, "s", 4, note)
+        if answer.proposal is None:
+            raise RuntimeError(f"`{LINE}` gave no plan")
         with cluster.processor() as processor:
             turn = partial(_plan_and_check_node, processor, answer.proposal)
             warm_up(turn)
