@@ -117,12 +117,12 @@ def needed_machine(model: ClusterModel, guest: Guest, *, is_live: bool) -> tuple
     if installed is None:
         return None, False
     if running and guest.id in running.revisions:
-        return installed.newest._replace(revision=running.revisions[guest.id]), True
+        return Machine(*installed.newest[:2], running.revisions[guest.id]), True
     if pins and guest.id in pins.windows:
         first = guest.needs.created_with
         default = Machine(*first) if first >= _WINDOWS_KEEPS_FIRST_SINCE else _WINDOWS_DEFAULT
         return min(default, installed.newest), False
-    return installed.newest._replace(revision=0), False
+    return Machine(*installed.newest[:2]), False
 
 
 def is_unchecked(model: ClusterModel, guest: Guest, target: NodeName, *, is_live: bool) -> bool:

@@ -159,6 +159,7 @@ def _with_newer_qemu(node: NodeName, facts: Facts, nodes: Collection[NodeName]) 
     if not upgraded:
         return facts
     placing = replace(facts.placement, qemu=PerNode({**known.by_node, **upgraded}, known.errors))
+    vars(placing)["needs"] = facts.placement.needs  # the index of the configurations, which are the same
     return _with_links_of(facts, replace(facts, placement=placing))
 
 
