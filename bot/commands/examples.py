@@ -39,7 +39,7 @@ EXAMPLES: Mapping[str, tuple[str, ...]] = {
     "reset": ("reset pve04 --dry-run", 'reset pve04 --reason "join failed"'),
     "requests": ("requests", "requests 62w7tc2bxa", "requests cancel 62w7tc2bxa"),
     "audit": ("audit who:alice since:yesterday", "audit verify", "audit export since:7d --format csv"),
-    "help": ("help", "help remove", "help quorum"),
+    "help": ("help", "help all", "help remove", "help quorum"),
 }
 
 

@@ -43,7 +43,7 @@ def with_help(actions: Mapping[str, Action]) -> dict[str, Action]:
 
 def help_report(actions: Mapping[str, Action], topic: str | None, policy: ClusterPolicy = _DEFAULT_POLICY) -> Report:
     """Return the help page for a topic, or raise `UserError` with the closest match."""
-    if topic is None:
+    if topic is None or topic == "all":
         return _overview(actions)
     if topic in actions:
         return _action_help(actions[topic], policy)
@@ -187,7 +187,7 @@ _PHRASES = Text("Or plain phrases: `is pve02 up?`")
 _ROLLOUT = Text("`update --all --at 02:00` – rollout")
 EACH = Text("Details: `help ACTION`. Preview: `--dry-run`. Cluster: `--cluster NAME`")
 KNOWN_TOPICS = Text("Guides: {known}")
-MORE = Text("All actions: {suggestion}").suggest("help")
+MORE = Text("All actions: {suggestion}").suggest("help all")
 ABOUT = Text("{action}: {summary}")
 EXAMPLES = Text("Examples")
 USAGE = Text("Usage")

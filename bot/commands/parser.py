@@ -312,11 +312,11 @@ def _unknown_word_message(
     return text.format(word=truncate(word), hint=hint, usage=usage_)
 
 
-NO_SUCH_ACTION = Text("Unknown action “{word}”. {hint} All actions: {usage} help")
+NO_SUCH_ACTION = Text("Unknown action “{word}”. {hint} All actions: {usage} help all")
 NO_SUCH_SUBCOMMAND = Text("Unknown subcommand “{word}”. {hint} Help: {usage} --help")
 _NOT_DECLARED = Text("Your team has declared no command “{word}”. To list its commands: {suggestion}").suggest("run")
 NO_SUCH_OPTION = Text("Unknown option “{word}”. {hint} Usage: {usage} [--cluster NAME]")
-UNKNOWN_ACTION = Text("Unknown action “{word}”. All actions: {usage} help")
+UNKNOWN_ACTION = Text("Unknown action “{word}”. All actions: {usage} help all")
 CHOICES = Text("Choose from: {known}.")
 NO_CHOICES = Text("The only option is --cluster.")
 DUPLICATE_OPTION = Text("{option} is given twice")

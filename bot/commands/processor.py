@@ -26,6 +26,7 @@ from bot.commands import _broken_nodes, _routine, link_owner, parser, planner, p
 from bot.commands._approval_summary import ClusterPolicy
 from bot.commands._button_check import ButtonCheck
 from bot.commands._cut_evidence import with_cut_evidence
+from bot.commands._everyday_help import everyday_help
 from bot.commands._receiver_health import with_receiver_health
 from bot.commands._reinstalled_nodes import explain_reinstalled, find_suspects
 from bot.commands._way_out import add_way_out, find_silent_subject, point_to_impact
@@ -285,8 +286,7 @@ class CommandProcessor:
         if command.action.name in self.own:
             return self._local_response(base, command, self.own[command.action.name](command, user, channel))
         if command.action.name == "help":
-            applied = ClusterPolicy(self.rules, command.cluster or self._default_cluster(channel))
-            return replace(base, report=help_report(self.actions, command.args.topic, applied))
+            return replace(base, report=self._help(command, user, channel))
         if field_types(command.verb.facts) == {}:
             facts = command.verb.facts()
             return replace(base, report=command.verb.report(command.args, facts, facts))
@@ -302,6 +302,13 @@ class CommandProcessor:
         if track and command.verb.change is None:
             collector = track(collector, answer_from)
         return self._with_way_out(answer_from(collector), command, user, cluster, collector)
+
+    def _help(self, command: Command, user: User, channel: str | None) -> Report:
+        is_in_slack = user.standing is MembershipStatus.MEMBER
+        if is_in_slack and command.args.topic is None:
+            return everyday_help(self.actions)
+        applied = ClusterPolicy(self.rules, command.cluster or self._default_cluster(channel))
+        return help_report(self.actions, command.args.topic, applied)
 
     def _with_way_out(
         self, response: Response, command: Command, user: User, cluster: Cluster, collector: FactCollector

@@ -430,7 +430,7 @@ SEVERAL_CLUSTERS = Text("The command names several clusters: {names}. Choose one
 NOTHING_TO_DELETE = Text(
     "“{word}” applies only to a configured node. The bot does not delete guests, storage or clusters. All "
     "actions: {suggestion}"
-).suggest("help")
+).suggest("help all")
 _TIME_IN_REASON = Text(
     "“{word}” could be a start time or part of the reason. Use --at for a start time, or put the reason in quotes"
 )

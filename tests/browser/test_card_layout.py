@@ -83,3 +83,8 @@ def test_help_does_not_overflow(demo, windows, picture, width):
     expect(answer).to_contain_text("help ACTION")
     assert layout_problems(answer) == []
     picture(answer, f"help-{width}")
+    assert answer.bounding_box()["height"] < 700  # one screen of a phone
+    answer.get_by_role("button", name="All commands").click()
+    expect(answer).to_contain_text("pmxcfs")
+    assert layout_problems(answer) == []
+    picture(answer, f"help-all-{width}")

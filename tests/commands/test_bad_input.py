@@ -85,11 +85,11 @@ def refusal(line: str, who: User = ALICE, rules: Sequence[Rule] = ()) -> str:
 
 
 def test_an_unknown_action_gets_the_nearest_one() -> None:
-    assert refusal("stauts") == ("Unknown action “stauts”. Did you mean “status”? All actions: /pve-cluster help")
+    assert refusal("stauts") == ("Unknown action “stauts”. Did you mean “status”? All actions: /pve-cluster help all")
 
 
 def test_an_action_like_no_other_points_to_help() -> None:
-    assert refusal("zzzzqqq") == ("Unknown action “zzzzqqq”. All actions: /pve-cluster help")
+    assert refusal("zzzzqqq") == ("Unknown action “zzzzqqq”. All actions: /pve-cluster help all")
 
 
 def test_an_unknown_verb_gets_the_nearest_one() -> None:

@@ -6,6 +6,7 @@ from dataclasses import replace
 import pytest
 
 from bot.app.factories.base import all_actions
+from bot.commands._everyday_help import everyday_help
 from bot.commands.help import TOPICS, help_report, with_help
 from bot.commands.parser import parse
 from bot.commands.usage import usage
@@ -151,3 +152,22 @@ def test_overview_lists_an_action_under_its_group(group, title) -> None:
 
 def test_every_built_in_action_has_a_group() -> None:
     assert [name for name, action in all_actions().items() if action.group is None] == []
+
+
+@pytest.mark.parametrize("language", ["en", "fr"])
+def test_everyday_help_describes_twelve_actions_on_one_line_each(language) -> None:
+    described = [line for line in shown(everyday_help(ACTIONS), language).splitlines() if " – " in line]
+    assert len(described) == 12
+    assert max(len(line.replace("`", "")) for line in described) <= 38
+
+
+def test_everyday_help_has_a_button_for_all_actions() -> None:
+    (button,) = everyday_help(ACTIONS).buttons
+    assert help_report(ACTIONS, parse(button.line, ACTIONS).args.topic).data["actions"] == [*ACTIONS]
+
+
+def test_everyday_help_names_only_what_the_team_has_added() -> None:
+    plugin = replace(ACTIONS["nodes"], name="plugin", group=None)
+    text = shown(everyday_help(ACTIONS | {"plugin": plugin}), "en")
+    assert "`plugin`" in text
+    assert "`run`" not in text
