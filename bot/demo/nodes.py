@@ -12,7 +12,8 @@ from typing import Self
 
 import paramiko
 
-from bot.demo.cluster.model.state import QNETD, Power
+from bot.demo.cluster.model.state import QNETD, ClusterState, Power, Service
+from bot.demo.cluster.output.files import guests
 from bot.demo.cluster.simulated import SimulatedCluster
 from bot.demo.cluster.workloads import sample_cluster
 from bot.demo.sshd import CommandRunner, Endpoint, known_hosts, new_private_key, parse_private_key, public_key_line
@@ -128,7 +129,7 @@ class SimulatedNodes:
         self._cluster_of(node).service(node, name, runs=runs)
 
     def state(self) -> dict[str, object]:
-        """Return each host's power state, links and configured cluster, for the demo page."""
+        """Return each host's power state, links, services, number of guests and configured cluster, for the demo page."""
         return {"nodes": [host for cluster in self.clusters for host in self._host_states(cluster)]}
 
     def _host_states(self, cluster: SimulatedCluster) -> Iterator[dict[str, object]]:
@@ -137,7 +138,8 @@ class SimulatedNodes:
             cables = range(now.layout.links if host in now.layout.nodes else 0)
             links = {str(n): (host, n) not in now.cut for n in cables}
             power = SLOW if self._sshd(host).lag_s else _FREEZE if host in now.frozen else now.power_of(host).value
-            yield {"name": host, "power": power, "links": links, "cluster": now.layout.cluster}
+            details = _node_details(now, host) if host in now.layout.nodes else {}
+            yield {"name": host, "power": power, "links": links, "cluster": now.layout.cluster, **details}
 
     def _sshd(self, host: str) -> Endpoint:
         return self.endpoints.get(host) or self.outside[host]
@@ -147,6 +149,14 @@ class SimulatedNodes:
         if found is None:
             raise ValueError(f"no host {host!r}")
         return found
+
+
+def _node_details(state: ClusterState, node: str) -> dict[str, object]:
+    services = {service.value: (node, service) not in state.stopped for service in Service}
+    # A dead node's own /etc/pve still lists the guests that were recovered from it.
+    witness = next(filter(state.has_corosync, (node, *state.layout.nodes)), node)
+    homes = [home for _, home, _, _ in guests(state, witness)]
+    return {"services": services, "guests": homes.count(node)}
 
 
 def _qnetd_name(cluster: SimulatedCluster) -> str:

@@ -95,7 +95,7 @@ def windows(browser: Browser) -> Iterator[Windows]:
 
     def opened(url: str, *, toured: bool = True, **how: Any) -> Page:
         here = browser.new_context(**{"viewport": {"width": 1180, "height": 900}, "locale": "en-GB", **how})
-        here.add_init_script("localStorage.tour ??= 9" if toured else "")
+        here.add_init_script("localStorage.tour ??= 99" if toured else "")
         page = here.new_page()
         page.on("console", lambda message: complaints.append(message.text) if message.type == "error" else None)
         page.on("pageerror", lambda error: complaints.append(str(error)))

@@ -8,7 +8,6 @@ from playwright.sync_api import expect
 from tests.browser.test_gallery import layout_problems
 from tests.demo.demo_process import running_demo
 from tests.demo.recovery_flow import Team
-from tests.demo.request_cards import until
 
 ALERT_PX = 600
 APPROVAL_PX = 1_000
@@ -23,7 +22,7 @@ def test_tour_fences_recovers_and_ends_at_the_normal_state(windows, tmp_path):
         tour, messages, form = page.locator("#tour"), page.locator("#messages"), page.locator("#modal")
 
         def step(label, shown):
-            tour.get_by_role("button", name=label).click()
+            tour.get_by_role("button", name=label).click(timeout=RUN_MS)
             expect(messages).to_contain_text(shown, timeout=RUN_MS)
 
         page.locator("#fencing").click()
@@ -36,10 +35,8 @@ def test_tour_fences_recovers_and_ends_at_the_normal_state(windows, tmp_path):
         tour.get_by_role("button", name="Review as carol").click()
         form.get_by_label("new03").first.fill("new03")
         form.get_by_role("button", name="Approve").click()
-        expect(messages).to_contain_text("Recovered 3 guests", timeout=RUN_MS)
-        # If HA restarts its guest after the request, that supersedes the return.
-        until(lambda: "new03" not in demo.send_command("guests web2", channel="C0NEW").split("\n")[0] or None)
-        step("Request the return", "waiting for approval")
+        step("Request the return", "waiting for approval")  # at once: the tour has to wait for the recovery and HA
+        expect(messages).to_contain_text("Recovered 3 guests")
         tour.get_by_role("button", name="Review as carol").click()
         form.get_by_label("pve-new").first.fill("pve-new")
         form.locator("textarea").first.fill("Not needed")

@@ -5,13 +5,14 @@ import re
 import pytest
 from playwright.sync_api import Browser, Error, Page, expect
 
+from bot.demo.cluster.model.state import Service
 from tests.browser.conftest import Picture
 from tests.demo.demo_process import Demo
 from tests.support.deadlines import scaled
 
 DRAWN_MS = scaled(30_000)  # by a process of its own
 DAY, NIGHT = "rgb(255, 255, 255)", "rgb(23, 25, 28)"
-NAME = re.compile(r"alice|carol|# .*|✉ .*|pve-(prod|new|cluster-bot)|(pve|new)0\d|qnetd|L\d")
+NAME = re.compile(r"alice|carol|# .*|✉ .*|pve-(prod|new|cluster-bot)|(pve|new)0\d|qnetd|L\d|Services")
 CONTROLS = """[...document.querySelectorAll("a[href], button, input, select, summary")]
   .filter(one => one.checkVisibility())"""
 SCROLLED = 10  # parts of the page that the keyboard can scroll are on its way too
@@ -46,7 +47,7 @@ def test_a_french_person_is_answered_in_french_on_a_french_page(page: Page) -> N
     english = page_text(page)
     page.select_option("#person", "U0BOB")
     expect(page.locator("html")).to_have_attribute("lang", "fr")
-    assert [words for words in english & page_text(page) if not NAME.fullmatch(words)] == []
+    assert [words for words in english & page_text(page) - set(Service) if not NAME.fullmatch(words)] == []
     type_line(page, "/pve-cluster statut")
     expect(page.locator("#messages li").last).to_contain_text("4 voix sur 5")
 
@@ -105,6 +106,18 @@ def test_hosts_are_grouped_by_cluster_with_switches(page: Page, demo: Demo) -> N
     expect(page.locator("#messages li").last).to_contain_text("new02 is powered off")
     demo.sim("node", node="new02", power="on")
     demo.sim("link", node="new02", link=1, up=True)
+
+
+def test_service_is_stopped_from_the_page(page: Page, demo: Demo) -> None:
+    services = page.locator("#services")
+    services.locator("summary").click()
+    services.get_by_role("combobox").select_option("pve02")
+    expect(services.get_by_role("checkbox")).to_have_count(len(Service))
+    services.get_by_label("pvestatd").uncheck()
+    expect(page.locator("#status")).to_contain_text(re.compile(r"pve02 pvestatd: \d+ ms"))
+    assert "pvestatd" in demo.send_command("diagnose")
+    demo.sim("service", node="pve02", name="pvestatd", runs=True)
+    expect(services.get_by_label("pvestatd")).to_be_checked()
 
 
 def test_the_app_home_is_drawn(page: Page) -> None:

@@ -17,7 +17,7 @@ def test_tour_recovers_and_returns_a_dead_node(windows: Windows, picture: Pictur
         tour, messages, form = page.locator("#tour"), page.locator("#messages"), page.locator("#modal")
 
         def step(label: str, shown: str) -> None:
-            tour.get_by_role("button", name=label).click()
+            tour.get_by_role("button", name=label).click(timeout=RUN_MS)
             expect(messages).to_contain_text(shown, timeout=RUN_MS)
 
         def approve(name: str, result: str, *, confirmation: str, statement: str = "") -> None:

@@ -2,6 +2,7 @@
 
 import "./people.js";
 import "./nodes.js";
+import "./services.js";
 import "./trouble.js";
 import "./conversation.js";
 import "./modal.js";

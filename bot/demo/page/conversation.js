@@ -45,7 +45,7 @@ function rows() {
 }
 
 function empty() {
-  const words = say("No messages yet. Type /pve-cluster status below.", "Aucun message pour l'instant. Tapez /pve-cluster status ci-dessous.");
+  const words = say("No messages yet. Type /pve-cluster help below.", "Aucun message pour l'instant. Tapez /pve-cluster help ci-dessous.");
   return { key: "empty", what: words, draw: () => element("li", { className: "empty", textContent: words }) };
 }
 

@@ -21,7 +21,7 @@ async function chosen(one, context, value) {
 }
 
 function button(one, context) {
-  const drawn = element("button", { type: "button", textContent: one.text.text, className: one.style ?? "", ariaLabel: one.accessibility_label ?? null });
+  const drawn = element("button", { type: "button", value: one.value ?? "", textContent: one.text.text, className: one.style ?? "", ariaLabel: one.accessibility_label ?? null });
   drawn.addEventListener("click", () => chosen(one, context, one.value));
   return drawn;
 }

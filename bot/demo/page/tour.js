@@ -3,84 +3,112 @@
 import { send } from "./composer.js";
 import { element } from "./dom.js";
 import { say } from "./language.js";
+import { switchService } from "./services.js";
 import { become, doing, go, onChange, state } from "./sim.js";
 
 const panel = document.getElementById("tour");
 const [ASKS, APPROVES, OPS, SPARE] = ["U0ALICE", "U0CAROL", "C0OPS", "C0NEW"];
-const press = (action) => [...document.querySelectorAll(`#messages [data-action="${action}"]`)].at(-1)?.click();
+const PENDING = "🟡"; // a card starts with the icon of its request's state
+const UNDER_WAY = ["🔵", "🔄", "▶️"];
+const APPROVE = '[data-action="approve"], [data-action="form/approve"]';
+const REPAIR = "daemon start --node new02 --cluster pve-new";
+const press = (selector) => [...document.getElementById("messages").querySelectorAll(selector)].at(-1)?.click();
 const hasBmcs = () => state.cluster?.has_bmcs;
 const proofOfPowerOff = () =>
   hasBmcs()
     ? say("The node's BMC confirms that it is powered off.", "Le BMC du nœud confirme qu'il est éteint.")
     : say("The node has no BMC, so the form also asks how you know that it is powered off.", "Le nœud n'a pas de BMC : le formulaire demande donc aussi comment vous savez qu'il est éteint.");
 
-const BASICS = [
-  {
-    title: () => say("Check the cluster", "Vérifier le cluster"),
-    text: () => say("The bot queries all nodes and reports how many more failures the cluster tolerates. One of the four nodes is offline.", "Le bot interroge tous les nœuds et indique combien de pannes le cluster tolère encore. Un des quatre nœuds est hors ligne."),
-    label: () => say("Show the status", "Afficher l'état"),
-    act: () => send("/pve-cluster status"),
-  },
-  {
-    title: () => say("Request a change", "Demander une modification"),
-    text: () => say("pve04 is dead, and removing it needs approval. The card shows the risks, the effect on quorum and the main commands. The scripts are under Full plan.", "pve04 est hors service et son retrait doit être approuvé. La carte montre les risques, l'effet sur le quorum et les commandes principales. Les scripts sont dans Plan complet."),
-    label: () => say("Request removal of pve04", "Demander le retrait de pve04"),
-    act: () => send("/pve-cluster remove pve04"),
-  },
+const buttons = (message) => (message.blocks ?? []).filter((block) => block.type === "actions").flatMap((block) => block.elements);
+const posts = () => state.messages.filter((message) => message.channel === tour()[position()].channel && !message.ephemeral_to && !message.thread_ts);
+const hasCard = (...icons) => posts().some((message) => icons.some((icon) => message.text.startsWith(icon)));
+
+// A step's `waits` returns why it would fail now, if it would.
+const untilRequested = () => !hasCard(PENDING) && say("No request is waiting for approval.", "Aucune demande n'attend d'approbation.");
+function untilDone() {
+  if (hasCard(...UNDER_WAY)) return say("Waiting for the request to finish…", "En attente de la fin de la demande…");
+  return hasCard(PENDING) && say("Approve or deny the open request first.", "Approuvez ou refusez d'abord la demande en attente.");
+}
+// If HA restarted its guest after the request, the plan would change and the request would be superseded.
+function untilRecovered() {
+  const hasGuests = state.cluster?.nodes.find((node) => node.name === "new03").guests > 0;
+  return untilDone() || (hasGuests && say("Waiting until HA has restarted its guest…", "En attente du redémarrage de l'invité par HA…"));
+}
+function untilAlerted() {
+  const isOffered = posts().flatMap(buttons).some((button) => button.value === REPAIR);
+  return !isOffered && say("Waiting for the alert…", "En attente de l'alerte…");
+}
+
+const request = (title, text, label, line, waits) => ({ title, text, label, waits, act: () => send(`/pve-cluster ${line}`) });
+const approval = (text, label = () => say("Review as carol", "Examiner en tant que carol")) => ({
+  title: () => say("A second person approves", "Une deuxième personne approuve"),
+  text,
+  label,
+  user: APPROVES,
+  waits: untilRequested,
+  act: () => press(APPROVE),
+});
+const oneTapApproval = (text) => approval(text, () => say("Approve as carol", "Approuver en tant que carol"));
+const createSampleCluster = () => doing("pve-new", "/sim/guests", { cluster: "pve-new" });
+
+const EVERYDAY = [
+  request(
+    () => say("Start the day", "Commencer la journée"),
+    () => say("One screen shows all your clusters, worst first. The bot can post it every morning.", "Un seul écran montre tous vos clusters, du plus touché au plus sain. Le bot peut le publier chaque matin."),
+    () => say("Show the overview", "Afficher la vue d'ensemble"),
+    "overview",
+  ),
+  request(
+    () => say("Request a change", "Demander une modification"),
+    () => say("Move a container. The bot chooses a node with room for it, and posts the plan with its risks.", "Déplacez un conteneur. Le bot choisit un nœud qui peut l'accueillir et publie le plan avec ses risques."),
+    () => say("Migrate CT 202", "Migrer le CT 202"),
+    "guest migrate 202",
+  ),
   {
     title: () => say("Approve it yourself?", "L'approuver vous-même ?"),
     text: () => say("You are alice, the requester. Whatever your permissions, someone else must approve this request.", "Vous êtes alice, à l'origine de la demande. Quels que soient vos droits, une autre personne doit l'approuver."),
     label: () => say("Try to approve", "Essayer d'approuver"),
-    act: () => press("form/approve"),
+    waits: untilRequested,
+    act: () => press(APPROVE),
   },
-  {
-    title: () => say("A second person approves", "Une deuxième personne approuve"),
-    text: () => `${say("As carol, review the plan, type pve04 and approve.", "En tant que carol, relisez le plan, saisissez pve04 et approuvez.")} ${proofOfPowerOff()}`,
-    label: () => say("Review as carol", "Examiner en tant que carol"),
-    user: APPROVES,
-    act: () => press("form/approve"),
-  },
-  {
-    title: () => say("Now break something", "Provoquez une panne"),
-    text: () => say("Once pve04 is removed, power off pve03 and check the status again. Nodes and Faults simulate more failures. Traffic shows the messages between Slack and the bot.", "Une fois pve04 retiré, éteignez pve03 et revérifiez l'état. Nœuds et Pannes simulent d'autres incidents. Trafic montre les messages entre Slack et le bot."),
-    label: () => say("Power off pve03", "Éteindre pve03"),
-    act: async () => {
-      await doing("pve03 off", "/sim/node", { node: "pve03", power: "off" });
-      await send("/pve-cluster status");
-    },
-  },
-  {
-    title: () => say("Patch day", "Jour des mises à jour"),
-    text: () => say("An offline node cannot be updated. Power pve03 back on and see which packages are pending.", "Un nœud hors ligne ne peut pas être mis à jour. Rallumez pve03 et consultez les paquets en attente."),
-    label: () => say("Power on and list updates", "Rallumer et lister les mises à jour"),
-    act: async () => {
-      await doing("pve03 on", "/sim/node", { node: "pve03", power: "on" });
-      await send("/pve-cluster updates");
-    },
-  },
-  {
-    title: () => say("One request for all nodes", "Une demande pour tous les nœuds"),
-    text: () => say("Each node in turn is drained, updated, rebooted and watched for a while before the next. This starts on approval and watches for 5 seconds. For a real night, add --at 02:00.", "Chaque nœud est tour à tour vidé, mis à jour, redémarré puis observé avant de passer au suivant. Ici, tout commence dès l'approbation, avec 5 secondes d'observation. Pour une vraie nuit, ajoutez --at 02:00."),
-    label: () => say("Request update of all nodes", "Demander la mise à jour de tous les nœuds"),
-    act: () => send("/pve-cluster update --all --soak 5s"),
-  },
-  {
-    title: () => say("Approve once", "Approuver une seule fois"),
-    text: () => say("Check the order, the packages and the guest downtime, then type pve-prod. The card follows each node, and the report arrives in its thread. A failure or Stop ends the rollout, and the bot offers one request for the rest.", "Vérifiez l'ordre, les paquets et les interruptions des invités, puis saisissez pve-prod. La carte suit chaque nœud et le rapport arrive dans son fil. Un échec ou Arrêter met fin au déploiement, et le bot propose une demande pour le reste."),
-    label: () => say("Review as carol", "Examiner en tant que carol"),
-    user: APPROVES,
-    act: () => press("form/approve"),
-  },
+  oneTapApproval(() => say("carol sees the same card. Only the plan that she approves runs.", "carol voit la même carte. Seul le plan qu'elle approuve est exécuté.")),
+  request(
+    () => say("Who changed what?", "Qui a modifié quoi ?"),
+    () => say("The audit log records who asked, who approved and what ran.", "Le journal d'audit indique qui a demandé, qui a approuvé et ce qui a été exécuté."),
+    () => say("Show the history", "Afficher l'historique"),
+    "history",
+    untilDone,
+  ),
 ];
 
-const request = (title, text, label, line) => ({ title, text, label, act: () => send(`/pve-cluster ${line}`) });
-const approval = (text) => ({
-  title: () => say("A second person approves", "Une deuxième personne approuve"),
-  text,
-  label: () => say("Review as carol", "Examiner en tant que carol"),
-  user: APPROVES,
-  act: () => press("form/approve"),
-});
+const REPAIR_AND_PATCH = [
+  {
+    title: () => say("Now break something", "Provoquez une panne"),
+    text: () => say("This replaces whatever #pve-new holds with a watched cluster, and stops an HA service on new02. Services and Nodes offer more faults.", "Le contenu de #pve-new est remplacé par un cluster surveillé, puis un service HA est arrêté sur new02. Services et Nœuds proposent d'autres pannes."),
+    label: () => say("Stop pve-ha-lrm", "Arrêter pve-ha-lrm"),
+    act: async () => {
+      await createSampleCluster();
+      await switchService("new02", "pve-ha-lrm", false);
+    },
+  },
+  {
+    title: () => say("The alert offers the repair", "L'alerte propose la réparation"),
+    text: () => say("The alert names the stopped service, and its first button requests the repair.", "L'alerte nomme le service arrêté, et son premier bouton demande la réparation."),
+    label: () => say("Press its button", "Cliquer sur son bouton"),
+    waits: untilAlerted,
+    act: () => hasCard(PENDING) || press(`[value="${REPAIR}"]`), // the visitor may have pressed it already
+  },
+  oneTapApproval(() => say("The bot starts the service and checks that it runs. The alert then ends by itself.", "Le bot démarre le service et vérifie qu'il fonctionne. L'alerte prend alors fin d'elle-même.")),
+  request(
+    () => say("Patch day", "Jour des mises à jour"),
+    () => say("One request drains, updates and reboots each node in turn. Here it starts on approval. For a real night, add --at 02:00.", "Une seule demande vide, met à jour et redémarre chaque nœud tour à tour. Ici, tout commence dès l'approbation. Pour une vraie nuit, ajoutez --at 02:00."),
+    () => say("Update all nodes", "Mettre à jour tous les nœuds"),
+    "update --all --soak 5s",
+    untilDone,
+  ),
+  approval(() => say("Check the order, the packages and the guest downtime, then type pve-new. The card follows each node, and a failure ends the rollout.", "Vérifiez l'ordre, les paquets et les interruptions des invités, puis saisissez pve-new. La carte suit chaque nœud, et un échec met fin au déploiement.")),
+];
+
 const power = (to) => doing(`new03 ${to}`, "/sim/node", { node: "new03", power: to });
 
 const RETURN = [
@@ -88,6 +116,7 @@ const RETURN = [
     title: () => say("The node is repaired", "Le nœud est réparé"),
     text: () => say("Once the recovery is done, one request returns new03 to service, resumes the database's replication and moves the guests back. The alert stays open until then, and has a button for this.", "Une fois la récupération terminée, une seule demande remet new03 en service, reprend la réplication de la base et ramène les invités. L'alerte reste ouverte jusque-là et a un bouton pour cela."),
     label: () => say("Request the return", "Demander la remise en service"),
+    waits: untilRecovered,
     act: async () => {
       if (!hasBmcs()) await power("on"); // otherwise the request boots the node
       await send("/pve-cluster return new03");
@@ -99,6 +128,7 @@ const RETURN = [
     () => say("Once the request is done, the guests run on new03 again, the database is replicated, and the alert ends.", "Une fois la demande terminée, les invités tournent de nouveau sur new03, la base est répliquée et l'alerte prend fin."),
     () => say("Check the result", "Vérifier le résultat"),
     "status",
+    untilDone,
   ),
 ];
 
@@ -108,7 +138,7 @@ const RECOVERY = [
     text: () => say("This rebuilds the three hosts of #pve-new as a watched cluster with HA, NFS and replication. It replaces whatever you built there.", "Les trois hôtes de #pve-new deviennent un cluster surveillé, avec HA, NFS et réplication. Ce que vous y avez construit est remplacé."),
     label: () => say("Create it and list the guests", "Le créer et lister les invités"),
     act: async () => {
-      await doing("pve-new", "/sim/guests", { cluster: "pve-new" });
+      await createSampleCluster();
       await send("/pve-cluster guests");
     },
   },
@@ -179,20 +209,30 @@ const ROUTINE = [
   ),
 ];
 
-const TOURS = { routine: { steps: ROUTINE, channel: OPS }, basics: { steps: BASICS, channel: OPS }, recovery: { steps: RECOVERY, channel: SPARE }, fencing: { steps: FENCING, channel: SPARE } };
+const inChannel = (channel, steps) => steps.map((step) => ({ ...step, channel }));
+const TOURS = {
+  basics: [...inChannel(OPS, EVERYDAY), ...inChannel(SPARE, REPAIR_AND_PATCH)],
+  routine: inChannel(OPS, ROUTINE),
+  recovery: inChannel(SPARE, RECOVERY),
+  fencing: inChannel(SPARE, FENCING),
+};
 const tour = () => TOURS[localStorage.tourName] ?? TOURS.basics;
+const position = () => Number(localStorage.tour ?? 0);
 
 function drawTour() {
-  const at = Number(localStorage.tour ?? 0);
-  const step = tour().steps[at];
+  const at = position();
+  const step = tour()[at];
   panel.hidden = !step;
-  const print = step ? at + step.text() : "";
+  const obstacle = step?.waits?.() || "";
+  const print = step ? at + step.text() + obstacle : "";
   if (panel.dataset.drawn === print) return;
   panel.dataset.drawn = print;
-  if (step) panel.replaceChildren(element("h2", { textContent: step.title() }), element("p", { textContent: step.text() }), footer(step, at));
+  if (!step) return;
+  const text = element("p", {}, `${step.text()} `, element("em", { textContent: obstacle }));
+  panel.replaceChildren(element("h2", { textContent: step.title() }), text, footer(step, at, Boolean(obstacle)));
 }
 
-function footer(step, at) {
+function footer(step, at, isWaiting) {
   const button = (textContent, act, className = "") => {
     const drawn = element("button", { type: "button", textContent, className });
     drawn.addEventListener("click", act);
@@ -201,17 +241,18 @@ function footer(step, at) {
   return element(
     "footer",
     {},
-    button(step.label(), () => take(step, at), "primary"),
-    ...(step === BASICS[0] ? [button(say("Or recover a dead node", "Ou récupérer un nœud en panne"), () => begin("recovery"))] : []),
-    button(say("End the tour", "Terminer la visite"), () => turnTo(tour().steps.length)),
-    element("small", { textContent: `${at + 1} / ${tour().steps.length}` }),
+    Object.assign(button(step.label(), () => take(step, at), "primary"), { disabled: isWaiting }),
+    isWaiting && button(say("Skip", "Passer"), () => turnTo(at + 1)),
+    ...(step === TOURS.basics[0] ? [button(say("Or recover a dead node", "Ou récupérer un nœud en panne"), () => begin("recovery"))] : []),
+    button(say("End the tour", "Terminer la visite"), () => turnTo(tour().length)),
+    element("small", { textContent: `${at + 1} / ${tour().length}` }),
   );
 }
 
 async function take(step, at) {
   panel.inert = true;
   await become(step.user ?? ASKS);
-  await go(tour().channel);
+  await go(step.channel);
   await step.act();
   panel.inert = false;
   turnTo(at + 1);
