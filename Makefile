@@ -72,9 +72,9 @@ chaos: setup ## run the long chaos test, which kills, pauses and disconnects bot
 drills: setup ## run 10,000 outage drills on all cores; COUNT=500 SEED=1000 runs others
 	$(BIN)/python -m tests.drills --count $(or $(COUNT),10000) --seed $(or $(SEED),0)
 
-pictures: setup .venv/.test-packages ## regenerate the README screenshots with the browser tests
-	$(BIN)/pytest tests/browser
-	cp dist/pictures/{status,approval,audit}.png docs/
+pictures: setup .venv/.test-packages ## regenerate the README's picture with its browser test
+	$(BIN)/pytest tests/browser/test_readme.py
+	cp dist/pictures/overview.png docs/
 
 translations: setup ## update, check and compile the French catalog
 	$(BIN)/python -m scripts.translations

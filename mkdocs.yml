@@ -30,15 +30,20 @@ validation: { nav: { omitted_files: warn }, links: { anchors: warn, unrecognized
 # scripts/site.py adds the top-level pages and appends the decision records.
 nav:
   - Home: index.md
-  - Start:
-      - quick-start.md
+  - Read first:
       - trial.md
+      - commands/overview.md
+      - commands/status.md
+      - approvals.md
+      - runbooks/patch-day.md
+      - runbooks/dead-node.md
+  - Set up:
+      - demo.md
+      - quick-start.md
       - slack.md
       - ssh.md
       - bmc.md
       - compatibility.md
-      - acceptance.md
-      - demo.md
   - Commands:
       - commands/index.md
       - commands/phrases.md
@@ -141,4 +146,5 @@ nav:
       - development/node-scripts.md
       - development/evidence.md
       - development/testing.md
+      - acceptance.md
       - development/releases.md

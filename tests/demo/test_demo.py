@@ -124,6 +124,16 @@ def test_a_cut_link_shows_in_links(all_on: Demo) -> None:
     assert "4 of 5 votes" in all_on.send_command("status")
 
 
+def test_help_is_short_in_slack_and_complete_in_the_shell(demo: Demo) -> None:
+    for line in ("", "help"):
+        reply = demo.send_command(line)
+        assert "Your team's commands: `run`" in reply
+        assert "pmxcfs" not in reply
+    assert "pmxcfs" in demo.send_command("help all")
+    assert "pmxcfs" in demo.shell("do", "help").stdout
+    assert "pmxcfs" in demo.ask("do", "--json", "help")["data"]["actions"]
+
+
 READS = (
     "status",
     "nodes",
@@ -280,17 +290,29 @@ def test_the_suggested_shell_commands_work_as_printed(demo: Demo, tmp_path: Path
 
 
 def test_readme_example_works_as_typed_in_a_fresh_demo(tmp_path: Path) -> None:
-    change, confirmation, audit, verify = (line.removeprefix("/pve-cluster ") for line in readme_example())
+    change, history, verify = (line.removeprefix("/pve-cluster ") for line in readme_example())
     with running_demo(tmp_path) as demo:
         card = submit_request(demo, change)
+        card.click("U0CAROL", "approve")
+        card.becomes("done")
+        team = Team(demo, OPS)
+        changes = team.type(history)
+        for fact in ("alice", "carol", "100"):
+            assert fact in changes
+        assert "intact" in team.type(verify)
+
+
+def test_dead_node_is_removed_in_a_fresh_demo(tmp_path: Path) -> None:
+    with running_demo(tmp_path) as demo:
+        card = submit_request(demo, "remove pve04")
         form = card.open_form("U0CAROL")
-        assert demo.sim("submit", user="U0CAROL", view_id=form, values={"typed": confirmation})["errors"] == {}
+        assert demo.sim("submit", user="U0CAROL", view_id=form, values={"typed": "pve04"})["errors"] == {}
         assert card.request_id in card.becomes("done")
         team = Team(demo, OPS)
-        entry = team.type(audit.replace("ID", card.request_id))
+        entry = team.type(f"audit request {card.request_id}")
         for fact in ("alice created the request", "carol approved it", "pvecm delnode pve04"):
             assert fact in entry
-        assert "intact" in team.type(verify)
+        assert "intact" in team.type("audit verify")
 
 
 def test_a_second_demo_in_the_same_directory_is_the_same_cluster(tmp_path: Path) -> None:

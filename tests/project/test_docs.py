@@ -17,6 +17,7 @@ from bot.cli import app
 from bot.cluster.changes.conf_swap import BACKUPS
 from bot.commands.help import with_help
 from bot.core.events import EventType
+from bot.demo.cluster.model.state import Service
 from bot.slack.api.manifest import BOT_SCOPES
 
 ROOT = Path(__file__).parents[2]
@@ -65,6 +66,20 @@ def test_every_link_resolves(page: Path) -> None:
         if heading:
             titles = re.findall(r"^#+ (.+)$", (page.parent / target).read_text(encoding="utf-8"), re.MULTILINE)
             assert heading in {re.sub(r"[^\w -]", "", title.lower()).replace(" ", "-") for title in titles}
+
+
+def test_readme_and_navigation_mark_the_same_six_pages() -> None:
+    readme = (ROOT / "README.md").read_text(encoding="utf-8")
+    table = readme.partition("## Read these six pages first")[2].partition("\n## ")[0]
+    navigation = (ROOT / "mkdocs.yml").read_text(encoding="utf-8")
+    pages = re.findall(r"\S+\.md", navigation.partition("- Read first:")[2].partition("\n  - ")[0])
+    assert len(pages) == 6
+    assert re.findall(r"\(docs/(\S+)\)", table) == pages
+
+
+def test_demo_page_lists_every_service_that_can_be_stopped() -> None:
+    text = (ROOT / "docs" / "demo.md").read_text(encoding="utf-8")
+    assert [service for service in Service if f"`{service}`" not in text] == []
 
 
 def test_node_cleanup_removes_only_tickets(tmp_path: Path) -> None:

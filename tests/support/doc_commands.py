@@ -28,9 +28,9 @@ def shell_blocks(text: str) -> dict[str, list[str]]:
 
 
 def readme_example() -> list[str]:
-    """Return what the numbered steps at the top of the README tell people to type, in order."""
-    introduction = (ROOT / "README.md").read_text(encoding="utf-8").partition("\n## ")[0]
-    steps = re.findall(r"^\d\. .+", introduction, re.MULTILINE)
+    """Return what the README's numbered steps tell people to type, in order."""
+    readme = (ROOT / "README.md").read_text(encoding="utf-8")
+    steps = re.findall(r"^\d\. .+", readme, re.MULTILINE)
     return re.findall(r"`([^`]+)`", "\n".join(steps))
 
 
