@@ -144,6 +144,8 @@ nav:
       - development/health-checks.md
       - development/suggestions.md
       - development/node-scripts.md
+      - development/open-measures.md
+      - development/clock.md
       - development/evidence.md
       - development/testing.md
       - acceptance.md
