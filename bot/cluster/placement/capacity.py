@@ -41,18 +41,15 @@ class Intake:
 
     @property
     def expected_memory(self) -> int:
-        total = 0
-        for guest in self._starting:
-            total += guest.expected_memory
-        return total
+        return sum(guest.expected_memory for guest in self._starting)
 
     @property
     def memory_limits(self) -> int:
         return sum(guest.memory for guest in self._starting)
 
     @property
-    def _starting(self) -> list[Guest]:
-        return [guest for guest in self.guests if guest.runs and guest.node != self.node]
+    def _starting(self) -> Iterator[Guest]:
+        return (guest for guest in self.guests if guest.runs and guest.node != self.node)
 
     def shortages(self, *, worst_case: bool) -> tuple[Shortage, ...]:
         """Return the storages that fill up for certain or, with `worst_case`, if thin disks are full of data."""

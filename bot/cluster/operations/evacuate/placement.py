@@ -40,6 +40,15 @@ _LESSER_RISKS = frozenset({OLDER_TARGET.code, MAY_REJECT_CONFIG.code, FAULTY_TAR
 
 
 @dataclass(frozen=True)
+class _Headroom:
+    """The bytes of memory that a target has left: by usage, and by the configuration of its running or all guests."""
+
+    free: int
+    beside_running: int
+    beside_all: int
+
+
+@dataclass(frozen=True)
 class Placement:
     """An assignment of guests to target nodes.
 
@@ -121,7 +130,7 @@ class Placement:
         ids = [guest.id for guest in group]
         vetoes = self._vetoes(group)
         if favorite := self._flawless_favorite(group, vetoes):
-            return replace(self, homes={**self.homes, **dict.fromkeys(ids, favorite)})
+            return self._assign(ids, favorite, self.cramped)
 
         obstacles = {target: self._obstacle(group, target, rule) for target, rule in vetoes.items()}
         possible = [target for target, obstacle in obstacles.items() if obstacle is None]
@@ -134,8 +143,13 @@ class Placement:
         roomy = [target for target in possible if reasons[target] is None]
         risks = {target: self._risks(group, target) for target in roomy or possible}
         best = self._rank(group, risks, tight)[0]
-        homes = {**self.homes, **dict.fromkeys(ids, best)}
-        return replace(self, homes=homes, cramped=self.cramped if roomy else {**self.cramped, **why})
+        return self._assign(ids, best, self.cramped if roomy else {**self.cramped, **why})
+
+    def _assign(self, ids: list[int], target: NodeName, cramped: Mapping[int, tuple[Text, ...]]) -> Placement:
+        placement = replace(self, homes={**self.homes, **dict.fromkeys(ids, target)}, cramped=cramped)
+        changed = {target, *map(self.homes.get, ids)}
+        placement._headrooms.update({node: room for node, room in self._headrooms.items() if node not in changed})
+        return placement
 
     def _flawless_favorite(self, group: GuestGroup, vetoes: Mapping[NodeName, str]) -> NodeName | None:
         """Risks and lack of space are slow to find and only lower a rank, so a favorite without either wins."""
@@ -193,6 +207,7 @@ class Placement:
         evac, model = self.evac, self.evac.model
         stopped_too = not _any_running(group)
         memory = sum(guest.memory for guest in group)
+        expected_memory = sum(guest.expected_memory for guest in group if guest.runs)
         with_rule = [guest for guest in group if model.ha.node_rule(guest.sid)]
         replicas = [node for guest in group for node in model.replication_targets(guest)]
         avoided = {node for guest in group for node in model.facts.avoided_targets(guest.id)}
@@ -200,12 +215,12 @@ class Placement:
 
         def sort_key(target: NodeName) -> tuple[int | NodeName, ...]:
             codes = risks[target]
-            intake = Intake(model, target, self.arriving(target) + group)
-            left = self._uncommitted_bytes(target, stopped_too=stopped_too)
+            headroom = self._headroom(target)
+            left = headroom.beside_all if stopped_too else headroom.beside_running
             return (
                 -sum(ha_priority(evac, guest, target) for guest in with_rule) if with_rule else 0,
                 not DATA_LOSS_CODES.isdisjoint(codes),
-                intake.expected_memory > intake.free_memory,
+                expected_memory > headroom.free,
                 len(codes - _LESSER_RISKS),
                 has_severe_fault(model, target),
                 target in avoided,
@@ -220,6 +235,18 @@ class Placement:
             )
 
         return sorted(risks, key=sort_key)
+
+    @cached_property
+    def _headrooms(self) -> dict[NodeName, _Headroom]:
+        """Those computed so far. The next placement inherits them, except where it assigns other guests."""
+        return {}
+
+    def _headroom(self, target: NodeName) -> _Headroom:
+        if target not in self._headrooms:
+            beside_running = self._uncommitted_bytes(target, stopped_too=False)
+            beside_all = self._uncommitted_bytes(target, stopped_too=True)
+            self._headrooms[target] = _Headroom(self.free_bytes(target), beside_running, beside_all)
+        return self._headrooms[target]
 
     def _uncommitted_bytes(self, target: NodeName, *, stopped_too: bool) -> int:
         committed = self.evac.resources.allocated_memory(target, stopped_too=stopped_too)

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from dataclasses import dataclass, field, replace
 from functools import cached_property
 from shlex import join
@@ -95,6 +95,16 @@ class Facts(CorosyncFacts):
         file, online = self.views.file, set(filter(self.in_ring, self.ids))
         pairs = link_pairs(LinkFacts(self.conf, self.links, NOT_QUERIED), file) if file else ()
         return tuple(pair for pair in pairs if pair.a in online and pair.b in online)
+
+    @cached_property
+    def _corosync_findings(self) -> dict[object, tuple[Finding, ...]]:
+        return {}
+
+    def _check_once(self, check: Callable[[Facts], Iterator[Finding]]) -> tuple[Finding, ...]:
+        """Run a check that uses only corosync's facts. Those are the same for all nodes in a rollout's plan."""
+        if check not in self._corosync_findings:
+            self._corosync_findings[check] = tuple(check(self))
+        return self._corosync_findings[check]
 
     def working_links(self, node: NodeName) -> list[int]:
         """Return the links on which the node reaches all online peers."""
@@ -213,13 +223,12 @@ def _check_cluster(node: NodeName, facts: Facts, *, goes_down: bool) -> Iterator
     if facts.views.best is None:
         return
     yield from _check_ha(node, facts)
-    yield from _check_links(facts)
+    yield from facts._check_once(_check_links)
     yield from corosync.check_can_start(node, facts)
     yield from corosync.require_fact(node, facts.quorum, messages.FACT_RING)
     yield from corosync.require_fact(node, facts.writable, messages.FACT_WRITES)
     yield from corosync.require_conf_facts(node, facts.shared, facts.local, facts.conf, facts.change)
-    yield from corosync.check_conf(facts)
-    yield from corosync.check_loaded_conf(filter(facts.in_ring, facts.ids), facts)
+    yield from facts._check_once(_check_configuration)
     yield from corosync.check_no_pending_change(facts)
     yield from corosync.pending_setting_notes((node,), facts)
 
@@ -258,6 +267,11 @@ def _check_margin(node: NodeName, best: QuorumView, facts: Facts) -> Iterator[Fi
     elif not after.quorate:
         text = LOSES_QUORUM.format(node=node, now=best.total, after=after.present, needed=after.needed)
         yield blocker(text, REPAIR_QDEVICE if file and file.device else ADD_VOTE)
+
+
+def _check_configuration(facts: Facts) -> Iterator[Finding]:
+    yield from corosync.check_conf(facts)
+    yield from corosync.check_loaded_conf(filter(facts.in_ring, facts.ids), facts)
 
 
 def _check_ha(node: NodeName, facts: Facts) -> Iterator[Finding]:

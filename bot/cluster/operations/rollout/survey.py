@@ -81,12 +81,13 @@ def facts_of(node: NodeName, facts: Facts) -> Facts:
         settings=own(facts.settings),
         ceph_node=ceph if executor == node else _map(_without_daemons, ceph),
     )
-    return _with_links_of(facts, own_facts)
+    return _with_corosync_of(facts, own_facts)
 
 
-def _with_links_of(facts: Facts, changed: Facts) -> Facts:
-    """Hand on the cached link pairs, which would otherwise be built again for every node."""
+def _with_corosync_of(facts: Facts, changed: Facts) -> Facts:
+    """Hand on the cached link pairs and findings, which would otherwise be built again for every node."""
     vars(changed)["link_pairs"] = facts.link_pairs
+    vars(changed)["_corosync_findings"] = facts._corosync_findings
     return changed
 
 
@@ -145,7 +146,7 @@ def after_older_nodes(node: NodeName, facts: Facts, nodes: Collection[NodeName])
         return replace(found, by_id={vmid: guest.after_update_of(versions) for vmid, guest in found.by_id.items()})
 
     updated = PerNode({**facts.versions.by_node, **versions}, facts.versions.errors)
-    return _with_links_of(facts, replace(facts, versions=updated, conditions=_map(conditions, facts.conditions)))
+    return _with_corosync_of(facts, replace(facts, versions=updated, conditions=_map(conditions, facts.conditions)))
 
 
 def _with_newer_qemu(node: NodeName, facts: Facts, nodes: Collection[NodeName]) -> Facts:
@@ -160,7 +161,7 @@ def _with_newer_qemu(node: NodeName, facts: Facts, nodes: Collection[NodeName]) 
         return facts
     placing = replace(facts.placement, qemu=PerNode({**known.by_node, **upgraded}, known.errors))
     vars(placing)["needs"] = facts.placement.needs  # the index of the configurations, which are the same
-    return _with_links_of(facts, replace(facts, placement=placing))
+    return _with_corosync_of(facts, replace(facts, placement=placing))
 
 
 def is_recovering(facts: Facts) -> bool:
