@@ -13,6 +13,7 @@ from typing import Any, Protocol, get_args, get_origin, runtime_checkable
 from bot.cluster._node_faults import NodeEvidence, facts_for_change
 from bot.cluster.fitness import Fitness
 from bot.cluster.health.reads import is_reader_error
+from bot.cluster.host.clock import Clock
 from bot.cluster.measures import NO_MEASURES, OpenMeasures
 from bot.cluster.node_verdict import NodeVerdict
 from bot.cluster.operations._departures import with_undecided
@@ -242,6 +243,7 @@ class FactCollector:
         replays_reads: Whether `nodes` repeats earlier answers, which may predate the record and so must not change it.
         is_for_change: Whether to also read what shows that a node can run a step.
         fitness: The faults that the latest facts show. Their `ClusterViews` have them too.
+        clocks: The clocks among the latest facts.
     """
 
     nodes: NodeReader
@@ -266,6 +268,7 @@ class FactCollector:
     replays_reads: bool = False
     is_for_change: bool = False
     fitness: Fitness = field(default_factory=Fitness)
+    clocks: PerNode[Clock] = NOT_QUERIED
 
     def silent_nodes(self) -> dict[NodeName, NodeUnreachableError]:
         """Return the nodes that have answered no read so far, not even with a refusal."""
@@ -303,6 +306,7 @@ class FactCollector:
         found: dict[Any, Any] = self._read_per_node(per_node, getattr(facts, "_SHARED_FACTS", None))
         if per_node:
             self.fitness = self._assess(NodeEvidence.from_reads(found))
+            self.clocks = found.get(PerNode[Clock], NOT_QUERIED)
         order = self._responsive_first(found)
         found |= {kind: self._read_single(kind, order) for kind in dict.fromkeys(initial) if kind not in per_node}
         gathered = _build(facts, found)

@@ -741,6 +741,9 @@ def _refusal(base: Response, refused: UserError) -> Response:
     return replace(base, refusal=refused.text, unknown=isinstance(refused, NodeUnreachableError))
 
 
+_MAX_AHEAD_US = (START_WITHIN_S - TRANSIT_MARGIN_S) * SECOND_US
+
+
 @dataclass(frozen=True)
 class ClockFacts:
     clocks: PerNode[Clock] = NOT_QUERIED
@@ -750,13 +753,16 @@ def check_clocks(look: FactCollector, nodes: Iterable[NodeName]) -> tuple[Findin
     """Return a blocker for each node whose clock is so far ahead that it would reject every ticket as expired.
 
     An unreadable clock does not block, because the node still checks the deadline before each step.
+    A clock that the command has already found to be within the limit, whatever the error, is not read again.
     """
-    facts: ClockFacts = look.gather(ClockFacts, lambda _none: {"clocks": dict.fromkeys(nodes, Clock.ARGV)})
+    cleared = {node for node, clock in look.clocks.by_node.items() if clock.offset_us + clock.error_us < _MAX_AHEAD_US}
+    reads = {node: Clock.ARGV for node in nodes if node not in cleared}
+    facts: ClockFacts = look.gather(ClockFacts, lambda _none: {"clocks": reads})
     return tuple(_clock_finding(node, clock) for node, clock in facts.clocks.by_node.items() if _is_ahead(clock))
 
 
 def _is_ahead(clock: Clock) -> bool:
-    return clock.offset_us - clock.error_us >= (START_WITHIN_S - TRANSIT_MARGIN_S) * SECOND_US
+    return clock.offset_us - clock.error_us >= _MAX_AHEAD_US
 
 
 def _clock_finding(node: NodeName, clock: Clock) -> Finding:

@@ -2,7 +2,7 @@
 
 import sys
 from collections import Counter
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from functools import cache, wraps
 
 import pytest
@@ -11,8 +11,10 @@ from bot.cluster.health import registry
 from bot.cluster.health.changes import SoakFacts
 from bot.cluster.health.facts import field_of
 from bot.cluster.health.host.multipath import MultipathMaps
+from bot.cluster.host.clock import Clock
 from bot.cluster.host.kernel_log import KernelLog
 from bot.cluster.links import state as links
+from bot.cluster.operations.evacuate import placement
 from bot.cluster.operations.reboot import gates
 from bot.cluster.operations.reboot.guests import drain
 from bot.cluster.operations.reboot.guests import facts as guest_facts
@@ -55,6 +57,7 @@ def costs(line):
         for owner, name in (
             *((usage, "parse_guests"), (guests, "parse_guests"), (guest_needs, "parse_needs")),
             *((drain, "place_guests"), (gates, "link_pairs"), (registry, "run")),
+            *((placement, "target_obstacle"), (gates.corosync, "check_loaded_conf")),
         ):
             count(patch, owner, name)
         nodes = Nodes(LARGE)
@@ -73,17 +76,19 @@ def over(limits, counts):
 
 @pytest.mark.parametrize(("line", "reads"), [("reboot pve02", 52), ("update pve02", 56)])
 def test_the_plan_of_one_node_stays_within_its_limits(line, reads):
-    limits = {"rounds": 5, "first_reads_per_node": reads, "kB": 420}
+    limits = {"rounds": 4, "first_reads_per_node": reads, "kB": 420}
     limits |= {"parse_guests": 1, "parse_needs": GUESTS_PER_NODE, "place_guests": 1, "link_pairs": 1, "run": 2}
     assert over(limits, costs(line)) == {}
 
 
 def test_a_rollout_places_each_node_once_and_judges_health_only_for_the_cluster_and_the_card():
-    limits = {"rounds": 5, "first_reads_per_node": 56, "kB": 420}
+    limits = {"rounds": 4, "first_reads_per_node": 56, "kB": 420}
     limits |= {
         "parse_guests": 1,
         "parse_needs": SIZE * GUESTS_PER_NODE,
         "place_guests": SIZE,
+        "check_loaded_conf": 1,
+        "target_obstacle": SIZE * GUESTS_PER_NODE,
         "link_pairs": 1,
         "run": 2,
     }
@@ -129,6 +134,18 @@ def test_a_plan_makes_the_reads_of_the_other_checks_only_on_nodes_that_receive_g
     assert for_soak
     assert {tuple(nodes.asked(fact.ARGV)) for fact in for_soak - {KernelLog, MultipathMaps}} == {("pve01",)}
     assert nodes.asked(KernelLog.ARGV) == list(NODES)  # once, for placement
+
+
+@pytest.mark.parametrize(("took_s", "reads"), [(0, 1), (3600, 2)])
+def test_a_clock_is_read_again_only_if_it_may_be_too_far_ahead(took_s, reads):
+    def edit(call, output):
+        if (call.node, call.argv) != ("pve02", Clock.ARGV):
+            return output
+        return replace(output, stdout=f"{output.sent_at_us // 10**6 + took_s // 2}.000000000\n", took_us=took_s * 10**6)
+
+    result = run(nodes := Nodes(edit=edit), "reboot pve02")
+    assert nodes.asked(Clock.ARGV).count("pve02") == reads
+    assert not result.refused
 
 
 def test_a_reboot_is_planned_without_apt():
