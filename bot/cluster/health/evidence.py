@@ -54,6 +54,7 @@ _IMPACT = (
         "link.",
         "network.",
         "service.",
+        "unit.stopped",
         "disk.",
         "ha.lrm-",
         "node.member-unreachable",
@@ -61,6 +62,7 @@ _IMPACT = (
     ),
     (_RECURRING,),
     ("ceph.warning", "ceph.osd", "ha.standby-lrm-", "node.drained", "node.left-drained", "recovery."),
+    ("unit.", "tasks.stuck", "tasks.backup-stuck", "ha.migration-loop", "ha.left-in-maintenance"),
     _RESTARTS,
 )
 _PAST = ("link.flapping", "corosync.log-")

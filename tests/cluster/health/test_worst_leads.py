@@ -92,3 +92,27 @@ def test_ceph_fault_leads_beside_all_housekeeping(check):
 def test_drained_node_leads_beside_a_past_fencing():
     findings = [finding("ha.node-fenced", Severity.WARNING, 1), finding("node.left-drained", Severity.WARNING, 0)]
     assert WORST in status_lines(Severity.WARNING, findings)[0]
+
+
+@pytest.mark.parametrize(
+    "code",
+    [
+        "unit.failed",
+        "unit.not-started",
+        "unit.stopped",
+        "tasks.stuck",
+        "tasks.stuck-on-guest",
+        "tasks.backup-stuck",
+        "ha.migration-loop",
+        "ha.left-in-maintenance",
+    ],
+)
+def test_current_fault_leads_status_after_a_power_cut(code):
+    restarts = [finding("node.unclean-restart", Severity.WARNING, number) for number in (1, 2, 3)]
+    assert WORST in status_lines(Severity.WARNING, [*restarts, finding(code, Severity.WARNING, 0)])[0]
+
+
+@pytest.mark.parametrize("code", ["service.not-running", "unit.stopped"])
+def test_stopped_cluster_service_leads_status_beside_repeated_fences(code):
+    fences = finding("ha.node-fenced", Severity.WARNING, 1, is_recurring=True)
+    assert WORST in status_lines(Severity.WARNING, [fences, finding(code, Severity.WARNING, 0)])[0]
