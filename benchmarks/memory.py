@@ -24,6 +24,8 @@ from tests.connectors.ssh.sshd import until
 
 _ROOT = Path(__file__).parents[1]
 SETTLED_S = TRIM_EVERY_S + 1
+_IDLE_CORES = 0.05
+_MAX_WAITS = 15
 COMMANDS = ("status", "diagnose") * 3
 
 
@@ -68,8 +70,18 @@ def _answered(folder: Path) -> int:
 
 
 def _idle_mb(pid: int) -> float:
-    time.sleep(SETTLED_S)
+    """Wait until the work that follows a start or a command has ended, and the heap has been trimmed."""
+    for _ in range(_MAX_WAITS):
+        before_s = _cpu_s(pid)
+        time.sleep(SETTLED_S)
+        if _cpu_s(pid) - before_s < _IDLE_CORES * SETTLED_S:
+            break
     return _resident_kb(pid) / 1024
+
+
+def _cpu_s(pid: int) -> float:
+    user, system = Path(f"/proc/{pid}/stat").read_text().rpartition(")")[2].split()[11:13]
+    return (int(user) + int(system)) / os.sysconf("SC_CLK_TCK")
 
 
 def _resident_kb(pid: int) -> int:
