@@ -11,8 +11,9 @@ from bot.cluster.ha.status import Ha
 from bot.cluster.operations.evacuate import scripts
 from bot.cluster.pve import migration_settings
 from bot.cluster.pve.migration import NOT_ASKED, SCRIPT
+from bot.cluster.pve.replication import ReplicationStates
 from bot.cluster.pve.resources import LXC, QEMU, Resources
-from bot.demo.cluster.handlers import ha
+from bot.demo.cluster.handlers import ha, listings
 from bot.demo.cluster.handlers.disk import FOLDERS, NODES
 from bot.demo.cluster.handlers.replication import migrate_disk
 from bot.demo.cluster.host import Argv, Files, HostContext, ReadHandler
@@ -70,7 +71,8 @@ def _answer(host: HostContext, argv: Argv) -> ProcessOutput | None:
             outputs = (_conditions(host, g) if asks else f"guest {g.kind} {g.id} {NOT_ASKED}\n" for g in own)
             return ProcessOutput("".join(outputs) + f"all {len(own)}\n")
         case ("sh", "-c", _, migration_settings.NAME, _):
-            return ProcessOutput("")  # no bandwidth limits, unused volumes or replication
+            state = listings.HANDLER.files(host).get(ReplicationStates.ARGV[-1])
+            return ProcessOutput(f"replication {state()}" if state else "")  # no bandwidth limits or unused volumes
     return None
 
 
