@@ -9,7 +9,6 @@ from threading import Timer
 
 from rich.console import Console
 from rich.markup import escape
-from rich.progress import Progress
 
 from bot.cli.output import language, print_stderr
 from bot.core.progress import WORKING
@@ -50,6 +49,8 @@ def status_line() -> Iterator[StatusCallback]:
 @contextmanager
 def progress_bar(what: str) -> Iterator[Callable[[int, int], None]]:
     """Yield a `(total, done)` callback that draws a progress bar if stderr is a terminal."""
+    from rich.progress import Progress  # deferred for faster startup
+
     console = Console(file=sys.stderr)
     with Progress(console=console, transient=True, disable=not console.is_terminal) as bar:
         task = bar.add_task(escape(what), total=None)

@@ -25,7 +25,6 @@ PUNCTUATION = ',.!?:()"“”«»'
 _MAX_TIME_WORDS = 12
 _ANY_DAY = Calendar.at(1_735_600_000_000_000, UTC)  # to check syntax only
 _OTHER_DAY = Calendar.at(1_735_759_200_000_000, UTC)  # on another weekday, in another month
-_SPELLINGS = [*calendar_words(), "tonight", "midnight", "minuit"]
 
 
 def _words(text: str) -> frozenset[str]:
@@ -105,8 +104,9 @@ def _shortened(words: str, prepositions: frozenset[str]) -> Iterator[str]:
 
 def _resembles_time(word: str) -> bool:
     """Return whether a word is a plural or a misspelling of a time: `sundays`, `tomorow`, `2nite`."""
+    spellings = [*calendar_words(), "tonight", "midnight", "minuit"]
     is_plural = len(word) > 4 and mentions_time(word.removesuffix("s"))
-    return is_plural or bool(re.fullmatch(r"\d\d?[a-z]{1,7}", word) or closest(word, _SPELLINGS, _SPELLINGS))
+    return is_plural or bool(re.fullmatch(r"\d\d?[a-z]{1,7}", word) or closest(word, spellings, spellings))
 
 
 def _is_period(words: str) -> bool:
