@@ -72,6 +72,7 @@ class BotHost:
         """The administrator's answers to `init`, by a pattern of the question."""
         return {
             r"\[y/N\]": "y",
+            r"confirm them alone\? \[Y/n\]": "",
             r"Bot token": self.slack.bot_token,
             r"App-level token": self.slack.app_token,
             r"Channel for approval requests:": "ops",

@@ -101,14 +101,14 @@ class Story:
     def _join(self, node: str, words: str) -> None:
         self.run_request(f"join {self.lab.address(FIRST)} --node {node} {words}")
 
-    def run_request(self, line: str, typed: str = "") -> None:
+    def run_request(self, line: str, typed: str = "", approver: str = "U0BOB") -> None:
         """Request, approve and run a command, and require a good report. `typed` is the confirmation word."""
         started = time.monotonic()
         card = submit_request(self.site, line)
         if "approve" in card.buttons:
-            card.click("U0BOB", "approve")
+            card.click(approver, "approve")
         else:
-            assert card.send(card.open_form("U0BOB"), "U0BOB", typed, STATEMENT)["errors"] == {}
+            assert card.send(card.open_form(approver), approver, typed, STATEMENT)["errors"] == {}
         until(lambda: card.state not in OPEN or None, lambda: card.text, ENDS_S)
         assert card.state == "done", f"{card.text}\n{card.thread}"
         until(lambda: any(message.startswith(GOOD) for message in card.thread) or None, lambda: f"{card.thread}")

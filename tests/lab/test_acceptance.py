@@ -167,7 +167,7 @@ def test_a_read_only_trial_leads_to_an_approved_change(host: BotHost) -> None:
     assert "uid=0" in run_with_bot_key(host, "root", "pve02", "id")
     assert "Permission denied" in run_with_bot_key(host, "pvebot", "pve02", "id")
     until(lambda: any(event["kind"] == "policy.changed" for event in events(host)) or None, host.journal)
-    Story(host.lab, site).run_request(change)
+    Story(host.lab, site).run_request(change, approver="U0ALICE")  # a routine change
     for node in host.lab.members:
         assert host.lab.exec(node, "ls", "/var/backups/pmxcfs", check=True).stdout.startswith(f"pmxcfs-{node}-")
 
