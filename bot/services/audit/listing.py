@@ -11,7 +11,7 @@ from datetime import tzinfo
 from bot.approvals.step_output import tail
 from bot.core.action import Cell, CodeBlock, Finding, Json, Report, Severity, Table
 from bot.core.attachments import NavButton
-from bot.core.i18n import Text, verbatim
+from bot.core.i18n import Text, join_texts, verbatim
 from bot.core.names import ClusterName, truncate
 from bot.core.timeparse import local_time
 from bot.ledger.labels import EVENT_DESCRIPTIONS
@@ -40,26 +40,26 @@ class DisplayContext:
 
 
 def page_report(
-    page: Page, count: int | None, again: str, reader: DisplayContext, *, runs: Sequence[Sequence[Entry]] | None = None
+    page: Page, count: int | None, again: str, reader: DisplayContext, *, runs: Sequence[Sequence[Entry]] = ()
 ) -> Report:
     """Build the report for one page.
 
     `count` is the number of matches (above `MAX_COUNT` if capped), or None on later pages.
     `again` is the command line that the navigation buttons repeat.
-    `runs` groups the events into rows, where a row of several stands for reads.
+    With `runs`, each becomes a paragraph that fits a phone, instead of a table row. A run of several events holds reads.
     """
     shown = str(count) if count is not None and count <= MAX_COUNT else f"{MAX_COUNT}+"
     shown += "+" if page.looked_back_us is not None else ""
     headline = EVENTS.format(count=shown) if count is not None else OLDER_ONES.format(span=_span(page, reader))
     columns = (SEQ, WHEN.format(zone=zone_name(reader.zone)), WHO, WHAT, CLUSTER, OUTCOME, DETAILS_COLUMN)
-    runs = runs or [(entry,) for entry in page.entries]
-    table = Table(columns, tuple(_row(run[0], reader) if len(run) == 1 else _reads_row(run, reader) for run in runs))
-    hints = (SEE_EVENT, _SEE_READS) if len(runs) < len(page.entries) else (SEE_EVENT,)
+    has_table = bool(page.entries) and not runs
+    hints = (SEE_EVENT, _SEE_READS) if any(len(run) > 1 for run in runs) else (SEE_EVENT,)
     return Report(
         Severity.NOTE,
         headline if page.entries else NOTHING,
         findings=tuple(_search_limit_note(page, reader)),
-        tables=(table,) if page.entries else (),
+        pairs=tuple(_paragraph(run, reader) for run in runs),
+        tables=(Table(columns, tuple(_row(entry, reader) for entry in page.entries)),) if has_table else (),
         next=hints if page.entries else (),
         buttons=tuple(_nav_buttons(page, again)),
         data={"events": [event_data(entry) for entry in page.entries], "older": page.older, "newer": page.newer},
@@ -157,16 +157,17 @@ def _row(entry: Entry, reader: DisplayContext) -> tuple[Cell, ...]:
     )
 
 
-def _reads_row(run: Sequence[Entry], reader: DisplayContext) -> tuple[Cell, ...]:
-    return (
-        f"{run[-1].seq}–{run[0].seq}",
-        reader.time(run[0].at_us),
-        _list_distinct(reader.name(entry.actor) for entry in run),
-        _READS,
-        _list_distinct(entry.cluster for entry in run),
-        "",
-        _list_distinct(entry.action for entry in run),
-    )
+def _paragraph(run: Sequence[Entry], reader: DisplayContext) -> tuple[Text, Cell]:
+    newest = run[0]
+    if len(run) > 1:
+        title = join_texts((verbatim(f"{run[-1].seq}–{newest.seq}"), _READS), " ")
+        details = [_list_distinct(entry.action for entry in run)]
+    else:
+        title = verbatim(f"{newest.seq} {newest.kind}")
+        details = [newest.outcome or "", " ".join(summarize_detail(newest, MAX_DETAIL_LENGTH).split())]
+    people = _list_distinct(reader.name(entry.actor) for entry in run)
+    clusters = _list_distinct(entry.cluster for entry in run)
+    return title, " · ".join(filter(None, [people, clusters, reader.time(newest.at_us), *details]))
 
 
 def _list_distinct(values: Iterable[str | None]) -> str:

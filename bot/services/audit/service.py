@@ -18,7 +18,7 @@ from bot.core.names import ClusterName
 from bot.core.timeparse import MAX_TIME_US, Calendar, format_iso_utc
 from bot.ledger.query import AuditQuery, Entry, LedgerReader, Page, ReadAccess
 from bot.services.audit import chart_report
-from bot.services.audit._read_runs import fetch_folded_page
+from bot.services.audit._read_runs import EventRun, fetch_folded_page
 from bot.services.audit.action import ACTION
 from bot.services.audit.args import ListArgs
 from bot.services.audit.filters import Caller, resolve_filters
@@ -173,7 +173,7 @@ class AuditService:
         query = resolve_filters(which, command.cluster, caller, values)
         line = format_command(which, command.cluster, query)
         self.record_read(who, line, query.cluster or None)
-        runs = None
+        runs: list[EventRun] = []
         if line == ACTION.name and who.is_member:  # without a filter, and not at the shell
             page, runs = fetch_folded_page(self.records, query, before=which.before, after=which.after, rows=PAGE_SIZE)
         else:

@@ -1,0 +1,20 @@
+"""Plain `audit` on a phone."""
+
+from playwright.sync_api import expect
+
+from tests.demo.demo_process import running_demo
+from tests.demo.request_cards import submit_request
+
+
+def test_reads_share_a_line_and_need_no_sideways_scrolling(windows, picture, tmp_path):
+    with running_demo(tmp_path) as demo:
+        submit_request(demo, "guest migrate 100 pve02")
+        for line in ("status", "nodes", "audit"):
+            demo.send_command(line)
+        page = windows(demo.about["page"], viewport={"width": 390, "height": 844})
+        messages = page.locator("#messages")
+        expect(messages).to_contain_text("audit, nodes, status")
+        expect(messages).to_contain_text("request.created")
+        expect(messages.locator("table", has_text="request.created")).to_have_count(0)
+        picture(page, "audit-list")
+        page.close()
