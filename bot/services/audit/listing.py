@@ -160,10 +160,10 @@ def _row(entry: Entry, reader: DisplayContext) -> tuple[Cell, ...]:
 def _paragraph(run: Sequence[Entry], reader: DisplayContext) -> tuple[Text, Cell]:
     newest = run[0]
     if len(run) > 1:
-        title = join_texts((verbatim(f"{run[-1].seq}–{newest.seq}"), _READS), " ")
+        title = join_texts((verbatim(f"#{run[-1].seq}–{newest.seq}"), _READS), " ")
         details = [_list_distinct(entry.action for entry in run)]
     else:
-        title = verbatim(f"{newest.seq} {newest.kind}")
+        title = verbatim(f"#{newest.seq} {newest.kind}")
         details = [newest.outcome or "", " ".join(summarize_detail(newest, MAX_DETAIL_LENGTH).split())]
     people = _list_distinct(reader.name(entry.actor) for entry in run)
     clusters = _list_distinct(entry.cluster for entry in run)
