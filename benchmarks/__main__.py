@@ -23,6 +23,7 @@ SUPPORT_MODULES = {
     "served_fleet",
     "stored",
     "timing",
+    "turns",
 }
 _IN_LARGE_LOG = {"audit", "history", "verify"}
 

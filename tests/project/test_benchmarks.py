@@ -1,11 +1,13 @@
 """What makes `make bench` fail."""
 
 import math
+from pathlib import Path
 from unittest.mock import Mock
 
 import pytest
 
-from benchmarks.__main__ import main
+import benchmarks
+from benchmarks.__main__ import SUPPORT_MODULES, main
 from benchmarks.figure import Figure
 
 
@@ -36,3 +38,11 @@ def test_crash_fails_the_run_without_ending_it(monkeypatch, capsys, error):
     output = capsys.readouterr().out
     for expected in ("no answer", "later", "ssh took", "ssh:run took", "failed: ssh\n"):
         assert expected in output
+
+
+def test_modules_without_a_benchmark_are_not_run():
+    modules = Path(benchmarks.__file__).parent.glob("*.py")
+    assert {module.stem for module in modules if "\ndef run(" not in module.read_text()} == {
+        "__init__",
+        *SUPPORT_MODULES,
+    }
