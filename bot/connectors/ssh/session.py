@@ -7,7 +7,6 @@ import time
 from collections.abc import Callable
 from contextlib import suppress
 from dataclasses import dataclass, field, replace
-from functools import lru_cache
 from weakref import WeakSet
 
 import paramiko
@@ -36,7 +35,8 @@ _BY_SIGNAL = range(129, 160)  # how the shell that prints the marks reports a co
 _LOGIN_OUTPUT_BYTES = 1 << 20  # room for what the login prints around a command's output
 _REFUSING_MARKS: WeakSet[paramiko.Transport] = WeakSet()  # connections whose forced command takes only bare commands
 _MAX_CACHED_CHARS = 2000
-_redact_cached = lru_cache(maxsize=64)(redact_log)  # every node reports the same missing files
+_MAX_CACHED_ERRORS = 64
+_ERRORS_WITHOUT_SECRETS: set[str] = set()  # every node reports the same missing files, and masking is slow
 
 
 class ConnectionLostError(BotError):
@@ -257,8 +257,15 @@ class Session:
         return CommandResult(self.call.node, exit_, self.stdout.text, stderr, truncated, sent_at_us, took_us, key=key)
 
     def _redact(self, stderr: str) -> str:
+        if stderr in _ERRORS_WITHOUT_SECRETS:
+            return stderr
+        masked = redact_log(stderr)
         may_keep = len(stderr) <= _MAX_CACHED_CHARS and not self.stdin  # stdin may be a secret, and get echoed
-        return _redact_cached(stderr) if may_keep else redact_log(stderr)
+        if may_keep and masked == stderr:
+            if len(_ERRORS_WITHOUT_SECRETS) >= _MAX_CACHED_ERRORS:
+                _ERRORS_WITHOUT_SECRETS.clear()
+            _ERRORS_WITHOUT_SECRETS.add(stderr)
+        return masked
 
     def _timeout_error(self) -> NodeUnreachableError:
         return unreachable_error(messages.COMMAND_TIMEOUT, self.login, command=self._command, limit=self.call.timeout_s)

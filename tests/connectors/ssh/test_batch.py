@@ -16,7 +16,7 @@ import pytest
 
 from bot.connectors.ssh.batch_protocol import GREETING, MAX_LINE_BYTES, MAX_READS, SLOT_S, SLOTS, Frame, batch_line
 from bot.connectors.ssh.nodes import SshNodes
-from bot.connectors.ssh.session import MAX_OUTPUT_BYTES
+from bot.connectors.ssh.session import _ERRORS_WITHOUT_SECRETS, MAX_OUTPUT_BYTES
 from bot.core.action import CommandResult
 from bot.services.clock import now_us
 from tests.connectors.ssh.sshd import PVE01, RecordingConnector, call, nodes_of, reason, running_sshd, until
@@ -233,3 +233,14 @@ def test_the_released_sudoers_lines_work_on_a_read_only_disk(tmp_path):
         unlisted, listed = nodes.ask([call("id", timeout_s=20), call("date", "+%s.%N", timeout_s=20)])
     assert unlisted.text.code == "ssh.sudo-refused"
     assert float(listed.stdout) == pytest.approx(time.time(), abs=60)
+
+
+def test_a_secret_in_stderr_is_masked_every_time_and_never_cached(server):
+    calls = [sh("echo password=hunter2hunter2 >&2"), sh("echo no such file >&2")]
+    with server.nodes() as nodes:
+        for _ in range(2):
+            with_secret, harmless = nodes.ask(calls)
+            assert "hunter2" not in with_secret.stderr
+            assert harmless.stderr == "no such file\n"
+    assert harmless.stderr in _ERRORS_WITHOUT_SECRETS
+    assert "hunter2" not in "".join(_ERRORS_WITHOUT_SECRETS)
