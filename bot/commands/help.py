@@ -43,7 +43,7 @@ def with_help(actions: Mapping[str, Action]) -> dict[str, Action]:
 
 def help_report(actions: Mapping[str, Action], topic: str | None, policy: ClusterPolicy = _DEFAULT_POLICY) -> Report:
     """Return the help page for a topic, or raise `UserError` with the closest match."""
-    if topic is None or topic == "all":
+    if topic is None or (topic == "all" and topic not in actions):
         return _overview(actions)
     if topic in actions:
         return _action_help(actions[topic], policy)

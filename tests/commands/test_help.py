@@ -171,3 +171,8 @@ def test_everyday_help_names_only_what_the_team_has_added() -> None:
     text = shown(everyday_help(ACTIONS | {"plugin": plugin}), "en")
     assert "`plugin`" in text
     assert "`run`" not in text
+
+
+def test_an_action_named_all_keeps_its_page() -> None:
+    plugin = replace(ACTIONS["nodes"], name="all")
+    assert help_report(ACTIONS | {"all": plugin}, "all").headline.render("en").startswith("all: ")
