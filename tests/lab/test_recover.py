@@ -86,8 +86,8 @@ def test_guests_move_and_start(site: RemovalLab) -> None:
     assert run(lab, OTHER, f"cd {FOLDER}; find . -name '*.conf' -o -name '*.start'") == "./qemu-server/104.conf\n"
     assert "lock" not in run(lab, OTHER, "qm config 101")
     assert run(lab, OTHER, "grep -c disable /etc/pve/replication.cfg") == "1\n"
-    assert (site.told.level, site.told.data["left"]) == (Severity.GOOD, [104])
-    assert "recover.stranded" in codes(site)
+    assert (site.told.level, site.told.data["left"]) == (Severity.WARNING, [104])
+    assert {"recover.stranded", "recover.still-down", "recover.may-have-run"} <= set(codes(site))
 
     assert_state(site.bot.change(f"{RECOVER} --abandon 104"), State.SUCCEEDED)
     assert "vm-104-disk-1" in run(lab, EXECUTOR, f"cat {FOLDER}/qemu-server/104.conf.abandoned")

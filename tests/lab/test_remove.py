@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from bot.actions.remove.report import LOST_QUORUM, NOT_EVERYWHERE
+from bot.actions.remove.report import LOST_QUORUM, NOT_EVERYWHERE, REMOVED
 from bot.approvals.request import State
 from bot.core.action import Severity, Votes
 from tests.lab import faults, matrix, removal
@@ -53,7 +53,8 @@ def test_dead_node_is_removed_and_leftovers_are_reported(dead_node_lab: RemovalL
     assert "Could not kill node (error = CS_ERR_NOT_EXIST)" in describe_run(ended), "harmless"
     assert dead_node_lab.told.level is Severity.GOOD
     assert dead_node_lab.told.data["config_version"] == int(str(plan.preconditions["config_version"])) + 1
-    assert [row[2] for row in dead_node_lab.told.tables[0].rows] == ["pve01, pve02", "pve01, pve02"]
+    assert dead_node_lab.told.headline.en == REMOVED.en  # on every member
+    assert [nodes for _, nodes in dead_node_lab.told.pairs] == ["pve01, pve02"]
     assert dead_node_lab.told.next[0].render("en") == f"/pve-cluster {CLEANUP}"
     assert any(f"{FOLDER} still exists" in found.text.render("en") for found in dead_node_lab.told.findings)
     assert not removal.is_listed(dead_node_lab.lab)
