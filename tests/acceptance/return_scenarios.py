@@ -28,7 +28,7 @@ def _one_frozen(bed: Testbed) -> None:
 
     home.planned_boots += 1
     form = bed.team.change_by_button(f"return {home}", since=frozen_at)
-    assert f"{REPLICATED_CT} CT{REPLICATED_CT}" in form, f"the approver does not see who loses data\n{form}"
+    assert f"{REPLICATED_CT} test-{REPLICATED_CT}" in form, f"the approver does not see who loses data\n{form}"
     _expect_normal(bed, job, shared_home=home, since=frozen_at)
     _remove_guests(bed, shared_home=home)
 
@@ -104,7 +104,7 @@ def _return_ha_rule(bed: Testbed) -> None:
     for line in (f"power on {home}", f"return {home} --keep-disks"):
         bed.team.expect_refusal(line, f"HA moves {sid} back")
     line = f"return {home} --no-migrate"
-    _wait_for_plan(bed, line, f"HA prefers {home}", f"CT{REPLICATED_CT} is down")
+    _wait_for_plan(bed, line, f"HA prefers {home}", f"test-{REPLICATED_CT} is down")
     home.planned_boots += 1
     bed.team.change(line)
     _wait_for_service(home, sid, "started")

@@ -85,6 +85,7 @@ class Testbed:
     def create_container(self, node: Node, vmid: int, storage: str) -> None:
         self.progress(f"creating container {vmid} on {node}")
         options = f"--rootfs {storage}:1 --memory 128 --ostype unmanaged --unprivileged 1 --onboot 1 --tags {GUEST_TAG}"
+        options += f" --hostname test-{vmid}"  # messages omit the default name
         node.run(f"cd /; pct create {vmid} {shlex.quote(self.inventory.template)} {options} --start 1")
         self.containers.add(vmid)
 
