@@ -117,7 +117,9 @@ def _shows_recovery(suspect: _Suspect, evidence: DiskEvidence) -> bool:
 def _with_disk(measures: OpenMeasures, suspect: _Suspect, seen: Observation) -> OpenMeasures:
     disk = NewerDisk(Origin(seen.at_us), suspect.job.guest, suspect.target, suspect.home)
     recovered = measures.recovered
-    if all(entry.guest != disk.guest for entry in recovered):
+    # After a known recovery, this is only a replica with a later sync, and no node for the guest to go back to.
+    known = {entry.guest for entry in recovered} | {other.guest for other in measures.newer_disks}
+    if disk.guest not in known:
         recovered += (RecoveredGuest(disk.origin, disk.guest, disk.node, disk.home),)
     missed = measures.missed
     member_ids = seen.partition_of(disk.home)

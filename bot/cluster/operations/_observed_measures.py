@@ -368,12 +368,12 @@ def _follow_guest(entry: RecoveredGuest, measures: OpenMeasures, seen: Observati
 
 
 def _with_guarding_jobs(measures: OpenMeasures, seen: Observation) -> OpenMeasures:
-    """Add each disabled job that keeps newer disks, whoever disabled it."""
+    """Add each disabled job that keeps newer disks, whoever disabled it. A further recovery can change whose they are."""
     disabled = {job.id: job for job in measures.disabled_jobs}
     for disk in measures.newer_disks:
         for job_id in disk.jobs:
             job = disabled.get(job_id) or DisabledJob(Origin(seen.at_us), job_id)
-            if job_id not in disk.due_jobs and not job.protects:
+            if job_id not in disk.due_jobs:
                 disabled[job_id] = replace(job, protects=disk.node)
     return replace(measures, disabled_jobs=tuple(disabled.values()))
 
