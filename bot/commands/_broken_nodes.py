@@ -7,6 +7,7 @@ from dataclasses import replace
 
 from bot.cluster.fitness import Fitness, NodeFault, Part, PmxcfsHang
 from bot.cluster.ha.watchdog import WILL_DISARM
+from bot.cluster.operations.corosync_service.checks import NOT_KNOWN
 from bot.cluster.operations.reboot.boot import ARM_NAME
 from bot.commands.parser import Command
 from bot.core.action import Finding, Step
@@ -82,7 +83,7 @@ def with_causes(command: Command, findings: Sequence[Finding], fitness: Fitness)
             continue
         stops_steps = fault == fitness.step_fault(fault.node, needs_pmxcfs=_needs_pmxcfs(command))
         is_subject = stops_steps and any(_is_about(finding, command, fault) for finding in findings)
-        if is_subject or any(finding.text.includes(fault.text) for finding in findings):
+        if is_subject or any(_is_symptom(finding, fault) for finding in findings):
             completed = [_without_wrong_advice(finding, fault) for finding in completed]
             completed.append(fault.warn(_CAUSE))
     return tuple(completed)
@@ -99,6 +100,11 @@ def _is_among(command: Command, names: frozenset[str]) -> bool:
 def _reports(finding: Finding, fault: NodeFault) -> bool:
     is_accepted = finding.override == BROKEN_NODE and finding.subject.nodes == (fault.node,)
     return is_accepted or finding.fix == fault.fix or bool(fault.command and finding.command == fault.command)
+
+
+def _is_symptom(finding: Finding, fault: NodeFault) -> bool:
+    is_unread = finding.code == NOT_KNOWN.code and finding.text.values.get("node") == fault.node
+    return finding.text.includes(fault.text) or (is_unread and fault.part is Part.PMXCFS)
 
 
 def _is_about(finding: Finding, command: Command, fault: NodeFault) -> bool:

@@ -4,7 +4,9 @@ import pytest
 
 from bot.approvals.request import State
 from bot.cluster.placement.risks import RUNS_DISABLED_JOB
+from bot.core.action import Severity
 from tests.drills.drill import play
+from tests.drills.test_open_measures import go_on
 
 RUN = "approve; run"
 FORCED_BESIDE_STOPPED = f"3; corosync-exits pve02 pve03; type expected 1; {RUN}"
@@ -267,3 +269,39 @@ def test_alert_explains_why_an_outdated_survivor_must_not_get_quorum():
     assert "pve02 has missed the recovery of its guests" in drill.shown
     assert "corosync stop --node pve02" in drill.fresh
     assert "return pve03" not in drill.fresh
+
+
+@pytest.mark.parametrize("fault", ["outdated-conf", "wrong-authkey", "qdevice-loses-certificates"])
+def test_hung_pmxcfs_is_repaired_before_the_files_of_its_node(fault):
+    restart = "daemon restart pve-cluster --node pve01"
+    restore = "corosync restore --node pve01"
+    drill = play(f"4 qdevice; {fault} pve01; pmxcfs-hangs pve01; watch")
+    assert (restart in drill.fresh, restore in drill.shown) == (True, False)
+    go_on(drill, f"press {restart}; {RUN}; watch")
+    assert restore in drill.fresh
+    assert go_on(drill, f"press {restore}; {RUN}").request.state is State.SUCCEEDED
+
+
+@pytest.mark.parametrize(
+    ("fault", "subcommand"), [("corosync-exits", "start"), ("wrong-authkey", "start"), ("outdated-conf", "restore")]
+)
+def test_refused_rejoin_leads_to_the_repair_of_hung_pmxcfs(fault, subcommand):
+    drill = play(f"3; {fault} pve01; pmxcfs-hangs pve01; type corosync {subcommand} --node pve01")
+    assert list(drill.fresh) == ["diagnose corosync pve01"]
+    drill.play("press diagnose corosync pve01")
+    assert "daemon restart pve-cluster --node pve01" in drill.fresh
+    assert "corosync start --node pve01" not in drill.shown
+
+
+def test_disabled_jobs_follow_the_newer_disks_of_a_second_recovery():
+    """HA takes 202 to pve03, which syncs it to pve01, and then back to its old disks on pve02."""
+    first = "unplug pve02; type recover pve02 --disable-replication; wait 10; approve; wait 180; run; boot pve02"
+    drill = play(f"3 ha replication; watch; {first}; type status; split pve03; wait 180; type return pve02; {RUN}")
+    go_on(drill, "wait 10; type replication")
+    assert [line for line in drill.fresh if line.startswith("return")] == ["return pve01"]
+    drill.play("press return pve01")
+    assert "replication.overwrites-newer-data" in [finding.code for finding in drill.request.plan.findings]
+    preconditions = drill.request.plan.preconditions
+    assert (list(preconditions["replication"]), list(preconditions["guests_to_return"])) == (["202-0"], [])
+    go_on(drill, f"{RUN}; reconnect; boot pve03; wait 200; type status; press return pve03; {RUN}; type status")
+    assert drill.answer.report.level is Severity.GOOD

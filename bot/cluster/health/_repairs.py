@@ -20,6 +20,7 @@ from bot.cluster.health.facts import Facts
 from bot.cluster.host._cluster_units import LRM, QDEVICE
 from bot.cluster.host._repair_advice import start_command
 from bot.cluster.host.services import CRM, PMXCFS
+from bot.cluster.quorum._restore_offer import find_hangs
 from bot.cluster.quorum.views import VERSION
 from bot.core.action import Finding
 from bot.core.i18n import Text, join_texts
@@ -27,7 +28,20 @@ from bot.core.names import NodeName
 
 
 def offer_repairs(facts: Facts, findings: Iterable[Finding]) -> list[Finding]:
-    return [_with_hang_first(facts, _with_repair(facts, finding)) for finding in findings]
+    offers = [_with_repair(facts, finding) for finding in findings]
+    for node, hang in find_hangs(facts.views).items():
+        offers = [_with_own_hang_first(facts, node, hang, finding) for finding in offers]
+    return [_with_hang_first(facts, finding) for finding in offers]
+
+
+def _with_own_hang_first(facts: Facts, node: NodeName, hang: Text, finding: Finding) -> Finding:
+    """Replace a command that is refused until the node's own /etc/pve answers."""
+    buttons = [button for _, button in finding.fix.suggestions()] if finding.fix else []
+    command = finding.command or next(iter(buttons), "")
+    if command not in {f"corosync start --node {node}", f"corosync restore --node {node}"}:
+        return finding
+    repair = _for_hang(facts, node, finding)
+    return Repair(join_texts((hang, repair.fix), ". "), repair.command).apply(finding)
 
 
 def _with_hang_first(facts: Facts, finding: Finding) -> Finding:
@@ -86,7 +100,7 @@ def _for_master(facts: Facts, node: NodeName, _finding: Finding) -> Repair | Non
     return None if master_runs or node not in facts.readers else start_unit(facts, node, CRM)
 
 
-def _for_hang(facts: Facts, node: NodeName, _finding: Finding) -> Repair | None:
+def _for_hang(facts: Facts, node: NodeName, _finding: Finding) -> Repair:
     if node not in waiting_nodes(facts):
         return restart_pmxcfs(facts, node)
     stuck = next(check_sync(facts), None)

@@ -4,9 +4,10 @@ from __future__ import annotations
 
 from dataclasses import replace
 
-from bot.cluster.quorum.views import ClusterViews
+from bot.cluster.host._repair_advice import FIND_PMXCFS_REPAIR
+from bot.cluster.quorum.views import PMXCFS_HANGS, ClusterViews, pmxcfs_outages
 from bot.core.action import Finding
-from bot.core.i18n import Text
+from bot.core.i18n import Text, join_texts
 from bot.core.names import NodeName
 
 RESTORE = Text("Restore its cluster files from a quorate member: {suggestion}").suggest(
@@ -28,7 +29,15 @@ def restore_command(node: NodeName, views: ClusterViews) -> str:
     return f"corosync restore --node {node}"
 
 
+def find_hangs(views: ClusterViews) -> dict[NodeName, Text]:
+    """Describe each node whose /etc/pve hangs. `corosync start` and `corosync restore` have to read it."""
+    return {node: outage.text for node, outage in pmxcfs_outages(views).items() if outage.code == PMXCFS_HANGS.code}
+
+
 def with_restore_offer(finding: Finding, node: NodeName, views: ClusterViews) -> Finding:
     """Replace the finding's manual fix, if the files can be restored."""
     command = restore_command(node, views)
+    if command and (hang := find_hangs(views).get(node)):
+        fix = join_texts((hang, FIND_PMXCFS_REPAIR.format(node=node)), ". ")
+        return replace(finding, fix=fix, command=f"diagnose corosync {node}")
     return replace(finding, fix=RESTORE.format(node=node), command=command) if command else finding
