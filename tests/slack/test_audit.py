@@ -236,11 +236,12 @@ async def test_own_scope_user_sees_full_history_of_own_request(
 async def test_times_use_users_time_zone(slack: SlackHarness) -> None:
     record_events(slack, 1)
     async with slack.open():
-        assert "When (Europe/London)" in await slack.send_command("audit")
-        assert "Quand (Europe/Paris)" in await slack.send_command("audit", "U0BOB")
+        assert "newest first (Europe/London)" in await slack.send_command("audit")
+        assert "When (Europe/London)" in await slack.send_command("audit who:bob")
+        assert "Quand (Europe/Paris)" in await slack.send_command("audit who:bob", "U0BOB")
         slack.knows("U0ALICE", tz="")
         slack.later_us += 61_000_000  # what Slack said is believed for a minute
-        assert "When (UTC)" in await slack.send_command("audit")
+        assert "newest first (UTC)" in await slack.send_command("audit")
 
 
 async def test_audit_read_is_recorded_with_query_only(slack: SlackHarness) -> None:

@@ -52,6 +52,8 @@ def page_report(
     shown += "+" if page.looked_back_us is not None else ""
     headline = EVENTS.format(count=shown) if count is not None else OLDER_ONES.format(span=_span(page, reader))
     columns = (SEQ, WHEN.format(zone=zone_name(reader.zone)), WHO, WHAT, CLUSTER, OUTCOME, DETAILS_COLUMN)
+    if runs:
+        headline = _IN_ZONE.format(headline=headline, zone=zone_name(reader.zone))
     has_table = bool(page.entries) and not runs
     hints = (SEE_EVENT, _SEE_READS) if any(len(run) > 1 for run in runs) else (SEE_EVENT,)
     return Report(
@@ -225,6 +227,7 @@ INTACT = Text("intact")
 ALTERED = Text("Event {seq} has been altered: {problem}", code="audit.event-altered")
 SEE_HISTORY = Text("Request history: {suggestion}").suggest("audit request {id}")
 SEE_EVENT = Text("Event details: /pve-cluster audit show NUMBER. Request history: /pve-cluster audit request ID")
+_IN_ZONE = Text("{headline} ({zone})")
 _READS = Text("reads")
 _SEE_READS = Text("With a filter, reads are listed one by one: {suggestion}").suggest("audit what:command")
 OLDER = Text("Older")
