@@ -48,7 +48,7 @@ def test_config_matches_init_output(demo: Demo) -> None:
     config, written = tomllib.loads(text), tomllib.loads(template.render("pve-prod", ""))
     ssh = load(demo.folder / "config.toml").ssh
     assert {"key": ssh.key.name, "known_hosts": ssh.known_hosts.name} == written["ssh"]
-    assert config["audit"] == {"key": written["audit"]["key"]}
+    assert config["audit"] == {key: written["audit"][key] for key in ("key", "digest_reads")}
     assert config.keys().isdisjoint({"groups", "ssh"})  # policy.toml may define them
     # The rule enables them, and restricts nothing.
     assert config["policy"] == [{"actions": sorted(OPT_IN_ACTIONS), "execute_within_min": 15}]
