@@ -81,13 +81,16 @@ class Node(Host):
         self.ceph_disk = entry.ceph_disk
         self.planned_boots = 0
         self.was_frozen = False
+        self.has_failed = False  # in the current scenario
         self._freeze_command = entry.freeze
 
     def freeze(self) -> None:
         self.was_frozen = True
+        self.has_failed = True
         self._execute(["sh", "-c", self._freeze_command], "freeze")
 
     def power_off(self) -> None:
+        self.has_failed = True
         self._execute(["sh", "-c", self.power.off], "power.off")
 
     def cut_power(self) -> None:

@@ -95,9 +95,15 @@ class Team:
 
     def forget_open_measures(self) -> None:
         """Lose all that the bot has observed, as the restore of an older database does."""
+        self._edit_database("DELETE FROM open_measures")
+
+    def forget_alerts(self) -> None:
+        self._edit_database("DELETE FROM sight")
+
+    def _edit_database(self, statement: str) -> None:
         (database,) = self._folder.glob("*.db")
         with self.stopped_bot(), closing(sqlite3.connect(database)) as connection, connection:
-            connection.execute("DELETE FROM open_measures")
+            connection.execute(statement)
 
     def close(self) -> None:
         self._resources.close()

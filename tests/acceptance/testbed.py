@@ -45,6 +45,7 @@ class Testbed:
         self._bot_keys: list[str] = []
 
     def prepare(self, stage: Stage) -> None:
+        self._forget_failures()
         if self.stage == stage:
             return
         if self.stage is None or self.stage > min(stage, Stage.CLUSTER):
@@ -58,6 +59,13 @@ class Testbed:
             self._add_guests()
         elif stage == Stage.VMS:
             self._add_vms()
+
+    def _forget_failures(self) -> None:
+        """Keep the bot from taking a node for flapping. Its next failure would only edit an earlier alert."""
+        if self.stage and any(node.has_failed for node in self.nodes):
+            self.team.forget_alerts()
+        for node in self.nodes:
+            node.has_failed = False
 
     def clean_up(self) -> None:
         self.progress("making the hosts standalone")
