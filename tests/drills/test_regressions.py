@@ -305,3 +305,16 @@ def test_disabled_jobs_follow_the_newer_disks_of_a_second_recovery():
     assert (list(preconditions["replication"]), list(preconditions["guests_to_return"])) == (["202-0"], [])
     go_on(drill, f"{RUN}; reconnect; boot pve03; wait 200; type status; press return pve03; {RUN}; type status")
     assert drill.answer.report.level is Severity.GOOD
+
+
+@pytest.mark.parametrize("option", ["", " --disable-replication"])
+def test_keeping_disks_waits_for_a_recovery_that_ha_may_undo(option):
+    keep = "return pve02 --keep-disks"
+    ignore = "ha set vm:202 --state ignored"
+    drill = play(f"2 qdevice ha replication bmcs balancer; unplug pve02; type recover pve02{option}; {RUN}")
+    assert "wait until HA has recovered vm:202" in drill.shown
+    go_on(drill, f"type status; type impact pve02; type power status pve02; type power on pve02; type {keep}")
+    assert {keep, ignore}.isdisjoint(drill.buttons)
+    go_on(drill, f"wait 180; type status; press {ignore}; {RUN}; type status; press {keep}; {RUN}")
+    assert {keep, ignore} <= drill.oracle.pressed
+    assert (drill.request.state, drill.site.state.disks.overwritten) == (State.SUCCEEDED, ())

@@ -80,6 +80,7 @@ def report_node(
     is_cut = not show_all and (hidden > 0 or len(explained) > _MAX_GROUPS)
     title = FIRST_GUESTS.format(n=len(shown), total=len(outage.guests)) if hidden else None
     level = severity(outage)
+    returns = offer_return(outage.node, replace(facts.views, bmc=bmc), facts.scheduler, facts.replication.any)
     return Report(
         Severity.NOTE if level is Severity.GOOD and not outage.is_member else level,
         _headline(outage, facts),
@@ -97,7 +98,7 @@ def report_node(
             *warn_of_old_volumes(outage.node, [(impact.guest, impact.old_volumes) for impact in outage.guests]),
             *_offer_recover(outage, facts, bmc),
             *warn_of_reversal(outage.node, outage.reversed_jobs, is_quorate=not outage.loses_quorum),
-            *(() if outage.is_member else offer_return(outage.node, replace(facts.views, bmc=bmc), facts.scheduler)),
+            *(() if outage.is_member else returns),
             *(explained if show_all else explained[:_MAX_GROUPS]),
             *_common_findings(facts, backups),
         ),

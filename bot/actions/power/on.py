@@ -69,7 +69,7 @@ def warn_of_boot(node: NodeName, facts: Facts) -> Iterator[Finding]:
 def offer_return_beside(findings: list[Finding], node: NodeName, facts: Facts) -> list[Finding]:
     """Return the offers of `return`, without the warnings that the boot check has among its `findings`."""
     shown = {(finding.code, finding.subject) for finding in findings}
-    offers = offer_return(node, facts.views, facts.scheduler)
+    offers = offer_return(node, facts.views, facts.scheduler, facts.replication.any)
     return [offer for offer in offers if (offer.code, offer.subject) not in shown]
 
 

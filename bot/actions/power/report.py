@@ -64,7 +64,7 @@ def report_on(args: Args, _before: Facts, after: Facts) -> Report:
         findings.append(fault.warn(_STILL_BROKEN))
     if level is Severity.GOOD and after.guests_on(node):  # their status may still be that from before the power cut
         findings.append(Finding(Severity.NOTE, _GUESTS_UNCHECKED, _SEE_GUESTS.format(node=node)))
-    offers = [] if after.outage else [*offer_return(node, views, after.scheduler)]
+    offers = [] if after.outage else [*offer_return(node, views, after.scheduler, after.replication.any)]
     if paused := _disabled_jobs_to(node, after):
         advice = None if offers else RESUME.format(jobs=format_job_ids(paused))
         findings.append(Finding(Severity.NOTE, _PAUSED.format(node=node), advice))

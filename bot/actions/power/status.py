@@ -78,7 +78,7 @@ def _check_reads(verdict: NodeVerdict) -> Iterator[Finding]:
 def _advise(verdict: NodeVerdict, facts: Facts) -> list[Finding]:
     node = verdict.node
     if verdict.is_running:
-        return [*offer_return(node, facts.views, facts.scheduler)]
+        return [*offer_return(node, facts.views, facts.scheduler, facts.replication.any)]
     if verdict.is_on_but_silent:
         return [Finding(Severity.NOTE, _MAY_RUN_GUESTS.format(node=node), command=f"impact {node}")]
     # The harms also apply to a node that someone has to power on by hand.

@@ -42,7 +42,7 @@ def report(args: Args, _before: Facts, after: Facts) -> Report:
         flaws.append(Finding(Severity.WARNING, _ON_AGAIN.format(node=args.node), _SEE_STATUS))
     findings = [*flaws, *findings, *_describe_replication(recovery, outcomes), *notes.describe_backup_jobs(recovery)]
     if is_done and not is_back and leads_to_return(args.node, after.views):
-        findings.extend(offer_return(args.node, after.views, after.scheduler))
+        findings.extend(offer_return(args.node, after.views, after.scheduler, after.replication.any))
     elif after.verdict(args.node).is_off and not is_back:
         findings.append(Finding(Severity.NOTE, _STAYS_OFF.format(node=args.node), CHECK_BOOT.format(node=args.node)))
     findings += [finding for finding in left if finding.level is Severity.NOTE]

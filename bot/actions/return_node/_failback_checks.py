@@ -160,7 +160,7 @@ def _describe_disks(failback: Failback) -> Iterator[Finding]:
 
 def _advise_keeping(failback: Failback) -> Text:
     node = failback.node
-    ha_moves = explain_unkept(node, failback.facts.views, failback.model.ha)
+    ha_moves = explain_unkept(node, failback.facts.views, failback.model.ha, failback.model.replication)
     if vmids := [vmid for warning in ha_moves for vmid in warning.subject.guests]:
         return _TO_KEEP_FROM_HA.format(node=node, guests=format_ids(vmids))
     return _TO_KEEP.format(node=node)

@@ -86,9 +86,15 @@ def check_failback(
             if is_deferred(ha, holder):
                 yield _warn(move, online, ha)
                 continue
-            fix = _IGNORE_IN_HA.format(sid=move.sid) if is_quorate else _QUORUM_FIRST.format(node=holder, sid=move.sid)
+            fix = _advise_ignoring(move, ha) if is_quorate else _QUORUM_FIRST.format(node=holder, sid=move.sid)
             refusal = replace(blocker(_describe(move, ha), fix), subject=move.subject)
             yield refuse_loss(refusal, holder, [move.vmid], views)
+
+
+def _advise_ignoring(move: _Move, ha: HaScheduler) -> Text:
+    """Let HA recover the guest first. If it is ignored before that, it stays down."""
+    host, _ = ha.status.services.get(move.sid, ("", ""))
+    return (_AWAIT_RECOVERY if host == move.holder else _IGNORE_IN_HA).format(sid=move.sid)
 
 
 def warn_of_failback(

@@ -9,6 +9,7 @@ from bot.cluster.changes._way_back import can_return, next_to_return
 from bot.cluster.ha._arrivals import is_deferred
 from bot.cluster.ha.selection import HaScheduler
 from bot.cluster.measures import DisabledJob
+from bot.cluster.pve.replication import Replication, ReplicationJob
 from bot.cluster.quorum.views import ClusterViews
 from bot.core.action import Finding, Severity, Subject
 from bot.core.i18n import Text
@@ -63,7 +64,9 @@ def find_predecessor(node: NodeName, views: ClusterViews) -> NodeName | None:
     return None if first == node else first
 
 
-def offer_return(node: NodeName, views: ClusterViews, ha: HaScheduler | None = None) -> Iterator[Finding]:
+def offer_return(
+    node: NodeName, views: ClusterViews, ha: HaScheduler | None = None, replication: Replication | None = None
+) -> Iterator[Finding]:
     """Yield a note with a button for each form of `return` that has something to do."""
     if not leads_to_return(node, views):
         return
@@ -73,16 +76,27 @@ def offer_return(node: NodeName, views: ClusterViews, ha: HaScheduler | None = N
     has_newer_disks = bool(views.measures.disks_on(node))
     caution = OVERWRITES.format(node=node) if has_newer_disks else None
     yield Finding(Severity.NOTE, text, caution, command=f"return {node}", subject=subject)
-    if ha and (obstacles := explain_unkept(node, views, ha)):
+    if ha and (obstacles := explain_unkept(node, views, ha, replication)):
         yield from obstacles
     elif has_newer_disks and (not is_member or guests_without_newer_disks(node, views)):
         yield Finding(Severity.NOTE, _KEEP_DISKS, command=f"return {node} --keep-disks", subject=subject)
 
 
-def explain_unkept(node: NodeName, views: ClusterViews, ha: HaScheduler) -> list[Finding]:
+def explain_unkept(
+    node: NodeName, views: ClusterViews, ha: HaScheduler, replication: Replication | None = None
+) -> list[Finding]:
     """Return the warnings about HA for which `return --keep-disks` is refused, each with the command that ends it."""
     is_quorate = views.best is not None and views.best.quorate
-    return warn_of_failback(node, views, (), ha) if is_quorate and not is_deferred(ha, node) else []
+    if not is_quorate or is_deferred(ha, node):
+        return []
+    pending = _find_pending_jobs(node, ha, replication) if replication and not views.online(node) else []
+    return warn_of_failback(node, views, pending, ha)
+
+
+def _find_pending_jobs(node: NodeName, ha: HaScheduler, replication: Replication) -> list[ReplicationJob]:
+    """Return the jobs of the guests that HA has yet to recover from the node. The record still lacks their disks."""
+    sids = {sid for sid, (host, _) in ha.status.services.items() if host == node}
+    return [job for job in replication.jobs if sids & {f"vm:{job.guest}", f"ct:{job.guest}"}]
 
 
 def guests_without_newer_disks(node: NodeName, views: ClusterViews) -> list[int]:

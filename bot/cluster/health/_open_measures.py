@@ -91,7 +91,7 @@ def _check_replication(facts: Facts, node: NodeName) -> Finding | None:
 
 def _with_next_step(warning: Finding, facts: Facts, node: NodeName) -> Finding:
     views = facts.views
-    ha_move = next(iter(explain_unkept(node, views, facts.scheduler)), None)
+    ha_move = next(iter(explain_unkept(node, views, facts.scheduler, facts.replication.any)), None)
     if ha_move and ha_move.fix:  # `return --keep-disks` would be refused
         return replace(warning, fix=join_texts((ha_move.text, ha_move.fix), ". "), command=ha_move.command)
     protection = find_protection(facts, node)
@@ -126,7 +126,9 @@ def _note_guests(facts: Facts, node: NodeName, *, has_warning: bool) -> Iterator
     if guests:
         text = _AWAY.format(node=node, guests=_name_guests(facts, guests))
         note = Finding(Severity.NOTE, text, subject=Subject((node,), tuple(guests)))
-        is_offered = leads_to_return(node, views) and not explain_unkept(node, views, facts.scheduler)
+        is_offered = leads_to_return(node, views) and not explain_unkept(
+            node, views, facts.scheduler, facts.replication.any
+        )
         yield replace(note, fix=fix.format(node=node), command=command) if is_offered else note
 
 

@@ -366,7 +366,9 @@ def _protections(facts: Facts, runs: Sequence[Request]) -> dict[str, str]:
 
 def _keepable_disks(facts: Facts) -> tuple[str, ...]:
     holders = sorted({disk.node for disk in facts.views.measures.newer_disks})
-    return tuple(node for node in holders if not explain_unkept(node, facts.views, facts.scheduler))
+    return tuple(
+        node for node in holders if not explain_unkept(node, facts.views, facts.scheduler, facts.replication.any)
+    )
 
 
 def _dated(finding: Finding, at_us: int) -> Finding:
