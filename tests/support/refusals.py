@@ -115,6 +115,8 @@ _OF_REPAIR_OFFERS = {
 # Refusals of shared code that do not apply to one subcommand.
 NOT_APPLICABLE = {
     "evacuate evacuate": _OF_REPAIR_OFFERS,
+    # These only quote the hang in the advice of another refusal.
+    **{f"corosync {name}": {"pmxcfs.unresponsive"} for name in ("restart", "start", "stop")},
     # A reload writes no new file, and loading a newer one is its purpose.
     "corosync reload": {
         "conf.edit-contains-secret",
