@@ -7,6 +7,7 @@ import sys
 from collections.abc import Iterator
 from contextlib import contextmanager
 from importlib import import_module
+from types import ModuleType
 
 
 @contextmanager
@@ -29,10 +30,24 @@ def loading_code() -> Iterator[None]:
 
 def import_without(library: str, optional: str) -> None:
     """Import a library as if one of its optional dependencies were not installed. Others can still import that."""
+    _import_with_placeholder(library, optional, None)  # None makes the import raise ModuleNotFoundError
+
+
+def import_deferring(library: str, optional: str) -> None:
+    """Import a library now, and one of its dependencies when the library first uses it."""
+    _import_with_placeholder(library, optional, _DeferredModule(optional))
+
+
+class _DeferredModule(ModuleType):
+    def __getattr__(self, name: str) -> object:
+        return getattr(import_module(self.__name__), name)
+
+
+def _import_with_placeholder(library: str, optional: str, placeholder: ModuleType | None) -> None:
     if optional in sys.modules:
         import_module(library)
         return
-    sys.modules[optional] = None  # type: ignore[assignment]  # makes its import raise ModuleNotFoundError
+    sys.modules[optional] = placeholder  # type: ignore[assignment]
     try:
         import_module(library)
     finally:

@@ -9,10 +9,10 @@ import os
 import sys
 from typing import Annotated, NoReturn
 
-from bot.app._loading import import_without, loading_code
+from bot.app._loading import import_deferring, import_without, loading_code
 
 with loading_code():
-    import_without("paramiko", "invoke")  # for `Match exec` in ssh config files, which the bot leaves to OpenSSH
+    import_deferring("paramiko", "invoke")  # for `Match exec` in ssh config files, which only a plugin may need
     import_without("structlog", "rich")  # for tracebacks with local variables, which the bot never logs
 
     import typer

@@ -67,6 +67,13 @@ def test_skipped_dependency_stays_importable(tmp_path, monkeypatch):
     assert sys.modules.pop("a_library").an_extra is sys.modules.pop("an_extra") is extra
 
 
+@pytest.mark.integration
+def test_plugins_can_use_match_exec_in_paramiko():
+    script = "import sys, bot.cli, paramiko; print(paramiko.SSHConfig.from_text(sys.argv[1]).lookup('pve01')['port'])"
+    argv = [sys.executable, "-c", script, "Match exec true\n  Port 2222"]
+    assert subprocess.check_output(argv, stdin=subprocess.DEVNULL, text=True) == "2222\n"
+
+
 def test_a_failed_import_leaves_the_collector_as_it_was():
     frozen = gc.get_freeze_count()
     with pytest.raises(ImportError), loading_code():
