@@ -14,6 +14,7 @@ from bot.demo.slack.server import LocalSlack
 from tests.lab.bot_server import init_bot, serve_bot
 from tests.lab.lab import Lab
 from tests.lab.network import inside
+from tests.support.deadlines import scaled
 
 
 @pytest.fixture
@@ -50,4 +51,4 @@ def _cli(lab: Lab, *words: str) -> subprocess.CompletedProcess[str]:
     inside = ["nsenter", f"--net={lab.network}"]
     environment = {**os.environ, "LC_ALL": "C.UTF-8"}
     argv = [*inside, sys.executable, "-m", "bot", *words]
-    return subprocess.run(argv, capture_output=True, text=True, env=environment, timeout=60, check=False)
+    return subprocess.run(argv, capture_output=True, text=True, env=environment, timeout=scaled(60), check=False)
