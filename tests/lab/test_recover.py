@@ -83,7 +83,10 @@ def test_guests_move_and_start(site: RemovalLab) -> None:
     )
     assert_state(site.bot.run(request), State.SUCCEEDED)
     assert running(lab) == ["pve02-101", "pve02-102", "pve02-103"]
-    assert run(lab, OTHER, f"cd {FOLDER}; find . -name '*.conf' -o -name '*.start'") == "./qemu-server/104.conf\n"
+    left_behind = run(lab, OTHER, f"cd {FOLDER}; find . -name '*.conf' -o -name '*.start'").split()
+    assert sorted(left_behind) == ["./qemu-server/104.conf", "./recover-105.start"]
+    # 105 may have run. Its note names no target, so `return` reports it and no `recover` starts it.
+    assert run(lab, OTHER, f"cat {FOLDER}/recover-105.start").startswith("- ")
     assert "lock" not in run(lab, OTHER, "qm config 101")
     assert run(lab, OTHER, "grep -c disable /etc/pve/replication.cfg") == "1\n"
     assert (site.told.level, site.told.data["left"]) == (Severity.WARNING, [104])
