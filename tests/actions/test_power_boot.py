@@ -168,8 +168,13 @@ def test_buttons_lead_to_a_harmless_boot(build):
 def test_disabled_job_does_not_protect_a_guest_that_fails_back():
     site = with_replicated_ha_guest()
     carry_out(site, "replication disable 130-0")
-    site.write_file("ha/rules.cfg", f"node-affinity: home\n\tresources vm:130\n\tnodes {DEAD}\n")
+    site.write_file("ha/rules.cfg", f"node-affinity: home\n\tresources vm:130\n\tnodes {DEAD}:2,{FIRST}:1\n")
+    refusal = ask(site, ON).finding("power.failback-overwrites")
+    assert (refusal.blocks, refusal.command) == (True, "")  # if it were ignored now, the guest would stay down
+
+    site.cluster.change(lambda state: replace(state, layout=replace(state.layout, fence_s=0)))  # HA recovers it
     carry_out(site, ask(site, ON).finding("power.failback-overwrites").command)
+    assert site.places[130] == (FIRST, True)
     assert not ask(site, ON).refused
 
 
