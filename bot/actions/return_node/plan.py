@@ -22,6 +22,7 @@ from bot.cluster.placement._live_fit import comparison_steps
 from bot.cluster.pve.args import GuestIds
 from bot.cluster.pve.run_record import RunRecord
 from bot.cluster.pve.storages import Storages
+from bot.cluster.pveceph._followups import with_retry
 from bot.cluster.pveceph.health import UNRESPONSIVE, check_health, cluster_status
 from bot.cluster.pveceph.steps import unset_noout, wait_for_daemons
 from bot.cluster.quorum.votes import likely_votes_with
@@ -189,7 +190,7 @@ def _warn_maintenance(left: Leftovers) -> Iterator[Finding]:
 def _warn_ceph(left: Leftovers) -> Iterator[Finding]:
     if left.facts.views.is_unjoined(left.node):
         return
-    for finding in check_health(left.facts.ceph_status):
+    for finding in check_health(with_retry(left.facts.ceph_status, left.facts.ceph_down.retry)):
         is_own_flag = bool(left.osds) and finding.text.values.get("check") == "OSD_FLAGS"
         was_only_slow = finding.code == UNRESPONSIVE.code and left.facts.ceph_down.osd_map.any is not None
         if finding.level is not Severity.NOTE and not (is_own_flag or was_only_slow):

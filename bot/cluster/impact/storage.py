@@ -125,7 +125,7 @@ def _assess_loss(facts: ImpactFacts | CephReads, status: CephStatus, lost: Colle
     osd_map = facts.ceph_osds.any
     groups = facts.ceph_groups.any
     crush = facts.ceph_crush.any
-    if daemons is None or osd_map is None or not (groups or crush):
+    if not status.health or daemons is None or osd_map is None or not (groups or crush):
         return CephImpact(unknown=_why_unread(facts, status), has_manager=status.details.has_manager)
 
     lost_daemons: set[str] = set()

@@ -6,8 +6,11 @@ from collections.abc import Iterable, Iterator
 from dataclasses import dataclass
 
 from bot.cluster.pve.ceph import Ceph
+from bot.cluster.pveceph._detail import PATIENT
+from bot.cluster.pveceph._followups import retry_query, with_retry
 from bot.cluster.pveceph.health import CephStatus, cluster_status
 from bot.cluster.pveceph.maps import CephOsdMap
+from bot.cluster.pveceph.osds import OsdStates
 from bot.core.action import NOT_QUERIED, FactGroup, Finding, FollowupReads, PerNode, Severity, Subject, followups_in
 from bot.core.i18n import Text
 from bot.core.names import NodeName
@@ -19,6 +22,7 @@ class DownDaemons(FactGroup):
 
     osd_map: PerNode[CephOsdMap] = NOT_QUERIED
     hosts: PerNode[Ceph] = NOT_QUERIED
+    retry: PerNode[CephStatus] = NOT_QUERIED
 
     @property
     def osds(self) -> frozenset[int]:
@@ -34,16 +38,18 @@ class DownDaemons(FactGroup):
 
 
 def down_daemon_reads(statuses: PerNode[CephStatus]) -> FollowupReads:
+    """Allow the longer limit: a node that has just booted and started its guests is busy."""
     status = cluster_status(statuses)
     if status is None or _are_all_up(status):
         return {}
     reader = next(node for node, answer in statuses.by_node.items() if answer is status)
-    return followups_in("ceph_down", {"osd_map": {reader: CephOsdMap.ARGV}, "hosts": {reader: Ceph.ARGV}})
+    reads = {"osd_map": {reader: (*PATIENT, *OsdStates.ARGV)}, "hosts": {reader: Ceph.ARGV}}
+    return followups_in("ceph_down", {**reads, "retry": retry_query(statuses)})
 
 
 def check_daemons_up(nodes: Iterable[NodeName], statuses: PerNode[CephStatus], down: DownDaemons) -> Iterator[Finding]:
     """Name what stays down on `nodes`, even if Ceph does not warn because its check is muted or the OSD is out."""
-    status = cluster_status(statuses)
+    status = cluster_status(with_retry(statuses, down.retry))
     if status is None or _are_all_up(status):
         return
     hosts = down.hosts.any

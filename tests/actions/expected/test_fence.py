@@ -47,5 +47,6 @@ def test_pools_are_assessed_without_all_missing_nodes(second_host, timed_out, le
     assert finding.level is level
 
 
-def test_unreadable_ceph_is_a_warning():
-    assert "power.ceph-unknown" in fence_with_ceph("pve03", OSD_DUMP).alarms
+@pytest.mark.parametrize("timed_out", [OSD_DUMP, "ceph status --format json"])
+def test_unreadable_ceph_is_a_warning(timed_out):
+    assert "power.ceph-unknown" in fence_with_ceph("pve03", timed_out).alarms

@@ -5,11 +5,14 @@ from dataclasses import replace
 import pytest
 
 from bot.cluster.operations.reboot import phases
+from bot.cluster.pveceph.health import NO_RESPONSE, CephStatus
+from bot.cluster.pveceph.maps import CephOsdMap
 from bot.core.action import Severity
 from bot.services.clock import now_us
 from bot.slack.views.request_summary import format_batch, render_risks
 from tests.actions.patch_day.failed_osds import fail_osds
 from tests.actions.patch_day.harness import codes, stop_at, with_ha_and_ceph
+from tests.support.simulated_nodes import SimulatedNodes
 
 pytestmark = pytest.mark.integration
 
@@ -19,6 +22,19 @@ STILL_DOWN = "ceph.daemons-still-down"
 @pytest.fixture
 def down(monkeypatch):
     return fail_osds(monkeypatch)
+
+
+@pytest.fixture
+def slow_client(monkeypatch):
+    """Make `ceph` miss its short time limits, as on a busy node."""
+    exits = {CephStatus.ARGV: NO_RESPONSE, CephOsdMap.ARGV: 124}
+    ask = SimulatedNodes.ask
+
+    def ask_slowly(nodes, calls, *args, **kwargs):
+        pairs = zip(calls, ask(nodes, calls, *args, **kwargs), strict=True)
+        return [replace(out, exit=exits[call.argv], stdout="") if call.argv in exits else out for call, out in pairs]
+
+    monkeypatch.setattr(SimulatedNodes, "ask", ask_slowly)
 
 
 def with_clock():
@@ -41,6 +57,14 @@ def test_run_does_not_wait_for_an_osd_that_was_down(down, line, is_resumed):
     if is_resumed:
         day.run(line, stop_at(phases.RECOVER))
     assert_back_without_osd(day, day.run(line))
+
+
+@pytest.mark.usefixtures("slow_client")
+def test_slow_client_changes_neither_plan_nor_result(down):
+    day = with_ha_and_ceph()
+    assert day.run("reboot pve02").level is Severity.GOOD
+    down.add(2)
+    assert_back_without_osd(day, day.run("reboot pve02"))
 
 
 def test_result_is_ok_if_the_reboot_repairs_the_osd(down):

@@ -328,3 +328,9 @@ def test_result_names_the_daemons_that_stay_down(state, expected):
 def test_slow_status_is_a_warning_only_without_the_osd_map():
     assert not [*check_daemons_up([NODE], SET_UP, down_daemons("healthy"))]
     assert [finding.code for finding in check_daemons_up([NODE], SET_UP, DownDaemons())] == ["ceph.daemons-not-checked"]
+
+
+def test_second_attempt_at_the_status_names_a_down_monitor():
+    down = replace(down_daemons("node-down"), retry=read(CephStatus, STATUS, "node-down"))
+    [finding] = check_daemons_up([NODE], SET_UP, down)
+    assert "mon.pve01" in finding.text.values["daemons"]
