@@ -22,6 +22,7 @@ from bot.services._measure_document import Document, decode, encode
 from bot.services._measures_from_runs import (
     IN_DOUBT,
     OPENING_ACTIONS,
+    apply_failback,
     apply_membership,
     apply_step,
     apply_to_outage,
@@ -108,7 +109,8 @@ def _apply_claims(record: MeasureRecord, after_seq: int, *, is_first: bool) -> N
             continue
         record.document = _apply_request(record.document, request)
         if is_first:
-            measures = _without_old_outages(apply_membership(record.measures, request), stored.at_us)
+            measures = apply_failback(apply_membership(record.measures, request), request)
+            measures = _without_old_outages(measures, stored.at_us)
             record.document = replace(record.document, measures=measures)
         if request.state in BUSY:  # no later request can have been claimed
             record.running = request

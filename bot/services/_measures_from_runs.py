@@ -8,7 +8,7 @@ from operator import attrgetter
 from typing import Any, TypeVar
 
 from bot.actions.recover.scripts import ABANDON_NAME, DETACH_NAME, MOVE_NAME
-from bot.actions.return_node._failback import LEFT_KEY
+from bot.actions.return_node._failback import JOBS_KEY, LEFT_KEY, MOVING_KEY
 from bot.approvals.request import NEVER_RAN, Progress, Request, State, StepRun
 from bot.cluster.measures import (
     DisabledJob,
@@ -185,6 +185,16 @@ def apply_membership(measures: OpenMeasures, request: Request) -> OpenMeasures:
         missed.append(replace(change, informed_ids=tuple(sorted(informed))))
     forced = (entry for entry in measures.forced if before.needed <= entry.needed or ring.isdisjoint(entry.member_ids))
     return replace(measures, missed=tuple(missed), forced=tuple(forced))
+
+
+def apply_failback(measures: OpenMeasures, request: Request) -> OpenMeasures:
+    """End what a successful `return` has synced or migrated. In a derived record, it would hide a later recovery."""
+    approved: Any = request.plan.preconditions
+    if request.plan.action != "return" or request.state is not State.SUCCEEDED or LEFT_KEY not in approved:
+        return measures
+    synced = {(int(job.partition("-")[0]), approved["node"]) for job in approved[JOBS_KEY]}
+    disks = (disk for disk in measures.newer_disks if not (disk.is_given_up and (disk.guest, disk.node) in synced))
+    return _without_recovered(replace(measures, newer_disks=tuple(disks)), approved[MOVING_KEY])
 
 
 def is_power_cut(step: Step, run: StepRun) -> bool:

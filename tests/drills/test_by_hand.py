@@ -3,6 +3,7 @@
 from dataclasses import replace
 
 import pytest
+from sqlalchemy import delete
 
 from bot.cluster.measures import NO_MEASURES
 from bot.cluster.pve.pools import ZfsPools
@@ -11,10 +12,11 @@ from bot.core.action import Severity
 from bot.demo.cluster.model import pmxcfs
 from bot.demo.cluster.program import ProcessOutput
 from bot.services.outages import find_outage
+from bot.store.db.tables import open_measures
 from tests.drills.drill import play
 from tests.drills.normal_state import find_leftovers
 from tests.drills.test_doubt import BACK, DISABLED, edit_record, status
-from tests.drills.test_open_measures import OUTDATED, OVERWRITES, RECOVERED, RUN, blockers, go_on, record
+from tests.drills.test_open_measures import OUTDATED, OVERWRITES, RECOVERED, RUN, blockers, execute, go_on, record
 
 DISABLE = "console pve01 pvesr disable 200-0"
 MIGRATE = "console pve02 qm migrate 200 pve01 --online"
@@ -118,6 +120,24 @@ def test_second_job_that_never_ran_is_no_sign_of_a_recovery():
 def test_survivor_without_quorum_shows_a_recovery_that_the_database_has_lost():
     drill = play(f"2 qdevice replication bmcs; backup; unplug pve02; {RECOVER}; restore; split pve02 qnetd")
     assert OUTDATED in blockers(go_on(drill, "watch; type power on pve02"))
+
+
+@pytest.mark.parametrize(
+    "back", [f"type return pve02; {RUN}", f"type return pve02 --no-migrate; {RUN}; {MIGRATE_BACK}"]
+)
+def test_finished_recovery_does_not_hide_a_later_one_when_the_record_is_derived(back):
+    drill = play(f"3 replication bmcs; unplug pve02; {RECOVER}; {back}; wait 900")
+    go_on(drill, f"unplug pve02; move 200 pve01; {DISABLE}; boot pve02; wait 900")
+    execute(drill, delete(open_measures))
+    assert status(drill)[DISABLED] is Severity.WARNING
+    assert [disk.is_given_up for disk in record(drill).measures.newer_disks] == [False]
+    assert go_on(drill, "type return pve02").request.plan.preconditions["guests_to_return"] == [200]
+
+
+def test_derived_record_has_the_disks_that_a_return_has_kept():
+    drill = play(f"3 replication bmcs; unplug pve02; {RECOVER}; type return pve02 --keep-disks; {RUN}")
+    execute(drill, delete(open_measures))
+    assert 200 in [disk.guest for disk in record(drill).measures.newer_disks]
 
 
 def test_recovery_by_hand_is_noticed_after_the_node_has_rejoined():
