@@ -7,7 +7,7 @@ import tracemalloc
 from collections.abc import Callable, Iterator, Sequence
 from contextlib import suppress
 from dataclasses import replace
-from functools import cache
+from functools import cache, partial
 
 from benchmarks.cluster import simulated, with_guests
 from benchmarks.figure import Figure
@@ -30,7 +30,9 @@ def run() -> Iterator[Figure]:
     _require_verdicts(answer.report, SMALL)
     note = f"{timing}, {len(answer.outputs)} reads"
     yield Figure("impact: 32 nodes, 1,000 guests, 30 ms round trips", timing.wall_s, "s", 3.0, note)
-    (small_s, small_peak), (large_s, large_peak) = _measure_in_process(SMALL), _measure_in_process(LARGE)
+    commands = [_command_in_process(count) for count in (SMALL, LARGE)]
+    small_s, large_s = (timing.cpu_s for timing in measure(*commands, rounds=5))
+    small_peak, large_peak = map(_peak_bytes, commands)
     yield Figure(
         "impact: CPU time at 10,000 guests over 1,000", large_s / small_s, "x", LARGE / SMALL, f"{large_s:.1f} s"
     )
@@ -67,15 +69,17 @@ class _RememberedNodes:
         return [self._answer(call) for call in calls]
 
 
-def _measure_in_process(count: int) -> tuple[float, int]:
-    """Return the bot's median CPU time, and the peak of Python's allocations in bytes."""
-    nodes = _RememberedNodes(with_ha(with_guests(count)))
-    _require_verdicts(in_process.run(nodes, "impact").report, count)
-    (timing,) = measure(lambda: in_process.run(nodes, "impact"), rounds=5)
+def _command_in_process(count: int) -> Callable[[], object]:
+    command = partial(in_process.run, _RememberedNodes(with_ha(with_guests(count))), "impact")
+    _require_verdicts(command().report, count)
+    return command
+
+
+def _peak_bytes(command: Callable[[], object]) -> int:
     tracemalloc.start()
     try:
-        in_process.run(nodes, "impact")
-        return timing.cpu_s, tracemalloc.get_traced_memory()[1]
+        command()
+        return tracemalloc.get_traced_memory()[1]
     finally:
         tracemalloc.stop()
 
