@@ -52,6 +52,7 @@ READS = (
     *("power status", "logs pve01", "run list", "run restart-unit pve01 chrony --dry-run"),
     *("daemon start --node pve01 --dry-run", "daemon restart pve-cluster --node pve01 --dry-run"),
     "corosync restore --node pve01 --dry-run",
+    *("overview", "overview --cluster pve-prod", "help all"),
 )
 WORKLOAD_READS = (
     "guests",
@@ -64,6 +65,7 @@ WORKLOAD_READS = (
     "impact",
     "impact new03",
     "replication disable 133-0 --dry-run",
+    "overview",
 )
 # Keys that are data rather than field names: hosts, guests, link numbers and addresses.
 DATA_KEY = re.compile(r"(pve|new)\d+|(vm|ct):\d+|[\d./]+")
@@ -149,6 +151,7 @@ def _run_cluster_commands(cli: Cli, demo: Demo) -> None:
     for read in WORKLOAD_READS:
         cli.run(f"do {read} --cluster pve-new")
     demo.sim("node", node="new03", power="off")
+    cli.run("history 131 cluster:pve-new --tasks")
     cli.run("do recover new03 --dry-run --cluster pve-new")
     demo.sim("node", node="pve03", power="freeze")
     for change in ("power off pve03", "power cycle pve03", "recover pve03 --fence"):
@@ -255,6 +258,7 @@ def _slack_ids(listeners: dict[str, list]) -> Entries:
         *modals,
         handlers_buttons.AGAIN,
         block_kit.COMMAND_ACTION_ID,
+        f"{block_kit.COMMAND_ACTION_ID}/1",
         block_kit.FORM_ACTION_ID,
         block_kit.SHARE_ACTION_ID,
         dry_run.DETAILS_ACTION_ID,
