@@ -65,7 +65,6 @@ WORKLOAD_READS = (
     "impact",
     "impact new03",
     "replication disable 133-0 --dry-run",
-    "overview",
 )
 # Keys that are data rather than field names: hosts, guests, link numbers and addresses.
 DATA_KEY = re.compile(r"(pve|new)\d+|(vm|ct):\d+|[\d./]+")
