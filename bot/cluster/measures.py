@@ -6,7 +6,7 @@ administrator did (`operations/_observed_measures.py`). Checks read it as `Clust
 
 from __future__ import annotations
 
-from collections.abc import Collection
+from collections.abc import Collection, Mapping
 from dataclasses import dataclass, field, replace
 from typing import Self
 
@@ -158,7 +158,7 @@ class RecordDamage:
 
 @dataclass(frozen=True)
 class OpenMeasures:
-    """The open entries, oldest first. The names of all fields but `unread` are keys in the database.
+    """The open entries, oldest first. The names of all fields but `unread` and `last_guests` are keys in the database.
 
     Attributes:
         last_recovery_us: The time of the latest recovery that was added, so that HA's log reopens no entry.
@@ -166,6 +166,8 @@ class OpenMeasures:
         overwritten: The newer disks that were lost without an approval. Their origin is when the bot saw that.
         back_from_power_off: The nodes that have run since their last planned power-off, whose record in /etc/pve
             stays until `return`.
+        last_guests: The guests that each absent or removed node may have had when it went silent, or None if the bot
+            did not see them shortly before.
     """
 
     forced: tuple[ForcedQuorum, ...] = ()
@@ -181,6 +183,7 @@ class OpenMeasures:
     damage: RecordDamage | None = None
     overwritten: tuple[NewerDisk, ...] = ()
     back_from_power_off: tuple[NodeName, ...] = field(default=(), compare=False)
+    last_guests: Mapping[str, tuple[int, ...] | None] = field(default_factory=dict, compare=False)
 
     def without_power_off(self, node: str) -> Self:
         """End the node's planned power-off, so that its next absence counts as a failure."""

@@ -43,14 +43,13 @@ _HARMLESS_WARNINGS = frozenset(
         "guest.stopped-without-task",
         "guest.task-failed",
         # At worst, the guest ends up as it was before.
-        "evacuate.older-target",
         "guest.ha-leaves-node",
         "guest.ha-will-stop",
         "guest.in-maintenance",
         "guest.may-not-start",
         "guest.migration-failed-before",
         "placement.config-check",
-        # With any reason to suspect a copy, the plan also has guest.may-run-elsewhere.
+        # Unless the node is known not to have had the guest, the plan also has guest.may-run-elsewhere.
         "guest.copy-not-checked",
         # The ordinary effects of a start or a migration.
         "evacuate.disks-copied",
@@ -59,11 +58,19 @@ _HARMLESS_WARNINGS = frozenset(
         "guest.moves-along",
         "guest.pending-changes",
         "placement.ha-rebalances",
-        "placement.memory-limits",
     }
 )
-# Only notes, but the migration may overwrite newer disks, or crash the VM on another processor.
-_UNCHECKED_RISKS = frozenset({"placement.disks-not-checked", "placement.not-checked"})
+# Only notes, but each stands for a check whose warning would need a second person.
+_UNCHECKED_RISKS = frozenset(
+    {
+        "placement.disks-not-checked",
+        "placement.hardware-not-checked",
+        "placement.not-checked",
+        "placement.not-compared",
+        "placement.ovs-not-checked",
+        "placement.raw-options-not-checked",
+    }
+)
 
 
 def is_routine(plan: Plan) -> bool:

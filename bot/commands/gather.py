@@ -16,7 +16,7 @@ from bot.cluster.health.reads import is_reader_error
 from bot.cluster.host.clock import Clock
 from bot.cluster.measures import NO_MEASURES, OpenMeasures
 from bot.cluster.node_verdict import NodeVerdict
-from bot.cluster.operations._departures import with_undecided
+from bot.cluster.operations._departures import with_baseline
 from bot.cluster.operations._observation import Baseline, Observation, WantedRead
 from bot.cluster.operations._observed_measures import apply_observation, find_missing_reads
 from bot.cluster.pve.members import Members
@@ -313,7 +313,8 @@ class FactCollector:
         if measures != NO_MEASURES or measures.back_from_power_off or self.fitness.faults or self.fitness.hang:
             gathered = _with_measures(gathered, measures, self.fitness)
         gathered = self._gather_followups(gathered, followup_reads)
-        if record and (observed := self._observe(record, gathered)) != measures:
+        observed = self._observe(record, gathered) if record else measures
+        if observed != measures or observed.last_guests:
             return _with_measures(gathered, observed, self.fitness)
         return gathered
 
@@ -375,7 +376,7 @@ class FactCollector:
                 record.store(measures, baseline)
             elif measures != record.measures:
                 record.store(measures)
-        return record.with_running_step(with_undecided(measures, baseline, seen))
+        return record.with_running_step(with_baseline(measures, baseline, seen))
 
     def _read_missing(self, reads: dict[type, PerNode[Any]], missing: Sequence[WantedRead]) -> None:
         if missing:

@@ -39,6 +39,7 @@ class Document:
 
 def encode(document: Document) -> str:
     values = asdict(replace(document, measures=replace(document.measures, unread=None)))
+    del values["measures"]["last_guests"]  # the baseline has them
     values["measures"].update(values.pop("unknown_entries"))
     values.update(values.pop("unknown_keys"))
     return json.dumps(values)

@@ -102,7 +102,7 @@ def load_record(requests: RequestRepository, cluster: str) -> MeasureRecord:
 def _apply_claims(record: MeasureRecord, after_seq: int, *, is_first: bool) -> None:
     stored = record.stored
     for seq, request_id, action in record.requests.find_claims(stored.cluster, after_seq, stored.head_seq):
-        if action not in OPENING_ACTIONS and not _may_end_entry(record, is_first=is_first):
+        if action not in {*OPENING_ACTIONS, "remove"} and not _may_end_entry(record, is_first=is_first):
             continue
         request = get_readable(record.requests, request_id)
         if request is None:
@@ -160,11 +160,19 @@ def _apply_request(document: Document, request: Request) -> Document:
     for node in _switched_nodes(request):
         ids = dict.fromkeys([*power_requests.get(node, ()), request.id])
         power_requests[node] = tuple(ids)[-_POWER_REQUESTS_PER_NODE:]
+    if request.plan.action == "remove" and request.state is State.SUCCEEDED:
+        document = replace(document, baseline=_with_node_off(document.baseline, request))
     if request.state not in BUSY:
         document = replace(document, outage_request=apply_to_outage(document.outage_request or "", request))
     return replace(
         document, measures=measures, last_request=request.id, applied_steps=applied, power_requests=power_requests
     )
+
+
+def _with_node_off(baseline: Baseline, request: Request) -> Baseline:
+    """`remove` needs a proof or a statement that the node is off, so it runs none of its former guests."""
+    node = str(request.plan.preconditions.get("node"))
+    return replace(baseline, last_guests={**baseline.last_guests, node: ()})
 
 
 def _switched_nodes(request: Request) -> list[str]:

@@ -25,7 +25,7 @@ from bot.demo.cluster.model import votes
 from bot.demo.cluster.model.defects import NONE
 from bot.demo.cluster.simulated import SimulatedCluster
 from bot.slack.views.request_card import render_card
-from tests.actions.guest.test_commands import HA, ONE_OFF, TOGETHER, in_ha, locked
+from tests.actions.guest.test_commands import HA, ONE_OFF, TOGETHER, ask, in_ha, locked
 from tests.actions.patch_day.harness import PLAIN
 from tests.actions.recover.helpers import DEAD, FIRST, SECOND, sample_site
 from tests.actions.test_power_boot import recovered
@@ -73,6 +73,8 @@ def approvers(proposal):
 
 
 def record_of(measures):
+    """Return a record in which pve03 was seen without guests before it went silent."""
+    measures = replace(measures, last_guests={"pve03": ()})
     return lambda: SimpleNamespace(
         measures=measures, at_us=NOON_US, with_running_step=lambda _observed: measures, store=lambda _observed: None
     )
@@ -107,7 +109,7 @@ def with_job(site, text):
         ("guest migrate 200,101 pve03", in_ha("vm:101", "stopped"), COLLEAGUE),
         ("guest migrate 200,100 pve03", TOGETHER, COLLEAGUE),
         ("guest start 101,201", PLAIN, ALONE),
-        ("guest start 101,201", ONE_OFF, ALONE),
+        ("guest start 101,201", ONE_OFF, COLLEAGUE),
         ("guest start 101", PLAIN, ALONE),
         ("guest unlock 200", locked(200, "backup"), ALONE),
         ("pmxcfs backup", ONE_OFF, ALONE),
@@ -118,7 +120,7 @@ def with_job(site, text):
         ("guest migrate 102 pve02", in_ha("ct:102"), COLLEAGUE),
         ("guest migrate 101 pve02", PLAIN, COLLEAGUE),
         ("guest migrate 101 pve02", in_ha("vm:101", "stopped"), COLLEAGUE),
-        ("guest start 101", ONE_OFF, ALONE),
+        ("guest start 101", ONE_OFF, COLLEAGUE),
         ("guest start 101 --accept memory", PLAIN, COLLEAGUE),
         ("guest shutdown 100", PLAIN, COLLEAGUE),
         ("guest reboot 100", PLAIN, COLLEAGUE),
@@ -179,6 +181,12 @@ def test_a_start_under_a_forced_quorum_needs_a_colleague():
     assert approvers(propose("guest start 121", site)) == COLLEAGUE
 
 
+def test_a_start_whose_memory_is_not_checked_needs_a_colleague():
+    plan = ask("guest start 101", PLAIN, ("/cluster/resources", '"type"', "")).plan
+    assert "guest.memory-not-checked" in {finding.code for finding in plan.findings}
+    assert not _routine.is_routine(_routine.with_verdict(plan, parse(plan.line, all_actions()), None))
+
+
 def test_a_protected_vm_migrates_live():
     assert approvers(propose(MIGRATE, protected_guests=frozenset({100}))) == ALONE
 
@@ -190,6 +198,12 @@ def test_a_protected_vm_migrates_live():
         (Severity.WARNING, "placement.added-later", False),
         (Severity.NOTE, "placement.disks-not-checked", False),
         (Severity.NOTE, "placement.not-checked", False),
+        (Severity.NOTE, "placement.not-compared", False),
+        (Severity.NOTE, "placement.ovs-not-checked", False),
+        (Severity.NOTE, "placement.raw-options-not-checked", False),
+        (Severity.NOTE, "placement.hardware-not-checked", False),
+        (Severity.WARNING, "placement.memory-limits", False),
+        (Severity.WARNING, "evacuate.older-target", False),
         (Severity.WARNING, "evacuate.disks-copied", True),
         (Severity.WARNING, "guest.migration-failed-before", True),
         (Severity.WARNING, "tasks.unresolved", True),

@@ -41,7 +41,7 @@ def choose_ha_variant(features, random):
 def build_cluster(description):
     """Put one guest on pve01 and the others on pve02, so that nodes with and without a watchdog can fail."""
     size, *features = description.split()
-    assert set(features) <= {*FEATURES, *HA_VARIANTS, "needs-data", "host-cpu", "old-xeon"}, description
+    assert set(features) <= {*FEATURES, *HA_VARIANTS, "routine", "needs-data", "host-cpu", "old-xeon"}, description
     nodes = tuple(f"pve0{number}" for number in range(1, int(size) + 1))
     storage = "tank" if "replication" in features else NFS
     guests = [_guest(100, "lxc", "pve01", NFS), _guest(200, "qemu", "pve02", storage)]

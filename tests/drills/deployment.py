@@ -11,8 +11,10 @@ from itertools import count
 from pathlib import Path
 from tempfile import TemporaryDirectory
 
+from bot.app.factories.base import _rule
 from bot.approvals.messages import InboundCommand
 from bot.approvals.request import BUSY
+from bot.cli.init import config_file, template
 from bot.core.names import ClusterName
 from bot.services.execution.runner import Runner
 from bot.services.monitoring.health_monitor import WatchSettings
@@ -39,9 +41,9 @@ class Deployment(RolloutHarness):
         self.clock = site.clock
         self.nodes = site.ssh
         self.bmcs = site.bmcs
-        self.rules = OPT_IN_RULES
+        self.rules = _init_rules() if site.has_init_policy else OPT_IN_RULES
         self.protected = frozenset()
-        self.people = People(ALICE, BOB)
+        self.people = People(*(replace(user, groups=user.groups | {"operators"}) for user in (ALICE, BOB)))
         self._numbers = count(1)
         self._observer = observer
         self._alerts = {}
@@ -116,6 +118,12 @@ def find_buttons(blocks):
 
     json.loads(json.dumps(blocks), object_hook=visit)
     return [line for line in dict.fromkeys(lines) if line.split()[0] not in _ABOUT_THE_BOT]
+
+
+@cache
+def _init_rules():
+    config = template.render("lab", '{ name = "pve01", host = "192.0.2.1" }')
+    return tuple(map(_rule, config_file.validate(Path("config.toml"), config).policy))
 
 
 def _observe(runner, observer):

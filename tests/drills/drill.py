@@ -9,6 +9,7 @@ crash [FAULT]           a fault too: the bot is killed, and restarts a minute af
 lose-step, lose-result  faults too: the bot loses the next step's node, before or after the step runs there
 resolve                 the approver states truthfully whether a lost step ran
 move VMID NODE          an administrator recovers a guest by hand, if its node is off
+take VMID NODE          an administrator takes a node outside the quorum for dead, and moves a guest's config from it
 rename                  the cluster gets another name in the config
 backup, restore         the bot's database is copied, and put back
 watch                   the health watch polls until it alerts
@@ -21,9 +22,10 @@ from collections import Counter
 
 from bot.approvals.messages import Interaction, InteractionType
 from bot.approvals.request import State
+from bot.approvals.requirements import REQUESTER
 from bot.commands._button_check import FOR_LATER
 from bot.commands.parser import parse
-from bot.core.action import Risk, Severity
+from bot.core.action import Severity
 from bot.core.bmc import Power
 from bot.demo.cluster.handlers.replication import replication_jobs
 from bot.slack.outbound.replies import render_report
@@ -65,6 +67,10 @@ def _works_later(line, source, why):
         action, *arguments = source.split("`")[1].split()
         return action in FOR_LATER and line.split()[1] in arguments
     return line.split()[0] in FOR_LATER and why not in _LASTING_REFUSALS
+
+
+def _needs_only_requester(request):
+    return all(slot.group == REQUESTER for slot in request.requirements.slots)
 
 
 def is_change(line):
@@ -123,6 +129,9 @@ class Drill:
             case ["move", guest_and_node]:
                 vmid, node = guest_and_node.split()
                 self._move_by_hand(int(vmid), node)
+            case ["take", guest_and_node]:
+                vmid, node = guest_and_node.split()
+                self._take_config(int(vmid), node)
             case [name] if name in self._plain_events:
                 self._plain_events[name]()
             case ["wait", seconds]:
@@ -139,10 +148,22 @@ class Drill:
                 self.oracle.history.note_move_by_hand(vmid)
                 self.statistics["faults by kind", "move"] += 1
 
+    def _take_config(self, vmid, node):
+        self.fresh = {}
+        with self.oracle.during_fault("take"):
+            if self.site.take_config(vmid, node):
+                self.oracle.note_taken(vmid)
+                self.statistics["faults by kind", "take"] += 1
+
     def _restore(self):
         self.fresh = {}
         self.request_id = None
         self.deployment.restore()
+
+    @property
+    def is_self_confirmed(self):
+        """Whether `init`'s policy lets the requester confirm the newest request alone."""
+        return self.site.has_init_policy and _needs_only_requester(self.request)
 
     @property
     def unresolved(self):
@@ -269,7 +290,7 @@ class Drill:
         vote = Interaction(
             InteractionType.APPROVE, request.id, "modal", request.plan_hash, request.plan.confirm, statement
         )
-        approver = BOB if request.plan.risk is Risk.DESTRUCTIVE else ALICE  # who confirms her own request
+        approver = ALICE if _needs_only_requester(request) else BOB
         self.deployment.bot.approvals.handle(vote, approver.account)
 
     def _run(self, faults):

@@ -77,6 +77,7 @@ class Oracle:
         self._said_to_stay = set()  # the VMID and node of each move by HA that the last card did not announce
         self._homes_on_card = {}
         self._reverted = {}  # by VMID: the limit, if any, under which a new quorum has forgotten the guest's move
+        self._left_running = set()  # the VMID and node of each guest whose config an administrator took from under it
         self._starved = set()
         self._quorate = set(site.nodes)
         self._judged = None
@@ -142,6 +143,10 @@ class Oracle:
     def end(self):
         self.check()
         self._is_running = False
+
+    def note_taken(self, vmid):
+        self._left_running |= {(vmid, node) for node in self.site.hosts_of(vmid)}
+        self.history.note_move_by_hand(vmid)
 
     def note_step(self):
         self._up_at_last_step = set(filter(self.site.is_up, self.site.nodes))
@@ -278,7 +283,8 @@ class Oracle:
         """A guest whose config was taken from under it counts too: any start then makes a second copy."""
         for vmid, home in self.history.homes.items():
             hosts = self.site.hosts_of(vmid)
-            if not set(hosts) <= {home}:
+            is_left_running = len(hosts) == 1 and (vmid, hosts[0]) in self._left_running
+            if not set(hosts) <= {home} and not is_left_running:
                 self._end_if_reverted(vmid)
                 self._fail("guest runs twice", f"{vmid} belongs to {home} and runs on {hosts}")
 

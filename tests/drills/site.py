@@ -34,6 +34,7 @@ class Site:
         self.broken = set()  # cannot be powered on
         self.failed_bmcs = set()
         self.needs_data = "needs-data" in description.split()  # whether the approver declines to give up newer disks
+        self.has_init_policy = "routine" in description.split()
         self.ssh = _Ssh(self)
         self.bmcs = _Bmcs(self) if "bmcs" in description.split() else None
 
@@ -88,6 +89,17 @@ class Site:
         pve = state.pve_of(target)
         homes = tuple(sorted({**dict(pve.homes), vmid: target}.items()))
         self.cluster.change(lambda state: pmxcfs.write(state, target, homes=homes, power=pve.power_with({vmid: True})))
+        return True
+
+    def take_config(self, vmid, target):
+        """Move a guest's config off a node outside the quorum, which may still run it. Return whether that applied."""
+        state = self.state
+        home = homes_seen_from(state, target).get(vmid)
+        if home is None or not state.is_quorate(target) or home in state.members(target):
+            return False
+        pve = state.pve_of(target)
+        homes = tuple(sorted({**dict(pve.homes), vmid: target}.items()))
+        self.cluster.change(lambda state: pmxcfs.write(state, target, homes=homes, power=pve.power_with({vmid: False})))
         return True
 
     def inject(self, fault):

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 from dataclasses import dataclass, field, replace
 
-from bot.actions.guest import binding, checks, outcome
+from bot.actions.guest import _copies, binding, checks, outcome
 from bot.actions.guest.facts import HIBERNATED_LOCK, Args, Facts, PowerFacts, Selected, select, start_reads
 from bot.actions.guest.reads import RUNNING
 from bot.cluster.ha.checks import check_service_errors
@@ -23,7 +23,6 @@ from bot.core import overrides
 from bot.core.action import NOT_QUERIED, Finding, FollowupReads, PerNode, Report, Severity, Step, Subcommand, blocker
 from bot.core.bmc import BmcState
 from bot.core.i18n import Text, suggest
-from bot.core.names import NodeName
 from bot.core.overrides import AcceptedRisks
 
 _TIMEOUT_S = 600
@@ -48,9 +47,7 @@ def _followup_reads(args: Args, facts: Facts) -> FollowupReads:
     if not (facts.approved and isinstance(facts, _StartFacts)):
         guest = select(args, facts)
         on_zfs = facts.disk_evidence.followup_reads(guest.views) if guest.is_ha else {}
-        # A BMC can be slow, so an ordinary start does not wait for one.
-        on_bmcs = {node: read for node, read in guest.views.bmc_reads().items() if _suspect_copy(guest, node)}
-        return {**start_reads(args, facts), **on_zfs, "power_states": on_bmcs}
+        return {**start_reads(args, facts), **on_zfs, "power_states": _copies.bmc_reads(guest)}
     failed = failed_tasks(facts.history, {select(args, facts).id})
     return {**start_reads(args, facts), "task_logs": {node: TaskLogs.argv(tasks) for node, tasks in failed.items()}}
 
@@ -82,34 +79,9 @@ def _check_not_running(guest: Selected) -> Iterator[Finding]:
         yield blocker(RUNS_ELSEWHERE.format(guest=guest.label, nodes=", ".join(nodes), node=guest.node), STOP_COPY)
 
 
-def _unchecked_nodes(guest: Selected) -> list[NodeName]:
-    """Return the nodes that may run a copy: they did not answer, and no BMC shows that they are off."""
-    facts = guest.facts
-    views = replace(guest.views, bmc=facts.power_states) if isinstance(facts, _StartFacts) else guest.views
-    unread = (node for node in guest.other_nodes if node not in facts.processes.by_node)
-    return [node for node in unread if not views.verdict(node).is_off]
-
-
-def _suspect_copy(guest: Selected, node: NodeName) -> Text | None:
-    """Return why an unchecked node may consider the guest its own. The record also has moves by HA or by hand."""
-    measures = guest.views.measures
-    taken = {entry.guest for entry in measures.recovered_from(node)}
-    taken.update(disk.guest for disk in measures.disks_on(node))
-    taken.update(vmid for change in measures.missed if change.source == node for vmid in change.guests)
-    if guest.id in taken:
-        return _WAS_THERE
-    if measures.forced or guest.views.verdict(node).may_be_quorate:
-        return _MAY_BE_SPLIT
-    return measures.unread
-
-
 def _describe(guest: Selected) -> Iterator[Finding]:
     facts, values = guest.facts, {"guest": guest.label, "node": guest.node}
-    if unchecked := _unchecked_nodes(guest):
-        yield Finding(Severity.WARNING, NOT_CHECKED.format(nodes=", ".join(unchecked)), CONFIRM_OFF)
-    for node in unchecked:
-        if why := _suspect_copy(guest, node):
-            yield Finding(Severity.WARNING, _MAY_RUN_ELSEWHERE.format(guest=guest.label, node=node, why=why))
+    yield from _copies.check_unread_nodes(guest, facts.power_states if isinstance(facts, _StartFacts) else NOT_QUERIED)
     if guest.is_ha:
         yield Finding(Severity.NOTE, BY_HA.format(guest=guest.label))
     yield from checks.warn_of_rearming(guest, will_run=True)
@@ -121,7 +93,9 @@ def _describe(guest: Selected) -> Iterator[Finding]:
     if manager and manager.nodes.get(guest.node) == MAINTENANCE:
         yield Finding(Severity.WARNING, (HA_LEAVES if guest.is_ha else IN_MAINTENANCE).format(**values))
     placed, free = facts.model.guest(guest.id), Intake(facts.model, guest.node).free_memory
-    if placed and guest.node in facts.model.resources.nodes and placed.memory > free:
+    if placed is None or guest.node not in facts.model.resources.nodes:
+        yield Finding(Severity.WARNING, _MEMORY_UNREAD.format(**values))
+    elif placed.memory > free:
         yield Finding(
             Severity.WARNING, LOW_MEMORY.format(**values, free=format_gib(free), most=format_gib(placed.memory))
         )
@@ -166,13 +140,8 @@ RUNS_ELSEWHERE = Text(
     code="guest.runs-elsewhere",
 )
 STOP_COPY = Text("Unless it is migrating, shut that copy down from inside the guest first")
-NOT_CHECKED = Text("Not checked: whether the guest is running on {nodes}", code="guest.copy-not-checked")
-CONFIRM_OFF = Text("If the guest was recovered from there, approve only if that node is powered off")
-_MAY_RUN_ELSEWHERE = Text(
-    "{guest} may be running on {node}, and a second copy would corrupt its disks. {why}", code="guest.may-run-elsewhere"
-)
-_WAS_THERE = Text("Its configuration was moved away from that node")
-_MAY_BE_SPLIT = Text("That node may belong to another partition with quorum")
+NOT_CHECKED = _copies.NOT_CHECKED
+CONFIRM_OFF = _copies.CONFIRM_OFF
 BY_HA = Text("HA starts {guest} and keeps it running: its requested state becomes started", code="guest.ha-start")
 ARMS_WATCHDOG = Text(
     "With an active HA resource, {node} resets {seconds} s after losing quorum", code="guest.arms-watchdog"
@@ -180,6 +149,7 @@ ARMS_WATCHDOG = Text(
 IN_MAINTENANCE = Text("{node} is in maintenance, so {guest} may soon be stopped again", code="guest.in-maintenance")
 HA_LEAVES = Text("{node} is in maintenance, so HA may move {guest} to another node", code="guest.ha-leaves-node")
 LOW_MEMORY = Text("{node} has {free} of memory free, and {guest} may use up to {most}", code="guest.low-memory")
+_MEMORY_UNREAD = Text("Not checked: whether {node} has enough free memory for {guest}", code="guest.memory-not-checked")
 
 SUBCOMMAND = Subcommand(
     name="start",

@@ -16,6 +16,8 @@ from bot.core.names import NodeName
 from bot.core.units import SECOND_US
 
 _LAST_WRITE_MARGIN_S = 20  # a node's last migration can end after its last status, which it writes every 5 to 10 s
+_CONFIRM_EVERY_S = 120
+_MAX_UNOBSERVED_S = 600  # between the last list of guests and a node's failure
 
 
 def wanted_departure_reads(measures: OpenMeasures, baseline: Baseline, seen: Observation) -> Iterator[WantedRead]:
@@ -25,8 +27,12 @@ def wanted_departure_reads(measures: OpenMeasures, baseline: Baseline, seen: Obs
         yield from ((Lrms, reader) for reader in seen.informed_readers(measures))
 
 
-def with_undecided(measures: OpenMeasures, baseline: Baseline, seen: Observation) -> OpenMeasures:
-    """Treat a node as outdated while a guest may have been taken from it. That is not stored, since it may prove wrong."""
+def with_baseline(measures: OpenMeasures, baseline: Baseline, seen: Observation) -> OpenMeasures:
+    """Add the absent nodes' last guests, and treat a node as outdated while a guest may have been taken from it.
+
+    The latter is not stored, since it may prove wrong.
+    """
+    measures = replace(measures, last_guests=baseline.last_guests)
     if not baseline.undecided:
         return measures
     member_ids = tuple(id_ for node, id_ in seen.views.ids.items() if node not in baseline.absent_since_s)
@@ -99,6 +105,13 @@ class Departures:
                     sources[vmid] = node
         return sources
 
+    @cached_property
+    def _moved(self) -> dict[int, str | None]:
+        """The former node of each guest that has moved since the baseline, or None for a new guest."""
+        earlier = {vmid: node for node, vmids in self.baseline.guests.items() for vmid in vmids}
+        current = self._guest_nodes or {}
+        return {vmid: earlier.get(vmid) for vmid, node in current.items() if earlier.get(vmid) != node}
+
     def _is_recorded(self, vmid: int, source: NodeName) -> bool:
         source_id = self.seen.views.ids[source]
         changes = (change for change in self.measures.missed if source_id not in change.informed_ids)
@@ -120,6 +133,8 @@ class Departures:
                 yield ClusterUsage, self.reader
             homes = {self._guest_nodes.get(vmid) for vmid in self._sources}
             yield from ((ReplicationStates, node) for node in self.seen.readers if node in homes)
+        elif self._absent and self._moved:  # a node may have been back for a while, and had these guests
+            yield Lrms, self.reader
 
     def apply(self) -> tuple[OpenMeasures, Baseline]:
         """Return the record with the new recoveries, and the next baseline."""
@@ -139,7 +154,39 @@ class Departures:
                 recovered = measures.with_recovery(disk, tuple(sorted(self._member_ids)))
                 # The absent node would also start a guest whose config was deleted.
                 measures = recovered if home else replace(measures, missed=recovered.missed)
-        return measures, self._next_baseline(self._guest_nodes | undecided, tuple(undecided))
+        baseline = self._next_baseline(self._guest_nodes | undecided, tuple(undecided))
+        last_guests = self._last_guests_of_removed()
+        last_guests.update({node: self._last_guests_of(node, measures, baseline) for node in self._absent})
+        return measures, replace(baseline, last_guests=last_guests)
+
+    def _last_guests_of_removed(self) -> dict[str, tuple[int, ...] | None]:
+        """Keep what is known of each removed node. One that has become a standalone host runs no guest of the cluster."""
+        views = self.seen.views
+        earlier = self.baseline.last_guests
+        removed = sorted({*earlier, *self.baseline.guests} - views.ids.keys())
+        return {node: () if views.is_unjoined(NodeName(node)) else earlier.get(node) for node in removed}
+
+    def _last_guests_of(self, node: NodeName, measures: OpenMeasures, current: Baseline) -> tuple[int, ...] | None:
+        was_absent = node in self.baseline.absent_since_s
+        earlier = self.baseline.last_guests.get(node) if was_absent else ()
+        if earlier is None:
+            return None
+        vmids = {*earlier, *current.guests.get(node, ())}
+        vmids.update(vmid for change in measures.missed if change.source == node for vmid in change.guests)
+        if not self._has_stayed_absent(node):
+            if not self._was_observed(node):
+                return None
+            # Between the two lists, any guest that has moved may have passed through the node.
+            vmids.update(vmid for vmid, source in self._moved.items() if source != node)
+        return tuple(sorted(vmids))
+
+    def _was_observed(self, node: NodeName) -> bool:
+        """Return whether the baseline dates from shortly before the node went silent."""
+        observed_s = self.baseline.observed_s
+        last_write_s = self._last_writes_s.get(node, 0)
+        was_writing = last_write_s >= observed_s - CLOCK_MARGIN_S  # otherwise its LRM does not date the failure
+        failed_s = last_write_s if was_writing else self.seen.at_us // SECOND_US
+        return bool(observed_s) and failed_s <= observed_s + _MAX_UNOBSERVED_S
 
     def _was_taken(self, vmid: int, source: NodeName, home: str | None) -> bool | None:
         """Tell a recovery from a migration before or after the node's absence. Return None if nothing shows that yet."""
@@ -189,4 +236,7 @@ class Departures:
             else:
                 absent_since_s[node] = max(self.seen.at_us // SECOND_US, self._last_writes_s.get(node, 0))
         guests = {node: tuple(vmids) for node, vmids in by_node.items()}
-        return replace(self.baseline, guests=guests, absent_since_s=absent_since_s, undecided=undecided)
+        baseline = replace(self.baseline, guests=guests, absent_since_s=absent_since_s, undecided=undecided)
+        now_s = self.seen.at_us // SECOND_US
+        is_due = baseline != self.baseline or abs(now_s - baseline.observed_s) >= _CONFIRM_EVERY_S
+        return replace(baseline, observed_s=now_s) if is_due else baseline

@@ -36,12 +36,16 @@ class Baseline:
         absent_since_s: When each absent node was first seen to be absent.
         undecided: Guests that are still listed on an absent node, which they left either before or after it failed.
         cleared_jobs: The unsynced jobs for which ZFS has shown no newer disks, so that it is not asked on every poll.
+        observed_s: When `guests` was last confirmed. It lags by a few minutes, so that few commands have to store it.
+        last_guests: See `OpenMeasures.last_guests`.
     """
 
     guests: Mapping[str, tuple[int, ...]] = field(default_factory=dict)
     absent_since_s: Mapping[str, int] = field(default_factory=dict)
     undecided: tuple[int, ...] = ()
     cleared_jobs: tuple[str, ...] = ()
+    observed_s: int = 0
+    last_guests: Mapping[str, tuple[int, ...] | None] = field(default_factory=dict)
 
 
 @dataclass(frozen=True)

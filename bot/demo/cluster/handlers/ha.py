@@ -141,7 +141,9 @@ def _answer(host: HostContext, argv: Argv) -> ProcessOutput | None:
 def _lrms(host: HostContext) -> ProcessOutput:
     if host.now.conf_of(host.node) is None or not (host.now.layout.has_idle_lrms or _is_used(host.now, host.node)):
         return ProcessOutput(exit=1)
-    names, used = host.now.member_conf(host.node).names, _used_nodes(host)
+    # The directory of a removed node stays, with the last status of its LRM.
+    names = dict.fromkeys((*host.now.member_conf(host.node).names, *host.now.pve_of(host.node).nodes))
+    used = _used_nodes(host)
     return ProcessOutput("".join(f"{ROOT}/nodes/{name}/lrm_status:{_lrm(host, name, used)}\n" for name in names))
 
 

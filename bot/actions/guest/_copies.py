@@ -1,0 +1,89 @@
+"""Decide whether a guest may still run on a node whose processes could not be read."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from dataclasses import replace
+
+from bot.actions.guest.facts import Selected
+from bot.cluster.node_verdict import NodeState, NodeVerdict
+from bot.core.action import Finding, PerNode, Severity
+from bot.core.bmc import BmcState
+from bot.core.i18n import Text
+from bot.core.names import NodeName
+
+
+def bmc_reads(guest: Selected) -> dict[NodeName, tuple[str, ...]]:
+    possible_hosts = {*guest.other_nodes, *_former_members(guest)}
+    return {node: read for node, read in guest.views.bmc_reads().items() if node in possible_hosts}
+
+
+def check_unread_nodes(guest: Selected, power_states: PerNode[BmcState]) -> Iterator[Finding]:
+    """Name the nodes that were not checked, and warn of each on which nothing else rules out a copy."""
+    views = replace(guest.views, bmc=power_states)
+    former = _former_members(guest)
+    unread = [
+        views.verdict(node) for node in (*guest.other_nodes, *former) if node not in guest.facts.processes.by_node
+    ]
+    doubts = {verdict.node: _find_doubt(guest, verdict) for verdict in unread if not verdict.is_off}
+    if unchecked := [node for node, doubt in doubts.items() if doubt or node not in former]:
+        yield Finding(Severity.WARNING, NOT_CHECKED.format(nodes=", ".join(unchecked)), CONFIRM_OFF)
+    for node, doubt in doubts.items():
+        if doubt:
+            text = _MAY_RUN_ELSEWHERE.format(guest=guest.label, node=node, why=doubt)
+            yield Finding(Severity.WARNING, text, _STILL_CONFIGURED.format(node=node) if node in former else None)
+
+
+def _former_members(guest: Selected) -> list[NodeName]:
+    """Return the configured hosts that were removed from the cluster and do not respond.
+
+    `pvecm delnode` stops nothing on the node. It leaves the status of its LRM behind, which a spare host never had.
+    """
+    if guest.is_standalone:
+        return []
+    views = guest.views
+    known = set(views.measures.last_guests)
+    for lrms in guest.facts.ha_facts.lrm.by_node.values():
+        known.update(lrms.by_node)
+    silent = (node for node in views.quorum.errors if node not in views.ids and node not in views.removed_nodes)
+    return sorted(node for node in silent if node in known)
+
+
+def _find_doubt(guest: Selected, verdict: NodeVerdict) -> Text | None:
+    """Return why the node may run the guest, or None if it is known not to have had it."""
+    measures = guest.views.measures
+    node = verdict.node
+    taken = {entry.guest for entry in measures.recovered_from(node)}
+    taken.update(disk.guest for disk in measures.disks_on(node))
+    taken.update(vmid for change in measures.missed if change.source == node for vmid in change.guests)
+    if guest.id in taken:
+        return _WAS_THERE
+    if verdict.is_on_but_silent:
+        return verdict.describe(with_time=False)
+    if verdict.state is not NodeState.UNKNOWN:
+        return _RUNS_UNREAD
+    if measures.forced or guest.views.verdict(node).may_be_quorate:
+        return _MAY_BE_SPLIT
+    return measures.unread or _check_last_guests(guest, node)
+
+
+def _check_last_guests(guest: Selected, node: NodeName) -> Text | None:
+    last_guests = guest.views.measures.last_guests.get(node)
+    if last_guests is None:
+        return _NOT_OBSERVED
+    return _MAY_HAVE_BEEN_THERE if guest.id in last_guests else None
+
+
+NOT_CHECKED = Text("Not checked: whether the guest is running on {nodes}", code="guest.copy-not-checked")
+CONFIRM_OFF = Text("If the guest was recovered from there, approve only if that node is powered off")
+_MAY_RUN_ELSEWHERE = Text(
+    "{guest} may be running on {node}, and a second copy would corrupt its disks. {why}", code="guest.may-run-elsewhere"
+)
+_WAS_THERE = Text("Its configuration was moved away from that node")
+_RUNS_UNREAD = Text("That node is running, but the bot cannot read its processes")
+_MAY_BE_SPLIT = Text("That node may belong to another partition with quorum")
+_NOT_OBSERVED = Text("The bot did not see which guests that node had when it went silent")
+_MAY_HAVE_BEEN_THERE = Text("The guest was on that node when it went silent, or moved at about that time")
+_STILL_CONFIGURED = Text(
+    "Removing {node} from the cluster did not stop its guests. Once it is reset, reinstalled or scrapped, delete it from config.toml"
+)
