@@ -57,7 +57,8 @@ _HARMLESS_WARNINGS = frozenset(
         "evacuate.replica-not-checked",  # only how much is copied
         "guest.moves-along",
         "guest.pending-changes",
-        "placement.ha-rebalances",
+        "placement.drops-connections",
+        "placement.ha-rebalances",  # only VMs, which migrate live
     }
 )
 # Only notes, but each stands for a check whose warning would need a second person.

@@ -9,6 +9,7 @@ from itertools import chain
 from typing import Any
 
 from bot.approvals.requirements import ApprovalRequirements, ReadOnlyRequirements, RedeclaredRequirements
+from bot.cluster.placement.ha_reactions import describe_new_moves
 from bot.commands._routine import describe_lapse
 from bot.commands.parser import Command
 from bot.commands.plan_format import abridge_packages, describe_timeout, format_packages, format_steps
@@ -112,7 +113,8 @@ def stale_reason(approved: Plan, now: Plan) -> Text | None:
         return HOST_CHANGED.format(nodes=", ".join(_changed_keys(_logins(approved.hosts), _logins(now.hosts))))
     if _untitled_steps(approved) != _untitled_steps(now):
         return STEPS_CHANGED
-    return describe_lapse(approved, now)
+    moves = describe_new_moves(approved.findings, now.findings)
+    return describe_lapse(approved, now) or (_MOVES_OTHER_GUESTS.format(finding=moves) if moves else None)
 
 
 def _is_unanswered(finding: Finding, approved: Plan) -> bool:
@@ -214,5 +216,9 @@ READ_ONLY_SETUP = Text(
 POLICY_CHANGED = Text("The policy or the cluster's config has changed since the request was made. Submit it again.")
 _NEEDS_STATEMENT = Text(
     "The bot can no longer verify a condition itself, so the approver has to. Submit the request again"
+)
+_MOVES_OTHER_GUESTS = Text(
+    "The change now affects a guest that its card did not name. {finding}. Submit the request again",
+    code="request.moves-other-guests",
 )
 _REDECLARED = Text("The command was edited in the config after this request. Submit a new request.")

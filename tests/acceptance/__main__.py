@@ -9,6 +9,7 @@ import time
 from pathlib import Path
 
 from tests.acceptance import (
+    affinity_scenarios,
     by_hand_scenarios,
     ceph_scenarios,
     cluster_scenarios,
@@ -39,6 +40,7 @@ SCENARIOS = (
     *by_hand_scenarios.SCENARIOS,
     *outage_scenarios.SCENARIOS,
     *guest_scenarios.SCENARIOS,
+    *affinity_scenarios.SCENARIOS,
     *repair_scenarios.SCENARIOS,
     *vm_scenarios.SCENARIOS,
     *ceph_scenarios.SCENARIOS,

@@ -65,6 +65,7 @@ NEVER_BLOCKING = {
     "placement.config-check",
     "placement.cpu-differs",
     "placement.cpu-insufficient",
+    "placement.drops-connections",
     "placement.memory-limits",
     "placement.qemu-too-old",
     "placement.snippet-missing",
@@ -112,9 +113,10 @@ _OF_REPAIR_OFFERS = {
     "pmxcfs.unresponsive",
     "replication.overwrites-on-return",
 }
+_OF_BALANCER = {"placement.ha-overwrites-newer-disks"}  # only a warning if the load balancer would do it
 # Refusals of shared code that do not apply to one subcommand.
 NOT_APPLICABLE = {
-    "evacuate evacuate": _OF_REPAIR_OFFERS,
+    "evacuate evacuate": {*_OF_REPAIR_OFFERS, *_OF_BALANCER},
     # These only quote the hang in the advice of another refusal.
     **{f"corosync {name}": {"pmxcfs.unresponsive"} for name in ("restart", "start", "stop")},
     # A reload writes no new file, and loading a newer one is its purpose.
@@ -134,6 +136,7 @@ NOT_APPLICABLE = {
     "maintenance leave": {"evacuate.insufficient-memory", "placement.return-no-space", *_VOLUMES},
     # The same, and maintenance stops no Ceph daemon.
     "maintenance enter": {
+        *_OF_BALANCER,
         *_OF_REPAIR_OFFERS,
         *_VOLUMES,
         "evacuate.cdrom-in-snapshot",
@@ -174,7 +177,8 @@ def refusal_codes(action: str, *subcommands: str) -> set[str]:
     codes = set()
     for name in subcommands or changes:
         subcommand = changes[name]
-        codes |= scan_checks(subcommand.change.check, subcommand.args) - NOT_APPLICABLE.get(f"{action} {name}", set())
+        check = inspect.unwrap(subcommand.change.check)  # `with_ha_effects` has its cases in test_ha_effects.py
+        codes |= scan_checks(check, subcommand.args) - NOT_APPLICABLE.get(f"{action} {name}", set())
     return codes - NEVER_BLOCKING - OF_BROKEN_NODES
 
 

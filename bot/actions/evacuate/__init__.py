@@ -10,6 +10,7 @@ from bot.cluster.operations.evacuate import plan as migrations
 from bot.cluster.operations.evacuate.checks import check
 from bot.cluster.operations.evacuate.facts import Args, Facts, all_followup_facts
 from bot.cluster.operations.evacuate.placement import place_guests
+from bot.cluster.operations.ha_effects import with_ha_effects
 from bot.core.action import Action, Subcommand, change_from_module
 from bot.core.i18n import Text
 from bot.core.names import NodeName
@@ -22,21 +23,20 @@ def _find_receivers(args: Args, facts: Facts) -> set[NodeName]:
 
 _CHANGE = change_from_module(migrations, check, settle_s=report.SETTLE_S, failure_report=failure_report)
 SUMMARY = Text("Migrate all guests off a node")
+_EVACUATE = Subcommand(
+    name="evacuate",
+    summary=SUMMARY,
+    args=Args,
+    facts=Facts,
+    followup_reads=all_followup_facts,
+    report=report.report,
+    change=replace(_CHANGE, receivers=_find_receivers),
+)
 ACTION = Action(
     name="evacuate",
     group="maintenance",
     summary=SUMMARY,
-    subcommands=(
-        Subcommand(
-            name="evacuate",
-            summary=SUMMARY,
-            args=Args,
-            facts=Facts,
-            followup_reads=all_followup_facts,
-            report=report.report,
-            change=replace(_CHANGE, receivers=_find_receivers),
-        ),
-    ),
+    subcommands=(with_ha_effects(_EVACUATE, "evacuate", lambda args, facts: facts.of(args)),),
     help=Text(
         "Guests migrate one at a time: running VMs live (`qm migrate --online`), running containers with downtime "
         "(`pct migrate --restart`), stopped guests and templates offline. HA resources migrate through HA. Do not "

@@ -6,6 +6,7 @@ from bot.actions.guest import unlock
 from bot.actions.guest._lists.migration import MigrationList
 from bot.actions.guest._lists.power import RebootList, ShutdownList, StartList
 from bot.actions.guest._lists.subcommands import with_lists
+from bot.cluster.operations.ha_effects import with_ha_effects
 from bot.core.action import Action
 from bot.core.i18n import Text
 
@@ -14,10 +15,10 @@ ACTION = Action(
     group="guests",
     summary=Text("Start, shut down, reboot, migrate or unlock a guest"),
     subcommands=(
-        with_lists(StartList),
-        with_lists(ShutdownList),
+        with_ha_effects(with_lists(StartList), "guest start", lambda _args, facts: facts.ha_facts),
+        with_ha_effects(with_lists(ShutdownList), "guest shutdown", lambda _args, facts: facts.ha_facts),
         with_lists(RebootList),
-        with_lists(MigrationList),
+        with_ha_effects(with_lists(MigrationList), "guest migrate", lambda _args, facts: facts.ha_facts),
         unlock.SUBCOMMAND,
     ),
     help=Text(

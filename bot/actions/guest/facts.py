@@ -7,6 +7,7 @@ from functools import cached_property
 from typing import ClassVar, Self, cast
 
 from bot.actions.guest.reads import GuestBackupTasks, GuestProcess, GuestState
+from bot.cluster.ha.balancer import LoadBalancer
 from bot.cluster.ha.facts import service_id
 from bot.cluster.health import changes
 from bot.cluster.operations.reboot.guests import facts as guests
@@ -210,6 +211,20 @@ def boot_reads(args: Args, facts: Facts) -> FollowupReads:
         **placement.followup_facts(guest.views, guests_of=guest.node, moves=False),
         **followups_in("health", changes.followup_facts(facts.health)),
     }
+
+
+def ha_move_reads(guest: Selected) -> FollowupReads:
+    """Request what shows which migrations by HA can follow a start or a shutdown, and whether they do harm."""
+    facts, views = guest.facts, guest.views
+    if facts.approved or guest.node not in views.ring or not facts.ha_config.by_sid:
+        return {}
+    reads = {**followups_in(placement.FIELD, {"balancer": {guest.node: LoadBalancer.ARGV}})}
+    if guest.is_ha:
+        reads |= facts.disk_evidence.followup_reads(views)
+    ha = facts.ha_facts.scheduler
+    if guest.is_ha and (ha.has_partners(guest.sid) or ha.node_rule(guest.sid)):
+        reads |= {**placement.followup_facts(views), "resources": {guest.node: Resources.ARGV}}
+    return reads
 
 
 def start_reads(args: Args, facts: Facts) -> FollowupReads:

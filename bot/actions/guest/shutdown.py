@@ -6,15 +6,20 @@ from collections.abc import Iterator
 from dataclasses import replace
 
 from bot.actions.guest import binding, checks, outcome
-from bot.actions.guest.facts import Facts, PowerFacts, Selected, ShutdownArgs, select, state_reads
+from bot.actions.guest.facts import Facts, PowerFacts, Selected, ShutdownArgs, ha_move_reads, select, state_reads
 from bot.actions.guest.reads import STOPPED
 from bot.cluster._failures.findings import describe_failures, select_persistent
 from bot.cluster._failures.tasks import STOP
 from bot.cluster.operations.evacuate.plan import RUN
 from bot.cluster.operations.reboot.guests import steps
+from bot.cluster.placement.checks import check_balancer
 from bot.cluster.pve import protected
-from bot.core.action import Finding, Report, Severity, Step, Subcommand, blocker
+from bot.core.action import Finding, FollowupReads, Report, Severity, Step, Subcommand, blocker
 from bot.core.i18n import Text, suggest
+
+
+def _followup_reads(args: ShutdownArgs, facts: Facts) -> FollowupReads:
+    return {**state_reads(args, facts), **ha_move_reads(select(args, facts))}
 
 
 def check(args: ShutdownArgs, facts: Facts) -> list[Finding]:
@@ -27,7 +32,10 @@ def check(args: ShutdownArgs, facts: Facts) -> list[Finding]:
         or [*checks.check_lock(guest)]
         or [*checks.check_responsive(guest), *checks.check_ha(guest, "started")]
     )
-    return refused or [*_describe(guest, args.timeout_s), *_check_earlier_shutdowns(guest)]
+    if refused:
+        return refused
+    balanced = check_balancer(guest.facts.model, without=[guest.sid])
+    return [*_describe(guest, args.timeout_s), *_check_earlier_shutdowns(guest), *balanced]
 
 
 def _check_earlier_shutdowns(guest: Selected) -> Iterator[Finding]:
@@ -94,7 +102,7 @@ SUBCOMMAND = Subcommand(
     summary=Text("Shut a guest down"),
     args=ShutdownArgs,
     facts=PowerFacts,
-    followup_reads=state_reads,
+    followup_reads=_followup_reads,
     report=report,
     change=outcome.guest_change(
         summary=summarize,

@@ -6,7 +6,16 @@ from collections.abc import Iterator
 from dataclasses import dataclass, field, replace
 
 from bot.actions.guest import _copies, binding, checks, outcome
-from bot.actions.guest.facts import HIBERNATED_LOCK, Args, Facts, PowerFacts, Selected, select, start_reads
+from bot.actions.guest.facts import (
+    HIBERNATED_LOCK,
+    Args,
+    Facts,
+    PowerFacts,
+    Selected,
+    ha_move_reads,
+    select,
+    start_reads,
+)
 from bot.actions.guest.reads import RUNNING
 from bot.cluster.ha.checks import check_service_errors
 from bot.cluster.ha.status import MAINTENANCE
@@ -15,6 +24,7 @@ from bot.cluster.operations.evacuate.plan import RUN
 from bot.cluster.operations.reboot.guests import steps
 from bot.cluster.placement._ha_moves import check_ha_moves
 from bot.cluster.placement.capacity import Intake
+from bot.cluster.placement.checks import check_balancer
 from bot.cluster.placement.messages import format_gib
 from bot.cluster.pve.guest_selector import GuestList
 from bot.cluster.pve.power_failures import explain_failures, failed_tasks
@@ -46,8 +56,7 @@ class _StartFacts(PowerFacts):
 def _followup_reads(args: Args, facts: Facts) -> FollowupReads:
     if not (facts.approved and isinstance(facts, _StartFacts)):
         guest = select(args, facts)
-        on_zfs = facts.disk_evidence.followup_reads(guest.views) if guest.is_ha else {}
-        return {**start_reads(args, facts), **on_zfs, "power_states": _copies.bmc_reads(guest)}
+        return {**start_reads(args, facts), **ha_move_reads(guest), "power_states": _copies.bmc_reads(guest)}
     failed = failed_tasks(facts.history, {select(args, facts).id})
     return {**start_reads(args, facts), "task_logs": {node: TaskLogs.argv(tasks) for node, tasks in failed.items()}}
 
@@ -60,7 +69,10 @@ def check(args: Args, facts: Facts) -> list[Finding]:
         or [*(() if guest.entry.lock == HIBERNATED_LOCK else checks.check_lock(guest))]
         or [*checks.check_ha(guest, "stopped", "disabled")]
     )
-    return refused or [*_check_failback(args, guest), *_describe(guest), *checks.boot_warnings(guest)]
+    if refused:
+        return refused
+    balanced = check_balancer(guest.facts.model)
+    return [*_check_failback(args, guest), *_describe(guest), *checks.boot_warnings(guest), *balanced]
 
 
 def _check_failback(args: Args, guest: Selected) -> list[Finding]:

@@ -15,13 +15,14 @@ from bot.actions.ha.facts import (
     ArmFacts,
     DisarmArgs,
     Facts,
+    MoveFacts,
     RemoveArgs,
     SetArgs,
     StatusFacts,
     followup_candidates,
-    followup_facts,
     followup_status,
 )
+from bot.cluster.operations.ha_effects import with_ha_effects
 from bot.core.action import Action, Change, NoArgs, Report, Subcommand
 from bot.core.i18n import Text
 
@@ -65,8 +66,8 @@ REMOVE = Subcommand(
     name="remove",
     summary=Text("Remove a guest from HA without stopping it"),
     args=RemoveArgs,
-    facts=Facts,
-    followup_reads=followup_facts,
+    facts=MoveFacts,
+    followup_reads=remove.followup_reads,
     report=remove.report,
     change=Change(
         summary=remove.summarize,
@@ -152,6 +153,13 @@ ACTION = Action(
     name="ha",
     group="guests",
     summary=Text("Manage high availability"),
-    subcommands=(STATUS, ADD, REMOVE, SET, DISARM, ARM),
+    subcommands=(
+        STATUS,
+        with_ha_effects(ADD, "ha add", lambda _args, facts: facts),
+        with_ha_effects(REMOVE, "ha remove", remove.without_resource),
+        with_ha_effects(SET, "ha set", lambda _args, facts: facts),
+        DISARM,
+        with_ha_effects(ARM, "ha arm", lambda _args, facts: facts),
+    ),
     help=HELP,
 )

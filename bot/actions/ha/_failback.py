@@ -7,30 +7,30 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Iterator
 
-from bot.actions.ha.facts import AddArgs, ArmFacts, Facts, SetArgs
+from bot.actions.ha.facts import AddArgs, Facts, MoveFacts, SetArgs
 from bot.cluster.fitness import Part
 from bot.cluster.ha.balancer import LoadBalancer
 from bot.cluster.ha.facts import followup_guests, service_id
 from bot.cluster.placement._ha_moves import check_ha_moves
-from bot.cluster.placement.facts import PlacementFacts
-from bot.cluster.placement.model import ClusterModel
+from bot.cluster.placement.checks import check_balancer
 from bot.cluster.pve.resources import Resources
 from bot.core.action import Finding, FollowupReads
 
-_STARTED = frozenset({"started", "enabled"})  # `enabled` is an alias
-
 
 def followup_reads(args: object, facts: Facts) -> FollowupReads:
-    """Request nothing while every job has synced from its guest's node."""
-    if not isinstance(facts, ArmFacts) or not facts.views.ring:
+    """Request the guests only if a job has not synced from its guest's node, a node is broken or HA has rules."""
+    if not isinstance(facts, MoveFacts) or not facts.views.ring:
         return {}
     views = facts.views
     owners = facts.owners or {}
     on_zfs = facts.disk_evidence.followup_reads(views)
     has_reversed = any(owners.get(job.guest) == job.target for job in facts.disk_evidence.config(views).jobs)
-    if not (on_zfs or has_reversed or views.measures.newer_disks or views.fitness.faults):
-        return {}
-    return {**on_zfs, **followup_guests(args, facts), "balancer": {views.lowest_node: LoadBalancer.ARGV}}
+    balancer = {"balancer": {views.lowest_node: LoadBalancer.ARGV}}
+    rules = facts.scheduler.configured_rules
+    may_harm = on_zfs or has_reversed or views.measures.newer_disks or views.fitness.faults
+    if not (may_harm or rules.rules or rules.affinities):
+        return balancer
+    return {**on_zfs, **followup_guests(args, facts), **balancer}
 
 
 def check_resource(args: AddArgs | SetArgs, facts: Facts) -> Iterator[Finding]:
@@ -39,6 +39,8 @@ def check_resource(args: AddArgs | SetArgs, facts: Facts) -> Iterator[Finding]:
         yield from _check_owner(args, facts)
     if args.state in {None, "started"}:
         yield from _check(facts, [args.sid.id])
+    if args.state != "ignored" and isinstance(facts, MoveFacts):
+        yield from check_balancer(facts.model, without=[facts.full_sid(args.sid)])
 
 
 def _check_owner(args: AddArgs | SetArgs, facts: Facts) -> Iterator[Finding]:
@@ -54,21 +56,13 @@ def _check_owner(args: AddArgs | SetArgs, facts: Facts) -> Iterator[Finding]:
 
 
 def check_all(facts: Facts) -> Iterator[Finding]:
-    started = {sid for sid, resource in facts.scheduler.config.by_sid.items() if resource.state in _STARTED}
+    started = {sid for sid, resource in facts.scheduler.config.by_sid.items() if resource.wants_start}
     guests = (facts.resources.any or Resources()).guests.values()
     yield from _check(facts, {guest.id for guest in guests if service_id(guest) in started} - facts.failed_guests)
+    if isinstance(facts, MoveFacts):
+        yield from check_balancer(facts.model, arms=True)
 
 
 def _check(facts: Facts, vmids: Iterable[int]) -> Iterator[Finding]:
-    if not isinstance(facts, ArmFacts):
-        return
-    model = ClusterModel(
-        facts.resources.any or Resources(),
-        replication=facts.disk_evidence.config(facts.views),
-        ha=facts.scheduler,
-        facts=PlacementFacts(balancer=facts.balancer),
-        disk_evidence=facts.disk_evidence,
-        newer_disks=facts.views.measures.newer_disks,
-        fitness=facts.views.fitness,
-    )
-    yield from check_ha_moves(model, vmids, [node for node in facts.nodes if facts.views.online(node)])
+    if isinstance(facts, MoveFacts):
+        yield from check_ha_moves(facts.model, vmids, [node for node in facts.nodes if facts.views.online(node)])

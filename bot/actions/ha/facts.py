@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from dataclasses import dataclass, field
+from functools import cached_property
 
 from bot.actions.ha.args import AttemptCount, DisarmMode, RequestedState, ServiceId
 from bot.cluster.ha.balancer import LoadBalancer
@@ -20,6 +21,8 @@ from bot.cluster.host.reachability import Paths
 from bot.cluster.host.services import Daemons
 from bot.cluster.links.state import LinkStats
 from bot.cluster.placement._newer_disks import DiskEvidence
+from bot.cluster.placement.facts import PlacementFacts
+from bot.cluster.placement.model import ClusterModel
 from bot.cluster.pve import power_failures
 from bot.cluster.pve.api_status import ApiStatus
 from bot.cluster.pve.guest_config import GuestFile
@@ -155,16 +158,34 @@ class Facts(HaFacts):
 
 
 @dataclass(frozen=True, kw_only=True)
-class ArmFacts(Facts):
-    """For `arm`, `add` and `set`: also reads where the guests and their disks are, and the signs of life of missing nodes."""
+class MoveFacts(Facts):
+    """For a change after which HA may migrate guests: also reads where their disks are."""
+
+    disk_evidence: DiskEvidence = field(default_factory=DiskEvidence)
+    balancer: PerNode[LoadBalancer] = NOT_QUERIED
+
+    @cached_property
+    def model(self) -> ClusterModel:
+        return ClusterModel(
+            self.resources.any or Resources(),
+            replication=self.disk_evidence.config(self.views),
+            ha=self.scheduler.with_balancer(self.balancer),
+            facts=PlacementFacts(balancer=self.balancer),
+            disk_evidence=self.disk_evidence,
+            newer_disks=self.views.measures.newer_disks,
+            fitness=self.views.fitness,
+        )
+
+
+@dataclass(frozen=True, kw_only=True)
+class ArmFacts(MoveFacts):
+    """For `arm`, `add` and `set`: also reads where the guests are, and the signs of life of missing nodes."""
 
     metrics: PerNode[NodeMetrics] = NO_ANSWERS
     processes: PerNode[GuestProcesses] = NO_ANSWERS
     keys: PerNode[KeyLists] = NO_ANSWERS
     api: PerNode[ApiStatus] = NO_ANSWERS
     link_stats: PerNode[LinkStats] = NO_ANSWERS
-    disk_evidence: DiskEvidence = field(default_factory=DiskEvidence)
-    balancer: PerNode[LoadBalancer] = NOT_QUERIED
 
 
 @dataclass(frozen=True, kw_only=True)

@@ -3,9 +3,10 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
+from dataclasses import replace
 from shlex import join
 
-from bot.actions.ha import messages, steps
+from bot.actions.ha import _failback, messages, steps
 from bot.actions.ha.args import RequestedState
 from bot.actions.ha.checks import (
     UNPROTECTED,
@@ -15,12 +16,25 @@ from bot.actions.ha.checks import (
     warn_no_master,
     watchdog_release_note,
 )
-from bot.actions.ha.facts import Facts, RemoveArgs
+from bot.actions.ha.facts import Facts, MoveFacts, RemoveArgs, followup_facts
 from bot.actions.ha.reporting import build_report
 from bot.cluster.ha import checks
 from bot.cluster.ha.config import HaResource
-from bot.core.action import Finding, Report, Severity, Step
+from bot.core.action import Finding, FollowupReads, PerNode, Report, Severity, Step
 from bot.core.i18n import Text
+
+
+def followup_reads(args: RemoveArgs, facts: Facts) -> FollowupReads:
+    return {**_failback.followup_reads(args, facts), **followup_facts(args, facts)}
+
+
+def without_resource(args: RemoveArgs, facts: MoveFacts) -> MoveFacts:
+    """Return the facts with the rules as the removal leaves them. A rule that conflicted may then take effect."""
+    if facts.purges_rules is False:
+        return facts
+    sid = facts.full_sid(args.sid)
+    purged = {node: rules.without(sid) for node, rules in facts.rules.by_node.items()}
+    return replace(facts, rules=PerNode(purged, facts.rules.errors))
 
 
 def summarize(args: RemoveArgs, facts: Facts) -> Text:

@@ -7,6 +7,7 @@ from __future__ import annotations
 
 from bot.actions.maintenance import enter, leave, reporting, status
 from bot.cluster.ha.facts import followup_guests
+from bot.cluster.operations.ha_effects import with_ha_effects
 from bot.cluster.operations.maintenance import steps as ha_steps
 from bot.cluster.operations.maintenance.facts import Args, Facts, followup_return
 from bot.core.action import Action, Change, NoArgs, Subcommand
@@ -74,6 +75,10 @@ ACTION = Action(
     name="maintenance",
     group="maintenance",
     summary=Text("Manage a node's HA maintenance mode"),
-    subcommands=(STATUS, ENTER, LEAVE),
+    subcommands=(
+        STATUS,
+        with_ha_effects(ENTER, "maintenance enter", lambda _args, facts: facts),
+        with_ha_effects(LEAVE, "maintenance leave", lambda _args, facts: facts),
+    ),
     help=HELP,
 )

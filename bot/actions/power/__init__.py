@@ -10,6 +10,7 @@ from bot.actions.power.facts import Args, BootArgs, Facts, OffArgs, followup_fac
 from bot.actions.power.status import STATUS, UNKNOWN_NODE
 from bot.cluster.ha._arrivals import forecast_arrivals
 from bot.cluster.operations.fencing import fence_step
+from bot.cluster.operations.ha_effects import with_ha_effects
 from bot.cluster.operations.reboot.args import MAX_MINUTES
 from bot.cluster.operations.reboot.plan import BAD_MINUTES
 from bot.core import overrides
@@ -145,7 +146,12 @@ ACTION = Action(
     name="power",
     group="maintenance",
     summary=Text("Switch a node's power through its BMC"),
-    subcommands=(_ON, _OFF, _CYCLE, STATUS),
+    subcommands=(
+        with_ha_effects(_ON, "power on", lambda _args, facts: facts),
+        _OFF,
+        with_ha_effects(_CYCLE, "power cycle", lambda _args, facts: facts),
+        STATUS,
+    ),
     help=Text(
         "`off` and `cycle` cut the power at once, which kills the node's guests. They are for a node that is frozen "
         "or cut off. For a working node, use `poweroff` or `reboot`, which drain it first.\n"

@@ -8,14 +8,17 @@ from bot.actions.return_node._cluster_boot import with_boot_check
 from bot.actions.return_node._dispatch import with_failback
 from bot.actions.return_node.cluster import WHOLE_CLUSTER
 from bot.actions.return_node.plan import RETURN
+from bot.cluster.operations.ha_effects import with_ha_effects
 from bot.core.action import Action
 from bot.core.i18n import Text
+
+_ONE_NODE = with_ha_effects(with_failback(RETURN), "return", lambda _args, facts: facts.for_guests.ha_facts)
 
 ACTION = Action(
     name="return",
     group="maintenance",
     summary=RETURN.summary,
-    subcommands=(replace(with_failback(RETURN), whole_cluster=with_boot_check(WHOLE_CLUSTER)),),
+    subcommands=(replace(_ONE_NODE, whole_cluster=with_boot_check(WHOLE_CLUSTER)),),
     help=Text(
         "After a fence or a recovery, it powers the node on, resumes replication and migrates the recovered guests "
         "back. That overwrites the node's newer disks, unless you add `--keep-disks`. `--no-migrate` leaves the guests "

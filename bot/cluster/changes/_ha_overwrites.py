@@ -94,7 +94,11 @@ def check_failback(
 def _advise_ignoring(move: _Move, ha: HaScheduler) -> Text:
     """Let HA recover the guest first. If it is ignored before that, it stays down."""
     host, _ = ha.status.services.get(move.sid, ("", ""))
-    return (_AWAIT_RECOVERY if host == move.holder else _IGNORE_IN_HA).format(sid=move.sid)
+    return _AWAIT_RECOVERY.format(sid=move.sid) if host == move.holder else _advise_holding(move)
+
+
+def _advise_holding(move: _Move) -> Text:
+    return (_IGNORE_IN_HA if move.is_certain else _EXEMPT_OR_IGNORE).format(sid=move.sid)
 
 
 def warn_of_failback(
@@ -135,7 +139,7 @@ def _warn(move: _Move, online: Collection[NodeName], ha: HaScheduler) -> Finding
     host, _ = ha.status.services.get(sid, ("", ""))
     if host not in online:  # HA does not recover an ignored guest
         return replace(warning, fix=_AWAIT_RECOVERY.format(sid=sid))
-    return replace(warning, fix=_IGNORE_IN_HA.format(sid=sid), command=f"ha set {sid} --state ignored")
+    return replace(warning, fix=_advise_holding(move), command=f"ha set {sid} --state ignored")
 
 
 _FAILS_BACK = Text(
@@ -156,5 +160,9 @@ _DEFERRED = Text(
     code="power.failback-deferred",
 )
 _IGNORE_IN_HA = Text("To keep that data, first run {suggestion}").suggest("ha set {sid} --state ignored")
+_EXEMPT_OR_IGNORE = Text(
+    "To keep that data and HA's protection, first turn off auto-rebalance for {sid} in Datacenter > HA (Proxmox VE "
+    "9.2). Otherwise, run {suggestion}"
+).suggest("ha set {sid} --state ignored")
 _AWAIT_RECOVERY = Text("To keep that data, wait until HA has recovered {sid}, then run `ha set {sid} --state ignored`")
 _QUORUM_FIRST = Text("To keep that data, restore quorum without {node}, then run `ha set {sid} --state ignored`")

@@ -9,10 +9,8 @@ from collections.abc import Collection
 from dataclasses import dataclass
 
 from bot.cluster.ha.selection import HaScheduler
-from bot.cluster.ha.status import ERROR, MAINTENANCE
+from bot.cluster.ha.status import ERROR
 from bot.core.names import NodeName
-
-_STARTED = frozenset({"started", "enabled"})  # `enabled` is an alias
 
 
 @dataclass(frozen=True)
@@ -33,33 +31,43 @@ class Arrivals:
 
 def forecast_arrivals(ha: HaScheduler, node: NodeName, online: Collection[NodeName]) -> Arrivals:
     """Assume that HA is armed, that `node` is out of maintenance, and that offline nodes have been fenced by then."""
-    others = [other for other in usable_nodes(ha) if other in online and other != node]
+    others = [other for other in ha.usable_nodes if other in online and other != node]
     available = {node, *others}
     may_balance = ha.balancer.is_on or ha.balancer_unread is not None
     drawn = set()
     balanced: set[str] = set()
     for sid, (host, state) in ha.status.services.items():
         resource = ha.config.by_sid.get(sid)
-        if resource is None or resource.state not in _STARTED or state == ERROR:
+        if resource is None or not resource.wants_start or state == ERROR:
             continue
         hosts = (NodeName(host),) if host in online else ha.candidates(sid, others)
         if not hosts or node in hosts or not is_allowed(ha, sid, node, available):
             continue
         if any(is_drawn(ha, sid, source, node, available) for source in hosts):
             drawn.add(sid)
-        elif may_balance:  # it takes stopped partners along
+        elif may_balance and not ha.is_exempt_from_balancing(sid):  # it takes stopped partners along
             balanced.update(filter(ha.config.manages, ha.colocated(sid)))
     return Arrivals(frozenset(drawn), frozenset(balanced - drawn))
+
+
+def find_balanced(ha: HaScheduler) -> list[str]:
+    """Return the running services that the load balancer, if it is on, may move."""
+    nodes = ha.usable_nodes
+    sids = []
+    for sid, (host, state) in sorted(ha.status.services.items()):
+        resource = ha.config.by_sid.get(sid)
+        is_running = resource is not None and resource.wants_start and state != ERROR
+        if not is_running or ha.is_exempt_from_balancing(sid):
+            continue
+        is_free = not (ha.node_rule(sid) or ha.has_partners(sid))
+        if any(node != host and (is_free or is_allowed(ha, sid, node, nodes)) for node in nodes):
+            sids.append(sid)
+    return sids
 
 
 def is_deferred(ha: HaScheduler, node: NodeName) -> bool:
     """Return whether nothing arrives before `ha arm` or `maintenance leave`, which have their own checks."""
     return bool(ha.status.disarm) or node in ha.status.asked
-
-
-def usable_nodes(ha: HaScheduler) -> list[NodeName]:
-    manager = ha.status
-    return [node for node in ha.nodes if node not in manager.asked and manager.nodes.get(node) != MAINTENANCE]
 
 
 def is_allowed(ha: HaScheduler, sid: str, target: NodeName, available: Collection[NodeName]) -> bool:

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import re
 from collections.abc import Mapping, Sequence
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from functools import cached_property
 from itertools import pairwise
 from typing import ClassVar, Self
@@ -37,12 +37,18 @@ class HaResource:
         group: Its HA group, up to Proxmox VE 8; "" for none.
         failback: Whether it returns to a node of higher priority.
         settings: All options except the state, named as in `ha-manager add`.
+        auto_rebalance: Whether the load balancer may move it (Proxmox VE 9.2).
     """
 
     state: str
     group: str = ""
     failback: bool = True
     settings: Mapping[str, str] = field(default_factory=dict, compare=False)
+    auto_rebalance: bool = field(default=True, kw_only=True)
+
+    @property
+    def wants_start(self) -> bool:
+        return self.state in {"started", "enabled"}  # `enabled` is an alias
 
 
 @dataclass(frozen=True)
@@ -69,7 +75,9 @@ def _parse_resource(entry: ConfigSection) -> HaResource:
     failback = "failback" not in entry.keys or entry.get_bool("failback")
     # Comments are percent-encoded (Tools.pm, encode_text).
     settings = {key: unquote(value) for key, value in entry.keys.items() if key != "state"}
-    return HaResource(entry.keys.get("state", "started"), entry.keys.get("group", ""), failback, settings)
+    auto_rebalance = "auto-rebalance" not in entry.keys or entry.get_bool("auto-rebalance")
+    state = entry.keys.get("state", "started")
+    return HaResource(state, entry.keys.get("group", ""), failback, settings, auto_rebalance=auto_rebalance)
 
 
 @dataclass(frozen=True)
@@ -191,6 +199,14 @@ class HaRules:
             for bundle in set(map(self.colocated, rule.resources)) if rule.apart else ():
                 found.setdefault(bundle, []).append(rule)
         return found
+
+    def without(self, sid: str) -> HaRules:
+        def others(resources: tuple[str, ...]) -> tuple[str, ...]:
+            return tuple(other for other in resources if other != sid)
+
+        rules = (replace(rule, resources=others(rule.resources)) for rule in self.rules)
+        affinities = (replace(rule, resources=others(rule.resources)) for rule in self.affinities)
+        return HaRules(tuple(rules), tuple(affinities))
 
     def for_node(self, node: str) -> tuple[HaRule, ...]:
         return tuple(rule for rule in self.rules if node in rule.nodes)

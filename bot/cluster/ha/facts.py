@@ -130,7 +130,9 @@ class HaFacts:
     @cached_property
     def scheduler(self) -> HaScheduler:
         config, rules = self.resource_config or HaResources(), self.rule_config or HaRules()
-        return HaScheduler(self.nodes, config, rules, self.state or Ha())
+        unanswered = (read for read in (self.services, self.rules, self.ha) if not read.by_node)
+        unread = next((why for read in unanswered for why in read.errors.values()), None)
+        return HaScheduler(self.nodes, config, rules, self.state or Ha(), unread=unread)
 
     def _prefer_main_partition(self, each: PerNode[T]) -> T | None:
         """Return an answer from the main partition, whose /etc/pve is current, or else any answer."""

@@ -12,7 +12,7 @@ from functools import cached_property
 
 from bot.cluster.ha.balancer import LoadBalancer
 from bot.cluster.ha.config import GROUP, Affinity, HaResources, HaRule, HaRules
-from bot.cluster.ha.status import Ha
+from bot.cluster.ha.status import MAINTENANCE, Ha
 from bot.core.action import PerNode
 from bot.core.i18n import Text
 from bot.core.names import NodeName
@@ -30,6 +30,7 @@ class HaScheduler:
     Attributes:
         nodes: All members of the cluster, online or not.
         balancer_unread: Why `balancer` could not be read, if so.
+        unread: Likewise for the resources, the rules or the status.
     """
 
     nodes: Sequence[NodeName] = ()
@@ -38,6 +39,7 @@ class HaScheduler:
     status: Ha = field(default_factory=Ha)
     balancer: LoadBalancer = field(default_factory=LoadBalancer, kw_only=True)
     balancer_unread: Text | None = field(default=None, kw_only=True)
+    unread: Text | None = field(default=None, kw_only=True)
 
     def with_balancer(self, reads: PerNode[LoadBalancer]) -> HaScheduler:
         unread = None if reads.by_node else next(iter(reads.errors.values()), None)
@@ -63,6 +65,38 @@ class HaScheduler:
 
     def colocated(self, *sids: str) -> frozenset[str]:
         return self.rules.colocated(*sids)
+
+    def connected(self, sid: str) -> frozenset[str]:
+        """Return the service and all that a chain of affinity rules, of either kind, links with it."""
+        return self._chains.colocated(sid)
+
+    def has_partners(self, sid: str) -> bool:
+        return len(self.connected(sid)) > 1
+
+    @cached_property
+    def _chains(self) -> HaRules:
+        return HaRules(affinities=tuple(replace(rule, apart=False) for rule in self.rules.affinities))
+
+    @cached_property
+    def usable_nodes(self) -> tuple[NodeName, ...]:
+        """The nodes that are neither in maintenance nor about to enter it, online or not."""
+        status = self.status
+        return tuple(node for node in self.nodes if node not in status.asked and status.nodes.get(node) != MAINTENANCE)
+
+    def is_exempt_from_balancing(self, sid: str) -> bool:
+        """Return whether `auto-rebalance 0` holds the service, once started, and so all that are kept together with it.
+
+        Source: pve-ha-manager after 5.2.0, test_resource_bundles.pl.
+        """
+        for member in self.colocated(sid):
+            resource = self.config.by_sid.get(member)
+            if resource and not resource.auto_rebalance and (member == sid or resource.wants_start):
+                return True
+        return False
+
+    def preferred_nodes(self, sid: str, available: Collection[NodeName]) -> list[NodeName]:
+        """Return the available nodes of the highest priority in the service's node rule."""
+        return [node for node, veto in self._own_vetoes(sid, available, {}).items() if not veto]
 
     def node_rule(self, sid: str) -> HaRule | None:
         """Return the service's node rule, which those kept together share."""

@@ -134,6 +134,7 @@ class Ha:
         timestamp_s: The master's last write, by its own clock.
         asked_at_s: The time of the read, by the bot's clock.
         disarm_mode: "freeze" or "ignore" while HA is disarming or disarmed.
+        targets: The target of each service that is migrating.
     """
 
     ARGV: ClassVar = ("cat", "/etc/pve/ha/manager_status")
@@ -151,6 +152,7 @@ class Ha:
     timestamp_s: int | None = field(default=None, compare=False)
     asked_at_s: int = field(default=0, compare=False)
     disarm_mode: str = field(default="", kw_only=True)
+    targets: Mapping[str, str] = field(default_factory=dict, kw_only=True, compare=False)
 
     @classmethod
     def parse(cls, output: CommandResult) -> Self:
@@ -177,7 +179,11 @@ class Ha:
             state, mode = str(disarm.get("state", "")), str(disarm.get("mode", ""))
             timestamp_s = int(document["timestamp"]) if "timestamp" in document else None
             asked_at_s = output.sent_at_us // 1_000_000
-            return cls(services, nodes, state, master, asked, homes, running, timestamp_s, asked_at_s, disarm_mode=mode)
+            targets = {
+                sid: str(s["target"]) for sid, s in _section_items(document, "service_status") if s.get("target")
+            }
+            status = cls(services, nodes, state, master, asked, homes, running, timestamp_s, asked_at_s)
+            return replace(status, disarm_mode=mode, targets=targets)
         except (KeyError, TypeError, AttributeError, ValueError, OverflowError) as error:
             raise ParseError(f"line 1: not the state of the HA manager: {error}") from error
 

@@ -6,9 +6,11 @@ from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 from dataclasses import replace
 
 from bot.cluster._overwrites import with_loss
+from bot.cluster.ha._arrivals import find_balanced
 from bot.cluster.measures import NewerDisk
 from bot.cluster.placement import _volumes, compatibility, refusals, risks
 from bot.cluster.placement._failed_targets import check_earlier_moves
+from bot.cluster.placement._ha_moves import warn_of_balanced_overwrites
 from bot.cluster.placement.capacity import Intake, Shortage
 from bot.cluster.placement.guest import Guest
 from bot.cluster.placement.messages import DETAIL, format_gib, format_guests
@@ -23,6 +25,7 @@ Move = tuple[Guest, NodeName, NodeName]
 """A guest, the node that it leaves and a node that it may go to."""
 
 _MAX_DETAILS = 3
+_MAX_GUESTS = 12
 _OVS_DATAPATH = "ovs-system"  # the interface that a node with Open vSwitch bridges has
 
 
@@ -62,11 +65,27 @@ def check_moves(
             finding = with_loss(replace(finding, level=Severity.BAD, blocks=True, override=REPLICATION), losses[code])
         yield finding
     yield from _check_hardware(model, moves, ha_chooses=ha_chooses)
+    yield from _check_connections(model, moves)
     yield from _check_failures(model, moves)
     yield from _check_borrowers(model, guests)
     yield from _unchecked(model, moves)
     yield from _note_unread_disks(model, moves)
     yield from note_unread_options(model, {target for _, _, target in moves})
+
+
+def _check_connections(model: ClusterModel, moves: Sequence[Move]) -> Iterator[Finding]:
+    """HA does not pass --with-conntrack-state (pve-ha-manager 5.2.0, Resources/PVEVM.pm: migrate)."""
+    exposed = {}
+    for guest, source, target in moves:
+        is_filtered = guest.migrates_live and guest.needs.has_firewall
+        if is_filtered and (guest.is_ha or not model.keeps_connections(guest, source, target)):
+            exposed[guest.id] = guest
+    firewall = model.facts.firewall
+    if exposed and firewall.errors:
+        yield Finding(Severity.NOTE, _FIREWALL_UNREAD.format(guests=format_guests(exposed.values())))
+    elif firewall.any and (vmids := sorted(firewall.any.vmids.intersection(exposed))):
+        text = DROPS_CONNECTIONS.format(guests=format_guests(exposed[vmid] for vmid in vmids))
+        yield Finding(Severity.WARNING, text, subject=Subject(guests=tuple(vmids)))
 
 
 def _check_failures(model: ClusterModel, moves: Sequence[Move]) -> Iterator[Finding]:
@@ -191,9 +210,28 @@ def describe_obstacles(found: Iterable[tuple[Guest, Sequence[Text]]]) -> Text:
     return join_texts(named, ", ")
 
 
-def check_balancer(model: ClusterModel) -> Iterator[Finding]:
-    if model.rebalances and model.ha.config.by_sid:
-        yield Finding(Severity.WARNING, REBALANCES, PAUSE_BALANCER)
+def check_balancer(model: ClusterModel, without: Collection[str] = (), *, arms: bool = False) -> Iterator[Finding]:
+    """Name the guests that a change of the load can make HA move. The load of guests outside HA counts too."""
+    ha = model.ha
+    if not (model.rebalances or ha.balancer_unread) or (ha.status.disarm and not arms):
+        return
+    sids = [sid for sid in find_balanced(ha) if sid not in without]
+    containers = [model.label_of(sid) for sid in sids if sid.startswith("ct:")]
+    vms = [model.label_of(sid) for sid in sids if not sid.startswith("ct:")]
+    if not model.rebalances:
+        if containers:
+            yield Finding(Severity.WARNING, _BALANCER_UNREAD.format(why=ha.balancer_unread or ""))
+        return
+    yield from warn_of_balanced_overwrites(model, sids)
+    if containers:
+        yield Finding(Severity.WARNING, _REBALANCES_CONTAINERS.format(guests=_shorten(containers)), PAUSE_BALANCER)
+    if vms:
+        yield Finding(Severity.WARNING, REBALANCES.format(guests=_shorten(vms)), PAUSE_BALANCER)
+
+
+def _shorten(labels: Sequence[str]) -> str:
+    more = f" … (+{len(labels) - _MAX_GUESTS})" if len(labels) > _MAX_GUESTS else ""
+    return ", ".join(labels[:_MAX_GUESTS]) + more
 
 
 def check_memory(intake: Intake) -> Iterator[Finding]:
@@ -302,11 +340,28 @@ UNCHECKED_CODES = frozenset(
 )
 _HA_MAY_CHOOSE = Text("{why}, and HA may choose {target}")
 REBALANCES = Text(
-    "HA rebalances automatically, so it may move guests during and after the run. A move before the first step stops the run",
-    code="placement.ha-rebalances",
+    "HA's load balancer may migrate these VMs live, during and after the run: {guests}", code="placement.ha-rebalances"
+)
+_REBALANCES_CONTAINERS = Text(
+    "HA's load balancer may move these containers during and after the run, which restarts them: {guests}",
+    code="placement.ha-rebalances-containers",
+)
+_BALANCER_UNREAD = Text(
+    "Not checked: whether HA's load balancer is on, which would restart containers. {why}",
+    code="placement.balancer-not-checked",
 )
 PAUSE_BALANCER = Text(
-    "To prevent this, turn off ha-auto-rebalance in Datacenter > Options > Cluster Resource Scheduling"
+    "To prevent this, turn off auto-rebalance for those resources in Datacenter > HA (Proxmox VE 9.2), or "
+    "ha-auto-rebalance in Datacenter > Options > Cluster Resource Scheduling"
+)
+DROPS_CONNECTIONS = Text(
+    "These firewalled VMs may lose their open connections, because only a migration outside HA on Proxmox VE 9 or "
+    "later carries the firewall's state over: {guests}",
+    code="placement.drops-connections",
+)
+_FIREWALL_UNREAD = Text(
+    "Not checked: whether the firewall filters these VMs. If so, they may lose their open connections: {guests}",
+    code="placement.firewall-not-checked",
 )
 STORAGE_FULL = Text("{target}: not enough space on {storage}")
 MEMORY_LIMITS = Text(

@@ -15,6 +15,7 @@ from bot.cluster.host.hardware import Interfaces, Processor
 from bot.cluster.host.kernel_log import KernelLog
 from bot.cluster.placement._failed_targets import FailedTargets, find_failed_targets
 from bot.cluster.pve._raw_options import RawOptions
+from bot.cluster.pve.firewall import FirewalledGuests
 from bot.cluster.pve.guest_needs import GuestConfigs, GuestNeeds
 from bot.cluster.pve.machines import MachinePins, QemuPackages, RunningMachines
 from bot.cluster.pve.mappings import Mappings
@@ -45,6 +46,7 @@ class PlacementFacts(FactGroup):
     kernel_logs: PerNode[KernelLog] = NOT_QUERIED
     raw_options: PerNode[RawOptions] = NOT_QUERIED
     ovs: PerNode[OvsBridges] = NOT_QUERIED
+    firewall: PerNode[FirewalledGuests] = field(default=NOT_QUERIED, kw_only=True)
     failures: FailureFacts = field(default_factory=FailureFacts)
     rechecked: RecheckedPreconditions = field(default_factory=RecheckedPreconditions)
 
@@ -121,6 +123,7 @@ def followup_facts(
             "ovs": dict.fromkeys(ring, OvsBridges.ARGV),
             "raw_options": {first: RawOptions.ARGV},
             "qemu": dict.fromkeys(ring, QemuPackages.ARGV),
+            "firewall": {first: FirewalledGuests.ARGV},
             "pins": {first: MachinePins.ARGV},
             "kernel_logs": {node: KernelLog.ARGV for node in ring if node != guests_of},
         }

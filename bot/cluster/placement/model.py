@@ -61,6 +61,16 @@ class ClusterModel:
         resource = self.resources.guests.get(vmid)
         return self._guest(resource.node, GuestConditions(vmid, resource.kind, is_asked=False)) if resource else None
 
+    def guest_of(self, sid: str) -> Guest | None:
+        """Return the guest behind an HA service ID."""
+        number = sid.partition(":")[2]
+        guest = self.guest(int(number)) if number.isascii() and number.isdecimal() and len(number) <= 9 else None
+        return guest if guest and guest.sid == sid else None
+
+    def label_of(self, sid: str) -> str:
+        guest = self.guest_of(sid)
+        return guest.label if guest else sid
+
     def reported_guests(self, node: NodeName) -> tuple[Guest, ...]:
         """Return the guests that `node` itself listed, in VMID order."""
         known = (self.conditions.by_node.get(node) or MoveConditions()).by_id

@@ -52,6 +52,8 @@ _DOWNTIME = frozenset(
         "join.temporary-quorum-loss",
         "maintenance.restarts-containers",
         "maintenance.return-restarts-containers",
+        "placement.ha-rebalances-containers",
+        "placement.ha-restarts-guests",
         "power.guests-killed",
         "power.guests-stay-down",
         "power.resets-others",

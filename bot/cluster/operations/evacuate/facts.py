@@ -175,7 +175,7 @@ class Evacuation:
             self.resources,
             self.storages,
             self.replication,
-            ha,
+            ha.with_balancer(facts.placement.balancer),
             facts.placement,
             facts.versions,
             facts.conditions,
@@ -184,6 +184,10 @@ class Evacuation:
             newer_disks=self.views.measures.newer_disks,
             fitness=self.views.fitness,
         )
+
+    @property
+    def protected(self) -> ProtectedGuests:
+        return self.facts.protected
 
     @property
     def rules(self) -> HaRules:

@@ -109,8 +109,7 @@ class Facts(HaFacts):
 
     def guest_of(self, sid: str) -> Guest | None:
         """Return the guest behind a service ID, as the placement model knows it."""
-        found = self.model.guest(_vmid(sid))
-        return found if found and found.sid == sid else None
+        return self.model.guest_of(sid)
 
     def approved_services(self, key: str) -> tuple[str, ...]:
         """Return a list of services from the approved preconditions, which survive a bot restart."""

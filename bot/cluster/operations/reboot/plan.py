@@ -12,6 +12,7 @@ from bot.cluster.ha.shutdown import check_released
 from bot.cluster.health.changes import Dependencies, check_dependencies
 from bot.cluster.host.versions import PveVersion
 from bot.cluster.operations.evacuate.plan import quorum_guard
+from bot.cluster.operations.ha_effects import check_ha_effects
 from bot.cluster.operations.reboot import boot, gates, guests, phases, record, report, restarts
 from bot.cluster.operations.reboot.args import MAX_MINUTES, Args
 from bot.cluster.operations.reboot.facts import RECORD_KEY, START_ORDER_KEY, Facts
@@ -170,9 +171,16 @@ class NodeRun:
 
     def check(self) -> list[Finding]:
         found = self._check()
+        found += check_ha_effects(self.restore.facts.ha_facts, found, self._guest_steps)
         if self.node in self.facts.nodes and (self.installation or self.reboots or self.only_finishes):
             found += check_dependencies(self.facts.health, self._dependencies, said=found)
         return overrides.with_offer(found, self.action, self.args)
+
+    def _guest_steps(self) -> Iterator[Step]:
+        if self.drain:
+            yield from self.drain.steps()
+        if not self.powers_off:
+            yield from self.restore.steps()
 
     @property
     def _dependencies(self) -> Dependencies:

@@ -29,7 +29,7 @@ TOLERATED = tuple(
             # These depend on the hour, or on the nodes that are already done.
             *(gates.BACKUP_SOON.code, OLDER_TARGET.code, "guests.older-home", ceph.TOLERATED.code),
             # These depend on the placement and the load. A real lack of memory blocks.
-            *(evacuate.OVERCOMMITTED.code, placement.MEMORY_LIMITS.code),
+            *(evacuate.OVERCOMMITTED.code, placement.MEMORY_LIMITS.code, placement.DROPS_CONNECTIONS.code),
             # The move itself shows whether the failure persists.
             FAILED_BEFORE,
             # These are about packages other than the approved ones.

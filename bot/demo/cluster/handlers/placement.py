@@ -7,6 +7,7 @@ import re
 from bot.cluster.ha.balancer import LoadBalancer
 from bot.cluster.host.hardware import Interfaces, Processor
 from bot.cluster.pve._raw_options import RawOptions
+from bot.cluster.pve.firewall import FirewalledGuests
 from bot.cluster.pve.machines import QemuPackages
 from bot.demo.cluster.handlers.disk import FOLDERS, NODES
 from bot.demo.cluster.handlers.packages import installed_versions
@@ -24,9 +25,9 @@ _SCRIPT_OUTPUTS = {
     "running-machines": "",
     "snippets": "",
 }
-_EMPTY_SEARCHES = {
+_FIXED_OUTPUTS = {
+    Interfaces.ARGV: ProcessOutput("eno1\nlo\nvmbr0\n"),
     RawOptions.ARGV: ProcessOutput("", "", 1),
-    LoadBalancer.ARGV: ProcessOutput("", f"grep: {LoadBalancer.ARGV[-1]}: No such file or directory\n", 2),
 }
 
 
@@ -40,22 +41,30 @@ def _grep_configs(host: HostContext, pattern: str, folders: list[str]) -> Proces
     return ProcessOutput(text, "", int(not text))
 
 
+def _grep_settings(files: dict[str, str], argv: Argv) -> ProcessOutput:
+    if argv == FirewalledGuests.ARGV:
+        lines = [f"/etc/pve/{name}\n" for name, text in files.items() if name.endswith(".fw") and "enable: 1" in text]
+    elif options := files.get("datacenter.cfg"):
+        lines = re.findall(r"(?m)^crs:.*\n", options)
+    else:
+        return ProcessOutput("", f"grep: {argv[-1]}: No such file or directory\n", 2)
+    return ProcessOutput("".join(lines), "", int(not lines))
+
+
 def _answer(host: HostContext, argv: Argv) -> ProcessOutput | None:
     match argv:
         case ("grep", "-rE", "--include=*.conf", pattern, *folders):
             return _grep_configs(host, pattern, folders)
-        case Processor.ARGV | Interfaces.ARGV:
-            cpuinfo = dict(host.now.layout.processors).get(host.node, _CPUINFO)
-            return ProcessOutput(cpuinfo if argv == Processor.ARGV else "eno1\nlo\nvmbr0\n")
-        case LoadBalancer.ARGV if options := dict(host.now.pve_of(host.node).files).get("datacenter.cfg"):
-            lines = re.findall(r"(?m)^crs:.*\n", options)
-            return ProcessOutput("".join(lines), "", int(not lines))
+        case Processor.ARGV:
+            return ProcessOutput(dict(host.now.layout.processors).get(host.node, _CPUINFO))
+        case LoadBalancer.ARGV | FirewalledGuests.ARGV:
+            return _grep_settings(dict(host.now.pve_of(host.node).files), argv)
         case QemuPackages.ARGV:
             versions = installed_versions(host)
             return ProcessOutput("".join(f"{name}\t{versions[name]}\n" for name in argv[2:] if name in versions))
         case ("sh", "-c", _, name) if name in _SCRIPT_OUTPUTS:
             return ProcessOutput(_SCRIPT_OUTPUTS[name])
-    return _EMPTY_SEARCHES.get(argv)
+    return _FIXED_OUTPUTS.get(argv)
 
 
 def _files(host: HostContext) -> Files:

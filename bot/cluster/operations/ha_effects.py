@@ -1,0 +1,107 @@
+"""Read from a plan's steps what they ask of HA, and check what HA does to other guests as a result."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Collection, Iterable, Iterator, Sequence
+from dataclasses import replace
+from functools import wraps
+from typing import Protocol, TypeVar
+
+from bot.cluster.ha.config import IGNORED
+from bot.cluster.ha.requests import Arm, Boot, HaRequest, Migrate, Remove, SetMaintenance, SetState, Wait
+from bot.cluster.operations.evacuate import scripts as migration
+from bot.cluster.operations.maintenance import scripts as maintenance
+from bot.cluster.operations.reboot.guests import scripts as power
+from bot.cluster.placement.ha_reactions import check_reactions
+from bot.cluster.placement.model import ClusterModel
+from bot.cluster.quorum.views import ClusterViews
+from bot.core import overrides
+from bot.core.action import Finding, Step, Subcommand
+from bot.core.bmc import powered_on
+
+_A = TypeVar("_A")
+_F = TypeVar("_F")
+
+
+class HaView(Protocol):
+    """The facts of a change, as far as HA's reaction depends on them."""
+
+    @property
+    def model(self) -> ClusterModel: ...
+    @property
+    def views(self) -> ClusterViews: ...
+    @property
+    def protected(self) -> Collection[int]: ...
+
+
+def with_ha_effects(
+    subcommand: Subcommand[_A, _F], command: str, view: Callable[[_A, _F], HaView]
+) -> Subcommand[_A, _F]:
+    """Extend the check of a subcommand's change. `command` is how it is typed, for the offer of `--accept`."""
+    change = subcommand.change
+    if change is None:
+        raise TypeError(f"{command} changes nothing")
+
+    @wraps(change.check)
+    def check(args: _A, facts: _F) -> list[Finding]:
+        findings = change.check(args, facts)
+        if _is_refused_for_good(findings):
+            return findings
+        effects = check_ha_effects(view(args, facts), findings, lambda: change.plan(args, facts))
+        if not (hasattr(args, "accept") and any(effect.blocks for effect in effects)):
+            return [*findings, *effects]
+        without_offer = (finding for finding in findings if finding.code != overrides.CAN_ACCEPT.code)
+        return overrides.with_offer([*without_offer, *effects], command, args)
+
+    return replace(subcommand, change=replace(change, check=check))
+
+
+def check_ha_effects(facts: HaView, findings: Sequence[Finding], plan: Callable[[], Iterable[Step]]) -> list[Finding]:
+    """Return what the change's own `findings` lack."""
+    ha = facts.model.ha
+    has_rules = ha.configured_rules.rules or ha.configured_rules.affinities
+    has_maintenance = ha.status.homes or len(ha.usable_nodes) < len(ha.nodes)
+    may_react = has_rules or has_maintenance or ha.balancer.moves_on_start or ha.unread
+    if not may_react or _is_refused_for_good(findings):
+        return []
+    requests = [request for step in plan() for request in read_requests(step)]
+    online = [node for node in facts.views.ids if facts.views.online(node)]
+    return check_reactions(facts.model, online, requests, facts.protected, findings) if requests else []
+
+
+def _is_refused_for_good(findings: Iterable[Finding]) -> bool:
+    """Such a change has no steps. One that `--accept` would allow does, and its offer must cover HA's moves too."""
+    return any(finding.blocks and not finding.override for finding in findings)
+
+
+def read_requests(step: Step) -> Iterator[HaRequest]:
+    yield from map(Boot, powered_on([step]))
+    match step.argv:
+        case ("ha-manager", "add" | "set", sid, "--state", state, *_):
+            yield SetState(sid, state)
+        case ("ha-manager", "remove", sid):
+            yield Remove(sid)
+        case ("ha-manager", "crm-command", "node-maintenance", subcommand, node):
+            yield SetMaintenance(node, is_on=subcommand == "enable")
+        case ("ha-manager", "crm-command", "arm-ha"):
+            yield Arm()
+        case ("sh", "-c", _, name, *arguments):
+            yield from _read_script(name, arguments)
+
+
+def _read_script(name: str, arguments: Sequence[str]) -> Iterator[HaRequest]:
+    match name, arguments:
+        case migration.NAME, (target, *sids):
+            yield from (Migrate(sid, target) for sid in sids)
+        case migration.PROBE_NAME, (target, *sids):
+            yield Wait(tuple(sids), target=target)
+        case maintenance.NAME, (node, maintenance.IN, *sids):
+            yield Wait(tuple(sids), source=node)
+        case maintenance.NAME, (node, _, *sids):
+            yield Wait(tuple(sids), target=node)
+        case power.HA_SHUTDOWN_NAME, (*_, sid):
+            yield from (SetState(sid, IGNORED), Wait((sid,)), SetState(sid, "stopped"))
+        case power.HA_START_NAME, sids:
+            yield from (SetState(sid, "started") for sid in sids)
+        case power.STARTED_NAME, sids:
+            yield Wait(tuple(sids))

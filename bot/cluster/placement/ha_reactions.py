@@ -1,0 +1,154 @@
+"""Name the migrations that HA adds to a plan's own, and refuse those that do harm."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
+
+from bot.cluster.ha._arrivals import forecast_arrivals
+from bot.cluster.ha.facts import service_id
+from bot.cluster.ha.forecast import GuestPlace, HaMove, forecast_moves
+from bot.cluster.ha.requests import Boot, HaRequest, SetState, Wait
+from bot.cluster.ha.status import RECOVERY
+from bot.cluster.placement import risks
+from bot.cluster.placement._ha_moves import refuse_overwrite
+from bot.cluster.placement.checks import check_moves
+from bot.cluster.placement.model import ClusterModel
+from bot.cluster.pve.protected import check_migration
+from bot.core.action import Finding, Severity, Subject
+from bot.core.i18n import Text, join_texts
+from bot.core.names import NodeName
+
+_MAX_TARGETS = 3
+
+
+def check_reactions(
+    model: ClusterModel,
+    online: Collection[NodeName],
+    requests: Sequence[HaRequest],
+    protected: Collection[int],
+    earlier: Sequence[Finding],
+) -> list[Finding]:
+    """`earlier` holds the plan's other findings, which are not repeated."""
+    if model.ha.unread:
+        return [Finding(Severity.WARNING, _NOT_CHECKED.format(why=model.ha.unread))]
+    places = {service_id(guest): GuestPlace(guest.node, guest.is_running) for guest in model.resources.guests.values()}
+    moves = _unplanned(model, online, requests, forecast_moves(model.ha, online, requests, places))
+    migrations = [move for move in moves if not move.is_recovery]
+    findings = [
+        *_check_overwrites(model, migrations, earlier),
+        *model.fitness.check_ha_targets(_targets_by_sid(migrations)),
+        *_describe(model, moves),
+        *_check_targets(model, migrations),
+    ]
+    if not any(isinstance(request, Boot) for request in requests):  # protection does not keep a node off
+        findings += check_migration(frozenset(protected), (move.sid for move in migrations if move.runs))
+    return [finding for finding in findings if finding not in earlier]
+
+
+def describe_new_moves(approved: Iterable[Finding], fresh: Iterable[Finding]) -> Text | None:
+    """Return the fresh finding that has HA move a running guest which the approved plan did not name for that."""
+    codes = {_RESTARTS.code, _MIGRATES.code}
+    shown = " ".join(finding.text.render("en") for finding in approved if finding.code in codes)
+    for finding in fresh:
+        # A stored plan has no subjects, so only its text says which guests it named.
+        if finding.code in codes and not all(re.search(rf"\b{vmid}\b", shown) for vmid in finding.subject.guests):
+            return finding.text
+    return None
+
+
+def _unplanned(
+    model: ClusterModel, online: Collection[NodeName], requests: Sequence[HaRequest], moves: Iterable[HaMove]
+) -> list[HaMove]:
+    """Drop the moves that the plan waits for, those to a node that it boots, and recoveries that it does not cause."""
+    departures: set[tuple[str, str]] = set()
+    arrivals: set[tuple[str, str]] = set()
+    stuck = {sid for sid, (_, state) in model.ha.status.services.items() if state == RECOVERY}
+    for request in requests:
+        match request:
+            case Wait(sids, source, target):
+                departures.update((sid, source) for sid in sids if source)
+                arrivals.update((sid, target) for sid in sids if target)
+            case Boot(node):
+                arrivals.update((sid, node) for sid in forecast_arrivals(model.ha, NodeName(node), online).drawn)
+            case SetState(sid):
+                stuck.discard(sid)
+    unplanned = []
+    for move in sorted(moves):
+        is_planned = (move.sid, move.source) in departures or (move.sid, move.target) in arrivals
+        if not is_planned and (move.sid in stuck or not move.is_recovery):
+            unplanned.append(move)
+    return unplanned
+
+
+def _targets_by_sid(moves: Iterable[HaMove]) -> dict[str, list[NodeName]]:
+    targets: dict[str, set[NodeName]] = {}
+    for move in moves:
+        targets.setdefault(move.sid, set()).add(NodeName(move.target))
+    return {sid: sorted(nodes) for sid, nodes in targets.items()}
+
+
+def _check_overwrites(model: ClusterModel, moves: Iterable[HaMove], earlier: Iterable[Finding]) -> Iterator[Finding]:
+    """Refuse a migration onto newer disks. It runs the guest's replication job, even a disabled one."""
+    asked = {vmid for finding in earlier if finding.question for vmid in finding.subject.guests}
+    for sid, targets in _targets_by_sid(moves).items():
+        guest = model.guest_of(sid)
+        if guest is None or guest.id in asked:
+            continue
+        for target in targets:
+            if detail := model.describe_newer_disks(guest, target):
+                yield refuse_overwrite(model, guest, target, detail)
+
+
+def _check_targets(model: ClusterModel, moves: Iterable[HaMove]) -> Iterator[Finding]:
+    """HA compares neither processors nor networks."""
+    routes = []
+    for sid, targets in _targets_by_sid(moves).items():
+        if guest := model.guest_of(sid):
+            routes += [(guest, NodeName(guest.node), target) for target in targets if target != guest.node]
+    findings = check_moves(model, routes, ha_chooses=True) if routes else ()
+    return (finding for finding in findings if finding.code not in risks.DATA_LOSS_CODES)
+
+
+def _describe(model: ClusterModel, moves: Sequence[HaMove]) -> Iterator[Finding]:
+    running = {move.sid for move in moves if move.runs}
+    migrating = {move.sid for move in moves if not move.is_recovery}
+    targets = _targets_by_sid(moves)
+    kinds = (
+        (Severity.WARNING, _RESTARTS, {sid for sid in running if sid.startswith("ct:")}),
+        (Severity.WARNING, _MIGRATES, {sid for sid in running if not sid.startswith("ct:")}),
+        (Severity.WARNING, _RECOVERS, targets.keys() - migrating),
+        (Severity.NOTE, _MOVES_STOPPED, migrating - running),
+    )
+    for level, text, sids in kinds:
+        if sids:
+            details = join_texts((_describe_guest(model, sid, targets) for sid in sorted(sids)), "; ")
+            vmids = tuple(int(number) for sid in sorted(sids) if (number := sid.partition(":")[2]).isdecimal())
+            yield Finding(level, text.format(details=details), subject=Subject(guests=vmids))
+
+
+def _describe_guest(model: ClusterModel, sid: str, targets: Mapping[str, Sequence[NodeName]]) -> Text:
+    nodes = targets[sid]
+    destination: Text | str = nodes[-1]
+    if len(nodes) > _MAX_TARGETS:
+        destination = _ANOTHER_NODE
+    elif len(nodes) > 1:
+        destination = _EITHER.format(others=", ".join(nodes[:-1]), last=nodes[-1])
+    names = model.ha.rules.names_for_service(sid)
+    text = _BY_RULE if names else _TO
+    return text.format(guest=model.label_of(sid), target=destination, rules=", ".join(names), n=len(names))
+
+
+_RESTARTS = Text(
+    "HA may then stop these containers and restart them on another node: {details}", code="placement.ha-restarts-guests"
+)
+_MIGRATES = Text("HA may then migrate these VMs live: {details}", code="placement.ha-migrates-guests")
+_RECOVERS = Text("HA may then recover these guests from a failed node: {details}", code="placement.ha-recovers-guests")
+_MOVES_STOPPED = Text(
+    "HA may move these guests while they are not running: {details}", code="placement.ha-moves-stopped-guests"
+)
+_NOT_CHECKED = Text("Not checked: whether HA then moves other guests. {why}", code="placement.ha-not-checked")
+_TO = Text("{guest} to {target}")
+_BY_RULE = Text("{guest} to {target} ({n:rule|rules} {rules})")
+_EITHER = Text("{others} or {last}")
+_ANOTHER_NODE = Text("another node")

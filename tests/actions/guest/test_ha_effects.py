@@ -1,0 +1,154 @@
+"""A change's card names what HA does to other guests, and a change that makes HA restart one is not routine."""
+
+from dataclasses import replace
+
+import pytest
+
+from bot.approvals.requirements import ApproverQuota
+from bot.cluster.ha.config import HaRules
+from bot.cluster.pve.firewall import FirewalledGuests
+from bot.commands._routine import is_routine
+from bot.commands.planner import stale_reason
+from bot.core.action import CommandResult
+from tests.cluster.ha.recorded_ha import build_processor
+from tests.support.builders import ALICE
+from tests.support.in_process import OPT_IN_RULES
+
+pytestmark = pytest.mark.integration
+
+RESTARTS = "placement.ha-restarts-guests"
+BALANCED_VMS, BALANCED_CONTAINERS = "placement.ha-rebalances", "placement.ha-rebalances-containers"
+DROPS = "placement.drops-connections"
+ROUTINE = replace(OPT_IN_RULES[0], groups=ALICE.groups, approvals=(ApproverQuota("ops", 1),), self_confirm_routine=True)
+BALANCER = "crs: ha=dynamic,ha-auto-rebalance=1\n"
+
+
+def started(node, **options):
+    return {"node": node, "runs": True, "requested": "started", "state": "started", **options}
+
+
+def stopped(node):
+    return {"node": node, "runs": False, "requested": "stopped", "state": "stopped"}
+
+
+def rule(affinity, sids="ct:201,vm:202"):
+    return f"resource-affinity: pair\n\tresources {sids}\n\taffinity {affinity}\n"
+
+
+def cluster(guests, rules="", **options):
+    nodes = dict.fromkeys(("pve01", "pve02", "pve03"), "online")
+    return {"nodes": nodes, "rules": rules, "guests": guests, **options}
+
+
+def answer(line, case, **options):
+    return replace(build_processor(case, **options), rules=(ROUTINE,)).process(line, ALICE)
+
+
+def plan(line, case, **options):
+    return answer(line, case, **options).proposal.plan
+
+
+def texts(plan):
+    return {finding.code: finding.text.render("en") for finding in plan.findings}
+
+
+CONFLICT = cluster({"ct:201": started("pve02"), "vm:202": stopped("pve02")}, rule("negative"))
+APART = cluster({"ct:201": started("pve01"), "vm:202": stopped("pve02")}, rule("negative"))
+
+
+@pytest.mark.parametrize(
+    ("case", "destination"),
+    [(CONFLICT, "pve01 or pve03"), (APART | {"rules": rule("positive")}, "pve02")],
+    ids=["negative", "positive"],
+)
+def test_start_that_restarts_a_container_names_it_and_is_not_routine(case, destination):
+    start = plan("guest start 202", case)
+    assert f"201 guest201 to {destination} (rule pair)" in texts(start)[RESTARTS]
+    assert not is_routine(start)
+    assert RESTARTS in texts(plan("ha set 202 --state started", case))
+
+
+@pytest.mark.parametrize(
+    "case",
+    [
+        APART,
+        CONFLICT | {"rules": rule("positive")},
+        CONFLICT | {"rules": rule("negative") + "\tdisable 1\n"},
+        CONFLICT | {"guests": {"ct:201": stopped("pve02"), "vm:202": stopped("pve02")}},
+    ],
+    ids=["apart", "together", "rule disabled", "partner stopped"],
+)
+def test_start_that_breaks_no_rule_stays_routine(case):
+    start = plan("guest start 202", case)
+    assert not [code for code in texts(start) if code.startswith("placement.ha-")]
+    assert is_routine(start)
+
+
+def test_list_is_forecast_as_a_whole():
+    case = CONFLICT | {"guests": {"ct:201": stopped("pve02"), "vm:202": stopped("pve02")}}
+    start = plan("guest start 201,202", case)
+    assert "201 guest201" in texts(start)[RESTARTS]
+    assert not is_routine(start)
+
+
+def test_protected_container_is_not_restarted():
+    refusal = answer("guest start 202", CONFLICT, protected_guests=frozenset({201}))
+    assert [finding.code for finding in refusal.report.findings if finding.blocks] == ["guests.protected-restart"]
+
+
+def test_start_is_not_routine_if_the_rules_cannot_be_read():
+    start = plan("guest start 202", APART, outputs={HaRules.ARGV: "garbage"})
+    assert "placement.ha-not-checked" in texts(start)
+    assert not is_routine(start)
+
+
+def test_approved_plan_is_superseded_once_it_moves_a_guest_that_it_did_not_name():
+    harmless, harmful = (plan("ha set 202 --state started", case) for case in (APART, CONFLICT))
+    assert stale_reason(harmless, harmful).code == "request.moves-other-guests"
+    assert stale_reason(harmful, harmless) is None
+    assert stale_reason(harmful, harmful) is None
+
+
+@pytest.mark.parametrize("line", ["guest start 110", "guest migrate 120 pve03"])
+@pytest.mark.parametrize(
+    ("container", "rules", "codes"),
+    [
+        (started("pve01"), "", {BALANCED_VMS, BALANCED_CONTAINERS}),
+        (started("pve01", options="auto-rebalance 0"), "", {BALANCED_VMS}),
+        (started("pve01", options="auto-rebalance 0"), rule("positive"), set()),
+        (started("pve01"), "node-affinity: pin\n\tresources ct:201\n\tnodes pve01\n", {BALANCED_VMS}),
+        (stopped("pve01"), "", {BALANCED_VMS}),
+    ],
+    ids=["movable", "exempt", "exempt with its partner", "pinned", "stopped"],
+)
+def test_load_balancer_needs_a_second_person_only_if_it_can_restart_a_container(line, container, rules, codes):
+    outside_ha = {"vm:110": {"node": "pve02", "runs": False}, "vm:120": {"node": "pve02", "runs": True}}
+    change = plan(line, cluster({"ct:201": container, "vm:202": started("pve01"), **outside_ha}, rules, crs=BALANCER))
+    assert texts(change).keys() & {BALANCED_VMS, BALANCED_CONTAINERS} == codes
+    assert is_routine(change) == (BALANCED_CONTAINERS not in codes)
+
+
+@pytest.mark.parametrize(
+    ("line", "enabled", "drops"),
+    [
+        ("guest migrate 202 pve03", "cluster 202", True),
+        ("evacuate pve02", "cluster 202 120", True),
+        ("maintenance enter pve02", "cluster 202", True),
+        ("reboot pve02", "cluster 202", True),
+        ("guest migrate 120 pve03", "cluster 120", False),
+        ("guest migrate 202 pve03", "202", False),
+        ("guest migrate 202 pve03", "cluster 120", False),
+    ],
+)
+def test_card_says_when_a_firewalled_vm_loses_its_connections(line, enabled, drops):
+    case = cluster({"vm:202": started("pve02"), "vm:120": {"node": "pve02", "runs": True}})
+    files = "".join(f"/etc/pve/firewall/{name}.fw\n" for name in enabled.split())
+    change = plan(line, case, outputs={FirewalledGuests.ARGV: files})
+    assert texts(change).get(DROPS, "").endswith(": 202 guest202") == drops
+    assert (DROPS in texts(change)) == drops
+    assert is_routine(change) == line.startswith("guest")
+
+
+def test_cluster_without_firewall_files_filters_nothing():
+    missing = CommandResult("pve01", 2, "", "grep: /etc/pve/firewall: No such file or directory\n")
+    assert FirewalledGuests.parse(missing).vmids == frozenset()
