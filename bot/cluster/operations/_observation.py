@@ -21,6 +21,7 @@ from bot.cluster.quorum.views import ClusterViews
 from bot.core.action import NOT_QUERIED, Fact, PerNode
 from bot.core.bmc import BmcState
 from bot.core.names import NodeName
+from bot.core.units import SECOND_US
 
 _T = TypeVar("_T")
 CLOCK_MARGIN_S = 60
@@ -93,6 +94,16 @@ class Observation:
         """
         statuses = self.read(Lrms).by_node.get(reader, Lrms()).by_node
         return {node: statuses[node].at_s for node in self.views.ids if node in statuses}
+
+    def node_time_after(self, at_us: int) -> int:
+        """Return a time on the nodes' clocks that is surely later than `at_us` on the bot's."""
+        written_s = [at_s for reader in self.readers for at_s in self.status_times(reader).values()]
+        clock_lead_s = max(max(written_s, default=0) - self.at_us // SECOND_US, 0)
+        return at_us // SECOND_US + clock_lead_s + CLOCK_MARGIN_S
+
+    def has_written_since(self, node: NodeName, at_us: int) -> bool:
+        after_s = self.node_time_after(at_us)
+        return any(self.status_times(reader).get(node, 0) > after_s for reader in self.readers)
 
     def informed_readers(self, measures: OpenMeasures) -> Iterator[NodeName]:
         """Yield the nodes that have missed no recovery."""

@@ -7,6 +7,7 @@ from collections.abc import Iterator
 from dataclasses import dataclass, replace
 from itertools import chain
 
+from bot.cluster.ha.status import Lrms
 from bot.cluster.measures import NewerDisk, OpenMeasures, Origin, RecoveredGuest
 from bot.cluster.operations._observation import Baseline, Observation, WantedRead
 from bot.cluster.placement._newer_disks import DiskEvidence
@@ -19,12 +20,17 @@ from bot.core.names import NodeName
 
 @dataclass(frozen=True)
 class _Suspect:
-    """A job that has not synced from `home`, its guest's node, and cannot: it is disabled, or its target is absent."""
+    """A job that has not synced from `home`, its guest's node, and cannot: it is disabled, or its target is absent.
+
+    Attributes:
+        is_recorded: Whether the record has a recovery of the guest, so that only a later one is news.
+    """
 
     job: ReplicationJob
     home: NodeName
     target: NodeName
     is_target_readable: bool
+    is_recorded: bool = False
 
     @property
     def ends(self) -> tuple[NodeName, ...]:
@@ -51,7 +57,6 @@ def _find_suspects(measures: OpenMeasures, seen: Observation) -> list[_Suspect] 
     if guest_nodes is None:
         return None
     recorded = {(disk.guest, disk.node) for disk in measures.newer_disks}
-    recovered = {vmid for vmid, _ in recorded} | {entry.guest for entry in measures.recovered}
     homes = {node for node in readers if node in states}
     suspects = []
     for job in idle_jobs:
@@ -59,19 +64,35 @@ def _find_suspects(measures: OpenMeasures, seen: Observation) -> list[_Suspect] 
             continue
         home = NodeName(guest_nodes[job.guest])
         target = NodeName(job.target_from(home) or home)
-        is_known = (job.guest, target) in recorded or job.has_synced_from(home, states[home])
-        if is_known or target == home or target not in seen.views.ids:
+        if job.has_synced_from(home, states[home]) or target == home or target not in seen.views.ids:
             continue
-        is_readable = target in seen.readers
+        if target in seen.readers:
+            if not job.will_run and (job.guest, target) not in recorded:
+                suspects.append(_Suspect(job, home, target, is_target_readable=True))
+            continue
         # A recovery leaves all of a guest's jobs without a state, not only the one to its former node.
-        if (not job.will_run) if is_readable else (job.guest not in recovered):
-            suspects.append(_Suspect(job, home, target, is_readable))
+        recorded_us = _last_recovery_us(job.guest, measures)
+        if not recorded_us or _may_have_had_guest_since(target, recorded_us, measures, seen):
+            suspects.append(_Suspect(job, home, target, is_target_readable=False, is_recorded=bool(recorded_us)))
     return suspects
+
+
+def _last_recovery_us(vmid: int, measures: OpenMeasures) -> int:
+    times_us = [disk.origin.at_us for disk in measures.newer_disks if disk.guest == vmid]
+    times_us += [entry.origin.at_us for entry in measures.recovered if entry.guest == vmid]
+    return max(times_us, default=0)
+
+
+def _may_have_had_guest_since(node: NodeName, at_us: int, measures: OpenMeasures, seen: Observation) -> bool:
+    """A recovery that was finished by hand stays in a record that was rebuilt, restored or not updated meanwhile."""
+    return measures.missed_by({seen.views.ids[node]}) is None or seen.has_written_since(node, at_us)
 
 
 def wanted_disk_reads(measures: OpenMeasures, baseline: Baseline, seen: Observation) -> Iterator[WantedRead]:
     for suspect in _find_suspects(measures, seen) or ():
-        if suspect.key not in baseline.cleared_jobs:
+        if suspect.is_recorded:
+            yield from ((ReplicaSnapshots, suspect.home), (Lrms, suspect.home))
+        elif suspect.key not in baseline.cleared_jobs:
             for node in suspect.ends:
                 yield from ((fact, node) for fact in (ReplicaSnapshots, ZfsDatasets, ZfsPools))
     for disk in measures.newer_disks:
@@ -91,7 +112,9 @@ def with_unrecorded_disks(
     )
     cleared = []
     for suspect in suspects:
-        if suspect.key in baseline.cleared_jobs:
+        if suspect.is_recorded:
+            measures = _with_later_recovery(measures, suspect, evidence, seen)
+        elif suspect.key in baseline.cleared_jobs:
             cleared.append(suspect.key)
         elif suspect.home not in evidence.snapshots.by_node:
             continue
@@ -106,12 +129,33 @@ def _shows_recovery(suspect: _Suspect, evidence: DiskEvidence) -> bool:
     job = suspect.job
     if suspect.target in evidence.snapshots.by_node and suspect.target in evidence.datasets.by_node:
         return evidence.shows_newer_disks(job, suspect.home, suspect.target)
-    # Look for a snapshot that this job made on another node. That of a first sync from here is named after its start.
+    return _last_received_s(suspect, evidence) > 0
+
+
+def _last_received_s(suspect: _Suspect, evidence: DiskEvidence) -> int:
+    """Return the time of the last snapshot that the job made on another node, or 0.
+
+    That of a first sync from `home` is named after its start.
+    """
+    job = suspect.job
     state = evidence.states.by_node[suspect.home].by_job.get((job.guest, suspect.target), JobState())
     snapshots = chain.from_iterable(evidence.snapshots.by_node[suspect.home].by_dataset.values())
-    return any(
-        f"{snapshot.guest}-{snapshot.job}" == job.id and snapshot.at_s != state.last_try_s for snapshot in snapshots
-    )
+    times_s = {snapshot.at_s for snapshot in snapshots if f"{snapshot.guest}-{snapshot.job}" == job.id}
+    return max(times_s - {state.last_try_s}, default=0)
+
+
+def _with_later_recovery(
+    measures: OpenMeasures, suspect: _Suspect, evidence: DiskEvidence, seen: Observation
+) -> OpenMeasures:
+    """Add a recovery if the guest was replicated to its present node after the one in the record."""
+    member_ids = seen.partition_of(suspect.home)
+    if suspect.home not in evidence.snapshots.by_node or seen.views.ids[suspect.target] in member_ids:
+        return measures
+    if _last_received_s(suspect, evidence) <= seen.node_time_after(_last_recovery_us(suspect.job.guest, measures)):
+        return measures
+    disk = NewerDisk(Origin(seen.at_us), suspect.job.guest, suspect.target, suspect.home)
+    others = tuple(entry for entry in measures.recovered if entry.guest != disk.guest)
+    return replace(measures, recovered=others).with_recovery(disk, tuple(sorted(member_ids)))
 
 
 def _with_disk(measures: OpenMeasures, suspect: _Suspect, seen: Observation) -> OpenMeasures:

@@ -146,7 +146,8 @@ def _is_record_of(change: MissedChange, recovery: Recovery, seen: Observation) -
     """Tell the recovery from an earlier one of the same guest, whose entry stays open while any node is away."""
     if change.source != recovery.source or recovery.vmid not in change.guests:
         return False
-    has_rejoined = seen.views.ids[NodeName(recovery.source)] in change.informed_ids
+    source = NodeName(recovery.source)
+    has_rejoined = seen.views.ids[source] in change.informed_ids or seen.has_written_since(source, change.origin.at_us)
     return not has_rejoined or recovery.at_us <= change.origin.at_us
 
 
