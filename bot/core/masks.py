@@ -41,7 +41,10 @@ def _as_byte_list(word: str) -> str:
 
 # journalctl prints a message with a control character as a list of bytes, which the patterns for text cannot search.
 _SUSPECT_WORDS = "|".join(
-    map(_as_byte_list, ("auth", "key", "pass", "secret", "token", "@", "update VM", "kvm", "://"))
+    map(
+        _as_byte_list,
+        ("auth", "key", "pass", "secret", "token", "@", "update VM", "kvm", "://", "mysql", "mariadb", "smb", "pw"),
+    )
 )
 _SUSPECT_BYTES = rf'"MESSAGE" ?: ?\[(?=[\d, ]*\b(?:{_SUSPECT_WORDS})\b)\K[\d, ]+'
 

@@ -137,6 +137,26 @@ _PLAIN_OPTION = r"""(?:acpi|affinity|agent|allow-ksm|balloon|bios|boot|bootdisk|
 _OTHER_OPTIONS = r"(?:(?:(?<=-description[ ])|(?=[^\n]*[ ]-description[ ]))[\s\S]+|[^\n]+)"  # notes span lines
 _REST_OF_COMMAND = r"(?:[^\n]+(?='[ ]failed)|[^\n]+)"
 _URL_PATH = r"[^\s\"'\\]*[^\s\"'\\:,)]"
+_ARGUMENTS = r"[ ](?:[^\n|;&]{0,200}?[ ])??"  # up to an option of the same command
+_NOT_A_VALUE = r"""(?!/\w+/|[\w.@-]+![\w.-]+[=:]|[<{\[(]|SHA256:|ssh-|ecdsa-
+    |(?i:not?|is|missing|unset|empty|invalid|required|unbound|parameter|permission|command|none|null|true|false)\b)"""
+_HARMLESS_KEYS = (
+    "public",
+    "pub",
+    "host",
+    "ssh",
+    "gpg",
+    "sort",
+    "primary",
+    "foreign",
+    "cache",
+    "map",
+    "row",
+    "hot",
+    "by",
+)
+_AFTER_OTHER_NAME = "".join(f"(?<!(?i:{name})_)" for name in _HARMLESS_KEYS)
+_VARIABLE_VALUE = rf"{_ASSIGNMENT}(?!:)[ \t]*+{_QUOTE}"
 # What the reads of configuration files withhold, where a log repeats it.
 _WITHHELD_SETTINGS = tuple(
     re.compile(pattern, re.VERBOSE)
@@ -158,6 +178,35 @@ _WITHHELD_SETTINGS = tuple(
         # The variables of ACME DNS plugins and hook scripts, such as CF_Key, at any length.
         rf"""(?P<before>_(?<!PUBLIC_)(?<!Public_)(?:Key|KEY|Pass|PASS|PWD?|Token|TOKEN|(?<=OVH_)(?:AK|AS|CK))={_QUOTE})
         (?!/\w+/|[\w.@-]+![\w.-]+[=:]){_WORD}""",
+        # The same after a colon, and the other names of credentials in acme.sh's dnsapi.
+        rf"(?P<before>_{_AFTER_OTHER_NAME}(?:Key|KEY|Pass|PASS|PWD?|Token|TOKEN)(?!=){_VARIABLE_VALUE}){_NOT_A_VALUE}{_WORD}",
+        rf"""(?P<before>_(?:(?i:apipw|api_hash|appkey|authdata|creds|pswd|password_b64|passwordhash|token_v2)
+        |(?<=Baidu_)[AS]K|(?<=LA_)Sk|(?<=MB_)A[KS]|(?<=NM_)sha256|(?<=pleskxml_)pass|(?<=REDISCLI_)AUTH){_VARIABLE_VALUE})
+        {_NOT_A_VALUE}{_WORD}""",
+        rf"(?P<before>SSHPASS={_QUOTE}){_WORD}",
+        # In lower case, most such names are harmless. A provider's has a short prefix, or a value that looks random.
+        rf"""(?P<before>_{_AFTER_OTHER_NAME}(?:(?<=\b[A-Za-z]{{2}}_)|(?<=\b[A-Za-z]{{3}}_))(?:key|pass|pwd?){_VARIABLE_VALUE})
+        (?!\d{{1,3}}\b){_NOT_A_VALUE}{_WORD}""",
+        rf"(?P<before>_{_AFTER_OTHER_NAME}(?:key|pass|pwd?){_VARIABLE_VALUE}){_NOT_A_VALUE}(?={_MIXED}){_WORD}",
+        # A password in a short option, as a hook script's trace shows it. After `mysql -p` and a space comes none.
+        rf"(?P<before>m(?:ysql|ariadb)[\w-]*{_ARGUMENTS}-p{_QUOTE})(?!\d+:\d){_WORD}",
+        rf"(?P<before>7z[arz]?{_ARGUMENTS}-p{_QUOTE}){_WORD}",
+        *(
+            rf"(?P<before>{program}{_ARGUMENTS}-{option}[ ]?{_QUOTE})(?![-<\[]){_WORD}"
+            for program, option in (
+                ("ipmitool", "P"),
+                ("ldap(?:add|delete|modify|passwd|search|whoami)", "w"),
+                ("mongo(?:dump|export|import|restore|sh)", "p"),
+                ("mosquitto_[ps]ub", "P"),
+                ("redis-cli", "a"),
+            )
+        ),
+        rf"(?P<before>curl{_ARGUMENTS}(?:-u|--user=)\\?[\"']?[^\s:]{{1,64}}:)[^\s\"']+",
+        r"(?P<before>-pass(?:in|out)?[ ]\\?[\"']?pass:)[^\s\"']+",  # openssl
+        # Samba's tools and mount.cifs take USER%PASSWORD.
+        rf"""(?P<before>[nrs](?:(?<=s)(?:mb\w+|amba-tool)|(?<=r)pcclient|(?<=\bn)et){_ARGUMENTS}
+        (?:-U[ ]?|--user(?:name)?[ =]){_QUOTE}[^\s%]{{1,255}}%){_WORD}""",
+        r"(?P<before>cifs[ ][^\n]{0,200}?[ ,]user(?:name)?=[^\s%,]{1,255}%)[^\s,\"']+",
         # A webhook's path or query is its password. Proxmox VE 8 logs the URL when a notification fails.
         rf"(?P<before>ould[ ]not[ ](?:notify|test[ ]target)[^\n]{{0,500}}?://[^\s/?]+[/?]){_URL_PATH}",
         rf"(?P<before>redirected[ ]from[ ]https?://[^\s/?]+[/?]){_URL_PATH}",
