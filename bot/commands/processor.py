@@ -193,6 +193,8 @@ class CommandProcessor:
             )
         where = self.cluster_name(command, channel)
         base = Response(line, action=command.action.name, verb=command.verb.name, cluster=where)
+        if command.action.name in self.own:
+            base = replace(base, logged_cluster=self._local_cluster(command, channel))
         # The resolved line names nodes, which unauthorized users must not learn.
         if resolved != line and policy.is_authorized(who, command, where, self.rules):
             base = replace(base, line=resolved, is_resolved=True)
@@ -458,6 +460,12 @@ class CommandProcessor:
             return self.cluster_for(command.cluster, channel).name
         except UserError:
             return None
+
+    def _local_cluster(self, command: Command, channel: str | None) -> ClusterName | None:
+        """Return the cluster of a command that is answered from the bot's own data, unless it concerns all."""
+        if command.cluster is None and command.action.name in {"ack", "snooze"}:
+            return self._default_cluster(channel)
+        return command.cluster if command.cluster in self.clusters else None
 
     def _build_plan(
         self,

@@ -62,6 +62,7 @@ class Response:
         shared: The messages of an earlier report to post in the channel, below `said`.
         unused: The words of a phrase that `line` does not take into account.
         is_on_card: Whether a card in front of the user shows what `said` says, so that Slack needs no reply.
+        logged_cluster: The cluster that an answer from the bot's own data concerns, for its audit event.
     """
 
     line: str
@@ -82,6 +83,7 @@ class Response:
     shared: tuple[Mapping[str, Any], ...] = ()
     unused: tuple[str, ...] = ()
     is_on_card: bool = False
+    logged_cluster: ClusterName | None = None
 
     @property
     def understood(self) -> Text | None:

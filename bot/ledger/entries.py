@@ -9,16 +9,37 @@ from bot.core.action import Json
 
 
 @dataclass(frozen=True)
+class ClusterTraces:
+    """What gives hidden clusters away in an event that is not recorded under them.
+
+    Attributes:
+        names: Their names, and those of their nodes.
+        channels: Their channels.
+        is_default: Whether one of them gets the commands that neither name an open cluster nor come from its channel.
+        is_public: Whether a whole channel reads along, so that the user's own events are no exception.
+    """
+
+    names: frozenset[str]
+    channels: frozenset[str] = frozenset()
+    is_default: bool = False
+    open_clusters: frozenset[str] = frozenset()
+    open_channels: frozenset[str] = frozenset()
+    is_public: bool = False
+
+
+@dataclass(frozen=True)
 class ReadAccess:
     """The events a user may read: those of `accounts` or `clusters`, or all if `is_all`.
 
-    Events of the clusters in `but` are always excluded.
+    Events of the clusters in `but` are always excluded. Queries also exclude the events that have their `traces`,
+    which `permits` cannot tell from a single entry.
     """
 
     is_all: bool = False
     accounts: frozenset[str] = frozenset()
     clusters: frozenset[str] = frozenset()
     but: frozenset[str] = frozenset()
+    traces: ClusterTraces | None = None
 
     def permits(self, entry: Entry) -> bool:
         if entry.cluster in self.but:

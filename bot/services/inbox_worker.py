@@ -174,7 +174,8 @@ class CommandHandler:
             "took_us": self.now_us() - command.at_us,
             "outputs": list_node_digests(reads) if self.digest_reads else list_each_read(reads),
         }
-        return Event(kind, str(command.account), answer.cluster, answer.action, outcome=outcome, detail=detail)
+        cluster = answer.cluster or answer.logged_cluster
+        return Event(kind, str(command.account), cluster, answer.action, outcome=outcome, detail=detail)
 
     def _handle(
         self, command: InboundCommand, track: CollectorHook | None

@@ -59,6 +59,7 @@ class ReportSharing:
         moment = copy["moment"]
         try:
             if copy["action"] == OVERVIEW and not copy["cluster"]:
+                subject["logged_cluster"] = parser.parse(copy["line"], self.workflow.actions).cluster
                 messages = self._narrow_overview(who, copy["line"], copy["channel"])
                 moment = format_timestamp(asked.at_us)
             else:

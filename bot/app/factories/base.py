@@ -66,6 +66,7 @@ from bot.services._overview.action import ACTION as OVERVIEW
 from bot.services.audit.action import ACTION as AUDIT
 from bot.services.audit.history_action import ACTION as HISTORY
 from bot.services.audit.permissions import ReadPermissions
+from bot.services.audit.restrictions import ClusterAddress
 from bot.services.audit.service import AuditSettings
 from bot.services.clock import advance_to, now_us, system_time_us
 from bot.services.monitoring import snooze_actions
@@ -337,7 +338,12 @@ def audit_settings(config: Config, flow: CommandProcessor) -> AuditSettings:
     clusters, actions = frozenset(flow.clusters), frozenset(flow.actions)
     channels = frozenset({config.audit.channel or ""} - {""}).union(*(one.channels for one in flow.clusters.values()))
     nodes = frozenset(node for cluster in flow.clusters.values() for node in cluster.nodes.names)
-    return AuditSettings(clusters, actions, people, rights, config.audit.reading.timezone, flow.rules, channels, nodes)
+    addresses: dict[str, ClusterAddress] = {
+        name: ClusterAddress(cluster.channels, frozenset(cluster.nodes.names), cluster.is_default)
+        for name, cluster in flow.clusters.items()
+    }
+    zone = config.audit.reading.timezone
+    return AuditSettings(clusters, actions, people, rights, zone, flow.rules, channels, nodes, addresses)
 
 
 def config_snapshot(config: Config) -> FlatConfig:

@@ -9,7 +9,7 @@ from bot.core.action import Change, Finding, Json, Severity, Step, blocker
 from bot.core.i18n import Text
 from bot.core.names import ClusterName
 from bot.services.audit.args import ExportArgs, Format
-from bot.services.audit.listing import NOT_SHOWN, NOTHING
+from bot.services.audit.listing import NOTHING, describe_hidden_clusters
 
 MAX_EVENTS = 10_000  # about 25 MB with proofs
 
@@ -25,6 +25,7 @@ class ExportFacts:
         channel: The channel to post the file in, or "" for a direct message.
         filters: The filters in command-line form.
         closed: The clusters hidden from the requester, with the reasons.
+        withholds: Whether restricted clusters are left out because of the channel.
     """
 
     events: int | None
@@ -34,6 +35,7 @@ class ExportFacts:
     filters: str = ""
     is_signed: bool = True
     closed: Mapping[ClusterName, Text] = field(default_factory=dict)
+    withholds: bool = False
 
 
 def check(args: ExportArgs, facts: ExportFacts) -> list[Finding]:
@@ -55,7 +57,7 @@ def _blockers(args: ExportArgs, facts: ExportFacts) -> Iterator[Finding]:
 def _hints(args: ExportArgs, facts: ExportFacts) -> Iterator[Finding]:
     yield Finding(Severity.WARNING, FOR_ALL) if facts.channel else Finding(Severity.NOTE, FOR_YOU)
     yield Finding(Severity.NOTE, VERIFIABLE if args.format is Format.JSONL else PLAIN)
-    yield from (Finding(Severity.NOTE, NOT_SHOWN.format(cluster=name, why=why)) for name, why in facts.closed.items())
+    yield from describe_hidden_clusters(facts.closed, withholds=facts.withholds)
 
 
 def summarize(_args: ExportArgs, facts: ExportFacts) -> Text:

@@ -58,9 +58,8 @@ class ExportService:
 
     def _propose(self, command: Command, who: User, channel: str | None) -> LocalChange:
         args: ExportArgs = command.args
-        if args.public:
-            self.audit.require_channel(channel)
-        query = self.audit.build_query(args.list_args, command.cluster, who)
+        audit = self.audit.for_command(command, channel)
+        query = audit.build_query(args.list_args, command.cluster, who)
         now_us = self.audit.now_us()  # Fix the range now, because the approval adds events of its own.
         query = replace(query, until_us=min(query.until_us or now_us, now_us))
         line = format_command(args.list_args, command.cluster, query, "audit export")
@@ -69,10 +68,11 @@ class ExportService:
             events=self.audit.records.extent(query, MAX_EVENTS),
             asked=encode_query(query),
             account=str(who.account),
-            channel=(channel or "") if args.public else "",
+            channel=audit.audience,
             filters=line.removeprefix("audit export"),
             is_signed=self.sign is not None,
-            closed=self.audit.forbidden_clusters(who),
+            closed=audit.forbidden_clusters(who),
+            withholds=not query.cluster and bool(audit.withheld_clusters()),
         )
         return LocalChange(f"{line} --format {args.format.value}{' --public' * args.public}", facts)
 
@@ -106,10 +106,11 @@ class ExportService:
         return self.write(ExportSpec(query, Format(spec["format"]), spec["checkpoint"]), folder)
 
     def _reauthorize(self, spec: Mapping[str, Any]) -> tuple[User, AuditQuery]:
-        """Return the requester and their query, limited to their current access."""
+        """Return the requester and their query, limited to what they and the export's channel may see now."""
         team, _, user = spec["account"].partition("/")
         who = self.look_up_user(Account(team, user))
-        return who, decode_query(spec["asked"], self.audit.access_for(who))
+        audit = replace(self.audit, audience=spec["channel"])
+        return who, decode_query(spec["asked"], audit.access_for(who))
 
 
 def export_event(plan: Plan, who: User, query: AuditQuery, count: int) -> Event:

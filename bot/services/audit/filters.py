@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections import Counter
 from collections.abc import Collection, Iterable, Mapping, Sequence
-from dataclasses import dataclass, replace
+from dataclasses import dataclass, field, replace
 from difflib import get_close_matches
 from typing import Protocol
 
@@ -29,12 +29,16 @@ class FilterValues(Protocol):
 
 @dataclass(frozen=True)
 class Caller:
-    """The user who runs a query, with their accounts, read access and local calendar."""
+    """The user who runs a query, with their accounts, read access and local calendar.
+
+    `withheld` are the clusters that a public reply leaves out, each with the refusal for naming it.
+    """
 
     scope: Scope
     accounts: frozenset[str]
     reach: ReadAccess
     calendar: Calendar
+    withheld: Mapping[ClusterName, Text] = field(default_factory=dict)
 
 
 def resolve_filters(which: ListArgs, cluster: str | None, asker: Caller, memory: FilterValues) -> AuditQuery:
@@ -114,6 +118,8 @@ def _cluster(word: str | None, caller: Caller, values: FilterValues) -> str:
     if name not in known:
         open_ = sorted(set(known) - caller.reach.but)
         raise UserError(_unknown(NO_CLUSTER, word, name, open_, lists=True))
+    if name in caller.withheld:
+        raise UserError(caller.withheld[name])
     return name
 
 

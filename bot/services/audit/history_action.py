@@ -14,7 +14,7 @@ from bot.ledger.history import Position
 from bot.services.audit import export_plan
 from bot.services.audit.args import Filter
 from bot.services.audit.export_plan import MAX_EVENTS, ExportFacts
-from bot.services.audit.listing import NOT_SHOWN
+from bot.services.audit.listing import describe_hidden_clusters
 
 NAME = "history"
 _GUEST = re.compile(r"(?:(?:vm|ct|guest|vmid):)?([0-9]{1,9})", re.IGNORECASE)
@@ -78,8 +78,7 @@ def _check(_args: SearchArgs, facts: ExportFacts) -> list[Finding]:
     to = (
         Finding(Severity.WARNING, export_plan.FOR_ALL) if facts.channel else Finding(Severity.NOTE, export_plan.FOR_YOU)
     )
-    hidden = (Finding(Severity.NOTE, NOT_SHOWN.format(cluster=name, why=why)) for name, why in facts.closed.items())
-    return [*_blockers(facts), to, *hidden]
+    return [*_blockers(facts), to, *describe_hidden_clusters(facts.closed, withholds=facts.withholds)]
 
 
 def _blockers(facts: ExportFacts) -> Iterator[Finding]:

@@ -35,7 +35,7 @@ from bot.services.audit.export_service import ExportService, decode_query, encod
 from bot.services.audit.history_action import ACTION, NAME, NOTHING, Cursor, PageArgs, SearchArgs, Selector
 from bot.services.audit.history_filters import HistorySearch, resolve_search
 from bot.services.audit.listing import NOTHING as NO_EVENTS
-from bot.services.audit.listing import DisplayContext, note_hidden_clusters
+from bot.services.audit.listing import DisplayContext
 from bot.services.audit.service import PAGE_SIZE, AuditService, KnownFilterValues
 
 _READING = Command(ACTION, ACTION.subcommands[0], PageArgs())
@@ -61,11 +61,13 @@ class HistoryService:
             return self._answer_audit(command, who, channel)
         if command.verb.change is not None and self.exports is None:
             raise UserError(AT_SHELL)
-        if command.args.public:
-            self.audit.require_channel(channel)
+        service = replace(self, audit=self.audit.for_command(command, channel))
+        return service._answer_history(command, who)
+
+    def _answer_history(self, command: Command, who: User) -> Report | LocalChange:
         search = self._search_with_names(command.args, command.cluster, who)
         if command.verb.change is not None:
-            return self._propose(search, who, (channel or "") if command.args.public else "")
+            return self._propose(search, who, self.audit.audience)
         return replace(self._list(search, command.args, who), is_public=command.args.public)
 
     def recent(self, who: User, limit: int, *, is_opened: bool) -> tuple[tuple[Text, Cell], ...]:
@@ -123,8 +125,7 @@ class HistoryService:
             raise UserError(report.headline)  # `history of last week` is then read as a phrase
         if args.before is None:
             report = self._announce_tasks(report, search, who)
-        hidden = self.audit.forbidden_clusters(who, _READING)
-        return note_hidden_clusters(report, {name: why for name, why in hidden.items() if cluster in {"", name}})
+        return self.audit.note_hidden(report, who, cluster, _READING)
 
     def _announce_tasks(self, report: Report, search: HistorySearch, who: User) -> Report:
         """Have Proxmox's tasks follow in Slack, or say how to get them. No node is asked yet."""
@@ -163,7 +164,9 @@ class HistoryService:
             return answer
         try:
             policy.authorize(who, _READING, None, self.audit.setting.rules)
-            search = self._search(SearchArgs(tuple(map(Selector, args.filters)), mine=args.mine), command.cluster, who)
+            service = replace(self, audit=self.audit.for_command(command, channel))
+            words = SearchArgs(tuple(map(Selector, args.filters)), mine=args.mine)
+            search = service._search(words, command.cluster, who)
         except UserError:
             return answer
         if not self._page(search.query, None, 1, 1).rows:
@@ -184,6 +187,7 @@ class HistoryService:
             channel=channel,
             filters=search.arguments,
             closed=self.audit.forbidden_clusters(who, _READING),
+            withholds=not audit.cluster and bool(self.audit.withheld_clusters(_READING)),
         )
         return LocalChange(f"{line}{' --public' * bool(channel)}", facts)
 
@@ -214,10 +218,11 @@ class HistoryService:
         return (path,)
 
     def _decode(self, spec: Mapping[str, Any]) -> tuple[User, HistoryQuery]:
-        """Return a stored query's user, and the query with their current access."""
+        """Return a stored query's user, and the query limited to what they and an export's channel may see now."""
         team, _, user = spec["account"].partition("/")
         who, asked = self._exports.look_up_user(Account(team, user)), spec[NAME]
-        audit = decode_query(asked["audit"], self.audit.access_for(who, _READING))
+        access = replace(self.audit, audience=spec.get("channel", "")).access_for(who, _READING)
+        audit = decode_query(asked["audit"], access)
         return who, HistoryQuery(audit, asked["what"], asked["guest"])
 
     def _export(self, spec: Mapping[str, Any]) -> tuple[User, HistoryQuery, HistoryPage]:

@@ -68,9 +68,14 @@ def page_report(
     )
 
 
-def note_hidden_clusters(report: Report, closed: Mapping[ClusterName, Text]) -> Report:
-    hidden = (Finding(Severity.NOTE, NOT_SHOWN.format(cluster=name, why=why)) for name, why in closed.items())
-    return replace(report, findings=(*report.findings, *hidden))
+def note_hidden_clusters(report: Report, closed: Mapping[ClusterName, Text], *, withholds: bool = False) -> Report:
+    return replace(report, findings=(*report.findings, *describe_hidden_clusters(closed, withholds=withholds)))
+
+
+def describe_hidden_clusters(closed: Mapping[ClusterName, Text], *, withholds: bool) -> list[Finding]:
+    """Name the clusters that are `closed` to the user. Those that a public reply `withholds` stay unnamed."""
+    notes = [Finding(Severity.NOTE, NOT_SHOWN.format(cluster=name, why=why)) for name, why in closed.items()]
+    return [*notes, Finding(Severity.NOTE, _WITHHELD)] if withholds else notes
 
 
 def event_report(entry: Entry, problem: str | None, reader: DisplayContext, printed: str | None = "") -> Report:
@@ -235,5 +240,9 @@ NEWER = Text("Newer")
 FILTER = Text("Filter…")
 SEARCH_LIMITED = Text(
     "Searched back to {time}. For earlier events, press “Older” or use since: and until:", code="audit.scan-limit"
+)
+_WITHHELD = Text(
+    "Restricted clusters are left out, because --public shows them only in their own channels",
+    code="audit.restricted-left-out",
 )
 NOT_SHOWN = Text("Events for {cluster} are hidden. {why}", code="audit.cluster-hidden")

@@ -25,6 +25,7 @@ from bot.services.audit.filters import Caller, resolve_filters
 from bot.services.audit.history import history_report
 from bot.services.audit.listing import MAX_COUNT, DisplayContext, event_report, note_hidden_clusters, page_report
 from bot.services.audit.permissions import ReadPermissions, may_read_history, resolve_access
+from bot.services.audit.restrictions import ClusterAddress, find_traces, find_withheld
 
 READING = Command(ACTION, ACTION.subcommands[0], ListArgs())
 PAGE_SIZE = 10
@@ -39,6 +40,7 @@ class AuditSettings:
         people: Each person's accounts, by name.
         zone: The time zone for users who have none in Slack.
         channels: The channels where `--public` is allowed.
+        addresses: The channels and nodes of each cluster.
     """
 
     clusters: frozenset[str] = frozenset()
@@ -49,6 +51,7 @@ class AuditSettings:
     rules: Sequence[Rule] = ()
     channels: frozenset[str] = frozenset()
     nodes: frozenset[str] = frozenset()
+    addresses: Mapping[str, ClusterAddress] = field(default_factory=dict)
 
 
 @dataclass(frozen=True)
@@ -92,6 +95,7 @@ class AuditService:
         require_ours: Raises if a channel is shared with another organization.
         verify: Verifies the whole ledger.
         why_no_charts: Why this installation cannot draw charts, if it cannot.
+        audience: The channel in which the answers are posted; "" if only the caller sees them.
     """
 
     records: LedgerReader
@@ -101,13 +105,22 @@ class AuditService:
     require_ours: Callable[[str], None]
     verify: Callable[[], Report]
     why_no_charts: Text | None = None
+    audience: str = ""
+
+    def for_command(self, command: Command, channel: str | None) -> AuditService:
+        """Return the service for the command's audience. Raise `UserError` if `--public` is not allowed there."""
+        if not command.args.public:
+            return self
+        self.require_channel(channel)
+        return replace(self, audience=channel or "")
 
     def answer(self, command: Command, who: User, channel: str | None) -> Report:
         """Run a subcommand. Raise `UserError` if it is forbidden or invalid, or its subject does not exist."""
         if command.verb.change is not None:
             raise UserError(AT_SHELL)
-        if command.args.public:
-            self.require_channel(channel)
+        return self.for_command(command, channel)._answer(command, who, channel)
+
+    def _answer(self, command: Command, who: User, channel: str | None) -> Report:
         caller = self.caller(who)
         match command.verb.name:
             case "list":
@@ -132,8 +145,21 @@ class AuditService:
         return RecentEvents(page.entries, self._display(caller, page.entries))
 
     def forbidden_clusters(self, who: User, reading: Command = READING) -> Mapping[ClusterName, Text]:
-        """Return the clusters hidden from the user in every subcommand, with the reasons."""
-        return policy.forbidden_clusters(who, reading, self.setting.rules)
+        """Return the clusters hidden from the user in every subcommand, with the reasons. The audience may learn these."""
+        withheld = self.withheld_clusters(reading)
+        forbidden = policy.forbidden_clusters(who, reading, self.setting.rules)
+        return {name: why for name, why in forbidden.items() if name not in withheld}
+
+    def withheld_clusters(self, reading: Command = READING) -> Mapping[ClusterName, Text]:
+        """Return the restricted clusters that the audience may not see, whoever asks."""
+        if not self.audience:
+            return {}
+        return find_withheld(reading, self.audience, self.setting.rules, self.setting.addresses)
+
+    def note_hidden(self, report: Report, who: User, cluster: str, reading: Command = READING) -> Report:
+        """Say what a query leaves out. `cluster` is its filter, or ""."""
+        hidden = {name: why for name, why in self.forbidden_clusters(who, reading).items() if cluster in {"", name}}
+        return note_hidden_clusters(report, hidden, withholds=not cluster and bool(self.withheld_clusters(reading)))
 
     def access_for(self, who: User, reading: Command = READING) -> ReadAccess:
         """Return the user's current read access. Raise `UserError` if they have none."""
@@ -156,8 +182,12 @@ class AuditService:
         """Return the user's accounts, calendar and access under the policies for the command `reading`."""
         accounts = self.setting.people.get(who.person, frozenset()) | {str(who.account)}
         scope, clusters = self.setting.rights.scope(who), KnownFilterValues(self.records, self.setting).clusters()
-        access = resolve_access(scope, accounts, clusters, self.forbidden_clusters(who, reading))
-        return Caller(scope, accounts, access, Calendar.at(self.now_us(), self.zone(who)))
+        withheld = self.withheld_clusters(reading)
+        hidden = {*self.forbidden_clusters(who, reading), *withheld}
+        access = resolve_access(scope, accounts, clusters, hidden)
+        if hidden:
+            access = replace(access, traces=find_traces(hidden, self.setting.addresses, is_public=bool(self.audience)))
+        return Caller(scope, accounts, access, Calendar.at(self.now_us(), self.zone(who)), withheld)
 
     def zone(self, who: User) -> tzinfo:
         for name in (who.zone, self.setting.zone):
@@ -181,11 +211,7 @@ class AuditService:
         is_first = which.before is None and which.after is None
         count = self._count(query, page) if is_first else None
         report = page_report(page, count, line, self._display(caller, page.entries), runs=runs)
-        return self._with_hidden(report, who, query)
-
-    def _with_hidden(self, report: Report, who: User, query: AuditQuery) -> Report:
-        hidden = self.forbidden_clusters(who)
-        return note_hidden_clusters(report, {name: why for name, why in hidden.items() if query.cluster in {"", name}})
+        return self.note_hidden(report, who, query.cluster)
 
     def _count(self, query: AuditQuery, page: Page) -> int:
         """Count the matches. After a truncated scan, count only those found rather than scan again."""
@@ -200,7 +226,7 @@ class AuditService:
         activity = self.records.activity(query, chart_report.MAX_EVENTS)
         reader = DisplayContext(caller.calendar.zone, self.records.names({key.actor for key in activity.deeds}))
         chart = chart_report.chart_activity(activity, query, reader, self.now_us())
-        report = self._with_hidden(chart_report.build_report(chart, activity, reader), who, query)
+        report = self.note_hidden(chart_report.build_report(chart, activity, reader), who, query.cluster)
         if chart is None:
             return report
         if self.why_no_charts:
@@ -216,11 +242,26 @@ class AuditService:
         self.record_read(who, f"show {which}", entry.cluster if entry else None)
         if entry is None:
             raise UserError(NO_SUCH_EVENT.format(seq=which))
-        if not (caller.reach.permits(entry) or self._took_part(entry, caller.reach)):
-            raise UserError(NOT_YOURS.format(what=which))
+        is_permitted = caller.reach.permits(entry) or self._took_part(entry, caller.reach)
+        if not is_permitted or self._has_traces(entry, caller.reach):
+            raise self._refusal(which, entry, who)
         return event_report(
             entry, self.records.problem(entry), self._display(caller, [entry]), self.records.printed(entry)
         )
+
+    def _has_traces(self, entry: Entry, access: ReadAccess) -> bool:
+        """Return whether the event concerns a hidden cluster. Only a query can tell."""
+        if access.traces is None:
+            return False
+        query = AuditQuery(since_us=entry.at_us, until_us=entry.at_us + 1, reach=replace(access, is_all=True))
+        page = self.records.page(query, after=entry.seq - 1, limit=1)
+        return entry.seq not in {shown.seq for shown in page.entries}
+
+    def _refusal(self, what: str, entry: Entry, who: User) -> UserError:
+        private = replace(self, audience="").caller(who).reach
+        if self.audience and private.permits(entry) and not self._has_traces(entry, private):
+            return UserError(_NOT_PUBLIC.format(what=what))
+        return UserError(NOT_YOURS.format(what=what))
 
     def _took_part(self, entry: Entry, access: ReadAccess) -> bool:
         """Return whether the event belongs to a request in which the caller took part."""
@@ -233,8 +274,8 @@ class AuditService:
         self.record_read(who, f"request {id_}", history[0].cluster if history else None)
         if not history:
             raise UserError(NO_SUCH_REQUEST.format(id=id_))
-        if not may_read_history(caller.reach, history):
-            raise UserError(NOT_YOURS.format(what=id_))
+        if not may_read_history(caller.reach, history) or self._has_traces(history[0], caller.reach):
+            raise self._refusal(id_, history[0], who)
         problems = {entry.seq: problem for entry in history if (problem := self.records.problem(entry))}
         return history_report(id_, history, problems, self._display(caller, history))
 
@@ -270,4 +311,8 @@ NO_CHANNEL = Text("--public only works in a channel. Remove it.")
 NO_SUCH_EVENT = Text("The audit log has no event {seq}. List recent events: {suggestion}").suggest("audit")
 NO_SUCH_REQUEST = Text("The audit log has no request {id}. List requests: {suggestion}").suggest("audit what:request")
 NOT_YOURS = Text("You are not allowed to read {what}. Access is set by [audit.reading] and [[policy]] in the config.")
+_NOT_PUBLIC = Text(
+    "Cannot post {what} here, because it concerns a restricted cluster. Run the command without --public.",
+    code="audit.event-restricted",
+)
 _NO_CHART = Text("No chart can be drawn: {why}")

@@ -31,6 +31,7 @@ from bot.ledger.history import HistoryPage, HistoryQuery, Participant, Position
 from bot.ledger.query import QUARTER_US, Activity, ActivityKey, AuditQuery, Entry, FilterColumn, Page
 from bot.store.db.engine import read_tx
 from bot.store.db.tables import audit_event
+from bot.store.ledger._hidden_events import is_shown
 from bot.store.ledger.chain import LedgerRow
 from bot.store.ledger.history import load_participants, search_history
 from bot.store.ledger.outputs import load_output
@@ -258,6 +259,7 @@ def _filters(query: AuditQuery) -> dict[str, tuple[Condition, ...]]:
         "but": _exclusion_filter(query),
         "node": (c.body.contains(f'"node":{json.dumps(query.node)}', autoescape=True),) if query.node else (),
         "text": (contains_text(c.body, query.text),) if query.text else (),
+        "traces": (is_shown(query.reach, query.reach.traces),) if query.reach.traces else (),
     }
     return {name: alternatives for name, alternatives in filters.items() if alternatives}
 
