@@ -3,15 +3,13 @@
 from __future__ import annotations
 
 from bot.approvals.request import Request, State, Verdict
-from bot.approvals.requirements import REQUESTER, can_approve, missing_approvals
+from bot.approvals.requirements import can_approve, missing_approvals
 from bot.core.identity import MembershipStatus, User
 
 
 def waits_for_others(request: Request) -> bool:
     """Return whether the request needs more than its requester's confirmation."""
-    if request.state is not State.PENDING:
-        return False
-    return any(slot.group != REQUESTER for slot in request.requirements.slots)
+    return request.state is State.PENDING and not request.requirements.needs_only_requester
 
 
 def waits_for_requester(request: Request) -> bool:

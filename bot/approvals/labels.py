@@ -7,11 +7,21 @@ from collections.abc import Mapping
 from bot.approvals.request import State
 from bot.core.action import Severity
 from bot.core.i18n import Text
+from bot.core.run_result import RunResult
 
 
 def with_severity(level: Severity, said: Text) -> Text:
     """Prefix a message with its severity, for readers who cannot see the icon. Notes get no prefix."""
     return WITH_SEVERITY.format(level=SEVERITY_LABELS[level], said=said) if level in SEVERITY_LABELS else said
+
+
+def is_done_with_warning(state: State, result: RunResult | None) -> bool:
+    return state is State.SUCCEEDED and result is not None and result.level is Severity.WARNING
+
+
+def state_icon(state: State, result: RunResult | None) -> str:
+    """Return the icon of a request. A success is green only if its report is."""
+    return "⚠️" if is_done_with_warning(state, result) else STATE_ICONS[state]
 
 
 WITH_SEVERITY = Text("{level} · {said}")

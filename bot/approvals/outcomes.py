@@ -2,11 +2,15 @@
 
 from __future__ import annotations
 
+from dataclasses import replace
+
+from bot.approvals.labels import is_done_with_warning, with_severity
 from bot.approvals.request import Progress, Request, State, StepRun, Transition, Trigger
 from bot.approvals.step_output import first_error, last_message
 from bot.approvals.timers import transition_for_missed_start
-from bot.core.action import Report, Severity
+from bot.core.action import Finding, Report, Severity
 from bot.core.i18n import Text, join_texts, verbatim
+from bot.core.run_result import summarize_failure, summarize_report
 from bot.core.step_ticket import NODE_STATE_DIR, ticket_id
 
 
@@ -63,9 +67,34 @@ def _failure_message(ended: StepRun) -> Text:
 
 def transition_for_report(report: Report) -> Transition:
     """Return the transition for the final report. A result that could not be confirmed counts as a failure."""
+    result = summarize_report(report)
     if report.level is Severity.UNKNOWN:
-        return Transition(Trigger.FAIL, NOT_CONFIRMED.format(what=report.headline))
-    return Transition(Trigger.FAIL if report.level is Severity.BAD else Trigger.SUCCEED, report.headline)
+        return Transition(Trigger.FAIL, NOT_CONFIRMED.format(what=report.headline), result=result)
+    return Transition(Trigger.FAIL if report.level is Severity.BAD else Trigger.SUCCEED, report.headline, result=result)
+
+
+def with_failure_report(transition: Transition, report: Report | None) -> Transition:
+    """Add the report on what a failed or stopped run has left."""
+    return replace(transition, result=summarize_failure(report)) if report else transition
+
+
+def find_worst_finding(request: Request) -> Finding | None:
+    """Return the worst finding of the run's report, unless the reason why it ended says the same."""
+    finding = request.result.finding if request.result else None
+    is_repeated = finding and request.why and finding.text.render("en") in request.why.render("en")
+    return None if is_repeated else finding
+
+
+def with_level(request: Request, outcome: Text) -> Text:
+    """Mark the outcome of a success whose report is a warning."""
+    return with_severity(Severity.WARNING, outcome) if is_done_with_warning(request.state, request.result) else outcome
+
+
+def with_result(request: Request, outcome: Text) -> Text:
+    """Add the report's level and worst finding to the outcome, for a view that does not show the report."""
+    finding = find_worst_finding(request)
+    worst = [with_severity(finding.level, finding.text)] if finding else []
+    return join_texts([with_level(request, outcome), *worst], "\n")
 
 
 def transition_for_unstarted(request: Request, why: Text, approved: Trigger = Trigger.SUPERSEDE) -> Transition:

@@ -30,6 +30,7 @@ from bot.core.errors import BotError
 from bot.core.events import Event, EventType
 from bot.core.i18n import Text, UserError
 from bot.core.plan import Plan
+from bot.core.run_result import RESULT_KEY
 
 BOT = "bot"
 
@@ -369,7 +370,8 @@ def _step_detail(request: Request, step: StepRun, output: Json) -> dict[str, Jso
 def _transition_detail(moved: Transition, fields: Mapping[str, object]) -> dict[str, Json]:
     """Describe a transition. Fields are merged in the order they are written, so the later value wins."""
     reason = moved.why.render("en") if moved.why else None
-    return {"why": reason, "set": {**_json_fields(fields), "why": reason, **_json_fields(moved.fields)}}
+    result: dict[str, Json] = {RESULT_KEY: moved.result.to_json()} if moved.result else {}
+    return {"why": reason, "set": {**_json_fields(fields), "why": reason, **_json_fields(moved.fields)}, **result}
 
 
 def _json_fields(fields: Mapping[str, object]) -> dict[str, Json]:

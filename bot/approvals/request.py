@@ -17,6 +17,7 @@ from bot.core.events import EventType
 from bot.core.i18n import Text
 from bot.core.identity import Account
 from bot.core.plan import Plan, parse_plan
+from bot.core.run_result import RunResult
 
 # A run reads its plan, which may have hundreds of steps, on every poll.
 _parse_cached = lru_cache(maxsize=16)(parse_plan)
@@ -104,6 +105,7 @@ TRANSITIONS: Mapping[State, Mapping[Trigger, State]] = {
 OPEN = frozenset(state for state, moves in TRANSITIONS.items() if moves)
 BUSY = frozenset({State.RUNNING, State.INDETERMINATE})  # the cluster is locked
 ABANDONED = frozenset({State.DENIED, State.CANCELLED, State.EXPIRED, State.SUPERSEDED, State.ABORTED})
+WITH_RESULT = frozenset({State.SUCCEEDED, State.FAILED, State.ABORTED, State.INDETERMINATE})
 REVIEW_WAIVED = "nobody, for it never ran"
 # Marks a further use within a break-glass window. Only the first has "", which a unique index allows once.
 REVIEW_DUE = "nobody yet"
@@ -233,6 +235,7 @@ class Request:
         why: The user-facing reason for the last transition.
         reminded: The number of scheduled approval reminders so far.
         reminded_us: While it is pending, the time of the last reminder of any kind, read from the ledger.
+        result: The level and worst finding of its run's report, if that warns. Read from the ledger.
         parent_id: The ID of the rollout that this request is a child of, or "".
         did: Whether a reconciled run took effect. Also false for a postponed child.
         position: How many children the rollout had before this one, including postponed ones.
@@ -273,6 +276,7 @@ class Request:
     position: int = 0
     parent: Request | None = field(default=None, compare=False, repr=False)
     reminded_us: int | None = field(default=None, compare=False)
+    result: RunResult | None = field(default=None, compare=False)
 
     @property
     def plan(self) -> Plan:
@@ -350,3 +354,4 @@ class Transition:
     move: Trigger
     why: Text | None = None
     fields: Mapping[str, object] = field(default_factory=dict)
+    result: RunResult | None = None

@@ -62,6 +62,10 @@ class ApprovalRequirements:
         """The windows that must all be open for a run to start."""
         return self.scheduled_hours or self.hours
 
+    @property
+    def needs_only_requester(self) -> bool:
+        return all(slot.group == REQUESTER for slot in self.slots)
+
     def with_quotas(self, slots: tuple[ApproverQuota, ...]) -> ApprovalRequirements:
         return replace(self, slots=slots)
 

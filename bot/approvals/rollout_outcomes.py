@@ -4,11 +4,13 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
-from bot.approvals.labels import STATE_LABELS
+from bot.approvals.labels import STATE_LABELS, is_done_with_warning
 from bot.approvals.request import NEVER_RAN, Progress, Request, State, StepRun, Transition, Trigger
 from bot.core import _stored_sentences
+from bot.core.action import Finding, Severity
 from bot.core.i18n import Text
 from bot.core.rollout import PREPARATION_KEY, EarlierChild
+from bot.core.run_result import RunResult, find_worst, worst_level
 
 _RIVAL_PREFIX = "rollout:"  # in `ended_by`
 
@@ -104,6 +106,25 @@ def holds_later_rollouts(parent: Request, children: Sequence[Request]) -> bool:
     return parent.state is State.FAILED or any(failed_soak(parent, child) for child in children)
 
 
+def list_node_findings(children: Sequence[Request]) -> list[Finding]:
+    """Return the worst finding of each node's run, or its headline if its report warns without one."""
+    findings = []
+    for child in node_runs(children):
+        finding = child.result.finding if child.result else None
+        if finding is None and child.why and is_done_with_warning(child.state, child.result):
+            finding = Finding(Severity.WARNING, child.why.with_code("request.outcome"))
+        if finding:
+            text = _ON_NODE.format(node=node_of(child), id=child.id, finding=finding.text)
+            findings.append(Finding(finding.level, text.with_code(finding.code)))
+    return findings
+
+
+def summarize_nodes(children: Sequence[Request]) -> RunResult | None:
+    """Return the worst of the nodes' results, if any of them warns."""
+    levels = [child.result.level for child in node_runs(children) if child.result]
+    return RunResult(worst_level(*levels), find_worst(list_node_findings(children))) if levels else None
+
+
 def node_of(child: Request) -> str:
     return child.plan.parent.effects.node if child.plan.parent else child.id
 
@@ -113,6 +134,7 @@ def _halt_at(child: Request, trigger: Trigger) -> Transition:
 
 
 _POSTPONED = Text("The work on {node} was postponed before anything changed. {why}")
+_ON_NODE = Text("{node} ({id}): {finding}")
 AT_NODE = Text("{node} did not finish. {why}")
 _SOAK_NOT_PASSED = Text("{node} did not pass its soak. {why}")
 OUTCOME_UNKNOWN = Text(

@@ -20,7 +20,7 @@ from bot.app._loading import loading_code
 from bot.app.factories import base
 from bot.app.factories.base import SHELL_TEAM
 from bot.approvals.messages import InboundCommand
-from bot.approvals.outcomes import describe_outcome
+from bot.approvals.outcomes import describe_outcome, with_result
 from bot.approvals.repository import RequestRepository
 from bot.approvals.request import Progress, Request, State
 from bot.cli.options import AsJson, ConfigFile
@@ -115,7 +115,7 @@ def do(
         ended = _follow_with_progress(requests, asked_for) if follow and asked_for else None
         children = _children(requests, ended) if ended else ()
     if as_json:
-        print_json(_json(done) | ({"state": ended.state, **rollout_data(ended, children)} if ended else {}))
+        print_json(_json(done) | (_outcome_json(ended, children) if ended else {}))
     elif ended and ended.plan.scope and children:
         print_report(build_report(ended, ended.plan.scope, children), language())
     sys.exit(_exit_code(done) if ended is None else exit_code_of(ended, children))
@@ -202,7 +202,8 @@ def describe_stage(
         return doing.render(spoken), _seconds(request.approved_us or request.created_us, now_us)
     begun = [run for run in request.steps if run.progress is not Progress.TODO]
     if request.state is not State.RUNNING or not begun:
-        why = WHY.format(why=describe_outcome(request)) if request.why else ""
+        outcome = describe_outcome(request)
+        why = WHY.format(why=with_result(request, outcome)) if outcome else ""
         doing = BECAME.format(id=request.id, state=label_state(request)[1], why=why)
         return doing.render(spoken), _seconds(request.approved_us or request.created_us, now_us)
     run = begun[-1]
@@ -255,6 +256,11 @@ def _json(done: HandledCommand, lang: Language = "en") -> dict[str, Json]:
         "findings": [_finding(one, lang) for one in answer.report.findings] if answer.report else [],
         "data": dict(answer.report.data) if answer.report else {},
     }
+
+
+def _outcome_json(ended: Request, children: Sequence[Request]) -> dict[str, Json]:
+    result: dict[str, Json] = {"result": ended.result.to_json()} if ended.result else {}
+    return {"state": ended.state, **result, **rollout_data(ended, children)}
 
 
 def _finding(finding: Finding, lang: Language) -> dict[str, Json]:

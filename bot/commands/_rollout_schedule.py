@@ -68,6 +68,18 @@ def replaces(rollout: Request, held: Request) -> bool:
     return scope.action == held.plan.action and bool(shared) and _overlaps(held, scope.start_us, scope.until_us)
 
 
+def find_skipped_nodes(first: Scope, second: Scope) -> list[str]:
+    """Return the nodes on which the first rollout does all of the second one's work."""
+    first_work = {work.node: work for work in first.nodes}
+    nodes: list[str] = []
+    for work in second.nodes:
+        earlier = first_work.get(work.node)
+        # With another boot ID, the second plan was made after the first rollout's reboot.
+        if earlier and earlier.boot_id == work.boot_id and _covers(earlier, work):
+            nodes.append(work.node)
+    return nodes
+
+
 def describe_waits(listed: Sequence[Request]) -> list[Finding]:
     """Say why listed rollouts are held or waiting, which their state does not show."""
     waiting = [request for request in listed if request.state is State.ACTIVE and request.why]
@@ -107,9 +119,13 @@ def _outdated_nodes(requests: RequestRepository, rollout: Request, other: Reques
     return nodes
 
 
+def _covers(first: NodeScope, second: NodeScope) -> bool:
+    return set(second.packages) <= set(first.packages) and (first.reboots or not second.reboots)
+
+
 def _outdates(first: NodeScope, second: NodeScope) -> bool:
     """Return whether `first` changes the boot, kernel or packages that `second` pins, yet leaves it work to do."""
-    if set(second.packages) <= set(first.packages) and (first.reboots or not second.reboots):
+    if _covers(first, second):
         return False  # the node is skipped
     changes = [PackageChange.from_line(line) for line in first.packages]
     if first.reboots or (second.kernel and any(change.kernel for change in changes)):

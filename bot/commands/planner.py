@@ -14,6 +14,7 @@ from bot.commands._routine import describe_lapse
 from bot.commands.parser import Command
 from bot.commands.plan_format import abridge_packages, describe_timeout, format_packages, format_steps
 from bot.commands.policy import risk_of
+from bot.commands.rollout_effects import describe_new_halt
 from bot.commands.rollout_plan import show_scope
 from bot.commands.stale_preconditions import describe_changes
 from bot.commands.usage import options, positionals
@@ -113,8 +114,10 @@ def stale_reason(approved: Plan, now: Plan) -> Text | None:
         return HOST_CHANGED.format(nodes=", ".join(_changed_keys(_logins(approved.hosts), _logins(now.hosts))))
     if _untitled_steps(approved) != _untitled_steps(now):
         return STEPS_CHANGED
+    if lapse := describe_lapse(approved, now) or describe_new_halt(approved, now):
+        return lapse
     moves = describe_new_moves(approved.findings, now.findings)
-    return describe_lapse(approved, now) or (_MOVES_OTHER_GUESTS.format(finding=moves) if moves else None)
+    return _MOVES_OTHER_GUESTS.format(finding=moves) if moves else None
 
 
 def _is_unanswered(finding: Finding, approved: Plan) -> bool:

@@ -47,6 +47,7 @@ from bot.commands.phrases.matcher import has_word_as_name, interpret
 from bot.commands.resolver import KnownNames, UnresolvedNodeError, resolve
 from bot.commands.result import LocalChange, Proposal, ReplanResult, Response
 from bot.commands.rollout_child import ChildPlanner, with_newer_packages
+from bot.commands.rollout_effects import Schedule, with_rollout_effects
 from bot.commands.rollout_plan import with_scope
 from bot.commands.rollout_window import is_rollout, pin_window, pinned_line
 from bot.commands.suggestions import add_suggestions
@@ -160,6 +161,7 @@ class CommandProcessor:
         is_read_only: Whether every change to a cluster is refused.
         shell_only: The people without a Slack account. They cannot confirm, so none of their requests is routine.
         known_guests: Returns the names of a cluster's guests by VMID, as last observed. It asks no node.
+        schedule_of: Returns a cluster's approved rollouts.
     """
 
     clusters: Mapping[ClusterName, Cluster]
@@ -176,6 +178,7 @@ class CommandProcessor:
     power_offs_of: Callable[[ClusterName], dict[str, Json]] = lambda _cluster: {}
     shell_only: frozenset[str] = frozenset()
     known_guests: Callable[[ClusterName], Mapping[int, str]] = lambda _cluster: {}
+    schedule_of: Callable[[ClusterName], Schedule] = lambda _cluster: Schedule()
 
     def process(self, line: str, who: User, channel: str | None = None, track: CollectorHook | None = None) -> Response:
         """Process a command line. Refusals are returned as responses; any exception is a bug."""
@@ -438,6 +441,7 @@ class CommandProcessor:
         if observation and cluster:
             plan = with_receiver_health(plan, command, facts, observation.look, partial(self.mark, command, cluster))
             plan = with_cut_evidence(plan, self.clusters[cluster].bmcs, self.clusters[cluster].load_measures)
+            plan = with_rollout_effects(plan, requirements, self.schedule_of(cluster), facts, observation.look)
         if command.dry_run:
             return replace(base, report=planner.dry_run_report(plan, describe_approvers(requirements)))
         return replace(base, proposal=Proposal(plan, requirements, command.reason, command.ticket))
@@ -511,6 +515,7 @@ class CommandProcessor:
         plan = self._build_plan(command, _Observation(cluster, collector, facts), approved.line, requirements, findings)
         if _routine.is_routine(approved):
             plan = _routine.with_verdict(plan, command, facts)
+            plan = with_rollout_effects(plan, requirements, self.schedule_of(cluster.name), facts, collector)
         return ReplanResult(facts, plan)
 
     def plan_child(

@@ -14,6 +14,7 @@ from bot.cluster.operations.reboot.plan import NodeChange
 from bot.cluster.operations.rollout import child, obstacles, soak, window
 from bot.cluster.operations.rollout.child import ChildFacts
 from bot.cluster.operations.rollout.effects import effects_of
+from bot.cluster.operations.rollout.failed_guests import RUNNING_KEY, list_running
 from bot.commands import planner
 from bot.commands.gather import FactCollector
 from bot.commands.parser import Command
@@ -146,6 +147,10 @@ class ChildPlanner:
         )
         preconditions = {**plan.preconditions, soak.BASELINE_KEY: baseline}
         preconditions[PREPARATION_KEY] = record.steps_before(run.node, plan.steps)
+        if not fallback.parent:
+            preconditions[RUNNING_KEY] = list_running(facts.for_guests.model)
+        elif RUNNING_KEY in fallback.preconditions:  # releases up to 0.8.0 did not record it
+            preconditions[RUNNING_KEY] = fallback.preconditions[RUNNING_KEY]
         link = replace(link, effects=effects_of(run, plan.findings))
         return ReplanResult(pinned, replace(plan, preconditions=preconditions, parent=link))
 

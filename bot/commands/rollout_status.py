@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 
 from bot.approvals._waiting import waits_for_requester
-from bot.approvals.labels import ROLLOUT_STATE_LABELS, STATE_ICONS, STATE_LABELS
+from bot.approvals.labels import ROLLOUT_STATE_LABELS, STATE_ICONS, STATE_LABELS, state_icon
 from bot.approvals.request import Progress, Request, State
 from bot.approvals.rollout_outcomes import node_runs
 from bot.core.action import Json
@@ -20,7 +20,8 @@ def label_state(request: Request, now_us: int | None = None) -> tuple[str, Text]
         return SCHEDULED_ICON, SCHEDULED
     if waits_for_requester(request):
         return STATE_ICONS[request.state], _UNCONFIRMED
-    return STATE_ICONS[request.state], (ROLLOUT_STATE_LABELS if request.plan.scope else STATE_LABELS)[request.state]
+    labels = ROLLOUT_STATE_LABELS if request.plan.scope else STATE_LABELS
+    return state_icon(request.state, request.result), labels[request.state]
 
 
 def is_scheduled(request: Request, now_us: int) -> bool:

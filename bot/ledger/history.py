@@ -6,6 +6,7 @@ from dataclasses import dataclass
 from typing import NamedTuple
 
 from bot.core.i18n import Text
+from bot.core.run_result import RunResult
 from bot.ledger.entries import AuditQuery
 
 INCIDENT, BEGAN, RESOLVED = "incident", "began", "resolved"
@@ -36,11 +37,13 @@ class Approval:
 
     Attributes:
         request: The request on which the votes were cast. It differs from the row's if another request covers it.
+        is_routine: Whether the requester confirmed it alone, because it was routine.
     """
 
     request: str = ""
     approvers: tuple[Participant, ...] = ()
     is_break_glass: bool = False
+    is_routine: bool = False
 
 
 @dataclass(frozen=True)
@@ -62,6 +65,7 @@ class HistoryRow:
         omits_guests: Whether an incident's event names only the first of its guests.
         switched_nodes: The nodes for which a step that switches their power was started, in lowercase.
         denial: Who denied the change, and why.
+        result: The level and worst finding of the run's report, if that warns.
     """
 
     position: Position
@@ -90,6 +94,7 @@ class HistoryRow:
     omits_guests: bool = False
     switched_nodes: frozenset[str] = frozenset()
     denial: Text | None = None
+    result: RunResult | None = None
 
 
 @dataclass(frozen=True)

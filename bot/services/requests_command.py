@@ -8,6 +8,7 @@ from dataclasses import dataclass, field
 from typing import Self
 
 from bot.approvals.messages import Interaction, InteractionType
+from bot.approvals.outcomes import find_worst_finding, with_result
 from bot.approvals.repository import RequestRepository
 from bot.approvals.request import OPEN, Request, State
 from bot.approvals.requirements import describe_approvers
@@ -146,7 +147,7 @@ def list_report(
     return Report(
         Severity.NOTE,
         headline,
-        findings=(*describe_waits(found), *hidden),
+        findings=(*_list_results(found), *describe_waits(found), *hidden),
         tables=tables,
         next=(ONE_OF_THEM,),
         data=data,
@@ -167,7 +168,7 @@ def request_report(
     rows = (
         (PART_OF, request.parent_id),
         (REASON, request.reason),
-        (NOW, activity) if activity else (OUTCOME, request.why),
+        (NOW, activity) if activity else (OUTCOME, request.why and with_result(request, request.why)),
     )
     pairs += [(label, value) for label, value in rows if value]
     pairs += describe_scope(scope) if scope else ()
@@ -179,6 +180,16 @@ def request_report(
     downtime = describe_downtime(scope, guest_labels(request.plan)) if scope else ()
     data = _data(request) | (rollout_data(request, children) if scope else {})
     return Report(Severity.NOTE, headline, tuple(pairs), downtime, code=commands, next=(where,), data=data)
+
+
+def _list_results(listed: Sequence[Request]) -> list[Finding]:
+    """Give the worst finding of each listed run, which its state does not show."""
+    findings = []
+    for request in listed:
+        if worst := find_worst_finding(request):
+            text = _REPORTED.format(id=request.id, finding=worst.text)
+            findings.append(Finding(worst.level, text))
+    return findings
 
 
 def _row(request: Request, now_us: int | None) -> tuple[Cell, ...]:
@@ -202,6 +213,7 @@ def _data(request: Request) -> dict[str, Json]:
         "requester": str(request.requester),
         "created_us": request.created_us,
         "approve_by_us": request.approve_by_us,
+        **({"result": request.result.to_json()} if request.result else {}),
         **({"parent": request.parent_id} if request.parent_id else {}),
         **({"not_before_us": request.not_before_us} if request.plan.scope else {}),
     }
@@ -230,6 +242,7 @@ ONE_OF_THEM = Text("To repost a card: /pve-cluster requests ID")
 _REVIEW = Text("Review {id}")
 IN_ITS_CHANNEL = Text("The card will be reposted in its channel")
 TO_YOU = Text("The card will be sent to you in a direct message")
+_REPORTED = Text("Request {id} reported: {finding}", code="request.reported")
 MARKED = Text("{mark} {state}")
 REQUEST = Text("Request")
 STATE = Text("State")

@@ -7,7 +7,7 @@ are queried outside any lock, and a conclusion is stored only if the rollout has
 from __future__ import annotations
 
 from collections.abc import Callable, Sequence
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from functools import partial
 from itertools import takewhile
 from typing import TypeVar
@@ -22,6 +22,7 @@ from bot.approvals.request import Request, State, Transition, Trigger
 from bot.commands._rollout_schedule import HELD, describe_release, find_conflict, find_schedule, replaces
 from bot.commands.planner import describe_policy_change
 from bot.commands.processor import CommandProcessor
+from bot.commands.rollout_effects import concerns_failed_guest
 from bot.commands.verdicts import Halt, Ready, Skip, Wait
 from bot.core.events import EventType
 from bot.core.i18n import Text, UserError, join_texts
@@ -33,7 +34,14 @@ from bot.core.units import MINUTE_US, SECOND_US
 from bot.services.approval_service import LookupFactory, UserDirectory
 from bot.services.clock_lead import MAX_LEAD_US, describe_lead
 from bot.services.execution.authorization import approval_error
-from bot.services.execution.children import RETRY_US, FreshPlans, competing_request, intervening_request, scope_error
+from bot.services.execution.children import (
+    RETRY_US,
+    FreshPlans,
+    competing_request,
+    intervening_request,
+    outdating_request,
+    scope_error,
+)
 from bot.services.periodic import ItemFailures
 
 log = structlog.get_logger()
@@ -186,7 +194,8 @@ class RolloutService:
             return None
         match step := self._stored_outcome(rollout) or self._next_step(rollout):
             case Transition() as ending:
-                self._change(parent, RequestUpdate(moved=ending))
+                result = rollout_outcomes.summarize_nodes(children)
+                self._change(parent, RequestUpdate(moved=replace(ending, result=result)))
             case Wait(why):
                 self._rest(parent)
                 self._record_wait(parent, why)
@@ -218,7 +227,9 @@ class RolloutService:
             return rollout_outcomes.transition_for_lapsed_approval(children, PLANNER_CHANGED)
         begun_us = rollout_outcomes.first_start_us(children)
         if begun_us is not None and (other := self._intervening(rollout, begun_us)):
-            return Transition(Trigger.FAIL, rollout_outcomes.GAVE_WAY.format(id=other))
+            cause = self.requests.get(other)
+            why = _GUEST_FAILED if cause and concerns_failed_guest(cause) else rollout_outcomes.GAVE_WAY
+            return Transition(Trigger.FAIL, why.format(id=other))
         return None
 
     def _intervening(self, rollout: _Rollout, since_us: int) -> str:
@@ -287,13 +298,20 @@ class RolloutService:
         other = competing_request(self.requests, rollout.parent.cluster)
         verdict = Wait(BEHIND.format(id=other)) if other else self._check_soak(rollout)
         if verdict is None:
-            return Transition(Trigger.SUCCEED, FINISHED)
+            return self._find_hidden_failure(rollout) or Transition(Trigger.SUCCEED, FINISHED)
         if isinstance(verdict, Halt):
             return rollout_outcomes.transition_for_soak(rollout.children[-1], verdict.why)
         is_overdue = rollout.now_us >= max(rollout.until_us, rollout.soak_ends_us + _SOAK_PATIENCE_US)
         if not is_overdue or self._wait_for_true_end(rollout):
             return verdict
         return _halt(rollout, Halt(SOAK_UNCONFIRMED.format(why=verdict.why)), in_soak=bool(rollout.children[-1].steps))
+
+    def _find_hidden_failure(self, rollout: _Rollout) -> Transition | None:
+        """Halt if the last soak may have passed only because somebody started or moved a failed guest."""
+        begun_us = rollout_outcomes.first_start_us(rollout.children)
+        others = [] if begun_us is None else self.requests.ran_since(rollout.parent.cluster, begun_us)
+        other = next(filter(concerns_failed_guest, others), None)
+        return Transition(Trigger.FAIL, _GUEST_FAILED.format(id=other.id)) if other else None
 
     def _prepare_child(self, rollout: _Rollout) -> Transition | Ready | Skip | Wait:
         parent = rollout.parent
@@ -310,7 +328,7 @@ class RolloutService:
         plan = partial(self.workflow.plan_child, parent.plan, parent.id, len(rollout.children), parent.requirements)
         objection = self._check_soak(rollout)
         verdict = _or_wait(parent, plan) if objection is None else objection
-        if other := self._intervening(rollout, rollout.now_us):  # the facts may predate its changes
+        if other := outdating_request(self.requests, parent.cluster, rollout.now_us):
             return Wait(BEHIND.format(id=other))
         return _halt(rollout, verdict, in_soak=verdict is objection) if isinstance(verdict, Halt) else verdict
 
@@ -431,6 +449,7 @@ ALREADY_ACTIVE = Text(
     "Rollout {id} is already scheduled or running on {cluster}. Stop it or let it finish, then submit this one again."
 )
 _REPLACED = Text("Replaced by rollout {id}")
+_GUEST_FAILED = Text("Request {id} concerns a guest that may have failed because of this rollout. Find the cause first")
 BEHIND = Text("Request {id} runs first on this cluster")
 OUTSIDE_HOURS = Text("The policy allows a node to start only during: {hours}")
 SOAK_UNCONFIRMED = Text("The last node could not be confirmed healthy after its soak. {why}")

@@ -26,6 +26,7 @@ def test_migration_takes_one_typed_line_one_tap_and_two_messages(windows, pictur
         expect(button).to_be_in_viewport(timeout=RUN_MS)
         picture(page, "routine-card")
         expect(card).to_contain_text("qm migrate 100 pve02 --online")
+        expect(card.locator("button[data-action]")).to_have_text(["Confirm", "Cancel", "Full plan"])
         assert layout_problems(card) == []
 
         button.click()
@@ -37,4 +38,5 @@ def test_migration_takes_one_typed_line_one_tap_and_two_messages(windows, pictur
         sent = [(message["channel"], bool(message.get("thread_ts"))) for message in messages(demo)]
         assert sent == [("C0OPS", False), ("C0OPS", True)]
         assert "pve02" in demo.send_command("guests 100")
+        assert "confirmed alone (routine)" in demo.send_command("history")
         page.close()

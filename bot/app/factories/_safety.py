@@ -14,6 +14,7 @@ from bot import store
 from bot.approvals.repository import RequestRepository
 from bot.commands.parser import Command
 from bot.commands.processor import CommandProcessor
+from bot.commands.rollout_effects import load_schedule
 from bot.core.action import Report
 from bot.core.names import ClusterName, NodeName
 from bot.services import recovery_note, rollout_note
@@ -46,6 +47,7 @@ class SafetyFactory:
             clusters=clusters,
             mark=self._mark,
             outage_of=partial(find_outage, self.requests),
+            schedule_of=partial(load_schedule, self.requests),
             power_offs_of=partial(find_power_offs, self.requests),
         )
 

@@ -6,16 +6,17 @@ import shlex
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import replace
 
-from bot.approvals.labels import ROLLOUT_STATE_LABELS, STATE_LABELS
+from bot.approvals.labels import ROLLOUT_STATE_LABELS, STATE_LABELS, is_done_with_warning, with_severity
 from bot.approvals.repository import BOT
 from bot.approvals.request import State
 from bot.commands.plan_format import format_packages
 from bot.commands.rollout_format import format_scope, guest_labels
 from bot.core.action import Cell, CodeBlock, Finding, Json, Report, Severity
 from bot.core.events import EventType
-from bot.core.i18n import Text, verbatim
+from bot.core.i18n import Text, join_texts, verbatim
 from bot.core.names import truncate
 from bot.core.plan import Plan, parse_plan
+from bot.core.run_result import read_result
 from bot.ledger.query import Entry
 from bot.services.audit.listing import (
     ALTERED,
@@ -79,7 +80,14 @@ def _summary_fields(history: Sequence[Entry], plan: Plan | None, reader: Display
     pairs += [(BEGUN, span)]
     ended = next((entry.outcome for entry in reversed(history) if entry.outcome in STATE_LABELS), None)
     labels = ROLLOUT_STATE_LABELS if plan and plan.scope else STATE_LABELS
-    return pairs + ([(OUTCOME, labels[State(ended)])] if ended else [])
+    if not ended:
+        return pairs
+    result = next(filter(None, (read_result(entry.detail) for entry in reversed(history))), None)
+    label = labels[State(ended)]
+    lines = [with_severity(Severity.WARNING, label) if is_done_with_warning(State(ended), result) else label]
+    if result and result.finding:
+        lines.append(with_severity(result.finding.level, result.finding.text))
+    return [*pairs, (OUTCOME, join_texts(lines, "\n"))]
 
 
 def _timeline(history: Sequence[Entry], reader: DisplayContext) -> list[tuple[Text, Cell]]:

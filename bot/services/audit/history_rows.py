@@ -6,7 +6,7 @@ import re
 from collections.abc import Collection, Iterable, Iterator, Mapping
 from dataclasses import replace
 
-from bot.approvals.labels import ROLLOUT_STATE_LABELS, STATE_ICONS, STATE_LABELS
+from bot.approvals.labels import ROLLOUT_STATE_LABELS, STATE_LABELS, is_done_with_warning, state_icon, with_severity
 from bot.approvals.request import State
 from bot.commands.rollout_status import SCHEDULED_ICON, STARTS
 from bot.core.action import Cell, Finding, Json, Report, Severity, Table
@@ -25,7 +25,7 @@ from bot.services.audit.listing import DisplayContext, zone_name
 CSV_COLUMNS = (
     "at", "kind", "cluster", "nodes", "guests", "action", "summary", "requester", "requester_account", "approvers",
     "approver_accounts", "break_glass", "approved_in", "reason", "ticket", "outcome", "rebooted", "ended_at",
-    "request", "event", "denial",
+    "request", "event", "denial", "routine",
 )  # fmt: skip
 _MAX_CELL_LENGTH = 200
 _MAX_INCIDENT_LENGTH = 500
@@ -135,8 +135,9 @@ def _paragraph(row: HistoryRow, reader: DisplayContext, now_us: int | None) -> t
     lines = [how, verbatim(f"{_minute(row, reader)} · {_subject(row)}")]
     if row.requester:
         name, approvers = _shorten(row.requester.name), _approvers(row)
+        people = _BY_REQUESTER if row.approval.is_routine else PEOPLE
         lines.append(
-            PEOPLE.format(requester=name, approvers=approvers) if approvers else UNAPPROVED.format(requester=name)
+            people.format(requester=name, approvers=approvers) if approvers else UNAPPROVED.format(requester=name)
         )
         reason = f"“{_shorten(row.reason)}”" if row.reason else ""
         lines.append(verbatim(" · ".join(filter(None, [reason, _shorten(row.ticket), row.request]))))
@@ -184,20 +185,29 @@ def _status(row: HistoryRow, reader: DisplayContext, now_us: int | None) -> tupl
 
 def _icon(row: HistoryRow) -> str:
     # An alert can end while its node is still down, so only a recorded resolution is green.
-    return {BEGAN: "🚨", RESOLVED: "🟢" if row.resolution else "⚪"}.get(row.outcome) or STATE_ICONS[State(row.outcome)]
+    icon = {BEGAN: "🚨", RESOLVED: "🟢" if row.resolution else "⚪"}.get(row.outcome)
+    return icon or state_icon(State(row.outcome), row.result)
 
 
 def _outcome(row: HistoryRow) -> Text:
     if denial := row.denial:
         return per_language(lambda language: _shorten(denial.render(language)))
-    labels = ROLLOUT_STATE_LABELS if row.is_rollout else STATE_LABELS
-    return _INCIDENT_LABELS.get(row.outcome) or labels[State(row.outcome)]
+    if row.outcome in _INCIDENT_LABELS:
+        return _INCIDENT_LABELS[row.outcome]
+    state = State(row.outcome)
+    label = (ROLLOUT_STATE_LABELS if row.is_rollout else STATE_LABELS)[state]
+    if finding := row.result and row.result.finding:
+        worst = with_severity(finding.level, finding.text)
+        return join_texts((label, per_language(lambda language: _shorten(worst.render(language)))), ". ")
+    return with_severity(Severity.WARNING, label) if is_done_with_warning(state, row.result) else label
 
 
 def _approvers(row: HistoryRow) -> Text | None:
     approval = row.approval
     if not approval.approvers:
         return None
+    if approval.is_routine:
+        return _CONFIRMED_ALONE
     names = join_texts((_approver(one, row) for one in approval.approvers), ", ")
     return names if approval.request == row.request else INHERITED.format(names=names, request=approval.request)
 
@@ -233,6 +243,8 @@ def _row_data(row: HistoryRow) -> dict[str, Json]:
         "ended_us": row.ended_us,
         "request": row.request or None,
         "event": row.seq,
+        "routine": row.approval.is_routine,
+        **({"result": row.result.to_json()} if row.result else {}),
         **({"resolution": row.resolution.render("en")} if row.resolution else {}),
         **({"not_before_us": row.not_before_us} if row.is_rollout else {}),
     }
@@ -268,6 +280,8 @@ APPROVERS = Text("Approvers")
 REASON = Text("Reason")
 TICKET = Text("Ticket")
 PEOPLE = Text("Requested by {requester} · approved by {approvers}")
+_BY_REQUESTER = Text("Requested by {requester} · {approvers}")
+_CONFIRMED_ALONE = Text("confirmed alone (routine)")
 UNAPPROVED = Text("Requested by {requester}")
 BY_BREAK_GLASS = Text("{name} (break-glass)")
 INHERITED = Text("{names} (in request {request})")

@@ -10,6 +10,7 @@ from bot.approvals.request import BUSY, Request, State
 from bot.approvals.rollout_outcomes import GAVE_WAY, child_outcomes, first_start_us
 from bot.commands.planner import stale_reason
 from bot.commands.processor import CommandProcessor
+from bot.commands.rollout_effects import halts_rollout, may_change_node_plans
 from bot.commands.verdicts import Halt, Wait
 from bot.core.i18n import Text, UserError, join_texts
 from bot.core.plan import Plan, hash_plan
@@ -19,8 +20,6 @@ from bot.core.units import SECOND_US
 RETRY_US = 30 * SECOND_US  # between attempts while a rollout waits
 OUTDATED_CODE = "rollout.plan-outdated"  # of the reason why a child must make way for a new plan within the scope
 _FRESH_US = 30 * SECOND_US
-# These go first like any other request, but are no sign of an incident, and change nothing that was approved.
-_ROUTINE = frozenset({("updates", "refresh"), ("pmxcfs", "backup")})
 
 
 @dataclass(frozen=True)
@@ -73,7 +72,12 @@ class ChildCheck:
 
     def after_claim(self) -> Text | None:
         """Look for a request that ran in between. Only now can no further one start."""
-        return self._overtaken_since(first_start_us(self.earlier) or self.now_us + 1)
+        if why := self._overtaken_since(first_start_us(self.earlier) or self.now_us + 1):
+            return why
+        for other in self.requests.ran_since(self.child.cluster, self.now_us + 1):
+            if may_change_node_plans(other.plan):
+                return _RAN_SINCE_CHECK.format(id=other.id)
+        return None
 
     def _give_way(self) -> Text | None:
         """Let any other request that is due go first. A claimed child can do so only by ending."""
@@ -109,9 +113,16 @@ def competing_request(requests: RequestRepository, cluster: str, own_id: str = "
 
 
 def intervening_request(requests: RequestRepository, cluster: str, since_us: int, own_id: str) -> str:
-    """Return the ID of another request that is due on the cluster or has run there since `since_us`, unless routine."""
+    """Return the ID of another request that is due on the cluster or has run there since `since_us`, if it halts."""
     # In this order, so that a run that ends between the two queries is not missed.
     return _due_emergency(requests, cluster, own_id) or _first_emergency(requests.ran_since(cluster, since_us))
+
+
+def outdating_request(requests: RequestRepository, cluster: str, since_us: int) -> str:
+    """Return the ID of a request that is due or has run since `since_us`, and may outdate the facts read then."""
+    due = [*filter(None, map(requests.get, _due_ids(requests, cluster, "")))]
+    others = (*due, *requests.ran_since(cluster, since_us))
+    return next((other.id for other in others if may_change_node_plans(other.plan)), "")
 
 
 def _due_ids(requests: RequestRepository, cluster: str, own_id: str) -> Iterator[str]:
@@ -125,7 +136,7 @@ def _due_emergency(requests: RequestRepository, cluster: str, own_id: str) -> st
 
 
 def _first_emergency(others: Iterable[Request]) -> str:
-    return next((other.id for other in others if (other.plan.action, other.plan.verb) not in _ROUTINE), "")
+    return next((other.id for other in others if halts_rollout(other)), "")
 
 
 def scope_error(parent: Request, plan: Plan, earlier: Sequence[Request], at_us: int) -> Text | None:
@@ -137,3 +148,6 @@ def scope_error(parent: Request, plan: Plan, earlier: Sequence[Request], at_us: 
 
 def _joined(violations: Sequence[Text]) -> Text | None:
     return join_texts(violations, ". ") if violations else None
+
+
+_RAN_SINCE_CHECK = Text("Request {id} ran after the plan was checked", code=OUTDATED_CODE)

@@ -106,16 +106,14 @@ class Runner:
         check = self._child_check(request) if request.is_unstarted else None
         stale, before = self._check_facts(request, check) if request.is_unstarted else (None, None)
         if stale:
-            is_outdated = stale.code == OUTDATED_CODE
-            end = rollout_outcomes.transition_for_postponement if is_outdated else outcomes.transition_for_unstarted
             why = with_disk_warning(stale, self.requests, request)
-            self._warn_of_disks(self._transition(request, end(request, why)))
+            self._warn_of_disks(self._transition(request, _choose_end(stale)(request, why)))
             return True
         claimed = self._claim(request, check.earlier if check else ())
         if claimed.state is not State.RUNNING:
             return True
         if check and (abort_reason := check.after_claim()):
-            self._record_end(claimed, Transition(Trigger.ABORT, abort_reason), None)
+            self._record_end(claimed, _choose_end(abort_reason)(claimed, abort_reason), None)
             return True
         self._run_steps(claimed, before)
         self._after_run(request, partial(self._follow_up, request))
@@ -409,7 +407,11 @@ class Runner:
 
     def _abort_before_step(self, request: Request, number: int, before: Any, why: Text) -> Request:
         """Abort the run and report the state that earlier steps left."""
-        abort = partial(self._record_end, request, Transition(Trigger.ABORT, why))
+
+        def abort(report: Report | None) -> Request:
+            aborted = outcomes.with_failure_report(Transition(Trigger.ABORT, why), report)
+            return self._record_end(request, aborted, report)
+
         return self._end_with_failure_report(request, number, before, abort) if number else abort(None)
 
     def _record_end(self, request: Request, transition: Transition, report: Report | None) -> Request:
@@ -470,9 +472,9 @@ class Runner:
         def edit(current: Request, at_us: int) -> RequestUpdate:
             self._require_claim(current, request)
             messages = self.render_result(current, report) if report else ()
-            return RequestUpdate(
-                step=ended.ended_at(at_us), moved=outcomes.transition_for_step(current, ended), messages=messages
-            )
+            moved = outcomes.transition_for_step(current, ended)
+            moved = moved and outcomes.with_failure_report(moved, report)
+            return RequestUpdate(step=ended.ended_at(at_us), moved=moved, messages=messages)
 
         return self.step_monitor.retry_write(lambda: self.requests.change(request.id, edit))
 
@@ -588,6 +590,12 @@ def _poll(query: Callable[[], T], limit_s: float, sleep: Callable[[float], objec
         yield query()
         if is_last:
             return
+
+
+def _choose_end(stale: Text) -> Callable[[Request, Text], Transition]:
+    """Return how a request ends before its first step. A child whose plan is only outdated makes way for a new one."""
+    is_outdated = stale.code == OUTDATED_CODE
+    return rollout_outcomes.transition_for_postponement if is_outdated else outcomes.transition_for_unstarted
 
 
 def _progress_key(request: Request) -> tuple[object, ...]:

@@ -6,15 +6,18 @@ import re
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, replace
 
-from bot.approvals.labels import STATE_LABELS
+from bot.approvals.labels import STATE_LABELS, is_done_with_warning, with_severity
 from bot.approvals.messages import CARD_LINK_KEY, OutboundMessage
+from bot.approvals.outcomes import find_worst_finding
 from bot.approvals.request import Progress, Request, State, Verdict
 from bot.approvals.timers import TimerType
+from bot.cluster.health.headlines import states
 from bot.cluster.packages.checks import NEW_CONFIGS
 from bot.commands._rollout_schedule import HELD
 from bot.commands.suggestions import carry_reason_and_ticket
 from bot.core.action import Finding, Report, Severity
-from bot.core.i18n import Language, Text
+from bot.core.i18n import Language, Text, join_texts
+from bot.core.run_result import summarize_report, worst_level
 from bot.core.timeparse import format_timestamp
 from bot.core.units import SECOND_US
 from bot.services.request_timers import Reminder
@@ -23,6 +26,7 @@ from bot.slack.outbound._waiting_notices import WaitingNotices
 from bot.slack.outbound.replies import render_report, split_messages
 from bot.slack.views import block_kit
 from bot.slack.views._next_step import mark_main_button, without_repeats
+from bot.slack.views.notification import shorten
 from bot.slack.views.request_summary import summarize_outcome
 from bot.slack.views.rollout_report import build_hold_report, build_report
 
@@ -52,7 +56,14 @@ class RequestNotices:
 
             language = self.language if told.attachment.channel else self._language_of(request.requester.user)
             return (build_file_message(told.attachment, request.requester.user, language, self.now_us()),)
-        return self._build_report(request, told, _thread_address(request), self.language)
+        in_thread = self._build_report(request, told, _thread_address(request), self.language)
+        # After a Stop, the report can follow the message about the outcome, which then lacks its level.
+        is_late = (
+            request.state is State.ABORTED and bool(request.stop_by) and not (request.is_rollout or request.result)
+        )
+        has_problem = told.level is Severity.BAD or any(finding.level is Severity.BAD for finding in told.findings)
+        direct = self._direct_reports(request, told, [request.requester.user]) if is_late and has_problem else []
+        return (*in_thread, *direct)
 
     def rollout_ended(
         self, parent: Request, children: Sequence[Request], places: Sequence[str] = ()
@@ -94,7 +105,8 @@ class RequestNotices:
     ) -> tuple[OutboundMessage, ...]:
         report = carry_reason_and_ticket(without_repeats(report), request.plan.action, request.reason, request.ticket)
         blocks = mark_main_button(render_report(report, language, request.cluster))
-        return tuple(block_kit.build_message(to, one, self.now_us()) for one in split_messages(blocks, language))
+        first, *rest = (block_kit.build_message(to, one, self.now_us()) for one in split_messages(blocks, language))
+        return (_notify_of_worst(first, report, language), *rest)
 
     def still(self, request: Request, told: Report) -> tuple[OutboundMessage, ...]:
         """Report that a change is still in effect: in the thread, and to the requester, who may not follow it."""
@@ -129,21 +141,25 @@ class RequestNotices:
             return ()
         if request.state is not State.INDETERMINATE and _is_reported_by_rollout(request):
             return ()
-        notice = Finding(
-            LEVELS.get(request.state, Severity.WARNING), _describe_outcome(request).with_code("request.state-changed")
-        )
+        worst = find_worst_finding(request)
+        notice = _build_notice(request, worst)
         # If the card is in the requester's direct messages, the report already arrives there.
         is_seen = request.state in {State.SUCCEEDED, State.FAILED} and request.channel == request.requester.user
-        # The requester's own copy of the card shows success, and so does the card that they have just confirmed.
-        is_seen |= request.state is State.SUCCEEDED and (request.requester.user in places or not _had_to_wait(request))
+        is_seen |= request.state is State.SUCCEEDED and _is_card_enough(request, places)
         persons = _user_ids([request.requester.user]) if request.state is not State.CANCELLED and not is_seen else []
         if request.state is State.INDETERMINATE:
             persons += _user_ids(places)
         # A completed run posts its own report in the thread.
         is_reported = not request.plan.scope and all(step.progress is Progress.DONE for step in request.steps)
         thread = f"{request.channel}#{request.parent_id or request.id}"
-        here = () if is_reported else (self._build_message(thread, notice, self.language),)
+        here = () if is_reported else (self._build_thread_notice(request, thread, notice),)
         return (*here, *self._direct_messages(persons, notice))
+
+    def _build_thread_notice(self, request: Request, thread: str, notice: Finding) -> OutboundMessage:
+        """Leave the worst finding to the notification, because the report follows in the same message."""
+        message = self._build_message(thread, _build_notice(request, None), self.language)
+        notification = self._build_message(thread, notice, self.language).payload["text"]
+        return replace(message, payload={**message.payload, "text": notification})
 
     def alarm(self, request: Request, said: Text) -> tuple[OutboundMessage, ...]:
         """Announce a break-glass run in the card's thread and in the alarm channel."""
@@ -166,6 +182,32 @@ class RequestNotices:
 
     def _build_message(self, to: str, notice: Finding, language: Language) -> OutboundMessage:
         return block_kit.build_message(to, block_kit.finding(notice, language), self.now_us())
+
+
+def _notify_of_worst(message: OutboundMessage, report: Report, language: Language) -> OutboundMessage:
+    """Repeat the worst finding beside the headline if the notification would be cut off before it."""
+    result = summarize_report(report)
+    if result is None or result.finding is None:
+        return message
+    text = str(message.payload["text"])
+    if _plain(result.finding.text, language) in shorten(text):
+        return message
+    headline, _, body = text.partition("\n")
+    worst = _plain(with_severity(result.finding.level, result.finding.text), language)
+    return replace(message, payload={**message.payload, "text": f"{headline}. {worst}\n{body}"})
+
+
+def _plain(text: Text, language: Language) -> str:
+    return block_kit.escape(block_kit.clean(text.render(language)))
+
+
+def _is_card_enough(request: Request, places: Sequence[str]) -> bool:
+    """Return whether the requester needs no message about a success. The edit of a card notifies nobody."""
+    result = request.result
+    if result and result.finding and result.finding.level is Severity.BAD:
+        return False
+    has_copy = request.requester.user in places
+    return not _had_to_wait(request) or (has_copy and not is_done_with_warning(request.state, result))
 
 
 def _had_to_wait(request: Request) -> bool:
@@ -194,8 +236,12 @@ def _others(request: Request, persons: Sequence[str]) -> list[str]:
 
 
 def _summarize(report: Report) -> Finding:
-    """Reduce a report to its headline and first next step."""
-    return Finding(report.level, report.headline.with_code("request.outcome"), report.next[0] if report.next else None)
+    """Reduce a report to its headline, its worst finding and its first next step."""
+    result = summarize_report(report)
+    text = report.headline
+    if result and result.finding and not states(report.headline, result.finding.text):
+        text = join_texts((text, with_severity(result.finding.level, result.finding.text)), ". ")
+    return Finding(report.level, text.with_code("request.outcome"), report.next[0] if report.next else None)
 
 
 def _thread_address(request: Request) -> str:
@@ -209,8 +255,18 @@ def _user_ids(places: Sequence[str]) -> list[str]:
     return [place for place in places if PERSON.fullmatch(place)]
 
 
-def _describe_outcome(request: Request) -> Text:
-    why = WHY.format(why=summarize_outcome(request)) if request.why else Text("")
+def _build_notice(request: Request, worst: Finding | None) -> Finding:
+    level = LEVELS.get(request.state, Severity.WARNING)
+    if request.result:
+        level = worst_level(level, request.result.level)
+    return Finding(level, _describe_outcome(request, worst).with_code("request.state-changed"))
+
+
+def _describe_outcome(request: Request, worst: Finding | None) -> Text:
+    """Put the worst finding before the reason, because a notification shows only the start."""
+    lines = [with_severity(worst.level, worst.text)] if worst else []
+    lines += [outcome] if (outcome := summarize_outcome(request)) else []
+    why = WHY.format(why=join_texts(lines, "\n")) if lines else Text("")
     locked = CLUSTER_LOCKED.format(cluster=request.cluster) if request.state is State.INDETERMINATE else Text("")
     return OUTCOME.format(
         id=request.id, words=request.plan.summary, state=STATE_LABELS[request.state], why=why, locked=locked

@@ -5,6 +5,7 @@ from __future__ import annotations
 from itertools import chain
 
 from bot.approvals.messages import InteractionType
+from bot.approvals.outcomes import with_result
 from bot.commands.parser import SLASH
 from bot.commands.rollout_status import label_state
 from bot.core.action import Cell, Finding, Json, Report, Severity
@@ -93,7 +94,7 @@ def _render_request(offer: ActionableRequest, language: Language) -> list[Block]
     mark, state = label_state(request, offer.at_us)
     title = REQUEST.format(mark=mark, words=_shorten(request.plan.summary))
     where = " · ".join(filter(None, (request.cluster, request.name)))
-    summary = ABOUT.format(state=state, where=where, id=request.id)
+    summary = with_result(request, ABOUT.format(state=state, where=where, id=request.id))
     offered = render_buttons(request, language, is_short=False, has_glass=InteractionType.BREAK_GLASS in offer.deeds)
     buttons: list[Json] = [
         one for one in offered if str(one["action_id"]).removeprefix("form/") in UNRESTRICTED_BUTTONS | offer.deeds

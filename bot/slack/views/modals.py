@@ -9,6 +9,7 @@ from typing import Any, Self
 
 from bot.approvals.decisions import matches_confirmation
 from bot.approvals.messages import Interaction, InteractionType
+from bot.approvals.outcomes import with_result
 from bot.approvals.request import Request
 from bot.cluster.links.diagram import vote_change_chart
 from bot.core.action import Finding, Json, Severity
@@ -23,6 +24,7 @@ from bot.slack.views.phases import render_phases
 from bot.slack.views.plan import render_plan, render_preconditions
 from bot.slack.views.progress import render_progress
 from bot.slack.views.request_summary import (
+    is_routine_alone,
     render_diff,
     render_effects,
     render_notes,
@@ -99,6 +101,8 @@ def render_request_modal(kind: str, request: Request, channel: str, language: La
         "close": plain(CLOSE.render(language)),
         "blocks": [*_content(kind, request, language), *_inputs(kind, request.plan, language)],
     }
+    if kind == APPROVE and is_routine_alone(request):
+        return view | {"title": plain(_CONFIRM_TITLE.render(language)), "submit": plain(CONFIRM.render(language))}
     return view if kind == PLAN else view | {"submit": plain(SUBMIT_LABELS[kind].render(language))}
 
 
@@ -205,7 +209,7 @@ def _full_plan_blocks(request: Request, language: Language) -> list[Json]:
         (CREATED, f"{format_timestamp(request.created_us)} · {request.requester}"),
         *([] if plan.scope else [(EXECUTE, _within(request.requirements.execute_within_s))]),
         (HASH, request.plan_hash),
-        *([(_OUTCOME, request.why)] if request.why else []),
+        *([(_OUTCOME, with_result(request, request.why))] if request.why else []),
     )
     header = [
         *block_kit.title(plan.summary, language),
@@ -253,6 +257,8 @@ SUBMIT_LABELS: Mapping[str, Text] = {
     EXPLAIN: Text("Send"),
     BREAK_GLASS: Text("Run without approval"),
 }
+CONFIRM = Text("Confirm")
+_CONFIRM_TITLE = Text("Confirm request")
 AS_FILE = Text("Send me the file")
 AS_DIAGRAM = Text("Send me the vote diagram")
 CLOSE = Text("Close")

@@ -7,8 +7,9 @@ from dataclasses import dataclass
 from html import unescape
 
 from bot.approvals._waiting import waits_for_others, waits_for_requester
-from bot.approvals.labels import STATE_LABELS
+from bot.approvals.labels import STATE_LABELS, with_severity
 from bot.approvals.messages import InteractionType
+from bot.approvals.outcomes import find_worst_finding, with_level
 from bot.approvals.repository import QueueEntry
 from bot.approvals.request import REVIEW_WAIVED, UNREVIEWED_MARKS, Progress, Request, State, StepRun, Verdict
 from bot.approvals.requirements import describe_approvers, missing_approvals
@@ -26,12 +27,13 @@ from bot.services.inbox_worker import TOO_LONG
 from bot.slack.views import block_kit
 from bot.slack.views._power_cut import is_power_cut, render_power_cut
 from bot.slack.views.block_kit import Block, Object
-from bot.slack.views.modals import fits_in_modal
+from bot.slack.views.modals import CONFIRM, fits_in_modal
 from bot.slack.views.notification import shorten
 from bot.slack.views.phases import find_phases, render_phase_progress, render_phases
 from bot.slack.views.plan import plan_text, render_plan
 from bot.slack.views.progress import OUTPUT_MAX, render_progress
 from bot.slack.views.request_summary import (
+    is_routine_alone,
     length,
     render_diff,
     render_effects,
@@ -48,6 +50,7 @@ from bot.slack.views.request_summary import (
     summarize_outcome,
 )
 from bot.slack.views.rollout_card import activity_rows, render_downtime, render_nodes, render_scope
+from bot.slack.views.rollout_report import find_worst_of_rollout
 
 TARGET_LENGTH = 1_100  # characters, without the buttons; notes are shown only while the card stays below it
 PHASED_LENGTH = 1_650  # the card of a plan with phases shows commands only while it stays below this
@@ -71,7 +74,7 @@ def render_header(
     rows = requester_rows(request)
     rows += [(PART_OF, request.parent_id)] if request.parent_id else []
     outcome = None if request.state is State.ACTIVE else summarize_outcome(request)
-    rows += [(OUTCOME, outcome)] if outcome else []
+    rows += [(OUTCOME, with_level(request, outcome))] if outcome else []
     rows += [
         *activity_rows(request, children, now_us),
         *_running_rows(request),
@@ -81,7 +84,11 @@ def render_header(
         *_break_glass_rows(request),
         *_investigation_rows(request),
     ]
-    return block_kit.merge_rich_text([*block_kit.title(title, language), *block_kit.pairs(tuple(rows), language)])
+    worst = find_worst_of_rollout(request, children) if children else find_worst_finding(request)
+    lead = block_kit.finding(worst, language) if worst else []
+    return block_kit.merge_rich_text(
+        [*block_kit.title(title, language), *lead, *block_kit.pairs(tuple(rows), language)]
+    )
 
 
 def summary(request: Request, language: Language, now_us: int | None = None) -> str:
@@ -92,17 +99,21 @@ def summary(request: Request, language: Language, now_us: int | None = None) -> 
     facts = [request.cluster, shorten(block_kit.escape(request.name), 30), request.id]
     if request.state is State.PENDING:
         facts.append(REVIEW_BY.format(moment=format_timestamp(request.approve_by_us)).render(language))
+    if worst := find_worst_finding(request):
+        facts.insert(0, shorten(block_kit.escape(with_severity(worst.level, worst.text).render(language)), 160))
     return shorten(block_kit.clean(" · ".join([title, *filter(None, facts)])))
 
 
 def render_footer(request: Request, language: Language, approvers: Text | None = None) -> list[Block]:
     needs_votes = request.state in {State.PENDING, State.INDETERMINATE} or request.waits_for_review
     rows: list[tuple[Text, Cell]] = []
+    is_alone = is_routine_alone(request) and not request.is_break_glass
+    verdicts = {**_VERDICTS, Verdict.APPROVE: _CONFIRMED_BY} if is_alone else _VERDICTS
     if waits_for_requester(request):
-        rows.append((_CAN_APPROVE, _ALONE.format(name=request.name)))
+        rows.append((_CAN_CONFIRM if is_alone else _CAN_APPROVE, _ALONE.format(name=request.name)))
     elif needs_votes:
         rows.append((NEEDS, describe_approvers(request.requirements)))
-    rows += [(_VERDICTS[vote.verdict], _vote(vote.name, vote.at_us, vote.statement)) for vote in request.votes]
+    rows += [(verdicts[vote.verdict], _vote(vote.name, vote.at_us, vote.statement)) for vote in request.votes]
     is_begun = request.state is State.PENDING and request.votes_for(Verdict.APPROVE)
     if is_begun and (needed := still_needed(request)):
         rows.append((STILL_NEEDED, needed))
@@ -233,6 +244,8 @@ EVIDENCE_LOCATION = Text(
 )
 NEEDS = Text("Approvers")
 _CAN_APPROVE = Text("Can approve")
+_CAN_CONFIRM = Text("Can confirm")
+_CONFIRMED_BY = Text("Confirmed by")
 _ALONE = Text("{name}, without a second person")
 STILL_NEEDED = Text("Still needed")
 _VERDICTS: Mapping[Verdict, Text] = {
@@ -424,10 +437,16 @@ def render_buttons(
         buttons = [] if request.stop_by else [(InteractionType.STOP, STOP_ROLLOUT, "danger")]
     if request.stops_at_once:
         buttons = [(InteractionType.STOP, STOP_NOW, "danger")]
+    approve, review = APPROVE, REVIEW
+    if request.state is State.PENDING and is_routine_alone(request):
+        approve, review = CONFIRM, _REVIEW_AND_CONFIRM
+        buttons = [(InteractionType.CANCEL, _CANCEL_ROUTINE, "")] if can_cancel else []
+        # Nobody else's approval is needed, so break-glass could only skip a wait.
+        has_glass = has_glass and bool(request.requirements.hours or request.requirements.cooldown_s)
     if request.state is State.PENDING and fits_in_modal(request):
         needs_form = request.plan.confirm or request.plan.statement or not is_short
         buttons.insert(
-            0, ("form/approve", REVIEW, "primary") if needs_form else (InteractionType.APPROVE, APPROVE, "primary")
+            0, ("form/approve", review, "primary") if needs_form else (InteractionType.APPROVE, approve, "primary")
         )
         if can_cancel and waits_for_others(request):
             buttons.append((InteractionType.REMIND, _REMIND, ""))
@@ -467,6 +486,8 @@ REJECTED = Text("Slack rejected the full card")
 IN_HOME = Text("Open the request in the bot's Home tab")
 APPROVE = Text("Approve")
 REVIEW = Text("Review and approve")
+_REVIEW_AND_CONFIRM = Text("Review and confirm")
+_CANCEL_ROUTINE = Text("Cancel")
 _REMIND = Text("Remind")
 FULL_PLAN = Text("Full plan")
 BREAK_GLASS = Text("Break-glass…")

@@ -9,6 +9,7 @@ from bot.approvals.outcomes import describe_outcome
 from bot.approvals.request import Request
 from bot.cluster.changes.conf_update import DIFF
 from bot.cluster.packages.summaries import abbreviate
+from bot.commands._routine import is_routine
 from bot.commands._whole_commands import format_calls, list_calls
 from bot.commands.plan_format import FEW_PACKAGES, format_packages, package_changes
 from bot.commands.plan_summary import StepGroup, describe_quorum, fold_findings, group_steps
@@ -25,6 +26,7 @@ from bot.slack.views.plan import UNDO, render_preconditions
 RISKS = (Severity.BAD, Severity.WARNING, Severity.UNKNOWN)
 SHORT_HASH = 8
 DIFF_LINES_MAX = 10
+_SKIPPED_NODES = ("rollout.will-skip", "rollout.other-skips")
 # Notes that state a hazard, something permanent, or the effect on guests or quorum. Like risks, they are never omitted.
 CAUTIONS = frozenset(
     {
@@ -65,6 +67,8 @@ CAUTIONS = frozenset(
         "reset.services-paused",
         "reset.still-listed",
         "reset.storage-config-kept",
+        "rollout.halted-by-late-change",
+        *_SKIPPED_NODES,
     }
 )
 _ACCOUNT = re.compile(r" \((?:[A-Z0-9]+/)+[UW][A-Z0-9]+\)")
@@ -85,6 +89,11 @@ def requester_rows(request: Request) -> list[tuple[Text, Cell]]:
         (TICKET, request.ticket),
     )
     return [(label, value) for label, value in rows if value]
+
+
+def is_routine_alone(request: Request) -> bool:
+    """Return whether the requester confirms it alone because it is routine. Another rule may still need approval."""
+    return is_routine(request.plan) and request.requirements.needs_only_requester
 
 
 def summarize_outcome(request: Request) -> Text | None:
@@ -113,7 +122,8 @@ def render_first_risks(plan: Plan, language: Language, room: int) -> list[Block]
     omitted = 0
     for risk in _list_risks(plan, language):
         blocks = _render_risk(risk, language)
-        if risk.override or risk.question or risk.level is Severity.BAD or length([*shown, *blocks]) <= room:
+        is_essential = risk.override or risk.question or risk.level is Severity.BAD or risk.code in _SKIPPED_NODES
+        if is_essential or length([*shown, *blocks]) <= room:
             shown += blocks
         else:
             omitted += 1

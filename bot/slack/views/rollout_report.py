@@ -7,10 +7,17 @@ from collections.abc import Iterator, Sequence
 from dataclasses import replace
 from itertools import takewhile
 
-from bot.approvals.labels import STATE_ICONS, STATE_LABELS
+from bot.approvals.labels import STATE_LABELS, state_icon
 from bot.approvals.outcomes import describe_outcome
 from bot.approvals.request import NEVER_RAN, Progress, Request, State
-from bot.approvals.rollout_outcomes import failed_soak, node_runs, preparation_steps, was_ended_by_rival
+from bot.approvals.rollout_outcomes import (
+    failed_soak,
+    list_node_findings,
+    node_runs,
+    preparation_steps,
+    summarize_nodes,
+    was_ended_by_rival,
+)
 from bot.approvals.step_output import last_message
 from bot.cluster.operations.reboot.leftovers import OFFLINE
 from bot.commands._rollout_schedule import describe_release, release_line
@@ -21,6 +28,7 @@ from bot.core._stored_sentences import NODE_NOT_BACK
 from bot.core.action import ROLLOUT_OPTIONS, Cell, Finding, Report, Severity
 from bot.core.i18n import Text, join_texts, verbatim
 from bot.core.rollout import NodeScope, Scope
+from bot.core.run_result import find_worst, worst_level
 from bot.core.timeparse import format_iso_utc
 from bot.core.units import SECOND_US
 from bot.services.audit.history import format_elapsed
@@ -29,6 +37,7 @@ from bot.slack.views.guest_downtime import describe_guest_downtime
 NEWER_CODE = "rollout.newer-packages"
 NEWER_MAX = 3
 _EXPLAINED = frozenset({State.SUCCEEDED, State.DENIED, State.INDETERMINATE})  # by the rollout's own reason
+_LEVELS = {State.SUCCEEDED: Severity.GOOD, State.FAILED: Severity.BAD}
 _REBOOT_COMMAND = "systemctl reboot"
 _NOT_REPEATED = frozenset({"--at", "--until", "--reason", "--ticket", "--cluster", "--if-boot"})
 _BOOT_ID_LENGTH = 8
@@ -46,12 +55,15 @@ def build_report(parent: Request, scope: Scope, children: Sequence[Request]) -> 
     rows: list[tuple[Text, Cell]] = [(verbatim(_node(child)), _describe_node(parent, child)) for child in children]
     if untouched := [work.node for work in scope.nodes[len(children) :]]:
         rows.append((NOT_STARTED, ", ".join(untouched)))
+    of_nodes = list_node_findings(children)
+    result = summarize_nodes(children)
+    level = worst_level(_LEVELS.get(parent.state, Severity.WARNING), result.level if result else Severity.GOOD)
     if parent.state is State.SUCCEEDED:
-        return Report(Severity.GOOD, headline, tuple(rows), tuple(_newer_packages(children)))
-    level = Severity.BAD if parent.state is State.FAILED else Severity.WARNING
+        findings = (*of_nodes, *_newer_packages(children))
+        return Report(level, headline, tuple(rows), findings, findings_first=bool(of_nodes))
     left = [found for last in children[-1:] for found in (*_outage(parent, last), *_leftovers(last))]
     causes = (*_causes(parent, children, level), *map(_postponement, postponed))
-    findings = (*left, *causes, *_mixed_versions(scope, children), *_newer_packages(children))
+    findings = (*left, *causes, *of_nodes, *_mixed_versions(scope, children), *_newer_packages(children))
     report = Report(level, headline, tuple(rows), findings, findings_first=True)
     if was_ended_by_rival(parent) or not (rest := rest_command(parent, scope, children)):
         return report
@@ -62,6 +74,14 @@ def build_report(parent: Request, scope: Scope, children: Sequence[Request]) -> 
     else:  # the report of a night is often read after the window has ended
         advice.setdefault(_rest_command(parent, scope, children, ()), _REST_LATER)
     return replace(report, next=tuple(text.format(line=line) for line, text in advice.items()), commands=tuple(advice))
+
+
+def find_worst_of_rollout(parent: Request, children: Sequence[Request]) -> Finding | None:
+    """Return the worst finding of the nodes so far, for the card. Once it has ended, that includes what it left."""
+    runs = node_runs(children)
+    last_runs = [] if parent.is_open else runs[-1:]
+    left = [finding for last in last_runs for finding in (*_outage(parent, last), *_leftovers(last))]
+    return find_worst([*left, *list_node_findings(runs)])
 
 
 def build_hold_report(parent: Request, why: Text, now_us: int) -> Report:
@@ -141,7 +161,7 @@ def _node(child: Request) -> str:
 
 def _describe_node(parent: Request, child: Request) -> Text:
     link, run = child.plan.parent, child.current_step
-    state = MARKED.format(mark=STATE_ICONS[child.state], what=STATE_LABELS[child.state])
+    state = MARKED.format(mark=state_icon(child.state, child.result), what=STATE_LABELS[child.state])
     if link is None or not child.steps:
         return SKIPPED if child.state is State.SUCCEEDED else state
     if not child.may_have_begun:

@@ -11,7 +11,8 @@ from typing import Any, NamedTuple, TypeAlias
 
 from sqlalchemy import ColumnElement, Connection, Row, bindparam, false, func, or_, select, tuple_
 
-from bot.approvals.request import Progress, State, Verdict
+from bot.approvals.request import WITH_RESULT, Progress, State, Verdict
+from bot.approvals.requirements import parse_requirements
 from bot.core.bmc import was_not_needed
 from bot.core.events import EventType
 from bot.core.i18n import Text, literal, verbatim
@@ -32,6 +33,7 @@ from bot.store.db.tables import IS_CHILD, audit_archive, audit_event, request, r
 from bot.store.ledger._history_text import change_may_contain, incident_may_contain
 from bot.store.ledger.history_incidents import describe_incident
 from bot.store.ledger.history_plans import PlanOutline, may_match, outline_plan
+from bot.store.ledger.run_results import load_results
 
 # The work of a search is counted in bytes of stored plans. Each row costs about as much as this on top.
 ROW_COST = 12_000
@@ -39,12 +41,13 @@ PAGE_BUDGET = 12_000_000
 _IDS_AT_ONCE, _FIRST_BATCH, _BATCH = 2_500, 12, 50
 _RECENT = 800  # about as many requests as a page examines
 _UNKNOWN = "?"
+_ROUTINE_NOTE = '"code":"policy.routine"'
 _SENT = (Progress.STARTED, Progress.DONE, Progress.UNKNOWN)
 _INCIDENT_OUTCOMES = {EventType.INCIDENT_BEGAN: BEGAN, EventType.INCIDENT_OVER: RESOLVED}
 _LONGEST_CHANGE_US = 7 * 86_400 * SECOND_US  # from request to end; each node of a rollout has its own request
 _r, _v, _e = request.c, request_vote.c, audit_event.c
 _SHOWN = (_r.id, _r.state, _r.cluster, _r.requester, _r.name, _r.plan_text, _r.reason, _r.ticket, _r.created_us)
-_RESULT = (_r.ended_us, _r.by_glass, _r.fence, _r.parent_id, _r.not_before_us, _r.why)
+_RESULT = (_r.ended_us, _r.by_glass, _r.fence, _r.parent_id, _r.not_before_us, _r.why, _r.demand)
 # Built once, because building a statement costs about as much as running it.
 _REQUESTS = select(*_SHOWN, *_RESULT).where(_r.id.in_(bindparam("ids")))
 _APPROVALS = (
@@ -202,13 +205,14 @@ def _load_changes(connection: Connection, query: HistoryQuery, ids: list[str]) -
     voted_on = {id_: stored[id_].parent_id or id_ for id_ in plans}
     approvers = _approvers(connection, [*voted_on.values()])
     sent_steps = _sent_steps(connection, plans)
+    results = load_results(connection, [id_ for id_ in plans if stored[id_].state in WITH_RESULT])
     for id_ in ids:
         cost = ROW_COST + len(stored[id_].plan_text)
         if id_ not in plans:
             yield _Examined(Position(stored[id_].created_us, id_), cost if id_ in candidates else cost // 2, None)
             continue
         row = _change_row(stored[id_], plans[id_], tuple(approvers[voted_on[id_]]), sent_steps)
-        yield _Examined(row.position, cost, row)
+        yield _Examined(row.position, cost, replace(row, result=results[id_]) if id_ in results else row)
 
 
 def _with_text(connection: Connection, rows: Collection[_StoredRow], text: str) -> Iterator[_StoredRow]:
@@ -263,7 +267,7 @@ def _change_row(
         verb=plan.verb,
         line=plan.line,
         requester=_participant(row.requester, row.name),
-        approval=Approval(row.parent_id or row.id, approvers, bool(row.by_glass)),
+        approval=Approval(row.parent_id or row.id, approvers, bool(row.by_glass), bool(approvers) and _is_routine(row)),
         reason=row.reason,
         ticket=row.ticket,
         ended_us=row.ended_us,
@@ -274,6 +278,22 @@ def _change_row(
         not_before_us=row.not_before_us,
         denial=_decode_denial(row.why) if row.state == State.DENIED else None,
     )
+
+
+def _is_routine(row: _StoredRow) -> bool:
+    """Return whether the plan is routine and needed nobody else. In the plan's JSON, user text has no bare quote."""
+    if row.by_glass or _ROUTINE_NOTE not in row.plan_text:
+        return False
+    try:
+        return parse_requirements(row.demand).needs_only_requester
+    except (
+        ValueError,
+        TypeError,
+        LookupError,
+        AttributeError,
+        RecursionError,
+    ):  # a corrupt value must not hide its row
+        return False
 
 
 def _decode_denial(stored: str | None) -> Text | None:

@@ -45,6 +45,7 @@ from bot.approvals.request import (
     COLUMN_NAMES,
     OPEN,
     REVIEW_DUE,
+    WITH_RESULT,
     Progress,
     Request,
     State,
@@ -68,12 +69,13 @@ from bot.store.db.tables import CHAIN, IS_CHILD, audit_event, outbox, request_st
 from bot.store.db.tables import request as table
 from bot.store.ledger.chain import append_event
 from bot.store.ledger.outputs import TAIL_CHARS, store_output
+from bot.store.ledger.run_results import load_results
 from bot.store.repositories import _measures, _rollout_turns
 from bot.store.repositories.cards import add_missing_cards, card_destinations, insert_cards, mark_cards_stale
 
 log = structlog.get_logger()
 MAX_REASON_LENGTH = 200
-_FIELDS_WITHOUT_COLUMN = frozenset({"votes", "steps", "parent", "reminded_us"})
+_FIELDS_WITHOUT_COLUMN = frozenset({"votes", "steps", "parent", "reminded_us", "result"})
 # Building these frequent statements takes longer than running them.
 _REQUEST = select(table).where(table.c.id == bindparam("id"))
 _LOCKED_REQUEST = _REQUEST.with_for_update()
@@ -481,6 +483,8 @@ def _load_alone(connection: Connection, id_: str, *, locked: bool = False) -> Re
         request = _read_request(connection, id_, locked=locked)
     except (ValueError, TypeError, LookupError, AttributeError, RecursionError) as error:
         raise CorruptRequestError(id_, f"{type(error).__name__}: {error}"[:MAX_REASON_LENGTH]) from None
+    if request and request.state in WITH_RESULT:
+        return replace(request, result=load_results(connection, [id_]).get(id_))
     if request is None or request.state is not State.PENDING or request.version == 1:  # a reminder raises the version
         return request
     events = connection.execute(_EVENT_TIMES, {"id": id_})

@@ -1,0 +1,83 @@
+"""The level and worst finding of a run's report, which every message about its outcome repeats.
+
+The state alone does not give them: a run that succeeded can report a danger. They are stored in the run's last event.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Mapping
+from dataclasses import dataclass
+from typing import Any
+
+from bot.core.action import Finding, Json, Report, Severity
+from bot.core.i18n import literal, per_language
+from bot.core.names import truncate
+
+RESULT_KEY = "result"  # in the event's detail
+_WORST_FIRST = (Severity.BAD, Severity.WARNING, Severity.UNKNOWN, Severity.NOTE, Severity.GOOD)
+_ALARMING = frozenset({Severity.BAD, Severity.WARNING, Severity.UNKNOWN})
+_MAX_LENGTH = 400
+
+
+@dataclass(frozen=True)
+class RunResult:
+    """A report's level, and its worst finding unless all are notes."""
+
+    level: Severity
+    finding: Finding | None = None
+
+    def to_json(self) -> Json:
+        if self.finding is None:
+            return {"level": str(self.level), "finding": None}
+        text = self.finding.text
+        finding: Json = {
+            "level": str(self.finding.level),
+            "code": self.finding.code,
+            "en": text.render("en"),
+            "fr": text.render("fr"),
+        }
+        return {"level": str(self.level), "finding": finding}
+
+
+def read_result(detail: Mapping[str, Any]) -> RunResult | None:
+    """Return the result in an event's detail, if any. A corrupt event is for verification to name."""
+    try:
+        stored = detail[RESULT_KEY]
+        level, finding = Severity(stored["level"]), stored["finding"]
+        if finding is None:
+            return RunResult(level)
+        text = literal(finding["en"], finding["fr"]).with_code(finding["code"])
+        return RunResult(level, Finding(Severity(finding["level"]), text))
+    except (ValueError, TypeError, LookupError, AttributeError):
+        return None
+
+
+def summarize_report(report: Report) -> RunResult | None:
+    """Return None for a report that has nothing to warn of."""
+    finding = find_worst(report.findings)
+    if finding is None:
+        return RunResult(report.level) if report.level in _ALARMING else None
+    return RunResult(report.level, _first_line(finding))
+
+
+def summarize_failure(report: Report) -> RunResult | None:
+    """Count a Problem in the headline as a finding, because the reason for the failure names only a step."""
+    if report.level is not Severity.BAD or any(finding.level is Severity.BAD for finding in report.findings):
+        return summarize_report(report)
+    return RunResult(report.level, _first_line(Finding(report.level, report.headline.with_code("request.outcome"))))
+
+
+def find_worst(findings: Iterable[Finding]) -> Finding | None:
+    """Return the first of the most severe findings, unless it is only a note."""
+    alarming = (finding for finding in findings if finding.level in _ALARMING)
+    return min(alarming, key=lambda finding: _WORST_FIRST.index(finding.level), default=None)
+
+
+def worst_level(*levels: Severity) -> Severity:
+    return min(levels, key=_WORST_FIRST.index)
+
+
+def _first_line(finding: Finding) -> Finding:
+    """Drop the evidence below it: that quotes the nodes, whose output the audit log keeps only as a hash."""
+    text = per_language(lambda language: truncate(finding.text.render(language).partition("\n")[0], _MAX_LENGTH))
+    return Finding(finding.level, text.with_code(finding.code))

@@ -1,0 +1,32 @@
+"""Read the level and worst finding of runs from the events that ended them."""
+
+from __future__ import annotations
+
+import json
+from collections.abc import Collection
+
+from sqlalchemy import Connection, bindparam, or_, select
+
+from bot.approvals.request import STATE_EVENTS, WITH_RESULT
+from bot.core.run_result import RunResult, read_result
+from bot.store.db.tables import audit_event
+
+_event = audit_event.c
+# The concatenation keeps the database from using the index of event types, which has the ends of all runs.
+_ENDS = select(_event.request_id, _event.body).where(
+    _event.request_id.in_(bindparam("ids")),
+    or_(*(_event.kind + "" == STATE_EVENTS[state].value for state in sorted(WITH_RESULT))),
+)
+
+
+def load_results(connection: Connection, ids: Collection[str]) -> dict[str, RunResult]:
+    """Return the results that warn, by request ID. A run whose events were pruned has none."""
+    ends = connection.execute(_ENDS, {"ids": [*ids]}).all() if ids else []
+    return {id_: result for id_, body in ends if (result := _parse_result(body))}
+
+
+def _parse_result(body: str) -> RunResult | None:
+    try:
+        return read_result(json.loads(body)["detail"])
+    except (ValueError, TypeError, LookupError, RecursionError):  # a corrupt event must not hide its request
+        return None
