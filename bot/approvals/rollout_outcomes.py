@@ -112,7 +112,7 @@ def list_node_findings(children: Sequence[Request]) -> list[Finding]:
     for child in node_runs(children):
         finding = child.result.finding if child.result else None
         if finding is None and child.why and is_done_with_warning(child.state, child.result):
-            finding = Finding(Severity.WARNING, child.why.with_code("request.outcome"))
+            finding = Finding(Severity.WARNING, child.why.with_code("rollout.node-warning"))
         if finding:
             text = _ON_NODE.format(node=node_of(child), id=child.id, finding=finding.text)
             findings.append(Finding(finding.level, text.with_code(finding.code)))

@@ -321,7 +321,7 @@ def test_a_routine_plan_takes_one_tap(line, rules, button):
     card = render_card(make_request(made=proposal.plan, requirements=proposal.requirements), NOON_US, "en")
     assert card.blocks[-1]["elements"][0]["action_id"] == button
     text = blocks_text(card.blocks)
-    for words in ("waiting for confirmation", "Can approve: alice, without a second person"):
+    for words in ("waiting for confirmation", "Can confirm: alice, without a second person"):
         assert (words in text) is (rules is RULES)
     for words in ("waiting for approval", "Approvers:"):
         assert (words in text) is (rules is OLD_RULES)

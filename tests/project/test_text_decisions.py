@@ -40,6 +40,7 @@ ALLOWED = {
         "slack/views/brief.py:_evidence_lines": 2,
     },
     "avoids saying the same thing twice, whatever it is": {
+        "approvals/outcomes.py:find_worst_finding": 1,
         "cli/output.py:_format_advice": 1,
         "cluster/health/headlines.py:split_lead": 1,
         "cluster/health/headlines.py:states": 2,
