@@ -114,10 +114,9 @@ def stale_reason(approved: Plan, now: Plan) -> Text | None:
         return HOST_CHANGED.format(nodes=", ".join(_changed_keys(_logins(approved.hosts), _logins(now.hosts))))
     if _untitled_steps(approved) != _untitled_steps(now):
         return STEPS_CHANGED
-    if lapse := describe_lapse(approved, now) or describe_new_halt(approved, now):
-        return lapse
     moves = describe_new_moves(approved.findings, now.findings)
-    return _MOVES_OTHER_GUESTS.format(finding=moves) if moves else None
+    lapse = describe_lapse(approved, now) or describe_new_halt(approved, now)
+    return lapse or (_MOVES_OTHER_GUESTS.format(finding=moves) if moves else None)
 
 
 def _is_unanswered(finding: Finding, approved: Plan) -> bool:

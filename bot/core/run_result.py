@@ -64,7 +64,8 @@ def summarize_failure(report: Report) -> RunResult | None:
     """Count a Problem in the headline as a finding, because the reason for the failure names only a step."""
     if report.level is not Severity.BAD or any(finding.level is Severity.BAD for finding in report.findings):
         return summarize_report(report)
-    return RunResult(report.level, _first_line(Finding(report.level, report.headline.with_code("request.left-problem"))))
+    headline = Finding(report.level, report.headline.with_code("request.left-problem"))
+    return RunResult(report.level, _first_line(headline))
 
 
 def find_worst(findings: Iterable[Finding]) -> Finding | None:
