@@ -34,8 +34,9 @@ _AFTER_NAME = "[^a-z0-9_-]"
 def is_shown(access: ReadAccess, traces: ClusterTraces) -> _Condition:
     """Build the condition that an event reveals none of the clusters in `access.but`."""
     event = audit_event.c
+    exempt_accounts = [] if traces.is_public else sorted(access.accounts)
     is_hidden = case(
-        (and_(event.actor.in_(sorted(access.accounts)), not traces.is_public), 0),
+        (event.actor.in_(exempt_accounts), 0),
         (event.kind == EventType.COMMAND_RECEIVED.value, _input_verdict(access.but, traces)),
         (event.kind.in_(_CONFIGURATION), int(traces.is_public)),  # lists every cluster's hosts
         (_reveals(audit_event, access.but, traces), 1),
