@@ -91,6 +91,11 @@ def test_list_is_forecast_as_a_whole():
     assert not is_routine(start)
 
 
+@pytest.mark.parametrize("line", ["reboot pve02", "return pve03 --guests 202", "evacuate pve02"])
+def test_card_names_the_vms_that_ha_migrates_for_the_plan(line):
+    assert "202 guest202" in " ".join(texts(plan(line, cluster({"vm:202": started("pve02")}))).values())
+
+
 def test_protected_container_is_not_restarted():
     refusal = answer("guest start 202", CONFLICT, protected_guests=frozenset({201}))
     assert [finding.code for finding in refusal.report.findings if finding.blocks] == ["guests.protected-restart"]

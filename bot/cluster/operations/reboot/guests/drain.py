@@ -282,6 +282,8 @@ class Drain:
                 yield Finding(Severity.UNKNOWN, ORDER_UNKNOWN.format(why=why))
         if containers := [guest.label for guest, _ in placement.moves if guest.kind == LXC]:
             yield Finding(Severity.WARNING, impact.DOWNTIME.format(services=impact.format_list(containers)))
+        if vms := [guest.label for guest, _ in placement.moves if guest.is_ha and guest.kind != LXC]:
+            yield Finding(Severity.NOTE, _HA_MIGRATES.format(guests=impact.format_list(vms)))
         for finding in (*checks.describe_impact(placement), *checks.headroom_findings(placement)):
             is_shown = finding.level is not Severity.NOTE or finding.code in UNCHECKED_CODES
             if is_shown and finding.code != checks.DOWNTIME.code:
@@ -382,6 +384,7 @@ CAN_SHUT_DOWN = Text(
     "Guests that cannot migrate can be shut down and started again afterwards", code="guests.shutdown-possible"
 )
 SHUT_DOWN = Text("These guests are shut down, and started again afterwards: {guests}", code="guests.shutdown")
+_HA_MIGRATES = Text("HA migrates these VMs live: {guests}", code="guests.ha-migrates")
 HA_CHOOSES = Text(
     "HA may choose a node that is excluded by --to or lacks the guest's storage or replica: {guests}",
     code="guests.ha-chooses-target",

@@ -228,6 +228,8 @@ class Restore:
             found += check_arrivals(self.facts.model, self.node, online, checked)
         if containers := steps.labels(guest for guest in away if guest.kind == LXC and may_run(guest)):
             found.append(Finding(Severity.WARNING, checks.DOWNTIME.format(guests=format_list(containers))))
+        if vms := steps.labels(guest for guest in away if guest.kind == QEMU and self.facts.is_ha(guest)):
+            found.append(Finding(Severity.NOTE, _HA_MIGRATES_BACK.format(guests=format_list(vms))))
         if stopped := [guest.id for guest in self._restarting if guest.id in self.down and not may_run(guest)]:
             found.append(Finding(Severity.WARNING, RESTARTS.format(guests=self.describe(stopped))))
         return found
@@ -431,6 +433,7 @@ class Restore:
 
 
 STRANDED = Text("These guests cannot be restored now and are skipped: {guests}", code="guests.return-skipped")
+_HA_MIGRATES_BACK = Text("HA migrates these VMs back: {guests}", code="guests.ha-migrates-back")
 RESTARTS = Text("These guests ran before and are stopped now. They are started again: {guests}", code="guests.restart")
 STAYS_UNFINISHED = Text(
     "These guests are down in HA's error state. The rest is restored, but the run stays unfinished: {guests}",
