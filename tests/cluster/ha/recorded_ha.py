@@ -111,7 +111,7 @@ def ask(case):
 def forecast_guests(findings):
     """Return the VMIDs that the card says HA moves in addition to the plan's own migrations."""
     texts = [finding.text.render("en") for finding in findings if finding.code.startswith("placement.ha-")]
-    return {int(vmid) for vmid in re.findall(r"guest(\d+)", " ".join(texts))}
+    return {int(vmid) for vmid in re.findall(r"\b\d{3}\b", " ".join(texts))}
 
 
 def unnamed_moves(plan, moves):
