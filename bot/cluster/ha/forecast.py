@@ -109,7 +109,7 @@ def forecast_moves(
 def _trace_cluster(ha: HaScheduler, online: Collection[NodeName], requests: Sequence[HaRequest]) -> list[_Cluster]:
     """Return the nodes that HA can use before the first request and after each."""
     members: set[str] = set(online)
-    in_maintenance: set[str] = set(ha.nodes).difference(ha.usable_nodes)
+    in_maintenance: set[str] = {node for node in ha.nodes if node not in ha.usable_nodes}
     is_armed = not ha.status.disarm
     clusters = []
     for request in (None, *requests):
@@ -312,7 +312,7 @@ class _Search:
         service = state.services[index]
         available = self._clusters[state.done].available
         partners = Counter(
-            nodes[-1] for number in self._together[index] if (nodes := _used_nodes(state.services[number], available))
+            used[-1] for number in self._together[index] if (used := _used_nodes(state.services[number], available))
         )
         taken = {node for number in self._apart[index] for node in _used_nodes(state.services[number], available)}
 
