@@ -2,6 +2,7 @@
 
 import re
 from collections import defaultdict, deque
+from copy import deepcopy
 from itertools import count
 from unittest.mock import patch
 
@@ -27,6 +28,9 @@ class CachedCluster(SimulatedCluster):
         self._downtime_s = _DOWNTIME_S
         self._boot_numbers = count()
         self._boots = {host: self._next_boot_id() for host in self._boots}
+
+    def adopt_ha_memory(self, other):
+        self._ha_rounds = deepcopy(other._ha_rounds)
 
     def run_at_console(self, node, argv):
         for stage in simulated.resolve_program(argv).stages:

@@ -17,6 +17,7 @@ ALL = tuple(
     for chosen in product((False, True), repeat=len(FEATURES))
 )
 HA_SERVICES = ("ct:201", "vm:202")
+STOPPED_HA_SERVICES = ("ct:301", "vm:302")
 # With each of these, HA moves guests back to pve02 by itself.
 HA_VARIANTS = {
     "node-rule": {"ha/rules.cfg": "node-affinity: home\n\tresources ct:201,vm:202\n\tnodes pve02\n"},
@@ -26,6 +27,7 @@ HA_VARIANTS = {
     },
     "balancer": {"datacenter.cfg": "crs: ha=dynamic,ha-auto-rebalance=1,ha-auto-rebalance-threshold=0.45\n"},
 }
+_AFFINITIES = {"apart": "negative", "together": "positive"}
 _OLD_XEON = (
     "vendor_id\t: GenuineIntel\ncpu family\t: 6\nmodel\t\t: 45\nmodel name\t: Xeon E5-2620\nflags\t\t: sse4_2 aes\n"
 )
@@ -38,10 +40,28 @@ def choose_ha_variant(features, random):
     return variants if "ha" in features else []
 
 
+def choose_routine_features(features, random):
+    """Return `init`'s policy, stopped guests and, for most clusters with HA, affinity rules that HA would not drop."""
+    if "ha" not in features:
+        return ["routine", "stopped"]
+    running = random.sample(HA_SERVICES, 2)
+    stopped = random.sample(STOPPED_HA_SERVICES, 2)
+    pairs = [f"{random.choice(list(_AFFINITIES))}={','.join(pair)}" for pair in zip(running, stopped, strict=True)]
+    rules = random.choices([[], pairs[:1], pairs, [f"together={','.join(HA_SERVICES)}"]], [1, 5, 3, 1])[0]
+    variants = random.choices([[], ["node-rule"], ["balancer"]], [6, 1, 2])[0]
+    return ["routine", "stopped", *rules, *variants]
+
+
 def build_cluster(description):
-    """Put one guest on pve01 and the others on pve02, so that nodes with and without a watchdog can fail."""
-    size, *features = description.split()
-    assert set(features) <= {*FEATURES, *HA_VARIANTS, "routine", "needs-data", "host-cpu", "old-xeon"}, description
+    """Put one guest on pve01 and the others on pve02, so that nodes with and without a watchdog can fail.
+
+    `stopped` adds guests that do not run. `apart=vm:202,vm:302` and `together=…` add a resource affinity rule.
+    """
+    size, *words = description.split()
+    features = [word for word in words if "=" not in word]
+    assert set(features) <= {*FEATURES, *HA_VARIANTS, "routine", "stopped", "needs-data", "host-cpu", "old-xeon"}, (
+        description
+    )
     nodes = tuple(f"pve0{number}" for number in range(1, int(size) + 1))
     storage = "tank" if "replication" in features else NFS
     guests = [_guest(100, "lxc", "pve01", NFS), _guest(200, "qemu", "pve02", storage)]
@@ -53,6 +73,12 @@ def build_cluster(description):
         targets[202] = [node for node in nodes if node != "pve02"]
     for feature in features:
         files |= HA_VARIANTS.get(feature, {})
+    if "stopped" in features:
+        _add_stopped_guests(guests, files, nodes[-1] if len(nodes) > 2 else "pve01")
+    for number, rule in enumerate(word for word in words if "=" in word):
+        kind, _, sids = rule.partition("=")
+        section = f"resource-affinity: rule{number}\n\tresources {sids}\n\taffinity {_AFFINITIES[kind]}\n"
+        files["ha/rules.cfg"] = f"{section}\n{files.get('ha/rules.cfg', '')}"
     if "balancer" in features:  # these keep the load even while pve02 has its guests
         guests += [_guest(int(node[-1]) * 100 + 10, "qemu", node, NFS) for node in nodes if node != "pve02"]
     if "host-cpu" in features:
@@ -72,6 +98,15 @@ def build_cluster(description):
 
 def _guest(vmid, kind, node, storage):
     return GuestSpec(vmid, kind, f"guest{vmid}", node, storage=storage, onboot=True)
+
+
+def _add_stopped_guests(guests, files, node):
+    kinds = {300: "qemu"}
+    if "ha/resources.cfg" in files:
+        kinds |= {301: "lxc", 302: "qemu"}
+        sections = (f"\n{sid.replace(':', ': ')}\n\tstate stopped\n" for sid in STOPPED_HA_SERVICES)
+        files["ha/resources.cfg"] += "".join(sections)
+    guests += [GuestSpec(vmid, kind, f"guest{vmid}", node, runs=False, storage=NFS) for vmid, kind in kinds.items()]
 
 
 def _jobs(vmid, targets):

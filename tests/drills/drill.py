@@ -1,7 +1,7 @@
 """One drill, played from a script. The first line describes the cluster, and each further line is an event.
 
 type LINE, press LINE   the operator sends a command, or presses a button that has been offered
-approve                 the approver approves the newest request, unless that needs a false statement
+approve                 the approver approves the newest request, unless that needs a false statement or starts a second copy
 cancel                  the operator cancels it
 run [N FAULT]           the bot runs what is approved; the fault strikes after N steps
 run N+ FAULT            it strikes within the next step: during a wait, or before the result is stored
@@ -32,7 +32,7 @@ from bot.slack.outbound.replies import render_report
 from tests.drills.deployment import Deployment, find_buttons
 from tests.drills.oracle import DrillFailedError, Limit, Oracle
 from tests.drills.site import Site
-from tests.drills.statements import is_true
+from tests.drills.statements import is_true, warns_of_running_copy
 from tests.support.builders import ALICE, BOB
 from tests.support.in_process import ACTIONS
 
@@ -162,8 +162,11 @@ class Drill:
 
     @property
     def is_self_confirmed(self):
-        """Whether `init`'s policy lets the requester confirm the newest request alone."""
-        return self.site.has_init_policy and _needs_only_requester(self.request)
+        return self._is_self_confirmed(self.request)
+
+    def _is_self_confirmed(self, request):
+        """Return whether `init`'s policy lets the requester confirm it alone. A rollout's steps have its approval."""
+        return self.site.has_init_policy and bool(request.requirements.slots) and _needs_only_requester(request)
 
     @property
     def unresolved(self):
@@ -278,6 +281,10 @@ class Drill:
         request = self.request
         if request is None or request.state is not State.PENDING:
             return
+        if not self.is_self_confirmed and warns_of_running_copy(request.plan, self.site):
+            self._log("  declined: the guest still runs")
+            self.deployment.act(InteractionType.DENY, request.id)
+            return
         question = request.plan.statement
         if question and not is_true(question, self.site):
             self.statistics["statements", "declined"] += 1
@@ -315,6 +322,8 @@ class Drill:
             if request.state is State.SUCCEEDED:
                 self.oracle.note_success(request.plan)
                 self.statistics["requests succeeded", name] += 1
+                if self.is_self_confirmed:
+                    self.statistics["requests confirmed alone", name] += 1
                 self.statistics.update(("requests succeeded despite", label) for label in circumstances)
         if request.state is State.ACTIVE:
             self.deployment.act(InteractionType.STOP, request.id)
@@ -341,7 +350,7 @@ class Drill:
         self._sleeps = 0
         self.oracle.check()
         if request.is_unstarted:
-            self.oracle.begin(request.plan)
+            self.oracle.begin(request.plan, is_self_confirmed=self._is_self_confirmed(request))
         self._interrupt(str(self._steps), "between steps")
         self._steps += 1
         self._log(f"  step: {request.plan.steps[number].title.render('en')}")

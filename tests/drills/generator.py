@@ -6,21 +6,29 @@ from bot.approvals.request import State
 from bot.demo.cluster.handlers import ha
 from bot.demo.cluster.model.state import QNETD
 from tests.drills.changes import READS, TYPED
-from tests.drills.clusters import choose_ha_variant
+from tests.drills.clusters import choose_ha_variant, choose_routine_features
 from tests.drills.drill import Drill, is_change
 from tests.drills.node_faults import has_broken_service, possible_node_faults
-from tests.drills.openings import OPENINGS
+from tests.drills.openings import OPENINGS, ROUTINE_OPENINGS
 
 _FEATURE_ODDS = {"qdevice": 0.3, "ha": 0.5, "replication": 0.5, "bmcs": 0.75}
 _UNLIKELY = 0.06
 _ATTEMPTS = 3
 _LIST_ODDS = 0.4
+_INIT_POLICY_ODDS = 0.25
+_ROUTINE = ("guest start", "guest migrate", "replication disable")
 _MOVES = ("reboot", "poweroff {", "evacuate", "maintenance enter")
 _DEPARTURES = ("reboot {", "poweroff {", "corosync stop", "corosync restart")
 
 
+def _uses_init_policy(random):
+    """Decide with dice of their own, which leave the events of the other seeds unchanged."""
+    return Random(f"policy {random.getstate()}").random() < _INIT_POLICY_ODDS
+
+
 def choose_opening(random):
-    return random.choices(list(OPENINGS), [opening.weight for opening in OPENINGS.values()])[0]
+    openings = OPENINGS | ROUTINE_OPENINGS if _uses_init_policy(random) else OPENINGS
+    return random.choices(list(openings), [opening.weight for opening in openings.values()])[0]
 
 
 class Generator:
@@ -29,11 +37,12 @@ class Generator:
     def __init__(self, random):
         self.random = random
         self.list_random = Random(str(random.getstate()))  # its own stream, so that a seed keeps its other events
+        has_init_policy = _uses_init_policy(random)
         self.name = choose_opening(random)
-        self.opening = OPENINGS[self.name]
+        self.opening = (OPENINGS | ROUTINE_OPENINGS)[self.name]
         odds = _FEATURE_ODDS | self.opening.feature_odds
         features = [feature for feature in odds if random.random() < odds[feature]]
-        features += choose_ha_variant(features, random)
+        features += (choose_routine_features if has_init_policy else choose_ha_variant)(features, random)
         self.drill = Drill(" ".join([random.choice(self.opening.sizes), *features]))
         self.site = self.drill.site
 
@@ -224,6 +233,8 @@ class Generator:
                 weights[line] *= 4
             if state.split and line.startswith(_DEPARTURES):
                 weights[line] *= 4
+            if self.site.has_init_policy and line.startswith(_ROUTINE):
+                weights[line] *= 10
             if state.cut and line.startswith("links"):
                 weights[line] *= 20
         return self._choose(weights)

@@ -4,6 +4,7 @@ import re
 from contextlib import ExitStack, contextmanager
 from unittest.mock import patch
 
+from bot.actions.guest import _copies
 from bot.actions.links import remove
 from bot.actions.power import on
 from bot.cluster import _overwrites
@@ -54,6 +55,17 @@ def _without_overwrite_question():
     yield patch.object(_overwrites, "_IS_SAVED", None)
 
 
+def _without_doubt_about_copies():
+    """Suspect a copy only of a guest whose recovery is on record."""
+    find_doubt = _copies._find_doubt
+
+    def find_recovery(guest, verdict):
+        doubt = find_doubt(guest, verdict)
+        return doubt if doubt is _copies._WAS_THERE else None
+
+    yield patch.object(_copies, "_find_doubt", find_recovery)
+
+
 MUTANTS = {
     "node-verdict": _without_node_verdict,
     "boot-check": _without_boot_check,
@@ -62,6 +74,7 @@ MUTANTS = {
     "last-link": _without_last_link_check,
     "early-start": _without_early_start_check,
     "overwrite-question": _without_overwrite_question,
+    "silent-node": _without_doubt_about_copies,
 }
 
 

@@ -155,6 +155,45 @@ def _restart_guest(_site, _random):
     yield "type guest start 200"
 
 
+def _start_stopped_guest(site, random):
+    stopped = [guest.id for guest in site.state.layout.guests if not guest.runs]
+    yield f"type guest start {','.join(map(str, random.sample(stopped, random.randint(1, min(2, len(stopped))))))}"
+
+
+def _start_after_failover(site, random):
+    """HA has recovered its guests, and their node may be back with its newer disks."""
+    yield "wait 900"
+    yield "watch"
+    yield "unplug pve02"
+    yield "wait 240"
+    yield "watch"
+    if random.random() < 0.75:
+        yield "type return pve02 --keep-disks --no-migrate"
+    yield from _start_stopped_guest(site, random)
+
+
+def _mistake_node_for_dead(site, random):
+    """An administrator follows the manual for a failed node. The bot may have seen all of it, or nothing."""
+
+    def maybe_watch():
+        return random.choice(["watch", "wait 60"])
+
+    node = random.choice(site.nodes[1:])
+    yield random.choice(["watch", "type status", "wait 5"])
+    yield random.choice(["wait 5", "wait 3600"])
+    if node != "pve02":
+        yield f"console pve02 qm migrate 200 {node} --online"
+    yield maybe_watch()
+    yield f"{random.choice(['split', 'split', 'freeze', 'unplug'])} {node}"
+    yield "wait 300"
+    yield maybe_watch()
+    yield "take 200 pve01"
+    if random.random() < 0.4:
+        yield f"console pve01 pvecm delnode {node}"
+    yield maybe_watch()
+    yield f"type guest start {random.choice(['200', '200', '300', '200,300'])}"
+
+
 OPENINGS = {
     "healthy": Opening(22, _do_nothing, (0.9, 0.25, 0.25, 0.25)),
     "broken node": Opening(8, _break_node, (0.4, 0.4), sizes="23334", feature_odds={"ha": 0.7}),
@@ -191,4 +230,23 @@ OPENINGS = {
     "cluster shutdown": Opening(3, _shut_down_cluster, sizes="223"),
     "suspended QDevice": Opening(3, _suspend_qdevice, (0.8, 0.4), sizes="223", feature_odds={"qdevice": 1}),
     "stopped guest": Opening(2, _restart_guest),
+}
+# Under `init`'s policy, these come on top.
+ROUTINE_OPENINGS = {
+    "routine work": Opening(60, _start_stopped_guest, (0.1, 0.3, 0.3), interruption_odds=0.1, feature_odds={"ha": 0.9}),
+    "start after a failover": Opening(
+        60,
+        _start_after_failover,
+        (0.1, 0.3),
+        interruption_odds=0,
+        sizes="3334",
+        feature_odds={"ha": 1, "replication": 0.8, "bmcs": 1},
+    ),
+    "node mistaken for dead": Opening(
+        50,
+        _mistake_node_for_dead,
+        interruption_odds=0.1,
+        sizes="3345",
+        feature_odds={"qdevice": 0, "ha": 0.2, "replication": 0},
+    ),
 }

@@ -13,6 +13,7 @@ from bot.demo.cluster.output.files import guests
 from tests.drills.goals import Goals
 from tests.drills.history import History, homes_seen_from, moves_by_ha
 from tests.drills.node_faults import NODE_FAULTS
+from tests.drills.routine import RoutinePromise
 from tests.drills.statements import guests_asked_about
 from tests.support.in_process import ACTIONS
 
@@ -33,7 +34,7 @@ class DrillFailedError(AssertionError):
 class Limit(StrEnum):
     """What the drills tolerate. docs/security.md explains each under this name.
 
-    The first four excuse harm that a fault or a person causes after the bot's last check. The next three excuse harm
+    The first five excuse harm that a fault or a person causes after the bot's last check. The next three excuse harm
     by a request, if neither the nodes nor the bot's database could have shown it. The last two excuse no harm, only a
     button that is refused.
     """
@@ -42,6 +43,7 @@ class Limit(StrEnum):
     STALE_QUORUM = "A quorum that passes to outdated nodes"
     REPLICATION = "Replication to a node that returns by itself"
     UNSEEN_BOOT = "A node that is restarted before its power cut"
+    LEFT_RUNNING = "A config that is moved by hand from a running node"
     UNSEEN_RECOVERY = "A recovery that the bot never saw"
     UNSEEN_QUORUM = "A forced quorum that the bot never saw"
     SILENCE = "A power-off without a BMC"
@@ -61,6 +63,7 @@ class Oracle:
         self.pressed = set()
         self.history = History(site)
         self._plan = None
+        self._promise = None  # of a self-confirmed request, until a fault strikes
         self._card = set()  # the finding codes of that plan
         self._is_running = False
         self._is_fault = False
@@ -87,9 +90,10 @@ class Oracle:
     def _is_bot_acting(self):
         return self._is_running and not self._is_fault
 
-    def begin(self, plan):
+    def begin(self, plan, *, is_self_confirmed=False):
         self.history.note_read()
         self._plan = plan
+        self._promise = RoutinePromise(self.site) if is_self_confirmed else None
         self._card = {finding.code for finding in plan.findings}
         if plan.action == "poweroff" and "--all" in plan.line.split():
             self._card.add("poweroff.all-guests-stop")  # without guests, only the title says that the cluster stops
@@ -141,8 +145,15 @@ class Oracle:
         return any(job.is_enabled and job.target in {node, home} for job in jobs)
 
     def end(self):
+        self._check_promise()
         self.check()
         self._is_running = False
+
+    def _check_promise(self):
+        promise = self._promise
+        self._promise = None
+        if promise and (breaches := promise.find_breaches()):
+            self._fail(f"routine change {breaches[0][0]} a guest", breaches)
 
     def note_taken(self, vmid):
         self._left_running |= {(vmid, node) for node in self.site.hosts_of(vmid)}
@@ -172,6 +183,7 @@ class Oracle:
         serving = set(filter(self.site.is_serving, self._ran_before))
         forced = set(self.site.state.forced)
         self._said_to_stay = set()
+        self._check_promise()
         yield
         if fault.startswith("console"):
             self.history.unseen_forced |= {node for node, _ in set(self.site.state.forced) - forced}
@@ -286,7 +298,15 @@ class Oracle:
             is_left_running = len(hosts) == 1 and (vmid, hosts[0]) in self._left_running
             if not set(hosts) <= {home} and not is_left_running:
                 self._end_if_reverted(vmid)
+                if any((vmid, node) in self._left_running for node in hosts):
+                    self._judge_second_copy(vmid, hosts)
                 self._fail("guest runs twice", f"{vmid} belongs to {home} and runs on {hosts}")
+
+    def _judge_second_copy(self, vmid, hosts):
+        if not (self._is_bot_acting and (self._plan.action, self._plan.verb) == ("guest", "start")):
+            raise LimitReachedError(Limit.LEFT_RUNNING)
+        if self._promise:
+            self._fail("routine change duplicates a guest", f"{vmid} runs on {hosts}")
 
     def _check_starts(self, state):
         for vmid, node in self.history.follow_writes(state):
@@ -302,6 +322,7 @@ class Oracle:
             is_own_migration = cause == "migration" and self._is_bot_acting and (vmid, node) not in ha_moves
             if is_own_migration or (vmid, node) in self._protected:
                 self._fail("newest disk lost", f"{cause} overwrote {vmid} on {node}")
+            self._check_promise()
             is_unseen = (vmid, node) in self._exposed_unknowingly
             raise LimitReachedError(Limit.UNSEEN_RECOVERY if is_unseen else Limit.REPLICATION)
         stranded = self.history.stranded_disks()

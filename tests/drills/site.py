@@ -1,5 +1,6 @@
 """The machine room of a drill: the cluster, its BMCs, the bot's connections, and the faults that hit them."""
 
+from copy import copy
 from dataclasses import replace
 
 from bot.connectors.ssh import messages
@@ -41,6 +42,14 @@ class Site:
     @property
     def state(self):
         return self.cluster.situation
+
+    def fork(self):
+        """Return a copy with its own clock, in which time can pass without the bot."""
+        site = copy(self)
+        site.clock = copy(self.clock)
+        site.cluster = CachedCluster(self.state, lambda: site.clock() / SECOND_US)
+        site.cluster.adopt_ha_memory(self.cluster)
+        return site
 
     def is_up(self, node):
         return self.state.power_of(node) is Power.ON

@@ -26,6 +26,12 @@ def _can_answer(question, site):
     return True
 
 
+def warns_of_running_copy(plan, site):
+    """Return whether the card asks the approver to look for a copy of a guest that does run."""
+    warnings = (finding.text.render("en") for finding in plan.findings if finding.code == "guest.may-run-elsewhere")
+    return any(site.hosts_of(int(warning.split()[1])) for warning in warnings)
+
+
 def guests_asked_about(plan):
     """Return the guests that the card names as losing data, if the approver has to confirm that and answer for it."""
     if not (plan.confirm and plan.statement and _ABOUT_DATA in plan.statement.render("en")):

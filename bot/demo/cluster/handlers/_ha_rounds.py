@@ -1,4 +1,4 @@
-"""The migrations that the simulated HA manager starts by itself: failback and load balancing."""
+"""The migrations that the simulated HA manager starts by itself: failback, affinity and load balancing."""
 
 from __future__ import annotations
 
@@ -7,6 +7,7 @@ from dataclasses import replace
 from bot.demo.cluster.handlers import ha
 from bot.demo.cluster.handlers.guests import _move_by_ha
 from bot.demo.cluster.model import pmxcfs
+from bot.demo.cluster.model._ha_rules import HaPlacement
 from bot.demo.cluster.model.guests import MEMORY
 from bot.demo.cluster.model.state import ClusterState
 from bot.demo.cluster.output.files import guests
@@ -17,25 +18,26 @@ _CONFIG_FILES = frozenset({"ha/rules.cfg", "ha/groups.cfg", "datacenter.cfg"})
 
 
 class HaRounds:
-    """Like the real manager, this keeps its count of unbalanced rounds only in memory."""
+    """Like the real manager, this keeps its count of unbalanced rounds only in memory. It also notes what is stopped."""
 
     def __init__(self, clock: float) -> None:
         self._last_round = int(clock // _ROUND_S)
         self._unbalanced_rounds = 0
+        self._stopped: set[str] = set()
 
     def run(self, state: ClusterState, clock: float) -> ClusterState:
         """Run the rounds that have become due."""
         due = int(clock // _ROUND_S) - self._last_round
         self._last_round += due
-        master = _active_master(state) if due else None
+        master = _active_master(state)
         if master is None or _CONFIG_FILES.isdisjoint(dict(state.pve_of(master).files)):
             return state
         for _ in range(min(due, _MAX_ROUNDS)):
             state = self._balance(state, master, clock)
-            placement = ha._placement(state, master)
-            for sid in sorted(placement.started):
-                if target := placement.failback_target(sid):
-                    state = _migrate(state, master, sid, target, clock)
+            for sid, target in _select_nodes(ha._placement(state, master), self._stopped).items():
+                state = _migrate(state, master, sid, target, clock)
+            self._stopped.clear()
+        self._stopped.update(sid for sid, (_, wanted) in ha.services(state, master).items() if wanted != "started")
         return state
 
     def _balance(self, state: ClusterState, master: str, clock: float) -> ClusterState:
@@ -55,9 +57,30 @@ class HaRounds:
             return state
         self._unbalanced_rounds = 0
         leader, target = move
-        for sid in sorted(placement.bundle(leader) & ha.services(state, master).keys()):
+        for sid in ha._movers(state, master, leader, target):
             state = _migrate(state, master, sid, target, clock)
         return state
+
+
+def _select_nodes(placement: HaPlacement, were_stopped: set[str]) -> dict[str, str]:
+    """Return the moves of one round. The manager handles the services in sorted order until none changes (manage).
+
+    A service that was stopped counts from its turn in the first pass, and looks for a node only in the next. So the
+    services that are already running give way to it.
+    """
+    starting = were_stopped & placement.started.keys()
+    moving: dict[str, str] = {}
+    while True:
+        before = len(starting), len(moving)
+        for sid in sorted(placement.started.keys() - moving.keys()):
+            if sid in starting:
+                starting.remove(sid)
+                continue
+            started = {other: node for other, node in placement.started.items() if other not in starting}
+            if target := replace(placement, started=started, moving=moving).failback_target(sid):
+                moving[sid] = target
+        if (len(starting), len(moving)) == before:
+            return moving
 
 
 def _active_master(state: ClusterState) -> str | None:

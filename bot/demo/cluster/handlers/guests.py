@@ -181,7 +181,19 @@ def move(state: ClusterState, node: str, clock: float, id_: int, target: str) ->
 
 def _migrate_by_ha(invocation: Invocation) -> Program:
     target, *sids = invocation.words
-    return Program(tuple(Stage(partial(_move_by_ha, sid, target), MOVE_S / len(sids)) for sid in sids))
+    return Program(tuple(Stage(partial(_request_move, sid, target), MOVE_S / len(sids)) for sid in sids))
+
+
+def _request_move(
+    sid: str, target: str, state: ClusterState, node: str, clock: float
+) -> tuple[ProcessOutput, ClusterState]:
+    moving = ha._movers(state, node, sid, target)
+    if not moving:
+        return ProcessOutput("", f"cannot migrate resource '{sid}' to node '{target}'\n", 255), state
+    output, state = _move_by_ha(sid, target, state, node, clock)
+    for partner in () if output.exit else moving[1:]:
+        _, state = _move_by_ha(partner, target, state, node, clock)
+    return output, state
 
 
 def _move_by_ha(

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+from collections import Counter
 from collections.abc import Iterator, Mapping
 from dataclasses import replace
 from functools import lru_cache, partial
@@ -70,9 +71,23 @@ def _master(state: ClusterState, node: str) -> str | None:
 
 
 def _placement(state: ClusterState, node: str) -> HaPlacement:
-    started = {sid: place for sid, (place, wanted) in services(state, node).items() if wanted == "started"}
+    placed = services(state, node).items()
+    started = {sid: place for sid, (place, wanted) in placed if wanted == "started"}
+    failed = {sid: place for sid, (place, wanted) in placed if wanted == "error"}
     online = [name for name, mode in _states(state, node).items() if mode == "online"]
-    return HaPlacement(dict(state.pve_of(node).files), _configured(state, node), started, online)
+    return HaPlacement(dict(state.pve_of(node).files), _configured(state, node), started, online, failed)
+
+
+def _movers(state: ClusterState, node: str, sid: str, target: str) -> list[str]:
+    """Return the service and the partners that a request moves with it, or nothing if a rival is on the target.
+
+    Here, stopped services count (Manager.pm: queue_resource_motion).
+    """
+    placement = _placement(state, node)
+    elsewhere = {other: place != target for other, (place, _) in services(state, node).items()}
+    if not all(elsewhere.get(rival, True) for rival in placement.rivals(sid)):
+        return []
+    return [sid, *sorted(filter(elsewhere.get, placement.bundle(sid) - {sid}))]
 
 
 def _manager(host: HostContext) -> str:
@@ -267,10 +282,10 @@ def _plan_moves_away(
     """Assign each service of node `name` that is in one of `states` to the preferred node with the fewest services."""
     placed = services(now, node)
     placement = _placement(now, node)
-    load = {other: sum(place == other for place, _ in placed.values()) for other in placement.online}
+    load = Counter([*placement.started.values(), *placement.failed.values()])
     found: dict[str, str] = {}
     for sid in sorted(sid for sid, (place, state) in placed.items() if place == name and state in states):
-        if free := placement.preferred_nodes(sid):
+        if free := replace(placement, moving=found).preferred_nodes(sid):
             found[sid] = min(free, key=lambda other: (load[other], other))
             load[found[sid]] += 1
     return found

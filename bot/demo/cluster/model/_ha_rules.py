@@ -6,8 +6,9 @@ It shares no logic with the bot's forecast, which the drills test against it. Co
 from __future__ import annotations
 
 import re
+from collections import Counter
 from collections.abc import Mapping, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from functools import cached_property
 from statistics import fmean, pstdev
 
@@ -23,12 +24,16 @@ class HaPlacement:
         resources: The options of each service.
         started: The node of each started service.
         online: The nodes that accept services.
+        failed: The node of each service in the error state. It counts in affinity, unlike a stopped one (Usage.pm).
+        moving: The target of each service that has begun to move in this round.
     """
 
     files: Mapping[str, str]
     resources: Mapping[str, Mapping[str, str]]
     started: Mapping[str, str]
     online: Sequence[str]
+    failed: Mapping[str, str] = field(default_factory=dict)
+    moving: Mapping[str, str] = field(default_factory=dict)
 
     @cached_property
     def _rules(self) -> list[ConfigSection]:
@@ -55,6 +60,20 @@ class HaPlacement:
             bundle |= partners
         return bundle
 
+    def rivals(self, sid: str) -> set[str]:
+        """Return the services that are kept apart from this one, or from one that it is kept together with."""
+        bundle = self.bundle(sid)
+        return {partner for rival in self._related(bundle, "negative") for partner in self.bundle(rival)} - bundle
+
+    def _rival_nodes(self, sid: str) -> set[str]:
+        rivals = self.rivals(sid)
+        return {nodes[rival] for nodes in (self.started, self.failed, self.moving) for rival in rivals & nodes.keys()}
+
+    def _partner_nodes(self, sid: str) -> Counter[str]:
+        """Count the partners on each node. One that is moving counts on its target (get_resource_affinity)."""
+        nodes = {**self.started, **self.failed, **self.moving}
+        return Counter(nodes[partner] for partner in self.bundle(sid) - {sid} if nodes.get(partner) in self.online)
+
     def _node_rule(self, sid: str) -> ConfigSection | None:
         for rule in self._rules:
             if rule.type == "group" and rule.id == self.resources[sid].get("group"):
@@ -74,20 +93,33 @@ class HaPlacement:
                 priorities[node] = int(priority or 0)
         return priorities
 
-    def preferred_nodes(self, sid: str) -> list[str]:
+    def _best_free_nodes(self, sid: str) -> list[str]:
         priorities = self._priorities(sid)
         highest = max(priorities.values(), default=0)
-        taken = {self.started.get(rival) for rival in self._related(self.bundle(sid), "negative")}
+        taken = self._rival_nodes(sid)
         return [node for node, priority in priorities.items() if priority == highest and node not in taken]
+
+    def preferred_nodes(self, sid: str) -> list[str]:
+        """Of the nodes that the other rules leave, keep the one with most partners (apply_positive_resource_affinity)."""
+        nodes = self._best_free_nodes(sid)
+        partners = self._partner_nodes(sid)
+        shared = sorted(partners.keys() & nodes)
+        return [max(shared, key=partners.__getitem__)] if shared else nodes
+
+    def _may_stay(self, sid: str) -> bool:
+        """Return whether a service without failback may stay (is_allowed_on_node)."""
+        node = self.started[sid]
+        fits_affinity = node in self._partner_nodes(sid) or node not in self._rival_nodes(sid)
+        return node in self._priorities(sid) and fits_affinity
 
     def failback_target(self, sid: str) -> str | None:
         """Return the node for which a started service leaves its own, if any (select_service_node)."""
         rule = self._node_rule(sid)
         fails_back = self.resources[sid].get("failback") != "0" and not (rule and rule.get_bool("nofailback"))
         preferred = self.preferred_nodes(sid)
-        if self.started[sid] in (preferred if fails_back else self._priorities(sid)):
+        if self.started[sid] in preferred or (not fails_back and self._may_stay(sid)):
             return None
-        hosts = list(self.started.values())
+        hosts = [*self.started.values(), *self.failed.values(), *self.moving.values()]
         return min(preferred, key=lambda node: (hosts.count(node), node), default=None)
 
     @property
@@ -108,8 +140,10 @@ class HaPlacement:
             bundle = self.bundle(sid) & self.started.keys()
             if source not in loads or any(self.started[partner] != source for partner in bundle):
                 continue
+            if any(self.resources[partner].get("auto-rebalance") == "0" for partner in bundle):
+                continue
             size = sum(sizes[partner] for partner in bundle)
-            for target in set(self.preferred_nodes(sid)) - {source}:
+            for target in set(self._best_free_nodes(sid)) - {source}:
                 after = {**loads, source: loads[source] - size, target: loads[target] + size}
                 moves.append((_imbalance(after), sid, target))
         if not moves:

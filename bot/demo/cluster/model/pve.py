@@ -64,7 +64,7 @@ class HaManagerState:
         disarm: The resource mode while disarmed, or empty while armed.
         recoveries: The Unix time in seconds and the log message of each recovery from a fenced node.
         errors: The services in the error state.
-        own_moves: The Unix time in seconds, the service and the target of each failback or balancing migration.
+        own_moves: The Unix time in seconds, the service and the target of each migration that HA started by itself.
     """
 
     asked: tuple[str, ...] = ()
