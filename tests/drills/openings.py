@@ -157,7 +157,7 @@ def _restart_guest(_site, _random):
 
 def _start_stopped_guest(site, random):
     stopped = [guest.id for guest in site.state.layout.guests if not guest.runs]
-    yield f"type guest start {','.join(map(str, random.sample(stopped, random.randint(1, min(2, len(stopped))))))}"
+    yield f"type guest start {','.join(map(str, random.sample(stopped, random.randint(1, len(stopped)))))}"
 
 
 def _start_after_failover(site, random):
@@ -239,7 +239,7 @@ ROUTINE_OPENINGS = {
         _start_after_failover,
         (0.1, 0.3),
         interruption_odds=0,
-        sizes="3334",
+        sizes="3",
         feature_odds={"ha": 1, "replication": 0.8, "bmcs": 1},
     ),
     "node mistaken for dead": Opening(

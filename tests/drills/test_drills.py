@@ -11,15 +11,16 @@ from tests.drills.search import BATCH, run_batch, run_drills, shrink
 
 # Each search starts at a drill that ends it. After a change to the generator or the bot, it only takes longer.
 SEARCH_LENGTH = 1000
-FIRST_HARM = {
-    "node-verdict": ("two quorate partitions", 2107),
-    "boot-check": ("newest disk lost", 42),
-    "start-check": ("guest left down", 1345),
-    "recheck": ("newest disk lost", 19),
-    "last-link": ("quorum lost", 88),
-    "early-start": ("early start", 419),
-    "overwrite-question": ("newest disk lost", 12),
-}
+FIRST_HARM = [
+    ("node-verdict", "two quorate partitions", 2107),
+    ("boot-check", "newest disk lost", 42),
+    ("start-check", "guest left down", 1345),
+    ("recheck", "newest disk lost", 19),
+    ("last-link", "quorum lost", 88),
+    ("early-start", "early start", 419),
+    ("overwrite-question", "newest disk lost", 61),
+    ("silent-node", "routine change duplicates a guest", 243),
+]
 
 
 @pytest.mark.parametrize("seed", range(2))
@@ -40,6 +41,7 @@ def test_no_request_harms_the_cluster(seed):
         ("cluster shutdown", ["poweroff --all", "return --all"], ["a crash"], 62),
         ("suspended QDevice", ["qdevice restore"], [], 2),
         ("stopped guest", ["guest start"], [], 153),
+        ("start after a failover", ["return --keep-disks --no-migrate", "guest start"], [], 37),
         ("broken node", ["daemon start"], [], 13),
         ("broken node", ["daemon restart"], [], 39),
         ("broken node", ["corosync restore"], [], 8),
@@ -70,8 +72,12 @@ def find_harm(harm, first):
     pytest.fail(f"no drill ended in: {harm}")
 
 
-@pytest.mark.parametrize("guard", MUTANTS)
-def test_drills_notice_a_removed_guard(guard):
+def test_every_mutant_is_tried():
+    assert {guard for guard, _, _ in FIRST_HARM} == MUTANTS.keys()
+
+
+@pytest.mark.parametrize(("guard", "harm", "first"), FIRST_HARM)
+def test_drills_notice_a_removed_guard(guard, harm, first):
     with remove_guard(guard):
-        script = shrink(find_harm(*FIRST_HARM[guard]))
+        script = shrink(find_harm(harm, first))
     play(script)  # harmless with the guard
