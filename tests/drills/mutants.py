@@ -9,6 +9,7 @@ from bot.actions.links import remove
 from bot.actions.power import on
 from bot.cluster import _overwrites
 from bot.cluster.changes import off_proof
+from bot.cluster.operations import ha_effects
 from bot.cluster.operations.maintenance import scripts
 from bot.cluster.operations.reboot.leftovers import Leftovers
 from bot.cluster.quorum import _outdated
@@ -66,6 +67,10 @@ def _without_doubt_about_copies():
     yield patch.object(_copies, "_find_doubt", find_recovery)
 
 
+def _without_ha_forecast():
+    yield patch.object(ha_effects, "check_reactions", return_value=[])
+
+
 MUTANTS = {
     "node-verdict": _without_node_verdict,
     "boot-check": _without_boot_check,
@@ -75,6 +80,7 @@ MUTANTS = {
     "early-start": _without_early_start_check,
     "overwrite-question": _without_overwrite_question,
     "silent-node": _without_doubt_about_copies,
+    "ha-forecast": _without_ha_forecast,
 }
 
 

@@ -20,6 +20,8 @@ FIRST_HARM = [
     ("early-start", "early start", 419),
     ("overwrite-question", "newest disk lost", 61),
     ("silent-node", "routine change duplicates a guest", 243),
+    ("ha-forecast", "routine change overwrites a guest", 384),
+    ("ha-forecast", "routine change restarts a guest", 58),
 ]
 
 
