@@ -212,6 +212,19 @@ def test_returning_node_is_read_within_the_hour(engine):
     assert first(fleet.stored())["updates"]["nodes"] == 3
 
 
+@pytest.mark.parametrize("absent", [["pve03"], THREE.nodes])
+def test_rebooted_node_is_read_again_on_its_return(engine, absent):
+    healthy = HealthyNodes()
+    nodes = Nodes(healthy)
+    fleet = Fleet(engine, lab=nodes)
+    for silent, reads in (((), 3), (absent, 3), (absent, 3), ((), 6), ((), 6)):
+        healthy.silent = frozenset(silent)
+        fleet.poll()
+        assert nodes.asked.count(PendingUpgrade.ARGV) == reads
+        assert not fleet.service.list_due_refreshes()
+    assert first(fleet.stored())["updates"]["unknown"] == 0
+
+
 def test_unreachable_cluster_keeps_only_its_guest_names(engine):
     nodes = HealthyNodes()
     fleet = Fleet(engine, lab=nodes)

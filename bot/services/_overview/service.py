@@ -121,13 +121,14 @@ class OverviewService:
         return {int(vmid): guest for vmid, _, guest in rows}
 
     def list_due_refreshes(self) -> dict[str, Callable[[], None]]:
-        """Return a job for each watched cluster whose slow facts are due."""
+        """Return a job for each watched cluster whose slow facts are due, or cover a node that has left."""
         jobs: dict[str, Callable[[], None]] = {}
         snapshots = self.monitor.snapshots.last()
         slow_facts = self._load_slow_facts()
         for name in self.watched.keys() & snapshots.keys():
             figures = snapshots[name].figures
-            is_due = slow_facts.get(name, SlowFacts()).is_due(figures, self.monitor.now_us())
+            last = slow_facts.get(name, SlowFacts())
+            is_due = last.is_due(figures, self.monitor.now_us()) or last.without_absent_nodes(figures) != last
             if is_due and not self._is_stale(name, snapshots[name]):
                 jobs[name] = partial(self._refresh, name, figures)
         return jobs
@@ -140,9 +141,15 @@ class OverviewService:
     def _refresh(self, name: ClusterName, figures: Figures) -> None:
         last = self._load_slow_facts().get(name, SlowFacts())
         at_us = self.monitor.now_us()
-        if last.is_due(figures, at_us) and self.slow_facts.claim(name, last.at_us):
+        remaining = last.without_absent_nodes(figures)
+        is_due = last.is_due(figures, at_us)
+        if not (is_due or remaining != last) or not self.slow_facts.claim(name, last.at_us):
+            return
+        if is_due:
             facts = read_slow_facts(self.monitor.clusters[name].background_collector(), figures, at_us)
             self.slow_facts.store(name, at_us, facts.encode())
+        else:
+            self.slow_facts.store(name, last.at_us, remaining.encode())
 
     def _load_slow_facts(self) -> dict[str, SlowFacts]:
         return load_slow_facts(self.slow_facts, self.monitor.now_us())

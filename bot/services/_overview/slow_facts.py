@@ -68,6 +68,14 @@ class SlowFacts:
         is_outdated = self.is_superseded or self.is_older_than(INTERVAL_US, now_us)
         return bool(figures.responding) and (is_outdated or has_new_node)
 
+    def without_absent_nodes(self, figures: Figures) -> SlowFacts:
+        """Forget the nodes that do not respond, so that their return makes a read due."""
+        return replace(
+            self,
+            updates={node: count for node, count in self.updates.items() if node in figures.responding},
+            reboots={node: is_due for node, is_due in self.reboots.items() if node in figures.responding},
+        )
+
     def encode(self) -> str:
         return json.dumps(asdict(self))
 
