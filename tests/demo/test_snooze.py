@@ -42,7 +42,8 @@ def test_snooze_from_an_alert_until_it_is_ended(tmp_path: Path) -> None:
         demo.sim("open_home", user="U0BOB")
         assert "Mis en sourdine par alice" in blocks_text(view(demo, "home")["blocks"])  # Bob reads French
         assert "parts ordered" in json.dumps(demo.ask("do", "--json", "status"))
-        assert len(alerts(demo)) == 1
+        (announcement,) = until(lambda: alerts(demo)[1:] or None)
+        assert "alice snoozed pve04 until" in blocks_text(announcement["blocks"])
 
         assert demo.shell("do", "snooze", "end", "pve04").returncode == 0
-        assert "pve04" in blocks_text(until(lambda: alerts(demo)[1:] or None)[0]["blocks"])
+        assert "pve04" in blocks_text(until(lambda: alerts(demo)[2:] or None)[0]["blocks"])

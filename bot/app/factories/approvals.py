@@ -54,6 +54,7 @@ from bot.services.periodic import InterruptibleSleep, ParallelTask, PeriodicTask
 from bot.services.request_timers import RequestTimers
 from bot.services.requests_command import CardPoster, RequestsHandler
 from bot.services.sharing import ReportSharing
+from bot.slack.outbound._snooze_notice import SnoozeNotices
 from bot.slack.outbound.notices import RequestNotices
 from bot.slack.views.modals import fits_in_modal
 
@@ -209,7 +210,7 @@ def build_approval_services(
         history.answer,
     )
     workflow = replace(
-        with_snoozes(workflow, engine, clock), carried_out={AUDIT: exports.execute, HISTORY: history.execute}
+        with_snoozes(workflow, engine, clock, config), carried_out={AUDIT: exports.execute, HISTORY: history.execute}
     )
     overview = build_overview(config, engine, workflow, repository, clock) if _has_overview(workflow) else None
     render_overview = None
@@ -401,7 +402,7 @@ def run_shell_command(
             audit.setting.people,
         )
         processor = with_local_handlers(processor, requests, HistoryService(audit, None, lambda: processor).answer)
-        processor = with_snoozes(processor, engine, now_us)
+        processor = with_snoozes(processor, engine, now_us, config)
         if _has_overview(processor):
             processor = _with_overview(processor, partial(_build_shell_overview, config, engine, processor, repository))
         processor = wrap(processor) if wrap else processor
@@ -441,10 +442,15 @@ def with_local_handlers(workflow: CommandProcessor, requests: RequestsHandler, a
     return replace(SafetyFactory(workflow, requests.requests).build_processor(), own={**answers, **workflow.own})
 
 
-def with_snoozes(workflow: CommandProcessor, engine: Engine, clock: Clock) -> CommandProcessor:
-    """Add `snooze` and `ack`, and their marks in health reports."""
+def with_snoozes(
+    workflow: CommandProcessor, engine: Engine, clock: Clock, config: Config | None = None
+) -> CommandProcessor:
+    """Add `snooze` and `ack`, and their marks in health reports. `config` has the channels for announcements."""
     snapshots = store.SqlSnapshotRepository(engine, clock)
     handler = SnoozeHandler(workflow, store.SqlSnoozeRepository(engine, clock), snapshots, snapshots.open_issues, clock)
+    if config:
+        notices = SnoozeNotices(lambda cluster: config.clusters[cluster].watch_channel, config.slack.language)
+        handler = replace(handler, announce=notices.render)
     return replace(
         workflow,
         own={SNOOZE: handler.answer, ACK: handler.answer, **workflow.own},

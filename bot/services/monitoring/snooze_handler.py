@@ -7,6 +7,7 @@ from collections.abc import Callable, Iterable, Sequence
 from dataclasses import dataclass, replace
 from typing import TypeVar
 
+from bot.approvals.messages import OutboundMessage
 from bot.cluster.health.evidence import symptom_codes
 from bot.cluster.packages.summaries import abbreviate
 from bot.commands import policy
@@ -39,19 +40,26 @@ from bot.services.monitoring.snoozes import (
 MAX_SHOWN = 20
 MAX_BUTTONS = 5
 FRESH_US = 120 * SECOND_US
+_REPEAT_US = 120 * SECOND_US  # covers a double submission, and a command that another replica takes over
 _MARKED_ACTIONS = frozenset({"status", "diagnose"})
 _Problem = TypeVar("_Problem", bound=HealthIssue | Snooze)
 
 
 @dataclass(frozen=True)
 class SnoozeHandler:
-    """The `snooze` and `ack` subcommands. `open_issues` returns the unresolved issues of a cluster's incidents."""
+    """The `snooze` and `ack` subcommands.
+
+    Attributes:
+        open_issues: Returns the unresolved issues of a cluster's incidents.
+        announce: Renders the announcement of one command's wide snoozes, given its reply.
+    """
 
     processor: CommandProcessor
     snoozes: SnoozeRepository
     snapshots: SnapshotRepository
     open_issues: Callable[[str], Iterable[HealthIssue]]
     now_us: Callable[[], int]
+    announce: Callable[[Sequence[Snooze], Report], Sequence[OutboundMessage]] | None = None
 
     def answer(self, command: Command, who: User, channel: str | None) -> Report:
         """Run a subcommand. Raise `UserError` if it is forbidden or names nothing that it applies to."""
@@ -80,7 +88,7 @@ class SnoozeHandler:
             return report
         marks = [[one for one in active if _applies(one, finding, followed)] for finding in report.findings]
         applied = [snooze for snooze in active if any(snooze in each for each in marks)]
-        in_advance = [snooze for snooze in active if _is_wide(snooze) and snooze not in applied]
+        in_advance = [snooze for snooze in active if snooze.is_wide and snooze not in applied]
         shown: list[Json] = [snooze.to_json() for snooze in (*applied, *in_advance)]
         report = _with_snoozes_in_advance(report, in_advance)
         findings = tuple(map(_with_marks, report.findings, marks))
@@ -109,18 +117,29 @@ class SnoozeHandler:
         ]
         seen = "; ".join(one.text.render("en") for one in chosen)
         event_type = EventType.INCIDENT_SNOOZED if kind == SNOOZE else EventType.INCIDENT_ACKNOWLEDGED
-        self.snoozes.put(made, _event(event_type, who, made, seen=seen, reason=reason, until_us=until_us))
-        return Report(
+        reply = Report(
             Severity.NOTE,
             made[0].note,
             findings=(
                 *(Finding(Severity.NOTE, SKIPPED.format(words=truncate(name))) for name in unknown[:MAX_SHOWN]),
                 *(_as_note(one.text) for one in chosen[:MAX_SHOWN]),
             ),
-            next=(_STILL_ALERTS if any(map(_is_wide, made)) else STILL_REPORTED,) if kind == SNOOZE else (),
+            next=_describe_limits(made) if kind == SNOOZE else (),
             data={"snoozes": [one.to_json() for one in made], "skipped": [*unknown]},
             buttons=(NavButton(END, f"{command_for(f'{kind} end', chosen)} --cluster {cluster.name}"),),
         )
+        event = _event(event_type, who, made, seen=seen, reason=reason, until_us=until_us)
+        self.snoozes.put(made, event, self._announcement(made, reply))
+        return reply
+
+    def _announcement(self, made: Sequence[Snooze], reply: Report) -> Sequence[OutboundMessage]:
+        wide = [snooze for snooze in made if snooze.is_wide]
+        if not wide or self.announce is None:
+            return ()
+        active = self.snoozes.active(wide[0].cluster)
+        if all(_is_repeat(snooze, active) for snooze in wide):
+            return ()
+        return self.announce(wide, reply)
 
     def _end(self, command: Command, who: User, cluster: Cluster) -> Report:
         kind = command.action.name
@@ -194,8 +213,20 @@ def _as_nodes(words: Sequence[str], nodes: Sequence[str]) -> list[str]:
     return [by_name[name] for name in names] if by_name.keys() >= set(names) else []
 
 
-def _is_wide(snooze: Snooze) -> bool:
-    return bool(snooze.node) or snooze.is_for_cluster
+def _is_repeat(snooze: Snooze, active: Sequence[Snooze]) -> bool:
+    """Return whether the same person has just set the same snooze."""
+    for earlier in active:
+        is_same = replace(earlier, since_us=snooze.since_us, until_us=snooze.until_us) == snooze
+        is_recent = snooze.since_us - earlier.since_us < _REPEAT_US
+        if is_same and is_recent and earlier.until_us - earlier.since_us == snooze.until_us - snooze.since_us:
+            return True
+    return False
+
+
+def _describe_limits(snoozes: Sequence[Snooze]) -> tuple[Text, ...]:
+    if node_count := sum(bool(snooze.node) for snooze in snoozes):
+        return _COVERS_OUTAGE.format(n=node_count), _STILL_ALERTS
+    return (_STILL_ALERTS if snoozes[0].is_for_cluster else STILL_REPORTED,)
 
 
 def _with_snoozes_in_advance(report: Report, snoozes: Sequence[Snooze]) -> Report:
@@ -214,7 +245,7 @@ def _with_snoozes_in_advance(report: Report, snoozes: Sequence[Snooze]) -> Repor
 
 
 def _describe_idle(snooze: Snooze) -> Text:
-    if not _is_wide(snooze):
+    if not snooze.is_wide:
         return IDLE.format(name=_name(snooze), note=snooze.note)
     what = _ABSENCE.format(node=snooze.node) if snooze.node else _ANY_PROBLEM.format(cluster=snooze.cluster)
     return join_texts((NAMED.format(name=_name(snooze), what=what), snooze.note), "\n").with_code(IDLE.code)
@@ -353,6 +384,10 @@ SNOOZE_ENDED = Text("No longer snoozed: {problems}")
 ACK_ENDED = Text("No longer acknowledged: {problems}")
 STILL_REPORTED = Text("A snoozed problem stays in reports, alerts again if it worsens, and still blocks changes")
 _STILL_ALERTS = Text("A loss of quorum or a new risk to data still alerts, and so does whatever is left at the end")
+_COVERS_OUTAGE = Text(
+    "The snooze covers the {n:node's|nodes'} outage and the guests that go down with {n:it|them}, "
+    "but not a Problem that begins after the {n:node is|nodes are} back"
+)
 _ABSENCE = Text("Any outage of {node}, and its effects on links, votes, HA, replication and Ceph")
 _ANY_PROBLEM = Text("Current and new problems anywhere in {cluster}")
 _NAME_A_NODE = Text("To snooze in advance, name the cluster or some of its nodes: {nodes}")

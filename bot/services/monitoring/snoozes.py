@@ -7,9 +7,11 @@ from collections.abc import Collection, Iterable, Sequence
 from dataclasses import dataclass
 from typing import Protocol
 
+from bot.approvals.messages import OutboundMessage
+from bot.cluster.packages.summaries import abbreviate
 from bot.core.action import Json, Severity
 from bot.core.events import Event
-from bot.core.i18n import Text, join_texts
+from bot.core.i18n import Text, join_texts, verbatim
 from bot.core.timeparse import format_timestamp
 from bot.services.monitoring.snapshot import WATCHED, HealthIssue
 
@@ -56,6 +58,11 @@ class Snooze:
     def is_for_cluster(self) -> bool:
         return self.about == WHOLE_CLUSTER
 
+    @property
+    def is_wide(self) -> bool:
+        """Whether it is for a node or the cluster, and so also silences problems that nobody has seen yet."""
+        return bool(self.node) or self.is_for_cluster
+
     def covers(self, about: str, level: Severity) -> bool:
         """Return whether this applies to a problem. It does not once the problem is more severe than it was."""
         return about == self.about and (level is not Severity.BAD or self.level is Severity.BAD)
@@ -86,8 +93,8 @@ class SnoozeRepository(Protocol):
     def active(self, cluster: str) -> tuple[Snooze, ...]:
         """Return those that have not expired."""
 
-    def put(self, snoozes: Sequence[Snooze], event: Event) -> None:
-        """Store them, replacing earlier ones, and record the event in the same transaction."""
+    def put(self, snoozes: Sequence[Snooze], event: Event, messages: Sequence[OutboundMessage] = ()) -> None:
+        """Store them, replacing earlier ones. Record the event and queue the messages in the same transaction."""
 
     def end(self, snoozes: Sequence[Snooze], event: Event) -> None:
         """Remove them and record the event in the same transaction."""
@@ -102,6 +109,13 @@ def note_for(issue: HealthIssue, snoozes: Iterable[Snooze]) -> Text | None:
     """Return who snoozed or acknowledged the issue, why and until when, or None if nobody did."""
     notes = [one.note for one in snoozes if one.covers(issue.about, issue.level)]
     return join_texts(notes, ". ") if notes else None
+
+
+def name_targets(snoozes: Sequence[Snooze]) -> Text:
+    """Name the cluster or the nodes that wide snoozes are for."""
+    if any(snooze.is_for_cluster for snooze in snoozes):
+        return _WHOLE_CLUSTER
+    return verbatim(abbreviate([snooze.node for snooze in snoozes]))
 
 
 def code_of(issue: HealthIssue) -> str:
@@ -123,6 +137,7 @@ def command_for(kind: str, issues: Collection[HealthIssue], duration: str | None
     return shlex.join([*kind.split(), *words, *options])
 
 
+_WHOLE_CLUSTER = Text("the whole cluster")
 SNOOZED = Text("Snoozed by {name} until {until}")
 ACKNOWLEDGED = Text("Acknowledged by {name} until {until}")
 WITH_REASON = Text("{note}: “{reason}”")

@@ -7,10 +7,13 @@ from dataclasses import asdict, dataclass
 
 from sqlalchemy import Connection, Engine, delete, insert, select
 
+from bot.approvals.messages import OutboundMessage
 from bot.core.action import Severity
 from bot.core.events import Event
 from bot.services.monitoring.snoozes import ACK, Snooze
 from bot.store.db.engine import read_tx, write_tx
+from bot.store.db.outbox import encode_message
+from bot.store.db.tables import outbox
 from bot.store.db.tables import snooze as table
 from bot.store.ledger.chain import append_event
 
@@ -28,13 +31,15 @@ class SqlSnoozeRepository:
             rows = connection.execute(query.order_by(table.c.about, table.c.kind)).mappings().all()
         return tuple(Snooze(**{**row, "level": Severity(row["level"])}) for row in map(dict, rows))
 
-    def put(self, snoozes: Sequence[Snooze], event: Event) -> None:
+    def put(self, snoozes: Sequence[Snooze], event: Event, messages: Sequence[OutboundMessage] = ()) -> None:
         with write_tx(self.engine) as connection:
             append_event(connection, event, self.now_us())
             connection.execute(delete(table).where(table.c.until_us <= self.now_us()))
             for one in snoozes:
                 _delete(connection, one.cluster, one.kind, one.about)
                 connection.execute(insert(table).values({**asdict(one), "level": one.level.value}))
+            for message in messages:
+                connection.execute(insert(outbox), encode_message(message))
 
     def end(self, snoozes: Sequence[Snooze], event: Event) -> None:
         with write_tx(self.engine) as connection:
