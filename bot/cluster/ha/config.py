@@ -161,15 +161,19 @@ class HaRules:
         return tuple(sorted({*taken, *(rule.name for rule in rules if not rule.allows(node))}))
 
     def separated(self, sid: str) -> dict[str, str]:
-        """Return the services that must run apart from `sid`, each with the rule."""
+        """Return the services that must run apart from `sid`, each with the rule.
+
+        Positive rules extend a negative one to the partners of one side at a time. So two services that it does not
+        list may share a node (Rules/ResourceAffinity.pm: create_implicit_negative_resource_affinity_rules).
+        """
         bundle = self.colocated(sid)
-        return {
-            item: rule.name
-            for rule in self.negative_rules(bundle)
-            for other in dict.fromkeys(map(self.colocated, rule.resources))
-            if other != bundle
-            for item in other
-        }
+        rivals = {}
+        for rule in self.negative_rules(bundle):
+            for listed in rule.resources:
+                if listed not in bundle:
+                    services = self.colocated(listed) if sid in rule.resources else (listed,)
+                    rivals.update(dict.fromkeys(services, rule.name))
+        return rivals
 
     def negative_rules(self, bundle: frozenset[str]) -> Sequence[Affinity]:
         """Return the negative rules that list a service of `bundle`, which is a result of `colocated(sid)`."""

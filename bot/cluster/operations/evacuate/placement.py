@@ -185,7 +185,8 @@ class Placement:
         if not group[0].is_ha:
             return ""
         ha, sid = self.evac.model.ha, group[0].sid
-        apart = (rule for other, rule in ha.rules.separated(sid).items() if self._final_node(other) == target)
+        rivals = (rival for member in sorted(ha.colocated(sid)) for rival in ha.rules.separated(member).items())
+        apart = (rule for other, rule in rivals if self._final_node(other) == target)
         is_split = any(self._final_node(other) not in {None, target} for other in ha.colocated(sid) - {sid})
         return next(apart, ha.together_rule(sid) if is_split else "")
 
