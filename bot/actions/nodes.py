@@ -9,7 +9,7 @@ from functools import cached_property
 from bot.cluster._failures.findings import describe_failures
 from bot.cluster._failures.tasks import FailureFacts
 from bot.cluster.corosync.pmxcfs_log import PmxcfsLog
-from bot.cluster.health import _failed_tasks, packages, registry
+from bot.cluster.health import _failed_tasks, packages, registry, shutdown
 from bot.cluster.health.coverage import not_checked
 from bot.cluster.health.declaration import with_reads
 from bot.cluster.health.evidence import rank_findings, without_evidence
@@ -149,7 +149,7 @@ def report(args: Args, facts: Facts, _after: Facts) -> Report:
     outages = pmxcfs_outages(ClusterViews(facts.quorum, facts.members, NOT_QUERIED))
     explained = {*outages, *absent}
     silent = [finding for finding in _failed_read_findings(facts) if finding.text.values["node"] not in explained]
-    found = (
+    found: tuple[Finding, ...] = (
         *outages.values(),
         *health.findings(),
         *rank_findings(_check_hosts(args, facts, answered)),
@@ -160,6 +160,8 @@ def report(args: Args, facts: Facts, _after: Facts) -> Report:
         *(_with_verdict(finding, facts) for finding in silent),
         *not_checked(health.reads, health.unavailable),
     )
+    stopping = [node for node in shutdown.find_stopping(facts.health) if node in nodes]
+    found = (*shutdown.describe_shutdowns(stopping), *shutdown.without_symptoms(stopping, found))
     usage = {node: _usage(node, facts) for node in _node_names(args, facts)}
     result = Report(
         level=_level(answered, found),

@@ -11,6 +11,7 @@ SHARED_STORAGE = "acceptance-shared"
 ZFS_STORAGE = "acceptance-zfs"
 PROBE_STORAGE = "acceptance-probe"
 FAULTY_STORAGE = "acceptance-faulty"
+BACKUP_JOB = "pve-cluster-bot-acceptance"
 REPLICATED_CT = 99903
 SAVED_DISK = f"saved-subvol-{REPLICATED_CT}-disk-0"
 
@@ -30,6 +31,7 @@ rm -f /etc/pve/corosync.conf* /etc/corosync/corosync.conf /etc/pve/ha/* /etc/pve
 rm -rf /etc/pve/local/pve-cluster-bot* /etc/pve/local/lrm_status /etc/pve/priv/lock/*
 find /etc/pve/nodes -mindepth 1 -maxdepth 1 ! -name "$(uname -n | cut -d. -f1)" -exec rm -r {} +"""
 _REMOVE_GUESTS = f"""# remove the suite's guests
+! grep -sq '{BACKUP_JOB}$' /etc/pve/jobs.cfg || pvesh delete /cluster/backup/{BACKUP_JOB}
 for config in $(grep -slx 'tags: {GUEST_TAG}' /etc/pve/local/lxc/*.conf /etc/pve/local/qemu-server/*.conf); do
   id=$(basename "$config" .conf)
   case $config in

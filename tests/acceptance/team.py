@@ -200,6 +200,10 @@ class Team:
             text = blocks_text(post["blocks"])
             assert post["ts"] in requests or not any(name in text for name in names), f"unexpected alert\n{text}"
 
+    def read_posts(self, since: float) -> list[str]:
+        """Return the text of every message that the channel got, oldest first."""
+        return [blocks_text(post["blocks"]) for post in self._posts(since)]
+
     def read_alert(self, quote: str, since: float) -> str:
         """Wait for an alert that contains `quote`, and return its text."""
         return blocks_text(self._await_alert(quote, since)["blocks"])

@@ -151,8 +151,9 @@ def followup_reads(args: Args, facts: Facts) -> FollowupReads:
     reads = {"bystanders": {args.node: Bystanders.argv(args.unit)}} if service.is_running else {}
     if args.unit == PMXCFS:
         return {**reads, **_cluster_reads(args.node, [PMXCFS], facts)}
+    reads["jobs"] = {args.node: ShutdownJobs.ARGV}
     if not service.is_running:
-        return {"log": {args.node: DaemonLog.argv(args.unit)}}
+        return {**reads, "log": {args.node: DaemonLog.argv(args.unit)}}
     if args.unit in PROBED:
         reads["probes"] = {args.node: DaemonProbe.ARGV}
     if args.unit == "pveproxy":

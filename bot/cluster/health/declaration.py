@@ -92,6 +92,8 @@ class Observed:
         online: Whether each member is online; None if unknown.
         tolerance: How many more failures keep quorum; None without quorum.
         uptime_s: That of each node whose previous boot was read.
+        stopping: The nodes that are shutting down.
+        clean_exits: For each silent node that left in order, the seconds since then.
     """
 
     online: Mapping[str, bool | None]
@@ -99,6 +101,8 @@ class Observed:
     ha: Ha | None
     uptime_s: Mapping[str, int] = field(default_factory=dict, kw_only=True)
     overwritten: Mapping[str, Text] = field(default_factory=dict, kw_only=True)  # the lost newer disks of each node
+    stopping: tuple[str, ...] = field(default=(), kw_only=True)
+    clean_exits: Mapping[str, int] = field(default_factory=dict, kw_only=True)
 
 
 @dataclass(frozen=True)

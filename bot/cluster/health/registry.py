@@ -31,6 +31,7 @@ from bot.cluster.health import (
     packages,
     quorum,
     replication,
+    shutdown,
     storage,
     stuck_tasks,
     time_sync,
@@ -99,6 +100,7 @@ def all_except(*names: str) -> tuple[Check, ...]:
 
 def run(checks: Iterable[Check], facts: Facts) -> list[Finding]:
     findings = _failed_tasks.without_restated([finding for check in checks for finding in check.run(facts)])
+    findings = shutdown.without_symptoms(shutdown.find_stopping(facts), findings)
     return units.merge_unit_faults(facts, offer_repairs(facts, explain_down_daemons(facts, findings)))
 
 

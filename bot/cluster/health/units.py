@@ -10,6 +10,7 @@ import shlex
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
 
+from bot.cluster.health import shutdown
 from bot.cluster.health._needless_units import is_destroyed_osd, is_leftover_import, is_needless_import
 from bot.cluster.health._unit_effects import alert_keys_of_effects, find_effect
 from bot.cluster.health.declaration import Alert, InRollout, InStatus, Read, Topic, declare, unread
@@ -46,6 +47,7 @@ _Cause = tuple[NodeName, UnitFault]
 
 
 def _check(facts: Facts) -> Iterator[Finding]:
+    yield from shutdown.describe_shutdowns(shutdown.find_stopping(facts))
     for node, units in sorted(facts.read(UnitFaults).by_node.items()):
         if not units.is_settled:
             continue
@@ -262,6 +264,7 @@ CHECK = declare(
             explained_by=lambda parts: alert_keys_of_effects(*parts),
             resolved=Text("{unit} on {node} is no longer reported as failed or not started"),
         ),
+        shutdown.ALERT,
     ),
     without_alert=(_OTHERS.code,),
 )

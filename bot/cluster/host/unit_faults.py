@@ -73,6 +73,7 @@ class UnitFault:
         is_disabled: Whether nothing is set up to start it again.
         is_enabled: Whether `systemctl enable` has set it up. A static or generated unit is neither.
         exit_status: That of its main process. It is 0 under an older reader.
+        is_stopping: Whether the node is shutting down.
         refuses_manual_start: Whether systemd starts it only as a dependency. It is False under an older reader.
     """
 
@@ -127,6 +128,7 @@ class UnitFaults:
     inactive: frozenset[str] = frozenset()
     stopped: frozenset[str] = frozenset()
     rrdcached: str = ""
+    is_stopping: bool = False
 
     @classmethod
     def parse(cls, output: CommandResult) -> Self:
@@ -150,7 +152,14 @@ class UnitFaults:
         stopped = frozenset(name for name, unit in inactive.items() if _starts_only_at_boot(unit))
         rrdcached = "".join(rows["rrdcached"])
         return cls(
-            tuple(filter(None, faults)), others, is_settled, output.sent_at_us, frozenset(inactive), stopped, rrdcached
+            tuple(filter(None, faults)),
+            others,
+            is_settled,
+            output.sent_at_us,
+            frozenset(inactive),
+            stopped,
+            rrdcached,
+            is_stopping=phase == "stopping",
         )
 
 

@@ -13,6 +13,7 @@ from bot.cluster.host.boot_state import BootState
 from bot.cluster.host.bridges import Bridges
 from bot.cluster.host.hardware import Interfaces, Processor
 from bot.cluster.host.kernel_log import KernelLog
+from bot.cluster.host.shutdown_jobs import ShutdownJobs
 from bot.cluster.placement._failed_targets import FailedTargets, find_failed_targets
 from bot.cluster.pve._raw_options import RawOptions
 from bot.cluster.pve.firewall import FirewalledGuests
@@ -47,6 +48,7 @@ class PlacementFacts(FactGroup):
     raw_options: PerNode[RawOptions] = NOT_QUERIED
     ovs: PerNode[OvsBridges] = NOT_QUERIED
     firewall: PerNode[FirewalledGuests] = field(default=NOT_QUERIED, kw_only=True)
+    jobs: PerNode[ShutdownJobs] = field(default=NOT_QUERIED, kw_only=True)
     failures: FailureFacts = field(default_factory=FailureFacts)
     rechecked: RecheckedPreconditions = field(default_factory=RecheckedPreconditions)
 
@@ -124,6 +126,7 @@ def followup_facts(
             "raw_options": {first: RawOptions.ARGV},
             "qemu": dict.fromkeys(ring, QemuPackages.ARGV),
             "firewall": {first: FirewalledGuests.ARGV},
+            "jobs": {node: ShutdownJobs.ARGV for node in ring if node != guests_of},
             "pins": {first: MachinePins.ARGV},
             "kernel_logs": {node: KernelLog.ARGV for node in ring if node != guests_of},
         }

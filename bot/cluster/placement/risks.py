@@ -88,9 +88,10 @@ def missing_snippets(model: ClusterModel, guest: Guest, target: NodeName) -> lis
 
 
 def shuts_down(model: ClusterModel, node: NodeName) -> bool:
-    """Return whether a shutdown or reboot is scheduled on the node."""
+    """Return whether a shutdown or reboot is scheduled or under way on the node."""
     boot = model.facts.boots.by_node.get(node)
-    return boot is not None and boot.has_scheduled_shutdown
+    jobs = model.facts.jobs.by_node.get(node)
+    return bool((boot and boot.has_scheduled_shutdown) or (jobs and jobs.is_stopping))
 
 
 def hardware_faults(model: ClusterModel, node: NodeName) -> Text | None:
@@ -155,7 +156,7 @@ _NO_SNIPPET = Text(
     code="placement.snippet-missing",
 )
 _SHUTS_DOWN = Text(
-    "A shutdown is scheduled on the target of these guests: {guests}", code="placement.target-shuts-down"
+    "A shutdown is scheduled or under way on the target of these guests: {guests}", code="placement.target-shuts-down"
 )
 # A migration runs the job even if it is disabled (qemu-server 9.2.6, QemuMigrate.pm; pve-container 6.1.10, Migrate.pm).
 RUNS_DISABLED_JOB = Text(
@@ -175,7 +176,7 @@ FIXES = {
     ),
     MAY_REJECT_CONFIG.code: Text("Upgrade the targets first"),
     _NO_SNIPPET.code: Text("Copy the file to the target, or move it to shared storage"),
-    _SHUTS_DOWN.code: Text("Choose another target, or cancel the shutdown there with shutdown -c"),
+    _SHUTS_DOWN.code: Text("Choose another target, or cancel a scheduled shutdown there with shutdown -c"),
     RUNS_DISABLED_JOB.code: SAVE_FIRST,
     NO_BRIDGE.code: Text("Create the bridge on the target first, or apply the SDN configuration there"),
     NO_VLAN.code: Text("Correct the bridge on the target first, under System > Network, or choose another target"),

@@ -7,6 +7,7 @@ from dataclasses import replace
 
 from bot.cluster.health._open_measures import RECOVERY
 from bot.cluster.health.host.previous_boot import UNCLEAN_RESTART
+from bot.cluster.health.shutdown import SHUTDOWN
 from bot.core.units import MINUTE_US
 from bot.services.monitoring.incidents import Incident, IncidentEntry, MonitorState
 from bot.services.monitoring.resolution import describe_resolution
@@ -22,7 +23,7 @@ from bot.services.monitoring.snapshot import (
 )
 
 # An outage lasts as long as an issue of one of these kinds is open.
-OUTAGE_KINDS = frozenset({*SILENT_KINDS, RECOVERY, QUORUM, "split", "forced", "ha-fence", "ha-recovery"})
+OUTAGE_KINDS = frozenset({*SILENT_KINDS, SHUTDOWN, RECOVERY, QUORUM, "split", "forced", "ha-fence", "ha-recovery"})
 _FURTHER_EFFECTS = frozenset({UNCLEAN_RESTART, "was-off", "start-failed", "osd-down", "replication-reconnect"})
 _CLUSTER_WIDE_EFFECTS = ("ha-", "ceph", "replication")
 _NEED_QUORUM = frozenset({"forced", "ha-fence", "ha-recovery", "ha-master"})
@@ -154,7 +155,7 @@ def _restate_entry(line: IncidentEntry, current: HealthSnapshot, *, is_edited: b
 
 def topic_of(issue: HealthIssue) -> str:
     """Return a key that is equal for the issues that state the same thing, such as that a node is missing."""
-    return f"silent {issue.subjects[0]}" if issue.kind in SILENT_KINDS else issue.about
+    return f"silent {issue.subjects[0]}" if issue.kind in {*SILENT_KINDS, SHUTDOWN} else issue.about
 
 
 def _seems_over(issue: HealthIssue, current: HealthSnapshot) -> bool:

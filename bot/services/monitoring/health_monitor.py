@@ -26,6 +26,7 @@ from bot.services.monitoring import _early_polls, _orphaned_alerts, snapshot
 from bot.services.monitoring._contact import Contact
 from bot.services.monitoring._flapping import follow_failures
 from bot.services.monitoring._network_alert import CHANNEL_PREFIX, Fleet, cluster_of, ledger_events
+from bot.services.monitoring._shutdowns import follow_shutdowns
 from bot.services.monitoring._snoozed_alerts import apply_snoozes
 from bot.services.monitoring._witnesses import OVERDUE_US, Witnesses
 from bot.services.monitoring.incidents import (
@@ -279,6 +280,7 @@ class HealthMonitor:
         self._schedule(name).membership_timeout_us = before.contact.membership_timeout_us
         silent_since = self._silent_since(name)  # a node may be back by the end of the poll that missed it
         now, is_in_outage, returned = self._apply_outage(lease, self._take_snapshot(name))
+        now, shutdowns = follow_shutdowns(before.shutdowns, now)
         nodes = self.clusters[name].nodes.names if now.observed else ()
         witnesses = Witnesses(before, now, nodes, silent_since | self._silent_since(name), watched.every_us)
         snoozes = self.snoozes(name)
@@ -292,6 +294,7 @@ class HealthMonitor:
             ahead_us = min(ahead_us, before.ahead_us)
         meant = (*(key for key in memory.meant if key.split()[0] != RETURNED), *returned)
         memory = replace(memory, meant=meant, suspected=suspected, ahead_us=ahead_us, contact=contact)
+        memory = replace(memory, shutdowns=shutdowns)
         lease = replace(lease, memory=memory)
         if not self.snapshots.keep(lease, now, [*transition_events(name, before, memory)]):
             return

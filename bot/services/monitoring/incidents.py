@@ -181,6 +181,15 @@ class FailureSeries:
 
 
 @dataclass(frozen=True)
+class Shutdown:
+    """A node that is not back from a clean shutdown, which was first observed `since_us` and last at `seen_us`."""
+
+    node: str
+    since_us: int
+    seen_us: int
+
+
+@dataclass(frozen=True)
 class MonitorState:
     """The state carried from one poll of a cluster to the next.
 
@@ -200,6 +209,7 @@ class MonitorState:
     ahead_us: int = field(default=0, kw_only=True)
     failures: tuple[FailureSeries, ...] = field(default=(), kw_only=True)
     contact: Contact = field(default_factory=Contact, kw_only=True)
+    shutdowns: tuple[Shutdown, ...] = field(default=(), kw_only=True)
 
     @property
     def text(self) -> str:
@@ -211,6 +221,7 @@ def decode_state(text: str) -> MonitorState:
     document = json.loads(text) if text else {}
     document["failures"] = tuple(map(_decode_series, document.get("failures", ())))
     document["contact"] = decode_contact(document.get("contact", {}))
+    document["shutdowns"] = tuple(Shutdown(**entry) for entry in document.get("shutdowns", ()))
     keys = {name: tuple(document.get(name, ())) for name in ("missed", "meant")}
     return MonitorState(
         **{**document, **keys, "incidents": tuple(map(_decode_incident, document.get("incidents", ())))}

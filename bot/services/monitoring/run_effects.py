@@ -22,7 +22,7 @@ from bot.services.monitoring.snapshot import CEPH, MARGIN, OFF, QUORUM, HealthIs
 
 SETTLE_S = 60  # pmxcfs, pvestatd and HA catch up after the step that disturbed them
 _MEMBERSHIP_KINDS = frozenset({OFF, "files", "metrics", "ha-lrm", "link", "cut"})
-_RESTART_KINDS = frozenset({"unheard", "daemons", "hung", "storage", "packages"})
+_RESTART_KINDS = frozenset({"unheard", "shutdown", "daemons", "hung", "storage", "packages"})
 
 
 def active_steps(request: Request, snapshot: HealthSnapshot) -> Iterator[StepEffects]:

@@ -21,6 +21,7 @@ from bot.cluster.health import (
     ceph,
     membership,
     registry,
+    shutdown,
 )
 from bot.cluster.health import certs as certs_check
 from bot.cluster.health._open_measures import find_overwrites, find_protection
@@ -437,7 +438,15 @@ def _observe(facts: Facts) -> Observed:
     online: dict[str, bool | None] = {node: views.online(node) for node in views.ids}
     uptime_s = {str(node): boot.uptime_s for node, boot in facts.read(PreviousBoot).by_node.items()}
     overwritten = {node: finding.text for node, finding in find_overwrites(facts).items()}
-    return Observed(online, tolerance, facts.from_member(facts.ha), uptime_s=uptime_s, overwritten=overwritten)
+    return Observed(
+        online,
+        tolerance,
+        facts.from_member(facts.ha),
+        uptime_s=uptime_s,
+        overwritten=overwritten,
+        stopping=tuple(shutdown.find_stopping(facts)),
+        clean_exits=shutdown.find_clean_exits(facts),
+    )
 
 
 def _affected_guests(findings: tuple[Finding, ...]) -> dict[str, set[int]]:
@@ -462,6 +471,7 @@ def _unchecked(facts: Facts, findings: tuple[Finding, ...]) -> Iterator[str]:
         node for one in findings if one.code == open_runs.IN_PROGRESS.code for node in one.subject.nodes
     }
     for key, nodes in gaps.items():
+        nodes.update(shutdown.find_stopping(facts))  # their faults are not reported, but not over either
         yield from (f"{key} {node}".rstrip() for node in sorted(nodes) if node in {*ids, EVERYWHERE} or not ids)
 
 
@@ -581,7 +591,7 @@ _TOPICS_OF = {
 }
 _OUTAGE_KINDS = frozenset(
     {
-        *(OFF, "unheard", "files", "pmxcfs", "daemons", "hung", "metrics", "time-sync"),
+        *(OFF, "unheard", shutdown.SHUTDOWN, "files", "pmxcfs", "daemons", "hung", "metrics", "time-sync"),
         *(QUORUM, MARGIN, "qdevice", "link", "parted", "cut", "mtu"),
         *(CEPH, "ceph-error", "ceph-unresponsive", "storage", "replication"),
     }

@@ -8,6 +8,7 @@ from bot.cluster.host.unit_faults import UnitFaults
 from bot.core.units import SECOND_US
 from bot.demo.cluster.handlers.machine import uptime_s
 from bot.demo.cluster.host import Argv, HostContext, ReadHandler
+from bot.demo.cluster.model.reboot import RebootPhase
 from bot.demo.cluster.model.state import Service
 from bot.demo.cluster.program import ProcessOutput
 
@@ -18,7 +19,9 @@ _NSS_ERROR = "Can't init nss (-8174): security library: bad database."
 def _answer(host: HostContext, argv: Argv) -> ProcessOutput | None:
     if argv != UnitFaults.ARGV:
         return None
-    output = f"system running {uptime_s(host):.0f}\n"
+    reboot = host.now.reboot_of(host.node)
+    phase = "stopping" if reboot and reboot.phase is RebootPhase.STOPPING else "running"
+    output = f"system {phase} {uptime_s(host):.0f}\n"
     if (host.node, Service.CHRONY) in host.now.stopped:
         output += _failure(host, "chrony", CHRONY_ERROR)
     if host.node in host.now.lost_certificates:
