@@ -54,7 +54,7 @@ class Facts:
     @property
     def _failures(self) -> FailureFacts:
         history: PerNode[TaskHistory] = PerNode({**self.backups.tasks.by_node}, {})
-        return FailureFacts(history, self.failure_logs).on(self.backups.readers)
+        return FailureFacts(history, self.failure_logs, job_files=self.backups.job_files).on(self.backups.readers)
 
 
 def report(args: BackupsArgs, gathered: Facts, _after: Facts) -> Report:
@@ -115,8 +115,9 @@ def _stale_locks(facts: BackupStatusFacts, statuses: Sequence[GuestBackups]) -> 
     return check_backup_locks(selected, select_nodes(facts.tasks, facts.readers).by_node)
 
 
-def _worst_first(one: GuestBackups) -> tuple[int, int, int]:
-    return _ORDER.index(one.state), one.latest.backup.at_s if one.latest.backup else 0, one.guest.id
+def _worst_first(one: GuestBackups) -> tuple[bool, int, int, int]:
+    last_s = one.latest.backup.at_s if one.latest.backup else 0
+    return not one.is_overdue, _ORDER.index(one.state), last_s, one.guest.id
 
 
 def _headline(statuses: Sequence[GuestBackups], *, is_single: bool) -> Text:

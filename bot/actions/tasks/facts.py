@@ -5,9 +5,15 @@ from __future__ import annotations
 from dataclasses import dataclass, field, replace
 from typing import Self
 
+from bot.cluster._failures.tasks import FailuresInPeriod
 from bot.cluster.backups.guest_files import ChangeTimes
+from bot.cluster.backups.jobs import VzdumpJobs
+from bot.cluster.certs.facts import Certificates
 from bot.cluster.health import stuck_tasks
+from bot.cluster.host.services import Daemons, Services
+from bot.cluster.packages.repositories import Repositories
 from bot.cluster.parsing.results import select_nodes
+from bot.cluster.pve._migration_targets import MigrationTargets
 from bot.cluster.pve.guest_index import GuestIndex
 from bot.cluster.pve.guest_selector import GuestSelector, resolve_guest
 from bot.cluster.pve.guest_snapshots import UnfinishedSnapshots
@@ -15,6 +21,7 @@ from bot.cluster.pve.members import Members
 from bot.cluster.pve.node_metrics import NodeMetrics
 from bot.cluster.pve.task_activity import RunningBackups, TaskLogTimes
 from bot.cluster.pve.task_history import BACKUP, CONSOLE_TYPES, TaskEntry, TaskErrors, TaskHistory, TaskLogs
+from bot.cluster.pve.task_operations import CERTIFICATE, SERVICE
 from bot.core.action import NOT_QUERIED, FollowupReads, PerNode
 from bot.core.i18n import Text, UserError
 from bot.core.names import NodeName, Number
@@ -22,7 +29,6 @@ from bot.core.timeparse import count_of
 
 DEFAULT_DAYS = 7
 DAY_S = 86_400
-_MAX_LOGS, _MAX_LATER_BACKUPS = 40, 30  # per node
 
 
 class _Days(Number):
@@ -51,6 +57,13 @@ class Facts:
     log_times: PerNode[TaskLogTimes] = NOT_QUERIED
     running_backups: PerNode[RunningBackups] = NOT_QUERIED
     metrics: PerNode[NodeMetrics] = NOT_QUERIED
+    peer_history: PerNode[TaskHistory] = field(default=NOT_QUERIED, kw_only=True)
+    targets: PerNode[MigrationTargets] = field(default=NOT_QUERIED, kw_only=True)
+    job_files: PerNode[VzdumpJobs] = field(default=NOT_QUERIED, kw_only=True)
+    repositories: PerNode[Repositories] = field(default=NOT_QUERIED, kw_only=True)
+    certificates: PerNode[Certificates] = field(default=NOT_QUERIED, kw_only=True)
+    services: PerNode[Services] = field(default=NOT_QUERIED, kw_only=True)
+    daemons: PerNode[Daemons] = field(default=NOT_QUERIED, kw_only=True)
 
     @property
     def now_s(self) -> int:
@@ -66,46 +79,41 @@ def followup_reads(args: Args, facts: Facts) -> FollowupReads:
     mounted = {node: members for node, members in facts.members.by_node.items() if members.mounted}
     readers = sorted(mounted, key=lambda node: not mounted[node].quorate)[:1]
     backups = stuck_tasks.backup_reads(facts.history.by_node)
-    everywhere = (task for node in facts.history.by_node for task in recent_tasks(args, facts, node))
-    failed = [task for task in everywhere if task.type == BACKUP and task.has_failed]
-    logs = {node: wanted for node in facts.history.by_node if (wanted := _wanted_logs(args, facts, node, failed))}
+    tasks = _failure_facts(args, facts)
+    of_guests = {failure.node for failure in tasks.all_failures if failure.vmid or failure.task.type == BACKUP}
+    of_services = {failure.node for failure in tasks.unresolved if failure.operation == SERVICE}
+    of_certificates = {failure.node for failure in tasks.unresolved if failure.operation == CERTIFICATE}
+    # A guest's task may have succeeded on a node that `--node` leaves out.
+    online = {NodeName(name) for members in mounted.values() for name, entry in members.nodes.items() if entry.online}
+    peers = online - {*facts.history.by_node, *facts.history.errors} if of_guests else set()
     return {
-        "logs": {node: TaskLogs.argv(tasks) for node, tasks in logs.items()},
+        "logs": tasks.log_reads(),
+        "targets": tasks.target_reads(),
+        "job_files": tasks.job_reads(),
+        "repositories": tasks.repository_reads(),
+        "peer_history": dict.fromkeys(sorted(peers), TaskHistory.ARGV),
+        "certificates": dict.fromkeys(sorted(of_certificates), Certificates.ARGV),
+        "services": dict.fromkeys(sorted(of_services), Services.ARGV),
+        "daemons": dict.fromkeys(sorted(of_services), Daemons.ARGV),
         "guests": dict.fromkeys(readers, GuestIndex.ARGV),
         "snapshots": dict.fromkeys(readers, UnfinishedSnapshots.ARGV),
         "change_times": dict.fromkeys(readers, ChangeTimes.ARGV),
         "log_times": stuck_tasks.time_reads(facts.history.by_node),
         "running_backups": backups,
-        "metrics": dict.fromkeys(backups, NodeMetrics.ARGV),
+        "metrics": dict.fromkeys(sorted({*backups, *of_guests}), NodeMetrics.ARGV),
     }
 
 
-def _wanted_logs(args: Args, facts: Facts, node: NodeName, failed: list[TaskEntry]) -> list[TaskEntry]:
-    """Return the failed backups, the latest failure of each other kind, and the backups that may resolve a failure.
-
-    Only its log tells a backup's storage. Of many later backups, those that follow a failure most closely are read,
-    and the newest.
-    """
-    vmid = args.guest.id if args.guest else None
-    latest: dict[object, TaskEntry] = {}
-    tasks = recent_tasks(args, facts, node)
-    for task in tasks:
-        if task.has_failed and (is_backup_job(task) or vmid in {None, task.vmid}):
-            latest.setdefault(task.upid if task.type == BACKUP else (task.type, task.id), task)
-    delays_s = {
-        task: min(delays)
-        for task in tasks
-        if task.type == BACKUP and not (task.has_failed or task.is_running)
-        if (delays := [task.started_s - one.started_s for one in failed if _may_repeat(task, one)])
-    }
-    later = [*[*delays_s][:_MAX_LATER_BACKUPS], *sorted(delays_s, key=delays_s.__getitem__)[:_MAX_LATER_BACKUPS]]
-    backups = [task for task in latest.values() if task.type == BACKUP]
-    others = [task for task in latest.values() if task.type != BACKUP]
-    return [*others[:_MAX_LOGS], *backups[:_MAX_LOGS], *dict.fromkeys(later)]
-
-
-def _may_repeat(task: TaskEntry, failed: TaskEntry) -> bool:
-    return task.started_s > failed.started_s and (task.id == failed.id or not (task.id and failed.id))
+def _failure_facts(args: Args, facts: Facts) -> FailuresInPeriod:
+    return FailuresInPeriod(
+        PerNode({**facts.peer_history.by_node, **facts.history.by_node}, {}),
+        facts.logs,
+        facts.targets,
+        facts.job_files,
+        facts.repositories,
+        period_s=(args.days or DEFAULT_DAYS) * DAY_S,
+        has_consoles=args.all,
+    )
 
 
 def since_s(args: Args, facts: Facts) -> int:
@@ -134,8 +142,8 @@ def read_as_node(args: Args, facts: Facts) -> tuple[Args, Facts]:
     guests = facts.guests.any.by_id.values() if facts.guests.any else ()
     if node is None or word.isdecimal() or any(guest.name.lower() == word for guest in guests):
         return args, facts
-    history, logs = select_nodes(facts.history, [node]), select_nodes(facts.logs, [node])
-    return replace(args, guest=None, node=node), replace(facts, history=history, logs=logs)
+    history = select_nodes(facts.history, [node])
+    return replace(args, guest=None, node=node), replace(facts, history=history, peer_history=facts.history)
 
 
 def selected_vmid(args: Args, facts: Facts) -> int | None:

@@ -1,25 +1,31 @@
-"""Group failed tasks that repeat, and tell whether they have succeeded since."""
+"""Group the failed tasks that repeat. `bot.cluster._failures` decides which are unresolved."""
 
 from __future__ import annotations
 
-from collections.abc import Iterator
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 
-from bot.actions.tasks.facts import Args, Facts, is_backup_job, recent_tasks
-from bot.cluster._failures.tasks import Successes
-from bot.cluster.backups.attempts import Attempt
-from bot.cluster.pve.task_history import BACKUP, TaskEntry, TaskErrors
+from bot.actions.tasks.facts import Args, Facts, _failure_facts, is_backup_job, recent_tasks
+from bot.cluster._failures.tasks import FailureFacts, TaskFailure
+from bot.cluster.health import facts as health
+from bot.cluster.health._failed_tasks import is_obsolete
+from bot.cluster.pve.task_excuses import Excuse
+from bot.cluster.pve.task_history import TaskEntry, TaskErrors
+from bot.core.i18n import Text
 from bot.core.names import NodeName
 
 
 @dataclass(frozen=True)
 class Failure:
-    """The failures of one kind of task on one node.
+    """The failures of one kind of task on one node that have the same verdict.
 
     Attributes:
         task: The latest one.
         errors: From its log; None if that was not read.
-        is_resolved: Whether the same task succeeded later.
+        is_resolved: Whether the same task succeeded later, or its goal was reached in another way.
+        excuse: Why it is no fault, if it is none.
+        dismissal: Who dismissed it and why, if anyone did.
+        guests: Those of the latest task to which the verdict applies.
+        keys: What a dismissal stores.
     """
 
     node: NodeName
@@ -27,83 +33,88 @@ class Failure:
     errors: TaskErrors | None
     count: int
     is_resolved: bool
+    excuse: Excuse | None = field(default=None, kw_only=True)
+    dismissal: Text | None = field(default=None, kw_only=True)
+    guests: tuple[int, ...] = field(default=(), kw_only=True)
+    keys: tuple[str, ...] = field(default=(), kw_only=True)
+
+    @property
+    def is_open(self) -> bool:
+        return not (self.is_resolved or self.excuse or self.dismissal)
+
+
+@dataclass(frozen=True)
+class _Verdict:
+    is_resolved: bool
+    excuse: Excuse | None = None
+    dismissal: Text | None = field(default=None, compare=False)
+    is_dismissed: bool = False
 
 
 def find_failures(args: Args, facts: Facts, vmid: int | None) -> list[Failure]:
-    """Return the failures of one guest or of all, unresolved ones first and then the newest."""
-    recent = {node: recent_tasks(args, facts, node) for node in facts.history.by_node}
-    succeeded: dict[object, list[tuple[TaskEntry, NodeName]]] = {}
-    for node, tasks in recent.items():
-        for task in tasks:
-            for kind in _successes(node, task, facts):
-                succeeded.setdefault(kind, []).append((task, node))
-    successes = Successes(task for tasks in recent.values() for task in tasks)
+    """Return the failures of one guest or of all: unresolved, dismissed, faultless, then resolved, each newest first."""
+    by_task = _judge_tasks(args, facts, vmid)
     failures = []
-    for node, tasks in recent.items():
-        for group in _group_failed(node, tasks, facts, vmid):
-            task, errors = group[0], facts.errors_of(node, group[0])
-            if task.type != BACKUP:
-                failures.append(Failure(node, task, errors, len(group), successes.resolve(task)))
-                continue
-            # A later job may cover other guests, so each failed guest needs a later backup.
-            guests = [id_ for id_ in (errors.failed_backups if errors else ()) if vmid in {None, id_}]
-            kinds = [(BACKUP, id_) for id_ in guests] if is_backup_job(task) else [_kind(node, task)]
-            storage = _storage(node, task, facts)
-            is_resolved = bool(kinds) and all(
-                any(
-                    later.started_s > task.started_s and _has_storage(home, later, facts, storage)
-                    for later, home in succeeded.get(kind, ())
-                )
-                for kind in kinds
+    for node in facts.history.by_node:
+        groups: dict[object, list[tuple[TaskEntry, _Verdict, list[TaskFailure]]]] = {}
+        for task in recent_tasks(args, facts, node):
+            for verdict, parts in by_task.get(task, {}).items():
+                subject = (task.id, *(part.vmid for part in parts)) if vmid is None else ()
+                groups.setdefault((task.type, subject, parts[0].storage, verdict), []).append((task, verdict, parts))
+        for group in groups.values():
+            task, verdict, parts = group[0]
+            failure = Failure(
+                node,
+                task,
+                facts.errors_of(node, task),
+                len(group),
+                verdict.is_resolved,
+                excuse=verdict.excuse,
+                dismissal=verdict.dismissal,
+                guests=tuple(part.vmid for part in parts if part.vmid),
+                keys=tuple(part.key for _, _, of_task in group for part in of_task),
             )
-            failures.append(Failure(node, task, errors, len(group), is_resolved))
-    return sorted(failures, key=lambda failure: (failure.is_resolved, -failure.task.started_s))
+            failures.append(failure)
+    return sorted(failures, key=_order)
 
 
-def _successes(node: NodeName, task: TaskEntry, facts: Facts) -> Iterator[object]:
-    if task.type == BACKUP and not (task.is_running or task.has_failed):
-        yield _kind(node, task)
-    if errors := facts.errors_of(node, task):
-        yield from ((BACKUP, vmid) for vmid in errors.finished_backups)
+def _order(failure: Failure) -> tuple[bool, bool, bool, int]:
+    return failure.is_resolved, bool(failure.excuse), bool(failure.dismissal), -failure.task.started_s
 
 
-def _storage(node: NodeName, task: TaskEntry, facts: Facts) -> str | None:
-    """Return the storage of a backup. None for another task, or if it is unknown."""
-    return Attempt.of(task, facts.errors_of(node, task)).storage if task.type == BACKUP else None
-
-
-def _has_storage(node: NodeName, task: TaskEntry, facts: Facts, storage: str | None) -> bool:
-    """Return whether a task counts for a failure on `storage`. One whose log was not read does not."""
-    return storage is None or (
-        facts.errors_of(node, task) is not None and _storage(node, task, facts) in {None, storage}
+def _judge_tasks(args: Args, facts: Facts, vmid: int | None) -> dict[TaskEntry, dict[_Verdict, list[TaskFailure]]]:
+    """Return each task's failures by verdict. A failed start on a migration's target has that of the migration."""
+    subjects = health.Facts(
+        members=facts.members,
+        metrics=facts.metrics,
+        certificates=facts.certificates,
+        services=facts.services,
+        daemons=facts.daemons,
     )
+    tasks = _failure_facts(args, facts)
+    by_task: dict[TaskEntry, dict[_Verdict, list[TaskFailure]]] = {}
+    for failure in tasks.all_failures:
+        if vmid not in {None, failure.vmid}:
+            continue
+        verdict = _judge(failure, subjects, tasks)
+        for task in (failure.task, tasks.starts_on_targets.get(failure.task)):
+            if task and task.has_failed:
+                by_task.setdefault(task, {}).setdefault(verdict, []).append(failure)
+    return by_task
 
 
-def _kind(node: NodeName, task: TaskEntry) -> tuple[object, ...]:
-    """Identify what a task does. A guest's task is the same on any node."""
-    return (task.type, task.vmid) if task.vmid else (task.type, task.id, node)
-
-
-def _group_failed(node: NodeName, tasks: list[TaskEntry], facts: Facts, vmid: int | None) -> Iterator[list[TaskEntry]]:
-    groups: dict[object, list[TaskEntry]] = {}
-    for task in (task for task in tasks if task.has_failed):
-        errors = facts.errors_of(node, task)
-        guests = tuple(sorted(errors.failed_backups)) if errors and is_backup_job(task) else ()
-        storage = _storage(node, task, facts)
-        if vmid is None:
-            groups.setdefault((task.type, task.id, guests, storage), []).append(task)
-        elif vmid in {task.vmid, *guests}:
-            groups.setdefault((task.type, storage), []).append(task)
-    yield from groups.values()
+def _judge(failure: TaskFailure, subjects: health.Facts, tasks: FailureFacts) -> _Verdict:
+    if tasks.is_resolved(failure):
+        return _Verdict(is_resolved=True)
+    if failure.excuse:
+        return _Verdict(is_resolved=False, excuse=failure.excuse)
+    if is_obsolete(failure, subjects, tasks):
+        return _Verdict(is_resolved=True)
+    return _Verdict(is_resolved=False, dismissal=failure.dismissal, is_dismissed=failure.dismissal is not None)
 
 
 def unattributed_backups(args: Args, facts: Facts) -> list[NodeName]:
-    """Return the nodes with a failed backup of several guests whose log does not say which failed."""
-    return [
-        node
-        for node in facts.history.by_node
-        if any(
-            task.has_failed and is_backup_job(task) and not (facts.errors_of(node, task) or TaskErrors()).failed_backups
-            for task in recent_tasks(args, facts, node)
-        )
-    ]
+    """Return the nodes with an unresolved backup of several guests whose log does not say which failed."""
+    unresolved = _failure_facts(args, facts).unresolved
+    unattributed = [failure for failure in unresolved if is_backup_job(failure.task) and failure.vmid is None]
+    return [node for node in facts.history.by_node if any(failure.node == node for failure in unattributed)]

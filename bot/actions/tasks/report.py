@@ -16,12 +16,15 @@ from bot.actions.tasks.facts import (
     since_s,
 )
 from bot.actions.tasks.failures import Failure, find_failures, unattributed_backups
+from bot.cluster._failures.findings import FIX_REFRESH
 from bot.cluster.health.headlines import lead_with_cause
 from bot.cluster.health.locks import find_stale_locks
 from bot.cluster.health.stuck_tasks import find_stuck_tasks
 from bot.cluster.packages.summaries import abbreviate
 from bot.cluster.parsing.results import no_answer_finding
+from bot.cluster.pve.task_excuses import Excuse
 from bot.cluster.pve.task_history import BACKUP, TaskEntry, TaskErrors
+from bot.cluster.pve.task_operations import BY_TYPE, REFRESH
 from bot.cluster.pve.usage import ClusterUsage
 from bot.core.action import Finding, Json, Report, Severity, Subject, Table
 from bot.core.i18n import Text, join_texts
@@ -40,21 +43,22 @@ def report(args: Args, facts: Facts, _after: Facts) -> Report:
         return Report(Severity.UNKNOWN, UNREADABLE, findings=tuple(silent), data=_data(args, facts, None, [], []))
     vmid = selected_vmid(args, facts)
     failures, running = find_failures(args, facts, vmid), _running(args, facts, vmid)
-    open_count = sum(not failure.is_resolved for failure in failures)
-    shown = failures[: _MAX_WITH_ALL if args.all else min(open_count, _MAX_FAILURES)]
+    open_count = sum(failure.is_open for failure in failures)
+    resolved_count = sum(failure.is_resolved for failure in failures)
+    shown = failures[: _MAX_WITH_ALL if args.all else min(len(failures) - resolved_count, _MAX_FAILURES)]
     rows = running[: _MAX_WITH_ALL if args.all else _MAX_RUNNING]
     gaps = [*silent, *_check_logs(args, facts, vmid)]
     blocked = [one for one in _find_blocked(facts) if vmid is None or vmid in one.subject.guests]
-    has_backup = any(failure.task.type == BACKUP and not failure.is_resolved for failure in failures)
+    has_backup = any(failure.task.type == BACKUP and failure.is_open for failure in failures)
     hidden = len(failures) - len(shown) + len(running) - len(rows)
     hidden += 0 if args.all else len(blocked[_MAX_FAILURES:])
     result = Report(
         Severity.WARNING if open_count or blocked else Severity.UNKNOWN if gaps else Severity.GOOD,
         _headline(args, vmid, open_count, len(running), is_partial=bool(gaps)),
-        pairs=tuple(_pairs(args, facts, len(failures) - open_count)),
+        pairs=tuple(_pairs(args, facts, resolved_count)),
         findings=(
             *blocked[: _MAX_WITH_ALL if args.all else _MAX_FAILURES],
-            *(_finding(failure, vmid, facts.now_s) for failure in shown),
+            *(_finding(failure, facts.now_s) for failure in shown),
             *gaps,
             *_check_vmid(vmid, facts),
         ),
@@ -119,9 +123,9 @@ def _shorter_periods(args: Args, facts: Facts) -> dict[NodeName, int]:
     return {node: start_s for node, start_s in starts.items() if start_s > since_s(args, facts)}
 
 
-def _finding(failure: Failure, vmid: int | None, now_s: int) -> Finding:
+def _finding(failure: Failure, now_s: int) -> Finding:
     task, errors = failure.task, failure.errors or TaskErrors()
-    backups = {id_: error for id_, error in errors.failed_backups.items() if vmid in {None, id_}}
+    backups = {id_: error for id_, error in errors.failed_backups.items() if id_ in failure.guests}
     guests = tuple(backups) or ((task.vmid,) if task.vmid else ())
     error = next(iter(backups.values()), errors.after_status(task.status))
     if len(set(backups.values())) > 1:
@@ -137,6 +141,14 @@ def _finding(failure: Failure, vmid: int | None, now_s: int) -> Finding:
     if failure.is_resolved:
         text = join_texts((text, HAS_SUCCEEDED), ". ").with_code("tasks.resolved")
         return Finding(Severity.NOTE, text, subject=subject)
+    if failure.excuse:
+        text = join_texts((text, _EXCUSES[failure.excuse]), ". ").with_code("tasks.no-fault")
+        return Finding(Severity.NOTE, text, subject=subject)
+    if failure.dismissal:
+        text = join_texts((text, failure.dismissal), ". ").with_code("tasks.dismissed")
+        return Finding(Severity.NOTE, text, subject=subject)
+    if BY_TYPE.get(task.type) == REFRESH:
+        return Finding(Severity.WARNING, text, FIX_REFRESH, command="updates", subject=subject)
     command = f"diagnose join {failure.node}" if task.type == "clusterjoin" else ""
     return Finding(Severity.WARNING, text, command=command, subject=subject)
 
@@ -207,6 +219,8 @@ def _failure_data(failure: Failure) -> Json:
         "failed_guests": {str(id_): error for id_, error in errors.failed_backups.items()} if errors else None,
         "count": failure.count,
         "resolved": failure.is_resolved,
+        "no_fault": failure.excuse.value if failure.excuse else None,
+        "dismissed": failure.dismissal.render("en") if failure.dismissal else None,
     }
 
 
@@ -219,8 +233,13 @@ NONE_FOUND = Text("no unresolved failure in what could be read, {running} runnin
 PERIOD, RESOLVED, RUNNING = Text("Period"), Text("Resolved"), Text("Running tasks")
 LAST_DAYS = Text("the last {n} {n:day|days}")
 ROTATED = Text("{period}, but as little as {span} on {nodes}, where older tasks were dropped")
-SUCCEEDED_LATER = Text("{n} failed {n:task has|tasks have} succeeded since")
-HAS_SUCCEEDED = Text("It has succeeded since")
+SUCCEEDED_LATER = Text("{n} failed {n:task has|tasks have} succeeded since, or no longer {n:applies|apply}")
+HAS_SUCCEEDED = Text("It has succeeded since, or no longer applies")
+_EXCUSES = {
+    Excuse.ABORTED: Text("It was interrupted, which is no fault"),
+    Excuse.REFUSED: Text("Proxmox VE refused the request, which is no fault"),
+    Excuse.DIED: Text("It ended without a result, probably because its node went down or it was killed"),
+}
 FAILED = Text("{task} failed on {node} {span} ago: “{error}”", code="tasks.failed")
 FAILED_REPEATEDLY = Text("{task} failed {n} times on {node}, last {span} ago: “{error}”").with_code(FAILED.code)
 MAY_INCLUDE = Text(

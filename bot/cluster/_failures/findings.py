@@ -6,6 +6,7 @@ from collections.abc import Iterable, Iterator, Sequence
 
 from bot.cluster._failures.tasks import TaskFailure, without_numbers
 from bot.cluster.pve.task_history import BACKUP
+from bot.cluster.pve.task_operations import REFRESH
 from bot.core.action import Finding, Severity, Subject
 from bot.core.ages import format_age
 from bot.core.i18n import Text
@@ -21,7 +22,7 @@ def select_persistent(failures: Sequence[TaskFailure]) -> list[TaskFailure]:
         related.setdefault(_cause_of(failure), set()).update((failure.task.upid, *failure.earlier))
     persistent = []
     for failure in failures:
-        is_job = failure.task.type == BACKUP and not failure.task.id
+        is_job = failure.is_scheduled or (failure.task.type == BACKUP and not failure.task.id)
         if failure.earlier or is_job or len(related[_cause_of(failure)]) >= _MIN_RELATED:
             persistent.append(failure)
     return persistent
@@ -54,6 +55,8 @@ def _describe_group(failures: Sequence[TaskFailure]) -> Finding:
     if last.target:
         nodes.add(NodeName(last.target))
     subject = Subject(tuple(sorted(nodes)), tuple(guests), last.storage)
+    if last.operation == REFRESH:
+        return Finding(Severity.WARNING, quote_failures(failures), FIX_REFRESH, command="updates", subject=subject)
     return Finding(Severity.WARNING, quote_failures(failures), _FIX, command=command, subject=subject)
 
 
@@ -81,4 +84,6 @@ _FAILED_ONCE = Text("{task} failed {where} {age}: “{error}”").with_code(UNRE
 _ON = Text("on {nodes}")
 _BETWEEN = Text("from {nodes} to {target}")
 _WITH_STORAGE = Text("{where} (storage {storage})")
+# The nightly run discards apt's output (pve-manager 9.2.11, bin/pveupdate).
+FIX_REFRESH = Text("The task's log omits apt's error. Repair the node's repositories, then refresh the package lists")
 _FIX = Text("Fix that error, then repeat the task. Its full log is in the node's Task History")

@@ -1,6 +1,6 @@
-"""Which failed tasks no later success has resolved, whatever their type. Health checks, reports and plans share this.
+"""Decide whether a failed task is unresolved. `tasks`, `backups`, the health checks, alerts and plans all ask here.
 
-The types and IDs are those of the `fork_worker` calls in Proxmox VE 9.2. Any other type is resolved by its own success.
+A type that the table of operations does not list is resolved by its own success.
 """
 
 from __future__ import annotations
@@ -10,53 +10,55 @@ from collections.abc import Collection, Iterable, Iterator
 from dataclasses import dataclass, field, replace
 from functools import cached_property
 
+from bot.cluster._failures import backup_runs
 from bot.cluster.backups.attempts import Attempt
+from bot.cluster.backups.jobs import VzdumpJobs
+from bot.cluster.packages.repositories import Repositories
 from bot.cluster.parsing.results import select_nodes
+from bot.cluster.pve import task_operations
 from bot.cluster.pve._migration_targets import MigrationTargets
+from bot.cluster.pve.task_excuses import Excuse, find_excuse
 from bot.cluster.pve.task_history import BACKUP, CONSOLE_TYPES, TaskEntry, TaskErrors, TaskHistory, TaskLogs
+from bot.cluster.pve.task_operations import (
+    CREATE,
+    DESTROY,
+    DOWNLOAD,
+    MIGRATE,
+    REBOOT,
+    REFRESH,
+    RESUME,
+    START,
+    STOP,
+)
 from bot.core.action import NOT_QUERIED, FactGroup, FollowupReads, PerNode, followups_in
+from bot.core.i18n import Text
 from bot.core.names import NodeName
 
-START, STOP, MIGRATE, CREATE, CLONE, CERTIFICATE = "start", "stop", "migrate", "create", "clone", "certificate"
-SERVICE, DOWNLOAD = "service", "download"
 DAY_S = 86_400
 _REPORTED_S = 7 * DAY_S
 _COUNTED_S = 15 * DAY_S  # two runs of a weekly job
 _CLOCK_SKEW_S = 5
 _MAX_LOGS, _MAX_BACKUP_LOGS = 40, 30  # per node
 
-_TYPES = {
-    START: ("qmstart", "vzstart"),
-    MIGRATE: ("qmigrate", "vzmigrate"),
-    CREATE: ("qmcreate", "vzcreate", "qmrestore", "vzrestore"),
-    CLONE: ("qmclone", "vzclone"),
-    CERTIFICATE: ("acmenewcert", "acmerenew"),
-    STOP: ("qmstop", "vzstop", "qmshutdown", "vzshutdown"),
-    "reboot": ("qmreboot", "vzreboot", "qmreset"),
-    "resume": ("qmresume", "vzresume"),
-    "destroy": ("qmdestroy", "vzdestroy"),
-    SERVICE: ("srvstart", "srvrestart", "srvreload"),
-}
-_OPERATIONS = {type_: operation for operation, types in _TYPES.items() for type_ in types}
+_SAME_GOAL = {task_operations.SHUTDOWN: STOP, task_operations.RESET: REBOOT, task_operations.RESTORE: CREATE}
 # The other operations whose success shows that the goal was reached. HA's tasks only file a request.
 _ALSO_RESOLVED_BY = {
-    STOP: (START, "reboot"),
-    "reboot": (START,),
-    "resume": (START,),
+    STOP: (START, REBOOT),
+    REBOOT: (START,),
+    RESUME: (START,),
     "hastart": (START,),
     "hastop": (STOP,),
     "hamigrate": (MIGRATE,),
 }
 _GUEST_ID = re.compile(r"([1-9][0-9]{2,8})(?:-\w+>.*)?")  # a disk that changes its owner has 100-scsi0>101-scsi1
-# There was nothing to do, or someone stopped the task.
-_NO_FAULT = re.compile(
-    r"^(?:VM|CT) \d+ (?:already|not) running$|interrupted by (?:unexpected )?signal|received interrupt|^broken pipe$"
-)
 
 
 def operation_of(task: TaskEntry) -> str:
     """Return a name that the types with the same goal share."""
-    return _OPERATIONS.get(task.type, task.type)
+    if task.type in task_operations.HA_REQUESTS:
+        return task.type
+    operation = task_operations.BY_TYPE.get(task.type, task.type)
+    return _SAME_GOAL.get(operation, operation)
 
 
 def guest_of(task: TaskEntry) -> int | None:
@@ -64,7 +66,7 @@ def guest_of(task: TaskEntry) -> int | None:
     return int(match[1]) if match and not task.type.startswith("ceph") else None  # an OSD has a number too
 
 
-class Successes:
+class _Successes:
     """The last success of each operation. A guest's counts on any node."""
 
     def __init__(self, tasks: Iterable[TaskEntry]) -> None:
@@ -76,15 +78,14 @@ class Successes:
     def resolve(self, task: TaskEntry) -> bool:
         """Return whether a later success resolves the task. A backup needs more: the same guests and storage."""
         operation = operation_of(task)
-        operations = (operation, *_ALSO_RESOLVED_BY.get(operation, ()))
-        return self._follow(task, operations, _object_of(task)) or self.replace_guest(task, guest_of(task))
+        return self._follow(task, (operation, *_ALSO_RESOLVED_BY.get(operation, ())), _object_of(task))
 
     def replace_guest(self, task: TaskEntry, vmid: int | None) -> bool:
         """Return whether the guest was destroyed, created or restored after the task."""
-        return self._follow(task, (CREATE, "destroy"), vmid)
+        return self._follow(task, (CREATE, DESTROY), vmid)
 
-    def _follow(self, task: TaskEntry, operations: Iterable[str], object_: object) -> bool:
-        return any(self._last.get((operation, object_), (0, "")) > _order(task) for operation in operations)
+    def _follow(self, task: TaskEntry, goals: Iterable[str], object_: object) -> bool:
+        return any(self._last.get((goal, object_), (0, "")) > _order(task) for goal in goals)
 
 
 def _object_of(task: TaskEntry) -> object:
@@ -106,6 +107,9 @@ class TaskFailure:
         target: The node that a migration failed to reach, or "" if that is unknown.
         is_of_start: Whether the guest failed to start, be it on the target of a migration.
         earlier: The UPIDs of the unresolved attempts before it.
+        is_scheduled: Whether it may be a run of a backup job.
+        excuse: Why it is no fault, if it is none.
+        dismissal: Who dismissed it and why, if anyone did.
     """
 
     task: TaskEntry
@@ -117,6 +121,13 @@ class TaskFailure:
     target: str = ""
     is_of_start: bool = False
     earlier: tuple[str, ...] = ()
+    is_scheduled: bool = False
+    excuse: Excuse | None = None
+    dismissal: Text | None = None
+
+    @property
+    def key(self) -> str:
+        return f"{self.task.upid}{self.vmid or ''}"
 
     @property
     def node(self) -> NodeName:
@@ -129,19 +140,34 @@ class TaskFailure:
 
 @dataclass(frozen=True)
 class FailureFacts(FactGroup):
-    """The nodes' tasks, and the answers to `log_reads` and `target_reads`."""
+    """The nodes' tasks, and the answers to `followup_reads`."""
 
     history: PerNode[TaskHistory] = field(default_factory=lambda: PerNode({}, {}))
     logs: PerNode[TaskLogs] = NOT_QUERIED
     targets: PerNode[MigrationTargets] = NOT_QUERIED
+    job_files: PerNode[VzdumpJobs] = NOT_QUERIED
+    repositories: PerNode[Repositories] = NOT_QUERIED
 
     def on(self, nodes: Collection[NodeName]) -> FailureFacts:
         """Keep some nodes. Hosts that share no cluster have unrelated VMIDs."""
-        return FailureFacts(select_nodes(self.history, nodes), select_nodes(self.logs, nodes), self.targets)
+        return replace(self, history=select_nodes(self.history, nodes), logs=select_nodes(self.logs, nodes))
 
     def followup_reads(self) -> FollowupReads:
-        """Request the logs, for a field named `failures`."""
-        return followups_in("failures", {"logs": self.log_reads(), "targets": self.target_reads()})
+        """Request the logs and the other evidence, for a field named `failures`."""
+        reads = {
+            "logs": self.log_reads(),
+            "targets": self.target_reads(),
+            "job_files": self.job_reads(),
+            "repositories": self.repository_reads(),
+        }
+        return followups_in("failures", reads)
+
+    def job_reads(self) -> dict[NodeName, tuple[str, ...]]:
+        return {NodeName(task.node): VzdumpJobs.ARGV for task in self._failed if task.type == BACKUP}
+
+    def repository_reads(self) -> dict[NodeName, tuple[str, ...]]:
+        refreshes = (task for task in self._failed if operation_of(task) == REFRESH)
+        return {NodeName(task.node): Repositories.ARGV for task in refreshes if not self._successes.resolve(task)}
 
     def log_reads(self) -> dict[NodeName, tuple[str, ...]]:
         return {node: TaskLogs.argv(tasks) for node, tasks in self.wanted_logs().items() if tasks}
@@ -155,56 +181,97 @@ class FailureFacts(FactGroup):
         return {node: MigrationTargets.argv(tasks[:_MAX_LOGS]) for node, tasks in wanted.items()}
 
     def wanted_logs(self) -> dict[NodeName, list[TaskEntry]]:
-        """Select the failures, each kind's latest first, and the backups that may resolve one."""
-        first_backup_s = min((task.started_s for task in self._failed if task.type == BACKUP), default=self._now_s)
+        """Select the failures, each kind's latest first, and the backups that may resolve one.
+
+        Of many later backups, the newest are read, and those that follow a failure most closely.
+        """
+        failed_backups = [task for task in self._failed if task.type == BACKUP]
         wanted = {}
-        for node, history in self.history.by_node.items():
+        for node in self.history.by_node:
             failed = [task for task in self._failed if task.node == node]
             latest: dict[tuple[str, str], TaskEntry] = {}
             for task in failed:
                 latest.setdefault((task.type, task.id), task)
             tasks = [*dict.fromkeys((*latest.values(), *failed))][:_MAX_LOGS]
-            backups = [task for task in history.tasks if task.type == BACKUP and task.started_s > first_backup_s]
-            wanted[node] = [*dict.fromkeys((*tasks, *backups[:_MAX_BACKUP_LOGS]))]
+            delays_s = {}
+            for task in self.finished if failed_backups else ():
+                if task.node == node and task.type == BACKUP and (delay_s := _delay_s(task, failed_backups)):
+                    delays_s[task] = delay_s
+            closest = sorted(delays_s, key=delays_s.__getitem__)
+            wanted[node] = [*dict.fromkeys((*tasks, *[*delays_s][:_MAX_BACKUP_LOGS], *closest[:_MAX_BACKUP_LOGS]))]
         return wanted
 
     @cached_property
     def unresolved(self) -> list[TaskFailure]:
-        """The latest unresolved failure of each operation in the last week, newest first."""
+        """The latest unresolved fault of each operation in the last week, newest first, unless it was dismissed."""
         series: dict[object, list[TaskFailure]] = {}
-        for failure in self.failures:
-            if not self._is_resolved(failure):
+        for failure in self.all_failures:
+            if not (failure.excuse or self.is_resolved(failure)):
                 key = failure.operation, failure.vmid or _object_of(failure.task), failure.storage
                 series.setdefault(key, []).append(failure)
         return [
             replace(last, earlier=tuple(failure.task.upid for failure in earlier if _repeats(last, failure)))
             for last, *earlier in series.values()
-            if last.age_s <= _REPORTED_S
+            if last.age_s <= self._reported_s and not last.dismissal
         ]
 
     @cached_property
     def failures(self) -> list[TaskFailure]:
-        """The failures, resolved or not, newest first. The start on a migration's target is part of the migration."""
-        starts = {task: self._start_on_target(task) for task in self._failed if operation_of(task) == MIGRATE}
-        parts = set(starts.values())
-        failures = []
+        """The faults of existing guests that nobody has dismissed, resolved or not, newest first."""
+        faults = (failure for failure in self.all_failures if not (failure.excuse or failure.dismissal))
+        return [failure for failure in faults if not self._successes.replace_guest(failure.task, failure.vmid)]
+
+    @cached_property
+    def all_failures(self) -> list[TaskFailure]:
+        """Every failure, newest first. The start on a migration's target is part of the migration."""
+        parts = set(self.starts_on_targets.values())
+        failures: list[TaskFailure] = []
         for task in self._failed:
             if task not in parts:
-                failures += [*self._interpret(task, starts.get(task))]
-        return [
-            failure
-            for failure in failures
-            if not (_NO_FAULT.search(failure.error) or self._successes.replace_guest(failure.task, failure.vmid))
-        ]
+                failures += map(self._judge, self._interpret(task, self.starts_on_targets.get(task)))
+        return failures
+
+    @cached_property
+    def starts_on_targets(self) -> dict[TaskEntry, TaskEntry | None]:
+        """By failed migration."""
+        return {task: self._start_on_target(task) for task in self._failed if operation_of(task) == MIGRATE}
 
     @cached_property
     def finished(self) -> list[TaskEntry]:
-        """The recent tasks of all nodes, newest first. A console often ends with an error, so those are left out."""
-        since_s = self._now_s - _COUNTED_S
+        """The recent tasks of all nodes, newest first."""
+        since_s = self._now_s - max(_COUNTED_S, self._reported_s)
         tasks = []
         for history in self.history.by_node.values():
             tasks += [task for task in history.tasks if task.ended_s and task.ended_s >= since_s]
-        return sorted((task for task in tasks if task.type not in CONSOLE_TYPES), key=_order, reverse=True)
+        return sorted(filter(self._is_counted, tasks), key=_order, reverse=True)
+
+    def is_resolved(self, failure: TaskFailure) -> bool:
+        """Return whether the task has succeeded since, or its goal was reached in another way."""
+        task = failure.task
+        if self._successes.replace_guest(task, failure.vmid):
+            return True
+        if task.type == BACKUP:
+            return self._is_backed_up(failure, failure.vmid) if failure.vmid else not self.awaited_storages(failure)
+        if task.type == "vzmigrate" and self.has_arrived(failure, failure.target):
+            return True  # a container that fails to start after its migration stays on the target
+        return self._successes.resolve(task) or (failure.operation == REFRESH and self._is_refreshed(failure))
+
+    def awaited_storages(self, failure: TaskFailure) -> set[str]:
+        """Return the storages on which a backup must succeed to resolve a task that failed as a whole."""
+        on_node = (
+            attempt for attempt in self._backups_by_node[failure.node] if attempt.task not in self._excused_tasks
+        )
+        later = [attempt for attempt in on_node if _order(attempt.task) > _order(failure.task)]
+        return backup_runs.find_awaited_storages(self._backups[failure.task], later, self._job_storages(failure) or ())
+
+    @cached_property
+    def backups_by_guest(self) -> dict[int, list[Attempt]]:
+        """The backups on any node that are known to concern each guest, newest first."""
+        by_guest: dict[int, list[Attempt]] = {}
+        for attempt in self._backups.values():
+            for vmid in {*attempt.errors, *attempt.finished}:
+                by_guest.setdefault(vmid, []).append(attempt)
+        return by_guest
 
     def has_arrived(self, failure: TaskFailure, node: str) -> bool:
         """Return whether the guest has since started on the node or, after a failed migration, migrated away from it."""
@@ -213,6 +280,13 @@ class FailureFacts(FactGroup):
             if is_later_success and task.node == node and operation_of(task) in {START, failure.operation}:
                 return True
         return False
+
+    @property
+    def _reported_s(self) -> int:
+        return _REPORTED_S
+
+    def _is_counted(self, task: TaskEntry) -> bool:
+        return task.type not in CONSOLE_TYPES  # a console often ends with an error
 
     @cached_property
     def _by_guest(self) -> dict[int | None, list[TaskEntry]]:
@@ -227,15 +301,26 @@ class FailureFacts(FactGroup):
 
     @cached_property
     def _failed(self) -> list[TaskEntry]:
-        return [task for task in self.finished if task.has_failed and not _NO_FAULT.search(task.status)]
+        return [task for task in self.finished if task.has_failed]
 
     @cached_property
-    def _successes(self) -> Successes:
-        return Successes(self.finished)
+    def _successes(self) -> _Successes:
+        return _Successes(self.finished)
 
     @cached_property
-    def _backups(self) -> list[Attempt]:
-        return [Attempt.of(task, self._log_of(task)) for task in self.finished if task.type == BACKUP]
+    def _backups(self) -> dict[TaskEntry, Attempt]:
+        return {task: Attempt.of(task, self._log_of(task)) for task in self.finished if task.type == BACKUP}
+
+    @cached_property
+    def _backups_by_node(self) -> dict[str, list[Attempt]]:
+        by_node: dict[str, list[Attempt]] = {}
+        for task, attempt in self._backups.items():
+            by_node.setdefault(task.node, []).append(attempt)
+        return by_node
+
+    def _job_storages(self, failure: TaskFailure) -> set[str] | None:
+        files = self.job_files.by_node.get(failure.node)
+        return None if files is None else backup_runs.job_storages(files.jobs, failure.node, failure.vmid)
 
     def _log_of(self, task: TaskEntry) -> TaskErrors:
         return self.logs.by_node.get(NodeName(task.node), TaskLogs()).by_upid.get(task.upid, TaskErrors())
@@ -259,9 +344,7 @@ class FailureFacts(FactGroup):
         failure = TaskFailure(
             task, log.after_status(task.status), age_s, guest_of(task), is_of_start=operation_of(task) == START
         )
-        if task.type == BACKUP:
-            failure = replace(failure, storage=Attempt.of(task, log).storage or "")
-        elif failure.operation == MIGRATE:
+        if failure.operation == MIGRATE:
             failure = replace(failure, target=start.node if start else self._logged_target(task, log))
             if start and start.has_failed:
                 failure = replace(failure, error=self._log_of(start).after_status(start.status), is_of_start=True)
@@ -270,17 +353,59 @@ class FailureFacts(FactGroup):
         for vmid, error in log.failed_backups.items():
             yield replace(failure, vmid=vmid, error=error)
 
-    def _is_resolved(self, failure: TaskFailure) -> bool:
-        if failure.task.type == "vzmigrate" and self.has_arrived(failure, failure.target):
-            return True  # a container that fails to start after its migration stays on the target
-        if failure.task.type != BACKUP:
-            return self._successes.resolve(failure.task)
-        for attempt in self._backups:
-            if attempt.task.started_s <= failure.task.started_s:
-                break
-            if _repeats_backup(attempt, failure):
-                return True
-        return False
+    def _judge(self, failure: TaskFailure) -> TaskFailure:
+        task = failure.task
+        if attempt := self._backups.get(task):
+            storages = self._job_storages(failure)
+            is_scheduled = backup_runs.is_scheduled(attempt, self._log_of(task), storages)
+            failure = replace(failure, storage=attempt.storage_among(storages or ()) or "", is_scheduled=is_scheduled)
+        excuse = find_excuse(task, failure.error, is_scheduled=failure.is_scheduled)
+        return replace(failure, excuse=excuse, dismissal=self._dismissals.get(failure.key))
+
+    @cached_property
+    def _excused_tasks(self) -> set[TaskEntry]:
+        return {failure.task for failure in self.all_failures if failure.excuse}
+
+    @cached_property
+    def _dismissals(self) -> dict[str, Text]:
+        return {key: note for history in self.history.by_node.values() for key, note in history.dismissals.items()}
+
+    def _is_backed_up(self, failure: TaskFailure, vmid: int) -> bool:
+        later = (
+            attempt for attempt in self.backups_by_guest.get(vmid, ()) if _order(attempt.task) > _order(failure.task)
+        )
+        storages = self._job_storages(failure) or ()
+        return backup_runs.is_guest_backed_up(self._backups[failure.task], vmid, later, storages)
+
+    def _is_refreshed(self, failure: TaskFailure) -> bool:
+        """Return whether apt has succeeded without a task, as in `updates refresh` or a shell."""
+        repositories = self.repositories.by_node.get(failure.node)
+        if repositories is None or repositories.error or repositories.refresh_error:
+            return False
+        return any(source.refreshed_s > (failure.task.ended_s or 0) for source in repositories.sources)
+
+
+@dataclass(frozen=True)
+class FailuresInPeriod(FailureFacts):
+    """The same rule, for a report that looks further back or includes consoles."""
+
+    period_s: int = _REPORTED_S
+    has_consoles: bool = False
+
+    @property
+    def _reported_s(self) -> int:
+        return self.period_s
+
+    def _is_counted(self, task: TaskEntry) -> bool:
+        return self.has_consoles or super()._is_counted(task)
+
+
+def _delay_s(task: TaskEntry, failed_backups: Iterable[TaskEntry]) -> int:
+    """Return how soon the backup followed a failed one that it may have repeated, or 0. Those are newest first."""
+    for failed in failed_backups:
+        if task.started_s > failed.started_s and (task.id == failed.id or not (task.id and failed.id)):
+            return task.started_s - failed.started_s
+    return 0
 
 
 def without_numbers(error: str) -> str:
@@ -290,17 +415,3 @@ def without_numbers(error: str) -> str:
 def _repeats(last: TaskFailure, earlier: TaskFailure) -> bool:
     """Different errors that are days apart are separate slips."""
     return earlier.age_s - last.age_s <= 2 * DAY_S or without_numbers(earlier.error) == without_numbers(last.error)
-
-
-def _repeats_backup(later: Attempt, failure: TaskFailure) -> bool:
-    """Return whether a later backup did what the failed one did not. Without its log, a success is taken to have."""
-    if failure.storage and later.storage not in {None, failure.storage}:
-        return False
-    is_same_job = (later.task.node, later.task.id) == (failure.node, failure.task.id)
-    if is_same_job and later.storage and not failure.storage:
-        return True  # it got as far as naming its storage, so its own result is the one to report
-    if failure.vmid and later.finished:
-        # A task that fails as a whole, as in its hook script, has finished its guests too.
-        has_failed = failure.vmid in later.errors
-        return failure.vmid in later.finished and not has_failed
-    return not later.task.has_failed and later.task.node == failure.node and not later.task.id

@@ -5,10 +5,10 @@ from __future__ import annotations
 from dataclasses import dataclass, replace
 from enum import StrEnum
 
-from bot.cluster._task_records.evidence import ROOT, SCOPE_PREFIX, TaskMarkers, TaskUnits
+from bot.cluster._task_records.evidence import SCOPE_PREFIX, TaskMarkers, TaskUnits
 from bot.cluster._task_records.facts import OPERATIONS, RELATED_WITHIN_S, TaskFacts, TaskScope, select_tasks
 from bot.cluster.pve._migration_targets import MigrationTargets
-from bot.cluster.pve.task_history import TaskEntry
+from bot.cluster.pve.task_history import ROOT, TaskEntry
 from bot.core.names import NodeName
 from bot.core.step_ticket import unit_name
 

@@ -9,11 +9,10 @@ from typing import ClassVar, Self
 
 from bot.cluster.parsing.json_output import read_json
 from bot.cluster.pve.guest_needs import require_grep_output
-from bot.cluster.pve.task_history import DIRECTORY, TaskEntry
+from bot.cluster.pve.task_history import DIRECTORY, ROOT, TaskEntry
 from bot.core.action import CommandResult, ParseError
 from bot.core.masks import NO_SECRETS, Masks
 
-ROOT = "root@pam"
 SCOPE_PREFIX = "run-pve-cluster-bot-"  # `logs` knows transient scopes by "run-"
 # pve-common 9.2.1, RESTEnvironment.pm: fork_worker
 _STARTING = f"<{ROOT}> starting task "

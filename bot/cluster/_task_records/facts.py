@@ -4,33 +4,15 @@ from __future__ import annotations
 
 from dataclasses import dataclass
 
-from bot.cluster._task_records.evidence import ROOT, TaskMarkers, TaskUnits
+from bot.cluster._task_records.evidence import TaskMarkers, TaskUnits
 from bot.cluster.pve._migration_targets import MigrationTargets
-from bot.cluster.pve.task_history import TaskEntry, TaskHistory
+from bot.cluster.pve.task_history import ROOT, TaskEntry, TaskHistory
+from bot.cluster.pve.task_operations import BY_TYPE, CERTIFICATE, CLONE, DOWNLOAD, REFRESH, SERVICE
 from bot.core.action import NOT_QUERIED, FollowupReads, PerNode
 from bot.core.names import NodeName
 
-# Worker names in pve-manager 9.2.11, qemu-server 9.2.6 and pve-container 6.1.10.
-_TYPES = {
-    "start": "qmstart vzstart hastart",
-    "stop": "qmstop vzstop hastop",
-    "shutdown": "qmshutdown vzshutdown",
-    "reboot": "qmreboot vzreboot",
-    "reset": "qmreset",
-    "suspend": "qmsuspend qmpause vzsuspend",
-    "resume": "qmresume vzresume",
-    "migrate": "qmigrate vzmigrate hamigrate",
-    "create": "qmcreate vzcreate",  # shows where a VMID was used again
-    "restore": "qmrestore vzrestore",
-    "rollback": "qmrollback vzrollback",  # stops the guest without a task for that
-    "destroy": "qmdestroy vzdestroy",
-    "shell": "vncshell spiceshell",
-    "bulk-start": "startall bulk-start",
-    "bulk-shutdown": "stopall bulk-shutdown",
-    "bulk-suspend": "suspendall bulk-suspend",
-    "bulk-migrate": "migrateall bulk-migrate",
-}
-OPERATIONS = {type_: operation for operation, types in _TYPES.items() for type_ in types.split()}
+_NOT_IN_HISTORY = frozenset({CERTIFICATE, CLONE, DOWNLOAD, REFRESH, SERVICE})
+OPERATIONS = {type_: operation for type_, operation in BY_TYPE.items() if operation not in _NOT_IN_HISTORY}
 RELATED_WITHIN_S = 120  # HA's CRM and LRM each work in rounds of 10 s
 _MAX_EXAMINED = 150  # each is an argument of the follow-up reads
 

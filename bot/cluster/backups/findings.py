@@ -2,7 +2,8 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Callable, Iterable, Iterator, Sequence
+from dataclasses import replace
 
 from bot.cluster.backups.latest import UNLISTED, Backup
 from bot.cluster.backups.status import BackupState, BackupStatusFacts, Failure, GuestBackups, StorageVerdict
@@ -19,21 +20,30 @@ _SUDO_REFUSED = "ssh.sudo-refused"
 
 
 def check_backups(facts: BackupStatusFacts, statuses: Sequence[GuestBackups]) -> Iterator[Finding]:
-    """Yield one finding for each storage and kind of trouble among `statuses`, with the details of the oldest backup."""
+    """Yield one finding for each storage and kind of fault, with the details of the oldest backup. Overdue ones lead."""
+    return iter(lead_with_overdue(_check_backups(facts, statuses)))
+
+
+def lead_with_overdue(findings: Iterable[Finding]) -> list[Finding]:
+    return sorted(findings, key=lambda finding: "overdue" not in finding.text.values)
+
+
+def _check_backups(facts: BackupStatusFacts, statuses: Sequence[GuestBackups]) -> Iterator[Finding]:
+    for group in _by_storage(statuses, lambda verdict: verdict.state is BackupState.OVERDUE):
+        status, verdict = group[0]
+        job = verdict.job or status.jobs[0]
+        fix = CHECK_JOB.format(job=job.id, schedule=job.schedule, node=status.guest.node)
+        text = (_OVERDUE_ON if job.storage else OVERDUE).with_code(OVERDUE.code)
+        yield _finding(facts, text.format(overdue=len(group)), fix, group)
     for group in _by_storage(statuses, lambda verdict: verdict.failure is not None):
         failures = [verdict.failure for _, verdict in group if verdict.failure]
         text = (_FAILED_ON if failures[0].storage else FAILED).with_code(FAILED.code)
         task_nodes = " ".join(sorted({failure.task.node for failure in failures}))  # for the health watch
         text = text.format(vmid=group[0][0].guest.id, error=failures[0].error, task_nodes=task_nodes)
-        yield _finding(facts, text, _failure_fix(facts, failures[0]), group)
+        yield _with_overdue(_finding(facts, text, _failure_fix(facts, failures[0]), group), group)
     yield from _task_findings(facts, statuses)
     for group in _by_storage(statuses, lambda verdict: verdict.state is BackupState.FAILED and not verdict.failure):
-        yield _finding(facts, _CORRUPT_ON.with_code(CORRUPT.code), BACK_UP_AGAIN, group)
-    for group in _by_storage(statuses, lambda verdict: verdict.state is BackupState.OVERDUE):
-        one, verdict = group[0]
-        job = verdict.job or one.jobs[0]
-        fix = CHECK_JOB.format(job=job.id, schedule=job.schedule, node=one.guest.node)
-        yield _finding(facts, (_OVERDUE_ON if job.storage else OVERDUE).with_code(OVERDUE.code), fix, group)
+        yield _with_overdue(_finding(facts, _CORRUPT_ON.with_code(CORRUPT.code), BACK_UP_AGAIN, group), group)
     if uncovered := [one for one in statuses if one.state is BackupState.UNCOVERED]:
         idle = dict.fromkeys(job for one in uncovered for job in one.idle_jobs)
         causes = [(TIED if job.is_enabled else DISABLED).format(job=job.id, node=job.node) for job in idle]
@@ -86,6 +96,20 @@ def _finding(facts: BackupStatusFacts, text: Text, fix: Text, group: _Group) -> 
     values = {"n": len(group), "guests": name_guests(guests), "storage": verdict.storage}
     text = text.format(**values, last=format_last_backup(facts, verdict))
     return Finding(Severity.WARNING, text, fix, subject=_subject(guests, verdict.storage))
+
+
+def _with_overdue(finding: Finding, group: _Group) -> Finding:
+    """Begin with a line for the guests whose failed backup is also overdue."""
+    storage = finding.subject.storage
+    overdue = []
+    for status, _ in group:
+        if any(verdict.state is BackupState.OVERDUE and verdict.storage == storage for verdict in status.verdicts):
+            overdue.append(status)
+    if not overdue:
+        return finding
+    line = (_ALSO_OVERDUE_ON if storage else _ALSO_OVERDUE).format(guests=name_guests(overdue), storage=storage)
+    text = join_texts((line, finding.text), "\n").with_code(finding.code)
+    return replace(finding, text=text.format(**{**finding.text.values, **text.values, "overdue": len(overdue)}))
 
 
 def _task_findings(facts: BackupStatusFacts, statuses: Sequence[GuestBackups]) -> Iterator[Finding]:
@@ -154,6 +178,8 @@ OVERDUE = Text(
 _OVERDUE_ON = Text(
     "The backup to {storage} is overdue for {guests}. {n:Last good backup|Oldest last good backup} there: {last}"
 )
+_ALSO_OVERDUE = Text("The backup is overdue for {guests}")
+_ALSO_OVERDUE_ON = Text("The backup to {storage} is overdue for {guests}")
 CHECK_JOB = Text(
     "Job {job} runs at “{schedule}”. Check its storage and its tasks, and on {node}: {log_command}"
 ).suggest_log("systemctl status pvescheduler cron")

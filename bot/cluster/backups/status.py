@@ -2,13 +2,14 @@
 
 from __future__ import annotations
 
-from collections.abc import Collection, Iterator, Sequence
+from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 from enum import StrEnum
 from functools import cached_property
 from itertools import chain
 from typing import Any, ClassVar
 
+from bot.cluster._failures.tasks import FailureFacts, FailuresInPeriod, TaskFailure
 from bot.cluster.backups import facts as base
 from bot.cluster.backups.attempts import Attempt
 from bot.cluster.backups.facts import FIELD, INACTIVE, NOT_LISTED, BackupFacts, Location
@@ -16,6 +17,7 @@ from bot.cluster.backups.guest_files import ChangeTimes
 from bot.cluster.backups.jobs import USERS_FILE, PoolMembers, VzdumpJob
 from bot.cluster.backups.latest import UNLISTED, LatestBackup, latest_backup, latest_backup_on
 from bot.cluster.backups.listing import Listing
+from bot.cluster.parsing.results import select_nodes
 from bot.cluster.pve.guest_index import GuestEntry
 from bot.cluster.pve.storages import Storage
 from bot.cluster.pve.task_history import BACKUP, TaskEntry, TaskHistory, TaskLogs
@@ -28,7 +30,7 @@ GRACE_S = 6 * 3600  # a backup is dated by its start, and a node backs up one gu
 _FORGET_FAILURES_S = 35 * DAY_S
 _IRREGULAR_S = 366 * DAY_S  # the interval assumed for a schedule such as a list of months or a single date
 _FIRST_BACKUP_S = 7 * DAY_S  # a first backup copies everything, perhaps over a slow link
-_MAX_LOGS = 10
+_MAX_LOGS, _MAX_RECENT_LOGS = 10, 40
 _NO_STORAGE = Storage("")
 _NO_TASKS: PerNode[BackupTasks] = PerNode({}, {})
 
@@ -103,6 +105,11 @@ class GuestBackups:
     is_listed: bool = True
     verdicts: tuple[StorageVerdict, ...] = ()
 
+    @property
+    def is_overdue(self) -> bool:
+        """Whether a job's backup is overdue, even if a failure gives the guest its state."""
+        return any(verdict.state is BackupState.OVERDUE for verdict in self.verdicts)
+
     @cached_property
     def by_storage(self) -> dict[str, StorageVerdict]:
         """The worst verdict on each storage, worst first."""
@@ -162,11 +169,22 @@ class BackupStatusFacts(BackupFacts):
     @cached_property
     def attempts_by_guest(self) -> dict[int, list[Attempt]]:
         """The tasks on any node that are known to concern each guest, newest first."""
-        found: dict[int, list[Attempt]] = {}
-        for one in sorted(chain(*self.attempts.values()), key=lambda one: -one.task.started_s):
-            for vmid in {*one.errors, *one.finished}:
-                found.setdefault(vmid, []).append(one)
-        return found
+        return self._history.backups_by_guest
+
+    @cached_property
+    def _history(self) -> FailureFacts:
+        tasks: PerNode[TaskHistory] = PerNode({**select_nodes(self.tasks, self.readers).by_node}, {})
+        files = self.from_member(self.job_files)
+        job_files = PerNode(dict.fromkeys(self.readers, files) if files else {}, {})
+        return FailuresInPeriod(tasks, self.logs, job_files=job_files, period_s=_FORGET_FAILURES_S)
+
+    @cached_property
+    def _unresolved(self) -> dict[int | str, list[TaskFailure]]:
+        """What the tasks alone leave unresolved, newest first: by VMID, or by node if the task failed as a whole."""
+        by_subject: dict[int | str, list[TaskFailure]] = {}
+        for failure in self._history.unresolved:
+            by_subject.setdefault(failure.vmid or failure.node, []).append(failure)
+        return by_subject
 
     @cached_property
     def failures(self) -> dict[int, Failure]:
@@ -175,7 +193,7 @@ class BackupStatusFacts(BackupFacts):
 
     @cached_property
     def task_failures(self) -> dict[str, list[Failure]]:
-        """By node, each storage's last task if it failed without naming a guest, as when the storage is unavailable."""
+        """By node, the unresolved tasks that failed without naming a guest, as when the storage is unavailable."""
         return {node: found for node in self.attempts if (found := [*_task_failures(self, node)])}
 
     @cached_property
@@ -220,7 +238,10 @@ def followup_facts(facts: BackupStatusFacts) -> FollowupReads:
 
 def _wanted_logs(tasks: Sequence[TaskEntry], now_s: int) -> list[TaskEntry]:
     """Add the last day's successes after a failure. Their logs name their storage, whose listing may be older."""
-    failed = [task for task in tasks if task.has_failed][:_MAX_LOGS]
+    failed = [task for task in tasks if task.has_failed]
+    # Only its log tells an aborted backup from a fault.
+    recent = [task for task in failed[_MAX_LOGS:_MAX_RECENT_LOGS] if now_s - task.started_s < 7 * DAY_S]
+    failed = [*failed[:_MAX_LOGS], *recent]
     since_s = failed[-1].started_s if failed else now_s
     # A guest that failed on another node may have been retried here.
     later = [task for task in tasks if not task.has_failed and (task.vmid or task.started_s > since_s)]
@@ -351,80 +372,57 @@ def _corrupt(
 
 
 def _open_failures(
-    facts: BackupStatusFacts, guest: GuestEntry, storages: Collection[str], ages: Sequence[StorageVerdict]
+    facts: BackupStatusFacts, guest: GuestEntry, storages: set[str], ages: Sequence[StorageVerdict]
 ) -> Iterator[StorageVerdict]:
-    """Yield each storage's last failure. On one of the jobs' `storages`, only a backup to that storage resolves it.
+    """Yield the guest's unresolved failures, unless a listing shows a later backup whose task was not read.
 
-    Any backup resolves a failure elsewhere, such as that of a manual backup, because nothing will repeat it.
+    As for tasks, on one of the jobs' `storages` only a backup to that storage counts.
     """
     created_s = facts.options.any.created_s.get(guest.id, 0) if facts.options.any else 0
-    superseded: set[str | None] = set()
-    has_succeeded = False
-    for attempt in facts.attempts_by_guest.get(guest.id, ()):
-        storage, started_s = attempt.storage_among(storages), attempt.task.started_s
-        is_own = storage in storages
-        is_over = storage in superseded or (has_succeeded and not is_own) or created_s >= started_s
-        superseded.add(storage)
-        has_succeeded |= guest.id not in attempt.errors
-        if is_over or guest.id not in attempt.errors:
+    for failure in facts._unresolved.get(guest.id, ()):
+        storage, started_s = failure.storage, failure.task.started_s
+        is_of_job = storage in storages
+        there = latest_backup_on(facts, guest.id, storage)
+        last = (there if is_of_job else latest_backup(facts, guest.id)).backup
+        if created_s >= started_s or (last and last.at_s >= started_s):
             continue
-        there = latest_backup_on(facts, guest.id, storage or "")
-        last = (there if is_own else latest_backup(facts, guest.id)).backup
-        is_listed = not any(age.why for age in ages if age.storage == storage or not is_own)
-        if (last is None or last.at_s < started_s) and (is_listed or not _may_be_repeated(facts, guest, attempt)):
-            failure = Failure(attempt.task, attempt.errors[guest.id], storage or "")
-            yield StorageVerdict(BackupState.FAILED, failure.storage, there, failure=failure)
-
-
-def _may_be_repeated(facts: BackupStatusFacts, guest: GuestEntry, failed: Attempt) -> bool:
-    """Return whether a later task, of which too little is known, may have backed up the guest."""
-    return any(
-        one.storage is None and one.task.vmid in {None, guest.id} and one.task.started_s > failed.task.started_s
-        for node in (guest.node, failed.task.node)
-        for one in facts.attempts.get(node, ())
-    )
-
-
-def _may_be_of_idle_job(facts: BackupStatusFacts, failed: Attempt, storages: Collection[str | None]) -> bool:
-    """Return whether a job failed before it named its storage, and one of these storages has got no backup since."""
-    if failed.storage is not None or failed.task.vmid is not None:
-        return False
-    return any(
-        verdict.job
-        and verdict.storage in storages
-        and not verdict.why
-        and facts.last_written_s.get(verdict.storage, 0) < failed.task.started_s
-        for one in facts.statuses
-        if one.guest.node == failed.task.node
-        for verdict in one.verdicts
-    )
+        is_listed = not any(age.why for age in ages if age.storage == storage or not is_of_job)
+        if is_listed or not _may_be_repeated(facts, failure, (guest.node, failure.node)):
+            yield StorageVerdict(BackupState.FAILED, storage, there, failure=_as_failure(failure))
 
 
 def _task_failures(facts: BackupStatusFacts, node: str) -> Iterator[Failure]:
-    """Yield the node's last task, and the last one of each job's storage, if it failed without naming a guest."""
-    storages = {job.storage for job in facts.jobs or () if job.is_enabled and job.node in {"", node}}
-    later: set[str | None] = set()
-    reported: set[str | None] = set()
-    for attempt in facts.attempts[node]:
-        task, storage = attempt.task, attempt.storage_among(storages)
-        is_last = not later or (storage in storages and storage not in later)
-        if (
-            task.has_failed
-            and not attempt.errors
-            and (is_last or _may_be_of_idle_job(facts, attempt, storages - later))
-        ):
-            verdicts = [
-                verdict
-                for one in facts.statuses
-                for verdict in one.verdicts
-                if one.guest.node == node and verdict.job and verdict.storage == storage
-            ]
-            times = (verdict.latest.backup.at_s for verdict in verdicts if verdict.latest.backup)
-            is_unknown = None in later and any(verdict.why for verdict in verdicts)
-            if not (is_unknown or storage in reported or max(times, default=0) > (task.ended_s or 0)):
-                reported.add(storage)
-                yield Failure(task, task.status, storage or "")
-        later.add(storage)
+    """Yield the node's unresolved tasks that failed as a whole, unless the listings show later backups."""
+    for failure in facts._unresolved.get(node, ()):
+        if any(_lacks_backup_since(facts, failure, storage) for storage in facts._history.awaited_storages(failure)):
+            yield _as_failure(failure)
+
+
+def _lacks_backup_since(facts: BackupStatusFacts, failure: TaskFailure, storage: str) -> bool:
+    on_node = (status for status in facts.statuses if status.guest.node == failure.node)
+    verdicts = [
+        verdict for status in on_node for verdict in status.verdicts if verdict.job and verdict.storage == storage
+    ]
+    if any(verdict.why for verdict in verdicts) and _may_be_repeated(facts, failure, (failure.node,)):
+        return False
+    if not verdicts and storage != failure.storage:  # this job has no guest on the node
+        return False
+    times_s = (verdict.latest.backup.at_s for verdict in verdicts if verdict.latest.backup)
+    return max(times_s, default=0) <= (failure.task.ended_s or 0)
+
+
+def _may_be_repeated(facts: BackupStatusFacts, failure: TaskFailure, nodes: Sequence[str]) -> bool:
+    """Return whether a later task, of which too little is known, may have made the backup."""
+    for attempt in chain(*(facts.attempts.get(node, ()) for node in nodes)):
+        task = attempt.task
+        may_cover = failure.vmid is None or task.vmid in {None, failure.vmid}
+        if attempt.storage is None and may_cover and not task.has_failed and task.started_s > failure.task.started_s:
+            return True
+    return False
+
+
+def _as_failure(failure: TaskFailure) -> Failure:
+    return Failure(failure.task, failure.error, failure.storage)
 
 
 UNREADABLE = Text("Cannot tell which guests the backup jobs cover: {why}", code="backup.jobs-unreadable")

@@ -8,15 +8,18 @@ from dataclasses import replace
 from bot.cluster._failures.backups import without_judged
 from bot.cluster._failures.findings import UNRESOLVED, describe_failures, select_persistent
 from bot.cluster._failures.storages import find_named_storage
-from bot.cluster._failures.tasks import CERTIFICATE, CLONE, CREATE, MIGRATE, SERVICE, START, FailureFacts, TaskFailure
+from bot.cluster._failures.tasks import FailureFacts, TaskFailure
+from bot.cluster.backups.jobs import VzdumpJobs
 from bot.cluster.health._renewals import REPAIR_FIRST, is_replaced
 from bot.cluster.health.backups import FactsWithBackups
 from bot.cluster.health.declaration import InRollout, InStatus, Read, Topic, declare
 from bot.cluster.health.facts import Facts
 from bot.cluster.health.ha_migrations import last_attempts
 from bot.cluster.health.task_reads import recent_tasks
+from bot.cluster.packages.repositories import Repositories
 from bot.cluster.pve._migration_targets import MigrationTargets
 from bot.cluster.pve.task_history import BACKUP, TaskHistory, TaskLogs
+from bot.cluster.pve.task_operations import CERTIFICATE, CLONE, CREATE, MIGRATE, SERVICE, START
 from bot.core.action import Finding
 from bot.core.i18n import Text
 from bot.core.names import NodeName
@@ -27,7 +30,13 @@ _QUOTED_BY = {START: "guest.start-failed", MIGRATE: "ha.migration-loop"}
 
 
 def tasks_of(facts: Facts) -> FailureFacts:
-    return FailureFacts(facts.read(TaskHistory), facts.read(TaskLogs), facts.read(MigrationTargets))
+    return FailureFacts(
+        facts.read(TaskHistory),
+        facts.read(TaskLogs),
+        facts.read(MigrationTargets),
+        facts.read(VzdumpJobs),
+        facts.read(Repositories),
+    )
 
 
 def find_persistent(facts: Facts, tasks: FailureFacts) -> list[TaskFailure]:
@@ -36,12 +45,12 @@ def find_persistent(facts: Facts, tasks: FailureFacts) -> list[TaskFailure]:
     failures = []
     for nodes in (members, *({host} for host in facts.standalone_hosts)):
         cluster = tasks.on(nodes)
-        current = (failure for failure in cluster.unresolved if not _is_obsolete(failure, facts, cluster))
+        current = (failure for failure in cluster.unresolved if not is_obsolete(failure, facts, cluster))
         failures += select_persistent([_with_storage(failure, facts) for failure in current])
     return failures
 
 
-def _is_obsolete(failure: TaskFailure, facts: Facts, tasks: FailureFacts) -> bool:
+def is_obsolete(failure: TaskFailure, facts: Facts, tasks: FailureFacts) -> bool:
     """Return whether the subject is gone or repaired, or has moved to a node whose tasks are unknown."""
     if failure.operation == CERTIFICATE:
         return is_replaced(failure, facts.certificates.by_node.get(failure.node), tasks)
@@ -111,6 +120,8 @@ CHECK = declare(
         Read(TaskHistory),
         Read(TaskLogs, _log_reads),
         Read(MigrationTargets, lambda facts: tasks_of(facts).target_reads()),
+        Read(VzdumpJobs, lambda facts: tasks_of(facts).job_reads()),
+        Read(Repositories, lambda facts: tasks_of(facts).repository_reads()),
     ),
     status=InStatus.NONE,
     rollout=InRollout.IGNORE,

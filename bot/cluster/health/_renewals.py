@@ -6,11 +6,12 @@ from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import replace
 
 from bot.cluster._failures.findings import quote_failures
-from bot.cluster._failures.tasks import CERTIFICATE, FailureFacts, TaskFailure, operation_of
+from bot.cluster._failures.tasks import FailureFacts, TaskFailure, operation_of
 from bot.cluster.certs.checks import ACME_FIX, SOON_DAYS
 from bot.cluster.certs.facts import CUSTOM, Certificate, Certificates
 from bot.cluster.health.evidence import with_sentence
 from bot.cluster.pve.task_history import TaskHistory
+from bot.cluster.pve.task_operations import CERTIFICATE
 from bot.core.action import Finding
 from bot.core.i18n import Text
 from bot.core.names import NodeName

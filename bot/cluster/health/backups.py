@@ -44,8 +44,9 @@ def check(facts: Facts) -> Iterator[Finding]:
     for one in backups.statuses:
         if one.guest.node in by_node and not _is_new_and_uncovered(backups, one):
             by_node[one.guest.node].append(one)
-    for statuses in by_node.values():
-        yield from check_backups(backups, statuses)
+    yield from findings.lead_with_overdue(
+        finding for statuses in by_node.values() for finding in check_backups(backups, statuses)
+    )
     yield from check_unknown([one for statuses in by_node.values() for one in statuses], backups)
 
 

@@ -7,7 +7,7 @@ from dataclasses import dataclass, field, replace
 from functools import cached_property
 
 from bot.cluster._failures.findings import describe_failures
-from bot.cluster._failures.tasks import CERTIFICATE, DOWNLOAD, TaskFailure
+from bot.cluster._failures.tasks import TaskFailure
 from bot.cluster.certs.facts import Certificates
 from bot.cluster.ha.log import FenceLog
 from bot.cluster.ha.watchdog import armed_nodes
@@ -21,6 +21,7 @@ from bot.cluster.health.facts import Facts, quick_followups
 from bot.cluster.pve.node_dirs import NodeFolders
 from bot.cluster.pve.run_record import RunRecords
 from bot.cluster.pve.storages import Storages
+from bot.cluster.pve.task_operations import CERTIFICATE, DOWNLOAD, REFRESH
 from bot.core.action import NOT_QUERIED, Finding, FollowupReads, PerNode, Severity
 from bot.core.i18n import Text, join_texts
 from bot.core.names import NodeName
@@ -129,7 +130,7 @@ def _relies_on(needs: Dependencies, failure: TaskFailure) -> bool:
     uses_node = failure.node == needs.node or may_receive
     if failure.storage:
         return failure.storage in needs.storages and (uses_node or failure.is_storage_shared)
-    if failure.task.type == "aptupdate":  # no guest depends on it
+    if failure.operation == REFRESH:  # no guest depends on it
         return failure.node == needs.node and needs.goes_down
     return uses_node and failure.vmid is None and failure.operation not in {CERTIFICATE, DOWNLOAD}
 

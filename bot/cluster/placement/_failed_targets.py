@@ -6,7 +6,8 @@ from collections.abc import Collection, Iterator, Mapping
 from dataclasses import replace
 
 from bot.cluster._failures.findings import describe_failures
-from bot.cluster._failures.tasks import DAY_S, MIGRATE, START, FailureFacts, TaskFailure
+from bot.cluster._failures.tasks import DAY_S, FailureFacts, TaskFailure
+from bot.cluster.pve.task_operations import MIGRATE, START
 from bot.core.action import Finding
 from bot.core.i18n import Text
 

@@ -14,7 +14,8 @@ from typing import ClassVar, Self
 
 from bot.cluster.parsing._perl_read import perl_read
 from bot.cluster.parsing.journal import LogLine
-from bot.cluster.pve.task_history import DIRECTORY, TaskEntry, TaskHistory
+from bot.cluster.pve.task_excuses import Excuse, find_excuse, had_nothing_to_do
+from bot.cluster.pve.task_history import DIRECTORY, ROOT, TaskEntry, TaskHistory
 from bot.core._script_files import load_script
 from bot.core.action import CommandResult, ParseError
 from bot.core.units import SECOND_US
@@ -129,7 +130,16 @@ def _parse_starts(rows: Mapping[str, list[str]], output: CommandResult) -> dict[
     onboot = {*map(int, rows.get("onboot", ()))}
     entries = "\n".join(row.partition(" ")[2] for row in rows.get("start", ()))
     tasks = TaskHistory.parse(replace(output, stdout=entries, stderr="")).tasks
-    return {task.vmid: task for task in tasks if task.vmid and task.vmid in onboot and task.started_s >= since_s}
+    faults = (task for task in tasks if task.started_s >= since_s and not _is_slip(task))
+    return {task.vmid: task for task in faults if task.vmid and task.vmid in onboot}
+
+
+def _is_slip(start: TaskEntry) -> bool:
+    """Count a refusal of root's start, as by a lock: it may be the start at boot, which nobody saw."""
+    excuse = find_excuse(start, start.status)
+    if excuse is Excuse.REFUSED and start.user == ROOT:
+        return had_nothing_to_do(start.status)
+    return excuse is not None
 
 
 def _parse_numbers(rows: Mapping[str, list[str]], word: str) -> list[tuple[int, ...]]:

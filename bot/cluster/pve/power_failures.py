@@ -4,19 +4,22 @@ from __future__ import annotations
 
 from collections.abc import Collection, Iterator
 
+from bot.cluster.pve.task_excuses import had_nothing_to_do
 from bot.cluster.pve.task_history import TaskEntry, TaskHistory, TaskLogs
+from bot.cluster.pve.task_operations import BY_TYPE, HA_REQUESTS, SHUTDOWN, START, STOP
 from bot.core.action import Finding, PerNode, Severity, Subject
 from bot.core.ages import format_age
 from bot.core.i18n import Text
 from bot.core.names import NodeName
 
-_TYPES = frozenset(f"{prefix}{verb}" for prefix in ("qm", "vz") for verb in ("start", "stop", "shutdown"))
+_TYPES = frozenset(type_ for type_, operation in BY_TYPE.items() if operation in {START, STOP, SHUTDOWN}) - HA_REQUESTS
 _MAX_LOGS = 40  # per node
 
 
 def last_failures(histories: PerNode[TaskHistory]) -> dict[int, tuple[NodeName, TaskEntry]]:
     """Return, by VMID, the latest finished start or stop on any node, if it failed."""
     tasks = [(node, task) for node, own in histories.by_node.items() for task in own.tasks if task.type in _TYPES]
+    tasks = [(node, task) for node, task in tasks if not had_nothing_to_do(task.status)]
     tasks.sort(key=lambda each: (each[1].started_s, each[1].upid))
     latest = {task.vmid: (node, task) for node, task in tasks if task.vmid and not task.is_running}
     return {vmid: each for vmid, each in latest.items() if each[1].has_failed}

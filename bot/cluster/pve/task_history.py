@@ -13,11 +13,13 @@ from typing import ClassVar, Self
 from bot.cluster.pve.guest_needs import require_grep_output
 from bot.core.action import CommandResult, ParseError
 from bot.core.failure_cause import CONTEXT_LINES, find_cause, shorten
+from bot.core.i18n import Text
 from bot.core.masks import Masks
 from bot.core.units import SECOND_US
 
 DIRECTORY = "/var/log/pve/tasks"
 BACKUP = "vzdump"
+ROOT = "root@pam"
 CONSOLE_TYPES = frozenset({"vncshell", "vncproxy", "spiceshell", "spiceproxy", "termproxy"})
 _GUEST_TYPE = re.compile(r"qm|vz|ha|vnc|spice|resize|move_volume|push_file|pull_file")  # other IDs may be OSD numbers
 _HEX, _WORD = "[0-9A-Fa-f]{8}", r"[^:\s/]"
@@ -92,6 +94,7 @@ class TaskHistory:
     Attributes:
         is_rotated: Whether older tasks may have been dropped.
         asked_at_s: When it was read, by the bot's clock.
+        dismissals: Who dismissed a failure and why, by `TaskFailure.key`. The collector adds them.
     """
 
     ARGV: ClassVar[tuple[str, ...]] = (
@@ -102,6 +105,7 @@ class TaskHistory:
     tasks: tuple[TaskEntry, ...] = ()
     is_rotated: bool = False
     asked_at_s: int = 0
+    dismissals: Mapping[str, Text] = field(default_factory=dict, kw_only=True, compare=False, repr=False)
 
     @classmethod
     def parse(cls, output: CommandResult) -> Self:

@@ -7,10 +7,9 @@ from collections.abc import Iterator, Mapping
 from dataclasses import replace
 
 from bot.cluster._task_records.attribution import Origin, TaskRecord
-from bot.cluster._task_records.evidence import ROOT
 from bot.cluster._task_records.facts import TaskFacts
 from bot.cluster.packages.summaries import abbreviate
-from bot.cluster.pve.task_history import TaskHistory
+from bot.cluster.pve.task_history import ROOT, TaskHistory
 from bot.core.action import Cell, Finding, Json, Report, Severity, Table
 from bot.core.attachments import NavButton
 from bot.core.i18n import Text, join_texts, verbatim

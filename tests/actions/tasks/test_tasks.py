@@ -99,7 +99,7 @@ def test_backup_without_a_log_leaves_the_guest_unknown(tmp_path):
     [
         ("", "tasks", []),
         (entry("vzdump", "300", 1, "WARNINGS: 2"), "tasks", []),
-        (entry("vzdump", "300", 1, "unexpected status"), "tasks", ["tasks.failed"]),
+        (entry("vzdump", "300", 1, "unexpected status"), "tasks", ["tasks.no-fault"]),
         (entry("vncproxy", "300", 1, "connection timed out"), "tasks", []),
         (entry("vncproxy", "300", 1, "connection timed out"), "tasks --all", ["tasks.failed"]),
         (entry("qmstart", "300", 200, "timeout"), "tasks", []),
@@ -108,7 +108,7 @@ def test_backup_without_a_log_leaves_the_guest_unknown(tmp_path):
         (entry("qmstart", "300", 2, "timeout") + entry("qmstart", "300", 1, "OK"), "tasks", []),
         (entry("qmstart", "300", 2, "timeout") + entry("qmstart", "300", 1, "OK"), "tasks --all", ["tasks.resolved"]),
         (entry("qmstart", "300", 2, "timeout") + entry("qmstart", "301", 1, "OK"), "tasks", ["tasks.failed"]),
-        (entry("vzdump", "", 2, "job errors") + entry("vzdump", "", 1, "OK"), "tasks", ["tasks.failed"]),
+        (entry("vzdump", "", 2, "job errors") + entry("vzdump", "", 1, "OK"), "tasks", []),
         (entry("cephdestroyosd", "300", 1, "timeout"), "tasks 300", []),
         (entry("qmstart", "300", 1, "timeout"), "tasks --node pve01", []),
         (entry("qmstart", "300", 1, "timeout"), "tasks pve01", []),
@@ -126,7 +126,7 @@ def test_which_tasks_count_as_failures(tmp_path, index, line, codes):
 @pytest.mark.parametrize(("later", "codes"), [(201, []), (200, ["tasks.failed"])])
 def test_failed_job_is_resolved_by_a_later_backup_of_its_failed_guest(tmp_path, later, codes):
     logs = {
-        upid("vzdump", "", 2): (DATA / "vzdump.log").read_text(),
+        upid("vzdump", "", 2): (DATA / "vzdump.log").read_text().replace("--storage", "--quiet 1 --storage"),
         upid("vzdump", "", 1): f"INFO: Finished Backup of VM {later} (00:00:01)\nTASK OK\n",
     }
     index = entry("vzdump", "", 2, "job errors") + entry("vzdump", "", 1, "OK")

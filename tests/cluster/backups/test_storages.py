@@ -71,7 +71,7 @@ FAULTS = {
     "failed verification": (lambda: site(20 * HOUR, 11 * HOUR), ["backup.verification-failed"]),
     "one failed, one stopped": (
         lambda: site(3 * DAY, tasks=[task("local", HOUR, failed=[100])]),
-        ["backup.failed", "backup.overdue"],
+        ["backup.overdue", "backup.failed"],
     ),
     "first backup hangs": (lambda: site(tasks=[LOCAL_OK, ("pve01", 100, 8 * DAY, "", [])]), ["backup.overdue"]),
 }
