@@ -112,7 +112,7 @@ def _find_conflict(copy: VerifiedCopy, current: LogSummary | None, trust: store.
 def _prepare(config: Config, copy: VerifiedCopy, actor: str, detail: dict[str, Json]) -> tuple[str, ...]:
     """Upgrade the copy, close its open requests unless nothing is lost, and record the restore in it."""
     url = sqlite_url(copy.path)
-    store.upgrade(url, now_us)
+    store.upgrade(url, now_us, is_private_copy=True)
     engine = store.open_engine(url)
     try:
         closed = _close_and_record(config, engine, actor, {**detail, "events": copy.log.events, "hash": copy.log.hash})

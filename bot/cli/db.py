@@ -36,7 +36,7 @@ app.command("reset-clock")(notice_if_slow()(db_clock.reset_clock))
 @app.command()
 @notice_if_slow()
 def upgrade(config: ConfigFile) -> None:
-    """Create the schema or upgrade it to this version."""
+    """Create the schema or upgrade it to this version. If a revision is pending, stop the bot and all replicas first."""
     upgrade_and_report(base.load_config(config), config)
 
 
@@ -44,8 +44,10 @@ def upgrade_and_report(config: Config, path: Path | None = None) -> None:
     """Create or upgrade the database. Say so if that starts a new audit log, and name any other log nearby."""
     url, path = database_url(config), path or config.folder / "config.toml"
     is_new = isinstance(store.inspect_schema(url), store.EmptySchema)
-    base.upgrade(config)
+    applied = store.upgrade(url, now_us)
     if not is_new:
+        if applied:
+            print_stderr(APPLIED.format(n=len(applied), revisions=", ".join(applied)).render(language()))
         print_stderr(AT_HEAD.render(language()))
         return
     print_stderr(CREATED.format(database=sqlite_path(url) or display_url(parse_url(url))).render(language()))
@@ -107,6 +109,7 @@ def reopen(config: ConfigFile) -> None:
 
 
 CREATED = Text("Created the database {database} with a new, empty audit log")
+APPLIED = Text("Applied {n:revision|revisions} {revisions}")
 AT_HEAD = Text("The database is up to date")
 COPIED = Text(
     "Copied and verified {rows} rows, including all {events} audit events, in {to}. Set database.url to that "

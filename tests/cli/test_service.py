@@ -9,6 +9,7 @@ from contextlib import closing, nullcontext
 from pathlib import Path
 from unittest.mock import Mock
 
+import psycopg
 import pytest
 from alembic import command
 
@@ -367,6 +368,32 @@ def test_postgresql_is_migrated_only_with_no_backup(home, system, empty_url):  #
     installer.install(None, system, backup=False)
     base.require_head(load(layout.config_file()))
     installer.install(None, system)
+
+
+@pytest.mark.postgres
+@pytest.mark.parametrize("empty_url", ["postgres"], indirect=True)
+def test_another_replica_prevents_the_migration_before_the_service_stops(home, system, empty_url, capsys):  # noqa: F811
+    (home / "database_url").write_text(empty_url)
+    edit(home / "config.toml", "sqlite:///pve-cluster-bot.db", "file:database_url")
+    create_old_schema(empty_url)
+    system.properties["ActiveState"] = "active"
+    with psycopg.connect(empty_url, autocommit=True) as database:
+        database.execute("INSERT INTO procrastinate_workers (last_heartbeat) VALUES (now()), (now())")
+        with pytest.raises(store.DatabaseInUseError, match="1 replica is using"):
+            installer.install(None, system, backup=False)
+        assert "stop" not in system.calls
+
+        database.execute("DELETE FROM procrastinate_workers WHERE id = 2")
+        run = system.run
+
+        def stop_own_replica(*argv):
+            if argv[1] == "stop":
+                database.execute("DELETE FROM procrastinate_workers")
+            return run(*argv)
+
+        system.run = stop_own_replica
+        installer.install(None, system, backup=False)
+    assert "Applied revisions 0011, 0012" in "".join(capsys.readouterr())
 
 
 @pytest.mark.parametrize(

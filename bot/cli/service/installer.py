@@ -27,6 +27,7 @@ from bot.core.i18n import Text, UserError
 from bot.core.units import SECOND_US
 from bot.services.clock import now_us, system_time_us
 from bot.store.admin.backup import copy_verified
+from bot.store.admin.migrate import require_upgradable
 from bot.store.db.engine import sqlite_path
 
 INSTALL_PACKAGE = (
@@ -51,7 +52,7 @@ def install(named: Path | None, system: System, *, backup: bool = True) -> None:
             plan = make_plan(source, config, system, environment)
             url = database_url(config)  # a systemd credential is only readable while the service runs
             if not sqlite_path(url):
-                _require_postgres_backup(url, system, backup=backup)
+                _require_postgres_upgradable(url, system, backup=backup)
             with _stopped(system):
                 unit.require_free_port(config.http)
                 if not plan.is_empty:
@@ -147,10 +148,14 @@ def _with_variables(variables: Mapping[str, str]) -> Iterator[None]:
         os.environ.update(before)
 
 
+def _is_running(system: System) -> bool:
+    return system.show("ActiveState") not in {"inactive", "failed"}
+
+
 @contextmanager
 def _stopped(system: System) -> Iterator[None]:
     """Stop the service. If the block fails, start it again."""
-    was_running = system.show("ActiveState") not in {"inactive", "failed"}
+    was_running = _is_running(system)
     try:
         if was_running:
             system.run("systemctl", "stop", NAME)
@@ -186,11 +191,17 @@ def _prepare_checkpoints(config: Config, system: System) -> Path | None:
     return path.parent
 
 
-def _require_postgres_backup(url: str, system: System, *, backup: bool) -> None:
+def _require_postgres_upgradable(url: str, system: System, *, backup: bool) -> None:
+    """Refuse before the service is stopped, because the new version could not start again on the old schema."""
     with system.as_service():
         schema = store.inspect_schema(url)
-    if backup and isinstance(schema, store.OutdatedSchema):
+    if not isinstance(schema, store.OutdatedSchema):
+        return
+    if backup:
         raise UserError(DUMP_FIRST.format(command=layout.sudo_command()))
+    stopping = 1 if _is_running(system) else 0
+    with system.as_service():
+        require_upgradable(url, schema, stopping)
 
 
 def _migrate(config: Config, url: str, system: System, *, backup: bool, was_installed: bool) -> None:
@@ -204,7 +215,8 @@ def _migrate(config: Config, url: str, system: System, *, backup: bool, was_inst
         _back_up(config, file, system)
     with system.as_service():
         if is_outdated:
-            store.upgrade(url, now_us)
+            if applied := store.upgrade(url, now_us):
+                tell(db.APPLIED.format(n=len(applied), revisions=", ".join(applied)))
             tell(MIGRATED)
         elif isinstance(schema, store.EmptySchema):
             db.upgrade(layout.config_file())  # says that it starts a new audit log

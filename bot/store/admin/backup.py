@@ -155,7 +155,7 @@ def _upgraded_copy(staged: Path) -> Path:
     """Return a scratch copy with this version's schema, the only one that the verifier reads."""
     scratch = staged.with_name("upgraded.db")
     _snapshot(staged, scratch)
-    upgrade(sqlite_url(scratch), lambda: 0)
+    upgrade(sqlite_url(scratch), lambda: 0, is_private_copy=True)
     return scratch
 
 

@@ -15,6 +15,7 @@ from sqlalchemy import Connection, Engine, column, delete, false, inspect, selec
 
 from bot.core.events import Event, EventType
 from bot.core.i18n import Text
+from bot.store.admin._running_bots import lock_out_bots, require_no_replicas
 from bot.store.db.engine import open_engine, parse_url, read_tx, write_tx
 from bot.store.db.errors import StorageError, display_url
 from bot.store.db.postgres import allow_long_write
@@ -58,19 +59,52 @@ class UnknownSchema:
 SchemaState: TypeAlias = CurrentSchema | OutdatedSchema | EmptySchema | UnknownSchema
 
 
-def upgrade(url: str, now_us: Callable[[], int]) -> None:
-    """Create or upgrade the schema in one transaction, and record that in the ledger."""
-    require_known_schema(inspect_schema(url), url)
+def upgrade(url: str, now_us: Callable[[], int], *, is_private_copy: bool = False) -> tuple[str, ...]:
+    """Create or upgrade the schema in one transaction, record that in the ledger, and return the applied revisions.
+
+    `is_private_copy` marks a temporary SQLite file, which no bot can be using and which needs no lock.
+
+    Raises:
+        DatabaseInUseError: A revision is pending, and a bot is running on the database.
+    """
+    schema = inspect_schema(url)
+    require_known_schema(schema, url)
+    pending = _revisions_after(schema.revision) if isinstance(schema, OutdatedSchema) else ()
     engine = open_engine(url)
     try:
-        with write_tx(engine) as connection:
+        with lock_out_bots(engine, () if is_private_copy else pending), write_tx(engine) as connection:
             allow_long_write(connection)
             before = _revisions().current(connection)
+            pending = _revisions_after(before)  # another upgrade may have come first
+            require_no_replicas(connection, pending)
             _revisions().bring_to_head(connection)
             _require_triggers(connection)
             _record_upgrade(connection, before, now_us())
+            require_no_replicas(connection, pending)  # one may have started meanwhile, on the old schema
     finally:
         engine.dispose()
+    return pending
+
+
+def require_upgradable(url: str, schema: OutdatedSchema, stopping: int) -> None:
+    """Raise `DatabaseInUseError` if replicas would prevent an upgrade even after `stopping` of them have stopped."""
+    engine = open_engine(url)
+    try:
+        with read_tx(engine) as connection:
+            require_no_replicas(connection, _revisions_after(schema.revision), stopping)
+    finally:
+        engine.dispose()
+
+
+def detect_schema_change(engine: Engine) -> Text | None:
+    """Return why a running bot must stop using the database, or None. This is cheap enough to poll."""
+    with read_tx(engine) as connection:
+        revision = _read_revision(connection)
+    # There is no revision for a moment while pg_restore runs.
+    if revision in {"", _REVISIONS[-1]}:
+        return None
+    message = _SCHEMA_REVERTED if revision in _REVISIONS else _SCHEMA_REPLACED
+    return message.format(expected=_REVISIONS[-1], revision=revision)
 
 
 def inspect_schema(url: str) -> SchemaState:
@@ -120,14 +154,22 @@ def require_known_schema(found: SchemaState, url: str) -> None:
 
 def _read_schema_state(connection: Connection) -> SchemaState:
     inspector = inspect(connection)
-    rows = connection.scalars(select(_VERSION_TABLE)).all() if inspector.has_table(_VERSION_TABLE.name) else ()
-    if not rows:
+    revision = _read_revision(connection) if inspector.has_table(_VERSION_TABLE.name) else ""
+    if not revision:
         tables = set(inspector.get_table_names()) - {_VERSION_TABLE.name}
         return UnknownSchema("?") if tables else EmptySchema()
-    revision = ", ".join(sorted(map(str, rows)))  # only a history with branches, unlike ours, has several rows
     if revision == _REVISIONS[-1]:
         return CurrentSchema(revision, tuple(find_trigger_mismatches(connection)))
     return OutdatedSchema(revision) if revision in _REVISIONS else UnknownSchema(revision)
+
+
+def _read_revision(connection: Connection) -> str:
+    rows = connection.scalars(select(_VERSION_TABLE)).all()
+    return ", ".join(sorted(map(str, rows)))  # only a history with branches, unlike ours, has several rows
+
+
+def _revisions_after(current: str | None) -> tuple[str, ...]:
+    return tuple(revision for revision in _REVISIONS if current is None or revision > current)
 
 
 def _revisions() -> ModuleType:
@@ -159,6 +201,14 @@ NOT_MIGRATED = Text("The schema of {database} is missing or out of date: run pve
 UNKNOWN_SCHEMA = Text(
     "The database {database} has an unknown schema (revision {revision}). Install the version that created "
     "it, or change database.url."
+)
+_SCHEMA_REPLACED = Text(
+    "The database schema changed from revision {expected} to {revision}, which this version does not know. "
+    "Install the version that migrated the database, then restart this bot."
+)
+_SCHEMA_REVERTED = Text(
+    "The database schema went back from revision {expected} to {revision}. "
+    "Run pve-cluster-bot db upgrade, then restart this bot."
 )
 TRIGGERS_INVALID = Text(
     "The audit log in {database} is not protected: {guards} missing, altered or unexpected. Find out who "
