@@ -26,6 +26,7 @@ from bot.services.monitoring.health_monitor import HealthMonitor
 from bot.services.periodic import PeriodicTask
 from bot.slack.api.socket_mode import SocketConnection
 from bot.store import SqlInbox, check_head, clock_lag_us
+from bot.store.admin.migrate import detect_schema_change
 from bot.store.db.stalls import detect_write_stall
 
 CHECK_INTERVAL_S = 1.0  # results are cached this long
@@ -56,11 +57,14 @@ class Readiness:
 
     def _errors(self) -> dict[str, str]:
         """Run the checks, skipping those of the ledger and the clock if the database is down."""
-        database = _run_check(self.inbox.probe_write)
+        database = _run_check(self._schema) or _run_check(self.inbox.probe_write)
         own: Mapping[str, HealthCheck] = {"ledger": self._ledger, "clock": self._clock}
         found = {"database": database} if database else {part: _run_check(why) for part, why in own.items()}
         found |= {part: found.get(part) or _run_check(why) for part, why in self.others.items()}
         return {part: why for part, why in found.items() if why}
+
+    def _schema(self) -> Text | None:
+        return detect_schema_change(self.inbox.engine)
 
     def _ledger(self) -> Text | None:
         return check_head(self.inbox.engine) or detect_write_stall(self.inbox.engine)

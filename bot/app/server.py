@@ -6,13 +6,14 @@ import asyncio
 import socket
 from collections.abc import AsyncIterator, Awaitable, Callable, Iterator
 from concurrent.futures import ThreadPoolExecutor
-from contextlib import ExitStack, asynccontextmanager, contextmanager, suppress
+from contextlib import AsyncExitStack, ExitStack, asynccontextmanager, contextmanager, suppress
 
 import structlog
 from sqlalchemy import Engine
 
 from bot import store
 from bot.app import heap
+from bot.app._schema_watch import build_stopped_app, watch_schema
 from bot.app.container import SharedResources
 from bot.app.factories import base
 from bot.app.factories.base import Connect
@@ -29,6 +30,7 @@ from bot.core.i18n import Text, UserError
 from bot.services.clock import advance_to, now_us
 from bot.slack.api.check import NO_ANSWER, check_tokens
 from bot.slack.api.client import sync_client
+from bot.store.admin.migrate import detect_schema_change
 from bot.store.db.engine import parse_url
 
 with suppress(ImportError):  # needs the bmc extra; loaded now, because an upgrade replaces the files
@@ -49,7 +51,8 @@ async def serve(
 ) -> None:
     """Run until SIGINT or SIGTERM. `ready` receives the HTTP port; `again` reloads the configuration.
 
-    The bot reloads on SIGHUP and after `init` records a change.
+    The bot reloads on SIGHUP and after `init` records a change. If the schema changes, it stops working, releases
+    the database and reports that on /readyz.
     `warn_if_open` logs at startup if any workspace member can request or approve changes.
 
     Raises:
@@ -57,33 +60,40 @@ async def serve(
     """
     signals, read = ProcessSignals.install(), again or (lambda: config)
     asyncio.get_running_loop().set_default_executor(ThreadPoolExecutor(EXECUTOR_THREADS, "beside"))
-    with ExitStack() as stack:
+    async with AsyncExitStack() as stack:
         stack.callback(asyncio.create_task(heap.keep_trimmed()).cancel)
         listening = stack.enter_context(_listen(config))
-        engine = stack.enter_context(_open_database(config, lambda: config))
+        working = await stack.enter_async_context(AsyncExitStack())
+        engine = working.enter_context(_open_database(config, lambda: config))
         ledger = store.SqlLedger(engine, now_us)
         watch = watch_setup_changes(ledger, last_setup_change(ledger), lambda: read() != config, signals.change.set)
-        stack.callback(asyncio.create_task(watch).cancel)
+        working.callback(asyncio.create_task(watch).cancel)
+        schema_change = asyncio.create_task(watch_schema(engine, signals.stop.set))
+        working.callback(schema_change.cancel)
         bot = Instance.build(
             config, SharedResources(engine, store.SqlInbox(engine, now_us), ReloadableApp(), connect), signals.stop.set
         )
+        working.push_async_callback(lambda: bot.shut_down())  # noqa: PLW0108 - a reload replaces `bot`
         if warn_if_open:
             _warn_about_open_changes(config)
-        try:
-            await bot.run()
-            bot.open()
-            async with _serve_http(bot.resources.front, listening, signals):
-                is_announced = False
-                while await signals.wait_and_continue(*([] if is_announced else [bot.connected])):
-                    if not signals.consume_reload():
-                        ready(listening.getsockname()[1])
-                        is_announced = True
-                    elif new := await _try_reload(bot, read, lambda: signals.reload_later(RETRY_RELOAD_S)):
-                        old, bot, config = bot, new, new.config
-                        _warn_about_open_changes(new.config)
-                        await _replace(old, new, signals)
-        finally:
-            await bot.shut_down()
+        await bot.run()
+        bot.open()
+        async with _serve_http(bot.resources.front, listening, signals):
+            is_announced = False
+            while await signals.wait_and_continue(*([] if is_announced else [bot.connected])):
+                if not signals.consume_reload():
+                    ready(listening.getsockname()[1])
+                    is_announced = True
+                elif new := await _try_reload(bot, read, lambda: signals.reload_later(RETRY_RELOAD_S)):
+                    old, bot, config = bot, new, new.config
+                    _warn_about_open_changes(new.config)
+                    await _replace(old, new, signals)
+            if schema_change.done():
+                # Exiting would only start a loop of restarts, and leave /readyz unable to say why.
+                bot.resources.front.app = build_stopped_app(schema_change.result())
+                await working.aclose()
+                log.info("all work has stopped; only the HTTP endpoints answer")
+                await signals.terminate.wait()
 
 
 def _warn_about_open_changes(config: Config) -> None:
@@ -219,8 +229,9 @@ def _open_database(config: Config, current: Callable[[], Config] | None = None) 
             store.record_config_changes(engine, base.config_snapshot(config), now_us)
             ledger.record(Event(EventType.BOT_STARTED, "bot", detail={"clusters": [*sorted(config.clusters)]}))
             yield engine
-            ledger.record(Event(EventType.BOT_STOPPED, "bot"))
-            base.anchor_new_events(current() if current else config, engine)
+            if not detect_schema_change(engine):  # another version's audit log may have other rules
+                ledger.record(Event(EventType.BOT_STOPPED, "bot"))
+                base.anchor_new_events(current() if current else config, engine)
     finally:
         engine.dispose()
 

@@ -16,11 +16,12 @@ SHUTDOWN_TIMEOUT_S = 25.0  # systemd waits for 90 s, Docker for 10
 
 @dataclass(frozen=True)
 class ProcessSignals:
-    """Pending requests to stop or to reload (`change`)."""
+    """Pending requests to stop working, to reload (`change`) or to end the process (`terminate`)."""
 
     stop: asyncio.Event = field(default_factory=asyncio.Event)
     change: asyncio.Event = field(default_factory=asyncio.Event)
     ends_within_s: float = SHUTDOWN_TIMEOUT_S
+    terminate: asyncio.Event = field(default_factory=asyncio.Event)
     _timers: list[asyncio.TimerHandle] = field(default_factory=list, init=False)
 
     @classmethod
@@ -34,6 +35,7 @@ class ProcessSignals:
     def request_stop(self) -> None:
         """Begin shutdown and force an exit at the deadline. The next start recovers the rest, as after a crash."""
         self.stop.set()
+        self.terminate.set()
         timer = threading.Timer(self.ends_within_s, _force_exit)
         timer.daemon = True
         timer.start()
