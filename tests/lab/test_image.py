@@ -99,7 +99,7 @@ def test_containers_and_the_service_continue_one_audit_log(archive: Path) -> Non
             engine.run("exec", UNIT, "sh", "-c", LOCKED_DOWN)
             engine.run("healthcheck", "run", UNIT)
             host.run(f"sudo {UNIT} service install", code=1)
-            engine.remove_container()
+            assert "up to date" in engine.type(commands("docs/operating.md", "Upgrade a container"))
 
             host.run(f"sudo {UNIT} service install")
             assert "3 of 3 votes" in engine.type(commands("docs/operating.md", "From systemd to a container"))

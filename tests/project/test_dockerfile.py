@@ -12,8 +12,12 @@ from fnmatch import fnmatch
 from http.server import BaseHTTPRequestHandler, HTTPServer
 from pathlib import Path
 
+import pytest
+
 from bot.config.schema import HttpTable
+from bot.connectors.host_zone import first_zone, host_zone
 from tests.connectors.ssh.sshd import free_port
+from tests.support.doc_commands import commands
 
 ROOT = Path(__file__).parents[2]
 TEXT = (ROOT / "Dockerfile").read_text(encoding="utf-8")
@@ -97,7 +101,10 @@ def health(port: int) -> int:
     return subprocess.run(argv, capture_output=True, check=False).returncode
 
 
-def test_healthcheck_uses_healthz() -> None:
+def test_healthcheck_uses_healthz_without_a_proxy(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setenv("http_proxy", f"http://127.0.0.1:{free_port()}")
+    monkeypatch.delenv("no_proxy", raising=False)
+    monkeypatch.delenv("NO_PROXY", raising=False)
     with HTTPServer(("127.0.0.1", 0), Healthz) as server:
         thread = threading.Thread(target=server.serve_forever)
         thread.start()
@@ -105,3 +112,19 @@ def test_healthcheck_uses_healthz() -> None:
         server.shutdown()
         thread.join()
     assert health(free_port()) == 1
+
+
+@pytest.mark.parametrize("heading", ["Container", "From systemd to a container"])
+@pytest.mark.parametrize("link", ["/usr/share/zoneinfo/Europe/Paris", "../usr/share/zoneinfo/Europe/Paris"])
+def test_documented_container_gets_the_time_zone_of_the_host(
+    heading: str, link: str, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    (tmp_path / "localtime").symlink_to(link)
+    script = commands("docs/operating.md", heading).replace("/etc/localtime", "localtime")
+    stand_ins = 'docker() { printf "%s\\n" "$@"; }; sudo() { :; }; id() { :; }; stat() { :; }\n'
+    shell = subprocess.run(
+        ["bash", "-ec", stand_ins + script], cwd=tmp_path, capture_output=True, text=True, check=True
+    )
+    words = shell.stdout.splitlines()
+    monkeypatch.setenv(*words[words.index("--env") + 1].split("="))
+    assert first_zone(host_zone()) == "Europe/Paris"
