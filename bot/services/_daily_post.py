@@ -11,7 +11,6 @@ from bot.core._daily_time import DailyTime
 from bot.core.units import MINUTE_US
 
 _MAX_DELAY_US = 12 * 60 * MINUTE_US  # after that, the next post is closer
-_POLL_WAIT_US = 3 * MINUTE_US
 
 
 class DailyPostRepository(Protocol):
@@ -27,6 +26,8 @@ class DailyPost:
 
     Attributes:
         is_polled: Returns whether the watch's observations of the channel's clusters are current.
+        is_reading: Returns whether current observations still lack facts that are read in the background.
+        max_wait_us: How long the post waits for either.
     """
 
     channel: str
@@ -35,6 +36,8 @@ class DailyPost:
     is_polled: Callable[[], bool]
     render: Callable[[], Sequence[OutboundMessage]]
     now_us: Callable[[], int]
+    is_reading: Callable[[], bool] = field(kw_only=True)
+    max_wait_us: int = field(kw_only=True)
     _started_us: int = field(init=False)
 
     def __post_init__(self) -> None:
@@ -46,10 +49,16 @@ class DailyPost:
         deadline_us = due_us + _MAX_DELAY_US
         if now_us >= deadline_us or self.posts.is_queued(self.channel, due_us):
             return
-        has_just_started = 0 <= now_us - self._started_us < _POLL_WAIT_US
-        if has_just_started and not self.is_polled():
+        if self._awaits_facts(due_us, now_us):
             return
         messages = [
             replace(message, payload={**message.payload, DEADLINE_KEY: deadline_us}) for message in self.render()
         ]
         self.posts.queue(self.channel, due_us, messages)
+
+    def _awaits_facts(self, due_us: int, now_us: int) -> bool:
+        """Only a start excuses a missing poll. Reads can be pending at any time, such as those of another replica."""
+        has_just_started = 0 <= now_us - self._started_us < self.max_wait_us
+        if has_just_started and not self.is_polled():
+            return True
+        return (has_just_started or now_us - due_us < self.max_wait_us) and self.is_reading()

@@ -1,6 +1,7 @@
 """The overview in a channel and on the Home tab."""
 
 import json
+from dataclasses import replace
 from threading import Barrier
 
 import pytest
@@ -85,6 +86,35 @@ async def test_missed_post_follows_the_first_poll_unless_too_late(slack, hours, 
     assert await tick(slack, posts) == 0
     fleet.poll("paris")
     assert await tick(slack, posts) == count
+
+
+def poll_with_unknown_backups(fleet, count):
+    fleet.poll("paris")
+    snapshot = fleet.snapshots.last()["paris"]
+    figures = replace(snapshot.figures, backups={**snapshot.figures.backups, "unknown": count})
+    fleet.keep("paris", replace(snapshot, figures=figures, at_us=fleet.slack.now_us()))
+
+
+@pytest.mark.parametrize(
+    ("late_us", "running_us"), [(HOUR_US, 0), (-3 * MINUTE_US, 3 * MINUTE_US), (-HOUR_US, HOUR_US)]
+)
+async def test_post_waits_for_the_backup_listings(slack, late_us, running_us):
+    fleet, posts = start(slack, late_us=late_us)
+    slack.later_us += running_us
+    poll_with_unknown_backups(fleet, 12)
+    assert await tick(slack, posts, MINUTE_US) == 0
+    poll_with_unknown_backups(fleet, 0)
+    assert await tick(slack, posts) == 1
+    assert "12 unknown" not in public(slack)[0]
+
+
+async def test_post_does_not_wait_for_ever(slack):
+    fleet, posts = start(slack)
+    for pause_us, count in ((5 * MINUTE_US, 0), (MINUTE_US, 1)):
+        slack.later_us += pause_us
+        poll_with_unknown_backups(fleet, 12)
+        assert await tick(slack, posts) == count
+    assert "12 unknown" in public(slack)[0]
 
 
 @pytest.mark.parametrize("hours", [1, 48])

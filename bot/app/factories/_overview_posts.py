@@ -31,7 +31,15 @@ def build_daily_posts(
     posts = build_overview_posts(config, overview, clock)
     schedules = []
     for channel, times in times_by_channel.items():
-        is_polled = partial(posts.is_polled, channel)
-        render = partial(posts.render_daily, channel, config.slack.language)
-        schedules.append(DailyPost(channel, times, SqlDailyPosts(engine), is_polled, render, clock))
+        post = DailyPost(
+            channel,
+            times,
+            SqlDailyPosts(engine),
+            partial(posts.is_polled, channel),
+            partial(posts.render_daily, channel, config.slack.language),
+            clock,
+            is_reading=partial(posts.is_reading, channel),
+            max_wait_us=posts.max_wait_us(channel),
+        )
+        schedules.append(post)
     return schedules

@@ -15,13 +15,14 @@ from bot.core.timeparse import format_timestamp
 from bot.core.units import MINUTE_US
 from bot.services._overview.action import NAME
 from bot.services._overview.service import OverviewService, Permissions
-from bot.services.monitoring.snapshot import CERTS, LINKS, STATUS
+from bot.services.monitoring.snapshot import CERTS, LINKS, STATUS, HealthSnapshot
 from bot.slack.outbound.replies import render_report, split_messages
 from bot.slack.views import block_kit
 from bot.slack.views.block_kit import Block
 
 # The watch posts the findings of these commands in its channel, whatever the policy says.
 _SHOWN_BY_ALERTS = frozenset({NAME, STATUS, LINKS, CERTS, "backups"})
+_READS_US = 5 * MINUTE_US  # a backup listing can take 150 s, and each replica makes its own
 
 
 @dataclass(frozen=True)
@@ -39,11 +40,18 @@ class OverviewPosts:
         return self._pack(channel, [*render_report(report, language, ""), *block_kit.paragraph(footer)], language)
 
     def is_polled(self, channel: str) -> bool:
-        snapshots = self.overview.monitor.snapshots.last()
-        for name in self._watched_in(channel):
-            if name not in snapshots or self.now_us() - snapshots[name].at_us > self.overview.watched[name] + MINUTE_US:
-                return False
-        return self.overview.list_due_refreshes().keys().isdisjoint(self._watched_in(channel))
+        return len(self._current_snapshots(channel)) == len(self._watched_in(channel))
+
+    def is_reading(self, channel: str) -> bool:
+        """Return whether slow facts are due or backups are unknown: a poll does not wait for backup listings."""
+        for snapshot in self._current_snapshots(channel):
+            if snapshot.figures.backups and snapshot.figures.backups["unknown"]:
+                return True
+        return not self.overview.list_due_refreshes().keys().isdisjoint(self._watched_in(channel))
+
+    def max_wait_us(self, channel: str) -> int:
+        """Allow for the reads, and for the poll that stores their results."""
+        return _READS_US + max(self.overview.watched[name] for name in self._watched_in(channel))
 
     def render_shared(self, line: str, who: User, channel: str) -> list[OutboundMessage]:
         """Raise `UserError` if the command covers no cluster that the user may share in the channel."""
@@ -56,6 +64,14 @@ class OverviewPosts:
             raise UserError(_NOTHING_TO_SHARE)
         report = self.overview.stored_report(names, may_run, with_nodes=bool(command.cluster))
         return self._pack(channel, render_report(report, who.language, ""), who.language)
+
+    def _current_snapshots(self, channel: str) -> list[HealthSnapshot]:
+        snapshots = self.overview.monitor.snapshots.last()
+        return [
+            snapshots[name]
+            for name in self._watched_in(channel)
+            if name in snapshots and self.now_us() - snapshots[name].at_us <= self.overview.watched[name] + MINUTE_US
+        ]
 
     def _shared_permissions(self, who: User, channel: str) -> Permissions:
         may_read = self.overview.permissions_of(who)
