@@ -283,3 +283,26 @@ def test_the_routine_option_changes_only_the_rule_from_init(finish, path):
     path.write_text(path.read_text().replace('group = "operators" }', 'group = "operators", count = 2 }'))
     with pytest.raises(UserError, match="your own rule"):
         finish(SettingsOptions(routine=True))
+
+
+@pytest.mark.parametrize(
+    ("answer", "value"), [("", None), ("no", None), ("8:30", "8:30 Asia/Tokyo"), ("08:00 UTC", "08:00 UTC")]
+)
+def test_daily_overview_is_offered_once(finish, monkeypatch, answer, value):
+    monkeypatch.setenv("TZ", "Asia/Tokyo")
+    assert finish(answers=["", "", "", "", answer]).clusters["pve-prod"].watch.daily_overview == value
+    assert finish(SettingsOptions("en"), answers=["09:00"]).clusters["pve-prod"].watch.daily_overview == value
+
+
+def test_daily_overview_option_adds_but_never_replaces(finish, path, capsys):
+    assert finish().clusters["pve-prod"].watch.daily_overview is None
+    assert "--daily-overview" in capsys.readouterr().err
+    shell = Shell(path.parent)
+    for time, is_invalid in (("25:00", True), ("08:00 Mars/Base", True), ("08:00 UTC", False), ("09:00 UTC", False)):
+        assert (shell.here(capsys, "init", "--yes", "--daily-overview", time).code == 2) is is_invalid
+    assert base.load_config(path).clusters["pve-prod"].watch.daily_overview == "08:00 UTC"
+
+
+def test_daily_overview_needs_the_watch(finish):
+    with pytest.raises(UserError, match="needs the health watch"):
+        finish(SettingsOptions(watch=False, daily_overview="08:00 UTC"))

@@ -79,6 +79,7 @@ class BotHost:
             r"Operators who": "alice, bob",
             r"Language of": "en",
             r"Slack name of": "alice",
+            r"Time of the daily overview": "",
         }
 
     def run(self, script: str, answers: Mapping[str, str] | None = None, *, code: int = 0) -> str:

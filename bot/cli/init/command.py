@@ -16,6 +16,7 @@ import typer
 from bot.app.factories import base
 from bot.cli.check import run_checks
 from bot.cli.do import do
+from bot.cli.init._daily_option import DailyOverviewOption
 from bot.cli.init.prompts import Prompts, tell, warn
 from bot.cli.init.settings_options import (
     BreakGlassOption,
@@ -148,6 +149,7 @@ def init(
             "--routine/--no-routine", help="Let an operator confirm routine changes alone. Default: on in a new config."
         ),
     ] = None,
+    daily_overview: DailyOverviewOption = None,
 ) -> None:
     """Set up the bot or add hosts to it, using your own SSH access.
 
@@ -175,7 +177,7 @@ def init(
     path, prompts = locate_config(config), Prompts(is_unattended=yes)
     if not hosts and (host_key or sources or node or not os.path.lexists(path)):
         raise typer.BadParameter(NEEDS_HOST.render(language()), param_hint="HOST")
-    settings = SettingsOptions(language_code, break_glass, shell_user or (), watch, routine)
+    settings = SettingsOptions(language_code, break_glass, shell_user or (), watch, routine, daily_overview)
     option = f" --config {shlex.quote(str(config))}" if config and not layout.is_installed_config(path) else ""
     with _resumable():
         mode = _read_only.ReadOnlyStage(path, prompts, read_only)

@@ -69,6 +69,7 @@ class SettingsOptions:
     shell_users: Sequence[str] = ()
     watch: bool | None = None
     routine: bool | None = None
+    daily_overview: str | None = None
 
 
 SHELL_USER_FORM = Text("expected LOGIN=NAME: a login on this machine and its owner's name in Slack")

@@ -14,6 +14,7 @@ import tomlkit
 from bot.app.factories import base
 from bot.cli.do import shell_account
 from bot.cli.init import _routine_rule, config_file, files
+from bot.cli.init._daily_option import parse_daily_time
 from bot.cli.init.audit_trail import record_setup_change
 from bot.cli.init.prompts import YES, Prompts, tell, warn
 from bot.cli.init.settings_options import LANGUAGE_FORM, LANGUAGES, SettingsOptions, split_shell_user
@@ -21,6 +22,7 @@ from bot.cli.init.settings_toml import add_topic, is_from_init, read_topics, set
 from bot.cli.output import language
 from bot.config.loader import Config, ConfigError, database_url
 from bot.config.user_files import read_text
+from bot.connectors.host_zone import first_zone, host_zone
 from bot.core.i18n import Text, UserError
 from bot.core.identity import Account
 from bot.slack.api.client import sync_client
@@ -65,6 +67,7 @@ class SettingsStage:
             self._choose_watch(must_offer=is_earlier_release)
             self._choose_checkpoint_file(must_offer=is_earlier_release)
             self._offer_routine()
+            self._choose_daily_overview()  # last, so that piped answers keep their order
         finally:
             if self._changed:
                 record_setup_change(self.path, settings=self._changed)
@@ -193,6 +196,29 @@ class SettingsStage:
             watch = {"every_s": 60} | ({} if table.channels else {"channel": channel})
             self._save(topic, {("clusters", self.cluster, "watch"): watch} if is_wanted else {})
 
+    def _choose_daily_overview(self) -> None:
+        config = self._config
+        table = config.clusters[self.cluster]
+        chosen = self.options.daily_overview
+        topic = f"daily/{self.cluster}"
+        if table.watch is None:
+            if chosen:
+                raise UserError(_DAILY_NEEDS_WATCH)
+            return
+        if table.watch.daily_overview is not None:
+            if chosen not in {None, table.watch.daily_overview}:
+                warn(KEPT.format(key=f"clusters.{self.cluster}.watch.daily_overview", path=self.path))
+            elif self._is_open(topic):
+                self._save(topic, {})
+            return
+        if chosen is None and self._is_open(topic) and not _has_daily_overview(config, table.watch_channel):
+            question = _DAILY.format(cluster=self.cluster, zone=first_zone(host_zone()))
+            chosen = self._ask(question, parse_daily_time)
+            if chosen is None:
+                tell(_NO_DAILY)
+        if chosen is not None:
+            self._save(topic, {("clusters", self.cluster, "watch", "daily_overview"): chosen} if chosen else {})
+
     def _choose_checkpoint_file(self, *, must_offer: bool) -> None:
         config = self._config
         if config.audit.file or not (config.audit.key and self._is_open("audit.file")):
@@ -277,6 +303,12 @@ def _has_logins(config: Config) -> bool:
     return any(person.logins for person in config.people.values())
 
 
+def _has_daily_overview(config: Config, channel: str) -> bool:
+    """One cluster's post covers all that share its channel."""
+    watches = (table.watch for table in config.clusters.values() if table.watch_channel == channel)
+    return any(watch and watch.daily_overview for watch in watches)
+
+
 def _alert_channel(config: Config, cluster: str) -> str | None:
     """Return the cluster's channel, or else that of the first cluster that has one."""
     for table in (config.clusters[cluster], *config.clusters.values()):
@@ -309,6 +341,12 @@ SHELL_USERS = Text(
     "\nSlack name of {login}, or LOGIN=NAME pairs separated by commas (Enter for none):"
 )
 WATCH = Text("\nTurn on the health watch, which posts new problems of {cluster} in Slack? [Y/n]")
+_DAILY = Text(
+    "\nThe bot can post an overview of {cluster} in Slack every day. It mentions nobody."
+    "\nTime of the daily overview in {zone}, such as 08:00 (Enter for none):"
+)
+_NO_DAILY = Text("To get an overview in Slack every day, run init again with --daily-overview 08:00")
+_DAILY_NEEDS_WATCH = Text("--daily-overview needs the health watch. Run init again with --watch.")
 CHECKPOINT_FILE = Text("\nKeep signed checkpoints in {path}, so that a restore that drops events is noticed? [Y/n]")
 _ROUTINE = Text(
     "\nRoutine changes stop no guest and destroy no data: starting or unlocking a guest, a live migration, refreshing "
