@@ -20,6 +20,7 @@ from bot.cli._check_bmcs import check_bmcs
 from bot.cli._check_key_copy import check_key_copy, report_unlisted_files
 from bot.cli._check_privileges import NO_CHANGES as NO_CHANGES  # noqa: PLC0414 - a released name
 from bot.cli._check_privileges import check_privileges
+from bot.cli._check_snoozes import check_open_snoozes
 from bot.cli._slack_setup import find_token_mistake, unsaved_proxy
 from bot.cli.check_settings import check_audit_file, check_watches
 from bot.cli.database_findings import check_anchors, check_other_logs, check_owners
@@ -112,8 +113,9 @@ def _collect(config: Path, *, slack: bool, ssh: bool) -> list[Section]:
         lines += [("policy", finding) for finding in check_open_changes(read, RISKS, OPT_IN_ACTIONS)]
         lines += _check_empty_groups(read)
         lines += [("policy", finding) for finding in check_disabled_changes(read, RISKS, OPT_IN_ACTIONS)]
+        rules = base.build_processor(read, {}).rules
+        lines += [("policy", finding) for finding in check_open_snoozes(read, rules)]
         if not read.read_only:
-            rules = base.build_processor(read, {}).rules
             lines += [("policy", finding) for finding in check_routine(rules, read.clusters)]
         lines += [*_check_secrets(read), *_check_database(read, config)]
         lines += _check_slack(read) if slack or not ssh else ()
