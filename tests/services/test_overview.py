@@ -28,6 +28,7 @@ from bot.demo.cluster.model.state import ClusterState
 from bot.demo.cluster.simulated import SimulatedCluster
 from bot.services.clock import now_us
 from bot.services.monitoring.snapshot import decode_snapshot
+from bot.services.monitoring.snoozes import SNOOZE, Snooze
 from bot.slack.outbound.replies import render_report, split_messages
 from bot.slack.views._sections import COMMAND_ACTION_IDS, render_sections
 from tests.support import backup_site
@@ -298,6 +299,40 @@ def test_policy_hides_a_cluster(engine, action):
     with pytest.raises(UserError):
         fleet.ask("overview --cluster secret", CAROL)
     assert not secret.asked
+
+
+def snooze(fleet, cluster, *keys):
+    """Set each snooze with a command of its own."""
+    for key in keys:
+        code = "all" if key == "all" else "node.offline"
+        made = Snooze(cluster, SNOOZE, key, code, Severity.BAD, "alice", "BIOS", now_us(), now_us() + 60 * MINUTE_US)
+        store.SqlSnoozeRepository(fleet.engine, now_us).put([made], Event(EventType.INCIDENT_SNOOZED, "T/U"))
+
+
+@pytest.mark.parametrize("key", ["all", "off pve03"])
+@pytest.mark.parametrize("is_healthy", [True, False])
+def test_wide_snooze_is_shown_once_in_full_and_short_sections(engine, key, is_healthy):
+    names = [f"c{number}" for number in range(6)]
+    fleet = Fleet(engine, **dict.fromkeys(names, Nodes() if is_healthy else powered_off("pve03")))
+    snapshot = fleet.poll("c0")
+    for name in names[1:]:
+        fleet.keep(name, snapshot)
+        fleet.service.slow_facts.claim(name, 0)
+        fleet.service.slow_facts.store(name, *fleet.service.slow_facts.load()["c0"])
+    snooze(fleet, "c5", key)
+    for report in (fleet.ask(), fleet.ask("overview --cluster c5")):
+        assert report.level is (Severity.GOOD if is_healthy else Severity.BAD)
+        assert text_of(report).count("Snoozed by alice") == 1
+        assert [cluster["name"] for cluster in report.data["clusters"] if cluster["snoozes"]] == ["c5"]
+    fleet.ahead_us = 61 * MINUTE_US
+    assert "Snoozed" not in text_of(fleet.stored())
+
+
+def test_many_snoozes_share_a_line_and_the_clusters_comes_first(engine):
+    fleet = Fleet(engine, lab=Nodes())
+    snooze(fleet, "lab", *(f"off pve0{number}" for number in range(1, 5)), "all")
+    texts = [finding["text"] for finding in first(fleet.ask())["findings"] if "snooze" in finding["code"]]
+    assert (len(texts), "the whole cluster" in texts[0], texts[-1]) == (4, True, "Also snoozed: pve03, pve04")
 
 
 @pytest.mark.parametrize("broken_count", [1, 30])

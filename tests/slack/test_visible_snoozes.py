@@ -6,7 +6,7 @@ from bot.config.schema import ClusterTable
 from bot.core.units import MINUTE_US
 from tests.slack.fleet_harness import Fleet, watched
 from tests.slack.harness import OPS
-from tests.slack.test_overview_posts import GENERAL, public
+from tests.slack.test_overview_posts import GENERAL, public, start, tick
 
 pytestmark = pytest.mark.integration
 LIMIT = "but not a Problem that begins after"
@@ -51,3 +51,13 @@ async def test_other_marks_are_not_announced(slack, table, line):
         await slack.send_command(line)
     assert "by alice until" in slack.messages()[-1]["text"]
     assert public(slack) == []
+
+
+async def test_home_tab_and_daily_post_show_the_snooze(slack):
+    fleet, posts = start(slack)
+    fleet.poll("paris")
+    async with slack.open():
+        await slack.send_command("snooze all --reason BIOS")
+    assert await tick(slack, posts) == 2
+    for shown in (public(slack)[-1], str(fleet.render_home("en"))):
+        assert "Alerts for the whole cluster" in shown

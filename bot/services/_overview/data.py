@@ -44,6 +44,7 @@ def cluster_data(state: ClusterState, findings: Sequence[Finding], commands: Seq
         "failures": state.failures,
         "updates": _counts(state.updates),
         "requests": [_request_data(request, state.now_us) for request in state.requests],
+        "snoozes": [snooze.to_json() for snooze in state.snoozes if snooze.is_wide],
         "findings": [*map(_finding_data, findings)],
         "commands": [*commands],
         "node_rows": [_without(hidden, _node_data(state, node)) for node in nodes],

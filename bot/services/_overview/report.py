@@ -19,6 +19,7 @@ from bot.core.timeparse import format_timestamp
 from bot.services._overview.action import NAME
 from bot.services._overview.data import cluster_data
 from bot.services._overview.findings import HEALTHY, is_standalone, is_unread, list_findings
+from bot.services._overview.snoozes import list_wide_snoozes
 from bot.services._overview.state import ClusterState, cpu_percent, memory_percent, sum_guests, sum_usage
 from bot.services.monitoring._figures import NodeFigures, find_fullest
 
@@ -57,7 +58,7 @@ class _Entry:
 
 def build_report(states: Sequence[ClusterState], *, with_nodes: bool, is_kept: bool) -> Report:
     """State times instead of ages if the report `is_kept`, since it is then read later."""
-    entries = sorted((_Entry(state, list_findings(state)) for state in states), key=lambda entry: entry.rank)
+    entries = sorted(map(_build_entry, states), key=lambda entry: entry.rank)
     in_full = entries
     if len(entries) > _MAX_IN_FULL:
         in_full = [entry for entry in entries[:_MAX_IN_FULL] if entry.level not in HEALTHY]
@@ -74,6 +75,15 @@ def build_report(states: Sequence[ClusterState], *, with_nodes: bool, is_kept: b
         data={"clusters": clusters},
         sections=tuple(sections),
     )
+
+
+def _build_entry(state: ClusterState) -> _Entry:
+    """Put wide snoozes before the other notes. The problems that they cover do not repeat them."""
+    narrow = [snooze for snooze in state.snoozes if not snooze.is_wide]
+    findings = list_findings(replace(state, snoozes=narrow))
+    notes_start = max(1, sum(finding.level not in HEALTHY for finding in findings))
+    findings[notes_start:notes_start] = list_wide_snoozes(state)
+    return _Entry(state, findings)
 
 
 def _verdict(entries: Sequence[_Entry]) -> tuple[Severity, Text]:
@@ -134,7 +144,7 @@ def _short_sections(entries: Sequence[_Entry], *, is_kept: bool) -> list[Section
 def _short_section(entry: _Entry) -> Section:
     """Its one button leads to the only thing that needs attention, or else to the whole cluster."""
     name = entry.state.name
-    title = _title(entry)
+    title = _join(_title(entry), *(finding.text for finding in list_wide_snoozes(entry.state)))
     if entry.level in HEALTHY:
         notes = [finding.text for finding in entry.findings[1:]] or [_count_up(entry.state)]
         title = _join(verbatim(name), *notes)
@@ -255,4 +265,5 @@ _LABELS = {
     "tasks": Text("Tasks"),
     "updates": Text("Updates"),
     "requests": Text("Requests"),
+    "snooze": Text("Snoozes"),
 }

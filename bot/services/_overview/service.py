@@ -187,7 +187,7 @@ class OverviewService:
                 is_stale=self._is_stale(name, snapshot),
                 slow=slow_facts.get(name, SlowFacts()),
                 requests=[request for request in requests if request.cluster == name],
-                snoozes=self.monitor.snoozes(name) if snapshot and snapshot.troubles else (),
+                snoozes=self.monitor.snoozes(name),
             )
             states.append(state)
         return states

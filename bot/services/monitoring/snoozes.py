@@ -111,6 +111,14 @@ def note_for(issue: HealthIssue, snoozes: Iterable[Snooze]) -> Text | None:
     return join_texts(notes, ". ") if notes else None
 
 
+def group_by_command(snoozes: Iterable[Snooze]) -> list[list[Snooze]]:
+    """Group the snoozes that one command set."""
+    groups: dict[tuple[int, str], list[Snooze]] = {}
+    for snooze in snoozes:
+        groups.setdefault((snooze.since_us, snooze.note.render("en")), []).append(snooze)
+    return list(groups.values())
+
+
 def name_targets(snoozes: Sequence[Snooze]) -> Text:
     """Name the cluster or the nodes that wide snoozes are for."""
     if any(snooze.is_for_cluster for snooze in snoozes):
