@@ -19,6 +19,7 @@ from bot.app import health as app_health
 from bot.app.factories import base, checkpoints, clock, feeds, monitoring, signing
 from bot.app.factories._overview import build_refresh_task
 from bot.app.factories._overview_posts import build_daily_posts
+from bot.app.factories._snoozes import build_snooze_handler
 from bot.app.factories.approvals import ApprovalServices, Dependencies, Dispatcher, build_approval_services
 from bot.app.factories.base import Connect
 from bot.app.health import BackgroundServices, WorkerCheck
@@ -257,7 +258,8 @@ def _register_handlers(app: AsyncApp, services: ApprovalServices, receiver: Comm
     """Register the Slack handlers for commands, buttons and forms."""
     flow, who = services.handler.workflow, services.users.who
     wizard = Wizard(app, receiver, flow.actions, services.ask, services.drafts, flow.resolve_line)
-    editor, filler = ConfEditor(app, receiver, flow, who), CommandFormHandler(app, receiver, flow, who)
+    editor = ConfEditor(app, receiver, flow, who)
+    filler = CommandFormHandler(app, receiver, flow, who, build_snooze_handler(flow, services.requests.engine, now_us))
     register_button_handlers(
         ButtonHandler(
             app,

@@ -16,6 +16,7 @@ from sqlalchemy import Engine
 
 from bot import store
 from bot.app.factories import signing
+from bot.app.factories._snoozes import build_snooze_handler
 from bot.app.factories.approvals import Dependencies, build_approval_services
 from bot.approvals.repository import RequestUpdate
 from bot.approvals.request import Request, State, Transition, Trigger
@@ -158,7 +159,8 @@ class SlackHarness:
         )
         wizard = Wizard(app, receiver, self.made.handler.workflow.actions, self.made.ask, self.made.drafts)
         editor = ConfEditor(app, receiver, self.made.handler.workflow, self.directory.who)
-        filler = CommandFormHandler(app, receiver, self.made.handler.workflow, self.directory.who)
+        snoozes = build_snooze_handler(self.made.handler.workflow, self.engine, self.now_us)
+        filler = CommandFormHandler(app, receiver, self.made.handler.workflow, self.directory.who, snoozes)
         opens = (wizard.open, editor.open, filler.open)
         register_button_handlers(
             ButtonHandler(app, receiver, self.requests, self.directory.who, self.made.approvals, opens)

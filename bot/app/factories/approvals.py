@@ -15,6 +15,7 @@ from sqlalchemy import Engine
 from bot import store
 from bot.app.factories import attachments, base, signing
 from bot.app.factories._safety import SafetyFactory
+from bot.app.factories._snoozes import build_snooze_handler
 from bot.app.factories.attachments import AttachmentBuilder
 from bot.app.factories.base import SHELL_TEAM, Connect, ShellDirectory
 from bot.app.verify_ledger import Verifier
@@ -48,13 +49,11 @@ from bot.services.execution.runner import Runner
 from bot.services.execution.step_monitor import StepMonitor
 from bot.services.inbox_worker import CommandHandler, HandledCommand
 from bot.services.monitoring.post_run import INTERVAL_S, DriftCheck, Reminders, ReminderSchedule
-from bot.services.monitoring.snooze_handler import SnoozeHandler
 from bot.services.monitoring.snoozes import ACK, SNOOZE
 from bot.services.periodic import InterruptibleSleep, ParallelTask, PeriodicTask
 from bot.services.request_timers import RequestTimers
 from bot.services.requests_command import CardPoster, RequestsHandler
 from bot.services.sharing import ReportSharing
-from bot.slack.outbound._snooze_notice import SnoozeNotices
 from bot.slack.outbound.notices import RequestNotices
 from bot.slack.views.modals import fits_in_modal
 
@@ -446,11 +445,7 @@ def with_snoozes(
     workflow: CommandProcessor, engine: Engine, clock: Clock, config: Config | None = None
 ) -> CommandProcessor:
     """Add `snooze` and `ack`, and their marks in health reports. `config` has the channels for announcements."""
-    snapshots = store.SqlSnapshotRepository(engine, clock)
-    handler = SnoozeHandler(workflow, store.SqlSnoozeRepository(engine, clock), snapshots, snapshots.open_issues, clock)
-    if config:
-        notices = SnoozeNotices(lambda cluster: config.clusters[cluster].watch_channel, config.slack.language)
-        handler = replace(handler, announce=notices.render)
+    handler = build_snooze_handler(workflow, engine, clock, config)
     return replace(
         workflow,
         own={SNOOZE: handler.answer, ACK: handler.answer, **workflow.own},

@@ -34,6 +34,7 @@ from bot.services.monitoring.snoozes import (
     SnoozeRepository,
     code_of,
     command_for,
+    group_by_command,
     note_for,
 )
 
@@ -41,6 +42,7 @@ MAX_SHOWN = 20
 MAX_BUTTONS = 5
 FRESH_US = 120 * SECOND_US
 _REPEAT_US = 120 * SECOND_US  # covers a double submission, and a command that another replica takes over
+_FORM_AGE_US = 3600 * SECOND_US  # the watch's longest interval
 _MARKED_ACTIONS = frozenset({"status", "diagnose"})
 _Problem = TypeVar("_Problem", bound=HealthIssue | Snooze)
 
@@ -63,9 +65,7 @@ class SnoozeHandler:
 
     def answer(self, command: Command, who: User, channel: str | None) -> Report:
         """Run a subcommand. Raise `UserError` if it is forbidden or names nothing that it applies to."""
-        cluster = self.processor.cluster_for(command.cluster, channel)
-        for needed in (command, parse(STATUS, self.processor.actions)):  # the replies reveal the cluster's health
-            policy.authorize(who, needed, cluster.name, self.processor.rules)
+        cluster = self._authorized_cluster(command, who, channel)
         if command.verb.name == "set":
             return self._set(command, who, cluster)
         if command.verb.name == "end":
@@ -74,6 +74,20 @@ class SnoozeHandler:
         return _list_report(
             command.action.name, cluster.name, issues, self.snoozes.active(cluster.name), command.args.duration
         )
+
+    def describe_problems(self, begun: Command, who: User, channel: str | None) -> tuple[dict[str, Text], list[str]]:
+        """Return the problems that an incomplete `snooze` selects, by name, and the names that match none.
+
+        Raises:
+            UserError: The user may not snooze them, or the cluster is unclear.
+        """
+        cluster = self._authorized_cluster(begun, who, channel)
+        words = begun.args["problem"]
+        # An alert's problems are stored, so its form need not wait for nodes that are down.
+        chosen, unknown = _select_to_snooze(words, self._current_issues(who, cluster, _FORM_AGE_US), cluster)
+        if unknown:
+            chosen, unknown = _select_to_snooze(words, self._current_issues(who, cluster), cluster)
+        return {" ".join([code_of(issue), *issue.subjects]): issue.text for issue in chosen}, unknown
 
     def mark(self, command: Command, cluster: ClusterName, report: Report) -> Report:
         """Add who, why and until when to a health report. Its findings and severities stay."""
@@ -93,6 +107,12 @@ class SnoozeHandler:
         report = _with_snoozes_in_advance(report, in_advance)
         findings = tuple(map(_with_marks, report.findings, marks))
         return replace(report, findings=findings, data={**report.data, "snoozes": shown} if shown else report.data)
+
+    def _authorized_cluster(self, command: Command, who: User, channel: str | None) -> Cluster:
+        cluster = self.processor.cluster_for(command.cluster, channel)
+        for needed in (command, parse(STATUS, self.processor.actions)):  # the replies reveal the cluster's health
+            policy.authorize(who, needed, cluster.name, self.processor.rules)
+        return cluster
 
     def _set(self, command: Command, who: User, cluster: Cluster) -> Report:
         kind, args = command.action.name, command.args
@@ -231,11 +251,8 @@ def _describe_limits(snoozes: Sequence[Snooze]) -> tuple[Text, ...]:
 
 def _with_snoozes_in_advance(report: Report, snoozes: Sequence[Snooze]) -> Report:
     """Add a line for each command that set some. The tersest form of a report leaves out its pairs."""
-    by_command: dict[tuple[int, str], list[Snooze]] = {}
-    for snooze in snoozes:
-        by_command.setdefault((snooze.since_us, snooze.note.render("en")), []).append(snooze)
     lines = []
-    for group in by_command.values():
+    for group in group_by_command(snoozes):
         names = abbreviate([snooze.node or snooze.cluster for snooze in group], MAX_SHOWN)
         lines.append(FOR_SUBJECT.format(subject=names, note=group[0].note))
     brief = report.brief

@@ -17,7 +17,8 @@ from bot.commands.processor import CommandProcessor
 from bot.core.action import NOT_QUERIED, PerNode
 from bot.core.i18n import Text, UserError
 from bot.core.identity import Account, User
-from bot.core.names import ClusterName
+from bot.core.names import ClusterName, truncate
+from bot.services.monitoring.snooze_handler import SKIPPED, SnoozeHandler
 from bot.slack.api.errors import CALL_ERRORS
 from bot.slack.handlers.app_home import calendar_of
 from bot.slack.handlers.buttons import NOT_OPENED, reply_privately
@@ -32,6 +33,7 @@ from bot.slack.views.command_form import (
     CommandMetadata,
     FormChoices,
     build_command_line,
+    command_name,
     form_arguments,
     read_inputs,
     render_command_form,
@@ -58,6 +60,7 @@ class CommandFormHandler:
     receiver: CommandReceiver
     workflow: CommandProcessor
     who: UserLookup
+    snoozes: SnoozeHandler | None = None
 
     async def on_command(self, body: Body) -> None:
         """Open the form if a slash command is incomplete. The command is also recorded and answered as usual."""
@@ -132,6 +135,8 @@ class CommandFormHandler:
     def _authorized_choices(self, command: Command, who: User, channel: str) -> FormChoices:
         """Return the form's choices. Raise `UserError` for unauthorized users, who must not see node names."""
         policy.authorize(who, command, None, self.workflow.rules)
+        if self.snoozes and command_name(command) == "snooze set" and command.args.get("problem"):
+            return _problem_choices(self.snoozes, command, who, channel)
         if not get_type_hints(command.verb.facts):
             closed = policy.forbidden_clusters(who, command, self.workflow.rules)
             readable = tuple(name for name in self.workflow.clusters if name not in closed)
@@ -144,6 +149,15 @@ class CommandFormHandler:
             return FormChoices(tuple(self.workflow.clusters))
         policy.authorize(who, command, cluster.name, self.workflow.rules)
         return FormChoices((cluster.name,), cluster.nodes.names)
+
+
+def _problem_choices(snoozes: SnoozeHandler, begun: Command, who: User, channel: str) -> FormChoices:
+    try:
+        problems, unknown = snoozes.describe_problems(begun, who, channel)
+    except UserError:  # the form shows what was typed, and its submission gets the error
+        return FormChoices()
+    hint = SKIPPED.format(words=truncate(", ".join(unknown), 200)) if unknown else None
+    return FormChoices(problems=problems, problems_hint=hint)
 
 
 def _with_link_owner(begun: Command, choices: FormChoices) -> Command:

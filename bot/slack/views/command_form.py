@@ -3,7 +3,8 @@
 from __future__ import annotations
 
 import shlex
-from collections.abc import Iterator, Mapping, Sequence
+import textwrap
+from collections.abc import Collection, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import Any
 
@@ -15,6 +16,7 @@ from bot.cluster.quorum.qdevice_args import DeviceAddress
 from bot.commands.link_owner import takes_node_from_links
 from bot.commands.parser import Command
 from bot.commands.usage import Parameter, common_options, field_label, options, positionals
+from bot.core.action import Json
 from bot.core.i18n import Language, Text, UserError
 from bot.core.names import NodeName
 from bot.core.timeparse import Calendar, local_time, parse_time_range
@@ -26,6 +28,9 @@ CHOICES_MAX = 100
 FIELDS_MAX = 80  # of the 100 blocks of a form
 VALUE_MAX = 500
 OPTION_MAX = 75
+_OPTION_VALUE_MAX = 150
+_CHECKBOXES_MAX = 10
+_PROBLEM = "problem"
 NODE_ADDRESS_TYPES = (Peer, LinkAddress)  # these take an existing address of a node
 PER_NODE_TYPES = {NodeAddress: "ADDRESS", NodeLinks: "ADDRESS,ADDRESS…"}  # typed as NODE=…, once for each
 ADDRESS_TYPES = frozenset({*NODE_ADDRESS_TYPES, *PER_NODE_TYPES, DeviceAddress})
@@ -48,6 +53,8 @@ class FormChoices:
         outside: Addresses of hosts that are not cluster nodes.
         told: Clusters whose audit events the user may read.
         calendar: The user's time zone and current time.
+        problems: The description of each problem that a snooze names, by its code and subjects.
+        problems_hint: Says which names match no problem.
     """
 
     clusters: Sequence[str] = ()
@@ -56,6 +63,8 @@ class FormChoices:
     outside: HostAddresses = field(default_factory=dict)
     told: Sequence[str] = ()
     calendar: Calendar | None = None
+    problems: Mapping[str, Text] = field(default_factory=dict)
+    problems_hint: Text | None = None
 
 
 def render_fields(word: Parameter, given: Any, where: FormChoices, language: Language) -> Iterator[Object]:
@@ -65,6 +74,8 @@ def render_fields(word: Parameter, given: Any, where: FormChoices, language: Lan
         yield from (_filter_field(f"{word.name}/{name}", value, where, language) for name, value in filters.items())
     elif word.kind in PER_NODE_TYPES and given is None and 0 < len(where.nodes) <= FIELDS_MAX:
         yield from (_node_field(word, node, where.addresses.get(node, ()), language) for node in where.nodes)
+    elif word.name == _PROBLEM and _fit_options(where.problems):
+        yield _problems_field(where, language)
     else:
         shown = (getattr(word.kind, "LABEL", None) or field_label(word.name)).render(language)
         yield _field(word.name, shown, _element(word, given, where, language)) | {"optional": word.optional}
@@ -96,7 +107,7 @@ def _element(word: Parameter, given: Any, where: FormChoices, language: Language
     element = _text_input(
         word.metavar + "…" * word.takes_rest, " ".join(map(str, given)) if isinstance(given, tuple) else given
     )
-    return {**element, "multiline": True} if word.name == "problem" else element  # a phone must show them all
+    return {**element, "multiline": True} if word.name == _PROBLEM else element  # a phone must show them all
 
 
 def _choices(word: Parameter, where: FormChoices) -> Mapping[str, str]:
@@ -124,6 +135,23 @@ def _node_field(word: Parameter, node: str, known: Sequence[str], language: Lang
         element = _text_input(PER_NODE_TYPES[word.kind], "")
         hint = {"hint": plain(ADDRESS_HINT.format(addresses=", ".join(known)).render(language))} if known else {}
     return _field(f"{word.name}/{node}", shown, element) | {"optional": True, **hint}
+
+
+def _fit_options(values: Collection[str]) -> bool:
+    return 0 < len(values) <= CHOICES_MAX and max(map(len, values)) <= _OPTION_VALUE_MAX
+
+
+def _problems_field(choices: FormChoices, language: Language) -> Object:
+    """Offer each problem in its alert's words, all selected. A long sentence continues in the option's description."""
+    options: list[Json] = []
+    for name, text in choices.problems.items():
+        sentence = clean(text.render(language).partition("\n")[0])
+        label, *rest = textwrap.wrap(sentence, OPTION_MAX, max_lines=2, placeholder=" …", break_on_hyphens=False)
+        options.append(option(name, label) | ({"description": plain(rest[0])} if rest else {}))
+    kind = "checkboxes" if len(options) <= _CHECKBOXES_MAX else "multi_static_select"
+    element: Object = {"type": kind, "options": options, "initial_options": options}
+    hint: Object = {"hint": plain(choices.problems_hint.render(language))} if choices.problems_hint else {}
+    return _field(_PROBLEM, _PROBLEMS_LABEL.render(language), element) | hint
 
 
 def _filter_field(block_id: str, given: str, where: FormChoices, language: Language) -> Object:
@@ -178,6 +206,7 @@ _ROLLOUT_LABELS = {
 NODE_ADDRESS_LABEL = Text("Address of {node}")
 ADDRESS_HINT = Text("Available: {addresses}")
 YES = Text("Yes")
+_PROBLEMS_LABEL = Text("Problems to silence")
 
 
 CALLBACK_ID = "filled"
@@ -250,7 +279,9 @@ def form_arguments(begun: Command) -> tuple[Parameter, ...]:
 def read_inputs(view: Mapping[str, Any]) -> dict[str, str]:
     """Return the non-empty values by block ID. A ticked checkbox reads as "yes"."""
     values = (view.get("state") or {}).get("values") or {}
-    given = {name: _value(next(iter(field.values()), {})) for name, field in values.items()}
+    given = {}
+    for name, states in values.items():
+        given[name] = _value(next(iter(states.values()), {}), separator=" " if name == _PROBLEM else ",")
     return {name: clean(value).strip() for name, value in given.items() if value}
 
 
@@ -303,11 +334,11 @@ def _section(text: Text, language: Language) -> Object:
     return {"type": "section", "text": plain(text.render(language))}
 
 
-def _value(state: Mapping[str, Any]) -> str:
-    """Return any input element's value. Multiple selections are joined with commas."""
+def _value(state: Mapping[str, Any], *, separator: str) -> str:
+    """Return any input element's value. Multiple selections are joined with the separator."""
     chosen = state.get("selected_options") or [state.get("selected_option") or {}]
     typed_in = state.get("value") or state.get("selected_date")
-    return str(typed_in or ",".join(str(one.get("value") or "") for one in chosen))
+    return str(typed_in or separator.join(str(one.get("value") or "") for one in chosen))
 
 
 NODE_HINT = Text("Leave empty to use the node that has the link addresses")
