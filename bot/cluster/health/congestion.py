@@ -16,6 +16,7 @@ from bot.core.names import NodeName
 from bot.core.units import SECOND_US
 
 RECENT_S = 300
+_CLEARS_US = 4000  # the latency below which an alert ends
 _LATE = "Token has not been received"
 _DELAY = re.compile(f"Retransmit List|{_LATE}")
 # A node that fails or joins causes one burst of these messages, so count the intervals that have any.
@@ -43,6 +44,12 @@ def check(facts: Facts, conf: CorosyncConf) -> Iterator[Finding]:
         yield with_evidence(found, log_evidence(late[0], _token_lines(delays[late[0]])[-1]))
     elif intervals >= _MIN_INTERVALS:
         yield with_evidence(Finding(Severity.WARNING, RETRANSMITTING.format(minutes=RECENT_S // 60), FIND_LOSS), quote)
+
+
+def links_near_limit(facts: Facts) -> Iterator[tuple[str]]:
+    conf = facts.views.file
+    if conf and any(_recent_delays(facts, node) for node in facts.views.ring):
+        yield from ((str(pair.link),) for pair in _pairs_in_use(facts, conf) if (pair.latency_us or 0) >= _CLEARS_US)
 
 
 def _recent_delays(facts: Facts, node: NodeName) -> list[LogLine]:

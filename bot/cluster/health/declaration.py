@@ -127,6 +127,7 @@ class Alert:
         outlasts_node: Whether it can end while the node in its key does not answer.
         worse: The kind that replaces this one, with the same parts.
         explained_by: Returns the keys of the alerts that make this one redundant, given its parts.
+        near_limit: Returns the parts of each key whose value is still too close to its limit for the alert to end.
         only_if: Selects the findings that alert. Notes never do.
         is_severe: Whether a warning cannot wait until morning. A Problem never does, unless it `can_wait`.
         severe_for: The keys or finding codes for which a warning is severe.
@@ -144,6 +145,7 @@ class Alert:
     outlasts_node: bool = False
     worse: str = ""
     explained_by: Callable[[Sequence[str]], Iterable[str]] = lambda _parts: ()
+    near_limit: Callable[[Facts], Iterable[Sequence[str]]] = lambda _facts: ()
     only_if: Callable[[Finding], bool] = lambda _finding: True
     is_severe: bool = False
     severe_for: tuple[str, ...] = ()

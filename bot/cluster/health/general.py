@@ -12,6 +12,7 @@ from bot.cluster.ha import checks, watchdog
 from bot.cluster.ha.commands import UNPROCESSED, check_commands
 from bot.cluster.ha.config import HaResources
 from bot.cluster.ha.status import Ha, Lrms
+from bot.cluster.health import _margins
 from bot.cluster.health import nodes as node_checks
 from bot.cluster.health._stuck_sync import SYNC_STUCK, check_sync
 from bot.cluster.health.declaration import (
@@ -402,12 +403,14 @@ NODES_CHECK = declare(
             {NODE: (node_checks.DISK_LOW,)},
             topic="disk",
             worse="disk-full",
+            near_limit=_margins.disks_near_low,
             resolved=Text("The root disk of {node} has enough free space"),
         ),
         Alert(
             "disk-full",
             {NODE: (node_checks.DISK_FULL,)},
             topic="disk",
+            near_limit=_margins.disks_near_full,
             resolved=Text("The root disk of {node} is no longer full"),
         ),
         Alert(
@@ -415,12 +418,14 @@ NODES_CHECK = declare(
             {NODE: (node_checks.INODES_LOW,)},
             topic="inodes",
             worse="inodes-full",
+            near_limit=_margins.inodes_near_low,
             resolved=Text("The root disk of {node} has enough free inodes"),
         ),
         Alert(
             "inodes-full",
             {NODE: (node_checks.INODES_FULL,)},
             topic="inodes",
+            near_limit=_margins.inodes_near_full,
             resolved=Text("The root disk of {node} has free inodes again"),
         ),
     ),

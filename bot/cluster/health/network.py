@@ -247,6 +247,7 @@ CHECK = declare(
         Alert(
             "congested",
             {_LINK: (congestion.CONGESTED,)},
+            near_limit=congestion.links_near_limit,
             unknown=_unread_for_congestion,
             resolved=Text("Link {link} is no longer congested"),
         ),

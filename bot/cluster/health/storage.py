@@ -6,6 +6,7 @@ import re
 from collections.abc import Iterable, Iterator
 from dataclasses import dataclass, field
 
+from bot.cluster.health._margins import is_near
 from bot.cluster.health.declaration import (
     NODE,
     Alert,
@@ -224,6 +225,20 @@ def _check_thin_pool(name: str, pool: ThinPool, subject: Subject) -> Iterator[Fi
         yield Finding(Severity.WARNING, METADATA_LOW.format(**values), GROW_METADATA.format(**values), subject=subject)
 
 
+def _storages_near(facts: Facts, limit_percent: int) -> Iterator[tuple[str, str]]:
+    for node, active in facts.active_storages.items():
+        for id_ in facts.enabled_storages(node):
+            if id_ in active and is_near(active[id_].percent, limit_percent):
+                yield node, id_
+
+
+def _metadata_near(facts: Facts, limit_percent: int) -> Iterator[tuple[str, str]]:
+    for node, pools in facts.thin_pools.by_node.items():
+        for name, pool in pools.by_name.items():
+            if is_near(pool.metadata_percent, limit_percent) and _first_on_pool(facts, node, name):
+                yield node, name
+
+
 def _zfs_error_reads(facts: Facts) -> tuple[PerNode[ZfsErrors], ...]:
     """Count a `zpool` that hangs as a failed read."""
     read = facts.read(ZfsErrors)
@@ -361,6 +376,7 @@ CHECK = declare(
             topic="storage",
             worse="space-full",
             explained_by=lambda parts: [" ".join(["storage", *parts])],
+            near_limit=lambda facts: _storages_near(facts, LOW_PERCENT),
             resolved=Text("Storage {storage} is no longer nearly full on {node}"),
         ),
         Alert(
@@ -368,6 +384,7 @@ CHECK = declare(
             {_STORAGE: (FULL,)},
             topic="storage",
             explained_by=lambda parts: [" ".join(["storage", *parts])],
+            near_limit=lambda facts: _storages_near(facts, FULL_PERCENT),
             resolved=Text("Storage {storage} is no longer full on {node}"),
         ),
         Alert(
@@ -376,6 +393,7 @@ CHECK = declare(
             topic="pools",
             unknown=_unknown_thin_pools,
             worse="metadata-full",
+            near_limit=lambda facts: _metadata_near(facts, METADATA_LOW_PERCENT),
             resolved=Text("The metadata of thin pool {pool} on {node} is no longer nearly full"),
         ),
         Alert(
@@ -383,6 +401,7 @@ CHECK = declare(
             {_POOL: (METADATA_FULL,)},
             topic="pools",
             unknown=_unknown_thin_pools,
+            near_limit=lambda facts: _metadata_near(facts, METADATA_FULL_PERCENT),
             resolved=Text("The metadata of thin pool {pool} on {node} is no longer full"),
         ),
         Alert(

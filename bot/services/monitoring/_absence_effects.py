@@ -4,16 +4,18 @@ from __future__ import annotations
 
 from collections.abc import Collection
 from collections.abc import Set as AbstractSet
+from dataclasses import replace
 
 from bot.cluster.ha.checks import MASTER_OFFLINE
 from bot.cluster.health.host.previous_boot import UNCLEAN_RESTART
 from bot.cluster.health.nodes import PMXCFS_ERROR
+from bot.cluster.health.shutdown import SHUTDOWN
 from bot.cluster.pveceph.health import _RESTART_EFFECTS, CLOCK_SKEW
 from bot.core.action import Severity
-from bot.core.units import MINUTE_US
+from bot.core.units import MINUTE_US, SECOND_US
 from bot.services.monitoring.incidents import IncidentEntry, MonitorState
 from bot.services.monitoring.run_effects import _MEMBERSHIP_KINDS, _RESTART_KINDS
-from bot.services.monitoring.snapshot import CEPH, MARGIN, OFF, HealthIssue
+from bot.services.monitoring.snapshot import CEPH, MARGIN, OFF, SILENT_KINDS, HealthIssue, HealthSnapshot
 
 SETTLE_US = 10 * MINUTE_US  # a node that is back explains new issues for this long
 _OF_THE_NODE = frozenset(
@@ -24,6 +26,28 @@ _CEPH_EFFECTS = frozenset({*_RESTART_EFFECTS, CLOCK_SKEW, "PG_AVAILABILITY"})
 
 def open_entries(memory: MonitorState) -> list[IncidentEntry]:
     return [line for incident in memory.incidents for line in incident.lines if line.over_us is None]
+
+
+def note_absences(memory: MonitorState, current: HealthSnapshot) -> MonitorState:
+    """Update `away_us`. A node that only the bot cannot reach is not away."""
+    away_us = {node: min(at_us, current.at_us) for node, at_us in memory.away_us.items()}  # the clock may be reset
+    for node, uptime_s in current.observed.uptime_s.items() if current.observed else ():
+        away_us[node] = max(away_us.get(node, 0), current.at_us - uptime_s * SECOND_US)
+    for issue in (*current.troubles, *current.planned):
+        if issue.kind in {OFF, SHUTDOWN}:
+            away_us[issue.subjects[0]] = current.at_us
+    return replace(memory, away_us=away_us)
+
+
+def is_part_of_any_outage(issue: HealthIssue) -> bool:
+    """Return whether an issue is the absence itself, its preparation or its report, whenever that is seen."""
+    return issue.kind in {*SILENT_KINDS, SHUTDOWN, UNCLEAN_RESTART, "was-off"} or _is_noout(issue)
+
+
+def _is_noout(issue: HealthIssue) -> bool:
+    if issue.kind != CEPH:
+        return False
+    return issue.subjects[0] == "OSD_FLAGS" or [part.owner for part in issue.faults] == ["flag any"]
 
 
 def follows_from_absence(
@@ -64,7 +88,7 @@ def _is_ceph_effect(
     check = issue.subjects[0]
     if issue.level is Severity.BAD:
         return False
-    if check == "OSD_FLAGS" or [part.owner for part in issue.faults] == ["flag any"]:
+    if _is_noout(issue):
         return True  # noout is set before the node leaves
     if check not in _CEPH_EFFECTS:
         return False

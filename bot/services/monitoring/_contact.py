@@ -23,6 +23,15 @@ class Silence:
 
 
 @dataclass(frozen=True)
+class Drops:
+    """Recent interruptions that were each too short for an alert. The times are those at which they ended."""
+
+    count: int
+    first_us: int
+    latest_us: int
+
+
+@dataclass(frozen=True)
 class Contact:
     """The circumstances of the last poll. All are empty in the state of 0.7.0.
 
@@ -40,6 +49,7 @@ class Contact:
     membership_timeout_us: int = 0
     absent: tuple[str, ...] = ()
     silence: Silence | None = None
+    drops: Drops | None = None
 
     @property
     def open_silence(self) -> Silence | None:
@@ -54,4 +64,6 @@ class Contact:
 def decode_contact(document: dict[str, Any]) -> Contact:
     names = {key: tuple(document.get(key, ())) for key in ("hosts", "absent")}
     silence = document.get("silence")
-    return Contact(**{**document, **names, "silence": silence and Silence(**silence)})
+    drops = document.get("drops")
+    decoded = {"silence": silence and Silence(**silence), "drops": drops and Drops(**drops)}
+    return Contact(**{**document, **names, **decoded})

@@ -1,8 +1,11 @@
-"""Keep one alert for a node that fails repeatedly, and limit its notifications. No I/O."""
+"""Keep one alert for a problem that keeps coming back, and limit its notifications. No I/O.
+
+A series follows the absences of a node with their effects, the losses of contact with a cluster, or one other issue.
+"""
 
 from __future__ import annotations
 
-from collections.abc import Collection, Sequence
+from collections.abc import Callable, Sequence
 from dataclasses import replace
 
 from bot.cluster.health._open_measures import RECOVERY
@@ -19,6 +22,7 @@ from bot.services.monitoring.snapshot import (
     OFF,
     QUORUM,
     SILENT_KINDS,
+    STATUS,
     HealthIssue,
     HealthSnapshot,
     freeze_text,
@@ -27,7 +31,7 @@ from bot.services.monitoring.snapshot import (
 _HOUR_US = 60 * MINUTE_US
 _POSTS_PER_HOUR = 3
 _POSTS_KEPT = 10
-_NODES_SHOWN = 3
+_SERIES_SHOWN = 3
 _MIN_PATIENCE_US = 5 * MINUTE_US
 _MAX_PATIENCE_US = 10 * MINUTE_US
 _JITTER_US = 2 * MINUTE_US  # polls see the start and the end of an issue late
@@ -43,32 +47,55 @@ _NODE_COMPLICATIONS = frozenset({RECOVERY, "ha-recovery", "start-failed", "units
 
 
 def follow_failures(memory: MonitorState, current: HealthSnapshot) -> MonitorState:
-    """Do what `follow_outage` does, and treat the failures of a flapping node as one outage."""
+    """Do what `follow_outage` does, and treat the recurrences of a problem as one incident."""
     memory = _count_failures(memory, current)
     for series in memory.failures:
-        memory = replace(memory, incidents=_reopen(memory.incidents, series, current))
+        memory = replace(memory, incidents=_reopen(memory, series, current))
     memory = follow_outage(memory, current)
     incidents = []
     for incident in memory.incidents:
         limited = _limit_notifications(incident, memory.failures, current)
         incidents.append(_with_recurrences(limited, memory.failures))
-    failures = tuple(_with_closed_alert(series, incidents) for series in memory.failures)
-    return replace(memory, incidents=tuple(incidents), failures=failures)
+    memory = replace(memory, incidents=tuple(incidents))
+    return replace(memory, closed_alerts=_alerts_to_keep(memory))
 
 
-def forget_failures(memory: MonitorState, nodes: Collection[str]) -> MonitorState:
-    """Stop following nodes. Their alerts keep the count, but not "stays down", which nothing would retract."""
-    final = [replace(series, is_down=False) if series.node in nodes else series for series in memory.failures]
+def forget_failures(memory: MonitorState, is_forgotten: Callable[[FailureSeries], bool]) -> MonitorState:
+    """Stop following some series. Their alerts keep the count, but not "stays down", which nothing would retract."""
+    kept = tuple(series for series in memory.failures if not is_forgotten(series))
+    final = [series if series in kept else replace(series, is_down=False) for series in memory.failures]
     incidents = tuple(_with_recurrences(incident, final) for incident in memory.incidents)
-    return replace(memory, incidents=incidents, failures=tuple(series for series in final if series.node not in nodes))
+    return replace(memory, incidents=incidents, failures=kept)
+
+
+def is_occurrence(line: IncidentEntry, series: FailureSeries) -> bool:
+    """Return whether an entry is the problem that a series counts, rather than an effect of it."""
+    issue = line.trouble
+    if series.about:
+        return issue.about == series.about
+    if series.node:
+        return issue.kind in SILENT_KINDS and issue.subjects[0] == series.node
+    return _has_no_witness(issue)
 
 
 def _count_failures(memory: MonitorState, current: HealthSnapshot) -> MonitorState:
-    known = {series.node: series for series in memory.failures if 0 <= current.at_us - series.seen_down_us < _HOUR_US}
+    recent = [series for series in memory.failures if 0 <= current.at_us - series.seen_down_us < _HOUR_US]
+    absences = _count_absences(memory, [series for series in recent if not series.about], current)
+    of_nodes = [series for series in absences if series.node]
+    lines = [line for line in open_entries(memory) if not any(_is_effect(line, node, current) for node in of_nodes)]
+    others = _count_other_issues(lines, [series for series in recent if series.about], memory, current)
+    failures = tuple(_with_posts(series, memory.incidents, current) for series in (*absences, *others))
+    return replace(memory, failures=failures)
+
+
+def _count_absences(memory: MonitorState, recent: list[FailureSeries], current: HealthSnapshot) -> list[FailureSeries]:
+    """One poll that finds a node back ends its failure, because the node has to boot."""
+    known = {series.node: series for series in recent}
     absences: dict[str, list[IncidentEntry]] = {node: [] for node in known}
     for line in open_entries(memory):
-        if line.trouble.kind in SILENT_KINDS and not _is_loss_of_contact(line.trouble, current):
-            absences.setdefault(line.trouble.subjects[0], []).append(line)
+        if line.trouble.kind in SILENT_KINDS:
+            node = "" if _is_loss_of_contact(line.trouble, current) else line.trouble.subjects[0]
+            absences.setdefault(node, []).append(line)
     failures = []
     for node, lines in absences.items():
         if any(line.is_snoozed for line in lines):
@@ -83,13 +110,45 @@ def _count_failures(memory: MonitorState, current: HealthSnapshot) -> MonitorSta
         elif seen:
             series = FailureSeries(node, seen[0].since_us, seen[0].since_us, current.at_us)
         if series:
-            failures.append(_with_posts(series, memory.incidents, current))
-    return replace(memory, failures=tuple(failures))
+            failures.append(series)
+    return failures
+
+
+def _count_other_issues(
+    lines: list[IncidentEntry], recent: list[FailureSeries], memory: MonitorState, current: HealthSnapshot
+) -> list[FailureSeries]:
+    """Count an occurrence as over only once it is resolved."""
+    by_key = {series.about: series for series in recent}
+    open_lines = {line.trouble.about: line for line in lines if line.trouble.kind not in SILENT_KINDS}
+    for about, series in by_key.items():
+        if series.is_down and about not in open_lines:
+            by_key[about] = _as_returned(series)
+    for about, line in open_lines.items():
+        known = by_key.get(about)
+        if line.is_snoozed:
+            by_key.pop(about, None)
+        elif known is None:
+            by_key[about] = FailureSeries("", line.since_us, line.since_us, current.at_us, about=about)
+        elif not known.is_down:
+            by_key[about] = _as_failed_again(known, line, current.at_us)
+        elif about not in memory.missed:
+            by_key[about] = replace(known, seen_down_us=current.at_us)
+    return [*by_key.values()]
+
+
+def _is_effect(line: IncidentEntry, series: FailureSeries, current: HealthSnapshot) -> bool:
+    """Return whether an issue is counted with a node. One that stays off for weeks does not explain every recurrence."""
+    until_us = min(series.seen_down_us, series.latest_us + _MAX_PATIENCE_US) + SETTLE_US
+    return line.since_us <= until_us and _came_with(line, series, current)
+
+
+def _has_no_witness(issue: HealthIssue) -> bool:
+    return issue.kind in SILENT_KINDS and issue.kind != OFF and issue.is_severe
 
 
 def _is_loss_of_contact(issue: HealthIssue, current: HealthSnapshot) -> bool:
     """Return whether a node is one of several whose state no member can tell."""
-    return issue.kind in SILENT_KINDS and issue.kind != OFF and issue.is_severe and len(current.mute) > 1
+    return _has_no_witness(issue) and len(current.mute) > 1
 
 
 def _is_present(line: IncidentEntry, current: HealthSnapshot) -> bool:
@@ -113,20 +172,24 @@ def _stays_down(series: FailureSeries) -> bool:
 
 
 def _is_unsettled(series: FailureSeries, at_us: int) -> bool:
+    """Return whether the limit applies. Only a node's effects outlast its failure."""
+    if series.about and not series.is_down:
+        return False
     return at_us - series.seen_down_us < SETTLE_US and not _stays_down(series)
 
 
-def _is_absence(line: IncidentEntry, series: FailureSeries) -> bool:
-    return line.trouble.kind in SILENT_KINDS and line.trouble.subjects[0] == series.node
-
-
 def _is_alert_of(incident: Incident, series: FailureSeries) -> bool:
-    return any(_is_absence(line, series) for line in incident.lines)
+    return any(is_occurrence(line, series) for line in incident.lines)
 
 
 def _came_with(line: IncidentEntry, series: FailureSeries, current: HealthSnapshot) -> bool:
     issue = line.trouble
-    if line.is_snoozed or line.since_us < series.first_us - _JITTER_US or _is_loss_of_contact(issue, current):
+    if line.is_snoozed or line.since_us < series.first_us - _JITTER_US:
+        return False
+    if not series.node:
+        # A single silent node has its own series.
+        return is_occurrence(line, series) and (bool(series.about) or len(current.mute) != 1)
+    if _is_loss_of_contact(issue, current):
         return False
     if issue.kind in _NODE_COMPLICATIONS:
         return series.node in issue.subjects
@@ -135,8 +198,17 @@ def _came_with(line: IncidentEntry, series: FailureSeries, current: HealthSnapsh
     return follows_from_absence(line, {series.node}, current.troubles)
 
 
-def _signature(issue: HealthIssue) -> str:
-    return f"{issue.about} {issue.level.value}"
+def _signatures(issue: HealthIssue, series: FailureSeries) -> set[str]:
+    """Return what makes an issue news. The guests and parts in a node's effects differ from one failure to the next."""
+    details = [issue.level.value]
+    if series.about:
+        details += [issue.code, *map(str, issue.subject.guests if issue.subject else ())]
+        details += [f"{fault.owner} {fault.storage} {fault.has_failed}" for fault in issue.faults]
+    return {f"{issue.about} {detail}" for detail in details}
+
+
+def _is_unannounced(issue: HealthIssue, series: FailureSeries) -> bool:
+    return not _signatures(issue, series).issubset(series.announced)
 
 
 def _with_posts(series: FailureSeries, incidents: Sequence[Incident], current: HealthSnapshot) -> FailureSeries:
@@ -147,7 +219,9 @@ def _with_posts(series: FailureSeries, incidents: Sequence[Incident], current: H
         lines = [line for line in incident.lines if _came_with(line, series, current)]
         if incident.ts and lines:
             posts.setdefault(incident.ts, current.at_us)
-            announced.update(_signature(line.trouble) for line in lines if not (line.is_due or line.is_held))
+            for line in lines:
+                if not (line.is_due or line.is_held):
+                    announced |= _signatures(line.trouble, series)
     return replace(series, posts=dict([*posts.items()][-_POSTS_KEPT:]), announced=tuple(sorted(announced)))
 
 
@@ -155,41 +229,60 @@ def _posts_left(series: FailureSeries, at_us: int) -> int:
     return _POSTS_PER_HOUR - sum(at_us - posted_us < _HOUR_US for posted_us in series.posts.values())
 
 
-def _reopen(incidents: tuple[Incident, ...], series: FailureSeries, current: HealthSnapshot) -> tuple[Incident, ...]:
-    """Merge all that a node's failures have raised into its alert, even if that was resolved."""
-    is_single_failure = series.count == 1 and _posts_left(series, current.at_us) > 0
+def _reopen(memory: MonitorState, series: FailureSeries, current: HealthSnapshot) -> tuple[Incident, ...]:
+    """Merge all that a series has raised into its alert, even if that was resolved."""
+    incidents = memory.incidents
+    is_single_failure = series.count == 1 and (not series.node or _posts_left(series, current.at_us) > 0)
     if is_single_failure or not _is_unsettled(series, current.at_us):
         return incidents
 
     def is_part(incident: Incident) -> bool:
         has_effect = any(line.over_us is None and _came_with(line, series, current) for line in incident.lines)
-        has_past_absence = any(line.over_us is not None and _is_absence(line, series) for line in incident.lines)
-        return has_effect or (has_past_absence and bool(incident.ts))
+        has_past_failure = any(line.over_us is not None and is_occurrence(line, series) for line in incident.lines)
+        return has_effect or (has_past_failure and bool(incident.ts))
 
     parts = [*filter(is_part, incidents)]
     if all(part.over_us is not None for part in parts):
         return incidents
-    messages = {ts for incident in incidents for ts in (incident.ts, *incident.earlier)}
-    if series.closed_alert and series.closed_alert.ts not in messages:
-        parts.append(series.closed_alert)
-    alert = merge_incidents(sorted(parts, key=lambda part: part.began_us)) if len(parts) > 1 else parts[0]
-    lines = [_as_recurrence(line, series, current) for line in alert.lines if not _is_stale(line, series)]
+    parts += [alert for alert in _closed_alerts(memory) if _is_alert_of(alert, series)][-1:]
+    alert = parts[0]
+    if len(parts) > 1:
+        alert = merge_incidents(sorted(parts, key=lambda part: part.began_us))
+        alert = replace(alert, verdict=current.verdicts[STATUS].state)
+    lines = [_as_recurrence(line, series, current) for line in alert.lines if not _is_stale(line, series, memory)]
     return (*(incident for incident in incidents if incident not in parts), replace(alert, lines=tuple(lines)))
 
 
-def _is_stale(line: IncidentEntry, series: FailureSeries) -> bool:
-    """Return whether an issue ended before the latest failure. Another node's absence ties that node to the alert."""
-    is_other_absence = line.trouble.kind in SILENT_KINDS and not _is_absence(line, series)
-    return line.over_us is not None and line.over_us < series.latest_us and not is_other_absence
+def _closed_alerts(memory: MonitorState) -> list[Incident]:
+    """Return the resolved alerts whose message no current incident has taken over."""
+    messages = {ts for incident in memory.incidents for ts in (incident.ts, *incident.earlier)}
+    return [alert for alert in memory.closed_alerts if alert.ts not in messages]
+
+
+def _alerts_to_keep(memory: MonitorState) -> tuple[Incident, ...]:
+    """Return the latest resolved alert of each series. Several series can share one."""
+    resolved = [incident for incident in memory.incidents if incident.ts and incident.over_us is not None]
+    alerts = [*_closed_alerts(memory), *resolved]
+    latest = set()
+    for series in memory.failures:
+        latest.update([alert.ts for alert in alerts if _is_alert_of(alert, series)][-1:])
+    return tuple(alert for alert in alerts if alert.ts in latest)
+
+
+def _is_stale(line: IncidentEntry, series: FailureSeries, memory: MonitorState) -> bool:
+    """Return whether an issue ended before the latest failure. That of another series ties it to the alert."""
+    if line.over_us is None or line.over_us >= series.latest_us:
+        return False
+    return not any(is_occurrence(line, other) for other in memory.failures if other is not series)
 
 
 def _as_recurrence(line: IncidentEntry, series: FailureSeries, current: HealthSnapshot) -> IncidentEntry:
     """Flag the news that an outage would only edit in, since nobody may be watching this alert."""
-    if line.over_us is not None or series.count == 1 or not _came_with(line, series, current):
+    if line.over_us is not None or series.count == 1 or series.about or not _came_with(line, series, current):
         return line
-    if line.trouble.kind == RECOVERY and _signature(line.trouble) not in series.announced:
+    if line.trouble.kind == RECOVERY and _is_unannounced(line.trouble, series):
         return replace(line, is_due=True)
-    is_down_again = _is_absence(line, series) and series.latest_us == current.at_us
+    is_down_again = is_occurrence(line, series) and series.latest_us == current.at_us
     return replace(line, is_held=True) if is_down_again and not line.is_due else line
 
 
@@ -207,9 +300,9 @@ def _hold_or_release(line: IncidentEntry, unsettled: Sequence[FailureSeries], cu
     if line.over_us is not None or not (line.is_due or line.is_held):
         return line
     causes = [series for series in unsettled if _came_with(line, series, current)]
-    nodes = {series.node for series in unsettled}
+    nodes = {series.node for series in unsettled if series.node}
     if not causes and line.trouble.kind == CEPH and follows_from_absence(line, nodes, current.troubles):
-        causes = [*unsettled]  # the daemons of several nodes
+        causes = [series for series in unsettled if series.node]  # the daemons of several nodes
     if line.is_held:
         has_lasted = not causes and line.resolution is None
         return replace(line, is_held=False, is_due=True) if has_lasted else line
@@ -219,39 +312,46 @@ def _hold_or_release(line: IncidentEntry, unsettled: Sequence[FailureSeries], cu
 
 
 def _may_notify(line: IncidentEntry, series: FailureSeries, nodes: set[str], current: HealthSnapshot) -> bool:
-    """Decide for one of the failing `nodes`. A state that is worse than any before notifies beyond the limit."""
+    """Decide for one series, while `nodes` are failing. A state that is worse than any before notifies beyond the limit."""
     issue = line.trouble
-    is_new = _signature(issue) not in series.announced
-    is_absence = _is_absence(line, series)
-    is_effect = follows_from_absence(line, nodes, current.troubles)
-    is_worse = issue.is_severe if is_absence else not is_effect
+    is_new = _is_unannounced(issue, series)
+    is_failure = is_occurrence(line, series)
+    if not series.node:
+        is_worse = True
+    else:
+        is_worse = issue.is_severe if is_failure else not follows_from_absence(line, nodes, current.troubles)
     if is_new and is_worse:
         return True
     posts_left = _posts_left(series, current.at_us)
     if series.count == 1 or issue.kind == QUORUM or (is_new and issue.is_severe):
         return posts_left > 0
-    # Once the team knows that the node flaps, the last message of the hour is saved for news.
-    return is_absence and not line.is_worse and posts_left > (0 if series.count == 2 else 1)
+    # Once the team knows that the problem flaps, the last message of the hour is saved for news.
+    return is_failure and not line.is_worse and posts_left > (0 if series.count == 2 else 1)
 
 
 def _with_recurrences(incident: Incident, failures: Sequence[FailureSeries]) -> Incident:
     flapping = [series for series in failures if series.count > 1 and _is_alert_of(incident, series)]
     if not flapping:
         return incident
-    sentences = []
-    for series in sorted(flapping, key=lambda series: not _stays_down(series))[:_NODES_SHOWN]:
-        template = _STAYS_DOWN if _stays_down(series) else _RECURRENCES
-        sentences.append(template.format(node=series.node, n=series.count, since=format_timestamp(series.first_us)))
-    text = freeze_text(join_texts(sentences, ". "))
+    flapping.sort(key=lambda series: (not _stays_down(series), -series.count))
+    shown = [series for series in flapping if not series.about][:_SERIES_SHOWN] or flapping[:1]
+    text = freeze_text(join_texts(map(_describe, shown), ". "))
     return incident if text == incident.recurrences else replace(incident, recurrences=text, is_told=False)
 
 
-def _with_closed_alert(series: FailureSeries, incidents: Sequence[Incident]) -> FailureSeries:
-    for incident in reversed(incidents):
-        if incident.ts and _is_alert_of(incident, series):
-            return replace(series, closed_alert=incident if incident.over_us is not None else None)
-    return series
+def _describe(series: FailureSeries) -> Text:
+    if series.node:
+        template = _STAYS_DOWN if _stays_down(series) else _RECURRENCES
+    elif series.about:
+        template = _PERSISTS if _stays_down(series) else _OCCURRENCES
+    else:
+        template = _STAYS_LOST if _stays_down(series) else _LOSSES
+    return template.format(node=series.node, n=series.count, since=format_timestamp(series.first_us))
 
 
 _RECURRENCES = Text("{node} has failed {n} times since {since}")
 _STAYS_DOWN = Text("{node} has failed {n} times since {since}, and now stays down")
+_OCCURRENCES = Text("This problem has occurred {n} times since {since}")
+_PERSISTS = Text("This problem has occurred {n} times since {since}, and now persists")
+_LOSSES = Text("The bot has lost contact {n} times since {since}. Check its network or VPN to this cluster")
+_STAYS_LOST = Text("The bot has lost contact {n} times since {since}, and the cluster now stays unreachable")

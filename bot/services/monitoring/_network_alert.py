@@ -14,10 +14,13 @@ from bot.core.action import Severity
 from bot.core.events import Event
 from bot.core.i18n import Text
 from bot.core.units import SECOND_US
+from bot.services.monitoring._absence_effects import open_entries
 from bot.services.monitoring._contact import Contact, Silence
+from bot.services.monitoring._flapping import follow_failures
+from bot.services.monitoring._unstable_link import UNSTABLE, update_warning
 from bot.services.monitoring._witnesses import GRACE_US
 from bot.services.monitoring.incidents import Incident, IncidentEntry, MonitorState, transition_events
-from bot.services.monitoring.snapshot import HealthIssue, freeze_text
+from bot.services.monitoring.snapshot import STATUS, HealthIssue, HealthSnapshot, Verdict, freeze_text
 
 CHANNEL_PREFIX = "#"
 _KIND = "cluster-unreachable"
@@ -26,7 +29,7 @@ _STRAGGLERS_US = 45 * SECOND_US  # how much later than the others a cluster may 
 
 
 def is_network_alert(incident: Incident) -> bool:
-    return any(line.trouble.kind == _KIND for line in incident.lines)
+    return any(line.trouble.kind in {_KIND, UNSTABLE} for line in incident.lines)
 
 
 def cluster_of(line: IncidentEntry) -> str:
@@ -58,7 +61,7 @@ class Fleet:
     def update_alerts(self, channel: str, memory: MonitorState) -> MonitorState:
         """Return the channel's state with the clusters that were lost or have returned."""
         incidents = [self._end_entries(channel, incident) for incident in memory.incidents]
-        listed = {cluster_of(line) for incident in incidents for line in incident.lines if line.over_us is None}
+        listed = {cluster_of(line) for incident in incidents for line in incident.lines if _is_lost(line)}
         new = []
         expects_more = False
         for cluster, state in sorted(self.states.items()):
@@ -75,7 +78,7 @@ class Fleet:
         is_recent = all(0 <= self.now_us - line.since_us < GRACE_US + _STRAGGLERS_US for line in new)
         if new and not (expects_more and is_recent):  # the notification should name them all
             incidents.append(Incident(self.now_us, tuple(new), freeze_text(_UNREACHABLE)))
-        return replace(memory, incidents=tuple(incidents))
+        return update_warning(channel, replace(memory, incidents=tuple(incidents)), self.states, self.now_us)
 
     def _simultaneous(self, cluster: str, silence: Silence, every_us: int) -> Iterator[Silence]:
         for name, state in self.states.items():
@@ -99,9 +102,20 @@ class Fleet:
         lines = []
         for line in incident.lines:
             contact = self.states.get(cluster_of(line), MonitorState()).contact
-            outcome = _outcome(contact, channel) if line.over_us is None else None
+            outcome = _outcome(contact, channel) if _is_lost(line) else None
             lines.append(replace(line, over_us=self.now_us, resolution=outcome) if outcome else line)
         return replace(incident, lines=tuple(lines), is_told=incident.is_told and tuple(lines) == incident.lines)
+
+
+def _is_lost(line: IncidentEntry) -> bool:
+    return line.trouble.kind == _KIND and line.over_us is None
+
+
+def follow_recurrences(memory: MonitorState, now_us: int) -> MonitorState:
+    """Apply the rule for flapping to a channel's alerts."""
+    issues = tuple(line.trouble for line in open_entries(memory))
+    verdicts = {STATUS: Verdict(Severity.BAD, freeze_text(_UNREACHABLE))}
+    return follow_failures(memory, HealthSnapshot(now_us, verdicts, issues))
 
 
 def ledger_events(before: MonitorState, after: MonitorState) -> Iterator[Event]:
@@ -135,13 +149,16 @@ def _outcome(contact: Contact, channel: str) -> Resolution | None:
 
 def _join_open_alert(incidents: list[Incident], new: list[IncidentEntry]) -> tuple[list[Incident], list[IncidentEntry]]:
     """Add the clusters that were lost before the last alert began. Return the others, which must notify."""
-    if not incidents or incidents[-1].over_us is not None:
+    alert = next((incident for incident in reversed(incidents) if any(map(_is_lost, incident.lines))), None)
+    if alert is None:
         return incidents, new
-    alert = incidents[-1]
-    named = set(map(cluster_of, alert.lines))
+    # A reopened alert also lists the clusters of the loss before.
+    named = {cluster_of(line) for line in alert.lines if not line.over_us or line.over_us >= alert.began_us}
     joining = [line for line in new if line.since_us <= alert.began_us and cluster_of(line) not in named]
-    alert = replace(alert, lines=(*alert.lines, *joining), is_told=alert.is_told and not joining)
-    return [*incidents[:-1], alert], [line for line in new if line not in joining]
+    kept = [line for line in alert.lines if cluster_of(line) not in map(cluster_of, joining)]
+    joined = replace(alert, lines=(*kept, *joining), is_told=alert.is_told and not joining)
+    incidents = [joined if incident is alert else incident for incident in incidents]
+    return incidents, [line for line in new if line not in joining]
 
 
 _UNREACHABLE = Text("No node responds, and other clusters were lost at the same time", code="watch.unreachable")

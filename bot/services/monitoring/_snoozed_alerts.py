@@ -9,9 +9,15 @@ from functools import cached_property
 from bot.cluster.health.brief import is_data_risk
 from bot.core.action import Finding, Severity
 from bot.core.units import SECOND_US
-from bot.services.monitoring._absence_effects import SETTLE_US, follows_from_absence, open_entries
-from bot.services.monitoring._flapping import forget_failures
-from bot.services.monitoring.incidents import IncidentEntry, MonitorState
+from bot.services.monitoring._absence_effects import (
+    SETTLE_US,
+    follows_from_absence,
+    is_part_of_any_outage,
+    note_absences,
+    open_entries,
+)
+from bot.services.monitoring._flapping import forget_failures, is_occurrence
+from bot.services.monitoring.incidents import FailureSeries, IncidentEntry, MonitorState
 from bot.services.monitoring.snapshot import (
     CEPH,
     OFF,
@@ -27,25 +33,21 @@ from bot.services.monitoring.snoozes import Snooze, is_snoozed, note_for
 
 def apply_snoozes(memory: MonitorState, snoozes: Sequence[Snooze], current: HealthSnapshot) -> MonitorState:
     """Mark each open issue. One that is no longer snoozed becomes due."""
+    memory = note_absences(memory, current)
     marker = _Marker(memory, snoozes, current)
     incidents = []
     for incident in memory.incidents:
         lines = tuple(marker.mark(line) if line.over_us is None else line for line in incident.lines)
         incidents.append(replace(incident, lines=lines, is_told=incident.is_told and lines == incident.lines))
     memory = replace(memory, incidents=tuple(incidents))
-    # Forget that a snoozed node has flapped, so that whatever outlasts the snooze notifies at once.
-    nodes = _snoozed_nodes(memory, snoozes)
-    return forget_failures(memory, nodes) if nodes else memory
+    # Forget that a snoozed problem has flapped, so that whatever outlasts the snooze notifies at once.
+    return forget_failures(memory, lambda series: _is_series_snoozed(series, memory, snoozes))
 
 
-def _snoozed_nodes(memory: MonitorState, snoozes: Sequence[Snooze]) -> set[str]:
-    """Return those of the recently failed nodes whose absence is snoozed."""
-    failed = {series.node for series in memory.failures}
-    if any(snooze.is_for_cluster for snooze in snoozes):
-        return failed
-    issues = [line.trouble for line in open_entries(memory) if line.is_snoozed]
-    silent = {issue.subjects[0] for issue in issues if issue.kind in SILENT_KINDS}
-    return failed & (silent | {snooze.node for snooze in snoozes})
+def _is_series_snoozed(series: FailureSeries, memory: MonitorState, snoozes: Sequence[Snooze]) -> bool:
+    if series.node and any(snooze.is_for_cluster or snooze.node == series.node for snooze in snoozes):
+        return True
+    return any(line.is_snoozed and is_occurrence(line, series) for line in open_entries(memory))
 
 
 @dataclass(frozen=True)
@@ -91,7 +93,7 @@ class _Marker:
 
     def _wider_snooze(self, line: IncidentEntry, snoozes: Sequence[Snooze]) -> Snooze | None:
         """Return the snooze of a node or of the cluster that covers an issue."""
-        of_nodes = [snooze for snooze in snoozes if snooze.node]
+        of_nodes = [snooze for snooze in snoozes if snooze.node and self._is_at_work(snooze.node, snooze, line)]
         for group in (*([snooze] for snooze in of_nodes), of_nodes):
             if group and self._follows_from(line, {snooze.node for snooze in group}):
                 return min(group, key=lambda snooze: snooze.until_us)
@@ -103,7 +105,18 @@ class _Marker:
         if not is_data_risk(Finding(issue.level, text.with_code(issue.code or "watch.ongoing"))):
             return of_cluster
         members = self.current.observed.online if self.current.observed else ()
-        return of_cluster if self._follows_from(line, {*members, *self._away, *issue.subjects}) else None
+        nodes = {node for node in (*members, *self._away, *issue.subjects) if self._is_at_work(node, of_cluster, line)}
+        return of_cluster if self._follows_from(line, nodes) else None
+
+    def _is_at_work(self, node: str, snooze: Snooze, line: IncidentEntry) -> bool:
+        """Return whether the work on a snoozed node can explain an issue, given when that began."""
+        away_us = self.memory.away_us.get(node, 0)
+        if is_part_of_any_outage(line.trouble) or line.since_us <= away_us + SETTLE_US:
+            return True
+        if away_us >= snooze.since_us:
+            return False  # the node had come back and settled
+        # The node has not left yet. It may be about to, or be rewired while it runs.
+        return not line.trouble.is_severe or self.current.at_us < snooze.since_us + SETTLE_US
 
     def _follows_from(self, line: IncidentEntry, nodes: set[str]) -> bool:
         is_ceph_recovering = line.is_snoozed and line.trouble.kind == CEPH

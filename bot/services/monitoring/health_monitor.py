@@ -22,12 +22,13 @@ from bot.core.time_windows import is_within
 from bot.core.units import MINUTE_US, SECOND_US
 from bot.services._measure_record import with_measures
 from bot.services.clock import host_clock
-from bot.services.monitoring import _early_polls, _orphaned_alerts, snapshot
+from bot.services.monitoring import _early_polls, _orphaned_alerts, _sightings, snapshot
 from bot.services.monitoring._contact import Contact
 from bot.services.monitoring._flapping import follow_failures
-from bot.services.monitoring._network_alert import CHANNEL_PREFIX, Fleet, cluster_of, ledger_events
+from bot.services.monitoring._network_alert import CHANNEL_PREFIX, Fleet, cluster_of, follow_recurrences, ledger_events
 from bot.services.monitoring._shutdowns import follow_shutdowns
 from bot.services.monitoring._snoozed_alerts import apply_snoozes
+from bot.services.monitoring._unstable_link import count_drops, is_unstable
 from bot.services.monitoring._witnesses import OVERDUE_US, Witnesses
 from bot.services.monitoring.incidents import (
     Incident,
@@ -174,7 +175,7 @@ class HealthMonitor:
     def tend_alerts(self) -> None:
         """Update the alerts that belong to no watched cluster: those of a channel, and orphaned ones."""
         states = self.snapshots.states()
-        channels = {state.contact.channel for state in states.values() if state.contact.held_silence}
+        channels = {state.contact.channel for state in states.values() if _concerns_channel(state.contact)}
         orphans = {}
         for name, state in states.items():
             if name in self.watched:
@@ -287,13 +288,15 @@ class HealthMonitor:
         held = self._held_keys(name, witnesses, snoozes)
         lease = self._with_sightings(lease, now, held, is_early=is_early)
         memory = self._evaluate(lease, now, is_in_outage=is_in_outage).memory
-        suspected = {key: before.suspected.get(key, at_us) for key, at_us in memory.suspected.items()}
+        suspected = _sightings.suspected_after(before, memory, witnesses)
+        missed = _sightings.missed_after(before, memory, witnesses)
         contact = self._contact(name, witnesses, is_held=not _silence_keys(witnesses, snoozes).isdisjoint(suspected))
+        contact = replace(contact, drops=count_drops(before, now, snoozes))
         ahead_us = _early_polls.time_ahead_us(before, now.at_us, watched.every_us)
         if contact.open_silence or before.contact.open_silence:  # keep the early polls for real failures
             ahead_us = min(ahead_us, before.ahead_us)
         meant = (*(key for key in memory.meant if key.split()[0] != RETURNED), *returned)
-        memory = replace(memory, meant=meant, suspected=suspected, ahead_us=ahead_us, contact=contact)
+        memory = replace(memory, meant=meant, suspected=suspected, missed=missed, ahead_us=ahead_us, contact=contact)
         memory = replace(memory, shutdowns=shutdowns)
         lease = replace(lease, memory=memory)
         if not self.snapshots.keep(lease, now, [*transition_events(name, before, memory)]):
@@ -304,17 +307,20 @@ class HealthMonitor:
             memory = follow_failures(memory, now)
             memory = add_impacts(add_power(memory, now), now, self._cluster(name), self.rules)
         self._notify(replace(lease, memory=memory), watched)
-        if contact.held_silence or before.contact.held_silence:
+        if _concerns_channel(contact) or _concerns_channel(before.contact):
             self._update_network_alert(watched.channel)
 
     def _with_sightings(
         self, lease: MonitorLease, now: HealthSnapshot, held: Collection[str], *, is_early: bool
     ) -> MonitorLease:
-        """Select what this poll may confirm: a dead node, and if a whole interval has passed, what the last one saw."""
-        witnessed = _early_polls.witnessed_issues(lease.memory, now, self._losses(ClusterName(lease.cluster)))
-        sightings = witnessed if is_early else {**lease.memory.suspected, **witnessed}
-        suspected = {key: at_us for key, at_us in sightings.items() if key not in held}
-        missed = () if is_early else lease.memory.missed
+        """Select what this poll may confirm: a dead node, and what was first seen a whole interval ago."""
+        name = ClusterName(lease.cluster)
+        witnessed = _early_polls.witnessed_issues(lease.memory, now, self._losses(name))
+        latest_us = now.at_us - self.watched[name].every_us
+        earlier = {key: at_us for key, at_us in lease.memory.suspected.items() if not is_early or at_us <= latest_us}
+        suspected = {key: at_us for key, at_us in {**earlier, **witnessed}.items() if key not in held}
+        # On a link that keeps dropping, the polls after a reconnection may be the only ones that see anything.
+        missed = () if is_early and not lease.memory.contact.open_silence else lease.memory.missed
         return replace(lease, memory=replace(lease.memory, suspected=suspected, missed=missed))
 
     def _held_keys(self, name: ClusterName, witnesses: Witnesses, snoozes: Sequence[Snooze]) -> set[str]:
@@ -349,16 +355,20 @@ class HealthMonitor:
                 return
             updated = replace(lease, memory=self._fleet().update_alerts(channel, lease.memory))
             if self.snapshots.keep(updated, events=[*ledger_events(lease.memory, updated.memory)]):
-                self._notify(updated, WatchSettings(channel, mentions=self._on_call_for(channel, updated.memory)))
+                memory = follow_recurrences(updated.memory, self.now_us())
+                self._notify(replace(lease, memory=memory), self._channel_settings(channel, memory))
 
-    def _on_call_for(self, channel: str, memory: MonitorState) -> tuple[str, ...]:
+    def _channel_settings(self, channel: str, memory: MonitorState) -> WatchSettings:
         """Include the clusters whose next poll adds them to the message, because that edit notifies nobody."""
-        named = {cluster_of(line) for incident in memory.incidents if not incident.ts for line in incident.lines}
+        pending = [incident for incident in memory.incidents if incident.unannounced or not incident.ts]
+        named = {cluster_of(line) for incident in pending for line in incident.lines}
         mentions: list[str] = []
+        hours = set()
         for name, watched in self.watched.items():
             if watched.channel == channel and (name in named or self._cut_off_since(name)):
                 mentions += watched.mentions
-        return tuple(dict.fromkeys(mentions))
+                hours.add(watched.hours)
+        return WatchSettings(channel, hours=min(hours, default=""), mentions=tuple(dict.fromkeys(mentions)))
 
     def _close_alerts(self, lease: MonitorLease) -> MonitorLease:
         """End all incidents, and keep those whose messages are still to be edited."""
@@ -509,6 +519,11 @@ class HealthMonitor:
                 break
             incident = replace(incident, retired=(*incident.retired, ts))
         return incident
+
+
+def _concerns_channel(contact: Contact) -> bool:
+    """Return whether a cluster may belong in an alert about the bot's network."""
+    return bool(contact.held_silence) or is_unstable(contact)
 
 
 def _silence_keys(witnesses: Witnesses, snoozes: Sequence[Snooze]) -> set[str]:

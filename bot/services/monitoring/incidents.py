@@ -19,10 +19,11 @@ from bot.services.monitoring._contact import Contact, decode_contact
 from bot.services.monitoring.guest_faults import Fault, Faults
 from bot.services.monitoring.resolution import cleared_guests, describe_resolution
 from bot.services.monitoring.run_effects import predicts_no_margin
-from bot.services.monitoring.snapshot import MARGIN, OFF, STATUS, HealthIssue, HealthSnapshot, decode_issue
+from bot.services.monitoring.snapshot import MARGIN, OFF, STATUS, WORSE, HealthIssue, HealthSnapshot, decode_issue
 
 _RANK = (Severity.BAD, Severity.WARNING)
 _NIGHT_US = 12 * 60 * MINUTE_US
+_STORAGE_KINDS = frozenset({"storage", "space", "space-full"})
 
 
 @dataclass(frozen=True)
@@ -49,7 +50,7 @@ class IncidentEntry:
         cleared: The guests that the issue names but no longer affects.
         began_us: When its own incident began, if that was merged into a later one. The ledger names this time.
         is_outdated: Whether later events have made its text untrue.
-        is_held: Whether it came with a flapping node, and notifies only if it lasts.
+        is_held: Whether it is part of a series of failures, and notifies only if it lasts.
     """
 
     trouble: HealthIssue
@@ -117,7 +118,7 @@ class Incident:
         retired: Those of `earlier` that point to this one, or cannot be edited.
         replaced_by: The current message's timestamp, in the copy that is sent to retire the message `ts`.
         newer_disks: The nodes that hold newer disks of recovered guests.
-        recurrences: How often its nodes have failed, if more than once.
+        recurrences: How often its problems have occurred, if more than once.
     """
 
     began_us: int
@@ -157,15 +158,17 @@ class Incident:
 
 @dataclass(frozen=True)
 class FailureSeries:
-    """The failures of a node that followed each other within an hour.
+    """The occurrences of a problem that followed each other within an hour.
 
     Attributes:
+        node: The node, if the problem is its absence.
+        about: Otherwise the problem's key. Both are empty for the loss of contact with the whole cluster.
         latest_us: When the latest failure began.
-        seen_down_us: The last poll that found the node down.
+        seen_down_us: The last poll that found the problem.
         longest_us: The length of the longest recurrence that is over.
-        posts: The time of each recent message about the node, by its timestamp in Slack.
-        announced: The key and severity of each issue that those messages reported.
-        closed_alert: The node's resolved alert, which a recurrence reopens.
+        posts: The time of each recent message about the problem, by its timestamp in Slack.
+        announced: What those messages reported: each issue's key with its severity, code, guests and parts.
+        closed_alert: Unused. Version 0.8.0 stored here what is now in `MonitorState.closed_alerts`.
     """
 
     node: str
@@ -178,6 +181,7 @@ class FailureSeries:
     posts: Mapping[str, int] = field(default_factory=dict)
     announced: tuple[str, ...] = ()
     closed_alert: Incident | None = None
+    about: str = field(default="", kw_only=True)
 
 
 @dataclass(frozen=True)
@@ -195,10 +199,12 @@ class MonitorState:
 
     Attributes:
         judged_us: The time of the last evaluated snapshot.
-        suspected: Issues seen only once, with the time.
+        suspected: Issues seen only once, with the time. A poll that cannot check one keeps it.
         missed: Open issues, or faults of those that follow guests, that were absent once.
         meant: Issues that an approved plan caused on purpose, and the nodes that have been back after an outage.
         ahead_us: How far early polls have put the watch ahead of one poll per interval.
+        closed_alerts: The resolved alerts of `failures`, which a recurrence reopens.
+        away_us: By node, when it was last seen offline or shutting down, or booted.
     """
 
     judged_us: int = 0
@@ -210,6 +216,8 @@ class MonitorState:
     failures: tuple[FailureSeries, ...] = field(default=(), kw_only=True)
     contact: Contact = field(default_factory=Contact, kw_only=True)
     shutdowns: tuple[Shutdown, ...] = field(default=(), kw_only=True)
+    closed_alerts: tuple[Incident, ...] = field(default=(), kw_only=True)
+    away_us: Mapping[str, int] = field(default_factory=dict, kw_only=True)
 
     @property
     def text(self) -> str:
@@ -219,7 +227,10 @@ class MonitorState:
 
 def decode_state(text: str) -> MonitorState:
     document = json.loads(text) if text else {}
-    document["failures"] = tuple(map(_decode_series, document.get("failures", ())))
+    failures = document.get("failures", ())
+    closed = [*document.get("closed_alerts", ()), *filter(None, (series["closed_alert"] for series in failures))]
+    document["closed_alerts"] = tuple(map(_decode_incident, closed))
+    document["failures"] = tuple(map(_decode_series, failures))
     document["contact"] = decode_contact(document.get("contact", {}))
     document["shutdowns"] = tuple(Shutdown(**entry) for entry in document.get("shutdowns", ()))
     keys = {name: tuple(document.get(name, ())) for name in ("missed", "meant")}
@@ -260,6 +271,8 @@ def update_incidents(
         for one in sight.troubles
         if one.about not in memory.meant and _is_news(one, opened.get(one.about, []), reported)
     ]
+    # A value that has dipped just below its limit is no news while the alert for that limit is open.
+    new = [issue for issue in new if _worse_key(issue) not in opened or _worse_key(issue) not in sight.near_limit]
     unexpected = [issue for issue in new if issue.about not in meant and not is_excused(issue)]
     missed = tuple(dict.fromkeys(name for each in opened.values() for name in _absent(each, sight, is_excused)))
     # The alert for a node stays open until it can show what the node's recovery has left to do.
@@ -281,7 +294,13 @@ def update_incidents(
         ),
         _add_entries(*_join_failed_night(incidents, confirmed, reported, sight.at_us), sight),
         failures=memory.failures,
+        closed_alerts=memory.closed_alerts,
+        away_us=memory.away_us,
     )
+
+
+def _worse_key(issue: HealthIssue) -> str:
+    return " ".join([WORSE.get(issue.kind, ""), *issue.subjects])
 
 
 def transition_events(cluster: str, before: MonitorState, after: MonitorState) -> Iterator[Event]:
@@ -301,7 +320,7 @@ def transition_events(cluster: str, before: MonitorState, after: MonitorState) -
         for kind, lines in ((EventType.INCIDENT_BEGAN, new), (EventType.INCIDENT_OVER, over)):
             if lines:
                 about: list[Json] = [line.trouble.about for line in lines]
-                descriptions = [line.trouble.text.render("en") for line in lines]
+                descriptions = dict.fromkeys(line.trouble.text.render("en") for line in lines)
                 guests = {vmid for line in lines if line.trouble.subject for vmid in line.trouble.subject.guests}
                 detail: dict[str, Json] = {
                     "about": about,
@@ -326,7 +345,8 @@ def _unmerged(state: MonitorState) -> Iterator[Incident]:
 
 
 def _in_both_languages(texts: list[Text]) -> Json:
-    joined = join_texts(texts, "; ")
+    distinct = {text.render("en"): text for text in texts}
+    joined = join_texts(distinct.values(), "; ")
     return {"en": joined.render("en"), "fr": joined.render("fr")}
 
 
@@ -413,8 +433,9 @@ def _name(issue: HealthIssue, fault: Fault) -> str:
 
 
 def _resolve(incident: Incident, over: Collection[str], snapshot: HealthSnapshot) -> Incident:
+    ended = [line.trouble for line in incident.lines if line.over_us is None and line.trouble.about in over]
     lines = tuple(
-        _describe(_resolve_entry(line, over, snapshot.at_us), snapshot) if line.over_us is None else line
+        _describe(_resolve_entry(line, over, snapshot.at_us), snapshot, ended) if line.over_us is None else line
         for line in incident.lines
     )
     if [line.over_us for line in lines] == [line.over_us for line in incident.lines]:
@@ -423,11 +444,18 @@ def _resolve(incident: Incident, over: Collection[str], snapshot: HealthSnapshot
     return replace(incident, lines=lines, verdict=snapshot.verdicts[STATUS].state, is_told=False)
 
 
-def _describe(line: IncidentEntry, snapshot: HealthSnapshot) -> IncidentEntry:
+def _describe(line: IncidentEntry, snapshot: HealthSnapshot, ended: list[HealthIssue]) -> IncidentEntry:
     if line.over_us is None:
         return replace(line, cleared=cleared_guests(line.trouble, snapshot))
-    resolution = describe_resolution(line.trouble, snapshot, since_us=line.since_us)
+    nodes = [issue.subjects[0] for issue in ended if _is_same_storage_fault(issue, line.trouble)]
+    resolution = describe_resolution(line.trouble, snapshot, since_us=line.since_us, nodes=nodes)
     return replace(line, resolution=resolution, cleared=(), is_outdated=False)
+
+
+def _is_same_storage_fault(issue: HealthIssue, other: HealthIssue) -> bool:
+    """Return whether two issues come from one finding about a storage, which has a key for each of its nodes."""
+    is_same_storage = issue.kind in _STORAGE_KINDS and issue.subjects[1:] == other.subjects[1:]
+    return is_same_storage and issue.kind == other.kind and issue.text == other.text
 
 
 def _resolve_entry(line: IncidentEntry, over: Collection[str], at_us: int) -> IncidentEntry:
@@ -489,7 +517,7 @@ def _add_entries(
     """Open a new incident for unrelated issues, because editing an existing message notifies nobody."""
     verdict = snapshot.verdicts[STATUS].state
     causes = [(line, _related_incident(incidents, line)) for line in lines]
-    found = tuple(_extend(one, [line for line, cause in causes if cause is one], verdict) for one in incidents)
+    found = tuple(_extend(one, [line for line, cause in causes if cause is one], snapshot) for one in incidents)
     new = tuple(line for line, cause in causes if cause is None)
     return (*found, Incident(snapshot.at_us, new, verdict)) if new else found
 
@@ -503,10 +531,16 @@ def _related_incident(incidents: tuple[Incident, ...], line: IncidentEntry) -> I
     return last if any(one.is_severe >= line.trouble.is_severe for one in alerted) else None
 
 
-def _extend(incident: Incident, lines: list[IncidentEntry], verdict: Text) -> Incident:
+def _extend(incident: Incident, lines: list[IncidentEntry], snapshot: HealthSnapshot) -> Incident:
     if not lines:
         return incident
-    return replace(incident, lines=(*incident.lines, *lines), verdict=verdict, is_told=False)
+    earlier = []
+    for line in incident.lines:
+        # Further nodes report a shared storage: all its entries get the text that names them all.
+        latest = _latest(line.trouble, snapshot)
+        has_spread = latest and any(_is_same_storage_fault(latest, new.trouble) for new in lines)
+        earlier.append(replace(line, trouble=latest) if latest and has_spread else line)
+    return replace(incident, lines=(*earlier, *lines), verdict=snapshot.verdicts[STATUS].state, is_told=False)
 
 
 def rank(level: Severity) -> int:
@@ -529,8 +563,7 @@ def _decode_entry(document: dict[str, Any]) -> IncidentEntry:
 
 
 def _decode_series(document: dict[str, Any]) -> FailureSeries:
-    alert = document["closed_alert"] and _decode_incident(document["closed_alert"])
-    return FailureSeries(**{**document, "announced": tuple(document["announced"]), "closed_alert": alert})
+    return FailureSeries(**{**document, "announced": tuple(document["announced"]), "closed_alert": None})
 
 
 def _decode_incident(document: dict[str, Any]) -> Incident:

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from dataclasses import replace
 
 from bot.cluster.health import registry
@@ -16,14 +16,16 @@ from bot.services.monitoring.snapshot import OFF, WORSE, HealthIssue, HealthSnap
 _DETECTION_US = 2 * MINUTE_US  # a node can boot again before the watch reports its absence
 
 
-def describe_resolution(issue: HealthIssue, snapshot: HealthSnapshot | None = None, *, since_us: int = 0) -> Resolution:
+def describe_resolution(
+    issue: HealthIssue, snapshot: HealthSnapshot | None = None, *, since_us: int = 0, nodes: Sequence[str] = ()
+) -> Resolution:
     """Say what is true now that an issue, open since `since_us`, is absent.
 
-    Without a snapshot, say only what follows from its absence.
+    Without a snapshot, say only what follows from its absence. `nodes` are all those on which it has ended together.
     """
     alert = registry.ALERTS[issue.kind][1] if issue.kind in registry.ALERTS else Alert(issue.kind, {})
     parts, guests = _key_parts(alert, issue), issue.subject.guests if issue.subject else ()
-    found = Resolution(_declared_text(alert, issue, parts))
+    found = Resolution(_declared_text(alert, issue, {**parts, "node": ", ".join(nodes)} if nodes else parts))
     if snapshot and snapshot.observed:
         members = snapshot.observed.online
         removed = [parts[name] for name in _NODE_PARTS if name in parts and members and parts[name] not in members]

@@ -190,6 +190,7 @@ class HealthSnapshot:
         can_power_on: Whether nodes are silent, all with a BMC that responds. Not stored.
         newer_disks: The nodes that hold newer disks which `return --keep-disks` can keep. Not stored.
         protections: By node, the command that keeps replication from overwriting its newer disks. Not stored.
+        near_limit: The keys whose value is too close to its limit for an alert to end. Not stored.
     """
 
     at_us: int
@@ -207,6 +208,7 @@ class HealthSnapshot:
     can_power_on: bool = field(default=False, kw_only=True, compare=False)
     newer_disks: tuple[str, ...] = field(default=(), kw_only=True, compare=False)
     protections: Mapping[str, str] = field(default_factory=dict, kw_only=True, compare=False)
+    near_limit: tuple[str, ...] = field(default=(), kw_only=True, compare=False)
 
     @property
     def _is_blind(self) -> bool:
@@ -220,7 +222,7 @@ class HealthSnapshot:
         """
         kind, *names = about.split()
         present = {issue.about for issue in (*self.troubles, *self.planned)}
-        is_seen = any(_covers(key, kind, names) for key in present)
+        is_seen = about in self.near_limit or any(_covers(key, kind, names) for key in present)
         is_explained = not present.isdisjoint(_explanations(about))
         alert = _ALERTS.get(kind, _UNDECLARED)
         topics, names = _TOPICS_OF.get(kind, (kind,)), [] if alert.outlasts_node else names
@@ -230,6 +232,15 @@ class HealthSnapshot:
         is_unchecked = any(_split(gap)[0] in topics and {*_split(gap)[1]} <= {*names} for gap in self.unchecked)
         is_unverified = not alert.outlasts_node and self._is_unverified(kind, about.split()[1:])
         return self._is_blind or is_seen or is_explained or is_unchecked or is_unverified
+
+    def has_not_checked(self, about: str) -> bool:
+        """Return whether this poll says nothing about an issue. What a node showed as it went down is void."""
+        kind, names = _split(about)
+        leaving = {OFF, shutdown.SHUTDOWN}
+        away = {issue.subjects[0] for issue in (*self.troubles, *self.planned) if issue.kind in leaving}
+        if kind in SILENT_KINDS | leaving or (_is_outage_kind(kind) and not away.isdisjoint(names)):
+            return False
+        return replace(self, troubles=(), planned=(), near_limit=()).may_still_have(about)
 
     def may_still_have_fault(self, issue: HealthIssue, fault: Fault) -> bool:
         """Return whether a part of an issue persists or could not be checked, wherever its guest is now."""
@@ -267,6 +278,7 @@ class HealthSnapshot:
             document["can_power_on"],
             document["newer_disks"],
             document["protections"],
+            document["near_limit"],
         )
         return json.dumps(document)
 
@@ -353,7 +365,13 @@ def build_snapshot(facts: Facts, at_us: int, runs: Sequence[Request] = ()) -> He
         can_power_on=can_power_on_all(reports[STATUS].data),
         newer_disks=_keepable_disks(facts),
         protections=_protections(facts, runs),
+        near_limit=tuple(_keys_near_limit(facts)),
     )
+
+
+def _keys_near_limit(facts: Facts) -> Iterator[str]:
+    for kind, alert in _ALERTS.items():
+        yield from (" ".join([kind, *parts]) for parts in alert.near_limit(facts))
 
 
 def _protections(facts: Facts, runs: Sequence[Request]) -> dict[str, str]:
@@ -429,7 +447,11 @@ def with_outage(snapshot: HealthSnapshot, outage: Finding, *, is_in_effect: bool
 
 def follows_from_outage(issue: HealthIssue) -> bool:
     """Return whether powering the whole cluster off and on can cause the issue."""
-    return issue.kind in _OUTAGE_KINDS or issue.kind.startswith("ha-")
+    return _is_outage_kind(issue.kind)
+
+
+def _is_outage_kind(kind: str) -> bool:
+    return kind in _OUTAGE_KINDS or kind.startswith("ha-")
 
 
 def _observe(facts: Facts) -> Observed:

@@ -177,11 +177,13 @@ def _assemble(parts: list[_Part], kept: list[_Part], language: Language) -> list
 
 def _report_parts(cluster: str, incident: Incident, language: Language) -> list[_Part]:
     """Return all that the message can say, starting with its headline."""
-    if is_network_alert(incident):
-        return [_Part(render_network_alert(incident, language), _Priority.ESSENTIAL)]
     if incident.replaced_by:
-        return [_Part(block_kit.paragraph(_REPLACED.format(cluster=cluster).render(language)), _Priority.ESSENTIAL)]
-    lines = _ranked(incident)
+        subject = _NETWORK if is_network_alert(incident) else cluster
+        return [_Part(block_kit.paragraph(_REPLACED.format(cluster=subject).render(language)), _Priority.ESSENTIAL)]
+    if is_network_alert(incident):
+        alert = _Part(render_network_alert(incident, language), _Priority.ESSENTIAL)
+        return [alert, *_recurrence_parts(incident, language)]
+    lines = _without_repeats(_ranked(incident))
     impacts = [impact for impact in _dead_nodes(incident) if impact.text]
     states_margin = False
     if impacts and lines[0].trouble.kind == OFF:
@@ -197,13 +199,33 @@ def _report_parts(cluster: str, incident: Incident, language: Language) -> list[
         parts += [*_outlook_parts(impacts, language), *_impact_parts(impacts, language)]
     holders = sorted({*incident.newer_disks, *incident.protections})
     parts += _warning_parts(_NEWER_DISKS, holders if incident.over_us is None else (), language)
-    if incident.recurrences:
-        words = block_kit.clean(incident.recurrences.render(language))
-        parts.insert(1, _Part([block_kit.rich(*block_kit.localize_dates(words), text=words)], _Priority.ESSENTIAL))
+    parts[1:1] = _recurrence_parts(incident, language)
     parts += _issue_parts(incident, lines, language)
     if not states_margin:
         parts.append(_Part(block_kit.pairs(((CLUSTER_LABEL, incident.verdict),), language), _Priority.STATE))
     return [*parts, _Part(_render_replacement_note(incident, language), _Priority.HISTORY)]
+
+
+def _without_repeats(lines: list[IncidentEntry]) -> list[IncidentEntry]:
+    """State a finding about a shared storage once, although it has an entry for each node."""
+    statements = set()
+    kept = []
+    for line in lines:
+        is_over = line.over_us is not None or line.resolution is not None
+        text = line.outcome.text if is_over else line.trouble.text
+        note = line.note.render("en") if line.note and not is_over else ""
+        statement = (text.render("en"), note)
+        is_of_storage = line.trouble.subject is not None and bool(line.trouble.subject.storage)
+        if not (is_of_storage and statement in statements):
+            kept.append(line)
+        statements.add(statement)
+    return kept
+
+
+def _recurrence_parts(incident: Incident, language: Language) -> Iterator[_Part]:
+    if incident.recurrences:
+        words = block_kit.clean(incident.recurrences.render(language))
+        yield _Part([block_kit.rich(*block_kit.localize_dates(words), text=words)], _Priority.ESSENTIAL)
 
 
 def _dead_nodes(incident: Incident) -> list[NodeImpact]:
@@ -497,6 +519,7 @@ _NODES_DOWN = Text("{nodes} are down")
 _NODES_DOWN_WITH_GUESTS = Text("{nodes} are down with {n} {n:guest|guests}")
 _UNCONFIRMED = Text("still being watched")
 _REPLACED = Text("{cluster}: a newer message below has replaced this alert.")
+_NETWORK = Text("The bot's network")
 _OPEN_CURRENT = Text("Open the current alert")
 _LEAVE_TO_HA = Text("HA needs 2 to 3 min. Do not start or move HA guests by hand")
 ONGOING = Text("{cluster}: {what}")

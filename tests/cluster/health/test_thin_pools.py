@@ -60,3 +60,15 @@ def test_alert_stays_open_while_the_pool_is_inactive(kind):
     key = f"{kind} pve02 nvme/pool0"
     assert watch("0-control", inactive()).may_still_have(key)
     assert not watch("0-control", inactive("  nvme:pool0:twi-aotz--:30.00:2.10\n")).may_still_have(key)
+
+
+@pytest.mark.parametrize(
+    ("percent", "open_kinds"),
+    [(92.5, ["metadata", "metadata-full"]), (91.5, ["metadata"]), (77.5, ["metadata"]), (76.5, [])],
+)
+def test_metadata_alert_ends_below_its_limit(percent, open_kinds):
+    changes = with_storage(FAST, (None, None, None))
+    changes["pve02"] |= {"lvs": f"  nvme:pool0:twi-aotz--:10.00:{percent}\n"}
+    current = watch("0-control", changes)
+    kinds = [kind for kind in ("metadata", "metadata-full") if current.may_still_have(f"{kind} pve02 nvme/pool0")]
+    assert kinds == open_kinds

@@ -1,17 +1,19 @@
-"""A flapping node has one alert and few notifications, and hides no other fault. Each poll is made by a new bot."""
+"""A flapping problem has one alert and few notifications, and hides no other fault. Each poll is made by a new bot."""
 
+import json
 from dataclasses import replace
 
 import pytest
 
 from bot.core.units import MINUTE_US
 from bot.services.monitoring.guest_faults import Fault
-from bot.store import SqlLedger
+from bot.services.monitoring.incidents import decode_state
+from bot.store import SqlLedger, SqlSnapshotRepository
 from tests.demo.request_cards import blocks_text
 from tests.drills.deployment import Deployment
 from tests.drills.drill import Drill
 from tests.services.monitoring import test_alerts
-from tests.services.monitoring.test_alerts import BAD, DEAD, MENTIONS, issue
+from tests.services.monitoring.test_alerts import BAD, DEAD, DISK, MENTIONS, WARNING, issue
 
 pytestmark = pytest.mark.integration
 channel = test_alerts.channel
@@ -46,6 +48,17 @@ OTHER_FAULTS = (
     issue("zfs pve04 rpool", "storage.zfs-degraded"),
     issue("recovery pve04", "recovery.replication-unsynced"),
 )
+
+
+NFS = tuple(issue(f"storage {node} nfs", "storage.inactive", BAD) for node in ("pve01", "pve02"))
+LINK = issue("link 1 pve01 pve02", "link.down")
+
+
+def recur(channel, times, *issues, down=2):
+    for _ in range(times):
+        channel.sees(*issues, times=down)
+        channel.sees()
+    return len(channel.messages)
 
 
 def flap(channel, times, *issues, down=2, up=3):
@@ -109,6 +122,59 @@ def test_failure_after_a_calm_hour_is_a_new_alert(channel):
     channel.at_us += 60 * MINUTE_US
     assert MENTIONS in channel.sees(DEAD)[2]
     assert ["has failed" in alert for alert in current_alerts(channel)] == [True, False]
+
+
+@pytest.mark.parametrize(("issues", "down"), [((LINK,), 2), (NFS, 5)])
+def test_any_recurring_problem_reopens_its_alert(channel, issues, down):
+    assert recur(channel, 4, *issues, down=down) == 2
+    (alert,) = current_alerts(channel)
+    assert "occurred 4 times" in alert
+    kinds = [row.kind for row in SqlLedger(channel.engine, channel.now_us).page() if issues[0].about in row.body]
+    assert kinds == ["incident.began", "incident.over"] * 4
+
+
+def test_recurrence_that_persists_notifies_once(channel):
+    recur(channel, 2, *NFS)
+    assert len(channel.sees(*NFS, times=5)) == 2
+    assert MENTIONS in channel.sees(*NFS, times=1)[2]
+    assert len(channel.sees(*NFS, times=3)) == 3
+
+
+@pytest.mark.parametrize(
+    ("usual", "worse"),
+    [
+        (DISK, (issue("disk-full pve01", "disk.root-full", BAD),)),
+        (replace(NFS[0], level=WARNING), NFS[:1]),
+        (NFS[0], NFS),
+        (osds_down("pve01"), (osds_down("pve02"),)),
+        (issue("guests pve01", "guest.failed", BAD, 100), (issue("guests pve01", "guest.failed", BAD, 101),)),
+    ],
+)
+def test_worse_recurrence_notifies_at_once(channel, usual, worse):
+    assert recur(channel, 3, usual) == 2
+    assert MENTIONS in channel.sees(*worse)[2]
+
+
+def test_problems_of_one_alert_that_recur_in_turn_keep_it(channel):
+    recur(channel, 2, *NFS)
+    recur(channel, 1, NFS[0])
+    assert recur(channel, 1, NFS[1]) == 2
+
+
+def test_one_poll_that_misses_a_lasting_problem_is_no_recurrence(channel):
+    channel.sees(LINK)
+    channel.sees(times=1)
+    assert len(channel.sees(LINK, times=7)) == 1
+
+
+def test_closed_alert_stored_by_0_8_0_is_kept(channel):
+    flap(channel, 1)
+    memory = SqlSnapshotRepository(channel.engine, channel.now_us).states()["lab"]
+    stored = json.loads(memory.text)
+    (series,) = stored["failures"]
+    (series["closed_alert"],) = stored.pop("closed_alerts")
+    del series["about"], stored["away_us"], stored["contact"]["drops"]
+    assert decode_state(json.dumps(stored)) == replace(memory, away_us={})
 
 
 @pytest.mark.parametrize("cluster", ["3 ha bmcs", "2"])

@@ -2,6 +2,7 @@
 
 import pytest
 
+from bot.core.units import MINUTE_US
 from bot.services.monitoring.snoozes import SNOOZE
 from bot.store import SqlSnoozeRepository
 from tests.services.monitoring import test_alerts
@@ -10,6 +11,7 @@ from tests.services.monitoring.test_flapping import (
     DEGRADED,
     EFFECTS,
     MARGIN,
+    NFS,
     OTHER,
     OTHER_FAULTS,
     QUORUM,
@@ -18,6 +20,7 @@ from tests.services.monitoring.test_flapping import (
     current_alerts,
     flap,
     osds_down,
+    recur,
 )
 from tests.services.monitoring.test_health_monitor import MonitorHarness
 from tests.services.monitoring.test_snooze_handler import Site
@@ -47,6 +50,55 @@ def test_snooze_of_a_node_leaves_other_faults(channel, fault):
 def test_node_that_is_online_explains_nothing(channel, fault):
     channel.set(SNOOZE, DEAD)
     assert len(channel.sees(fault)) == 1
+
+
+@pytest.mark.parametrize(
+    ("target", "fault"),
+    [
+        (DEAD, STORAGE),
+        (DEAD, issue("daemons pve04 pveproxy", "service.not-running", BAD)),
+        (DEAD, osds_down("pve04")),
+        (CLUSTER, STORAGE),
+    ],
+)
+def test_fault_after_the_node_has_settled_alerts(channel, target, fault):
+    channel.set(SNOOZE, target)
+    channel.sees(DEAD)
+    channel.sees()
+    channel.at_us += 10 * MINUTE_US
+    assert len(channel.sees(fault)) == 1
+
+
+def test_later_outage_and_its_lasting_effects_stay_covered(channel):
+    channel.set(SNOOZE, DEAD)
+    for issues in [(DEAD,), (), (DEAD, *EFFECTS), (STORAGE,)]:
+        channel.sees(*issues)
+    channel.at_us += 30 * MINUTE_US
+    assert channel.sees(STORAGE, UNCLEAN) == []
+
+
+def test_node_that_never_leaves_hides_only_minor_effects(channel):
+    link = issue("link 1 pve01 pve04", "link.down")
+    channel.set(SNOOZE, DEAD)
+    assert channel.sees(link, STORAGE) == []
+    channel.at_us += 10 * MINUTE_US
+    (text,) = channel.sees(link, STORAGE, times=1)
+    assert STORAGE.about in text.splitlines()[0]
+
+
+def test_absence_of_one_snoozed_node_does_not_cover_another(channel):
+    channel.set(SNOOZE, DEAD)
+    channel.set(SNOOZE, OTHER)
+    channel.at_us += 10 * MINUTE_US
+    assert len(channel.sees(OTHER, STORAGE)) == 1
+
+
+def test_flapping_problem_alerts_at_once_when_its_snooze_ends(channel):
+    posts = recur(channel, 3, NFS[0])
+    channel.set(SNOOZE, NFS[0])
+    assert len(channel.sees(NFS[0])) == posts
+    channel.snoozes.clear()
+    assert len(channel.sees(NFS[0], times=1)) == posts + 1
 
 
 def test_two_snoozed_nodes_explain_their_joint_effects(channel):
