@@ -65,6 +65,8 @@ class Recording:
                 raise UserError(_USES_STORED_DATA)
             if command.action.name in processor.own:
                 raise UserError(_READS_NO_NODE.format(action=command.action.name))
+            if (name := f"{command.action.name} {command.verb.name}") in processor.own:
+                raise UserError(_NO_READ.format(command=name))
             if command.verb.change is not None and not command.dry_run:
                 raise UserError(_NEEDS_DRY_RUN)
 
@@ -246,6 +248,7 @@ def _redact_json(value: Json, key: str = "") -> Json:
 
 _NEEDS_DRY_RUN = Text("--record works only with reads and dry runs. Add --dry-run. No request was created.")
 _USES_STORED_DATA = Text("`overview` uses stored data, so it cannot be recorded. Record `diagnose` instead.")
+_NO_READ = Text("`{command}` is not a read, so it cannot be recorded")
 _READS_NO_NODE = Text("`{action}` reads no node, so it cannot be recorded. Run it without --record.")
 _EXISTS = Text("{path} already exists. Give --record the name of a new file.")
 _NOT_WRITTEN = Text("Cannot write the recording to {path}: {why}")

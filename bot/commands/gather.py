@@ -20,6 +20,7 @@ from bot.cluster.operations._departures import with_baseline
 from bot.cluster.operations._observation import Baseline, Observation, WantedRead
 from bot.cluster.operations._observed_measures import apply_observation, find_missing_reads
 from bot.cluster.pve.members import Members
+from bot.cluster.pve.task_history import TaskHistory
 from bot.cluster.quorum.quorumtool import Quorum
 from bot.cluster.quorum.views import ClusterViews, QuorumWithMeasures
 from bot.commands._read_log import OutputDigest as OutputDigest  # noqa: PLC0414 - its public name
@@ -244,6 +245,7 @@ class FactCollector:
         is_for_change: Whether to also read what shows that a node can run a step.
         fitness: The faults that the latest facts show. Their `ClusterViews` have them too.
         clocks: The clocks among the latest facts.
+        load_dismissals: Loads the dismissed failures, which every `TaskHistory` gets.
     """
 
     nodes: NodeReader
@@ -269,6 +271,7 @@ class FactCollector:
     is_for_change: bool = False
     fitness: Fitness = field(default_factory=Fitness)
     clocks: PerNode[Clock] = NOT_QUERIED
+    load_dismissals: Callable[[], Mapping[str, Text]] = field(default=dict, kw_only=True)
 
     def silent_nodes(self) -> dict[NodeName, NodeUnreachableError]:
         """Return the nodes that have answered no read so far, not even with a refusal."""
@@ -415,6 +418,23 @@ class FactCollector:
             facts = _with_field(facts, path, self._read_in_batches(kind, owner, nodes))
         for path, collect in on_bmc.items():
             facts = _with_field(facts, path, collect())
+        return self._with_dismissals(facts, kinds)
+
+    def _with_dismissals(self, facts: Any, kinds: Mapping[str, Any]) -> Any:
+        reads = {}
+        for path, kind in kinds.items():
+            if KEY_MARK not in path and isinstance(kind, type) and issubclass(kind, TaskHistory):
+                reads[path] = reduce(getattr, path.split("."), facts)
+        histories = (history for read in reads.values() for history in read.by_node.values())
+        if not any(task.has_failed for history in histories for task in history.tasks):
+            return facts
+        try:
+            dismissals = self.load_dismissals()
+        except UserError:  # without the database, a dismissed failure warns again
+            return facts
+        for path, read in reads.items() if dismissals else ():
+            by_node = {node: replace(history, dismissals=dismissals) for node, history in read.by_node.items()}
+            facts = _with_field(facts, path, replace(read, by_node=by_node))
         return facts
 
     def _read_with_fallbacks(

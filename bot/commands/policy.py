@@ -112,6 +112,7 @@ RISKS: Mapping[tuple[str, str], Risk] = {
     ("replication", "disable"): Risk.DESTRUCTIVE,
     ("replication", "enable"): Risk.DESTRUCTIVE,
     ("tasks", "tasks"): Risk.READ,
+    ("tasks", "dismiss"): Risk.CHANGE,  # like a snooze, it takes effect without a request
     ("logs", "logs"): Risk.READ,
     ("ceph", "ceph"): Risk.READ,
     ("impact", "impact"): Risk.READ,
@@ -129,6 +130,7 @@ RISKS: Mapping[tuple[str, str], Risk] = {
 OPT_IN_ACTIONS = frozenset({"daemon", "guest", "logs", "power", "poweroff", "recover", "run"})
 """`logs` and the others' changes are off until a rule enables them, so that an upgrade opens none to the workspace."""
 
+_DISMISS = ("tasks", "dismiss")
 _POWER_ON = ("power", "on")
 _DAEMON_RESTART = ("daemon", "restart")  # destructive for pve-cluster
 _RAISED_BY_ACCEPT = frozenset({_POWER_ON, ("guest", "start"), ("maintenance", "enter"), ("maintenance", "leave")})
@@ -197,6 +199,8 @@ def _listed_risk(command: Command) -> Risk:
 def governing_actions(command: Command) -> tuple[str, ...]:
     """Return the actions whose rules apply. `--fence` cuts a node's power, so it also needs what `power off` needs."""
     name = policy_name(command.action.name, command.verb.name)
+    if (command.action.name, command.verb.name) == _DISMISS:
+        return name, "snooze"  # it silences alerts too
     return (name, *(["power"] if getattr(command.args, "fence", False) else []))
 
 
@@ -350,6 +354,7 @@ def requester_groups(action: str, verb: str, cluster: ClusterName | None, rules:
     actions = (
         policy_name(action, verb),
         *(["power"] if action in {"expected", "recover"} else []),
+        *(["snooze"] if (action, verb) == _DISMISS else []),
     )  # see `governing_actions`
     risks = (risk, Risk.DESTRUCTIVE) if (action, verb) in {*_RAISED_BY_ACCEPT, _DAEMON_RESTART} else (risk,)
     return {group for rule in rules if _matches_any(rule, actions, risks, cluster) for group in rule.groups}

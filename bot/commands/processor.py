@@ -97,6 +97,7 @@ class Cluster:
         cache: The slow reads that commands and the health watch share.
         bmcs: The nodes' BMCs, if any is configured.
         load_measures: Loads the record of its open measures.
+        load_dismissals: Loads who dismissed which failed tasks.
     """
 
     name: ClusterName
@@ -113,6 +114,7 @@ class Cluster:
     cache: SlowReader | None = None
     bmcs: BmcClient | None = None
     load_measures: Callable[[], LoadedMeasures] | None = None
+    load_dismissals: Callable[[], Mapping[str, Text]] = field(default=dict, kw_only=True)
 
     def background_collector(self) -> FactCollector:
         """Return a collector for the health watch, which starts slow reads but never waits for them."""
@@ -124,6 +126,7 @@ class Cluster:
             cache_policy=BACKGROUND,
             bmcs=self.bmcs,
             load_measures=self.load_measures,
+            load_dismissals=self.load_dismissals,
         )
 
 
@@ -150,7 +153,7 @@ class CommandProcessor:
     """The entry point for commands, bound to one configuration.
 
     Attributes:
-        own: Handlers, by action name, for actions that query no node.
+        own: Handlers, by action name, for actions that query no node, and by "ACTION SUBCOMMAND" for single subcommands.
         carried_out: Executors for those actions' plans, which have no cluster and no steps.
         mark: Adds snoozes and acknowledgements to the report of a read.
         now_us: The clock against which a rollout's times are resolved. Only rollouts need it.
@@ -288,8 +291,8 @@ class CommandProcessor:
     ) -> Response:
         self._authorize(user, command, None)
         self.precheck(command)
-        if command.action.name in self.own:
-            return self._local_response(base, command, self.own[command.action.name](command, user, channel))
+        if handler := self.own.get(command.action.name) or self.own.get(f"{command.action.name} {command.verb.name}"):
+            return self._local_response(base, command, handler(command, user, channel))
         if command.action.name == "help":
             return replace(base, report=self._help(command, user, channel))
         if field_types(command.verb.facts) == {}:
@@ -670,6 +673,7 @@ class CommandProcessor:
             outage=partial(self._outage, cluster, command),
             bmcs=cluster.bmcs,
             load_measures=cluster.load_measures,
+            load_dismissals=cluster.load_dismissals,
             is_for_change=command.verb.change is not None,
         )
 

@@ -80,6 +80,7 @@ class EventType(StrEnum):
     INCIDENT_UNACKNOWLEDGED = "incident.unacknowledged"  # withdrawn before its expiry
     INCIDENT_SNOOZED = "incident.snoozed"
     INCIDENT_UNSNOOZED = "incident.unsnoozed"  # ended before its expiry
+    TASK_DISMISSED = "task.dismissed"
 
 
 @dataclass(frozen=True)

@@ -71,4 +71,5 @@ EVENT_DESCRIPTIONS: Mapping[str, Text] = {
     EventType.INCIDENT_UNACKNOWLEDGED: Text("acknowledgement withdrawn"),
     EventType.INCIDENT_SNOOZED: Text("problem snoozed"),
     EventType.INCIDENT_UNSNOOZED: Text("snooze ended early"),
+    EventType.TASK_DISMISSED: Text("failed task dismissed"),
 }

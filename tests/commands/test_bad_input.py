@@ -202,6 +202,7 @@ STRANGERS = {
 
 
 EXAMPLES = {
+    str: "qmclone",
     Number: "2",
     NodeName: "pve01",
     ClusterName: "pve-prod",

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from bot.actions.tasks import facts, report
+from bot.actions.tasks import dismiss, facts, report
 from bot.core.action import Action, Subcommand
 from bot.core.i18n import Text
 
@@ -21,11 +21,24 @@ ACTION = Action(
             on=lambda args: (args.node,) if args.node else None,
             followup_reads=facts.followup_reads,
         ),
+        Subcommand(
+            name="dismiss",
+            summary=Text("Dismiss the warning about a failed task"),
+            args=dismiss.Args,
+            facts=facts.Facts,
+            report=dismiss.report,
+            followup_reads=dismiss.followup_reads,
+        ),
     ),
     help=Text(
         "Reads each node's task index and the logs of failed tasks, for the last 7 days unless you give `--days`. "
         "Repeated failures are shown once, and a failure is resolved once the same task succeeds. A task that ends "
         "with warnings has not failed. `--all` also lists resolved failures and consoles."
     ),
-    examples=("tasks", "tasks 101", "tasks --node pve02 --days 30 --all"),
+    examples=(
+        "tasks",
+        "tasks 101",
+        "tasks --node pve02 --days 30 --all",
+        'tasks dismiss qmclone 101 --reason "not needed"',
+    ),
 )

@@ -51,16 +51,21 @@ class _Verdict:
     is_dismissed: bool = False
 
 
-def find_failures(args: Args, facts: Facts, vmid: int | None) -> list[Failure]:
-    """Return the failures of one guest or of all: unresolved, dismissed, faultless, then resolved, each newest first."""
+def find_failures(args: Args, facts: Facts, vmid: int | None, *, by_guest: bool = False) -> list[Failure]:
+    """Return the failures of one guest or of all: unresolved, dismissed, faultless, then resolved, each newest first.
+
+    With `by_guest`, a backup of several guests gives one for each.
+    """
     by_task = _judge_tasks(args, facts, vmid)
     failures = []
     for node in facts.history.by_node:
         groups: dict[object, list[tuple[TaskEntry, _Verdict, list[TaskFailure]]]] = {}
         for task in recent_tasks(args, facts, node):
-            for verdict, parts in by_task.get(task, {}).items():
-                subject = (task.id, *(part.vmid for part in parts)) if vmid is None else ()
-                groups.setdefault((task.type, subject, parts[0].storage, verdict), []).append((task, verdict, parts))
+            for verdict, of_task in by_task.get(task, {}).items():
+                for parts in [[part] for part in of_task] if by_guest else [of_task]:
+                    subject = (task.id, *(part.vmid for part in parts)) if vmid is None else ()
+                    key = task.type, subject, parts[0].storage, verdict
+                    groups.setdefault(key, []).append((task, verdict, parts))
         for group in groups.values():
             task, verdict, parts = group[0]
             failure = Failure(

@@ -58,15 +58,25 @@ def report(args: Args, facts: Facts, _after: Facts) -> Report:
         pairs=tuple(_pairs(args, facts, resolved_count)),
         findings=(
             *blocked[: _MAX_WITH_ALL if args.all else _MAX_FAILURES],
-            *(_finding(failure, facts.now_s) for failure in shown),
+            *(describe_failure(failure, facts.now_s) for failure in shown),
             *gaps,
             *_check_vmid(vmid, facts),
         ),
         tables=(Table(COLUMNS, tuple(_row(task, facts.now_s) for task in rows), RUNNING),) if rows else (),
-        next=(*([_more(args, hidden)] if hidden else []), *([CHECK_BACKUPS] if has_backup else [])),
+        next=(
+            *([_more(args, hidden)] if hidden else []),
+            *([CHECK_BACKUPS] if has_backup else []),
+            *_offer_dismissal(failures),
+        ),
         data=_data(args, facts, vmid, failures, running),
     )
     return result if open_count else lead_with_cause(result)
+
+
+def _offer_dismissal(failures: Sequence[Failure]) -> Iterator[Text]:
+    if failure := next((failure for failure in failures if failure.is_open), None):
+        subject = failure.guests[0] if failure.guests else failure.node
+        yield _TO_DISMISS.format(type=failure.task.type, subject=subject)
 
 
 def _find_blocked(facts: Facts) -> Iterator[Finding]:
@@ -123,7 +133,7 @@ def _shorter_periods(args: Args, facts: Facts) -> dict[NodeName, int]:
     return {node: start_s for node, start_s in starts.items() if start_s > since_s(args, facts)}
 
 
-def _finding(failure: Failure, now_s: int) -> Finding:
+def describe_failure(failure: Failure, now_s: int) -> Finding:
     task, errors = failure.task, failure.errors or TaskErrors()
     backups = {id_: error for id_, error in errors.failed_backups.items() if id_ in failure.guests}
     guests = tuple(backups) or ((task.vmid,) if task.vmid else ())
@@ -250,6 +260,9 @@ LOGS_UNREAD = Text("Cannot read the task logs on {nodes}: {why}", code="tasks.lo
 _LOCKS_UNREAD = Text("The guests' locks were not checked: {why}", code="tasks.locks-unread")
 NO_GUEST = Text("This cluster has no guest {vmid} now", code="tasks.no-such-guest")
 MORE = Text("To see {n} more: {suggestion}").suggest("tasks {options:words}")
+_TO_DISMISS = Text("If a failure needs no repair: `{suggestion}`").suggest(
+    "tasks dismiss {type} {subject}", has_button=False
+)
 MORE_IN_JSON = Text("{n} more are not shown. Select a node or a guest")
 COLUMNS = (Text("Task"), Text("Node"), Text("Running for"), Text("User"))
 DAYS, HOURS, MINUTES = Text("{n} days"), Text("{n} h"), Text("{n} min")

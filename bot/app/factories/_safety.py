@@ -21,6 +21,7 @@ from bot.services import recovery_note, rollout_note
 from bot.services._cluster_records import ClusterRecords
 from bot.services.monitoring.open_runs import mark_open_runs
 from bot.services.outages import find_outage, find_power_offs
+from bot.services.task_dismissals import with_dismissals
 
 if TYPE_CHECKING:
     from bot.services.monitoring.health_monitor import HealthMonitor, IncidentNotifier, WatchSettings
@@ -61,15 +62,16 @@ class SafetyFactory:
     ) -> HealthMonitor:
         from bot.services.monitoring.health_monitor import HealthMonitor  # deferred for faster startup
 
+        snoozes = store.SqlSnoozeRepository(snapshots.engine, snapshots.now_us)
         return HealthMonitor(
-            self.build_processor().clusters,
+            with_dismissals(self.build_processor().clusters, snoozes),
             watched,
             snapshots,
             self.requests,
             notify,
             snapshots.now_us,
             rules=self.bare.rules,
-            snoozes=store.SqlSnoozeRepository(snapshots.engine, snapshots.now_us).active,
+            snoozes=snoozes.active,
             heartbeats=heartbeats,
             hosts_of=ClusterRecords(self.requests, self.bare.clusters).hosts_of,
         )

@@ -54,6 +54,7 @@ from bot.services.periodic import InterruptibleSleep, ParallelTask, PeriodicTask
 from bot.services.request_timers import RequestTimers
 from bot.services.requests_command import CardPoster, RequestsHandler
 from bot.services.sharing import ReportSharing
+from bot.services.task_dismissals import DismissalHandler, with_dismissals
 from bot.slack.outbound.notices import RequestNotices
 from bot.slack.views.modals import fits_in_modal
 
@@ -444,11 +445,13 @@ def with_local_handlers(workflow: CommandProcessor, requests: RequestsHandler, a
 def with_snoozes(
     workflow: CommandProcessor, engine: Engine, clock: Clock, config: Config | None = None
 ) -> CommandProcessor:
-    """Add `snooze` and `ack`, and their marks in health reports. `config` has the channels for announcements."""
+    """Add `snooze`, `ack`, `tasks dismiss` and their marks in reports. `config` has the channels for announcements."""
     handler = build_snooze_handler(workflow, engine, clock, config)
+    dismissals = DismissalHandler(workflow, handler.snoozes, clock)
     return replace(
         workflow,
-        own={SNOOZE: handler.answer, ACK: handler.answer, **workflow.own},
+        clusters=with_dismissals(workflow.clusters, handler.snoozes),
+        own={SNOOZE: handler.answer, ACK: handler.answer, "tasks dismiss": dismissals.answer, **workflow.own},
         mark=lambda command, cluster, report: handler.mark(command, cluster, workflow.mark(command, cluster, report)),
     )
 

@@ -240,6 +240,8 @@ def _has_time(action: Action, subcommand: AnySubcommand, arguments: list[str], k
 def _starts_with_word(action: Action, subcommand: AnySubcommand, rest: list[str], known: KnownNames) -> bool:
     if known.is_node(rest[0]) or any(word.startswith("-") for word in rest):
         return False
+    if (action.name, subcommand.name) == ("tasks", "dismiss"):  # its words include `all` and types such as `download`
+        return False
     concepts = concepts_of(rest[0].lower()) if rest[0].isalpha() else None
     if positionals(subcommand)[0].kind is NodeName:
         return concepts is not None or rest[0].isdecimal() or subcommand.name == action.name

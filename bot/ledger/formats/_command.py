@@ -24,6 +24,7 @@ _COMMANDS: Mapping[str, str] = {
     EventType.INCIDENT_UNACKNOWLEDGED: "ack end",
     EventType.INCIDENT_SNOOZED: "snooze",
     EventType.INCIDENT_UNSNOOZED: "snooze end",
+    EventType.TASK_DISMISSED: "tasks dismiss",
 }
 
 

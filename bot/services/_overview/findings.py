@@ -117,7 +117,7 @@ def _check_backups(state: ClusterState) -> Iterator[Finding]:
         yield Finding(Severity.UNKNOWN, _NO_BACKUPS, command="backups")
         return
     parts = []
-    for name, count in counts.items():
+    for name, count in sorted(counts.items(), key=lambda item: item[0] != "overdue"):
         if count and name == "uncovered":
             parts.append(_UNCOVERED.format(n=count))
         elif count:

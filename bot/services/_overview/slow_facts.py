@@ -37,7 +37,7 @@ class SlowFactRepository(Protocol):
         """Store the facts and release the lease."""
 
     def find_last_runs(self, since_us: int) -> list[tuple[str, str, int]]:
-        """Return each cluster and action with the time at which its last run ended."""
+        """Return each cluster and action with the time at which its last run ended, or a task was dismissed."""
 
 
 @dataclass(frozen=True)

@@ -55,7 +55,9 @@ class SqlSlowFacts:
         event = audit_event.c
         query = (
             select(event.cluster, event.action, func.max(event.at_us))
-            .where(event.chain == CHAIN, event.at_us >= since_us, event.kind.in_(_RUN_ENDS))
+            .where(
+                event.chain == CHAIN, event.at_us >= since_us, event.kind.in_((*_RUN_ENDS, EventType.TASK_DISMISSED))
+            )
             .group_by(event.cluster, event.action)
         )
         with read_tx(self.engine) as connection:
