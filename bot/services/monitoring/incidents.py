@@ -563,7 +563,8 @@ def _decode_entry(document: dict[str, Any]) -> IncidentEntry:
 
 
 def _decode_series(document: dict[str, Any]) -> FailureSeries:
-    return FailureSeries(**{**document, "announced": tuple(document["announced"]), "closed_alert": None})
+    decoded: dict[str, Any] = {"announced": tuple(document["announced"]), "closed_alert": None}
+    return FailureSeries(**{**document, **decoded})
 
 
 def _decode_incident(document: dict[str, Any]) -> Incident:
