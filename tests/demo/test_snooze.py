@@ -47,3 +47,6 @@ def test_snooze_from_an_alert_until_it_is_ended(tmp_path: Path) -> None:
 
         assert demo.shell("do", "snooze", "end", "pve04").returncode == 0
         assert "pve04" in blocks_text(until(lambda: alerts(demo)[2:] or None)[0]["blocks"])
+
+        assert demo.shell("do", "snooze", "all", "--reason", "patching").returncode == 0
+        until(lambda: "snoozed the whole cluster" in str(alerts(demo)) or None)
