@@ -533,7 +533,7 @@ def _replaces(issue: HealthIssue, known: HealthIssue) -> bool:
 def _combine(first: HealthIssue, second: HealthIssue) -> HealthIssue:
     """Join two findings on a node's backups, so that a failed one does not hide an overdue one."""
     guests = {vmid for one in (first, second) if one.subject for vmid in one.subject.guests}
-    text = freeze_text(join_texts((first.text, second.text), ". ").with_code(first.code))
+    text = freeze_text(join_texts((first.text, second.text), "\n").with_code(first.code))
     subject = replace(first.subject or Subject(), guests=tuple(sorted(guests)))
     return replace(first, text=text, subject=subject, faults=(*first.faults, *second.faults))
 
