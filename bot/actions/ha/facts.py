@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from functools import cached_property
 
 from bot.actions.ha.args import AttemptCount, DisarmMode, RequestedState, ServiceId
@@ -89,6 +89,10 @@ class Facts(HaFacts):
     tasks: PerNode[TaskHistory] = field(default=NOT_QUERIED, kw_only=True)
     task_logs: PerNode[TaskLogs] = field(default=NOT_QUERIED, kw_only=True)
 
+    @cached_property
+    def model(self) -> ClusterModel:
+        return ClusterModel(self.resources.any or Resources(), ha=self.scheduler, fitness=self.views.fitness)
+
     @property
     def failed_guests(self) -> set[int]:
         """The VMIDs of the resources in the error state."""
@@ -166,14 +170,13 @@ class MoveFacts(Facts):
 
     @cached_property
     def model(self) -> ClusterModel:
-        return ClusterModel(
-            self.resources.any or Resources(),
+        return replace(
+            super().model,
             replication=self.disk_evidence.config(self.views),
             ha=self.scheduler.with_balancer(self.balancer),
             facts=PlacementFacts(balancer=self.balancer),
             disk_evidence=self.disk_evidence,
             newer_disks=self.views.measures.newer_disks,
-            fitness=self.views.fitness,
         )
 
 

@@ -7,7 +7,7 @@ from dataclasses import dataclass
 from typing import ClassVar, Self
 
 from bot.cluster.pve.guest_needs import require_grep_output
-from bot.core.action import CommandResult
+from bot.core.action import CommandResult, ParseError
 from bot.core.masks import NO_SECRETS, Masks
 
 _FOLDER = "/etc/pve/firewall"
@@ -26,5 +26,8 @@ class FirewalledGuests:
     @classmethod
     def parse(cls, output: CommandResult) -> Self:
         require_grep_output(output)
+        for number, line in enumerate(output.stdout.splitlines(), 1):
+            if not line.startswith(f"{_FOLDER}/"):
+                raise ParseError(f"line {number}: {line[:80]!r}")
         names = set(_FILE.findall(output.stdout))
         return cls(frozenset(map(int, names - {"cluster"}))) if "cluster" in names else cls()

@@ -248,7 +248,7 @@ def test_an_ha_guest_on_its_preferred_node_is_drained():
     guest = FakeGuest(100, answer={"allowed_nodes": [], "not_allowed_nodes": {"pve02": veto, "pve03": veto}})
     rule = "node-affinity: home\n\tnodes pve01:2,pve02:1,pve03:1\n\tresources vm:100\n"
     drain = drain_of(facts_of(guest, files=HA, rules=rule))
-    assert (codes(drain), drain.moved, drain.enters_maintenance) == (set(), {100: ""}, True)
+    assert (codes(drain), drain.moved, drain.enters_maintenance) == ({"guests.ha-migrates"}, {100: ""}, True)
 
 
 def test_a_guest_that_ha_keeps_off_newer_nodes_needs_no_version_warning():
