@@ -193,7 +193,7 @@ def test_failed_import_explains_the_inactive_storage():
         ("frr", {"file_state": "disabled"}, []),
         ("frr", {"system": "starting 40"}, []),
         ("frr", {"system": "starting 4000"}, ["unit.failed"]),
-        ("frr", {"system": "stopping 4000"}, []),
+        ("frr", {"system": "stopping 4000"}, ["node.shutting-down"]),
     ],
 )
 def test_only_a_needed_unit_of_a_running_node_warns(unit, options, alarms):
