@@ -56,25 +56,29 @@ def _find_suspects(measures: OpenMeasures, seen: Observation) -> list[_Suspect] 
     guest_nodes = next(filter(None, map(seen.guest_nodes, readers)), None)
     if guest_nodes is None:
         return None
-    recorded = {(disk.guest, disk.node) for disk in measures.newer_disks}
     homes = {node for node in readers if node in states}
     suspects = []
     for job in idle_jobs:
         if guest_nodes.get(job.guest) not in homes:
             continue
         home = NodeName(guest_nodes[job.guest])
-        target = NodeName(job.target_from(home) or home)
-        if job.has_synced_from(home, states[home]) or target == home or target not in seen.views.ids:
-            continue
-        if target in seen.readers:
-            if not job.will_run and (job.guest, target) not in recorded:
-                suspects.append(_Suspect(job, home, target, is_target_readable=True))
-            continue
-        # A recovery leaves all of a guest's jobs without a state, not only the one to its former node.
-        recorded_us = _last_recovery_us(job.guest, measures)
-        if not recorded_us or _may_have_had_guest_since(target, recorded_us, measures, seen):
-            suspects.append(_Suspect(job, home, target, is_target_readable=False, is_recorded=bool(recorded_us)))
+        if not job.has_synced_from(home, states[home]) and (suspect := _as_suspect(job, home, measures, seen)):
+            suspects.append(suspect)
     return suspects
+
+
+def _as_suspect(job: ReplicationJob, home: NodeName, measures: OpenMeasures, seen: Observation) -> _Suspect | None:
+    target = NodeName(job.target_from(home) or home)
+    if target == home or target not in seen.views.ids:
+        return None
+    if target in seen.readers:
+        is_recorded = any((disk.guest, disk.node) == (job.guest, target) for disk in measures.newer_disks)
+        return None if job.will_run or is_recorded else _Suspect(job, home, target, is_target_readable=True)
+    # A recovery leaves all of a guest's jobs without a state, not only the one to its former node.
+    recorded_us = _last_recovery_us(job.guest, measures)
+    if recorded_us and not _may_have_had_guest_since(target, recorded_us, measures, seen):
+        return None
+    return _Suspect(job, home, target, is_target_readable=False, is_recorded=bool(recorded_us))
 
 
 def _last_recovery_us(vmid: int, measures: OpenMeasures) -> int:
@@ -84,7 +88,7 @@ def _last_recovery_us(vmid: int, measures: OpenMeasures) -> int:
 
 
 def _may_have_had_guest_since(node: NodeName, at_us: int, measures: OpenMeasures, seen: Observation) -> bool:
-    """A recovery that was finished by hand stays in a record that was rebuilt, restored or not updated meanwhile."""
+    # A recovery that was finished by hand stays in a record that was rebuilt, restored or not updated meanwhile.
     return measures.missed_by({seen.views.ids[node]}) is None or seen.has_written_since(node, at_us)
 
 
