@@ -44,7 +44,7 @@ def upgrade_and_report(config: Config, path: Path | None = None) -> None:
     """Create or upgrade the database. Say so if that starts a new audit log, and name any other log nearby."""
     url, path = database_url(config), path or config.folder / "config.toml"
     is_new = isinstance(store.inspect_schema(url), store.EmptySchema)
-    applied = store.upgrade(url, now_us)
+    applied = base.upgrade(config)
     if not is_new:
         if applied:
             print_stderr(APPLIED.format(n=len(applied), revisions=", ".join(applied)).render(language()))

@@ -25,7 +25,8 @@ VERBS = [(name, verb.name) for name, action in ACTIONS.items() for verb in actio
 READS = [(name, verb.name) for name, action in ACTIONS.items() for verb in action.subcommands if verb.change is None]
 TELLS = ("diagnose", "join")  # that the node does not answer is why it cannot join
 NODE_READS = [read for read in READS if read[0] != "help" and read not in {TELLS, ("run", "list")}]
-OF_A_NODE = {("diagnose", "join"), ("diagnose", "corosync")}
+DISMISS = ("tasks", "dismiss")  # refused unless a task has failed
+OF_A_NODE = {("diagnose", "join"), ("diagnose", "corosync"), DISMISS}
 # pve04 is off. An action in neither set is only held to the exit code of its own level.
 NEED_EVERY_NODE = {"updates", "logs", "tasks", "power"}
 TOLERATE_A_NODE_OFF = {
@@ -63,7 +64,7 @@ def words(action: str, subcommand: str, node: str = "") -> tuple[str, ...]:
     return (*named, node) if (action, subcommand) in OF_A_NODE and node else named
 
 
-@pytest.mark.parametrize(("action", "subcommand"), READS)
+@pytest.mark.parametrize(("action", "subcommand"), [read for read in READS if read != DISMISS])
 def test_json_is_one_object_with_the_answer(
     shell: Shell, capsys: pytest.CaptureFixture[str], action: str, subcommand: str
 ) -> None:
@@ -76,6 +77,12 @@ def test_json_is_one_object_with_the_answer(
     assert (ran.code, ran.stderr) == (3 if is_unknown else 0, "")
     if action in NEED_EVERY_NODE | TOLERATE_A_NODE_OFF:
         assert is_unknown == (action in NEED_EVERY_NODE)
+
+
+def test_dismissal_is_refused_if_no_task_has_failed(shell, capsys):
+    ran = shell.here(capsys, "do", "--json", "--cluster", "pve-prod", "--", *words(*DISMISS, "pve01"))
+    assert (ran.json["ok"], ran.code, ran.stderr) == (False, 1, "")
+    assert "No unresolved failed task matches “pve01”" in ran.json["said"]
 
 
 def test_updates_exits_with_0_when_all_queried_nodes_are_known(shell, capsys):

@@ -45,6 +45,7 @@ ALLOWED = {
         "cluster/health/headlines.py:split_lead": 1,
         "cluster/health/headlines.py:states": 2,
         "services/rollouts.py:_record_wait": 1,
+        "slack/outbound/incidents.py:_without_repeats": 1,
         "slack/outbound/replies.py:render_report": 1,
         "slack/outbound/replies.py:_render_finding": 2,
         "slack/views/_next_step.py:without_repeats": 1,

@@ -466,8 +466,9 @@ def _short(account: str) -> str:
     return "/".join(account.split("/")[-2:])
 
 
-def upgrade(config: Config) -> None:
-    store.upgrade(database_url(config), now_us)
+def upgrade(config: Config) -> tuple[str, ...]:
+    """Create or upgrade the database, and return the applied revisions."""
+    return store.upgrade(database_url(config), now_us)
 
 
 def anchor_new_events(config: Config, engine: Engine, *, reads_too: bool = False) -> None:
