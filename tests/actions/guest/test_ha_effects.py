@@ -1,6 +1,8 @@
 """A change's card names what HA does to other guests, and a change that makes HA restart one is not routine."""
 
+import json
 from dataclasses import replace
+from pathlib import Path
 
 import pytest
 
@@ -157,3 +159,11 @@ def test_card_says_when_a_firewalled_vm_loses_its_connections(line, enabled, dro
 def test_cluster_without_firewall_files_filters_nothing():
     missing = CommandResult("pve01", 2, "", "grep: /etc/pve/firewall: No such file or directory\n")
     assert FirewalledGuests.parse(missing).vmids == frozenset()
+
+
+@pytest.mark.parametrize(("state", "vmids"), [("none", set()), ("guest-only", set()), ("healthy", {100})])
+def test_recorded_firewall_filters_a_guest_only_if_the_datacenter_enables_it(state, vmids):
+    recording = json.loads((Path(__file__).parents[2] / "data/host/FirewalledGuests.json").read_text())
+    output = recording["states"][state]
+    result = CommandResult("pve01", output["exit"], output["stdout"], output["stderr"])
+    assert FirewalledGuests.parse(result).vmids == vmids
