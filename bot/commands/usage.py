@@ -191,6 +191,7 @@ FIELD_LABELS: Mapping[str, Text] = {
     "state": Text("State"),
     "storage": Text("Storage"),
     "tag": Text("Tag"),
+    "task": Text("Failed task (its type, guest or node)"),
     "text": Text("Text"),
     "ticket": Text("Ticket"),
     "timeout": Text("Timeout in seconds"),
