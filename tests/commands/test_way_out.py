@@ -110,12 +110,19 @@ def test_node_that_is_not_known_to_be_on_leads_to_impact(bmcs):
     assert changes_offered(result) == set()
 
 
-@pytest.mark.parametrize("line", ["nodes new01", "guests 110", "guest start 110"])
+@pytest.mark.parametrize("line", ["nodes new01", "guests 110"])
 def test_command_about_a_working_node_costs_nothing(line):
     bmcs = FakeBmcs({DEAD: FROZEN})
     reads = run(sample_site(), line, bmcs=bmcs).answer.outputs
     assert len(reads) == len(run(sample_site(), line).answer.outputs)
     assert bmcs.asked == []
+
+
+def test_start_asks_only_the_bmc_of_the_silent_node():
+    bmcs = FakeBmcs({DEAD: FROZEN})
+    reads = run(sample_site(), "guest start 110", bmcs=bmcs).answer.outputs
+    assert len(reads) == len(run(sample_site(), "guest start 110").answer.outputs)
+    assert bmcs.asked == [DEAD]
 
 
 def test_no_power_cut_is_offered_if_no_node_responds():
