@@ -56,7 +56,7 @@ def long_report(level: Severity = Severity.BAD) -> Report:
         verbatim("corosync is not as it was"),
         pairs=((verbatim("Addresses"), ADDRESSES),),
         findings=tuple(
-            Finding(level, verbatim(f"{node} is {level}"), verbatim("see to it"))
+            Finding(level, verbatim(f"{node} is {level}").with_code("node.offline"), verbatim("see to it"))
             for level in Severity
             for node in NODES[:9]
         ),
