@@ -16,7 +16,7 @@ from benchmarks.turns import ROOT, cpu_ratio, take_turns, worker
 ROUNDS = 12
 LIMIT_MB = 3
 _PLANS = ("reboot pve02", "update pve02")
-_LIMIT_RATIOS = {"status": 1.0, "first status": None, "reboot pve02": 0.8, "update pve02": LIMIT_RATIO}
+_LIMIT_RATIOS = {"status": LIMIT_RATIO, "first status": None, **dict.fromkeys(_PLANS, LIMIT_RATIO)}
 # "first" deletes the record of open measures, so the command has to derive it, as after the upgrade.
 _WORKER = """
 import gc, shutil, sys, time

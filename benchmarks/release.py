@@ -10,7 +10,7 @@ from pathlib import Path
 
 import pytest
 
-RELEASE = "f881f0bd"  # 0.7.0
+RELEASE = "ee224043"
 LIMIT_RATIO = 1.1
 _ROOT = Path(__file__).parents[1]
 

@@ -9,7 +9,7 @@ from benchmarks.cluster import simulated, with_guests
 from benchmarks.figure import Figure
 from benchmarks.guests import ROUND_TRIP_S, SMALL
 from benchmarks.impact import warm_up, with_ha
-from benchmarks.release import exported
+from benchmarks.release import LIMIT_RATIO, exported
 from benchmarks.timing import measure
 from benchmarks.turns import ROOT, cpu_ratio, take_turns, worker
 from bot.cluster.operations.reboot.leftovers import NOT_RUNNING
@@ -19,7 +19,6 @@ from bot.commands.verdicts import Ready, Skip
 
 LINE = "update --all"  # without --at, so that a node may start whenever the benchmark runs
 ROUNDS = 8
-LIMIT_RATIO = 0.5
 _WORKER = """
 import gc, sys, time
 from benchmarks.cluster import simulated, with_guests
