@@ -155,8 +155,9 @@ def with_ha_state(state: str) -> Scenario:
 
 
 DISARMED = partial(fake_manager_status, sed='s/^{/{"disarm": {"state": "disarmed", "mode": "freeze"}, /')
-UNCLEAR = stub_tool(NODE, "pvesh", f"""{REAL} pvesh "$@" | sed 's/"status":"running"/"status":"unknown"/g'""")
-FAILED = stub_tool(NODE, "pvesh", f"""{REAL} pvesh "$@" | sed 's/"status":"running"/"status":"io-error"/g'""")
+_GUEST_LIST = """case $2 in "# cluster-resources"*) ;; *) exec /usr/bin/perl "$@" ;; esac\n/usr/bin/perl "$@" """
+UNCLEAR = stub_tool(NODE, "perl", _GUEST_LIST + """| sed 's/"status":"running"/"status":"unknown"/g'""")
+FAILED = stub_tool(NODE, "perl", _GUEST_LIST + """| sed 's/"status":"running"/"status":"io-error"/g'""")
 BROKEN = stub_tool(
     NODE,
     "pvesh",

@@ -129,7 +129,7 @@ def protected_service(lab: Lab) -> Iterator[None]:
 
 
 def silent_api(lab: Lab) -> AbstractContextManager[object]:
-    return stub_tool(FIRST, "pvesh", "exit 9")(lab)
+    return stub_tool(FIRST, "perl", 'case $2 in "# cluster-resources"*) exit 9 ;; esac\nexec /usr/bin/perl "$@"')(lab)
 
 
 def replication_disabled(target: str) -> Scenario:

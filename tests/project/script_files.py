@@ -69,6 +69,7 @@ PINS = (
     Pin("cluster/pve/move_conditions.sh", "migration:SCRIPT", "f9e054ac4f91"),
     Pin("cluster/pve/move_conditions.sh", "migration:_RANGE_SCRIPT", "378708a1f600"),
     Pin("cluster/pve/quick_move_conditions.sh", "migration:_QUICK_SCRIPT", "76f5318ace7f"),
+    Pin("cluster/pve/resources.pl", "resources:_FROM_FILES", "0f8ccdde0f04"),
     Pin("cluster/pve/zpool_status.pl", "pools:_ZPOOL_PERL", "d3d9dd0f760a"),
     Pin("cluster/pveceph/may_stop.sh", "scripts:MAY_STOP", "0b66aa157019"),
     Pin("cluster/pveceph/may_stop.sh", "scripts:INSPECT", "4b36c24475fe"),

@@ -7,12 +7,15 @@ from dataclasses import dataclass, field
 from functools import cached_property
 from typing import Any, ClassVar, Self
 
+from bot.cluster.parsing._perl_read import perl_read
 from bot.cluster.parsing.json_output import read_json
+from bot.core._script_files import load_script
 from bot.core.action import CommandResult, ParseError
 from bot.core.i18n import UserError
 from bot.core.names import NodeName
 
 QEMU, LXC = "qemu", "lxc"
+_FROM_FILES = perl_read("cluster-resources", load_script(__name__, "resources.pl"))
 
 
 @dataclass(frozen=True)
@@ -71,6 +74,7 @@ class Resources:
     """The guests, the online nodes, and in `rooms` the storage usage by node and storage ID."""
 
     ARGV: ClassVar[tuple[str, ...]] = ("pvesh", "get", "/cluster/resources", "--output-format", "json")
+    REPLACEMENT_ARGV: ClassVar[tuple[str, ...]] = _FROM_FILES
     MAX_BYTES: ClassVar[int] = 8 << 20
 
     guests: Mapping[int, Resource] = field(default_factory=dict)
