@@ -103,7 +103,8 @@ class Fact(Protocol):
 
     A released `ARGV` never changes, because installed readers know only that command. Add a `REPLACEMENT_ARGV`, which
     runs instead wherever the node allows it. To change a released replacement, keep its command in
-    `EARLIER_REPLACEMENTS`, newest first. `parse` must accept the output of each.
+    `EARLIER_REPLACEMENTS`, newest first. `parse` must accept the output of each. In a read with arguments,
+    `REPLACEMENT_COMMAND` replaces the words of its `COMMAND`.
     """
 
     ARGV: ClassVar[tuple[str, ...]]
@@ -113,7 +114,11 @@ class Fact(Protocol):
 
 
 def replacement_of(fact: type, argv: tuple[str, ...]) -> tuple[str, ...]:
-    """Return the fact's `REPLACEMENT_ARGV` if it has one and `argv` is its `ARGV`, or else an empty tuple."""
+    """Return the command that replaces `argv` for this fact, or else an empty tuple."""
+    command = getattr(fact, "COMMAND", ())
+    replacement = getattr(fact, "REPLACEMENT_COMMAND", ())
+    if replacement and argv[: len(command)] == command:
+        return (*replacement, *argv[len(command) :])
     return getattr(fact, "REPLACEMENT_ARGV", ()) if argv == getattr(fact, "ARGV", None) else ()
 
 

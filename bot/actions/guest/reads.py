@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from dataclasses import dataclass
-from typing import Self
+from typing import ClassVar, Self
 
 from bot.actions.guest import scripts
 from bot.cluster.operations.evacuate.plan import CONFIG_DIRS
@@ -29,13 +29,16 @@ class GuestState:
         pending: The options whose changes apply at the next start.
     """
 
+    COMMAND: ClassVar[tuple[str, ...]] = ("sh", "-c", scripts.STATE, scripts.STATE_NAME)
+    REPLACEMENT_COMMAND: ClassVar[tuple[str, ...]] = ("sh", "-c", scripts.QUICK_STATE, scripts.STATE_NAME)
+
     status: str
     pid: int = 0
     pending: tuple[str, ...] = ()
 
     @staticmethod
     def argv(guest: GuestEntry) -> tuple[str, ...]:
-        return ("sh", "-c", scripts.STATE, scripts.STATE_NAME, TOOLS[guest.kind], str(guest.id), config_path(guest))
+        return (*GuestState.COMMAND, TOOLS[guest.kind], str(guest.id), config_path(guest))
 
     @classmethod
     def parse(cls, output: CommandResult) -> Self:

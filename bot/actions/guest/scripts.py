@@ -2,8 +2,8 @@
 
 from __future__ import annotations
 
-from bot.cluster.operations.evacuate.scripts import POLL_INTERVAL_S
 from bot.cluster.operations.reboot.guests.scripts import OWN_SCOPE
+from bot.cluster.pve.guest_state import GUEST_PID, GUEST_STATUS, IS_STOPPED, QUICK_POLL_S
 
 STATE_NAME, PROCESS_NAME, BACKUPS_NAME = "guest-state", "guest-process", "guest-backups"
 REBOOT_NAME, UNLOCK_NAME = "reboot-guest", "unlock-guest"
@@ -11,14 +11,24 @@ ACTIVE_TASKS = "/var/log/pve/tasks/active"
 RESTART_TIMEOUT_S = 180
 
 # Of pending changes, only the keys are printed: the values may be passwords.
-STATE = r"""set -eu
-tool=$1 id=$2 file=$3
-status=$("$tool" status "$id" --verbose)
-printf '%s\n' "$status" | grep -E '^(status|qmpstatus|pid):'
-awk '/^\[/ { on = tolower($0) ~ /^\[(pve:)?pending\]/; next }
+_PENDING = r"""awk '/^\[/ { on = tolower($0) ~ /^\[(pve:)?pending\]/; next }
   on && $1 == "delete:" { print "pending: " $2; next }
   on && /^[a-z][a-z0-9._-]*:/ { sub(/:.*/, ""); print "pending: " $0 }' "$file"
 """
+# For readers that an earlier release installed.
+STATE = rf"""set -eu
+tool=$1 id=$2 file=$3
+status=$("$tool" status "$id" --verbose)
+printf '%s\n' "$status" | grep -E '^(status|qmpstatus|pid):'
+{_PENDING}"""
+QUICK_STATE = f"""set -eu
+id=$2 file=$3
+{GUEST_STATUS}
+{GUEST_PID}
+status=$(guest_status "$id")
+[ "$status" = stopped ] || guest_pid "$id" | sed 's/^/pid: /'
+echo "status: $status"
+{_PENDING}"""
 
 # `qm` and `pct` know only the guests whose configuration is on their node.
 PROCESS = """set -eu
@@ -51,14 +61,15 @@ REBOOT_COMMAND = '"$tool" reboot "$id" --timeout "$wait_s"'
 # `qm reboot` returns once the VM is off; qmeventd or HA starts it later (qemu-server 9.2.6, CLI/qm.pm: cleanup).
 REBOOT = f"""set -eu
 tool=$1 id=$2 wait_s=$3 restart_s=$4
-pid() {{ "$tool" status "$id" --verbose | sed -n 's/^pid: //p'; }}
-old=$(pid)
+{IS_STOPPED}
+{GUEST_PID}
+old=$(guest_pid "$id")
 [ -n "$old" ] || {{ echo "guest $id is not running" >&2; exit 1; }}
 {OWN_SCOPE} {REBOOT_COMMAND}
 deadline=$(($(date +%s) + restart_s))
-while new=$(pid); [ -z "$new" ] || [ "$new" = "$old" ]; do
+while new=$(guest_pid "$id"); [ -z "$new" ] || [ "$new" = "$old" ]; do
   [ "$(date +%s)" -lt "$deadline" ] || {{ echo "guest $id did not restart (PID $old, now ${{new:-none}})" >&2; exit 1; }}
-  sleep {POLL_INTERVAL_S}
+  sleep {QUICK_POLL_S}
 done
 echo "guest $id restarted (PID $old, now $new)"
 """

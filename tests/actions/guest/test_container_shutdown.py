@@ -9,6 +9,7 @@ from bot.cluster.operations.outage.scripts import SHUT_DOWN
 from bot.cluster.operations.reboot.guests.scripts import SHUTDOWN
 from bot.core.failure_cause import find_cause
 from tests.actions.patch_day.harness import PatchDay
+from tests.support.guest_files import add_container, under
 
 VM, CONTAINER = 100, 102
 TIMED_OUT = "command 'lxc-stop -n 102 --nokill --timeout 10' failed: exit code 1\ncontainer did not stop"
@@ -34,6 +35,8 @@ def test_step_outlasts_pct(subcommand):
 def test_failure_says_whether_the_container_may_still_stop(tmp_path, argv, error, may_stop):
     pct = tmp_path / "pct"
     pct.write_text('#!/bin/sh\n[ "$1" = status ] || { echo "$ERROR" >&2; exit 255; }\necho "status: running"\n')
+    add_container(tmp_path, CONTAINER, runs=True)
+    argv = (under(tmp_path, argv[0]), *argv[1:])
     pct.chmod(0o755)
     env = {"PATH": f"{tmp_path}:{os.environ['PATH']}", "ERROR": error}
     result = subprocess.run(["sh", "-c", *argv], env=env, capture_output=True, text=True, check=False)

@@ -13,9 +13,10 @@ from bot.actions.guest.reads import GuestBackupTasks, GuestProcess, GuestState
 from bot.cluster.operations.evacuate.scripts import arrival_probe
 from bot.cluster.operations.reboot.guests import scripts as shared
 from bot.core.action import CommandResult, ParseError
+from tests.support.guest_files import VM_STOPS, add_container, add_vm, add_vm_process, under
 
 RECORDS = json.loads((Path(__file__).parents[2] / "data/real-pve-9.2/excerpts/guest-operations.json").read_text())
-RUNNING, STOPPED = "status right after reboot", "HA guest status right after start returned"
+NEW_PROCESS = "echo 4700 >run/qemu-server/112.pid"
 # `qm status --verbose` prints the API's status, one sorted key per line.
 FIELDS = json.loads(RECORDS["api status of an HA guest"]["stdout"])
 VERBOSE = "".join(f"{key}: {value}\n" for key, value in sorted(FIELDS.items()))
@@ -27,19 +28,19 @@ def replay(label):
     return f"printf %s {quote(record['stdout'])}; printf %s {quote(record['stderr'])} >&2; exit {record['exit']}"
 
 
-def qm(command, status):
-    return f"case $1 in status) {status} ;; *) {command} ;; esac"
-
-
 @pytest.fixture
 def run(tmp_path):
+    add_vm(tmp_path, 112, runs=True)
+    add_vm_process(tmp_path, 112, 4700)
+    add_container(tmp_path, 200, runs=False)
+
     def execute(script, *words, **tools):
         for name, text in {"sleep": ":", **tools}.items():
             tool = tmp_path / name.replace("_", "-")
             tool.write_text(f"#!/bin/sh\n{text}\n")
             tool.chmod(0o755)
         env = {"PATH": f"{tmp_path}:{os.environ['PATH']}"}
-        argv = ["sh", "-c", script, "test", *words]
+        argv = ["sh", "-c", under(tmp_path, script), "test", *words]
         done = subprocess.run(argv, cwd=tmp_path, env=env, capture_output=True, text=True, check=False, timeout=30)
         return CommandResult("pve01", done.returncode, done.stdout, done.stderr)
 
@@ -49,35 +50,32 @@ def run(tmp_path):
 @pytest.mark.parametrize(
     ("command", "after", "succeeds"),
     [
-        ("reboot", VERBOSE.replace("pid: 4635", "pid: 4700"), True),
-        ("reboot", VERBOSE, False),
-        ("HA reboot", RECORDS[STOPPED]["stdout"], False),
-        ("reboot: timeout", VERBOSE, False),
+        ("reboot", NEW_PROCESS, True),
+        ("reboot", ":", False),
+        ("HA reboot", VM_STOPS, False),
+        ("reboot: timeout", ":", False),
     ],
     ids=["new process", "same process", "not started again", "timeout"],
 )
-def test_a_reboot_succeeds_only_with_a_new_process(run, tmp_path, command, after, succeeds):
-    (tmp_path / "now").write_text(VERBOSE)
-    stub = qm(f"printf %s {quote(after)} >now; {replay(command)}", "cat now")
-    assert (run(scripts.REBOOT, "qm", "112", "30", "0", qm=stub).exit == 0) is succeeds
+def test_a_reboot_succeeds_only_with_a_new_process(run, command, after, succeeds):
+    assert (run(scripts.REBOOT, "qm", "112", "30", "0", qm=f"{after}; {replay(command)}").exit == 0) is succeeds
 
 
 def test_a_reboot_waits_for_the_restart(run):
-    stub = f"""echo >>calls; case $(wc -l <calls) in
-      1) echo 'pid: 1' ;; 2) {replay("HA reboot")} ;; 3 | 4) {replay(STOPPED)} ;; *) echo 'pid: 2' ;; esac"""
-    assert run(scripts.REBOOT, "qm", "112", "30", "20", qm=stub).stdout == "guest 112 restarted (PID 1, now 2)\n"
+    sleep = f"echo >>calls; [ $(wc -l <calls) -lt 3 ] || {NEW_PROCESS}"
+    result = run(scripts.REBOOT, "qm", "112", "30", "20", qm=f"{VM_STOPS}; {replay('HA reboot')}", sleep=sleep)
+    assert result.stdout == "guest 112 restarted (PID 112, now 4700)\n"
 
 
 @pytest.mark.parametrize("command", ["HA shutdown", "api shutdown: timeout", "shutdown: timeout"])
 def test_a_shutdown_fails_while_the_guest_runs(run, command):
-    assert run(shared.SHUTDOWN, "qm", "112", "3", qm=qm(replay(command), replay(RUNNING))).exit != 0
+    assert run(shared.SHUTDOWN, "qm", "112", "3", qm=replay(command)).exit != 0
 
 
 @pytest.mark.parametrize("command", ["HA api start", "api start: locked"])
 def test_the_check_after_a_start_catches_one_that_did_nothing(run, command):
-    stub = f"case $1 in list) {replay('pct list')} ;; status) {replay('pct status')} ;; *) {replay(command)} ;; esac"
-    assert run(shared.START, "pct", "200", pct=stub).exit == 0
-    assert run(shared.RUNNING, "200", pct=stub, qm=":").stderr == "guests are not running: 200\n"
+    assert run(shared.START, "pct", "200", pct=replay(command)).exit == 0
+    assert run(shared.RUNNING, "200").stderr == "guests are not running: 200\n"
 
 
 def test_a_migration_that_ha_accepts_and_drops_fails(run):
@@ -120,7 +118,7 @@ def test_a_paused_vm_is_not_taken_for_running():
 def test_only_live_backups_that_may_cover_the_guest_count(run, vmid, task, since, expected):
     active = RECORDS["active file"]["stdout"].replace(BACKUP_OF_200, task)
     stat = f"3857 (task UPID:pve03) S {'0 ' * 18}{since} 0 0"
-    cat = f"case $1 in *active) printf %s {quote(active)} ;; /proc/3857/stat) echo '{stat}' ;; *) exit 1 ;; esac"
+    cat = f"case $1 in *active) printf %s {quote(active)} ;; */proc/3857/stat) echo '{stat}' ;; *) exit 1 ;; esac"
     assert GuestBackupTasks.parse(run(scripts.BACKUPS, str(vmid), cat=cat)).upids == expected
 
 

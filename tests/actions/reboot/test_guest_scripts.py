@@ -9,11 +9,9 @@ from bot.cluster.operations.evacuate.scripts import REPLICATION_IDLE
 from bot.cluster.operations.reboot.guests import scripts
 from bot.cluster.pve.onboot import OnBoot, Startup, StartupOption
 from bot.core.action import NOT_YET, CommandResult
+from tests.support.guest_files import VM_STARTS, VM_STOPS, add_container, add_vm, under
 
-QM = """case $1 in
-  status) read -r now <status; echo "status: $now" ;;
-  *) echo "qm $*" >>calls; {effect} ;;
-esac"""
+QM = 'echo "qm $*" >>calls; {effect}'
 VMLIST = """read -r node <node
 echo '"1000": { "node": "pve09", "type": "qemu", "version": 3 },'
 [ -z "$node" ] || printf '"100": { "node": "%s", "type": "qemu", "version": 58 }}\\n' "$node"
@@ -31,8 +29,10 @@ def run(tmp_path):
             tool = tmp_path / "bin" / name.replace("_", "-")
             tool.write_text(f"#!/bin/sh\n{text}\n")
             tool.chmod(0o755)
-        for name, text in {"status": f"{status}\n", "node": f"{node}\n", "calls": ""}.items():
+        for name, text in {"node": f"{node}\n", "calls": ""}.items():
             (tmp_path / name).write_text(text)
+        add_vm(tmp_path, 100, runs=status == "running")
+        script = under(tmp_path, script)
         env = {"PATH": f"{tmp_path}/bin:{os.environ['PATH']}"}
         done = subprocess.run(
             ["sh", "-c", script, "test", *words.split()], cwd=tmp_path, env=env, check=False, timeout=30
@@ -45,7 +45,7 @@ def run(tmp_path):
 @pytest.mark.parametrize(
     ("status", "effect", "result"),
     [
-        ("running", "echo stopped >status", (0, [SHUTDOWN])),
+        ("running", VM_STOPS, (0, [SHUTDOWN])),
         ("running", ":", (1, [SHUTDOWN])),
         ("stopped", ":", (0, [])),
     ],
@@ -56,7 +56,7 @@ def test_a_shutdown_is_verified_and_never_forced(run, status, effect, result):
 
 @pytest.mark.parametrize(
     ("effect", "code", "state"),
-    [("echo stopped >status", 0, "stopped"), ("exit 255", 255, "started"), ("kill $PPID", 1, "started")],
+    [(VM_STOPS, 0, "stopped"), ("exit 255", 255, "started"), ("kill $PPID", 1, "started")],
 )
 def test_ha_releases_a_guest_for_its_shutdown_and_always_gets_it_back(run, effect, code, state):
     manager = """echo poll >>calls; echo '"vm:1000"'; [ -e seen ] || echo '"vm:100"'; : >seen"""
@@ -69,8 +69,8 @@ def test_ha_releases_a_guest_for_its_shutdown_and_always_gets_it_back(run, effec
     ("status", "effect", "result"),
     [
         ("running", ":", (0, [])),
-        ("stopped", "echo running >status", (0, ["qm start 100"])),
-        ("stopped", "echo running >status; exit 255", (0, ["qm start 100"])),
+        ("stopped", VM_STARTS, (0, ["qm start 100"])),
+        ("stopped", f"{VM_STARTS}; exit 255", (0, ["qm start 100"])),
         ("stopped", "exit 255", (1, ["qm start 100"])),
     ],
 )
@@ -140,11 +140,7 @@ def test_onboot_ignores_snapshots_and_templates(tmp_path):
     assert OnBoot.parse(CommandResult("pve01", 0, output)).ids == {100}
 
 
-LISTED = """case $1 in
-  list) echo VMID; echo 100 a stopped 512 1.00 0; echo 101 VM 101 stopped 512 1.00 0; echo 102 b running 512 1.00 7 ;;
-  status) [ -e "up-$2" ] && echo "status: running" ;;
-  start) echo "start $2" >>calls; [ "$2" != {broken} ] && : >"up-$2" ;;
-esac"""
+STARTS = f"""echo "start $2" >>calls; [ "$2" != {{broken}} ] && {VM_STARTS}"""
 SLEEP = 'echo "sleep $1" >>calls'
 
 
@@ -157,27 +153,36 @@ SLEEP = 'echo "sleep $1" >>calls'
     ],
 )
 def test_a_start_waits_for_its_delay_and_may_leave_a_failure_to_the_retry(run, words, broken, result):
-    assert run(scripts.START, words, qm=LISTED.format(broken=broken), sleep=SLEEP) == result
+    assert run(scripts.START, words, "stopped", qm=STARTS.format(broken=broken), sleep=SLEEP) == result
 
 
+@pytest.fixture
+def other_guests(tmp_path):
+    add_vm(tmp_path, 101, runs=False)
+    add_vm(tmp_path, 102, runs=True)
+    add_container(tmp_path, 103, runs=False)
+    add_container(tmp_path, 104, runs=True)
+
+
+@pytest.mark.usefixtures("other_guests")
 @pytest.mark.parametrize(("broken", "code", "delay_s"), [(0, 0, 30), (101, 1, 10)])
 def test_only_stopped_local_guests_are_started_and_one_failure_spares_the_rest(run, broken, code, delay_s):
-    tools = {"qm": LISTED.format(broken=broken), "pct": ":", "sleep": SLEEP}
+    tools = {"qm": STARTS.format(broken=broken), "sleep": SLEEP}
     calls = ["start 101", f"sleep {delay_s}", "start 100", "sleep 0"]
-    assert run(scripts.START_ALL, "qm:101:30 qm:102:60 qm:10:5 qm:100:0", **tools) == (code, calls)
+    assert run(scripts.START_ALL, "qm:101:30 qm:102:60 qm:10:5 qm:100:0", "stopped", **tools) == (code, calls)
+
+
+@pytest.mark.usefixtures("other_guests")
+@pytest.mark.parametrize(("ids", "code"), [("102 104 10", 0), ("102 101", 1), ("103", 1)])
+def test_the_final_check_fails_for_a_stopped_guest(run, ids, code):
+    assert run(scripts.RUNNING, ids)[0] == code
 
 
 @pytest.mark.parametrize(
-    ("ids", "pct", "code"),
-    [
-        ("102 10", ":", 0),
-        ("102 101", ":", 1),
-        ("103", "echo VMID; echo 103 stopped dns", 1),
-        ("102", "exit 2", NOT_YET),
-    ],
+    ("script", "code"), [(scripts.RUNNING, NOT_YET), (scripts.START_ALL, 1)], ids=["check", "start"]
 )
-def test_the_final_check_fails_for_a_stopped_guest(run, ids, pct, code):
-    assert run(scripts.RUNNING, ids, qm=LISTED.format(broken=0), pct=pct)[0] == code
+def test_an_unmounted_cluster_file_system_is_not_a_node_without_guests(run, script, code):
+    assert run(script.replace("/etc/pve/", "/etc/unmounted/"), "100") == (code, [])
 
 
 @pytest.mark.parametrize(

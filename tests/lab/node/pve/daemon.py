@@ -15,6 +15,7 @@ from .cluster_folder import begin, cluster_folder, is_listed_in
 from .conf_change import drop_expired_lock
 from .crm import Crm
 from .files import AUTHKEY, DB, RUN, read, write
+from .guest_processes import GuestProcesses
 from .kept import FileCache
 from .local_conf import LocalConf
 from .lrm import Lrm
@@ -40,6 +41,7 @@ class Daemon:
         self.quorum, self.shown, self.copy = Quorum(), PveMount(), LocalCopy()
         self.local_conf, self.published = LocalConf(self.kept), StatusFiles(self.kept, self.quorum, is_local=is_local)
         self.crm, self.lrm = Crm(), Lrm()
+        self.processes = GuestProcesses()
 
     def serve(self, done: int) -> None:
         """Run until SIGTERM. Write a byte to descriptor `done` once /etc/pve is mounted."""
@@ -74,6 +76,7 @@ class Daemon:
                 self.local_conf.follow(self.quorum.online)
                 self.copy.follow(self.shown.source)
         self.published.follow()
+        self.processes.follow(self.published.guests)
         if _is_ha_paused():
             return
         if self.is_local or (self.quorum.is_quorate and not is_read_only()):

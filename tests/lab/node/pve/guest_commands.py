@@ -1,9 +1,8 @@
 """Subcommands shared by qm and pct."""
 
-import os
-
 from .command import CommandError, echo
 from .files import NODE, read, write
+from .guest_processes import pid_of, wait_until_followed
 from .guests import SHORT, file_of, own_guest, own_guests, status_file
 from .members import require_quorum
 
@@ -34,9 +33,9 @@ def _status(guest) -> None:
 
 
 def _verbose_status(guest) -> None:
-    """Print the fields that the bot uses. Each start writes the status file, so its time stands in for the PID."""
+    """Print the fields that the bot uses."""
     if guest["status"] != "stopped":
-        echo(f"pid: {os.stat(status_file(guest['vmid'], NODE)).st_mtime_ns // 10**6 % 2**22 + 1}")
+        echo(f"pid: {pid_of(guest['vmid'])}")
     if guest["type"] == "qemu":
         echo(f"qmpstatus: {guest['status']}")
     echo(f"status: {'stopped' if guest['status'] == 'stopped' else 'running'}")
@@ -69,6 +68,7 @@ def _unlock(guest) -> None:
 def _become(guest, status: str) -> None:
     require_quorum()
     write(status_file(guest["vmid"], NODE), status)
+    wait_until_followed(guest["vmid"])
 
 
 VERBS = {

@@ -6,6 +6,7 @@ from . import disks
 from .addresses import ip_of
 from .command import CommandError, echo, warn
 from .files import LAB, NODE, PVE, read
+from .guest_processes import wait_until_followed
 from .guests import SHORT, move, own_guest
 from .ha import queue, resources
 from .members import listed, require_quorum
@@ -37,6 +38,7 @@ def migrate(tool: str, kind: str, args: list[str]) -> int:
     _take_time()
     move(int(vmid), kind, NODE, target)
     _wait_until_unlisted(vmid)
+    wait_until_followed(int(vmid))
     echo(f"{_now()} migration finished successfully (duration 00:00:01)")
     return 0
 

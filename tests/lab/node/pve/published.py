@@ -21,6 +21,7 @@ class StatusFiles:
     def __init__(self, kept: FileCache, quorum: Quorum, *, is_local: bool) -> None:
         self.kept, self.quorum, self.is_local = kept, quorum, is_local
         self.is_first = False  # has the lowest ID among the online nodes
+        self.guests: dict[int, tuple[str, str]] = {}
         self.told: dict[str, object] = {}
         self.members_version, self.guests_version = -1, 0
 
@@ -30,6 +31,7 @@ class StatusFiles:
         nodes = self.kept([NODES], names_in, NODES)
         folders = [f"{NODES}/{node}/{folder}" for node in nodes for folder in FOLDER.values()]
         guests, addresses = self.kept([HOSTS, *folders], _guests_and_addresses, *ids)
+        self.guests = guests
         self._write_members(totem, ids, addresses)
         self._write_vmlist(guests)
         online = {name for name, id_ in ids.items() if id_ in self.quorum.online} if ids else nodes

@@ -10,13 +10,12 @@ from bot.cluster.operations.evacuate.scripts import (
     SERVICE_STATE,
     START_TIMEOUT_S,
 )
+from bot.cluster.pve.guest_state import GUEST_STATUS, HAS_CONFIGS, IS_STOPPED, QUICK_POLL_S
 from bot.core.action import NOT_YET
 
 SHUTDOWN_NAME, HA_SHUTDOWN_NAME, START_NAME = "shut-down-guest", "shut-down-ha-guest", "start-guest"
 RETURN_NAME, STARTED_NAME = "return-guest", "started-by-ha"
 START_ALL_NAME, RUNNING_NAME = "start-stopped-guests", "guests-running"
-
-_STATUS = """is() { [ "$("$tool" status "$id")" = "status: $1" ]; }"""
 
 SHUTDOWN_COMMAND = '"$tool" shutdown "$id" --timeout "$wait_s" --forceStop 0'
 REPORT_NOT_SHUT_DOWN = r"""cause=$(printf '%s\n' "$output" | tail -n 1)
@@ -25,15 +24,15 @@ case $cause in "container did not stop" | "VM quit/powerdown failed"*)
 esac
 echo "ERROR: guest $id did not shut down: $cause" >&2"""
 """Shell lines that explain the failed shutdown of guest $id, from the command's $output."""
-_SHUT_DOWN = rf"""{_STATUS}
+_SHUT_DOWN = rf"""{IS_STOPPED}
 code=0 output=
-is stopped || output=$({SHUTDOWN_COMMAND} 2>&1) || code=$?
+is_stopped "$id" || output=$({SHUTDOWN_COMMAND} 2>&1) || code=$?
 [ -z "$output" ] || printf '%s\n' "$output"
-if [ "$code" -ne 0 ] && ! is stopped; then
+if [ "$code" -ne 0 ] && ! is_stopped "$id"; then
 {REPORT_NOT_SHUT_DOWN}
 exit "$code"
 fi
-is stopped || {{ echo "guest $id is still running" >&2; exit 1; }}"""
+is_stopped "$id" || {{ echo "guest $id is still running" >&2; exit 1; }}"""
 SHUTDOWN = f"""set -eu
 tool=$1 id=$2 wait_s=$3
 {_SHUT_DOWN}
@@ -50,7 +49,7 @@ while :; do
   manager=$(cat /etc/pve/ha/manager_status)
   case $manager in *"\\"$sid\\""*) ;; *) break ;; esac
   [ "$(date +%s)" -lt "$deadline" ] || {{ echo "HA has not released $sid" >&2; exit 1; }}
-  sleep {POLL_INTERVAL_S}
+  sleep {QUICK_POLL_S}
 done
 {_SHUT_DOWN}
 state=stopped
@@ -62,12 +61,13 @@ OWN_SCOPE = f'${{INVOCATION_ID:+systemd-run --scope --quiet --collect --unit="{_
 of a hook script and a container's DHCP client (pve-container 6.1.10, LXC.pm: manage_dhclient)."""
 START_COMMAND = '"$tool" start "$id"'
 # With onboot, the node may be starting the guest at this moment, which makes a second start fail.
-_START = f"""{_STATUS}
+_START = f"""{GUEST_STATUS}
+is_running() {{ [ "$(guest_status "$id")" = running ]; }}
 log=$(mktemp)
 trap 'rm -f "$log"' EXIT
 start() {{
-  ! is running || return 0
-  @START@ >"$log" 2>&1 || {{ sleep 10; is running; }} || {{
+  ! is_running || return 0
+  @START@ >"$log" 2>&1 || {{ sleep 10; is_running; }} || {{
     echo "ERROR: guest $id did not start: $(grep . "$log" | tail -n 3 | tr '\\n' ' ')" >&2
     return 1
   }}
@@ -81,29 +81,25 @@ tool=$1 id=$2 up_s=${{3:-0}} is_retried=${{4:-}}
 start || [ -n "$is_retried" ]
 """
 
-# An unnamed VM is listed as "VM 100", so its status is found from the end (qemu-server 9.2.6, CLI/qm.pm).
-_STOPPED = r"""stopped=$(printf '%s\n' "$vms" | awk 'NR > 1 && $(NF - 3) == "stopped" { printf " %s ", $1 }')
-stopped=$stopped$(printf '%s\n' "$cts" | awk 'NR > 1 && $2 == "stopped" { printf " %s ", $1 }')
-failed="""
 # Each argument is TOOL:VMID:DELAY. Guests on other nodes are left alone, and a failure does not hold up the others.
 START_ALL = f"""set -eu
 {_START.replace("@START@", f'case $tool in qm) {OWN_SCOPE} qm start "$id" ;; *) {OWN_SCOPE} pct start "$id" ;; esac')}
-vms=$(qm list)
-cts=$(pct list)
-{_STOPPED}
+{HAS_CONFIGS} || {{ echo "/etc/pve is not mounted" >&2; exit 1; }}
+failed=
 for guest; do
   tool=${{guest%%:*}} id=${{guest#*:}} up_s=${{guest##*:}}
   id=${{id%:*}}
-  case $stopped in *" $id "*) start || failed="$failed $id" ;; esac
+  ! is_stopped "$id" || start || failed="$failed $id"
 done
 [ -z "$failed" ]
 """
 # The cluster's guest list can be ten seconds old, so the node itself is asked.
 RUNNING = f"""set -eu
-vms=$(qm list) && cts=$(pct list) || exit {NOT_YET}
-{_STOPPED}
+{IS_STOPPED}
+failed=
 for id; do
-  case $stopped in *" $id "*) failed="$failed $id" ;; esac
+  {HAS_CONFIGS} || exit {NOT_YET}
+  ! is_stopped "$id" || failed="$failed $id"
 done
 [ -z "$failed" ] || {{ echo "guests are not running:$failed" >&2; exit 1; }}
 """
@@ -152,6 +148,7 @@ _RETURN_ARGUMENTS = "set -eu\ntool=$1 kind=$2 id=$3 here=$4 home=$5 options=$6\n
 RETURN = _RETURN_ARGUMENTS + _RETURN.replace("@RETRY@", "")
 RETURN_REPLICATED = f"{_RETURN_ARGUMENTS}{RETRY_LOCKED}\n{_RETURN.replace('@RETRY@', 'retry_locked ')}"
 
+# An unnamed VM is listed as "VM 100", so its status is found from the end (qemu-server 9.2.6, CLI/qm.pm).
 _LIST_RUNNING = r"""vms=$(qm list)
 cts=$(pct list)
 running=$(printf '%s\n' "$vms" | awk 'NR > 1 && $(NF - 3) != "stopped" { printf " %s", $1 }')
