@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import sys
 from collections.abc import Callable, Sequence
+from contextlib import suppress
 from functools import partial
 from importlib import import_module
 from importlib.machinery import ModuleSpec, PathFinder
@@ -40,6 +41,19 @@ def _old_attribute(module: str, name: str) -> object:
     if module in RENAMED and (name == "__file__" or not name.startswith("__")):
         return getattr(import_module(RENAMED[module]), name)
     raise AttributeError(f"module {module!r} has no attribute {name!r}")
+
+
+def _add_old_attributes(module: ModuleType) -> None:
+    """Make the module answer to its old names, after its own `__getattr__` if it has one."""
+    deferred_attribute = vars(module).get("__getattr__")
+
+    def look_up(name: str) -> object:
+        if deferred_attribute:
+            with suppress(AttributeError):
+                return deferred_attribute(name)
+        return _old_attribute(module.__name__, name)
+
+    vars(module)["__getattr__"] = look_up
 
 
 class _OldConstant:
@@ -90,7 +104,7 @@ class _AliasingLoader:
 
     def exec_module(self, module: ModuleType) -> None:
         self._loader.exec_module(module)
-        vars(module)["__getattr__"] = partial(_old_attribute, module.__name__)
+        _add_old_attributes(module)
         for table, wrap in ((PARAMETERS, with_old_keywords), (PROTOCOL_USERS, with_old_protocols)):
             for key, renamed in table.items():
                 if key.startswith(f"{module.__name__}:"):

@@ -21,7 +21,7 @@ MEMBERS: dict[str, dict[str, str]] = {
     "bot.app.factories.approvals:Dependencies": {"docket": "requests", "judge": "approvals"},
     "bot.app.factories.approvals:Dispatcher": {"amiss": "health_error"},
     "bot.app.factories.approvals:LazyApproverDirectory": {"require_ours_now": "require_internal"},
-    "bot.app.factories.base:ShellDirectory": {"who_now": "look_up_user"},
+    "bot.app.factories.people:ShellDirectory": {"who_now": "look_up_user"},
     "bot.app.health:BackgroundServices": {
         "feeders": "forwarders",
         "lookout": "health_monitor",

@@ -9,8 +9,8 @@ from pathlib import Path
 from sqlalchemy import Engine
 
 from bot import store
-from bot.app.factories import base, signing
-from bot.app.factories.approvals import build_shell_repository
+from bot.app.factories import signing
+from bot.app.factories.database import LedgerSession, anchor_new_events
 from bot.config.loader import Config
 from bot.core.action import Json
 from bot.core.events import Event, EventType
@@ -77,7 +77,7 @@ def restore_database(config: Config, database: Path, backup: Path, actor: str, *
 
 def finish_restore(config: Config, actor: str) -> tuple[str, ...]:
     """Close the open requests of a database that another tool put back, record that, and return their IDs."""
-    with base.LedgerSession.open(config) as session:
+    with LedgerSession.open(config) as session:
         [last] = session.ledger.page(limit=1)
         detail: dict[str, Json] = {"backup": None, "dropped": None, "events": last.seq, "hash": last.hash}
         return _close_and_record(config, session.ledger.engine, actor, detail)
@@ -125,7 +125,11 @@ def _prepare(config: Config, copy: VerifiedCopy, actor: str, detail: dict[str, J
 
 
 def _close_and_record(config: Config, engine: Engine, actor: str, detail: dict[str, Json]) -> tuple[str, ...]:
-    closed = () if detail["dropped"] == 0 else close_open_requests(build_shell_repository(config, engine), actor)
+    closed: tuple[str, ...] = ()
+    if detail["dropped"] != 0:
+        from bot.app.factories.approvals import build_shell_repository  # deferred for faster startup
+
+        closed = close_open_requests(build_shell_repository(config, engine), actor)
     store.SqlLedger(engine, now_us).record(Event(EventType.LEDGER_RESTORED, actor, outcome="restored", detail=detail))
     return closed
 
@@ -138,7 +142,7 @@ def _anchor(config: Config, database: Path) -> None:
     """Sign the database's last events into `audit.file`, if it is current and the restore gate is open."""
     engine = store.open_engine(sqlite_url(database))
     try:
-        base.anchor_new_events(config, engine, reads_too=True)
+        anchor_new_events(config, engine, reads_too=True)
     finally:
         engine.dispose()
 

@@ -9,41 +9,16 @@ import os
 import sys
 from typing import Annotated, NoReturn
 
-from bot.app._loading import import_deferring, import_without, loading_code
+from bot.app._loading import import_without, loading_code
 
 with loading_code():
-    import_deferring("paramiko", "invoke")  # for `Match exec` in ssh config files, which only a plugin may need
     import_without("structlog", "rich")  # for tracebacks with local variables, which the bot never logs
 
     import typer
 
     from bot.app.logs import log_to_stderr
-    from bot.cli import (
-        audit,
-        audit_chart,
-        audit_checkpoint,
-        audit_export,
-        audit_output,
-        audit_prune,
-        audit_recover,
-        audit_verify,
-        check,
-        conf,
-        db,
-        do,
-        history,
-        serve,
-        sudoers,
-    )
-    from bot.cli._bmc import app as bmc_app
-    from bot.cli.init.command import init as init_command
-    from bot.cli.output import language, message_keys, print_json, print_stderr
-    from bot.cli.progress import notice_if_slow
     from bot.cli.root_group import RootGroup
-    from bot.cli.service.command import app as service_app
-    from bot.config.loader import ConfigError
-    from bot.core.action import NodeUnreachableError
-    from bot.core.i18n import Text, UserError
+    from bot.core.i18n import UserError
 
 app = typer.Typer(
     name="pve-cluster-bot",
@@ -53,26 +28,6 @@ app = typer.Typer(
     pretty_exceptions_enable=False,
     add_completion=False,
 )
-app.add_typer(db.app, name="db")
-app.add_typer(conf.app, name="conf")
-app.add_typer(bmc_app, name="bmc")
-app.add_typer(service_app, name="service")
-audit.app.command()(notice_if_slow()(audit_checkpoint.checkpoint))
-audit.app.command()(notice_if_slow()(audit_chart.chart))
-audit.app.command()(notice_if_slow()(audit_export.export))
-audit.app.command()(audit_verify.verify)
-audit.app.command()(notice_if_slow()(audit_recover.recover))
-for command in (audit_prune.prune, audit_prune.hold, audit_prune.release, audit_output.erase):
-    audit.app.command()(notice_if_slow()(command))
-app.add_typer(audit.app, name="audit")
-app.command()(notice_if_slow()(history.history))
-app.command()(init_command)
-app.command()(serve.serve)
-app.command()(serve.demo)
-app.command()(check.check)
-app.command(cls=do.DoCommand)(do.do)
-app.command()(serve.manifest)
-app.command()(sudoers.sudoers)
 
 
 def _print_version(requested: bool) -> None:  # noqa: FBT001 - called by Typer
@@ -101,22 +56,23 @@ def main(argv: list[str] | None = None) -> None:
     words = sys.argv[1:] if argv is None else argv
     try:
         app(words)
-    except ConfigError as bad:
-        _refuse(words, *bad.mistakes)
-    except NodeUnreachableError as silent:
-        _refuse(words, silent.text, code=3)
-    except UserError as refused:
-        _refuse(words, refused.text)
+    except UserError as error:
+        _refuse(words, error)
 
 
-def _refuse(words: list[str], *reasons: Text, code: int = 1) -> NoReturn:
-    """Print the errors and exit. With `--json`, stdout still gets exactly one object."""
+def _refuse(words: list[str], error: UserError) -> NoReturn:
+    """Print the error and exit. With `--json`, stdout still gets exactly one object."""
+    from bot.cli.output import language, message_keys, print_json, print_stderr  # deferred for faster startup
+    from bot.config.loader import ConfigError
+    from bot.core.action import NodeUnreachableError
+
+    reasons = error.mistakes if isinstance(error, ConfigError) else (error.text,)
     message = [reason.render(language()) for reason in reasons]
     if asks_for_json(words):
         print_json({"ok": False, **message_keys("\n".join(message))})
     for line in message:
         print_stderr(line)
-    sys.exit(code)
+    sys.exit(3 if isinstance(error, NodeUnreachableError) else 1)
 
 
 def asks_for_json(words: list[str]) -> bool:

@@ -12,12 +12,15 @@ from typing import Annotated
 
 import typer
 
-from bot.app.factories import base
+from bot.app.factories.configuration import load_config
+from bot.app.factories.database import LedgerSession
+from bot.app.factories.people import shell_account
+from bot.cli import audit_chart, audit_checkpoint, audit_export, audit_prune, audit_recover, audit_verify
 from bot.cli.audit_list import COLUMNS, EVENTS, list_, select_events
-from bot.cli.audit_output import load_outputs, print_outputs
-from bot.cli.do import shell_account
+from bot.cli.audit_output import erase, load_outputs, print_outputs
 from bot.cli.options import AsJson, ConfigFile, EventSelector, LimitOption
 from bot.cli.output import language, message_keys, print_json, print_report, print_stderr
+from bot.cli.progress import notice_if_slow
 from bot.core.action import Finding, Json, Report, Severity, Table
 from bot.core.i18n import Text, UserError, replace_surrogates
 from bot.core.names import truncate
@@ -43,7 +46,7 @@ def show(
 ) -> None:
     """Show an event, matching events or a request's history in full. Exit code 1 if any event was altered."""
     asked = " ".join(what)
-    with base.LedgerSession.open(base.load_config(config)) as session:
+    with LedgerSession.open(load_config(config)) as session:
         rows, question = _rows(session, what, limit)
         problems = {row.seq: problem for row in rows if (problem := session.ledger.problem(row))}
         found = load_outputs(session.ledger.engine, rows) if output else {}
@@ -61,7 +64,16 @@ def show(
     sys.exit(int(bool(problems)))
 
 
-def _rows(session: base.LedgerSession, what: list[str], limit: int) -> tuple[list[LedgerRow], str]:
+app.command()(notice_if_slow()(audit_checkpoint.checkpoint))
+app.command()(notice_if_slow()(audit_chart.chart))
+app.command()(notice_if_slow()(audit_export.export))
+app.command()(audit_verify.verify)
+app.command()(notice_if_slow()(audit_recover.recover))
+for _command in (audit_prune.prune, audit_prune.hold, audit_prune.release, erase):
+    app.command()(notice_if_slow()(_command))
+
+
+def _rows(session: LedgerSession, what: list[str], limit: int) -> tuple[list[LedgerRow], str]:
     """Return the selected rows, oldest first, and the query as it is recorded in the ledger."""
     filters = tuple(one for one in what if isinstance(one, Filter))
     if filters == tuple(what):

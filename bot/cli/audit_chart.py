@@ -10,9 +10,10 @@ from typing import Annotated
 import typer
 
 from bot import store
-from bot.app.factories import base
+from bot.app.factories.configuration import load_config
+from bot.app.factories.database import LedgerSession
+from bot.app.factories.people import shell_account
 from bot.cli.audit_list import build_query
-from bot.cli.do import shell_account
 from bot.cli.options import AsJson, ConfigFile, Filters
 from bot.cli.output import language, print_json, print_report
 from bot.connectors.charts.renderer import ChartRenderer
@@ -36,7 +37,7 @@ def chart(
 ) -> None:
     """Chart activity by person, action and time."""
     which = ListArgs(tuple(filters or ()), mine=mine)
-    with base.LedgerSession.open(base.load_config(config)) as session:
+    with LedgerSession.open(load_config(config)) as session:
         records = store.SqlRecords(session.ledger.engine)
         query = build_query(session, records, which)
         activity = records.activity(query, NO_LIMIT)

@@ -4,7 +4,8 @@ from __future__ import annotations
 
 import typer
 
-from bot.app.factories import base
+from bot.app.factories.configuration import load_config
+from bot.app.factories.database import LedgerSession
 from bot.cli.options import AsJson, ConfigFile
 from bot.cli.output import print_json
 from bot.core.action import Json
@@ -17,7 +18,7 @@ def checkpoint(config: ConfigFile, *, as_json: AsJson = False) -> None:
     from bot import store  # deferred for faster startup
     from bot.app.factories import checkpoints  # deferred for faster startup
 
-    with base.LedgerSession.open(base.load_config(config)) as session:
+    with LedgerSession.open(load_config(config)) as session:
         checkpointer = checkpoints.build_checkpointer(
             session.config, session.ledger.engine, store.SqlRequestRepository(session.ledger.engine, now_us)
         )

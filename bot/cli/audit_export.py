@@ -8,10 +8,11 @@ from typing import TYPE_CHECKING, Annotated
 
 import typer
 
-from bot.app.factories import base
+from bot.app.factories.configuration import load_config
+from bot.app.factories.database import LedgerSession
+from bot.app.factories.people import shell_account
 from bot.cli.audit_checkpoint import NO_KEY, NOT_SIGNED
 from bot.cli.audit_list import build_query
-from bot.cli.do import shell_account
 from bot.cli.options import AsJson, ConfigFile, Filters
 from bot.cli.output import language, print_json, print_stderr
 from bot.core.action import Json
@@ -44,7 +45,7 @@ def export(
 
     as_format = as_format or {f".{one}": one for one in Format}.get(to.suffix.lower(), Format.JSONL)
     which = ListArgs(tuple(filters or ()), mine=mine)
-    with base.LedgerSession.open(base.load_config(config)) as session:
+    with LedgerSession.open(load_config(config)) as session:
         query = build_query(session, store.SqlRecords(session.ledger.engine), which)
         if query.request and not session.ledger.page(request=query.request, limit=1):
             raise UserError(NO_EVENT.format(request=query.request))
@@ -77,9 +78,7 @@ class _ExportResult:
         return {"events": self.events, **({"checkpoint": self.checkpoint} if self.checkpoint else {})}
 
 
-def _export_signed(
-    session: base.LedgerSession, to: Path, only: AuditQuery | None, detail: dict[str, Json]
-) -> _ExportResult:
+def _export_signed(session: LedgerSession, to: Path, only: AuditQuery | None, detail: dict[str, Json]) -> _ExportResult:
     from bot import store
     from bot.store.ledger.export import write_signed
 
@@ -93,7 +92,7 @@ def _export_signed(
     return _ExportResult(write_signed(engine, to, exported), WRITTEN, signed.document)
 
 
-def _require_checkpointer(session: base.LedgerSession) -> Checkpointer:
+def _require_checkpointer(session: LedgerSession) -> Checkpointer:
     from bot import store
     from bot.app.factories import checkpoints
 
@@ -105,7 +104,7 @@ def _require_checkpointer(session: base.LedgerSession) -> Checkpointer:
 
 
 def _export_unsigned(
-    session: base.LedgerSession, to: Path, form: Format, only: AuditQuery | None, detail: dict[str, Json]
+    session: LedgerSession, to: Path, form: Format, only: AuditQuery | None, detail: dict[str, Json]
 ) -> _ExportResult:
     from bot import store
     from bot.store.ledger.export import write_plain
@@ -118,7 +117,7 @@ def _export_unsigned(
     )
 
 
-def _record(session: base.LedgerSession, detail: dict[str, Json]) -> None:
+def _record(session: LedgerSession, detail: dict[str, Json]) -> None:
     session.ledger.record(Event(EventType.AUDIT_EXPORTED, str(shell_account()), outcome="exported", detail=detail))
 
 

@@ -4,15 +4,14 @@ from __future__ import annotations
 
 import json
 import shlex
-from dataclasses import replace
 from typing import Annotated
 
 import typer
 
 from bot import store
-from bot.app.factories import base
-from bot.app.factories.base import ShellDirectory
-from bot.cli.do import shell_account
+from bot.app.factories.configuration import list_action_names, load_config
+from bot.app.factories.database import LedgerSession
+from bot.app.factories.people import ShellDirectory, actors_by_person, shell_account
 from bot.cli.options import AsJson, ConfigFile, Filters, LimitOption
 from bot.cli.output import language, print_json, print_report, print_stderr
 from bot.core.action import Cell, Json, Report, Severity, Table
@@ -23,9 +22,8 @@ from bot.services.audit.args import ListArgs
 from bot.services.audit.filters import Caller, resolve_filters
 from bot.services.audit.history_action import SearchArgs, Selector
 from bot.services.audit.history_filters import HistorySearch, resolve_search
-from bot.services.audit.history_service import IN_HISTORY
 from bot.services.audit.listing import DisplayContext
-from bot.services.audit.service import KnownFilterValues, format_command
+from bot.services.audit.service import AuditSettings, KnownFilterValues, format_command
 from bot.services.clock import now_us
 
 
@@ -39,7 +37,7 @@ def list_(
 ) -> None:
     """List the most recent events in chronological order."""
     which = ListArgs(tuple(filters or ()), mine=mine)
-    with base.LedgerSession.open(base.load_config(config)) as session:
+    with LedgerSession.open(load_config(config)) as session:
         entries, question = select_events(session, which, limit, "list")
         session.record_read(shell_account(), question)  # afterwards, so that no search finds itself
         reader = DisplayContext(None, store.SqlRecords(session.ledger.engine).names({entry.actor for entry in entries}))
@@ -58,42 +56,46 @@ def _show(entries: list[Entry], reader: DisplayContext, *, as_json: bool) -> Non
         )
 
 
-def select_events(source: base.LedgerSession, which: ListArgs, limit: int, verb: str) -> tuple[list[Entry], str]:
+def select_events(source: LedgerSession, which: ListArgs, limit: int, verb: str) -> tuple[list[Entry], str]:
     """Return the newest `limit` matches, oldest first, and the query as it is recorded in the ledger."""
     records = store.SqlRecords(source.ledger.engine)
     query = build_query(source, records, which)
     return _fetch(records, query, limit), format_command(which, None, query, verb)
 
 
-def build_query(source: base.LedgerSession, records: LedgerReader, which: ListArgs) -> AuditQuery:
+def build_query(source: LedgerSession, records: LedgerReader, which: ListArgs) -> AuditQuery:
     """Resolve filters for the shell user. Raise `UserError` for unknown values."""
     return resolve_filters(which, None, *_filter_context(source, records))
 
 
-def history_search(source: base.LedgerSession, records: LedgerReader, args: SearchArgs) -> HistorySearch:
+def history_search(source: LedgerSession, records: LedgerReader, args: SearchArgs) -> HistorySearch:
     """Resolve the arguments of `history` for the shell user. Raise `UserError` for unknown values."""
     nodes = {node.name for cluster in source.config.clusters.values() for node in cluster.nodes}
     return resolve_search(args, None, *_filter_context(source, records), records, nodes=nodes)
 
 
-def _history_hint(source: base.LedgerSession, which: ListArgs) -> Text | None:
+def _history_hint(source: LedgerSession, which: ListArgs) -> Text | None:
     """Point to `history` if it has matches for these filters."""
     records = store.SqlRecords(source.ledger.engine)
     try:
         search = history_search(source, records, SearchArgs(tuple(map(Selector, which.filters)), mine=which.mine))
     except UserError:
         return None
+    if not records.history(search.query, limit=1).rows:
+        return None
+    from bot.services.audit.history_service import IN_HISTORY  # deferred for faster startup
+
     command = shlex.join(["pve-cluster-bot", "history", *which.filters, *["--mine"] * which.mine])
-    return IN_HISTORY.format(command=command) if records.history(search.query, limit=1).rows else None
+    return IN_HISTORY.format(command=command)
 
 
-def _filter_context(source: base.LedgerSession, records: LedgerReader) -> tuple[Caller, KnownFilterValues]:
+def _filter_context(source: LedgerSession, records: LedgerReader) -> tuple[Caller, KnownFilterValues]:
     config, own = source.config, shell_account()
-    setting = base.audit_settings(config, base.build_processor(config, {}))
+    setting = AuditSettings(frozenset(config.clusters), list_action_names(), actors_by_person(config))
     person = ShellDirectory(config).who(own).person
     mine = setting.people.get(person, frozenset()) | {str(own)}
     caller = Caller(Scope.ALL, mine, FULL_ACCESS, Calendar.at(now_us()))
-    return caller, KnownFilterValues(records, replace(setting, clusters=frozenset(config.clusters)))
+    return caller, KnownFilterValues(records, setting)
 
 
 def _fetch(records: LedgerReader, query: AuditQuery, limit: int) -> list[Entry]:

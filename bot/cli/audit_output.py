@@ -7,8 +7,10 @@ from collections.abc import Iterable
 import typer
 from sqlalchemy import Engine
 
-from bot.app.factories import base, signing
-from bot.cli.do import shell_account
+from bot.app.factories import signing
+from bot.app.factories.configuration import load_config
+from bot.app.factories.database import LedgerSession
+from bot.app.factories.people import shell_account
 from bot.cli.options import ConfigFile, EventOrRequest, ReasonOption
 from bot.cli.output import language, print_json, print_stderr
 from bot.cli.permissions import require_owner
@@ -23,9 +25,9 @@ from bot.store.ledger.outputs import load_output
 
 def erase(config: ConfigFile, what: EventOrRequest, reason: ReasonOption) -> None:
     """Permanently erase the output of a request, or of the step that an event ended. The events are kept."""
-    conf, who = base.load_config(config), shell_account()
+    conf, who = load_config(config), shell_account()
     require_owner(conf, who)
-    with base.LedgerSession.open(conf) as session:
+    with LedgerSession.open(conf) as session:
         signing.build_restore_gate(conf, session.ledger.engine).require()
         is_gone = erase_output(session.ledger.engine, what, reason, str(who), now_us)
     print_stderr((ERASED if is_gone else STILL_IN_LOG).format(what=what).render(language()))

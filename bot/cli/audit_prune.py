@@ -13,8 +13,10 @@ import typer
 from sqlalchemy import Engine
 
 from bot import store
-from bot.app.factories import base, signing
-from bot.cli.do import shell_account
+from bot.app.factories import signing
+from bot.app.factories.configuration import load_config
+from bot.app.factories.database import LedgerSession
+from bot.app.factories.people import shell_account
 from bot.cli.options import AsJson, ConfigFile, EventOrRequest, ReasonOption
 from bot.cli.output import language, print_json, print_stderr
 from bot.cli.permissions import require_owner
@@ -71,10 +73,10 @@ def prune(
 
     if (before is None) == (keep is None):
         raise typer.BadParameter(ONE_OF.render(language()), param_hint="--before, --keep")
-    conf, who = base.load_config(config), shell_account()
+    conf, who = load_config(config), shell_account()
     require_owner(conf, who)
     signer = _signer(conf)
-    with base.LedgerSession.open(conf) as session:
+    with LedgerSession.open(conf) as session:
         engine = session.ledger.engine
         signing.build_restore_gate(conf, engine).require()
         if problem := store.verify_database(engine, signing.load_trust(conf)).problem:
@@ -106,9 +108,9 @@ def _print_result(segment: Segment, path: Path, digest: str, *, as_json: bool) -
 
 def hold(config: ConfigFile, what: EventOrRequest, reason: ReasonOption) -> None:
     """Protect a request or event, and everything after it, from pruning."""
-    conf, who = base.load_config(config), shell_account()
+    conf, who = load_config(config), shell_account()
     require_owner(conf, who)
-    with base.LedgerSession.open(conf) as session:
+    with LedgerSession.open(conf) as session:
         signing.build_restore_gate(conf, session.ledger.engine).require()
         place_hold(session.ledger.engine, what, reason, str(who), now_us)
     print_stderr(IS_HELD.format(what=what).render(language()))
@@ -116,9 +118,9 @@ def hold(config: ConfigFile, what: EventOrRequest, reason: ReasonOption) -> None
 
 def release(config: ConfigFile, what: EventOrRequest, reason: ReasonOption) -> None:
     """Release a hold so that its events can be pruned."""
-    conf, who = base.load_config(config), shell_account()
+    conf, who = load_config(config), shell_account()
     require_owner(conf, who)
-    with base.LedgerSession.open(conf) as session:
+    with LedgerSession.open(conf) as session:
         signing.build_restore_gate(conf, session.ledger.engine).require()
         release_hold(session.ledger.engine, what, reason, str(who), now_us)
     print_stderr(IS_RELEASED.format(what=what).render(language()))

@@ -9,9 +9,10 @@ import typer
 from sqlalchemy import Engine
 
 from bot import store
-from bot.app.factories import base, signing
+from bot.app.factories import signing
+from bot.app.factories.configuration import load_config
+from bot.app.factories.people import shell_account
 from bot.cli.audit_checkpoint import NO_KEY
-from bot.cli.do import shell_account
 from bot.cli.options import AsJson, ConfigFile
 from bot.cli.output import language, message_keys, print_json
 from bot.cli.permissions import require_owner
@@ -24,7 +25,7 @@ from bot.services.clock import now_us
 
 def recover(config: ConfigFile, *, as_json: AsJson = False) -> None:
     """Accept a restored database that is older than its checkpoints. Open requests are closed and never run."""
-    read, who = base.load_config(config), shell_account()
+    read, who = load_config(config), shell_account()
     require_owner(read, who)
     signer, file = signing.load_signer(read), signing.file_anchor(read)
     if signer is None or file is None:

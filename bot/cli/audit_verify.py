@@ -13,10 +13,12 @@ from typing import Annotated
 import typer
 
 from bot import store
-from bot.app.factories import base, signing
+from bot.app.factories import signing
+from bot.app.factories.configuration import load_config
+from bot.app.factories.database import LedgerSession
+from bot.app.factories.people import shell_account
 from bot.app.verify_ledger import EXIT_BROKEN, EXIT_INTACT, EXIT_UNKNOWN, Verification, verify_database
 from bot.cli.database_findings import check_anchors
-from bot.cli.do import shell_account
 from bot.cli.options import CONFIG_HELP, AsJson, default_config, locate_config
 from bot.cli.output import language, message_keys, print_json, print_stderr
 from bot.cli.progress import progress_bar
@@ -76,7 +78,7 @@ def _verify_source(
     if db is not None:
         return _verify_database(db, store.TrustSources(Keyring.of(keys) if keys else None, kept))
     assert config is not None  # noqa: S101 - one of the three is there
-    return _with_recovery_hint(config, _verify_configured(base.load_config(config), keys, kept))
+    return _with_recovery_hint(config, _verify_configured(load_config(config), keys, kept))
 
 
 def _verify_configured(config: Config, keys: list[bytes], kept: list[SignedCheckpoint]) -> Verification:
@@ -86,7 +88,7 @@ def _verify_configured(config: Config, keys: list[bytes], kept: list[SignedCheck
     anchors = [*kept, *(file.all() if file else ())]
     missing = file.missing if file and not kept else None
     found = _verify_database(url, store.TrustSources(Keyring(known) if known else None, anchors, missing))
-    with suppress(UserError), base.LedgerSession.open(config) as session:
+    with suppress(UserError), LedgerSession.open(config) as session:
         outcome = "answered" if found.code == EXIT_INTACT else "broken"
         detail = {"what": "verify", "problem": found.problem or None}
         session.ledger.record(Event(EventType.AUDIT_READ, str(shell_account()), outcome=outcome, detail=detail))
@@ -96,7 +98,7 @@ def _verify_configured(config: Config, keys: list[bytes], kept: list[SignedCheck
 def _with_recovery_hint(path: Path, found: Verification) -> Verification:
     """Add the way forward if the log fails against its anchors, as it does after a restore."""
     if found.code == EXIT_BROKEN and "anchor" in found.problem:
-        for finding in check_anchors(base.load_config(path), path):
+        for finding in check_anchors(load_config(path), path):
             if finding.fix:
                 return replace(found, said=WITH_HINT.format(said=found.said, why=finding.text, fix=finding.fix))
     return found

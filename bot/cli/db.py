@@ -8,10 +8,11 @@ from typing import Annotated
 import typer
 
 from bot import store
-from bot.app.factories import base
+from bot.app.factories import database
+from bot.app.factories.configuration import load_config
+from bot.app.factories.people import shell_account
 from bot.cli import db_backup, db_clock
 from bot.cli.database_findings import check_anchors, check_other_logs
-from bot.cli.do import shell_account
 from bot.cli.options import AsJson, ConfigFile
 from bot.cli.output import format_finding, language, print_json, print_stderr
 from bot.cli.permissions import require_owner
@@ -37,14 +38,14 @@ app.command("reset-clock")(notice_if_slow()(db_clock.reset_clock))
 @notice_if_slow()
 def upgrade(config: ConfigFile) -> None:
     """Create the schema or upgrade it to this version. If a revision is pending, stop the bot and all replicas first."""
-    upgrade_and_report(base.load_config(config), config)
+    upgrade_and_report(load_config(config), config)
 
 
 def upgrade_and_report(config: Config, path: Path | None = None) -> None:
     """Create or upgrade the database. Say so if that starts a new audit log, and name any other log nearby."""
     url, path = database_url(config), path or config.folder / "config.toml"
     is_new = isinstance(store.inspect_schema(url), store.EmptySchema)
-    applied = base.upgrade(config)
+    applied = database.upgrade(config)
     if not is_new:
         if applied:
             print_stderr(APPLIED.format(n=len(applied), revisions=", ".join(applied)).render(language()))
@@ -59,7 +60,7 @@ def upgrade_and_report(config: Config, path: Path | None = None) -> None:
 @notice_if_slow()
 def check(config: ConfigFile) -> None:
     """Check that the tables and the audit log's triggers match this version."""
-    base.require_head(base.load_config(config))
+    database.require_head(load_config(config))
     print_stderr(AT_HEAD.render(language()))
 
 
@@ -80,7 +81,7 @@ def copy(
     from bot.app.factories import signing  # deferred for faster startup
     from bot.store.admin.copy import copy_database
 
-    conf = base.load_config(config)
+    conf = load_config(config)
     trust = signing.load_trust(conf)
     copied = copy_database(
         database_url(conf), resolve_database_url(to, conf.folder), str(shell_account()), now_us, trust
@@ -101,9 +102,9 @@ def copy(
 @app.command()
 def reopen(config: ConfigFile) -> None:
     """Reopen the source of a db copy. Do this only if the copy has never been used and never will be."""
-    conf, who = base.load_config(config), shell_account()
+    conf, who = load_config(config), shell_account()
     require_owner(conf, who)
-    with base.LedgerSession.open(conf) as session:
+    with database.LedgerSession.open(conf) as session:
         to = store.reopen(session.ledger.engine, str(who), now_us)
     print_stderr(REOPENED.format(to=to).render(language()))
 

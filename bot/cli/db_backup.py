@@ -13,10 +13,11 @@ from typing import TYPE_CHECKING, Annotated
 import typer
 
 from bot import store
-from bot.app.factories import base, signing
+from bot.app.factories import signing
+from bot.app.factories.configuration import load_config
+from bot.app.factories.people import shell_account
 from bot.cli import next_steps
 from bot.cli.database_findings import check_anchors, format_time
-from bot.cli.do import shell_account
 from bot.cli.options import AsJson, ConfigFile
 from bot.cli.output import language, print_json, print_stderr
 from bot.config.loader import Config, database_url
@@ -38,7 +39,7 @@ def backup(
     as_json: AsJson = False,
 ) -> None:
     """Copy the SQLite database to a new file and verify the copy. The bot may be running."""
-    conf = base.load_config(config)
+    conf = load_config(config)
     database, target = _database_file(conf, USE_PG_DUMP), Path(to).absolute()
     if not to or to.endswith("/") or os.path.isdir(target):  # noqa: PTH112 - does not raise PermissionError
         target = unused_name(target, f"{database.stem}-", now_us(), ".db")
@@ -64,7 +65,7 @@ def restore(
     """Replace the SQLite database with a verified backup, and keep the replaced file. Stop the bot first."""
     from bot.app.restore import restore_database  # deferred for faster startup
 
-    conf = base.load_config(config)
+    conf = load_config(config)
     database = _database_file(conf, USE_PG_RESTORE)
     had_anchors = bool(signing.load_trust(conf).anchors)
     try:
@@ -92,7 +93,7 @@ def finish_restore(config: ConfigFile, *, as_json: AsJson = False) -> None:
     """Close all open requests after pg_restore, or after a disk image was put back. Run it before the bot starts."""
     from bot.app import restore as app_restore  # deferred for faster startup
 
-    conf = base.load_config(config)
+    conf = load_config(config)
     closed = app_restore.finish_restore(conf, str(shell_account()))
     advice, next_keys = _advise(conf, config)
     outcome = CLOSED.format(ids=", ".join(closed)) if closed else _NONE_TO_CLOSE

@@ -5,10 +5,11 @@ from __future__ import annotations
 from contextlib import nullcontext
 
 from bot import store
-from bot.app.factories import base
+from bot.app.factories.configuration import load_config
+from bot.app.factories.database import LedgerSession
+from bot.app.factories.people import shell_account
 from bot.cli import next_steps
 from bot.cli.db_backup import STOP_CONTAINER, STOP_FIRST
-from bot.cli.do import shell_account
 from bot.cli.options import AsJson, ConfigFile
 from bot.cli.output import language, print_json, print_stderr
 from bot.core.i18n import Text, UserError
@@ -24,8 +25,8 @@ def reset_clock(config: ConfigFile, *, as_json: AsJson = False) -> None:
     from bot.app.factories.approvals import build_shell_repository  # deferred for faster startup
     from bot.store.admin import clock_reset
 
-    conf = base.load_config(config)
-    with base.LedgerSession.open(conf) as session:
+    conf = load_config(config)
+    with LedgerSession.open(conf) as session:
         lock = store.ProcessLock.of(session.ledger.engine)
         if lock is None:
             clock_reset.require_no_replica(session.ledger.engine)

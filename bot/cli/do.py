@@ -18,7 +18,7 @@ from typer.core import TyperCommand
 from bot import store
 from bot.app._loading import loading_code
 from bot.app.factories import base
-from bot.app.factories.base import SHELL_TEAM
+from bot.app.factories.people import shell_account as shell_account  # noqa: PLC0414 - its public name
 from bot.approvals.messages import InboundCommand
 from bot.approvals.outcomes import describe_outcome, with_result
 from bot.approvals.repository import RequestRepository
@@ -31,11 +31,9 @@ from bot.commands.result import Response
 from bot.commands.rollout_status import describe_activity, label_state, rollout_data
 from bot.commands.tokenizer import truncate_line
 from bot.commands.usage import common_options, options
-from bot.config.logins import login_of
 from bot.core import progress
 from bot.core.action import Finding, Json, Severity
 from bot.core.i18n import Language, Text
-from bot.core.identity import Account
 from bot.core.names import truncate
 from bot.core.redact import redact
 from bot.core.units import SECOND_US
@@ -215,12 +213,6 @@ def describe_stage(
 
 def _seconds(since_us: int, now_us: int) -> str:
     return f"{max(0, now_us - since_us) // SECOND_US} s"
-
-
-def shell_account() -> Account:
-    """Return the invoking user's account. SUDO_UID is trusted only when running as root."""
-    invoker = os.environ.get("SUDO_UID", "") if os.getuid() == os.geteuid() == 0 else ""
-    return Account(SHELL_TEAM, login_of(int(invoker) if invoker.isascii() and invoker.isdecimal() else os.getuid()))
 
 
 def _exit_code(done: HandledCommand) -> int:

@@ -10,7 +10,7 @@ from pathlib import Path
 
 import typer
 
-from bot.cli.do import shell_account
+from bot.app.factories.people import shell_account
 from bot.cli.options import CONFIG_VARIABLE, default_config
 from bot.cli.permissions import require_owner
 from bot.cli.service import layout

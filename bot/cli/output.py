@@ -14,7 +14,6 @@ from rich.table import Table as Grid
 from rich.text import Text as Styled
 
 from bot.approvals.labels import with_severity
-from bot.cluster.health.headlines import split_lead
 from bot.commands.parser import SLASH
 from bot.core.action import Cell, CodeBlock, Finding, Json, Report, Section, Severity, Table
 from bot.core.i18n import Language, Text, replace_surrogates
@@ -49,6 +48,8 @@ def message_keys(message: str | None) -> dict[str, Json]:
 
 def print_report(report: Report, spoken: Language) -> None:
     """Print a report's sections in the same order as Slack's full report."""
+    from bot.cluster.health.headlines import split_lead  # deferred for faster startup
+
     console = _console()
     console.print(f"{MARKS[report.level]} {with_severity(report.level, report.headline).render(spoken)}", style="bold")
     lead, others = split_lead(report, spoken)

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from bot.app.factories.base import ShellDirectory
+from bot.app.factories.people import ShellDirectory
 from bot.config.loader import Config
 from bot.core.i18n import Text, UserError
 from bot.core.identity import Account, MembershipStatus

@@ -11,9 +11,9 @@ from typing import Annotated
 import typer
 
 from bot.app._loading import loading_code
-from bot.app.factories import base
+from bot.app.factories.configuration import load_config
+from bot.app.factories.people import shell_account
 from bot.app.logs import log_to_stderr
-from bot.cli.do import shell_account
 from bot.cli.options import ConfigFile
 from bot.cli.output import language, print_stderr
 from bot.core.i18n import Text
@@ -29,7 +29,7 @@ def serve(
         from bot.app import server
 
     log_to_stderr(as_json=log_json)
-    read = partial(base.load_config, config)
+    read = partial(load_config, config)
     asyncio.run(server.serve(read(), lambda port: print_stderr(READY.format(port=port).render(language())), again=read))
 
 
@@ -61,6 +61,7 @@ def manifest(
     url: Annotated[str | None, typer.Option(help="The bot's public HTTPS URL. Omit it for Socket Mode.")] = None,
 ) -> None:
     """Print the Slack app's manifest."""
+    from bot.app.factories import base
     from bot.slack.api.manifest import manifest as build_manifest
 
     if url is not None and not url.startswith("https://"):

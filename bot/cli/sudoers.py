@@ -7,7 +7,6 @@ from typing import Annotated
 
 import typer
 
-from bot.app.factories import base
 from bot.cli.output import language, print_stderr
 from bot.connectors.ssh.reader import READER_PATH, sudoers_rule
 from bot.core.i18n import Text
@@ -25,6 +24,8 @@ def sudoers(
     if not USER_NAME.fullmatch(user):
         raise typer.BadParameter("expected a user name such as pvebot", param_hint="--user")
     if reader:
+        from bot.app.factories import base  # deferred for faster startup
+
         typer.echo(base.node_reader().program, nl=False)
         return
     typer.echo(sudoers_rule(user))

@@ -6,7 +6,7 @@ from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass, replace
 
 from bot.approvals.requirements import REQUESTER, ApproverQuota
-from bot.commands import _routine, policy
+from bot.commands import _routine_commands, policy
 from bot.core.action import Finding, Severity
 from bot.core.i18n import Text
 from bot.core.names import ClusterName
@@ -46,7 +46,7 @@ def check_routine(rules: Sequence[policy.Rule], clusters: Iterable[str]) -> Iter
         applied = ClusterPolicy(rules, ClusterName(cluster))
         alone = []
         overridden = []
-        for name in sorted(_routine.COMMANDS):
+        for name in sorted(_routine_commands.COMMANDS):
             if not any(rule.self_confirm_routine for rule in applied.matching(*name)):
                 continue
             if applied.confirms_alone(*name, is_routine=True):

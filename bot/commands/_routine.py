@@ -10,25 +10,11 @@ from typing import Any
 
 from bot.cluster.operations.evacuate import checks, scripts
 from bot.cluster.operations.replication_jobs import keeps_newer_disks
+from bot.commands._routine_commands import DISABLE_JOB, MIGRATE
 from bot.commands.parser import Command
 from bot.core.action import Finding, Severity, Step
 from bot.core.i18n import Text
 from bot.core.plan import Plan
-
-_MIGRATE = ("guest", "migrate")
-_DISABLE_JOB = ("replication", "disable")
-COMMANDS = frozenset(
-    {
-        ("guest", "start"),
-        ("guest", "unlock"),
-        ("updates", "refresh"),
-        ("pmxcfs", "backup"),
-        ("audit", "export"),
-        ("history", "export"),
-        _MIGRATE,
-        _DISABLE_JOB,
-    }
-)
 
 # A warning on these topics needs a second person unless it is listed below, and so does one that is added later.
 _GUEST_TOPICS = ("guest.", "placement.", "evacuate.")
@@ -79,7 +65,7 @@ def is_routine(plan: Plan) -> bool:
 
 
 def with_verdict(plan: Plan, command: Command, facts: Any) -> Plan:
-    """Add a note that says whether the plan of one of `COMMANDS` is routine and, if not, why."""
+    """Add a note that says whether the plan of a command that can be routine is so and, if not, why."""
     objection = _find_objection(plan, command, facts)
     text = _NOT_ROUTINE.format(why=objection) if objection else _ROUTINE
     return replace(plan, findings=(*plan.findings, Finding(Severity.NOTE, text)))
@@ -94,9 +80,9 @@ def describe_lapse(approved: Plan, now: Plan) -> Text | None:
 
 def _find_objection(plan: Plan, command: Command, facts: Any) -> Text | None:
     name = (plan.action, plan.verb)
-    if name == _MIGRATE and not _migrates_live(plan):
+    if name == MIGRATE and not _migrates_live(plan):
         return _NOT_LIVE
-    if name == _DISABLE_JOB:
+    if name == DISABLE_JOB:
         if any(step.argv[:2] != ("pvesr", "disable") for step in plan.steps):
             return _DELETES_JOB
         if not keeps_newer_disks(command.args, facts):

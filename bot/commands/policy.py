@@ -7,7 +7,7 @@ from dataclasses import dataclass, replace
 
 from bot.approvals.requirements import ANYONE, REQUESTER, ApprovalRequirements, ApproverQuota
 from bot.cluster.host.services import PMXCFS
-from bot.commands import _routine
+from bot.commands import _routine_commands
 from bot.commands.parser import Command
 from bot.core.action import Risk
 from bot.core.declared_command import policy_name
@@ -247,7 +247,7 @@ def approver_quotas(
     default = DEFAULTS[risk or RISKS.get((action, subcommand), Risk.DESTRUCTIVE)]
     approving = [rule for rule in matching if f"{action} {subcommand}" not in rule.approvals_except]
     waiving = [rule for rule in matching if rule.self_confirm_routine and rule.groups]
-    if waiving and is_routine and (action, subcommand) in _routine.COMMANDS:
+    if waiving and is_routine and (action, subcommand) in _routine_commands.COMMANDS:
         default = DEFAULTS[Risk.CHANGE]
         approving = [rule for rule in approving if rule not in waiving]
     return _merge_quotas(default, approving)

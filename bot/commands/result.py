@@ -7,7 +7,7 @@ from dataclasses import dataclass
 from typing import Any
 
 from bot.approvals.requirements import ApprovalRequirements
-from bot.commands.gather import OutputDigest
+from bot.commands._read_log import OutputDigest
 from bot.core.action import Report
 from bot.core.i18n import Text, join_texts
 from bot.core.names import ClusterName, truncate

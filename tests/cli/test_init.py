@@ -118,7 +118,7 @@ def test_interactive_setup_gives_a_bot_that_only_operators_can_use_for_changes(i
 
 
 def test_reruns_finish_the_setup_and_replace_nothing(init, cluster, slack, shell, monkeypatch):
-    with patch("bot.app.factories.base.upgrade", side_effect=KeyboardInterrupt):
+    with patch("bot.app.factories.database.upgrade", side_effect=KeyboardInterrupt):
         assert init().code == 130
     config, installed = load(shell.config), cluster.authorized_keys.read_text()
     assert not config.groups["operators"].people
@@ -253,7 +253,7 @@ def test_a_declined_trial_changes_nothing(init, shell):
 
 def test_an_interrupted_trial_stays_read_only(init, cluster, shell):
     """It stops before the nodes are changed: this sshd shares the machine's users. tests/lab/test_trial.py goes on."""
-    with patch("bot.app.factories.base.upgrade", side_effect=KeyboardInterrupt):
+    with patch("bot.app.factories.database.upgrade", side_effect=KeyboardInterrupt):
         first = init("--read-only")
     assert (first.code, load(shell.config).read_only) == (130, True)
     assert load(shell.config).clusters["pve-prod"].ssh.reader

@@ -1,23 +1,27 @@
-"""Build the shared basics from the configuration: clusters, the command processor, settings and the ledger."""
+"""Build the shared basics from the configuration: clusters, the command processor and settings."""
 
 from __future__ import annotations
 
 import json
-import os
 import shlex
 import socket
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import closing, contextmanager, suppress
-from dataclasses import dataclass, replace
+from dataclasses import replace
 from functools import cache, partial
 from pathlib import Path
 
-from sqlalchemy import Engine
-
-from bot import store
 from bot.actions import load_actions, run
 from bot.app.factories._paced_reads import ask_paced
+from bot.app.factories.configuration import load_config as load_config  # noqa: PLC0414 - its public name
+from bot.app.factories.database import LedgerSession as LedgerSession  # noqa: PLC0414 - its public name
+from bot.app.factories.database import anchor_new_events as anchor_new_events  # noqa: PLC0414 - its public name
+from bot.app.factories.database import require_head as require_head  # noqa: PLC0414 - its public name
+from bot.app.factories.database import upgrade as upgrade  # noqa: PLC0414 - its public name
+from bot.app.factories.people import SHELL_TEAM as SHELL_TEAM  # noqa: PLC0414 - its public name
+from bot.app.factories.people import ShellDirectory as ShellDirectory  # noqa: PLC0414 - its public name
+from bot.app.factories.people import actors_by_person, short_account
 from bot.approvals.requirements import ApproverQuota
 from bot.cluster.host.dmi import Dmi
 from bot.cluster.pve._combined_reads import ask_combined
@@ -26,15 +30,13 @@ from bot.commands.help import with_help
 from bot.commands.node_reads import NodeRead, list_node_reads
 from bot.commands.policy import Rule, is_enabled
 from bot.commands.processor import Cluster, CommandProcessor
-from bot.config.loader import Config, database_url, load, resolve_secret, resolve_token, slack_proxy
-from bot.config.logins import resolve_login
+from bot.config.loader import Config, database_url, resolve_secret, resolve_token, slack_proxy
 from bot.config.schema import (
     ClusterSshTable,
     ClusterTable,
     GroupTable,
     JumpHostTable,
     NodeTable,
-    PersonTable,
     PolicyTable,
     QnetdTable,
 )
@@ -55,10 +57,9 @@ from bot.core.action import (
     Risk,
 )
 from bot.core.declared_command import RUN_ACTION, policy_name
-from bot.core.events import Event, EventType
 from bot.core.hardware_id import HardwareId
-from bot.core.i18n import Language, Text, UserError, verbatim
-from bot.core.identity import Account, MembershipStatus, User
+from bot.core.i18n import Text, UserError, verbatim
+from bot.core.identity import User
 from bot.core.names import ClusterName, NodeName
 from bot.ledger.config_events import FlatConfig, flatten
 from bot.services import requests_command
@@ -68,43 +69,12 @@ from bot.services.audit.history_action import ACTION as HISTORY
 from bot.services.audit.permissions import ReadPermissions
 from bot.services.audit.restrictions import ClusterAddress
 from bot.services.audit.service import AuditSettings
-from bot.services.clock import advance_to, now_us, system_time_us
+from bot.services.clock import system_time_us
 from bot.services.monitoring import snooze_actions
 from bot.slack.api.settings import Group, SlackSettings
 from bot.store.db.engine import sqlite_path
 
-SHELL_TEAM = "os"
-
-
-@dataclass(frozen=True)
-class ShellDirectory:
-    """Shell users, mapped to people by `[people]`. Slack user groups are unknown here and grant nothing."""
-
-    config: Config
-    language: Language = "en"
-
-    def who(self, account: Account) -> User:
-        people = {login: name for name, one in self.config.people.items() for login in one.logins}
-        name = ({resolve_login(login): name for login, name in people.items()} | people).get(account.user)
-        if name is None:
-            return User(account, str(account), account.user, MembershipStatus.UNMAPPED, self.language)
-        groups = frozenset(group for group in self.config.groups if self._is_in(name, group))
-        return User(account, name, name, MembershipStatus.OPERATOR, self.language, groups)
-
-    def look_up_user(self, account: Account) -> User:
-        return self.who(account)
-
-    def _is_in(self, name: str, group: str) -> bool:
-        members = self.config.groups[group].people
-        return name in members or bool(self.config.people[name].accounts & members)
-
-
 Connect = Callable[[str, int, float], socket.socket]
-
-
-def load_config(path: Path) -> Config:
-    """Load the configuration. Raise `ConfigError` with all errors, including rules for unknown actions."""
-    return load(path, with_help(all_actions()).keys())
 
 
 @contextmanager
@@ -333,7 +303,7 @@ def _build_run_action(config: Config, rules: tuple[Rule, ...]) -> Action:
 
 
 def audit_settings(config: Config, flow: CommandProcessor) -> AuditSettings:
-    people = {name: _accounts(person) for name, person in config.people.items()}
+    people = actors_by_person(config)
     rights = ReadPermissions(config.audit.reading.everybody, config.audit.reading.groups)
     clusters, actions = frozenset(flow.clusters), frozenset(flow.actions)
     channels = frozenset({config.audit.channel or ""} - {""}).union(*(one.channels for one in flow.clusters.values()))
@@ -381,12 +351,6 @@ def _json(value: object) -> Json:
     return str(value)
 
 
-def _accounts(person: PersonTable) -> frozenset[str]:
-    """Return every actor name under which a person can appear in the ledger."""
-    logins = {*person.logins, *map(resolve_login, person.logins)}
-    return frozenset(map(_short, person.accounts)) | {f"os/{login}" for login in logins}
-
-
 def _rule(table: PolicyTable) -> Rule:
     return Rule(
         actions=table.actions,
@@ -416,7 +380,7 @@ def slack_settings(config: Config) -> SlackSettings:
     """Build the Slack settings. Raise `ConfigError` if a secret is missing."""
     slack, folder = config.slack, config.folder
     needed = slack.app_token if slack.transport == "socket" else slack.signing_secret
-    people = {_short(account): name for name, person in config.people.items() for account in person.accounts}
+    people = {short_account(account): name for name, person in config.people.items() for account in person.accounts}
     return SlackSettings(
         bot_token=resolve_token(slack.bot_token, folder),
         app_token=resolve_token(needed, folder) if needed and slack.transport == "socket" else None,
@@ -454,65 +418,11 @@ def oversight_channels(config: Config) -> tuple[str, ...]:
 
 def _group(config: Config, group: GroupTable) -> Group:
     by_name = {
-        _short(account) for name in group.people & config.people.keys() for account in config.people[name].accounts
+        short_account(account)
+        for name in group.people & config.people.keys()
+        for account in config.people[name].accounts
     }
     return Group(
-        frozenset(by_name | {_short(account) for account in group.people - config.people.keys()}), group.usergroups
+        frozenset(by_name | {short_account(account) for account in group.people - config.people.keys()}),
+        group.usergroups,
     )
-
-
-def _short(account: str) -> str:
-    """Reduce `ENTERPRISE/TEAM/USER` to `TEAM/USER`."""
-    return "/".join(account.split("/")[-2:])
-
-
-def upgrade(config: Config) -> tuple[str, ...]:
-    """Create or upgrade the database, and return the applied revisions."""
-    return store.upgrade(database_url(config), now_us)
-
-
-def anchor_new_events(config: Config, engine: Engine, *, reads_too: bool = False) -> None:
-    """Cover the newest events in `audit.file` before this process ends, so that their loss would be noticed.
-
-    This is best effort: `check` and the running bot report a file or a key that cannot be used.
-    """
-    file = config.audit.file
-    if config.audit.key and file and (os.access(file, os.W_OK) or os.access(file.parent, os.W_OK)):
-        from bot.app.factories import checkpoints  # deferred for faster startup
-
-        with suppress(UserError):
-            checkpoints.anchor_new_events(config, engine, reads_too=reads_too)
-
-
-def require_head(config: Config) -> None:
-    """Raise `UserError` unless the database has this version's tables and triggers."""
-    store.require_current_schema(database_url(config))
-
-
-@dataclass(frozen=True)
-class LedgerSession:
-    """Ledger access for CLI commands, which read and append while the bot may be running."""
-
-    config: Config
-    ledger: store.SqlLedger
-
-    @classmethod
-    @contextmanager
-    def open(cls, config: Config) -> Iterator[LedgerSession]:
-        """Open the ledger. Raise `UserError` unless the database is up to date and writable."""
-        engine = store.open_checked_engine(database_url(config))
-        try:
-            advance_to(store.earliest_time_us(engine))
-            before = store.last_event_seq(engine)
-            try:
-                yield cls(config, store.SqlLedger(engine, now_us))
-            finally:
-                with suppress(UserError):
-                    if config.audit.sign_promptly and store.last_event_seq(engine) != before:
-                        anchor_new_events(config, engine)
-        finally:
-            engine.dispose()
-
-    def record_read(self, account: Account, what: str) -> None:
-        """Record that the ledger was read."""
-        self.ledger.record(Event(EventType.AUDIT_READ, str(account), outcome="answered", detail={"what": what}))

@@ -16,7 +16,6 @@ from bot.core.timeparse import format_timestamp
 from bot.ledger.checkpoint import Receipt, SignedCheckpoint, parse_checkpoint
 from bot.slack.views import block_kit
 from bot.slack.views.block_kit import VALUE_MAX, Block, Object, plain
-from bot.slack.views.modals import CLOSE
 
 RECEIPT_ACTION_ID = "receipt"
 
@@ -103,7 +102,7 @@ def render_receipt_modal(value: str, message: Mapping[str, Any], language: Langu
         raise UserError(NO_RECEIPT) from None
     anchor = block_kit.paragraph(f"{_CHECKPOINT.render(language)}\n{signed.compact}")
     blocks: list[Json] = [part.block for part in (*block_kit.merge_rich_text([*anchor, advice]), *lines)]
-    title, close = plain(RECEIPT_TITLE.render(language)), plain(CLOSE.render(language))
+    title, close = plain(RECEIPT_TITLE.render(language)), plain(_CLOSE.render(language))
     return {"type": "modal", "title": title, "close": close, "blocks": blocks}
 
 
@@ -128,6 +127,7 @@ def _checkpoint_block_id(seq: int) -> str:
 
 
 RECEIPT_TITLE = Text("Receipt")
+_CLOSE = Text("Close")
 _CAPTION = Text("Receipt for request {id}")
 _CHECKPOINT = Text("Signed checkpoint of the audit log:")
 COMPACT = Text("Receipt for request {id}. Signed checkpoint of the audit log:")

@@ -1,0 +1,16 @@
+"""The commands that can be routine, as (action, subcommand). `_routine.py` decides for each plan."""
+
+MIGRATE = ("guest", "migrate")
+DISABLE_JOB = ("replication", "disable")
+COMMANDS = frozenset(
+    {
+        ("guest", "start"),
+        ("guest", "unlock"),
+        ("updates", "refresh"),
+        ("pmxcfs", "backup"),
+        ("audit", "export"),
+        ("history", "export"),
+        MIGRATE,
+        DISABLE_JOB,
+    }
+)
