@@ -13,7 +13,7 @@ from bot.core.names import truncate
 _ID = re.compile(r"(?:(vm|ct):)?([0-9]{1,9})", re.IGNORECASE)
 _NAME = re.compile(r"[a-zA-Z0-9][a-zA-Z0-9._-]{0,254}")  # `dns-name` in JSONSchema.pm; old files may have underscores
 _MAX_LISTED = 10
-_MAX_SELECTED = 30  # each costs a `qm status` on its node, at every read of the facts
+_MAX_SELECTED = 30  # each costs a read on its node, at every read of the facts
 
 
 class NamedGuest(Protocol):

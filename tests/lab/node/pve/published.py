@@ -72,7 +72,8 @@ class StatusFiles:
         """Write the metrics of online nodes. The real pmxcfs keeps those of an offline node for 5 minutes."""
         now = int(time.time())
         text = "".join(self._guest_metrics(vmid, *where, now) for vmid, where in sorted(guests.items()))
-        text += "".join(f"pve-node-9.0/{node}:100::{now - now % 10}:0.2:2:0.02{':0' * 16}\n" for node in sorted(nodes))
+        figures = f"0.2:2:0.02:0:{1 << 32}:{1 << 30}{':0' * 13}"
+        text += "".join(f"pve-node-9.0/{node}:100::{now - now % 10}:{figures}\n" for node in sorted(nodes))
         text += "".join(
             f"pve-storage-9.0/{node}/{name}:{now - now % 10}:{1 << 34}:{1 << 30}\n"
             for name, (_, only) in self.kept([f"{PVE}/storage.cfg"], storages).items()
@@ -87,7 +88,8 @@ class StatusFiles:
         is_running, template = found["status"] == "running", found["conf"].get("template", 0)
         cpu, memory = ("0.01", 1 << 27) if is_running else ("U", "U")
         head = f"pve-vm-9.0/{vmid}:{100 * is_running}:{found['name']}:{found['status']}:{template}:{now}:1"
-        return f"{head}:{cpu}:{1 << 29}:{memory}:{1 << 33}{':0' * 12}\n"
+        maximum = int(found["conf"].get("memory", 512)) << 20
+        return f"{head}:{cpu}:{maximum}:{memory}:{1 << 33}{':0' * 12}\n"
 
 
 def _cluster():
