@@ -13,6 +13,7 @@ from bot.core.action import CommandResult, NodeUnreachableError, RemoteCommand
 
 START_S = 1.0
 _TOOLS = "pvesh|pveversion|ha-manager|qm|pct|pvesm|pvecm|pvesr|pvenode|pveceph|pveum|pveam|pvesubscription|vzdump"
+TOOL_NAMES = frozenset(_TOOLS.split("|"))
 _START = re.compile(rf"(?:(?<![\w./-])|(?<=bin/))(?:{_TOOLS})(?![\w./:-]|\|\w)|\bperl\b(?:[^\n|;]|; use )*PVE::")
 # Code that can run more than once: loop bodies, functions and xargs.
 _REPEATED = re.compile(r"\bdo\b.*?\bdone\b|\w\(\) *\{.*?[;\n] *\}|\bxargs\b[^\n|;]*", re.DOTALL)

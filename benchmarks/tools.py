@@ -1,0 +1,93 @@
+"""The Perl tools of Proxmox VE that a change waits for, besides the commands that make the change.
+
+`python -m benchmarks.tools` lists them by phase.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from dataclasses import dataclass, replace
+
+from benchmarks.figure import Figure
+from bot.demo.cluster.model import pmxcfs
+from bot.demo.cluster.model.guests import NFS, GuestSpec
+from bot.demo.cluster.model.state import ClusterState, Layout
+from bot.demo.cluster.workloads import with_shared_disks
+from tests.support.tool_counter import Round, list_rounds
+
+_VM, _CT, _HA_VM, _HA_CT, _OTHER_VM = 100, 101, 102, 103, 104
+_GUESTS = {
+    "VM": (_VM,),
+    "container": (_CT,),
+    "HA VM": (_HA_VM,),
+    "HA container": (_HA_CT,),
+    "list": (_VM, _CT, _OTHER_VM),
+}
+# The most tools and rounds, in the order of _GUESTS. None marks a request that does not exist.
+GUEST_LIMITS = {
+    "start": ((8, 6), (8, 6), (8, 6), (8, 6), (20, 12)),
+    "shutdown": ((5, 5), (5, 5), (5, 5), (5, 5), (15, 9)),
+    "reboot": ((7, 5), (7, 5), (7, 5), (7, 5), (17, 9)),
+    "migrate": ((6, 3), (6, 3), (9, 6), (9, 6), (13, 3)),
+    "unlock": ((3, 3), (3, 3), (3, 3), (3, 3), None),
+}
+_NODE_LIMITS = {"reboot": (29, 28), "update": (35, 34)}
+
+
+@dataclass(frozen=True)
+class Case:
+    name: str
+    line: str
+    max_tools: int
+    max_rounds: int
+
+    def list_rounds(self) -> list[Round]:
+        return list_rounds(_cluster(self.line), self.line)
+
+    def figures(self) -> list[Figure]:
+        rounds = self.list_rounds()
+        extra = [each for each in rounds if not each.changes]
+        note = f"besides {len(rounds) - len(extra)} for the change"
+        return [
+            Figure(f"{self.name}: Perl tools", sum(len(each.tools) for each in extra), "tools", self.max_tools, note),
+            Figure(f"{self.name}: rounds of Perl tools", len(extra), "rounds", self.max_rounds),
+        ]
+
+
+def cases() -> Iterator[Case]:
+    for subcommand, limits in GUEST_LIMITS.items():
+        for (kind, vmids), limit in zip(_GUESTS.items(), limits, strict=True):
+            if limit:
+                yield Case(f"guest {subcommand}, {kind}", f"guest {subcommand} {','.join(map(str, vmids))}", *limit)
+    for command, limit in _NODE_LIMITS.items():
+        yield Case(command, f"{command} pve02", *limit)
+
+
+def run() -> Iterator[Figure]:
+    for case in cases():
+        yield from case.figures()
+
+
+def _cluster(line: str) -> ClusterState:
+    """Return three nodes with the guests on pve02, in the state that the command needs."""
+    runs = not line.startswith("guest start")
+    kinds = {_VM: "qemu", _CT: "lxc", _HA_VM: "qemu", _HA_CT: "lxc", _OTHER_VM: "qemu"}
+    guests = tuple(GuestSpec(vmid, kind, f"guest{vmid}", "pve02", runs, NFS) for vmid, kind in kinds.items())
+    layout = with_shared_disks(Layout(nodes=("pve01", "pve02", "pve03"), has_qdevice=False, guests=guests))
+    wanted = "started" if runs else "stopped"
+    resources = f"vm: {_HA_VM}\n\tstate {wanted}\n\nct: {_HA_CT}\n\tstate {wanted}\n\n"
+    state = ClusterState(replace(layout, files=(*layout.files, ("ha/resources.cfg", resources))))
+    if line.startswith("guest unlock"):
+        return pmxcfs.write(state, "pve02", locks=tuple((vmid, "backup") for vmid in kinds))
+    return state
+
+
+def _print_tools() -> None:
+    for case in cases():
+        print(f"{case.name}: {case.line}")
+        for each in case.list_rounds():
+            print(f"  {each.phase:<9} {'*' if each.changes else ' '} {' | '.join(each.tools)}")
+
+
+if __name__ == "__main__":
+    _print_tools()
