@@ -20,6 +20,7 @@ from tests.acceptance import (
     overview_scenarios,
     repair_scenarios,
     return_scenarios,
+    speed_scenarios,
     task_scenarios,
     vm_scenarios,
 )
@@ -35,6 +36,7 @@ from tests.acceptance.testbed import Stage, Testbed
 SCENARIOS = (
     *cluster_scenarios.SCENARIOS,
     *overview_scenarios.SCENARIOS,
+    *speed_scenarios.SCENARIOS,
     *task_scenarios.SCENARIOS,
     *ordinary_day_scenarios.SCENARIOS,
     *history_scenarios.SCENARIOS,

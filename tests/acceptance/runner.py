@@ -36,7 +36,7 @@ class Runner:
                 return f"the inventory lacks `{key}`"
         return self._stop_reason
 
-    def _play(self, scenario: Scenario) -> None:
+    def _play(self, scenario: Scenario) -> str | None:
         bed = self._bed
         try:
             bed.prepare(scenario.stage)
@@ -44,15 +44,16 @@ class Runner:
             self._stop_reason = f"the hosts could not be prepared for {scenario.name}"
             raise
         baselines = on_each(bed.nodes, read_baseline)
-        scenario.run(bed)
+        figures = scenario.run(bed)
         on_each(bed.nodes, Node.wait_until_ready)
         violations = audit(bed, baselines)
         assert not violations, "; ".join(violations)
+        return figures
 
-    def _attempt(self, name: str, covers: str, action: Callable[[], None]) -> Result:
+    def _attempt(self, name: str, covers: str, action: Callable[[], str | None]) -> Result:
         started = time.monotonic()
         try:
-            action()
+            figures = action()
         except (Exception, KeyboardInterrupt) as error:  # noqa: BLE001 - any failure must lead to the cleanup
             took_s = time.monotonic() - started
             reason = mask(str(error), self._bed.inventory).partition("\n")[0] or type(error).__name__
@@ -61,4 +62,4 @@ class Runner:
             self._bed.stage = None
             save_failure(self._bed, error, self._folder / name, took_s)
             return Result(name, covers, FAILED, reason, took_s)
-        return Result(name, covers, PASSED, took_s=time.monotonic() - started)
+        return Result(name, covers, PASSED, figures or "", time.monotonic() - started)

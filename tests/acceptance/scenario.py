@@ -11,11 +11,12 @@ class Scenario:
     """A function that starts from `stage`, and ends with a healthy cluster of the three nodes.
 
     Attributes:
+        run: May return its measurements, for the result table.
         covers: The text for the result table.
         needs: Optional inventory keys. The scenario is skipped without them.
     """
 
-    run: Callable[[Testbed], None]
+    run: Callable[[Testbed], str | None]
     stage: Stage
     covers: str
     needs: tuple[str, ...] = ()

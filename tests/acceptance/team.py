@@ -158,6 +158,37 @@ class Team:
         """Run a change that its requester confirms."""
         self.change(line, _UNCONFIRMED)
 
+    def time_change_alone(self, line: str) -> float:
+        """Confirm a routine change as soon as its card appears. Return the seconds from the command to its result."""
+        self._progress(f"/pve-cluster {line}")
+        earlier = len(request_cards(self._site))
+        started = time.monotonic()
+        self._site.sim("slash", user=_ALICE, channel=OPS, text=line, wait_s=0)
+        posted = self._watch_for(lambda: request_cards(self._site)[earlier:], f"`{line}` got no card")
+        card = Card(self._site, posted[0]["ts"])
+        self._site.sim("click", user=_ALICE, channel=OPS, ts=card.ts, action_id="approve", wait_s=0)
+        self._watch_for(lambda: _result_of(card), f"`{line}` has no result")
+        took_s = time.monotonic() - started
+
+        self.request_ids.append(card.request_id)
+        self.routine_ids.add(card.request_id)
+        card.becomes("done")
+        self._check_result(line, card)
+        return took_s
+
+    def _watch_for(self, look: Callable, failure: str):
+        """Unlike `until`, look whenever Slack has changed and only then, so that waiting adds nothing to a time."""
+        changes = self._slack.workspace.changes
+        deadline = time.monotonic() + _REPLY_TIMEOUT_S
+        seen = None
+        while time.monotonic() < deadline:
+            if changes.count != seen:
+                seen = changes.count
+                if value := look():
+                    return value
+            time.sleep(0.01)
+        raise AssertionError(f"{failure}\n{self.transcript[-1]}")
+
     def expect_refusal(self, line: str, *quotes: str) -> None:
         self.expect_reply(line, "No request was created", *quotes)
 

@@ -22,7 +22,7 @@ def bed(tmp_path):
     (tmp_path / "hosts.toml").write_text(VALID.replace("shared = 1", f'password = "{PASSWORD}"'))
     bed = Testbed(load_inventory(tmp_path / "hosts.toml"), print)
     bed.prepare = Mock()
-    bed.clean_up = Mock()
+    bed.clean_up = Mock(return_value=None)
     bed.team = Mock(transcript=[f"reply {PASSWORD}"], bot_log=f"log {PASSWORD}")
     entry = {"__REALTIME_TIMESTAMP": "1", "MESSAGE": "update VM 100: -description login\nhunter2"}
     for host in bed.hosts:
@@ -54,6 +54,12 @@ def test_vms_ceph_updates_and_acme_need_the_inventory(bed, tmp_path):
     *results, _cleanup = Runner(bed, tmp_path).run(scenarios)
     assert {result.outcome for result in results} == {SKIPPED}
     bed.prepare.assert_not_called()
+
+
+def test_measurements_appear_in_the_table(bed, tmp_path, monkeypatch):
+    monkeypatch.setattr("tests.acceptance.runner.audit", Mock(return_value=[]))
+    scenario = Scenario(Mock(return_value="VM 1.5×", __name__="timed"), Stage.CLUSTER, "")
+    assert "| passed: VM 1.5× |" in render_table("", Runner(bed, tmp_path).run([scenario]))
 
 
 def test_interruption_skips_the_rest_and_cleans_up(bed, tmp_path):
