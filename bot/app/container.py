@@ -5,8 +5,8 @@ from __future__ import annotations
 import asyncio
 from collections.abc import Iterator, Sequence
 from concurrent.futures import Executor, ThreadPoolExecutor
-from contextlib import ExitStack
-from dataclasses import dataclass, replace
+from contextlib import ExitStack, suppress
+from dataclasses import dataclass, field, replace
 from functools import partial
 
 from slack_bolt.async_app import AsyncApp
@@ -28,6 +28,7 @@ from bot.app.web.metrics import Metrics
 from bot.app.web.reloadable import ReloadableApp
 from bot.app.web.signature import SignatureGuard
 from bot.approvals.messages import OutboundMessage
+from bot.approvals.request import Request
 from bot.config.loader import Config
 from bot.connectors.charts.renderer import ChartRenderer
 from bot.core.events import Event
@@ -108,7 +109,8 @@ def build_container(config: Config, resources: SharedResources, last: ExitStack)
     threads = _thread_pools(last)
     settings = base.slack_settings(config)
     directory = SlackDirectory(sync_client(settings), settings, now_us)
-    dependencies = Dependencies(requests=partial(store.SqlRequestRepository, moved=metrics.record_transition))
+    transitions = _Transitions(metrics)
+    dependencies = Dependencies(requests=partial(store.SqlRequestRepository, moved=transitions.record))
     services = build_approval_services(
         config, engine, clusters, base.build_processor(config, clusters), directory, dependencies
     )
@@ -117,7 +119,24 @@ def build_container(config: Config, resources: SharedResources, last: ExitStack)
     background = BackgroundServices(
         feeds.build_forwarders(config, engine), monitor, checkpointer, base.oversight_channels(config)
     )
-    return _assemble(config, resources, services, threads, background, metrics)
+    container = _assemble(config, resources, services, threads, background, metrics)
+    transitions.senders += (container.delivery.news, container.card_sync.news)
+    return container
+
+
+@dataclass
+class _Transitions:
+    """Counts the state changes of requests, and wakes `senders`, so that a result does not wait for their next poll."""
+
+    metrics: Metrics
+    senders: list[asyncio.Event] = field(default_factory=list)
+    loop: asyncio.AbstractEventLoop = field(default_factory=asyncio.get_running_loop)
+
+    def record(self, request: Request) -> None:
+        self.metrics.record_transition(request)
+        with suppress(RuntimeError):  # the loop has closed, and the next start delivers the result
+            for news in self.senders:
+                self.loop.call_soon_threadsafe(news.set)
 
 
 def _thread_pools(stack: ExitStack) -> ThreadPools:

@@ -18,7 +18,7 @@ from typing import Any
 
 import pytest
 
-from bot.app.server import EXECUTOR_THREADS, INTERNAL_ERROR, start_when_database_ready
+from bot.app.server import EXECUTOR_THREADS, INTERNAL_ERROR, serve, start_when_database_ready
 from bot.approvals.labels import STATE_LABELS
 from bot.approvals.messages import InboundCommand
 from bot.approvals.request import State
@@ -36,6 +36,7 @@ from tests.demo.demo_process import Site
 from tests.demo.request_cards import submit_request
 from tests.demo.slack.helpers import running_slack
 from tests.demo.slack.helpers import until as soon
+from tests.lab.bot_server import describe_site
 from tests.slack.bot_helpers import config_file, running_bot
 
 pytestmark = pytest.mark.integration
@@ -134,6 +135,28 @@ def test_reload_applies_config_without_losing_commands(shell: Shell, outside: En
     assert "check.changes-open" in server_log(shell)
     assert kinds(shell).count(EventType.CONFIG_CHANGED) == 2
     assert kinds(shell).count(EventType.BOT_STARTED) == 1
+
+
+async def test_result_does_not_wait_for_a_poll(shell: Shell, outside: Environment, monkeypatch) -> None:
+    monkeypatch.setattr("bot.slack.outbound.delivery.POLL_S", 3600)
+    monkeypatch.setattr("bot.slack.outbound.card_sync.POLL_S", 3600)
+    for name, secret in outside.secrets.items():
+        monkeypatch.setenv(name, secret)
+    describe_site(shell.folder, outside.slack)
+
+    def approve_and_await_result() -> None:
+        card = submit_request(Site(shell.folder), "ha add 100")
+        card.click("U0BOB", "approve")
+        card.becomes(STATE_LABELS[State.SUCCEEDED].en)
+        card.tells("✅")
+
+    bot = asyncio.create_task(serve(load(shell.config), lambda _port: None))
+    try:
+        await asyncio.to_thread(until, lambda: outside.slack.socket_mode.greeted, READY_S)
+        await asyncio.to_thread(approve_and_await_result)
+    finally:
+        bot.cancel()
+        await asyncio.gather(bot, return_exceptions=True)
 
 
 def test_reload_works_before_first_slack_connection(shell: Shell) -> None:
