@@ -7,13 +7,15 @@ from collections.abc import Callable, Mapping
 
 from bot.cluster.operations.evacuate.scripts import REPLICATION_NAME
 from bot.cluster.operations.outage.scripts import SHUTDOWN_DONE_NAME
-from bot.demo.cluster.handlers.guest_power import shutdown_result
+from bot.cluster.operations.reboot.guests.scripts import RUNNING_NAME
+from bot.demo.cluster.handlers.guest_power import check_running, shutdown_result
 from bot.demo.cluster.host import HostContext
 from bot.demo.cluster.program import ProcessOutput
 
 Probe = Callable[[HostContext, tuple[str, ...]], ProcessOutput]
 PROBES: Mapping[str, Probe] = {
     REPLICATION_NAME: lambda _host, _words: ProcessOutput(),  # replication takes no time
+    RUNNING_NAME: check_running,
     SHUTDOWN_DONE_NAME: shutdown_result,
 }
 """The simulations of `sh -c SCRIPT NAME ARGS…`, by name."""

@@ -8,6 +8,7 @@ from functools import partial
 
 from bot.cluster.operations.outage.scripts import BEGIN_SHUTDOWN_NAME, SHUT_DOWN_NAME, SHUTDOWN_STATE
 from bot.cluster.operations.reboot.guests import scripts
+from bot.core.action import NOT_YET
 from bot.demo.cluster.handlers import ha, ha_manager
 from bot.demo.cluster.handlers.guests import MOVE_S, TOOLS, move
 from bot.demo.cluster.host import Argv, HostContext, ReadHandler
@@ -82,6 +83,15 @@ def shutdown_result(host: HostContext, words: tuple[str, ...]) -> ProcessOutput:
     ids = {int(word.split(":")[1]) for word in words}
     running = [id_ for id_, _, _, runs in guests(host.now, host.node) if id_ in ids and runs]
     return ProcessOutput("".join(_NOT_SHUT_DOWN.format(id=id_) for id_ in running), "", int(bool(running)))
+
+
+def check_running(host: HostContext, words: tuple[str, ...]) -> ProcessOutput:
+    """Answer the check that none of these guests is stopped on the node."""
+    if not host.now.has_pmxcfs(host.node):
+        return ProcessOutput(exit=NOT_YET)
+    stopped = {str(id_) for id_, node, _, runs in guests(host.now, host.node) if node == host.node and not runs}
+    failed = " ".join(vmid for vmid in words if vmid in stopped)
+    return ProcessOutput("", f"guests are not running: {failed}\n", 1) if failed else ProcessOutput()
 
 
 def _start_all(invocation: Invocation) -> Program:
