@@ -117,6 +117,7 @@ def _guest_reads() -> Iterator[AllowedRead]:
         yield _ending_in(by_node, by_node.argv(_SAMPLE), _NODE)
     for script, bounds in ((migration._QUICK_SCRIPT, ()), (migration._RANGE_SCRIPT, (_NUMBER, _NUMBER))):
         yield AllowedRead(migration.MoveConditions, ("sh", "-c", script, "move-conditions"), (_NODE, *bounds))
+    yield AllowedRead(migration.MoveConditions, ("sh", "-c", migration._SHARED_SCRIPT, "move-conditions"), (_NODE,))
     yield AllowedRead(GuestConfigs, GuestConfigs.argv(), repeated=(_NODE_FOLDER,))
     yield _ending_in(BackupListings, BackupListings.argv(_SAMPLE, "local"), _NODE, _STORAGE)
     for by_task in (TaskLogs, TaskLogTimes, RunningBackups, MigrationTargets, TaskMarkers):

@@ -6,6 +6,7 @@ import shlex
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, replace
 
+from bot.cluster.ha import live_status
 from bot.cluster.packages.transaction import APPROVED_KEY, PackageChange
 from bot.core.action import CodeBlock, Step
 from bot.core.i18n import Text, per_language
@@ -67,6 +68,16 @@ def abridge_packages(plan: Plan) -> tuple[Step, ...]:
         else step
         for step in plan.steps
     )
+
+
+def without_ha_status_script(plan: Plan) -> Plan:
+    """Return the plan for judging its length. The read-only script counts as the one command that it stands for."""
+
+    def shorten(script: str) -> str:
+        return script.replace(live_status.COMMAND, "ha-manager status")
+
+    steps = (replace(step, argv=tuple(map(shorten, step.argv)), guard=shorten(step.guard)) for step in plan.steps)
+    return replace(plan, steps=tuple(steps))
 
 
 def describe_timeout(where: Text, step: Step) -> Text:

@@ -7,6 +7,7 @@ import shlex
 from collections.abc import Sequence
 from dataclasses import dataclass, replace
 
+from bot.cluster.operations.ha_waits import waits_for_ha
 from bot.commands._whole_commands import whole_commands
 from bot.commands.step_commands import changed_files, is_scripted, main_commands
 from bot.core.action import Finding, Severity, Step, Votes
@@ -48,7 +49,8 @@ class StepGroup:
 
     @property
     def is_abridged(self) -> bool:
-        return len(self.steps) > 1 or not self.commands
+        """Whether the card leaves something out. The title of a wait for HA says all that it does."""
+        return len(self.steps) > 1 or not (self.commands or waits_for_ha(self.steps[0]))
 
     @property
     def repeats(self) -> Text | None:

@@ -12,6 +12,7 @@ from bot.approvals.integrity import STATE_MISMATCH
 from bot.approvals.messages import InteractionType
 from bot.approvals.request import State
 from bot.cluster.changes.guards import build_guard
+from bot.cluster.ha import live_status
 from bot.cluster.operations.maintenance.steps import require_resources_at_rest
 from bot.cluster.pve.run_record import FILE_NAME
 from bot.commands.rollout_status import describe_activity, rollout_data
@@ -133,7 +134,7 @@ def test_last_guard_sees_a_move_that_has_no_task_yet(state, holds):
     facts = SimpleNamespace(services_on=lambda _node: ("vm:150",))
     status = f"service vm:150 (pve01, started)\nservice vm:151 (pve03, {state})"
     guard = build_guard(*require_resources_at_rest("pve01", facts))
-    output = run_guard(guard, {("ha-manager", "status"): ProcessOutput(status)}, 10)
+    output = run_guard(guard, {live_status.ARGV: ProcessOutput(status)}, 10)
     assert (output.exit == 0) == holds
 
 

@@ -31,18 +31,30 @@ _RANGE_SCRIPT = SCRIPT.replace(
 NOT_ASKED, RUNS = "-", "runs"
 _HAS_DEVICES = "^(hostpci|usb|virtiofs)[0-9]+:"
 _HAS_CLIPBOARD = "^vga:.*clipboard=vnc"
-_QUICK_SCRIPT = load_script(
-    __name__,
-    "quick_move_conditions.sh",
-    SETUP=SCRIPT.partition("count=0")[0],
-    HAS_DEVICES=_HAS_DEVICES,
-    HAS_CLIPBOARD=_HAS_CLIPBOARD,
-    LXC=LXC,
-    NOT_ASKED=NOT_ASKED,
-    CONCURRENCY=CONCURRENCY,
-    QEMU=QEMU,
-    RUNS=RUNS,
-)
+_QUICK_VALUES = {
+    "SETUP": SCRIPT.partition("count=0")[0],
+    "HAS_DEVICES": _HAS_DEVICES,
+    "HAS_CLIPBOARD": _HAS_CLIPBOARD,
+    "LXC": LXC,
+    "NOT_ASKED": NOT_ASKED,
+    "CONCURRENCY": CONCURRENCY,
+    "QEMU": QEMU,
+    "RUNS": RUNS,
+}
+_QUICK_SCRIPT = load_script(__name__, "quick_move_conditions.sh", **_QUICK_VALUES)
+# Makes the calls of pvesh (pve-manager 9.2.11, CLI/pvesh.pm: call_api_method), and writes a file for each VM.
+_ASK_API = r"""use strict; use JSON; use PVE::RPCEnvironment; use PVE::API2;
+PVE::RPCEnvironment->setup_default_cli_env();
+my ($folder, $node, @ids) = @ARGV;
+for my $id (@ids) {
+  my ($handler, $method) = PVE::API2->find_handler("GET", "/nodes/$node/qemu/$id/migrate", \my %parameters);
+  $handler or next;
+  my $answer = eval { to_json($handler->handle($method, \%parameters), {utf8 => 1, canonical => 1}) };
+  my @lines = map { "+$_\n" } split /\n/, $answer // $@;
+  open my $file, ">", "$folder/$id" or die;
+  print $file "guest qemu $id ", $answer ? 0 : 255, "\n", @lines;
+}"""
+_SHARED_SCRIPT = load_script(__name__, "shared_move_conditions.sh", ASK_API=_ASK_API, KEYS=_KEYS, **_QUICK_VALUES)
 _HEAD = re.compile(rf"guest (qemu|lxc) (\d{{1,9}}) (\d{{1,3}}|{NOT_ASKED}|{RUNS})")
 _HA_OBJECTIONS = "blocking-ha-resources"
 _HA_CAUSES = (None, "node-affinity", "resource-affinity")
@@ -123,7 +135,9 @@ class MoveConditions:
         """
         ids = [guest.id for guest in (facts.resources.any or Resources()).on(node)]
         if node in facts.placement.configs.by_node:
-            quick = RemoteCommand(node, ("sh", "-c", _QUICK_SCRIPT, "move-conditions", node), PER_GUEST_S * BATCH_SIZE)
+            released = ("sh", "-c", _QUICK_SCRIPT, "move-conditions", node)
+            shared = ("sh", "-c", _SHARED_SCRIPT, "move-conditions", node)
+            quick = RemoteCommand(node, released, PER_GUEST_S * BATCH_SIZE, replacement=shared)
             return [(quick, CHECKING.format(node=node, done=0, total=len(ids)))]
         bounds = [0, *ids[BATCH_SIZE::BATCH_SIZE], _END_OF_IDS]
         ranges = [("sh", "-c", _RANGE_SCRIPT, "move-conditions", node, *map(str, pair)) for pair in pairwise(bounds)]

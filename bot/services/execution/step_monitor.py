@@ -10,6 +10,7 @@ from typing import Protocol, TypeVar, cast, runtime_checkable
 
 from bot.approvals.request import Progress, Request, StepRun
 from bot.approvals.step_output import last_message, tail, with_first_error_last
+from bot.cluster.operations.ha_waits import waits_for_ha
 from bot.commands.gather import BmcClient, Prober, StepExecutor
 from bot.core.action import NOT_YET, NodeUnreachableError, ParseError
 from bot.core.backoff import backoff_s
@@ -34,6 +35,7 @@ T = TypeVar("T")
 _NO_TEXT = re.compile(r"[\x00-\x08\x0b\x0c\x0e-\x1f\x7f-\x9f]")
 # Exit codes that say nothing about a probe's condition: timeout(1), and the HUP, KILL and TERM of a shutdown.
 _INTERRUPTED = frozenset({124, 129, 137, 143})
+_PAUSE_SHARE = 1 / 60
 _ROUTINE_FAILURES = 2  # polls that may fail without comment, for example while sshd restarts
 PROBE_OUTPUT_MAX = 4_000  # characters
 PROGRESS: Mapping[StepOutcome, Progress] = {
@@ -77,7 +79,8 @@ class PollTiming:
         silent_max_s: The longest such delay.
         grace_s: How long past the step's timeout a node may be unreachable before the outcome is unknown.
         database_s: How long to retry storing a result.
-        probe_s: The interval between the probes of a wait. The SSH connector spaces out failed logins.
+        probe_s: The interval between the probes of a wait. The SSH connector spaces out failed logins. A wait for HA
+            starts at a quarter of it.
         reconnect_s: How long to retry a node that does not respond between two steps.
     """
 
@@ -186,6 +189,7 @@ class StepMonitor:
         """Repeat a wait's probe for `left_s`, but at least once. A timeout or Stop fails it without an exit code."""
         run, until_us = request.steps[number], self._deadline(left_s)
         step, ticket = request.plan.steps[number], self._ticket(request, number)
+        is_cheap, began_us = waits_for_ha(step), self.now_us()
         last = _LastResponse() if step.on in step.disrupts else None
         probe = partial(self._probe_for_silence if step.until_silent else self._probe, request, ticket, last)
         try:
@@ -199,7 +203,7 @@ class StepMonitor:
                     heard(output)
                 if is_last:
                     return replace(run, progress=Progress.FAILED)
-                self._pause(check_stop)
+                self._pause(check_stop, self._short_pause_s(began_us) if is_cheap else None)
         except RunStoppedError:
             return replace(run, progress=Progress.FAILED)
 
@@ -266,10 +270,16 @@ class StepMonitor:
             return ended
         return replace(ended, progress=Progress.DONE, said=_SILENT_EARLY.format(node=ticket.node).render(self.language))
 
-    def _pause(self, check_stop: StopCheck) -> None:
-        self.sleep(self.pace.probe_s / 2)
+    def _pause(self, check_stop: StopCheck, seconds: float | None = None) -> None:
+        half_s = (seconds or self.pace.probe_s) / 2
+        self.sleep(half_s)
         check_stop()
-        self.sleep(self.pace.probe_s / 2)
+        self.sleep(half_s)
+
+    def _short_pause_s(self, began_us: int) -> float:
+        """Return a pause that grows with the wait, so that it stays a small part of it."""
+        waited_s = (self.now_us() - began_us) / SECOND_US
+        return min(max(waited_s * _PAUSE_SHARE, self.pace.probe_s / 4), self.pace.probe_s)
 
     def retry_write(self, write: Callable[[], T]) -> T:
         """Retry a write during a database outage, since no other process has the data."""

@@ -14,6 +14,7 @@ from bot.approvals.repository import QueueEntry
 from bot.approvals.request import REVIEW_WAIVED, UNREVIEWED_MARKS, Progress, Request, State, StepRun, Verdict
 from bot.approvals.requirements import describe_approvers, missing_approvals
 from bot.commands._routine import is_routine
+from bot.commands.plan_format import without_ha_status_script
 from bot.commands.plan_summary import group_steps
 from bot.commands.rollout_status import is_scheduled, label_state
 from bot.core.action import Cell, Finding, Severity
@@ -302,7 +303,7 @@ def render_card(
     else:
         body = _render_body(request, language, TARGET_LENGTH - used)
     # Depends only on the plan, so the card stays consistent in every state.
-    is_short = _fits(render_plan(plan, language))
+    is_short = _fits(render_plan(without_ha_status_script(plan), language))
     shows_steps = is_short and not any(group.is_abridged for group in group_steps(plan))
     is_complete = _fits(body) and (shows_steps or is_routine(plan))
     buttons = render_buttons(

@@ -1,5 +1,7 @@
 """`evacuate` with HA-managed guests and HA rules."""
 
+import re
+
 import pytest
 
 from bot.cluster.operations.evacuate import refusals
@@ -15,8 +17,7 @@ def test_ha_managed_guests_migrate_through_ha() -> None:
     step, wait = build_plan(gather_facts(FakeGuest(100), files=HA)).steps
     assert (step.wait, wait.wait) == (False, True)
     assert (*step.argv[:2], *step.argv[3:6]) == ("sh", "-c", "move-by-ha", "pve02", "vm:100")
-    assert "ha-manager migrate" in step.argv[2]
-    assert "disabled" not in " ".join(step.argv)
+    assert re.findall(r"ha-manager \w+", " ".join(step.argv)) == ["ha-manager migrate"]
 
 
 def test_ha_ignored_guests_migrate_directly() -> None:

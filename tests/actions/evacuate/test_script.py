@@ -1,4 +1,4 @@
-"""The HA migration script in a real shell, with a stub `ha-manager`."""
+"""The HA migration script in a real shell, with stubs for `ha-manager` and live_status.pl."""
 
 from __future__ import annotations
 
@@ -12,10 +12,10 @@ import pytest
 from bot.cluster.operations.evacuate.scripts import arrival_probe, request_migration
 from bot.core.action import NOT_YET
 
+HA_MANAGER = '#!/bin/sh\necho "$*" >>"$(dirname "$0")/../asked"\n'
 # Each status is the next line of `states`, the last one for ever.
-HA_MANAGER = """#!/bin/sh
+PERL = """#!/bin/sh
 cd "$(dirname "$0")/.."
-[ "$1" = status ] || { echo "$*" >>asked; exit 0; }
 echo "service ct:1000 (pve09, started)"
 cat others
 echo >>polls
@@ -30,7 +30,7 @@ DATE = '#!/bin/sh\necho $((5 * $(wc -l <"$(dirname "$0")/../polls")))\n'
 def run(folder: Path, *states: str, along: str = "") -> tuple[int, str, list[str]]:
     tools = folder / "bin"
     tools.mkdir()
-    for name, script in (("ha-manager", HA_MANAGER), ("date", DATE), ("sleep", "#!/bin/sh\n:\n")):
+    for name, script in (("ha-manager", HA_MANAGER), ("perl", PERL), ("date", DATE), ("sleep", "#!/bin/sh\n:\n")):
         (tools / name).write_text(script)
         (tools / name).chmod(0o755)
     (folder / "states").write_text("\n".join(states) + "\n")

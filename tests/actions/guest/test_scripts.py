@@ -81,7 +81,7 @@ def test_the_check_after_a_start_catches_one_that_did_nothing(run, command):
 def test_a_migration_that_ha_accepts_and_drops_fails(run):
     assert RECORDS["HA migrate: target excluded by a strict rule"]["exit"] == 0
     _, _, script, _, *words = arrival_probe("pve02", ["vm:100"])
-    result = run(script, *words, ha_manager=replay("HA status right after shutdown returned"))
+    result = run(script, *words, perl=replay("HA status right after shutdown returned"))
     assert (result.exit, result.stderr) == (1, "HA migration to pve02 failed: vm:100 (pve01 started)\n")
 
 

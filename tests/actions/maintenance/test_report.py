@@ -83,7 +83,7 @@ def run_guard(guard: str, status: str, folder: Path) -> subprocess.CompletedProc
     own = "\n".join(
         line for line in guard.splitlines() if "corosync" not in line and "said" not in line and "hostname" not in line
     )
-    tool = folder / "ha-manager"
+    tool = folder / "perl"
     tool.write_text(f"#!/bin/sh\ncat <<'.'\n{status}.\n")
     tool.chmod(0o755)
     env = {"PATH": f"{folder}:{os.environ['PATH']}"}

@@ -1,4 +1,4 @@
-"""The maintenance wait script in a real shell, with a stub `ha-manager`.
+"""The maintenance wait script in a real shell, with a stub for live_status.pl.
 
 tests/lab/test_maintenance.py runs it on lab nodes.
 """
@@ -35,7 +35,7 @@ class ScriptResult:
 
 @dataclass(frozen=True)
 class Host:
-    """Run the script against successive `ha-manager status` outputs. None fails; the last output repeats."""
+    """Run the script against successive states of HA. None fails; the last output repeats."""
 
     root: Path
 
@@ -54,8 +54,8 @@ class Host:
         return ScriptResult(done.returncode, lines, done.stderr)
 
 
-HA_MANAGER = """#!/bin/sh
-[ "$*" = status ] || exit 2
+PERL = """#!/bin/sh
+[ "$3" = ha-status ] || exit 2
 cd {root}
 number=$(cat number 2>/dev/null || echo 0)
 [ "$number" -ge "$(cat last)" ] || echo $((number + 1)) >number
@@ -66,7 +66,7 @@ cat "said.$number"
 @pytest.fixture
 def host(tmp_path: Path) -> Host:
     (tmp_path / "bin").mkdir()
-    for name, text in {"ha-manager": HA_MANAGER.format(root=tmp_path), "sleep": "#!/bin/sh\n"}.items():
+    for name, text in {"perl": PERL.format(root=tmp_path), "sleep": "#!/bin/sh\n"}.items():
         tool = tmp_path / "bin" / name
         tool.write_text(text)
         tool.chmod(0o755)
@@ -128,7 +128,7 @@ def test_failed_service_is_not_awaited_once_others_settle(host: Host) -> None:
 
 def test_a_manager_that_gives_no_answer_for_a_while_is_asked_again(host: Host) -> None:
     done = host.wait(IN, None, MAINTAINED, sids=())
-    assert (done.exit, done.lines) == (0, ["ha-manager gives no answer", scripts.DONE_MARKER])
+    assert (done.exit, done.lines) == (0, ["cannot read the state of HA", scripts.DONE_MARKER])
 
 
 @pytest.mark.parametrize(("way", "mode", "node"), [(IN, MAINTAINED, "pve01"), (OUT, ACTIVE, "pve03")])

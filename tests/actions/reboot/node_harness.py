@@ -4,6 +4,7 @@ import io
 import time
 from dataclasses import replace
 
+from bot.cluster.ha import live_status
 from bot.cluster.operations.reboot import gates
 from bot.commands.gather import FactCollector
 from bot.connectors.ssh import step_unit
@@ -20,7 +21,7 @@ from tests.connectors.ssh.sshd import until
 from tests.support.simulated_nodes import SimulatedNodes
 
 NODE = NodeName("pve01")
-HA_STATUS = ("ha-manager", "status")
+HA_STATUS = live_status.ARGV
 
 
 class Cluster(SimulatedCluster):

@@ -9,7 +9,8 @@ from itertools import pairwise
 import pytest
 
 from bot.approvals.request import Progress, Request, State, StepRun
-from bot.core.action import NodeUnreachableError
+from bot.cluster.operations.evacuate.scripts import arrival_probe
+from bot.core.action import NOT_YET, CommandResult, NodeUnreachableError, Step
 from bot.core.i18n import UserError, verbatim
 from bot.core.names import ClusterName, NodeName, Secret
 from bot.core.plan import Host
@@ -92,6 +93,20 @@ def test_quick_command_end_is_detected_immediately() -> None:
     node = FakeNode({0: ACTIVE, 0.05: DONE})
     assert followed(node)[0].progress is Progress.DONE
     assert node.passed_us <= 300_000
+
+
+@pytest.mark.parametrize(("argv", "first_s"), [(arrival_probe("pve02", ["vm:100"]), 0.5), (("true",), 2)])
+def test_only_a_wait_for_ha_begins_with_short_pauses(argv: tuple[str, ...], first_s: float) -> None:
+    node = FakeNode({})
+    plan = replace(make_plan(), steps=(Step(PVE01, verbatim("wait"), argv, wait=True),))
+
+    def probe(name: NodeName, *_: object) -> CommandResult:
+        node.looks.append(node.passed_us / 1_000_000)
+        return CommandResult(name, NOT_YET, "")
+
+    node.probe = probe
+    make_monitor(node).wait(make_request(made=plan), 0, len, lambda: None, 130)
+    assert (node.looks[1], node.looks[-1] - node.looks[-2]) == pytest.approx((first_s, PACE.probe_s))
 
 
 def test_long_run_is_polled_sparingly() -> None:

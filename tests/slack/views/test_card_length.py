@@ -170,6 +170,11 @@ def test_card_completes_a_scripts_command(scenario, command):
     assert command in card_text(demo_request(scenario))
 
 
+def test_the_script_for_ha_status_does_not_cost_the_one_click_approval():
+    card = render_card(demo_request(("prod", ON, "ha add 100", "guest migrate 100 pve03")), NOON_US, "en")
+    assert (card.plan_file, "form/approve" in str(card.blocks)) == ("", False)
+
+
 @every_scenario
 def test_ids_harmless_notes_and_unchanged_quorum_are_only_in_the_full_plan(scenario):
     request = demo_request(scenario)

@@ -6,7 +6,7 @@
 set -eu
 target=$1; shift
 @SERVICE_STATE@
-ha=$(ha-manager status) || exit @NOT_YET@
+@READ_HA@ || exit @NOT_YET@
 starting="" moving= failed=
 for sid; do
   now=$(state)

@@ -37,8 +37,11 @@ def migration_steps(
 
 
 def replication_wait(on: NodeName, vmid: int, label: str, target: NodeName, wait_s: int) -> Step:
-    """Wait until no replication job of the guest runs, unless the guest is on `target` already."""
-    argv = ("sh", "-c", scripts.REPLICATION_IDLE, scripts.REPLICATION_NAME, str(vmid), target)
+    """Wait until no replication job of the guest runs, unless the guest is on `target` already.
+
+    `on` is the node that the guest leaves or, if its node is not known in advance, `target`.
+    """
+    argv = scripts.replication_probe(vmid, target, is_local=on != target)
     return Step(on, REPLICATES.format(guest=label), argv, timeout_s=wait_s, wait=True)
 
 
@@ -67,14 +70,7 @@ def ha_request_step(on: NodeName, title: Text, sids: Sequence[str], target: Node
 
 
 def ha_arrival_step(on: NodeName, sids: Sequence[str], target: NodeName, limit_s: int) -> Step:
-    return Step(
-        on,
-        HA_ARRIVES.format(target=target),
-        scripts.arrival_probe(target, sids),
-        timeout_s=limit_s,
-        wait=True,
-        key_commands=("ha-manager status",),
-    )
+    return Step(on, HA_ARRIVES.format(target=target), scripts.arrival_probe(target, sids), timeout_s=limit_s, wait=True)
 
 
 def _command(guest: Guest) -> tuple[str, ...]:

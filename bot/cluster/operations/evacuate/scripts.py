@@ -4,10 +4,12 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
+from bot.cluster.ha.live_status import READ_HA
 from bot.core._script_files import load_script
 from bot.core.action import NOT_YET
 
 POLL_INTERVAL_S = 2
+_HA_POLL_INTERVAL_S = 0.5
 START_TIMEOUT_S = 90  # the CRM reads commands every 10 s
 
 NAME, PROBE_NAME = "move-by-ha", "arrived-by-ha"
@@ -23,10 +25,16 @@ _REQUEST = load_script(
     SERVICE_STATE=SERVICE_STATE,
     MIGRATE=MIGRATE,
     START_TIMEOUT_S=START_TIMEOUT_S,
-    POLL_INTERVAL_S=POLL_INTERVAL_S,
+    READ_HA=READ_HA,
+    POLL_INTERVAL_S=_HA_POLL_INTERVAL_S,
 )
 _PROBE = load_script(
-    __name__, "arrival_probe.sh", SERVICE_STATE=SERVICE_STATE, NOT_YET=NOT_YET, NOT_STARTED_YET=NOT_STARTED_YET
+    __name__,
+    "arrival_probe.sh",
+    READ_HA=READ_HA,
+    SERVICE_STATE=SERVICE_STATE,
+    NOT_YET=NOT_YET,
+    NOT_STARTED_YET=NOT_STARTED_YET,
 )
 
 REPLICATION_NAME, RETRY_NAME = "replication-idle", "migrate-replicated"
@@ -42,6 +50,18 @@ node=$(locate) || exit {NOT_YET}
 case $node in "" | "$home") exit 0 ;; esac
 jobs=$(pvesh get "/nodes/$node/replication" --guest "$id" --output-format json) || exit {NOT_YET}
 case $jobs in *'"pid"'*) echo "guest $id is replicating"; exit {NOT_YET} ;; esac
+"""
+# The same for a guest on this node, from the file and the test that the API uses (pve-guest-common 6.0.2,
+# ReplicationState.pm; pve-common 9.2.1, ProcFSTools.pm: check_process_running).
+_LOCAL_REPLICATION_IDLE = rf"""set -eu
+perl -MJSON::PP -e 'my ($id, $path) = @ARGV;
+-s $path or exit 0;
+open my $file, "<", $path or die "$path: $!\n";
+for my $job (values %{{ decode_json(join "", <$file>)->{{$id}} || {{}} }}) {{
+  $job->{{pid}} && $job->{{ptime}} && open my $stat, "<", "/proc/$job->{{pid}}/stat" or next;
+  my ($state, $started) = (split " ", join("", <$stat>) =~ s/.*\) //sr)[0, 19];
+  die "guest $id is replicating\n" if $started && $started eq $job->{{ptime}} && $state ne "Z";
+}}' "$1" /var/lib/pve-manager/pve-replication-state.json || exit {NOT_YET}
 """
 LOCK_ATTEMPTS = 30
 # A job can start after the wait. The migration then gives up on the lock after 10 s, before it has done anything
@@ -69,6 +89,12 @@ retry_locked {MIGRATE_COMMAND}
 def migrate_with_retries(tool: str, vmid: int, target: str, options: Sequence[str]) -> tuple[str, ...]:
     """Return a migration that is repeated for as long as a replication job holds the guest's migration lock."""
     return ("sh", "-c", _MIGRATE_WITH_RETRIES, RETRY_NAME, tool, str(vmid), target, *options)
+
+
+def replication_probe(vmid: int, target: str, *, is_local: bool) -> tuple[str, ...]:
+    """Return a probe for the end of a guest's replication. `is_local`: whether it runs on the guest's node."""
+    script = _LOCAL_REPLICATION_IDLE if is_local else REPLICATION_IDLE
+    return ("sh", "-c", script, REPLICATION_NAME, str(vmid), target)
 
 
 def request_migration(target: str, sids: Sequence[str]) -> tuple[str, ...]:

@@ -6,9 +6,8 @@
 ##
 set -eu
 node=$1 way=$2; shift 2
-said=$(ha-manager status 2>&1) || { echo "ha-manager gives no answer"; exit @NOT_YET@; }
-## As API2/HA/Status.pm prints it: "lrm pve03 (maintenance mode, watchdog active, Thu ...)".
-is_in() { printf '%s\n' "$said" | grep -q "^lrm $node (maintenance mode"; }
+@READ_HA@ || { echo "cannot read the state of HA"; exit @NOT_YET@; }
+is_in() { printf '%s\n' "$ha" | grep -q "^lrm $node (maintenance mode"; }
 found="" moves="" hope=""
 case $way in
   @IN@) is_in || { found="$node is not in maintenance yet"; hope=yes; } ;;
@@ -16,7 +15,7 @@ case $way in
 esac
 for sid; do
   ## For example "pve01, started". Empty for a removed service, which is not waited for.
-  now=$(printf '%s\n' "$said" | sed -n "s/^service $sid (\(.*\))$/\1/p")
+  now=$(printf '%s\n' "$ha" | sed -n "s/^service $sid (\(.*\))$/\1/p")
   case $way:$now in
     *", migrate"|*", relocate") ;;
     *:|@SETTLED@:*) continue ;;

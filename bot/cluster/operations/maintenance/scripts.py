@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
+from bot.cluster.ha.live_status import READ_HA
 from bot.cluster.operations.evacuate.scripts import NOT_STARTED_YET
 from bot.core._script_files import load_script
 from bot.core.action import NOT_YET
@@ -15,6 +16,7 @@ NAME = "wait-maintenance"
 _PROBE = load_script(
     __name__,
     "maintenance_probe.sh",
+    READ_HA=READ_HA,
     NOT_YET=NOT_YET,
     IN=IN,
     SETTLED=SETTLED,

@@ -7,6 +7,7 @@ from shlex import quote
 
 from bot.cluster.changes import guards
 from bot.cluster.ha.checks import HA_NOT_DISARMED, MASTER_CURRENT
+from bot.cluster.ha.live_status import READ_HA
 from bot.cluster.operations.maintenance import messages, scripts
 from bot.cluster.operations.maintenance.facts import Args, Facts
 from bot.cluster.quorum.votes import as_votes
@@ -69,7 +70,6 @@ def wait_step(args: Args, facts: Facts, way: Direction, sids: tuple[str, ...]) -
         WAIT.format(minutes=minutes),
         scripts.probe(args.node, way.way, sids),
         timeout_s=minutes * 60,
-        key_commands=("ha-manager status",),
         wait=True,
     )
 
@@ -80,7 +80,7 @@ def _request_guard(args: Args, facts: Facts, way: Direction, node: NodeName) -> 
         guards.require_hostname(node),
         *guards.require_conf(facts.views.name, facts.version),
         *guards.require_ring(facts.view(node)),
-        precondition(MASTER_CURRENT, "ha=$(ha-manager status)"),
+        precondition(MASTER_CURRENT, READ_HA),
         guards.require_output("stale HA masters", _count_command("^master .*old timestamp"), 0, MASTER_CURRENT),
         guards.require_output(
             "nodes in maintenance of this name",
@@ -101,7 +101,7 @@ def require_resources_at_rest(node: NodeName, facts: Facts) -> tuple[str, ...]:
     """Require the planned resources on the node. HA lists a moving one under its source, before it has a task."""
     moving = _count_command("^service .*, \\(migrate\\|relocate\\))")
     return (
-        precondition(_NONE_MOVING, "ha=$(ha-manager status)"),
+        precondition(_NONE_MOVING, READ_HA),
         guards.require_output("HA resources in migration", moving, 0, _NONE_MOVING),
         _require_same_resources(node, facts),
     )

@@ -10,6 +10,7 @@ from typing import Any
 
 from bot.cluster.changes import guards
 from bot.cluster.fitness import Part
+from bot.cluster.ha import live_status
 from bot.cluster.ha.checks import master_problem
 from bot.cluster.ha.config import HaResources
 from bot.cluster.ha.status import ERROR, FENCE, RECOVERY, Ha
@@ -417,8 +418,7 @@ tasks=$(printf '%s\n' "$tasks" | sed 's/}}, *{{"/\n"/g' | grep -v '"endtime":' |
   sed -nE 's/.*"UPID:([^:]*)(:[^:]*){{3}}:([^:]*):([^:]*):.*/\3 \4 (\1)/p' |
   sed -nE '/^({"|".join(HARMLESS_TYPES)}) | \((@OFFLINE@)\)$/d; /^({"|".join(TRANSFER_TYPES)}) | \(@NODE@\)$/p')
 [ -z "$tasks" ] || {{ echo "tasks are running:" $tasks >&2; exit 1; }}"""
-# The lines of `ha-manager status` follow API2/HA/Status.pm (pve-ha-manager 5.2.0).
-READ_HA = "ha=$(ha-manager status)"
+READ_HA = live_status.READ_HA
 MASTER_ACTIVE = (
     r"""printf '%s\n' "$ha" | grep -q '^master [^ ]* (active' || { echo "HA has no active master" >&2; exit 1; }"""
 )

@@ -10,6 +10,7 @@ from functools import lru_cache, partial
 from hashlib import sha256
 from time import ctime
 
+from bot.cluster.ha import live_status
 from bot.cluster.ha.config import HaResources
 from bot.cluster.ha.log import FenceLog, HaLog
 from bot.cluster.ha.status import MAINTENANCE, Ha, Lrms
@@ -148,7 +149,7 @@ def _answer(host: HostContext, argv: Argv) -> ProcessOutput | None:
             json.dumps({"MESSAGE": text, "__REALTIME_TIMESTAMP": str(round(at_s * 1e6))}) for at_s, text in recoveries
         )
         return ProcessOutput("".join(f"{line}\n" for line in lines), exit=int(not recoveries))
-    if argv == STATUS:
+    if argv in {STATUS, live_status.ARGV}:
         return ProcessOutput("".join(f"{line}\n" for line in _status(host)))
     return None
 
@@ -310,4 +311,4 @@ def _apply_moves(state: ClusterState, node: str, moves: Mapping[str, str]) -> Cl
     return pmxcfs.write(state, node, ha=ha, homes=tuple(sorted(guests_at.items())))
 
 
-HANDLER = ReadHandler(_answer, _files, guarded=lambda _host: (STATUS,))
+HANDLER = ReadHandler(_answer, _files, guarded=lambda _host: (STATUS, live_status.ARGV))
