@@ -23,11 +23,11 @@ from bot.cli.options import CONFIG_HELP, AsJson, default_config, locate_config
 from bot.cli.output import language, message_keys, print_json, print_stderr
 from bot.cli.progress import progress_bar
 from bot.config.loader import Config, database_url
-from bot.connectors.anchors import FileAnchor, fetch_checkpoints
+from bot.connectors.anchors import AnchorReader, AnchorSequence, FileAnchor, fetch_checkpoints
 from bot.core.events import Event, EventType
 from bot.core.i18n import Text, UserError, verbatim
 from bot.ledger import verify_audit
-from bot.ledger.checkpoint import Keyring, SignedCheckpoint, parse_public_key
+from bot.ledger.checkpoint import Keyring, parse_public_key
 
 Option = typer.Option
 
@@ -74,19 +74,19 @@ def _verify_source(
     if jsonl is not None:
         return _verify_export(jsonl, pubkeys, anchors)
     keys = [parse_public_key(one) for one in pubkeys]
-    kept = [signed for one in anchors for signed in _load_anchor(one)]
+    readers = [_open_anchor(anchor) for anchor in anchors]
     if db is not None:
-        return _verify_database(db, store.TrustSources(Keyring.of(keys) if keys else None, kept))
+        return _verify_database(db, store.TrustSources(Keyring.of(keys) if keys else None, AnchorSequence(*readers)))
     assert config is not None  # noqa: S101 - one of the three is there
-    return _with_recovery_hint(config, _verify_configured(load_config(config), keys, kept))
+    return _with_recovery_hint(config, _verify_configured(load_config(config), keys, readers))
 
 
-def _verify_configured(config: Config, keys: list[bytes], kept: list[SignedCheckpoint]) -> Verification:
+def _verify_configured(config: Config, keys: list[bytes], readers: list[AnchorReader]) -> Verification:
     """Verify with the configured keys and anchor file, and record the verification if possible."""
     file, url = signing.file_anchor(config), database_url(config)
     known = {**signing.load_keyring(config).keys, **Keyring.of(keys).keys}
-    anchors = [*kept, *(file.all() if file else ())]
-    missing = file.missing if file and not kept else None
+    anchors = AnchorSequence(*readers, file.all) if file else AnchorSequence(*readers)
+    missing = file.missing if file and not anchors else None
     found = _verify_database(url, store.TrustSources(Keyring(known) if known else None, anchors, missing))
     with suppress(UserError), LedgerSession.open(config) as session:
         outcome = "answered" if found.code == EXIT_INTACT else "broken"
@@ -128,12 +128,14 @@ def _file(path: Path, anchor: str) -> str:
     return str(path)
 
 
-def _load_anchor(anchor: str) -> list[SignedCheckpoint]:
+def _open_anchor(anchor: str) -> AnchorReader:
+    path = Path(anchor)
     if _is_url(anchor):
-        return fetch_checkpoints(anchor)
-    if not Path(anchor).exists():
+        return fetch_checkpoints(anchor).copy
+    if not path.exists():
         raise UserError(NO_ANCHOR.format(path=anchor))
-    return [*FileAnchor(Path(anchor)).pasted()]
+    read = FileAnchor(path).pasted
+    return read if path.is_file() else list(read()).copy  # a pipe can be read only once
 
 
 def _is_url(anchor: str) -> bool:

@@ -5,7 +5,7 @@ from __future__ import annotations
 from sqlalchemy import Engine
 
 from bot.config.loader import Config, resolve_token
-from bot.connectors.anchors import FileAnchor
+from bot.connectors.anchors import AnchorSequence, FileAnchor
 from bot.ledger.checkpoint import Keyring, Signer, parse_public_key
 from bot.ledger.mac import NO_MAC, RowMac
 from bot.store import RestoreGate, TrustSources
@@ -41,7 +41,8 @@ def file_anchor(config: Config) -> FileAnchor | None:
 def load_trust(config: Config) -> TrustSources:
     """Return the keys and external checkpoints against which the ledger is verified."""
     known, file = load_keyring(config), file_anchor(config)
-    return TrustSources(known if known.keys else None, [*file.all()] if file else [], file.missing if file else None)
+    anchors = AnchorSequence(file.all) if file else ()
+    return TrustSources(known if known.keys else None, anchors, file.missing if file else None)
 
 
 def build_restore_gate(config: Config, engine: Engine) -> RestoreGate:

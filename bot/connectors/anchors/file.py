@@ -40,8 +40,8 @@ class FileAnchor:
 
     def all(self) -> Iterator[SignedCheckpoint]:
         """Yield all checkpoints, ignoring an incomplete last line. Raise `UserError` for any other bad line."""
-        for number, line in enumerate(self._lines()[:-1], start=1):
-            if line:
+        for number, line in enumerate(self._lines(), start=1):
+            if line.endswith(b"\n") and line != b"\n":
                 try:
                     yield parse_checkpoint(line.decode())
                 except ValueError:
@@ -49,20 +49,24 @@ class FileAnchor:
 
     def pasted(self) -> Iterator[SignedCheckpoint]:
         """Like `all`, for a file that a person may have saved: its last line counts even without a newline."""
-        lines = self._lines()
-        for number, line in enumerate(lines, start=1):
+        for number, line in enumerate(self._lines(), start=1):
             try:
                 if line.strip():
                     yield parse_checkpoint(line.decode())
             except ValueError:
-                if number < len(lines) or not line.startswith(b"{"):  # otherwise the bot is still writing it
+                if line.endswith(b"\n") or not line.startswith(b"{"):  # otherwise the bot is still writing it
                     raise UserError(_NOT_A_CHECKPOINT.format(path=self.path, number=number)) from None
 
-    def _lines(self) -> list[bytes]:
+    def _lines(self) -> Iterator[bytes]:
+        """Yield the lines with their newlines. Only the last one can lack it."""
         try:
-            return self.path.read_bytes().split(b"\n")
+            with self.path.open("rb") as file:
+                for line in file:
+                    yield line
+                    if not line.endswith(b"\n"):  # its rest, which may be written by now, is no new line
+                        return
         except FileNotFoundError:
-            return []
+            return
         except OSError as error:
             raise UserError(READ_FAILED.format(path=self.path, why=error.strerror)) from None
 

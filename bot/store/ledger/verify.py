@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from contextlib import contextmanager
+from dataclasses import replace
 from functools import partial
 from itertools import islice
 from typing import Any
@@ -17,7 +18,8 @@ from bot.core.i18n import Text, UserError
 from bot.ledger.checkpoint import Keyring, SignedCheckpoint, parse_checkpoint
 from bot.store.db.engine import read_tx
 from bot.store.db.errors import describe_decode_error
-from bot.store.db.tables import CHAIN, audit_checkpoint, audit_event, audit_head
+from bot.store.db.tables import CHAIN, audit_event, audit_head
+from bot.store.ledger._stored_checkpoints import StoredCheckpoints
 from bot.store.ledger.archives import NO_SEAL_EVENT, Archive, ChainStart, load_archives, load_chain_start
 from bot.store.ledger.chain import VerificationResult, check_row, decode_row, select_rows
 from bot.store.ledger.checkpoints import decode_checkpoint, decode_frontier
@@ -29,7 +31,7 @@ from bot.store.ledger.verify_scan import (
     LedgerScan,
     TrustSources,
     VerificationError,
-    expected_roots,
+    stream_expected_roots,
 )
 
 log = structlog.get_logger()
@@ -67,11 +69,13 @@ def verify_in_transaction(
     scan, unread = LedgerScan([]), 0
     try:
         with _translate_decode_errors():
-            checkpoints = connection.execute(select(audit_checkpoint).order_by(audit_checkpoint.c.number)).all()
-            if checkpoints and trust.missing:
+            checkpoints = StoredCheckpoints(connection)
+            if trust.missing and any(checkpoints.rows()):
                 raise UserError(trust.missing)
-            signed = [_parse_checkpoint(row) for row in checkpoints]
-            scan, sealed = _start_scan(connection, expected_roots(signed, trust.anchors))
+            signed_size, key_ids = _summarize_checkpoints(checkpoints)
+            # An exact copy of a stored checkpoint passes or fails with it, so only the other anchors are kept.
+            trust = replace(trust, anchors=[*checkpoints.find_different(trust.anchors)])
+            scan, sealed = _start_scan(connection, stream_expected_roots(checkpoints, trust.anchors))
             unread = scan.tree.size
             if read:
                 last = connection.execute(select(func.max(audit_head.c.seq))).scalar()
@@ -82,14 +86,14 @@ def verify_in_transaction(
             _scan_rows(connection, scan, others)
             _check_seals(scan, sealed, scan.keyring(trust), reads_all=not unread)
             _check_head(connection, scan)
-            scan.check_checkpoints(signed, trust)
-            if signed and (failure := _check_unsigned_rows(connection, signed[-1].checkpoint.size)):
+            scan.check_checkpoints(checkpoints, trust)
+            if signed_size is not None and (failure := _check_unsigned_rows(connection, signed_size)):
                 return VerificationResult(*failure, unread)
-            _check_frontiers(checkpoints)
+            _check_frontiers(checkpoints.rows())
             _check_request_tables(connection, scan.fold)
     except VerificationError as found:
         return VerificationResult(scan.tree.size, str(found), unread)
-    keys = () if trust.keyring else sorted({item.checkpoint.key_id for item in signed})
+    keys = () if trust.keyring else sorted(key_ids)
     return VerificationResult(scan.tree.size, unread=unread, excused=tuple(scan.excused), keys=tuple(keys))
 
 
@@ -106,6 +110,16 @@ def _translate_decode_errors() -> Iterator[None]:
         raise
 
 
+def _summarize_checkpoints(checkpoints: StoredCheckpoints) -> tuple[int | None, set[str]]:
+    """Return the size of the last checkpoint, and the IDs of all keys. Raise if any checkpoint is malformed."""
+    size, key_ids = None, set()
+    for row in checkpoints.rows():
+        checkpoint = _parse_checkpoint(row).checkpoint
+        size = checkpoint.size
+        key_ids.add(checkpoint.key_id)
+    return size, key_ids
+
+
 def _parse_checkpoint(row: Any) -> SignedCheckpoint:
     """Decode a checkpoint row. Raise `VerificationError` if it is malformed."""
     try:
@@ -114,7 +128,7 @@ def _parse_checkpoint(row: Any) -> SignedCheckpoint:
         raise VerificationError(f"checkpoint {row.number}: malformed") from None
 
 
-def _start_scan(connection: Connection, marks: list[ExpectedRoot]) -> tuple[LedgerScan, list[Archive]]:
+def _start_scan(connection: Connection, marks: Iterable[ExpectedRoot]) -> tuple[LedgerScan, list[Archive]]:
     """Start at the first event or, if any archive file is unavailable, from the state after the last archive."""
     try:
         sealed = load_archives(connection)
@@ -125,9 +139,9 @@ def _start_scan(connection: Connection, marks: list[ExpectedRoot]) -> tuple[Ledg
         raise VerificationError("archive: its database record has been altered") from None
 
 
-def _scan_after_archives(first: ChainStart, carried: Mapping[str, Any], marks: list[ExpectedRoot]) -> LedgerScan:
+def _scan_after_archives(first: ChainStart, carried: Mapping[str, Any], marks: Iterable[ExpectedRoot]) -> LedgerScan:
     return LedgerScan(
-        [mark for mark in marks if mark.size >= first.frontier.size],
+        (mark for mark in marks if mark.size >= first.frontier.size),
         first.frontier,
         first.hash,
         first.at_us,
@@ -196,7 +210,7 @@ def _batched(rows: Iterable[tuple[Any, ...]], most: int) -> Iterator[list[tuple[
         yield batch
 
 
-def _check_frontiers(checkpoints: Sequence[Any]) -> None:
+def _check_frontiers(checkpoints: Iterable[Any]) -> None:
     for row in checkpoints:
         try:
             matches = decode_frontier(row).root.hex() == row.root

@@ -3,9 +3,10 @@
 from __future__ import annotations
 
 import json
-from bisect import bisect_left
-from collections.abc import Callable, Iterable, Sequence
+from collections import deque
+from collections.abc import Callable, Iterable, Iterator, Sequence
 from dataclasses import dataclass, field
+from heapq import merge
 from typing import Any
 
 from bot.approvals.request import IllegalTransitionError
@@ -65,12 +66,22 @@ class VerificationError(BotError):
 
 
 def expected_roots(checkpoints: Iterable[SignedCheckpoint], anchors: Iterable[SignedCheckpoint]) -> list[ExpectedRoot]:
-    both = [(signed, False) for signed in checkpoints] + [(signed, True) for signed in anchors]
-    roots = [
-        ExpectedRoot(signed.checkpoint.size, signed.checkpoint.root, signed.checkpoint.head_hash, signed, is_anchor)
-        for signed, is_anchor in both
-    ]
-    return sorted(roots, key=lambda mark: mark.size)
+    return list(stream_expected_roots(sorted(checkpoints, key=lambda signed: signed.checkpoint.size), anchors))
+
+
+def stream_expected_roots(
+    checkpoints: Iterable[SignedCheckpoint], anchors: Iterable[SignedCheckpoint]
+) -> Iterator[ExpectedRoot]:
+    """Yield the roots by size, reading the checkpoints only as needed. One that is out of order will not match."""
+    by_size = sorted(anchors, key=lambda signed: signed.checkpoint.size)
+    stored = (_expected_root(signed, is_anchor=False) for signed in checkpoints)
+    external = (_expected_root(signed, is_anchor=True) for signed in by_size)
+    yield from merge(stored, external, key=lambda mark: mark.size)
+
+
+def _expected_root(signed: SignedCheckpoint, *, is_anchor: bool) -> ExpectedRoot:
+    checkpoint = signed.checkpoint
+    return ExpectedRoot(checkpoint.size, checkpoint.root, checkpoint.head_hash, signed, is_anchor)
 
 
 @dataclass
@@ -79,13 +90,13 @@ class LedgerScan:
 
     Attributes:
         marks: The expected roots, ordered by size.
-        met: Those that matched.
-        unmet: Those that did not.
+        met: The anchors that matched.
+        unmet: The anchors that did not, and the first such checkpoint.
         excused: The numbers of anchors whose loss was acknowledged.
         heard: Called with the number of rows read so far.
     """
 
-    marks: list[ExpectedRoot]
+    marks: Iterable[ExpectedRoot]
     tree: Frontier = field(default_factory=Frontier)
     hash: str = GENESIS
     at_us: int = 0
@@ -99,7 +110,11 @@ class LedgerScan:
     unmet: list[ExpectedRoot] = field(default_factory=list)
     excused: list[int] = field(default_factory=list)
     heard: Callable[[int], object] = lambda _rows: None
-    _next: int = 0
+
+    def __post_init__(self) -> None:
+        self._later_marks = iter(self.marks)
+        self._next_mark = next(self._later_marks, None)
+        self._has_unmet_checkpoint = False
 
     def add_rows(self, rows: Sequence[tuple[Any, ...]]) -> None:
         """Verify and add rows. Raise `VerificationError` at the first bad one."""
@@ -124,8 +139,8 @@ class LedgerScan:
         start = 0
         while start < len(some.hashes):
             until = len(some.hashes)
-            if self._next < len(self.marks):
-                until = min(until, start + max(self.marks[self._next].size - self.tree.size, 1))
+            if self._next_mark:
+                until = min(until, start + max(self._next_mark.size - self.tree.size, 1))
             self.tree = self.tree.extended([leaf(hash_) for hash_ in some.hashes[start:until]])
             self.hash, start = some.hashes[until - 1].hex(), until
             self.compare_roots()
@@ -163,25 +178,31 @@ class LedgerScan:
 
     def compare_roots(self) -> None:
         """Compare the tree with the roots expected at its current size."""
-        while self._next < len(self.marks) and self.marks[self._next].size <= self.tree.size:
-            mark = self.marks[self._next]
+        while (mark := self._next_mark) and mark.size <= self.tree.size:
             matches = (mark.size, mark.root, mark.head_hash) == (self.tree.size, self.tree.root.hex(), self.hash)
-            (self.met if matches else self.unmet).append(mark)
-            self._next += 1
+            if mark.is_anchor:
+                (self.met if matches else self.unmet).append(mark)
+            elif not (matches or self._has_unmet_checkpoint):
+                self.unmet.append(mark)
+                self._has_unmet_checkpoint = True
+            self._next_mark = next(self._later_marks, None)
 
     def keyring(self, trust: TrustSources) -> Keyring:
         """Return the trusted keys. Call this after all rows are read."""
         return trust.keyring or Keyring.of(self.keys)
 
-    def check_checkpoints(self, checkpoints: Sequence[SignedCheckpoint], trust: TrustSources) -> None:
-        """Raise `VerificationError` for an invalid checkpoint or anchor."""
+    def check_checkpoints(self, checkpoints: Iterable[SignedCheckpoint], trust: TrustSources) -> None:
+        """Raise `VerificationError` for an invalid checkpoint or anchor. `checkpoints` is read several times."""
         keyring = self.keyring(trust)
         for mark in self.unmet:
             if not mark.is_anchor:
                 raise VerificationError(f"{mark.name} does not match these {mark.size} rows")
         losses = self._acknowledged_losses(checkpoints)
         self._check_sequence(checkpoints, keyring, losses)
-        numbers = {entry.checkpoint.number: entry for entry in checkpoints}
+        anchored = {anchor.checkpoint.number for anchor in trust.anchors}
+        if not anchored:
+            return
+        numbers = {entry.checkpoint.number: entry for entry in checkpoints if entry.checkpoint.number in anchored}
         gone = [mark.signed for mark in self.met if mark.signed.checkpoint.number not in numbers]
         roots = {
             entry.checkpoint.number: entry.checkpoint.root for entry in gone if not keyring.checkpoint_error(entry)
@@ -196,7 +217,7 @@ class LedgerScan:
                 self._check_anchor(anchor, numbers, keyring)
 
     def _check_sequence(
-        self, checkpoints: Sequence[SignedCheckpoint], keyring: Keyring, losses: Sequence[dict[str, Any]]
+        self, checkpoints: Iterable[SignedCheckpoint], keyring: Keyring, losses: Sequence[dict[str, Any]]
     ) -> None:
         number, size, at_us = 0, 0, 0
         for signed in checkpoints:
@@ -228,16 +249,22 @@ class LedgerScan:
         if numbers.get(checkpoint.number) != anchor:
             raise VerificationError(f"checkpoint {checkpoint.number} differs from its anchor")
 
-    def _acknowledged_losses(self, checkpoints: Sequence[SignedCheckpoint]) -> list[dict[str, Any]]:
+    def _acknowledged_losses(self, checkpoints: Iterable[SignedCheckpoint]) -> list[dict[str, Any]]:
         """Return the recoveries whose first covering checkpoint directly follows the lost numbers.
 
         `audit recover` signs such a checkpoint at once. A forged recovery event would be signed too, but with the
         next regular number.
         """
-        sizes = [entry.checkpoint.size for entry in checkpoints]
-        signed = [lost for lost in self.recovered if sizes and lost["seq"] <= sizes[-1]]
-        numbers = [checkpoints[bisect_left(sizes, lost["seq"])].checkpoint.number for lost in signed]
-        return [lost for lost, number in zip(signed, numbers, strict=True) if number == lost["lost_number"] + 1]
+        uncovered = deque(sorted(self.recovered, key=lambda lost: lost["seq"]))
+        acknowledged = []
+        for signed in checkpoints:
+            if not uncovered:
+                break
+            while uncovered and uncovered[0]["seq"] <= signed.checkpoint.size:
+                lost = uncovered.popleft()
+                if signed.checkpoint.number == lost["lost_number"] + 1:
+                    acknowledged.append(lost)
+        return acknowledged
 
 
 def _require_ints(detail: dict[str, Any], *names: str) -> dict[str, int]:

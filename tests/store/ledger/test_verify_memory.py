@@ -1,0 +1,62 @@
+"""Verification keeps neither the checkpoints nor their external copies in memory."""
+
+import tracemalloc
+
+import pytest
+
+from bot import store
+from bot.connectors.anchors import AnchorSequence, FileAnchor
+from bot.store.ledger import _stored_checkpoints, verify
+from tests.store.ledger.test_chain import without_guards
+from tests.support.aged_database import CHECKPOINTS_FILE, create_aged_database
+
+
+@pytest.fixture(autouse=True)
+def _small_batches(monkeypatch):
+    monkeypatch.setattr(_stored_checkpoints, "_BATCH_SIZE", 20)
+    monkeypatch.setattr(verify, "BATCH_SIZE", 20)
+
+
+def verify_with_file(url, folder):
+    engine = store.open_engine(url)
+    anchors = AnchorSequence(FileAnchor(folder / CHECKPOINTS_FILE).all)
+    result = store.verify_database(engine, store.TrustSources(anchors=anchors))
+    engine.dispose()
+    return result
+
+
+def peak_bytes(folder, days):
+    folder.mkdir()
+    url = f"sqlite:///{folder}/bot.db"
+    create_aged_database(url, folder, days, with_requests=False)
+    tracemalloc.start()
+    try:
+        assert verify_with_file(url, folder).problem is None
+        return tracemalloc.get_traced_memory()[1]
+    finally:
+        tracemalloc.stop()
+
+
+@pytest.mark.integration
+def test_memory_does_not_grow_with_checkpoints(tmp_path):
+    few, many = peak_bytes(tmp_path / "few", 1), peak_bytes(tmp_path / "many", 8)
+    assert many - few < 300_000  # the additional 1,050 checkpoints would take 1 MB even without their anchors
+
+
+@pytest.mark.parametrize(
+    ("statement", "problem"),
+    [
+        ("DELETE FROM audit_checkpoint WHERE number = 21", "checkpoint 21 is missing"),
+        ("DELETE FROM audit_checkpoint WHERE number = 150", "checkpoint 150 differs from its anchor"),
+        ("UPDATE audit_checkpoint SET size = 3 WHERE number = 41", "checkpoint 41 does not match these 3 rows"),
+        ("UPDATE audit_checkpoint SET size = 999 WHERE number = 41", "truncated: checkpoint 41 covers 999 rows"),
+        ("UPDATE audit_checkpoint SET at_us = 1 WHERE number = 140", "checkpoint 140: invalid signature"),
+        ("UPDATE audit_checkpoint SET frontier = '[]' WHERE number = 149", "checkpoint 149: its frontier"),
+    ],
+)
+def test_altered_checkpoint_is_found_in_any_batch(empty_url, tmp_path, statement, problem):
+    create_aged_database(empty_url, tmp_path, 1, with_requests=False)
+    engine = store.open_engine(empty_url)
+    without_guards(engine, statement)
+    engine.dispose()
+    assert verify_with_file(empty_url, tmp_path).problem.startswith(problem)
