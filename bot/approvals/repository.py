@@ -109,6 +109,21 @@ class QueueEntry:
 
 
 @dataclass(frozen=True)
+class EndedRequests:
+    """Requests that have ended.
+
+    Attributes:
+        actions: The action of each by its ID, newest first.
+        head_seq: The newest audit event at the time of the search.
+        is_complete: Whether the result replaces earlier ones, rather than adding to them.
+    """
+
+    actions: dict[str, str]
+    head_seq: int
+    is_complete: bool
+
+
+@dataclass(frozen=True)
 class StoredMeasures:
     """A cluster's record of open measures.
 
@@ -180,6 +195,12 @@ class RequestRepository(Protocol):
         self, states: Collection[State], cluster: str, actions: Collection[str], among: int
     ) -> list[Request]:
         """Return the requests for `actions` that are `among` the cluster's newest, newest first."""
+
+    def find_ended(self, states: Collection[State], after_seq: int, limit: int) -> EndedRequests:
+        """Return the requests that reached one of these final states after an audit event.
+
+        For event 0, or one that the log does not have yet, return the newest `limit` in these states.
+        """
 
     def find_by_precondition(self, states: Collection[State], cluster: str, key: str) -> list[Request]:
         """Return the cluster's requests of any age whose plan has an object under this precondition, newest first."""

@@ -7,9 +7,9 @@ from __future__ import annotations
 
 from abc import ABC, abstractmethod
 from collections.abc import Callable, Hashable, Iterator
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from functools import partial
-from typing import ClassVar
+from typing import Any, ClassVar
 
 import structlog
 
@@ -17,11 +17,12 @@ from bot.approvals.messages import OutboundMessage
 from bot.approvals.repository import BOT, RequestRepository, RequestUpdate, request_event
 from bot.approvals.request import Request, State
 from bot.commands.processor import CommandProcessor
-from bot.core.action import Report
+from bot.core.action import Change, Report
 from bot.core.events import EventType
 from bot.core.i18n import UserError
 from bot.core.plan import Plan
 from bot.core.units import SECOND_US
+from bot.services.monitoring._followed_requests import FollowedRequests
 
 log = structlog.get_logger()
 INTERVAL_S = 300.0
@@ -79,17 +80,20 @@ class DriftCheck(_PostRunCheck):
     render_result: Callable[[Request, Report], tuple[OutboundMessage, ...]]
     now_us: Callable[[], int]
     sleep: Callable[[float], object] = lambda _s: None
+    _followed: FollowedRequests = field(default_factory=lambda: FollowedRequests(ENDED, MAX_WATCHED), init=False)
 
     def _candidates(self) -> Iterator[Request]:
         """Yield the newest request for each change. Repeating one, as after a rejoin, ends the earlier one's watch."""
-        seen: set[tuple[str, Hashable]] = set()
-        for request in self.requests.find(ENDED, limit=MAX_WATCHED):
-            if (change := (request.cluster, _identify_change(request.plan))) in seen:
-                continue
-            seen.add(change)
+        unwatched = _actions_without(self.workflow, lambda change: change.watch_s > 0)
+        for request in self._followed.update(self.requests, unwatched, self._subject, self.sleep):
             passed_us = self.now_us() - (request.ended_us or 0)
-            if _is_check_due(passed_us) and passed_us < self.workflow.watch_s(request.plan) * SECOND_US:
+            if passed_us >= self.workflow.watch_s(request.plan) * SECOND_US:
+                self._followed.forget(request)
+            elif _is_check_due(passed_us):
                 yield request
+
+    def _subject(self, request: Request) -> Hashable:
+        return request.cluster, _identify_change(request.plan)
 
     def _is_due(self, request: Request) -> bool:
         return all(event.kind != EventType.RUN_UNDONE for event in self.requests.events(request.id))
@@ -133,15 +137,22 @@ class Reminders(_PostRunCheck):
     now_us: Callable[[], int]
     pace: ReminderSchedule
     sleep: Callable[[float], object] = lambda _s: None
+    _followed: FollowedRequests = field(
+        default_factory=lambda: FollowedRequests(REMINDED_STATES, MAX_REMINDED), init=False
+    )
 
     def _candidates(self) -> Iterator[Request]:
         """Yield the newest request for each cluster, action and reminder key."""
-        seen: set[tuple[str, str, str]] = set()
-        for request in self.requests.find(REMINDED_STATES, limit=MAX_REMINDED):
-            subject = self.workflow.reminder_key(request.plan) if request.may_have_begun else None
-            if subject is not None and (key := (request.cluster, request.plan.action, subject)) not in seen:
-                seen.add(key)
+        silent = _actions_without(self.workflow, lambda change: change.reminder is not None)
+        for request in self._followed.update(self.requests, silent, self._subject, self.sleep):
+            if any(event.kind == EventType.RUN_OVER for event in self.requests.events(request.id)):
+                self._followed.forget(request)
+            else:
                 yield request
+
+    def _subject(self, request: Request) -> Hashable | None:
+        key = self.workflow.reminder_key(request.plan) if request.may_have_begun else None
+        return None if key is None else (request.cluster, request.plan.action, key)
 
     def _is_due(self, request: Request) -> bool:
         events = self.requests.events(request.id)
@@ -161,6 +172,15 @@ class Reminders(_PostRunCheck):
         number, headline = self._number(request), seen.headline.render("en")
         event = request_event(request, EventType.RUN_REMINDED, BOT, str(seen.level), number=number, seen=headline)
         return RequestUpdate(events=(event,), messages=self.remind(request, seen))
+
+
+def _actions_without(workflow: CommandProcessor, has_check: Callable[[Change[Any, Any]], bool]) -> set[str]:
+    """Return the actions whose requests need not even be loaded, because none of their changes has the check."""
+    return {
+        name
+        for name, action in workflow.actions.items()
+        if not any(subcommand.change and has_check(subcommand.change) for subcommand in action.subcommands)
+    }
 
 
 def _identify_change(plan: Plan) -> Hashable:

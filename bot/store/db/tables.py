@@ -209,6 +209,7 @@ request = Table(
     CheckConstraint(_state_in(frozenset(State)), "state"),
     Index(None, "state", "created_us"),
     Index(None, "person", "created_us"),
+    Index(None, "cluster", "state", "created_us"),
 )
 # The cluster lock. As a constraint it cannot leak, and it also holds while an outcome is unknown.
 _partial_index("uq_request_busy_cluster", _state_in(BUSY), request.c.cluster, unique=True)
@@ -216,8 +217,10 @@ _partial_index("uq_request_busy_cluster", _state_in(BUSY), request.c.cluster, un
 _partial_index("uq_request_child", "parent_id <> ''", request.c.parent_id, request.c.position, unique=True)
 _partial_index("ix_request_timer", "timer_us IS NOT NULL", request.c.timer_us)
 # At most one break-glass request can await review, even if replicas decide concurrently.
-_partial_index("uq_request_unreviewed_glass", "by_glass AND reviewed_by = ''", request.c.by_glass, unique=True)
-# A literal, because SQLite uses a partial index only for a query that repeats its condition.
+_UNREVIEWED_GLASS = "by_glass AND reviewed_by = ''"
+_partial_index("uq_request_unreviewed_glass", _UNREVIEWED_GLASS, request.c.by_glass, unique=True)
+# Literals, because SQLite uses a partial index only for a query that repeats its condition.
+IS_UNREVIEWED_GLASS = text(_UNREVIEWED_GLASS)
 IS_CHILD = request.c.parent_id != literal_column("''")
 
 request_vote = Table(

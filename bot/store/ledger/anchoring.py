@@ -117,10 +117,12 @@ class SqlAnchoring:
 
     def _has_unsigned(self, kind: ColumnElement[bool]) -> bool:
         sizes = select(audit_checkpoint.c.size).order_by(audit_checkpoint.c.number.desc()).limit(1)
-        condition = (audit_event.c.chain == CHAIN) & (audit_event.c.seq > func.coalesce(sizes.scalar_subquery(), 0))
-        query = select(audit_event.c.seq).where(condition, kind).order_by(audit_event.c.seq).limit(1)
+        event = audit_event.c
         with read_tx(self.engine) as connection:
-            return connection.execute(query).one_or_none() is not None
+            # A query of its own, because PostgreSQL would take a subquery's range for a third of the log.
+            signed_seq = connection.execute(sizes).scalar() or 0
+            query = select(event.seq).where(event.chain == CHAIN, event.seq > signed_seq, kind)
+            return connection.execute(query.order_by(event.seq).limit(1)).one_or_none() is not None
 
     def _create_cursor(self, target: str, start: int) -> int:
         values = {"target": target, "number": start, "attempts": 0, "due_us": 0}

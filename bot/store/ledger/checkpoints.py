@@ -111,12 +111,13 @@ class SqlCheckpoints:
         """Prove that event `seq` is in the first checkpoint covering it. Return None if it is unsigned or pruned."""
         column = audit_checkpoint.c
         with read_tx(self.engine) as connection:
-            query = select(audit_checkpoint).where(column.size >= seq).order_by(column.number).limit(1)
-            found = connection.execute(query).one_or_none()
+            # Sizes have no index and never decrease. Receipts are for recent events, so search from the newest.
+            earlier = select(audit_checkpoint).where(column.size < seq).order_by(column.number.desc())
+            before = connection.execute(earlier.limit(1)).one_or_none()
+            later = select(audit_checkpoint).where(column.number > (before.number if before else 0))
+            found = connection.execute(later.order_by(column.number).limit(1)).one_or_none()
             if found is None:
                 return None
-            earlier = select(audit_checkpoint).where(column.size < seq, column.number < found.number)
-            before = connection.execute(earlier.order_by(column.number.desc()).limit(1)).one_or_none()
             frontier = decode_frontier(before) if before else Frontier()
             event_row = connection.execute(select_rows().where(audit_event.c.seq == seq)).one_or_none()
             if event_row is None:  # it is in an archive

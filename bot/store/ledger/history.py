@@ -9,7 +9,7 @@ from dataclasses import replace
 from heapq import merge
 from typing import Any, NamedTuple, TypeAlias
 
-from sqlalchemy import ColumnElement, Connection, Row, bindparam, false, func, or_, select, tuple_
+from sqlalchemy import ColumnElement, Connection, Row, bindparam, exists, false, func, or_, select, tuple_
 
 from bot.approvals.request import WITH_RESULT, Progress, State, Verdict
 from bot.approvals.requirements import parse_requirements
@@ -39,7 +39,7 @@ from bot.store.ledger.run_results import load_results
 ROW_COST = 12_000
 PAGE_BUDGET = 12_000_000
 _IDS_AT_ONCE, _FIRST_BATCH, _BATCH = 2_500, 12, 50
-_RECENT = 800  # about as many requests as a page examines
+_PERIODS = (30, 800)  # in requests: enough for a page without filters, then about as many as any page examines
 _UNKNOWN = "?"
 _ROUTINE_NOTE = '"code":"policy.routine"'
 _SENT = (Progress.STARTED, Progress.DONE, Progress.UNKNOWN)
@@ -119,12 +119,13 @@ def _changes(connection: Connection, query: HistoryQuery, before: Position | Non
 def _request_positions(connection: Connection, query: AuditQuery, before: Position | None) -> Iterator[list[Position]]:
     """Yield the requests that pass the filters which need no plan, newest first."""
     newest = select(_r.created_us, _r.id).where(*_request_filters(query)).order_by(_r.created_us.desc())
-    if recent_us := _recent_since_us(connection, query, before):
-        recent = newest.where(_r.created_us >= recent_us)
-        recent = recent.where(_r.created_us <= before.at_us) if before else recent
-        positions = sorted(map(Position._make, connection.execute(recent).all()), reverse=True)
-        yield [position for position in positions if not before or position < before]
-        before = Position(recent_us, "")
+    for requests in _PERIODS:
+        if recent_us := _recent_since_us(connection, query, before, requests):
+            recent = newest.where(_r.created_us >= recent_us)
+            recent = recent.where(_r.created_us <= before.at_us) if before else recent
+            positions = sorted(map(Position._make, connection.execute(recent).all()), reverse=True)
+            yield [position for position in positions if not before or position < before]
+            before = Position(recent_us, "")
     size = _IDS_AT_ONCE
     while True:
         older = newest.where(_r.created_us <= before.at_us) if before else newest
@@ -138,8 +139,8 @@ def _request_positions(connection: Connection, query: AuditQuery, before: Positi
             return
 
 
-def _recent_since_us(connection: Connection, query: AuditQuery, before: Position | None) -> int | None:
-    """Return the start of the period to search first, if that helps.
+def _recent_since_us(connection: Connection, query: AuditQuery, before: Position | None, requests: int) -> int | None:
+    """Return the start of a period with that many successful requests, if it helps to search that first.
 
     The index is by state, then time. Without a period, PostgreSQL sorts all requests to find the newest.
     """
@@ -147,7 +148,7 @@ def _recent_since_us(connection: Connection, query: AuditQuery, before: Position
         return None
     times = select(_r.created_us).where(_r.state == State.SUCCEEDED.value).order_by(_r.created_us.desc())
     times = times.where(_r.created_us < before.at_us) if before else times
-    return connection.execute(times.offset(_RECENT).limit(1)).scalar()
+    return connection.execute(times.offset(requests).limit(1)).scalar()
 
 
 def _request_filters(query: AuditQuery) -> Iterator[ColumnElement[bool]]:
@@ -164,18 +165,24 @@ def _request_filters(query: AuditQuery) -> Iterator[ColumnElement[bool]]:
     if query.until_us is not None:
         yield _r.created_us < query.until_us
     if query.actors:
-        yield _took_part(query.actors, _v.verdict == Verdict.APPROVE.value)
+        yield _requested_or_approved(query.actors)
     if not query.reach.is_all:
-        own = query.reach.accounts
-        denied = select(_e.request_id).where(
-            _e.kind == EventType.REQUEST_DENIED.value, (_e.actor + "").in_(sorted(own))
-        )
-        # The concatenation keeps the database from using the actor's index, which may have far more events.
-        yield or_(_r.cluster.in_(sorted(query.reach.clusters)), _took_part(own), _r.id.in_(denied))
+        yield or_(_r.cluster.in_(sorted(query.reach.clusters)), _is_own(query.reach.accounts))
 
 
-def _took_part(accounts: Collection[str], *votes: ColumnElement[bool]) -> ColumnElement[bool]:
-    voted = select(_v.request_id).where(_is_one_of(_v.account, accounts), *votes)
+def _is_own(accounts: Collection[str]) -> ColumnElement[bool]:
+    """Match what the accounts requested, voted on or denied. Only the examined requests' votes and events are read."""
+    is_voter = _is_one_of(_v.account, accounts)
+    # The concatenations keep the database from using the indexes of types and actors, which have far more events.
+    denied = exists().where(
+        _e.request_id == _r.id, _e.kind + "" == EventType.REQUEST_DENIED.value, (_e.actor + "").in_(sorted(accounts))
+    )
+    voted = exists().where(_v.request_id.in_([_r.id, _r.parent_id]), is_voter)
+    return or_(_is_one_of(_r.requester, accounts), voted, (_r.state == State.DENIED.value) & denied)
+
+
+def _requested_or_approved(accounts: Collection[str]) -> ColumnElement[bool]:
+    voted = select(_v.request_id).where(_is_one_of(_v.account, accounts), _v.verdict == Verdict.APPROVE.value)
     return or_(_is_one_of(_r.requester, accounts), _r.id.in_(voted), IS_CHILD & _r.parent_id.in_(voted))
 
 

@@ -59,8 +59,11 @@ class SqlLedger:
             query = query.where(column.at_us < until_us)
         if before is not None:
             query = query.where(column.seq < before)
+        # Event times never decrease, so both orders are the same. Each follows the index that the filters need.
+        is_by_time = request is None and any(value is not None for value in (*filters.values(), since_us, until_us))
+        order = (column.at_us.desc(), column.seq.desc()) if is_by_time else (column.seq.desc(),)
         with read_tx(self.engine) as connection:
-            found = connection.execute(query.order_by(column.seq.desc()).limit(limit)).all()
+            found = connection.execute(query.order_by(*order).limit(limit)).all()
         return [decode_row(row) for row in reversed(found)]
 
     def row(self, seq: int) -> LedgerRow | None:

@@ -10,7 +10,7 @@ from sqlalchemy.exc import IntegrityError
 
 from bot.core.events import EventType
 from bot.store.db.engine import read_tx, write_tx
-from bot.store.db.tables import CHAIN, audit_event
+from bot.store.db.tables import audit_event
 from bot.store.db.tables import sight as table
 
 ROW_PREFIX = "slow:"  # no cluster name has a colon
@@ -53,11 +53,10 @@ class SqlSlowFacts:
 
     def find_last_runs(self, since_us: int) -> list[tuple[str, str, int]]:
         event = audit_event.c
+        # Without the chain, which would lead SQLite along the primary key through the whole log.
         query = (
             select(event.cluster, event.action, func.max(event.at_us))
-            .where(
-                event.chain == CHAIN, event.at_us >= since_us, event.kind.in_((*_RUN_ENDS, EventType.TASK_DISMISSED))
-            )
+            .where(event.at_us >= since_us, event.kind.in_((*_RUN_ENDS, EventType.TASK_DISMISSED)))
             .group_by(event.cluster, event.action)
         )
         with read_tx(self.engine) as connection:

@@ -23,7 +23,7 @@ class StoreMetrics:
 
     engine: Engine
     _verified_us: int = field(default=0, init=False)
-    _read_until: int = field(default=0, init=False)
+    _read_until_us: int = field(default=0, init=False)
 
     def requests(self, state: State) -> int:
         """Return the number of requests in a state."""
@@ -35,16 +35,16 @@ class StoreMetrics:
 
     def checkpoint_us(self) -> int:
         """Return the time of the last checkpoint, or 0."""
-        return self._scalar(select(func.max(audit_checkpoint.c.at_us)))
+        return self._scalar(select(audit_checkpoint.c.at_us).order_by(audit_checkpoint.c.number.desc()).limit(1))
 
     def verified_us(self) -> int:
         """Return the time of the last successful `audit verify` in a shell, or 0. Only new events are searched."""
         column = audit_event.c
-        until = self._scalar(select(audit_head.c.seq).where(audit_head.c.chain == CHAIN))
-        new = (column.chain == CHAIN) & (column.seq > self._read_until) & (column.seq <= until)
+        until_us = self._scalar(select(audit_head.c.at_us).where(audit_head.c.chain == CHAIN))
         is_verified = (column.kind == EventType.AUDIT_READ) & column.body.contains(VERIFIED_MARKER)
-        self._verified_us = self._scalar(select(func.max(column.at_us)).where(new, is_verified)) or self._verified_us
-        self._read_until = until
+        query = select(column.at_us).where(is_verified, column.at_us >= self._read_until_us)
+        self._verified_us = self._scalar(query.order_by(column.at_us.desc()).limit(1)) or self._verified_us
+        self._read_until_us = until_us
         return self._verified_us
 
     def connections(self) -> tuple[int, int]:
@@ -55,4 +55,4 @@ class StoreMetrics:
 
     def _scalar(self, query: Select[Any]) -> int:
         with read_tx(self.engine) as connection:
-            return int(connection.execute(query).scalar_one() or 0)
+            return int(connection.execute(query).scalar() or 0)

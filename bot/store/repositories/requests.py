@@ -31,6 +31,7 @@ from bot.approvals.messages import OutboundMessage, merge_results
 from bot.approvals.repository import (
     ClusterBusyError,
     CorruptRequestError,
+    EndedRequests,
     NewChild,
     QueueEntry,
     RequestNotFoundError,
@@ -65,12 +66,12 @@ from bot.ledger.mac import NO_MAC, RowMac
 from bot.store.db.clock import LAST_RESET_SEQ, DatabaseClock
 from bot.store.db.engine import read_tx, write_tx
 from bot.store.db.outbox import encode_message
-from bot.store.db.tables import CHAIN, IS_CHILD, audit_event, outbox, request_step, request_vote
+from bot.store.db.tables import CHAIN, IS_CHILD, IS_UNREVIEWED_GLASS, audit_event, outbox, request_step, request_vote
 from bot.store.db.tables import request as table
 from bot.store.ledger.chain import append_event
 from bot.store.ledger.outputs import TAIL_CHARS, store_output
 from bot.store.ledger.run_results import load_results
-from bot.store.repositories import _measures, _rollout_turns
+from bot.store.repositories import _ended_requests, _measures, _rollout_turns
 from bot.store.repositories.cards import add_missing_cards, card_destinations, insert_cards, mark_cards_stale
 
 log = structlog.get_logger()
@@ -120,7 +121,6 @@ class SqlRequestRepository:
     build_rollout_notices: RolloutNoticeBuilder = lambda _parent, _children, _places: ()
     _clock: DatabaseClock = field(init=False, repr=False, compare=False)
     _logged_ids: set[str] = field(default_factory=set, init=False, repr=False, compare=False)  # of corrupt requests
-    # By cluster and key: the creation time before which all plans were searched, and the IDs that were found.
 
     def __post_init__(self) -> None:
         object.__setattr__(self, "_clock", DatabaseClock(self.now_us))
@@ -171,6 +171,11 @@ class SqlRequestRepository:
         query = select(table.c.id).where(table.c.id.in_(newest.limit(among)), or_(*starts))
         with read_tx(self.engine) as connection:
             return self._load_readable(connection, lambda _most: query.order_by(table.c.created_us.desc()), among)
+
+    def find_ended(self, states: Collection[State], after_seq: int, limit: int) -> EndedRequests:
+        newest = _select_newest([[state] for state in sorted(states)], true(), limit).limit(limit)
+        with read_tx(self.engine) as connection:
+            return _ended_requests.find(connection, states, after_seq, newest)
 
     def find_by_precondition(self, states: Collection[State], cluster: str, key: str) -> list[Request]:
         """Return the cluster's requests of any age whose plan has an object under this precondition, newest first."""
@@ -302,10 +307,9 @@ class SqlRequestRepository:
     def unreviewed(self) -> str:
         # No index of requests has the further uses within a window, but that of events does.
         used = select(audit_event.c.request_id).where(audit_event.c.kind == EventType.BREAKGLASS_OPENED)
-        first = table.c.by_glass & (table.c.reviewed_by == "")
         further = table.c.id.in_(used) & (table.c.reviewed_by == REVIEW_DUE)
         with read_tx(self.engine) as connection:
-            for waiting in (first, further):
+            for waiting in (IS_UNREVIEWED_GLASS, further):
                 if id_ := connection.execute(select(table.c.id).where(waiting).order_by(table.c.approved_us)).scalar():
                     return str(id_)
         return ""

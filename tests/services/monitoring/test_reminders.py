@@ -208,3 +208,14 @@ def test_reminder_goes_to_thread_and_requester(reminder_harness: RestartedBot) -
     assert [message.to for message in messages] == ["C1#a1/U0ALICE", "U0ALICE"]
     assert all("still there" in str(message.payload["text"]) for message in messages)
     assert "end it" in str(messages[-1].payload["text"])
+
+
+def test_running_bot_reminds_of_a_change_that_ends_later(runner_env: RunnerHarness) -> None:
+    later_us = now_us() + (FIRST_H + 1) * HOUR_US
+    reminders = Reminders(runner_env.requests, runner_env.workflow(), runner_env.tell, lambda: later_us, PACE)
+    reminders.check_all()
+    runner_env.approved()
+    assert runner_env.runner().run("a1")
+    for _ in range(2):
+        reminders.check_all()
+    assert RestartedBot(runner_env).kinds() == [EventType.RUN_REMINDED]

@@ -175,7 +175,7 @@ def test_pages_return_each_row_once_despite_equal_times(
 ) -> None:
     monkeypatch.setattr(history, "PAGE_BUDGET", budget)
     monkeypatch.setattr(history, "_IDS_AT_ONCE", 3)
-    monkeypatch.setattr(history, "_RECENT", 3)
+    monkeypatch.setattr(history, "_PERIODS", (1, 3))
     records = store.SqlRecords(engine)
     start_us = records.page(AuditQuery()).entries[0].at_us
     for number in range(20):
