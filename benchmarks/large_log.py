@@ -16,3 +16,4 @@ def run() -> Iterator[Figure]:
                 yield from audit.measure(log)
             yield from verify.measure(log)
             yield from history.measure(log)  # last: its requests have no events, so they would fail verification
+    yield from verify.checkpoints()
