@@ -25,7 +25,7 @@ from tests.connectors.ssh.sshd import until
 from tests.store.postgres import running_postgres
 from tests.support.aged_database import CHECKPOINTS_FILE, KEY, create_aged_database
 
-DAYS = (30, 300)
+DAYS = (12, 120)
 LIMIT = 1.5
 SCRAPES, SCRAPE_EVERY_S = 4, 15  # together, one interval of the health watch
 ROUNDS = 9

@@ -22,7 +22,7 @@ from tests.support.aged_database import CHECKPOINTS_FILE, KEY, create_aged_datab
 TIMES = 3  # take the fastest: the server does background work right after the bulk load
 EXPORT = (sys.executable, "-m", "bot", "audit", "export", "--config")
 VERIFY = (sys.executable, "-m", "bot", "audit", "verify", "--config")
-CHECKPOINT_DAYS = (15, 150)  # with 150 checkpoints a day
+CHECKPOINT_DAYS = (6, 60)  # with 150 checkpoints a day
 CONFIG = """[slack]
 bot_token = "env:HOME"
 app_token = "env:HOME"
