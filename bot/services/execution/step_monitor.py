@@ -36,6 +36,7 @@ _NO_TEXT = re.compile(r"[\x00-\x08\x0b\x0c\x0e-\x1f\x7f-\x9f]")
 # Exit codes that say nothing about a probe's condition: timeout(1), and the HUP, KILL and TERM of a shutdown.
 _INTERRUPTED = frozenset({124, 129, 137, 143})
 _PAUSE_SHARE = 1 / 60
+_POLL_GROWTH = 1.2  # a step's end is then noticed within a fifth of its run time
 _ROUTINE_FAILURES = 2  # polls that may fail without comment, for example while sshd restarts
 PROBE_OUTPUT_MAX = 4_000  # characters
 PROGRESS: Mapping[StepOutcome, Progress] = {
@@ -180,7 +181,7 @@ class StepMonitor:
                 heard(shown)
             retry_s = backoff_s(failures, first_s=self.pace.silent_s, max_s=self.pace.silent_max_s)
             self.sleep(min(retry_s if status is None else wait_s, self._seconds_until(until_us)))
-            wait_s = min(wait_s * 1.5, self.pace.look_max_s)
+            wait_s = min(wait_s * _POLL_GROWTH, self.pace.look_max_s)
             failures = failures + 1 if status is None else 0
 
     def wait(

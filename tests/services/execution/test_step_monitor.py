@@ -132,11 +132,11 @@ def test_polling_pace_recovers_after_login_succeeds() -> None:
     assert max(b - a for a, b in pairwise(open_)) <= PACE.look_max_s + 0.001
 
 
-@pytest.mark.parametrize("end_s", [0.0, 0.3, 1.0, 3.0, 10.0, 100.0])
-def test_end_is_detected_within_half_of_run_time(end_s: float) -> None:
+@pytest.mark.parametrize("end_s", [0.0, 0.3, 1.0, 2.2, 3.0, 3.5, 10.0, 100.0])
+def test_end_is_detected_within_a_fifth_of_run_time(end_s: float) -> None:
     node = FakeNode({0: ACTIVE, end_s: DONE})
     followed(node)
-    assert node.passed_us / 1e6 - end_s <= min(PACE.look_max_s, PACE.look_s + end_s / 2)
+    assert node.passed_us / 1e6 - end_s <= min(PACE.look_max_s, PACE.look_s + end_s / 5)
 
 
 @pytest.mark.parametrize(
