@@ -1,4 +1,4 @@
-"""The CPU time of the bot's imports and of a whole shell command, beside that of a release."""
+"""The CPU time of the bot's imports and of whole shell commands, beside that of a release."""
 
 from __future__ import annotations
 
@@ -20,34 +20,34 @@ from bot.cli.do import shell_account
 from bot.demo.cluster.model.state import ClusterState, Layout
 from bot.demo.sshd import LOOPBACK
 
-MODULES = "bot.cli, bot.app.factories.base, bot.slack.handlers.commands"  # in the order of the program
+# What `serve` imports, in its order and in its way.
+_IMPORTS = """import bot.cli
+from bot.app._loading import import_deferring, loading_code
+with loading_code():
+    import_deferring("paramiko", "invoke")
+    import bot.cli.serve, bot.app.factories.base, bot.slack.handlers.commands"""
 _ROOT = Path(__file__).parents[1]
 _ROUNDS = 7
+_HELP_LIMIT = 0.25
+_LIMITS = {"do nodes": LIMIT_RATIO, "audit list": 0.6, "audit verify": 0.6, "db check": 0.5}
 _RENDER_CONFIG = "import sys; from bot.cli.init.template import render; print(render('pve-prod', sys.argv[1]))"
 
 
 def run() -> Iterator[Figure]:
-    yield _imports()
-    yield _shell_command()
-
-
-def _imports() -> Figure:
     with exported() as release:
-        contenders = dict.fromkeys((_ROOT, release), ("-c", f"import {MODULES}"))
-        return _compare(f"imports: CPU time against {RELEASE}", contenders, 1.0)
+        for option in ("--version", "--help"):
+            yield _compare(option, dict.fromkeys((_ROOT, release), ("-m", "bot", option)), _HELP_LIMIT)
+        yield _compare("imports", dict.fromkeys((_ROOT, release), ("-c", _IMPORTS)), LIMIT_RATIO)
+        yield from _shell_commands(release)
 
 
-def _shell_command() -> Figure:
-    with (
-        exported() as release,
-        simulated(ClusterState(Layout())) as cluster,
-        tempfile.TemporaryDirectory() as folder,
-    ):
-        contenders = {}
-        for name, tree in (("current", _ROOT), ("release", release)):
-            config = _set_up(tree, cluster, Path(folder, name))
-            contenders[tree] = ("-m", "bot", "do", "--config", config, "nodes")
-        return _compare(f"do nodes: CPU time against {RELEASE}", contenders, LIMIT_RATIO)
+def _shell_commands(release: Path) -> Iterator[Figure]:
+    with simulated(ClusterState(Layout())) as cluster, tempfile.TemporaryDirectory() as folder:
+        trees = {"current": _ROOT, "release": release}
+        configs = {tree: _set_up(tree, cluster, Path(folder, name)) for name, tree in trees.items()}
+        for line, limit in _LIMITS.items():
+            contenders = {tree: ("-m", "bot", *line.split(), "--config", config) for tree, config in configs.items()}
+            yield _compare(line, contenders, limit)
 
 
 def _compare(name: str, contenders: dict[Path, Sequence[str | Path]], limit: float) -> Figure:
@@ -55,7 +55,7 @@ def _compare(name: str, contenders: dict[Path, Sequence[str | Path]], limit: flo
     ratios = [current_s / released_s for current_s, released_s in samples]
     current_s, released_s = map(median, zip(*samples, strict=True))
     note = f"{current_s:.2f} s against {released_s:.2f} s; ratios from {min(ratios):.3f} to {max(ratios):.3f}"
-    return Figure(name, median(ratios), "x", limit, note)
+    return Figure(f"{name}: CPU time against {RELEASE}", median(ratios), "x", limit, note)
 
 
 def _set_up(tree: Path, cluster: Cluster, folder: Path) -> Path:
