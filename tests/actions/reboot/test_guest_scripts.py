@@ -80,7 +80,7 @@ def test_a_start_tolerates_onboot(run, status, effect, result):
 
 @pytest.mark.parametrize(("state", "code"), [("started", 0), ("starting", NOT_YET), ("error", 1)])
 def test_an_ha_start_is_awaited(run, state, code):
-    assert run(scripts.STARTED, "vm:100", ha_manager=f"echo 'service vm:100 (pve01, {state})'")[0] == code
+    assert run(scripts.STARTED, "vm:100", perl=f"echo 'service vm:100 (pve01, {state})'")[0] == code
 
 
 @pytest.mark.parametrize(
@@ -189,8 +189,8 @@ def test_an_unmounted_cluster_file_system_is_not_a_node_without_guests(run, scri
     ("state", "is_set"), [("stopped", True), ("disabled", True), ("started", False), ("error", False)]
 )
 def test_only_a_stopped_ha_guest_is_started(run, state, is_set):
-    manager = f"""[ "$1" = status ] && echo 'service vm:100 (pve01, {state})' || echo "$*" >>calls"""
-    assert run(scripts.HA_START, "vm:100", ha_manager=manager) == (0, ["set vm:100 --state started"] * is_set)
+    tools = {"perl": f"echo 'service vm:100 (pve01, {state})'", "ha_manager": 'echo "$*" >>calls'}
+    assert run(scripts.HA_START, "vm:100", **tools) == (0, ["set vm:100 --state started"] * is_set)
 
 
 def test_the_start_order_ignores_snapshots(tmp_path):

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from bot.cluster._task_records.evidence import SCOPE_PREFIX
+from bot.cluster.ha.live_status import READ_HA
 from bot.cluster.operations.evacuate.scripts import (
     LOCATE_GUEST,
     POLL_INTERVAL_S,
@@ -107,7 +108,7 @@ done
 HA_START_NAME, HA_START_COMMAND = "start-stopped-ha-guests", "ha-manager set"
 HA_START = f"""set -eu
 {SERVICE_STATE}
-ha=$(ha-manager status)
+{READ_HA}
 for sid; do
   case $(state) in *" stopped" | *" stopping" | *" request_stop" | *" disabled") {HA_START_COMMAND} "$sid" --state started ;; esac
 done
@@ -115,7 +116,7 @@ done
 
 STARTED = f"""set -eu
 {SERVICE_STATE}
-ha=$(ha-manager status) || exit {NOT_YET}
+{READ_HA} || exit {NOT_YET}
 for sid; do
   case $(state) in
     "" | *" started") ;;
