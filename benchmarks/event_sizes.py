@@ -1,4 +1,4 @@
-"""Bytes that reads, a change and a rollout append to the audit log, in both forms and in 0.7.0."""
+"""Bytes that reads, a change and a rollout append to the audit log, in both forms and in the last release."""
 
 from __future__ import annotations
 
@@ -14,7 +14,7 @@ from sqlalchemy import Engine, func, select
 
 from benchmarks.cluster import node_names
 from benchmarks.figure import Figure
-from benchmarks.release import exported
+from benchmarks.release import LIMIT_RATIO, RELEASE, exported
 from bot import store
 from bot.approvals.messages import InboundCommand, InteractionType
 from bot.approvals.request import State
@@ -23,7 +23,6 @@ from bot.store.db.tables import audit_blob, audit_event
 from tests.support.builders import ALICE
 from tests.support.rollout_harness import CHANNEL, RolloutHarness, three_nodes
 
-RELEASE = "f881f0bd"  # 0.7.0
 READS = ("status", "diagnose", "reboot pve01 --dry-run")
 CASES = (
     *((4, line, 5) for line in READS),
@@ -35,13 +34,15 @@ CASES = (
 
 
 def run() -> Iterator[Figure]:
-    with exported(RELEASE) as release:
+    with exported() as release:
         env = {**os.environ, "PYTHONPATH": str(release)}
         output = subprocess.check_output([sys.executable, "-P", __file__], cwd=release, env=env)
     for (count, line, limit_kb), released_kb in zip(CASES, json.loads(output.splitlines()[-1]), strict=True):
-        note = f"{_measure_kb(count, line):.0f} with an entry per read, {released_kb:.0f} in 0.7.0"
+        note = f"{_measure_kb(count, line):.0f} with an entry per read"
         size_kb = _measure_kb(count, line, digest_reads=True)
-        yield Figure(f"audit log: {line}, {count} nodes", size_kb, "kB", limit_kb, note)
+        name = f"audit log: {line}, {count} nodes"
+        yield Figure(name, size_kb, "kB", limit_kb, note)
+        yield Figure(f"{name}, against {RELEASE}", size_kb / released_kb, "x", LIMIT_RATIO, f"{released_kb:.1f} kB")
 
 
 def _measure_kb(node_count: int, line: str, **settings: bool) -> float:
@@ -80,4 +81,4 @@ def _count_bytes(engine: Engine) -> int:
 
 
 if __name__ == "__main__":
-    print(json.dumps([_measure_kb(count, line) for count, line, _ in CASES]))
+    print(json.dumps([_measure_kb(count, line, digest_reads=True) for count, line, _ in CASES]))

@@ -16,8 +16,7 @@ from benchmarks.turns import ROOT, cpu_ratio, take_turns, worker
 ROUNDS = 12
 LIMIT_MB = 3
 _PLANS = ("reboot pve02", "update pve02")
-_LIMIT_RATIOS = {"status": LIMIT_RATIO, "first status": None, **dict.fromkeys(_PLANS, LIMIT_RATIO)}
-# "first" deletes the record of open measures, so the command has to derive it, as after the upgrade.
+# "first" deletes the record of open measures, so the command has to derive it from the stored requests.
 _WORKER = """
 import gc, shutil, sys, time
 from benchmarks.cluster import ALICE, LARGEST, simulated
@@ -36,7 +35,7 @@ with simulated(LARGEST, float(sys.argv[1])) as cluster, cluster.processor() as p
     for line in sys.stdin:
         command = line.strip().removeprefix("first ")
         for _attempt in range(10):  # on a busy machine, reads time out until the nodes have cached their answers
-            if line.startswith("first ") and hasattr(tables, "open_measures"):
+            if line.startswith("first "):
                 with write_tx(engine) as connection:
                     assert connection.execute(tables.open_measures.delete()).rowcount, "no record was stored"
             cpu_s, wall_s = time.process_time(), time.perf_counter()
@@ -56,9 +55,8 @@ def run() -> Iterator[Figure]:
     with exported() as export:
         arguments = (str(ROUND_TRIP_S), str(create_database(export)))
         with worker(ROOT, _WORKER, *arguments) as current, worker(export, _WORKER, *arguments) as released:
-            for line, limit in _LIMIT_RATIOS.items():
+            for line in ("status", "first status", *_PLANS):
                 new, old = take_turns(current, released, line, ROUNDS)
-                # The first one includes a migration of data, which happens once per cluster.
-                yield cpu_ratio(f"{line} after the upgrade" if line.startswith("first ") else line, new, old, limit)
+                yield cpu_ratio(line, new, old, LIMIT_RATIO)
                 if line in _PLANS:
                     yield Figure(f"{line}: output read", new.megabytes, "MB", LIMIT_MB, f"against {old.megabytes:.1f}")
