@@ -16,30 +16,24 @@ from bot.demo.cluster.workloads import with_shared_disks
 from tests.support.tool_counter import Round, list_rounds
 
 _VM, _CT, _HA_VM, _HA_CT, _OTHER_VM = 100, 101, 102, 103, 104
-_GUESTS = {
-    "VM": (_VM,),
-    "container": (_CT,),
-    "HA VM": (_HA_VM,),
-    "HA container": (_HA_CT,),
-    "list": (_VM, _CT, _OTHER_VM),
+_SINGLE = {"VM": (_VM,), "container": (_CT,), "HA VM": (_HA_VM,), "HA container": (_HA_CT,)}
+_SINGLE_AND_LIST = {**_SINGLE, "list": (_VM, _CT, _OTHER_VM)}
+# The guests that each subcommand is tried on, and the most tools, which is also the most rounds.
+GUEST_CASES = {
+    "start": (_SINGLE_AND_LIST, 1),
+    "shutdown": (_SINGLE_AND_LIST, 2),
+    "reboot": (_SINGLE_AND_LIST, 0),
+    "migrate": (_SINGLE_AND_LIST, 3),
+    "unlock": (_SINGLE, 0),
 }
-# The most tools and rounds, in the order of _GUESTS. None marks a request that does not exist.
-GUEST_LIMITS = {
-    "start": ((8, 6), (8, 6), (8, 6), (8, 6), (20, 12)),
-    "shutdown": ((5, 5), (5, 5), (5, 5), (5, 5), (15, 9)),
-    "reboot": ((7, 5), (7, 5), (7, 5), (7, 5), (17, 9)),
-    "migrate": ((6, 3), (6, 3), (9, 6), (9, 6), (13, 3)),
-    "unlock": ((3, 3), (3, 3), (3, 3), (3, 3), None),
-}
-_NODE_LIMITS = {"reboot": (29, 28), "update": (35, 34)}
+_NODE_LIMITS = {"reboot": 12, "update": 16}
 
 
 @dataclass(frozen=True)
 class Case:
     name: str
     line: str
-    max_tools: int
-    max_rounds: int
+    limit: int
 
     def list_rounds(self) -> list[Round]:
         return list_rounds(_cluster(self.line), self.line)
@@ -49,18 +43,17 @@ class Case:
         extra = [each for each in rounds if not each.changes]
         note = f"besides {len(rounds) - len(extra)} for the change"
         return [
-            Figure(f"{self.name}: Perl tools", sum(len(each.tools) for each in extra), "tools", self.max_tools, note),
-            Figure(f"{self.name}: rounds of Perl tools", len(extra), "rounds", self.max_rounds),
+            Figure(f"{self.name}: Perl tools", sum(len(each.tools) for each in extra), "tools", self.limit, note),
+            Figure(f"{self.name}: rounds of Perl tools", len(extra), "rounds", self.limit),
         ]
 
 
 def cases() -> Iterator[Case]:
-    for subcommand, limits in GUEST_LIMITS.items():
-        for (kind, vmids), limit in zip(_GUESTS.items(), limits, strict=True):
-            if limit:
-                yield Case(f"guest {subcommand}, {kind}", f"guest {subcommand} {','.join(map(str, vmids))}", *limit)
+    for subcommand, (guests, limit) in GUEST_CASES.items():
+        for kind, vmids in guests.items():
+            yield Case(f"guest {subcommand}, {kind}", f"guest {subcommand} {','.join(map(str, vmids))}", limit)
     for command, limit in _NODE_LIMITS.items():
-        yield Case(command, f"{command} pve02", *limit)
+        yield Case(command, f"{command} pve02", limit)
 
 
 def run() -> Iterator[Figure]:

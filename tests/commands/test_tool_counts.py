@@ -2,7 +2,7 @@
 
 import pytest
 
-from benchmarks.tools import GUEST_LIMITS, cases
+from benchmarks.tools import GUEST_CASES, cases
 from bot.actions import guest
 from tests.actions.patch_day.harness import PLAIN
 from tests.support.script_node import ScriptNode
@@ -11,7 +11,7 @@ pytestmark = pytest.mark.integration
 
 
 def test_every_guest_subcommand_has_limits():
-    assert {subcommand.name for subcommand in guest.ACTION.subcommands} == set(GUEST_LIMITS)
+    assert {subcommand.name for subcommand in guest.ACTION.subcommands} == set(GUEST_CASES)
 
 
 @pytest.mark.parametrize("case", [*cases()], ids=lambda case: case.name)
