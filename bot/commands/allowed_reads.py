@@ -30,8 +30,10 @@ from bot.cluster.pve._migration_targets import MigrationTargets
 from bot.cluster.pve.guest_config import GuestFile
 from bot.cluster.pve.guest_index import GuestEntry
 from bot.cluster.pve.guest_needs import GuestConfigs
+from bot.cluster.pve.guest_snapshots import GuestSnapshots
 from bot.cluster.pve.migration_settings import MigrationSettings
 from bot.cluster.pve.recovery_state import RecoveryState
+from bot.cluster.pve.snapshot_support import VolumeSnapshots
 from bot.cluster.pve.task_activity import RunningBackups, TaskLogTimes
 from bot.cluster.pve.task_history import TaskLogs
 from bot.cluster.pveceph import maps
@@ -47,11 +49,12 @@ from bot.core.action import Action
 from bot.core.masks import Masks
 from bot.core.names import NodeName
 
-# The patterns mean the same in Python and Perl. No part can begin with a hyphen or a dot, or hold a slash or a space.
+# The patterns mean the same in Python and Perl. No part can begin with a hyphen or a dot, or hold a space, and only a dataset has slashes.
 _NODE = "[A-Za-z0-9][A-Za-z0-9-]{0,62}"
 _NUMBER = "[0-9]{1,10}"
 _HOST = r"[A-Za-z0-9:][\w.:%-]{0,252}"
 _STORAGE = r"[A-Za-z][\w.-]{0,252}"
+_DATASET = r"[A-Za-z][\w.:/-]{0,254}"
 _INTERFACE = r"/sys/class/net/\w[\w.@+-]{0,14}"
 _NODE_FOLDER = f"/etc/pve/nodes/{_NODE}"
 _TASK_LOG = r"/var/log/pve/tasks/[0-9A-F]/UPID:[^/\s\0]+"
@@ -111,13 +114,14 @@ def _guest_reads() -> Iterator[AllowedRead]:
     state = guest_reads.GuestState.argv(GuestEntry(100, "qemu", _SAMPLE))
     config = rf"{_NODE_FOLDER}/(?:qemu-server|lxc)/{_NUMBER}\.conf"
     yield _ending_in(guest_reads.GuestState, state, "qm|pct", _NUMBER, config)
-    for by_id in (guest_reads.GuestProcess, guest_reads.GuestBackupTasks, GuestFile):
+    for by_id in (guest_reads.GuestProcess, guest_reads.GuestBackupTasks, GuestFile, GuestSnapshots):
         yield _ending_in(by_id, by_id.argv(100), _NUMBER)
     for by_node in (migration.MoveConditions, MigrationSettings, RecoveryState):
         yield _ending_in(by_node, by_node.argv(_SAMPLE), _NODE)
     for script, bounds in ((migration._QUICK_SCRIPT, ()), (migration._RANGE_SCRIPT, (_NUMBER, _NUMBER))):
         yield AllowedRead(migration.MoveConditions, ("sh", "-c", script, "move-conditions"), (_NODE, *bounds))
     yield AllowedRead(migration.MoveConditions, ("sh", "-c", migration._SHARED_SCRIPT, "move-conditions"), (_NODE,))
+    yield AllowedRead(VolumeSnapshots, VolumeSnapshots.argv(()), repeated=(_DATASET,))
     yield AllowedRead(GuestConfigs, GuestConfigs.argv(), repeated=(_NODE_FOLDER,))
     yield _ending_in(BackupListings, BackupListings.argv(_SAMPLE, "local"), _NODE, _STORAGE)
     for by_task in (TaskLogs, TaskLogTimes, RunningBackups, MigrationTargets, TaskMarkers):

@@ -189,6 +189,8 @@ EVIDENCE = {
     "GuestIndex": qemu_server("src/PVE/QemuServer.pm"),
     "GuestProcess": qemu_server("src/PVE/QemuServer/Helpers.pm"),
     "GuestProcesses": qemu_server("src/PVE/QemuServer/Helpers.pm"),
+    "GuestSnapshots": Source("pve-guest-common", "6.0.2", ("src/PVE/AbstractConfig.pm",)),
+    "VolumeSnapshots": Source("pve-storage", "9.1.7", ("src/PVE/Storage/ZFSPoolPlugin.pm",)),
     "GuestState": qemu_server("src/PVE/CLI/qm.pm"),
     "Guests": HEALTHY,
     "Ha": HEALTHY,

@@ -1,4 +1,4 @@
-"""The snapshots whose creation or deletion has not finished."""
+"""The snapshots of guests, from their configuration files."""
 
 from __future__ import annotations
 
@@ -6,11 +6,22 @@ import re
 from collections.abc import Mapping
 from dataclasses import dataclass, field
 from typing import ClassVar, Self
+from urllib.parse import unquote
 
+from bot.cluster.parsing._perl_read import perl_read
 from bot.cluster.pve.guest_config import NODES_DIR
-from bot.cluster.pve.guest_needs import require_grep_output
+from bot.cluster.pve.guest_needs import Disk, parse_needs, require_grep_output
+from bot.cluster.pve.resources import LXC, QEMU
+from bot.core._script_files import load_script
 from bot.core.action import CommandResult, ParseError
+from bot.core.i18n import Text, UserError
+from bot.core.masks import Masks
+from bot.core.names import truncate
+from bot.core.redact import redact_log
 
+_READ = perl_read("guest-snapshots", load_script(__name__, "guest_snapshots.pl"))
+_NAME = re.compile(r"[a-zA-Z][a-zA-Z0-9_-]{1,39}")  # `pve-snapshot-name` in JSONSchema.pm
+_SECTION = re.compile(r"^\[([\w-]+)\]\n", re.MULTILINE)
 _LINE = re.compile(rf"{NODES_DIR}/[^/]+/(?:qemu-server|lxc)/(\d{{1,9}})\.conf:(?:\[([\w-]+)\]\s*|(snapstate:).*|.*)")
 
 
@@ -38,3 +49,105 @@ class UnfinishedSnapshots:
             elif line and not line.startswith(f"{NODES_DIR}/"):
                 raise ParseError(f"line {number}: {line[:80]!r}")
         return cls(found)
+
+
+class SnapshotName(str):
+    """A name that Proxmox VE accepts for a snapshot. Raises `UserError` for any other."""
+
+    SHOWN: ClassVar = "SNAPSHOT"
+
+    def __new__(cls, word: str) -> Self:
+        if not _NAME.fullmatch(word):
+            raise UserError(_INVALID_NAME.format(word=truncate(word)))
+        return super().__new__(cls, word)
+
+
+@dataclass(frozen=True)
+class GuestSettings:
+    """A guest's options, now or in a snapshot. `options` has only its volumes, size, name and state."""
+
+    options: Mapping[str, str] = field(default_factory=dict)
+    disks: tuple[Disk, ...] = ()
+    host_paths: tuple[str, ...] = ()
+
+
+@dataclass(frozen=True)
+class Snapshot:
+    """One snapshot.
+
+    Attributes:
+        taken_s: When it was taken. With the name, it identifies the snapshot.
+        description: The first line.
+        state: "prepare" or "delete" while it is being taken or deleted, or after that has failed; otherwise "".
+        changed: The options that differ from the current ones.
+    """
+
+    name: str
+    taken_s: int
+    has_ram: bool = False
+    description: str = ""
+    state: str = ""
+    changed: tuple[str, ...] = ()
+    settings: GuestSettings = field(default_factory=GuestSettings)
+
+
+@dataclass(frozen=True)
+class GuestSnapshots:
+    """One guest's snapshots, oldest first, as any member reads them. `asked_at_s` is by the bot's clock."""
+
+    MASKS: ClassVar = Masks(free_text=(r"^#\K.+",))
+
+    snapshots: tuple[Snapshot, ...] = ()
+    current: GuestSettings = field(default_factory=GuestSettings)
+    asked_at_s: int = field(default=0, compare=False)
+
+    @staticmethod
+    def argv(vmid: int) -> tuple[str, ...]:
+        return (*_READ, str(vmid))
+
+    @classmethod
+    def parse(cls, output: CommandResult) -> Self:
+        if output.exit != 0 or output.truncated:
+            raise ParseError(f"exit {output.exit}: {output.stderr.strip()[:200]!r}")
+        path, _, text = output.stdout.partition("\n")
+        if not path.startswith(f"file {NODES_DIR}/"):
+            raise ParseError(f"line 1: {path[:80]!r}")
+        kind = LXC if path.split("/")[-2] == LXC else QEMU
+        current, *sections = _SECTION.split(text)
+        named = zip(sections[::2], sections[1::2], strict=True)
+        snapshots = sorted((_parse_snapshot(kind, *section) for section in named), key=lambda each: each.taken_s)
+        return cls(tuple(snapshots), _parse_settings(kind, current), output.sent_at_us // 1_000_000)
+
+    def find(self, name: str) -> Snapshot | None:
+        return next((snapshot for snapshot in self.snapshots if snapshot.name == name), None)
+
+
+def _parse_snapshot(kind: str, name: str, text: str) -> Snapshot:
+    settings = _parse_settings(kind, text)
+    options = settings.options
+    description = text.partition("\n")[0].removeprefix("#") if text.startswith("#") else ""
+    return Snapshot(
+        name,
+        int(options.get("snaptime", 0)),
+        has_ram="vmstate" in options,
+        description=redact_log(unquote(description)),
+        state=options.get("snapstate", ""),
+        changed=tuple(options.get("changed", "").split()),
+        settings=settings,
+    )
+
+
+def _parse_settings(kind: str, text: str) -> GuestSettings:
+    options = {}
+    for line in text.splitlines():
+        key, _, value = line.partition(":")
+        if not line.startswith("#"):
+            options[key] = value.strip()
+    drives = [f"{key}: {value}" for key, value in options.items() if key != "vmstate" and "media=cdrom" not in value]
+    needs = parse_needs(kind, drives)
+    return GuestSettings(options, needs.disks, needs.host_paths)
+
+
+_INVALID_NAME = Text(
+    "“{word}” is not a snapshot name. Use 2 to 40 letters, digits, hyphens or underscores, starting with a letter"
+)

@@ -80,6 +80,15 @@ BOT = "bot"
 
 
 @dataclass(frozen=True)
+class GuestSnapshot:
+    vmid: int
+    name: str
+    taken_s: int
+    description: str = ""
+    has_ram: bool = False
+
+
+@dataclass(frozen=True)
 class PveFilesystem:
     """One copy of /etc/pve.
 
@@ -95,6 +104,7 @@ class PveFilesystem:
         power: Whether each guest that was started or shut down is running, by VMID.
         locks: The lock of each locked guest, by VMID.
         reboots: The number of reboots of each guest, by VMID.
+        snapshots: The snapshots of all guests, oldest first.
     """
 
     conf: SimulatedConf | None
@@ -110,6 +120,7 @@ class PveFilesystem:
     power: tuple[tuple[int, bool], ...] = ()
     locks: tuple[tuple[int, str], ...] = ()
     reboots: tuple[tuple[int, int], ...] = ()
+    snapshots: tuple[GuestSnapshot, ...] = ()
 
     def power_with(self, changes: dict[int, bool]) -> tuple[tuple[int, bool], ...]:
         return tuple(sorted((dict(self.power) | changes).items()))

@@ -5,6 +5,7 @@ from __future__ import annotations
 import json
 import re
 from collections.abc import Iterator, Mapping, Sequence
+from urllib.parse import quote
 
 from bot.cluster.links.failover_test import MARKER
 from bot.demo.cluster.model._uptimes import uptime_s
@@ -130,8 +131,16 @@ def guests(now: ClusterState, seen_from: str) -> Iterator[tuple[int, str, str, b
 
 def guest_config(now: ClusterState, seen_from: str, id_: int) -> str:
     """Render a guest's configuration file."""
-    locks = (f"lock: {lock}" for locked, lock in now.pve_of(seen_from).locks if locked == id_)
-    return "".join(f"{line}\n" for line in sorted((*now.layout.guest(id_).config, *locks)))
+    pve, guest = now.pve_of(seen_from), now.layout.guest(id_)
+    locks = (f"lock: {lock}" for locked, lock in pve.locks if locked == id_)
+    snapshots = [snapshot for snapshot in pve.snapshots if snapshot.vmid == id_]
+    lines = sorted((*guest.config, *locks))
+    for snapshot in snapshots:
+        state = [f"vmstate: {guest.storage or 'local'}:vm-{id_}-state-{snapshot.name}"] if snapshot.has_ram else []
+        description = [f"#{quote(snapshot.description, safe=' ')}"] if snapshot.description else []
+        options = sorted((*guest.config, f"snaptime: {snapshot.taken_s}", *state))
+        lines += ["", f"[{snapshot.name}]", *description, *options]
+    return "".join(f"{line}\n" for line in lines)
 
 
 def journal(now: ClusterState, node: str, clock: float) -> str:
