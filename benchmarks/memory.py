@@ -26,6 +26,7 @@ _ROOT = Path(__file__).parents[1]
 SETTLED_S = TRIM_EVERY_S + 1
 _IDLE_CORES = 0.05
 _MAX_WAITS = 15
+_GIVE_UP_S = 300  # on a busy machine, 32 simulated nodes are slow to give their first answers
 COMMANDS = ("status", "diagnose") * 3
 
 
@@ -54,11 +55,11 @@ def _measure_mb(tree: Path, database: Path) -> dict[str, float]:
             subprocess.Popen([*program, "serve", *options], cwd=tree, env=env, stdout=output, stderr=output) as bot,
         ):
             try:
-                until(lambda: bool(READY.search(log.read_text())))
+                until(lambda: bool(READY.search(log.read_text())), _GIVE_UP_S)
                 started_mb = _idle_mb(bot.pid)
                 for count, line in enumerate(COMMANDS, start=1):
                     slack.run(slack.acts.slash("U0ALICE", "C0OPS", line, wait_s=0))
-                    until(lambda count=count: _answered(cluster.folder) == count)
+                    until(lambda count=count: _answered(cluster.folder) == count, _GIVE_UP_S)
                 return {"after the start": started_mb, f"after {len(COMMANDS)} commands": _idle_mb(bot.pid)}
             finally:
                 bot.terminate()
