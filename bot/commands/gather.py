@@ -60,6 +60,7 @@ from bot.core.i18n import Text, UserError
 from bot.core.introspect import field_types
 from bot.core.names import NodeName
 from bot.core.plan import Host
+from bot.core.staged_reads import StagedReads
 from bot.core.step_ticket import StepStatus, StepTicket
 from bot.core.units import SECOND_US
 
@@ -162,7 +163,10 @@ class BatchedFact(Protocol):
 
 
 class SlowFact(Protocol):
-    """A follow-up fact whose parts may each take up to `TIMEOUT_S`. Reads take them from the cache; changes never do."""
+    """A follow-up fact whose parts may each take up to `TIMEOUT_S`. Reads take them from the cache; changes never do.
+
+    An optional `MAX_WAIT_S` shortens the wait for a part that is not cached.
+    """
 
     TIMEOUT_S: int
 
@@ -418,6 +422,8 @@ class FactCollector:
             facts = _with_field(facts, path, self._read_in_batches(kind, owner, nodes))
         for path, collect in on_bmc.items():
             facts = _with_field(facts, path, collect())
+        if isinstance(reads, StagedReads):
+            return self._gather_followups(facts, reads.then)
         return self._with_dismissals(facts, kinds)
 
     def _with_dismissals(self, facts: Any, kinds: Mapping[str, Any]) -> Any:
@@ -480,7 +486,8 @@ class FactCollector:
             outputs = self._run([call for _, call in named])
         else:
             calls = [replace(call, timeout_s=kind.TIMEOUT_S) for _, call in named]
-            outputs = self.cache.ask(calls, self.cache_policy.max_age_s, self.cache_policy.wait_s)
+            wait_s = min(self.cache_policy.wait_s, getattr(kind, "MAX_WAIT_S", kind.TIMEOUT_S))
+            outputs = self.cache.ask(calls, self.cache_policy.max_age_s, wait_s)
             self._note(calls, outputs)
         parts: dict[NodeName, dict[str, Any]] = {}
         for (name, call), output in zip(named, outputs, strict=True):

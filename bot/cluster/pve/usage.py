@@ -22,6 +22,7 @@ _ROUNDS_S = 30
 FILES = ("/etc/pve/.vmlist", "/etc/pve/.rrd")
 _ANY, _TIME = r"[^:\n]*", r"(\d{1,15})"
 _NUMBER = re.compile(r"\d{1,20}(\.\d+)?(e\+\d\d)?")
+_FRACTION = re.compile(r"\d{1,9}(\.\d+)?(e-\d\d)?")
 _NODE = re.compile(rf"^(?:pve2-node|pve-node-[\d.]+)/([^:\n]+):{_ANY}:{_ANY}:{_TIME}:", re.MULTILINE)
 _STORAGE = re.compile(
     rf"^(?:pve2-storage|pve-storage-[\d.]+)/([^/\n]+)/([^:\n]+):{_TIME}:({_ANY}):({_ANY})", re.MULTILINE
@@ -38,6 +39,8 @@ class GuestStatus:
     Attributes:
         at_s: When its node published it, by that node's clock.
         memory: The maximum, in bytes.
+        cpu: The share of its CPUs that it uses, from 0 to about 1; None if none was published.
+        cpu_limit: `cpus` without rounding, since a container's limit can be a fraction.
     """
 
     node: str
@@ -50,6 +53,8 @@ class GuestStatus:
     cpus: int = field(default=0, compare=False)
     memory: int = field(default=0, compare=False)
     memory_used: int = field(default=0, compare=False)
+    cpu: float | None = field(default=None, compare=False, kw_only=True)
+    cpu_limit: float = field(default=0, compare=False, kw_only=True)
 
     @property
     def has_failed(self) -> bool:
@@ -143,9 +148,15 @@ def _parse_guest(node: str, kind: str, row: tuple[str, ...] | None) -> GuestStat
     if row is None:
         return GuestStatus(node, kind)
     uptime, name, state, template, at_s, rest = row
-    _, cpus, _, memory, used, *_ = (rest + "::::").split(":", 5)
+    _, cpus, cpu, memory, used, *_ = (rest + "::::").split(":", 5)
     figures = map(_to_int, (at_s, uptime, cpus, memory, used))
-    return GuestStatus(node, kind, state, template == "1", name, *figures)
+    return GuestStatus(
+        node, kind, state, template == "1", name, *figures, cpu=_to_float(cpu), cpu_limit=_to_float(cpus) or 0
+    )
+
+
+def _to_float(word: str) -> float | None:
+    return float(word) if _FRACTION.fullmatch(word) else None
 
 
 def _to_int(word: str) -> int:

@@ -1,0 +1,17 @@
+"""Follow-up reads whose answers decide what to read next."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Mapping
+from typing import Any
+
+from bot.core.action import FollowupReads
+from bot.core.names import NodeName
+
+
+class StagedReads(dict[str, Mapping[NodeName, tuple[str, ...]]]):
+    """`FollowupReads` with a further round, which `then` selects from the facts once these are read."""
+
+    def __init__(self, reads: FollowupReads, then: Callable[[Any], FollowupReads]) -> None:
+        super().__init__(reads)
+        self.then = then
