@@ -17,6 +17,14 @@ _MAX_IMPORTERS = 12
 _NO_TESTS_COLLECTED = 5
 _FROM_IMPORT = re.compile(r"^\s*from ([\w.]+) import (\([^)]*\)|.*)", re.MULTILINE)
 _SCRIPT_CHECKS = ("project/test_script_files.py", "project/test_shellcheck.py")
+# These look at every action, so they are named after none.
+_REGISTRY_CHECKS = (
+    "actions/test_registry.py",
+    "commands/test_allowed_reads.py",
+    "commands/test_bad_input.py",
+    "commands/test_scope.py",
+    "project/test_lab_coverage.py",
+)
 _TESTS_BY_PATTERN = {
     "*.md": ("project/test_docs.py", "project/test_doc_examples.py", "project/test_generated_docs.py"),
     "*.[pm]o": ("project/test_translations.py",),
@@ -128,13 +136,17 @@ def _tests_of(root: Path, path: Path) -> set[Path]:
     return tests
 
 
+def _registry_tests(root: Path, path: Path) -> set[Path]:
+    return _matching_tests(root, _REGISTRY_CHECKS) if path.is_relative_to("bot/actions") else set()
+
+
 def _main(base: str) -> int:
     tests: set[Path] = set()
     for path in _changed_files(_ROOT, base):
         related = _tests_of(_ROOT, path)
         summary = f"{len(related)} test file(s)" if related else "no tests of its own; run `make test`"
         print(f"{path}: {summary}", flush=True)
-        tests |= related
+        tests |= related | _registry_tests(_ROOT, path)
     if not tests:
         print(f"No test belongs to the changes since {base}. To include the last commit: make quick BASE=HEAD~")
         return 0

@@ -108,7 +108,8 @@ def fold(word: str) -> str:
 
 
 _GUEST_TOOLS = ("qm", "pct")
-_GUEST_VERBS = ("start", "shutdown", "reboot", "migrate", "unlock")
+# Released keys of `ALIASES`. A new subcommand needs none: `qm` and `pct` stand for `guest` itself.
+_RELEASED_GUEST_VERBS = ("start", "shutdown", "reboot", "migrate", "unlock")
 # Options of `qm migrate` and `pct migrate` that `guest migrate` adds by itself where the guest needs them.
 _IMPLIED_OPTION = re.compile(r"--?(online|restart|with-local-disks)(=1)?", re.IGNORECASE)
 # Leading words → their replacement. The longest match wins, and the remaining words are kept.
@@ -163,7 +164,8 @@ ALIASES: Mapping[tuple[str, ...], tuple[str, ...]] = {
     **{("ha-manager", *queue, "migrate"): ("guest", "migrate") for queue in ((), ("crm-command",))},
     ("ha-manager", "config"): ("ha", "status"),
     ("ha-manager",): ("ha",),
-    **{(tool, verb): ("guest", verb) for tool in _GUEST_TOOLS for verb in _GUEST_VERBS},
+    **{(tool,): ("guest",) for tool in _GUEST_TOOLS},
+    **{(tool, verb): ("guest", verb) for tool in _GUEST_TOOLS for verb in _RELEASED_GUEST_VERBS},
     **{(tool, verb): ("guests",) for tool in _GUEST_TOOLS for verb in ("list", "status")},
     ("guest", "list"): ("guests",),
     ("guest", "status"): ("guests",),

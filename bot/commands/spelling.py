@@ -46,7 +46,6 @@ def _changes_by_default(action: Action) -> bool:
 
 
 DID_YOU_MEAN = Text("Did you mean “{near}”?")
-GUEST_SCOPE = Text(
-    "The bot can start, shut down, reboot, migrate and unlock guests: see {suggestion}. Use Proxmox VE to stop "
-    "one by force, or to create, edit, snapshot or restore one."
-).suggest("help guest")
+GUEST_SCOPE = Text("To create, clone, edit, delete or restore a guest, use Proxmox VE. See {suggestion}.").suggest(
+    "help guest"
+)

@@ -8,18 +8,15 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from bot.actions import load_actions
-from bot.actions.certs.acme.args import AcmeId, DirectoryUrl, DnsProvider, Domain, EmailAddress
-from bot.actions.daemon.facts import DaemonName
-from bot.actions.ha.args import RequestedState, ServiceId
-from bot.cluster.changes.join.facts import Peer
-from bot.cluster.conf.edit import KeyValue
+from bot.actions.certs.acme.args import AcmeId, DnsProvider, Domain, EmailAddress
+from bot.actions.ha.args import ServiceId
 from bot.cluster.conf.packed import Digest, PackedConf
 from bot.cluster.links.args import LinkNumber
-from bot.cluster.links.node_args import LinkPriority, NodeAddress, NodeLinks
 from bot.cluster.pve.guest_selector import GuestList, GuestSelector
 from bot.cluster.pve.replication import JobIds
-from bot.cluster.quorum.qdevice_args import DeviceAddress
+from bot.commands.examples import EXAMPLES
 from bot.commands.help import with_help
+from bot.commands.parser import parse
 from bot.commands.policy import Rule
 from bot.commands.processor import Cluster, CommandProcessor
 from bot.commands.result import Response
@@ -201,32 +198,38 @@ STRANGERS = {
 }
 
 
-EXAMPLES = {
+# For the subcommands that have no example in their help.
+SAMPLES = {
     str: "qmclone",
     Number: "2",
     NodeName: "pve01",
-    ClusterName: "pve-prod",
-    Peer: "pve01",
-    DeviceAddress: "10.0.1.100",
     Domain: "pve01.example.com",
     AcmeId: "default",
     DnsProvider: "cf",
     EmailAddress: "ops@example.com",
-    DirectoryUrl: "https://acme.example.com/directory",
-    KeyValue: "totem.token=5000",
     PackedConf: PackedConf.pack("totem {\n}\n"),
     Digest: "0" * 40,
     LinkNumber: "1",
-    NodeAddress: "pve01=10.0.2.11",
-    NodeLinks: "pve01=10.0.1.11",
-    LinkPriority: "1=10",
     ServiceId: "vm:100",
     JobIds: "100-0",
     GuestSelector: "web01",
     GuestList: "100,101",
-    RequestedState: "stopped",
-    DaemonName: "pvestatd",
 }
+
+
+def valid_line(action: Action, subcommand: AnySubcommand) -> str:
+    """Return the subcommand's first example, or else its shortest form with sample arguments."""
+    for example in (*action.examples, *EXAMPLES.get(action.name, ())):
+        if action.name != "run" and parse(example, ACTIONS).verb is subcommand:  # `run` has examples from a config
+            return example
+    line = action.name if subcommand.name == action.name else f"{action.name} {subcommand.name}"
+    for parameter in (*positionals(subcommand), *options(subcommand)):
+        if parameter.optional:
+            continue
+        assert parameter.kind in SAMPLES, f"add a line with `{action.name} {subcommand.name}` to `Action(examples=…)`"
+        prefix = f"{parameter.option}=" if parameter in options(subcommand) else ""
+        line += f" {prefix}{SAMPLES[parameter.kind]}"
+    return line
 
 
 @pytest.mark.parametrize("standing", STRANGERS)
@@ -234,10 +237,7 @@ EXAMPLES = {
 def test_non_member_is_refused_with_reason_by_every_subcommand(
     standing: MembershipStatus, action: Action, subcommand: AnySubcommand
 ) -> None:
-    words = [action.name, *([] if subcommand.name == action.name else [subcommand.name])]
-    needed = [EXAMPLES[word.kind] for word in positionals(subcommand) if not word.optional]
-    needed += [f"{word.option}={EXAMPLES[word.kind]}" for word in options(subcommand) if not word.optional]
-    line = " ".join([*words, *needed])
+    line = valid_line(action, subcommand)
     assert refusal(line, User(Account("T1", "U2"), "eve", "eve", standing, "en")) == STRANGERS[standing]
 
 

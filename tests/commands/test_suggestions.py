@@ -106,7 +106,7 @@ def test_complete_line_is_no_template():
 def test_no_action_of_the_bot_makes_a_button_from_prose(advice):
     report = Report(Severity.BAD, advice, findings=(Finding(Severity.BAD, advice, advice),), next=(advice,))
     for name in all_actions():
-        assert add_suggestions(report, ACTIONS, OPT_IN_RULES, "lab", source=name) == report, "see _OWN_ACTIONS"
+        assert add_suggestions(report, ACTIONS, OPT_IN_RULES, "lab", source=name) == report, "list it in RISKS"
 
 
 def test_quotation_does_not_replace_the_button():

@@ -23,10 +23,12 @@ ROOT = Path(__file__).parents[2]
 GUIDES = ROOT / "docs" / "development"
 READ = (GUIDES / "reads.md").read_text(encoding="utf-8").partition("\n## ")[0]
 CHANGE = (GUIDES / "changes.md").read_text(encoding="utf-8").partition("\n## ")[0]
+SUBCOMMAND = (GUIDES / "subcommands.md").read_text(encoding="utf-8").partition("\n## ")[0]
 FILE_BLOCK = re.compile(r"(?:Create|Append to) `(\S+)`:\n\n```\w+\n(.*?)```", re.DOTALL)
 FILES = dict(FILE_BLOCK.findall(READ))
 # The tests that cover every action, fact, message or page.
 SWEEPS = (
+    "tests/actions/guest/test_setting.py",
     "tests/actions/test_registry.py",
     "tests/actions/test_scheduler.py",
     "tests/actions/test_swappiness.py",
@@ -125,15 +127,18 @@ def test_slack_suggests_the_example(example):
     assert "swappiness" in slash["usage_hint"].split(" | ")
 
 
-@pytest.mark.parametrize("guide", [READ, CHANGE], ids=["read", "change"])
+@pytest.mark.parametrize("guide", [READ, CHANGE, SUBCOMMAND], ids=["read", "change", "subcommand"])
 def test_each_insertion_of_the_example_has_one_place(guide):
-    places = {path: (ROOT / path).read_text(encoding="utf-8").count(anchor) for path, anchor, _ in _insertions(guide)}
+    places = {
+        (path, anchor): (ROOT / path).read_text(encoding="utf-8").count(anchor)
+        for path, anchor, _ in _insertions(guide)
+    }
     assert set(places.values()) == {1}, places
 
 
 @pytest.fixture(scope="module")
 def tree(tmp_path_factory):
-    """A copy of the repository with both examples, so that the sweeps run only once."""
+    """A copy of the repository with all examples, so that the sweeps run only once."""
     tree = tmp_path_factory.mktemp("guides") / "tree"
     shutil.copytree(
         ROOT, tree, ignore=shutil.ignore_patterns(".git", ".venv", "dist", ".*_cache", "__pycache__", "node_modules")
@@ -141,6 +146,7 @@ def tree(tmp_path_factory):
     (tree / ".venv").symlink_to(sys.prefix)
     _follow_guide(READ, tree)
     _follow_guide(CHANGE, tree)
+    _follow_guide(SUBCOMMAND, tree)
     return tree
 
 
@@ -153,7 +159,7 @@ def test_following_the_guides_passes_the_project_tests(tree):
         tree,
         f".venv/bin/python -m pytest -q --tb=short -k swappiness tests/cli/test_do.py {' '.join(SWEEPS)}",
     )
-    keywords = " or ".join(["scheduler", *WHOLE_PROJECT])
+    keywords = " or ".join(["scheduler", "setting", *WHOLE_PROJECT])
     _run(tree, f".venv/bin/python -m pytest -q --tb=short --tier fast -k '{keywords}' {' '.join(SWEEPS)}")
 
 

@@ -56,6 +56,12 @@ def test_tests_of_a_changed_file(project, changed, tests):
     assert quick._tests_of(project, Path(changed)) == {Path("tests", name) for name in tests}
 
 
+@pytest.mark.parametrize("changed", ["bot/actions/nodes.py", "bot/actions/guest/new.py", "bot/actions/daemon/start.sh"])
+def test_a_change_in_actions_selects_the_registry_tests(changed):
+    assert quick._registry_tests(quick._ROOT, Path(changed)) == {Path("tests", name) for name in quick._REGISTRY_CHECKS}
+    assert quick._registry_tests(quick._ROOT, Path("bot/core/names.py")) == set()
+
+
 def test_every_command_has_tests():
     modules = [*quick._ROOT.glob("bot/actions/[a-z]*.py"), *quick._ROOT.glob("bot/actions/*/__init__.py")]
     assert modules

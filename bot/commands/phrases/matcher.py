@@ -48,7 +48,6 @@ _UNKNOWN_NAME = re.compile(r"[a-z][a-z-]{1,30}[0-9]{1,3}")
 _CONDITIONS = frozenset({"if", "unless", "only", "first", "abord", "but", "si", "seulement", "mais"})
 _NOT_CLUSTERS = frozenset({"guest", "snapshot", "user", "backup", "storage", "ceph", "firewall", "replication"})
 _ONE_OR_MORE = ("GUEST", "VMID", "SID", "SOURCE", "NODE", "DAEMON")
-_TAKE_GUEST_LISTS = ("guest start", "guest shutdown", "guest reboot", "guest migrate")
 _GUEST_LIST = re.compile(r"GUEST(?: (?:and |et )?(?:vm |ct )?GUEST)+")
 _NAME_KINDS = {NodeName: "NODE", GuestSelector: "GUEST", GuestList: "GUEST"}
 
@@ -492,7 +491,7 @@ class _Matcher:
         template = _OPTIONAL.sub(
             lambda part: f" {part[1]}" if values.keys() >= set(_PLACEHOLDER.findall(part[1])) else "", template
         )
-        if template.startswith(_TAKE_GUEST_LISTS) and _has_guest_list(self.reading):
+        if _has_guest_list(self.reading) and self._takes_guest_list(template):
             values = {**values, "GUEST": [",".join(values["GUEST"])]}
         used = _PLACEHOLDER.findall(template)
         if not all(values.get(name) for name in used):
@@ -503,6 +502,13 @@ class _Matcher:
                 repeated: value
             }
             yield _PLACEHOLDER.sub("{\\g<0>}", template).format_map(chosen)
+
+    def _takes_guest_list(self, template: str) -> bool:
+        try:
+            subcommand = parser.find_subcommand(template.split(), self.actions)[1]
+        except UserError:
+            return False
+        return any(parameter.kind is GuestList for parameter in positionals(subcommand)[:1])
 
     def _keyword_rules(self) -> Iterator[PhraseRule]:
         """Yield a rule for each subcommand whose declared keywords the phrase has, the best match first."""
