@@ -26,7 +26,7 @@ GUEST_CASES = {
     "migrate": (_SINGLE_AND_LIST, 3),
     "unlock": (_SINGLE, 0),
 }
-_NODE_LIMITS = {"reboot": 12, "update": 16}
+_NODE_LIMITS = {"reboot": 11, "update": 15}
 
 
 @dataclass(frozen=True)
