@@ -158,7 +158,7 @@ class RecordDamage:
 
 @dataclass(frozen=True)
 class OpenMeasures:
-    """The open entries, oldest first. The names of all fields but `unread` and `last_guests` are keys in the database.
+    """The open entries, oldest first. All fields but `unread`, `last_guests` and `backups` are stored by name.
 
     Attributes:
         last_recovery_us: The time of the latest recovery that was added, so that HA's log reopens no entry.
@@ -168,6 +168,7 @@ class OpenMeasures:
             stays until `return`.
         last_guests: The guests that each absent or removed node may have had when it went silent, or None if the bot
             did not see them shortly before.
+        backups: The request whose running backup lists a guest, by node and VMID. That guest counts as locked.
     """
 
     forced: tuple[ForcedQuorum, ...] = ()
@@ -184,6 +185,7 @@ class OpenMeasures:
     overwritten: tuple[NewerDisk, ...] = ()
     back_from_power_off: tuple[NodeName, ...] = field(default=(), compare=False)
     last_guests: Mapping[str, tuple[int, ...] | None] = field(default_factory=dict, compare=False)
+    backups: Mapping[tuple[str, int], str] = field(default_factory=dict, kw_only=True)
 
     def without_power_off(self, node: str) -> Self:
         """End the node's planned power-off, so that its next absence counts as a failure."""
