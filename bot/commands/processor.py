@@ -416,7 +416,7 @@ class CommandProcessor:
             make_plan = partial(self._build_plan, command, observation, base.line)
             return self._propose(base, command, observation.facts, make_plan, observation)
         report = command.verb.report(command.args, observation.facts, observation.facts)
-        if command.action.name == "logs":
+        if command.action.name in {"guests", "logs", "nodes"}:
             report = _name_cluster_in_buttons(report, observation.cluster.name)
         return replace(base, report=self.mark(command, observation.cluster.name, report))
 
