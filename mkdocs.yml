@@ -141,6 +141,7 @@ nav:
       - contributing.md
       - development/reads.md
       - development/changes.md
+      - development/subcommands.md
       - development/health-checks.md
       - development/suggestions.md
       - development/node-scripts.md

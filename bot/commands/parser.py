@@ -12,7 +12,7 @@ from bot.commands.tokenizer import tokenize
 from bot.commands.usage import Parameter, common_options, options, positionals, usage
 from bot.core.action import ROLLOUT_OPTIONS, Action, AnySubcommand
 from bot.core.declared_command import RUN_ACTION
-from bot.core.i18n import Text, UserError
+from bot.core.i18n import Text, UserError, join_texts
 from bot.core.names import ClusterName, truncate
 
 SLASH = "/pve-cluster"
@@ -182,10 +182,11 @@ def _find_declared(name: str, subcommands: Mapping[str, AnySubcommand]) -> AnySu
 
 
 def _guest_subcommand_message(rest: list[str], names: Collection[str]) -> Text:
+    scope = join_texts((CHOICES.format(known=", ".join(names)), GUEST_SCOPE), " ")
     if not rest or rest[0].startswith("-"):
-        return GUEST_SCOPE
+        return scope
     near = closest(rest[0], names, names)
-    hint = DID_YOU_MEAN.format(near=near) if near else GUEST_SCOPE
+    hint = DID_YOU_MEAN.format(near=near) if near else scope
     return NO_SUCH_SUBCOMMAND.format(word=truncate(rest[0]), hint=hint, usage=f"{SLASH} guest")
 
 

@@ -127,6 +127,7 @@ RISKS: Mapping[tuple[str, str], Risk] = {
     ("run", "list"): Risk.READ,  # the declared commands are not listed, and so are destructive
     ("help", "help"): Risk.READ,
 }
+BUILT_IN_ACTIONS = frozenset(action for action, _ in RISKS)  # before an installed action adds its risks
 OPT_IN_ACTIONS = frozenset({"daemon", "guest", "logs", "power", "poweroff", "recover", "run"})
 """`logs` and the others' changes are off until a rule enables them, so that an upgrade opens none to the workspace."""
 

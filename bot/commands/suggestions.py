@@ -9,7 +9,7 @@ from dataclasses import replace
 
 from bot.commands._log_advice import logs_for_advice, logs_for_finding
 from bot.commands.parser import SLASH, parse
-from bot.commands.policy import OPT_IN_ACTIONS, RISKS, Rule, governing_actions, is_enabled, risk_of
+from bot.commands.policy import BUILT_IN_ACTIONS, OPT_IN_ACTIONS, RISKS, Rule, governing_actions, is_enabled, risk_of
 from bot.core.action import Action, Finding, Report, Risk
 from bot.core.attachments import NavButton
 from bot.core.i18n import Text, UserError
@@ -21,16 +21,6 @@ _PLACEHOLDER = re.compile(r"[A-Z…{]")  # NODE, KEY=VALUE…: for the user to f
 _PATCHING = frozenset({"update", "updates", "reboot", "poweroff", "return"})
 _FURTHER_LOGS_MAX = 3
 _CARRIED_MAX = 1_500  # a button's value holds 2,000 characters
-# These suggest commands only as values, so nothing that they quote can become a button.
-_OWN_ACTIONS = frozenset(
-    {
-        *("ack", "audit", "backups", "build", "ceph", "certs", "corosync", "create", "daemon", "diagnose", "evacuate"),
-        *("expected", "guest", "guests", "ha", "help", "history", "impact", "join", "links", "logs", "maintenance"),
-        *("nodes", "pmxcfs", "power", "poweroff", "qdevice", "reboot", "recover", "remove", "replication", "requests"),
-        *("reset", "return", "run", "snooze", "status", "storage", "tasks", "update", "updates", "wizard"),
-        "overview",
-    }
-)
 
 
 def add_suggestions(
@@ -43,7 +33,8 @@ def add_suggestions(
 ) -> Report:
     """Fill in `Report.commands`, and `Finding.command` where it is empty. Omit commands that `rules` leave off.
 
-    `source` names the action that wrote the report. Unless it is one of the bot's own, its prose is searched too.
+    `source` names the action that wrote the report. The bot's own actions suggest commands only as values, so nothing
+    that they quote can become a button. The prose of any other is searched too.
     """
     findings = tuple(_with_suggestion(finding, actions, source) for finding in report.findings)
     steps = dict.fromkeys(button_of(step, actions, source) for step in report.next)
@@ -54,7 +45,7 @@ def add_suggestions(
     report = keep_buttons(report, lambda line: _is_line_enabled(line, actions, rules, cluster))
     report = replace(report, buttons=tuple(_with_cluster(button, cluster) for button in report.buttons))
     if rules and is_enabled("logs", Risk.READ, cluster, rules):
-        return _with_log_buttons(report, reads_prose=source not in _OWN_ACTIONS)
+        return _with_log_buttons(report, reads_prose=source not in BUILT_IN_ACTIONS)
     return report
 
 
@@ -62,7 +53,7 @@ def button_of(advice: Text, actions: Mapping[str, Action], source: str) -> str:
     """Return the button for advice from the action `source`, or "". A later command depends on the first."""
     for _, button in advice.suggestions():
         return button if button and _is_command(button, actions) else ""
-    return "" if source in _OWN_ACTIONS else extract_command(advice, actions)
+    return "" if source in BUILT_IN_ACTIONS else extract_command(advice, actions)
 
 
 def keep_buttons(report: Report, is_wanted: Callable[[str], bool]) -> Report:

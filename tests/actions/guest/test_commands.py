@@ -256,7 +256,7 @@ def test_proxmox_spellings(typed, meant):
 
 @pytest.mark.parametrize("line", ["guest", "guest 101", "guest stop 100"])
 def test_other_operations_are_out_of_scope(line):
-    assert "Use Proxmox VE to stop one by force" in ask(line).text
+    assert "or restore a guest, use Proxmox VE" in ask(line).text
 
 
 def ignored_by_ha(sid, state="started", **manager):
