@@ -35,9 +35,11 @@ from bot.cluster.pve.guests import GuestCount, Guests
 from bot.cluster.pve.members import Members
 from bot.cluster.pve.node_metrics import NodeMetrics
 from bot.cluster.pve.published_load import published_load
+from bot.cluster.pve.rrd_history import RrdHistory
 from bot.cluster.pve.task_history import TaskHistory
 from bot.cluster.quorum.quorumtool import Quorum
 from bot.cluster.quorum.views import ClusterViews, errors_by_node, format_by_value, pmxcfs_outages
+from bot.cluster.usage_graph import graph_button, report_graph
 from bot.core.action import (
     NOT_QUERIED,
     Action,
@@ -53,7 +55,7 @@ from bot.core.action import (
     followups_in,
 )
 from bot.core.bmc import Bmcs, BmcState
-from bot.core.i18n import Text, suggest
+from bot.core.i18n import Text, UserError, suggest
 from bot.core.names import NodeName
 
 CLOCK_LIMIT_US = 1_000_000  # certificates, HA and Ceph need less than 1 s of skew between nodes
@@ -66,6 +68,11 @@ _STORAGE_CHECKS = registry.select("storage", "ceph")  # their faults can explain
 @dataclass(frozen=True)
 class Args:
     node: NodeName | None = None
+    graph: bool = field(default=False, kw_only=True)
+
+    def __post_init__(self) -> None:
+        if self.graph and self.node is None:
+            raise UserError(_GRAPH_NEEDS_NODE)
 
 
 @dataclass(frozen=True)
@@ -98,6 +105,7 @@ class Facts:
     peer_members: PerNode[Members] = field(default=NOT_QUERIED, kw_only=True)
     failures: FailureFacts = field(default_factory=FailureFacts, kw_only=True)
     peer_tasks: PerNode[TaskHistory] = field(default=NOT_QUERIED, kw_only=True)
+    history: PerNode[RrdHistory] = field(default=NOT_QUERIED, kw_only=True)
 
     @cached_property
     def views(self) -> ClusterViews:
@@ -113,6 +121,8 @@ def nodes_to_query(args: Args) -> tuple[NodeName, ...] | None:
 
 def _followup_facts(args: Args, facts: Facts) -> FollowupReads:
     """Read what a named node is compared with on its peers, and its guests' disk traffic if it waits for I/O."""
+    if node := _node_to_graph(args, facts):
+        return {"history": {node: RrdHistory.argv("node", node)}}
     members = facts.members.by_node.get(args.node) if args.node else None
     peers = [node for node, peer in members.nodes.items() if peer.online and node != args.node] if members else []
     health = {**quick_followups(facts.health)}
@@ -132,6 +142,11 @@ def _followup_facts(args: Args, facts: Facts) -> FollowupReads:
     }
 
 
+def _node_to_graph(args: Args, facts: Facts) -> NodeName | None:
+    """Return None for a silent node. It gets the usual report, which says what is known of it."""
+    return args.node if args.graph and args.node in facts.booted.by_node else None
+
+
 def _load(node: NodeName, facts: Facts) -> Load:
     metrics, clock = facts.metrics.by_node.get(node), facts.clock.by_node.get(node)
     published = published_load(metrics, node, clock.offset_us if clock else 0) if metrics else None
@@ -139,6 +154,8 @@ def _load(node: NodeName, facts: Facts) -> Load:
 
 
 def report(args: Args, facts: Facts, _after: Facts) -> Report:
+    if graphed := _node_to_graph(args, facts):
+        return report_graph(graphed, f"nodes {graphed}", facts.history)
     absent = set() if args.node else _absent_hosts(facts)
     nodes = [node for node in _node_names(args, facts) if node not in absent]
     answered = [node for node in nodes if node in facts.booted.by_node or node in facts.members.by_node]
@@ -181,7 +198,8 @@ def report(args: Args, facts: Facts, _after: Facts) -> Report:
         return Report(Severity.BAD, headline, findings=(finding,), next=result.next[:1], data=result.data)
     if args.node and answered:
         result = with_load(result, _load(args.node, facts))
-        result = replace(result, pairs=(*result.pairs, *_describe_node(args.node, facts)))
+        pairs = (*result.pairs, *_describe_node(args.node, facts))
+        result = replace(result, pairs=pairs, buttons=(graph_button(f"nodes {args.node}"),))
     return lead_with_cause(result) if answered else result
 
 
@@ -447,6 +465,7 @@ _COROSYNC_LABEL = Text("corosync")
 _CLOCK_LABEL = Text("Clock offset")
 _ARC_LABEL = Text("ZFS cache")
 _ARC = Text("{size}, which the table counts as used")
+_GRAPH_NEEDS_NODE = Text("--graph needs a node: /pve-cluster nodes NODE --graph")
 
 ACTION = Action(
     name="nodes",

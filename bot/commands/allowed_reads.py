@@ -27,12 +27,14 @@ from bot.cluster.host.temporary_login import BriefLogins
 from bot.cluster.operations.outage import facts as outage_facts
 from bot.cluster.pve import migration
 from bot.cluster.pve._migration_targets import MigrationTargets
+from bot.cluster.pve.guest_addresses import GuestAddresses
 from bot.cluster.pve.guest_config import GuestFile
 from bot.cluster.pve.guest_index import GuestEntry
 from bot.cluster.pve.guest_needs import GuestConfigs
 from bot.cluster.pve.guest_snapshots import GuestSnapshots
 from bot.cluster.pve.migration_settings import MigrationSettings
 from bot.cluster.pve.recovery_state import RecoveryState
+from bot.cluster.pve.rrd_history import RrdHistory
 from bot.cluster.pve.snapshot_support import VolumeSnapshots
 from bot.cluster.pve.task_activity import RunningBackups, TaskLogTimes
 from bot.cluster.pve.task_history import TaskLogs
@@ -116,6 +118,8 @@ def _guest_reads() -> Iterator[AllowedRead]:
     yield _ending_in(guest_reads.GuestState, state, "qm|pct", _NUMBER, config)
     for by_id in (guest_reads.GuestProcess, guest_reads.GuestBackupTasks, GuestFile, GuestSnapshots):
         yield _ending_in(by_id, by_id.argv(100), _NUMBER)
+    yield _ending_in(GuestAddresses, GuestAddresses.argv(100), _NUMBER)
+    yield _ending_in(RrdHistory, RrdHistory.argv("node", _SAMPLE), "vm|node", _NODE)
     for by_node in (migration.MoveConditions, MigrationSettings, RecoveryState):
         yield _ending_in(by_node, by_node.argv(_SAMPLE), _NODE)
     for script, bounds in ((migration._QUICK_SCRIPT, ()), (migration._RANGE_SCRIPT, (_NUMBER, _NUMBER))):

@@ -2,7 +2,8 @@
 
 from __future__ import annotations
 
-from bot.actions.guests.facts import Facts, GuestsArgs, followup_reads
+from bot.actions.guests._detail_reads import followup_reads
+from bot.actions.guests.facts import Facts, GuestsArgs
 from bot.actions.guests.report import report
 from bot.core.action import Action, Subcommand
 from bot.core.i18n import Text
@@ -18,7 +19,7 @@ ACTION = Action(
     group="guests",
     summary=SUMMARY,
     help=HELP,
-    examples=("guests", "guests 101", "guests --tag prod", "guests --node pve02"),
+    examples=("guests", "guests 101", "guests --tag prod", "guests --node pve02", "guests --sort cpu"),
     subcommands=(
         Subcommand(
             name="guests", summary=SUMMARY, args=GuestsArgs, facts=Facts, followup_reads=followup_reads, report=report

@@ -13,6 +13,12 @@ from bot.core.i18n import Text
 _SETTLED_HA_STATES = {"running": {"", "ignored", "started"}, "stopped": {"", "ignored", "stopped", "disabled"}}
 
 
+def details_line(guest: ListedGuest, facts: Facts) -> str:
+    """Return the command that shows the guest. A standalone host has VMIDs of its own."""
+    is_ambiguous = guest.source != facts.member and len(facts.members.by_node) > 1
+    return f"guests {guest.id} --node {guest.node}" if is_ambiguous else f"guests {guest.id}"
+
+
 def change_buttons(
     guest: ListedGuest, everyone: Sequence[ListedGuest], facts: Facts, findings: Sequence[Finding]
 ) -> tuple[NavButton, ...]:

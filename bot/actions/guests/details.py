@@ -4,6 +4,8 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
+from bot.actions.guests._care import describe_addresses, describe_last_backup, describe_snapshots
+from bot.actions.guests._usage import cpu_percent
 from bot.actions.guests.facts import UNKNOWN, Facts, ListedGuest
 from bot.cluster.health.listing import format_bytes
 from bot.cluster.pve.guest_needs import Disk, GuestNeeds
@@ -16,22 +18,34 @@ from bot.core.names import truncate
 _MAX_DISKS = 6
 
 
-def describe_guest(guest: ListedGuest, facts: Facts) -> Report:
+def describe_guest(guest: ListedGuest, facts: Facts, *, show_all: bool = False) -> Report:
     configs, replication = facts.configs.by_node.get(guest.source), facts.replication.by_node.get(guest.source)
     needs = configs.by_id.get(guest.id, GuestNeeds()) if configs else None
     jobs = [job.as_run_from(guest.node) for job in replication.jobs if job.guest == guest.id] if replication else []
-    label = f"{guest_type(guest.kind)} {guest.id} {truncate(guest.name)}".rstrip()
     details: dict[str, Json] = {
         "disks": [_disk_to_json(disk) for disk in _disks(needs)] if needs else None,
         "bridges": [*needs.bridges] if needs else None,
         "replication_jobs": [job.id for job in jobs] if replication else None,
     }
+    care = (
+        describe_addresses(guest, facts, show_all=show_all),
+        describe_last_backup(guest, facts),
+        describe_snapshots(guest, facts, show_all=show_all),
+    )
+    for detail in care:
+        details |= detail.data
+    answers = [(detail.label, detail.value) for detail in care]
     return Report(
         Severity.UNKNOWN if guest.state == UNKNOWN and not guest.is_template else Severity.GOOD,
-        HEADLINE.format(guest=label, node=guest.node, state=describe_state(guest, facts)),
-        pairs=(*_describe_figures(guest, needs), *_describe_settings(guest, needs, jobs)),
+        HEADLINE.format(guest=name_guest(guest), node=guest.node, state=describe_state(guest, facts)),
+        pairs=(*_describe_figures(guest, needs), *answers, *_describe_settings(guest, needs, jobs)),
+        findings=tuple(finding for detail in care for finding in detail.findings),
         data={"guests": [{**guest_to_json(guest, facts), **details}]},
     )
+
+
+def name_guest(guest: ListedGuest) -> str:
+    return f"{guest_type(guest.kind)} {guest.id} {truncate(guest.name)}".rstrip()
 
 
 def describe_state(guest: ListedGuest, facts: Facts) -> Text:
@@ -62,6 +76,7 @@ def guest_to_json(guest: ListedGuest, facts: Facts) -> dict[str, Json]:
         "onboot": config.starts_at_boot if config else None,
         "uptime_s": figures.uptime_s if figures else None,
         "cpus": figures.cpus if figures else None,
+        "cpu_percent": cpu_percent(guest),
         "memory_bytes": figures.memory if figures else None,
         "memory_used_bytes": figures.memory_used if figures else None,
     }
@@ -73,7 +88,9 @@ def _describe_figures(guest: ListedGuest, needs: GuestNeeds | None) -> Iterator[
         days, minutes = divmod(figures.uptime_s // 60, 24 * 60)
         text = DAYS if days else HOURS
         yield UPTIME, text.format(days=days, hours=minutes // 60, minutes=minutes % 60)
-    if cpus := (figures and figures.cpus) or (needs and needs.vcpus):
+    if figures and (percent := cpu_percent(guest)) is not None:
+        yield _CPU, _CPU_USED.format(percent=percent, n=figures.cpu_limit if figures.cpu_limit % 1 else figures.cpus)
+    elif cpus := (figures and figures.cpus) or (needs and needs.vcpus):
         yield CPUS, str(cpus)
     if memory := (figures and figures.memory) or (needs and needs.memory):
         total = format_bytes(memory)
@@ -124,6 +141,7 @@ NODE_OFFLINE = Text("unknown (node offline)")
 NO_STATUS = Text("unknown")
 LOCKED = Text("{state}, locked ({lock})")
 UPTIME, CPUS, MEMORY = Text("Uptime"), Text("vCPUs"), Text("Memory")
+_CPU, _CPU_USED = Text("CPU"), Text("{percent}% of {n} {n:CPU|CPUs}")
 DAYS = Text("{days} d {hours} h")
 HOURS = Text("{hours} h {minutes} min")
 USED_OF = Text("{used} of {total}")

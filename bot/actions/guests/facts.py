@@ -5,11 +5,13 @@ from __future__ import annotations
 from collections.abc import Iterator
 from dataclasses import KW_ONLY, dataclass, field, replace
 from functools import cached_property
-from typing import Self
+from typing import ClassVar, Self
 
 from bot.cluster._failures.tasks import FailureFacts
-from bot.cluster.backups.guest_files import ChangeTimes
-from bot.cluster.backups.jobs import PoolMembers
+from bot.cluster.backups.facts import BackupFacts
+from bot.cluster.backups.guest_files import BackupOptions, ChangeTimes
+from bot.cluster.backups.jobs import PoolMembers, VzdumpJobs
+from bot.cluster.backups.listing import BackupListings
 from bot.cluster.corosync.pmxcfs_log import PmxcfsLog
 from bot.cluster.ha.config import HaResources, HaRules
 from bot.cluster.ha.status import Ha, Lrms
@@ -17,13 +19,17 @@ from bot.cluster.health import facts as health
 from bot.cluster.health.listing import ListingFacts
 from bot.cluster.health.reads import NO_ANSWERS
 from bot.cluster.host.kernel_log import KernelLog
+from bot.cluster.parsing.results import select_nodes
+from bot.cluster.pve.guest_addresses import GuestAddresses
 from bot.cluster.pve.guest_exits import GuestExits
 from bot.cluster.pve.guest_index import GuestEntry, GuestIndex
 from bot.cluster.pve.guest_needs import GuestConfigs
 from bot.cluster.pve.guest_processes import GuestProcesses
 from bot.cluster.pve.guest_selector import GuestSelector, guest_type
-from bot.cluster.pve.guest_snapshots import UnfinishedSnapshots
+from bot.cluster.pve.guest_snapshots import GuestSnapshots, UnfinishedSnapshots
 from bot.cluster.pve.replication import Replication
+from bot.cluster.pve.rrd_history import RrdHistory
+from bot.cluster.pve.storages import Storages
 from bot.cluster.pve.task_activity import RecentTasks
 from bot.cluster.pve.usage import ClusterUsage, GuestStatus
 from bot.core.action import NOT_QUERIED, FollowupReads, PerNode, ProtectedGuests
@@ -32,6 +38,8 @@ from bot.core.names import NodeName, truncate
 
 UNKNOWN = "unknown"
 _BAD_STATE = Text("“{word}” is not a state. Use running or stopped")
+_BAD_SORT = Text("Cannot sort by “{word}”. Use cpu or memory")
+_GRAPH_NEEDS_GUEST = Text("--graph needs a guest: /pve-cluster guests GUEST --graph")
 
 
 class _StateFilter(str):
@@ -50,6 +58,17 @@ class _StateFilter(str):
         return not guest.is_template and guest.state != opposite
 
 
+class _SortKey(str):
+    """The value of `--sort`. Invalid input raises `UserError`."""
+
+    SHOWN = "cpu|memory"
+
+    def __new__(cls, word: str) -> Self:
+        if word.lower() not in cls.SHOWN.split("|"):
+            raise UserError(_BAD_SORT.format(word=truncate(word)))
+        return super().__new__(cls, word.lower())
+
+
 @dataclass(frozen=True)
 class GuestsArgs:
     guest: GuestSelector | None = None
@@ -59,6 +78,18 @@ class GuestsArgs:
     node: NodeName | None = None
     all: bool = False
     state: _StateFilter | None = None
+    sort: _SortKey | None = None
+    graph: bool = False
+
+    def __post_init__(self) -> None:
+        if self.graph and self.guest is None:
+            raise UserError(_GRAPH_NEEDS_GUEST)
+
+
+class _PromptListings(BackupListings):
+    """A storage that takes longer goes on listing in the background, for the next request."""
+
+    MAX_WAIT_S: ClassVar[float] = 3
 
 
 @dataclass(frozen=True, slots=True)
@@ -96,7 +127,10 @@ class ListedGuest:
 
 @dataclass(frozen=True)
 class Facts(ListingFacts):
-    """The files of /etc/pve are read on the sources only. `configs` and `replication` are read only to show one guest."""
+    """The files of /etc/pve are read on the sources only.
+
+    `configs`, `replication` and the fields from `storages` on are read only to show one guest.
+    """
 
     index: PerNode[GuestIndex] = NOT_QUERIED
     pools: PerNode[PoolMembers] = NOT_QUERIED
@@ -116,6 +150,13 @@ class Facts(ListingFacts):
     kernel_logs: PerNode[KernelLog] = NOT_QUERIED
     failures: FailureFacts = field(default_factory=FailureFacts, kw_only=True)
     protected: ProtectedGuests = field(default_factory=ProtectedGuests, kw_only=True)
+    storages: PerNode[Storages] = field(default=NOT_QUERIED, kw_only=True)
+    job_files: PerNode[VzdumpJobs] = field(default=NOT_QUERIED, kw_only=True)
+    backup_options: PerNode[BackupOptions] = field(default=NOT_QUERIED, kw_only=True)
+    listings: PerNode[_PromptListings] = field(default=NOT_QUERIED, kw_only=True)
+    addresses: PerNode[GuestAddresses] = field(default=NOT_QUERIED, kw_only=True)
+    guest_snapshots: PerNode[GuestSnapshots] = field(default=NOT_QUERIED, kw_only=True)
+    history: PerNode[RrdHistory] = field(default=NOT_QUERIED, kw_only=True)
 
     @cached_property
     def health(self) -> health.Facts:
@@ -129,6 +170,22 @@ class Facts(ListingFacts):
             processes=self.processes,
             processes_again=self.processes_again,
             guest_index=PerNode({node: own for node, own in self.index.by_node.items() if node == self.member}, {}),
+        )
+
+    def backups_of(self, source: NodeName) -> BackupFacts:
+        """Return the shared backup facts for the guests of `source`. A standalone host has storages of its own."""
+        standalone = set(self.base.standalone_hosts)
+        nodes = {source} if source in standalone else {*self.members.by_node, *self.members.errors} - standalone
+        return BackupFacts(
+            select_nodes(self.quorum, nodes),
+            select_nodes(self.members, nodes),
+            select_nodes(self.conf, nodes),
+            select_nodes(self.base.metrics, [source]),
+            select_nodes(self.storages, nodes),
+            select_nodes(self.job_files, [source]),
+            index=select_nodes(self.index, [source]),
+            options=select_nodes(self.backup_options, [source]),
+            listings=PerNode({**self.listings.by_node}, self.listings.errors),
         )
 
     def has_list(self, source: NodeName) -> bool:

@@ -7,8 +7,10 @@ from collections.abc import Container, Iterator, Sequence
 from dataclasses import replace
 from typing import TypeVar
 
-from bot.actions.guests._buttons import change_buttons
-from bot.actions.guests.details import describe_guest, describe_state, guest_to_json
+from bot.actions.guests._buttons import change_buttons, details_line
+from bot.actions.guests._selection import select_guests
+from bot.actions.guests._usage import SORT_COLUMNS, format_usage, rank_by_usage
+from bot.actions.guests.details import describe_guest, describe_state, guest_to_json, name_guest
 from bot.actions.guests.facts import UNKNOWN, Facts, GuestsArgs, ListedGuest
 from bot.cluster._failures.findings import describe_failures
 from bot.cluster.health import _failed_tasks, registry
@@ -16,13 +18,14 @@ from bot.cluster.health.coverage import REFUSED
 from bot.cluster.health.down_guests import find_down_guests
 from bot.cluster.health.host.container_volumes import find_damaged_containers
 from bot.cluster.health.host.kernel_log import covering_damage
-from bot.cluster.health.listing import with_problems, with_table
+from bot.cluster.health.listing import MAX_ROWS, with_problems, with_table
 from bot.cluster.health.locks import find_stale_locks
 from bot.cluster.packages.summaries import abbreviate
 from bot.cluster.pve.guest_index import GuestIndex
-from bot.cluster.pve.guest_selector import guest_type, resolve_guest
-from bot.core.action import Cell, Finding, Json, PerNode, Report, Severity
-from bot.core.i18n import Text, UserError, join_texts
+from bot.cluster.pve.guest_selector import guest_type
+from bot.cluster.usage_graph import graph_button, report_graph
+from bot.core.action import Cell, Finding, Json, PerNode, Report, Severity, Table
+from bot.core.i18n import Text, join_texts
 from bot.core.names import NodeName, truncate
 
 _T = TypeVar("_T")
@@ -38,47 +41,55 @@ def report(args: GuestsArgs, facts: Facts, _after: Facts) -> Report:
         if value is not None and not fact.by_node.keys() >= set(sources):
             return facts.unreadable_report(headline, "guests", fact)
     everyone = [guest for source in sources for guest in facts.guests_of(source)]
-    guests = _select(args, everyone)
+    guests = select_guests(args, everyone)
+    if args.graph and len(guests) == 1:
+        return report_graph(name_guest(guests[0]), details_line(guests[0], facts), facts.history)
     found = _failed_tasks.without_restated([*_find_problems(args, facts, guests)])
     if args.guest is not None and len(guests) == 1:
-        buttons = change_buttons(guests[0], everyone, facts, found)
-        details = replace(describe_guest(guests[0], facts), next=_explain_locks(guests), buttons=buttons)
-        return with_problems(details, found, show_all=args.all)
+        return _report_guest(args, facts, guests[0], everyone, found)
     if not guests:
         hints = tuple(_list_choices(args, everyone))
         return with_problems(
             Report(Severity.NOTE, NO_MATCH if everyone else NONE, next=hints, data={"guests": []}), found
         )
-    troubled = {vmid for finding in found for vmid in finding.subject.guests}
+    listing = (
+        _list_by_usage(args, args.sort, facts, guests) if args.sort else _list_by_problem(args, facts, guests, found)
+    )
+    return with_problems(listing, found, show_all=args.all)
+
+
+def _list_by_problem(
+    args: GuestsArgs, facts: Facts, guests: Sequence[ListedGuest], problems: Sequence[Finding]
+) -> Report:
+    troubled = {vmid for finding in problems for vmid in finding.subject.guests}
     ranked = sorted(guests, key=lambda one: (one.id not in troubled, not _is_unknown(one), not one.lock, one.id))
     data: dict[str, Json] = {"guests": [guest_to_json(guest, facts) for guest in guests]}
     listing = Report(Severity.GOOD, _headline(guests), next=_explain_locks(guests), data=data)
     rows = [_row(guest, facts) for guest in ranked]
-    listing = with_table(listing, COLUMNS, rows, "--node, --tag, --pool, GUEST", show_all=args.all)
-    return with_problems(listing, found, show_all=args.all)
+    return with_table(listing, COLUMNS, rows, "--node, --tag, --pool, GUEST", show_all=args.all)
 
 
-def _select(args: GuestsArgs, guests: Sequence[ListedGuest]) -> list[ListedGuest]:
-    """Apply the filters, which also settle an ambiguous name."""
-    tag, pool = (args.tag or "").casefold(), (args.pool or "").casefold()
-    kept = [
-        guest
-        for guest in guests
-        if args.node in {None, guest.node}
-        and (not tag or tag in map(str.casefold, guest.tags))
-        and (not pool or pool == guest.pool.casefold())
-        and (args.state is None or args.state.admits(guest))
-    ]
-    if args.guest is None:
-        return kept
-    try:
-        found = resolve_guest(args.guest, kept)
-    except UserError:
-        if len(kept) == len(guests) or any(guest.name.lower() == args.guest.lower() for guest in kept):
-            raise
-        resolve_guest(args.guest, guests)  # raises unless only the filters exclude it
-        return []
-    return [guest for guest in kept if guest.id == found.id]  # standalone hosts can share a VMID
+def _report_guest(
+    args: GuestsArgs, facts: Facts, guest: ListedGuest, everyone: Sequence[ListedGuest], problems: Sequence[Finding]
+) -> Report:
+    details = describe_guest(guest, facts, show_all=args.all)
+    graph = () if guest.is_template else (graph_button(details_line(guest, facts)),)
+    buttons = (*graph, *change_buttons(guest, everyone, facts, problems))
+    details = replace(details, next=_explain_locks([guest]), buttons=buttons)
+    return with_problems(details, (*problems, *details.findings), show_all=args.all)
+
+
+def _list_by_usage(args: GuestsArgs, resource: str, facts: Facts, guests: Sequence[ListedGuest]) -> Report:
+    ranked = sorted(guests, key=lambda guest: rank_by_usage(guest, resource))
+    shown = ranked if args.all else ranked[:MAX_ROWS]
+    rows = tuple((_label(guest), guest.node, format_usage(guest, resource)) for guest in shown)
+    return Report(
+        Severity.GOOD,
+        _headline(guests),
+        tables=(Table((*COLUMNS[:2], SORT_COLUMNS[resource]), rows),),
+        next=(_MORE_SORTED.format(shown=len(shown), n=len(ranked)),) if len(shown) < len(ranked) else (),
+        data={"guests": [guest_to_json(guest, facts) for guest in ranked]},
+    )
 
 
 def _find_problems(args: GuestsArgs, facts: Facts, guests: Sequence[ListedGuest]) -> Iterator[Finding]:
@@ -196,9 +207,13 @@ def _headline(guests: Sequence[ListedGuest]) -> Text:
     return join_texts([*([headline] if total else []), *templates], " · ")
 
 
+def _label(guest: ListedGuest) -> str:
+    return f"{guest_type(guest.kind)} {guest.id} {truncate(guest.name, 30)}".rstrip()
+
+
 def _row(guest: ListedGuest, facts: Facts) -> tuple[Cell, ...]:
-    label = f"{guest_type(guest.kind)} {guest.id} {truncate(guest.name, 30)}".rstrip()
-    return label, guest.node, describe_state(guest, facts), "?" if guest.ha_state is None else guest.ha_state or "–"
+    ha_state = "?" if guest.ha_state is None else guest.ha_state or "–"
+    return _label(guest), guest.node, describe_state(guest, facts), ha_state
 
 
 COLUMNS = (Text("Guest"), Text("Node"), Text("State"), Text("HA"))
@@ -207,6 +222,7 @@ _COUNTS = {UNKNOWN: Text("{n} unknown"), "running": Text("{n} running"), "stoppe
 OTHER = Text("{n} paused or in another state")
 TEMPLATES = Text("{n} {n:template|templates}")
 BACKUP_LOCK = Text("To see whether a backup lock is stale: {suggestion}").suggest("tasks")
+_MORE_SORTED = Text("Showing the busiest {shown} of {n}. For the others, add --all")
 NONE = Text("There are no guests")
 NO_MATCH = Text("No guest matches")
 TAGS = Text("Tags in use: {names}")

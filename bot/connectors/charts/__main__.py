@@ -6,9 +6,9 @@ import json
 import os
 import sys
 
-from bot.connectors.charts import activity, cluster, style, votes
+from bot.connectors.charts import activity, cluster, history, style, votes
 
-PICTURES = {"activity": activity.draw, "cluster": cluster.draw, "votes": votes.draw}
+PICTURES = {"activity": activity.draw, "cluster": cluster.draw, "history": history.draw, "votes": votes.draw}
 
 
 def main() -> None:
