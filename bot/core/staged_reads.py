@@ -1,4 +1,4 @@
-"""Follow-up reads whose answers decide what to read next."""
+"""Follow-up reads whose answers decide what to read next, or that a reply does not wait for."""
 
 from __future__ import annotations
 
@@ -15,3 +15,11 @@ class StagedReads(dict[str, Mapping[NodeName, tuple[str, ...]]]):
     def __init__(self, reads: FollowupReads, then: Callable[[Any], FollowupReads]) -> None:
         super().__init__(reads)
         self.then = then
+
+
+class PromptReads(dict[NodeName, tuple[str, ...]]):
+    """One `SlowFact` field of `FollowupReads`, with a shorter wait. The reads go on in the background."""
+
+    def __init__(self, reads: Mapping[NodeName, tuple[str, ...]], wait_s: float) -> None:
+        super().__init__(reads)
+        self.wait_s = wait_s
