@@ -4,6 +4,7 @@ MIGRATE = ("guest", "migrate")
 DISABLE_JOB = ("replication", "disable")
 COMMANDS = frozenset(
     {
+        ("guest", "snapshot"),
         ("guest", "start"),
         ("guest", "unlock"),
         ("updates", "refresh"),

@@ -53,6 +53,7 @@ from bot.core.action import (
     ProtectedGuests,
     RecheckedPreconditions,
     RemoteCommand,
+    RequestOrigin,
     replacement_of,
 )
 from bot.core.bmc import Bmc, Bmcs, BmcState, Power
@@ -276,6 +277,7 @@ class FactCollector:
     fitness: Fitness = field(default_factory=Fitness)
     clocks: PerNode[Clock] = NOT_QUERIED
     load_dismissals: Callable[[], Mapping[str, Text]] = field(default=dict, kw_only=True)
+    origin: RequestOrigin = field(default_factory=RequestOrigin, kw_only=True)
 
     def silent_nodes(self) -> dict[NodeName, NodeUnreachableError]:
         """Return the nodes that have answered no read so far, not even with a refusal."""
@@ -569,6 +571,8 @@ class FactCollector:
     def _read_single(self, kind: Any, order: Sequence[NodeName]) -> Any:
         if kind is BackupExemptions:
             return self.backup_exemptions
+        if kind is RequestOrigin:
+            return self.origin
         if kind is OpenOutage:
             return OpenOutage(self.outage())
         known: dict[Any, Any] = {

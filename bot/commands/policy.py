@@ -122,6 +122,9 @@ RISKS: Mapping[tuple[str, str], Risk] = {
     ("guest", "reboot"): Risk.DESTRUCTIVE,
     ("guest", "migrate"): Risk.DESTRUCTIVE,
     ("guest", "unlock"): Risk.CHANGE,
+    ("guest", "snapshot"): Risk.CHANGE,
+    ("guest", "rollback"): Risk.DESTRUCTIVE,
+    ("guest", "delsnapshot"): Risk.DESTRUCTIVE,
     ("daemon", "restart"): Risk.CHANGE,
     ("daemon", "start"): Risk.DESTRUCTIVE,
     ("run", "list"): Risk.READ,  # the declared commands are not listed, and so are destructive

@@ -62,6 +62,7 @@ from bot.core.action import (
     NodeUnreachableError,
     PerNode,
     Report,
+    RequestOrigin,
     Severity,
     Step,
     blocker,
@@ -306,6 +307,8 @@ class CommandProcessor:
         if command.action.name == "logs" and not command.args.zone:
             command = replace(command, args=replace(command.args, zone=self.zone_of(user)))
         collector = self._collector(cluster, command)
+        if command.verb.change:
+            collector.origin = RequestOrigin(user.name, command.reason, command.ticket, self.zone_of(user))
         answer_from = partial(self._gather_and_respond, base, command, cluster)
         if track and command.verb.change is None:
             collector = track(collector, answer_from)

@@ -595,6 +595,16 @@ class RecheckedPreconditions(dict[str, Json]):
     __slots__ = ()
 
 
+@dataclass(frozen=True)
+class RequestOrigin:
+    """A facts field that says who is asking, and why. It is empty after the first plan, and causes no read."""
+
+    requester: str = ""
+    reason: str = ""
+    ticket: str = ""
+    zone: str = "UTC"
+
+
 class OpenOutage(dict[str, Json]):
     """A facts field with the `preconditions` of the `poweroff --all` that has not been undone, if any.
 

@@ -1,4 +1,4 @@
-"""The `guest` command: start, shut down, reboot, migrate or unlock VMs and containers."""
+"""The `guest` command: the changes to single VMs and containers."""
 
 from __future__ import annotations
 
@@ -6,6 +6,8 @@ from bot.actions.guest import unlock
 from bot.actions.guest._lists.migration import MigrationList
 from bot.actions.guest._lists.power import RebootList, ShutdownList, StartList
 from bot.actions.guest._lists.subcommands import with_lists
+from bot.actions.guest.snapshots import delete, rollback
+from bot.actions.guest.snapshots.create import SnapshotList
 from bot.cluster.operations.ha_effects import with_ha_effects
 from bot.core.action import Action
 from bot.core.i18n import Text
@@ -13,19 +15,31 @@ from bot.core.i18n import Text
 ACTION = Action(
     name="guest",
     group="guests",
-    summary=Text("Start, shut down, reboot, migrate or unlock a guest"),
+    summary=Text("Start, stop, migrate, snapshot or back up a guest"),
     subcommands=(
         with_ha_effects(with_lists(StartList), "guest start", lambda _args, facts: facts.ha_facts),
         with_ha_effects(with_lists(ShutdownList), "guest shutdown", lambda _args, facts: facts.ha_facts),
         with_lists(RebootList),
         with_ha_effects(with_lists(MigrationList), "guest migrate", lambda _args, facts: facts.ha_facts),
         unlock.SUBCOMMAND,
+        with_lists(SnapshotList),
+        with_ha_effects(rollback.SUBCOMMAND, "guest rollback", lambda _args, facts: facts.ha_facts),
+        delete.SUBCOMMAND,
     ),
     help=Text(
         "GUEST is the VMID or name of a VM or container. HA resources start and migrate through HA. Without NODE, "
         "`migrate` chooses the target as `evacuate` does. `unlock` clears only a backup lock, and only while no "
         "backup of the guest is running.\n"
-        "Forced stops, and creating, editing, snapshotting and restoring guests, are left to Proxmox VE."
+        "`rollback` discards everything since the snapshot, and never deletes a newer snapshot.\n"
+        "Creating, editing, cloning, deleting and restoring guests are left to Proxmox VE."
     ),
-    examples=("guest start 101", "guest reboot web01", "guest migrate 101,web01 pve02", "guest unlock 101"),
+    examples=(
+        "guest start 101",
+        "guest reboot web01",
+        "guest migrate 101,web01 pve02",
+        "guest unlock 101",
+        "guest snapshot web01 before-upgrade",
+        "guest rollback web01 before-upgrade",
+        "guest delsnapshot web01 before-upgrade",
+    ),
 )

@@ -84,10 +84,15 @@ def _check_failback(args: Args, guest: Selected) -> list[Finding]:
 
 
 def _check_not_running(guest: Selected) -> Iterator[Finding]:
-    """Refuse a second copy. A node keeps running a guest whose configuration was moved away while it was isolated."""
     if guest.status == RUNNING:
         yield blocker(ALREADY_RUNNING.format(guest=guest.label, node=guest.node))
-    elif nodes := [node for node, process in guest.facts.processes.by_node.items() if process.is_running]:
+    else:
+        yield from check_no_copy(guest)
+
+
+def check_no_copy(guest: Selected) -> Iterator[Finding]:
+    """Refuse a second copy. A node keeps running a guest whose configuration was moved away while it was isolated."""
+    if nodes := [node for node, process in guest.facts.processes.by_node.items() if process.is_running]:
         yield blocker(RUNS_ELSEWHERE.format(guest=guest.label, nodes=", ".join(nodes), node=guest.node), STOP_COPY)
 
 

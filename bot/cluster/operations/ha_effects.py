@@ -9,6 +9,7 @@ from typing import Protocol, TypeVar
 
 from bot.cluster.ha.config import IGNORED
 from bot.cluster.ha.requests import Arm, Boot, HaRequest, Migrate, Remove, SetMaintenance, SetState, Wait
+from bot.cluster.operations import rollback
 from bot.cluster.operations.evacuate import scripts as migration
 from bot.cluster.operations.maintenance import scripts as maintenance
 from bot.cluster.operations.reboot.guests import scripts as power
@@ -101,6 +102,8 @@ def _read_script(name: str, arguments: Sequence[str]) -> Iterator[HaRequest]:
             yield Wait(tuple(sids), target=node)
         case power.HA_SHUTDOWN_NAME, (*_, sid):
             yield from (SetState(sid, IGNORED), Wait((sid,)), SetState(sid, "stopped"))
+        case rollback.ROLLBACK_NAME, (_, _, _, _, _, _, sid, *_):
+            yield from (SetState(sid, "stopped"), Wait((sid,)), SetState(sid, "started"))
         case power.HA_START_NAME, sids:
             yield from (SetState(sid, "started") for sid in sids)
         case power.STARTED_NAME, sids:

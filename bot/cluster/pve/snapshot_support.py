@@ -91,6 +91,9 @@ class VolumeSnapshots:
             names.setdefault(dataset, []).append(name)
         return cls({dataset: tuple(snapshots) for dataset, snapshots in names.items()})
 
+    def has_prefix(self, dataset: str, prefix: str) -> bool:
+        return any(name.startswith(prefix) for name in self.by_dataset.get(dataset, ()))
+
     def newer_than(self, name: str) -> list[str]:
         """Name the later snapshots of any dataset, except those of replication, which a rollback removes itself."""
         newer: list[str] = []

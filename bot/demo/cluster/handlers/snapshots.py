@@ -3,15 +3,24 @@
 from __future__ import annotations
 
 import re
+from dataclasses import replace
+from functools import partial
 
+from bot.actions.guest.snapshots import create, delete
+from bot.cluster.operations.rollback import ROLLBACK_NAME
 from bot.cluster.pve.guest_snapshots import GuestSnapshots
 from bot.cluster.pve.replicas import ReplicaSnapshots
 from bot.cluster.pve.snapshot_support import VolumeSnapshots
-from bot.demo.cluster.handlers import replicas
+from bot.demo.cluster.handlers import ha_manager, replicas
+from bot.demo.cluster.handlers.guest_power import POWER_S
 from bot.demo.cluster.handlers.guests import FOLDERS, NODES
 from bot.demo.cluster.host import Argv, HostContext, ReadHandler
+from bot.demo.cluster.model import pmxcfs
+from bot.demo.cluster.model.guest_starts import start_guest
+from bot.demo.cluster.model.pve import GuestSnapshot
+from bot.demo.cluster.model.state import ClusterState
 from bot.demo.cluster.output.files import guest_config, guests
-from bot.demo.cluster.program import ProcessOutput
+from bot.demo.cluster.program import Invocation, ProcessOutput, Program, Scripts, single_stage
 
 _SHOWN = re.compile(r"[\[#]|(lock|parent|snaptime|vmstate|memory|cores|name|hostname|rootfs|scsi0):")
 _LIST_CONFIG, _LIST_DATASETS = GuestSnapshots.argv(0)[:-1], VolumeSnapshots.argv(())
@@ -41,4 +50,68 @@ def _list_dataset(host: HostContext, dataset: str) -> str:
     return "".join((*taken, *(line for line in lines if line.startswith(f"{dataset}@"))))
 
 
-HANDLER = ReadHandler(_answer)
+def _guard_commands(host: HostContext) -> list[Argv]:
+    volumes = {host.now.layout.guest(each.vmid).volume for each in host.now.pve_of(host.node).snapshots}
+    return [VolumeSnapshots.argv([volume.replace(":", "/")]) for volume in sorted(volumes) if volume]
+
+
+def _with_parent(state: ClusterState, node: str, vmid: int, name: str) -> tuple[GuestSnapshot, ...]:
+    snapshots = state.pve_of(node).snapshots
+    return tuple(replace(each, is_parent=each.name == name) if each.vmid == vmid else each for each in snapshots)
+
+
+def _take(invocation: Invocation, *, has_ram: bool) -> Program:
+    _tool, vmid, name, description = invocation.words
+
+    def effect(state: ClusterState, node: str, clock: float) -> tuple[ProcessOutput, ClusterState]:
+        earlier = _with_parent(state, node, int(vmid), name)
+        if any((each.vmid, each.name) == (int(vmid), name) for each in earlier):
+            return ProcessOutput("", f"snapshot name '{name}' already used\n", 255), state
+        snapshot = GuestSnapshot(int(vmid), name, int(clock), description, has_ram)
+        return ProcessOutput(), pmxcfs.write(state, node, snapshots=(*earlier, snapshot))
+
+    return single_stage(effect, POWER_S)
+
+
+def _delete(invocation: Invocation) -> Program:
+    _tool, vmid, name = invocation.words
+
+    def effect(state: ClusterState, node: str, _clock: float) -> tuple[ProcessOutput, ClusterState]:
+        kept = tuple(each for each in state.pve_of(node).snapshots if (each.vmid, each.name) != (int(vmid), name))
+        return ProcessOutput(), pmxcfs.write(state, node, snapshots=kept)
+
+    return single_stage(effect, POWER_S)
+
+
+def _roll_back(invocation: Invocation) -> Program:
+    _tool, word, name, _before, after, _lock_file, *by_ha = invocation.words
+    vmid = int(word)
+
+    def effect(state: ClusterState, node: str, clock: float) -> tuple[ProcessOutput, ClusterState]:
+        pve = state.pve_of(node)
+        reboots = dict(pve.reboots) | {vmid: dict(pve.reboots).get(vmid, 0) + 1}
+        state = pmxcfs.write(
+            state,
+            node,
+            snapshots=_with_parent(state, node, vmid, name),
+            power=pve.power_with({vmid: False}),
+            reboots=tuple(sorted(reboots.items())),
+        )
+        if after == "running" and not by_ha:
+            _, state = start_guest(state, vmid, node, clock)
+        return ProcessOutput(), state
+
+    stages = single_stage(effect, 2 * POWER_S).stages
+    if not by_ha:
+        return Program(stages)
+    stop, start = (ha_manager.ha_manager(("set", by_ha[0], "--state", wanted)) for wanted in ("stopped", "started"))
+    return Program((*stop.stages, *stages, *start.stages))
+
+
+SCRIPTS: Scripts = {
+    create.SCRIPT_NAME: partial(_take, has_ram=False),
+    create.RAM_SCRIPT_NAME: partial(_take, has_ram=True),
+    delete.SCRIPT_NAME: _delete,
+    ROLLBACK_NAME: _roll_back,
+}
+HANDLER = ReadHandler(_answer, guarded=_guard_commands)

@@ -86,6 +86,7 @@ class GuestSnapshot:
     taken_s: int
     description: str = ""
     has_ram: bool = False
+    is_parent: bool = True
 
 
 @dataclass(frozen=True)

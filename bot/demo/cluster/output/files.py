@@ -134,7 +134,8 @@ def guest_config(now: ClusterState, seen_from: str, id_: int) -> str:
     pve, guest = now.pve_of(seen_from), now.layout.guest(id_)
     locks = (f"lock: {lock}" for locked, lock in pve.locks if locked == id_)
     snapshots = [snapshot for snapshot in pve.snapshots if snapshot.vmid == id_]
-    lines = sorted((*guest.config, *locks))
+    parents = (f"parent: {snapshot.name}" for snapshot in snapshots if snapshot.is_parent)
+    lines = sorted((*guest.config, *locks, *parents))
     for snapshot in snapshots:
         state = [f"vmstate: {guest.storage or 'local'}:vm-{id_}-state-{snapshot.name}"] if snapshot.has_ram else []
         description = [f"#{quote(snapshot.description, safe=' ')}"] if snapshot.description else []

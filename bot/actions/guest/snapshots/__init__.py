@@ -1,0 +1,1 @@
+"""`guest snapshot`, `rollback` and `delsnapshot`."""

@@ -1,0 +1,232 @@
+"""`guest snapshot`: take a snapshot of a guest's disks and configuration, and optionally of a VM's RAM."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from dataclasses import dataclass, field
+from datetime import UTC
+from itertools import count
+from typing import Any
+
+from bot.actions.guest import binding, checks, outcome
+from bot.actions.guest._lists.parts import LIST_KEY
+from bot.actions.guest._lists.request import ListRequest
+from bot.actions.guest.facts import Args, Facts, Selected
+from bot.actions.guest.snapshots import _effects
+from bot.actions.guest.snapshots.facts import (
+    GuestWithSnapshots,
+    SnapshotFacts,
+    as_failure,
+    check_guest,
+    snapshot_reads,
+    warn_of_copies,
+)
+from bot.cluster.operations.evacuate.plan import RUN
+from bot.cluster.pve.guest_selector import GuestList
+from bot.cluster.pve.guest_snapshots import SnapshotName
+from bot.cluster.pve.resources import LXC
+from bot.cluster.pve.snapshot_support import SnapshotMethod, find_unsupported_volumes
+from bot.cluster.pve.usage import FAILED_STATES
+from bot.core.action import Finding, Json, Report, Severity, Step, Subcommand, blocker
+from bot.core.i18n import Text, join_texts, suggest
+from bot.core.names import truncate
+from bot.core.timeparse import local_time
+from bot.core.units import SECOND_US
+from bot.core.zones import find_zone
+
+SCRIPT_NAME, RAM_SCRIPT_NAME = "snapshot-guest", "snapshot-guest-with-ram"
+_COMMAND = '"$tool" snapshot "$id" "$name"'
+# In the locale C, Proxmox VE would garble a description that is not ASCII.
+_SCRIPT = f"""set -eu
+tool=$1 id=$2 name=$3 description=$4
+LC_ALL=C.UTF-8 {_COMMAND} --description "$description"
+"""
+_RAM_COMMAND = f"{_COMMAND} --vmstate 1"
+_RAM_SCRIPT = _SCRIPT.replace(_COMMAND, _RAM_COMMAND)
+_OVERDUE_S = 1800
+_MAX_DESCRIPTION = 300
+_RESERVED = frozenset({"current", "pending", "vzdump"})
+# qemu-server 9.2.6, QemuMigrate/Helpers.pm: check_non_migratable_resources. QEMU cannot save a PCI device either.
+_WITHOUT_STATE = ("amd-sev", "hostpci", "intel-tdx", "virtiofs")
+
+
+class _NewName(SnapshotName):
+    SHOWN = "NAME"
+
+
+@dataclass(frozen=True)
+class _Args(Args):
+    guest: GuestList
+    name: _NewName | None = None
+    ram: bool = field(default=False, kw_only=True)
+
+
+def _planned(subject: GuestWithSnapshots) -> dict[str, Any]:
+    """Return what an earlier plan of this request has chosen for the guest, if there is one."""
+    facts = subject.facts
+    rechecked: Any = facts.placement.rechecked
+    guests = [facts.approved] if facts.approved else rechecked.get(LIST_KEY, [rechecked])
+    return next((dict(planned) for planned in guests if planned.get("vmid") == subject.guest.id), {})
+
+
+def _choose_name(args: _Args, subject: GuestWithSnapshots) -> str:
+    if name := args.name or _planned(subject).get("snapshot"):
+        return str(name)
+    now = local_time(subject.listed.asked_at_s * SECOND_US, find_zone(subject.facts.origin.zone) or UTC)
+    dated = f"snap-{now:%Y%m%d-%H%M}"
+    names = (f"{dated}-{number}" if number > 1 else dated for number in count(1))
+    return next(name for name in names if not subject.listed.find(name))
+
+
+def _describe_origin(subject: GuestWithSnapshots) -> str:
+    if planned := _planned(subject).get("description"):
+        return str(planned)
+    origin = subject.facts.origin
+    requester = f"Requested by {origin.requester} through pve-cluster-bot" if origin.requester else "pve-cluster-bot"
+    words = ": ".join(filter(None, (requester, origin.ticket, origin.reason))).split()
+    return truncate(" ".join(words), _MAX_DESCRIPTION)
+
+
+def _check(args: _Args, facts: Facts) -> list[Finding]:
+    subject = GuestWithSnapshots.select(args, facts)
+    guest = subject.guest
+    refused = check_guest(subject) or [
+        *_check_name(_choose_name(args, subject), subject),
+        *_check_volumes(subject),
+        *(_check_ram(subject) if args.ram else ()),
+        *(checks.check_responsive(guest) if guest.status in FAILED_STATES else ()),
+    ]
+    if refused:
+        return refused
+    saves_ram = args.ram and subject.runs
+    findings = [
+        *_effects.describe_pause(subject, saves_ram=saves_ram),
+        *_effects.check_space(subject, saves_ram=saves_ram),
+        *_effects.check_migration(subject),
+        *warn_of_copies(subject),
+    ]
+    if args.ram and not saves_ram:
+        findings.append(Finding(Severity.NOTE, _NO_RAM.format(guest=guest.label)))
+    if volumes := subject.volumes_with(SnapshotMethod.UNKNOWN):
+        findings.append(Finding(Severity.WARNING, _SUPPORT_UNKNOWN.format(volumes=", ".join(volumes))))
+    return [*findings, *_effects.check_health(subject, findings)]
+
+
+def _check_name(name: str, subject: GuestWithSnapshots) -> Iterator[Finding]:
+    if name.lower() in _RESERVED:
+        yield blocker(_NAME_RESERVED.format(name=name))
+    elif existing := subject.listed.find(name):
+        yield blocker(_NAME_USED.format(guest=subject.guest.label, name=name, time=subject.describe_time(existing)))
+
+
+def _check_volumes(subject: GuestWithSnapshots) -> Iterator[Finding]:
+    if volumes := find_unsupported_volumes(subject.listed, subject.storages):
+        text = _UNSUPPORTED.format(guest=subject.guest.label, volumes=", ".join(volumes))
+        yield checks.offer(blocker(text), subject.guest.command("backup"))
+
+
+def _check_ram(subject: GuestWithSnapshots) -> Iterator[Finding]:
+    guest = subject.guest
+    placed = guest.facts.model.guest(guest.id)
+    devices = [key for key in placed.conditions.devices if key.startswith(_WITHOUT_STATE)] if placed else []
+    if guest.entry.kind == LXC:
+        yield blocker(_CONTAINER_RAM.format(guest=guest.label), _WITHOUT_RAM)
+    elif devices and subject.runs:
+        yield blocker(_DEVICE_RAM.format(guest=guest.label, devices=", ".join(devices)), _WITHOUT_RAM)
+
+
+def _plan(args: _Args, facts: Facts) -> tuple[Step, ...]:
+    subject = GuestWithSnapshots.select(args, facts)
+    guest, name = subject.guest, _choose_name(args, subject)
+    saves_ram = args.ram and subject.runs
+    script = (_RAM_SCRIPT, RAM_SCRIPT_NAME) if saves_ram else (_SCRIPT, SCRIPT_NAME)
+    argv = ("sh", "-c", *script, guest.tool, str(guest.id), name, _describe_origin(subject))
+    # A snapshot that is killed leaves the guest locked.
+    step = Step(
+        guest.node,
+        _summarize(args, facts),
+        argv,
+        binding.guard(guest),
+        timeout_s=_OVERDUE_S,
+        key_commands=(_RAM_COMMAND if saves_ram else _COMMAND,),
+        kill_on_timeout=False,
+    )
+    return (step,)
+
+
+def _preconditions(args: _Args, facts: Facts) -> dict[str, Json]:
+    subject = GuestWithSnapshots.select(args, facts)
+    chosen: dict[str, Json] = {"snapshot": _choose_name(args, subject), "description": _describe_origin(subject)}
+    return binding.preconditions(args, facts) | chosen
+
+
+def _summarize(args: _Args, facts: Facts) -> Text:
+    subject = GuestWithSnapshots.select(args, facts)
+    return _SUMMARY.format(name=_choose_name(args, subject), guest=subject.guest.label, node=subject.guest.node)
+
+
+def _delete_command(args: _Args, facts: Facts) -> Text:
+    subject = GuestWithSnapshots.select(args, facts)
+    return suggest(f"{subject.guest.command('delsnapshot')} {_choose_name(args, subject)}", has_button=False)
+
+
+def _report(args: _Args, _before: Facts, after: Facts) -> Report:
+    subject = GuestWithSnapshots.select(args, after)
+    name = _choose_name(args, subject)
+    snapshot = subject.listed.find(name)
+    is_done = snapshot is not None and not snapshot.state
+    return subject.conclude(name, _DONE, is_done=is_done, failure=_INCOMPLETE if snapshot else _NOT_TAKEN)
+
+
+_SUMMARY = Text("Take snapshot {name} of {guest} on {node}")
+_DONE = Text("{guest} has the new snapshot {name}")
+_NOT_TAKEN = Text("Snapshot {name} of {guest} was not taken")
+_INCOMPLETE = Text("Snapshot {name} of {guest} is incomplete, and cannot be rolled back to")
+_NAME_RESERVED = Text("Proxmox VE reserves the snapshot name {name}. Choose another", code="guest.snapshot-reserved")
+_NAME_USED = Text(
+    "{guest} already has a snapshot {name}, taken {time}. Choose another name", code="guest.snapshot-exists"
+)
+_UNSUPPORTED = Text(
+    "Proxmox VE cannot take a snapshot of {guest}, because these volumes do not support it: {volumes}",
+    code="guest.snapshot-unsupported",
+)
+_SUPPORT_UNKNOWN = Text(
+    "Not checked: whether the storage plugin can take a snapshot of {volumes}", code="guest.snapshot-not-checked"
+)
+_CONTAINER_RAM = Text("{guest} is a container, whose RAM cannot be saved", code="guest.container-ram")
+_DEVICE_RAM = Text("The RAM of {guest} cannot be saved because of {devices}", code="guest.device-ram")
+_WITHOUT_RAM = Text("Leave out --ram")
+_NO_RAM = Text("{guest} is stopped, so the snapshot has no RAM", code="guest.no-ram")
+
+_SUBCOMMAND = Subcommand(
+    name="snapshot",
+    summary=Text("Take a snapshot of a guest"),
+    args=_Args,
+    facts=SnapshotFacts,
+    followup_reads=snapshot_reads,
+    report=_report,
+    change=outcome.guest_change(
+        summary=_summarize,
+        check=_check,
+        plan=_plan,
+        preconditions=_preconditions,
+        undo=lambda args, facts: RUN.format(line=_delete_command(args, facts)),
+        failure_report=lambda args, before, after, _number: as_failure(_report(args, before, after)),
+    ),
+)
+
+
+class SnapshotList(ListRequest):
+    SUBCOMMAND = _SUBCOMMAND
+    SUMMARY = Text("Take snapshots of {guest} on {node}")
+    DONE = Text("Snapshots taken: {guests}")
+
+    def is_in_wanted_state(self, _guest: Selected) -> bool:
+        return False
+
+    def check_together(self) -> Iterator[Finding]:
+        subjects = [GuestWithSnapshots(part.guest) for part in self.parts]
+        return _effects.check_space_together(subjects, with_ram=self.args.ram)
+
+    def undo(self) -> Text:
+        return RUN.format(line=join_texts((_delete_command(part.args, part.facts) for part in self.parts), ", "))

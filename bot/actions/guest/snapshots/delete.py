@@ -1,0 +1,129 @@
+"""`guest delsnapshot`: delete one snapshot. The guest's current data stays as it is."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+
+from bot.actions.guest import binding, checks, outcome
+from bot.actions.guest.facts import Facts
+from bot.actions.guest.snapshots._effects import check_health
+from bot.actions.guest.snapshots.facts import (
+    GuestWithSnapshots,
+    SnapshotArgs,
+    SnapshotFacts,
+    as_failure,
+    check_exists,
+    check_guest,
+    preconditions,
+    require_snapshot,
+    snapshot_reads,
+    warn_of_copies,
+    with_dataset_reads,
+)
+from bot.cluster.pve.guest_snapshots import Snapshot
+from bot.cluster.pve.snapshot_support import REPLICATION_PREFIX, SnapshotMethod, local_dataset
+from bot.core.action import Finding, Report, Severity, Step, Subcommand, blocker
+from bot.core.i18n import Text
+
+SCRIPT_NAME = "delete-snapshot"
+_COMMAND = '"$tool" delsnapshot "$id" "$name"'
+_SCRIPT = f"""set -eu
+tool=$1 id=$2 name=$3
+{_COMMAND}
+"""
+_OVERDUE_S = 3600
+
+
+def _check(args: SnapshotArgs, facts: Facts) -> list[Finding]:
+    subject = GuestWithSnapshots.select(args, facts)
+    snapshot = subject.find(args.snapshot)
+    refused = check_guest(subject) or check_exists(subject, args.snapshot) or [*_check_replication(subject, snapshot)]
+    if refused:
+        return refused
+    findings = [*_describe(subject, snapshot), *warn_of_copies(subject)]
+    return [*findings, *check_health(subject, findings)]
+
+
+def _check_replication(subject: GuestWithSnapshots, snapshot: Snapshot) -> Iterator[Finding]:
+    """Refuse as Proxmox VE does while a job has no snapshot of its own to continue from, as after a rollback."""
+    listed = subject.facts.volume_snapshots.by_node.get(subject.guest.node)
+    replicated = {local_dataset(disk, subject.storages) for disk in subject.listed.current.disks if disk.replicate}
+    datasets = replicated.intersection(subject.datasets(snapshot))
+    for job in subject.replication_jobs:
+        prefix = f"{REPLICATION_PREFIX}{job.id}_"
+        if listed and not all(listed.has_prefix(dataset, prefix) for dataset in datasets):
+            yield checks.offer(blocker(_NEEDED.format(job=job.id, name=snapshot.name)), "replication")
+
+
+def _describe(subject: GuestWithSnapshots, snapshot: Snapshot) -> Iterator[Finding]:
+    label = subject.guest.label
+    yield Finding(Severity.WARNING, _LOST.format(guest=label, time=subject.describe_time(snapshot)))
+    yield from subject.quote_description(snapshot)
+    if subject.runs and (volumes := subject.volumes_with(SnapshotMethod.INTERNAL_QCOW2, snapshot)):
+        yield Finding(Severity.WARNING, _BLOCKS.format(guest=label, volumes=", ".join(volumes)))
+    if volumes := subject.volumes_with(SnapshotMethod.VOLUME_CHAIN, snapshot):
+        yield Finding(Severity.NOTE, _MERGES.format(volumes=", ".join(volumes)))
+
+
+def _plan(args: SnapshotArgs, facts: Facts) -> tuple[Step, ...]:
+    subject = GuestWithSnapshots.select(args, facts)
+    guest = subject.guest
+    step = Step(
+        guest.node,
+        _summarize(args, facts),
+        ("sh", "-c", _SCRIPT, SCRIPT_NAME, guest.tool, str(guest.id), args.snapshot),
+        binding.guard(guest, require_snapshot(subject.find(args.snapshot))),
+        timeout_s=_OVERDUE_S,
+        key_commands=(_COMMAND,),
+        kill_on_timeout=False,
+    )
+    return (step,)
+
+
+def _summarize(args: SnapshotArgs, facts: Facts) -> Text:
+    guest = GuestWithSnapshots.select(args, facts).guest
+    return _SUMMARY.format(name=args.snapshot, guest=guest.label, node=guest.node)
+
+
+def _report(args: SnapshotArgs, _before: Facts, after: Facts) -> Report:
+    subject = GuestWithSnapshots.select(args, after)
+    snapshot = subject.listed.find(args.snapshot)
+    failure = _HALF_DELETED if snapshot and snapshot.state else _NOT_DELETED
+    return subject.conclude(args.snapshot, _DONE, is_done=snapshot is None, failure=failure)
+
+
+_SUMMARY = Text("Delete snapshot {name} of {guest} on {node}")
+_DONE = Text("Snapshot {name} of {guest} is deleted")
+_NOT_DELETED = Text("{guest} still has snapshot {name}")
+_HALF_DELETED = Text("Snapshot {name} of {guest} is partly deleted, and cannot be rolled back to")
+_NO_UNDO = Text("A deleted snapshot cannot be restored")
+_LOST = Text(
+    "{guest} can no longer be rolled back to its state of {time}. Its current data is not affected",
+    code="guest.deletes-snapshot",
+)
+_BLOCKS = Text(
+    "{guest} is blocked while QEMU removes the snapshot from {volumes}. For a large qcow2 image, that can take minutes",
+    code="guest.snapshot-blocks",
+)
+_MERGES = Text("The snapshot's data is merged into {volumes}, which can take long", code="guest.snapshot-merges")
+_NEEDED = Text(
+    "Proxmox VE keeps snapshot {name} until replication job {job} has run, because the job may need it",
+    code="guest.snapshot-needed",
+)
+
+SUBCOMMAND = Subcommand(
+    name="delsnapshot",
+    summary=Text("Delete a snapshot of a guest"),
+    args=SnapshotArgs,
+    facts=SnapshotFacts,
+    followup_reads=lambda args, facts: with_dataset_reads(args, snapshot_reads(args, facts)),
+    report=_report,
+    change=outcome.guest_change(
+        summary=_summarize,
+        check=_check,
+        plan=_plan,
+        preconditions=preconditions,
+        undo=lambda _args, _facts: _NO_UNDO,
+        failure_report=lambda args, before, after, _number: as_failure(_report(args, before, after)),
+    ),
+)

@@ -1,0 +1,317 @@
+"""`guest rollback`: return a guest's disks and configuration to a snapshot. No other snapshot is deleted for it."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from dataclasses import dataclass, field, replace
+from shlex import join
+from typing import cast
+
+from bot.actions.guest import binding, checks, outcome
+from bot.actions.guest.facts import Facts, ha_move_reads
+from bot.actions.guest.reads import RUNNING, STOPPED
+from bot.actions.guest.snapshots import facts as shared
+from bot.actions.guest.snapshots._effects import check_health
+from bot.actions.guest.snapshots._losses import describe_losses
+from bot.actions.guest.snapshots.facts import GuestWithSnapshots, SnapshotArgs, SnapshotFacts
+from bot.cluster.backups import facts as backups
+from bot.cluster.backups.facts import BackupFacts
+from bot.cluster.changes.guards import require_output
+from bot.cluster.ha.status import ERROR
+from bot.cluster.operations._sync_job import sync_job_step
+from bot.cluster.operations.evacuate import refusals
+from bot.cluster.operations.evacuate.plan import replication_wait
+from bot.cluster.operations.maintenance.impact import format_list
+from bot.cluster.operations.reboot.guests import steps
+from bot.cluster.operations.rollback import ROLLBACK_COMMAND, ROLLBACK_NAME, rollback_argv
+from bot.cluster.placement._ha_moves import check_ha_moves
+from bot.cluster.placement.checks import check_balancer
+from bot.cluster.pve import protected
+from bot.cluster.pve.guest_snapshots import Snapshot
+from bot.cluster.pve.replication import ReplicationJob
+from bot.cluster.pve.resources import LXC
+from bot.cluster.pve.snapshot_support import REPLICATION_PREFIX, VolumeSnapshots, find_newer_blockers
+from bot.core import overrides
+from bot.core.action import Finding, FollowupReads, Json, Report, Severity, Step, Subcommand, blocker
+from bot.core.i18n import Text
+from bot.core.names import NodeName
+from bot.core.overrides import AcceptedRisks
+
+_OVERDUE_S = 1800
+_START_S = 600
+_ROLLBACK_LOCK = "rollback"
+_STEP_KEY = "rollback_step"
+
+
+@dataclass(frozen=True)
+class _Args(SnapshotArgs):
+    accept: AcceptedRisks | None = field(default=None, kw_only=True)
+
+
+@dataclass(frozen=True, kw_only=True)
+class _Facts(SnapshotFacts):
+    backups: BackupFacts = field(default_factory=BackupFacts)
+
+
+@dataclass(frozen=True)
+class _Rollback:
+    subject: GuestWithSnapshots
+    snapshot: Snapshot
+
+    @classmethod
+    def select(cls, args: _Args, facts: Facts) -> _Rollback:
+        subject = GuestWithSnapshots.select(args, facts)
+        return cls(subject, subject.find(args.snapshot))
+
+    @property
+    def will_run(self) -> bool:
+        return self.subject.runs or self.snapshot.has_ram
+
+    @property
+    def requested_state(self) -> str:
+        guest = self.subject.guest
+        return guest.facts.ha_config.by_sid[guest.sid].state if guest.is_ha else ""
+
+    def find_sync_obstacle(self, job: ReplicationJob) -> Text | None:
+        """Return why the job is not run afterwards, or None if it is."""
+        guest, model = self.subject.guest, self.subject.facts.model
+        target, placed = NodeName(job.target_from(guest.node)), model.guest(guest.id)
+        if not job.is_enabled or job.is_being_removed:
+            return _JOB_DISABLED
+        if not guest.views.online(target):
+            return _TARGET_OFFLINE.format(node=target)
+        if placed is None or model.describe_newer_disks(placed, target):
+            return _TARGET_NEWER.format(node=target)
+        return None
+
+
+def _followup_reads(args: _Args, facts: Facts) -> FollowupReads:
+    guest = GuestWithSnapshots.select(args, facts).guest
+    reads = shared.snapshot_reads(args, facts)
+    if facts.approved or not reads:
+        return reads
+    reads = {**reads, **ha_move_reads(guest), **facts.disk_evidence.followup_reads(guest.views)}
+    if not facts.placement.rechecked:  # only the card needs the backups, and listing them is slow
+        reads = {**reads, **backups.followup_facts(cast("_Facts", guest.facts).backups)}
+    return shared.with_dataset_reads(args, reads)
+
+
+def _check(args: _Args, facts: Facts) -> list[Finding]:
+    rollback = _Rollback.select(args, facts)
+    subject, guest = rollback.subject, rollback.subject.guest
+    refused = (
+        shared.check_guest(subject)
+        or [*protected.check_shutdown(facts.protected, [guest.id] if subject.runs else [])]
+        or shared.check_exists(subject, args.snapshot)
+        or [*_check_snapshot(rollback)]
+        or [*_check_ha(rollback)]
+    )
+    if refused:
+        return refused
+    findings = [
+        *describe_losses(subject, rollback.snapshot, cast("_Facts", guest.facts).backups),
+        *_describe_replication(rollback),
+        *_describe_ha(args, rollback),
+        *shared.warn_of_copies(subject),
+    ]
+    return [*findings, *check_health(subject, findings)]
+
+
+def _check_snapshot(rollback: _Rollback) -> Iterator[Finding]:
+    subject, snapshot = rollback.subject, rollback.snapshot
+    node, on_zfs = subject.guest.node, subject.facts.volume_snapshots
+    values = {"guest": subject.guest.label, "name": snapshot.name}
+    listed = on_zfs.by_node.get(node, VolumeSnapshots())
+    newer = [*find_newer_blockers(subject.listed, snapshot, subject.storages), *listed.newer_than(snapshot.name)]
+    # A container's backup leaves some mount points out of its temporary snapshot.
+    if snapshot.state or (snapshot.name == "vzdump" and subject.guest.entry.kind == LXC):
+        yield blocker(_INCOMPLETE.format(**values))
+    elif newer:
+        yield blocker(_NOT_NEWEST.format(**values, newer=format_list([*dict.fromkeys(newer)])), _KEEPS_NEWER)
+    elif subject.datasets(snapshot) and node in on_zfs.errors:
+        yield blocker(refusals.NOT_KNOWN.format(node=node, what=_WHICH_ZFS, why=on_zfs.errors[node]))
+    elif lacking := [
+        name for name in subject.datasets(snapshot) if snapshot.name not in listed.by_dataset.get(name, ())
+    ]:
+        yield blocker(_MISSING_ON_ZFS.format(**values, datasets=", ".join(lacking)))
+
+
+def _check_ha(rollback: _Rollback) -> Iterator[Finding]:
+    """Require HA to be ready, unless the guest stays stopped and HA does not try to start it."""
+    guest = rollback.subject.guest
+    is_left_alone = guest.ha_state == ERROR or rollback.requested_state in {"stopped", "disabled"}
+    if rollback.subject.runs:
+        yield from checks.check_ha(guest, "started")
+    elif rollback.will_run or not is_left_alone:
+        yield from checks.check_ha(guest, *(["stopped", "disabled"] if is_left_alone else []))
+
+
+def _describe_ha(args: _Args, rollback: _Rollback) -> list[Finding]:
+    guest, model = rollback.subject.guest, rollback.subject.facts.model
+    if guest.ha_state == ERROR:
+        fix = checks.CLEAR_ERROR.format(node=guest.node, sid=guest.sid)
+        return [Finding(Severity.WARNING, _STAYS_IN_ERROR.format(guest=guest.label), fix)]
+    if not rollback.will_run:
+        return []
+    findings = [*checks.warn_of_rearming(guest, will_run=True), *check_balancer(model)]
+    if guest.is_ha:
+        online = [node for node in guest.views.ids if guest.views.online(node)]
+        findings += [Finding(Severity.NOTE, _BY_HA), *check_ha_moves(model, [guest.id], online)]
+    return overrides.with_offer(findings, "guest rollback", args)
+
+
+def _describe_replication(rollback: _Rollback) -> Iterator[Finding]:
+    for job in rollback.subject.replication_jobs:
+        values = {"job": job.id, "node": job.target_from(rollback.subject.guest.node)}
+        if obstacle := rollback.find_sync_obstacle(job):
+            yield Finding(Severity.WARNING, _NOT_REPLICATED.format(**values, why=obstacle))
+        else:
+            yield Finding(Severity.WARNING, _REPLICATED.format(**values))
+
+
+def _plan(args: _Args, facts: Facts) -> tuple[Step, ...]:
+    rollback = _Rollback.select(args, facts)
+    guest = rollback.subject.guest
+    jobs = [job for job in rollback.subject.replication_jobs if not rollback.find_sync_obstacle(job)]
+    planned = []
+    if jobs:
+        target = NodeName(jobs[0].target_from(guest.node))
+        planned.append(replication_wait(guest.node, guest.id, guest.label, target, _OVERDUE_S))
+    planned.append(_rollback_step(rollback))
+    if rollback.will_run:  # these report why the guest did not start
+        by_ha = steps.ha_start_wait(guest.node, [guest.sid], _START_S)
+        planned.append(by_ha if guest.is_ha else steps.start_step(guest.resource, guest.facts, _START_S))
+        planned.append(steps.running_check(guest.node, [guest.resource], _START_S))
+    # The snapshot may have another name for the guest, so later guards cannot ask for the approved one.
+    planned += [sync_job_step(job, guest.label, guest.node, steps.host_guard(guest.node, guest.facts)) for job in jobs]
+    return tuple(planned)
+
+
+def _rollback_step(rollback: _Rollback) -> Step:
+    subject, snapshot, guest = rollback.subject, rollback.snapshot, rollback.subject.guest
+    argv = rollback_argv(
+        guest.tool,
+        guest.id,
+        snapshot.name,
+        runs=subject.runs,
+        has_ram=snapshot.has_ram,
+        sid=guest.sid if guest.is_ha and rollback.will_run else "",
+        requested_state=rollback.requested_state,
+    )
+    is_newest = [_require_newest(dataset, snapshot.name) for dataset in subject.datasets(snapshot)]
+    return Step(
+        guest.node,
+        _STEP.format(guest=guest.label, name=snapshot.name),
+        argv,
+        binding.guard(guest, shared.require_snapshot(snapshot), *is_newest),
+        timeout_s=_OVERDUE_S,
+        key_commands=(ROLLBACK_COMMAND,),
+        kill_on_timeout=False,
+    )
+
+
+def _require_newest(dataset: str, name: str) -> str:
+    """Proxmox VE checks this too, but by then HA has stopped the guest."""
+    command = f"{join(VolumeSnapshots.argv([dataset]))} | grep -v @{REPLICATION_PREFIX} | tail -n 1"
+    return require_output("newest ZFS snapshot", command, f"{dataset}@{name}", _IS_NEWEST)
+
+
+def _preconditions(args: _Args, facts: Facts) -> dict[str, Json]:
+    rollback = _Rollback.select(args, facts)
+    state = rollback.subject.guest.state
+    number = next(number for number, step in enumerate(_plan(args, facts)) if ROLLBACK_NAME in step.argv)
+    return shared.preconditions(args, facts) | {
+        "reverted_options": [*rollback.snapshot.changed],
+        "guest_pid": state.pid if state else None,
+        "told": rollback.requested_state,
+        _STEP_KEY: number,
+    }
+
+
+def _summarize(args: _Args, facts: Facts) -> Text:
+    guest = GuestWithSnapshots.select(args, facts).guest
+    return _SUMMARY.format(guest=guest.label, node=guest.node, name=args.snapshot)
+
+
+def _report(args: _Args, _before: Facts, after: Facts) -> Report:
+    rollback = _Rollback.select(args, after)
+    subject, guest = rollback.subject, rollback.subject.guest
+    ran = after.approved.get("guest_status") != STOPPED
+    has_old_process = ran and guest.state is not None and guest.state.pid == after.approved.get("guest_pid")
+    if guest.entry.lock == _ROLLBACK_LOCK:
+        return subject.conclude(args.snapshot, _RUNS, is_done=False, failure=_HALF_DONE)
+    if has_old_process or subject.listed.current.options.get("parent") != args.snapshot:
+        return subject.conclude(args.snapshot, _RUNS, is_done=False, failure=_NOT_DONE)
+    if ran or rollback.snapshot.has_ram:
+        return subject.conclude(args.snapshot, _RUNS, is_done=guest.status == RUNNING, failure=_NOT_RUNNING)
+    return subject.conclude(args.snapshot, _STOPPED, is_done=True)
+
+
+def _failure_report(args: _Args, before: Facts, after: Facts, number: int) -> Report:
+    subject = GuestWithSnapshots.select(args, after)
+    if number > int(str(after.approved[_STEP_KEY])):
+        result = _report(args, before, after)
+        if result.level is not Severity.GOOD or not subject.replication_jobs:
+            return shared.as_failure(result)
+        stale = checks.offer(Finding(Severity.WARNING, _REPLICA_STALE), "replication")
+        return replace(result, level=Severity.WARNING, findings=(stale,))
+    # The snapshot was the guest's parent before, too, and a failed step starts the guest again.
+    failure = _HALF_DONE if subject.guest.entry.lock == _ROLLBACK_LOCK else _FAILED
+    return shared.as_failure(subject.conclude(args.snapshot, _RUNS, is_done=False, failure=failure))
+
+
+_SUMMARY = Text("Roll back {guest} on {node} to snapshot {name}")
+_STEP = Text("Roll back {guest} to {name}")
+_RUNS = Text("{guest} is rolled back to {name} and is running on {node}")
+_STOPPED = Text("{guest} is rolled back to {name}, and stays stopped")
+_NOT_RUNNING = Text("{guest} is rolled back to {name}, but has status {status}")
+_NOT_DONE = Text("{guest} was not rolled back to {name}")
+_FAILED = Text("The rollback of {guest} to {name} did not complete. The guest has status {status}")
+_HALF_DONE = Text(
+    "The rollback of {guest} to {name} did not finish, so only some of its disks may be rolled back. "
+    "Repeat the rollback before you start the guest"
+)
+_NO_UNDO = Text("A rollback cannot be undone")
+_INCOMPLETE = Text(
+    "Snapshot {name} of {guest} is incomplete, and cannot be rolled back to", code="guest.snapshot-incomplete"
+)
+_NOT_NEWEST = Text(
+    "The storage of {guest} can roll back only to its newest snapshot, and these are newer than {name}: {newer}",
+    code="guest.newer-snapshots",
+)
+_KEEPS_NEWER = Text("The bot deletes no snapshot to make a rollback possible. Delete them first, or restore a backup")
+_WHICH_ZFS = Text("the ZFS snapshots")
+_MISSING_ON_ZFS = Text("Snapshot {name} of {guest} no longer exists on {datasets}", code="guest.snapshot-missing")
+_IS_NEWEST = Text("the snapshot is the newest on its ZFS volumes")
+_BY_HA = Text("HA keeps the guest stopped during the rollback, and runs it afterwards", code="guest.rollback-by-ha")
+_STAYS_IN_ERROR = Text("{guest} stays stopped, in HA's error state", code="guest.stays-in-ha-error")
+_REPLICATED = Text("Job {job} then rolls back the replica on {node} too", code="guest.rollback-replica")
+_NOT_REPLICATED = Text(
+    "The replica on {node} is not rolled back until job {job} runs, because {why}. "
+    "A recovery from it would undo the rollback",
+    code="guest.rollback-replica-stale",
+)
+_JOB_DISABLED = Text("the job is disabled or being removed")
+_TARGET_OFFLINE = Text("{node} is offline")
+_TARGET_NEWER = Text("{node} may have newer disks")
+_REPLICA_STALE = Text(
+    "A replica may still hold the data from before the rollback, and a recovery would bring that back",
+    code="guest.rollback-not-replicated",
+)
+
+SUBCOMMAND = Subcommand(
+    name="rollback",
+    summary=Text("Roll a guest back to a snapshot"),
+    args=_Args,
+    facts=_Facts,
+    followup_reads=_followup_reads,
+    report=_report,
+    change=outcome.guest_change(
+        summary=_summarize,
+        check=_check,
+        plan=_plan,
+        preconditions=_preconditions,
+        undo=lambda _args, _facts: _NO_UNDO,
+        failure_report=_failure_report,
+    ),
+)

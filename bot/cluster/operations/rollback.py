@@ -1,0 +1,38 @@
+"""The step that rolls a guest back. It is one step, so that HA gets the guest back even if the bot loses the node."""
+
+from __future__ import annotations
+
+from bot.cluster.ha.live_status import READ_HA
+from bot.cluster.operations.evacuate.scripts import LOCK_ATTEMPTS, SERVICE_STATE
+from bot.cluster.operations.reboot.guests.scripts import OWN_SCOPE
+from bot.cluster.pve.guest_state import IS_STOPPED
+from bot.core._script_files import load_script
+
+ROLLBACK_NAME = "roll-back-guest"
+ROLLBACK_COMMAND = '"$tool" rollback "$id" "$name"'
+_SCRIPT = load_script(
+    __name__,
+    "rollback.sh",
+    IS_STOPPED=IS_STOPPED,
+    SERVICE_STATE=SERVICE_STATE,
+    READ_HA=READ_HA,
+    OWN_SCOPE=OWN_SCOPE,
+    COMMAND=ROLLBACK_COMMAND,
+    LOCK_ATTEMPTS=LOCK_ATTEMPTS,
+    LOCK_WAIT_S=35,
+    HA_WAIT_S=180,
+)
+# qemu-server 9.2.6, QemuConfig.pm, and pve-container 6.1.10, LXC/Config.pm: config_file_lock
+_LOCK_FILES = {"qm": "/run/lock/qemu-server/lock-{vmid}.conf", "pct": "/run/lock/lxc/pve-config-{vmid}.lock"}
+
+
+def rollback_argv(
+    tool: str, vmid: int, snapshot: str, *, runs: bool, has_ram: bool, sid: str = "", requested_state: str = ""
+) -> tuple[str, ...]:
+    """Build the command. Give `sid` and its `requested_state` if HA has to stop the guest or take it over."""
+    before = "running" if runs else "stopped"
+    after = "running" if has_ram else before
+    words = [tool, str(vmid), snapshot, before, after, _LOCK_FILES[tool].format(vmid=vmid)]
+    if sid:
+        words += [sid, requested_state, "ram"] if has_ram else [sid, requested_state]
+    return ("sh", "-c", _SCRIPT, ROLLBACK_NAME, *words)

@@ -1,0 +1,72 @@
+## Roll a guest back to a snapshot, and leave it running if it ran.
+##
+## Arguments: TOOL VMID SNAPSHOT STATUS_BEFORE STATUS_AFTER LOCK_FILE [SID REQUESTED_STATE [ram]]
+##   A status is "running" or "stopped". SID is given if HA has to stop the guest or take it over afterwards.
+## Exit codes: 0 rolled back, even if the guest then failed to start; otherwise it was not.
+##
+set -eu
+tool=$1 id=$2 name=$3 before=$4 after=$5 lock_file=$6 sid=${7:-} requested=${8:-} ram=${9:-}
+@IS_STOPPED@
+@SERVICE_STATE@
+fail() { echo "ERROR: $*" >&2; exit 1; }
+status=running
+! is_stopped "$id" || status=stopped
+[ "$status" = "$before" ] || fail "guest $id is now $status. Nothing was changed"
+## A pending shutdown holds this lock. HA's stop would fail on it, and put the resource into `error`.
+[ ! -e "$lock_file" ] || flock -w @LOCK_WAIT_S@ "$lock_file" true || fail "another task is using guest $id. Nothing was changed"
+
+## await_ha STATE: "ignored" shows at once, so for that state the manager itself must have dropped the resource.
+await_ha() {
+  deadline=$(($(date +%s) + @HA_WAIT_S@))
+  while :; do
+    @READ_HA@
+    case $(state) in
+      *" error") fail "HA could not stop $sid. It was not rolled back" ;;
+      *" stopped") [ "$1" != stopped ] || return 0 ;;
+      *" ignored") grep -q "\"$sid\"" /etc/pve/ha/manager_status || return 0 ;;
+    esac
+    [ "$(date +%s)" -lt "$deadline" ] || fail "HA has not set $sid to $1. It was not rolled back"
+    sleep 1
+  done
+}
+## A guest that is still locked may have only some of its disks rolled back, and must not start.
+resume() {
+  ! sed -s '/^\[/,$d' /etc/pve/local/*/"$id.conf" | grep -q '^lock:' || goal=stopped
+  if [ -n "$sid" ]; then
+    case $goal:$requested in running:*) requested=started ;; *:disabled) ;; *) requested=stopped ;; esac
+    ha-manager set "$sid" --state "$requested"
+  elif [ "$goal" = running ] && is_stopped "$id"; then
+    ## If the VM starts before qmeventd's cleanup of its old process, that holds its lock for 30 s.
+    for _ in $(seq 40); do pgrep -f "qm cleanup $id " >/dev/null || break; sleep 0.5; done
+    @OWN_SCOPE@ "$tool" start "$id" >"$log" 2>&1 || :
+    cat "$log"
+  fi
+  rm -f "$log"
+}
+goal=$before log=$(mktemp)
+trap resume EXIT
+trap 'exit 1' TERM
+
+## The rollback stops the guest without telling HA, which would start it again, or try to while it is locked.
+if [ -n "$sid" ] && [ "$before" = running ]; then
+  ha-manager crm-command stop "$sid" 0
+  await_ha stopped
+fi
+## A snapshot with RAM starts the VM, and HA would stop it again while it loads.
+if [ -n "$ram" ]; then
+  ha-manager set "$sid" --state ignored
+  await_ha ignored
+fi
+
+last_task() { grep -s -m 1 "rollback:$id:" /var/log/pve/tasks/active | cut -d' ' -f1; }
+earlier_task=$(last_task) attempt=1
+## A replication job holds the migration lock. The rollback gives up on it after 10 s, before it has done anything.
+until @OWN_SCOPE@ @COMMAND@ >"$log" 2>&1; do
+  cat "$log"
+  grep -q "can't lock file '[^']*/pve-migrate-" "$log" && [ "$attempt" -lt @LOCK_ATTEMPTS@ ] ||
+    fail "the rollback of guest $id failed: $(grep . "$log" | tail -n 1)"
+  attempt=$((attempt + 1))
+done
+cat "$log"
+[ "$(last_task)" != "$earlier_task" ] || fail "Proxmox VE has no rollback task for guest $id"
+goal=$after

@@ -1,0 +1,92 @@
+"""The rollback's script in a real shell. The errors are those of qemu-server 9.2.6."""
+
+import shutil
+
+import pytest
+
+from bot.cluster.operations.rollback import rollback_argv
+from tests.support.guest_files import VM_STARTS, VM_STOPS, add_vm
+from tests.support.script_sandbox import Sandbox
+
+CONF = "etc/pve/local/qemu-server/100.conf"
+LOGS_TASK = (
+    "echo 'UPID:pve01:0000338A:0006706F:6B37B6AD:qmrollback:100:root@pam: 1 6B37B6AE OK' >var/log/pve/tasks/active"
+)
+SUCCEEDS = f"{VM_STOPS} -f; {LOGS_TASK}"
+FAILS_AT_ONCE = "echo \"can't rollback, 'first' is not most recent snapshot\" >&2; exit 255"
+FAILS_HALFWAY = f"{VM_STOPS} -f; sed -i '1i lock: rollback' {CONF}; echo 'out of space' >&2; exit 255"
+BUSY = "echo \"can't lock file '/var/lock/pve-manager/pve-migrate-100' - got timeout\" >&2; exit 255"
+HA_MANAGER = """case $1 in
+  crm-command) rm run/qemu-server/100.pid; echo {after_stop} >ha ;;
+  set) echo "$4" >ha; [ "$4" != ignored ] || echo '{{}}' >etc/pve/ha/manager_status ;;
+esac"""
+ROLLBACK, START = "qm rollback 100 first", "qm start 100"
+HA_STOP = "ha-manager crm-command stop vm:100 0"
+
+
+def run(tmp_path, rollback, *, runs=True, planned=None, has_ram=False, ha="", after_stop="stopped", flock=":"):
+    files = {"/var/log/pve/tasks/active": "", "/ha": f"{ha}\n", "/etc/pve/ha/manager_status": '{"vm:100":{}}'}
+    programs = {
+        "qm": f"case $1 in start) {VM_STARTS} ;; rollback) {rollback} ;; esac",
+        "ha-manager": HA_MANAGER.format(after_stop=after_stop),
+        "perl": 'echo "service vm:100 (pve01, $(cat ha))"',
+        "flock": flock,
+        "pgrep": "exit 1",
+        "sleep": ":",
+    }
+    sandbox = Sandbox(tmp_path, files, programs)
+    sandbox.path("/bin/seq").symlink_to(shutil.which("seq"))
+    add_vm(tmp_path, 100, runs=runs, config="name: web\n\n[first]\nlock: backup\n")
+    by_ha = {"sid": "vm:100", "requested_state": ha} if ha else {}
+    argv = rollback_argv("qm", 100, "first", runs=runs if planned is None else planned, has_ram=has_ram, **by_ha)
+    result = sandbox.run([str(tmp_path / CONF) if word.startswith("/run/lock/") else word for word in argv])
+    return result, [call for call in sandbox.calls if call.startswith(("qm ", "ha-manager "))]
+
+
+def ha_set(state):
+    return f"ha-manager set vm:100 --state {state}"
+
+
+@pytest.mark.parametrize(
+    ("rollback", "runs", "code", "calls"),
+    [
+        (SUCCEEDS, True, 0, [ROLLBACK, START]),
+        (SUCCEEDS, False, 0, [ROLLBACK]),
+        (FAILS_AT_ONCE, True, 1, [ROLLBACK]),
+        (FAILS_HALFWAY, True, 1, [ROLLBACK]),
+        (":", False, 1, [ROLLBACK]),
+        (f"[ -e tried ] || {{ : >tried; {BUSY}; }}; {SUCCEEDS}", False, 0, [ROLLBACK, ROLLBACK]),
+    ],
+    ids=["running", "stopped", "refused", "half done", "no task", "replicating"],
+)
+def test_outside_ha(tmp_path, rollback, runs, code, calls):
+    result, made = run(tmp_path, rollback, runs=runs)
+    assert (result.exit, made) == (code, calls)
+
+
+@pytest.mark.parametrize(
+    ("rollback", "code", "state"),
+    [(SUCCEEDS, 0, "started"), (FAILS_AT_ONCE, 1, "started"), (FAILS_HALFWAY, 1, "stopped")],
+)
+def test_ha_stops_the_guest_and_restarts_it_unless_it_is_half_rolled_back(tmp_path, rollback, code, state):
+    result, calls = run(tmp_path, rollback, ha="started")
+    assert (result.exit, calls) == (code, [HA_STOP, ROLLBACK, ha_set(state)])
+
+
+@pytest.mark.parametrize(("rollback", "state"), [(SUCCEEDS, "started"), (FAILS_AT_ONCE, "disabled")])
+def test_ha_leaves_a_vm_alone_while_its_ram_is_loaded(tmp_path, rollback, state):
+    _, calls = run(tmp_path, rollback, runs=False, has_ram=True, ha="disabled")
+    assert calls == [ha_set("ignored"), ROLLBACK, ha_set(state)]
+
+
+def test_nothing_is_rolled_back_if_ha_fails_to_stop_the_guest(tmp_path):
+    result, calls = run(tmp_path, SUCCEEDS, ha="started", after_stop="error")
+    assert (result.exit, ROLLBACK in calls) == (1, False)
+    assert "HA could not stop vm:100" in result.stderr
+
+
+@pytest.mark.parametrize("options", [{"flock": "exit 1"}, {"planned": False}], ids=["lock held", "started meanwhile"])
+def test_ha_is_not_asked_before_the_checks_have_passed(tmp_path, options):
+    result, calls = run(tmp_path, SUCCEEDS, ha="started", **options)
+    assert (result.exit, calls) == (1, [])
+    assert "Nothing was changed" in result.stderr
