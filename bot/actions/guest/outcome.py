@@ -64,5 +64,6 @@ def _leftovers(guest: Selected) -> Iterator[Finding]:
 
 UNKNOWN = Text("Cannot read the status of {guest} on {node}")
 CURRENT_STATE = Text("{guest} is on {node} with status {status}")
+HA_DISAGREES = Text("{guest} is stopped on {node}, but HA has not recorded it as stopped")
 HA_MAY_ACT = Text("HA manages {guest} and may still act on it", code="guest.ha-may-act")
 DOWN = Text("{guest} was running before the request and is now stopped", code="guest.down")

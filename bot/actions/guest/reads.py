@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from typing import ClassVar, Self
 
 from bot.actions.guest import scripts
@@ -27,6 +27,8 @@ class GuestState:
         status: "running", "stopped" or another of QEMU's run states, such as "paused".
         pid: The QEMU process or the container's init; 0 if there is none. A restart changes it.
         pending: The options whose changes apply at the next start.
+        last_reset: Identifies the VM's latest reset task, if the node still lists one. A reset keeps the process.
+        has_monitor: False if QEMU's monitor did not answer. The status is then "running".
     """
 
     COMMAND: ClassVar[tuple[str, ...]] = ("sh", "-c", scripts.STATE, scripts.STATE_NAME)
@@ -35,6 +37,8 @@ class GuestState:
     status: str
     pid: int = 0
     pending: tuple[str, ...] = ()
+    last_reset: str = field(default="", kw_only=True)
+    has_monitor: bool = field(default=True, kw_only=True, compare=False)
 
     @staticmethod
     def argv(guest: GuestEntry) -> tuple[str, ...]:
@@ -47,7 +51,13 @@ class GuestState:
         if not values.get("status") or not values.get("pid", "0").isdecimal():
             raise ParseError(f"line 1: not the status of a guest: {output.stdout[:80]!r}")
         pending = {name.lstrip("!") for key, names in pairs if key == "pending" for name in names.split(",")}
-        return cls(values.get("qmpstatus") or values["status"], int(values.get("pid", 0)), tuple(sorted(pending)))
+        return cls(
+            values.get("qmpstatus") or values["status"],
+            int(values.get("pid", 0)),
+            tuple(sorted(pending)),
+            last_reset=values.get("reset", ""),
+            has_monitor="monitor" not in values,
+        )
 
 
 @dataclass(frozen=True)

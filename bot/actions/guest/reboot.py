@@ -1,4 +1,4 @@
-"""`guest reboot`: shut a guest down and start it again.
+"""`guest reboot`: shut a guest down and start it again. `--force` resets a VM instead.
 
 It is one step, so the guest comes back even if the bot reaches the node only through that guest.
 """
@@ -7,7 +7,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from bot.actions.guest import binding, checks, outcome, scripts
+from bot.actions.guest import _force, binding, checks, outcome, scripts
 from bot.actions.guest.facts import Facts, PowerFacts, Selected, ShutdownArgs, boot_reads, select
 from bot.actions.guest.reads import RUNNING, STOPPED
 from bot.cluster.operations.reboot.guests.steps import longest_shutdown_s
@@ -27,8 +27,15 @@ def check(args: ShutdownArgs, facts: Facts) -> list[Finding]:
         or [*checks.check_template(guest)]
         or [*checks.check_lock(guest)]
         or [*_check_running(guest)]
-        or [*checks.check_responsive(guest), *checks.check_ha(guest, "started")]
     )
+    if refused:
+        return refused
+    if _force.is_forced(args):
+        return _force.check_reset(guest)
+    refused = [
+        *_force.mention_force(checks.check_responsive(guest), guest, "reboot"),
+        *checks.check_ha(guest, "started"),
+    ]
     return refused or [*_describe(guest, args.timeout_s), *checks.boot_warnings(guest)]
 
 
@@ -70,15 +77,30 @@ def preconditions(args: ShutdownArgs, facts: Facts) -> dict[str, Json]:
 
 def summarize(args: ShutdownArgs, facts: Facts) -> Text:
     guest = select(args, facts)
-    return SUMMARY.format(guest=guest.label, node=guest.node)
+    summary = _force.RESET_SUMMARY if _force.is_forced(args) else SUMMARY
+    return summary.format(guest=guest.label, node=guest.node)
 
 
 def report(args: ShutdownArgs, before: Facts, after: Facts) -> Report:
     guest = select(args, after)
-    old_pid = (after.approved or preconditions(args, before)).get("guest_pid")
-    if guest.state and guest.status == RUNNING and guest.state.pid == old_pid:
-        return outcome.conclude(guest, DONE, is_done=False, failure=NOT_RESTARTED)
+    if _has_same_process(args, before, after):
+        return _offer_reset(outcome.conclude(guest, DONE, is_done=False, failure=NOT_RESTARTED), guest)
     return outcome.conclude(guest, DONE, is_done=guest.status == RUNNING)
+
+
+def _failure_report(args: ShutdownArgs, before: Facts, after: Facts, number: int) -> Report:
+    result = outcome.failure_report(args, before, after, number)
+    return _offer_reset(result, select(args, after)) if _has_same_process(args, before, after) else result
+
+
+def _has_same_process(args: ShutdownArgs, before: Facts, after: Facts) -> bool:
+    state = select(args, after).state
+    old_pid = (after.approved or preconditions(args, before)).get("guest_pid")
+    return state is not None and state.status == RUNNING and state.pid == old_pid
+
+
+def _offer_reset(result: Report, guest: Selected) -> Report:
+    return result if guest.entry.kind == LXC else _force.offer_force(result, guest, "reboot")
 
 
 SUMMARY = Text("Reboot {guest} on {node}")
@@ -100,15 +122,16 @@ BY_HA = Text("HA starts the VM again, which takes a little longer", code="guest.
 SUBCOMMAND = Subcommand(
     name="reboot",
     summary=Text("Reboot a guest"),
-    args=ShutdownArgs,
+    args=_force.ForceArgs,
     facts=PowerFacts,
-    followup_reads=boot_reads,
-    report=report,
+    followup_reads=_force.unless_forced(boot_reads, _force.reset_reads),
+    report=_force.unless_forced(report, _force.report_reset),
     change=outcome.guest_change(
         summary=summarize,
         check=check,
-        plan=plan,
-        preconditions=preconditions,
+        plan=_force.unless_forced(plan, _force.plan_reset),
+        preconditions=_force.unless_forced(preconditions, _force.reset_preconditions),
         undo=lambda _args, _facts: NO_UNDO,
+        failure_report=_force.unless_forced(_failure_report, _force.report_failed_reset),
     ),
 )

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from bot.cluster.operations.reboot.guests.force import LAST_RESET
 from bot.cluster.operations.reboot.guests.scripts import OWN_SCOPE
 from bot.cluster.pve.guest_state import GUEST_PID, GUEST_STATUS, IS_STOPPED, QUICK_POLL_S
 
@@ -25,9 +26,12 @@ QUICK_STATE = f"""set -eu
 id=$2 file=$3
 {GUEST_STATUS}
 {GUEST_PID}
-status=$(guest_status "$id")
-[ "$status" = stopped ] || guest_pid "$id" | sed 's/^/pid: /'
-echo "status: $status"
+{LAST_RESET}
+is_stopped "$id" || guest_pid "$id" | sed 's/^/pid: /'
+printf 'status: '
+guest_status "$id"
+[ -n "${{qmp_status-unasked}}" ] || echo 'monitor: silent'
+last_reset "$id" | sed 's/^/reset: /'
 {_PENDING}"""
 
 # `qm` and `pct` know only the guests whose configuration is on their node.

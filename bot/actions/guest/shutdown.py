@@ -1,11 +1,11 @@
-"""`guest shutdown`: shut a guest down cleanly. It is never powered off by force."""
+"""`guest shutdown`: shut a guest down cleanly. Only `--force` powers it off."""
 
 from __future__ import annotations
 
 from collections.abc import Iterator
 from dataclasses import replace
 
-from bot.actions.guest import binding, checks, outcome
+from bot.actions.guest import _force, binding, checks, outcome
 from bot.actions.guest.facts import Facts, PowerFacts, Selected, ShutdownArgs, ha_move_reads, select, state_reads
 from bot.actions.guest.reads import STOPPED
 from bot.cluster._failures.findings import describe_failures, select_persistent
@@ -16,6 +16,8 @@ from bot.cluster.pve import protected
 from bot.cluster.pve.task_operations import STOP
 from bot.core.action import Finding, FollowupReads, Report, Severity, Step, Subcommand, blocker
 from bot.core.i18n import Text, suggest
+
+_SETTLE_S = 60  # HA takes up to three rounds to record a resource that it has taken back as stopped
 
 
 def _followup_reads(args: ShutdownArgs, facts: Facts) -> FollowupReads:
@@ -30,8 +32,15 @@ def check(args: ShutdownArgs, facts: Facts) -> list[Finding]:
         or [*checks.check_template(guest)]
         or [*_check_running(guest)]
         or [*checks.check_lock(guest)]
-        or [*checks.check_responsive(guest), *checks.check_ha(guest, "started")]
     )
+    if refused:
+        return refused
+    if _force.is_forced(args):
+        return _force.check_stop(guest)
+    refused = [
+        *_force.mention_force(checks.check_responsive(guest), guest, "shutdown"),
+        *checks.check_ha(guest, "started"),
+    ]
     if refused:
         return refused
     balanced = check_balancer(guest.facts.model, without=[guest.sid])
@@ -69,19 +78,24 @@ def plan(args: ShutdownArgs, facts: Facts) -> tuple[Step, ...]:
 
 def summarize(args: ShutdownArgs, facts: Facts) -> Text:
     guest = select(args, facts)
-    return SUMMARY.format(guest=guest.label, node=guest.node)
+    summary = _force.STOP_SUMMARY if _force.is_forced(args) else SUMMARY
+    return summary.format(guest=guest.label, node=guest.node)
 
 
 def report(args: ShutdownArgs, _before: Facts, after: Facts) -> Report:
     guest = select(args, after)
     if guest.status == STOPPED and after.approved.get("by_ha") and guest.ha_state != "stopped":
         return outcome.conclude(guest, DONE, is_done=False, failure=HA_DISAGREES)
-    return outcome.conclude(guest, DONE, is_done=guest.status == STOPPED)
+    return _force.offer_force(outcome.conclude(guest, DONE, is_done=guest.status == STOPPED), guest, "shutdown")
+
+
+def _failure_report(args: ShutdownArgs, before: Facts, after: Facts, number: int) -> Report:
+    return _force.offer_force(outcome.failure_report(args, before, after, number), select(args, after), "shutdown")
 
 
 SUMMARY = Text("Shut down {guest} on {node}")
 DONE = Text("{guest} is stopped on {node}")
-HA_DISAGREES = Text("{guest} is stopped on {node}, but HA has not recorded it as stopped")
+HA_DISAGREES = outcome.HA_DISAGREES
 ALREADY_STOPPED = Text("{guest} is already stopped", code="guest.already-stopped")
 KEEP_STOPPED = Text("HA is about to start it. To prevent that: {suggestion}").suggest("ha set {sid} --state stopped")
 DOWNTIME = Text(
@@ -100,15 +114,17 @@ STARTS_AT_BOOT = Text("The guest starts again when {node} boots (onboot)", code=
 SUBCOMMAND = Subcommand(
     name="shutdown",
     summary=Text("Shut a guest down"),
-    args=ShutdownArgs,
+    args=_force.ForceArgs,
     facts=PowerFacts,
     followup_reads=_followup_reads,
-    report=report,
+    report=_force.unless_forced(report, _force.report_stop),
     change=outcome.guest_change(
         summary=summarize,
         check=check,
-        plan=plan,
-        preconditions=binding.preconditions,
+        plan=_force.unless_forced(plan, _force.plan_stop),
+        preconditions=_force.unless_forced(binding.preconditions, _force.preconditions),
         undo=lambda args, facts: RUN.format(line=suggest(select(args, facts).command("start"))),
+        settle_s=_SETTLE_S,
+        failure_report=_force.unless_forced(_failure_report, outcome.failure_report),
     ),
 )

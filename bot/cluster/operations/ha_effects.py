@@ -12,6 +12,7 @@ from bot.cluster.ha.requests import Arm, Boot, HaRequest, Migrate, Remove, SetMa
 from bot.cluster.operations import rollback
 from bot.cluster.operations.evacuate import scripts as migration
 from bot.cluster.operations.maintenance import scripts as maintenance
+from bot.cluster.operations.reboot.guests import force
 from bot.cluster.operations.reboot.guests import scripts as power
 from bot.cluster.placement.ha_reactions import check_reactions
 from bot.cluster.placement.model import ClusterModel
@@ -90,6 +91,11 @@ def read_requests(step: Step) -> Iterator[HaRequest]:
             yield from _read_script(name, arguments)
 
 
+def _release(sid: str, state: str) -> tuple[HaRequest, ...]:
+    """HA ignores the resource while a script acts on it, and then takes it back in `state`."""
+    return SetState(sid, IGNORED), Wait((sid,)), SetState(sid, state)
+
+
 def _read_script(name: str, arguments: Sequence[str]) -> Iterator[HaRequest]:
     match name, arguments:
         case migration.NAME, (target, *sids):
@@ -100,8 +106,10 @@ def _read_script(name: str, arguments: Sequence[str]) -> Iterator[HaRequest]:
             yield Wait(tuple(sids), source=node)
         case maintenance.NAME, (node, _, *sids):
             yield Wait(tuple(sids), target=node)
-        case power.HA_SHUTDOWN_NAME, (*_, sid):
-            yield from (SetState(sid, IGNORED), Wait((sid,)), SetState(sid, "stopped"))
+        case power.HA_SHUTDOWN_NAME | force.STOP_NAME, (*_, sid) if sid != force.NONE:
+            yield from _release(sid, "stopped")
+        case force.RESET_NAME, (vmid, *_, "started"):
+            yield from _release(f"vm:{vmid}", "started")
         case rollback.ROLLBACK_NAME, (_, _, _, _, _, _, sid, *_):
             yield from (SetState(sid, "stopped"), Wait((sid,)), SetState(sid, "started"))
         case power.HA_START_NAME, sids:

@@ -3,9 +3,10 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
+from typing import ClassVar
 
-from bot.actions.guest import reboot, shutdown, start
-from bot.actions.guest._lists.parts import as_argument
+from bot.actions.guest import _force, reboot, shutdown, start
+from bot.actions.guest._lists.parts import as_argument, format_labels
 from bot.actions.guest._lists.request import ListRequest
 from bot.actions.guest.facts import Selected
 from bot.actions.guest.reads import RUNNING, STOPPED
@@ -39,9 +40,20 @@ class StartList(ListRequest):
         return RUN.format(line=suggest(f"guest shutdown {as_argument(self.parts[::-1])}"))
 
 
-class ShutdownList(ListRequest):
+class _ForcibleList(ListRequest):
+    FORCED_SUMMARY: ClassVar[Text]
+
+    def summary(self) -> Text:
+        if not _force.is_forced(self.args):
+            return super().summary()
+        nodes = dict.fromkeys(part.guest.node for part in self.parts)
+        return self.FORCED_SUMMARY.format(guest=format_labels(self.parts), node=", ".join(nodes))
+
+
+class ShutdownList(_ForcibleList):
     SUBCOMMAND = shutdown.SUBCOMMAND
     SUMMARY = shutdown.SUMMARY
+    FORCED_SUMMARY = _force.STOP_SUMMARY
     DONE = Text("Shut down: {guests}")
 
     def is_in_wanted_state(self, guest: Selected) -> bool:
@@ -51,9 +63,10 @@ class ShutdownList(ListRequest):
         return RUN.format(line=suggest(f"guest start {as_argument(self.parts[::-1])}"))
 
 
-class RebootList(ListRequest):
+class RebootList(_ForcibleList):
     SUBCOMMAND = reboot.SUBCOMMAND
     SUMMARY = reboot.SUMMARY
+    FORCED_SUMMARY = _force.RESET_SUMMARY
     DONE = Text("Restarted: {guests}")
 
     def is_in_wanted_state(self, _guest: Selected) -> bool:

@@ -1,9 +1,12 @@
-"""Simulate the reads and steps that only `guest` uses: a guest's own state, its reboot and its unlocking."""
+"""Simulate the reads and steps that only `guest` uses: a guest's own state, its reboot, forced stop and unlocking."""
 
 from __future__ import annotations
 
+from dataclasses import replace
+
 from bot.actions.guest import scripts
-from bot.demo.cluster.handlers import ha
+from bot.cluster.operations.reboot.guests import force
+from bot.demo.cluster.handlers import ha, ha_manager
 from bot.demo.cluster.handlers.guest_power import POWER_S
 from bot.demo.cluster.host import Argv, HostContext, ReadHandler
 from bot.demo.cluster.model import pmxcfs
@@ -11,6 +14,8 @@ from bot.demo.cluster.model.guest_starts import start_guest
 from bot.demo.cluster.model.state import ClusterState
 from bot.demo.cluster.output.files import guests
 from bot.demo.cluster.program import Invocation, ProcessOutput, Program, Scripts, single_stage
+
+_RESTARTED = "guest {id} has restarted or stopped since the request\n"
 
 
 def _answer(host: HostContext, argv: Argv) -> ProcessOutput | None:
@@ -33,8 +38,20 @@ def _state(host: HostContext, vmid: int, file: str) -> ProcessOutput:
     runs = _runs(host.now, host.node, vmid)
     if runs is None:
         return ProcessOutput("", f"Configuration file '{file.removeprefix('/etc/pve/')}' does not exist\n", 2)
-    pid = 100 * vmid + dict(host.now.pve_of(host.node).reboots).get(vmid, 0)
+    pid = _pid(host.now, host.node, vmid)
     return ProcessOutput(f"pid: {pid}\nstatus: running\n" if runs else "status: stopped\n")
+
+
+def _pid(state: ClusterState, node: str, vmid: int) -> int:
+    return 100 * vmid + dict(state.pve_of(node).reboots).get(vmid, 0)
+
+
+def _count_restart(state: ClusterState, node: str, vmid: int) -> ClusterState:
+    """Give the guest a new process, which does not hang."""
+    counts = dict(state.pve_of(node).reboots)
+    counts[vmid] = counts.get(vmid, 0) + 1
+    state = replace(state, hung_guests=state.hung_guests - {vmid})
+    return pmxcfs.write(state, node, reboots=tuple(sorted(counts.items())))
 
 
 def _reboot(invocation: Invocation) -> Program:
@@ -43,16 +60,47 @@ def _reboot(invocation: Invocation) -> Program:
     def effect(state: ClusterState, node: str, clock: float) -> tuple[ProcessOutput, ClusterState]:
         if not _runs(state, node, vmid):
             return ProcessOutput("", f"guest {vmid} is not running\n", 1), state
+        if vmid in state.hung_guests and invocation.words[0] == "qm":
+            return ProcessOutput("", "VM quit/powerdown failed - got timeout\n", 255), state
         error, state = start_guest(state, vmid, node, clock)
         if error:
             sid = f"{ha.KINDS[state.layout.guest(vmid).kind]}:{vmid}"
             return ProcessOutput("", f"{error}\n", 255), ha.start_service(state, node, sid, clock)
-        counts = dict(state.pve_of(node).reboots)
-        counts[vmid] = counts.get(vmid, 0) + 1
-        rebooted = pmxcfs.write(state, node, reboots=tuple(sorted(counts.items())))
-        return ProcessOutput(f"guest {vmid} restarted\n"), rebooted
+        return ProcessOutput(f"guest {vmid} restarted\n"), _count_restart(state, node, vmid)
 
     return single_stage(effect, 2 * POWER_S)
+
+
+def _force_off(invocation: Invocation) -> Program:
+    _tool, id_, planned_pid, sid = invocation.words
+    vmid = int(id_)
+
+    def effect(state: ClusterState, node: str, clock: float) -> tuple[ProcessOutput, ClusterState]:
+        if _runs(state, node, vmid) and _pid(state, node, vmid) != int(planned_pid):
+            return ProcessOutput("", _RESTARTED.format(id=vmid), 1), state
+        _, ha_state = ha.services(state, node).get(sid, ("", ""))
+        if ha_state and state.pve_of(node).ha.disarm != "ignore":
+            for wanted in ("disabled",) if ha_state == "disabled" else ("disabled", "stopped"):
+                (stage,) = ha_manager.ha_manager(("set", sid, "--state", wanted)).stages
+                output, state = stage.effect(state, node, clock)
+                if output.exit:
+                    return output, state
+        state = _count_restart(state, node, vmid)
+        return ProcessOutput(), pmxcfs.write(state, node, power=state.pve_of(node).power_with({vmid: False}))
+
+    return single_stage(effect)
+
+
+def _reset(invocation: Invocation) -> Program:
+    """Unlike a real reset, this shows as a new process and not as a task. Simulated HA has no pending stops."""
+    vmid, planned_pid = map(int, invocation.words[:2])
+
+    def effect(state: ClusterState, node: str, _clock: float) -> tuple[ProcessOutput, ClusterState]:
+        if not _runs(state, node, vmid) or _pid(state, node, vmid) != planned_pid:
+            return ProcessOutput("", _RESTARTED.format(id=vmid), 1), state
+        return ProcessOutput(), _count_restart(state, node, vmid)
+
+    return single_stage(effect)
 
 
 def _unlock(invocation: Invocation) -> Program:
@@ -65,5 +113,10 @@ def _unlock(invocation: Invocation) -> Program:
     return single_stage(effect)
 
 
-SCRIPTS: Scripts = {scripts.REBOOT_NAME: _reboot, scripts.UNLOCK_NAME: _unlock}
+SCRIPTS: Scripts = {
+    scripts.REBOOT_NAME: _reboot,
+    scripts.UNLOCK_NAME: _unlock,
+    force.STOP_NAME: _force_off,
+    force.RESET_NAME: _reset,
+}
 HANDLER = ReadHandler(_answer, guarded=lambda _host: [("cat", scripts.ACTIVE_TASKS)])

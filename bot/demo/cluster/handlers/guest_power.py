@@ -60,9 +60,27 @@ def _power(invocation: Invocation, *, runs: bool) -> Program:
         if runs:
             output, state = _start_stopped({id_}, state, node, clock)
             return replace(output, exit=0) if "retried" in invocation.words else output, state
+        if _hangs(state, node, id_):
+            return ProcessOutput("", _NOT_SHUT_DOWN.format(id=id_), 255), state
         return ProcessOutput(), pmxcfs.write(state, node, power=state.pve_of(node).power_with({id_: False}))
 
     return single_stage(effect, POWER_S)
+
+
+def _hangs(state: ClusterState, node: str, vmid: int) -> bool:
+    return vmid in state.hung_guests and any(id_ == vmid and runs for id_, _, _, runs in guests(state, node))
+
+
+def _shut_down_by_ha(invocation: Invocation) -> Program:
+    vmid, sid = int(invocation.words[1]), invocation.words[-1]
+    (stage,) = ha_manager.ha_manager(("set", sid, "--state", "stopped")).stages
+
+    def effect(state: ClusterState, node: str, clock: float) -> tuple[ProcessOutput, ClusterState]:
+        if _hangs(state, node, vmid):
+            return ProcessOutput("", _NOT_SHUT_DOWN.format(id=vmid), 255), state
+        return stage.effect(state, node, clock)
+
+    return single_stage(effect)
 
 
 def _shut_down_all(invocation: Invocation, *, in_background: bool = False) -> Program:
@@ -152,7 +170,7 @@ SCRIPTS: Scripts = {
     scripts.SHUTDOWN_NAME: partial(_power, runs=False),
     SHUT_DOWN_NAME: _shut_down_all,
     BEGIN_SHUTDOWN_NAME: partial(_shut_down_all, in_background=True),
-    scripts.HA_SHUTDOWN_NAME: lambda call: ha_manager.ha_manager(("set", call.words[-1], "--state", "stopped")),
+    scripts.HA_SHUTDOWN_NAME: _shut_down_by_ha,
     scripts.START_NAME: partial(_power, runs=True),
     scripts.START_ALL_NAME: _start_all,
     scripts.HA_START_NAME: _start_by_ha,

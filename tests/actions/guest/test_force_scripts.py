@@ -1,0 +1,207 @@
+"""The scripts of `--force` in a real shell. The stand-ins follow the recordings and HA's Manager.pm."""
+
+import json
+from pathlib import Path
+from shlex import quote
+
+import pytest
+
+from bot.actions.guest import scripts
+from bot.actions.guest.reads import GuestState
+from bot.cluster.operations.reboot.guests import force
+from tests.support.guest_files import add_container, add_vm
+from tests.support.script_sandbox import Sandbox
+
+RECORDS = json.loads((Path(__file__).parents[2] / "data/real-pve-9.2/excerpts/forced-stop.json").read_text())
+ACTIVE, INDEX, RESOURCES = "/var/log/pve/tasks/active", "/var/log/pve/tasks/index", "/etc/pve/ha/resources.cfg"
+MANAGER = "/etc/pve/ha/manager_status"
+PENDING = RECORDS["tasks, shutdown pending"]["stdout"]
+HA_PENDING = RECORDS["tasks, HA shutdown pending"]["stdout"]
+LAST_RESET = "000013B4:0005F263:6B37B56B"
+
+
+def replay(label):
+    record = RECORDS[label]
+    return f"printf %s {quote(record['stdout'])}; printf %s {quote(record['stderr'])} >&2; exit {record['exit']}"
+
+
+# The CRM acts while the script sleeps.
+CRM = f"""case $(cat wanted) in
+  ignored) grep -q disarmed ha || echo '{{}}' >.{MANAGER} ;;
+  disabled) sed -i 's/, error)/, disabled)/' ha ;;
+esac"""
+HA_MANAGER = f"""if grep -q ', error)' ha && [ "$4" != disabled ]; then echo 'in error state' >&2; exit 255; fi
+echo "$4" >wanted; printf 'vm: 120\\n\\tstate %s\\n\\n' "$4" >.{RESOURCES}"""
+PVESH = f"""if grep -q vm:120 .{MANAGER} && grep -q request_stop ha; then sed -i s/request_stop/error/ ha; fi
+sed -i 's/: 0$/: 1 6B37B4E7 received interrupt/' .{ACTIVE}"""
+QM = f"""if [ "$1" = stop ] && grep -qv ignored wanted; then {replay("stop, HA resource")}; fi
+if grep -q ':120:.*: 0$' .{ACTIVE}; then {replay("stop, shutdown pending")}; fi
+case $1 in
+  stop) rm run/qemu-server/120.pid ;;
+  reset) grep -qx running status || echo prelaunch >status ;;
+  resume) cat after-resume >status ;;
+esac"""
+
+
+@pytest.fixture
+def node(tmp_path):
+    files = {ACTIVE: "", MANAGER: "{}", "/wanted": "", "/ha": "", "/status": "running\n", "/after-resume": "running\n"}
+    perl = 'case "$*" in *query-status*) cat status ;; *) cat ha ;; esac'
+    sandbox = Sandbox(tmp_path, files, {"qm": QM, "pvesh": PVESH, "ha-manager": HA_MANAGER, "sleep": CRM})
+    sandbox.write("/bin/perl", f"#!/bin/sh\n{perl}\n")
+    sandbox.path("/bin/perl").chmod(0o755)
+    add_vm(tmp_path, 120, runs=True)
+    return sandbox
+
+
+def manage(node, state, wanted, fencing="armed"):
+    status = RECORDS["HA status, shutdown pending"]["stdout"]
+    node.write("/ha", status.replace("request_stop", state).replace("fencing armed", f"fencing {fencing}"))
+    node.write("/wanted", f"{wanted}\n")
+    node.write(RESOURCES, RECORDS["resources"]["stdout"].replace("stopped", wanted))
+    node.write(MANAGER, '{"service_status":{"vm:120":{}}}')
+
+
+def stop(node, pid="120"):
+    return node.run(("sh", "-c", force.STOP, "test", "qm", "120", pid, "vm:120"))
+
+
+def reset(node, pid="120", last_reset=force.NONE, ha_state=force.NONE):
+    return node.run(("sh", "-c", force.RESET, "test", "120", pid, last_reset, ha_state))
+
+
+def changes(node):
+    return [call.removeprefix("ha-manager set vm:120 --state ") for call in node.calls if not call.startswith("sleep")]
+
+
+def delete(tasks):
+    return f"pvesh delete /nodes/pve03/tasks/{tasks.split()[0]}"
+
+
+def write_index(node, label):
+    node.write(INDEX, RECORDS[label]["stdout"].replace(": 1 ", ": "))
+
+
+def test_a_plain_stop_runs_one_tool(node):
+    node.write(ACTIVE, PENDING.replace(":120:", ":1200:") + PENDING.replace("qmshutdown:120", "vzdump:"))
+    assert (stop(node).exit, changes(node)) == (0, ["qm stop 120"])
+
+
+@pytest.mark.parametrize("task", ["qmshutdown", "qmreboot"])
+@pytest.mark.parametrize(("run", "command"), [(stop, "qm stop 120"), (reset, "qm reset 120")])
+def test_a_pending_task_is_stopped_first(node, task, run, command):
+    tasks = PENDING.replace("qmshutdown", task)
+    node.write(ACTIVE, tasks)
+    assert (run(node).exit, changes(node)) == (0, [delete(tasks), command])
+
+
+def test_a_shutdown_that_begins_meanwhile_is_stopped_too(node):
+    node.stand_in("qm", f"[ -s .{ACTIVE} ] || printf %s {quote(PENDING)} >.{ACTIVE}\n{QM}")
+    assert (stop(node).exit, changes(node)) == (0, ["qm stop 120", delete(PENDING), "qm stop 120"])
+
+
+def test_a_container_is_stopped(node, tmp_path):
+    add_container(tmp_path, 220, runs=True)
+    node.stand_in("lxc-info", "echo 'PID: 3176'")
+    node.stand_in("pct", ": >proc/net/unix")
+    assert node.run(("sh", "-c", force.STOP, "test", "pct", "220", "3176", force.NONE)).exit == 0
+    assert node.calls[-1] == "pct stop 220"
+
+
+@pytest.mark.parametrize(
+    ("state", "wanted", "fencing", "expected"),
+    [
+        ("started", "started", "armed", ["ignored", "qm stop 120", "stopped"]),
+        ("disabled", "disabled", "armed", ["ignored", "qm stop 120", "disabled"]),
+        ("error", "started", "armed", ["disabled", "ignored", "qm stop 120", "stopped"]),
+        ("freeze", "started", "disarmed", ["ignored", "qm stop 120", "stopped"]),
+        ("ignored", "ignored", "armed", ["qm stop 120"]),
+    ],
+)
+def test_ha_lets_go_and_takes_the_guest_back(node, state, wanted, fencing, expected):
+    manage(node, state, wanted, fencing)
+    assert (stop(node).exit, changes(node)) == (0, expected)
+
+
+def test_ha_that_is_disarmed_in_mode_ignore_is_left_alone(node):
+    manage(node, "ignore", "started", "disarmed")
+    node.write("/wanted", "ignored\n")
+    assert (stop(node).exit, changes(node)) == (0, ["qm stop 120"])
+
+
+def test_the_shutdown_by_ha_is_stopped_only_after_the_release(node):
+    manage(node, "request_stop", "stopped")
+    node.write(ACTIVE, HA_PENDING)
+    assert (stop(node).exit, changes(node)) == (0, ["ignored", delete(HA_PENDING), "qm stop 120", "stopped"])
+    assert "error" not in node.read("/ha")
+
+
+def test_a_process_that_survives_fails_the_step_and_ha_gets_its_state_back(node):
+    manage(node, "started", "started")
+    node.stand_in("qm", "")
+    result = stop(node)
+    assert (result.exit, result.stderr) == (1, "ERROR: guest 120 is still running\n")
+    assert changes(node) == ["ignored", "qm stop 120", "started"]
+
+
+def test_nothing_is_stopped_unless_ha_lets_go(node):
+    manage(node, "started", "started")
+    node.stand_in("sleep", "")
+    node.stand_in("date", "echo $(($(grep -c '' calls) * 30))")
+    assert stop(node).stderr == "HA has not released vm:120\n"
+    assert [call for call in changes(node) if not call.startswith("date")] == ["ignored", "started"]
+
+
+@pytest.mark.parametrize("run", [stop, reset])
+def test_a_guest_that_ha_moves_is_left_alone(node, run):
+    manage(node, "migrate", "started")
+    assert (run(node).exit, changes(node)) == (1, [])
+
+
+@pytest.mark.parametrize("run", [stop, reset])
+def test_a_new_process_is_left_alone(node, run):
+    assert (run(node, pid="119").exit, changes(node)) == (1, [])
+
+
+def test_a_reset_is_not_repeated(node):
+    write_index(node, "tasks, reset")
+    assert (reset(node).exit, changes(node)) == (1, [])
+    assert reset(node, last_reset=LAST_RESET).exit == 0
+
+
+@pytest.mark.parametrize(("label", "expected"), [("tasks, reset", LAST_RESET), ("tasks, failed reset", "")])
+def test_the_state_names_the_last_successful_reset(node, label, expected):
+    write_index(node, label)
+    state = GuestState.parse(node.run(("sh", "-c", scripts.QUICK_STATE, "test", "qm", "120", "wanted")))
+    assert (state.last_reset, state.has_monitor) == (expected, True)
+
+
+def test_the_state_shows_a_silent_monitor(node):
+    node.write("/status")
+    state = GuestState.parse(node.run(("sh", "-c", scripts.QUICK_STATE, "test", "qm", "120", "wanted")))
+    assert (state.status, state.has_monitor) == ("running", False)
+
+
+@pytest.mark.parametrize(
+    ("before", "after", "error"),
+    [("paused", "running", ""), ("io-error", "io-error", "ERROR: VM 120 was reset, but its status is io-error\n")],
+)
+def test_a_halted_vm_is_resumed_after_the_reset(node, before, after, error):
+    node.write("/status", f"{before}\n")
+    node.write("/after-resume", f"{after}\n")
+    result = reset(node)
+    assert (result.exit, result.stderr, changes(node)) == (bool(error), error, ["qm reset 120", "qm resume 120"])
+
+
+def test_a_reset_does_not_involve_ha(node):
+    manage(node, "started", "started")
+    assert (reset(node).exit, changes(node)) == (0, ["qm reset 120"])
+
+
+def test_a_reset_cancels_a_stop_by_ha_only_if_the_plan_says_so(node):
+    manage(node, "request_stop", "stopped")
+    node.write(ACTIVE, HA_PENDING)
+    assert (reset(node).exit, changes(node)) == (1, [])
+    assert reset(node, ha_state="started").exit == 0
+    assert changes(node) == ["ignored", delete(HA_PENDING), "qm reset 120", "started"]
+    assert "error" not in node.read("/ha")
