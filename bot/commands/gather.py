@@ -61,7 +61,7 @@ from bot.core.i18n import Text, UserError
 from bot.core.introspect import field_types
 from bot.core.names import NodeName
 from bot.core.plan import Host
-from bot.core.staged_reads import StagedReads
+from bot.core.staged_reads import PromptReads, StagedReads
 from bot.core.step_ticket import StepStatus, StepTicket
 from bot.core.units import SECOND_US
 
@@ -164,10 +164,7 @@ class BatchedFact(Protocol):
 
 
 class SlowFact(Protocol):
-    """A follow-up fact whose parts may each take up to `TIMEOUT_S`. Reads take them from the cache; changes never do.
-
-    An optional `MAX_WAIT_S` shortens the wait for a part that is not cached.
-    """
+    """A follow-up fact whose parts may each take up to `TIMEOUT_S`. Reads take them from the cache; changes never do."""
 
     TIMEOUT_S: int
 
@@ -417,7 +414,7 @@ class FactCollector:
                 facts = _with_field(facts, path, fact)
         for path, kind in slow.items():
             calls = [call for of_field, call in wanted if of_field == path]
-            facts = _with_field(facts, path, self._read_slow(kind, calls))
+            facts = _with_field(facts, path, self._read_slow(kind, calls, reads[path]))
         for path, kind in batched.items():
             nodes = [call.node for of_field, call in wanted if of_field == path]
             owner = reduce(getattr, path.split(".")[:-1], facts)
@@ -482,13 +479,15 @@ class FactCollector:
             return self.bmcs.start_reads(wanted, is_fresh=self.awaits_bmcs or self.cache is None)
         return lambda: NOT_QUERIED
 
-    def _read_slow(self, kind: SlowFact, wholes: Sequence[RemoteCommand]) -> PerNode[Any]:
+    def _read_slow(self, kind: SlowFact, wholes: Sequence[RemoteCommand], request: object) -> PerNode[Any]:
         named = [(name, replace(whole, argv=argv)) for whole in wholes for name, argv in kind.split(whole.argv).items()]
         if self.cache is None:
             outputs = self._run([call for _, call in named])
         else:
             calls = [replace(call, timeout_s=kind.TIMEOUT_S) for _, call in named]
-            wait_s = min(self.cache_policy.wait_s, getattr(kind, "MAX_WAIT_S", kind.TIMEOUT_S))
+            wait_s = self.cache_policy.wait_s
+            if isinstance(request, PromptReads):
+                wait_s = min(wait_s, request.wait_s)
             outputs = self.cache.ask(calls, self.cache_policy.max_age_s, wait_s)
             self._note(calls, outputs)
         parts: dict[NodeName, dict[str, Any]] = {}
