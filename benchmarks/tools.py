@@ -27,6 +27,7 @@ GUEST_CASES = {
     "unlock": (_SINGLE, 0),
 }
 _NODE_LIMITS = {"reboot": 11, "update": 15}
+_FORCED_CASES = {"shutdown": _SINGLE, "reboot": {"VM": (_VM,), "HA VM": (_HA_VM,)}}
 
 
 @dataclass(frozen=True)
@@ -52,6 +53,9 @@ def cases() -> Iterator[Case]:
     for subcommand, (guests, limit) in GUEST_CASES.items():
         for kind, vmids in guests.items():
             yield Case(f"guest {subcommand}, {kind}", f"guest {subcommand} {','.join(map(str, vmids))}", limit)
+    for subcommand, guests in _FORCED_CASES.items():
+        for kind, (vmid,) in guests.items():
+            yield Case(f"guest {subcommand} --force, {kind}", f"guest {subcommand} {vmid} --force", 0)
     for command, limit in _NODE_LIMITS.items():
         yield Case(command, f"{command} pve02", limit)
 

@@ -79,6 +79,7 @@ EVENTS: Mapping[str, Text] = {
     "by_ha": Text("the guest has joined or left HA"),
     "fenced_nodes": Text("a node that was off has been powered on"),
     "guest_pid": Text("the guest has restarted"),
+    "guest_reset": Text("the VM has been reset"),
     "moves_along": Text("the guests that migrate along with it have changed"),
     "other_partition": Text("the other quorate partition has changed"),
     "packages": Text("the pending packages are different"),

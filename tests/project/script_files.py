@@ -39,6 +39,8 @@ PINS = (
     Pin("cli/init/login_prelude.sh", "_node_login:_PRELUDE", "a85b459265b1"),
     Pin("cli/init/inspect_login.sh", "_node_login:_INSPECT", "7b09ae93ed34"),
     Pin("cluster/operations/rollback.sh", "rollback:_SCRIPT", "6c3795019eef"),
+    Pin("cluster/operations/reboot/guests/force_functions.sh", "force:FORCE_FUNCTIONS", "78bdf9530032"),
+    Pin("cluster/operations/reboot/guests/reset_vm.sh", "force:RESET", "091d992df3fb"),
     Pin("cluster/operations/sync_job.sh", "_sync_job:_SYNC", "c88a15e5a08f"),
     Pin("cluster/backups/newest_backups.pl", "listing:_REDUCE", "4e5ac7a2c3e3"),
     Pin("cluster/certs/certificates.pl", "facts:_PERL", "302b7a6f6619"),

@@ -99,6 +99,8 @@ SCENARIOS = [
     ("prod", "guest shutdown 100"),
     ("prod", "guest start 101"),
     ("prod", "guest reboot 100"),
+    ("prod", "guest shutdown 100 --force"),
+    ("prod", "guest reboot 100 --force"),
     ("prod", "guest migrate 101 pve03"),
     ("locked", "guest unlock 100"),
     ("prod", "daemon restart pveproxy --node pve02"),

@@ -97,10 +97,10 @@ class ScriptNode:
 
     def _change(self, argv):
         match argv:
-            case ("qm" | "pct", "start" | "reboot" | "shutdown" as subcommand, vmid, *_):
-                self._boots += subcommand == "reboot"
+            case ("qm" | "pct", "start" | "reboot" | "reset" | "shutdown" | "stop" as subcommand, vmid, *_):
+                self._boots += subcommand in {"reboot", "reset"}
                 pve = self._cluster.situation.pve_of(self._node)
-                return self._write(power=pve.power_with({int(vmid): subcommand != "shutdown"}))
+                return self._write(power=pve.power_with({int(vmid): subcommand not in {"shutdown", "stop"}}))
             case ("qm" | "pct", "unlock", _):
                 return self._write(locks=())
             case ("ha-manager", "migrate", sid, target):
