@@ -73,6 +73,14 @@ def transition_for_report(report: Report) -> Transition:
     return Transition(Trigger.FAIL if report.level is Severity.BAD else Trigger.SUCCEED, report.headline, result=result)
 
 
+def transition_for_tasks(request: Request, report: Report) -> Transition:
+    """Return the transition for a run whose Proxmox tasks have ended. A Stop that came too late changes nothing."""
+    if request.stop_by and report.level in {Severity.BAD, Severity.UNKNOWN}:
+        why = _TASKS_STOPPED.format(name=request.stop_by, what=report.headline)
+        return with_failure_report(Transition(Trigger.ABORT, why), report)
+    return transition_for_report(report)
+
+
 def with_failure_report(transition: Transition, report: Report | None) -> Transition:
     """Add the report on what a failed or stopped run has left."""
     return replace(transition, result=summarize_failure(report)) if report else transition
@@ -165,6 +173,7 @@ CLUSTER_REMOVED = Text(
 NOT_CONFIRMED = Text("Marked as failed because the result could not be verified. {what}")
 WAIT_STOPPED = Text("Stopped by {name} while waiting at step {number}")
 WAIT_TIMED_OUT = Text("Step {number} timed out after {seconds} s: {title}. No later step was started.")
+_TASKS_STOPPED = Text("Stopped by {name}. {what}")
 CHECK_STOPPED = Text("Stopped by {name} after the last step, before the result was verified")
 OVERDUE = Text(
     "Step {number} on {node} is still running after {seconds} s. The bot does not kill it. Check {file} on the node.",

@@ -20,7 +20,7 @@ def find_runnable(
         resting: IDs of requests waiting for a retry. Others may overtake them.
     """
     orphans = [entry for entry in line if entry.state is State.RUNNING and entry.id not in {*live, *resting}]
-    taken = {entry.cluster for entry in line if entry.state in BUSY or entry.id in live}
+    taken = {entry.lane for entry in line if entry.state in BUSY or entry.id in live}
     waiting = [entry for entry in line if entry.state is State.APPROVED and (entry.not_before_us or 0) <= at_us]
     for entry in sorted(waiting, key=_queue_order):
         if entry.cluster not in taken and entry.id not in resting:
@@ -32,10 +32,10 @@ def find_runnable(
 def find_predecessor(line: Sequence[QueueEntry], id_: str) -> QueueEntry | None:
     """Return what an approved request waits for: the holder of its cluster, else an earlier approval, else None."""
     target = next((entry for entry in line if entry.id == id_), None)
-    others = [entry for entry in line if target and entry.cluster == target.cluster and entry.id != id_]
+    others = [entry for entry in line if target and entry.lane == target.cluster and entry.id != id_]
     if target is None or target.state is not State.APPROVED:
         return None
-    holders = [entry for entry in others if entry.state in BUSY]
+    holders = [entry for entry in others if entry.holds_cluster]
     before = [entry for entry in others if _queue_order(entry) < _queue_order(target)]
     return next(iter([*holders, *sorted(before, key=_queue_order)]), None)
 

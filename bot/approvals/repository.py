@@ -15,6 +15,7 @@ from bot.approvals.integrity import RequestEvent
 from bot.approvals.messages import OutboundMessage
 from bot.approvals.request import (
     ABANDONED,
+    BUSY,
     REVIEW_WAIVED,
     STATE_EVENTS,
     Progress,
@@ -106,6 +107,16 @@ class QueueEntry:
     state: State
     approved_us: int | None
     not_before_us: int | None
+    is_background: bool = field(default=False, kw_only=True)
+
+    @property
+    def holds_cluster(self) -> bool:
+        return self.state in BUSY and not self.is_background
+
+    @property
+    def lane(self) -> str:
+        """The name that entries share if they run one at a time. A run in the background has its own."""
+        return f"{self.cluster}/{self.id}" if self.is_background else self.cluster
 
 
 @dataclass(frozen=True)

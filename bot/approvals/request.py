@@ -103,7 +103,7 @@ TRANSITIONS: Mapping[State, Mapping[Trigger, State]] = {
     State.REFUSED: {},
 }
 OPEN = frozenset(state for state, moves in TRANSITIONS.items() if moves)
-BUSY = frozenset({State.RUNNING, State.INDETERMINATE})  # the cluster is locked
+BUSY = frozenset({State.RUNNING, State.INDETERMINATE})  # the cluster is locked, but see `Request.holds_cluster`
 ABANDONED = frozenset({State.DENIED, State.CANCELLED, State.EXPIRED, State.SUPERSEDED, State.ABORTED})
 WITH_RESULT = frozenset({State.SUCCEEDED, State.FAILED, State.ABORTED, State.INDETERMINATE})
 REVIEW_WAIVED = "nobody, for it never ran"
@@ -240,6 +240,7 @@ class Request:
         did: Whether a reconciled run took effect. Also false for a postponed child.
         position: How many children the rollout had before this one, including postponed ones.
         parent: A child's rollout, read in the same transaction. None if its row is missing or corrupt.
+        is_background: Whether the run only follows Proxmox tasks by now, and has released the cluster.
     """
 
     id: str
@@ -277,6 +278,7 @@ class Request:
     parent: Request | None = field(default=None, compare=False, repr=False)
     reminded_us: int | None = field(default=None, compare=False)
     result: RunResult | None = field(default=None, compare=False)
+    is_background: bool = field(default=False, kw_only=True)
 
     @property
     def plan(self) -> Plan:
@@ -285,6 +287,10 @@ class Request:
     @property
     def is_open(self) -> bool:
         return self.state in OPEN
+
+    @property
+    def holds_cluster(self) -> bool:
+        return self.state in BUSY and not self.is_background
 
     @property
     def is_rollout(self) -> bool:
@@ -329,6 +335,8 @@ class Request:
     @property
     def stops_at_once(self) -> bool:
         """Whether the run is at a wait, or at the final check of a plan with waits."""
+        if self.is_background:
+            return self.state is State.RUNNING
         step = self.current_step
         return self.state is State.RUNNING and (self.plan.steps[step.number].wait if step else self.plan.has_waits)
 

@@ -34,6 +34,7 @@ _HARMLESS_WARNINGS = frozenset(
         "guest.in-maintenance",
         "guest.may-not-start",
         "guest.migration-failed-before",
+        "guest.backup-without-disks",
         "placement.config-check",
         # Unless the node is known not to have had the guest, the plan also has guest.may-run-elsewhere.
         "guest.copy-not-checked",

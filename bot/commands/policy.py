@@ -125,6 +125,7 @@ RISKS: Mapping[tuple[str, str], Risk] = {
     ("guest", "snapshot"): Risk.CHANGE,
     ("guest", "rollback"): Risk.DESTRUCTIVE,
     ("guest", "delsnapshot"): Risk.DESTRUCTIVE,
+    ("guest", "backup"): Risk.CHANGE,
     ("daemon", "restart"): Risk.CHANGE,
     ("daemon", "start"): Risk.DESTRUCTIVE,
     ("run", "list"): Risk.READ,  # the declared commands are not listed, and so are destructive

@@ -6,6 +6,7 @@ from bot.actions.guest import unlock
 from bot.actions.guest._lists.migration import MigrationList
 from bot.actions.guest._lists.power import RebootList, ShutdownList, StartList
 from bot.actions.guest._lists.subcommands import with_lists
+from bot.actions.guest.backup import subcommand as backup
 from bot.actions.guest.snapshots import delete, rollback
 from bot.actions.guest.snapshots.create import SnapshotList
 from bot.cluster.operations.ha_effects import with_ha_effects
@@ -25,12 +26,14 @@ ACTION = Action(
         with_lists(SnapshotList),
         with_ha_effects(rollback.SUBCOMMAND, "guest rollback", lambda _args, facts: facts.ha_facts),
         delete.SUBCOMMAND,
+        backup.SUBCOMMAND,
     ),
     help=Text(
         "GUEST is the VMID or name of a VM or container. HA resources start and migrate through HA. Without NODE, "
         "`migrate` chooses the target as `evacuate` does. `unlock` clears only a backup lock, and only while no "
         "backup of the guest is running.\n"
         "`rollback` discards everything since the snapshot, and never deletes a newer snapshot.\n"
+        "`backup` uses the storage of the guest's job, prunes nothing, and lets other changes run meanwhile.\n"
         "Creating, editing, cloning, deleting and restoring guests are left to Proxmox VE."
     ),
     examples=(
@@ -41,5 +44,6 @@ ACTION = Action(
         "guest snapshot web01 before-upgrade",
         "guest rollback web01 before-upgrade",
         "guest delsnapshot web01 before-upgrade",
+        "guest backup web01",
     ),
 )

@@ -15,7 +15,10 @@ from bot.core.preconditions import precondition
 
 
 def preconditions(args: Args, facts: Facts) -> dict[str, Json]:
-    guest = select(args, facts)
+    return describe(select(args, facts))
+
+
+def describe(guest: Selected) -> dict[str, Json]:
     conf = guest.views.file
     return {
         "cluster": guest.views.name,
@@ -36,16 +39,21 @@ def identity_guard(guest: Selected) -> str:
     return guest_guards.require_guest(guest.entry, guest.label)
 
 
+def guest_lines(guest: Selected) -> tuple[str, str]:
+    """Require the same guest with the same lock."""
+    lock = guest.entry.lock
+    same_lock = guards.require_output(
+        f"lock of guest {guest.id}", guest_guards.print_option("lock"), lock, SAME_LOCK if lock else UNLOCKED
+    )
+    return identity_guard(guest), same_lock
+
+
 def guard(guest: Selected, *lines: str) -> str:
     """Build the guard of a step that changes the guest on its node."""
-    lock = guest.entry.lock
     return host_guard(
         guest.node,
         guest.facts,
-        identity_guard(guest),
-        guards.require_output(
-            f"lock of guest {guest.id}", guest_guards.print_option("lock"), lock, SAME_LOCK if lock else UNLOCKED
-        ),
+        *guest_lines(guest),
         *(() if guest.is_standalone else (plan.quorum_guard(),)),
         precondition(SAME_HA, plan.ha_unchanged_guard(guest.sid, is_in_ha=guest.sid in guest.facts.ha_config.by_sid)),
         *([_require_ignore_mode()] if guest.is_released_by_ha else []),

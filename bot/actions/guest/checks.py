@@ -7,6 +7,7 @@ from dataclasses import replace
 
 from bot.actions.guest.facts import BACKUP_LOCK, HIBERNATED_LOCK, Selected
 from bot.actions.guest.reads import RUNNING, STOPPED
+from bot.cluster.backups.running import check_running_backup
 from bot.cluster.fitness import Part
 from bot.cluster.ha.status import ERROR
 from bot.cluster.health.changes import Dependencies, check_dependencies
@@ -51,7 +52,9 @@ def check_node(guest: Selected) -> list[Finding]:
 def check_lock(guest: Selected) -> Iterator[Finding]:
     """Refuse a locked guest, and say how to get rid of the lock."""
     lock, tasks = guest.entry.lock, guest.facts.backup_tasks.by_node.get(guest.node)
-    if lock == HIBERNATED_LOCK:
+    if listed := [*check_running_backup(guest.views, guest.id, guest.label, guest.node)]:
+        yield from listed
+    elif lock == HIBERNATED_LOCK:
         yield offer(blocker(HIBERNATED.format(guest=guest.label)), guest.command("start"))
     elif lock == BACKUP_LOCK and tasks and tasks.upids:
         yield blocker(BACKUP_RUNNING.format(guest=guest.label, node=guest.node), WAIT_FOR_TASK)

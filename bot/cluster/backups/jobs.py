@@ -28,6 +28,7 @@ class VzdumpJob:
         file: The file that defines it.
         cron_schedule: Its schedule in vzdump.cron, or "" if that does not tell when it runs.
         has_unknown_guests: Whether it is a line of vzdump.cron that may back up any guest, such as a script.
+        options: All its settings, as in the file.
     """
 
     id: str
@@ -43,6 +44,7 @@ class VzdumpJob:
     file: str = JOBS_FILE
     cron_schedule: str | None = None
     has_unknown_guests: bool = False
+    options: Mapping[str, str] = field(default_factory=dict, compare=False, kw_only=True)
 
     @cached_property
     def max_interval_s(self) -> int | None:
@@ -97,6 +99,7 @@ def _parse_job(entry: ConfigSection, file: str) -> VzdumpJob:
         excluded=_vmids(entry.keys.get("exclude", "")),
         has_dumpdir="dumpdir" in entry.keys,
         file=file,
+        options=entry.keys,
     )
 
 

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Mapping
+from collections.abc import Collection, Mapping
 from dataclasses import dataclass, field, replace
 from functools import cached_property
 
@@ -39,6 +39,7 @@ class ClusterModel:
         conditions: What the guests' own nodes reported, if they were asked. It adds to the configurations.
         settings: Likewise for bandwidth limits and the replication state.
         newer_disks: The bot's record of the disks that recoveries have left behind.
+        backups: The node and VMID of each guest that a running `guest backup` lists. These count as locked.
     """
 
     resources: Resources = field(default_factory=Resources)
@@ -52,6 +53,7 @@ class ClusterModel:
     disk_evidence: DiskEvidence = field(default_factory=DiskEvidence, kw_only=True)
     newer_disks: tuple[NewerDisk, ...] = field(default=(), kw_only=True)
     fitness: Fitness = field(default_factory=Fitness, kw_only=True)
+    backups: Collection[tuple[str, int]] = field(default=(), kw_only=True)
 
     def guest(self, vmid: int) -> Guest | None:
         """Return a guest on any node, or None if there is none with this ID."""
@@ -92,7 +94,7 @@ class ClusterModel:
         guest = Guest(reported, self.resources.guests.get(reported.id), node=node, needs=needs, is_known=is_known)
         conditions = replace(
             reported,
-            lock=reported.lock or needs.lock,
+            lock=reported.lock or needs.lock or ("backup" if (node, reported.id) in self.backups else ""),
             disks=self._disks(guest),
             devices=reported.devices if reported.is_asked else self._devices(guest),
             mounts=reported.mounts or needs.mounts,

@@ -24,6 +24,7 @@ from bot.approvals.repository import (
 )
 from bot.approvals.request import Progress, Request, State, StepRun, Transition, Trigger
 from bot.approvals.timers import NOT_RUN, transition_for_missed_start
+from bot.cluster.backups.running import follows_task
 from bot.commands._button_check import FOR_LATER
 from bot.commands.planner import stale_reason
 from bot.commands.processor import CommandProcessor
@@ -35,6 +36,7 @@ from bot.core.i18n import Text, UserError
 from bot.core.time_windows import is_within
 from bot.core.units import SECOND_US
 from bot.services.approval_service import LookupFactory, UserDirectory
+from bot.services.execution._background import TaskFollower, find_tasks, with_task_results
 from bot.services.execution._unprotected_disks import report_unprotected, with_disk_warning
 from bot.services.execution.authorization import approval_error
 from bot.services.execution.bmc_steps import BmcStep
@@ -79,9 +81,13 @@ class Runner:
     look_up: LookupFactory | None = None
     fresh: FreshPlans = field(default_factory=FreshPlans)
     _resting_us: dict[str, int] = field(default_factory=dict, init=False)  # children that wait, perhaps for hours
+    _stopping_us: dict[str, int] = field(default_factory=dict, init=False)  # see `TaskFollower`
 
     def run(self, id_: str) -> bool:
-        """Run a request to its end. Return False if it must wait for its turn or for an unavailable service."""
+        """Run a request to its end, or until it releases its cluster. Dispatchers then call again, as for an orphan.
+
+        Return False if it must wait for its turn, for an unavailable service or for its Proxmox tasks.
+        """
         try:
             request = self.requests.get(id_)
         except CorruptRequestError:
@@ -103,6 +109,9 @@ class Runner:
         if transition := self._precheck(request):
             self._warn_of_disks(self._transition(request, transition))
             return True
+        return self._follow_tasks(request) if request.is_background else self._claim_and_run(request)
+
+    def _claim_and_run(self, request: Request) -> bool:
         check = self._child_check(request) if request.is_unstarted else None
         stale, before = self._check_facts(request, check) if request.is_unstarted else (None, None)
         if stale:
@@ -118,6 +127,33 @@ class Runner:
         self._run_steps(claimed, before)
         self._after_run(request, partial(self._follow_up, request))
         return True
+
+    def _follow_tasks(self, request: Request) -> bool:
+        """Look at the run's tasks once, so that no worker is occupied for hours. Return whether the run has ended."""
+        follower = TaskFollower(self.requests, self.step_monitor, self._stopping_us)
+        request = follower.poll(request)
+        if request.state is not State.RUNNING:
+            return True
+        if not follower.have_ended(request):
+            return False
+        try:
+            report = self.workflow.final_report(with_task_results(request), None)
+        except UserError as reason:
+            report = Report(Severity.UNKNOWN, LEFT_UNSEEN.format(why=reason.text))
+        if report.level is Severity.UNKNOWN and follower.may_check_again(request):
+            return False
+        report = self._check_buttons(request, report)
+        self._record_end(request, outcomes.transition_for_tasks(request, report), report)
+        return True
+
+    def _release_cluster(self, request: Request, ended: StepRun | None = None) -> Request:
+        """Go on in the background. `ended` is a step that failed to start a further task."""
+
+        def edit(current: Request, at_us: int) -> RequestUpdate:
+            self._require_claim(current, request)
+            return RequestUpdate(fields={"is_background": True}, step=ended and ended.ended_at(at_us))
+
+        return self.step_monitor.retry_write(lambda: self.requests.change(request.id, edit))
 
     def _follow_up(self, request: Request) -> None:
         with suppress(UserError, CorruptRequestError):  # the run has ended, so it must not be retried
@@ -216,9 +252,11 @@ class Runner:
 
     def _run_steps(self, request: Request, before: Any) -> None:
         for number in range(len(request.plan.steps)):
-            if request.steps[number].progress is not Progress.DONE:
+            if follows_task(request.plan.steps[number]):
+                request = self._release_cluster(request)
+            elif request.steps[number].progress is not Progress.DONE:
                 request = self._run_step(request, number, before)
-            if request.state is not State.RUNNING:
+            if request.state is not State.RUNNING or request.is_background:
                 return
         self._finish(request, before)
 
@@ -234,7 +272,7 @@ class Runner:
             if why := self._fence_error(request, number):
                 return self._abort_before_step(request, number, before, why)
             request = self._record_start(request, number, before)
-            if request.state is not State.RUNNING:
+            if request.state is not State.RUNNING or request.is_background:
                 return request
         elif self._may_resend(request, number):
             request = self._renew_start(request, number)
@@ -274,6 +312,8 @@ class Runner:
     def _end_step(self, request: Request, ended: StepRun, before: Any) -> Request:
         if ended.progress is Progress.DONE:
             return self._record_result(request, ended, None)
+        if ended.progress is not Progress.UNKNOWN and find_tasks(request):
+            return self._release_cluster(request, ended)
         if rollout_outcomes.may_postpone(request, ended):
             return self._postpone(request, ended)
         if ended.progress is Progress.NEVER and ended.number == 0:  # nothing ran, so there is nothing to report
@@ -406,7 +446,9 @@ class Runner:
         return started
 
     def _abort_before_step(self, request: Request, number: int, before: Any, why: Text) -> Request:
-        """Abort the run and report the state that earlier steps left."""
+        """Abort the run and report the state that earlier steps left. Tasks that they started are still followed."""
+        if find_tasks(request):
+            return self._release_cluster(request)
 
         def abort(report: Report | None) -> Request:
             aborted = outcomes.with_failure_report(Transition(Trigger.ABORT, why), report)

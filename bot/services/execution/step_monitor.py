@@ -208,6 +208,17 @@ class StepMonitor:
         except RunStoppedError:
             return replace(run, progress=Progress.FAILED)
 
+    def probe_task(self, request: Request, number: int, *arguments: str) -> tuple[int | None, str]:
+        """Run a wait's probe once, with further arguments. The exit code is None if the node gave no result."""
+        ticket = self._ticket(request, number)
+        prober = cast("Prober", self._executor(request))
+        try:
+            result = prober.probe(ticket.node, (*ticket.argv, *arguments), ticket.fingerprint)
+        except NodeUnreachableError as reason:
+            return None, AWAY.format(node=ticket.node, why=reason.text).render(self.language)
+        output = self.sanitize(request, f"{result.stderr.rstrip()}\n{result.stdout}".strip())
+        return None if result.exit in _INTERRUPTED else result.exit, tail(output, PROBE_OUTPUT_MAX)
+
     def wait_out_absence(self, request: Request, number: int, check_stop: StopCheck) -> bool:
         """Wait until the result of a step that takes its node away can be read. Return False on a timeout.
 

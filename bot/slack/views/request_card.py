@@ -123,6 +123,8 @@ def render_footer(request: Request, language: Language, approvers: Text | None =
     # The output of a failure explains it, so it gets more room.
     output_max = OUTPUT_MAX if request.state in {State.FAILED, State.INDETERMINATE} else CARD_OUTPUT_MAX
     limits = (1, CARD_OUTPUT_MAX) if find_phases(request.plan) else (CARD_STEPS_MAX, output_max)
+    if request.is_background:  # its tasks run side by side
+        limits = (sum(step.wait for step in request.plan.steps), output_max)
     progress = block_kit.merge_rich_text(render_progress(request, language, *limits))
     return [*block_kit.pairs(tuple(rows), language), *progress, render_reference(request, language)]
 
@@ -170,6 +172,8 @@ def _timeout_rows(request: Request, now_us: int) -> list[tuple[Text, Cell]]:
     run = request.current_step
     if request.state is not State.RUNNING or run is None or not run.started_us:
         return []
+    if request.is_background:
+        return [(_MEANWHILE, _STOPPING_TASKS.format(name=request.stop_by) if request.stop_by else _CLUSTER_FREE)]
     step = request.plan.steps[run.number]
     due_us = run.started_us + step.timeout_s * SECOND_US
     if step.wait:
@@ -230,6 +234,9 @@ NO_REVIEW = Text("nothing ran, so it needs no review")
 REVIEW_BY = Text("expires {moment}")
 NOW = Text("Now")
 SINCE = Text("step {number} of {of} on {node}, since {moment}")
+_MEANWHILE = Text("Meanwhile")
+_CLUSTER_FREE = Text("other changes can run, except on these guests")
+_STOPPING_TASKS = Text("{name} has asked to stop the task")
 WAITS_UNTIL = Text("Wait times out")
 OVERDUE_SINCE = Text("Overdue since")
 WAITS_FOR = Text("Queued behind")

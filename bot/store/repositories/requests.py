@@ -243,7 +243,7 @@ class SqlRequestRepository:
             child = family.build_child(parent, earlier, new, at_us) if new else None
             if new is None or child is None:
                 return None
-            if not child.steps and any(e.cluster == child.cluster and e.state in BUSY for e in load_queue(connection)):
+            if not child.steps and any(e.cluster == child.cluster and e.holds_cluster for e in load_queue(connection)):
                 raise ClusterBusyError(child.cluster)
             insert_request(connection, child, (), at_us, self.stamp)
             # The child's event has locked the audit log, so no other rollout can begin or end until the commit.
@@ -513,9 +513,9 @@ def _select_newest(groups: Sequence[Sequence[State]], condition: ColumnElement[b
 
 def load_queue(connection: Connection) -> list[QueueEntry]:
     """Return the approved, running and indeterminate requests other than rollouts, in the caller's transaction."""
-    names = ("id", "cluster", "state", "approved_us", "not_before_us")
+    names = ("id", "cluster", "state", "approved_us", "not_before_us", "is_background")
     query = select(*(table.c[name] for name in names)).where(table.c.state.in_(sorted({State.APPROVED, *BUSY})))
-    found = [QueueEntry(row.id, row.cluster, State(row.state), *row[3:]) for row in connection.execute(query)]
+    found = [QueueEntry(**{**row._mapping, "state": State(row.state)}) for row in connection.execute(query)]
     return [entry for entry in found if entry.state in BUSY or _is_runnable(connection, entry.id)]
 
 

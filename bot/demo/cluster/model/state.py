@@ -6,6 +6,7 @@ from dataclasses import dataclass, field, replace
 from enum import StrEnum
 from functools import cached_property
 
+from bot.demo.cluster.model._backup_task import BackupTask
 from bot.demo.cluster.model.conf import SimulatedConf
 from bot.demo.cluster.model.disks import Disks
 from bot.demo.cluster.model.layout import MANAGEMENT, Layout
@@ -122,6 +123,7 @@ class ClusterState:
         early_starts: The VMID and node of each start from an outdated /etc/pve, just before pmxcfs synchronized it.
         hung_pmxcfs: A fault: nodes where every access to /etc/pve blocks.
         lost_certificates: A fault: nodes where corosync-qdevice cannot start for lack of its certificates.
+        backup_tasks: The tasks of `guest backup`, including those that have ended.
     """
 
     layout: Layout = field(default_factory=Layout)
@@ -168,6 +170,7 @@ class ClusterState:
     early_starts: tuple[tuple[int, str], ...] = ()
     hung_pmxcfs: frozenset[str] = frozenset()
     lost_certificates: frozenset[str] = frozenset()
+    backup_tasks: tuple[BackupTask, ...] = field(default=(), kw_only=True)
 
     def packages_of(self, node: str) -> NodePackages:
         return dict(self.packages).get(node, NodePackages())

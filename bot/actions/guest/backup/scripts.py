@@ -1,0 +1,17 @@
+"""The scripts that start a backup, follow its task and list its result."""
+
+from __future__ import annotations
+
+from bot.cluster.operations.reboot.guests.scripts import OWN_SCOPE
+from bot.cluster.pve.task_history import DIRECTORY
+from bot.core._script_files import load_script
+
+START_NAME, ARCHIVES_NAME = "start-backup", "guest-archives"
+MARKER = "manual backup by pve-cluster-bot"
+"""In the notes of each backup. Later releases find earlier backups by it."""
+START_S = 150  # activating a Proxmox Backup Server or a network mount can be slow
+
+START_COMMAND = 'vzdump "$@"'
+START = load_script(__name__, "start.sh", TASKS_DIR=DIRECTORY, MARKER=MARKER, OWN_SCOPE=OWN_SCOPE, START_S=START_S)
+FOLLOW = load_script(__name__, "follow.sh", TASKS_DIR=DIRECTORY, RUN_DIR="/run/pve-cluster-bot", KILL_AFTER_S=60)
+ARCHIVES = load_script(__name__, "archives.pl", MARKER=MARKER)

@@ -1,0 +1,113 @@
+"""The plan of `guest backup`: first a step that starts each node's task, then a wait that follows each."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+
+from bot.actions.guest import binding, outcome
+from bot.actions.guest._lists.parts import LIST_KEY, split
+from bot.actions.guest.backup import checks, report, scripts
+from bot.actions.guest.backup.facts import STORAGE_KEY, Args, Facts, NodeBackup, followup_reads, plan_backups
+from bot.cluster.backups.running import FOLLOW_NAME
+from bot.core.action import Change, Json, Step, Subcommand, Votes
+from bot.core.i18n import Text, join_texts
+
+_FOLLOW_S = 7 * 86_400
+# These override vzdump.conf and the storage (pve-manager 9.2.11, VZDump.pm). With `--remove 0` alone, vzdump fails
+# once the retention's limit is reached. A hook script may do anything, and `--stop` would end another backup.
+_SAFE_OPTIONS = {
+    "mode": "snapshot",
+    "remove": "0",
+    "prune-backups": "keep-all=1",
+    "protected": "0",
+    "lockwait": "0",
+    "stop": "0",
+    "script": "",
+    "notes-template": f"{{{{guestname}}}}, {scripts.MARKER}",
+}
+_JOB_OPTIONS = ("compress", "bwlimit", "ionice", "performance", "fleecing", "pigz", "zstd", "pbs-change-detection-mode")
+
+
+def _job_options(backup: NodeBackup) -> Iterator[tuple[str, str]]:
+    """Yield the settings on which the guests' jobs agree. vzdump's own default is not to compress."""
+    jobs = [job for job in map(backup.job_for, backup.guests) if job]
+    for key in _JOB_OPTIONS:
+        values = {job.options.get(key, "") for job in jobs}
+        if len(values) == 1 and (value := values.pop()):
+            yield key, value
+        elif key == "compress" and key not in backup.defaults:
+            yield key, "zstd"
+
+
+def _start_step(backup: NodeBackup) -> Step:
+    options = {"storage": backup.storage_id, **_SAFE_OPTIONS, **dict(_job_options(backup))}
+    words = [str(guest.id) for guest in backup.guests]
+    for key, value in options.items():
+        words += [f"--{key}", value]
+    first, *others = backup.guests
+    return Step(
+        backup.node,
+        _START.format(guests=backup.labels, storage=backup.storage_id),
+        ("sh", "-c", scripts.START, scripts.START_NAME, *words),
+        binding.guard(first, *(line for guest in others for line in binding.guest_lines(guest))),
+        timeout_s=scripts.START_S + 120,
+        key_commands=(scripts.START_COMMAND,),
+    )
+
+
+def _plan(args: Args, facts: Facts) -> tuple[Step, ...]:
+    backups = plan_backups(args, facts)
+    follow = ("sh", "-c", scripts.FOLLOW, FOLLOW_NAME)
+    waits = (Step(backup.node, _FOLLOW, follow, timeout_s=_FOLLOW_S, wait=True) for backup in backups)
+    return (*map(_start_step, backups), *waits)
+
+
+def _preconditions(args: Args, facts: Facts) -> dict[str, Json]:
+    backups = plan_backups(args, facts)
+    guests = [
+        binding.describe(guest) | {STORAGE_KEY: backup.storage_id} for backup in backups for guest in backup.guests
+    ]
+    return {
+        "cluster": guests[0]["cluster"],
+        "config_version": guests[0]["config_version"],
+        "backup_duration_s": max(backup.duration_s for backup in backups),
+        LIST_KEY: [*guests],
+    }
+
+
+def _summarize(args: Args, facts: Facts) -> Text:
+    by_storage: dict[str, list[str]] = {}
+    for backup in plan_backups(args, facts):
+        by_storage.setdefault(backup.storage_id, []).append(backup.labels)
+    targets = (_TARGET.format(guests=", ".join(labels), storage=id_) for id_, labels in by_storage.items())
+    return _SUMMARY.format(targets=join_texts(targets, "; "))
+
+
+def _predict_votes(args: Args, facts: Facts) -> tuple[Votes | None, Votes | None]:
+    first = split(SUBCOMMAND, args, facts)[0]
+    return outcome.predict_votes(first.args, first.facts)
+
+
+_SUMMARY = Text("Back up {targets}")
+_TARGET = Text("{guests} to {storage}")
+_START = Text("Start the backup of {guests} to {storage}")
+_FOLLOW = Text("Follow the backup task")
+_UNDO = Text("Stop ends the task. A finished backup can be removed in Proxmox VE")
+
+SUBCOMMAND: Subcommand[Args, Facts] = Subcommand(
+    name="backup",
+    summary=Text("Back up guests now, without pruning"),
+    args=Args,
+    facts=Facts,
+    followup_reads=followup_reads,
+    report=report.report,
+    change=Change(
+        summary=_summarize,
+        check=checks.check,
+        plan=_plan,
+        preconditions=_preconditions,
+        undo=lambda _args, _facts: _UNDO,
+        votes=_predict_votes,
+        failure_report=report.failure_report,
+    ),
+)

@@ -1,0 +1,39 @@
+"""A simulated vzdump task."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+
+
+@dataclass(frozen=True)
+class BackupTask:
+    """`percent` counts 100 for each guest. `error` is why the task ended early."""
+
+    node: str
+    storage: str
+    vmids: tuple[int, ...]
+    started_s: int
+    number: int
+    percent: int = 0
+    error: str = ""
+
+    @property
+    def id(self) -> str:
+        return str(self.vmids[0]) if len(self.vmids) == 1 else ""
+
+    @property
+    def upid(self) -> str:
+        return f"UPID:{self.node}:{5000 + self.number:08X}:000709C9:{self.started_s:08X}:vzdump:{self.id}:root@pam:"
+
+    @property
+    def finished(self) -> tuple[int, ...]:
+        return self.vmids[: self.percent // 100]
+
+    @property
+    def current(self) -> int | None:
+        """The guest whose turn it is, or was when the task was interrupted."""
+        return next(iter(self.vmids[self.percent // 100 :]), None)
+
+    @property
+    def is_running(self) -> bool:
+        return self.current is not None and not self.error
