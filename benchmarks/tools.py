@@ -11,6 +11,7 @@ from dataclasses import dataclass, replace
 from benchmarks.figure import Figure
 from bot.demo.cluster.model import pmxcfs
 from bot.demo.cluster.model.guests import NFS, GuestSpec
+from bot.demo.cluster.model.pve import GuestSnapshot
 from bot.demo.cluster.model.state import ClusterState, Layout
 from bot.demo.cluster.workloads import with_shared_disks
 from tests.support.tool_counter import Round, list_rounds
@@ -25,7 +26,11 @@ GUEST_CASES = {
     "reboot": (_SINGLE_AND_LIST, 0),
     "migrate": (_SINGLE_AND_LIST, 3),
     "unlock": (_SINGLE, 0),
+    "snapshot": (_SINGLE_AND_LIST, 0),
+    "rollback": (_SINGLE, 1),  # lists the backups
+    "delsnapshot": (_SINGLE, 0),
 }
+_SNAPSHOT, _TAKE_SNAPSHOT = "first", ("rollback", "delsnapshot")
 _NODE_LIMITS = {"reboot": 11, "update": 15}
 _FORCED_CASES = {"shutdown": _SINGLE, "reboot": {"VM": (_VM,), "HA VM": (_HA_VM,)}}
 
@@ -52,7 +57,8 @@ class Case:
 def cases() -> Iterator[Case]:
     for subcommand, (guests, limit) in GUEST_CASES.items():
         for kind, vmids in guests.items():
-            yield Case(f"guest {subcommand}, {kind}", f"guest {subcommand} {','.join(map(str, vmids))}", limit)
+            line = f"guest {subcommand} {','.join(map(str, vmids))} {_SNAPSHOT if subcommand in _TAKE_SNAPSHOT else ''}"
+            yield Case(f"guest {subcommand}, {kind}", line.rstrip(), limit)
     for subcommand, guests in _FORCED_CASES.items():
         for kind, (vmid,) in guests.items():
             yield Case(f"guest {subcommand} --force, {kind}", f"guest {subcommand} {vmid} --force", 0)
@@ -71,11 +77,15 @@ def _cluster(line: str) -> ClusterState:
     kinds = {_VM: "qemu", _CT: "lxc", _HA_VM: "qemu", _HA_CT: "lxc", _OTHER_VM: "qemu"}
     guests = tuple(GuestSpec(vmid, kind, f"guest{vmid}", "pve02", runs, NFS) for vmid, kind in kinds.items())
     layout = with_shared_disks(Layout(nodes=("pve01", "pve02", "pve03"), has_qdevice=False, guests=guests))
+    if "snapshot" in line or "rollback" in line:
+        layout = replace(layout, guests=tuple(replace(guest, storage="local-lvm") for guest in layout.guests))
     wanted = "started" if runs else "stopped"
     resources = f"vm: {_HA_VM}\n\tstate {wanted}\n\nct: {_HA_CT}\n\tstate {wanted}\n\n"
     state = ClusterState(replace(layout, files=(*layout.files, ("ha/resources.cfg", resources))))
     if line.startswith("guest unlock"):
         return pmxcfs.write(state, "pve02", locks=tuple((vmid, "backup") for vmid in kinds))
+    if line.endswith(_SNAPSHOT):
+        return pmxcfs.write(state, "pve02", snapshots=tuple(GuestSnapshot(vmid, _SNAPSHOT, 1) for vmid in kinds))
     return state
 
 

@@ -298,13 +298,16 @@ class FactCollector:
         """Read `PerNode` fields from all nodes, other fields from one node, then the follow-ups from `followup_reads`.
 
         If the facts include a `ConfigDigest`, nodes with the same /etc/pve share one read of each cluster-wide fact.
-        Their class can limit that to the facts in its `_SHARED_FACTS`.
+        Their class can limit that to the facts in its `_SHARED_FACTS`. It can also name, in `_UNREAD_IN_RESULTS`,
+        the groups of `PerNode` fields that only its checks use.
 
         Raises:
             UserError: A selected node is not in the cluster.
             NodeUnreachableError: No node could provide a single-node fact.
         """
-        initial = [kind for _, kind, is_followup in declared_fields(facts) if not is_followup]
+        declared = [(path, kind) for path, kind, is_followup in declared_fields(facts) if not is_followup]
+        unread_groups = getattr(facts, "_UNREAD_IN_RESULTS", ()) if self.approved else ()
+        initial = [kind for path, kind in declared if path.partition(".")[0] not in unread_groups]
         per_node = {kind: get_args(kind)[0] for kind in initial if get_origin(kind) is PerNode}
         if per_node and self.is_for_change:
             per_node |= facts_for_change(per_node)
@@ -315,7 +318,7 @@ class FactCollector:
             self.clocks = found.get(PerNode[Clock], NOT_QUERIED)
         order = self._responsive_first(found)
         found |= {kind: self._read_single(kind, order) for kind in dict.fromkeys(initial) if kind not in per_node}
-        gathered = _build(facts, found)
+        gathered = _build(facts, {kind: PerNode({}, {}) for _, kind in declared} | found)
         if measures != NO_MEASURES or measures.back_from_power_off or self.fitness.faults or self.fitness.hang:
             gathered = _with_measures(gathered, measures, self.fitness)
         gathered = self._gather_followups(gathered, followup_reads)

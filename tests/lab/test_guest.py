@@ -104,3 +104,17 @@ def test_a_guest_replaced_after_approval_is_left_alone(lab: Lab, bot: ChangeDriv
 def test_a_start_that_exits_with_0_and_does_nothing_fails(lab: Lab, bot: ChangeDriver) -> None:
     with stub_tool(NODE, "qm", f'[ "$1" = start ] || exec {REAL} qm "$@"')(lab):
         assert_state(bot.change("guest start 101"), State.FAILED)
+
+
+def test_a_snapshot_is_taken_rolled_back_to_and_deleted(lab: Lab, bot: ChangeDriver) -> None:
+    assert_state(bot.change("guest snapshot 100 first --reason upgrade"), State.SUCCEEDED)
+    assert "through pve-cluster-bot: upgrade" in run(lab, NODE, f"cat {VM}")
+    run(lab, NODE, f"config=$(sed '1s/.*/name: renamed/' {VM}) && echo \"$config\" >{VM}")
+    before = status(lab, "qm status 100")["pid"]
+
+    assert_state(bot.change("guest rollback 100 first"), State.SUCCEEDED)
+    assert "renamed" not in run(lab, NODE, f"cat {VM}")
+    assert status(lab, "qm status 100")["pid"] != before
+
+    assert_state(bot.change("guest delsnapshot 100 first"), State.SUCCEEDED)
+    assert "first" not in run(lab, NODE, f"cat {VM}")

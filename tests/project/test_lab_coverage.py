@@ -25,6 +25,7 @@ SERVICE = "test_corosync_service.py::test_stopped_node_leaves_ring_and_rejoins_o
 PATCH_DAY = "test_patch_day.py::test_three_nodes_are_updated_and_rebooted_in_turn"
 RECOVERY = "test_patch_recovery.py"
 GUEST_POWER = "test_guest.py::test_guests_are_started_rebooted_and_shut_down"
+SNAPSHOTS = "test_guest.py::test_a_snapshot_is_taken_rolled_back_to_and_deleted"
 REPLICATION = "test_recover.py::test_replication_is_disabled_and_resumed_after_a_plain_recovery"
 # For a change that is not listed, any test in test_ACTION.py can serve.
 GOOD_PATHS = {
@@ -57,6 +58,9 @@ GOOD_PATHS = {
     ("guest", "reboot"): GUEST_POWER,
     ("guest", "migrate"): "test_guest.py::test_a_guest_migrates_alone",
     ("guest", "unlock"): "test_guest.py::test_a_backup_lock_is_cleared_only_while_no_backup_runs",
+    ("guest", "snapshot"): SNAPSHOTS,
+    ("guest", "rollback"): SNAPSHOTS,
+    ("guest", "delsnapshot"): SNAPSHOTS,
     ("ha", "add"): KEPT,
     ("ha", "set"): KEPT,
     ("ha", "remove"): KEPT,

@@ -65,6 +65,8 @@ class MigrateArgs(Args):
 
 @dataclass(frozen=True, kw_only=True)
 class Facts(guests.Facts):
+    _UNREAD_IN_RESULTS: ClassVar = ("health",)  # half of the first round
+
     index: PerNode[GuestIndex]
     states: PerNode[GuestState] = NOT_QUERIED
     processes: PerNode[GuestProcess] = NOT_QUERIED

@@ -7,16 +7,30 @@ from bot.commands.gather import FactCollector
 from bot.commands.parser import parse
 from bot.demo.cluster.model import pmxcfs
 from bot.demo.cluster.model.defects import NONE
+from bot.demo.cluster.model.pve import GuestSnapshot
 from bot.demo.cluster.simulated import SimulatedCluster
 from tests.actions.patch_day.harness import PLAIN
 from tests.support.simulated_nodes import SimulatedNodes
 
-LINES = ("guest start 101", "guest shutdown 100", "guest reboot 102", "guest migrate 100 pve02", "guest unlock 200")
+LINES = (
+    "guest start 101",
+    "guest shutdown 100",
+    "guest reboot 102",
+    "guest migrate 100 pve02",
+    "guest unlock 200",
+    "guest snapshot 100",
+    "guest rollback 100 first",
+    "guest delsnapshot 100 first",
+)
 
 
 def gather_facts(line):
     state = replace(PLAIN, layout=replace(PLAIN.layout, cluster="pve-lab"))
-    cluster = SimulatedCluster(pmxcfs.write(state, "pve01", locks=((200, "backup"),)), defects=NONE, pace=0)
+    cluster = SimulatedCluster(
+        pmxcfs.write(state, "pve01", locks=((200, "backup"),), snapshots=(GuestSnapshot(100, "first", 1_798_813_269),)),
+        defects=NONE,
+        pace=0,
+    )
     command = parse(line, load_actions())
     collector = FactCollector(SimulatedNodes(cluster))
     return collector.gather(command.verb.facts, lambda facts: command.verb.followup_reads(command.args, facts))

@@ -5,6 +5,7 @@ from dataclasses import replace
 import pytest
 
 from bot.actions.guest import scripts
+from bot.cluster.corosync.log import CorosyncLog
 from bot.cluster.pve.task_history import DIRECTORY, TaskHistory
 from bot.commands.aliases import expand_alias
 from bot.core.action import Severity
@@ -289,3 +290,13 @@ def test_a_direct_shutdown_does_not_run_once_ha_is_armed_again():
 
 def test_ha_still_controls_the_guests_of_a_node_in_maintenance():
     assert ask("guest shutdown 100", ignored_by_ha("vm:100", asked=("pve01",))).finding("guest.ha-disarmed").blocks
+
+
+def test_a_result_skips_the_reads_that_only_the_card_needs(monkeypatch):
+    day = PatchDay()
+    plan = day.plan("guest start 101")
+    assert all(map(day.run_step, plan.steps))
+    asked, ask_nodes = set(), SimulatedNodes.ask
+    monkeypatch.setattr(SimulatedNodes, "ask", lambda nodes, calls: asked.update(calls) or ask_nodes(nodes, calls))
+    assert day.processor.final_report(plan, None).level is Severity.GOOD
+    assert CorosyncLog.ARGV not in {call.argv for call in asked}

@@ -17,6 +17,10 @@ def run(tool: str, kind: str, args: list[str], show_all) -> int | None:
         from .migration import migrate
 
         return migrate(tool, kind, args[1:])
+    elif subcommand in {"snapshot", "rollback", "delsnapshot"}:
+        from . import snapshots
+
+        snapshots.run(subcommand, own_guest(args[1], kind), args[2], args[3:])
     elif subcommand == "status" and args[2:] == ["--verbose"]:
         _verbose_status(own_guest(args[1], kind))
     elif subcommand in VERBS and len(args) > 1:
