@@ -23,7 +23,7 @@ from bot.demo.cluster.program import ProcessOutput
 from bot.demo.cluster.simulated import SimulatedCluster
 from tests.support.perl_tools import TOOL_NAMES
 
-_TEXT_TOOLS = "awk cat cut date env grep head mktemp mv rm sed sh sort tail tee timeout tr wc xargs"
+_TEXT_TOOLS = "awk cat cut date env grep head mktemp mv rm sed seq sh sort tail tee timeout tr wc xargs"
 _NODE_PATH = re.compile(r"(?<![\w/@])(?=/(?:etc|proc|run|sys|var)/)")
 _WRITTEN = re.compile(r"/etc/pve/(?!local/|.*[.](pem|key)$)")
 # Each stand-in reports its command line, then runs the reply, which arrives as a shell script.
@@ -44,6 +44,7 @@ class ScriptNode:
         self._cluster = SimulatedCluster(state, defects=NONE, pace=0)
         self._node = node
         self._boots = 0
+        self._tasks = ""
 
     def run(self, argv):
         """Return the result of a command, and the command lines of the stand-ins that it started."""
@@ -93,6 +94,8 @@ class ScriptNode:
                 return ProcessOutput()
             case ("pvesh", "get", path, *_) if path.endswith(("/migrate", "/replication")):
                 return ProcessOutput("{}\n")
+            case ("pvesh", "get", path, *_) if path.endswith("/content"):
+                return ProcessOutput("[]\n")
         return self._change(argv) or self._cluster.run(self._node, argv)
 
     def _change(self, argv):
@@ -103,6 +106,13 @@ class ScriptNode:
                 return self._write(power=pve.power_with({int(vmid): subcommand not in {"shutdown", "stop"}}))
             case ("qm" | "pct", "unlock", _):
                 return self._write(locks=())
+            case ("qm" | "pct", "snapshot" | "delsnapshot", *_):
+                return ProcessOutput()
+            case ("qm" | "pct", "rollback", vmid, _):
+                self._tasks += f"UPID:{self._node}:1:1:1:qmrollback:{vmid}:root@pam: 1 1 OK\n"
+                return self._change(("qm", "stop", vmid))
+            case ("ha-manager", "crm-command", "stop", sid, _):
+                return self._simulate(("ha-manager", "set", sid, "--state", "stopped"))
             case ("ha-manager", "migrate", sid, target):
                 return self._simulate(request_migration(target, [sid]))
             case ("qm" | "pct", "migrate", *_) | ("ha-manager", "set" | "crm-command", *_):
@@ -155,7 +165,7 @@ class ScriptNode:
             else:
                 files[f"/sys/fs/cgroup/lxc/{vmid}/cgroup.events"] = "populated 1\nfrozen 0\n"
                 sockets += f"0: 00000002 00000000 00010000 0001 01 {pid} @/var/lib/lxc/{vmid}/command\n"
-        return files | {"/proc/net/unix": sockets}
+        return files | {"/proc/net/unix": sockets, "/var/log/pve/tasks/active": self._tasks}
 
 
 def _install_programs(root):
@@ -164,6 +174,7 @@ def _install_programs(root):
     for tool in _TEXT_TOOLS.split():
         (root / "bin" / tool).symlink_to(shutil.which(tool))
     (root / "bin/sleep").symlink_to(shutil.which("true"))
+    (root / "bin/pgrep").symlink_to(shutil.which("false"))
     stand_in = root / "stand-in"
     stand_in.write_text(_STAND_IN.format(root=root, mkfifo=shutil.which("mkfifo"), perl=shutil.which("perl")))
     stand_in.chmod(0o755)

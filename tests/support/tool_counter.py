@@ -18,7 +18,9 @@ from tests.support.simulated_nodes import SimulatedNodes
 
 _MENTION = re.compile(rf"(?:(?<![\w./-])|(?<=bin/))(?:{'|'.join(TOOL_NAMES)})(?![\w./-]|\|\w)")
 _LOADS_PVE = re.compile(r"(?:-M|\buse |\brequire )PVE::")
-_CHANGE = re.compile(r"(qm|pct) (start|shutdown|reboot|stop|reset|migrate|unlock)|ha-manager (set|migrate|crm-command)")
+_CHANGE = re.compile(
+    r"(qm|pct) (start|shutdown|reboot|stop|reset|migrate|unlock|(del)?snapshot|rollback)|ha-manager (set|migrate|crm-command)"
+)
 
 
 @dataclass(frozen=True)

@@ -233,11 +233,12 @@ def _summarize(args: _Args, facts: Facts) -> Text:
     return _SUMMARY.format(guest=guest.label, node=guest.node, name=args.snapshot)
 
 
-def _report(args: _Args, _before: Facts, after: Facts) -> Report:
+def _report(args: _Args, before: Facts, after: Facts) -> Report:
     rollback = _Rollback.select(args, after)
     subject, guest = rollback.subject, rollback.subject.guest
-    ran = after.approved.get("guest_status") != STOPPED
-    has_old_process = ran and guest.state is not None and guest.state.pid == after.approved.get("guest_pid")
+    approved = after.approved or _preconditions(args, before)
+    ran = approved.get("guest_status") != STOPPED
+    has_old_process = ran and guest.state is not None and guest.state.pid == approved.get("guest_pid")
     if guest.entry.lock == _ROLLBACK_LOCK:
         return subject.conclude(args.snapshot, _RUNS, is_done=False, failure=_HALF_DONE)
     if has_old_process or subject.listed.current.options.get("parent") != args.snapshot:
