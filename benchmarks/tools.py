@@ -27,7 +27,7 @@ GUEST_CASES = {
     "migrate": (_SINGLE_AND_LIST, 3),
     "unlock": (_SINGLE, 0),
     "snapshot": (_SINGLE_AND_LIST, 0),
-    "rollback": (_SINGLE, 1),  # lists the backups
+    "rollback": (_SINGLE, 4),  # one listing of backups for each storage, side by side
     "delsnapshot": (_SINGLE, 0),
 }
 _SNAPSHOT, _TAKE_SNAPSHOT = "first", ("rollback", "delsnapshot")

@@ -12,6 +12,8 @@ from typing import Any, Protocol, get_args, get_origin, runtime_checkable
 
 from bot.cluster._node_faults import NodeEvidence, facts_for_change
 from bot.cluster.fitness import Fitness
+from bot.cluster.ha.config import HaResources
+from bot.cluster.ha.status import Ha
 from bot.cluster.health.reads import is_reader_error
 from bot.cluster.host.clock import Clock
 from bot.cluster.measures import NO_MEASURES, OpenMeasures
@@ -313,6 +315,7 @@ class FactCollector:
             per_node |= facts_for_change(per_node)
         record, measures = self._load_record() if PerNode[Quorum] in per_node else (None, NO_MEASURES)
         found: dict[Any, Any] = self._read_per_node(per_node, getattr(facts, "_SHARED_FACTS", None))
+        self._confirm_missing_ha_status(found)
         if per_node:
             self.fitness = self._assess(NodeEvidence.from_reads(found))
             self.clocks = found.get(PerNode[Clock], NOT_QUERIED)
@@ -351,6 +354,16 @@ class FactCollector:
         self._read_missing(reads, missing)
         found = {PerNode[fact]: read for fact, read in reads.items()}  # type: ignore[valid-type]
         return self._gather_followups(_build(facts, found), followup_reads)
+
+    def _confirm_missing_ha_status(self, reads: dict[Any, Any]) -> None:
+        """Read manager_status again if HA is in use: it is missing for a moment whenever the CRM replaces it."""
+        statuses = reads.get(PerNode[Ha], NOT_QUERIED).by_node
+        resources = reads.get(PerNode[HaResources], NOT_QUERIED).by_node
+        missing = [node for node, config in resources.items() if config.by_sid and statuses.get(node) == Ha()]
+        if missing:
+            answers = self._read_each([(Ha, node, Ha.ARGV) for node in missing])
+            present = [parsed for _, parsed in answers if parsed.by_node]
+            reads[PerNode[Ha]] = _merged([reads[PerNode[Ha]], *present])
 
     def _assess(self, evidence: NodeEvidence) -> Fitness:
         if self.is_for_change and evidence.followup_reads():

@@ -13,8 +13,11 @@ sub text {
     sysread($file, my $text, 1 << 21) // die "$_[0]: $!\n";
     return $text;
 }
-## Read twice, in case the file was being replaced.
-sub json { eval { $decoder->decode(text($_[0])) } || $decoder->decode(text($_[0]) || "{}") }
+## While a file is being replaced, it is missing for a moment.
+sub json {
+    eval { $decoder->decode(text($_[0])) }
+        || do { select undef, undef, undef, 0.1; $decoder->decode(text($_[0]) || "{}") };
+}
 sub health { my $age = time - $_[0]; $age > 30 ? "old timestamp - dead?" : $age < -2 ? "detected time drift!" : "active" }
 my %homes = (text(".vmlist") || die "/etc/pve is not mounted\n") =~ /"(\d+)": *\{ *"node": *"([^"]+)"/g;
 my ($manager, %wanted) = json("ha/manager_status");

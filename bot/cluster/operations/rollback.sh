@@ -23,7 +23,7 @@ await_ha() {
     case $(state) in
       *" error") fail "HA could not stop $sid. It was not rolled back" ;;
       *" stopped") [ "$1" != stopped ] || return 0 ;;
-      *" ignored") grep -q "\"$sid\"" /etc/pve/ha/manager_status || return 0 ;;
+      *" ignored") ! manager=$(cat /etc/pve/ha/manager_status) || case $manager in *"\"$sid\""*) ;; *) return 0 ;; esac ;;
     esac
     [ "$(date +%s)" -lt "$deadline" ] || fail "HA has not set $sid to $1. It was not rolled back"
     sleep 1

@@ -6,9 +6,10 @@ import pytest
 
 from bot.actions.guest import scripts
 from bot.cluster.corosync.log import CorosyncLog
+from bot.cluster.ha.status import Ha
 from bot.cluster.pve.task_history import DIRECTORY, TaskHistory
 from bot.commands.aliases import expand_alias
-from bot.core.action import Severity
+from bot.core.action import CommandResult, Severity
 from bot.demo.cluster.model import pmxcfs
 from bot.demo.cluster.model.defects import NONE
 from bot.demo.cluster.model.state import ClusterState, Layout, Power
@@ -300,3 +301,18 @@ def test_a_result_skips_the_reads_that_only_the_card_needs(monkeypatch):
     monkeypatch.setattr(SimulatedNodes, "ask", lambda nodes, calls: asked.update(calls) or ask_nodes(nodes, calls))
     assert day.processor.final_report(plan, None).level is Severity.GOOD
     assert CorosyncLog.ARGV not in {call.argv for call in asked}
+
+
+def test_a_manager_status_that_is_being_replaced_is_read_again(monkeypatch):
+    day = PatchDay()
+    day.run("ha add 100")
+    rounds, ask_nodes = [], SimulatedNodes.ask
+
+    def ask_during_replacement(nodes, calls):
+        rounds.append(calls)
+        missing = CommandResult("pve01", 1, "", "cat: /etc/pve/ha/manager_status: No such file or directory\n")
+        answers = zip(calls, ask_nodes(nodes, calls), strict=True)
+        return [missing if call.argv == Ha.ARGV and len(rounds) == 1 else answer for call, answer in answers]
+
+    monkeypatch.setattr(SimulatedNodes, "ask", ask_during_replacement)
+    assert day.plan("guest shutdown 100").preconditions["by_ha"]

@@ -47,8 +47,7 @@ trap 'exit 1' TERM
 ha-manager set "$sid" --state ignored
 deadline=$(($(date +%s) + {START_TIMEOUT_S}))
 while :; do
-  manager=$(cat /etc/pve/ha/manager_status)
-  case $manager in *"\\"$sid\\""*) ;; *) break ;; esac
+  ! manager=$(cat /etc/pve/ha/manager_status) || case $manager in *"\\"$sid\\""*) ;; *) break ;; esac
   [ "$(date +%s)" -lt "$deadline" ] || {{ echo "HA has not released $sid" >&2; exit 1; }}
   sleep {QUICK_POLL_S}
 done
