@@ -101,7 +101,7 @@ class PostgresDispatcher:
             live = self._jobs.active_request_ids(connection)
             now_us = clock_us(connection, self.attempts.now_us)
             for one in find_runnable(load_queue(connection), now_us, live, self.attempts.deferred_ids()):
-                self._jobs.put(connection, one.id, one.cluster)
+                self._jobs.put(connection, one.id, one.lane)
 
     def _keep_working(self) -> None:
         """Restart the worker whenever it exits, as it does when PostgreSQL goes down."""

@@ -7,6 +7,7 @@ COMMANDS = frozenset(
         ("guest", "snapshot"),
         ("guest", "start"),
         ("guest", "unlock"),
+        ("guest", "backup"),
         ("updates", "refresh"),
         ("pmxcfs", "backup"),
         ("audit", "export"),

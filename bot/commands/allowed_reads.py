@@ -7,6 +7,7 @@ from collections.abc import Iterator, Mapping
 from dataclasses import dataclass
 
 from bot.actions.guest import reads as guest_reads
+from bot.actions.guest.backup.reads import GuestArchives
 from bot.actions.logs.journal import Journal
 from bot.actions.qdevice import prepare
 from bot.actions.remove import ceph as ceph_removal
@@ -128,6 +129,7 @@ def _guest_reads() -> Iterator[AllowedRead]:
     yield AllowedRead(VolumeSnapshots, VolumeSnapshots.argv(()), repeated=(_DATASET,))
     yield AllowedRead(GuestConfigs, GuestConfigs.argv(), repeated=(_NODE_FOLDER,))
     yield _ending_in(BackupListings, BackupListings.argv(_SAMPLE, "local"), _NODE, _STORAGE)
+    yield AllowedRead(GuestArchives, GuestArchives.COMMAND, (_NODE, _STORAGE), (_NUMBER,))
     for by_task in (TaskLogs, TaskLogTimes, RunningBackups, MigrationTargets, TaskMarkers):
         yield AllowedRead(by_task, by_task.argv(()), repeated=(_TASK_LOG,))
     yield AllowedRead(TaskUnits, TaskUnits.argv(()), repeated=(TaskUnits.ARGUMENT,))

@@ -24,6 +24,7 @@ from bot.cluster.operations.rollout.child import ChildFacts
 from bot.cluster.operations.rollout.command import RolloutChange
 from bot.commands import _broken_nodes, _routine, link_owner, parser, planner, policy
 from bot.commands._approval_summary import ClusterPolicy
+from bot.commands._backup_overlap import with_backup_overlap
 from bot.commands._button_check import ButtonCheck
 from bot.commands._cut_evidence import with_cut_evidence
 from bot.commands._everyday_help import everyday_help
@@ -442,6 +443,8 @@ class CommandProcessor:
         plan = make_plan(requirements, findings)
         if _has_blocker(plan.findings):
             return replace(base, report=planner.blocked_report(command, plan.findings), blocked=True)
+        if cluster:
+            plan = with_backup_overlap(plan, partial(self.schedule_of, cluster))
         plan = self._judge_routine(plan, command, facts)
         requirements = self._plan_requirements(plan, command)
         if observation and cluster:
@@ -520,6 +523,7 @@ class CommandProcessor:
             return ReplanResult(facts, replace(approved, findings=findings))
         plan = self._build_plan(command, _Observation(cluster, collector, facts), approved.line, requirements, findings)
         if _routine.is_routine(approved):
+            plan = with_backup_overlap(plan, partial(self.schedule_of, cluster.name))
             plan = _routine.with_verdict(plan, command, facts)
             plan = with_rollout_effects(plan, requirements, self.schedule_of(cluster.name), facts, collector)
         return ReplanResult(facts, plan)

@@ -29,7 +29,7 @@ from bot.core.timeparse import format_timestamp
 from bot.core.units import SECOND_US
 
 # Under any policy, these are no sign of an incident, and change nothing that was approved.
-_WITHOUT_EFFECT = frozenset({("updates", "refresh"), ("pmxcfs", "backup")})
+_WITHOUT_EFFECT = frozenset({("updates", "refresh"), ("pmxcfs", "backup"), ("guest", "backup")})
 _GUEST_ACTION = "guest"
 _PLACING_VERBS = frozenset({"start", "migrate"})
 

@@ -114,6 +114,8 @@ LABELS: Mapping[str, Text] = {
     "disarm": Text("HA's disarm state"),
     "expected": Text("the expected votes"),
     "folder": Text("the node's files in /etc/pve"),
+    "backup_duration_s": Text("the backup's estimated duration in seconds"),
+    "backup_storage": Text("the backup's storage"),
     "guest": Text("the guest's node and type"),
     "guest_list": Text("the guests to change"),
     "guest_lock": Text("the guest's lock"),

@@ -6,8 +6,9 @@ meanwhile. A step is therefore never ended by reads that were made before it ran
 
 from __future__ import annotations
 
+from collections.abc import Mapping
 from contextlib import suppress
-from dataclasses import dataclass, replace
+from dataclasses import dataclass, field, replace
 from functools import partial, reduce
 
 from bot.approvals.repository import CorruptRequestError, RequestRepository, StoredMeasures
@@ -29,6 +30,7 @@ from bot.services._measures_from_runs import (
     combine,
     resolved_steps,
 )
+from bot.services.execution._background import find_locked_guests
 
 _ENDED = (State.SUCCEEDED, State.FAILED, State.ABORTED, State.RECONCILED)
 _MAX_UNSTORED_EVENTS = 500  # each load searches the audit events since the record was stored
@@ -44,6 +46,7 @@ class MeasureRecord:
     stored: StoredMeasures
     document: Document
     running: Request | None = None
+    backups: Mapping[tuple[str, int], str] = field(default_factory=dict)
 
     @property
     def measures(self) -> OpenMeasures:
@@ -63,6 +66,7 @@ class MeasureRecord:
         return apply_to_outage(stored, self.running) if self.running else stored
 
     def with_running_step(self, measures: OpenMeasures) -> OpenMeasures:
+        measures = replace(measures, backups=self.backups) if self.backups else measures
         run = self.running.current_step if self.running else None
         if self.running and run and run.progress in IN_DOUBT:
             return apply_step(measures, self.running, run)
@@ -86,6 +90,7 @@ def load_record(requests: RequestRepository, cluster: str) -> MeasureRecord:
     earlier, damaged = decode(stored.text) if stored.version else (Document(), [])
     is_first = bool(damaged) or not stored.version
     record = MeasureRecord(requests, replace(stored, seq=stored.head_seq), earlier)
+    record.backups = find_locked_guests(requests, cluster)
     if is_first:
         record.document = replace(earlier, measures=NO_MEASURES, last_request="", power_requests={}, outage_request="")
     elif earlier.outage_request is None:
@@ -112,7 +117,7 @@ def _apply_claims(record: MeasureRecord, after_seq: int, *, is_first: bool) -> N
             measures = apply_failback(apply_membership(record.measures, request), request)
             measures = _without_old_outages(measures, stored.at_us)
             record.document = replace(record.document, measures=measures)
-        if request.state in BUSY:  # no later request can have been claimed
+        if request.holds_cluster:  # no later request can have been claimed
             record.running = request
             record.stored = replace(stored, seq=seq - 1)
             break

@@ -204,7 +204,7 @@ class RolloutService:
         return step
 
     def _has_running_child(self, parent: Request) -> bool:
-        running = self.requests.find((State.RUNNING,), cluster=parent.cluster, limit=1)
+        running = self.requests.find((State.RUNNING,), cluster=parent.cluster)
         return any(request.parent_id == parent.id for request in running)
 
     def _load_children(self, parent: Request) -> list[Request]:

@@ -236,6 +236,7 @@ def test_no_verdict_loosens_a_command_outside_the_list():
         "history export",
         "guest start",
         "guest unlock",
+        "guest backup",
         "guest migrate",
         "pmxcfs backup",
         "replication disable",

@@ -5,6 +5,7 @@ from __future__ import annotations
 from bot.actions.guest import binding, checks, outcome, scripts
 from bot.actions.guest.facts import BACKUP_LOCK, HIBERNATED_LOCK, Args, Facts, Selected, select, state_reads
 from bot.actions.guest.reads import config_path
+from bot.cluster.backups.running import check_running_backup
 from bot.cluster.operations.evacuate import refusals
 from bot.core.action import Finding, Report, Severity, Step, Subcommand, blocker
 from bot.core.i18n import Text
@@ -13,7 +14,8 @@ from bot.core.preconditions import precondition
 
 def check(args: Args, facts: Facts) -> list[Finding]:
     guest = select(args, facts)
-    return checks.check_node(guest) or _check_lock(guest)
+    in_backup = [*check_running_backup(guest.views, guest.id, guest.label, guest.node)]
+    return checks.check_node(guest) or in_backup or _check_lock(guest)
 
 
 def _check_lock(guest: Selected) -> list[Finding]:

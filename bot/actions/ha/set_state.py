@@ -20,6 +20,7 @@ from bot.actions.ha.checks import (
 )
 from bot.actions.ha.facts import Facts, SetArgs
 from bot.actions.ha.reporting import build_report, state_outcome
+from bot.cluster.backups.running import check_running_backup
 from bot.cluster.ha import checks
 from bot.cluster.ha.status import ERROR
 from bot.cluster.pve.power_failures import explain_failures
@@ -74,8 +75,16 @@ def describe_impact(args: SetArgs, facts: Facts) -> Iterator[Finding]:
         yield from watchdog_release_note(args, facts)
 
 
+def _check_backup(args: SetArgs, facts: Facts) -> Iterator[Finding]:
+    if args.state != "ignored":  # HA would start or stop the guest
+        yield from check_running_backup(facts.views, args.sid.id, facts.full_sid(args.sid))
+
+
 def check(args: SetArgs, facts: Facts) -> list[Finding]:
-    if bad := check_prerequisites(facts, (facts.resources, checks.GUESTS_LABEL)) or [*check_managed(args, facts)]:
+    if bad := check_prerequisites(facts, (facts.resources, checks.GUESTS_LABEL)) or [
+        *check_managed(args, facts),
+        *_check_backup(args, facts),
+    ]:
         return bad
     config, status, sid = facts.service_config(args.sid), facts.service_status(args.sid), facts.full_sid(args.sid)
     if status and status[1] == ERROR:

@@ -15,7 +15,16 @@ from bot.cluster.pve import _combined_reads
 from bot.core.step_ticket import PROBE_PREFIX
 from bot.demo.cluster import guard, persistence, probes, reads, tickets
 from bot.demo.cluster.changes import resolve_program
-from bot.demo.cluster.handlers import corosync_tools, guest_power, ha, packages, processes, qnetd, replication
+from bot.demo.cluster.handlers import (
+    _guest_backup,
+    corosync_tools,
+    guest_power,
+    ha,
+    packages,
+    processes,
+    qnetd,
+    replication,
+)
 from bot.demo.cluster.handlers._ha_rounds import HaRounds
 from bot.demo.cluster.handlers.reboot import DOWNTIME_S
 from bot.demo.cluster.host import HostContext
@@ -139,7 +148,10 @@ class SimulatedCluster:
     def _answer(self, node: str, argv: tuple[str, ...], stdin: Stdin = lambda _most: b"") -> ProcessOutput:
         argv, host = _strip_wrappers(argv), self._host(node)
         if argv[: len(PROBE_PREFIX)] == PROBE_PREFIX:
-            return probes.answer(host, argv[len(PROBE_PREFIX) :], partial(self._run_guard, node))
+            probe = argv[len(PROBE_PREFIX) :]
+            if self._now.backup_tasks:
+                self._change_if_different(lambda state: _guest_backup.stop_if_asked(state, probe))
+            return probes.answer(host, probe, partial(self._run_guard, node))
         if argv[: len(_combined_reads.COMMAND)] == _combined_reads.COMMAND:
             return self._read_api_paths(node, argv[len(_combined_reads.COMMAND) :])
         if node == QNETD:
@@ -171,6 +183,8 @@ class SimulatedCluster:
         self._advance_watchdogs()
         self._advance_reboots(is_awaited=is_awaited)
         self._advance_ha()
+        if self._now.backup_tasks:
+            self._change_if_different(lambda state: _guest_backup.advance(state, clock, self._pace))
         if self._now.disks.copies:
             if clock // 60 != last_s // 60:
                 self._change_if_different(lambda state: replication.run_scheduler(state, clock))

@@ -436,7 +436,7 @@ class HealthMonitor:
     def _evaluate(self, lease: MonitorLease, current: HealthSnapshot, *, is_in_outage: bool = False) -> MonitorLease:
         """Update the incidents, excusing the effects of a run in progress and issues that a plan predicted."""
         # In this order, so that a run that ends between the two queries is not missed.
-        running = self.requests.find((State.RUNNING,), cluster=lease.cluster, limit=1)
+        running = self.requests.find((State.RUNNING,), cluster=lease.cluster)
         latest_us = self.now_us() + MINUTE_US  # a later end predates a reset of the clock
         ended = [
             request

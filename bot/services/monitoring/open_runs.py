@@ -35,7 +35,7 @@ _SHUTDOWN_S = 180  # the LRM may outlive sshd, whose silence ends the run
 def find_open_runs(requests: RequestRepository, cluster: ClusterName) -> list[Request]:
     """Return the requests that lock the cluster, or none if they cannot be read."""
     try:
-        return requests.find(BUSY, cluster=cluster)
+        return [request for request in requests.find(BUSY, cluster=cluster) if request.holds_cluster]
     except (UserError, CorruptRequestError):  # the finding's own advice applies only "if that request has ended"
         return []
 
