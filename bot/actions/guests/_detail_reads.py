@@ -17,7 +17,9 @@ from bot.cluster.pve.storages import Storages
 from bot.core.action import FollowupReads
 from bot.core.i18n import UserError
 from bot.core.names import NodeName
-from bot.core.staged_reads import StagedReads
+from bot.core.staged_reads import PromptReads, StagedReads
+
+_LISTING_WAIT_S = 3  # pvesh takes about half of that to start
 
 
 def followup_reads(args: GuestsArgs, facts: Facts) -> FollowupReads:
@@ -60,5 +62,5 @@ def _reads_for_guest(args: GuestsArgs, facts: Facts) -> FollowupReads:
     return {
         "addresses": {node: GuestAddresses.argv(guest.id)} if _can_ask_for_addresses(guest, facts) else {},
         "guest_snapshots": {guest.source: GuestSnapshots.argv(guest.id)},
-        "listings": backup_reads.get(f"{backups.FIELD}.listings", {}),
+        "listings": PromptReads(backup_reads.get(f"{backups.FIELD}.listings", {}), _LISTING_WAIT_S),
     }

@@ -5,7 +5,7 @@ from __future__ import annotations
 from bot.actions.guests.facts import ListedGuest
 from bot.cluster.health.listing import format_bytes
 from bot.core.action import Cell
-from bot.core.i18n import Text
+from bot.core.i18n import Text, literal
 
 SORT_COLUMNS = {"cpu": Text("CPUs in use"), "memory": Text("Memory")}
 _CPUS_USED = Text("{used} of {n} ({percent}%)")
@@ -40,7 +40,9 @@ def format_usage(guest: ListedGuest, resource: str) -> Cell:
         return "–" if _is_idle(guest) else "?"
     if resource == "memory":
         return _USED_OF.format(used=format_bytes(figures.memory_used), total=format_bytes(figures.memory))
-    return _CPUS_USED.format(used=usage, n=figures.cpu_limit, percent=cpu_percent(guest))
+    digits = f"{usage:.2f}"  # with one decimal, most guests would show 0
+    used = literal(digits, digits.replace(".", ","))
+    return _CPUS_USED.format(used=used, n=figures.cpu_limit, percent=cpu_percent(guest))
 
 
 def _is_idle(guest: ListedGuest) -> bool:

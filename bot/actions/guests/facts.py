@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 from dataclasses import KW_ONLY, dataclass, field, replace
 from functools import cached_property
-from typing import ClassVar, Self
+from typing import Self
 
 from bot.cluster._failures.tasks import FailureFacts
 from bot.cluster.backups.facts import BackupFacts
@@ -86,12 +86,6 @@ class GuestsArgs:
             raise UserError(_GRAPH_NEEDS_GUEST)
 
 
-class _PromptListings(BackupListings):
-    """A storage that takes longer goes on listing in the background, for the next request."""
-
-    MAX_WAIT_S: ClassVar[float] = 3
-
-
 @dataclass(frozen=True, slots=True)
 class ListedGuest:
     """One guest or template.
@@ -153,7 +147,7 @@ class Facts(ListingFacts):
     storages: PerNode[Storages] = field(default=NOT_QUERIED, kw_only=True)
     job_files: PerNode[VzdumpJobs] = field(default=NOT_QUERIED, kw_only=True)
     backup_options: PerNode[BackupOptions] = field(default=NOT_QUERIED, kw_only=True)
-    listings: PerNode[_PromptListings] = field(default=NOT_QUERIED, kw_only=True)
+    listings: PerNode[BackupListings] = field(default=NOT_QUERIED, kw_only=True)
     addresses: PerNode[GuestAddresses] = field(default=NOT_QUERIED, kw_only=True)
     guest_snapshots: PerNode[GuestSnapshots] = field(default=NOT_QUERIED, kw_only=True)
     history: PerNode[RrdHistory] = field(default=NOT_QUERIED, kw_only=True)
@@ -185,7 +179,7 @@ class Facts(ListingFacts):
             select_nodes(self.job_files, [source]),
             index=select_nodes(self.index, [source]),
             options=select_nodes(self.backup_options, [source]),
-            listings=PerNode({**self.listings.by_node}, self.listings.errors),
+            listings=self.listings,
         )
 
     def has_list(self, source: NodeName) -> bool:

@@ -48,7 +48,7 @@ def drop_missing_glyphs(words: str) -> str:
 
 @cache
 def _font(weight: str) -> FT2Font:
-    return get_font(findfont(FontProperties(FONT, weight=weight)))
+    return get_font(findfont(FontProperties(family=FONT, weight=weight)))
 
 
 def text_width_in(words: str, size: int, weight: str = "normal") -> float:
