@@ -5,12 +5,21 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 
 from bot.actions.guests.facts import Facts, ListedGuest
+from bot.cluster.backups.facts import BackupFacts
+from bot.cluster.pve.snapshot_support import find_unsupported_volumes
+from bot.cluster.pve.task_history import BACKUP
+from bot.cluster.pve.usage import FAILED_STATES
 from bot.core.action import Finding
 from bot.core.attachments import NavButton
 from bot.core.i18n import Text
+from bot.core.names import NodeName
 
+_HALTED_STATES = frozenset({"paused", *FAILED_STATES})
 # In any other state, HA is working on the guest or has given up.
-_SETTLED_HA_STATES = {"running": {"", "ignored", "started"}, "stopped": {"", "ignored", "stopped", "disabled"}}
+_SETTLED_HA_STATES = {
+    **dict.fromkeys(("running", *_HALTED_STATES), frozenset({"", "ignored", "started"})),
+    "stopped": frozenset({"", "ignored", "stopped", "disabled"}),
+}
 
 
 def details_line(guest: ListedGuest, facts: Facts) -> str:
@@ -28,8 +37,13 @@ def change_buttons(
     if has_second_copy or not word or not _can_change(guest, facts):
         return ()
     offered = {finding.command for finding in findings}
-    names = _fitting_subcommands(guest, facts)
-    buttons = (NavButton(_LABELS[name], f"guest {name} {word}", has_form=name == "migrate") for name in names)
+    if guest.state in _HALTED_STATES:
+        buttons = [*_force_buttons(guest, word, facts)]
+    else:
+        names = _fitting_subcommands(guest, facts)
+        buttons = [NavButton(_LABELS[name], f"guest {name} {word}", has_form=name == "migrate") for name in names]
+        if not guest.lock:
+            buttons += (*_backup_buttons(guest, word, facts), *_snapshot_buttons(guest, word, facts))
     return tuple(button for button in buttons if button.line not in offered)
 
 
@@ -52,7 +66,7 @@ def _fitting_subcommands(guest: ListedGuest, facts: Facts) -> Iterator[str]:
         yield "start"
     if guest.lock:
         return
-    must_keep_running = is_running and guest.id in facts.protected
+    must_keep_running = _must_keep_running(guest, facts)
     members = facts.base.views.ring
     if guest.node in members and len(members) > 1 and not (must_keep_running and guest.kind == "lxc"):
         yield "migrate"
@@ -60,6 +74,63 @@ def _fitting_subcommands(guest: ListedGuest, facts: Facts) -> Iterator[str]:
         yield from ("reboot", "shutdown")
 
 
+def _must_keep_running(guest: ListedGuest, facts: Facts) -> bool:
+    return guest.state != "stopped" and guest.id in facts.protected
+
+
+def _force_buttons(guest: ListedGuest, word: str, facts: Facts) -> Iterator[NavButton]:
+    """Offer what ends a VM that QEMU reports as halted: such a VM cannot react to its power button."""
+    if not guest.lock and not _must_keep_running(guest, facts):
+        yield NavButton(_FORCE_OFF, f"guest shutdown {word} --force")
+
+
+def _can_snapshot(guest: ListedGuest, facts: Facts) -> bool:
+    listed, storages = facts.guest_snapshots.by_node.get(guest.source), facts.storages.by_node.get(guest.source)
+    return listed is not None and storages is not None and not find_unsupported_volumes(listed, storages)
+
+
+def _snapshot_buttons(guest: ListedGuest, word: str, facts: Facts) -> Iterator[NavButton]:
+    """Propose the newest snapshot for a rollback, since ZFS allows no other, and the oldest for deletion."""
+    if _can_snapshot(guest, facts):
+        yield NavButton(_SNAPSHOT, f"guest snapshot {word}")
+    listed = facts.guest_snapshots.by_node.get(guest.source)
+    if listed is None or not listed.snapshots:
+        return
+    oldest, newest = listed.snapshots[0], listed.snapshots[-1]
+    is_complete = not newest.state and newest.name != "vzdump"  # a container's backup leaves that one behind
+    if is_complete and not _must_keep_running(guest, facts):
+        yield NavButton(_ROLL_BACK, f"guest rollback {word} {newest.name}", has_form=True)
+    if not oldest.state:
+        yield NavButton(_DELETE_SNAPSHOT, f"guest delsnapshot {word} {oldest.name}", has_form=True)
+
+
+def _backup_buttons(guest: ListedGuest, word: str, facts: Facts) -> Iterator[NavButton]:
+    """Open the form unless the guest's job names a storage that is available."""
+    tasks = facts.tasks.by_node.get(NodeName(guest.node))
+    is_node_busy = tasks is not None and any(task.type == BACKUP for task in tasks.running)
+    may_be_suspended = guest.kind == "lxc" and not _can_snapshot(guest, facts)
+    backups = facts.backups_of(guest.source)
+    if is_node_busy or backups.jobs is None or (may_be_suspended and _must_keep_running(guest, facts)):
+        return
+    available = _available_storages(backups, guest.node)
+    jobs = [job for job in backups.jobs if job.node in {"", guest.node} and job.selects(guest.id, guest.pool)]
+    jobs.sort(key=lambda job: not job.is_enabled)
+    if jobs and jobs[0].storage in available:
+        yield NavButton(_BACK_UP, f"guest backup {word}")
+    elif available:
+        yield NavButton(_BACK_UP_TO, f"guest backup {word} --storage {available[0]}", has_form=True)
+
+
+def _available_storages(backups: BackupFacts, node: str) -> list[str]:
+    """Return the node's active storages for backups, the shared ones first."""
+    active = backups.usage.active_storages(node) or {}
+    locations = [location for location in backups.listers if location.node in {"", node} and location.storage in active]
+    return [location.storage for location in sorted(locations, key=lambda location: bool(location.node))]
+
+
+_FORCE_OFF = Text("Force off", context="button")
+_SNAPSHOT, _ROLL_BACK, _DELETE_SNAPSHOT = Text("Take snapshot"), Text("Roll back…"), Text("Delete snapshot…")
+_BACK_UP, _BACK_UP_TO = Text("Back up", context="button"), Text("Back up…")
 _LABELS = {
     "start": Text("Start", context="button"),
     "migrate": Text("Migrate…"),

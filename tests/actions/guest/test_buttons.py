@@ -5,43 +5,81 @@ from dataclasses import replace
 import pytest
 
 from bot.commands.phrases.answer import answer_line
+from bot.demo.cluster.model.pve import GuestSnapshot
 from bot.demo.cluster.model.state import Power
-from tests.actions.guest.test_commands import HA, ONE_OFF, STANDALONE, ask, ha_state, locked
+from tests.actions.guest.test_commands import HA, ONE_OFF, STANDALONE, ask, ha_state, locked, status
+from tests.actions.listings.test_guest_details import SAMPLE, ScriptedNodes, changed
 from tests.actions.patch_day.harness import PLAIN, PatchDay
 from tests.support.builders import ALICE
+from tests.support.in_process import build_processor
 
 pytestmark = pytest.mark.integration
+
+
+PAUSED = (".rrd", "qemu100:running", "qemu100:paused")
+TWO_SNAPSHOTS = (GuestSnapshot(133, "older", 1_000_000), GuestSnapshot(133, "newer", 2_000_000))
+
+
+def changes(report):
+    lines = (button.line.removesuffix(" --cluster lab") for button in report.buttons)
+    return [line.removeprefix("guest ") for line in lines if line.startswith("guest ")]
 
 
 @pytest.mark.parametrize(
     ("vmid", "state", "subcommands"),
     [
-        (100, HA, ["migrate", "reboot", "shutdown"]),
-        (101, PLAIN, ["start", "migrate"]),
-        (102, STANDALONE, ["reboot", "shutdown"]),
+        (100, HA, ["migrate", "reboot", "shutdown", "backup", "snapshot"]),
+        (101, PLAIN, ["start", "migrate", "backup", "snapshot"]),
+        (102, STANDALONE, ["reboot", "shutdown", "backup", "snapshot"]),
         (101, locked(101, "suspended"), ["start"]),
         (100, locked(100, "snapshot"), []),
         (300, ONE_OFF, []),
         (100, ONE_OFF.with_power("pve02", Power.OFF), []),
+        (132, SAMPLE, ["migrate", "reboot", "shutdown", "backup"]),  # a raw image on NFS has no snapshots
     ],
 )
 def test_the_buttons_fit_the_state(vmid, state, subcommands):
-    lines = [button.line for button in ask(f"guests {vmid}", state).report.buttons]
-    assert lines == [f"guest {name} {vmid} --cluster lab" for name in subcommands]
-    assert all(ask(line, state).plan for line in lines)
+    report = ask(f"guests {vmid}", state).report
+    assert [line.split()[:2] for line in changes(report)] == [[name, str(vmid)] for name in subcommands]
+    assert all(ask(button.line, state).plan for button in report.buttons if button.line.startswith("guest "))
+
+
+def test_forms_propose_the_newest_snapshot_for_rollback_and_the_oldest_for_deletion():
+    state = changed(snapshots=TWO_SNAPSHOTS)
+    report = ask("guests db", state).report
+    assert changes(report)[-4:] == ["backup 133", "snapshot 133", "rollback 133 newer", "delsnapshot 133 older"]
+    assert all(button.has_form and ask(button.line, state).plan for button in report.buttons[-2:])
+
+
+def test_backup_without_a_job_asks_for_the_storage():
+    button = next(button for button in ask("guests 100").report.buttons if "backup" in button.line)
+    assert (button.line, button.has_form) == ("guest backup 100 --storage local --cluster lab", True)
+
+
+def test_only_a_halted_vm_gets_the_forced_stop():
+    assert changes(ask("guests 100", PLAIN, PAUSED).report) == ["shutdown 100 --force"]
+    assert ask("guest shutdown 100 --force", PLAIN, PAUSED, status("paused")).plan
+    assert changes(ask("guests 100", locked(100, "backup"), PAUSED).report) == []
+    assert changes(ask("guests 100", PLAIN, PAUSED, protected_guests=frozenset({100})).report) == []
 
 
 def test_no_button_while_ha_moves_the_guest():
-    assert ask("guests 100", HA, ha_state("migrate")).report.buttons == ()
+    assert changes(ask("guests 100", HA, ha_state("migrate")).report) == []
 
 
 def test_no_button_stops_a_protected_guest():
-    assert ask("guests 102", protected_guests=frozenset({102})).report.buttons == ()
+    report = ask("guests db", changed(snapshots=TWO_SNAPSHOTS), protected_guests=frozenset({133})).report
+    assert changes(report) == ["migrate 133", "backup 133", "snapshot 133", "delsnapshot 133 older"]
 
 
 def test_no_button_unless_a_policy_enables_the_command():
-    assert replace(PatchDay().processor, rules=()).process("guests 100", ALICE).report.buttons == ()
+    assert changes(replace(PatchDay().processor, rules=()).process("guests 100", ALICE).report) == []
 
 
-def test_a_symptom_gets_no_disruptive_button():
-    assert answer_line(PatchDay().processor, "vm 100 is frozen", ALICE).report.buttons == ()
+@pytest.mark.parametrize("edits", [(), (PAUSED,)])
+def test_a_symptom_gets_no_disruptive_button(edits):
+    nodes = ScriptedNodes(PLAIN)
+    nodes.edits = edits
+    report = answer_line(build_processor(nodes), "vm 100 is frozen", ALICE).report
+    assert report.data["guests"][0]["id"] == 100
+    assert {line.split()[0] for line in changes(report)} <= {"backup", "snapshot"}

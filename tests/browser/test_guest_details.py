@@ -1,0 +1,38 @@
+"""A guest's details on a phone: they fit one screen, and their buttons lead on."""
+
+import pytest
+from playwright.sync_api import expect
+
+from tests.browser.test_gallery import layout_problems
+from tests.browser.test_page import type_line
+from tests.demo.test_charts import picture as shared_picture
+
+REPLY_MS = 60_000
+PHONE = {"width": 390, "height": 844}
+
+
+@pytest.mark.parametrize(
+    ("user", "graph", "back"), [("U0ALICE", "Graph", "Details"), ("U0BOB", "Graphique", "Détails")]
+)
+def test_details_lead_to_the_graph_and_back(demo, windows, picture, user, graph, back):
+    page = windows(demo.about["page"], viewport=PHONE)
+    page.select_option("#person", user)
+    type_line(page, "/pve-cluster guests 100")
+    reply = page.locator("#messages > li").last
+    expect(reply).to_contain_text("10.20.1.10", timeout=REPLY_MS)
+    picture(reply, f"guest-details-{user}")
+    assert layout_problems(reply) == []
+    assert reply.bounding_box()["height"] < PHONE["height"]
+
+    reply.get_by_role("button", name=graph).click()
+    expect(reply.get_by_role("button", name=back)).to_be_visible(timeout=REPLY_MS)
+    picture(reply, f"guest-graph-{user}")
+    assert "VM 100" in shared_picture(demo, "history.png")["alt_txt"]
+
+    reply.get_by_role("button", name=back).click()
+    expect(reply).to_contain_text("10.20.1.10", timeout=REPLY_MS)
+    type_line(page, "/pve-cluster guests --sort cpu")
+    expect(reply.locator("table")).to_be_visible(timeout=REPLY_MS)
+    picture(reply, f"guests-sorted-{user}")
+    assert layout_problems(reply) == []
+    page.close()
