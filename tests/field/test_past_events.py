@@ -144,8 +144,11 @@ def test_repeated_deaths_are_counted_despite_a_flood(tmp_path):
         ([("qmstart", 627), ("qmstop", 599), ("qmstart", 560)], [LOAD_FAILED]),
         ([("qmstart", 89_990)], [(90_001, 6, ASSERTION), (90_000, 6, CLEANUP)]),
         ([("vzstart", 900)], [(600, 6, DEACTIVATED)]),
+        ([("qmstart", 900), ("qmrollback", 603), ("qmstart", 580)], [(600, 6, CLEANUP)]),
+        ([("vzstart", 900), ("vzrollback", 603), ("vzstart", 580)], [(600, 6, DEACTIVATED)]),
+        ([("qmstart", 900), ("qmstop", 603), ("qmstart", 580)], [(600, 6, CLEANUP)]),
     ],
-    ids=["reboot", "cancelled migration", "old crash", "reboot from inside"],
+    ids=["reboot", "cancelled migration", "old crash", "reboot from inside", "rollback", "CT rollback", "forced stop"],
 )
 def test_ordinary_restarts_are_quiet(tmp_path, tasks, entries):
     tasks = [task(kind, 102, age_s) for kind, age_s in tasks]

@@ -75,7 +75,12 @@ def attribute_tasks(scope: TaskScope, facts: TaskFacts) -> list[TaskRecord]:
         targets = facts.targets.by_node.get(node, MigrationTargets()).by_upid
         on_node = [TaskRecord(node, task, _origin(task, node, facts), targets.get(task.upid, "")) for task in tasks]
         records += _merge_ha_requests(on_node[::-1])
-    return [record for record in _merge_migrations(records) if _is_in_scope(record, scope)]
+    return [record for record in _merge_migrations(records) if _is_in_scope(record, scope) and not _is_job(record)]
+
+
+def _is_job(record: TaskRecord) -> bool:
+    """Scheduled backups would push everything else off the page. `backups` reports them."""
+    return record.origin is Origin.JOB and record.operation == "backup"
 
 
 def _is_in_scope(record: TaskRecord, scope: TaskScope) -> bool:

@@ -12,7 +12,12 @@ from bot.core.action import NOT_QUERIED, FollowupReads, PerNode
 from bot.core.names import NodeName
 
 _NOT_IN_HISTORY = frozenset({CERTIFICATE, CLONE, DOWNLOAD, REFRESH, SERVICE})
-OPERATIONS = {type_: operation for type_, operation in BY_TYPE.items() if operation not in _NOT_IN_HISTORY}
+OPERATIONS = {
+    **{type_: operation for type_, operation in BY_TYPE.items() if operation not in _NOT_IN_HISTORY},
+    **dict.fromkeys(("qmsnapshot", "vzsnapshot"), "snapshot"),
+    **dict.fromkeys(("qmdelsnapshot", "vzdelsnapshot"), "delsnapshot"),
+    "vzdump": "backup",
+}
 RELATED_WITHIN_S = 120  # HA's CRM and LRM each work in rounds of 10 s
 _MAX_EXAMINED = 150  # each is an argument of the follow-up reads
 
@@ -60,6 +65,7 @@ def select_tasks(scope: TaskScope, facts: TaskFacts) -> dict[NodeName, list[Task
 
 def _relevant_tasks(scope: TaskScope, facts: TaskFacts, node: NodeName) -> list[TaskEntry]:
     tasks = [task for task in facts.history.by_node[node].tasks if task.type in OPERATIONS]
+    tasks = [task for task in tasks if task.id or task.type != "vzdump"]  # a backup of several guests names none
     if scope.vmid:
         tasks = [task for task in tasks if task.vmid == scope.vmid]
     if scope.node not in {"", node.lower()}:  # a migration to the node is in its source's list

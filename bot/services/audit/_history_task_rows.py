@@ -133,7 +133,8 @@ def _in_cluster(name: str, cluster: str, page: TaskPage) -> str:
 
 
 def _title(record: TaskRecord) -> Text:
-    kind = {"qm": "VM", "vz": "CT"}.get(record.last_task.type[:2], "VMID")
+    prefix = "" if record.operation == "backup" else record.last_task.type[:2]  # vzdump also backs up VMs
+    kind = {"qm": "VM", "vz": "CT"}.get(prefix, "VMID")
     return _TITLES[record.operation].format(guest=f"{kind} {record.task.id}")
 
 
@@ -243,6 +244,9 @@ _TITLES = {
     "create": Text("Creation of {guest}"),
     "restore": Text("Restore of {guest}"),
     "rollback": Text("Rollback of {guest}"),
+    "snapshot": Text("Snapshot of {guest}"),
+    "delsnapshot": Text("Deletion of a snapshot of {guest}"),
+    "backup": Text("Backup of {guest}"),
     "destroy": Text("Deletion of {guest}"),
     "shell": Text("Node shell"),
     "bulk-start": Text("Bulk start"),

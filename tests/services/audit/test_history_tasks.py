@@ -7,11 +7,12 @@ from pathlib import Path
 
 import pytest
 
-from bot.cluster._task_records.evidence import TaskMarkers
+from bot.cluster._task_records.evidence import SCOPE_PREFIX, TaskMarkers
 from bot.cluster.pve.task_history import TaskHistory
 from bot.commands.processor import Cluster
 from bot.core.action import CommandResult, NodeUnreachableError
 from bot.core.i18n import verbatim
+from bot.core.step_ticket import unit_name
 from bot.core.units import SECOND_US
 from bot.ledger.history import HistoryQuery
 from bot.ledger.query import AuditQuery
@@ -151,3 +152,51 @@ def test_pages_lose_and_repeat_nothing(nodes, monkeypatch, most_examined):
         report = history(nodes, node="pve02", limit=2, until_us=older_s * SECOND_US)
         paged = actors(report) + paged
     assert paged == whole
+
+
+def _add_task(nodes, type_, *, vmid, user=ROOT, unit=""):
+    """Add a task in the form of the recorded ones. The types are those of real snapshots and backups."""
+    started = nodes.lines["pve01"]["index"][-1].split(":")[4]
+    upid = f"UPID:pve01:00000001:00000001:{started}:{type_}:{vmid}:{user}:"
+    nodes.lines["pve01"]["index"].append(f"{upid} {started} OK")
+    if unit:
+        entry = {"MESSAGE": f"<{ROOT}> starting task {upid}", "_SYSTEMD_UNIT": unit}
+        nodes.lines["pve01"]["journal"].append(json.dumps(entry))
+
+
+CARE_TASKS = {
+    "qmsnapshot": "Snapshot of VM 77777",
+    "vzsnapshot": "Snapshot of CT 77777",
+    "qmdelsnapshot": "Deletion of a snapshot of VM 77777",
+    "vzdelsnapshot": "Deletion of a snapshot of CT 77777",
+    "qmrollback": "Rollback of VM 77777",
+    "vzrollback": "Rollback of CT 77777",
+    "vzdump": "Backup of VMID 77777",
+    "qmstop": "Stop of VM 77777",
+    "vzstop": "Stop of CT 77777",
+    "qmreset": "Reset of VM 77777",
+}
+
+
+@pytest.mark.parametrize(("type_", "title"), CARE_TASKS.items())
+def test_snapshots_backups_and_forced_stops_name_their_user(nodes, type_, title):
+    _add_task(nodes, type_, vmid="77777", user=DANA)
+    report = history(nodes, "77777")
+    assert [heading.render("en") for heading, _ in report.pairs] == [title]
+    assert actors(report)[0][1] == DANA
+
+
+@pytest.mark.parametrize("type_", CARE_TASKS)
+@pytest.mark.parametrize("unit", [f"{unit_name('abc')}.service", f"{SCOPE_PREFIX}abc.scope"])
+def test_the_bots_snapshots_backups_and_forced_stops_are_not_repeated(nodes, type_, unit):
+    _add_task(nodes, type_, vmid="77777", unit=unit)
+    tasks = history(nodes, "77777").data["proxmox_tasks"]
+    assert (tasks["rows"], tasks["own_count"]) == ([], 1)
+
+
+def test_backup_jobs_are_left_out(nodes):
+    _add_task(nodes, "vzdump", vmid="77777", unit="pvescheduler.service")
+    _add_task(nodes, "vzdump", vmid="")
+    rows = history(nodes, node="pve01", limit=100).data["proxmox_tasks"]["rows"]
+    assert rows
+    assert "backup" not in {row["operation"] for row in rows}
