@@ -5,6 +5,7 @@ from __future__ import annotations
 import re
 import unicodedata
 from collections.abc import Mapping, Sequence
+from itertools import takewhile
 
 FRENCH_ACTIONS: Mapping[str, str] = {
     **dict.fromkeys(("statut", "etat"), "status"),
@@ -49,6 +50,7 @@ FRENCH_SUBCOMMANDS: Mapping[str, frozenset[str]] = {
     "reboot": frozenset({"redemarrer"}),
     "migrate": frozenset({"migrer", "deplacer"}),
     "unlock": frozenset({"deverrouiller"}),
+    "snapshot": frozenset({"instantane"}),
     "priority": frozenset({"priorite"}),
     "test": frozenset({"tester"}),
     "restore": frozenset({"retablir"}),
@@ -110,8 +112,15 @@ def fold(word: str) -> str:
 _GUEST_TOOLS = ("qm", "pct")
 # Released keys of `ALIASES`. A new subcommand needs none: `qm` and `pct` stand for `guest` itself.
 _RELEASED_GUEST_VERBS = ("start", "shutdown", "reboot", "migrate", "unlock")
-# Options of `qm migrate` and `pct migrate` that `guest migrate` adds by itself where the guest needs them.
-_IMPLIED_OPTION = re.compile(r"--?(online|restart|with-local-disks)(=1)?", re.IGNORECASE)
+# Proxmox's options, with the values that ask for what the subcommand does anyway. The parser refuses all others.
+_IMPLIED_OPTIONS: Mapping[str, Mapping[str, str]] = {
+    "migrate": {"online": "1", "restart": "1", "with-local-disks": "1"},
+    "stop": {"overrule-shutdown": "1"},
+    "snapshot": {"vmstate": "0"},
+    "vzdump": {"mode": "snapshot", "remove": "0", "lockwait": "0"},
+}
+_PROXMOX_OPTION = re.compile(r"--?([a-z-]+)(?:=(.*))?", re.IGNORECASE | re.DOTALL)
+_VMIDS = re.compile(r"[1-9][0-9]{2,8}(?:,[0-9]+)*")
 # Leading words → their replacement. The longest match wins, and the remaining words are kept.
 ALIASES: Mapping[tuple[str, ...], tuple[str, ...]] = {
     ("pvecm", "status"): ("status",),
@@ -166,7 +175,7 @@ ALIASES: Mapping[tuple[str, ...], tuple[str, ...]] = {
     ("ha-manager",): ("ha",),
     **{(tool,): ("guest",) for tool in _GUEST_TOOLS},
     **{(tool, verb): ("guest", verb) for tool in _GUEST_TOOLS for verb in _RELEASED_GUEST_VERBS},
-    **{(tool, verb): ("guests",) for tool in _GUEST_TOOLS for verb in ("list", "status")},
+    **{(tool, verb): ("guests",) for tool in _GUEST_TOOLS for verb in ("list", "status", "listsnapshot")},
     ("guest", "list"): ("guests",),
     ("guest", "status"): ("guests",),
     ("guest", "restart"): ("guest", "reboot"),
@@ -210,18 +219,53 @@ _MAX_ALIAS_WORDS = max(map(len, ALIASES))
 
 def expand_alias(words: Sequence[str]) -> list[str]:
     """Replace the longest alias at the start of `words`, if any, with the command it stands for."""
+    if command := _translate_guest_command(words):
+        return command
     for length in range(min(_MAX_ALIAS_WORDS, len(words)), 0, -1):
         found = ALIASES.get(tuple(word.lower() for word in words[:length]))
         if found:
             rest = words[length:]
-            return [*found, *(_without_implied_options(rest) if found == ("guest", "migrate") else rest)]
+            return [*found, *(_translate_options("migrate", rest) if found == ("guest", "migrate") else rest)]
     return list(words)
 
 
-def _without_implied_options(words: Sequence[str]) -> list[str]:
+def _translate_guest_command(words: Sequence[str]) -> list[str]:
+    """Translate the commands that need more than other leading words. Return nothing for any other."""
+    tool, verb, *_ = (*(word.lower() for word in words[:2]), "", "")
+    if tool == "vzdump" and any(map(_VMIDS.fullmatch, words)):  # without a VMID, it is a topic: `vzdump errors`
+        vmids = list(takewhile(_VMIDS.fullmatch, words[1:]))
+        guests = [",".join(vmids)] if vmids else []
+        return ["guest", "backup", *guests, *_translate_options(tool, words[1 + len(vmids) :])]
+    if (tool, verb) == ("guest", "stop") and "--force" in words:
+        return ["guest", "shutdown", *words[2:]]
+    if tool not in _GUEST_TOOLS:
+        return []
+    rest = _translate_options(verb, words[2:])
+    if verb in {"stop", "reset"}:
+        force = [] if "--force" in rest else ["--force"]
+        return ["guest", "shutdown" if verb == "stop" else "reboot", *force, *rest]
+    return ["guest", "snapshot", *rest] if verb == "snapshot" else []
+
+
+def _translate_options(verb: str, words: Sequence[str]) -> list[str]:
     """Drop `--online` and `--online 1`. `--online 0` asks for something else, so the parser gets to refuse it."""
-    implied = [
-        at for at, word in enumerate(words) if _IMPLIED_OPTION.fullmatch(word) and "0" not in words[at + 1 : at + 2]
-    ]
-    dropped = {*implied, *(at + 1 for at in implied if "1" in words[at + 1 : at + 2])}
-    return [word for at, word in enumerate(words) if at not in dropped]
+    implied = _IMPLIED_OPTIONS.get(verb, {})
+    translated = []
+    remaining = list(words)
+    while remaining:
+        word = remaining.pop(0)
+        option = _PROXMOX_OPTION.fullmatch(word)
+        name = option[1].lower() if option else ""
+        if (verb, name) == ("snapshot", "description"):  # the reason becomes the snapshot's description
+            translated.append("--reason" + "".join(word.partition("=")[1:]))
+        elif option and name in implied:
+            has_value = option[2] is None and remaining[:1] in (["0"], ["1"], [implied[name]])
+            typed = [word, remaining.pop(0)] if has_value else [word]
+            value = typed[1] if has_value else option[2] or "1"
+            if (name, value) == ("vmstate", "1"):
+                translated.append("--ram")
+            elif value != implied[name]:
+                translated += typed
+        else:
+            translated.append(word)
+    return translated

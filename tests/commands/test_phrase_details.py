@@ -114,7 +114,7 @@ def test_unusable_time_is_named_and_nothing_is_offered(processor, order, time):
         ("update all nodes, leave pve03 alone", "pve03"),
         ("reboot pve02 without migrating", "without migrating"),
         ("move 101 anywhere but pve03", "but pve03"),
-        ("kill 101 tonight", "by force"),
+        ("kill 101 tonight", "cannot take “tonight”"),
         ("pve02 crashed at 2am, reboot it", "when something happened"),
         ("at 2am pve02 froze so reboot it", "when something happened"),
         ("reboot pve02, it ran out of memory and failed twice at 2am", "when something happened"),

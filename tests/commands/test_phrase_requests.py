@@ -138,7 +138,7 @@ def test_report_on_a_description_has_no_disruptive_button(processor):
     assert (shown.commands, shown.next, shown.findings[0].command) == (("status",), steps[1:], "")
 
 
-@pytest.mark.parametrize("phrase", ["snapshot 101", "run a backup of 101", "don't reboot pve1"])
+@pytest.mark.parametrize("phrase", ["clone 101", "delete the backup of 101", "don't reboot pve1"])
 def test_polite_refusal_is_no_problem(processor, phrase):
     assert "💬" in _render_response(answer_line(processor, phrase, ALICE), None, "en")[0].text
 

@@ -75,6 +75,7 @@ def test_a_different_word_never_offers_a_destructive_command(processor, word):
 
 def test_rules_use_known_concepts():
     known = {*vocabulary.VERBS, *vocabulary.TOPICS, *vocabulary.MOODS, "object", "via_bmc", "dead_node", "yes_or_no"}
+    known |= {"take_snapshot", "take_backup"}
     terms = " ".join(rule.when for rule in (*rules.ALWAYS, *rules.CHANGES, *rules.READS))
     assert {term for term in terms.replace("!", "").replace("|", " ").split() if not term.isupper()} <= known
 

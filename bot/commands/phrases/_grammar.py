@@ -32,11 +32,13 @@ _IMPERATIVES = frozenset(
     if not _INFLECTED.search(form.replace("_", " "))
 ) | {"maintenance"}
 # Verbs that get their meaning from a word after their object: `turn 101 off`.
-_SPLIT_VERBS = _set("turn switch power take bring get put kick shut move mets mettre mettez met remets remettre")
+_SPLIT_VERBS = _set(
+    "turn switch power take bring get put kick shut move roll force mets mettre mettez met remets remettre"
+)
 _PARTICLES = _set("off down offline online up back out of a jour sous hors tension")
 _PLEASE = r"please|pls|plz|kindly|thanks|thank you|merci|stp|svp|s il (?:te|vous) plait|bot|and|et"
 _COURTESY = rf"{_PLEASE}|ok|okay|yes|oui|hey|hi|hello|bonjour|salut|just|so|then|puis|alors|donc|CLUSTER"
-_MANNER = r"force|hard|gracefully|cleanly|quickly|rolling|live|proprement|vite|ipmi|idrac|ilo|bmc"
+_MANNER = r"force|forcibly|forcefully|hard|gracefully|cleanly|quickly|rolling|live|proprement|vite|ipmi|idrac|ilo|bmc"
 _ASKING = (
     r"(?:can|could|would|will) you|(?:i|we) (?:would )?(?:want|need|like|have)(?: you)? to|(?:need|want|time) to|"
     r"i wanna|we (?:should|must)|lets|let us|go ahead|go|try to|help me|how (?:do i|do we|can i|to)|"
@@ -50,7 +52,7 @@ _ARRANGING = (
 )
 _COMMAND = (
     r"(?:(?:guest|daemon|corosync|ha|qdevice|links?)(?= (?:restart|reboot|stop|start|reload|remove|add|disable) )|"
-    r"(?:guest|vm|ct)(?= (?:migrate|move|shutdown|reboot) GUEST ))"
+    r"(?:guest|vm|ct)(?= (?:migrate|move|shutdown|reboot|reset|kill) GUEST ))"
 )
 _OPENING = re.compile(
     rf"(?:(?:(?P<noun>{_ARRANGING})|(?P<asks>{_ASKING})|{_COURTESY}|{_MANNER}|{_COMMAND}|schedule|(?:on|sur) NODE) )*"

@@ -26,7 +26,7 @@ _IN_TASK_ROWS = frozenset({"started", "destroyed", "created", "paused", "suspend
 _LISTS = frozenset({"guests", "history", "audit", "requests"})
 # What a command covers although its rules do not ask for it.
 _IMPLIED = {
-    "guests": "guest all where lock load config",
+    "guests": "guest all where lock load config consumes",
     "history": "history past all fleet",
     "audit": "history past all log fleet",
     "requests": "request approve all past progress fleet",
@@ -46,7 +46,7 @@ _IMPLIED = {
     "corosync": "config",
     "maintenance": "run",
     "daemon": "down problem",
-    "nodes": "restart stop start back least",
+    "nodes": "restart stop start back least consumes",
     "status": "mains back",
     "guest": "guest",
     "snooze": "alert problem all enter",

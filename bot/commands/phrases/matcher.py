@@ -552,6 +552,8 @@ def _exclude(line: str, excluded: Reading, nodes: Sequence[str]) -> str | None:
     values = [term.value for term in excluded.terms if term.value]
     if any(word[-1].isdecimal() for word in excluded.unknown):
         return None
+    if not values and target == "snapshot" and excluded.has("memory"):
+        return line.replace(" --ram", "")
     if not values:
         return f"{line} --no-reboot" if action == "update" and excluded.has("restart") else None
     if action == "evacuate" and values == excluded.values.get("VMID"):

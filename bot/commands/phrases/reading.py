@@ -8,6 +8,7 @@ from dataclasses import dataclass, field, replace
 
 from bot.cluster.host._cluster_units import STARTABLE
 from bot.commands.aliases import fold
+from bot.commands.phrases._free_names import FreeName, find_snapshot, find_storage
 from bot.commands.phrases.lexicon import concepts_of, concepts_of_typo, is_verb, split_parts, split_words
 from bot.commands.phrases.qualifiers import split_qualifiers, time_values
 from bot.commands.phrases.vocabulary import TOPICS, VERBS
@@ -15,6 +16,7 @@ from bot.commands.resolver import KnownNames
 from bot.commands.spelling import closest
 from bot.core.durations import NUMBER_WORDS
 from bot.core.names import ClusterName
+from bot.core.timeparse import mentions_time
 
 GuestNames = Callable[[ClusterName | None], Collection[str] | None]
 """Return the names of a cluster's guests, or None if they cannot be read."""
@@ -46,6 +48,7 @@ _PERIODS = {
     **dict.fromkeys(("this morning", "ce matin"), "today"),
 }
 _MAX_EXPRESSION = 5
+_BEFORE_GUEST = frozenset({"guest", "restart", "start", "stop", "snapshot", "rollback"})
 # After one of these, `back up` is not about backups.
 _BEFORE_BACK_UP = frozenset(
     ["NODE", "GUEST", "is", "are", "came", "its", "it", "them", "all", "everything", "cluster", "nodes", "vms"]
@@ -53,6 +56,11 @@ _BEFORE_BACK_UP = frozenset(
 # What the parts of a split expression no longer mean.
 _OVERRIDDEN = {"remove": {"restart"}, "drain": {"ask"}, "via_bmc": {"object"}}
 _BMC = "|".join(TOPICS["bmc"].split())
+_A_GUEST = r"(the |la |le |vm |vms |ct |guest |container |conteneur )*GUEST"
+_TAKE_A = (
+    r"\b(take|make|create|do|run|start|trigger|need|want|fais|faire|faites|prends|prendre|prenez|cree|creer|creez|lance"
+    r"|lancer|lancez) (a |an |the |un |une |la |new |nouvel |nouvelle |manual |quick )*"
+)
 _STORAGE = re.compile(r"local(?:-[a-z0-9]+)?|[a-z0-9]+-(?:lvm|zfs|nfs|thin|pool)")
 
 
@@ -106,6 +114,38 @@ def read_phrase(text: str, known: KnownNames, guest_names: GuestNames) -> Readin
     """Read a phrase. `guest_names` is called only if a word may be a guest's name."""
     cluster = _find_cluster(Reading(split_words(text)), known)
 
+    def is_subject(word: str) -> bool:
+        if known.is_node(word) or known.cluster(word) or _VMID.fullmatch(word):
+            return True
+        return concepts_of(word) != frozenset() and word in map(str.lower, guest_names(cluster) or ())
+
+    if snapshot := find_snapshot(text, is_subject):
+        reading = _read_qualified(snapshot.rest, cluster, known, guest_names)
+        _add_name(reading, "SNAPSHOT", snapshot, text)
+        return reading
+    reading = _read_qualified(text, cluster, known, guest_names)
+    if reading.has("take_backup") and (storage := find_storage(text, is_subject)):
+        reading = _read_qualified(storage.rest, cluster, known, guest_names)
+        _add_name(reading, "STORAGE", storage, text)
+    return reading
+
+
+def _add_name(reading: Reading, placeholder: str, free_name: FreeName, text: str) -> None:
+    words = (part for word in split_words(free_name.name) for part in split_parts(word))
+    reading.terms.append(Term(tuple(words), value=free_name.name))
+    reading.values[placeholder] = [free_name.name]
+    reading.text = text
+
+
+def _is_precaution(reading: Reading, time: str) -> bool:
+    """Recognize `snapshot 101 before the upgrade`, which means now."""
+    first, *event = split_words(time) or [""]
+    has_clock = any(mentions_time(word) or word[0].isdecimal() for word in event)
+    takes_copy = reading.has("take_snapshot") or reading.has("take_backup")
+    return takes_copy and first in {"before", "avant"} and not has_clock
+
+
+def _read_qualified(text: str, cluster: ClusterName | None, known: KnownNames, guest_names: GuestNames) -> Reading:
     def is_name(word: str) -> bool:
         if known.is_node(word) or known.cluster(word):
             return True
@@ -113,6 +153,8 @@ def read_phrase(text: str, known: KnownNames, guest_names: GuestNames) -> Readin
 
     found = split_qualifiers(text, is_name)
     reading = _read_order(found.rest, known, guest_names)
+    if _is_precaution(reading, found.time.replace("à jour", "").replace("a jour", "")):
+        found = replace(found, time="", dates_event=False)
     reading.time, reading.exception, reading.dates_event = found.time, found.exception, found.dates_event
     if _DROPS_NODE.match(fold(text)) and "," not in text:
         reading.concepts.add("postpone")
@@ -185,7 +227,8 @@ def _read(text: str, known: KnownNames, guest_names: GuestNames) -> Reading:
     if any(daemon in _CLUSTER_SERVICES for daemon in reading.values.get("DAEMON", ())):
         reading.concepts.add("UNIT")
     # Without its accent, "redémarré" would be an order.
-    if any(VERBS.keys() & (concepts_of(fold(word)) or ()) for word in re.findall(r"\w+ée?s?\b", text.lower())):
+    participles = set(re.findall(r"\w+ée?s?\b", text.lower())) - {"crée"}
+    if any(VERBS.keys() & (concepts_of(fold(word)) or ()) for word in participles):
         reading.concepts.add("past")
     if "?" in text:
         reading.concepts.add("QUESTION")
@@ -286,7 +329,7 @@ def _may_be_guest(words: Sequence[str], at: int) -> bool:
     if not _NAME.fullmatch(word):
         return False
     concepts, before = concepts_of(word), concepts_of(words[at - 1]) or () if at else ()
-    is_object = at == len(words) - 1 and not {"guest", "restart", "start", "stop"}.isdisjoint(before)
+    is_object = at == len(words) - 1 and not _BEFORE_GUEST.isdisjoint(before)
     return concepts is None or (is_object and bool(concepts))
 
 
@@ -364,6 +407,13 @@ def _add_split_verbs(words: list[str], reading: Reading) -> None:
         ),
         (r"\b(ram|memory) (\w+ ){0,3}left\b|\breste\b.* (ram|memoire)\b|\b(ram|memoire) rest", "spare"),
         (r"\bkick .+ out\b", "remove"),
+        (rf"\broll {_A_GUEST} back\b", "rollback"),
+        (rf"\brolled {_A_GUEST} back\b", "rolled_back"),
+        (rf"\bforce {_A_GUEST} off\b", "power_cut"),
+        (r"^(sudo )?(qm|pct) stop\b", "force"),
+        (rf"{_TAKE_A}(snapshot|snap|instantane|cliche)\b|\b(snapshot|snap) {_A_GUEST}", "take_snapshot"),
+        (rf"{_TAKE_A}(backup|vzdump|sauvegarde)\b|\bback {_A_GUEST} up\b", "take_backup"),
+        (rf"(?<!last )\b(back up|backup|vzdump|sauvegarde|sauvegarder|sauvegardez) {_A_GUEST}", "take_backup"),
         (r"^comment (?!va|vont|se|ca|est|sont)", "howto"),
     ):
         if re.search(pattern, text):

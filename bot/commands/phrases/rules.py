@@ -42,14 +42,12 @@ def _unsupported(when: str, note: Text, *offers: str) -> PhraseRule:
 
 NO_POWER = Text("To power on one node, use `power on NODE`. After `poweroff`, use `return NODE` or `return --all`.")
 NO_RESTORE = Text("The bot does not restore backups. Use Proxmox VE for that.")
-NO_BACKUP = Text("The bot does not run, edit or delete guest backups. Use Proxmox VE for that.")
-NO_SNAPSHOT = Text("The bot does not handle snapshots. Use Proxmox VE for that.")
+NO_BACKUP = Text("The bot does not edit or delete backups or their jobs. Use Proxmox VE for that.")
 NO_CONSOLE = Text("The bot does not open consoles or run shell commands. Use Proxmox VE or SSH for that.")
 NO_USERS = Text("The bot does not manage users, passwords or permissions. Use Proxmox VE for that.")
 NO_FIREWALL = Text("The bot does not manage the firewall or network interfaces. Use Proxmox VE for that.")
 NO_HARDWARE = Text("The bot does not manage hardware, images or subscriptions.")
 NO_GUEST_EDIT = Text("The bot does not create, clone, edit or delete guests. Use Proxmox VE for that.")
-NO_FORCED_STOP = Text("The bot does not stop or reset a guest by force. It can ask the guest to shut down or reboot.")
 NO_STORAGE_EDIT = Text("The bot does not change storage or Ceph. Use Proxmox VE for that.")
 _NO_JOB_EDIT = Text(
     "To pause or resume a job, use `replication disable JOB` or `replication enable JOB`. For other changes, use Proxmox VE."
@@ -81,15 +79,25 @@ _NAME_GUESTS = (
     .suggest("evacuate")
     .format(recover_command=Suggestion("recover", has_button=False))
 )
+_STOP_BACKUP = Text("To stop a backup that the bot started, use the button on its card. Stop any other in Proxmox VE.")
+_WHICH_GUEST = Text("Name a guest to see or change its snapshots.")
+_ONLY_GUESTS = Text("Only a guest can be rolled back, to one of its snapshots.")
+_ROLL_BACK_TO = Text("To roll back, name one of the guest's snapshots: /pve-cluster guest rollback GUEST SNAPSHOT")
+_DELETE_WHICH = Text("To delete a snapshot, name it: /pve-cluster guest delsnapshot GUEST SNAPSHOT")
 
 _ALTER = "create|add|remove|edit|reset"
 _GUEST = "guest|GUEST"
-_NOT_A_PART = "!object !guest !GUEST !storage !ceph !backup !replication !task !link !daemon !log !cert !ha !alert"
+_NOT_A_PART = (
+    "!object !snapshot !guest !GUEST !storage !ceph !backup !replication !task !link !daemon !log !cert !ha !alert"
+)
 _ONLY_THE_NODE = (
     f"{_NOT_A_PART.removeprefix('!object ')} !DAEMON !webui !corosync !quorum !qdevice !pmxcfs !maintenance !update "
     "!updates !history !request !migrate !drain !impact !join"
 )
 
+_NOT_QUORUM = "!quorum !qdevice !expected"
+_NO_NEWS = "!problem !down !slow !lock !progress !status !log !history"
+_ONLY_A_COPY = f"{_NO_NEWS} !remove !restore !rollback !cancel !task"
 _ONLY_POWER = _ONLY_THE_NODE.replace(" !history", "")
 _GUEST_HISTORY = "history GUEST [node:NODE] [since:SINCE] [until:UNTIL]"
 _GUEST_EVENTS = "start|stop|stopped|down|switched|power_state|reset|migrate|remove|create"
@@ -104,16 +112,18 @@ _NOT_IN_OVERVIEW = (
 
 # Apply however the phrase is worded.
 ALWAYS = (
-    _unsupported("snapshot !config_lock", NO_SNAPSHOT),
     PhraseRule("who console NODE !GUEST", "history node:NODE [since:SINCE] [until:UNTIL]"),
-    PhraseRule("who restore GUEST", _GUEST_HISTORY),
+    PhraseRule("who restore|rollback|snapshot|backup GUEST !problem", _GUEST_HISTORY),
+    PhraseRule("rolled_back GUEST !whatif !howto", _GUEST_HISTORY),
     _unsupported("console !cert !DAEMON !problem !down", NO_CONSOLE),
     _unsupported("user !acme !history !audit !who", NO_USERS),
     _unsupported("firewall !link !corosync", NO_FIREWALL),
     _unsupported("hardware !updates", NO_HARDWARE),
     _unsupported(f"bmc restart|start|stop|power_cycle|update|install|{_ALTER} !via_bmc !power_state", NO_HARDWARE),
-    _unsupported("restore !quorum !qdevice !expected !maintenance !NODE", NO_RESTORE, "backups [GUEST]"),
-    _unsupported("restore backup|guest|GUEST", NO_RESTORE, "backups [GUEST]"),
+    _unsupported(f"restore !snapshot {_NOT_QUORUM} !maintenance !NODE", NO_RESTORE, "backups [GUEST]"),
+    _unsupported("restore guest|GUEST !snapshot", NO_RESTORE, "backups [GUEST]"),
+    _unsupported("restore|rollback backup !SNAPSHOT", NO_RESTORE, "backups [GUEST]"),
+    _unsupported(f"rollback !GUEST !guest !snapshot {_NOT_QUORUM} !problem !past", _ONLY_GUESTS, "help guest"),
     _unsupported("hostname !guest !GUEST", CHECK_HOSTNAME, "diagnose join [NODE]"),
     PhraseRule("audit verify", "audit verify"),
     _change("export audit|history !who !why !not !problem", _EXPORT),
@@ -151,14 +161,22 @@ CHANGES = (
     _unsupported("cancel|deny !maintenance !backup !task", WHICH_REQUEST, "requests"),
     _unsupported("stop request|update|updates|migrate|drain|restart", WHICH_REQUEST, "requests"),
     _change("export audit|history|log", _EXPORT),
+    _change("rollback SNAPSHOT GUEST rollback|snapshot", "guest rollback GUEST SNAPSHOT", read="guests GUEST"),
+    _change("restore snapshot SNAPSHOT GUEST", "guest rollback GUEST SNAPSHOT", read="guests GUEST"),
+    _change("remove snapshot SNAPSHOT GUEST !config_lock", "guest delsnapshot GUEST SNAPSHOT", read="guests GUEST"),
+    PhraseRule(f"rollback|restore GUEST {_NO_NEWS}", "guests GUEST", note=_ROLL_BACK_TO),
+    PhraseRule(f"remove snapshot GUEST {_NO_NEWS}", "guests GUEST", note=_DELETE_WHICH),
+    _change(f"take_snapshot memory GUEST {_ONLY_A_COPY}", "guest snapshot GUEST [SNAPSHOT] --ram", read="guests GUEST"),
+    _change(f"take_snapshot GUEST {_ONLY_A_COPY}", "guest snapshot GUEST [SNAPSHOT]", read="guests GUEST"),
+    _change(f"take_snapshot {_ONLY_A_COPY} !NODE !storage !ceph", "guest snapshot", read="help guest"),
     _change("maintenance leave|stop|remove|return|cancel|down|back", "maintenance leave [NODE]", read="maintenance"),
     _change("maintenance enter|start|edit|install|run|drain", "maintenance enter [NODE]", read="maintenance"),
     _change("maintenance NODE", "maintenance enter NODE", read="maintenance"),
     _change("qdevice remove", "qdevice remove", read="qdevice"),
-    _change("qdevice restore", "qdevice restore", read="qdevice"),
+    _change("qdevice restore|rollback", "qdevice restore", read="qdevice"),
     _change("qdevice add|install|create", "qdevice setup [IP]", read="qdevice"),
     _change("expected|quorum NUMBER edit|force|expected", "expected NUMBER", read="expected"),
-    PhraseRule("quorum|expected force|restore|recover|repair|edit|back", "diagnose quorum"),
+    PhraseRule("quorum|expected force|restore|rollback|recover|repair|edit|back", "diagnose quorum"),
     _change("ha remove|leave GUEST", "ha remove SID", read="ha"),
     _change("ha add|enter|create GUEST", "ha add SID", read="ha"),
     _change("ha disarm|leave|stop|snooze !GUEST", "ha disarm", read="ha"),
@@ -187,7 +205,11 @@ CHANGES = (
     _change("refresh updates|update", "updates refresh [--node NODE]", read="updates"),
     _change("repair updates|update", "updates repair [NODE]", read="updates"),
     _change("config_lock backup|snapshot unlock|remove|repair GUEST", "guest unlock GUEST", read="guests GUEST"),
-    _unsupported(f"backup run|start|stop|cancel|{_ALTER} !problem !config_lock", NO_BACKUP, "backups [GUEST]"),
+    _unsupported("backup stop|cancel !problem !config_lock", _STOP_BACKUP, "requests"),
+    _change(f"take_backup GUEST {_ONLY_A_COPY}", "guest backup GUEST [--storage STORAGE]", read="backups GUEST"),
+    _change(f"take_backup {_ONLY_A_COPY}", "guest backup", read="backups"),
+    _unsupported(f"backup {_ALTER} !problem !config_lock", NO_BACKUP, "backups [GUEST]"),
+    _change(f"backup run|start guest|all|NODE|task !GUEST {_NO_NEWS}", "guest backup", read="backups"),
     _unsupported(f"ceph restart|start|stop|leave|repair|{_ALTER}", NO_STORAGE_EDIT, "ceph"),
     _unsupported(f"replication run|start|stop|{_ALTER}", _NO_JOB_EDIT, "replication [GUEST]"),
     _change(f"unlock {_GUEST}", "guest unlock [GUEST]", read="guests [GUEST]"),
@@ -225,14 +247,17 @@ CHANGES = (
     _change("migrate GUEST !storage", "guest migrate GUEST [TARGET]", read="guests GUEST"),
     _change("drain !GUEST !storage !log", "evacuate [SOURCE] [--to OTHER]", read="impact [SOURCE]"),
     _change("migrate SOURCE guest|all|down !object", "evacuate SOURCE [--to OTHER]", read="impact SOURCE"),
-    _unsupported("GUEST stop force", NO_FORCED_STOP, "guest shutdown GUEST"),
-    _unsupported("GUEST reset", NO_FORCED_STOP, "guest reboot GUEST"),
+    _change("GUEST stop force", "guest shutdown GUEST --force", read="guests GUEST"),
+    _change("GUEST power_cut", "guest shutdown GUEST --force", read="guests GUEST"),
+    _change("GUEST restart force", "guest reboot GUEST --force", read="guests GUEST"),
+    _change("GUEST reset|power_cycle !restart", "guest reboot GUEST --force", read="guests GUEST"),
+    _change("guest reset !all !NODE !object", "guest reboot --force", read="guests"),
     PhraseRule("restart|stop|start guest all|NODE !GUEST", "guests [--node NODE]", note=_NAME_GUESTS),
     _change(f"restart {_GUEST} !object", "guest reboot [GUEST]", read="guests [GUEST]"),
     _change(f"stop {_GUEST} !object", "guest shutdown [GUEST]", read="guests [GUEST]"),
     _change(f"start {_GUEST} !create !object", "guest start [GUEST]", read="guests [GUEST]"),
     _change("return GUEST", "guest start GUEST", read="guests GUEST"),
-    _unsupported(f"{_ALTER} {_GUEST}", NO_GUEST_EDIT),
+    _unsupported(f"{_ALTER} {_GUEST} !snapshot", NO_GUEST_EDIT),
     _unsupported(f"{_ALTER}|migrate storage", NO_STORAGE_EDIT, "storage"),
     _change("migrate NODE !guest !object", "evacuate SOURCE [--to OTHER]", read="impact NODE"),
     _change("migrate", "guest migrate", read="guests"),
@@ -268,6 +293,16 @@ CHANGES = (
 READS = (
     PhraseRule("ID", "requests ID"),
     PhraseRule(f"fleet {_NOT_IN_OVERVIEW}", "overview"),
+    PhraseRule("snapshot|rollback GUEST problem|why !config_lock", "tasks GUEST"),
+    PhraseRule("snapshot|rollback|rolled_back GUEST !config_lock !history !task", "guests GUEST"),
+    PhraseRule("snapshot|rollback howto", "help guest"),
+    _unsupported("snapshot|rollback !GUEST !NODE !config_lock !problem !task !history", _WHICH_GUEST, "guests"),
+    PhraseRule("graph GUEST", "guests GUEST --graph"),
+    PhraseRule("graph NODE !link !corosync", "nodes NODE --graph"),
+    PhraseRule("memory guest !GUEST !spare !problem !down", "guests [--node NODE] --sort memory"),
+    PhraseRule("compute|consumes guest !GUEST !memory !spare !storage !link !down", "guests [--node NODE] --sort cpu"),
+    PhraseRule("memory consumes !GUEST !NODE !node !ceph", "guests --sort memory"),
+    PhraseRule("compute consumes !GUEST !NODE !node !ceph", "guests --sort cpu"),
     PhraseRule("memory spare !NODE !GUEST !ceph", "nodes"),
     PhraseRule("slow|compute NODE !GUEST !ceph !backup !replication !migrate !link !task !corosync !log", "nodes NODE"),
     PhraseRule("load NODE why|problem|who !GUEST !storage !link", "nodes NODE"),
@@ -316,6 +351,7 @@ READS = (
     PhraseRule("STORAGE !GUEST", "storage STORAGE [--node NODE]"),
     PhraseRule("storage !GUEST", "storage [--node NODE]"),
     PhraseRule("task", "tasks [GUEST] [--node NODE]"),
+    PhraseRule("snapshot|rollback problem", "tasks [--node NODE]"),
     PhraseRule("migrate GUEST", "tasks GUEST"),
     PhraseRule("migrate|drain", "tasks [GUEST] [--node NODE]"),
     PhraseRule("maintenance", "maintenance"),

@@ -14,7 +14,8 @@ VERBS: Mapping[str, str] = {
     "start": "wake_on_lan start boot boot_up bring_up spin_up fire_up power_on power_up poweron turn_on switch_on wake launch "
     "demarrer demarre demarrez allum* rallum* lancer lance",
     "stop": "stop shutdown shut shut_down shutting_down halt poweroff power_off power_down turn_off switch_off kill "
-    "take_down bring_down arreter arrete arretez arret eteindre eteins eteignez couper coupe stopper stoppe tuer",
+    "take_down bring_down arreter arrete arretez arret eteindre eteins eteignez couper coupe stopper stoppe tuer tuez "
+    "tue_la tue_le",
     "migrate": "migrat* live_migrate move moving moved relocate send migrer migre migrez deplac* bouge* bascul* transfer*",
     "drain": "drain* evacu* empty vacate migrateall clear_out vider vide videz liberer",
     "update": "update updated updating upgrade upgraded upgrading patch patched patching patcher patche dist_upgrade "
@@ -25,12 +26,13 @@ VERBS: Mapping[str, str] = {
     "renew": "renew* regenerat* reissue rotate renouvel* regener*",
     "unlock": "clear_lock clear_the_lock clear_the_backup_lock unlock* unstick deverrouill* debloqu*",
     "remove": "remove removed delete deleted destroy drop delnode decommission* decom retire evict kick_out rm purge "
-    "get_rid retirer supprim* enlev* detrui* virer vire efface*",
+    "get_rid delsnapshot retirer supprim* enlev* detrui* virer vire efface*",
     "reset": "reset hard_reset reinitialis*",
     "power_cycle": "power_cycle powercycle hard_reset cold_boot cold_reboot cold_reset cycle_power cycle_the_power",
     "power_cut": "cut_power cut_the_power kill_power kill_the_power pull_the_plug pull_the_power force_off "
     "force_power_off hard_power_off coupe_le_courant couper_le_courant coupez_le_courant coupe_l_alimentation "
-    "couper_l_alimentation coupez_l_alimentation coupe_l_alim couper_l_alim",
+    "couper_l_alimentation coupez_l_alimentation coupe_l_alim couper_l_alim force_l_arret "
+    "forcer_l_arret forcez_l_arret",
     "fence": "fence stonith fencer",
     "add": "add added ajout*",
     "join": "join joined joining rejoin* addnode",
@@ -43,7 +45,9 @@ VERBS: Mapping[str, str] = {
     "return": "return bring_back put_back back_in_service back_into_service in_service undrain uncordon rapatri* "
     "en_service ramen* remettre remets",
     "recover": "recover* rescue failover fail_over recuper*",
-    "restore": "restore* restoring rollback roll_back revert qmrestore restaur*",
+    "restore": "restore* restoring qmrestore restaur*",
+    "rollback": "rollback roll_back rolling_back revert reviens_a revenir_a revenez_a reviens_au revenir_au "
+    "retour_arriere",
     "repair": "repair fix resume dpkg_configure repar* corrig*",
     "disarm": "disarm* pause suspend freeze desarm* suspendre geler",
     "arm": "arm rearm* resume unfreeze armer",
@@ -58,7 +62,7 @@ VERBS: Mapping[str, str] = {
     "export": "export* extract extrais extraire csv download telecharg*",
     "copy": "cp tar copy archive copier",
     "verify": "verify validate lint integrity tamper* valid verifi* integrite syntax",
-    "run": "run take trigger do_a faire fais fait_une back_up sauvegarder",
+    "run": "run take trigger do_a prends prendre prenez faire fais fait_une back_up sauvegarder",
 }
 # What it is about.
 TOPICS: Mapping[str, str] = {
@@ -146,8 +150,11 @@ TOPICS: Mapping[str, str] = {
     "hostname": "hostname hostnamectl",
     "wizard": "wizard assistant",
     "picture": "picture diagram topology map graph draw schema topologie dessin",
+    "graph": "graph chart plot graphe graphique courbe",
+    "consumes": "eat eating consum* hog* busy busiest top hungry consomm* bouffe* mange* gourmand* utilise*",
+    "snapshot": "snapshot snapshotted snap listsnapshot delsnapshot instantane cliche",
+    "rolled_back": "rolled_back reverted",
     # Outside the bot's scope.
-    "snapshot": "snapshot snap listsnapshot delsnapshot instantane cliche",
     "console": "console pct_enter shell ssh vnc novnc terminal spice exec",
     "user": "user password passwd permission acl role pveum 2fa tfa ldap api_token account utilisateur mot_de_passe "
     "droit compte",
@@ -183,7 +190,7 @@ MOODS: Mapping[str, str] = {
     "least": "least lowest moins",
     "mine": "my mine mes ma mon_dernier",
     "back": "back revenu revenue de_retour retabli*",
-    "force": "force forced hard kill forcer",
+    "force": "force forced forcibly forcefully by_force hard kill forcer tuer tuez tue_la tue_le brutalement",
 }
 # Words that carry no meaning here, and so are neither names nor typos.
 FILLER = (

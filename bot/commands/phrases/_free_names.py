@@ -1,0 +1,105 @@
+"""Find the name of a snapshot or a storage by its place in a phrase.
+
+Such a name can be any word, as in `before-upgrade`, so it is taken out before the other words are read.
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Callable
+from dataclasses import dataclass
+
+from bot.commands.phrases.lexicon import concepts_of, split_words
+from bot.commands.phrases.qualifiers import split_qualifiers
+
+_IsName = Callable[[str], bool]
+
+_NOUN = r"(?:snapshot|snap|instantan[ée]|clich[ée])"
+_NAME = r"""(?P<quote>["'“`]?)(?P<name>[a-z][a-z0-9_-]{1,39})["'”`]?(?=[,.!?]?(?:\s|$))"""
+_TOPIC = re.compile(rf"{_NOUN}|\broll\b.* back\b|rollback|\brevert", re.IGNORECASE)
+_DESTROYS = re.compile(r"\b(?:roll|revert|rest|del|remov|suppr)", re.IGNORECASE)
+_CALLED = re.compile(rf" (?P<cut>(?:named|called|nomm[ée]|appel[ée]) {_NAME})", re.IGNORECASE)
+_AFTER_NOUN = re.compile(rf"{_NOUN} (?P<cut>{_NAME})(?P<of> (?:of|on|from|for|de|du|d|sur|pour)\b)?", re.IGNORECASE)
+_BEFORE_NOUN = re.compile(rf" (?P<cut>{_NAME})(?= {_NOUN})", re.IGNORECASE)
+_AFTER_TO = re.compile(rf" (?P<cut>(?:to|as|vers|[àa]) {_NAME})", re.IGNORECASE)
+_AFTER_GUEST = re.compile(rf" (?P<cut>{_NAME})", re.IGNORECASE)
+_STORAGE = re.compile(
+    rf" (?P<cut>(?:(?:to|onto|on|vers|sur) (?:the |le )?(?:storage |stockage )?|--storage[ =]){_NAME})", re.IGNORECASE
+)
+# Where a name could stand, these words describe a snapshot or ask about it.
+_NO_NAME = frozenset(
+    {
+        *("all", "ask", "backup", "down", "guest", "history", "lock", "memory", "not", "past", "polite", "problem"),
+        *("progress", "slow", "snapshot", "task", "whatif"),
+    }
+)
+_RELATIVE = frozenset({"previous", "earlier", "newest", "oldest", "first", "precedent", "premier", "ancien", "taken"})
+
+
+@dataclass(frozen=True)
+class FreeName:
+    """A name as typed, and the phrase without it."""
+
+    name: str
+    rest: str
+
+
+def find_snapshot(text: str, is_name: _IsName) -> FreeName | None:
+    """`is_name` recognizes the guests, nodes and clusters."""
+    if not _TOPIC.search(text):
+        return None
+    for pattern in (_CALLED, _AFTER_NOUN, _BEFORE_NOUN, _AFTER_TO, _AFTER_GUEST):
+        for match in pattern.finditer(text):
+            if not is_name(match["name"].lower()) and _is_snapshot(match, is_name):
+                return _cut(match)
+    return None
+
+
+def _is_snapshot(match: re.Match[str], is_name: _IsName) -> bool:
+    word = match["name"].lower()
+    before = split_words(match.string[: match.start("cut")])
+    if match.re is _CALLED or match["quote"]:
+        return True
+    if match.re is _AFTER_GUEST:
+        # `rollback wiki complete` is news.
+        is_plain_name = concepts_of(word) is None and not _DESTROYS.search(match.string)
+        after = split_words(match.string[match.end() :])
+        is_last = all(is_name(later) or "polite" in (concepts_of(later) or ()) for later in after)
+        return is_name(before[-1]) and is_last and _may_be_snapshot(word) and (is_plain_name or not word.isalpha())
+    if match.re is _BEFORE_NOUN:
+        return not word.isalpha()
+    has_guest = any(map(is_name, before)) or (match.re is _AFTER_NOUN and bool(match["of"]))
+    return has_guest and _may_be_snapshot(word)
+
+
+def _may_be_snapshot(word: str) -> bool:
+    if not word.isalpha():
+        return True
+    concepts = concepts_of(word)
+    if concepts is not None:
+        return bool(concepts) and _NO_NAME.isdisjoint(concepts) and not _is_qualifier(word)
+    return word not in _RELATIVE and not word.endswith(("ed", "ing")) and not _is_qualifier(word)
+
+
+def find_storage(text: str, is_name: _IsName) -> FreeName | None:
+    """Find where a backup should go: `back up 101 to pbs`."""
+    for match in _STORAGE.finditer(text):
+        word = match["name"].lower()
+        concepts = concepts_of(word)
+        is_other_word = concepts is not None and concepts.isdisjoint({"backup", "storage", "ceph"})
+        if is_name(word) or is_other_word or word in {"storage", "stockage"} or _is_qualifier(word):
+            continue
+        if any(map(is_name, split_words(text[: match.start()]))):
+            return _cut(match)
+    return None
+
+
+def _is_qualifier(word: str) -> bool:
+    """Recognize `tonight`, `before`, `now` and `except`."""
+    qualifiers = split_qualifiers(f"vm {word} vm", lambda _word: False)
+    return bool(qualifiers.time or qualifiers.exception) or word not in qualifiers.rest
+
+
+def _cut(match: re.Match[str]) -> FreeName:
+    start, end = match.span("cut")
+    return FreeName(match["name"], match.string[:start].rstrip() + match.string[end:])
