@@ -90,7 +90,7 @@ class ScriptNode:
                 return self._status(int(vmid), is_verbose=bool(options))
             case ("lxc-info", "-n", vmid, "-p"):
                 return ProcessOutput(f"PID: {self._pid(int(vmid))}\n" if int(vmid) in self._running() else "")
-            case ("perl", *_):
+            case ("perl", *_) | ("qm" | "pct", "snapshot" | "delsnapshot", *_):
                 return ProcessOutput()
             case ("pvesh", "get", path, *_) if path.endswith(("/migrate", "/replication")):
                 return ProcessOutput("{}\n")
@@ -106,13 +106,9 @@ class ScriptNode:
                 return self._write(power=pve.power_with({int(vmid): subcommand not in {"shutdown", "stop"}}))
             case ("qm" | "pct", "unlock", _):
                 return self._write(locks=())
-            case ("qm" | "pct", "snapshot" | "delsnapshot", *_):
-                return ProcessOutput()
             case ("qm" | "pct", "rollback", vmid, _):
                 self._tasks += f"UPID:{self._node}:1:1:1:qmrollback:{vmid}:root@pam: 1 1 OK\n"
                 return self._change(("qm", "stop", vmid))
-            case ("ha-manager", "crm-command", "stop", sid, _):
-                return self._simulate(("ha-manager", "set", sid, "--state", "stopped"))
             case ("ha-manager", "migrate", sid, target):
                 return self._simulate(request_migration(target, [sid]))
             case ("qm" | "pct", "migrate", *_) | ("ha-manager", "set" | "crm-command", *_):
@@ -129,6 +125,8 @@ class ScriptNode:
         return ProcessOutput()
 
     def _simulate(self, argv):
+        if argv[:3] == ("ha-manager", "crm-command", "stop"):
+            argv = ("ha-manager", "set", argv[3], "--state", "stopped")
         for stage in resolve_program(argv).stages:
             output = self._cluster._run_stage(self._node, stage).said
         return output

@@ -8,12 +8,13 @@ from functools import partial
 
 from bot.actions.guest.snapshots import create, delete
 from bot.cluster.operations.rollback import ROLLBACK_NAME
+from bot.cluster.pve.guest_config import NODES_DIR
 from bot.cluster.pve.guest_snapshots import GuestSnapshots
 from bot.cluster.pve.replicas import ReplicaSnapshots
 from bot.cluster.pve.snapshot_support import VolumeSnapshots
 from bot.demo.cluster.handlers import ha_manager, replicas
+from bot.demo.cluster.handlers.disk import FOLDERS
 from bot.demo.cluster.handlers.guest_power import POWER_S
-from bot.demo.cluster.handlers.guests import FOLDERS, NODES
 from bot.demo.cluster.host import Argv, HostContext, ReadHandler
 from bot.demo.cluster.model import pmxcfs
 from bot.demo.cluster.model.guest_starts import start_guest
@@ -38,7 +39,7 @@ def _list_snapshots(host: HostContext, vmid: int) -> ProcessOutput:
     for id_, node, kind, _ in guests(host.now, host.node):
         if id_ == vmid:
             lines = filter(_SHOWN.match, guest_config(host.now, host.node, vmid).splitlines(keepends=True))
-            return ProcessOutput(f"file {NODES}/{node}/{FOLDERS[kind]}/{vmid}.conf\n{''.join(lines)}")
+            return ProcessOutput(f"file {NODES_DIR}/{node}/{FOLDERS[kind]}/{vmid}.conf\n{''.join(lines)}")
     return ProcessOutput("", f"cannot read the configuration of guest {vmid}\n", 2)
 
 
