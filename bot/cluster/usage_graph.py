@@ -70,7 +70,7 @@ def report_graph(subject: str, line: str, history: PerNode[RrdHistory]) -> Repor
     if not panels:
         return Report(Severity.NOTE, _NO_DATA.format(subject=subject), data={"graph": {}}, buttons=back)
     headline = _HEADLINE.format(subject=subject)
-    pairs = [(panel.resource.label, _summarize(panel)) for panel in panels]
+    pairs = [pair for panel in panels for pair in _summarize(panel)]
     if gap_minutes := next(iter(panels[0].series.values())).count(None) - _lag_minutes(panels[0]):
         pairs.append((_GAPS, _DURATION.format(hours=gap_minutes // 60, minutes=gap_minutes % 60)))
     alt = join_texts((headline, *(_PAIR.format(name=name, value=value) for name, value in pairs)), ". ")
@@ -105,20 +105,16 @@ def _lag_minutes(panel: _Panel) -> int:
     return (before if before <= _MARGIN_MINUTES else 0) + (after if after <= _LONGEST_STEP_MINUTES else 0)
 
 
-def _summarize(panel: _Panel) -> Text:
-    parts = []
+def _summarize(panel: _Panel) -> Iterator[tuple[Text, Text]]:
     for name, series in panel.series.items():
         values = _recorded(series)
         peak = max(values)
         minutes_ago = series[::-1].index(peak)
         summary = _SUMMARY.format(mean=_format(fmean(values), panel), peak=_format(peak, panel))
         legend = panel.resource.lines[name]
-        if legend:
-            summary = _PAIR.format(name=legend, value=summary)
-        elif peak > min(values):
+        if legend is None and peak > min(values):
             summary = _PEAK_TIME.format(summary=summary, age=format_age(60 * minutes_ago))
-        parts.append(summary)
-    return join_texts(parts, "; ")
+        yield join_texts(filter(None, (panel.resource.label, legend)), ", "), summary
 
 
 def _unit_for(value: float, panel: _Panel, least: int = 1) -> _Unit:

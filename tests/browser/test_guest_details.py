@@ -18,7 +18,8 @@ def test_details_lead_to_the_graph_and_back(demo, windows, picture, user, graph,
     page = windows(demo.about["page"], viewport=PHONE)
     page.select_option("#person", user)
     type_line(page, "/pve-cluster guests 100")
-    reply = page.locator("#messages > li").last
+    messages = page.locator("#messages > li")  # on a slow machine, these include preliminary results
+    reply = messages.filter(has_text="VM 100 qemu100").filter(has=page.get_by_role("button")).last
     expect(reply).to_contain_text("10.20.1.10", timeout=REPLY_MS)
     picture(reply, f"guest-details-{user}")
     assert layout_problems(reply) == []
@@ -32,7 +33,8 @@ def test_details_lead_to_the_graph_and_back(demo, windows, picture, user, graph,
     reply.get_by_role("button", name=back).click()
     expect(reply).to_contain_text("10.20.1.10", timeout=REPLY_MS)
     type_line(page, "/pve-cluster guests --sort cpu")
-    expect(reply.locator("table")).to_be_visible(timeout=REPLY_MS)
+    reply = messages.filter(has=page.locator("table")).filter(has_text="--sort cpu").last
+    expect(reply).to_be_visible(timeout=REPLY_MS)
     picture(reply, f"guests-sorted-{user}")
     assert layout_problems(reply) == []
     page.close()

@@ -7,7 +7,7 @@ from dataclasses import dataclass
 
 from bot.actions.guests.facts import UNKNOWN, Facts, ListedGuest
 from bot.cluster.backups.facts import Location
-from bot.cluster.backups.latest import latest_backup, listing_age_note
+from bot.cluster.backups.latest import latest_backup, listing_age_s
 from bot.cluster.health.reads import is_reader_error
 from bot.cluster.pve.guest_addresses import AddressGap
 from bot.cluster.pve.guest_snapshots import Snapshot
@@ -73,17 +73,20 @@ def describe_last_backup(guest: ListedGuest, facts: Facts) -> Detail:
     if latest.corrupt:
         text = _CORRUPT.format(vmid=guest.id, storage=latest.corrupt.storage)
         findings.append(Finding(Severity.WARNING, text, _SEE_BACKUPS.format(vmid=guest.id)))
-    if note := listing_age_note(backups):
-        findings.append(Finding(Severity.NOTE, note))
     data = {"last_backup": None, "last_backup_unknown": latest.unknown is not None}
-    if latest.backup is None:
-        return Detail(_LAST_BACKUP, _UNKNOWN if latest.unknown else _NO_BACKUP, data, tuple(findings))
-    backup = latest.backup
-    age_s = max(0, backups.now_s - backup.at_s)
-    data["last_backup"] = {"time": backup.at_s, "age_s": age_s, "storage": backup.storage, "node": backup.node or None}
-    value = (_BACKUP_OR_NEWER if latest.unknown else _BACKUP).format(
-        age=format_age(age_s), storage=str(Location(backup.storage, backup.node))
-    )
+    value = _UNKNOWN if latest.unknown else _NO_BACKUP
+    if backup := latest.backup:
+        age_s = max(0, backups.now_s - backup.at_s)
+        data["last_backup"] = {
+            "time": backup.at_s,
+            "age_s": age_s,
+            "storage": backup.storage,
+            "node": backup.node or None,
+        }
+        template = _BACKUP_OR_NEWER if latest.unknown else _BACKUP
+        value = template.format(age=format_age(age_s), storage=str(Location(backup.storage, backup.node)))
+    if cached_minutes := listing_age_s(backups) // 60:
+        value = _CACHED.format(value=value, n=cached_minutes)
     return Detail(_LAST_BACKUP, value, data, tuple(findings))
 
 
@@ -144,6 +147,7 @@ _HALTED = Text("unknown while the VM is paused or halted")
 _LOCKED = Text("not checked while the VM is locked")
 _ADDRESSES_NOT_CHECKED = Text("IP addresses not checked: {why}", code="guest.addresses-not-checked")
 _BACKUP, _BACKUP_OR_NEWER = Text("{age}, on {storage}"), Text("{age}, on {storage}; there may be a newer one")
+_CACHED = Text("{value} (listed {n} min ago)")
 _NO_BACKUP = Text("none", context="feminine")
 _BACKUPS_NOT_CHECKED = Text("Backups not checked: {why}", code="guest.backups-not-checked")
 _CORRUPT = Text("The newest backup of guest {vmid} on {storage} failed verification", code="guest.backup-corrupt")
