@@ -10,9 +10,11 @@ from pathlib import Path
 
 from tests.acceptance import (
     affinity_scenarios,
+    backup_scenarios,
     by_hand_scenarios,
     ceph_scenarios,
     cluster_scenarios,
+    force_scenarios,
     guest_scenarios,
     history_scenarios,
     ordinary_day_scenarios,
@@ -20,6 +22,7 @@ from tests.acceptance import (
     overview_scenarios,
     repair_scenarios,
     return_scenarios,
+    snapshot_scenarios,
     speed_scenarios,
     task_scenarios,
     vm_scenarios,
@@ -46,6 +49,9 @@ SCENARIOS = (
     *guest_scenarios.SCENARIOS,
     *affinity_scenarios.SCENARIOS,
     *repair_scenarios.SCENARIOS,
+    *snapshot_scenarios.SCENARIOS,
+    *force_scenarios.SCENARIOS,
+    *backup_scenarios.SCENARIOS,
     *vm_scenarios.SCENARIOS,
     *ceph_scenarios.SCENARIOS,
 )
@@ -78,6 +84,8 @@ def _keys_in_use(scenarios: list[Scenario], inventory: Inventory) -> set[str]:
             keys.update(filter(inventory.has, ("storage", "ceph_disk")))
         elif scenario not in cluster_scenarios.SCENARIOS:
             keys.update(("storage", "template"))
+        if scenario.stage == Stage.MIXED:
+            keys.update(filter(inventory.has, ("zfs_pool",)))
     return keys
 
 

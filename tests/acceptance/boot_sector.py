@@ -52,8 +52,9 @@ _SECTOR_BYTES = 512
 IMAGE_BYTES = 3 * _SECTOR_BYTES
 
 
-def build_image() -> bytes:
-    code = b"".join(bytes.fromhex(line.partition("|")[0]) for line in _LISTING.splitlines())
+def build_image(*, obeys_acpi: bool = True) -> bytes:
+    listing = _LISTING if obeys_acpi else _LISTING.replace("74 06       |        jz ", "eb 06       |        jmp ")
+    code = b"".join(bytes.fromhex(line.partition("|")[0]) for line in listing.splitlines())
     boot_sector = code.ljust(_SECTOR_BYTES - 2, b"\0") + b"\x55\xaa"
     return boot_sector.ljust(IMAGE_BYTES, b"\0")
 

@@ -11,9 +11,14 @@ SHARED_STORAGE = "acceptance-shared"
 ZFS_STORAGE = "acceptance-zfs"
 PROBE_STORAGE = "acceptance-probe"
 FAULTY_STORAGE = "acceptance-faulty"
+BACKUP_STORAGE = "acceptance-backups"
+BACKUP_PATH = f"/mnt/pve/{BACKUP_STORAGE}"
 BACKUP_JOB = "pve-cluster-bot-acceptance"
 REPLICATED_CT = 99903
+REPLICATED_VM = 99913
 SAVED_DISK = f"saved-subvol-{REPLICATED_CT}-disk-0"
+SAVED_VZDUMP_CONF = "/etc/vzdump.conf.before-acceptance"
+RESTORE_VZDUMP_CONF = f"test ! -e {SAVED_VZDUMP_CONF} || mv {SAVED_VZDUMP_CONF} /etc/vzdump.conf"
 
 _HA_SERVICES = ("pve-ha-lrm", "pve-ha-crm")
 _END_STEPS = """# end the bot's steps
@@ -45,7 +50,8 @@ done
 if grep -sqx 'zfspool: {ZFS_STORAGE}' /etc/pve/storage.cfg; then
   # A replica has no config on its node, so `pvesm list` takes it for a VM's image and omits it.
   pool=$(awk '/^[a-z]/ {{ id = $2 }} id == "{ZFS_STORAGE}" && $1 == "pool" {{ print $2 }}' /etc/pve/storage.cfg)
-  zfs list -Ho name -d 1 "$pool" | grep '/subvol-{REPLICATED_CT}-disk-[0-9]*$' | xargs -rn1 zfs destroy -r
+  zfs list -Ho name -d 1 "$pool" | grep -E '/(subvol-{REPLICATED_CT}|vm-{REPLICATED_VM})-disk-[0-9]+$' |
+    xargs -rn1 zfs destroy -r
   zfs list -Ho name | grep '/{SAVED_DISK}$' | xargs -rn1 zfs destroy -r
 fi"""
 
@@ -64,8 +70,9 @@ def make_standalone(nodes: Sequence[Node]) -> None:
 
 
 def _remove_storages(node: Node) -> None:
-    for storage in (SHARED_STORAGE, ZFS_STORAGE, PROBE_STORAGE, FAULTY_STORAGE, ceph.STORAGE):
+    for storage in (SHARED_STORAGE, ZFS_STORAGE, PROBE_STORAGE, FAULTY_STORAGE, BACKUP_STORAGE, ceph.STORAGE):
         remove_storage(node, storage)
+    node.run(f"rm -rf {BACKUP_PATH}; {RESTORE_VZDUMP_CONF}")
 
 
 def remove_storage(node: Node, storage: str) -> None:

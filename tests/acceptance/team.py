@@ -7,7 +7,7 @@ import sqlite3
 import subprocess
 import sys
 import time
-from collections.abc import Callable, Collection
+from collections.abc import Callable, Collection, Iterator
 from contextlib import ExitStack, closing, contextmanager
 from pathlib import Path
 from tempfile import TemporaryDirectory
@@ -25,7 +25,15 @@ _ALICE = "U0ALICE"
 _BOB = "U0BOB"
 _UNCONFIRMED = "waiting for confirmation"
 _PENDING_STATES = ("waiting for approval", _UNCONFIRMED)
-_ROUTINE_COMMANDS = ("guest start", "guest migrate", "replication disable", "updates refresh", "pmxcfs backup")
+_ROUTINE_COMMANDS = (
+    "guest start",
+    "guest migrate",
+    "guest snapshot",
+    "guest backup",
+    "replication disable",
+    "updates refresh",
+    "pmxcfs backup",
+)
 _OPEN_STATES = (*_PENDING_STATES, "approved and queued", "running", "in progress", "scheduled")
 _CONFIRMATION = re.compile(r"(\S+) pour confirmer")  # Bob's Slack is in French
 _PROBLEM = "⛔"
@@ -157,6 +165,14 @@ class Team:
     def change_alone(self, line: str) -> None:
         """Run a change that its requester confirms."""
         self.change(line, _UNCONFIRMED)
+
+    @contextmanager
+    def running_change(self, line: str) -> Iterator[None]:
+        """Request and approve a change. After the block, wait until it has succeeded."""
+        card = self._submit(line, lambda: self.ask(line))
+        self._approve(card)
+        yield
+        self._await_success(line, card)
 
     def time_change_alone(self, line: str) -> float:
         """Confirm a routine change as soon as its card appears. Return the seconds from the command to its result."""
@@ -334,10 +350,13 @@ class Team:
         for quote in quotes:
             assert quote in card.text, f"the card of `{line}` lacks “{quote}”\n{card.text}"
         shown = self._approve(card)
+        self._await_success(line, card)
+        return shown
+
+    def _await_success(self, line: str, card: Card) -> None:
         _wait_for_end(card)
         assert card.state == "done", f"`{line}` ended as {card.state}\n{card.text}"
         self._check_result(line, card)
-        return shown
 
     def _check_result(self, line: str, card: Card) -> None:
         result = until(lambda: _result_of(card), lambda: f"`{line}` has no result")

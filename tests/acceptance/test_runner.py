@@ -50,7 +50,7 @@ def test_failure_saves_masked_evidence_and_the_run_continues(bed, tmp_path):
 
 
 def test_vms_ceph_updates_and_acme_need_the_inventory(bed, tmp_path):
-    scenarios = [scenario for scenario in SCENARIOS if scenario.stage == Stage.VMS or scenario.name == "acme"]
+    scenarios = [scenario for scenario in SCENARIOS if scenario.stage >= Stage.VMS or scenario.name == "acme"]
     *results, _cleanup = Runner(bed, tmp_path).run(scenarios)
     assert {result.outcome for result in results} == {SKIPPED}
     bed.prepare.assert_not_called()

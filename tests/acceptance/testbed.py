@@ -26,6 +26,7 @@ class Stage(IntEnum):
     CLUSTER = 2  # three nodes on two links, without guests
     GUESTS = 3  # also PLAIN_CT and HA_CT, both running on the third node
     VMS = 4  # PLAIN_VM and HA_VM in their place, on Ceph if the inventory has disks for it
+    MIXED = 5  # all four: the VMs on qcow2 and ignoring ACPI, the containers on ZFS if the inventory has a pool
 
 
 class Testbed:
@@ -59,6 +60,8 @@ class Testbed:
             self._add_guests()
         elif stage == Stage.VMS:
             self._add_vms()
+        elif stage == Stage.MIXED:
+            self._add_mixed_guests()
 
     def _forget_failures(self) -> None:
         """Keep the bot from taking a node for flapping. Its next failure would only edit an earlier alert."""
@@ -103,7 +106,7 @@ class Testbed:
 
     def create_replicated_container(self, source: Node, target: Node) -> str:
         """Return the ID of its job, once that has synced."""
-        add_storage(self.nodes[2], cleanup.ZFS_STORAGE, {"type": "zfspool", "pool": self.inventory.zfs_pool})
+        self._add_zfs_storage()
         self.create_container(source, REPLICATED_CT, cleanup.ZFS_STORAGE)
         source.run(f"pvesr create-local-job {_JOB} {target} --schedule yearly")  # a new job still syncs at once
         source.wait_for(f"pvesr status | grep -qE '^{_JOB} +Yes +[^ ]+ +[0-9].* OK$'", 300)
@@ -122,6 +125,10 @@ class Testbed:
     def add_shared_storage(self) -> None:
         content = "rootdir,images" if self.inventory.vms else "rootdir"
         add_storage(self.nodes[2], cleanup.SHARED_STORAGE, self.inventory.storage | {"content": content})
+
+    def _add_zfs_storage(self) -> None:
+        settings = {"type": "zfspool", "pool": self.inventory.zfs_pool, "content": "rootdir,images"}
+        add_storage(self.nodes[2], cleanup.ZFS_STORAGE, settings)
 
     def nodes_running(self, vmid: int, among: list[Node] | None = None) -> list[Node]:
         """Look for the process, because a second copy has no configuration on its node."""
@@ -166,6 +173,23 @@ class Testbed:
         self.vms[PLAIN_VM] = create_vm(node, PLAIN_VM, storage)
         self.wait_for_ha(node, f"vm:{HA_VM}")
         self.stage = Stage.VMS
+
+    def _add_mixed_guests(self) -> None:
+        node = self.nodes[2]
+        self.add_shared_storage()
+        if self.inventory.zfs_pool:
+            self._add_zfs_storage()
+        for vmid in (HA_CT, PLAIN_CT):
+            self.create_container(
+                node, vmid, cleanup.ZFS_STORAGE if self.inventory.zfs_pool else cleanup.SHARED_STORAGE
+            )
+        node.run(f"ha-manager add ct:{HA_CT}")
+        self.progress(f"creating VMs {HA_VM} and {PLAIN_VM} on {node}")
+        for vmid in (HA_VM, PLAIN_VM):
+            self.vms[vmid] = create_vm(node, vmid, cleanup.SHARED_STORAGE, disk_format="qcow2", obeys_acpi=False)
+        node.run(f"ha-manager add vm:{HA_VM}")
+        self.wait_for_ha(node, f"vm:{HA_VM}")
+        self.stage = Stage.MIXED
 
 
 def add_storage(node: Node, name: str, settings: dict) -> None:

@@ -21,6 +21,7 @@ class Vm:
 
     vmid: int
     disk_path: str
+    disk_format: str = "raw"
     planned_boots: int = 1
 
     def __str__(self) -> str:
@@ -34,7 +35,7 @@ class Vm:
     def read_counters(self, node: Node) -> Counters:
         image = node.run(f"""# read the disk of {self}
 {_TEMPORARY_IMAGE}
-timeout 60 qemu-img convert -U -f raw -O raw {shlex.quote(self.disk_path)} $image
+timeout 60 qemu-img convert -U -f {self.disk_format} -O raw {shlex.quote(self.disk_path)} $image
 head -c {IMAGE_BYTES} $image | base64""")
         return Counters.parse(b64decode(image))
 
@@ -48,16 +49,18 @@ head -c {IMAGE_BYTES} $image | base64""")
         return until(read_newer, lambda: f"{self} does not write to its disk", _WRITE_TIMEOUT_S)
 
 
-def create_vm(node: Node, vmid: int, storage: str, options: str = "") -> Vm:
+def create_vm(
+    node: Node, vmid: int, storage: str, options: str = "", *, disk_format: str = "raw", obeys_acpi: bool = True
+) -> Vm:
     """Start a new VM. It lacks `onboot`, as is Proxmox's default."""
-    hardware = f"--kvm 0 --cpu qemu64 --memory 32 --tablet 0 --virtio0 {storage}:{_DISK_GIB},format=raw"
+    hardware = f"--kvm 0 --cpu qemu64 --memory 32 --tablet 0 --virtio0 {storage}:{_DISK_GIB},format={disk_format}"
     node.run(f"qm create {vmid} {hardware} --boot order=virtio0 --tags {GUEST_TAG} {options}")
     volume = node.run(f"grep -o '{storage}:[^,]*' /etc/pve/local/qemu-server/{vmid}.conf")
-    vm = Vm(vmid, node.run(f"pvesm path {volume}"))
+    vm = Vm(vmid, node.run(f"pvesm path {volume}"), disk_format)
     node.run(f"""# write the boot sector of {vm}
 {_TEMPORARY_IMAGE}
-echo {b64encode(build_image()).decode()} | base64 -d >$image
-qemu-img convert -n -f raw -O raw $image {shlex.quote(vm.disk_path)}""")
+echo {b64encode(build_image(obeys_acpi=obeys_acpi)).decode()} | base64 -d >$image
+qemu-img convert -n -f raw -O {disk_format} $image {shlex.quote(vm.disk_path)}""")
     node.run(f"qm start {vmid}")
     vm.wait_for_write(node)
     return vm
