@@ -26,8 +26,8 @@ def report(args: Args, _before: Facts, after: Facts) -> Report:
         task = tasks.get(backup.node)
         for guest in backup.guests:
             archive = _find_archive(backup, guest, task) if task else None
-            row = {"vmid": guest.id, "node": str(backup.node), "storage": backup.storage_id, "done": bool(archive)}
-            rows.append({**row, "upid": task["upid"] if task else None})  # type: ignore[dict-item]
+            row: dict[str, Json] = {"vmid": guest.id, "node": backup.node, "storage": backup.storage_id}
+            rows.append({**row, "done": bool(archive), "upid": task["upid"] if task else None})
             if archive:
                 done.append(
                     _ARCHIVE.format(guest=guest.label, storage=backup.storage_id, size=format_gib(archive.size))
@@ -35,7 +35,8 @@ def report(args: Args, _before: Facts, after: Facts) -> Report:
             else:
                 findings += [_explain(backup, guest, task), *_check_leftovers(guest, task)]
 
-    total, data = len(approved_guests(after)), {"guests": rows}
+    total = len(approved_guests(after) if after.approved else rows)
+    data = {"guests": rows}
     done_text = _DONE.format(guests=join_texts(done, ", "))
     if len(done) == total:
         return Report(Severity.GOOD, done_text, data=data)

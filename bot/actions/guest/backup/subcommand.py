@@ -58,7 +58,10 @@ def _start_step(backup: NodeBackup) -> Step:
 def _plan(args: Args, facts: Facts) -> tuple[Step, ...]:
     backups = plan_backups(args, facts)
     follow = ("sh", "-c", scripts.FOLLOW, FOLLOW_NAME)
-    waits = (Step(backup.node, _FOLLOW, follow, timeout_s=_FOLLOW_S, wait=True) for backup in backups)
+    waits = (
+        Step(backup.node, _FOLLOW.format(node=backup.node), follow, timeout_s=_FOLLOW_S, wait=True)
+        for backup in backups
+    )
     return (*map(_start_step, backups), *waits)
 
 
@@ -91,7 +94,7 @@ def _predict_votes(args: Args, facts: Facts) -> tuple[Votes | None, Votes | None
 _SUMMARY = Text("Back up {targets}")
 _TARGET = Text("{guests} to {storage}")
 _START = Text("Start the backup of {guests} to {storage}")
-_FOLLOW = Text("Follow the backup task")
+_FOLLOW = Text("Follow the task on {node}")
 _UNDO = Text("Stop ends the task. A finished backup can be removed in Proxmox VE")
 
 SUBCOMMAND: Subcommand[Args, Facts] = Subcommand(

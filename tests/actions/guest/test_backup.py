@@ -1,0 +1,263 @@
+"""`guest backup` from the request to its result, on a simulated cluster with a fake clock."""
+
+import json
+from dataclasses import replace
+
+import pytest
+
+from bot.actions.guest.backup import scripts
+from bot.actions.guest.backup.reads import VzdumpDefaults
+from bot.actions.guest.backup.retention import find_displaced, parse_retention
+from bot.approvals.messages import InteractionType
+from bot.approvals.request import Progress, State
+from bot.approvals.requirements import ApproverQuota
+from bot.cluster.backups.jobs import parse_arguments
+from bot.cluster.pve.tasks import BackupJobs
+from bot.commands._routine import is_routine
+from bot.core.action import CommandResult
+from bot.core.units import SECOND_US
+from bot.demo.cluster.model import pmxcfs
+from bot.demo.cluster.model.guests import NFS, GuestSpec
+from bot.demo.cluster.model.state import ClusterState, Layout, Power
+from bot.demo.cluster.workloads import with_shared_disks
+from bot.slack.views.request_card import render_card
+from bot.store import SqlLedger
+from tests.demo.request_cards import blocks_text
+from tests.support.builders import ALICE
+from tests.support.in_process import OPT_IN_RULES
+from tests.support.rollout_harness import RolloutHarness
+
+pytestmark = pytest.mark.integration  # simulated guards run in a real shell
+
+RULE = replace(OPT_IN_RULES[0], groups=ALICE.groups, approvals=(ApproverQuota("ops", 1),), self_confirm_routine=True)
+GUESTS = (
+    GuestSpec(100, "qemu", "web", "pve01"),
+    GuestSpec(101, "qemu", "db", "pve01"),
+    GuestSpec(102, "lxc", "dns", "pve01"),
+    GuestSpec(103, "qemu", "old", "pve01", runs=False),
+    GuestSpec(200, "qemu", "mail", "pve02"),
+    GuestSpec(300, "qemu", "wiki", "pve03"),
+)
+GUEST_S, DAY_S = 20, 86_400
+
+
+class Site(RolloutHarness):
+    """`answers` replaces the output of the reads that contain a word."""
+
+    def __init__(self, engine, **options):
+        layout = with_shared_disks(Layout(nodes=("pve01", "pve02", "pve03"), has_qdevice=False, guests=GUESTS))
+        layout = replace(layout, files=(*layout.files, ("ha/resources.cfg", "vm: 101\n\tstate started\n\n")))
+        super().__init__(engine, ClusterState(layout), (RULE, *OPT_IN_RULES[1:]), **options)
+        self.cluster._pace = 1  # for backups; steps still take no time
+        self.answers, send = {}, self.nodes.send
+
+        def answer(call, *others):
+            for word, (code, output) in self.answers.items():
+                if word in call.argv:
+                    return CommandResult(call.node, code, output, output * bool(code), sent_at_us=self.clock())
+            return send(call, *others)
+
+        self.nodes.send = answer
+
+    def ask(self, line):
+        return self.bot.runner.workflow.process(line, ALICE)
+
+    def plan(self, line):
+        response = self.ask(line)
+        assert response.proposal, response.refusal or [
+            finding.text.render("en") for finding in response.report.findings
+        ]
+        return response.proposal.plan
+
+    def blockers(self, line):
+        response = self.ask(line)
+        assert response.blocked, response.refusal
+        return [finding.code for finding in response.report.findings if finding.blocks]
+
+    def confirm(self, line):
+        id_ = self.submit(line)
+        self.act(InteractionType.APPROVE, id_, *([ALICE] if is_routine(self.get(id_).plan) else []))
+        return id_
+
+    def start(self, line):
+        id_ = self.confirm(line)
+        self.tick()
+        self.tick()
+        assert (self.get(id_).state, self.get(id_).is_background) == (State.RUNNING, True)
+        return id_
+
+    def write(self, name, text):
+        files = dict(self.cluster.situation.pve_of("pve01").files) | {name: text}
+        self.cluster.change(lambda state: pmxcfs.write(state, "pve01", files=tuple(files.items())))
+
+
+@pytest.fixture
+def site(engine):
+    harness = Site(engine, protected=frozenset({100, 102}))
+    yield harness
+    harness.cluster.close()
+
+
+def job(*lines, name="nightly"):
+    return f"vzdump: {name}\n\tschedule 02:00\n" + "".join(f"\t{line}\n" for line in lines) + "\n"
+
+
+def warnings(plan):
+    return [finding.code for finding in plan.findings if finding.level == "warning"]
+
+
+def test_backup_releases_the_cluster_locks_its_guests_and_survives_a_restart(site):
+    id_ = site.start("guest backup web,db,old,mail")
+    site.tick(GUEST_S / 2)
+    card = blocks_text(render_card(site.get(id_), site.clock(), "en").blocks)
+    assert "100: 50%" in card
+    assert "200: 50%" in card
+    assert "Stop now" in card
+    assert dict(site.cluster.situation.pve_of("pve01").locks).keys() == {100, 200}
+    waiting = ("guest reboot 101", "guest start 103", "guest backup 103", "guest snapshot 101", "guest unlock 100")
+    for line in (*waiting, "ha set 101 --state stopped", "ha add 103"):
+        assert "guest.in-backup" in site.blockers(line), line
+    for line in ("guest migrate 101 pve03", "evacuate pve01 --keep 100,102"):
+        assert {"guest.in-backup", "evacuate.guest-locked"}.intersection(site.blockers(line)), line
+
+    other = site.confirm("guest migrate 300 pve02")
+    site.tick()
+    assert site.get(other).state is State.SUCCEEDED
+
+    site.restart()
+    site.tick(GUEST_S)
+    assert site.get(id_).state is State.RUNNING
+    assert site.plan("guest reboot 200")  # its node's task has ended
+    ended = site.run_to_end(id_, GUEST_S)
+    assert ended.state is State.SUCCEEDED
+    assert ended.why.render("en").count(f"to {NFS} (3") == 4
+    assert [ticket.node for ticket in site.nodes.started if ticket.id.startswith(id_)] == ["pve01", "pve02"]
+    assert site.plan("guest reboot 101")
+    assert SqlLedger(site.engine, site.clock).verify().is_intact
+
+
+def test_stop_ends_the_task_and_reports_what_was_finished(site):
+    id_ = site.start("guest backup 100,101,103")
+    site.tick(GUEST_S * 1.5)
+    site.act(InteractionType.STOP, id_, ALICE)
+    site.tick()
+    site.tick()
+    request = site.get(id_)
+    assert (request.state, request.why.render("en")) == (State.ABORTED, "Stopped by alice. 1 of 3 guests backed up")
+    assert (site.cluster.situation.tasks, site.cluster.situation.pve_of("pve01").locks) == ((), ())
+
+
+def test_stop_gives_up_on_a_node_that_does_not_answer(site):
+    id_ = site.start("guest backup 200")
+    site.cluster.power("pve02", Power.OFF)
+    site.tick(3600)
+    site.act(InteractionType.STOP, id_, ALICE)
+    site.tick()
+    assert site.get(id_).state is State.RUNNING
+    request = site.run_to_end(id_)
+    assert (request.state, request.result.finding.code) == (State.ABORTED, "guest.backup-may-run")
+
+
+def test_task_is_still_followed_if_another_node_cannot_start(site):
+    def occupy(ticket):
+        if ticket.node == "pve02":
+            site.change(tasks=(*site.cluster.situation.tasks, ("pve02", "vzdump", "")))
+
+    site.nodes.before_step = occupy
+    id_ = site.start("guest backup 100,200")
+    request = site.run_to_end(id_)
+    assert [run.progress for run in request.steps] == [Progress.DONE, Progress.FAILED, Progress.DONE, Progress.TODO]
+    assert (request.state, request.result.finding.code) == (State.FAILED, "guest.backup-not-started")
+
+
+@pytest.mark.parametrize(
+    ("listing", "code"),
+    [((0, "offset 0\n100 qemu 1000 99 m.\n"), "guest.backup-missing"), ((1, "timeout"), "guest.backup-not-verified")],
+)
+def test_good_task_without_a_new_backup_is_no_success(site, listing, code):
+    id_ = site.start("guest backup 100")
+    site.answers[scripts.ARCHIVES_NAME] = listing
+    request = site.run_to_end(id_)
+    assert (request.state, request.result.finding.code) == (State.FAILED, code)
+
+
+def test_command_overrides_vzdump_conf_and_takes_the_jobs_settings(site):
+    site.answers[VzdumpDefaults.ARGV[-1]] = (0, "script: /root/hook\nstorage: local\n")
+    site.write("jobs.cfg", job("all 1", "mode stop", "compress gzip", "prune-backups keep-last=1", f"storage {NFS}"))
+    plan = site.plan("guest backup 100")
+    options = parse_arguments(plan.steps[0].argv[4:])
+    expected = {"mode": "snapshot", "remove": "0", "prune-backups": "keep-all=1", "lockwait": "0", "script": ""}
+    assert options.items() >= {**expected, "storage": NFS, "compress": "gzip"}.items()
+    assert {"guest.backup-job-retention", "guest.backup-no-hook"} <= {finding.code for finding in plan.findings}
+    assert is_routine(plan)  # also for a protected VM
+
+
+def test_refusals(site):
+    assert site.blockers("guest backup 102") == ["guest.backup-suspends-protected"]
+    assert site.blockers("guest backup 100 --storage local-lvm") == ["guest.backup-storage-unusable"]
+    site.write("jobs.cfg", job("vmid 100", f"storage {NFS}") + job("vmid 101", name="other"))
+    assert site.blockers("guest backup 100,101") == ["guest.backup-several-storages"]
+    assert site.blockers("guest backup 200") == ["guest.backup-no-job"]
+    assert site.plan("guest backup 100,101,200 --storage local")
+    site.change(tasks=(("pve01", "vzdump", "103"),))
+    assert site.blockers("guest backup 100") == ["guest.backup-node-busy"]
+
+
+def test_each_risk_needs_a_second_person(site):
+    def objections(line="guest backup 100"):
+        plan = site.plan(line)
+        assert is_routine(plan) == (not warnings(plan))
+        site.answers.clear()
+        return warnings(plan)
+
+    now_s = site.clock() // SECOND_US
+    site.protected = frozenset()
+    site.restart()
+    site.write("jobs.cfg", job("all 1", "prune-backups keep-last=2", f"storage {NFS}"))
+    assert objections("guest backup 102") == ["guest.backup-suspends"]
+    for starts_in_s, expected in ((300, ["guest.backup-overlaps-job"]), (DAY_S, [])):
+        due = [{"id": "nightly", "schedule": "02:00", "next-run": now_s + starts_in_s}]
+        site.answers[BackupJobs.ARGV[2]] = (0, json.dumps(due))
+        assert objections() == expected
+    for size, flags, expected in (
+        (99, "", []),
+        (99, "pm", []),
+        (99, "m", ["guest.backup-displaces"]),
+        (1 << 50, "", ["guest.backup-crowds-storage"]),
+    ):
+        listing = f"offset 0\n100 qemu {now_s - DAY_S} 99 .\n100 qemu {now_s - 60} {size} {flags}.\n"
+        site.answers[scripts.ARCHIVES_NAME] = (0, listing)
+        assert objections() == expected
+    site.answers[scripts.ARCHIVES_NAME] = (1, "timeout")
+    assert objections() == ["guest.backup-not-listed"]
+
+
+def test_rollout_makes_a_backup_not_routine_and_waits_for_it(site):
+    site.protected = frozenset()
+    site.restart()
+    backup = site.start("guest backup 100,101")
+    rollout = site.approved("reboot pve01,pve03")
+    site.tick()
+    site.tick()
+    assert (site.get(rollout).state, site.children(rollout)) == (State.ACTIVE, [])
+    plan = site.plan("guest backup 200")
+    assert (warnings(plan), is_routine(plan)) == (["guest.backup-overlaps-rollout"], False)
+    site.run_to_end(backup, 2 * GUEST_S)
+    site.tick(120)
+    assert site.children(rollout)
+
+
+@pytest.mark.parametrize(
+    ("retention", "displaced"),
+    [
+        ("keep-last=9", set()),
+        ("keep-last=4", {1}),
+        ("keep-last=2", {2, 3}),
+        ("keep-daily=7", {3}),
+        ("keep-all=1", set()),
+    ],
+)
+def test_retention_displaces_older_backups_now_or_after_the_next_job(retention, displaced):
+    counts = parse_retention({"prune-backups": retention})
+    times_s = [day * DAY_S for day in (1, 2, 3)]
+    assert find_displaced(times_s, 3 * DAY_S + 60, 4 * DAY_S, counts, 0) == {day * DAY_S for day in displaced}
