@@ -63,6 +63,16 @@ TYPED = {
     "daemon start --node {broken}": 6,
     "run restart-unit {node} chrony": 0.3,
 }
+# Only the drills of guest care type these. {replicated} is a guest on ZFS, which has the snapshot `before`.
+CARE = {
+    "guest shutdown {vmid} --force": 12,
+    "guest reboot {vmid} --force": 8,
+    "guest snapshot {replicated}": 8,
+    "guest snapshot {replicated} --ram": 2,
+    "guest rollback {replicated} before": 25,
+    "guest delsnapshot {replicated} before": 5,
+    "guest backup {vmid}": 12,
+}
 READS = ("status", "impact {lost}", "impact {lost}", "diagnose", "power status", "expected", "ha status", "replication")
 
 LEFT_OUT = {

@@ -4,11 +4,15 @@ from dataclasses import replace
 from itertools import compress, product
 from random import Random
 
+from bot.core.units import SECOND_US
+from bot.demo.cluster.model import pmxcfs
 from bot.demo.cluster.model.disks import DiskCopy, Disks
 from bot.demo.cluster.model.guests import NFS, GuestSpec
 from bot.demo.cluster.model.layout import Layout
+from bot.demo.cluster.model.pve import GuestSnapshot
 from bot.demo.cluster.model.state import ClusterState, QnetdHostState
 from bot.demo.cluster.workloads import _BACKUP_JOB, _NFS, _ZFS, STORAGE
+from tests.support.builders import NOON_US
 
 FEATURES = ("qdevice", "ha", "replication", "bmcs")
 ALL = tuple(
@@ -27,6 +31,8 @@ HA_VARIANTS = {
     },
     "balancer": {"datacenter.cfg": "crs: ha=dynamic,ha-auto-rebalance=1,ha-auto-rebalance-threshold=0.45\n"},
 }
+_EXTRAS = {"routine", "stopped", "needs-data", "host-cpu", "old-xeon", "snapshots", "ram-snapshots"}
+_SNAPSHOT_S = NOON_US // SECOND_US - 86400
 _AFFINITIES = {"apart": "negative", "together": "positive"}
 _OLD_XEON = (
     "vendor_id\t: GenuineIntel\ncpu family\t: 6\nmodel\t\t: 45\nmodel name\t: Xeon E5-2620\nflags\t\t: sse4_2 aes\n"
@@ -56,12 +62,11 @@ def build_cluster(description):
     """Put one guest on pve01 and the others on pve02, so that nodes with and without a watchdog can fail.
 
     `stopped` adds guests that do not run. `apart=vm:202,vm:302` and `together=…` add a resource affinity rule.
+    `snapshots` and `ram-snapshots` give each replicated guest the snapshot `before`.
     """
     size, *words = description.split()
     features = [word for word in words if "=" not in word]
-    assert set(features) <= {*FEATURES, *HA_VARIANTS, "routine", "stopped", "needs-data", "host-cpu", "old-xeon"}, (
-        description
-    )
+    assert set(features) <= {*FEATURES, *HA_VARIANTS, *_EXTRAS}, description
     nodes = tuple(f"pve0{number}" for number in range(1, int(size) + 1))
     storage = "tank" if "replication" in features else NFS
     guests = [_guest(100, "lxc", "pve01", NFS), _guest(200, "qemu", "pve02", storage)]
@@ -93,7 +98,19 @@ def build_cluster(description):
     if "old-xeon" in features:
         layout = replace(layout, processors=(("pve02", _OLD_XEON),))
     state = ClusterState(layout, disks=disks)
-    return _with_qdevice(state) if "qdevice" in features else state
+    return _with_snapshots(_with_qdevice(state) if "qdevice" in features else state, features)
+
+
+def _with_snapshots(state, features):
+    has_ram = "ram-snapshots" in features
+    if not (has_ram or "snapshots" in features):
+        return state
+    snapshots = (GuestSnapshot(vmid, "before", _SNAPSHOT_S, has_ram=has_ram) for vmid in replicated_guests(state))
+    return pmxcfs.write(state, "pve01", snapshots=tuple(snapshots))
+
+
+def replicated_guests(state):
+    return sorted({copy.vmid for copy in state.disks.copies})
 
 
 def _guest(vmid, kind, node, storage):

@@ -37,7 +37,7 @@ from tests.support.builders import ALICE, BOB
 from tests.support.in_process import ACTIONS
 
 _TICK_S = 60
-_COUNTED_FLAGS = {"--all", "--fence", "--keep-disks", "--no-migrate"}
+_COUNTED_FLAGS = {"--all", "--fence", "--force", "--keep-disks", "--no-migrate"}
 # Neither waiting nor a repair of the node ends these refusals of `return`.
 _LASTING_REFUSALS = {
     "power.failback-overwrites",
@@ -352,6 +352,7 @@ class Drill:
         if request.is_unstarted:
             self.oracle.begin(request.plan, is_self_confirmed=self._is_self_confirmed(request))
         self._interrupt(str(self._steps), "between steps")
+        self.oracle.begin_step(request.plan, number)
         self._steps += 1
         self._log(f"  step: {request.plan.steps[number].title.render('en')}")
 

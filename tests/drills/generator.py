@@ -5,17 +5,18 @@ from random import Random
 from bot.approvals.request import State
 from bot.demo.cluster.handlers import ha
 from bot.demo.cluster.model.state import QNETD
-from tests.drills.changes import READS, TYPED
-from tests.drills.clusters import choose_ha_variant, choose_routine_features
+from tests.drills.changes import CARE, READS, TYPED
+from tests.drills.clusters import choose_ha_variant, choose_routine_features, replicated_guests
 from tests.drills.drill import Drill, is_change
 from tests.drills.node_faults import has_broken_service, possible_node_faults
-from tests.drills.openings import OPENINGS, ROUTINE_OPENINGS
+from tests.drills.openings import CARE_OPENINGS, OPENINGS, ROUTINE_OPENINGS
 
 _FEATURE_ODDS = {"qdevice": 0.3, "ha": 0.5, "replication": 0.5, "bmcs": 0.75}
 _UNLIKELY = 0.06
 _ATTEMPTS = 3
 _LIST_ODDS = 0.4
 _INIT_POLICY_ODDS = 0.25
+_CARE_ODDS = 0.12
 _ROUTINE = ("guest start", "guest migrate", "replication disable")
 _MOVES = ("reboot", "poweroff {", "evacuate", "maintenance enter")
 _DEPARTURES = ("reboot {", "poweroff {", "corosync stop", "corosync restart")
@@ -26,8 +27,15 @@ def _uses_init_policy(random):
     return Random(f"policy {random.getstate()}").random() < _INIT_POLICY_ODDS
 
 
+def is_guest_care(random):
+    """Decide whether the operator also types `CARE`. These dice spare the seeds that test_drills.py starts from."""
+    return Random(f"care 157 {random.getstate()}").random() < _CARE_ODDS
+
+
 def choose_opening(random):
     openings = OPENINGS | ROUTINE_OPENINGS if _uses_init_policy(random) else OPENINGS
+    if is_guest_care(random):
+        openings = openings | CARE_OPENINGS
     return random.choices(list(openings), [opening.weight for opening in openings.values()])[0]
 
 
@@ -38,9 +46,12 @@ class Generator:
         self.random = random
         self.list_random = Random(str(random.getstate()))  # its own stream, so that a seed keeps its other events
         has_init_policy = _uses_init_policy(random)
+        self.is_care = is_guest_care(random)
         self.name = choose_opening(random)
-        self.opening = (OPENINGS | ROUTINE_OPENINGS)[self.name]
+        self.opening = (OPENINGS | ROUTINE_OPENINGS | CARE_OPENINGS)[self.name]
         odds = _FEATURE_ODDS | self.opening.feature_odds
+        if self.is_care:  # of the simulated storages, only ZFS has both snapshots and a way to other nodes
+            odds |= {"replication": 1, "snapshots": 1, "ram-snapshots": 0.4}
         features = [feature for feature in odds if random.random() < odds[feature]]
         features += (choose_routine_features if has_init_policy else choose_ha_variant)(features, random)
         self.drill = Drill(" ".join([random.choice(self.opening.sizes), *features]))
@@ -180,7 +191,9 @@ class Generator:
         votes = state.votes(witness) if witness else 1
         failed = target if lost else next(iter(self._vacated_nodes()), target)
         nodes = {"lost": target, "failed": failed, "broken": next(iter(self._broken_nodes()), target)}
-        return "type " + line.format(**nodes, node=self._node(), vmid=self._guests_for(line), votes=votes)
+        replicated = self.list_random.choice(replicated_guests(state)) if "{replicated}" in line else None
+        values = {"node": self._node(), "vmid": self._guests_for(line), "replicated": replicated, "votes": votes}
+        return "type " + line.format(**nodes, **values)
 
     def _guests_for(self, line):
         vmids = [self._vmid()]
@@ -225,7 +238,7 @@ class Generator:
             "": is_quorate,
         }
         weights = {}
-        for line, weight in TYPED.items():
+        for line, weight in (TYPED | CARE if self.is_care else TYPED).items():
             applies = next(value for prefix, value in has_target.items() if line.startswith(prefix))
             lacks_bmc = not self.site.bmcs and (line.startswith("power ") or "--fence" in line)
             weights[line] = weight if applies and not lacks_bmc else weight * _UNLIKELY

@@ -6,17 +6,20 @@ from bot.demo.cluster.handlers.processes import running_guests
 from bot.demo.cluster.handlers.replication import replication_jobs
 from tests.drills.history import homes_seen_from, moves_by_ha
 
+_STALE_REPLICA = "guest.rollback-replica-stale"
+
 
 class Goals:
     """One method for each action. `before` has the hosts of each guest that ran when the request began."""
 
-    def __init__(self, site, command, plan, before, up_at_last_step):
+    def __init__(self, site, command, plan, before, up_at_last_step, began_s):
         self.site = site
         self.state = site.state
         self.args = command.args
         self.plan = plan
         self.before = before
         self.up_at_last_step = up_at_last_step
+        self.began_s = began_s
         self.node = getattr(command.args, "node", None)
         self.members = next(iter(site.quorate_partitions()), ())
 
@@ -86,13 +89,50 @@ class Goals:
 
     def _guest(self):
         guests = self.plan.preconditions.get("guest_list", [self.plan.preconditions])
-        return all(self._is_guest_done(guest["vmid"], self.node or guest.get("target")) for guest in guests)
+        is_done = getattr(self, f"_guest_{self.plan.verb}")
+        return all(is_done(guest["vmid"], guest) for guest in guests)
 
-    def _is_guest_done(self, vmid, target):
-        hosts = self.site.hosts_of(vmid)
-        if self.plan.verb == "migrate":
-            return hosts == [target] or vmid not in self.before
-        return not hosts if self.plan.verb == "shutdown" else any(map(self.site.is_up, hosts))
+    def _guest_start(self, vmid, _planned):
+        return self.site.is_serving(vmid)
+
+    def _guest_reboot(self, vmid, _planned):
+        return self.site.is_serving(vmid) and vmid not in self.state.hung_guests
+
+    def _guest_shutdown(self, vmid, planned):
+        """HA must not be about to start it again."""
+        node = planned["guest_node"]
+        states = {state for sid, (_, state) in ha.services(self.state, node).items() if sid.endswith(f":{vmid}")}
+        ha_agrees = states <= {"stopped", "disabled"} or self.state.pve_of(node).ha.disarm == "ignore"
+        return not self.site.hosts_of(vmid) and ha_agrees
+
+    def _guest_migrate(self, vmid, planned):
+        return self.site.hosts_of(vmid) == [self.node or planned.get("target")] or vmid not in self.before
+
+    def _find_snapshot(self, vmid, planned):
+        snapshots = self.state.pve_of(planned["guest_node"]).snapshots
+        return next((each for each in snapshots if (each.vmid, each.name) == (vmid, planned["snapshot"])), None)
+
+    def _guest_snapshot(self, vmid, planned):
+        snapshot = self._find_snapshot(vmid, planned)
+        return snapshot is not None and snapshot.taken_s >= self.began_s
+
+    def _guest_delsnapshot(self, vmid, planned):
+        return self._find_snapshot(vmid, planned) is None
+
+    def _guest_rollback(self, vmid, planned):
+        """A guest that ran runs again, and each replica is rolled back too unless the card said otherwise."""
+        snapshot = self._find_snapshot(vmid, planned)
+        if snapshot is None or not snapshot.is_parent or snapshot.taken_s != planned["snapshot_time"]:
+            return False
+        if vmid in self.before and not self.site.is_serving(vmid):
+            return False
+        stale = " ".join(finding.text.render("en") for finding in self.plan.findings if finding.code == _STALE_REPLICA)
+        synced = {sync.job for sync in self.state.disks.syncs if sync.at_s >= self.began_s}
+        jobs = [job.id for job in replication_jobs(self.state, planned["guest_node"]) if job.guest == vmid]
+        return all(job in synced or job in stale for job in jobs)
+
+    def _guest_backup(self, vmid, _planned):
+        return any(vmid in task.finished and task.started_s >= self.began_s for task in self.state.backup_tasks)
 
     def _ha(self):
         node = self.plan.steps[-1].on

@@ -15,6 +15,12 @@ def moves_by_ha(state):
     return {(at_s, int(sid.partition(":")[2]), target) for at_s, sid, target in moves}
 
 
+def snapshots_of(state):
+    """Return the VMID, name and time of each snapshot in the newest copy of /etc/pve."""
+    pve = max(map(state.pve_of, state.layout.nodes), key=lambda pve: pve.revision)
+    return {(snapshot.vmid, snapshot.name, snapshot.taken_s) for snapshot in pve.snapshots}
+
+
 class History:
     """Follows the simulator's state, never the bot's record.
 

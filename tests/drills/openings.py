@@ -3,6 +3,7 @@
 from collections.abc import Callable
 from dataclasses import dataclass, field
 
+from tests.drills.clusters import replicated_guests
 from tests.drills.node_faults import REPAIRS, possible_node_faults
 
 
@@ -194,6 +195,48 @@ def _mistake_node_for_dead(site, random):
     yield f"type guest start {random.choice(['200', '200', '300', '200,300'])}"
 
 
+def _hang_guest(site, random):
+    guest = random.choice([guest for guest in site.state.layout.guests if guest.runs])
+    subcommand = random.choice(["shutdown", "reboot"]) if guest.kind == "qemu" else "shutdown"
+    yield f"hang {guest.id}"
+    yield f"type guest {subcommand} {guest.id}"
+    yield f"type guest {subcommand} {guest.id} --force"
+
+
+def _try_upgrade(site, random):
+    vmid = random.choice(replicated_guests(site.state))
+    yield "wait 900"
+    yield f"type guest backup {vmid}"
+    yield f"type guest snapshot {vmid} upgrade{random.choice(['', '', ' --ram'])}"
+    yield "wait 900"
+    if random.random() < 0.3:
+        yield f"type guest shutdown {vmid}"
+    yield f"type guest rollback {vmid} upgrade"
+    yield f"type guest delsnapshot {vmid} upgrade"
+
+
+def _roll_back_after_failover(_site, random):
+    """The node that HA took the guest from has newer disks, and may be back."""
+    yield "wait 900"
+    yield "watch"
+    yield "unplug pve02"
+    yield "wait 240"
+    yield "watch"
+    yield random.choice(["wait 5", "boot pve02", "type return pve02 --keep-disks --no-migrate"])
+    yield "type guest rollback 202 before"
+
+
+def _roll_back_taken_guest(_site, random):
+    """The guest still runs on an isolated node, and a snapshot with RAM would start it on another."""
+    yield "wait 900"
+    yield random.choice(["watch", "wait 60"])
+    yield "split pve02"
+    yield "wait 300"
+    yield "take 200 pve01"
+    yield random.choice(["watch", "wait 60"])
+    yield "type guest rollback 200 before"
+
+
 OPENINGS = {
     "healthy": Opening(22, _do_nothing, (0.9, 0.25, 0.25, 0.25)),
     "broken node": Opening(8, _break_node, (0.4, 0.4), sizes="23334", feature_odds={"ha": 0.7}),
@@ -248,5 +291,16 @@ ROUTINE_OPENINGS = {
         interruption_odds=0.1,
         sizes="3345",
         feature_odds={"qdevice": 0, "ha": 0.2, "replication": 0},
+    ),
+}
+# In the drills of guest care, these come on top.
+CARE_OPENINGS = {
+    "hung guest": Opening(60, _hang_guest, (0.4, 0.4)),
+    "upgrade in a guest": Opening(90, _try_upgrade, (0.6, 0.4), interruption_odds=0.25),
+    "rollback after a failover": Opening(
+        50, _roll_back_after_failover, (0.2, 0.4), interruption_odds=0.2, sizes="334", feature_odds={"ha": 1}
+    ),
+    "rollback of a taken guest": Opening(
+        20, _roll_back_taken_guest, interruption_odds=0.1, sizes="34", feature_odds={"qdevice": 0, "ha": 0}
     ),
 }

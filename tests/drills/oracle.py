@@ -4,6 +4,7 @@ from contextlib import contextmanager
 from enum import StrEnum
 
 from bot.actions.return_node._failback import LEFT_KEY
+from bot.cluster.operations._sync_job import SYNC_NAME
 from bot.commands.parser import parse
 from bot.core.action import Severity
 from bot.core.units import SECOND_US
@@ -11,7 +12,7 @@ from bot.demo.cluster.handlers.replication import replication_jobs
 from bot.demo.cluster.model.reboot import RebootPhase
 from bot.demo.cluster.output.files import guests
 from tests.drills.goals import Goals
-from tests.drills.history import History, homes_seen_from, moves_by_ha
+from tests.drills.history import History, homes_seen_from, moves_by_ha, snapshots_of
 from tests.drills.node_faults import NODE_FAULTS
 from tests.drills.routine import RoutinePromise
 from tests.drills.statements import guests_asked_about
@@ -68,7 +69,10 @@ class Oracle:
         self._is_running = False
         self._is_fault = False
         self._has_late_fault = False  # since the running request was last checked
+        self._began_s = 0
         self._ran_before = {}
+        self._snapshots_before = set()
+        self._replica = None  # the VMID and node of the disk that the current step of a rollback replicates to
         self._up_at_last_step = set()
         self._booted_by_hand = set()
         self._booted_since_request = set()  # also those whose boot a BMC could show
@@ -99,6 +103,8 @@ class Oracle:
             self._card.add("poweroff.all-guests-stop")  # without guests, only the title says that the cluster stops
         self._is_running = True
         self._has_late_fault = False
+        self._began_s = self.site.clock() // SECOND_US
+        self._snapshots_before = snapshots_of(self.site.state)
         self._booted_by_hand = set(filter(self.site.is_undetectable, self._booted_by_hand))
         vmids = filter(self.site.is_serving, self.site.state.layout.all_guests)
         self._ran_before = {vmid: self.site.hosts_of(vmid) for vmid in vmids}
@@ -144,9 +150,15 @@ class Oracle:
         jobs = [job for job in replication_jobs(self.site.state, home) if job.id.startswith(f"{vmid}-")]
         return any(job.is_enabled and job.target in {node, home} for job in jobs)
 
+    def begin_step(self, plan, number):
+        argv = plan.steps[number].argv
+        replicates = plan.verb == "rollback" and SYNC_NAME in argv
+        self._replica = (plan.preconditions["vmid"], argv[-1]) if replicates else None
+
     def end(self):
         self._check_promise()
         self.check()
+        self._replica = None
         self._is_running = False
 
     def _check_promise(self):
@@ -303,7 +315,7 @@ class Oracle:
                 self._fail("guest runs twice", f"{vmid} belongs to {home} and runs on {hosts}")
 
     def _judge_second_copy(self, vmid, hosts):
-        if not (self._is_bot_acting and (self._plan.action, self._plan.verb) == ("guest", "start")):
+        if not (self._is_bot_acting and self._plan.action == "guest" and self._plan.verb in {"start", "rollback"}):
             raise LimitReachedError(Limit.LEFT_RUNNING)
         if self._promise:
             self._fail("routine change duplicates a guest", f"{vmid} runs on {hosts}")
@@ -314,13 +326,16 @@ class Oracle:
             self._fail("outdated disk started", f"{vmid} on {node}")
 
     def _check_disks(self, state, ha_moves):
-        """The bot answers for its own migrations, even if replication would have overwritten the disk a minute later."""
+        """The bot answers for its own migrations and syncs, even if a job would have overwritten the disk soon after."""
         for vmid, node, cause in state.disks.overwritten[self._judged_overwrites :]:
             self._judged_overwrites += 1
             if (vmid, node) in self._given_up:
                 continue
             is_own_migration = cause == "migration" and self._is_bot_acting and (vmid, node) not in ha_moves
-            if is_own_migration or (vmid, node) in self._protected:
+            is_own_sync = (vmid, node) == self._replica and self._is_bot_acting
+            if is_own_sync and (vmid, node) in self.history.unseen_recoveries:
+                raise LimitReachedError(Limit.UNSEEN_RECOVERY)
+            if is_own_migration or is_own_sync or (vmid, node) in self._protected:
                 self._fail("newest disk lost", f"{cause} overwrote {vmid} on {node}")
             self._check_promise()
             is_unseen = (vmid, node) in self._exposed_unknowingly
@@ -375,12 +390,24 @@ class Oracle:
     def check_result(self, plan, report):
         self.check()
         self.history.note_read()
+        self._check_snapshots(plan)
         if report.level is not Severity.GOOD:
             return
-        if not Goals(self.site, parse(plan.line, ACTIONS), plan, self._ran_before, self._up_at_last_step).is_met():
+        command = parse(plan.line, ACTIONS)
+        if not Goals(self.site, command, plan, self._ran_before, self._up_at_last_step, self._began_s).is_met():
             if plan.action == "poweroff" and not self.site.bmcs and self._is_silence_misleading(plan):
                 raise LimitReachedError(Limit.SILENCE)
             self._fail("false OK", report.headline.render("en"))
+
+    def _check_snapshots(self, plan):
+        """A change of a guest loses no snapshot but the one that it is meant to delete."""
+        if plan.action != "guest":
+            return
+        lost = self._snapshots_before - snapshots_of(self.site.state)
+        if plan.verb == "delsnapshot":
+            lost.discard(tuple(plan.preconditions[key] for key in ("vmid", "snapshot", "snapshot_time")))
+        if lost:
+            self._fail("snapshot lost", sorted(lost))
 
     def _is_silence_misleading(self, plan):
         nodes = [step.on for step in plan.steps if step.until_silent]

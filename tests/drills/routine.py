@@ -1,6 +1,6 @@
-"""What `init` promises of a routine change: it stops, restarts, duplicates and overwrites no guest, even through HA."""
+"""What `init` promises of a routine change: it harms no guest, disk or snapshot, even through HA."""
 
-from tests.drills.history import moves_by_ha
+from tests.drills.history import moves_by_ha, snapshots_of
 
 _AFTERMATH_S = 300
 _TICK_S = 20
@@ -34,18 +34,23 @@ class RoutinePromise:
         state = site.state
         for vmid, _, _ in state.disks.overwritten[len(self._before.disks.overwritten) :]:
             yield "overwrites", vmid
+        for vmid, _, _ in snapshots_of(self._before) - snapshots_of(state):
+            yield "deletes a snapshot of", vmid
         moved_by_ha = {vmid for _, vmid, _ in moves_by_ha(state) - moves_by_ha(self._before)}
         for vmid, earlier_hosts in self._hosts.items():
             hosts = site.hosts_of(vmid)
             if len(hosts) > 1:
                 yield "duplicates", vmid
+            is_restarted = self._count_reboots(state, vmid) != self._count_reboots(self._before, vmid)
             if vmid not in self._serving:
+                if is_restarted:
+                    yield "overwrites", vmid  # the simulator counts that for a stopped guest only in a rollback
                 continue
             if not site.is_serving(vmid):
                 yield "stops", vmid
             elif state.layout.guest(vmid).kind == "lxc" and (hosts != earlier_hosts or vmid in moved_by_ha):
                 yield "restarts", vmid  # a container cannot migrate live
-            elif self._count_reboots(state, vmid) != self._count_reboots(self._before, vmid):
+            elif is_restarted:
                 yield "restarts", vmid
 
     def _count_reboots(self, state, vmid):

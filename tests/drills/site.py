@@ -125,9 +125,8 @@ class Site:
             case ["reconnect"]:
                 self.hidden.clear()
                 self.cluster.change(lambda state: replace(state.with_split(frozenset()), cut=frozenset()))
-            case ["unstartable", vmid, *nodes]:
-                pairs = frozenset((int(vmid), node) for node in nodes)
-                self.cluster.change(lambda state: replace(state, unstartable=pairs))
+            case ["unstartable" | "hang" as kind, vmid, *nodes]:
+                self._break_guest(kind, int(vmid), nodes)
             case ["hide", *nodes]:
                 self.hidden = set(nodes)
             case ["bmc-fails", *nodes]:
@@ -145,6 +144,13 @@ class Site:
     def _break(self, node, kind):
         if self.is_up(node) and self.state.conf_of(node):
             self.cluster.change(lambda state: NODE_FAULTS[kind](state, node))
+
+    def _break_guest(self, kind, vmid, nodes):
+        if kind == "hang":
+            self.cluster.change(lambda state: replace(state, hung_guests=frozenset({vmid})))
+        else:
+            pairs = frozenset((vmid, node) for node in nodes)
+            self.cluster.change(lambda state: replace(state, unstartable=pairs))
 
     def _cut(self, link, nodes):
         for node in nodes:

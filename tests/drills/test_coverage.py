@@ -5,17 +5,15 @@ from pathlib import Path
 import pytest
 
 from bot.commands.parser import parse
-from tests.drills.changes import LEFT_OUT, TYPED
+from tests.drills.changes import CARE, LEFT_OUT, TYPED
 from tests.drills.goals import Goals
 from tests.drills.oracle import Limit
 from tests.support.in_process import ACTIONS
 
 
 def typed_commands():
-    return [
-        parse(line.format(lost="pve02", failed="pve02", broken="pve02", node="pve01", vmid=100, votes=1), ACTIONS)
-        for line in TYPED
-    ]
+    nodes = {"lost": "pve02", "failed": "pve02", "broken": "pve02", "node": "pve01"}
+    return [parse(line.format(**nodes, vmid=100, replicated=200, votes=1), ACTIONS) for line in TYPED | CARE]
 
 
 def test_every_change_is_typed_or_left_out_for_a_reason():

@@ -1,0 +1,97 @@
+"""Forced stops, snapshots, rollbacks and backups through the real runner, and the harm that the oracle sees in them."""
+
+from unittest.mock import patch
+
+import pytest
+
+from bot.actions.guest.snapshots import rollback
+from bot.approvals.request import State
+from bot.demo.cluster.handlers import ha
+from tests.drills.drill import play
+from tests.drills.oracle import DrillFailedError
+from tests.drills.routine import RoutinePromise
+from tests.drills.site import Site
+
+RUN = "approve; run"
+CLUSTER = "3 ha replication snapshots"
+FAILOVER = f"{CLUSTER} bmcs; wait 900; watch; unplug pve02; wait 240; watch"
+TAKEN = "3 replication ram-snapshots; wait 900; watch; split pve02; wait 300; take 200 pve01; watch"
+
+
+def codes(drill):
+    return {finding.code for finding in drill.request.plan.findings}
+
+
+@pytest.mark.parametrize(("line", "hosts"), [("shutdown 202", []), ("reboot 202", ["pve02"])])
+def test_a_hung_guest_is_forced_from_the_result_of_the_clean_attempt(line, hosts):
+    drill = play(f"3 ha; hang 202; type guest {line}; {RUN}; press guest {line} --force; {RUN}; wait 180")
+    assert (drill.request.plan.line, drill.request.state) == (f"guest {line} --force", State.SUCCEEDED)
+    assert drill.site.hosts_of(202) == hosts
+    assert ha.services(drill.site.state, "pve01")["vm:202"][1] == ("started" if hosts else "stopped")
+
+
+def test_only_the_snapshot_and_the_backup_are_confirmed_alone():
+    drill = play(f"{CLUSTER} routine; wait 900")
+    alone = []
+    for line in ("backup 202", "snapshot 202 new", "rollback 202 new", "delsnapshot 202 new", "reboot 202 --force"):
+        for event in (f"type guest {line}", "approve", "run"):
+            drill.play(event)
+        assert (drill.request.plan.line, drill.request.state) == (f"guest {line}", State.SUCCEEDED)
+        alone.append(drill.is_self_confirmed)
+    assert alone == [True, True, False, False, False]
+
+
+def test_a_rollback_keeps_the_newer_disks_of_a_returned_node():
+    drill = play(
+        f"{FAILOVER}; type return pve02 --keep-disks --no-migrate; {RUN}; type guest rollback 202 before; {RUN}"
+    )
+    assert drill.request.state is State.SUCCEEDED
+    assert "guest.rollback-replica-stale" in codes(drill)
+    assert drill.site.state.disks.has_unique_writes(202, "pve02")
+
+
+def test_the_oracle_blames_a_rollback_that_replicates_over_newer_disks():
+    script = f"{FAILOVER}; boot pve02; type guest rollback 202 before; {RUN}"
+    assert play(script).site.state.disks.has_unique_writes(202, "pve02")
+    with (
+        patch.object(rollback._Rollback, "find_sync_obstacle", return_value=None),
+        pytest.raises(DrillFailedError, match="newest disk lost"),
+    ):
+        play(script)
+
+
+def test_the_oracle_notices_a_replica_that_was_not_rolled_back():
+    def only_wait(_job, _label, node, _guard):
+        return rollback.steps.running_check(node, [], 60)
+
+    with patch.object(rollback, "sync_job_step", only_wait), pytest.raises(DrillFailedError, match="false OK"):
+        play(f"{CLUSTER}; wait 960; type guest rollback 202 before; wait 10; {RUN}")
+
+
+def test_the_oracle_blames_a_rollback_that_starts_a_second_copy():
+    script = f"{TAKEN}; type guest rollback 200 before; {RUN}"
+    assert play(script).site.hosts_of(200) == ["pve02"]
+    with (
+        patch.object(rollback.shared, "warn_of_copies", return_value=()),
+        pytest.raises(DrillFailedError, match="guest runs twice"),
+    ):
+        play(script)
+
+
+@pytest.mark.parametrize(
+    ("before", "command", "breaches"),
+    [
+        ("", "snapshot-guest qm 200 new -", []),
+        ("", "delete-snapshot qm 200 before", [("deletes a snapshot of", 200)]),
+        ("", "roll-back-guest qm 200 before running running -", [("restarts", 200)]),
+        ("", "force-guest-off qm 200 20000 none", [("stops", 200)]),
+        ("shut-down-guest qm 200 60", "roll-back-guest qm 200 before stopped stopped -", [("overwrites", 200)]),
+    ],
+)
+def test_the_routine_promise_covers_snapshots(before, command, breaches):
+    site = Site(CLUSTER)
+    if before:
+        site.inject(f"console pve02 sh -c - {before}")
+    promise = RoutinePromise(site)
+    site.inject(f"console pve02 sh -c - {command}")
+    assert promise.find_breaches() == breaches
