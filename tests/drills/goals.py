@@ -108,6 +108,10 @@ class Goals:
     def _guest_migrate(self, vmid, planned):
         return self.site.hosts_of(vmid) == [self.node or planned.get("target")] or vmid not in self.before
 
+    def _guest_unlock(self, vmid, planned):
+        """A button offers this after a backup has lost its node."""
+        return vmid not in dict(self.state.pve_of(planned["guest_node"]).locks)
+
     def _find_snapshot(self, vmid, planned):
         snapshots = self.state.pve_of(planned["guest_node"]).snapshots
         return next((each for each in snapshots if (each.vmid, each.name) == (vmid, planned["snapshot"])), None)

@@ -52,6 +52,10 @@ def test_no_request_harms_the_cluster(seed):
         ("failback", ["recover --fence", "return"], [], 64),
         ("failback", ["return --keep-disks"], [], 9),
         ("failback", ["return --no-migrate"], ["a delay"], 61),
+        ("hung guest", ["guest shutdown --force"], [], 60142),
+        ("hung guest", ["guest reboot --force"], [], 60210),
+        ("upgrade in a guest", ["guest backup", "guest snapshot", "guest rollback", "guest delsnapshot"], [], 60028),
+        ("rollback after a failover", ["guest rollback"], [], 60113),
     ],
 )
 def test_generated_requests_run_and_succeed(opening, requests, circumstances, first):
