@@ -28,6 +28,12 @@ def test_one_tap_migrates_a_vm_but_not_a_container(windows, picture, tmp_path):
         expect(messages).to_contain_text("Containers restart", timeout=RUN_MS)
         confirm.click()
         expect(messages).to_contain_text("Someone else must approve")
+
+        tour.get_by_role("button", name="Back up VM 100").click()
+        expect(confirm).to_have_count(2, timeout=RUN_MS)
+        confirm.last.click()
+        [backup] = [message for message in request_cards(demo) if "Back up" in message["text"]]
+        Card(demo, backup["ts"]).becomes("done")
         assert "Needed: the requester" in demo.shell("do", "pmxcfs", "backup").stderr
         assert demo.shell("audit", "verify").returncode == 0
         page.close()

@@ -207,6 +207,12 @@ const ROUTINE = [
     () => say("Migrate CT 102", "Migrer le CT 102"),
     "guest migrate 102",
   ),
+  request(
+    () => say("Before an upgrade", "Avant une mise à jour"),
+    () => say("A backup that pauses no guest and displaces no other is routine too, as are most snapshots. A rollback always needs a second person.", "Une sauvegarde qui ne suspend aucun invité et n'en évince aucune autre est aussi courante, comme la plupart des instantanés. Un retour à un instantané exige toujours une deuxième personne."),
+    () => say("Back up VM 100", "Sauvegarder la VM 100"),
+    "guest backup 100",
+  ),
 ];
 
 const inChannel = (channel, steps) => steps.map((step) => ({ ...step, channel }));
