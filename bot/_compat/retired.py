@@ -179,3 +179,5 @@ GROUPS = (
         ("corosync", "links", "qdevice", "expected", "wizard", "build", "create", "join", "remove", "reset"),
     ),
 )
+NO_SNAPSHOT = Text("The bot does not handle snapshots. Use Proxmox VE for that.")
+NO_FORCED_STOP = Text("The bot does not stop or reset a guest by force. It can ask the guest to shut down or reboot.")

@@ -4065,6 +4065,8 @@ RENAMED: dict[str, str] = {
     "bot.commands.aliases:POWER_WORDS": "bot._compat.retired:POWER_WORDS",
     "bot.commands.aliases:RESTORE_WORDS": "bot._compat.retired:RESTORE_WORDS",
     "bot.commands.help:GROUPS": "bot._compat.retired:GROUPS",
+    "bot.commands.phrases.rules:NO_FORCED_STOP": "bot._compat.retired:NO_FORCED_STOP",
+    "bot.commands.phrases.rules:NO_SNAPSHOT": "bot._compat.retired:NO_SNAPSHOT",
     "bot.commands.spelling:NO_MIGRATION": "bot._compat.retired:NO_MIGRATION",
     "bot.commands.spelling:NO_POWER": "bot._compat.retired:NO_POWER",
     "bot.commands.spelling:NO_RESTORE": "bot._compat.retired:NO_RESTORE",

@@ -17,7 +17,7 @@ from bot.ledger.history import BREAK_GLASS, CHANGE, POWER, REBOOT, RUN, HistoryQ
 # As stored plans spell them, so these must not follow later renames.
 _REBOOT_COMMAND = "systemctl reboot"
 _WAKE_ON_LAN = ["pvenode", "wakeonlan"]
-_STEP_HINTS = {REBOOT: (REBOOT,), POWER: ('"on_bmc"', '"until_silent"', '"wakeonlan"')}
+_STEP_HINTS = {REBOOT: (REBOOT,), POWER: ('"on_bmc"', '"until_silent"', '"wakeonlan"', '"action":"guest"')}
 _NODE_ACTIONS = frozenset(
     {"evacuate", "maintenance", "power", "poweroff", "reboot", "recover", "remove", "reset", "return", "update"}
 )
