@@ -29,6 +29,7 @@ GUEST_CASES = {
     "snapshot": (_SINGLE_AND_LIST, 0),
     "rollback": (_SINGLE, 4),  # one listing of backups for each storage, side by side
     "delsnapshot": (_SINGLE, 0),
+    "backup": (_SINGLE_AND_LIST, 5),
 }
 _SNAPSHOT, _TAKE_SNAPSHOT = "first", ("rollback", "delsnapshot")
 _NODE_LIMITS = {"reboot": 11, "update": 15}

@@ -15,6 +15,7 @@ from bot.actions.expected.facts import Facts as ExpectedFacts
 from bot.actions.reset.facts import Facts as ResetFacts
 from bot.app.factories.base import all_actions
 from bot.approvals.requirements import REQUESTER
+from bot.cluster.backups.running import follows_task
 from bot.cluster.quorum.quorumtool import Quorum
 from bot.commands.gather import declared_fields
 from bot.commands.help import marked_summary, with_help
@@ -302,7 +303,8 @@ def test_every_step_is_guarded_by_a_script_that_knows_its_host(example: Example)
 @every_example
 def test_every_step_has_a_time_limit_and_a_program_that_is_no_option(example: Example) -> None:
     for step in example.plan.steps:
-        assert 0 < step.timeout_s <= LONGER.get(example.plan.action, 900)
+        limit_s = 7 * 86_400 if follows_task(step) else LONGER.get(example.plan.action, 900)  # it holds no lock
+        assert 0 < step.timeout_s <= limit_s
         assert step.argv[0].strip("-") == step.argv[0] != ""
 
 

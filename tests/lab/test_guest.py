@@ -26,6 +26,17 @@ START_BACKUP = (
     f"$(cut -d' ' -f22 /proc/1/stat) >{ACTIVE}"
 )
 
+# Logs a task for VM 100, and writes its archive once the test has created /run/finish-backup.
+VZDUMP = f"""upid=$(printf 'UPID:{NODE}:%08X:%08X:%08X:vzdump:100:root@pam:' $$ $(cut -d' ' -f22 /proc/$$/stat) $(date +%s))
+folder=/var/log/pve/tasks/$(echo "$upid" | cut -d: -f5 | cut -c8)
+mkdir -p "$folder" /var/lib/vz/dump
+echo "INFO: starting new backup job: vzdump $*" >"$folder/$upid"
+echo "$upid 0" >{ACTIVE}
+until rm /run/finish-backup 2>/dev/null; do sleep 0.2; done
+echo data >"/var/lib/vz/dump/vzdump-qemu-100-$(date +%Y_%m_%d-%H_%M_%S).vma.zst"
+printf 'INFO: Finished Backup of VM 100 (00:00:01)\\nTASK OK\\n' >>"$folder/$upid"
+"""
+
 
 @pytest.fixture(scope="module")
 def bot(booted: Lab, tmp_path_factory: pytest.TempPathFactory) -> Iterator[ChangeDriver]:
@@ -91,6 +102,17 @@ def test_a_backup_lock_is_cleared_only_while_no_backup_runs(lab: Lab, bot: Chang
     run(lab, NODE, f"sed -i s/00000001/00FFFFFF/ {ACTIVE}")  # the entry of a task that died with its node
     succeed(bot, "guest unlock 100")
     assert "lock" not in run(lab, NODE, f"cat {VM}")
+
+
+def test_a_backup_outlives_the_step_that_starts_it(lab: Lab, bot: ChangeDriver) -> None:
+    with stub_tool(NODE, "vzdump", VZDUMP)(lab):
+        request = bot.change("guest backup 100 --storage local")
+        assert_state(request, State.RUNNING)
+        succeed(bot, "guest start 101")
+        run(lab, NODE, "touch /run/finish-backup")
+        until(lambda: "TASK OK" in run(lab, NODE, "cat /var/log/pve/tasks/?/*:vzdump:100:*"))
+        assert_state(bot.run(request), State.SUCCEEDED)
+    run(lab, NODE, "rm /var/lib/vz/dump/vzdump-qemu-100-*")
 
 
 def test_a_guest_replaced_after_approval_is_left_alone(lab: Lab, bot: ChangeDriver) -> None:

@@ -57,6 +57,7 @@ GOOD_PATHS = {
     ("guest", "shutdown"): GUEST_POWER,
     ("guest", "reboot"): GUEST_POWER,
     ("guest", "migrate"): "test_guest.py::test_a_guest_migrates_alone",
+    ("guest", "backup"): "test_guest.py::test_a_backup_outlives_the_step_that_starts_it",
     ("guest", "unlock"): "test_guest.py::test_a_backup_lock_is_cleared_only_while_no_backup_runs",
     ("guest", "snapshot"): SNAPSHOTS,
     ("guest", "rollback"): SNAPSHOTS,

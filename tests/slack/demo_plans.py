@@ -103,6 +103,7 @@ SCENARIOS = [
     ("prod", "guest reboot 100 --force"),
     ("prod", "guest migrate 101 pve03"),
     ("locked", "guest unlock 100"),
+    ("prod", "guest backup 100 --storage local"),
     ("prod", "daemon restart pveproxy --node pve02"),
     ("no-lrm", "daemon start --node pve02"),
     ("prod", "remove pve04"),

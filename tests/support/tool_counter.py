@@ -6,6 +6,8 @@ from functools import partial
 from types import SimpleNamespace
 from unittest.mock import patch
 
+from bot.actions.guest.backup.scripts import START as START_BACKUP
+from bot.cluster.backups.running import TASKS_KEY, find_upid, follows_task
 from bot.cluster.pve._combined_reads import ask_combined
 from bot.commands._button_check import FOR_LATER
 from bot.commands.planner import stale_reason
@@ -20,6 +22,7 @@ _MENTION = re.compile(rf"(?:(?<![\w./-])|(?<=bin/))(?:{'|'.join(TOOL_NAMES)})(?!
 _LOADS_PVE = re.compile(r"(?:-M|\buse |\brequire )PVE::")
 _CHANGE = re.compile(
     r"(qm|pct) (start|shutdown|reboot|stop|reset|migrate|unlock|(del)?snapshot|rollback)|ha-manager (set|migrate|crm-command)"
+    r"|vzdump"
 )
 
 
@@ -62,9 +65,17 @@ class _Run:
         rechecked = processor.replan(plan, response.proposal.requirements)
         assert not stale_reason(plan, rechecked.plan)
 
+        tasks = {}
         with patch.object(guard, "run_guard", self._with_counting(guard.run_guard)):
             for number, step in enumerate(plan.steps, 1):
-                self._run_step(number, step)
+                if follows_task(step):  # it starts a tool only after a Stop
+                    upid = find_upid(self._day.output)
+                    assert self._day.run_step(replace(step, argv=(*step.argv, upid))), self._day.output
+                    tasks[step.on] = {"upid": upid, "output": self._day.output, "has_ended": True}
+                else:
+                    self._run_step(number, step)
+        if tasks:
+            plan = replace(plan, preconditions={**plan.preconditions, TASKS_KEY: tasks})
 
         self._phase = "result"
         report = processor.final_report(plan, rechecked.facts)
@@ -105,6 +116,8 @@ class _Run:
 def _list_tools(state, node, argv):
     if tool := _describe(argv):
         return [tool]
+    if START_BACKUP in argv:  # test_backup_scripts.py runs it against task logs
+        return ["vzdump"]
     text = re.sub(r"(?m)^\s*#.*", "", "\n".join(argv))
     if not (_MENTION.search(text) or _LOADS_PVE.search(text)):
         return []

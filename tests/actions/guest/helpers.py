@@ -21,6 +21,7 @@ LINES = (
     "guest snapshot 100",
     "guest rollback 100 first",
     "guest delsnapshot 100 first",
+    "guest backup 100 --storage local",
 )
 
 
