@@ -36,7 +36,8 @@ from bot.core.i18n import Text, UserError
 from bot.core.time_windows import is_within
 from bot.core.units import SECOND_US
 from bot.services.approval_service import LookupFactory, UserDirectory
-from bot.services.execution._background import TaskFollower, find_tasks, with_task_results
+from bot.services.execution._background import find_tasks, with_task_results
+from bot.services.execution._task_follower import TaskFollower
 from bot.services.execution._unprotected_disks import report_unprotected, with_disk_warning
 from bot.services.execution.authorization import approval_error
 from bot.services.execution.bmc_steps import BmcStep

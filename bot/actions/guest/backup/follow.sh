@@ -14,8 +14,8 @@ log=@TASKS_DIR@/${at#???????}/$upid
 ## The start time tells the task from a later process with its PID.
 is_running() {
   stat=$(cat "/proc/$pid/stat" 2>/dev/null) || return 1
-  set -- ${stat##*) }
-  [ "$1" != Z ] && [ "${20}" = "$((0x$since))" ]
+  stat=${stat##*) }
+  [ "${stat%% *}" != Z ] && [ "$(echo "$stat" | cut -d' ' -f20)" = "$((0x$since))" ]
 }
 ## Proxmox VE's own stop sends TERM, and KILL 5 s later. But vzdump takes an interrupted command for the failure of
 ## one guest and goes on to the next, which KILL would leave locked or frozen. So each guest gets one TERM, once
