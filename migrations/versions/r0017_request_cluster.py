@@ -5,6 +5,8 @@ With the index, the search for a quiet cluster's newest requests does not read t
 
 from __future__ import annotations
 
+import re
+
 import sqlalchemy as sa
 from alembic import op
 
@@ -19,16 +21,25 @@ _LOCK_DEFINITION = {
         "SELECT indexdef FROM pg_indexes WHERE schemaname = current_schema() AND indexname = 'uq_request_busy_cluster'"
     ),
 }
+_CASTS_AND_PARENTHESES = re.compile(r"('[^']*')|::(?:text|character varying)(?:\[\])?|[()]")
+_INTACT_LOCK = re.compile(
+    r"CREATE UNIQUE INDEX uq_request_busy_cluster ON (?:.+\.)?request (?:USING btree )?cluster "
+    r"WHERE state (?:IN |= ANY ARRAY\[)'indeterminate', 'running'\]?"
+)
 
 
 def upgrade() -> None:
     op.create_index("ix_request_cluster_state_created_us", "request", ["cluster", "state", "created_us"])
     op.add_column("request", sa.Column("is_background", sa.Boolean, nullable=False, server_default=sa.false()))
-    # The lock is extended as found, so that the check after the upgrade still sees any tampering.
     bind = op.get_bind()
-    if definition := bind.exec_driver_sql(_LOCK_DEFINITION[bind.dialect.name]).scalar():
+    definition = bind.exec_driver_sql(_LOCK_DEFINITION[bind.dialect.name]).scalar() or ""
+    # A lock that was tampered with stays as it is, so that the check after the upgrade names it.
+    if _INTACT_LOCK.fullmatch(_CASTS_AND_PARENTHESES.sub(r"\1", definition)):
+        busy = sa.text("state IN ('indeterminate', 'running') AND NOT is_background")
         op.drop_index("uq_request_busy_cluster", "request")
-        bind.exec_driver_sql(f"{definition} AND NOT is_background")
+        op.create_index(
+            "uq_request_busy_cluster", "request", ["cluster"], unique=True, sqlite_where=busy, postgresql_where=busy
+        )
 
 
 def downgrade() -> None:
