@@ -60,6 +60,7 @@ DEMO_READS = ("diagnose",)
 PACKAGES = ("bot.actions.", "bot.cluster.", "bot.connectors.ssh.")
 PERL = {
     "bot.actions.logs.journal._SCRIPT",
+    "bot.actions.guest.backup.scripts.ARCHIVES",
     "bot.cluster.backups.listing._REDUCE",
     "bot.cluster.host._kernel_log_scripts._NIC_WORKS",
     "bot.cluster.host._kernel_log_scripts._PERL_SCRIPT",

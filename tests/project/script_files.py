@@ -31,7 +31,7 @@ PINS = (
     Pin("actions/daemon/spare.sh", "_sparing:_SCRIPT", "7aa4213844de"),
     Pin("actions/daemon/start.sh", "_start_step:_SCRIPT", "2fecf1ff7032"),
     Pin("actions/guest/backup/archives.pl", "scripts:ARCHIVES", "cb9b6dabd9cc"),
-    Pin("actions/guest/backup/follow.sh", "scripts:FOLLOW", "5816ce1e58cf"),
+    Pin("actions/guest/backup/follow.sh", "scripts:FOLLOW", "f9411313525a"),
     Pin("actions/guest/backup/start.sh", "scripts:START", "7e9be382a5a2"),
     Pin("actions/logs/journal.pl", "journal:Journal.COMMAND", "60b76abbe847"),
     Pin("actions/pmxcfs/backup.sh", "script:_SCRIPT", "8329e28f51eb"),
