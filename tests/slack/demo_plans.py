@@ -90,6 +90,9 @@ def _addresses(nodes: tuple[str, ...], pattern: str) -> str:
 # The cluster, what happens first, and the request.
 SCENARIOS = [
     ("sample", "power new03 off", "recover new03"),
+    ("sample", "guest snapshot db --ram"),
+    ("sample", "guest snapshot db first", "guest rollback db first"),
+    ("sample", "guest snapshot db first", "guest delsnapshot db first"),
     ("sample", "replication disable 133-0"),
     ("sample", "replication disable 133-0", "replication enable 133-0"),
     ("frozen-sample", "power new03 off", "recover new03 --fence"),
