@@ -44,6 +44,7 @@ _HARMLESS_WARNINGS = frozenset(
         "evacuate.replica-not-checked",  # only how much is copied
         "guest.moves-along",
         "guest.pending-changes",
+        "guest.snapshot-no-live-migration",
         "guest.snapshot-pins-guest",
         "placement.drops-connections",
         "placement.ha-rebalances",  # only VMs, which migrate live

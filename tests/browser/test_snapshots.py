@@ -1,5 +1,7 @@
 """A snapshot and its rollback on a phone."""
 
+import re
+
 from playwright.sync_api import expect
 
 from tests.browser.test_gallery import layout_problems
@@ -18,7 +20,7 @@ def test_a_rollback_shows_its_losses_and_needs_a_second_person(windows, picture,
         type_line(page, '/pve-cluster guest snapshot db before-upgrade --reason "PostgreSQL 18"')
         expect(page.locator("#messages")).to_contain_text("pauses for a moment", timeout=RUN_MS)
         picture(page, "snapshot-card")
-        messages.get_by_role("button", name="Confirm", exact=True).click()
+        messages.get_by_role("button", name="Approve", exact=True).click()
         expect(page.locator("#messages")).to_contain_text("— done", timeout=RUN_MS)
 
         type_line(page, "/pve-cluster guest rollback db before-upgrade")
@@ -27,7 +29,9 @@ def test_a_rollback_shows_its_losses_and_needs_a_second_person(windows, picture,
         assert layout_problems(card) == []
         picture(page, "rollback-card")
         page.get_by_label("You are").select_option(label="carol")
-        messages.get_by_role("button", name="Approve", exact=True).click()
+        card.get_by_role("button", name=re.compile("^(Review and a|A)pprove$")).click()
+        page.wait_for_timeout(3000)
+        picture(page, "rollback-form")
         expect(page.locator("#messages")).to_contain_text("is rolled back to before-upgrade", timeout=RUN_MS)
         picture(page, "rollback-result")
         page.close()

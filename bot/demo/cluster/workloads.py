@@ -34,7 +34,7 @@ _REPLICAS = ((111, 0, 2), (133, 2, 1))  # the guest, and the indexes of the sour
 def with_shared_disks(layout: Layout) -> Layout:
     """Give the layout's guests a disk on NFS, a tag, a pool and a nightly backup."""
     guests = tuple(
-        replace(guest, storage=NFS, tags=(tag,), pool=pool)
+        replace(guest, storage=NFS, tags=(tag,), pool=pool, image_format="qcow2" if guest.kind == "qemu" else "raw")
         for guest in layout.all_guests.values()
         for tag, pool in (_ROLES[guest.id % 100 % len(_ROLES)],)
     )

@@ -44,6 +44,7 @@ CAUTIONS = frozenset(
         "evacuate.settings-not-checked",
         "expected.raising-reduces-margin",
         "expected.temporary",
+        "guest.snapshot-freeze",
         "guest.snapshot-pause",
         "ha.disarm-persists",
         "ha.starts-guest",

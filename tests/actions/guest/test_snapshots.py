@@ -137,7 +137,8 @@ def test_a_locked_guest_is_refused(line):
     ("arguments", "codes", "expected"),
     [
         ("web", {"guest.snapshot-pause", PINS}, True),
-        ("dns", {"guest.snapshot-pause"}, True),
+        ("dns", {"guest.snapshot-freeze"}, True),
+        ("zvol", {"guest.snapshot-pause", "guest.snapshot-no-live-migration"}, True),
         ("cold --ram", {"guest.no-ram", PINS}, True),
         ("web --ram", {"guest.snapshot-ram", PINS}, False),
     ],
@@ -145,12 +146,6 @@ def test_a_locked_guest_is_refused(line):
 def test_what_is_routine(arguments, codes, expected):
     plan = cluster().plan(f"guest snapshot {arguments}")
     assert ({code for code in findings(plan) if code.startswith("guest.")}, is_routine(plan)) == (codes, expected)
-
-
-@pytest.mark.parametrize(("guest", "is_live_only"), [("web", False), ("zvol", True)])
-def test_the_card_says_which_migrations_the_snapshot_prevents(guest, is_live_only):
-    text = findings(cluster().plan(f"guest snapshot {guest}"))[PINS].text
-    assert ("while it runs" in text.render("en")) is is_live_only
 
 
 def test_an_internal_qcow2_snapshot_of_a_running_vm_needs_approval(monkeypatch):

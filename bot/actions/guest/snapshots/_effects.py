@@ -144,7 +144,7 @@ def check_health(subject: GuestWithSnapshots, findings: Sequence[Finding]) -> li
 
 
 _PAUSES = Text("{guest} pauses for a moment while the snapshot is taken", code="guest.snapshot-pause")
-_FREEZES = Text("{guest} is frozen for a moment while the snapshot is taken", code="guest.snapshot-pause")
+_FREEZES = Text("{guest} is frozen for a moment while the snapshot is taken", code="guest.snapshot-freeze")
 _SAVES_RAM = Text(
     "{guest} runs slower while its RAM is saved, and pauses at the end. A busy VM can pause for minutes",
     code="guest.snapshot-ram",
@@ -166,5 +166,5 @@ _NO_MIGRATION = Text(
 )
 _NO_LIVE_MIGRATION = Text(
     "{guest} cannot migrate while it runs until the snapshot is deleted, because of {volumes}",
-    code="guest.snapshot-pins-guest",
+    code="guest.snapshot-no-live-migration",
 )

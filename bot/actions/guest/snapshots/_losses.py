@@ -72,8 +72,8 @@ _EXCLUDED = Text("Backups leave out {disks}")
 _NO_BACKUP = Text("The guest has no backup")
 _BACKUP_UNKNOWN = Text("The last backup is unknown. {why}")
 _REVERTS = Text("These settings revert: {options}", code="guest.rollback-reverts")
-_DETACHES = Text("These newer disks are detached, and kept as unused disks: {volumes}", code="guest.rollback-reverts")
-_DROPS_PENDING = Text("Pending changes are discarded: {options}", code="guest.rollback-reverts")
+_DETACHES = Text("These newer disks are detached, and kept as unused disks: {volumes}", code="guest.rollback-detaches")
+_DROPS_PENDING = Text("Pending changes are discarded: {options}", code="guest.rollback-drops-pending")
 _SHARED = Text("Other guests use these disks too, and lose the same data: {guests}", code="guest.rollback-shared-disks")
 _BOOTS = Text(
     "{guest} is stopped at once, without a shutdown, and is down until it has booted again",
@@ -81,6 +81,6 @@ _BOOTS = Text(
 )
 _RESUMES = Text(
     "{guest} is stopped at once, without a shutdown, and is down until its saved RAM is loaded",
-    code="guest.rollback-downtime",
+    code="guest.rollback-ram-downtime",
 )
 _STARTS = Text("The snapshot has RAM, so the rollback starts {guest}, which is stopped", code="guest.rollback-starts")

@@ -35,11 +35,11 @@ from bot.core.units import SECOND_US
 from bot.core.zones import find_zone
 
 SCRIPT_NAME, RAM_SCRIPT_NAME = "snapshot-guest", "snapshot-guest-with-ram"
-_COMMAND = '"$tool" snapshot "$id" "$name"'
+_COMMAND = '"$tool" snapshot "$id" "$name" --description "$description"'
 # In the locale C, Proxmox VE would garble a description that is not ASCII.
 _SCRIPT = f"""set -eu
 tool=$1 id=$2 name=$3 description=$4
-LC_ALL=C.UTF-8 {_COMMAND} --description "$description"
+LC_ALL=C.UTF-8 {_COMMAND}
 """
 _RAM_COMMAND = f"{_COMMAND} --vmstate 1"
 _RAM_SCRIPT = _SCRIPT.replace(_COMMAND, _RAM_COMMAND)

@@ -103,7 +103,7 @@ _LOST = Text(
 )
 _BLOCKS = Text(
     "{guest} is blocked while QEMU removes the snapshot from {volumes}. For a large qcow2 image, that can take minutes",
-    code="guest.snapshot-blocks",
+    code="guest.delsnapshot-blocks",
 )
 _MERGES = Text("The snapshot's data is merged into {volumes}, which can take long", code="guest.snapshot-merges")
 _NEEDED = Text(

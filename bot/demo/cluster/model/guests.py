@@ -37,12 +37,13 @@ class GuestSpec:
     onboot: bool = False
     startup: str = ""
     cpu: str = "x86-64-v2-AES"
+    image_format: str = "raw"
 
     @property
     def volume(self) -> str:
         """The volume ID of its disk, or empty."""
         if self.storage == NFS:
-            return f"{NFS}:{self.id}/vm-{self.id}-disk-0.raw"
+            return f"{NFS}:{self.id}/vm-{self.id}-disk-0.{self.image_format}"
         prefix = "subvol" if self.kind == "lxc" else "vm"
         return f"{self.storage}:{prefix}-{self.id}-disk-0" if self.storage else ""
 
