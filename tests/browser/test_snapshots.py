@@ -1,7 +1,5 @@
 """A snapshot and its rollback on a phone."""
 
-import re
-
 from playwright.sync_api import expect
 
 from tests.browser.test_gallery import layout_problems
@@ -29,9 +27,8 @@ def test_a_rollback_shows_its_losses_and_needs_a_second_person(windows, picture,
         assert layout_problems(card) == []
         picture(page, "rollback-card")
         page.get_by_label("You are").select_option(label="carol")
-        card.get_by_role("button", name=re.compile("^(Review and a|A)pprove$")).click()
-        page.wait_for_timeout(3000)
-        picture(page, "rollback-form")
-        expect(page.locator("#messages")).to_contain_text("is rolled back to before-upgrade", timeout=RUN_MS)
+        card.get_by_role("button", name="Review and approve").click()
+        page.get_by_role("dialog").get_by_role("button", name="Approve", exact=True).click()
+        expect(messages.filter(has_text="Roll back VM 133").first).to_contain_text("— done", timeout=RUN_MS)
         picture(page, "rollback-result")
         page.close()

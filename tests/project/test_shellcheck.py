@@ -52,6 +52,7 @@ ACCEPTED = (
     (2154, r"\$archives", "assigned by the eval of apt-config's output"),
     (2174, r"-m 700 /run/[\w-]+$", "only the last directory can be missing"),
     (2218, r"is '(host name|boot ID)'", "joined guards each define the function before they call it"),
+    (2251, r"! ct_runs ", "the last command of a function, whose status it is"),
     (2317, ANYWHERE, "functions that are called through traps or by name look unreachable"),
     (2329, ANYWHERE, "the same, from ShellCheck 0.11 on"),
 )

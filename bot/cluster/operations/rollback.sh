@@ -63,8 +63,8 @@ earlier_task=$(last_task) attempt=1
 ## A replication job holds the migration lock. The rollback gives up on it after 10 s, before it has done anything.
 until @OWN_SCOPE@ @COMMAND@ >"$log" 2>&1; do
   cat "$log"
-  grep -q "can't lock file '[^']*/pve-migrate-" "$log" && [ "$attempt" -lt @LOCK_ATTEMPTS@ ] ||
-    fail "the rollback of guest $id failed: $(grep . "$log" | tail -n 1)"
+  grep -q "can't lock file '[^']*/pve-migrate-" "$log" || attempt=@LOCK_ATTEMPTS@
+  [ "$attempt" -lt @LOCK_ATTEMPTS@ ] || fail "the rollback of guest $id failed: $(grep . "$log" | tail -n 1)"
   attempt=$((attempt + 1))
 done
 cat "$log"

@@ -80,9 +80,9 @@ class GuestWithSnapshots:
     def datasets(self, snapshot: Snapshot) -> list[str]:
         return [*filter(None, (local_dataset(disk, self.storages) for disk in snapshot.settings.disks))]
 
-    def describe_time(self, snapshot: Snapshot) -> Text:
-        age = format_age(self.listed.asked_at_s - snapshot.taken_s)
-        return _TAKEN.format(time=format_timestamp(snapshot.taken_s * SECOND_US), age=age)
+    @staticmethod
+    def describe_time(snapshot: Snapshot) -> str:
+        return format_timestamp(snapshot.taken_s * SECOND_US)
 
     def quote_description(self, snapshot: Snapshot) -> Iterator[Finding]:
         if snapshot.description:
@@ -177,7 +177,6 @@ def require_snapshot(snapshot: Snapshot) -> str:
     return precondition(_SAME_SNAPSHOT.format(name=snapshot.name), line)
 
 
-_TAKEN = Text("{time} ({age})")
 _DESCRIPTION = Text("The snapshot's description: “{words}”", code="guest.snapshot-description")
 _UNLISTED = Text("Cannot read the snapshots of {guest}")
 _LISTED = Text("{name} ({age})")
