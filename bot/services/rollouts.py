@@ -38,6 +38,7 @@ from bot.services.execution.children import (
     RETRY_US,
     FreshPlans,
     competing_request,
+    foreground_request,
     intervening_request,
     outdating_request,
     scope_error,
@@ -295,7 +296,7 @@ class RolloutService:
         return rollout_outcomes.transition_for_window(node, rollout.parent.why or rollout.postponed_for)
 
     def _finish(self, rollout: _Rollout) -> Transition | Wait:
-        other = competing_request(self.requests, rollout.parent.cluster)
+        other = foreground_request(self.requests, rollout.parent.cluster)
         verdict = Wait(BEHIND.format(id=other)) if other else self._check_soak(rollout)
         if verdict is None:
             return self._find_hidden_failure(rollout) or Transition(Trigger.SUCCEED, FINISHED)

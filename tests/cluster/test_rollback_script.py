@@ -24,7 +24,9 @@ ROLLBACK, START = "qm rollback 100 first", "qm start 100"
 HA_STOP = "ha-manager crm-command stop vm:100 0"
 
 
-def run(tmp_path, rollback, *, runs=True, planned=None, has_ram=False, ha="", after_stop="stopped", flock=":"):
+def run(
+    tmp_path, rollback, *, runs=True, planned=None, has_ram=False, ha="", after_stop="stopped", flock=":", sleep=":"
+):
     files = {"/var/log/pve/tasks/active": "", "/ha": f"{ha}\n", "/etc/pve/ha/manager_status": '{"vm:100":{}}'}
     programs = {
         "qm": f"case $1 in start) {VM_STARTS} ;; rollback) {rollback} ;; esac",
@@ -32,11 +34,11 @@ def run(tmp_path, rollback, *, runs=True, planned=None, has_ram=False, ha="", af
         "perl": 'echo "service vm:100 (pve01, $(cat ha))"',
         "flock": flock,
         "pgrep": "exit 1",
-        "sleep": ":",
+        "sleep": sleep,
     }
     sandbox = Sandbox(tmp_path, files, programs)
     sandbox.path("/bin/seq").symlink_to(shutil.which("seq"))
-    add_vm(tmp_path, 100, runs=runs, config="name: web\n\n[first]\nlock: backup\n")
+    add_vm(tmp_path, 100, runs=runs, config="name: web\nvmgenid: old\n\n[first]\nlock: backup\n")
     by_ha = {"sid": "vm:100", "requested_state": ha} if ha else {}
     argv = rollback_argv("qm", 100, "first", runs=runs if planned is None else planned, has_ram=has_ram, **by_ha)
     result = sandbox.run([str(tmp_path / CONF) if word.startswith("/run/lock/") else word for word in argv])
@@ -90,3 +92,21 @@ def test_ha_is_not_asked_before_the_checks_have_passed(tmp_path, options):
     result, calls = run(tmp_path, SUCCEEDS, ha="started", **options)
     assert (result.exit, calls) == (1, [])
     assert "Nothing was changed" in result.stderr
+
+
+def test_a_vm_whose_ram_cannot_be_loaded_is_known_to_be_rolled_back(tmp_path):
+    rollback = f"{VM_STOPS}; sed -i s/old/new/ {CONF}; echo 'bridge vmbr9 does not exist' >&2; exit 255"
+    result, calls = run(tmp_path, rollback, has_ram=True)
+    assert (result.exit, calls) == (1, [ROLLBACK, START])
+    assert "are rolled back, but its RAM was not loaded: bridge vmbr9" in result.stderr
+
+
+def test_ha_gets_the_guest_back_once_a_backup_that_came_between_has_ended(tmp_path):
+    rollback = f"sed -i '1i lock: backup' {CONF}; echo 'VM is locked (backup)' >&2; exit 255"
+    _, calls = run(tmp_path, rollback, ha="started", sleep=f"sed -i '1{{/^lock/d}}' {CONF}")
+    assert calls == [HA_STOP, ROLLBACK, ha_set("started")]
+
+
+def test_a_lock_since_the_guard_stops_the_step_before_ha_is_asked(tmp_path):
+    result, calls = run(tmp_path, SUCCEEDS, ha="started", flock=f"sed -i '1i lock: backup' {CONF}")
+    assert (result.exit, calls) == (1, [])

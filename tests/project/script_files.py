@@ -41,7 +41,7 @@ PINS = (
     Pin("cli/init/read_copy_first.sh", "_copy_first:_SCRIPT", "dbd7ca4067cc"),
     Pin("cli/init/login_prelude.sh", "_node_login:_PRELUDE", "a85b459265b1"),
     Pin("cli/init/inspect_login.sh", "_node_login:_INSPECT", "7b09ae93ed34"),
-    Pin("cluster/operations/rollback.sh", "rollback:_SCRIPT", "6ca458be7cd9"),
+    Pin("cluster/operations/rollback.sh", "rollback:_SCRIPT", "020ae1b90467"),
     Pin("cluster/operations/reboot/guests/force_functions.sh", "force:FORCE_FUNCTIONS", "8862f5b31a00"),
     Pin("cluster/operations/reboot/guests/reset_vm.sh", "force:RESET", "a385cccd1bc3"),
     Pin("cluster/operations/sync_job.sh", "_sync_job:_SYNC", "c88a15e5a08f"),

@@ -79,8 +79,8 @@ def _must_keep_running(guest: ListedGuest, facts: Facts) -> bool:
 
 
 def _force_buttons(guest: ListedGuest, word: str, facts: Facts) -> Iterator[NavButton]:
-    """Offer what ends a VM that QEMU reports as halted: such a VM cannot react to its power button."""
-    if not guest.lock and not _must_keep_running(guest, facts):
+    """Offer what ends a VM that QEMU reports as halted: it ignores its power button. A paused one can resume."""
+    if guest.state in FAILED_STATES and not guest.lock and not _must_keep_running(guest, facts):
         yield NavButton(_FORCE_OFF, f"guest shutdown {word} --force")
 
 

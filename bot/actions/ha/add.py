@@ -21,7 +21,6 @@ from bot.actions.ha.checks import (
 from bot.actions.ha.facts import AddArgs, Facts
 from bot.actions.ha.reporting import build_report, state_outcome
 from bot.actions.ha.steps import DEFAULT_STATE
-from bot.cluster.backups.running import check_running_backup
 from bot.cluster.ha import checks
 from bot.cluster.ha.facts import service_id
 from bot.cluster.ha.status import ERROR
@@ -93,7 +92,7 @@ def check(args: AddArgs, facts: Facts) -> list[Finding]:
         *facts.offerable(_check_guest(args, facts)),
     ]:
         return bad
-    if args.state != "ignored" and (bad := [*check_running_backup(facts.views, args.sid.id, facts.full_sid(args.sid))]):
+    if args.state != "ignored" and (bad := [*facts.check_backup(args.sid)]):
         return bad
     moves = [*_takeover.check(args, facts), *_failback.check_resource(args, facts)]
     return overrides.with_offer([*moves, *warn_disarmed(facts), *describe_impact(args, facts)], "ha add", args)

@@ -2,10 +2,12 @@
 
 from __future__ import annotations
 
+from collections.abc import Iterator
 from dataclasses import dataclass, field, replace
 from functools import cached_property
 
 from bot.actions.ha.args import AttemptCount, DisarmMode, RequestedState, ServiceId
+from bot.cluster.backups.running import check_running_backup
 from bot.cluster.ha.balancer import LoadBalancer
 from bot.cluster.ha.commands import CrmCommands, check_commands
 from bot.cluster.ha.config import HaResource
@@ -132,6 +134,11 @@ class Facts(HaFacts):
 
     def guest(self, sid: ServiceId) -> Resource | None:
         return self.resources.any.guests.get(sid.id) if self.resources.any else None
+
+    def check_backup(self, sid: ServiceId) -> Iterator[Finding]:
+        """Refuse a guest that a running backup lists, unless it has been recovered from that backup's node."""
+        guest = self.guest(sid)
+        return check_running_backup(self.views, sid.id, self.full_sid(sid), guest.node if guest else "")
 
     def full_sid(self, sid: ServiceId) -> str:
         """Expand a bare VMID to `vm:100` or `ct:100`, using the guest list or else the HA configuration."""

@@ -20,7 +20,6 @@ from bot.actions.ha.checks import (
 )
 from bot.actions.ha.facts import Facts, SetArgs
 from bot.actions.ha.reporting import build_report, state_outcome
-from bot.cluster.backups.running import check_running_backup
 from bot.cluster.ha import checks
 from bot.cluster.ha.status import ERROR
 from bot.cluster.pve.power_failures import explain_failures
@@ -77,7 +76,7 @@ def describe_impact(args: SetArgs, facts: Facts) -> Iterator[Finding]:
 
 def _check_backup(args: SetArgs, facts: Facts) -> Iterator[Finding]:
     if args.state != "ignored":  # HA would start or stop the guest
-        yield from check_running_backup(facts.views, args.sid.id, facts.full_sid(args.sid))
+        yield from facts.check_backup(args.sid)
 
 
 def check(args: SetArgs, facts: Facts) -> list[Finding]:

@@ -20,6 +20,7 @@ _SCRIPT = load_script(
     COMMAND=ROLLBACK_COMMAND,
     LOCK_ATTEMPTS=LOCK_ATTEMPTS,
     LOCK_WAIT_S=35,
+    OTHER_LOCK_WAIT_S=900,
     HA_WAIT_S=180,
 )
 # qemu-server 9.2.6, QemuConfig.pm, and pve-container 6.1.10, LXC/Config.pm: config_file_lock

@@ -2,7 +2,7 @@
 ##
 ## Arguments: TOOL VMID SNAPSHOT STATUS_BEFORE STATUS_AFTER LOCK_FILE [SID REQUESTED_STATE [ram]]
 ##   A status is "running" or "stopped". SID is given if HA has to stop the guest or take it over afterwards.
-## Exit codes: 0 rolled back, even if the guest then failed to start; otherwise it was not.
+## Exit codes: 0 rolled back, even if the guest then failed to start; otherwise the last line says what was done.
 ##
 set -eu
 tool=$1 id=$2 name=$3 before=$4 after=$5 lock_file=$6 sid=${7:-} requested=${8:-} ram=${9:-}
@@ -14,6 +14,8 @@ status=running
 [ "$status" = "$before" ] || fail "guest $id is now $status. Nothing was changed"
 ## A pending shutdown holds this lock. HA's stop would fail on it, and put the resource into `error`.
 [ ! -e "$lock_file" ] || flock -w @LOCK_WAIT_S@ "$lock_file" true || fail "another task is using guest $id. Nothing was changed"
+option() { sed -s '/^\[/,$d' /etc/pve/local/*/"$id.conf" | sed -n "s/^$1: *//p"; }
+[ -z "$(option lock)" ] || fail "guest $id is now locked. Nothing was changed"
 
 ## await_ha STATE: "ignored" shows at once, so for that state the manager itself must have dropped the resource.
 await_ha() {
@@ -29,9 +31,13 @@ await_ha() {
     sleep 1
   done
 }
-## A guest that is still locked may have only some of its disks rolled back, and must not start.
+## With the lock `rollback`, only some disks may be rolled back, so the guest must not start. Another lock, as of a
+## backup that began meanwhile, makes a start fail for as long as it lasts.
 resume() {
-  ! sed -s '/^\[/,$d' /etc/pve/local/*/"$id.conf" | grep -q '^lock:' || goal=stopped
+  for _ in $(seq @OTHER_LOCK_WAIT_S@); do
+    case $goal:$(option lock) in stopped:* | *: | *:rollback) break ;; *) sleep 1 ;; esac
+  done
+  [ -z "$(option lock)" ] || goal=stopped
   if [ -n "$sid" ]; then
     case $goal:$requested in running:*) requested=started ;; *:disabled) ;; *) requested=stopped ;; esac
     ha-manager set "$sid" --state "$requested"
@@ -59,10 +65,13 @@ if [ -n "$ram" ]; then
 fi
 
 last_task() { grep -s -m 1 "rollback:$id:" /var/log/pve/tasks/active | cut -d' ' -f1; }
-earlier_task=$(last_task) attempt=1
+earlier_task=$(last_task) generation=$(option vmgenid) attempt=1
 ## A replication job holds the migration lock. The rollback gives up on it after 10 s, before it has done anything.
 until @OWN_SCOPE@ @COMMAND@ >"$log" 2>&1; do
   cat "$log"
+  ## The new generation ID is written once the disks are rolled back, and before the VM starts from its saved RAM.
+  [ "$(option vmgenid)" = "$generation" ] ||
+    fail "the disks of guest $id are rolled back, but its RAM was not loaded: $(grep . "$log" | tail -n 1)"
   grep -q "can't lock file '[^']*/pve-migrate-" "$log" || attempt=@LOCK_ATTEMPTS@
   [ "$attempt" -lt @LOCK_ATTEMPTS@ ] || fail "the rollback of guest $id failed: $(grep . "$log" | tail -n 1)"
   attempt=$((attempt + 1))

@@ -23,7 +23,7 @@ class TaskFollower:
     """The waits of a run in the background.
 
     Attributes:
-        stopping_us: Since when this process has tried to stop each request's tasks.
+        stopping_us: Since when this process has tried to stop each request's tasks, without news from them.
     """
 
     requests: RequestRepository
@@ -58,6 +58,8 @@ class TaskFollower:
         if exit_ not in {None, NOT_YET}:
             ended = replace(run, progress=Progress.FAILED if exit_ else Progress.DONE, exit=exit_)
             return self._update(request, number, RequestUpdate(step=ended))
+        if exit_ == NOT_YET and output != request.steps[number].said:  # a Stop ends one guest's backup at a time
+            self.stopping_us.pop(request.id, None)
         if self._gives_up(request, number):
             return self._update(request, number, RequestUpdate(step=replace(run, progress=Progress.FAILED)))
         if output != request.steps[number].said:

@@ -112,6 +112,12 @@ def competing_request(requests: RequestRepository, cluster: str, own_id: str = "
     return next(_due_ids(requests, cluster, own_id), "")
 
 
+def foreground_request(requests: RequestRepository, cluster: str) -> str:
+    """Like `competing_request`, but without the runs that only follow a backup."""
+    in_background = {entry.id for entry in requests.line() if entry.is_background}
+    return next((id_ for id_ in _due_ids(requests, cluster, "") if id_ not in in_background), "")
+
+
 def intervening_request(requests: RequestRepository, cluster: str, since_us: int, own_id: str) -> str:
     """Return the ID of another request that is due on the cluster or has run there since `since_us`, if it halts."""
     # In this order, so that a run that ends between the two queries is not missed.

@@ -136,6 +136,15 @@ def test_backup_releases_the_cluster_locks_its_guests_and_survives_a_restart(sit
     assert SqlLedger(site.engine, site.clock).verify().is_intact
 
 
+def test_a_guest_that_migrates_after_its_own_task_still_counts_as_backed_up(site):
+    id_ = site.start("guest backup web,db,old,mail")
+    site.tick(GUEST_S * 1.5)
+    migration = site.confirm("guest migrate 200 pve03")
+    site.tick()
+    assert site.get(migration).state is State.SUCCEEDED
+    assert site.run_to_end(id_, GUEST_S).state is State.SUCCEEDED
+
+
 def test_stop_ends_the_task_and_reports_what_was_finished(site):
     id_ = site.start("guest backup 100,101,103")
     site.tick(GUEST_S * 1.5)

@@ -261,3 +261,11 @@ def test_a_snapshot_that_replication_needs_is_kept(monkeypatch):
 def test_only_the_named_snapshot_is_deleted():
     day = cluster("guest snapshot web,dns first", "guest snapshot web second", "guest delsnapshot web first")
     assert snapshots(day) == [(102, "first"), (100, "second")]
+
+
+def test_a_guest_that_does_not_start_after_its_rollback_leaves_a_stale_replica():
+    day = cluster("guest snapshot dns first", replication=JOB)
+    day.change(unstartable=frozenset({(102, "pve01")}))
+    report = day.run("guest rollback dns first")
+    assert "is rolled back to first, but has status stopped" in report.headline.render("en")
+    assert "guest.rollback-not-replicated" in findings(report)

@@ -151,7 +151,9 @@ class NodeBackup:
 def plan_backups(args: Args, facts: Facts) -> list[NodeBackup]:
     by_node: dict[NodeName, list[Selected]] = {}
     for part in parts.split(unlock.SUBCOMMAND, args, facts):
-        by_node.setdefault(part.guest.node, []).append(part.guest)
+        # A guest can migrate once its own task has ended, while another node's task goes on.
+        node = NodeName(str(part.facts.approved.get("guest_node", part.guest.node)))
+        by_node.setdefault(node, []).append(part.guest)
     return [NodeBackup(node, tuple(guests), args, facts) for node, guests in by_node.items()]
 
 

@@ -249,16 +249,29 @@ def _report(args: _Args, before: Facts, after: Facts) -> Report:
 
 
 def _failure_report(args: _Args, before: Facts, after: Facts, number: int) -> Report:
-    subject = GuestWithSnapshots.select(args, after)
-    if number > int(str(after.approved[_STEP_KEY])):
+    rollback = _Rollback.select(args, after)
+    subject = rollback.subject
+    step = int(str(after.approved[_STEP_KEY]))
+    may_be_done = number > step or (number == step and rollback.snapshot.has_ram)
+    if number > step:
         result = _report(args, before, after)
-        if result.level is not Severity.GOOD or not subject.replication_jobs:
-            return shared.as_failure(result)
-        stale = checks.offer(Finding(Severity.WARNING, _REPLICA_STALE), "replication")
-        return replace(result, level=Severity.WARNING, findings=(stale,))
-    # The snapshot was the guest's parent before, too, and a failed step starts the guest again.
-    failure = _HALF_DONE if subject.guest.entry.lock == _ROLLBACK_LOCK else _FAILED
-    return shared.as_failure(subject.conclude(args.snapshot, _RUNS, is_done=False, failure=failure))
+    else:  # the facts cannot tell: the snapshot may have been the parent before, and a failed step restarts the guest
+        failure = _MAY_BE_DONE if may_be_done else _FAILED
+        is_half_done = subject.guest.entry.lock == _ROLLBACK_LOCK
+        result = subject.conclude(args.snapshot, _RUNS, is_done=False, failure=_HALF_DONE if is_half_done else failure)
+    findings = [*_describe_ha_leftovers(rollback), *result.findings]
+    if may_be_done and subject.replication_jobs:
+        findings.append(checks.offer(Finding(Severity.WARNING, _REPLICA_STALE), "replication"))
+    return shared.as_failure(replace(result, findings=tuple(findings)))
+
+
+def _describe_ha_leftovers(rollback: _Rollback) -> Iterator[Finding]:
+    guest = rollback.subject.guest
+    if guest.ha_state == ERROR:
+        yield from (replace(error, level=Severity.WARNING, blocks=False) for error in checks.check_ha(guest))
+    elif guest.facts.approved.get("told") == "started" and rollback.requested_state == "stopped":
+        left_stopped = Finding(Severity.WARNING, _LEFT_STOPPED.format(guest=guest.label))
+        yield left_stopped if guest.entry.lock else checks.offer(left_stopped, guest.command("start"))
 
 
 _SUMMARY = Text("Roll back {guest} on {node} to snapshot {name}")
@@ -268,6 +281,11 @@ _STOPPED = Text("{guest} is rolled back to {name}, and stays stopped")
 _NOT_RUNNING = Text("{guest} is rolled back to {name}, but has status {status}")
 _NOT_DONE = Text("{guest} was not rolled back to {name}")
 _FAILED = Text("The rollback of {guest} to {name} did not complete. The guest has status {status}")
+_MAY_BE_DONE = Text(
+    "The rollback of {guest} to {name} did not complete, but its disks may already be rolled back. "
+    "The guest has status {status}"
+)
+_LEFT_STOPPED = Text("HA keeps {guest} stopped until someone starts it", code="guest.rollback-left-stopped")
 _HALF_DONE = Text(
     "The rollback of {guest} to {name} did not finish, so only some of its disks may be rolled back. "
     "Repeat the rollback before you start the guest"
