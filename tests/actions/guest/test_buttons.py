@@ -17,6 +17,7 @@ pytestmark = pytest.mark.integration
 
 
 PAUSED = (".rrd", "qemu100:running", "qemu100:paused")
+HALTED = (".rrd", "qemu100:running", "qemu100:io-error")
 TWO_SNAPSHOTS = (GuestSnapshot(133, "older", 1_000_000), GuestSnapshot(133, "newer", 2_000_000))
 
 
@@ -57,10 +58,11 @@ def test_backup_without_a_job_asks_for_the_storage():
 
 
 def test_only_a_halted_vm_gets_the_forced_stop():
-    assert changes(ask("guests 100", PLAIN, PAUSED).report) == ["shutdown 100 --force"]
-    assert ask("guest shutdown 100 --force", PLAIN, PAUSED, status("paused")).plan
-    assert changes(ask("guests 100", locked(100, "backup"), PAUSED).report) == []
-    assert changes(ask("guests 100", PLAIN, PAUSED, protected_guests=frozenset({100})).report) == []
+    assert changes(ask("guests 100", PLAIN, PAUSED).report) == []  # it can resume without loss
+    assert changes(ask("guests 100", PLAIN, HALTED).report) == ["shutdown 100 --force"]
+    assert ask("guest shutdown 100 --force", PLAIN, HALTED, status("io-error")).plan
+    assert changes(ask("guests 100", locked(100, "backup"), HALTED).report) == []
+    assert changes(ask("guests 100", PLAIN, HALTED, protected_guests=frozenset({100})).report) == []
 
 
 def test_no_button_while_ha_moves_the_guest():
@@ -76,7 +78,7 @@ def test_no_button_unless_a_policy_enables_the_command():
     assert changes(replace(PatchDay().processor, rules=()).process("guests 100", ALICE).report) == []
 
 
-@pytest.mark.parametrize("edits", [(), (PAUSED,)])
+@pytest.mark.parametrize("edits", [(), (HALTED,)])
 def test_a_symptom_gets_no_disruptive_button(edits):
     nodes = ScriptedNodes(PLAIN)
     nodes.edits = edits
