@@ -6,12 +6,18 @@ from collections.abc import Iterable, Iterator, Sequence
 from itertools import groupby
 from shlex import join
 
+from bot.cluster.ha import live_status
 from bot.cluster.operations.evacuate.facts import Evacuation, Guest
 from bot.cluster.operations.evacuate.plan import _command, _migrate_options
 from bot.cluster.operations.evacuate.scripts import arrival_probe, request_migration
 from bot.cluster.operations.maintenance.scripts import NAME, probe
 from bot.core.action import NOT_YET
 from bot.core.names import NodeName
+
+
+def _as_released(argv: Sequence[str]) -> tuple[str, ...]:
+    return tuple(word.replace(live_status.COMMAND, "ha-manager status") for word in argv)
+
 
 TIMEOUT_MARKER, TIMEOUT_MARGIN_S = "s: ", 60
 _POLL = f"""deadline=$(($(date +%s) + wait_s))
@@ -23,7 +29,7 @@ while :; do
 done
 """
 SCRIPT = f"""node=$1 way=$2 wait_s=$3; shift 3
-set -- {join(probe("", "", ())[:4])} "$node" "$way" "$@"
+set -- {join(_as_released(probe("", "", ())[:4]))} "$node" "$way" "$@"
 {_POLL}"""
 
 
@@ -32,8 +38,8 @@ def wait(node: str, way: str, *, wait_s: int, sids: Sequence[str]) -> tuple[str,
 
 
 def ha_migrate(sid: str, target: str, wait_s: int, *along: str) -> tuple[str, ...]:
-    script = f"{join(request_migration(target, [sid]))} || exit 1\nwait_s={wait_s}\n{_POLL}"
-    return ("sh", "-c", script, "migrate-and-wait", *arrival_probe(target, [sid, *along]))
+    script = f"{join(_as_released(request_migration(target, [sid])))} || exit 1\nwait_s={wait_s}\n{_POLL}"
+    return ("sh", "-c", script, "migrate-and-wait", *_as_released(arrival_probe(target, [sid, *along])))
 
 
 def undo_commands(evac: Evacuation, moves: Iterable[tuple[Guest, NodeName]]) -> Iterator[str]:

@@ -75,7 +75,7 @@ def test_refusal_gives_a_rule_that_works(tmp_path):
     assert tomllib.loads(rule)["policy"][0]["actions"] == ["daemon"]
     config = load_config(Shell(tmp_path).configure(SLACK, NODES, GROUP, rule).config)
     (note,) = check_disabled_changes(config, RISKS, RELEASED_OPT_IN)
-    assert note.text.values["commands"].startswith("guest migrate")
+    assert note.text.values["commands"].startswith("guest backup, guest delsnapshot, guest migrate")
 
 
 @pytest.mark.parametrize(

@@ -36,6 +36,7 @@ VOLUMES = (
     "placement.storage-type",
 )
 NEWER_DISKS = ("placement.overwrites-newer-disks",)  # in tests/drills/test_newer_disks.py, like HA's
+IN_BACKUP = ("guest.in-backup",)  # in tests/actions/guest/test_backup.py
 CONTESTED = ("qdevice.vote-contested",)  # in test_qdevice_vote.py of tests/lab and tests/drills
 # Keyed by action and subcommands; an action alone stands for all of its changes.
 TABLES = {
@@ -61,7 +62,7 @@ TABLES = {
     ),
     "create": (create_cases.REFUSALS,),
     "evacuate": (evacuate_cases.REFUSALS, IN_USE, VOLUMES, NEWER_DISKS),
-    "ha": (ha_cases.REFUSALS, ha_cases.TESTED_WITHOUT_LAB, ("placement.ha-overwrites-newer-disks",)),
+    "ha": (ha_cases.REFUSALS, ha_cases.TESTED_WITHOUT_LAB, ("placement.ha-overwrites-newer-disks",), IN_BACKUP),
     "join": (join_cases.CASES,),
     "links add remove priority": (links_cases.REFUSALS, links_cases.TESTED_SEPARATELY),
     "links test": (failover_cases.REFUSALS, failover_cases.TESTED_SEPARATELY),

@@ -183,6 +183,8 @@ EVIDENCE = {
     "DpkgStatus": Source("dpkg", "1.21.22", ("dpkg.1",)),
     "FenceLog": ha_manager("src/PVE/HA/NodeStatus.pm", "src/PVE/HA/Manager.pm"),
     "FullMetrics": PveRecording("healthy", NodeMetrics.ARGV),
+    "GuestArchives": Source("pve-storage", "03ff72d9db17", ("src/PVE/Storage/PBSPlugin.pm",)),
+    "VzdumpDefaults": Source("pve-manager", "9.2.11", ("PVE/VZDump.pm",)),
     "GuestBackupTasks": Source("pve-common", "9.2.1", ("src/PVE/RESTEnvironment.pm",)),
     "GuestConfigs": qemu_server("src/PVE/QemuServer.pm", "src/PVE/QemuMigrate/Helpers.pm"),
     "GuestFile": qemu_server("src/PVE/QemuServer.pm"),

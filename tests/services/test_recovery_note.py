@@ -37,6 +37,7 @@ def mark(report, find):
     requests = SimpleNamespace(
         load_measures=lambda cluster: StoredMeasures(cluster, 0, 0, "", 1, 0),
         find_claims=lambda *_: [(1, "r1", "recover")],
+        find=lambda *_, **__: [],
         get=get,
         store_measures=lambda _stored: True,
     )

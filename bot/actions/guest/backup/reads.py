@@ -32,8 +32,13 @@ class VzdumpDefaults:
     @classmethod
     def parse(cls, output: CommandResult) -> Self:
         require_grep_output(output)
-        pairs = (line.partition(":") for line in output.stdout.splitlines())
-        return cls({key: value.strip() for key, _, value in pairs})
+        options = {}
+        for number, line in enumerate(output.stdout.splitlines(), 1):
+            if not re.match(cls._KEYS, line):
+                raise ParseError(f"line {number}: {line[:80]!r}")
+            key, _, value = line.partition(":")
+            options[key] = value.strip()
+        return cls(options)
 
 
 @dataclass(frozen=True)
