@@ -166,7 +166,7 @@ def test_options_and_words_become_typed_values() -> None:
             "Unknown subcommand “foo”. Choose from: status, update. Help: /pve-cluster certs --help",
         ),
         ("status foo", "Unexpected argument “foo”"),
-        ("ceph --foo", "“--foo”. The only option is --cluster. Usage: /pve-cluster ceph"),
+        ("wizard --foo", "“--foo”. The only option is --cluster. Usage: /pve-cluster wizard"),
         ("status 'oops", "quote is not closed"),
         ("status “oops", "quote is not closed"),
         ("status; rm -rf /", "“;” is not allowed"),
