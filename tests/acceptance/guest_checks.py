@@ -42,11 +42,14 @@ def expect_ha_state(node: Node, sid: str, state: str) -> None:
 
 @contextmanager
 def without_ha_failure(bed: Testbed) -> Iterator[None]:
-    """Require that HA fails to start or stop no resource meanwhile, and puts none into `error`, however briefly."""
+    """Require that no start by HA fails meanwhile, and that no resource is in `error`, however briefly.
+
+    The LRM also logs an overruled shutdown as a failed stop. That matters only if it leads to `error`.
+    """
     started = {node: node.run("date +%s") for node in bed.nodes}
     yield
     journals = on_each(
         bed.nodes, lambda node: node.run(f"journalctl --since @{started[node]} -t pve-ha-crm -t pve-ha-lrm")
     )
-    failures = re.findall(r".*(?:to 'error'|error state|unable to (?:start|stop) service).*", "\n".join(journals))
+    failures = re.findall(r".*(?:to 'error'|error state|unable to start service).*", "\n".join(journals))
     assert not failures, f"HA has failed: {failures[0]}"
