@@ -12,6 +12,7 @@ _VARIABLE = re.compile(r"'[^'\"]*'|\$(?:\{(\w+)\}|([0-9*@]|[A-Za-z_]\w*))")
 _ARGUMENT_ALIAS = re.compile(r'(?<![^\s;])(\w+)="?\$([1-9])"?(?=[\s;]|$)')
 _PATH_CONSTANT = re.compile(r"(?<![^\s;])(\w+)=(/[\w./-]+)(?=[\s;]|$)")
 _FUNCTION = re.compile(r"^\w+\(\) *\{(?:[^\n]*\}$|.*?^\})", re.MULTILINE | re.DOTALL)
+_ALL_ARGUMENTS = ' "$@"'
 _NEEDLESS_QUOTES = re.compile(r'(?<!\S)"([\w@%+=:,./-]+)"(?!\S)')
 
 
@@ -62,7 +63,7 @@ def _arguments(step: Step) -> dict[str, str]:
         for name, value in (*aliases, *_PATH_CONSTANT.findall(script))
         if len(re.findall(rf"\b{name}=|\bfor {name} ", script)) == 1
     }
-    return named if shifted else named | numbered | {"*": " ".join(arguments)}
+    return named if shifted else named | numbered | {"*": " ".join(arguments), "@": shlex.join(arguments)}
 
 
 def _expand(command: str, values: dict[str, str]) -> str:
@@ -70,4 +71,6 @@ def _expand(command: str, values: dict[str, str]) -> str:
         found = values.get(match[1] or match[2] or "", match[0])
         return match[0] if "\n" in found else found
 
+    if command.endswith(_ALL_ARGUMENTS) and "@" in values:  # these are quoted already
+        return f"{_expand(command.removesuffix(_ALL_ARGUMENTS), values)} {values['@']}"
     return _NEEDLESS_QUOTES.sub(r"\1", _VARIABLE.sub(value, command)).rstrip()

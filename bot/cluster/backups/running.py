@@ -10,8 +10,9 @@ from bot.cluster.quorum.quorumtool import Quorum
 from bot.cluster.quorum.views import ClusterViews, QuorumWithMeasures
 from bot.core.action import Finding, PerNode, Step, blocker
 from bot.core.i18n import Text
+from bot.core.step_ticket import BACKGROUND_WAIT_NAME
 
-FOLLOW_NAME = "follow-backup"
+FOLLOW_NAME = BACKGROUND_WAIT_NAME
 """The name of a wait that runs in the background. Its probe also gets the UPID and, after a Stop, the word `STOP`."""
 STOP = "stop"
 TASKS_KEY = "backup_tasks"

@@ -12,6 +12,7 @@ from sqlalchemy import Connection, Row, select
 
 from bot.approvals.request import STATE_EVENTS, TRANSITIONS, IllegalTransitionError, State
 from bot.core.events import EventType
+from bot.core.step_ticket import BACKGROUND_WAIT_NAME
 from bot.ledger.verify_audit import RolloutAudit
 from bot.store.db.tables import audit_blob, request, request_step, request_vote
 from bot.store.ledger import outputs
@@ -68,6 +69,7 @@ class ReplayedRequest:
     steps: dict[int, dict[str, Any]] = field(default_factory=dict)
     outputs: dict[int, dict[str, Any]] = field(default_factory=dict)  # by step number
     planned: int = 0  # how many steps its plan has
+    may_release_cluster: bool = False
 
     def apply_transition(self, kind: str) -> None:
         """Enter the event's state. Raise if the state machine has no such transition."""
@@ -113,7 +115,9 @@ class RequestReplay:
         if kind in STATE_BY_EVENT:
             replayed.apply_transition(kind)
             if kind == EventType.REQUEST_CREATED:
-                replayed.planned = len(json.loads(detail["plan"])["steps"])
+                steps = json.loads(detail["plan"])["steps"]
+                replayed.planned = len(steps)
+                replayed.may_release_cluster = any(BACKGROUND_WAIT_NAME in step.get("argv", ()) for step in steps)
                 replayed.created = {**_initial_fields(actor, detail), "cluster": cluster or ""}
         elif kind == EventType.VOTE_RECORDED:
             replayed.votes.append({"verdict": outcome, "account": actor, **_pick(detail, VOTE_FIELDS)})
@@ -161,6 +165,8 @@ def _initial_fields(actor: str, detail: Mapping[str, Any]) -> dict[str, Any]:
 def _compare_request(connection: Connection, row: Row[Any], replayed: ReplayedRequest) -> Iterator[str]:
     if row.state != replayed.state:
         yield f"its state is {row.state}, its events say {replayed.state}"
+    if row._mapping.get("is_background") and not (replayed.may_release_cluster and replayed.steps):
+        yield "it has released its cluster, but its events start no task in the background"
     stored = {
         **row._mapping,
         "requester": _parse_account(row.requester),

@@ -42,8 +42,12 @@ ROWS: dict[str, list[dict[str, Any]]] = json.loads(
 )
 ORDER = ["audit_event", *(table.name for table in metadata.sorted_tables if table.name != "audit_event")]
 BEFORE_REQUESTS = 2  # so many events of it are of no request
-REVISIONS = [f"{number:04}" for number in range(1, 16)]
-LATER_COLUMNS = {"parent_id": "text", "position": "integer"}
+REVISIONS = [f"{number:04}" for number in range(1, 17)]
+LATER_COLUMNS = {  # with the revision that adds each
+    "parent_id": ("text", "0013"),
+    "position": ("integer", "0013"),
+    "is_background": ("boolean NOT NULL DEFAULT false", "0017"),
+}
 Rows = dict[str, list[dict[str, Any]]]
 
 
@@ -121,7 +125,7 @@ def test_data_from_each_earlier_version_is_migrated(empty_url: str, revision: st
 def test_pruned_ledger_is_migrated(empty_url: str, revision: str, tmp_path: Path) -> None:
     engine = open_engine(empty_url)
     started = Event(EventType.LEDGER_STARTED, "bot", detail={"deployment": "there", "schema": revision})
-    missing_columns = LATER_COLUMNS if revision < "0013" else {}
+    missing_columns = {name: definition for name, (definition, added) in LATER_COLUMNS.items() if revision < added}
     with write_tx(engine) as connection:
         command.upgrade(_config(connection), revision)
         append_event(connection, started, now_us())
