@@ -237,6 +237,7 @@ def test_no_verdict_loosens_a_command_outside_the_list():
         "guest start",
         "guest unlock",
         "guest backup",
+        "guest snapshot",
         "guest migrate",
         "pmxcfs backup",
         "replication disable",
@@ -300,7 +301,7 @@ def test_a_requester_without_slack_asks_a_colleague():
     assert shell.current_requirements(proposal.plan) == proposal.requirements
 
 
-@pytest.mark.parametrize(("rules", "routine", "approved"), [(RULES, 3, 2), (OLD_RULES, 0, 5), ((), 0, 3)])
+@pytest.mark.parametrize(("rules", "routine", "approved"), [(RULES, 5, 4), (OLD_RULES, 0, 9), ((), 0, 5)])
 def test_help_follows_the_policy(rules, routine, approved):
     answer = replace(processor(rules=rules), actions=with_help(all_actions())).process("help guest", OPERATOR)
     text = " ".join(Result(answer).text.split())
