@@ -138,8 +138,8 @@ def test_reload_applies_config_without_losing_commands(shell: Shell, outside: En
 
 
 async def test_result_does_not_wait_for_a_poll(shell: Shell, outside: Environment, monkeypatch) -> None:
+    """The card keeps its poll: its updates are two seconds apart, so one may not be due when the sender wakes."""
     monkeypatch.setattr("bot.slack.outbound.delivery.POLL_S", 3600)
-    monkeypatch.setattr("bot.slack.outbound.card_sync.POLL_S", 3600)
     for name, secret in outside.secrets.items():
         monkeypatch.setenv(name, secret)
     describe_site(shell.folder, outside.slack)

@@ -26,6 +26,7 @@ VALID = (
         "ping",
         "MESSAGE=<root@pam> starting task UPID:pve01:00004482:0001B91B:6B36C054:qmstart:101:root@pam:",
         "pvestatd",
+        "node",
         "fd00::1",
         "pve-cluster-bot qdevice pve01",
         "/root/.ssh/authorized_keys",
