@@ -32,7 +32,7 @@ def statuses(day: PatchDay) -> list[str]:
 
 def test_the_guests_start_again_in_their_order(day: PatchDay) -> None:
     boots = day.lab.boots(FIRST)
-    assert f"Run: {LINE}" in day.ask(f"reboot {FIRST}")
+    assert f"{FIRST}: reboot --shutdown 100,102" in day.ask(f"reboot {FIRST}")
     day.finish(day.approve(day.request(LINE), FIRST))
     assert day.lab.boots(FIRST)[:-1] == boots
     assert statuses(day) == ["running", "stopped", "running"]

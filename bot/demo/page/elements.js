@@ -20,8 +20,16 @@ async function chosen(one, context, value) {
   return isMeant;
 }
 
+// Slack accepts 75 characters, but a label "may truncate with ~30 characters" (@slack/types, Button.text).
+const LABEL_MAX = 30;
+
+function shortened(label) {
+  const characters = [...label];
+  return characters.length > LABEL_MAX ? `${characters.slice(0, LABEL_MAX - 1).join("")}…` : label;
+}
+
 function button(one, context) {
-  const drawn = element("button", { type: "button", value: one.value ?? "", textContent: one.text.text, className: one.style ?? "", ariaLabel: one.accessibility_label ?? null });
+  const drawn = element("button", { type: "button", value: one.value ?? "", textContent: shortened(one.text.text), className: one.style ?? "", ariaLabel: one.accessibility_label ?? null });
   drawn.addEventListener("click", () => chosen(one, context, one.value));
   return drawn;
 }

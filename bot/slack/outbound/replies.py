@@ -31,6 +31,7 @@ from bot.slack.views import block_kit
 from bot.slack.views._sections import render_sections
 from bot.slack.views.block_kit import EMPTY, FORM_ACTION_ID, SHARE_ACTION_ID, VALUE_MAX, Block, escape
 from bot.slack.views.brief import render_brief
+from bot.slack.views.button_labels import clarify_buttons, label_shows
 from bot.slack.views.dry_run import render_dry_run
 
 BLOCKS_MAX = 45  # Slack: 50
@@ -60,12 +61,13 @@ def build_replies(answer: Response, asked: InboundCommand, who: User) -> list[Ou
     details = None
     if isinstance(answer.report, DryRunReport):
         body, details = render_dry_run(answer.report, _share_id(asked), answer.cluster or "", who.language)
+        body = clarify_buttons(body, who.language)
     if answer.unused:  # the reader must learn this before trusting the report
         body, understood = [*understood, *body], []
     can_share = is_shareable(answer) and bool(asked.channel) and not str(asked.channel).startswith(DM_PREFIXES)
     share = [_share_button(answer, asked, who.language)] if can_share else []
     offers = [block for line in answer.offers for block in block_kit.command_button(line, "", who.language)]
-    blocks = [*body, *offers, *follows, *share, *understood, footer]
+    blocks = [*body, *clarify_buttons(offers, who.language), *follows, *share, *understood, footer]
     deferred = answer.report.deferred if answer.report else ""
     is_public = answer.report is not None and answer.report.is_public
     if deferred and not is_public:
@@ -181,8 +183,11 @@ def _form_button(line: str, language: Language) -> Block:
 
 def render_report(told: Report, language: Language, cluster: str) -> list[Block]:
     """Render a report. `cluster`, if not empty, is added to the commands of its buttons."""
-    if told.brief:
-        return render_brief(told, told.brief, language, cluster)
+    blocks = render_brief(told, told.brief, language, cluster) if told.brief else _render_full(told, language, cluster)
+    return clarify_buttons(blocks, language)
+
+
+def _render_full(told: Report, language: Language, cluster: str) -> list[Block]:
     blocks = block_kit.headline(told.level, told.headline, language)
     lead, others = split_lead(told, language)
     if lead:
@@ -202,7 +207,7 @@ def render_report(told: Report, language: Language, cluster: str) -> list[Block]
     for lines in told.code:
         blocks += block_kit.code(lines, language)
     buttons = {ask: block_kit.command_button(ask, cluster, language) for ask in told.commands}
-    in_full = {f"{SLASH} {ask}" for ask, button in buttons.items() if button and button[0].text.endswith(ask)}
+    in_full = {f"{SLASH} {ask}" for ask, button in buttons.items() if button and label_shows(ask, language)}
     blocks += block_kit.next_steps(tuple(step for step in told.next if step.render("en") not in in_full), language)
     blocks += [block for button in buttons.values() for block in button]
     return blocks + block_kit.navigation_buttons(told.buttons, language)
@@ -216,7 +221,7 @@ def _render_finding(finding: Finding, following: Finding | None, cluster: str, l
     if finding.blocks and following and is_repeated and following.command == finding.command:
         return without_fix
     button = block_kit.suggestion_button(finding, cluster, language)
-    if button and fix == f"{SLASH} {finding.command}" and button[0].text.endswith(finding.command):
+    if button and fix == f"{SLASH} {finding.command}" and label_shows(finding.command, language):
         return [*without_fix, *button]
     return [*block_kit.finding(finding, language), *button]
 

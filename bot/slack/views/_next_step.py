@@ -6,15 +6,16 @@ from dataclasses import replace
 
 from bot.commands.parser import SLASH
 from bot.core.action import Report
-from bot.slack.views.block_kit import BUTTON_MAX, COMMAND_ACTION_ID, Block
-
-_LABEL_ROOM = BUTTON_MAX - 15  # for "Run:" in any language, and the mark of omitted options
+from bot.slack.views.block_kit import COMMAND_ACTION_ID, Block
+from bot.slack.views.button_labels import label_shows
 
 
 def without_repeats(report: Report) -> Report:
     """Remove the next steps that only spell out a button."""
     commands = (*report.commands, *(finding.command for finding in report.findings))
-    on_buttons = {f"{SLASH} {command}" for command in commands if len(command) <= _LABEL_ROOM}
+    on_buttons = {
+        f"{SLASH} {command}" for command in commands if label_shows(command, "en") and label_shows(command, "fr")
+    }
     return replace(report, next=tuple(step for step in report.next if step.render("en") not in on_buttons))
 
 

@@ -53,6 +53,7 @@ SEVERITY_ICONS = {
     Severity.UNKNOWN: "❔",
 }
 HEADER_MAX, BUTTON_MAX, VALUE_MAX = 150, 75, 2_000
+VISIBLE_LABEL_MAX = 30  # a button's label "may truncate with ~30 characters" (@slack/types, `Button.text`)
 COMMAND_ACTION_ID, FORM_ACTION_ID = "ask", "fill"
 FORM_ACTION_IDS = re.compile(r"\Afill(/\d)?\Z")
 SHARE_ACTION_ID = "share"
@@ -163,11 +164,17 @@ def command_button(ask: str, cluster: str, language: Language, named: Text = COM
     line = f"{ask} --cluster {cluster}" if cluster else ask
     if len(line) > VALUE_MAX:
         return []
-    label = named.format(line=ask).render(language)
-    if len(label) > BUTTON_MAX:  # half of a value, such as a time, would mislead
-        label = f"{label[: BUTTON_MAX - 1].rpartition(' ')[0]} …"
+    label = fit_label(named.format(line=ask).render(language))
     button: Object = {"type": "button", "action_id": COMMAND_ACTION_ID, "text": plain(label), "value": line}
     return [Block({"type": "actions", "elements": [button]}, label)]
+
+
+def fit_label(label: str) -> str:
+    """Cut a label to what Slack accepts, between words if it can: half of a value, such as a time, would mislead."""
+    if len(label) <= BUTTON_MAX:
+        return label
+    words = label[: BUTTON_MAX - 1].rpartition(" ")[0]
+    return f"{words} …" if len(words) > VISIBLE_LABEL_MAX else f"{label[: BUTTON_MAX - 1]}…"
 
 
 def navigation_buttons(wanted: tuple[NavButton, ...], language: Language) -> list[Block]:

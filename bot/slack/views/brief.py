@@ -14,6 +14,7 @@ from bot.core.attachments import NavButton
 from bot.core.i18n import Language, Text, literal
 from bot.slack.views import block_kit
 from bot.slack.views.block_kit import Block
+from bot.slack.views.button_labels import label_shows
 
 
 def render_brief(report: Report, brief: Brief, language: Language, cluster: str) -> list[Block]:
@@ -25,7 +26,9 @@ def render_brief(report: Report, brief: Brief, language: Language, cluster: str)
     def advice(finding: Finding) -> list[Block]:
         button = block_kit.suggestion_button(finding, cluster, language)
         fix = f"→ {finding.fix.render(language)}" if finding.fix else ""
-        if button:  # the button completes a sentence that ends in its command
+        if button and label_shows(
+            finding.command, language
+        ):  # the button completes a sentence that ends in its command
             fix = fix.removesuffix(f" {SLASH} {finding.command}")
         return [*block_kit.paragraph("" if fix == "→" else fix), *button]
 

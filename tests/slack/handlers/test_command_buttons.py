@@ -29,9 +29,10 @@ def buttons(report: Report, language: Language = "en") -> list[dict[str, Any]]:
 
 @pytest.mark.parametrize(("language", "label"), [("en", "Run: "), ("fr", "Lancer\u00a0: ")])
 def test_a_finding_with_a_command_has_a_button_that_names_it_and_the_cluster(language: Language, label: str) -> None:
-    (one,) = buttons(Report(Severity.BAD, verbatim("bad"), findings=(FOUND,)), language)
-    assert one["text"]["text"] == f"{label}certs renew --node pve02"
-    assert (one["action_id"], one["value"]) == (COMMAND_ACTION_ID, "certs renew --node pve02 --cluster home")
+    finding = Finding(Severity.BAD, verbatim("it is offline"), command="impact pve02")
+    (one,) = buttons(Report(Severity.BAD, verbatim("bad"), findings=(finding,)), language)
+    assert one["text"]["text"] == f"{label}impact pve02"
+    assert (one["action_id"], one["value"]) == (COMMAND_ACTION_ID, "impact pve02 --cluster home")
 
 
 def test_a_finding_without_a_command_has_none() -> None:

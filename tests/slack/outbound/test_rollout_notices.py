@@ -88,9 +88,9 @@ def test_halt_reaches_requester_and_approvers_with_cause_leftovers_and_the_rest(
         assert (rest.reason, rest.ticket) == ("patch day", "CHG-7")
         assert rest.args.until.instant_us == parent.plan.scope.until_us
         assert later == replace(rest, args=replace(rest.args, until=None))
-        label = next(line for line in text.splitlines() if line.startswith("Run: update"))
-        assert label.endswith(" …")
-        assert commands_of(message)[1].startswith(label.removeprefix("Run: ").removesuffix("…"))
+        rest_label, later_label = (line[:29] for line in text.splitlines() if line.startswith("pve02,pve03:"))
+        assert rest_label != later_label
+        assert all(f"/pve-cluster {line.partition(' --ticket')[0]}" in text for line in commands_of(message)[1:])
 
 
 @pytest.mark.parametrize(

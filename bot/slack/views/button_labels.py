@@ -1,0 +1,119 @@
+"""Keep command buttons readable in clients that shorten their labels."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterator, Sequence
+from dataclasses import replace
+from itertools import takewhile
+
+from bot.commands.parser import SLASH
+from bot.core.action import Json
+from bot.core.i18n import Language
+from bot.core.names import truncate
+from bot.slack.views import block_kit
+from bot.slack.views.block_kit import COMMAND_LABEL, VISIBLE_LABEL_MAX, Block, Object
+
+_HEAD_MAX = 12  # what a look-alike keeps of the start of its label
+_COMMAND_BUTTON_IDS = re.compile(r"(ask|turn|fill)(/\d+)?")
+_NODE_OPTION = re.compile(r" --node[ =](?P<target>\S+)")
+_FIRST_ARGUMENT = re.compile(
+    r"\A(?:(?:guest|ha|maintenance|power|replication|diagnose|updates) [a-z-]+|corosync log"
+    r"|backups|evacuate|guests|impact|logs|poweroff|reboot|recover|remove|reset|return|tasks|update)"
+    r"(?P<argument> (?P<target>[^-\s]\S*))"
+)
+_CLUSTER_OPTION = re.compile(r" --cluster \S+\Z")
+_CARRIED_OPTIONS = re.compile(r" --(?:ticket|reason)=.*", re.DOTALL)
+
+
+def label_shows(command: str, language: Language) -> bool:
+    """Return whether every client shows the whole command on its button, so that the text can leave it out."""
+    return len(COMMAND_LABEL.format(line=command).render(language)) <= VISIBLE_LABEL_MAX
+
+
+def clarify_buttons(blocks: Sequence[Block], language: Language) -> list[Block]:
+    """Prepare the command buttons of a whole message for being shortened.
+
+    A long label starts with its node or guest, and differs early from the others. Its command is written above the
+    button, unless the message has it already.
+    """
+    labels = {}
+    for part in blocks:
+        for button in filter(_has_long_label, _buttons(part)):
+            labels[str(button["value"])] = _lead_with_target(button, language)
+    text = "\n".join(part.text for part in blocks if part.block["type"] != "actions")
+    clarified: list[Block] = []
+    for part in blocks:
+        lines = [str(button["value"]) for button in _buttons(part) if _has_long_label(button)]
+        missing = "\n".join(f"→ {SLASH} {line}" for line in lines if not _is_written(line, text))
+        text += f"\n{missing}"
+        clarified += [*block_kit.paragraph(missing), _relabel(part, labels) if lines else part]
+    return clarified
+
+
+def _buttons(part: Block) -> Iterator[Object]:
+    elements = part.block.get("elements")
+    if part.block["type"] == "actions" and isinstance(elements, list):
+        yield from (element for element in elements if isinstance(element, dict))
+
+
+def _label(button: Object) -> str:
+    text = button.get("text")
+    return str(text["text"]) if isinstance(text, dict) else ""
+
+
+def _has_long_label(button: Object) -> bool:
+    is_command = _COMMAND_BUTTON_IDS.fullmatch(str(button.get("action_id"))) is not None
+    return is_command and len(_label(button)) > VISIBLE_LABEL_MAX
+
+
+def _lead_with_target(button: Object, language: Language) -> str:
+    """Return the label uncut, as `pve03: daemon restart pvestatd` if it spells out a command."""
+    label, line = _label(button), str(button["value"])
+    prefix = COMMAND_LABEL.format(line="").render(language)
+    if not label.startswith(prefix):
+        return label
+    command = line if "--cluster" in label else _CLUSTER_OPTION.sub("", line)
+    if option := _NODE_OPTION.search(_CARRIED_OPTIONS.sub("", command)):
+        return f"{option['target']}: {command.replace(option[0], '', 1)}"
+    if first := _FIRST_ARGUMENT.match(command):
+        return f"{first['target']}: {command[: first.start('argument')]}{command[first.end() :]}"
+    return command
+
+
+def _is_written(line: str, text: str) -> bool:
+    """Return whether the text has the command. It may omit the cluster, and a reason or ticket that is carried over."""
+    command = _CARRIED_OPTIONS.sub("", _CLUSTER_OPTION.sub("", line))
+    pattern = rf"{SLASH} {re.escape(command)}(?![\w-]|,\w| --(?!cluster|ticket=|reason=))"
+    named_clusters = re.findall(rf"{pattern} --cluster ([\w-]+)", text)
+    if named_clusters:
+        return any(line.endswith(f" --cluster {cluster}") for cluster in named_clusters)
+    return re.search(pattern, text) is not None
+
+
+def _relabel(part: Block, labels: dict[str, str]) -> Block:
+    elements: list[Json] = []
+    text = part.text
+    for button in _buttons(part):
+        if _has_long_label(button):
+            label = block_kit.fit_label(_set_apart(labels[str(button["value"])], [*labels.values()]))
+            text = text.replace(_label(button), label, 1)
+            elements.append({**button, "text": block_kit.plain(label)})
+        else:
+            elements.append(button)
+    return replace(part, block={**part.block, "elements": elements}, text=text)
+
+
+def _set_apart(label: str, labels: Sequence[str]) -> str:
+    """Leave out the middle of a label that would otherwise be shortened to the same text as another."""
+    shared = max((_shared_length(label, other) for other in labels if other != label), default=0)
+    if shared < VISIBLE_LABEL_MAX - 1 or shared == len(label):
+        return label
+    word_start = label.rfind(" ", 0, shared + 1) + 1
+    head = truncate(f"{label.partition(' ')[0]} …", _HEAD_MAX + 1)
+    return f"{head} {label[max(word_start, shared - _HEAD_MAX) :]}"
+
+
+def _shared_length(label: str, other: str) -> int:
+    pairs = zip(label, other, strict=False)
+    return len([*takewhile(lambda pair: pair[0] == pair[1], pairs)])
