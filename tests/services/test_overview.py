@@ -30,7 +30,7 @@ from bot.services.clock import now_us
 from bot.services.monitoring.snapshot import decode_snapshot
 from bot.services.monitoring.snoozes import SNOOZE, Snooze
 from bot.slack.outbound.replies import render_report, split_messages
-from bot.slack.views._sections import COMMAND_ACTION_IDS, render_sections
+from bot.slack.views.overview import COMMAND_ACTION_IDS, render_sections
 from tests.support import backup_site
 from tests.support.builders import ALICE, CAROL, make_request
 from tests.support.healthy_cluster import THREE, HealthyNodes, powered_off

@@ -18,9 +18,9 @@ from bot.services._overview.slow_facts import SlowFacts
 from bot.services._overview.state import ClusterState
 from bot.services.monitoring.snapshot import STATUS
 from bot.slack.views import block_kit
-from bot.slack.views._sections import render_sections
 from bot.slack.views.block_kit import Block
 from bot.slack.views.home_data import ActionableRequest, ClusterOverview, HomeData
+from bot.slack.views.overview import render_sections
 from bot.slack.views.request_card import render_buttons
 
 TEXT_MAX = 280
