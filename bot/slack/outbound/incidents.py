@@ -35,6 +35,7 @@ from bot.slack.outbound.delivery import with_link
 from bot.slack.views import block_kit
 from bot.slack.views._phone_height import estimate_height_px
 from bot.slack.views.block_kit import Block, Object
+from bot.slack.views.button_labels import clarify_buttons
 from bot.slack.views.notification import NOTIFICATION_MAX, shorten
 
 LINES_MAX = 20
@@ -126,6 +127,7 @@ def render_incident(cluster: str, incident: Incident, language: Language) -> Obj
         report = _fit_to_phone(parts, [*mentions, *buttons], language)
     else:
         report = _assemble(parts, parts, language)
+    buttons = clarify_buttons([*report, *buttons], language)[len(report) :]
     # Mentions are the only markup. They come from the configuration, and are added after escaping.
     markup = "".join(f"\n{part.text}" for part in mentions)
     words = block_kit.escape("\n".join(part.text for part in (*report, *buttons)))
@@ -154,7 +156,7 @@ def _fit_to_phone(parts: list[_Part], footer: list[Block], language: Language) -
     for part in sorted(parts, key=lambda part: part.priority):
         if part.detail_of and part.detail_of not in kept:
             continue
-        height_px = estimate_height_px([*_assemble(parts, [*kept, part], language), *footer])
+        height_px = estimate_height_px(clarify_buttons([*_assemble(parts, [*kept, part], language), *footer], language))
         if part.priority is _Priority.ESSENTIAL or height_px <= _HEIGHT_MAX_PX:
             kept.append(part)
     return _assemble(parts, kept, language)

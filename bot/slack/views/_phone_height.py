@@ -5,7 +5,7 @@ from __future__ import annotations
 import textwrap
 from collections.abc import Iterable
 
-from bot.slack.views.block_kit import Block
+from bot.slack.views.block_kit import VISIBLE_LABEL_MAX, Block
 
 _SENDER_PX = 32
 _BLOCK_GAP_PX = 5
@@ -35,8 +35,9 @@ def _count_rows(labels: Iterable[str]) -> int:
     rows = 0
     room = 0
     for label in labels:
-        if len(label) > room:
-            rows += _count_lines(label, _COLUMNS)
+        width = min(len(label), VISIBLE_LABEL_MAX)
+        if width > room:
+            rows += 1
             room = _COLUMNS
-        room -= len(label) + _BUTTON_PADDING_COLUMNS
+        room -= width + _BUTTON_PADDING_COLUMNS
     return rows
