@@ -73,6 +73,7 @@ class InboundCommand:
         replaces: Whether the reply replaces the message whose button was pressed.
         shares: The ID of the report to share, if this is a press of its Share button.
         thread: The ts of the thread in which the button was pressed, if any.
+        view_id: The modal that shows the reply, for a button outside a conversation.
     """
 
     key: str
@@ -87,6 +88,7 @@ class InboundCommand:
     replaces: bool = False
     shares: str = ""
     thread: str = ""
+    view_id: str = ""
 
     @property
     def interim_id(self) -> str:
@@ -108,11 +110,12 @@ class OutboundMessage:
         to: The destination, whose format depends on `way`.
             response: `RESPONSE_URL CHANNEL/USER`.
             message: `CHANNEL`, or `CHANNEL#REQUEST/USER` for the thread of a request's card, falling back to a DM.
-            ephemeral: `CHANNEL/USER`.
+            ephemeral: `CHANNEL/USER`, or `USER/USER` for a DM.
+            view: `VIEW_ID/USER`, to fill a modal, falling back to a DM.
             file: `CHANNEL/USER` to share it in the channel, or `USER` for a DM.
     """
 
-    way: Literal["response", "message", "ephemeral", "file"]
+    way: Literal["response", "message", "ephemeral", "file", "view"]
     to: str
     payload: Mapping[str, Json]
     due_us: int

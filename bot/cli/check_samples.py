@@ -84,7 +84,7 @@ _BY_HAND = Text(
 _BY_HAND_STEPS = Text(
     "With the bot running, try these once (docs/slack.md#test-the-workspace):\n"
     "     1. Type /pve-cluster status, click “Share in channel”, and ask a colleague whether they see the report.\n"
-    "     2. Open the bot's Home tab.\n"
+    "     2. Open the bot's Home tab, and click a cluster's button. Its answer should open in a window.\n"
     "     3. On your first request, click “Full plan”, then “Send me the file”.\n"
     "     4. Have an approver answer that request from their direct message.\n"
     "     5. If alerts mention people, check that the first one notifies them."

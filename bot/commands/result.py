@@ -63,6 +63,7 @@ class Response:
         unused: The words of a phrase that `line` does not take into account.
         is_on_card: Whether a card in front of the user shows what `said` says, so that Slack needs no reply.
         logged_cluster: The cluster that an answer from the bot's own data concerns, for its audit event.
+        card_channel: Where the card of the request that this command created is posted: a channel or user ID.
     """
 
     line: str
@@ -84,6 +85,7 @@ class Response:
     unused: tuple[str, ...] = ()
     is_on_card: bool = False
     logged_cluster: ClusterName | None = None
+    card_channel: str = ""
 
     @property
     def understood(self) -> Text | None:

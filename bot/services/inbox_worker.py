@@ -196,7 +196,8 @@ class CommandHandler:
             needs=describe_approvers(submission.request.requirements),
         )
         is_on_card = _is_beside_card(command, submission.request) and not answer.unused
-        return replace(answer, said=message, is_on_card=is_on_card), who, kind, submission
+        answer = replace(answer, said=message, is_on_card=is_on_card, card_channel=submission.request.channel)
+        return answer, who, kind, submission
 
     def _respond(self, command: InboundCommand, track: CollectorHook | None) -> tuple[Response, User, EventType]:
         stranger = User(
