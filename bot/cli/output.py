@@ -85,12 +85,14 @@ def _print_section(console: Console, section: Section, lang: Language) -> None:
     console.print(f"{MARKS[section.level]} {section.title.render(lang)}", style=None if section.is_short else "bold")
     for finding in section.findings:
         console.print(f"   {MARKS[finding.level]} {with_severity(finding.level, finding.text).render(lang)}")
-    for line in filter(None, (*section.lines, section.footer)):
+    for line in section.lines:
         console.print(f"   {line.render(lang)}")
     for button in section.buttons:
         console.print(f"   → {SLASH} {button.line}")
-    if not section.is_short:
+    if section.footer or not section.is_short:
         console.print()
+    if section.footer:
+        console.print(section.footer.render(lang))
 
 
 def _console() -> Console:

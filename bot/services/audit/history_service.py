@@ -70,14 +70,21 @@ class HistoryService:
             return self._propose(search, who, self.audit.audience)
         return replace(self._list(search, command.args, who), is_public=command.args.public)
 
-    def recent(self, who: User, limit: int, *, is_opened: bool) -> tuple[tuple[Text, Cell], ...]:
-        """Return the newest rows that the user may read. Record the read if `is_opened`, but not on a refresh."""
+    def recent(
+        self, who: User, limit: int, *, is_opened: bool, without: frozenset[str] = frozenset()
+    ) -> tuple[tuple[Text, Cell], ...]:
+        """Return the newest rows that the user may read. Record the read if `is_opened`, but not on a refresh.
+
+        Leave out the requests in `without`, and the rows of a rollout's nodes.
+        """
         if not policy.is_authorized(who, _READING, None, self.audit.setting.rules):
             return ()
         if is_opened:
             self.audit.record_read(who, "home", None)
         search = self._search(PageArgs(), None, who)
-        page = self._page(search.query, None, limit, 1)
+        page = self._page(search.query, None, limit + len(without) + PAGE_SIZE, 1)
+        rows = [row for row in page.rows if row.request not in without and row.approval.request in {"", row.request}]
+        page = replace(page, rows=tuple(rows[:limit]))
         reader = DisplayContext(self.audit.zone(who), {})
         return history_rows.slack_report(page, search, reader, is_first=True, now_us=self.audit.now_us()).pairs
 

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections import Counter
 from collections.abc import Iterable
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from typing import Any
 
 from bot.cluster.backups.status import BackupState, BackupStatusFacts
@@ -55,11 +55,13 @@ class Figures:
     Attributes:
         backups: The number of guests in each state that is a fault. None if unknown.
         guest_names: A line of "VMID NAME" per guest. As one string, it adds little to the loading of a snapshot.
+        sound_backups: The number of guests, without templates, in each other state. Empty if unknown.
     """
 
     nodes: tuple[NodeFigures, ...] = ()
     backups: dict[str, int] | None = None
     guest_names: str = ""
+    sound_backups: dict[str, int] = field(default_factory=dict)
 
     @property
     def responding(self) -> set[str]:
@@ -86,7 +88,8 @@ def build_figures(facts: FactsWithBackups) -> Figures:
         )
         guest_names += [f"{vmid} {guest.name}" for vmid, guest in status.guests.items() if guest.node == node]
     guest_count = sum(node.guests["total"] for node in nodes if node.guests)
-    return Figures(tuple(nodes), _count_backups(facts.backups, guest_count), "\n".join(guest_names))
+    faulty = _count_backups(facts.backups, guest_count)
+    return Figures(tuple(nodes), faulty, "\n".join(guest_names), _count_sound_backups(facts.backups, guest_count))
 
 
 def _published_usage(facts: Facts) -> dict[str, NodeUsage]:
@@ -136,6 +139,15 @@ def _count_backups(facts: BackupStatusFacts, guest_count: int) -> dict[str, int]
     return {state.name.lower(): states[state] for state in _BACKUP_FAULTS}
 
 
+def _count_sound_backups(facts: BackupStatusFacts, guest_count: int) -> dict[str, int]:
+    states: Counter[BackupState] = Counter()
+    if facts.exemptions.all:
+        states[BackupState.EXEMPT] = guest_count
+    elif facts.jobs and not facts.unreadable:
+        states.update(status.state for status in facts.statuses if not status.guest.is_template)
+    return {state.name.lower(): states[state] for state in (BackupState.OK, BackupState.PENDING, BackupState.EXEMPT)}
+
+
 def decode_figures(document: dict[str, Any] | None) -> Figures:
     """Return empty figures for the snapshot of an earlier release."""
     if not document:
@@ -145,4 +157,4 @@ def decode_figures(document: dict[str, Any] | None) -> Figures:
         usage = node["usage"] and NodeUsage(**node["usage"])
         storage = node["storage"] and StorageFigures(**node["storage"])
         nodes.append(NodeFigures(node["name"], node["is_online"], node["responds"], usage, node["guests"], storage))
-    return Figures(tuple(nodes), document["backups"], document["guest_names"])
+    return Figures(tuple(nodes), document["backups"], document["guest_names"], document.get("sound_backups", {}))

@@ -183,6 +183,7 @@ class HealthSnapshot:
         ceph_restart_effects: The Ceph warnings that a reboot can cause, each with the number of daemons concerned.
         unchecked_guests: The same as `unchecked`, for faults that follow a guest.
         figures: The counts and usage for `overview`.
+        quiet_faults: The faults of guests that `status` shows and no alert covers, for `overview`.
         observed: The state that resolutions describe. Not stored.
         affected_guests: By key, the guests of all its findings. Not stored.
         planned: The issues that a planned power-off explains. They neither alert nor count as gone. Not stored.
@@ -201,6 +202,7 @@ class HealthSnapshot:
     ceph_restart_effects: Mapping[str, int] = field(default_factory=dict)
     unchecked_guests: tuple[str, ...] = field(default=(), kw_only=True)
     figures: Figures = field(default_factory=Figures, kw_only=True, compare=False)
+    quiet_faults: tuple[Verdict, ...] = field(default=(), kw_only=True, compare=False)
     observed: Observed | None = field(default=None, kw_only=True, compare=False)
     affected_guests: Mapping[str, set[int]] = field(default_factory=dict, kw_only=True, compare=False)
     planned: tuple[HealthIssue, ...] = field(default=(), kw_only=True, compare=False)
@@ -301,6 +303,9 @@ def decode_snapshot(text: str) -> HealthSnapshot:
         document.get("ceph_restart_effects", {}),
         unchecked_guests=tuple(document.get("unchecked_guests", ())),
         figures=decode_figures(document.get("figures")),
+        quiet_faults=tuple(
+            Verdict(Severity(fault["level"]), Text(**fault["text"])) for fault in document.get("quiet_faults", ())
+        ),
     )
 
 
@@ -358,6 +363,7 @@ def build_snapshot(facts: Facts, at_us: int, runs: Sequence[Request] = ()) -> He
         dict(map(absence.count_ceph_effect, filter(ceph_health.is_restart_effect, findings[STATUS]))),
         unchecked_guests=tuple(backups.unchecked_guests(facts)),
         figures=build_figures(facts),
+        quiet_faults=tuple(_quiet_faults(findings[STATUS])),
         observed=_observe(facts),
         affected_guests=_affected_guests(findings[STATUS]),
         planned=tuple(issue for issue in issues if issue.about in planned),
@@ -367,6 +373,13 @@ def build_snapshot(facts: Facts, at_us: int, runs: Sequence[Request] = ()) -> He
         protections=_protections(facts, runs),
         near_limit=tuple(_keys_near_limit(facts)),
     )
+
+
+def _quiet_faults(findings: Sequence[Finding]) -> Iterator[Verdict]:
+    for finding in findings:
+        is_fault = finding.level in {Severity.BAD, Severity.WARNING}
+        if is_fault and finding.subject.guests and finding.code not in WATCHED:
+            yield Verdict(finding.level, freeze_text(without_evidence(finding.text)))
 
 
 def _keys_near_limit(facts: Facts) -> Iterator[str]:

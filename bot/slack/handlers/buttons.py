@@ -41,7 +41,6 @@ from bot.slack.handlers.payloads import (
 )
 from bot.slack.outbound.plan_files import PlanFiles
 from bot.slack.views import modals
-from bot.slack.views._sections import COMMAND_ACTION_IDS
 from bot.slack.views.block_kit import PAGE_ACTION_IDS, SHARE_ACTION_ID, escape
 from bot.slack.views.checkpoints import RECEIPT_ACTION_ID, render_receipt_modal
 from bot.slack.views.modals import (
@@ -54,6 +53,7 @@ from bot.slack.views.modals import (
     trial_interaction,
     validate_inputs,
 )
+from bot.slack.views.overview import COMMAND_ACTION_IDS
 
 log = structlog.get_logger()
 INTERACTION_IDS = re.compile(r"\A(" + "|".join(InteractionType) + r")\Z")

@@ -28,11 +28,11 @@ from bot.core.timeparse import format_timestamp
 from bot.services.monitoring.snoozes import ACK
 from bot.services.sharing import is_shareable
 from bot.slack.views import block_kit
-from bot.slack.views._sections import render_sections
 from bot.slack.views.block_kit import EMPTY, FORM_ACTION_ID, SHARE_ACTION_ID, VALUE_MAX, Block, escape
 from bot.slack.views.brief import render_brief
 from bot.slack.views.button_labels import clarify_buttons, label_shows
 from bot.slack.views.dry_run import render_dry_run
+from bot.slack.views.overview import render_sections
 
 BLOCKS_MAX = 45  # Slack: 50
 CHARACTERS_MAX = 11_000
