@@ -22,6 +22,12 @@ from tests.slack.harness import OPS, SlackHarness
 SCREEN_PX = 700
 
 
+def backed_up(snapshot):
+    faults = dict.fromkeys(snapshot.figures.backups, 0)
+    sound = {**snapshot.figures.sound_backups, "ok": 9}
+    return replace(snapshot, figures=replace(snapshot.figures, backups=faults, sound_backups=sound))
+
+
 def observe(fleet, names):
     """The last cluster has a dead node, and some before it are unreachable. The others are healthy."""
     *others, broken = names
@@ -38,9 +44,8 @@ def observe(fleet, names):
     # The simulated cluster always has an expiring certificate and faulty backups.
     snapshot = fleet.snapshots.last()[healthy[0]]
     verdicts = {STATUS: Verdict(Severity.GOOD, snapshot.verdicts[STATUS].state)}
-    figures = replace(snapshot.figures, backups=dict.fromkeys(("failed", "overdue", "uncovered", "unknown"), 0))
     for name in healthy:
-        fleet.keep(name, replace(snapshot, verdicts=verdicts, troubles=(), figures=figures))
+        fleet.keep(name, replace(backed_up(snapshot), verdicts=verdicts, troubles=()))
 
 
 def reply(fleet, line, language):
@@ -57,6 +62,30 @@ def check_layout(view, broken):
     assert view.bounding_box()["height"] < 4 * SCREEN_PX
     button = view.get_by_role("button").first
     assert button.bounding_box()["y"] - view.bounding_box()["y"] < SCREEN_PX
+
+
+def test_dead_node_and_two_healthy_clusters_fit_one_screen(slack, engine, windows, picture):
+    names = ("pve-prod", "pve-new", "pve-lab")
+    fleet = Fleet(SlackHarness(slack, engine, ThreadPoolExecutor()), dict.fromkeys(names, watched(OPS)))
+    for name in names:
+        fleet.simulated[name].power("pve04", "on")
+    fleet.simulated["pve-prod"].power("pve03", "off")
+    fleet.poll("pve-prod")
+    fleet.poll("pve-new", "pve-lab")
+    for name, snapshot in fleet.snapshots.last().items():
+        healthy = {"verdicts": {STATUS: Verdict(Severity.GOOD, snapshot.verdicts[STATUS].state)}, "troubles": ()}
+        fleet.keep(name, replace(backed_up(snapshot), **({} if name == "pve-prod" else healthy)))
+    page = windows(slack.page_url, viewport={"width": 390, "height": 2000})
+    messages = page.locator("#messages > li", has_text="pve-prod")
+    for count, (language, limit_px) in enumerate((("en", SCREEN_PX), ("fr", SCREEN_PX + 100)), 1):
+        (message,) = reply(fleet, "overview", language)
+        post(slack, *message.payload["blocks"])
+        expect(messages).to_have_count(count)
+        picture(messages.last, f"overview-example-{language}")
+        for words in ("qemu300", "pveproxy-ssl.pem", "pve-new", "pve-lab"):
+            expect(messages.last).to_contain_text(words)
+        assert layout_problems(messages.last) == []
+        assert messages.last.bounding_box()["height"] <= limit_px
 
 
 @pytest.mark.parametrize("size", [1, 3, 30])
@@ -85,7 +114,7 @@ def test_overview_fits_a_phone(slack, engine, windows, picture, size):
             check_layout(messages.last, broken)
     page.get_by_role("button", name="App Home").click()
     home = page.locator("#messages .home")
-    for language, title in (("en", "Recent activity"), ("fr", "Activité récente")):
+    for language, title in (("en", "Your latest requests"), ("fr", "Vos dernières demandes")):
         sync_client(fleet.slack.settings).views_publish(user_id=ALICE.user, view=fleet.render_home(language))
         expect(home).to_contain_text(title)
         picture(home, f"overview-{size}-{language}-home")

@@ -123,7 +123,7 @@ def test_service_is_stopped_from_the_page(page: Page, demo: Demo) -> None:
 def test_the_app_home_is_drawn(page: Page) -> None:
     page.get_by_role("button", name="App Home").click()
     expect(page.locator("#messages")).to_contain_text("/pve-cluster status")
-    expect(page.locator("#messages")).to_contain_text(re.compile(r"Checked: \d+ \w+ ago"))
+    expect(page.locator("#messages")).to_contain_text(re.compile(r"Checked \d+ \w+ ago"))
 
 
 def test_node_and_user_text_is_never_rendered_as_markup(page: Page) -> None:

@@ -33,7 +33,7 @@ def test_example_shows_what_the_readme_promises(windows, picture, tmp_path):
         page.set_viewport_size({"width": 1240, "height": 1500})
         demo.sim("guests", cluster="pve-new")
         type_line(page, "/pve-cluster overview")
-        expect(messages.last).to_contain_text("pve-new has quorum")
+        expect(messages.last).to_contain_text("pve-new · 3 nodes")
         messages.last.evaluate("message => message.style.border = '12px solid transparent'")
         picture(messages.last, "overview")
         page.close()

@@ -22,8 +22,8 @@ def test_daily_post_and_home_tab(tmp_path):
         (post,) = until(lambda: find_messages(demo, "Daily overview"))
         text = blocks_text(post["blocks"])
         assert post["channel"] == OPS
-        assert "Problem · pve04 is" in text
-        assert "have updates" in text
+        assert "pve04 is" in text.partition("Problem · pve-prod needs attention")[2]
+        assert "updates on 3 nodes" in text
         assert "pve-new" not in text
 
         demo.sim("open_home", user="U0ALICE")

@@ -17,10 +17,10 @@ def test_overview_follows_an_update(tmp_path):
         def wait_for(words):
             until(lambda: words in team.type("overview --cluster pve-prod") or None, lambda: team.transcript[-2000:])
 
-        wait_for("3 nodes have updates")
+        wait_for("updates on 3 nodes")
         assert "Pending on" in team.press("updates")
         team.run("update pve03", "pve03", by_button=False)
-        wait_for("2 nodes have updates")
+        wait_for("updates on 2 nodes")
 
         config = tmp_path / "config.toml"
         config.write_text("read_only = true\n" + config.read_text())

@@ -12,6 +12,7 @@ from bot import store
 from bot.app.factories._overview import build_overview
 from bot.app.factories.base import all_actions
 from bot.approvals.request import State
+from bot.cli.output import print_report
 from bot.cluster.packages.transaction import PendingUpgrade
 from bot.cluster.pve.node_metrics import NodeMetrics
 from bot.cluster.pve.storages import Storages
@@ -21,16 +22,19 @@ from bot.commands.policy import Rule
 from bot.commands.processor import Cluster, CommandProcessor
 from bot.core.action import BackupExemptions, CommandResult, Severity
 from bot.core.events import Event, EventType
-from bot.core.i18n import UserError
+from bot.core.i18n import UserError, verbatim
+from bot.core.timeparse import format_timestamp
 from bot.core.units import MINUTE_US, SECOND_US
 from bot.demo.cluster.model.defects import Defects
 from bot.demo.cluster.model.state import ClusterState
 from bot.demo.cluster.simulated import SimulatedCluster
+from bot.demo.slack.kit.lint import lint_blocks
 from bot.services.clock import now_us
-from bot.services.monitoring.snapshot import decode_snapshot
+from bot.services.monitoring.health_monitor import WatchSettings
+from bot.services.monitoring.snapshot import HealthIssue, Verdict, decode_snapshot
 from bot.services.monitoring.snoozes import SNOOZE, Snooze
 from bot.slack.outbound.replies import render_report, split_messages
-from bot.slack.views.overview import COMMAND_ACTION_IDS, render_sections
+from bot.slack.views.overview import COMMAND_ACTION_IDS
 from tests.support import backup_site
 from tests.support.builders import ALICE, CAROL, make_request
 from tests.support.healthy_cluster import THREE, HealthyNodes, powered_off
@@ -93,6 +97,10 @@ class Fleet:
         return self.service.stored_report(self.service.processor.clusters, self.service.permissions_of(ALICE))
 
 
+def with_dead_node():
+    return replace(powered_off("pve03"), silent=frozenset({"pve03"}))
+
+
 def first(report):
     return report.data["clusters"][0]
 
@@ -138,7 +146,7 @@ def test_watched_cluster_is_not_read(engine):
     fleet.ahead_us = MINUTE_US
     report = fleet.ask()
     assert (report.level, nodes.asked) == (Severity.GOOD, [])
-    assert "Checked: 1 min ago" in text_of(report)
+    assert "Checked 1 min ago" in text_of(report)
     assert "updates --cluster lab" in first(report)["commands"]
 
 
@@ -337,7 +345,7 @@ def test_many_snoozes_share_a_line_and_the_clusters_comes_first(engine):
 
 @pytest.mark.parametrize("broken_count", [1, 30])
 def test_thirty_clusters_fit_and_every_broken_one_has_a_button(engine, broken_count):
-    samples = Fleet(engine, good=Nodes(), bad=powered_off("pve03"))
+    samples = Fleet(engine, good=Nodes(), bad=with_dead_node())
     clusters = samples.service.monitor.clusters
     clusters["good"] = replace(clusters["good"], backup_exemptions=BackupExemptions(all=True))
     snapshots = {name: samples.poll(name) for name in ("good", "bad")}
@@ -352,12 +360,164 @@ def test_thirty_clusters_fit_and_every_broken_one_has_a_button(engine, broken_co
         fleet.service.slow_facts.store(name, at_us, up_to_date)
     report = fleet.ask()
     assert [section.cluster for section in report.sections][:broken_count] == broken
-    assert len(split_messages(render_report(report, "fr", ""), "fr")) == 1
-    for max_blocks in (40, 8):
-        blocks = render_sections(report.sections, "en", max_blocks)
-        rows = [block.block["elements"] for block in blocks if block.block["type"] == "actions"]
-        buttons = [button for row in rows for button in row]
-        assert len(blocks) <= max_blocks
-        assert all(len({button["action_id"] for button in row}) == len(row) <= 25 for row in rows)
-        assert all(COMMAND_ACTION_IDS.match(button["action_id"]) for button in buttons)
-        assert {parse(button["value"], ACTIONS).cluster for button in buttons} == set(broken)
+    messages = split_messages(render_report(report, "fr", ""), "fr")
+    assert len(messages) <= 2  # each broken cluster has four faults
+    assert [lint_blocks([part.block for part in message], "message") for message in messages] == [[]] * len(messages)
+    assert all(COMMAND_ACTION_IDS.match(button["action_id"]) for button in buttons_of(report))
+    assert {parse(button["value"], ACTIONS).cluster for button in buttons_of(report)} == set(broken)
+    text = text_of(report)
+    assert text.count("pve03 is offline") == text.count("3 guests on pve03") == broken_count
+    assert [name for name in names if name not in text] == []
+
+
+def buttons_of(report):
+    blocks = [part.block for part in render_report(report, "en", "")]
+    rows = [block["elements"] for block in blocks if block["type"] == "actions"]
+    return [
+        *(button for row in rows for button in row),
+        *(block["accessory"] for block in blocks if "accessory" in block),
+    ]
+
+
+def with_issues(fleet, issues):
+    fleet.keep("lab", replace(fleet.poll(), troubles=tuple(issues)))
+
+
+def test_healthy_cluster_is_one_line_with_details(engine):
+    fleet = Fleet(engine, is_watched=False, lab=Nodes(), prod=with_dead_node())
+    blocks = render_report(fleet.ask(), "en", "")
+    types = [part.block["type"] for part in blocks]
+    assert types == ["header", "divider", "rich_text", "context", "actions", "divider", "section", "context"]
+    assert blocks[0].text.endswith("1 of 2 clusters needs attention")
+    assert json.dumps([part.block for part in blocks]).count("Problem") == 1
+    assert blocks[-2].text.startswith("✅ lab · 3 nodes · ")
+    assert "no backup job" in blocks[-2].text
+    assert fleet.ask(blocks[-2].block["accessory"]["value"]).headline.render("en") == "lab is healthy"
+
+
+@pytest.mark.parametrize("is_snoozed", [False, True])
+def test_dead_nodes_running_guests_are_named(engine, is_snoozed):
+    nodes = Nodes()
+    fleet = Fleet(engine, lab=nodes, rules=only_ops("impact"))
+    fleet.poll()
+    if is_snoozed:
+        snooze(fleet, "lab", "off pve03")
+    nodes.inner = with_dead_node()
+    fleet.service.monitor.read_now("lab", is_stored=True)
+    assert "The state of 3 guests on pve03 is unknown" in text_of(fleet.stored())
+    fleet.poll()
+    assert not fleet.service.list_due_refreshes()
+    text = text_of(fleet.stored())
+    assert ("qemu300" in text, "lxc302" in text, "qemu100" in text) == (True, True, False)
+    assert "impact pve03 --cluster lab" in [button["value"] for button in buttons_of(fleet.stored())]
+    assert "qemu300" not in json.dumps(fleet.ask(who=CAROL).data)
+    nodes.inner = HealthyNodes()
+    fleet.service.monitor.read_now("lab", is_stored=True)
+    assert "qemu300" not in text_of(fleet.stored())
+
+
+def test_offline_node_says_since_when(engine):
+    fleet = Fleet(engine, lab=powered_off("pve03"))
+    snapshot = fleet.poll()
+    monitor = fleet.service.monitor
+    monitor.watched = {"lab": WatchSettings("C0OPS")}
+    monitor.notify = lambda *_: "1.0"
+    for _ in range(3):
+        fleet.ahead_us += 2 * MINUTE_US
+        monitor.watch("lab")
+    (entry,) = [
+        entry
+        for incident in monitor.snapshots.states()["lab"].incidents
+        for entry in incident.lines
+        if entry.trouble.about == snapshot.troubles[0].about
+    ]
+    assert f"(since {format_timestamp(entry.since_us)})" in first(fleet.stored())["health"]
+
+
+def test_guest_fault_without_an_alert_is_listed_beside_a_worse_one(engine):
+    fleet = Fleet(engine, lab=powered_off("pve03"))
+    stopped = Verdict(Severity.WARNING, verbatim("web is stopped").with_code("guest.stopped-without-task"))
+    fleet.keep("lab", replace(fleet.poll(), quiet_faults=(stopped,)))
+    assert text_of(fleet.stored()).count("web is stopped") == 1
+
+
+@pytest.mark.parametrize(
+    ("faults", "sound", "words"),
+    [
+        ({}, {"ok": 9}, "all backed up"),
+        ({}, {"ok": 8, "pending": 1}, "8/9 backed up · 1 pending"),
+        ({}, {"ok": 7, "exempt": 2}, "7/9 backed up · 2 exempt"),
+        ({}, {"exempt": 9}, "exempt from backups"),
+        ({"uncovered": 9}, {}, "no backup job"),
+        ({"uncovered": 1}, {"ok": 8}, "8/9 backed up · 1 guest without a job"),
+        ({"unknown": 2}, {"ok": 7}, "Backups: 2 unknown"),
+        (None, {}, "Backups not checked"),
+    ],
+)
+@pytest.mark.parametrize("names", [["lab"], ["lab", "other"]])
+def test_backups_are_always_stated_and_never_overstated(engine, faults, sound, words, names):
+    fleet = Fleet(engine, **dict.fromkeys(names, Nodes()))
+    snapshot = fleet.poll()
+    backups = faults if faults is None else dict.fromkeys(snapshot.figures.backups, 0) | faults
+    sound_backups = dict.fromkeys(snapshot.figures.sound_backups, 0) | sound
+    fleet.keep(
+        "lab", replace(snapshot, figures=replace(snapshot.figures, backups=backups, sound_backups=sound_backups))
+    )
+    text = text_of(fleet.stored())
+    assert text.count(words) == 1
+    assert ("all backed up" in text) is (words == "all backed up")
+
+
+@pytest.mark.parametrize(("backups", "counts"), [([(100, "qemu", 3600)], (1, 0)), ([], (0, 1))])
+def test_guest_that_awaits_its_first_backup_is_not_backed_up(engine, backups, counts):
+    site = backup_site.Site(backups={"pbs": backups}, edited={100: 60})
+    sound = Fleet(engine, lab=site).poll().figures.sound_backups
+    assert (sound["ok"], sound["pending"]) == counts
+
+
+@pytest.mark.parametrize(("line", "listed"), [("overview", 8), ("overview --cluster lab", 12)])
+def test_every_fault_is_listed_or_counted(engine, line, listed):
+    fleet = Fleet(engine, lab=Nodes())
+    with_issues(fleet, (HealthIssue(f"disk n{n}", Severity.WARNING, verbatim(f"fault {n}")) for n in range(12)))
+    report = fleet.ask(line)
+    assert text_of(report).count("fault ") == listed
+    assert ("and 4 other findings" in text_of(report)) is (listed == 8)
+    assert json.dumps(first(report)["findings"]).count("fault ") == 12
+
+
+def test_long_command_stays_in_the_text(engine):
+    fleet = Fleet(engine, lab=Nodes())
+    command = "guests --node pve03 --pool production"
+    with_issues(fleet, [HealthIssue("daemons pve03", Severity.BAD, verbatim("stopped"), command=command)])
+    assert max(len(button["text"]["text"]) for button in buttons_of(fleet.ask())) == 30
+    assert f"/pve-cluster {command} --cluster lab" in text_of(fleet.ask())
+
+
+def test_unknown_need_for_a_reboot_leaves_the_updates_known(engine):
+    fleet = Fleet(engine, lab=Nodes())
+    fleet.poll()
+    at_us, text = fleet.service.slow_facts.load()["lab"]
+    fleet.service.slow_facts.claim("lab", at_us)
+    fleet.service.slow_facts.store(
+        "lab", at_us, json.dumps({**json.loads(text), "reboots": dict.fromkeys(THREE.nodes)})
+    )
+    assert first(fleet.stored())["health"] == "3 nodes have updates · Need for a reboot unknown on 3 nodes"
+
+
+def test_healthy_standalone_host_is_ok_without_a_wizard(engine):
+    layout = replace(THREE, nodes=THREE.nodes[:1], standalone=THREE.nodes[:1])
+    host = HealthyNodes(SimulatedCluster(ClusterState(layout), defects=Defects()), names=THREE.nodes[:1])
+    fleet = Fleet(engine, is_watched=False, lab=host)
+    for line in ("overview", "overview --cluster lab"):
+        report = fleet.ask(line)
+        assert (report.level, first(report)["level"]) == (Severity.GOOD, "good")
+        shown = (text_of(report) + json.dumps(report.data)).lower()
+        assert [word for word in ("quorum", "wizard", "not in a cluster") if word in shown] == []
+
+
+def test_shell_lists_faults_figures_and_commands(engine, capsys):
+    print_report(Fleet(engine, is_watched=False, lab=Nodes(), prod=with_dead_node()).ask(), "en")
+    text = capsys.readouterr().out
+    for words in ("qemu300", "2/3 nodes online", "/pve-cluster diagnose --cluster prod", "lab · 3 nodes"):
+        assert words in text
+    assert text.splitlines()[-1].startswith("Checked ")

@@ -6,14 +6,15 @@ from threading import Barrier
 
 import pytest
 
-from bot.approvals.messages import InteractionType
+from bot.app.factories._overview_posts import build_overview_posts
+from bot.approvals.messages import InboundCommand, InteractionType
 from bot.commands.policy import Rule
 from bot.core._daily_time import DailyTime
 from bot.core.i18n import verbatim
 from bot.core.units import MINUTE_US
 from bot.demo.slack.kit.lint import lint_blocks
 from bot.slack.views import home_data
-from tests.slack.fleet_harness import Fleet, watched
+from tests.slack.fleet_harness import ALICE, Fleet, watched
 from tests.slack.harness import OPS
 from tests.support.builders import make_request
 
@@ -182,3 +183,27 @@ def test_fullest_home_tab_leads_to_every_broken_cluster(slack):
     )["blocks"]
     assert lint_blocks(blocks, "home") == []
     assert [name for name in tables if f"--cluster {name}" not in str(blocks)] == []
+
+
+@pytest.mark.parametrize("count", [12, 30])
+@pytest.mark.parametrize("language", ["en", "fr"])
+def test_many_troubled_clusters_fit_one_post_with_all_their_faults(slack, language, count):
+    tables = {f"site-{number:02}": watched(OPS) for number in range(count)}
+    fleet = Fleet(slack, tables)
+    fleet.poll(*tables)
+    (post,) = build_overview_posts(fleet.config, fleet.overview, slack.now_us).render_daily(OPS, language)
+    blocks = json.dumps(post.payload["blocks"], ensure_ascii=False)
+    assert lint_blocks(post.payload["blocks"], "message") == []
+    assert len(blocks) < 12_000
+    assert blocks.count("pve04") == blocks.count("pveproxy-ssl.pem") == count
+
+
+def test_home_tab_shows_a_request_once(slack):
+    fleet = Fleet(slack, {"paris": watched(OPS)})
+    fleet.poll("paris")
+    command = InboundCommand(
+        key="k", account=ALICE, line="remove pve04", via="slack", channel=OPS, at_us=slack.now_us()
+    )
+    handled = fleet.services.handler.handle(command)
+    fleet.services.requests.file(handled.filing, handled.event)
+    assert str(fleet.render_home("en")).count("Remove pve04") == 1

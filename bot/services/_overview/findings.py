@@ -2,7 +2,8 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+import re
+from collections.abc import Iterator, Mapping
 from dataclasses import replace
 
 from bot.actions import backups as backups_action
@@ -13,18 +14,21 @@ from bot.cluster.backups.status import BackupState
 from bot.cluster.health import backups
 from bot.cluster.health.evidence import ORDER
 from bot.cluster.health.headlines import states
+from bot.cluster.impact._outlook import describe_outlook
 from bot.commands.rollout_status import STARTS, label_state, scheduled_start_us
 from bot.core import _stored_sentences
 from bot.core.action import Finding, Severity
 from bot.core.i18n import Text, join_texts, per_language
 from bot.core.names import truncate
-from bot.core.timeparse import format_timestamp
+from bot.core.timeparse import TIMESTAMP_PATTERN, format_timestamp
+from bot.services._overview.down_guests import list_stranded
 from bot.services._overview.state import ClusterState
-from bot.services.monitoring.snapshot import CERTS, LINKS, SILENT_KINDS, STATUS, HealthSnapshot
+from bot.services.monitoring.snapshot import CERTS, LINKS, OFF, SILENT_KINDS, STATUS, HealthIssue, HealthSnapshot
 from bot.services.monitoring.snoozes import note_for
 
 HEALTHY = frozenset({Severity.GOOD, Severity.NOTE})
-_MAX_ISSUES = 3
+BACKUPS_CODE, UPDATES_CODE = "overview.backups", "overview.updates"
+_READING_TIME = re.compile(rf" \([^()]*{TIMESTAMP_PATTERN.pattern}\)")
 _MAX_REQUESTS = 2
 _MAX_CHARACTERS = 160
 
@@ -55,6 +59,11 @@ def is_unread(state: ClusterState) -> bool:
     return not state.figures.responding and state.snapshot.verdicts[STATUS].level not in HEALTHY
 
 
+def is_single_host(state: ClusterState) -> bool:
+    """Return whether it is one standalone host. Several are probably meant to form a cluster."""
+    return len(state.figures.nodes) == 1 and is_standalone(state)
+
+
 def is_standalone(state: ClusterState) -> bool:
     if state.snapshot is None:
         return False
@@ -65,6 +74,8 @@ def is_standalone(state: ClusterState) -> bool:
 def _check_health(state: ClusterState, snapshot: HealthSnapshot) -> list[Finding]:
     verdict = snapshot.verdicts[STATUS]
     findings = [Finding(verdict.level, _shorten(verdict.text), command="" if verdict.level in HEALTHY else STATUS)]
+    if verdict.level in HEALTHY and verdict.text == verdict.state and is_single_host(state):
+        findings = [Finding(Severity.GOOD, _SINGLE_HOST)]
     if verdict.level is Severity.UNKNOWN and is_unread(state):
         return findings
     for issue in snapshot.troubles:
@@ -72,7 +83,7 @@ def _check_health(state: ClusterState, snapshot: HealthSnapshot) -> list[Finding
         if not state.may_run(source):
             continue
         is_headline = states(verdict.text, issue.text)
-        text = _shorten(verdict.text if is_headline else issue.text)
+        text = _describe_issue(state, issue, verdict.text if is_headline else issue.text)
         if note := note_for(issue, state.snoozes):
             text = join_texts((text, note), " · ").with_code(text.code)
         # An old observation is no basis for a repair.
@@ -82,13 +93,45 @@ def _check_health(state: ClusterState, snapshot: HealthSnapshot) -> list[Finding
             findings[0] = replace(finding, level=min(verdict.level, issue.level, key=ORDER.index))
         elif finding not in findings:
             findings.append(finding)
-    findings += _check_other_verdicts(state, snapshot)
-    faults = [finding for finding in findings if finding.level not in HEALTHY]
-    faults.sort(key=lambda finding: ORDER.index(finding.level))
-    if omitted := faults[_MAX_ISSUES:]:
-        command = "diagnose" if state.may_run("diagnose") else STATUS
-        return [*faults[:_MAX_ISSUES], Finding(omitted[0].level, _MORE.format(n=len(omitted)), command=command)]
-    return findings
+    # A dead node's guests follow the node.
+    absence_codes = {issue.code for issue in snapshot.troubles if issue.kind in SILENT_KINDS}
+    absences = [index for index, finding in enumerate(findings) if finding.code in absence_codes]
+    after = max(absences, default=0)
+    findings[after + 1 : after + 1] = _check_down_guests(state, findings[after].level)
+    for fault in snapshot.quiet_faults:
+        if not states(verdict.text, fault.text):
+            findings.append(Finding(fault.level, _shorten(fault.text), command=STATUS))
+    return [*findings, *_check_other_verdicts(state, snapshot)]
+
+
+def _describe_issue(state: ClusterState, issue: HealthIssue, text: Text) -> Text:
+    """Say since when a node is offline, instead of when its BMC was read: the footer has the time of the check."""
+    if issue.kind != OFF:
+        return _shorten(text)
+    undated = per_language(lambda language: _READING_TIME.sub("", text.render(language)))
+    short = _shorten(undated.with_code(text.code))
+    if since_us := state.offline_since.get(issue.about):
+        return _SINCE.format(text=short, moment=format_timestamp(since_us)).with_code(short.code)
+    return short
+
+
+def _check_down_guests(state: ClusterState, level: Severity) -> Iterator[Finding]:
+    """Use the words of the alert. `level` is that of the node's absence."""
+    if not state.may_run("guests"):
+        return
+    level = Severity.NOTE if level in HEALTHY else level
+    down = state.current_slow.down
+    outlooks = {}
+    for node in list_stranded(state.figures):
+        if node.name in down.outlooks and down.is_current(state.figures) and state.may_run(f"impact {node.name}"):
+            outlooks[node.name] = down.outlooks[node.name]
+        elif node.guests:
+            text = _STRANDED.format(n=node.guests["total"], node=node.name)
+            yield Finding(level, text, command="guests")
+    if named := describe_outlook(outlooks.values()):
+        nodes = [node for node, outlook in outlooks.items() if outlook]
+        command = f"impact {nodes[0]}" if len(nodes) == 1 else "impact"
+        yield Finding(level, named.with_code("overview.guests-down"), command=command)
 
 
 def _check_other_verdicts(state: ClusterState, snapshot: HealthSnapshot) -> Iterator[Finding]:
@@ -116,18 +159,21 @@ def _check_backups(state: ClusterState) -> Iterator[Finding]:
     if counts is None:
         yield Finding(Severity.UNKNOWN, _NO_BACKUPS, command="backups")
         return
-    parts = []
-    for name, count in sorted(counts.items(), key=lambda item: item[0] != "overdue"):
-        if count and name == "uncovered":
-            parts.append(_UNCOVERED.format(n=count))
-        elif count:
-            parts.append(backups_action.COUNT.format(n=count, state=backups_action.STATES[BackupState[name.upper()]]))
+    parts = [*describe_backup_faults(counts)]
     # The health check decides whether a guest without a job deserves a warning.
     level = Severity.UNKNOWN if counts["unknown"] else Severity.NOTE
     if counts["failed"] or counts["overdue"]:
         level = Severity.WARNING
     if parts:
         yield Finding(level, _BACKUPS.format(counts=join_texts(parts, " · ")), command="backups")
+
+
+def describe_backup_faults(counts: Mapping[str, int]) -> Iterator[Text]:
+    for name, count in sorted(counts.items(), key=lambda item: item[0] != "overdue"):
+        if count and name == "uncovered":
+            yield _UNCOVERED.format(n=count)
+        elif count:
+            yield backups_action.COUNT.format(n=count, state=backups_action.STATES[BackupState[name.upper()]])
 
 
 def _check_failures(state: ClusterState) -> Iterator[Finding]:
@@ -142,10 +188,16 @@ def _check_updates(state: ClusterState) -> Iterator[Finding]:
     if counts is None:
         yield Finding(Severity.UNKNOWN, _NO_UPDATES, command="updates")
         return
-    texts = {"nodes": SOME_PENDING, "reboots": SOME_REBOOTS, "unknown": SOME_UNKNOWN}
-    if parts := [text.format(n=counts[key]) for key, text in texts.items() if counts[key]]:
+    unlisted = sum(state.current_slow.updates.get(node.name) is None for node in state.present_nodes)
+    counted = (
+        (SOME_PENDING, counts["nodes"]),
+        (SOME_REBOOTS, counts["reboots"]),
+        (SOME_UNKNOWN, unlisted),
+        (_REBOOT_UNKNOWN, counts["unknown"] - unlisted),
+    )
+    if parts := [text.format(n=count) for text, count in counted if count]:
         level = Severity.UNKNOWN if counts["unknown"] else Severity.NOTE
-        yield Finding(level, join_texts(parts, " · ").with_code("overview.updates"), command="updates")
+        yield Finding(level, join_texts(parts, " · ").with_code(UPDATES_CODE), command="updates")
 
 
 def _check_requests(state: ClusterState) -> Iterator[Finding]:
@@ -170,7 +222,10 @@ def _shorten(text: Text) -> Text:
 
 _NOT_READ = Text("Not checked yet", code="overview.not-read")
 _STALE = Text("The last check is out of date", code="overview.stale")
-_MORE = Text("… and {n} other {n:finding|findings}", code="overview.more-findings")
+_SINGLE_HOST = Text("Standalone host", code="overview.standalone")
+_SINCE = Text("{text} (since {moment})")
+_STRANDED = Text("The state of {n} {n:guest|guests} on {node} is unknown", code="overview.guests-stranded")
+_REBOOT_UNKNOWN = Text("Need for a reboot unknown on {n} {n:node|nodes}")
 _NO_USAGE = Text("CPU and memory are not known for every node", code="overview.usage-unknown")
 _NO_STORAGE = Text("Storage usage is not known for every node", code="overview.storage-unknown")
 _NO_GUESTS = Text("The state of some guests is unknown", code="overview.guests-unknown")

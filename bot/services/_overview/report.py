@@ -2,28 +2,46 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Sequence
 from dataclasses import dataclass, replace
 from functools import cached_property
 
-from bot.approvals.labels import with_severity
 from bot.cluster.health.evidence import ORDER
-from bot.cluster.health.listing import format_bytes
 from bot.cluster.packages.overview import PENDING, REBOOT_DUE, UNKNOWN
-from bot.core._bars import format_bar
 from bot.core.action import Cell, Finding, Report, Section, Severity, Table
 from bot.core.ages import format_age
 from bot.core.attachments import NavButton
 from bot.core.i18n import Text, join_texts, verbatim
 from bot.core.timeparse import format_timestamp
+from bot.core.units import MINUTE_US
 from bot.services._overview.action import NAME
 from bot.services._overview.data import cluster_data
-from bot.services._overview.findings import HEALTHY, is_standalone, is_unread, list_findings
+from bot.services._overview.findings import (
+    BACKUPS_CODE,
+    HEALTHY,
+    UPDATES_CODE,
+    is_single_host,
+    is_standalone,
+    is_unread,
+    list_findings,
+)
 from bot.services._overview.snoozes import list_wide_snoozes
-from bot.services._overview.state import ClusterState, cpu_percent, memory_percent, sum_guests, sum_usage
-from bot.services.monitoring._figures import NodeFigures, find_fullest
+from bot.services._overview.state import ClusterState, cpu_percent, memory_percent
+from bot.services._overview.summary import (
+    describe_backups,
+    describe_briefly,
+    describe_in_full,
+    describe_upkeep,
+    join_parts,
+)
+from bot.services.monitoring._figures import NodeFigures
+from bot.services.monitoring.snapshot import STATUS
 
 _MAX_IN_FULL = 5
+_MANY, _MAX_IN_FULL_OF_MANY = 12, 1  # so that 30 troubled clusters fit one message
+_MAX_FINDINGS_IF_SHORT, _MAX_FINDINGS, _MAX_FINDINGS_OF_ONE = 3, 8, 40
+_MAX_BUTTONS = 3
+_NOTICEABLE_US = 5 * MINUTE_US
 _MAX_HEALTHY_LINES = 8
 
 
@@ -38,32 +56,40 @@ class _Entry:
 
     @property
     def is_quiet(self) -> bool:
-        return self.level in HEALTHY and len(self.findings) == 1
+        return self.level is Severity.GOOD and not self.shown
 
     @property
     def rank(self) -> tuple[bool, bool, int, bool, str]:
         """A cluster that does not answer may be down, so it comes before any warning."""
         is_silent = self.state.snapshot is not None and is_unread(self.state)
-        return self.level is not Severity.BAD, not is_silent, ORDER.index(self.level), self.is_quiet, self.state.name
+        is_broken = self.level is Severity.BAD
+        return not is_broken, not is_silent, ORDER.index(self.level), not self.shown, self.state.name
+
+    @cached_property
+    def shown(self) -> list[Finding]:
+        """The findings that get a line. The figures state the others."""
+        has_backup_fault = any(
+            finding.code.startswith("backup.") and finding.level not in HEALTHY for finding in self.findings
+        )
+        shown = []
+        for finding in self.findings:
+            is_figure = finding.level is Severity.NOTE and finding.code in {BACKUPS_CODE, UPDATES_CODE}
+            is_repeated = has_backup_fault and finding.code == BACKUPS_CODE
+            if not (finding.level is Severity.GOOD or is_figure or is_repeated):
+                shown.append(finding)
+        return shown
 
     @cached_property
     def buttons(self) -> tuple[NavButton, ...]:
-        lines = [finding.command for finding in self.findings if finding.command]
-        if self.level is Severity.BAD and self.state.may_run("diagnose"):
-            lines.insert(1, "diagnose")
-        if is_standalone(self.state) and self.state.may_run("wizard"):
-            lines.append("wizard")
-        return tuple(_button(line, self.state.name) for line in dict.fromkeys(lines))
+        return _list_buttons(self.state, self.findings)
 
 
 def build_report(states: Sequence[ClusterState], *, with_nodes: bool, is_kept: bool) -> Report:
     """State times instead of ages if the report `is_kept`, since it is then read later."""
     entries = sorted(map(_build_entry, states), key=lambda entry: entry.rank)
-    in_full = entries
-    if len(entries) > _MAX_IN_FULL:
-        in_full = [entry for entry in entries[:_MAX_IN_FULL] if entry.level not in HEALTHY]
-    sections = [_full_section(entry, with_nodes=with_nodes, is_kept=is_kept) for entry in in_full]
-    sections += _short_sections(entries[len(in_full) :], is_kept=is_kept)
+    sections = _lay_out(entries, with_nodes=with_nodes)
+    if sections:
+        sections[-1] = replace(sections[-1], footer=_describe_ages(states, is_kept=is_kept))
     level, headline = _verdict(entries)
     clusters = [
         cluster_data(entry.state, entry.findings, [button.line for button in entry.buttons]) for entry in entries
@@ -90,7 +116,7 @@ def _verdict(entries: Sequence[_Entry]) -> tuple[Severity, Text]:
     if not entries:
         return Severity.NOTE, _NO_CLUSTER
     troubled = [entry for entry in entries if entry.level not in HEALTHY]
-    if len(troubled) == 1:
+    if troubled and len(entries) == 1:
         return troubled[0].level, _ONE_TROUBLED.format(cluster=troubled[0].state.name)
     if troubled:
         return troubled[0].level, _TROUBLED.format(n=len(troubled), total=len(entries))
@@ -99,100 +125,128 @@ def _verdict(entries: Sequence[_Entry]) -> tuple[Severity, Text]:
     return Severity.GOOD, _HEALTHY.format(n=len(entries))
 
 
+def _list_buttons(state: ClusterState, findings: Sequence[Finding]) -> tuple[NavButton, ...]:
+    lines = [finding.command for finding in findings if finding.command]
+    if findings and findings[0].level is Severity.BAD and state.may_run("diagnose"):
+        lines.insert(1, "diagnose")
+    if is_standalone(state) and not is_single_host(state) and state.may_run("wizard"):
+        lines.append("wizard")
+    return tuple(_button(line, state.name) for line in dict.fromkeys(lines))
+
+
 def _button(line: str, cluster: str) -> NavButton:
     label = _LABELS.get(line, verbatim(line))
-    if line.startswith("requests "):
-        label = _REVIEW.format(id=line.removeprefix("requests "))
+    match line.split():
+        case ["requests", id_]:
+            label = _REVIEW.format(id=id_)
+        case ["impact", node]:
+            label = _IMPACT.format(node=node)
+        case ["power", "on", node]:
+            label = _POWER_ON.format(node=node)
     return NavButton(label, f"{line} --cluster {cluster}")
 
 
-def _join(*texts: Text) -> Text:
-    return join_texts(texts, " · ")
+def _lay_out(entries: Sequence[_Entry], *, with_nodes: bool) -> list[Section]:
+    """Show a lone cluster in full, and of several the worst that have something to say."""
+    if len(entries) == 1:
+        return [_full_section(entries[0], with_nodes=with_nodes)]
+    eventful = [entry for entry in entries if entry.shown]
+    in_full = eventful[: _MAX_IN_FULL if len(eventful) <= _MANY else _MAX_IN_FULL_OF_MANY]
+    full_names = {entry.state.name for entry in in_full}
+    quiet = [entry for entry in entries if entry.is_quiet]
+    counted = quiet if len(quiet) > _MAX_HEALTHY_LINES else []
+    sections = [
+        _full_section(entry, with_nodes=False) if entry.state.name in full_names else _short_section(entry)
+        for entry in entries
+        if not (counted and entry.is_quiet)
+    ]
+    return sections + _count_quiet(counted)
 
 
-def _title(entry: _Entry) -> Text:
-    return _join(verbatim(entry.state.name), with_severity(entry.level, entry.findings[0].text))
-
-
-def _full_section(entry: _Entry, *, with_nodes: bool, is_kept: bool) -> Section:
+def _full_section(entry: _Entry, *, with_nodes: bool) -> Section:
     state = entry.state
-    has_details = state.figures.responding and not with_nodes
+    lines = describe_in_full(state, {finding.code for finding in entry.shown}, with_free=with_nodes)
+    if with_nodes and entry.level is Severity.GOOD and not is_standalone(state):
+        lines = (entry.findings[0].text, *lines)
     return Section(
         level=entry.level,
-        title=_title(entry),
-        findings=tuple(entry.findings[1:]),
-        lines=(_count_up(state), *_draw_bars(state)) if state.figures.responding else (),
-        footer=_describe_ages([state], is_kept=is_kept),
-        buttons=(*entry.buttons, _button(NAME, state.name)) if has_details else entry.buttons,
+        title=verbatim(state.name),
+        findings=_limit(entry.shown, _MAX_FINDINGS_OF_ONE if with_nodes else _MAX_FINDINGS),
+        lines=lines,
+        buttons=entry.buttons if with_nodes else _main_buttons(entry),
         cluster=state.name,
     )
 
 
-def _short_sections(entries: Sequence[_Entry], *, is_kept: bool) -> list[Section]:
-    quiet = [entry.state.name for entry in entries if entry.is_quiet]
-    counted = quiet if len(quiet) > _MAX_HEALTHY_LINES else []
-    sections = [_short_section(entry) for entry in entries if entry.state.name not in counted]
-    if counted:
-        title = _join(_HEALTHY.format(n=len(counted)), verbatim(", ".join(counted)))
-        sections.append(Section(level=Severity.GOOD, title=title, is_short=True))
-    if sections:
-        footer = _describe_ages([entry.state for entry in entries], is_kept=is_kept)
-        sections[-1] = replace(sections[-1], footer=footer)
-    return sections
+def _main_buttons(entry: _Entry) -> tuple[NavButton, ...]:
+    """Leave the others, such as that of pending updates, to the details."""
+    state = entry.state
+    if not state.figures.responding:
+        return _list_buttons(state, entry.shown)
+    findings = entry.shown
+    if entry.level is Severity.BAD and state.may_run("diagnose"):  # which says more than `status`
+        findings = [replace(finding, command="") if finding.command == STATUS else finding for finding in findings]
+    buttons = _list_buttons(state, findings)
+    return (*buttons[:_MAX_BUTTONS], _button(NAME, state.name))
 
 
 def _short_section(entry: _Entry) -> Section:
-    """Its one button leads to the only thing that needs attention, or else to the whole cluster."""
-    name = entry.state.name
-    title = _join(_title(entry), *(finding.text for finding in list_wide_snoozes(entry.state)))
-    if entry.level in HEALTHY:
-        notes = [finding.text for finding in entry.findings[1:]] or [_count_up(entry.state)]
-        title = _join(verbatim(name), *notes)
-    # A healthy cluster's button shows only its name, so it must not request a change.
-    has_fix = any(finding.command not in _LABELS for finding in entry.findings if finding.command)
-    needs_details = len(entry.buttons) > 1 or (entry.level is Severity.GOOD and has_fix)
-    buttons = (_button(NAME, name),) if needs_details else entry.buttons
-    return Section(level=entry.level, title=title, buttons=buttons, cluster=name, is_short=True)
+    """Its one button leads to the whole cluster, because it may show only the cluster's name."""
+    state = entry.state
+    parts = describe_backups(state, {finding.code for finding in entry.shown})
+    if entry.level in HEALTHY and state.figures.responding:
+        parts = describe_briefly(state)
+    return Section(
+        level=entry.level,
+        title=join_parts((verbatim(state.name), *parts)),
+        findings=_limit(entry.shown, _MAX_FINDINGS_IF_SHORT),
+        buttons=(_button(NAME, state.name),),
+        cluster=state.name,
+        is_short=True,
+    )
 
 
-def _count_up(state: ClusterState) -> Text:
-    online = state.online_count
-    text = _NODES_UP.format(up="?" if online is None else online, n=len(state.figures.nodes))
-    guests = sum_guests(state.figures.nodes)
-    if guests and state.may_run("guests"):
-        return _join(text, _GUESTS_UP.format(up=guests["running"], n=guests["total"]))
-    return text
+def _limit(findings: Sequence[Finding], limit: int) -> tuple[Finding, ...]:
+    """Count the faults beyond `limit`, unless that saves no line. The notes are few, and all remain."""
+    faults = [finding for finding in findings if finding.level not in HEALTHY]
+    if len(faults) <= limit + 1:
+        return tuple(findings)
+    more = Finding(faults[limit].level, _MORE.format(n=len(faults) - limit))
+    return (*faults[:limit], more, *findings[len(faults) :])
 
 
-def _draw_bars(state: ClusterState) -> Iterator[Text]:
-    """Put each bar first, so that they line up in a proportional font."""
-    usage = sum_usage(state.figures.nodes)
-    if usage and state.may_run("nodes"):
-        yield _CPU_BAR.format(bar=format_bar(cpu_percent(usage)))
-        free = format_bytes(max(0, usage.memory_total - usage.memory_used))
-        yield _MEMORY_BAR.format(bar=format_bar(memory_percent(usage)), free=free)
-    storage = find_fullest(node.storage for node in state.figures.nodes)
-    if storage and state.may_run("storage"):
-        name = f"{storage.id} ({storage.node})" if storage.node else storage.id
-        yield _STORAGE_BAR.format(bar=format_bar(storage.percent), storage=name)
+def _count_quiet(entries: Sequence[_Entry]) -> list[Section]:
+    """Give one line to the clusters whose backups and updates are alike."""
+    by_upkeep: dict[str, list[ClusterState]] = {}
+    for entry in entries:
+        by_upkeep.setdefault(join_parts(describe_upkeep(entry.state)).render("en"), []).append(entry.state)
+    sections = []
+    for states in by_upkeep.values():
+        names = verbatim(", ".join(state.name for state in states))
+        title = join_parts((names, *describe_upkeep(states[0])))
+        sections.append(Section(level=Severity.GOOD, title=title, is_short=True))
+    return sections
+
+
+def _describe_age(age_s: int) -> Text:
+    return _SECONDS_AGO.format(n=age_s) if age_s < 60 else format_age(age_s)
 
 
 def _describe_ages(states: Sequence[ClusterState], *, is_kept: bool) -> Text | None:
-    """State those of the oldest observations."""
+    """State those of the oldest observations. The hourly reads are mentioned once they are noticeably older."""
 
-    def describe(times_us: list[int]) -> Text:
-        if is_kept:
-            return verbatim(format_timestamp(min(times_us)))
-        age_s = states[0].age_s(min(times_us))
-        return _SECONDS_AGO.format(n=age_s) if age_s < 60 else format_age(age_s)
+    def describe(at_us: int) -> Text:
+        return verbatim(format_timestamp(at_us)) if is_kept else _describe_age(states[0].age_s(at_us))
 
     polls_us = [state.snapshot.at_us for state in states if state.snapshot]
     if not polls_us:
         return None
-    text = _CHECKED.format(when=describe(polls_us))
+    text = _CHECKED.format(when=describe(min(polls_us)))
     shown = [state for state in states if not is_unread(state) and (state.may_run("updates") or state.may_run("tasks"))]
     slow_us = [state.slow.at_us for state in shown if state.current_slow.at_us]
-    return _join(text, _SLOW_CHECKED.format(when=describe(slow_us))) if slow_us else text
+    if slow_us and min(polls_us) - min(slow_us) >= _NOTICEABLE_US:
+        return join_parts((text, _SLOW_CHECKED.format(when=describe(min(slow_us)))))
+    return text
 
 
 def _node_table(state: ClusterState) -> Table:
@@ -215,7 +269,7 @@ def _node_cells(state: ClusterState, node: NodeFigures) -> tuple[Cell, ...]:
             notes.append(REBOOT_DUE)
     guests = node.guests
     return (
-        _join(*notes),
+        join_parts(notes),
         f"{'?' if guests['unknown'] else guests['running']}/{guests['total']}" if guests else "?",
         _describe_usage(state, node),
     )
@@ -234,17 +288,15 @@ def _describe_usage(state: ClusterState, node: NodeFigures) -> Cell:
 
 _NO_CLUSTER = Text("No cluster to show")
 _ONE_TROUBLED = Text("{cluster} needs attention")
-_TROUBLED = Text("{n} of {total} clusters need attention")
+_TROUBLED = Text("{n} of {total} clusters {n:needs|need} attention")
 _ONE_HEALTHY = Text("{cluster} is healthy")
 _HEALTHY = Text("{n} clusters are healthy")
-_NODES_UP = Text("{up}/{n} {n:node|nodes} online")
-_GUESTS_UP = Text("{up}/{n} {n:guest|guests} running")
-_CPU_BAR = Text("{bar} CPU")
-_MEMORY_BAR = Text("{bar} memory, {free} free")
-_STORAGE_BAR = Text("{bar} storage {storage}")
+_MORE = Text("… and {n} other {n:finding|findings}", code="overview.more-findings")
+_IMPACT = Text("Impact of {node}")
+_POWER_ON = Text("Power on {node}")
 _SECONDS_AGO = Text("{n} s ago")
-_CHECKED = Text("Checked: {when}")
-_SLOW_CHECKED = Text("updates and tasks: {when}")
+_CHECKED = Text("Checked {when}")
+_SLOW_CHECKED = Text("updates and tasks {when}")
 _REVIEW = Text("Review {id}")
 _OFFLINE = Text("offline")
 _COLUMNS = (
@@ -258,6 +310,8 @@ _LABELS = {
     "diagnose": Text("Diagnose"),
     "links status": Text("Links"),
     "certs status": Text("Certificates"),
+    "impact": Text("Impact"),
+    "wizard": Text("Create a cluster"),
     "nodes": Text("Nodes"),
     "guests": Text("Guests"),
     "storage": Text("Storage"),

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterable, Mapping, Sequence
+from collections.abc import Callable, Collection, Iterable, Mapping, Sequence
 from concurrent.futures import ThreadPoolExecutor
 from dataclasses import dataclass
 from functools import cache, partial
@@ -10,7 +10,7 @@ from typing import TYPE_CHECKING
 
 import structlog
 
-from bot.approvals.request import OPEN
+from bot.approvals.request import OPEN, State
 from bot.commands import policy
 from bot.commands._read_log import LoggedRead, collecting_reads, log_read
 from bot.commands.parser import Command, parse
@@ -22,10 +22,10 @@ from bot.core.names import ClusterName
 from bot.core.units import MINUTE_US
 from bot.services._overview.action import NAME
 from bot.services._overview.report import build_report
-from bot.services._overview.slow_facts import SlowFactRepository, SlowFacts, load_slow_facts, read_slow_facts
+from bot.services._overview.slow_facts import SlowFactRepository, SlowFacts, catch_up, load_slow_facts, read_slow_facts
 from bot.services._overview.state import ClusterState
 from bot.services.monitoring._figures import Figures
-from bot.services.monitoring.snapshot import HealthSnapshot
+from bot.services.monitoring.snapshot import OFF, HealthSnapshot
 from bot.services.requests_command import is_listed
 
 if TYPE_CHECKING:
@@ -73,10 +73,17 @@ class OverviewService:
         states = self._load_states(names, snapshots, self.permissions_of(who))
         return build_report(states, with_nodes=bool(command.cluster), is_kept=False)
 
-    def stored_report(self, names: Iterable[ClusterName], may_run: Permissions, *, with_nodes: bool = False) -> Report:
-        """Contact no node, and state times instead of ages."""
+    def stored_report(
+        self,
+        names: Iterable[ClusterName],
+        may_run: Permissions,
+        *,
+        with_nodes: bool = False,
+        shown_requests: Collection[str] = (),
+    ) -> Report:
+        """Contact no node, and state times instead of ages. Repeat none of `shown_requests`, unless it is a fault."""
         allowed = [name for name in names if may_run(NAME, name)]
-        states = self._load_states(allowed, self.monitor.snapshots.last(), may_run)
+        states = self._load_states(allowed, self.monitor.snapshots.last(), may_run, shown_requests)
         return build_report(states, with_nodes=with_nodes, is_kept=True)
 
     def readable(self, who: User) -> list[ClusterName]:
@@ -121,14 +128,14 @@ class OverviewService:
         return {int(vmid): guest for vmid, _, guest in rows}
 
     def list_due_refreshes(self) -> dict[str, Callable[[], None]]:
-        """Return a job for each watched cluster whose slow facts are due, or cover a node that has left."""
+        """Return a job for each watched cluster whose slow facts are due, or lag behind its last poll."""
         jobs: dict[str, Callable[[], None]] = {}
         snapshots = self.monitor.snapshots.last()
         slow_facts = self._load_slow_facts()
         for name in self.watched.keys() & snapshots.keys():
             figures = snapshots[name].figures
             last = slow_facts.get(name, SlowFacts())
-            is_due = last.is_due(figures, self.monitor.now_us()) or last.without_absent_nodes(figures) != last
+            is_due = last.is_due(figures, self.monitor.now_us()) or last.lags_behind(figures)
             if is_due and not self._is_stale(name, snapshots[name]):
                 jobs[name] = partial(self._refresh, name, figures)
         return jobs
@@ -141,15 +148,12 @@ class OverviewService:
     def _refresh(self, name: ClusterName, figures: Figures) -> None:
         last = self._load_slow_facts().get(name, SlowFacts())
         at_us = self.monitor.now_us()
-        remaining = last.without_absent_nodes(figures)
         is_due = last.is_due(figures, at_us)
-        if not (is_due or remaining != last) or not self.slow_facts.claim(name, last.at_us):
+        if not (is_due or last.lags_behind(figures)) or not self.slow_facts.claim(name, last.at_us):
             return
-        if is_due:
-            facts = read_slow_facts(self.monitor.clusters[name].background_collector(), figures, at_us)
-            self.slow_facts.store(name, at_us, facts.encode())
-        else:
-            self.slow_facts.store(name, last.at_us, remaining.encode())
+        collector = self.monitor.clusters[name].background_collector()
+        facts = read_slow_facts(collector, figures, at_us) if is_due else catch_up(last, collector, figures)
+        self.slow_facts.store(name, facts.at_us, facts.encode())
 
     def _load_slow_facts(self) -> dict[str, SlowFacts]:
         return load_slow_facts(self.slow_facts, self.monitor.now_us())
@@ -171,10 +175,18 @@ class OverviewService:
         return snapshot is None or not -MINUTE_US <= self.monitor.now_us() - snapshot.at_us <= limit_us
 
     def _load_states(
-        self, names: Sequence[ClusterName], snapshots: Mapping[str, HealthSnapshot], may_run: Permissions
+        self,
+        names: Sequence[ClusterName],
+        snapshots: Mapping[str, HealthSnapshot],
+        may_run: Permissions,
+        shown_requests: Collection[str] = (),
     ) -> list[ClusterState]:
         slow_facts = self._load_slow_facts()
         requests = list(filter(is_listed, self.monitor.requests.find(OPEN, limit=_MAX_REQUESTS)))
+        requests = [
+            request for request in requests if request.id not in shown_requests or request.state is State.INDETERMINATE
+        ]
+        offline_since = self._load_offline_times(names, snapshots)
         states = []
         for name in names:
             snapshot = snapshots.get(name)
@@ -188,9 +200,23 @@ class OverviewService:
                 slow=slow_facts.get(name, SlowFacts()),
                 requests=[request for request in requests if request.cluster == name],
                 snoozes=self.monitor.snoozes(name),
+                offline_since=offline_since.get(name, {}),
             )
             states.append(state)
         return states
+
+    def _load_offline_times(
+        self, names: Sequence[ClusterName], snapshots: Mapping[str, HealthSnapshot]
+    ) -> dict[str, dict[str, int]]:
+        """Return by cluster and issue since when the watch has seen a node offline."""
+        watched = [name for name in names if name in self.watched and name in snapshots]
+        affected = [name for name in watched if any(issue.kind == OFF for issue in snapshots[name].troubles)]
+        memories = self.monitor.snapshots.states() if affected else {}
+        times: dict[str, dict[str, int]] = {}
+        for name in memories.keys() & affected:
+            entries = [entry for incident in memories[name].incidents for entry in incident.lines]
+            times[name] = {entry.trouble.about: entry.since_us for entry in entries if entry.over_us is None}
+        return times
 
 
 _NONE_READABLE = Text("The policy does not let you read any cluster. Ask the bot's administrator.")

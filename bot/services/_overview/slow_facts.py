@@ -1,4 +1,4 @@
-"""What is too costly for every poll: pending updates, due reboots and failed tasks."""
+"""What is too costly for every poll: pending updates, due reboots, failed tasks and a dead node's guests."""
 
 from __future__ import annotations
 
@@ -16,6 +16,7 @@ from bot.commands.gather import FactCollector
 from bot.core.action import NOT_QUERIED, PerNode
 from bot.core.names import NodeName
 from bot.core.units import MINUTE_US
+from bot.services._overview.down_guests import DownGuests, read_down_guests
 from bot.services.monitoring import snapshot
 from bot.services.monitoring._figures import Figures
 
@@ -58,6 +59,7 @@ class SlowFacts:
     tasks_read: tuple[str, ...] = ()
     guest_names: str = ""
     is_superseded: bool = False
+    down: DownGuests = field(default_factory=DownGuests)
 
     def is_older_than(self, age_us: int, now_us: int) -> bool:
         return not self.at_us or not -MINUTE_US <= now_us - self.at_us < age_us
@@ -67,6 +69,11 @@ class SlowFacts:
         has_new_node = not figures.responding <= self.updates.keys()
         is_outdated = self.is_superseded or self.is_older_than(INTERVAL_US, now_us)
         return bool(figures.responding) and (is_outdated or has_new_node)
+
+    def lags_behind(self, figures: Figures) -> bool:
+        """Return whether a node has left, or the guests have changed while one is dead."""
+        has_moved = bool(figures.responding) and not self.down.is_current(figures)
+        return has_moved or self.without_absent_nodes(figures) != self
 
     def without_absent_nodes(self, figures: Figures) -> SlowFacts:
         """Forget the nodes that do not respond, so that their return makes a read due."""
@@ -93,7 +100,8 @@ def load_slow_facts(repository: SlowFactRepository, now_us: int) -> dict[str, Sl
 def _decode(at_us: int, text: str) -> SlowFacts:
     try:
         document = json.loads(text)
-        return SlowFacts(**{**document, "at_us": at_us, "tasks_read": tuple(document["tasks_read"])})
+        down = DownGuests(**document.get("down", {}))
+        return SlowFacts(**{**document, "at_us": at_us, "tasks_read": tuple(document["tasks_read"]), "down": down})
     except (ValueError, TypeError, KeyError):  # they cover no node, so they are read again
         return SlowFacts(at_us)
 
@@ -114,10 +122,7 @@ class _TaskFacts(snapshot.Facts):
 
 
 def read_slow_facts(collector: FactCollector, figures: Figures, at_us: int) -> SlowFacts:
-    """Ask only the nodes that responded to the poll which gave `figures`."""
-    nodes = tuple(node for node in collector.nodes.names if node in figures.responding)
-    # A partial view must not update the record of open measures.
-    collector = replace(collector, on=nodes, load_measures=None, bmcs=None)
+    collector = _on_responding(collector, figures)
     packages = collector.gather(_PackageFacts, subscription_reads)
     health = collector.gather(_TaskFacts, snapshot.followup_reads)
     return SlowFacts(
@@ -127,4 +132,20 @@ def read_slow_facts(collector: FactCollector, figures: Figures, at_us: int) -> S
         failures=len(list(_failed_tasks.CHECK.run(health))),
         tasks_read=tuple(map(str, _failed_tasks.tasks_of(health).history.by_node)),
         guest_names=figures.guest_names,
+        down=read_down_guests(collector, figures),
     )
+
+
+def catch_up(last: SlowFacts, collector: FactCollector, figures: Figures) -> SlowFacts:
+    """Bring facts that lag behind `figures` up to date, without the costly reads."""
+    remaining = last.without_absent_nodes(figures)
+    if not figures.responding or last.down.is_current(figures):
+        return remaining
+    return replace(remaining, down=read_down_guests(_on_responding(collector, figures), figures))
+
+
+def _on_responding(collector: FactCollector, figures: Figures) -> FactCollector:
+    """Ask only the nodes that responded to the poll which gave `figures`."""
+    nodes = tuple(node for node in collector.nodes.names if node in figures.responding)
+    # A partial view must not update the record of open measures.
+    return replace(collector, on=nodes, load_measures=None, bmcs=None)

@@ -3,8 +3,8 @@
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Callable, Sequence
-from dataclasses import dataclass
+from collections.abc import Callable, Mapping, Sequence
+from dataclasses import dataclass, field
 
 from bot.approvals.request import Request
 from bot.cluster.pve._node_usage import NodeUsage
@@ -29,6 +29,7 @@ class ClusterState:
     slow: SlowFacts
     requests: Sequence[Request]
     snoozes: Sequence[Snooze]
+    offline_since: Mapping[str, int] = field(default_factory=dict)  # by the key of the issue
 
     def may_run(self, line: str) -> bool:
         return self.permissions(line, self.name)
@@ -52,6 +53,10 @@ class ClusterState:
         return sum(states) if states else None
 
     @property
+    def present_nodes(self) -> list[NodeFigures]:
+        return [node for node in self.figures.nodes if node.is_online or node.responds]
+
+    @property
     def failures(self) -> int | None:
         """None if there is no known failure, but the tasks of a responding node are unread."""
         slow = self.current_slow
@@ -62,7 +67,7 @@ class ClusterState:
     def updates(self) -> dict[str, int] | None:
         """The totals, without the nodes that are reported as offline."""
         slow = self.current_slow
-        nodes = [node for node in self.figures.nodes if node.is_online or node.responds]
+        nodes = self.present_nodes
         if not slow.updates or not nodes:
             return None
         counts = [slow.updates.get(node.name) for node in nodes]

@@ -11,7 +11,7 @@ from bot.commands.rollout_status import label_state
 from bot.core.action import Cell, Finding, Json, Report, Severity
 from bot.core.i18n import Language, Text, literal
 from bot.core.names import truncate
-from bot.core.timeparse import Calendar
+from bot.core.timeparse import TIMESTAMP_PATTERN, Calendar
 from bot.core.units import SECOND_US
 from bot.services._overview.report import build_report
 from bot.services._overview.slow_facts import SlowFacts
@@ -20,7 +20,7 @@ from bot.services.monitoring.snapshot import STATUS
 from bot.slack.views import block_kit
 from bot.slack.views.block_kit import Block
 from bot.slack.views.home_data import ActionableRequest, ClusterOverview, HomeData
-from bot.slack.views.overview import render_sections
+from bot.slack.views.overview import DIVIDER, render_sections
 from bot.slack.views.request_card import render_buttons
 
 TEXT_MAX = 280
@@ -30,24 +30,17 @@ _STALE_US = 300 * SECOND_US
 
 def render_home(data: HomeData, calendar: Calendar, language: Language) -> dict[str, Json]:
     """Render a view for views.publish at the time of `calendar`."""
-    head = block_kit.headline(Severity.NOTE, TITLE, language)
     if data.refused is not None:
-        return _view(
-            [
-                *head,
-                *block_kit.finding(Finding(Severity.BAD, data.refused.with_code("home.access-denied")), language),
-            ]
-        )
-    above = [
-        *head,
-        *_render_requests(NEEDS_YOU if data.waiting else NOTHING_NEEDS_YOU, data.waiting, language),
-        *(_render_requests(ROLLOUTS, data.rollouts, language) if data.rollouts else []),
-    ]
-    below = [
-        *(_render_requests(YOURS, data.mine, language) if data.mine else []),
-        *_render_activity(data.activity, language),
-        *block_kit.next_steps((USAGE_HINT.format(slash=SLASH),), language),
-    ]
+        refusal = Finding(Severity.BAD, data.refused.with_code("home.access-denied"))
+        return _view([*block_kit.headline(Severity.NOTE, TITLE, language), *block_kit.finding(refusal, language)])
+    above = [block_kit.context(NOTHING_NEEDS_YOU.render(language))]
+    if data.waiting:
+        above = [*_render_requests(NEEDS_YOU, data.waiting, language), DIVIDER]
+    below = []
+    for title, offers in ((ROLLOUTS, data.rollouts), (YOURS, data.mine)):
+        below += [DIVIDER, *_render_requests(title, offers, language)] if offers else []
+    below += _render_activity(data.activity, language)
+    below += [DIVIDER, block_kit.context(USAGE_HINT.format(slash=SLASH).render(language).replace("`", ""))]
     overview = data.overview or _summarize_snapshots(data.healths, calendar)
     return _view([*above, *_render_overview(overview, language, _BLOCKS_MAX - len(above) - len(below)), *below])
 
@@ -85,7 +78,8 @@ def _summarize_snapshots(healths: tuple[ClusterOverview, ...], calendar: Calenda
 
 
 def _render_requests(title: Text, offers: tuple[ActionableRequest, ...], language: Language) -> list[Block]:
-    return [*block_kit.title(title, language), *chain.from_iterable(_render_request(one, language) for one in offers)]
+    requests = chain.from_iterable(_render_request(offer, language) for offer in offers)
+    return block_kit.merge_rich_text([*block_kit.title(title, language), *requests])
 
 
 def _render_request(offer: ActionableRequest, language: Language) -> list[Block]:
@@ -99,15 +93,31 @@ def _render_request(offer: ActionableRequest, language: Language) -> list[Block]
     buttons: list[Json] = [
         one for one in offered if str(one["action_id"]).removeprefix("form/") in UNRESTRICTED_BUTTONS | offer.deeds
     ]
+    text = block_kit.clean(title.render(language))
+    if offer.activity:
+        text += f"\n{block_kit.pairs(((NOW, offer.activity),), language)[0].text}"
+    about = _render_small(summary.render(language))
+    if len(buttons) == 1 and not TIMESTAMP_PATTERN.search(text):  # a section cannot show a local time
+        section: block_kit.Object = {"type": "section", "text": block_kit.plain(truncate(text, block_kit.TEXT_MAX))}
+        return [Block({**section, "accessory": buttons[0]}, text), *about]
     actions = [Block({"type": "actions", "elements": buttons}, "")] if buttons else []
-    rows = ((title, summary), *([(NOW, offer.activity)] if offer.activity else []))
-    return [*block_kit.pairs(rows, language), *actions]
+    return [*block_kit.merge_rich_text([*block_kit.paragraph(text), *about]), *actions]
+
+
+def _render_small(text: str) -> list[Block]:
+    """Use small type, unless the text has a time to localize."""
+    return block_kit.paragraph(text) if TIMESTAMP_PATTERN.search(text) else [block_kit.context(text)]
 
 
 def _render_activity(rows: tuple[tuple[Text, Cell], ...], language: Language) -> list[Block]:
     if not rows:
         return []
-    return block_kit.merge_rich_text([*block_kit.title(RECENT, language), *block_kit.pairs(rows, language)])
+    blocks = [DIVIDER, *block_kit.title(RECENT, language)]
+    for title, details in rows:
+        lines = block_kit.cell_text(details, language).split("\n")
+        blocks += block_kit.paragraph(_shorten(title).render(language))
+        blocks += _render_small(" · ".join(filter(None, lines)))
+    return block_kit.merge_rich_text(blocks)
 
 
 def _shorten(text: Text) -> Text:

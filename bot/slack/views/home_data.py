@@ -30,7 +30,7 @@ DIAGNOSE = "diagnose"
 WIZARD = "wizard"
 COMMANDS = (DIAGNOSE, STATUS, LINKS, CERTS, WIZARD)
 WAITING_MAX, ROLLOUTS_MAX = 10, 3
-OWN_REQUESTS_MAX, EVENTS_MAX = 5, 8
+OWN_REQUESTS_MAX, EVENTS_MAX = 3, 3
 EXECUTED_STATES = (State.SUCCEEDED, State.FAILED, State.ABORTED, State.RECONCILED)
 AWAITED_INTERACTIONS = frozenset(
     {InteractionType.APPROVE, InteractionType.DID, InteractionType.DID_NOT, InteractionType.REVIEW}
@@ -75,7 +75,7 @@ class HomeData:
         refused: The reason, if the user may see nothing.
         rollouts: The approved rollouts, whoever requested them.
         overview: The report on the clusters. Without it, one is built from `healths`.
-        activity: The newest rows of `history`.
+        activity: The newest rows of `history`, without the requests above.
     """
 
     who: User | None = None
@@ -120,10 +120,13 @@ class HomeLoader:
             if self._may_run(who, STATUS, name)
         )
         waiting, rollouts, mine = self._load_requests(who) if self._may_run(who, "requests") else ((), (), ())
-        activity = HistoryService(self.audit).recent(who, EVENTS_MAX, is_opened=is_opened)
+        shown = frozenset(offer.request.id for offer in (*waiting, *rollouts, *mine))
+        activity = HistoryService(self.audit).recent(who, EVENTS_MAX, is_opened=is_opened, without=shown)
         report = None
         if self.overview:
-            report = self.overview.stored_report(self.workflow.clusters, self.overview.permissions_of(who))
+            report = self.overview.stored_report(
+                self.workflow.clusters, self.overview.permissions_of(who), shown_requests=shown
+            )
         return HomeData(who, clusters, waiting, mine, rollouts=rollouts, overview=report, activity=activity)
 
     def _load_cluster(self, who: User, name: ClusterName, snapshot: HealthSnapshot | None) -> ClusterOverview:
@@ -152,8 +155,11 @@ class HomeLoader:
         approved = [entry for entry in found if entry.activity]
         rollouts = sorted(approved, key=lambda entry: entry.request.not_before_us or 0)[:ROLLOUTS_MAX]
         known = {one.request.id for one in (*waiting, *rollouts)}
-        own = find_own(self.requests, who, self.audit.setting.people, but=closed, limit=OWN_REQUESTS_MAX + len(known))
-        mine = [one for one in own if one.id not in known][:OWN_REQUESTS_MAX]
+        own = find_own(self.requests, who, self.audit.setting.people, but=closed, limit=WAITING_MAX + len(known))
+        remaining = sorted(
+            (request for request in own if request.id not in known), key=lambda request: request.state not in OPEN
+        )
+        mine = remaining[:OWN_REQUESTS_MAX]
         return tuple(waiting), tuple(rollouts), tuple(self._with_interactions(mine, who, at_us, glass))
 
     def _with_interactions(

@@ -21,7 +21,7 @@ _LABEL_MAX = 30  # Slack's clients may cut a longer label
 _ROWS_MAX = 8  # with more short sections, a block for each would make the message too large
 _GROUP_SIZE = 10
 _BUTTONS_MAX = 25  # Slack's limit for a block
-_DIVIDER = Block({"type": "divider"}, "")
+DIVIDER = Block({"type": "divider"}, "")
 _SHORT_DATE = "{date_short_pretty} {time}"
 
 
@@ -41,13 +41,13 @@ def _render(sections: Sequence[Section], language: Language, group_size: int) ->
     for (is_short, _), alike in groupby(sections, lambda section: (section.is_short, _is_healthy(section))):
         run = list(alike)
         if is_short:
-            blocks.append(_DIVIDER)
+            blocks.append(DIVIDER)
             for start in range(0, len(run), group_size):
                 group = run[start : start + group_size]
                 blocks += _render_row(group[0], language) if group_size == 1 else _render_group(group, language)
             continue
         for section in run:
-            blocks += [] if is_alone else [_DIVIDER]
+            blocks += [] if is_alone else [DIVIDER]
             blocks += _render_full(section, language, has_title=not is_alone)
     footers = [section.footer.render(language) for section in sections if section.footer]
     return blocks + [_render_footer(footer) for footer in footers]
@@ -104,9 +104,11 @@ def _short_text(section: Section, language: Language) -> str:
 
 
 def _finding_line(finding: Finding, section: Section, language: Language) -> str:
-    """Mark only the findings whose severity is not that of their cluster."""
+    """Give an icon only to a finding whose severity is not that of its cluster."""
     text = block_kit.clean(finding.text.render(language))
-    return text if finding.level is section.level else f"{SEVERITY_ICONS[finding.level]} {text}"
+    if finding.level is not section.level:
+        return f"{SEVERITY_ICONS[finding.level]} {text}"
+    return f"• {text}" if len(section.findings) > 1 else text
 
 
 def _spans(text: str, date_format: str = _SHORT_DATE) -> Iterator[Object]:
@@ -118,8 +120,7 @@ def _render_footer(footer: str) -> Block:
     """Let Slack compute the age of a time when it displays it. Plain text, and thus small type, cannot hold one."""
     if not TIMESTAMP_PATTERN.search(footer):
         return block_kit.context(footer)
-    italic: Object = {"style": {"italic": True}}
-    return block_kit.rich(*(span | italic for span in _spans(footer, "{ago}")), text=footer)
+    return block_kit.rich(*_spans(footer, "{ago}"), text=footer)
 
 
 def _render_buttons(buttons: Sequence[NavButton], language: Language) -> list[Block]:

@@ -162,6 +162,7 @@ async def test_activity_has_one_row_per_change_with_its_people(app_home: HomeHar
         await app_home.slack.told("U0CAROL", "approve")
         await app_home.slack.runs()
         activity = (await app_home.open_home("U0CAROL")).partition("Recent activity")[2]
+        assert (await app_home.open_home("U0ALICE")).count("Turn the gear") == 1
     assert activity.count("Turn the gear") == 1
     assert "Requested by alice · approved by carol" in activity
 
@@ -199,8 +200,9 @@ async def test_recent_events_follow_read_scope(slack: SlackHarness) -> None:
     app_home = HomeHarness.of(slack)
     async with app_home.open():
         await slack.asks()
-        assert "Requested by alice" in await app_home.open_home("U0ALICE")
-        assert "Requested by alice" not in await app_home.open_home("U0CAROL")
+        slack.end("expired")
+        assert "Turn the gear" in await app_home.open_home("U0ALICE")
+        assert "Turn the gear" not in await app_home.open_home("U0CAROL")
     assert ReadingTable().everybody is Scope.CLUSTERS
 
 

@@ -37,12 +37,12 @@ def test_links_are_a_problem_only_with_a_fault_of_their_own():
     down = HealthIssue("link 1", Severity.BAD, verbatim("link 1 is down"), by=LINKS)
     assert "link 1 is down" in render(replace(snapshot, troubles=(*snapshot.troubles, down)))
     text = render(decode_snapshot(snapshot.text))
-    assert "pve-prod · Problem · pve04 is offline" in text
+    assert text.index("Problem · pve-prod") < text.index("pve04 is offline") < text.index("expires in")
     assert (text.count("pve04 is offline"), text.count("expires in")) == (1, 1)
 
 
 def test_cluster_is_not_ok_with_an_issue_that_status_does_not_show():
     failed = HealthIssue("backups pve01", Severity.WARNING, verbatim("backup failed"))
     text = render(HealthSnapshot(NOON_US, {STATUS: Verdict(Severity.GOOD, verbatim("has quorum"))}, (failed,)))
-    assert "pve-prod · Warning · backup failed" in text
+    assert "Warning · pve-prod needs attention" in text
     assert (text.count("backup failed"), text.count("has quorum")) == (1, 0)
