@@ -48,10 +48,10 @@ async def test_card_names_approvers_until_they_vote(local_slack, engine, threads
     slack = SlackHarness(local_slack, engine, threads, rules=(Rule(approvals=(ApproverQuota(ANYONE, 2),)),))
     async with slack.open():
         await slack.asks()
-        assert '"bob, carol"' in shown(slack.card())
+        assert 'requester — bob, carol"' in shown(slack.card())
         assert "U0BOB" not in shown(slack.card()) + slack.card()["text"]
         await slack.told("U0CAROL", "approve")
-        assert '"bob"' in shown(slack.card())
+        assert 'requester — bob"' in shown(slack.card())
         await slack.told("U0ALICE", "remind")
     assert not reminders(slack, "D0CAROL")
     assert "Toujours en attente" in slack.messages("D0BOB")[-1]["text"]

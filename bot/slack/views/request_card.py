@@ -18,7 +18,7 @@ from bot.commands.plan_format import without_ha_status_script
 from bot.commands.plan_summary import group_steps
 from bot.commands.rollout_status import is_scheduled, label_state
 from bot.core.action import Cell, Finding, Severity
-from bot.core.i18n import Language, Text
+from bot.core.i18n import Language, Text, join_texts
 from bot.core.identity import MembershipStatus, User
 from bot.core.plan import Plan
 from bot.core.step_ticket import NODE_STATE_DIR, ticket_id, unit_name
@@ -34,8 +34,10 @@ from bot.slack.views.phases import find_phases, render_phase_progress, render_ph
 from bot.slack.views.plan import plan_text, render_plan
 from bot.slack.views.progress import OUTPUT_MAX, render_progress
 from bot.slack.views.request_summary import (
+    explanation_rows,
     is_routine_alone,
     length,
+    render_byline,
     render_diff,
     render_effects,
     render_first_risks,
@@ -47,7 +49,6 @@ from bot.slack.views.request_summary import (
     render_undo,
     render_work,
     request_button,
-    requester_rows,
     summarize_outcome,
 )
 from bot.slack.views.rollout_card import activity_rows, render_downtime, render_nodes, render_scope
@@ -57,6 +58,7 @@ TARGET_LENGTH = 1_100  # characters, without the buttons; notes are shown only w
 PHASED_LENGTH = 1_650  # the card of a plan with phases shows commands only while it stays below this
 CROWDED_EXCESS = 400  # this far above the target, optional advice is omitted too
 CARD_OUTPUT_MAX, CARD_STEPS_MAX = 400, 2  # the full plan shows more
+_MINUTE_FORMAT = "{date_num} {time}"
 _AFTER_RUN = frozenset({State.SUCCEEDED, State.FAILED, State.ABORTED, State.INDETERMINATE, State.RECONCILED})
 
 
@@ -72,7 +74,7 @@ def render_header(
     """Render the rows above the plan. `ahead` is the request that an approved one is queued behind."""
     mark, state = label_state(request, now_us)
     title = TITLE.format(mark=mark, state=state, words=request.plan.summary)
-    rows = requester_rows(request)
+    rows = explanation_rows(request)
     rows += [(PART_OF, request.parent_id)] if request.parent_id else []
     outcome = None if request.state is State.ACTIVE else summarize_outcome(request)
     rows += [(OUTCOME, with_level(request, outcome))] if outcome else []
@@ -81,15 +83,30 @@ def render_header(
         *_running_rows(request),
         *_timeout_rows(request, now_us),
         *([(WAITS_FOR, BEHIND_ROLLOUT.format(id=rollout_ahead.id))] if rollout_ahead else _queue_rows(ahead)),
-        *_deadlines(request, now_us),
-        *_break_glass_rows(request),
-        *_investigation_rows(request),
     ]
+    deadlines = _to_the_minute(block_kit.pairs(tuple(_deadlines(request, now_us)), language))
+    exceptions = block_kit.pairs((*_break_glass_rows(request), *_investigation_rows(request)), language)
+    details = [*render_byline(request, language), *block_kit.pairs(tuple(rows), language), *deadlines, *exceptions]
     worst = find_worst_of_rollout(request, children) if children else find_worst_finding(request)
     lead = block_kit.finding(worst, language) if worst else []
-    return block_kit.merge_rich_text(
-        [*block_kit.title(title, language), *lead, *block_kit.pairs(tuple(rows), language)]
-    )
+    return block_kit.merge_rich_text([*block_kit.title(title, language), *lead, *details])
+
+
+def _to_the_minute(blocks: list[Block]) -> list[Block]:
+    return [Block(_without_seconds(part.block), part.text) for part in blocks]
+
+
+def _without_seconds(element: Object) -> Object:
+    if element["type"] == "date":
+        return {**element, "format": _MINUTE_FORMAT, "fallback": _cut_seconds(str(element["fallback"]))}
+    children = element.get("elements")
+    if not isinstance(children, list):
+        return element
+    return {**element, "elements": [_without_seconds(child) for child in children if isinstance(child, dict)]}
+
+
+def _cut_seconds(timestamp: str) -> str:
+    return f"{timestamp.rpartition(':')[0]} UTC"
 
 
 def summary(request: Request, language: Language, now_us: int | None = None) -> str:
@@ -99,34 +116,47 @@ def summary(request: Request, language: Language, now_us: int | None = None) -> 
     title = TITLE.format(mark=mark, state=state, words=words).render(language)
     facts = [request.cluster, shorten(block_kit.escape(request.name), 30), request.id]
     if request.state is State.PENDING:
-        facts.append(REVIEW_BY.format(moment=format_timestamp(request.approve_by_us)).render(language))
+        facts.append(REVIEW_BY.format(moment=_cut_seconds(format_timestamp(request.approve_by_us))).render(language))
     if worst := find_worst_finding(request):
         facts.insert(0, shorten(block_kit.escape(with_severity(worst.level, worst.text).render(language)), 160))
     return shorten(block_kit.clean(" · ".join([title, *filter(None, facts)])))
 
 
 def render_footer(request: Request, language: Language, approvers: Text | None = None) -> list[Block]:
-    needs_votes = request.state in {State.PENDING, State.INDETERMINATE} or request.waits_for_review
-    rows: list[tuple[Text, Cell]] = []
     is_alone = is_routine_alone(request) and not request.is_break_glass
     verdicts = {**_VERDICTS, Verdict.APPROVE: _CONFIRMED_BY} if is_alone else _VERDICTS
+    rows: list[tuple[Text, Cell]] = [
+        (verdicts[vote.verdict], _vote(vote.name, vote.at_us, vote.statement)) for vote in request.votes
+    ]
     if waits_for_requester(request):
         rows.append((_CAN_CONFIRM if is_alone else _CAN_APPROVE, _ALONE.format(name=request.name)))
-    elif needs_votes:
-        rows.append((NEEDS, describe_approvers(request.requirements)))
-    rows += [(verdicts[vote.verdict], _vote(vote.name, vote.at_us, vote.statement)) for vote in request.votes]
-    is_begun = request.state is State.PENDING and request.votes_for(Verdict.APPROVE)
-    if is_begun and (needed := still_needed(request)):
-        rows.append((STILL_NEEDED, needed))
-    if approvers:
-        rows.append((_CAN_APPROVE, approvers))
+    elif request.state in {State.PENDING, State.INDETERMINATE} or request.waits_for_review:
+        rows.append(_approvers_row(request, approvers))
+    people = _to_the_minute(block_kit.pairs(tuple(rows), language))
+    if _is_plain_success(request):
+        return [*people, render_reference(request, language)]
     # The output of a failure explains it, so it gets more room.
     output_max = OUTPUT_MAX if request.state in {State.FAILED, State.INDETERMINATE} else CARD_OUTPUT_MAX
     limits = (1, CARD_OUTPUT_MAX) if find_phases(request.plan) else (CARD_STEPS_MAX, output_max)
     if request.is_background:  # its tasks run side by side
         limits = (sum(step.wait for step in request.plan.steps), output_max)
     progress = block_kit.merge_rich_text(render_progress(request, language, *limits))
-    return [*block_kit.pairs(tuple(rows), language), *progress, render_reference(request, language)]
+    return [*people, *progress, render_reference(request, language)]
+
+
+def _approvers_row(request: Request, names: Text | None) -> tuple[Text, Cell]:
+    """Say in one line which approvals are missing, and who can give them."""
+    label, needed = NEEDS, describe_approvers(request.requirements)
+    is_begun = request.state is State.PENDING and request.votes_for(Verdict.APPROVE)
+    if is_begun and (missing := still_needed(request)):
+        label, needed = STILL_NEEDED, missing
+    return label, join_texts((needed, names), " — ") if names else needed
+
+
+def _is_plain_success(request: Request) -> bool:
+    """Return whether a change to guests was verified as OK. Its steps' output then only repeats the outcome."""
+    is_verified = request.result is not None and request.result.level is Severity.GOOD
+    return request.state is State.SUCCEEDED and is_verified and request.plan.action == "guest"
 
 
 def still_needed(request: Request) -> Text | None:

@@ -84,13 +84,21 @@ OPTIONAL_ADVICE = frozenset(
 def requester_rows(request: Request) -> list[tuple[Text, Cell]]:
     """Say where, who and why. The full plan adds the user ID, because anyone can change their display name."""
     is_named = request.cluster in re.findall(r"[\w-]+", request.plan.summary.render("en"))
-    rows = (
-        (CLUSTER, "" if is_named else request.cluster),
-        (REQUESTED_BY, request.name),
-        (REASON, request.reason),
-        (TICKET, request.ticket),
-    )
-    return [(label, value) for label, value in rows if value]
+    rows = ((CLUSTER, "" if is_named else request.cluster), (REQUESTED_BY, request.name))
+    return [*((label, value) for label, value in rows if value), *explanation_rows(request)]
+
+
+def explanation_rows(request: Request) -> list[tuple[Text, Cell]]:
+    return [(label, value) for label, value in ((REASON, request.reason), (TICKET, request.ticket)) if value]
+
+
+def render_byline(request: Request, language: Language) -> list[Block]:
+    """Say where and who in one line. The cluster is bold, because the same VMID can exist in several."""
+    who = block_kit.cell_text(_REQUESTER.format(requester=request.name), language)
+    if (CLUSTER, request.cluster) not in requester_rows(request):
+        return [block_kit.rich({"type": "text", "text": who}, text=who)]
+    where: Object = {"type": "text", "text": request.cluster, "style": {"bold": True}}
+    return [block_kit.rich(where, {"type": "text", "text": f" · {who}"}, text=f"{request.cluster} · {who}")]
 
 
 def is_routine_alone(request: Request) -> bool:
@@ -265,6 +273,7 @@ def _line(text: Text, language: Language) -> list[Block]:
 
 CLUSTER = Text("Cluster")
 REQUESTED_BY = Text("Requested by")
+_REQUESTER = Text("Requested by {requester}")
 REASON = Text("Reason")
 TICKET = Text("Ticket")
 STEP = Text("{number}. {title}")

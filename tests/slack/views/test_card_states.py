@@ -11,7 +11,7 @@ from bot.approvals.labels import STATE_ICONS, STATE_LABELS
 from bot.approvals.repository import QueueEntry
 from bot.approvals.request import REVIEW_WAIVED, Progress, Request, State, StepRun, Verdict, Vote
 from bot.approvals.requirements import ApprovalRequirements, ApproverQuota
-from bot.core.i18n import Language
+from bot.core.i18n import Language, verbatim
 from bot.core.identity import Account
 from bot.core.plan import hash_plan
 from bot.core.timeparse import format_timestamp
@@ -87,8 +87,8 @@ def test_card_lists_voters_and_missing_approvers() -> None:
         NOON_US,
         "en",
     )
-    assert "Approvers: 2 of: ops and net" in blocks_text(drawn.blocks)
-    assert f"Approved by: bob · {format_timestamp(NOON_US)}" in blocks_text(drawn.blocks)
+    assert "Approvers" not in blocks_text(drawn.blocks)
+    assert f"Approved by: bob · {format_timestamp(NOON_US)[:16]} UTC" in blocks_text(drawn.blocks)
     assert "Still needed: ops and net" in blocks_text(drawn.blocks)
 
 
@@ -172,8 +172,18 @@ def test_requirements_appear_once_before_first_vote() -> None:
 def test_notification_has_requester_action_cluster_and_deadline() -> None:
     asked = make_request()
     text = render_card(asked, NOON_US, "en").text
-    for fact in (asked.name, asked.plan.summary.render("en"), asked.cluster, format_timestamp(asked.approve_by_us)):
+    deadline = f"{format_timestamp(asked.approve_by_us)[:16]} UTC"
+    for fact in (asked.name, asked.plan.summary.render("en"), asked.cluster, deadline):
         assert fact in text
+
+
+def test_pending_card_has_one_line_about_approvers_and_expires_to_the_minute() -> None:
+    asked = make_request(requirements=ApprovalRequirements((ApproverQuota("ops", 2),)))
+    blocks = render_card(asked, NOON_US, "en", approvers=verbatim("bob, carol")).blocks
+    lines = blocks_text(blocks).splitlines()
+    assert [line for line in lines if "pprovers" in line or "carol" in line] == ["Approvers: 2 of: ops — bob, carol"]
+    assert f"Expires: {format_timestamp(asked.approve_by_us)[:16]} UTC" in lines
+    assert "time_secs" not in str(blocks)
 
 
 def test_french_break_glass_label_is_not_mistranslated() -> None:

@@ -59,8 +59,8 @@ def _must_be_there(asked: Request, language: Language) -> list[str]:
         wanted += [str(votes.present), str(votes.expected), str(votes.needed), str(votes.survives)]
     wanted += [word for vote in asked.votes for word in (vote.name, vote.statement)]
     wanted += [asked.why.render(language)] if asked.why else []
-    wanted += [format_timestamp(asked.approve_by_us)] if asked.state is State.PENDING else []
-    wanted += [format_timestamp(asked.execute_by_us or 0)] if asked.state is State.APPROVED else []
+    wanted += [format_timestamp(asked.approve_by_us)[:16]] if asked.state is State.PENDING else []
+    wanted += [format_timestamp(asked.execute_by_us or 0)[:16]] if asked.state is State.APPROVED else []
     return [*wanted, STATE_ICONS[asked.state], STATE_LABELS[asked.state].render(language)]
 
 
