@@ -21,7 +21,8 @@ CARD_LINK_KEY = "card_link"  # the request whose card the message links to, with
 DEADLINE_KEY = "deadline_us"  # of a post that is dropped after that time or if its channel is external
 AMENDMENT_KEY = "amendment"  # blocks to append to the thread's last message, instead of posting this one
 DEFERRED_KEY = "deferred"  # describes a report that is read on delivery, and replaces the message's content
-POSTED_KEY = "posted"  # the channel and ts that Slack gave a message in a request's thread
+POSTED_KEY = "posted"  # the channel and ts that Slack gave a message that a later one may amend or replace
+REVISION_KEY = "revision"  # names a subject; the message replaces a recent one just before it with the same subject
 THREAD_KEY = "thread"  # the ts of the thread that a reply belongs in
 
 
