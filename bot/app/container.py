@@ -288,6 +288,7 @@ def _register_handlers(app: AsyncApp, services: ApprovalServices, receiver: Comm
             services.approvals,
             (wizard.open, editor.open, filler.open),
             ChartRenderer().png,
+            has_form=lambda line: any(form.has_form(line, "") for form in (wizard, editor, filler)),
         )
     )
     register_dry_run_handler(app, receiver, DryRunDetails(flow, who, store.SqlOutbox(services.requests.engine).dry_run))

@@ -162,9 +162,9 @@ class SlackHarness:
         snoozes = build_snooze_handler(self.made.handler.workflow, self.engine, self.now_us)
         filler = CommandFormHandler(app, receiver, self.made.handler.workflow, self.directory.who, snoozes)
         opens = (wizard.open, editor.open, filler.open)
-        register_button_handlers(
-            ButtonHandler(app, receiver, self.requests, self.directory.who, self.made.approvals, opens)
-        )
+        buttons = ButtonHandler(app, receiver, self.requests, self.directory.who, self.made.approvals, opens)
+        forms = (wizard, editor, filler)
+        register_button_handlers(replace(buttons, has_form=lambda line: any(form.has_form(line, "") for form in forms)))
         details = DryRunDetails(self.made.handler.workflow, self.directory.who, store.SqlOutbox(self.engine).dry_run)
         register_dry_run_handler(app, receiver, details)
         register_editor_handlers(editor)

@@ -5,7 +5,7 @@ from __future__ import annotations
 from typing import Any
 
 from bot.demo.slack.kit.blocks import Surface
-from bot.demo.slack.kit.lint import lint_blocks
+from bot.demo.slack.kit.lint import TOO_LONG, lint_blocks
 from bot.demo.slack.methods.call import MethodCall, MethodError, invalid_arguments
 from bot.demo.slack.people import Object
 from bot.demo.slack.workspace import size
@@ -36,7 +36,10 @@ def check_blocks(blocks: Any, surface: Surface) -> None:
     """Raise `MethodError`, with details in Slack's format, if the blocks are invalid."""
     if not isinstance(blocks, list):
         raise MethodError("invalid_blocks_format")
-    found = [f"[ERROR] {one}" for one in lint_blocks(blocks, surface)]
+    violations = lint_blocks(blocks, surface)
+    if violations == [TOO_LONG]:
+        raise MethodError(TOO_LONG)
+    found = [f"[ERROR] {one}" for one in violations]
     if found:
         raise MethodError("invalid_blocks", errors=found, response_metadata={"messages": found})
 

@@ -15,7 +15,7 @@ import structlog
 from slack_bolt.async_app import AsyncAck, AsyncApp, AsyncRespond
 
 from bot.approvals.decisions import NOT_YOUR_DENIAL, BreakGlassPolicy, decide, require_visible
-from bot.approvals.messages import Interaction, InteractionType
+from bot.approvals.messages import InboundCommand, Interaction, InteractionType
 from bot.approvals.repository import RequestRepository
 from bot.approvals.request import Request
 from bot.core.i18n import Text, UserError
@@ -23,11 +23,13 @@ from bot.core.identity import Account, User
 from bot.services.approval_service import ApprovalService, describe_missing
 from bot.services.inbox_worker import TOO_LONG
 from bot.slack.api.errors import CALL_ERRORS
+from bot.slack.handlers._view_buttons import ViewButtons
 from bot.slack.handlers.commands import AFTER_ACK_TIMEOUT_S, LANGUAGE_TIMEOUT_S, CommandReceiver
-from bot.slack.handlers.modal_window import Modal
+from bot.slack.handlers.modal_window import PLACEHOLDER, Modal
 from bot.slack.handlers.payloads import (
     account_of,
     channel_of,
+    is_in_modal,
     metadata_of,
     parse_click,
     parse_command_button,
@@ -40,7 +42,7 @@ from bot.slack.handlers.payloads import (
     with_thread,
 )
 from bot.slack.outbound.plan_files import PlanFiles
-from bot.slack.views import modals
+from bot.slack.views import answer_modal, modals
 from bot.slack.views.block_kit import PAGE_ACTION_IDS, SHARE_ACTION_ID, escape
 from bot.slack.views.checkpoints import RECEIPT_ACTION_ID, render_receipt_modal
 from bot.slack.views.modals import (
@@ -60,12 +62,13 @@ INTERACTION_IDS = re.compile(r"\A(" + "|".join(InteractionType) + r")\Z")
 MODAL_BUTTON_IDS = re.compile(r"\Aform/(" + "|".join(modals.KINDS) + r")\Z")
 MODAL_CALLBACK_IDS = re.compile(r"\Aform/")  # includes modals opened by another version of the bot
 FILE_BUTTON_IDS = re.compile(rf"\A({modals.SEND_PLAN}|{modals.SEND_DIAGRAM})\Z")
+_ANSWER_CALLBACK_IDS = re.compile(rf"\A({answer_modal.CALLBACK_ID}|{PLACEHOLDER})\Z")
 AGAIN = "again"
 DATABASE_TIMEOUT_S = 1.0  # spent before the acknowledgement
 Body = dict[str, Any]
 UserLookup = Callable[[Account], User]
 ModalOpener = Callable[..., Awaitable[None]]
-"""A callback that takes a trigger ID, a command line, the account, the channel and, optionally, `thread`."""
+"""A callback that takes a trigger ID, a command line, the account, the channel and optionally `thread` and `is_stacked`."""
 
 
 @dataclass(frozen=True)
@@ -76,6 +79,7 @@ class ButtonHandler:
         who: Looks up a user in a worker thread. It may call Slack and raise `UserError`.
         opens: Callbacks that open the modal of a command that has one.
         png: Renders a chart, if charts are available.
+        has_form: Returns whether one of `opens` opens a modal for a command line that has no channel.
     """
 
     app: AsyncApp
@@ -85,6 +89,7 @@ class ButtonHandler:
     approvals: ApprovalService
     opens: tuple[ModalOpener, ...] = ()
     png: Callable[[str], bytes] | None = None
+    has_form: Callable[[str], bool] = lambda _line: False
 
     async def find(self, value: str) -> Request:
         """Load the request that a button refers to. Raise `UserError` if it is missing or the database is slow."""
@@ -97,10 +102,8 @@ class ButtonHandler:
     async def open(self, kind: str, body: Body, value: str) -> None:
         """Open a request modal. Raise `UserError` if that is not allowed, or fails within the trigger's three seconds."""
         account = account_of(body)
-        is_stacked = (body.get("view") or {}).get("type") == "modal"
-        modal = Modal(
-            self.app.client, body["trigger_id"], partial(self.receiver.user_language, account.user), is_stacked
-        )
+        language = partial(self.receiver.user_language, account.user)
+        modal = Modal(self.app.client, body["trigger_id"], language, is_in_modal(body))
         try:
             view = await modal.load(partial(self._build_modal, kind, value, account, channel_of(body)))
             await modal.show(with_thread(view, thread_of(body)))
@@ -189,6 +192,7 @@ async def reply_privately(
 def register_button_handlers(counter: ButtonHandler) -> None:
     """Register the listeners. Call this before registering the catch-all listeners."""
     _register_card_buttons(counter.app, counter)
+    _register_share_button(counter.app, counter)
     _register_reply_buttons(counter.app, counter)
     _register_modals(counter.app, counter)
     _register_detail_buttons(counter.app, counter)
@@ -219,16 +223,8 @@ def _register_card_buttons(app: AsyncApp, handler: ButtonHandler) -> None:
             await handler.reply(body, respond, problem)
 
 
-def _register_reply_buttons(app: AsyncApp, handler: ButtonHandler) -> None:
-    """Register the buttons under a reply. Each runs a command as if the user had typed it."""
+def _register_share_button(app: AsyncApp, handler: ButtonHandler) -> None:
     receiver = handler.receiver
-
-    @app.action(PAGE_ACTION_IDS)
-    async def on_page_button(ack: AsyncAck, body: Body, action: Body, respond: AsyncRespond) -> None:
-        problem = await receiver.receive(parse_page_button(body, action, receiver.now_us()))
-        await ack()
-        if problem:
-            await handler.reply(body, respond, problem)
 
     @app.action(SHARE_ACTION_ID)
     async def on_share_button(ack: AsyncAck, body: Body, action: Body, respond: AsyncRespond) -> None:
@@ -237,17 +233,50 @@ def _register_reply_buttons(app: AsyncApp, handler: ButtonHandler) -> None:
         if problem:
             await handler.reply(body, respond, problem)
 
+
+def _register_reply_buttons(app: AsyncApp, handler: ButtonHandler) -> None:
+    """Register the buttons under a reply. Each runs a command as if the user had typed it."""
+    receiver = handler.receiver
+    view_buttons = ViewButtons(app.client, receiver)
+
+    @app.view_closed(_ANSWER_CALLBACK_IDS)
+    async def on_answer_closed(ack: AsyncAck, body: Body) -> None:
+        view_buttons.forget_press(account_of(body).user)
+        await ack()
+
+    @app.action(PAGE_ACTION_IDS)
+    async def on_page_button(ack: AsyncAck, body: Body, action: Body, respond: AsyncRespond) -> None:
+        command = parse_page_button(body, action, receiver.now_us())
+        if body.get("view"):
+            await ack()
+            problem = await view_buttons.run(body, command, is_page=True)
+        else:
+            problem = await receiver.receive(command)
+            await ack()
+        if problem:
+            await handler.reply(body, respond, problem)
+
     @app.action(COMMAND_ACTION_IDS)
     async def on_command_button(ack: AsyncAck, body: Body, action: Body, respond: AsyncRespond) -> None:
         command = parse_command_button(body, action, receiver.now_us())
-        problem = await receiver.receive(command)
-        await ack()
+        if body.get("view") and not handler.has_form(command.line):  # a trigger opens only one modal
+            await ack()
+            problem = await view_buttons.run(body, command)
+        else:
+            problem = await receiver.receive(command)
+            await ack()
+            if not problem:
+                await _open_form(handler, body, command)
         if problem:
             await handler.reply(body, respond, problem)
-        else:
-            for opens in handler.opens:
-                in_thread = {"thread": command.thread} if "thread" in signature(opens).parameters else {}
-                await opens(body["trigger_id"], command.line, command.account, channel_of(body), **in_thread)
+
+
+async def _open_form(handler: ButtonHandler, body: Body, command: InboundCommand) -> None:
+    """Open the command's form, if it has one."""
+    optional = {"thread": command.thread, "is_stacked": is_in_modal(body)}
+    for opens in handler.opens:
+        accepted = {name: value for name, value in optional.items() if name in signature(opens).parameters}
+        await opens(body["trigger_id"], command.line, command.account, channel_of(body), **accepted)
 
 
 def _register_detail_buttons(app: AsyncApp, handler: ButtonHandler) -> None:

@@ -25,7 +25,15 @@ from bot.slack.handlers.buttons import NOT_OPENED, reply_privately
 from bot.slack.handlers.commands import LANGUAGE_TIMEOUT_S, CommandReceiver
 from bot.slack.handlers.conf_editor import UserLookup
 from bot.slack.handlers.modal_window import Modal
-from bot.slack.handlers.payloads import account_of, channel_of, command_from_form, metadata_of, thread_of, with_thread
+from bot.slack.handlers.payloads import (
+    account_of,
+    channel_of,
+    command_from_form,
+    is_in_modal,
+    metadata_of,
+    thread_of,
+    with_thread,
+)
 from bot.slack.views.block_kit import FORM_ACTION_IDS
 from bot.slack.views.command_form import (
     ADDRESS_TYPES,
@@ -69,14 +77,25 @@ class CommandFormHandler:
 
     async def on_button(self, body: Body, value: str) -> Text | None:
         """Open the form to complete or edit a button's command. Return an error message on failure."""
-        return await self._open(body["trigger_id"], value, account_of(body), channel_of(body), thread_of(body))
+        account = account_of(body)
+        modal = self._modal(body["trigger_id"], account, is_stacked=is_in_modal(body))
+        return await self._open(modal, value, account, channel_of(body), thread_of(body))
 
-    async def open(self, trigger_id: str, line: str, account: Account, channel: str, thread: str = "") -> None:
+    async def open(
+        self, trigger_id: str, line: str, account: Account, channel: str, thread: str = "", *, is_stacked: bool = False
+    ) -> None:
         """Open the form if `line` is incomplete."""
-        if self.parse_error(self.workflow.resolve_line(line, channel)):
-            await self._open(trigger_id, line, account, channel, thread)
+        if self.has_form(line, channel):
+            await self._open(self._modal(trigger_id, account, is_stacked=is_stacked), line, account, channel, thread)
 
-    async def _open(self, trigger_id: str, line: str, account: Account, channel: str, thread: str) -> Text | None:
+    def has_form(self, line: str, channel: str) -> bool:
+        resolved = self.workflow.resolve_line(line, channel)
+        return bool(resolved and self.parse_error(resolved) and self.parse_partial(resolved))
+
+    def _modal(self, trigger_id: str, account: Account, *, is_stacked: bool) -> Modal:
+        return Modal(self.app.client, trigger_id, partial(self.receiver.user_language, account.user), is_stacked)
+
+    async def _open(self, modal: Modal, line: str, account: Account, channel: str, thread: str) -> Text | None:
         """Return why the form did not open. After a typed command, its answer already has the reason or a button."""
         resolved = self.workflow.resolve_line(line, channel)
         command = self.parse_partial(resolved) if resolved else None
@@ -87,7 +106,6 @@ class CommandFormHandler:
             who = self.who(account)
             return who, self._authorized_choices(command, who, channel)
 
-        modal = Modal(self.app.client, trigger_id, partial(self.receiver.user_language, account.user))
         try:
             who, choices = await modal.load(authorize)
             if choices.nodes and any(word.kind in ADDRESS_TYPES for word in form_arguments(command)):

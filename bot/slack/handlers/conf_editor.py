@@ -69,21 +69,24 @@ class ConfEditor:
         """Open the editor if a slash command asks for it. The command is also recorded and answered as usual."""
         await self.open(body["trigger_id"], body.get("text") or "", _command_account(body), body["channel_id"])
 
-    async def open(self, trigger_id: str, line: str, account: Account, channel: str, thread: str = "") -> None:
+    async def open(
+        self, trigger_id: str, line: str, account: Account, channel: str, thread: str = "", *, is_stacked: bool = False
+    ) -> None:
         """Open the editor if `line` is `corosync edit`."""
-        if not self._is_edit_command(self.workflow.resolve_line(line, channel)):
+        if not self.has_form(line, channel):
             return
         language = await self.receiver.user_language(account.user, LANGUAGE_TIMEOUT_S)
+        open_view = self.app.client.views_push if is_stacked else self.app.client.views_open
         try:
-            shown = await self.app.client.views_open(trigger_id=trigger_id, view=_render_loading(language))
+            shown = await open_view(trigger_id=trigger_id, view=_render_loading(language))
             view = await asyncio.to_thread(self._build_view, line, account, channel, language)
             await self.app.client.views_update(view_id=shown["view"]["id"], view=with_thread(view, thread))
         except CALL_ERRORS as error:  # the command's reply shows the file and an alternative
             log.warning("cannot open the corosync.conf editor", error=str(error)[:200])
 
-    def _is_edit_command(self, line: str) -> bool:
+    def has_form(self, line: str, channel: str) -> bool:
         try:
-            command: Command = parser.parse(line, self.workflow.actions)
+            command: Command = parser.parse(self.workflow.resolve_line(line, channel), self.workflow.actions)
         except UserError:
             return False
         return (command.action.name, command.verb.name) == ("corosync", "edit")

@@ -17,7 +17,7 @@ from bot.slack.api.errors import CALL_ERRORS
 from bot.slack.handlers.buttons import NOT_OPENED, Body, UserLookup, reply_privately
 from bot.slack.handlers.commands import CommandReceiver
 from bot.slack.handlers.modal_window import Modal
-from bot.slack.handlers.payloads import account_of, value_of
+from bot.slack.handlers.payloads import account_of, is_in_modal, value_of
 from bot.slack.views.block_kit import Object
 from bot.slack.views.dry_run import DETAILS_ACTION_ID
 
@@ -47,7 +47,7 @@ def register_dry_run_handler(app: AsyncApp, receiver: CommandReceiver, details: 
     async def on_dry_run_button(ack: AsyncAck, body: Body, action: Body, respond: AsyncRespond) -> None:
         await ack()
         account = account_of(body)
-        modal = Modal(app.client, body["trigger_id"], partial(receiver.user_language, account.user))
+        modal = Modal(app.client, body["trigger_id"], partial(receiver.user_language, account.user), is_in_modal(body))
         try:
             await modal.show(await modal.load(partial(details.load, value_of(action), account)))
         except UserError as error:

@@ -49,7 +49,9 @@ def command_from_form(
     """Build the command for a submitted form. A redelivery gets the same key."""
     key = _dedup_key("form", body["user"]["id"], view["id"], view["hash"])
     thread = str(view.get("private_metadata") or "").partition("\n")[2]
-    return replace(_build_command(body, key, line, now_us, act, channel=channel), thread=thread)
+    # A form that was opened from an answer closes onto that modal, which then shows the form's own answer.
+    view_id = "" if channel or act else str(view.get("previous_view_id") or "")
+    return replace(_build_command(body, key, line, now_us, act, channel=channel), thread=thread, view_id=view_id)
 
 
 def with_thread(view: dict[str, Any], thread: str) -> dict[str, Any]:
@@ -132,6 +134,11 @@ def _build_command(
 
 def channel_of(body: dict[str, Any]) -> str:
     return str((body.get("channel") or {}).get("id") or body.get("container", {}).get("channel_id") or "")
+
+
+def is_in_modal(body: dict[str, Any]) -> bool:
+    """Return whether the pressed button is in a modal, so that another modal must be pushed onto it."""
+    return (body.get("view") or {}).get("type") == "modal"
 
 
 def thread_of(body: dict[str, Any]) -> str:

@@ -35,5 +35,6 @@ def _fill(message: OutboundMessage, read: _ReportReader) -> OutboundMessage:
         body = render_report(read(str(deferred["of"])), language, "")
     except UserError as refused:
         body = render_refusal(refused.text, language)
-    content = block_kit.build_message("", [*body, block_kit.context(str(deferred["footer"]))], message.due_us)
+    blocks = block_kit.fit_message([*body, block_kit.context(str(deferred["footer"]))])
+    content = block_kit.build_message("", blocks, message.due_us)
     return replace(message, payload={**message.payload, **content.payload})

@@ -76,6 +76,7 @@ _STORED_KEYS = frozenset(
     }
 )
 _RESPONSE_URL_KEYS = frozenset({"response_type", "replace_original"})
+_VIEW_ERRORS = frozenset({"not_found", "view_too_large"})
 SLACK_HOSTS = frozenset({"hooks.slack.com", "hooks.slack-gov.com"})
 
 
@@ -268,9 +269,37 @@ class OutboxSender:
         if message.way == "file":
             async with self._keep_leased(message):
                 await self._uploader.send(message)
+        elif message.way == "view":
+            await self._fill_modal(message, web)
         else:
             await self._reply(message, web)
         return message
+
+    async def _fill_modal(self, message: OutboundMessage, web: aiohttp.ClientSession) -> None:
+        """Show a reply in its modal. If that is closed or Slack refuses, send the reply's direct messages."""
+        view_id, _, user = message.to.partition("/")
+        try:
+            await self._update_view(view_id, message.payload["view"])
+        except (PermanentError, RetryableError) as error:
+            is_final = isinstance(error, PermanentError) or str(error) in _VIEW_ERRORS
+            if not is_final and message.attempts < RESPONSE_ATTEMPTS:
+                raise
+            log.info("cannot show the reply in its modal", **message.names, why=str(error))
+        else:
+            return
+        direct = message.payload.get("direct")
+        if not isinstance(direct, list):  # a progress notice
+            return
+        for payload in direct:
+            if isinstance(payload, dict):
+                async with self._keep_leased(message):
+                    await self._send_with_fallback(replace(message, way="message", to=user, payload=payload), web)
+        with suppress(PermanentError, RetryableError):
+            await self._update_view(view_id, message.payload["notice"])
+
+    async def _update_view(self, view_id: str, view: Json) -> None:
+        with self._limits.calling("views.update"):
+            await self.client.api_call("views.update", json={"view_id": view_id, "view": view})
 
     async def _reply(self, message: OutboundMessage, web: aiohttp.ClientSession) -> None:
         """Send a reply by the first route that works. The last resort is always private."""
@@ -382,6 +411,9 @@ class OutboxSender:
 
     async def _post_ephemeral(self, channel: str, user: str, message: OutboundMessage, thread: dict[str, str]) -> None:
         """Post an ephemeral message, or a direct message if the user or the bot is not in the channel."""
+        if channel == user:  # there is no conversation, which chat.postEphemeral requires
+            await self._call("chat.postMessage", channel=user, message=message)
+            return
         try:
             await self._call("chat.postEphemeral", channel=channel, user=user, message=message, **thread)
         except PermanentError as error:

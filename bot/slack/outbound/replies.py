@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from dataclasses import dataclass, replace
 from hashlib import sha256
-from itertools import zip_longest
+from itertools import chain, zip_longest
 
 from bot.approvals.messages import (
     DEFERRED_KEY,
@@ -28,6 +28,7 @@ from bot.core.timeparse import format_timestamp
 from bot.services.monitoring.snoozes import ACK
 from bot.services.sharing import is_shareable
 from bot.slack.views import block_kit
+from bot.slack.views.answer_modal import render_answer_modal, render_notice_modal
 from bot.slack.views.block_kit import EMPTY, FORM_ACTION_ID, SHARE_ACTION_ID, VALUE_MAX, Block, escape
 from bot.slack.views.brief import render_brief
 from bot.slack.views.button_labels import clarify_buttons, label_shows
@@ -67,16 +68,15 @@ def build_replies(answer: Response, asked: InboundCommand, who: User) -> list[Ou
     can_share = is_shareable(answer) and bool(asked.channel) and not str(asked.channel).startswith(DM_PREFIXES)
     share = [_share_button(answer, asked, who.language)] if can_share else []
     offers = [block for line in answer.offers for block in block_kit.command_button(line, "", who.language)]
+    follows += _render_card_place(answer, asked, who.language)
     blocks = [*body, *clarify_buttons(offers, who.language), *follows, *share, *understood, footer]
     deferred = answer.report.deferred if answer.report else ""
     is_public = answer.report is not None and answer.report.is_public
     if deferred and not is_public:
-        blocks[-1] = block_kit.context(_TASKS_FOLLOW.render(who.language))  # the deferred report has the footer
+        notice = _TASKS_FOLLOW_IN_DM if asked.view_id else _TASKS_FOLLOW
+        blocks[-1] = block_kit.context(notice.render(who.language))  # the deferred report has the footer
     packed = split_messages(blocks, who.language)
-    found = [
-        _build_message(message, _choose_route(asked, number, is_public=is_public))
-        for number, message in enumerate(packed)
-    ]
+    found = _route_messages(packed, asked, who.language, is_public=is_public)
     if can_share:
         copy = _copy_for_sharing(answer, asked, split_messages([*body, *understood, footer], who.language))
         found[0] = replace(found[0], payload={**found[0].payload, SHARE_KEY: copy})
@@ -92,6 +92,40 @@ def build_replies(answer: Response, asked: InboundCommand, who: User) -> list[Ou
     ]
 
 
+def _route_messages(
+    packed: list[list[Block]], command: InboundCommand, language: Language, *, is_public: bool
+) -> list[OutboundMessage]:
+    messages = [
+        _build_message(message, _choose_route(command, number, is_public=is_public))
+        for number, message in enumerate(packed)
+    ]
+    if command.view_id:
+        return [_build_modal_reply([*chain.from_iterable(packed)], messages, command, language)]
+    return messages
+
+
+def _build_modal_reply(
+    blocks: list[Block], direct: list[OutboundMessage], command: InboundCommand, language: Language
+) -> OutboundMessage:
+    """Build the content of the command's modal. If Slack does not show it, the user gets the `direct` messages."""
+    payload: dict[str, Json] = {"view": render_answer_modal(blocks, language)}
+    if direct:
+        payload["direct"] = [dict(message.payload) for message in direct]
+        payload["notice"] = render_notice_modal(Severity.NOTE, _ANSWER_IN_DM, language)
+    return OutboundMessage("view", f"{command.view_id}/{command.account.user}", payload, command.at_us)
+
+
+def _render_card_place(answer: Response, command: InboundCommand, language: Language) -> list[Block]:
+    """Tell a user who is not in a conversation where the new request's card is."""
+    if not answer.card_channel or command.channel:
+        return []
+    if answer.card_channel == command.account.user:
+        return block_kit.paragraph(_CARD_IN_DM.render(language))
+    label = block_kit.LABEL.format(label=_CARD_IN_CHANNEL).render(language)
+    link: block_kit.Object = {"type": "channel", "channel_id": answer.card_channel}
+    return [block_kit.rich({"type": "text", "text": label}, link, text=label + answer.card_channel)]
+
+
 def _build_deferred(deferred: str, footer: str, command: InboundCommand, language: Language) -> OutboundMessage:
     """Build the placeholder of a deferred report. Its own text is sent only if the report is not read."""
     message = _build_message([block_kit.context(_TASKS_NOT_READ.render(language))], _ReplyRoute(command, {}))
@@ -101,7 +135,9 @@ def _build_deferred(deferred: str, footer: str, command: InboundCommand, languag
 
 def _in_own_queue(message: OutboundMessage, command: InboundCommand) -> OutboundMessage:
     """Make the address unique, as a response_url does, so that the user's later replies do not wait for this one."""
-    return message if command.reply_url else replace(message, to=f"{_share_id(command)} {message.to}")
+    if command.reply_url or message.way == "view":
+        return message
+    return replace(message, to=f"{_share_id(command)} {message.to}")
 
 
 def _share_id(command: InboundCommand) -> str:
@@ -149,9 +185,10 @@ def _build_interim(answer: Response, command: InboundCommand, language: Language
     """Build a private progress message. It replaces nothing, so it cannot overwrite the answer if it arrives late."""
     footer = block_kit.context(_footer_text(answer, command))
     marked = Block({**footer.block, "block_id": command.interim_id}, footer.text)
-    return _build_message(
-        [*split_messages(_render_response(answer, command, language), language)[0], marked], _ReplyRoute(command, {})
-    )
+    blocks = [*split_messages(_render_response(answer, command, language), language)[0], marked]
+    if command.view_id:
+        return _build_modal_reply(blocks, [], command, language)
+    return _build_message(blocks, _ReplyRoute(command, {}))
 
 
 def _render_response(answer: Response, command: InboundCommand, language: Language) -> list[Block]:
@@ -233,7 +270,8 @@ def render_refusal(why: Text | None, language: Language) -> list[Block]:
 def split_messages(drawn: list[Block], language: Language) -> list[list[Block]]:
     """Distribute blocks over messages. If there are too many messages, replace the middle ones with a notice."""
     packed: list[list[Block]] = [[]]
-    for part in drawn:
+    for block in drawn:
+        (part,) = block_kit.fit_message([block])
         if packed[-1] and not _fits(packed[-1], part):
             packed.append([])
         packed[-1].append(part)
@@ -249,6 +287,7 @@ def _fits(message: list[Block], part: Block) -> bool:
     return (
         len(message) < BLOCKS_MAX
         and sum(one.size for one in [*message, part]) <= CHARACTERS_MAX
+        and sum(one.json_size for one in [*message, part]) <= block_kit.MESSAGE_JSON_MAX
         and not (part.is_table and any(p.is_table for p in message))
     )
 
@@ -302,6 +341,10 @@ _PART_NOT_SHARED = Text(
     "Part of the report was not shared: Slack did not accept it. Run the command again, then share the new report."
 )
 _TASKS_FOLLOW = Text("Proxmox's own tasks follow, visible only to you")
+_TASKS_FOLLOW_IN_DM = Text("Proxmox's own tasks follow in a direct message")
+_ANSWER_IN_DM = Text("The answer could not be shown here, so it was sent to you in a direct message")
+_CARD_IN_CHANNEL = Text("Follow it on its card")
+_CARD_IN_DM = Text("Its card is in the bot's Messages tab")
 _TASKS_NOT_READ = Text("Proxmox's tasks could not be sent. Run the command again.")
 FILL_IN = Text("Fill in the form")
 CHART_IN_CHANNEL = Text("The chart will be posted here")

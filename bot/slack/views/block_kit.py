@@ -6,6 +6,7 @@ Only a message's top-level text therefore needs escaping.
 
 from __future__ import annotations
 
+import json
 import re
 from collections.abc import Iterator
 from dataclasses import dataclass, replace
@@ -60,6 +61,9 @@ SHARE_ACTION_ID = "share"
 PAGE_ACTION_IDS = re.compile(r"\Aturn/\d\Z")
 COMMAND_LABEL = Text("Run: {line}")
 TEXT_MAX = 2_900  # of one element; Slack documents 3,000 for a section and nothing for rich text
+# Slack refuses a message's blocks at about 13,200 characters, by an unpublished rule that also counts their structure
+# (slackapi/bolt-js#2509 and #2867). The rest is room for a byline, a notice or a link.
+MESSAGE_JSON_MAX = 12_400
 ALARM_KEY = "is_alarm"  # stored in the outbox payload, and removed before sending
 COLUMN_WIDTH_MAX = 60
 ROWS_MAX, COLUMNS_MAX, CELLS_MAX = 100, 20, 9_000
@@ -86,6 +90,13 @@ class Block:
         """The number of characters this block adds to the top-level text."""
         return len(escape(self.text))
 
+    @property
+    def json_size(self) -> int:
+        """The number of characters that count toward `MESSAGE_JSON_MAX`. A table has its own limit for its cells."""
+        if self.is_table:
+            return self.size
+        return len(json.dumps(self.block, separators=(",", ":"), ensure_ascii=False)) + 1
+
 
 def escape(words: str) -> str:
     """Escape Slack's three control characters, so that text cannot form a mention or a link."""
@@ -100,6 +111,19 @@ def build_message(to: str, drawn: list[Block], at_us: int) -> OutboundMessage:
     """Build one outbox message from blocks."""
     text = escape("\n".join(part.text for part in drawn))
     return OutboundMessage("message", to, {"text": text, "blocks": [part.block for part in drawn]}, at_us)
+
+
+def fit_message(blocks: list[Block]) -> list[Block]:
+    """Fit blocks that cannot be split into one message, by dropping the styles and local dates of the largest."""
+    fitted = [*blocks]
+    for number in sorted(range(len(blocks)), key=lambda number: blocks[number].size - blocks[number].json_size):
+        if sum(part.json_size for part in fitted) <= MESSAGE_JSON_MAX:
+            break
+        text = blocks[number].text
+        if text and blocks[number].block["type"] == "rich_text":
+            spans = (_span(text[start : start + TEXT_MAX]) for start in range(0, len(text), TEXT_MAX))
+            fitted[number] = rich(*spans, text=text)
+    return fitted
 
 
 def as_alarm(message: OutboundMessage) -> OutboundMessage:

@@ -13,6 +13,8 @@ from bot.demo.slack.methods.call import SCOPES
 from tests.demo.slack.helpers import SECTION, call, client_of, running_slack, sim
 from tests.demo.slack.manual_clock import ManualClock
 
+LONG_SECTION = {"type": "section", "text": {"type": "plain_text", "text": "x" * 2_600}}  # five: 13,000 of text
+
 
 async def test_auth_test_names_the_scopes_in_its_header(local_slack):
     answer = await client_of(local_slack).auth_test()
@@ -46,6 +48,8 @@ async def test_a_missing_scope_is_named(local_slack):
     ("method", "args", "error"),
     [
         ("chat.postMessage", {"channel": "C0NONE", "text": "x"}, "channel_not_found"),
+        ("chat.postEphemeral", {"channel": "U0BOB", "user": "U0BOB", "text": "x"}, "channel_not_found"),
+        ("chat.postMessage", {"channel": "C0OPS", "blocks": [LONG_SECTION] * 5}, "msg_blocks_too_long"),
         ("chat.postMessage", {"channel": "C0RANDOM", "text": "x"}, "not_in_channel"),
         ("chat.postMessage", {"channel": "C0OLD", "text": "x"}, "is_archived"),
         ("chat.postMessage", {"channel": "C0OPS"}, "no_text"),

@@ -222,6 +222,13 @@ async def test_reply_is_direct_if_bot_or_user_is_not_in_channel(
     assert outbox_env.seen_by == [(f"D0{user[2:]}", None)]
 
 
+async def test_reply_without_a_channel_is_a_direct_message(outbox_env: OutboxHarness) -> None:
+    outbox_env.put(OutboundMessage("ephemeral", "U0BOB/U0BOB", {"text": "hello"}, NOON_US))
+    await outbox_env.delivery().send_due()
+    assert outbox_env.seen_by == [("D0BOB", None)]
+    assert [name for name, _ in outbox_env.slack.web_api.calls] == ["chat.postMessage"]
+
+
 @pytest.mark.parametrize(
     "url",
     ["http://hooks.slack.com/x", "https://hooks.slack.com.evil.example/x", "https://evil.example/?hooks.slack.com"],

@@ -175,3 +175,16 @@ def test_sections_that_share_a_block_do_not_run_into_one_line() -> None:
 def test_reply_is_private_unless_public_is_requested(flags: str | None, *, is_public: bool) -> None:
     (message,) = replies_for(Report(Severity.GOOD, verbatim("x"), is_public=is_public))
     assert message.payload.get("response_type") == flags
+
+
+@pytest.mark.parametrize(
+    "report",
+    [
+        Report(Severity.NOTE, verbatim("x"), tuple((verbatim(f"n{n}"), "up") for n in range(400))),
+        Report(Severity.NOTE, verbatim("x"), findings=(Finding(Severity.NOTE, verbatim("`qm` n399 " * 28)),) * 30),
+    ],
+)
+def test_little_text_with_much_structure_stays_within_the_message_limit(report: Report) -> None:
+    sent = replies_for(report)
+    assert [lint_blocks(blocks_of(message), "message") for message in sent] == [[]] * len(sent)
+    assert "n399" in str(sent[-1].payload["blocks"])

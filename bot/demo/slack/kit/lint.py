@@ -2,14 +2,20 @@
 
 from __future__ import annotations
 
+import json
 from collections.abc import Iterator
 from typing import Any
 
 from bot.demo.slack.kit.blocks import BLOCKS, MARKDOWN_MAX, Surface
 from bot.demo.slack.kit.rules import by_type, format_error, list_of
+from bot.demo.slack.kit.texts import iter_text
 from bot.demo.slack.people import Object
 
 MAX_BLOCKS = {"message": 50, "modal": 100, "home": 100}
+# Slack does not publish this limit. It was met at about 13,200 characters, and once with only 11,341 of text
+# (slackapi/bolt-js#2509 and #2867), so the simulator counts the whole JSON.
+MESSAGE_MAX_CHARACTERS = 13_200
+TOO_LONG = "msg_blocks_too_long"
 
 
 def lint_blocks(blocks: Any, surface: Surface, at: str = "/blocks") -> list[str]:
@@ -18,7 +24,16 @@ def lint_blocks(blocks: Any, surface: Surface, at: str = "/blocks") -> list[str]
     if isinstance(blocks, list):
         named = [(f"{at}/{index}", block) for index, block in enumerate(blocks) if isinstance(block, dict)]
         found += [*_check_unique_ids(named), *_check_single_table(named), *_check_markdown_size(named, at)]
+        if surface == "message" and sum(_size(block) for _, block in named) > MESSAGE_MAX_CHARACTERS:
+            found.append(TOO_LONG)
     return found
+
+
+def _size(block: Object) -> int:
+    """Count only a table's text: the documented 2,000 cells would never fit with their structure."""
+    if block.get("type") == "table":
+        return sum(len(words) for words in iter_text(block.get("rows")))
+    return len(json.dumps(block, separators=(",", ":"), ensure_ascii=False))
 
 
 def _check_unique_ids(named: list[tuple[str, Object]]) -> Iterator[str]:

@@ -16,6 +16,8 @@ def post(call: MethodCall) -> Object:
 
 
 def post_ephemeral(call: MethodCall) -> Object:
+    if call.text("channel") in call.workspace.people:  # its reference, unlike chat.postMessage's, allows no user ID
+        raise MethodError("channel_not_found")
     channel = _open_channel(call)
     if call.text("user") not in channel.members:
         raise MethodError("user_not_in_channel")

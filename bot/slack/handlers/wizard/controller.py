@@ -52,16 +52,19 @@ class Wizard:
         account = Account(body["team_id"], body["user_id"], body.get("enterprise_id") or "")
         await self.open(body["trigger_id"], body.get("text") or "", account, body["channel_id"])
 
-    async def open(self, trigger_id: str, line: str, account: Account, channel: str, thread: str = "") -> None:
+    async def open(
+        self, trigger_id: str, line: str, account: Account, channel: str, thread: str = "", *, is_stacked: bool = False
+    ) -> None:
         """Open a placeholder within the trigger's three seconds, and fill it once the hosts have responded."""
-        if not self._is_wizard_command(self.resolve_line(line, channel)):
+        if not self.has_form(line, channel):
             return
         language = await self.receiver.user_language(account.user, LANGUAGE_TIMEOUT_S)
         command = InboundCommand(
             f"wizard/{trigger_id}", line, account, "slack", self.receiver.now_us(), channel, thread=thread
         )
+        open_view = self.app.client.views_push if is_stacked else self.app.client.views_open
         try:
-            shown = await self.app.client.views_open(trigger_id=trigger_id, view=pages.render_loading(language))
+            shown = await open_view(trigger_id=trigger_id, view=pages.render_loading(language))
             await self.update_view(shown["view"]["id"], lambda: self._render_first_page(command, language), language)
         except CALL_ERRORS as error:  # the command's reply suggests an alternative
             log.warning("cannot open the wizard", error=str(error)[:200])
@@ -100,9 +103,9 @@ class Wizard:
         except CALL_ERRORS as error:  # typed again, it goes on there all the same
             log.info("cannot offer to resume the wizard", error=str(error)[:200])
 
-    def _is_wizard_command(self, line: str) -> bool:
+    def has_form(self, line: str, channel: str) -> bool:
         try:
-            return parser.parse(line, self.actions).action.name == "wizard"
+            return parser.parse(self.resolve_line(line, channel), self.actions).action.name == "wizard"
         except UserError:
             return False
 
