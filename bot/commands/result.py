@@ -6,6 +6,7 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from typing import Any
 
+from bot.approvals.request import Request
 from bot.approvals.requirements import ApprovalRequirements
 from bot.commands._read_log import OutputDigest
 from bot.core.action import Report
@@ -62,8 +63,8 @@ class Response:
         shared: The messages of an earlier report to post in the channel, below `said`.
         unused: The words of a phrase that `line` does not take into account.
         is_on_card: Whether a card in front of the user shows what `said` says, so that Slack needs no reply.
+        submitted: The request that `said` announces.
         logged_cluster: The cluster that an answer from the bot's own data concerns, for its audit event.
-        card_channel: Where the card of the request that this command created is posted: a channel or user ID.
     """
 
     line: str
@@ -85,7 +86,7 @@ class Response:
     unused: tuple[str, ...] = ()
     is_on_card: bool = False
     logged_cluster: ClusterName | None = None
-    card_channel: str = ""
+    submitted: Request | None = None
 
     @property
     def understood(self) -> Text | None:

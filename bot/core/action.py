@@ -312,12 +312,14 @@ class Brief:
             If it is set, evidence, most fixes and the pairs are left to the whole report, like the tables.
         lines: What stands for the pairs and tables.
         commands: Those of `Report.commands` that keep their button.
+        small_lines: Like `lines`, for what is in order. They are shown in small type.
     """
 
     full: str
     findings_max: int | None = None
     lines: tuple[Text, ...] = ()
     commands: tuple[str, ...] = ()
+    small_lines: tuple[Text, ...] = ()
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -371,6 +373,7 @@ class Report:
         attachment: The attached files.
         findings_first: Whether the findings come before `pairs`.
         summary: The overall state, if the headline names a finding instead. It follows that finding's advice.
+        small_pairs: Groups of labels. Slack shows the `pairs` of each group together, in small type.
         brief: The shorter form for Slack, if any.
         sections: Shown before the tables.
         verdicts: The state of each node that ran none of the command's reads. The processor fills it in, also for a
@@ -392,6 +395,7 @@ class Report:
     attachment: Attachment | None = None
     findings_first: bool = False
     summary: Text | None = field(default=None, kw_only=True)
+    small_pairs: tuple[tuple[Text, ...], ...] = field(default=(), kw_only=True)
     brief: Brief | None = field(default=None, kw_only=True)
     sections: tuple[Section, ...] = field(default=(), kw_only=True)
     verdicts: Mapping[NodeName, _NodeVerdict] = field(default_factory=dict, kw_only=True, compare=False)

@@ -196,7 +196,7 @@ class CommandHandler:
             needs=describe_approvers(submission.request.requirements),
         )
         is_on_card = _is_beside_card(command, submission.request) and not answer.unused
-        answer = replace(answer, said=message, is_on_card=is_on_card, card_channel=submission.request.channel)
+        answer = replace(answer, said=message, is_on_card=is_on_card, submitted=submission.request)
         return answer, who, kind, submission
 
     def _respond(self, command: InboundCommand, track: CollectorHook | None) -> tuple[Response, User, EventType]:

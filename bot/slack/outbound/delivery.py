@@ -21,6 +21,7 @@ from bot.approvals.messages import (
     DEFERRED_KEY,
     DRY_RUN_KEY,
     POSTED_KEY,
+    REVISION_KEY,
     SET_ASIDE,
     SHARE_KEY,
     THREAD_KEY,
@@ -60,6 +61,7 @@ RESPONSE_URL_US = 29 * 60 * SECOND_US  # Slack: 30 minutes
 ATTEMPTS_MAX = 7 * 24 * 60  # a week, at one a minute
 RESPONSE_ATTEMPTS = 5  # then a reply's other route is tried too: a proxy may block only one of Slack's hosts
 AMENDMENT_ATTEMPTS = 3  # of waiting for the message to amend
+_REVISION_US = 5 * 60 * SECOND_US  # an edit notifies nobody, so later news needs a message of its own
 IF_PRIVATE_KEY = "if_private"  # what the user gets instead of a reply that cannot be posted in the channel
 _STORED_KEYS = frozenset(
     {
@@ -70,6 +72,7 @@ _STORED_KEYS = frozenset(
         DRY_RUN_KEY,
         IF_PRIVATE_KEY,
         POSTED_KEY,
+        REVISION_KEY,
         DEFERRED_KEY,
         SHARE_KEY,
         THREAD_KEY,
@@ -175,7 +178,8 @@ class OutboxSender:
     async def _send_and_record(self, message: OutboundMessage, web: aiohttp.ClientSession) -> None:
         try:
             filled = await self._fill(message)
-            sent = await self._amend(filled) or await self._send_with_fallback(await self._link(filled), web)
+            edited = await self._amend(filled) or await self._revise(filled)
+            sent = edited or await self._send_with_fallback(await self._link(filled), web)
         except PermanentError as error:
             await self._give_up(message, str(error))
         except RetryableError as error:
@@ -232,6 +236,25 @@ class OutboxSender:
             return None
         return amended
 
+    async def _revise(self, message: OutboundMessage) -> OutboundMessage | None:
+        """Replace the message before this one if it is recent and has the same subject. Otherwise return None."""
+        subject = message.payload.get(REVISION_KEY)
+        if subject is None or not (earlier := await asyncio.to_thread(self.outbox.previous, message)):
+            return None
+        previous = earlier[0]
+        where = previous.payload.get(POSTED_KEY)
+        is_recent = self.now_us() - previous.due_us <= _REVISION_US
+        if previous.payload.get(REVISION_KEY) != subject or not is_recent or not isinstance(where, dict):
+            return None
+        revised = await self._link(replace(message, payload={**message.payload, POSTED_KEY: where}))
+        try:
+            await self._sharing.require_internal(str(where["channel"]))
+            await self._call("chat.update", message=revised, channel=str(where["channel"]), ts=str(where["ts"]))
+        except PermanentError as error:
+            log.info("cannot replace the message", **message.names, why=str(error))
+            return None
+        return revised
+
     async def _link(self, message: OutboundMessage) -> OutboundMessage:
         """Add the link to a card, if the message asks for one. A report is never held back for lack of its link."""
         card, blocks = message.payload.get(CARD_LINK_KEY), message.payload.get("blocks")
@@ -264,8 +287,8 @@ class OutboxSender:
         if message.way == "message":
             answer = await self._post(message)
             posted: Json = {"channel": answer["channel"], "ts": answer["ts"]}
-            is_threaded = "request" in message.names
-            return replace(message, payload={**message.payload, POSTED_KEY: posted}) if is_threaded else message
+            may_be_edited = "request" in message.names or REVISION_KEY in message.payload
+            return replace(message, payload={**message.payload, POSTED_KEY: posted}) if may_be_edited else message
         if message.way == "file":
             async with self._keep_leased(message):
                 await self._uploader.send(message)

@@ -34,6 +34,8 @@ from bot.slack.views.brief import render_brief
 from bot.slack.views.button_labels import clarify_buttons, label_shows
 from bot.slack.views.dry_run import render_dry_run
 from bot.slack.views.overview import render_sections
+from bot.slack.views.request_submitted import render_submitted
+from bot.slack.views.small_type import render_pairs
 
 BLOCKS_MAX = 45  # Slack: 50
 CHARACTERS_MAX = 11_000
@@ -68,7 +70,6 @@ def build_replies(answer: Response, asked: InboundCommand, who: User) -> list[Ou
     can_share = is_shareable(answer) and bool(asked.channel) and not str(asked.channel).startswith(DM_PREFIXES)
     share = [_share_button(answer, asked, who.language)] if can_share else []
     offers = [block for line in answer.offers for block in block_kit.command_button(line, "", who.language)]
-    follows += _render_card_place(answer, asked, who.language)
     blocks = [*body, *clarify_buttons(offers, who.language), *follows, *share, *understood, footer]
     deferred = answer.report.deferred if answer.report else ""
     is_public = answer.report is not None and answer.report.is_public
@@ -113,17 +114,6 @@ def _build_modal_reply(
         payload["direct"] = [dict(message.payload) for message in direct]
         payload["notice"] = render_notice_modal(Severity.NOTE, _ANSWER_IN_DM, language)
     return OutboundMessage("view", f"{command.view_id}/{command.account.user}", payload, command.at_us)
-
-
-def _render_card_place(answer: Response, command: InboundCommand, language: Language) -> list[Block]:
-    """Tell a user who is not in a conversation where the new request's card is."""
-    if not answer.card_channel or command.channel:
-        return []
-    if answer.card_channel == command.account.user:
-        return block_kit.paragraph(_CARD_IN_DM.render(language))
-    label = block_kit.LABEL.format(label=_CARD_IN_CHANNEL).render(language)
-    link: block_kit.Object = {"type": "channel", "channel_id": answer.card_channel}
-    return [block_kit.rich({"type": "text", "text": label}, link, text=label + answer.card_channel)]
 
 
 def _build_deferred(deferred: str, footer: str, command: InboundCommand, language: Language) -> OutboundMessage:
@@ -194,6 +184,8 @@ def _build_interim(answer: Response, command: InboundCommand, language: Language
 def _render_response(answer: Response, command: InboundCommand, language: Language) -> list[Block]:
     if answer.report is not None:
         return render_report(answer.report, language, answer.cluster or "")
+    if answer.submitted and answer.said:
+        return render_submitted(answer.submitted, answer.said, language)
     if answer.refusal is None and answer.said is not None:
         return block_kit.headline(Severity.NOTE, answer.said, language)
     if answer.offers and answer.refusal is not None:
@@ -232,7 +224,7 @@ def _render_full(told: Report, language: Language, cluster: str) -> list[Block]:
         blocks += block_kit.suggestion_button(lead.finding, cluster, language) + block_kit.paragraph(lead.details)
     if told.summary:
         blocks += block_kit.paragraph(told.summary.render(language))
-    pairs = block_kit.pairs(told.pairs, language)
+    pairs = render_pairs(told, language)
     findings: list[Block] = []
     ordered = end_with_safe_way(others)
     for finding, following in zip_longest(ordered, ordered[1:]):
@@ -343,8 +335,6 @@ _PART_NOT_SHARED = Text(
 _TASKS_FOLLOW = Text("Proxmox's own tasks follow, visible only to you")
 _TASKS_FOLLOW_IN_DM = Text("Proxmox's own tasks follow in a direct message")
 _ANSWER_IN_DM = Text("The answer could not be shown here, so it was sent to you in a direct message")
-_CARD_IN_CHANNEL = Text("Follow it on its card")
-_CARD_IN_DM = Text("Its card is in the bot's Messages tab")
 _TASKS_NOT_READ = Text("Proxmox's tasks could not be sent. Run the command again.")
 FILL_IN = Text("Fill in the form")
 CHART_IN_CHANNEL = Text("The chart will be posted here")

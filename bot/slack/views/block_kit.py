@@ -153,8 +153,9 @@ def pairs(rows: tuple[tuple[Text, Cell], ...], language: Language) -> list[Block
     return [_pairs(lines) for lines in blocks if lines]
 
 
-def finding(found: Finding, language: Language) -> list[Block]:
-    content = f"{_icon(found.level, found.text)} {clean(with_severity(found.level, found.text).render(language))}"
+def finding(found: Finding, language: Language, *, names_level: bool = True) -> list[Block]:
+    text = with_severity(found.level, found.text) if names_level else found.text
+    content = f"{_icon(found.level, found.text)} {clean(text.render(language))}"
     fix = f"\n→ {clean(found.fix.render(language))}" if found.fix else ""
     return [rich(*_spans(piece), text=piece) for piece in _split_text(content + fix)]
 

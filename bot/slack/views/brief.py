@@ -3,13 +3,14 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
+from typing import cast
 
 from bot.cluster.health.brief import Selection, is_data_risk, needs_evidence, select_findings
 from bot.cluster.health.evidence import ceph_check_of, evidence_of, without_evidence
 from bot.cluster.health.headlines import split_lead
 from bot.cluster.packages.summaries import abbreviate
 from bot.commands.parser import SLASH
-from bot.core.action import Brief, Finding, Report, Severity
+from bot.core.action import Brief, Finding, Json, Report, Severity
 from bot.core.attachments import NavButton
 from bot.core.i18n import Language, Text, literal
 from bot.slack.views import block_kit
@@ -52,12 +53,23 @@ def render_brief(report: Report, brief: Brief, language: Language, cluster: str)
     blocks += block_kit.paragraph("\n".join(counts))
     state = (*([report.summary] if report.summary else []), *brief.lines)
     blocks += block_kit.paragraph("\n".join(text.render(language) for text in state))
+    blocks += [block_kit.context(text.render(language)) for text in brief.small_lines]
     if not is_terse:
         blocks += block_kit.pairs(report.pairs, language)
+    rows: list[Block] = []
     for command in report.commands:
-        blocks += block_kit.command_button(command, cluster, language) if command in brief.commands else []
+        rows += block_kit.command_button(command, cluster, language) if command in brief.commands else []
     full = NavButton(_FULL_REPORT, f"{brief.full} --cluster {cluster}" if cluster else brief.full)
-    return blocks + block_kit.navigation_buttons((full,) if is_terse or counts else (), language)
+    navigation = block_kit.navigation_buttons((full,) if is_terse or counts else (), language)
+    if rows and navigation:
+        return [*blocks, *rows[:-1], _join_rows(rows[-1], navigation[0])]
+    return [*blocks, *rows, *navigation]
+
+
+def _join_rows(first: Block, second: Block) -> Block:
+    """Put two rows of buttons in one. Their action IDs must differ."""
+    buttons = [*cast("list[Json]", first.block["elements"]), *cast("list[Json]", second.block["elements"])]
+    return Block({"type": "actions", "elements": buttons}, f"{first.text} · {second.text}")
 
 
 def _kind(finding: Finding) -> str:

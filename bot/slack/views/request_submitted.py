@@ -1,0 +1,38 @@
+"""The reply to a requester who cannot see the new card from where they are."""
+
+from __future__ import annotations
+
+from bot.approvals._waiting import waits_for_requester
+from bot.approvals.request import Request
+from bot.core.action import Severity
+from bot.core.i18n import Language, Text
+from bot.slack.views import block_kit
+from bot.slack.views.block_kit import Block
+from bot.slack.views.request_summary import request_button
+
+
+def render_submitted(request: Request, announcement: Text, language: Language) -> list[Block]:
+    """Say where the card is. A requester who confirms alone can do so from this reply."""
+    if not waits_for_requester(request):
+        return [*block_kit.headline(Severity.NOTE, announcement, language), *_render_place(request, language)]
+    headline = _TO_CONFIRM.format(id=request.id, words=request.plan.summary)
+    button = request_button(request, "form/approve", _REVIEW.render(language), "primary")
+    return [
+        *block_kit.headline(Severity.NOTE, headline, language),
+        *_render_place(request, language),
+        Block({"type": "actions", "elements": [button]}, ""),
+    ]
+
+
+def _render_place(request: Request, language: Language) -> list[Block]:
+    if request.channel == request.requester.user or request.channel.startswith("D"):
+        return block_kit.paragraph(_IN_DIRECT_MESSAGES.render(language))
+    words = block_kit.LABEL.format(label=_IN_CHANNEL).render(language)
+    link: block_kit.Object = {"type": "channel", "channel_id": request.channel}
+    return [block_kit.rich({"type": "text", "text": words}, link, text=f"{words}{request.channel}")]
+
+
+_TO_CONFIRM = Text("Request {id} needs your confirmation: {words}")
+_REVIEW = Text("Review and confirm")
+_IN_DIRECT_MESSAGES = Text("Its card is in your direct messages with the bot.")
+_IN_CHANNEL = Text("Follow it on its card")
