@@ -4,6 +4,9 @@ import re
 
 from playwright.sync_api import expect
 
+from bot.core.action import Report, Severity
+from bot.core.i18n import verbatim
+from bot.slack.outbound.replies import render_report
 from tests.browser.conftest import post, withdraw
 from tests.browser.test_gallery import layout_problems
 
@@ -19,7 +22,7 @@ def test_report_and_change_from_the_home_tab(demo, windows, picture):
     assert layout_problems(modal) == []
     picture(page, "home-answer")
 
-    modal.locator('[value^="certs "]').first.click()
+    modal.locator('[value^="power on pve04"]').first.click()
     expect(modal).to_contain_text(re.compile(r"Follow it on its card: #\w+"), timeout=60_000)
     picture(page, "home-change")
     modal.get_by_role("button", name="Close").click()
@@ -27,7 +30,12 @@ def test_report_and_change_from_the_home_tab(demo, windows, picture):
     withdraw(demo)
 
 
-def test_label_is_shortened_at_thirty_characters(slack, windows):
-    label = {"type": "plain_text", "text": "Run: daemon restart pvestatd --node pve03"}
-    post(slack, {"type": "actions", "elements": [{"type": "button", "action_id": "ask", "text": label}]})
-    expect(windows(slack.page_url).locator("#messages button").last).to_have_text("Run: daemon restart pvestatd …")
+def test_long_labels_are_shortened_and_their_commands_stay_readable(slack, windows, picture):
+    commands = tuple(f"certs acme order --node {node} --force" for node in ("pve02", "pve03"))
+    blocks = render_report(Report(Severity.BAD, verbatim("Two certificates have expired"), commands=commands), "en", "")
+    post(slack, *(part.block for part in blocks))
+    message = windows(slack.page_url, viewport=PHONE).locator("#messages > li").last
+    expect(message.locator("button[value]")).to_have_text([f"pve0{n}: certs acme order --for…" for n in (2, 3)])
+    for command in commands:
+        expect(message).to_contain_text(f"/pve-cluster {command}")
+    picture(message, "long-labels")

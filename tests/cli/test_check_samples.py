@@ -19,7 +19,7 @@ from tests.cli.shell import NODES, SLACK, Shell
 from tests.demo.slack.helpers import running_slack
 
 pytestmark = pytest.mark.integration
-POSTS = 12  # 11 samples in #ops and one in #secret
+POSTS = 13  # 12 samples in #ops and one in #secret
 
 
 @pytest.fixture
@@ -179,6 +179,14 @@ def test_signals_during_a_post_and_the_cleanup_leave_nothing(check, slack, befor
     before("chat.postMessage", interrupt)
     before("chat.delete", interrupt)
     assert (codes(check()), leftovers(slack)) == (["samples-interrupted"], [])
+
+
+@pytest.mark.parametrize("language", ["en", "fr"])
+def test_overview_sample_is_near_the_limit_of_a_message(language):
+    (sample,) = (sample for sample in build_samples(10**15, language) if sample.name.en == "large overview")
+    blocks = sample.edited["blocks"]
+    assert 11_000 < len(json.dumps(blocks, separators=(",", ":"), ensure_ascii=False)) < 13_200
+    assert sum(len(block["elements"]) for block in blocks if block["type"] == "actions") > 25
 
 
 def test_running_bot_ignores_every_sample_button(shell, slack):

@@ -15,6 +15,7 @@ from bot.demo.slack.methods.call import App, MethodError
 from bot.demo.slack.people import SLACKBOT, Channel, Object, Person
 from bot.demo.slack.response_urls import ResponseUrls, check_message, post_reply
 from bot.demo.slack.workspace import Message, View, Workspace
+from bot.slack.handlers.modal_window import PLACEHOLDER
 from bot.slack.views.block_kit import SHARE_ACTION_ID
 
 WAIT_S = 10.0
@@ -186,6 +187,7 @@ class UserActions:
     async def _wait_for_change(self, person: Person, channel: Channel, from_: Object, wait_s: float) -> bool:
         def differs() -> bool:
             changed = {key for key, _ in self._screen(person, channel).items() ^ from_.items()}
+            changed -= {view.id for view in self.workspace.views.values() if _awaits_answer(view)}
             return bool(changed - {one.ts for one in self.workspace.messages if is_interim(one.blocks)})
 
         return await self.workspace.changes.until(differs, wait_s)
@@ -235,6 +237,10 @@ class UserActions:
 def is_interim(blocks: list[Object]) -> bool:
     """Return whether the bot sent this message while its command was still running."""
     return bool(blocks) and str(blocks[-1].get("block_id")).startswith(INTERIM)
+
+
+def _awaits_answer(view: View) -> bool:
+    return view.body.get("callback_id") == PLACEHOLDER or is_interim(view.body["blocks"])
 
 
 def _hash(view: View | None) -> str | None:

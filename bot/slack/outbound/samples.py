@@ -12,8 +12,9 @@ from bot.approvals.request import Progress, Request, State, StepRun
 from bot.approvals.requirements import ApprovalRequirements, ApproverQuota, describe_approvers
 from bot.commands.planner import DryRunReport
 from bot.commands.result import Response
-from bot.core.action import CodeBlock, Finding, Json, Report, Risk, Severity, Step, Table
-from bot.core.i18n import Language, Text, verbatim
+from bot.core.action import CodeBlock, Finding, Json, Report, Risk, Section, Severity, Step, Table
+from bot.core.attachments import NavButton
+from bot.core.i18n import Language, Text, join_texts, verbatim
 from bot.core.identity import Account, MembershipStatus, User
 from bot.core.names import ClusterName, NodeName
 from bot.core.plan import Host, Plan, hash_plan
@@ -35,6 +36,7 @@ _NAME = "sample"
 _ACCOUNT = Account(_NAME, _NAME)
 _NODES = (NodeName("sample1"), NodeName("sample2"))
 _HASH = "0" * 64
+_OVERVIEW_CLUSTERS, _OVERVIEW_CLUSTERS_IN_FULL = 25, 4
 _HOUR_US = 3600 * SECOND_US
 
 
@@ -94,9 +96,31 @@ def _replies(now_us: int, language: Language) -> list[Sample]:
     dry_run = DryRunReport(Severity.NOTE, _CHANGE, findings=(finding,), plan=request.plan, needs=needs)
     return [
         Sample(Text("longest message"), reply(Report(Severity.NOTE, _HEADLINE, code=(filler,)))),
+        Sample(Text("large overview"), reply(_overview(now_us), "overview")),
         Sample(Text("report with a table"), reply(report)),
         Sample(Text("dry run"), reply(dry_run, _NAME)),
     ]
+
+
+def _overview(now_us: int) -> Report:
+    """Build a report whose first message is nearly full, with more structure and buttons than text."""
+    finding = Finding(Severity.WARNING, join_texts((_FINDING, verbatim(format_timestamp(now_us))), " · "))
+    sections = []
+    for number in range(_OVERVIEW_CLUSTERS):
+        cluster = f"{_NAME}-{number + 1:02}"
+        is_short = number >= _OVERVIEW_CLUSTERS_IN_FULL
+        buttons = (NavButton(Text("Details"), f"overview --cluster {cluster}"),)
+        section = Section(
+            level=Severity.WARNING,
+            title=verbatim(cluster),
+            findings=(finding,),
+            lines=(_ADVICE,),
+            buttons=buttons if is_short else buttons * 3,
+            cluster=cluster,
+            is_short=is_short,
+        )
+        sections.append(section)
+    return Report(Severity.NOTE, _HEADLINE, sections=tuple(sections))
 
 
 def _requests(now_us: int, language: Language) -> list[Sample]:

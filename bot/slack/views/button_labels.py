@@ -71,7 +71,7 @@ def _lead_with_target(button: Object, language: Language) -> str:
     """Return the label uncut, as `pve03: daemon restart pvestatd` if it spells out a command."""
     label, line = _label(button), str(button["value"])
     prefix = COMMAND_LABEL.format(line="").render(language)
-    if not label.startswith(prefix):
+    if not label.startswith(prefix) and not line.startswith(label.removesuffix("…")):
         return label
     command = line if "--cluster" in label else _CLUSTER_OPTION.sub("", line)
     if option := _NODE_OPTION.search(_CARRIED_OPTIONS.sub("", command)):

@@ -117,3 +117,9 @@ def test_row_of_named_buttons_gets_only_the_commands_of_long_labels():
     blocks = clarify_buttons(block_kit.navigation_buttons(buttons, "en"), "en")
     assert prose(blocks) == "→ /pve-cluster return pve02 --keep-disks"
     assert clarify_buttons(blocks, "en") == blocks
+
+
+def test_bare_command_as_a_label_also_starts_with_its_node():
+    buttons = (NavButton(verbatim(RESTART), f"{RESTART} --cluster prod"),)
+    blocks = clarify_buttons(block_kit.navigation_buttons(buttons, "en"), "en")
+    assert visible_labels(blocks) == ["pve03: daemon restart pvestatd"]
