@@ -1,7 +1,5 @@
 """The Home tab's buttons answer in a modal, and long labels are shortened as in Slack."""
 
-import re
-
 from playwright.sync_api import expect
 
 from bot.core.action import Report, Severity
@@ -23,7 +21,7 @@ def test_report_and_change_from_the_home_tab(demo, windows, picture):
     picture(page, "home-answer")
 
     modal.locator('[value^="power on pve04"]').first.click()
-    expect(modal).to_contain_text(re.compile(r"Follow it on its card: #\w+"), timeout=60_000)
+    expect(modal).to_contain_text("#ops", timeout=60_000)
     picture(page, "home-change")
     modal.get_by_role("button", name="Close").click()
     expect(modal).to_contain_text("/pve-cluster diagnose --cluster pve-prod")

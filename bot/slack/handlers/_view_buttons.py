@@ -12,7 +12,7 @@ from slack_sdk.web.async_client import AsyncWebClient
 from bot.approvals.messages import InboundCommand
 from bot.core.action import Severity
 from bot.core.i18n import Language, Text
-from bot.slack.api.errors import CALL_ERRORS
+from bot.slack.api.errors import CALL_ERRORS, parse_failure
 from bot.slack.handlers.commands import LANGUAGE_TIMEOUT_S, CommandReceiver
 from bot.slack.handlers.modal_window import LOADING, PLACEHOLDER
 from bot.slack.handlers.payloads import is_in_modal
@@ -39,9 +39,11 @@ class ViewButtons:
         language = await self.receiver.user_language(command.account.user, LANGUAGE_TIMEOUT_S)
         try:
             view_id = await self._show_placeholder(body, language, is_page=is_page)
-        except CALL_ERRORS as error:  # the answer comes as a direct message
+        except CALL_ERRORS as error:
+            if parse_failure(error).reason == "exchanged_trigger_id":  # a redelivery, whose modal is already open
+                return None
             log.warning("cannot open the modal for an answer", error=str(error)[:200])
-            return await self.receiver.receive(command)
+            return await self.receiver.receive(command)  # the answer comes as a direct message
         # Each modal needs its own answer, also if the same button was pressed a moment ago.
         key = f"{command.key}/{view_id}/{body['trigger_id']}"
         problem = await self.receiver.receive(replace(command, key=key, view_id=view_id))

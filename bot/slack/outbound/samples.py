@@ -104,7 +104,8 @@ def _replies(now_us: int, language: Language) -> list[Sample]:
 
 def _overview(now_us: int) -> Report:
     """Build a report whose first message is nearly full, with more structure and buttons than text."""
-    finding = Finding(Severity.WARNING, join_texts((_FINDING, verbatim(format_timestamp(now_us))), " · "))
+    dated = join_texts((_FINDING, verbatim(format_timestamp(now_us))), " · ")
+    finding = Finding(Severity.WARNING, dated.with_code(_FINDING.code))
     sections = []
     for number in range(_OVERVIEW_CLUSTERS):
         cluster = f"{_NAME}-{number + 1:02}"

@@ -14,6 +14,8 @@ from bot.commands.result import Response
 from bot.core.action import CodeBlock, Finding, Report, Severity, Table
 from bot.core.i18n import verbatim
 from bot.demo.slack.content import validate_view
+from bot.demo.slack.methods.call import MethodError
+from bot.demo.slack.methods.registry import METHODS
 from bot.slack.api.client import async_client
 from bot.slack.outbound.replies import build_replies
 from bot.slack.views import block_kit
@@ -99,6 +101,20 @@ async def test_answer_for_a_closed_modal_is_a_direct_message(slack: SlackHarness
     (message,) = slack.messages(DIRECT)
     assert not message.get("ephemeral_to")
     assert OPS in str(message["blocks"])
+
+
+@pytest.mark.parametrize(("error", "answers"), [("expired_trigger_id", 1), ("exchanged_trigger_id", 0)])
+async def test_late_press_is_answered_directly_unless_it_is_a_redelivery(
+    slack: SlackHarness, monkeypatch: pytest.MonkeyPatch, error: str, answers: int
+):
+    def refuse(_call: object) -> None:
+        raise MethodError(error)
+
+    monkeypatch.setitem(METHODS, "views.open", replace(METHODS["views.open"], run=refuse))
+    async with slack.open():
+        await press_on_home(slack, "help gear")
+        await slack.settle()
+    assert len(slack.messages(DIRECT)) == answers
 
 
 async def test_buttons_in_the_modal_leave_room_for_a_form(slack: SlackHarness):

@@ -23,6 +23,7 @@ UNRECORDED = {
     "on_dry_run_button",
     "on_input",
     "on_close",
+    "on_answer_closed",
     "on_back",
     "_ignore",
     "_no_options",
