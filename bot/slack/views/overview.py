@@ -11,13 +11,20 @@ from bot.commands.parser import SLASH
 from bot.core.action import Finding, Json, Section, Severity
 from bot.core.attachments import NavButton
 from bot.core.i18n import Language, verbatim
-from bot.core.names import truncate
 from bot.core.timeparse import TIMESTAMP_PATTERN
 from bot.slack.views import block_kit
-from bot.slack.views.block_kit import COMMAND_ACTION_ID, SEVERITY_ICONS, TEXT_MAX, VALUE_MAX, Block, Object
+from bot.slack.views.block_kit import (
+    COMMAND_ACTION_ID,
+    SEVERITY_ICONS,
+    TEXT_MAX,
+    VALUE_MAX,
+    VISIBLE_LABEL_MAX,
+    Block,
+    Object,
+)
+from bot.slack.views.button_labels import clarify_buttons
 
 COMMAND_ACTION_IDS = re.compile(rf"\A{COMMAND_ACTION_ID}(/\d+)?\Z")
-_LABEL_MAX = 30  # Slack's clients may cut a longer label
 _ROWS_MAX = 8  # with more short sections, a block for each would make the message too large
 _GROUP_SIZE = 10
 _BUTTONS_MAX = 25  # Slack's limit for a block
@@ -66,10 +73,12 @@ def _render_full(section: Section, language: Language, *, has_title: bool) -> li
     blocks = block_kit.merge_rich_text(blocks)
     buttons = [button for button in section.buttons if len(button.line) <= VALUE_MAX]
     lines = [line.render(language) for line in section.lines]
-    lines += [f"→ {SLASH} {button.line}" for button in buttons if len(button.label.render(language)) > _LABEL_MAX]
+    lines += [
+        f"→ {SLASH} {button.line}" for button in buttons if len(button.label.render(language)) > VISIBLE_LABEL_MAX
+    ]
     if lines:
         blocks.append(block_kit.context("\n".join(lines)))
-    return blocks + _render_buttons(buttons, language)
+    return clarify_buttons(blocks + _render_buttons(buttons, language), language)
 
 
 def _render_row(section: Section, language: Language) -> list[Block]:
@@ -132,6 +141,6 @@ def _render_buttons(buttons: Sequence[NavButton], language: Language) -> list[Bl
 
 
 def _button(button: NavButton, number: int, language: Language) -> Object:
-    label = truncate(button.label.render(language), _LABEL_MAX)
+    label = block_kit.fit_label(button.label.render(language))
     action_id = f"{COMMAND_ACTION_ID}/{number}" if number else COMMAND_ACTION_ID
     return {"type": "button", "action_id": action_id, "text": block_kit.plain(label), "value": button.line}
