@@ -10,7 +10,7 @@ import sys
 import tempfile
 import time
 import urllib.request
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 from contextlib import contextmanager
 from pathlib import Path
 
@@ -61,7 +61,11 @@ def _bare_debian() -> Iterator[Path]:
 @contextmanager
 def _demo(root: Path) -> Iterator[str]:
     """Start the demo and yield its URL as soon as it is printed."""
-    seen = [str(PROJECT), *filter(os.path.exists, FILES)]
+    # A worktree's repository is outside it.
+    repository = subprocess.check_output(
+        ["git", "rev-parse", "--path-format=absolute", "--git-common-dir"], cwd=PROJECT, text=True
+    )
+    seen = [str(PROJECT), repository.strip(), *filter(os.path.exists, FILES)]
     argv = ["unshare", "--mount", "--pid", "--fork", "--kill-child", "sh", "-c", SCRIPT, "sh", str(root), *seen]
     passed = {name: value for name, value in os.environ.items() if SETTINGS.match(name)}
     environment = {**passed, "PATH": "/usr/sbin:/usr/bin:/sbin:/bin", "HOME": "/root"}
@@ -70,6 +74,15 @@ def _demo(root: Path) -> Iterator[str]:
     ) as process:
         assert process.stdout is not None
         try:
-            yield next(found[0] for line in process.stdout if (found := PAGE.search(line)))
+            yield _read_url(process.stdout)
         finally:
             process.kill()
+
+
+def _read_url(output: Iterable[str]) -> str:
+    lines = []
+    for line in output:
+        if url := PAGE.search(line):
+            return url[0]
+        lines.append(line)
+    raise RuntimeError(f"the demo did not start:\n{''.join(lines[-20:])}")
