@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import socket
-from collections.abc import AsyncIterator, Awaitable, Callable, Iterator
+from collections.abc import AsyncIterator, Awaitable, Callable, Iterable, Iterator
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import AsyncExitStack, ExitStack, asynccontextmanager, contextmanager, suppress
 
@@ -25,6 +25,7 @@ from bot.app.web.reloadable import ReloadableApp
 from bot.commands.policy import OPT_IN_ACTIONS, RISKS
 from bot.config.loader import Config, ConfigError, database_url
 from bot.config.open_changes import check_open_changes
+from bot.core.action import Finding
 from bot.core.events import Event, EventType
 from bot.core.i18n import Text, UserError
 from bot.services.clock import advance_to, now_us
@@ -74,6 +75,7 @@ async def serve(
             config, SharedResources(engine, store.SqlInbox(engine, now_us), ReloadableApp(), connect), signals.stop.set
         )
         working.push_async_callback(lambda: bot.shut_down())  # noqa: PLW0108 - a reload replaces `bot`
+        _log_warnings(config.warnings)
         if warn_if_open:
             _warn_about_open_changes(config)
         await bot.run()
@@ -86,6 +88,7 @@ async def serve(
                     is_announced = True
                 elif new := await _try_reload(bot, read, lambda: signals.reload_later(RETRY_RELOAD_S)):
                     old, bot, config = bot, new, new.config
+                    _log_warnings(new.config.warnings)
                     _warn_about_open_changes(new.config)
                     await _replace(old, new, signals)
             if schema_change.done():
@@ -97,7 +100,11 @@ async def serve(
 
 
 def _warn_about_open_changes(config: Config) -> None:
-    for finding in check_open_changes(config, RISKS, OPT_IN_ACTIONS):
+    _log_warnings(check_open_changes(config, RISKS, OPT_IN_ACTIONS))
+
+
+def _log_warnings(findings: Iterable[Finding]) -> None:
+    for finding in findings:
         log.warning(finding.text.render("en"), code=finding.code, fix=finding.fix and finding.fix.render("en"))
 
 

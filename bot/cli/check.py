@@ -107,7 +107,7 @@ def _collect(config: Path, *, slack: bool, ssh: bool) -> list[Section]:
     try:
         read = base.load_config(config)
         lines += [("config", Finding(Severity.GOOD, READ.format(path=config)))]
-        lines += [("config", finding) for finding in check_watches(read, config)]
+        lines += [("config", finding) for finding in (*read.warnings, *check_watches(read, config))]
         commands = [table.declare(name) for name, table in read.commands.items()]
         lines += [("config", finding) for finding in check_commands(commands)]
         lines += [("policy", finding) for finding in check_open_changes(read, RISKS, OPT_IN_ACTIONS)]

@@ -10,9 +10,10 @@ from collections.abc import Collection, Iterator, Mapping
 from pathlib import Path
 from typing import Annotated, Any
 
-from pydantic import Field, ValidationError
+from pydantic import Field, PrivateAttr, ValidationError
 
 from bot.config._commands import CommandName, CommandTable
+from bot.config._misreadings import find_misreadings
 from bot.config._proxy import INVALID_PROXY, normalize_proxy
 from bot.config.cross_checks import check_action_names, cross_check
 from bot.config.errors import describe_error
@@ -37,6 +38,7 @@ from bot.config.schema import (
     name_validator,
 )
 from bot.config.user_files import read_text
+from bot.core.action import Finding
 from bot.core.i18n import Text, UserError
 from bot.core.names import ClusterName, Secret
 
@@ -63,6 +65,15 @@ class Config(Table):
 
     folder: Path = Field(default=Path(), exclude=True)
     commands: dict[CommandName, CommandTable] = Field(default={})
+    _warnings: tuple[Finding, ...] = PrivateAttr(default=())
+
+    def model_post_init(self, context: Any, /) -> None:
+        self._warnings = tuple(find_misreadings((context or {}).get("document"), self))
+
+    @property
+    def warnings(self) -> tuple[Finding, ...]:
+        """The values that were probably not read as their author meant."""
+        return self._warnings
 
 
 class ConfigError(UserError):
@@ -99,8 +110,9 @@ def _syntax_error(text: str, error: tomllib.TOMLDecodeError) -> Text | str:
 def parse(document: Mapping[str, Any], folder: Path, actions: Collection[str] | None = None) -> Config:
     """Validate a TOML document, or raise `ConfigError`. Relative paths are resolved against `folder`."""
     errors: list[Text] = []
+    context = {"folder": folder, "document": document}
     try:
-        config = Config.model_validate({"ssh": {}, **document, "folder": folder}, context={"folder": folder})
+        config = Config.model_validate({"ssh": {}, **document, "folder": folder}, context=context)
     except ValidationError as error:
         errors += [describe_error(detail, Config) for detail in error.errors(include_input=False, include_url=False)]
     errors += cross_check(document)

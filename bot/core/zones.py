@@ -71,6 +71,15 @@ def zone_of_time(name: str, own: tzinfo | None) -> tzinfo:
     raise UserError(UNKNOWN_ZONE.format(word=truncate(name)))
 
 
+def explain_fixed_zone(name: str) -> Text | None:
+    """Explain a name that tzdata knows, but not with its everyday meaning."""
+    if name in {"EST", "MST"}:
+        return _NO_SUMMER_TIME.format(name=name, zone=_ZONE_OF[name.lower()])
+    if offset := re.fullmatch(r"Etc/GMT([+-][1-9][0-9]?)", name):
+        return _INVERTED_SIGN.format(name=name, offset=f"{-int(offset[1]):+}")
+    return None
+
+
 def require_in_effect(name: str, wall: datetime) -> None:
     """Refuse `CET` in July: it can mean the local time, or the time an hour later."""
     if name in ABBREVIATIONS and len(name) > 2 and name.upper() not in {wall.replace(fold=n).tzname() for n in (0, 1)}:
@@ -78,6 +87,8 @@ def require_in_effect(name: str, wall: datetime) -> None:
         raise UserError(text.format(zone=str(wall.tzinfo)))
 
 
+_NO_SUMMER_TIME = Text("{name} has no daylight saving time. Use a name such as {zone}")
+_INVERTED_SIGN = Text("{name} means UTC{offset} all year. Use a name such as Europe/Paris")
 UNKNOWN_ZONE = Text("“{word}” is not a time zone. Use a name such as Europe/Paris")
 _SEVERAL_ZONES = Text("“{name}” stands for several time zones. Use a name such as America/Chicago or Asia/Kolkata")
 _NOT_IN_EFFECT = Text("{name} is not in effect on {day}, so the time could be an hour off. Write {actual} or {zone}")

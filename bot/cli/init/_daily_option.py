@@ -10,6 +10,7 @@ from bot.cli.output import language
 from bot.connectors.host_zone import first_zone, host_zone
 from bot.core._daily_time import DailyTime
 from bot.core.i18n import Text, UserError
+from bot.core.zones import explain_fixed_zone
 
 
 def parse_daily_time(answer: str) -> str:
@@ -19,9 +20,11 @@ def parse_daily_time(answer: str) -> str:
         return ""
     value = " ".join(words if len(words) > 1 else [*words, first_zone(host_zone())])
     try:
-        DailyTime.parse(value)
+        daily = DailyTime.parse(value)
     except ValueError:
         raise UserError(_FORM) from None
+    if len(words) > 1 and (problem := explain_fixed_zone(daily.zone.key)):
+        raise UserError(problem)
     return value
 
 
