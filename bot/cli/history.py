@@ -21,7 +21,14 @@ from bot.core.events import Event, EventType
 from bot.core.i18n import Text, UserError
 from bot.ledger.history import HistoryPage
 from bot.services.audit import _history_task_rows, history_rows
-from bot.services.audit._history_tasks import NO_TASKS, SHELL_HINT, read_tasks, task_clusters, why_no_tasks
+from bot.services.audit._history_tasks import (
+    NO_TASKS,
+    SHELL_HINT,
+    read_tasks,
+    task_clusters,
+    why_no_tasks,
+    with_namesake_node,
+)
 from bot.services.audit.history_action import Cursor, SearchArgs, Selector
 from bot.services.audit.history_filters import HistorySearch
 from bot.services.audit.listing import DisplayContext
@@ -90,14 +97,21 @@ def history(
         _write(page, search, to, as_json=as_json)
         return
     report = history_rows.table_report(page, search, DisplayContext(None, {}), is_first=not before, now_us=now_us())
+    task_search = _with_task_node(session.config, search)
     if as_json:
-        task_data = _task_report(session.config, search, most).data if tasks else {}
+        task_data = _task_report(session.config, task_search, most).data if tasks else {}
         print_json({"ok": True, **report.data, **task_data})
         return
-    print_report(replace(report, next=_hints(page, search, has_tasks=tasks)), language())
+    print_report(replace(report, next=_hints(page, task_search, has_tasks=tasks)), language())
     if tasks:
         typer.echo()  # also flushes the stored rows, before any wait for a node
-        print_report(_task_report(session.config, search, most), language())
+        print_report(_task_report(session.config, task_search, most), language())
+
+
+def _with_task_node(config: Config, search: HistorySearch) -> HistorySearch:
+    cluster = config.clusters.get(search.query.audit.cluster)
+    nodes = [node.name for node in cluster.nodes] if cluster else []
+    return replace(search, query=with_namesake_node(search.query, nodes))
 
 
 def _hints(page: HistoryPage, search: HistorySearch, *, has_tasks: bool) -> tuple[Text, ...]:

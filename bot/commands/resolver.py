@@ -38,6 +38,7 @@ _TRUE = frozenset({"1", "true", "yes", "on", "oui"})
 _LATER = frozenset({"tonight", "tomorrow", "later", "ce soir", "cette nuit", "demain", "plus tard"})
 _WHOLE_CLUSTER = frozenset({"all", "--all", "cluster"})
 _HOST = re.compile(r"[\w-]+(\.[\w-]+)+\.?")
+_FINDING_CODE = re.compile(r"[a-z]+\.[a-z0-9-]+")
 _REASON_KEY = re.compile(r"""^([^"'“«‘:]*\s)(?:reason|raison)=""", re.IGNORECASE)
 _NODE_SETTING = re.compile(r"(?<=^nodelist\.node\.)[^.=]+")
 
@@ -54,6 +55,11 @@ class KnownNames:
 
     def is_node(self, word: str) -> bool:
         return any(self.node(word, cluster) for cluster in self.hosts)
+
+    def namesake(self, word: str) -> str | None:
+        """Return the cluster that has both this name and a node of this name, as `init` sets up a standalone host."""
+        cluster = self.cluster(word)
+        return cluster if cluster and _match(word, self.hosts[ClusterName(cluster)]) else None
 
     def node(self, word: str, cluster: ClusterName | None) -> str | None:
         """Return the only node of the cluster that has `word` as its name, SSH host or FQDN."""
@@ -100,6 +106,8 @@ def resolve(line: str, actions: Mapping[str, Action], known: KnownNames) -> str:
     clusters += _take_cluster_words(arguments, subcommand, known)
     if action.name == "snooze" and positionals(subcommand):
         clusters += _take_snooze_target(arguments, known, has_cluster=bool(clusters or typed_cluster))
+    if subcommand.change is None and not (clusters or typed_cluster):
+        clusters += _find_namesakes(arguments, subcommand, known, action)
     cluster = _one_cluster([*clusters, *filter(None, [typed_cluster])], known)
     if action.name == "audit" and subcommand.name in {"list", "chart", "export"}:
         arguments = _with_named_period(arguments)
@@ -232,8 +240,28 @@ def _take_leading_clusters(
         and not parser.longest_match(rest, subcommands)
         and (cluster := _cluster_word(rest[0], known))
     ):
+        following = "".join(rest[1:2]).lower()
+        precedes_target = following in _WHOLE_CLUSTER or known.is_node(following) or _FINDING_CODE.fullmatch(following)
+        is_prefix = precedes_target or parser.longest_match(rest[1:], subcommands)
+        if known.namesake(rest[0]) and not is_prefix and _starts_with_node(action, action.subcommands[0]):
+            return tokens, []
         return [name, *rest[1:]], [cluster]
     return tokens, []
+
+
+def _starts_with_node(action: Action, subcommand: AnySubcommand) -> bool:
+    """Return whether a node's name is valid as the first plain word."""
+    parameters = positionals(subcommand)[:1] or options(subcommand)
+    return action.name in {"ack", "snooze"} or any(parameter.kind in {NodeName, NodeNames} for parameter in parameters)
+
+
+def _find_namesakes(
+    arguments: list[_Argument], subcommand: AnySubcommand, known: KnownNames, action: Action
+) -> list[str]:
+    """Return the cluster of a node that bears its name, unless the default cluster has such a node too."""
+    word = next((argument.value or "" for argument in arguments if not argument.option), "")
+    cluster = known.namesake(word)
+    return [cluster] if cluster and _starts_with_node(action, subcommand) and not known.node(word, None) else []
 
 
 def _cluster_word(word: str, known: KnownNames) -> str | None:
@@ -278,7 +306,12 @@ def _take_cluster_words(arguments: list[_Argument], subcommand: AnySubcommand, k
     for at, argument in enumerate(plain):
         word = argument.value or ""
         is_value = at < len(parameters) and parameters[at].kind in {ClusterName, str}
-        is_value |= spare < 1 or _follows_reason(argument, arguments) or (takes_node and known.is_node(word))
+        # In `guests pve01`, the word would stand for a guest.
+        is_misplaced = (
+            at < len(parameters) and parameters[at].kind not in {NodeName, NodeNames} and known.namesake(word)
+        )
+        is_node = takes_node and known.is_node(word) and not (is_misplaced and subcommand.change is None)
+        is_value |= spare < 1 or _follows_reason(argument, arguments) or is_node
         is_value |= at > 0 and bool(parameters) and parameters[0].kind is KeyValue and _awaits_value(plain[at - 1])
         if argument.parameter is None and ("=" in word or not is_value) and (cluster := _cluster_word(word, known)):
             clusters.append(cluster)

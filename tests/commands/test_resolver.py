@@ -185,3 +185,25 @@ def test_policy_applies_to_the_resolved_cluster_and_hides_its_nodes(processor, l
     response = replace(processor, rules=[rule]).process(line, ALICE, "C0NEW")
     assert "members of: nobody" in response.refusal.render("en")
     assert response.understood is None
+
+
+@pytest.mark.parametrize(
+    ("typed", "default", "expected"),
+    [
+        *((f"{name} solo", "solo", f"{name} --cluster solo") for name in ("guests", "storage", "backups", "history")),
+        ("updates solo", "solo", "updates --node solo"),
+        ("updates solo", "prod", "updates --node solo --cluster solo"),
+        ("updates solo refresh", "prod", "updates refresh --cluster solo"),
+        ("nodes solo", "prod", "nodes solo --cluster solo"),
+        ("reboot solo", "prod", "reboot solo"),
+        ("guest migrate 100 solo", "solo", "guest migrate 100 solo"),
+        ("snooze solo --reason bios --cluster solo", "prod", "snooze solo --reason bios --cluster solo"),
+        ("snooze solo --reason bios", "prod", "snooze solo --reason bios --cluster solo"),
+        ("snooze solo all --reason bios", "prod", "snooze all --reason bios --cluster solo"),
+        ("snooze solo cert.expired --reason due", "prod", "snooze cert.expired --reason due --cluster solo"),
+        ("ack solo", "solo", "ack solo"),
+    ],
+)
+def test_cluster_named_after_its_node(typed, default, expected):
+    known = KnownNames({"solo": {"solo": ""}, "prod": {"pve01": ""}}, default)
+    assert resolve(typed, ACTIONS, known) == expected

@@ -2,9 +2,9 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Collection, Mapping, Sequence
 from concurrent.futures import ThreadPoolExecutor
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from functools import partial
 from typing import NamedTuple
 
@@ -54,6 +54,14 @@ def readable_clusters(processor: CommandProcessor, action: str, who: User, reach
         if is_open and policy.is_authorized(who, command, name, processor.rules):
             clusters.append(cluster)
     return clusters
+
+
+def with_namesake_node(query: HistoryQuery, nodes: Collection[str]) -> HistoryQuery:
+    """Select the node that a cluster is named after, as that of a standalone host is. `nodes` are the cluster's."""
+    audit = query.audit
+    if audit.node or query.guest or audit.cluster.lower() not in map(str.lower, nodes):
+        return query
+    return replace(query, audit=replace(audit, node=audit.cluster))
 
 
 def task_clusters(processor: CommandProcessor, query: HistoryQuery, who: User) -> list[Cluster]:

@@ -6,7 +6,7 @@ import json
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from pathlib import Path
-from typing import Any
+from typing import Any, cast
 
 from bot.commands import policy
 from bot.commands.parser import Command
@@ -16,6 +16,7 @@ from bot.core.action import Cell, Finding, Json, Report, Severity
 from bot.core.attachments import Attachment
 from bot.core.i18n import Text, UserError, suggest, verbatim
 from bot.core.identity import Account, User
+from bot.core.names import ClusterName
 from bot.core.plan import Plan
 from bot.core.timeparse import format_iso_utc
 from bot.ledger.history import HistoryPage, HistoryQuery
@@ -28,6 +29,7 @@ from bot.services.audit._history_tasks import (
     readable_clusters,
     task_clusters,
     why_no_tasks,
+    with_namesake_node,
 )
 from bot.services.audit.args import ListArgs
 from bot.services.audit.export_plan import MAX_EVENTS, ExportFacts
@@ -136,7 +138,8 @@ class HistoryService:
 
     def _announce_tasks(self, report: Report, search: HistorySearch, who: User) -> Report:
         """Have Proxmox's tasks follow in Slack, or say how to get them. No node is asked yet."""
-        query = search.query
+        cluster = self.processor().clusters.get(cast("ClusterName", search.query.audit.cluster))
+        query = with_namesake_node(search.query, cluster.nodes.names if cluster else ())
         if not task_clusters(self.processor(), query, who):
             return report
         note = why_no_tasks(query) if self.exports else SHELL_HINT

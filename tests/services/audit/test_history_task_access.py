@@ -52,6 +52,20 @@ def test_empty_history_does_not_speak_for_the_tasks():
     assert headline.code == answer(service(), "history").headline.code
 
 
+@pytest.mark.parametrize("words", ["pve01", "--cluster pve01", "pve01 7d"])
+def test_cluster_named_after_its_node_has_tasks(words):
+    history = service()
+    processor = history.processor()
+    processor = replace(processor, clusters={"pve01": replace(processor.clusters["pve-prod"], name="pve01")})
+    audit = replace(history.audit, setting=replace(history.audit.setting, clusters=frozenset({"pve01"})))
+    history = replace(history, audit=audit, processor=lambda: processor)
+    report = history.read_deferred(answer(history, f"history {words}").deferred)
+    assert [*report.data["proxmox_tasks"]["clusters"]] == ["pve01"]
+    assert "pve01" in report.headline.render("en")
+    assert audit.records.history.call_args.args[0].audit.node == "", "rows without a node must stay"
+    assert not answer(service(), "history pve-prod").deferred
+
+
 def test_access_is_checked_at_both_times():
     deferred = answer(service(), "history 101").deferred
     for restricted in (service(forbid("tasks")), service(scope=Scope.OWN)):
