@@ -33,12 +33,13 @@ from bot.commands.submission import Submission, build_request
 from bot.core import progress
 from bot.core.action import Json
 from bot.core.events import Event, EventType
-from bot.core.i18n import Language, Text, UserError
+from bot.core.i18n import Language, Text, UserError, join_texts
 from bot.core.identity import Account, MembershipStatus, User
 from bot.core.names import truncate
 from bot.core.redact import redact
 from bot.core.units import SECOND_US
 from bot.services._audited_reads import list_each_read, list_node_digests, merge_reads
+from bot.services._missing_approvers import list_ways_out
 from bot.services.approval_service import ApprovalService
 from bot.services.execution.stopping import refine_or_keep
 from bot.services.interim_messages import InterimMessages
@@ -136,6 +137,7 @@ class CommandHandler:
         can_be_shown: Returns whether approvers can be shown a request's whole plan.
         share: Answers a press of a report's Share button.
         digest_reads: Whether an event has one entry per node instead of one per read.
+        slack_glass_group: For the shell, which has no break-glass: the group that has it in Slack.
     """
 
     workflow: CommandProcessor
@@ -148,6 +150,7 @@ class CommandHandler:
     can_be_shown: Callable[[Request], bool] = lambda _request: True
     share: Callable[[InboundCommand, User], Response] | None = None
     digest_reads: bool = False
+    slack_glass_group: str = ""
 
     def handle(self, asked: InboundCommand, track: CollectorHook | None = None) -> HandledCommand:
         with collecting_reads() as logged:
@@ -256,8 +259,11 @@ class CommandHandler:
         request = build_request(proposal, command, who, self.new_id(), channel, self.approvals.requests.clock_us())
         if request.is_rollout:
             require_free_window(self.approvals.requests, request)
-        if self.approvals.glass_group not in who.groups:
-            _require_approvable(request, present)
+        has_glass = self.approvals.glass_group in who.groups
+        if request.is_rollout or not has_glass:  # break-glass cannot approve a rollout
+            self._require_approvers(request, present, who)
+        if not has_glass:
+            require_approvable_in_time(request)
         if not self.can_be_shown(request):
             packages = len(package_changes(proposal.plan))
             raise UserError(TOO_MANY_PACKAGES.format(n=packages) if packages > _MANY_PACKAGES else TOO_LONG)
@@ -266,17 +272,21 @@ class CommandHandler:
             copies = [user for user in copies if user != command.account.user]
         return Submission(request, (channel, *copies))
 
+    def _require_approvers(self, request: Request, present: Sequence[User], who: User) -> None:
+        """Raise `UserError`, with the ways out, if the available users cannot approve the request."""
+        missing = missing_approvals(request.requirements, present, request.person)
+        if not missing:
+            return
+        glass_group = self.approvals.glass_group or self.slack_glass_group
+        if glass_group and self.approvals.load_break_glass_policy().unreviewed:
+            glass_group = ""
+        refusal = NO_APPROVERS.format(missing=describe_approvers(request.requirements.with_quotas(missing)))
+        raise UserError(join_texts((refusal, *list_ways_out(request, missing, who, glass_group)), "\n→ "))
+
 
 def _is_beside_card(command: InboundCommand, request: Request) -> bool:
     """Return whether the user is looking at the card's channel. On a phone, a thread hides it."""
     return command.via == "slack" and command.channel == request.channel and not command.thread
-
-
-def _require_approvable(request: Request, present: Sequence[User]) -> None:
-    """Raise `UserError` if the available users cannot approve the request before it expires."""
-    if empty := missing_approvals(request.requirements, present, request.person):
-        raise UserError(NO_APPROVERS.format(missing=describe_approvers(request.requirements.with_quotas(empty))))
-    require_approvable_in_time(request)
 
 
 def _internal_error(command: InboundCommand) -> Response:

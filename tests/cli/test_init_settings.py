@@ -306,3 +306,22 @@ def test_daily_overview_option_adds_but_never_replaces(finish, path, capsys):
 def test_daily_overview_needs_the_watch(finish):
     with pytest.raises(UserError, match="needs the health watch"):
         finish(SettingsOptions(watch=False, daily_overview="08:00 UTC"))
+
+
+@pytest.mark.parametrize(
+    ("options", "expected", "absent"),
+    [
+        (["--operator", "alice"], "can confirm routine changes", "The exception is break-glass"),
+        (["--operator", "alice", "--no-routine"], "init again with --routine", "can confirm routine changes"),
+        (["--operator", "alice", "--break-glass"], "The exception is break-glass", "again with --routine"),
+        (["--operator", "alice", "--operator", "bob"], "Setup is complete", "solo mode"),
+    ],
+)
+def test_single_operator_learns_what_works_alone(path, capsys, monkeypatch, options, expected, absent):
+    monkeypatch.setattr("bot.cli.init.command.run_checks", lambda _path: True)
+    result = Shell(path.parent).here(capsys, "init", "--yes", "--channel", "ops", *options)
+    output = result.stdout + result.stderr
+    assert result.code == 0
+    assert expected in output
+    assert absent not in output
+    assert "--daily-overview 08:00" in output

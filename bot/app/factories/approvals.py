@@ -416,6 +416,7 @@ def run_shell_command(
             language,
             fits_in_modal,
             digest_reads=config.audit.digest_reads,
+            slack_glass_group=config.break_glass.group if config.break_glass else "",
         ).handle(asked)
     if done.filing is None:
         ledger.record(done.event)

@@ -261,12 +261,15 @@ def _program(path: Path) -> str:
 
 def _conclude(path: Path, option: str, *, is_connected: bool) -> None:
     """Check a setup that includes Slack, and name the next step."""
-    from bot.cli.init import config_file  # deferred for faster startup
+    from bot.cli.init import _single_operator, config_file  # deferred for faster startup
 
     is_installed = layout.is_installed_config(path)
     command = _program(path)
     if is_connected:
-        if not run_checks(path):
+        has_passed = run_checks(path)
+        for line in _single_operator.describe_single_operator(base.load_config(path), path):
+            tell(line)
+        if not has_passed:
             raise UserError(CHECK_FAILED.format(command=command, option=option))
         tell(SAVED if is_installed else DONE.format(sudo=layout.sudo_command(), option=option))
     elif config_file.is_hand_written(path) or any(one.channels for one in base.load_config(path).clusters.values()):

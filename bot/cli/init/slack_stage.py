@@ -176,8 +176,6 @@ class SlackStage:
         labels = {member.id: member.label for member in members}
         if group is None or group.people != set(labels):
             self._fill("groups.operators", "people", labels)
-        if len(labels) == 1:
-            warn(ONE_OPERATOR.format(path=self.path))
 
     def _ask(self, question: Text, option: str, find: Callable[[str], T]) -> T:
         while True:
@@ -227,7 +225,7 @@ TOKENS_NEEDED = Text(
 CONNECTED = Text("Connected to the Slack workspace {team} as @{bot}")
 CHANNEL = Text("Channel for approval requests:")
 INVITE = Text("Type /invite @{bot} in {channel}, then press Enter here.")
-OPERATORS = Text("Operators who may request and approve changes (two or more names, separated by commas):")
+OPERATORS = Text("Operators who may request changes and approve each other's (one or more names, separated by commas):")
 ONE_OPERATOR = Text(
     "Changes that need approval cannot run until you add a second operator to [groups.operators] in {path}"
 )
