@@ -27,6 +27,7 @@ from bot.cli.options import AsJson, ConfigFile
 from bot.cli.output import language, message_keys, print_json, print_report, print_stderr
 from bot.cli.progress import notice_if_slow, status_line
 from bot.cluster.health._power_loss import NO_POWER
+from bot.cluster.quorum.standalone import is_cluster_only
 from bot.commands.result import Response
 from bot.commands.rollout_status import describe_activity, label_state, rollout_data
 from bot.commands.tokenizer import truncate_line
@@ -222,7 +223,8 @@ def _exit_code(done: HandledCommand) -> int:
         return int(done.answer.blocked)
     # A Problem exits with 0, but scripts rely on this code when no node answers.
     has_no_power = done.answer.report.headline.includes(NO_POWER)
-    return EXIT_UNKNOWN if has_no_power or done.answer.report.level is Severity.UNKNOWN else 0
+    has_no_answer = has_no_power or is_cluster_only(done.answer.report)
+    return EXIT_UNKNOWN if has_no_answer or done.answer.report.level is Severity.UNKNOWN else 0
 
 
 def exit_code_of(ended: Request, children: Sequence[Request] = ()) -> int:

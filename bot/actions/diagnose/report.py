@@ -118,9 +118,10 @@ def _with_coverage(report: Report, facts: Facts, reads: Reads) -> Report:
         incomplete.append("storage")
     done = [check for check, each in reads.items() if check not in incomplete and any(fact.by_node for fact in each)]
     is_clear = report.level in {Severity.GOOD, Severity.NOTE}
+    shown = [check for check in done if check not in _CLUSTER_CHECKS] if facts.views.standalone else done
     return replace(
         report,
-        pairs=((CHECKED, check_names(done)),) if is_clear and done else (),
+        pairs=((CHECKED, check_names(shown)),) if is_clear and shown else (),
         data={**report.data, "checked": [*done], "not_checked": [*incomplete]},
     )
 
@@ -198,4 +199,5 @@ GOOD = Text("No problems found on {nodes} of {all}")
 NO_NODE_ANSWERED = Text("No node responded: the cluster state is unknown")
 AND_MORE = Text("{first} ({more})")
 WITH_PROBLEMS = Text("{more}, including {problems} {problems:problem|problems}")
+_CLUSTER_CHECKS = frozenset({"corosync", "links", "qdevice", "quorum"})
 CHECKED = Text("Checked")

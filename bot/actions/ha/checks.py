@@ -14,6 +14,7 @@ from bot.cluster.ha.package import DISARM_SINCE
 from bot.cluster.ha.relocation import would_relocate
 from bot.cluster.ha.status import Ha
 from bot.cluster.pve import protected
+from bot.cluster.quorum.standalone import NO_HA
 from bot.cluster.quorum.votes import as_votes
 from bot.core.action import Finding, PerNode, Severity, blocker
 from bot.core.i18n import Text
@@ -27,6 +28,8 @@ def check_prerequisites(facts: Facts, *asked: tuple[PerNode[Any], Text]) -> list
     Each item of `asked` is an additional required fact with its description.
     """
     best = facts.views.best
+    if facts.views.standalone:
+        return [blocker(NO_HA.with_code(NO_VIEW.code))]
     if best is None:
         return [blocker(NO_VIEW, facts.start_advice)]
     if not best.quorate:

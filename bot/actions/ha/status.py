@@ -16,11 +16,14 @@ from bot.cluster.health.ha_migrations import find_loops
 from bot.cluster.health.headlines import lead_with_cause
 from bot.cluster.parsing.results import no_answer_finding
 from bot.cluster.pve.power_failures import explain_failures
+from bot.cluster.quorum.standalone import NO_HA, report_cluster_only
 from bot.core.action import Finding, NoArgs, Report, Severity
 from bot.core.i18n import Text
 
 
 def report(_args: NoArgs, facts: Facts, _after: Facts) -> Report:
+    if facts.views.standalone:
+        return report_cluster_only(NO_HA, {"services": None})
     if facts.views.best is None or facts.state is None or facts.resource_config is None:
         unreachable = tuple(no_answer_finding(*item) for item in facts.quorum.errors.items())
         return Report(

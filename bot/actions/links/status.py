@@ -10,6 +10,8 @@ from bot.cluster.host.addresses import Addresses
 from bot.cluster.links.checks import check_links, no_answer_findings, problem_pairs
 from bot.cluster.links.state import LinkFacts, LinkPair, link_pairs, stopped_nodes
 from bot.cluster.parsing.results import absent_hosts, worst_severity
+from bot.cluster.pve.members import Members
+from bot.cluster.quorum.standalone import report_cluster_only
 from bot.core.action import Cell, Finding, FollowupReads, Json, NoArgs, Report, Severity, Table
 from bot.core.i18n import Text, suggest, verbatim
 from bot.core.timeparse import format_timestamp
@@ -50,11 +52,16 @@ def report(_args: NoArgs, facts: LinkFacts, _after: LinkFacts) -> Report:
 
 
 def followup_facts(_args: NoArgs, facts: LinkFacts) -> FollowupReads:
-    """Read the interface MTUs of the nodes that have links."""
+    """Read the interface MTUs of the nodes that have links or, without corosync.conf, whether they are standalone."""
+    if not facts.conf.by_node and facts.stats.by_node:
+        return {"members": dict.fromkeys(facts.stats.by_node, Members.ARGV)}
     return {"addresses": {node: Addresses.ARGV for node, stats in facts.stats.by_node.items() if stats.links}}
 
 
 def _report_unknown(facts: LinkFacts) -> Report:
+    standalone = {node for node, members in facts.members.by_node.items() if members.mounted and not members.cluster}
+    if standalone and standalone == facts.conf.errors.keys():
+        return report_cluster_only(_STANDALONE, {"pairs": [], "links": []})
     return Report(
         Severity.UNKNOWN, NO_NODE_ANSWERED, findings=no_answer_findings(facts), data={"pairs": [], "links": []}
     )
@@ -153,6 +160,7 @@ SOME_UNKNOWN = Text("{unseen} of {all} connections could not be checked; the res
 UNKNOWN_STATE = Text("Link status is unknown: corosync did not respond on any node")
 NOT_KNET = Text("corosync runs on {nodes} with transport {transport}, which has no link statistics")
 SINGLE_NODE = Text("A single-node cluster has no connections to check")
+_STANDALONE = Text("Not in a cluster, so there are no corosync links")
 NO_NODE_ANSWERED = Text("Link status is unknown: no node returned a corosync.conf")
 LINK_N = Text("Link {link}")
 PRIORITY = Text("priority {priority}")

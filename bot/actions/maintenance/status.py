@@ -11,6 +11,7 @@ from bot.cluster.operations.maintenance import checks, messages
 from bot.cluster.operations.maintenance.facts import Facts as MaintenanceFacts
 from bot.cluster.operations.maintenance.impact import format_list, no_failback_note
 from bot.cluster.parsing.results import no_answer_finding
+from bot.cluster.quorum.standalone import NO_HA, report_cluster_only
 from bot.core.action import Finding, NoArgs, PerNode, Report, Severity
 from bot.core.i18n import Text
 from bot.core.names import NodeName
@@ -28,6 +29,8 @@ class Facts(MaintenanceFacts):
 
 
 def report(_args: NoArgs, facts: Facts, _after: Facts) -> Report:
+    if facts.views.standalone:
+        return report_cluster_only(NO_HA, {"maintenance": None})
     if facts.views.best is None or facts.state is None or facts.lrm_statuses is None:
         unreachable = tuple(no_answer_finding(*item) for item in facts.quorum.errors.items())
         return Report(

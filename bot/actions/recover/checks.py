@@ -28,6 +28,8 @@ from bot.core.introspect import format_line
 
 def check(args: Args, facts: Facts) -> list[Finding]:
     recovery = Recovery(args, facts)
+    if not recovery.absence.ring and facts.views.is_unjoined(args.node):
+        return [blocker(ONLINE.format(node=args.node))]
     if not recovery.absence.ring:
         return [blocker(QUORUM_UNKNOWN.format(node=args.node), command="status")]
     for stage in (_check_node, _check_off, _check_cluster, _check_reads, _check_arguments):

@@ -14,6 +14,7 @@ from bot.cluster.corosync.cmap import parse_cmap
 from bot.cluster.corosync.log import CorosyncLog
 from bot.cluster.host.addresses import Addresses
 from bot.cluster.links.failover_log import mark_link_tests
+from bot.cluster.pve.members import Members
 from bot.core.action import NOT_QUERIED, CommandResult, ParseError, PerNode, Subject
 from bot.core.names import NodeName
 
@@ -98,6 +99,7 @@ class LinkFacts:
     stats: PerNode[LinkStats]
     log: PerNode[CorosyncLog]
     addresses: PerNode[Addresses] = NOT_QUERIED
+    members: PerNode[Members] = NOT_QUERIED
 
 
 @dataclass(frozen=True)

@@ -5,6 +5,7 @@ from __future__ import annotations
 import json
 from collections.abc import Sequence
 from dataclasses import replace
+from itertools import zip_longest
 from typing import NamedTuple
 
 from bot.commands.planner import NEEDS, DryRunReport
@@ -104,8 +105,12 @@ def _render_refusal(report: DryRunReport, cluster: str, language: Language) -> t
     answer = block_kit.headline(Severity.BAD, _NO.format(action=report.subject), language)
     blocks = [*answer, block_kit.context(_NOTHING_REQUESTED.render(language))]
     shown = _select_findings(report.findings, language, _TARGET_LENGTH - length(blocks))
-    for found in end_with_safe_way(shown):
-        blocks += [*block_kit.finding(found, language), *block_kit.suggestion_button(found, cluster, language)]
+    ordered = end_with_safe_way(shown)
+    for found, following in zip_longest(ordered, ordered[1:]):
+        if following and found.blocks and (found.fix, found.command) == (following.fix, following.command):
+            blocks += block_kit.finding(replace(found, fix=None), language)  # the advice follows once
+        else:
+            blocks += [*block_kit.finding(found, language), *block_kit.suggestion_button(found, cluster, language)]
     blocks = block_kit.merge_rich_text(blocks)
     if not (omitted := len(report.findings) - len(shown)):
         return blocks, []

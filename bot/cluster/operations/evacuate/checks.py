@@ -157,6 +157,8 @@ def check_source(evac: Evacuation) -> list[Finding]:
             blocker(refusals.NO_SUCH_NODE.format(cluster=evac.views.name, node=evac.node, known=known)),
             *check_args(evac),
         ]
+    if evac.views.is_unjoined(evac.node):
+        return [blocker(refusals.NO_TARGETS.format(node=evac.node)), *check_args(evac)]
     if evac.node not in evac.views.ring:
         is_down = evac.views.ring and evac.views.verdict(evac.node).is_silent
         fix = _SEE_IMPACT.format(node=evac.node) if is_down else DIAGNOSE

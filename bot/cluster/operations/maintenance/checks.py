@@ -11,6 +11,7 @@ from bot.cluster.ha.commands import idle_master_problem
 from bot.cluster.operations.maintenance import messages
 from bot.cluster.operations.maintenance.facts import Args, Facts
 from bot.cluster.parsing.results import no_answer_finding
+from bot.cluster.quorum.standalone import NO_HA
 from bot.cluster.quorum.views import NODES_UNKNOWN
 from bot.core.action import Finding, PerNode, Severity, blocker
 from bot.core.i18n import Text
@@ -19,6 +20,8 @@ from bot.core.i18n import Text
 def check_prerequisites(args: Args, facts: Facts) -> list[Finding]:
     """Check that corosync runs and the node is a member. All other checks depend on this."""
     best = facts.views.best
+    if facts.views.standalone:
+        return [blocker(NO_HA.with_code(NO_VIEW.code))]
     if best is None:
         return [blocker(NO_VIEW, facts.start_advice)]
     if not facts.views.ids:

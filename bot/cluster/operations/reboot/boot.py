@@ -162,6 +162,8 @@ def recovery_step(
     awaited = active_storages(node, facts) if storages and not resumed else []
     lines = (*_recovery_lines(node, facts, resumed=resumed), *_storage_lines(node, awaited))
     title = WAIT_READY if storages and not resumed else WAIT_SERVICES
+    if facts.views.is_unjoined(node):
+        title = _WAIT_STANDALONE
     return _wait_step(node, title.format(node=node), "wait-ready", lines, minutes)
 
 
@@ -342,6 +344,7 @@ _LRM_RUNS = r"""[ -n "$(@RECENT@)" ] &&
 REBOOT = Text("Check again and reboot {node}")
 WAIT_BOOT = Text("Wait up to {minutes} min for {node} to boot")
 WAIT_READY = Text("Wait for quorum, services and storages on {node}")
+_WAIT_STANDALONE = Text("Wait until {node} is ready")
 WAIT_SERVICES = Text("Wait for quorum and services on {node}")
 WAIT_STORAGES = Text("Wait for the storages on {node}")
 NO_NETWORK_CHANGE = Text("no network change is pending")

@@ -369,7 +369,8 @@ def wait_step(node: NodeName, facts: Facts, minutes: int | None = None) -> Step:
     """Return a wait until `guard_lines` hold. It fails at once if the node has rebooted."""
     script = guards.build_guard(*identity_lines(node, facts), RETRY_ON_FAILURE, *_transient_lines(node, facts))
     timeout_s = (minutes or DEFAULT_WAIT_MINUTES) * 60
-    return Step(node, WAIT.format(node=node), ("sh", "-c", str(script), "wait-gates"), timeout_s=timeout_s, wait=True)
+    title = _WAIT_STANDALONE if facts.views.is_unjoined(node) else WAIT
+    return Step(node, title.format(node=node), ("sh", "-c", str(script), "wait-gates"), timeout_s=timeout_s, wait=True)
 
 
 def tasks_wait_step(node: NodeName, facts: Facts, minutes: int) -> Step:
@@ -473,6 +474,7 @@ JUMP_HOST = Text(
     code="reboot.jump-host",
 )
 WAIT = Text("Wait until the cluster can spare {node}")
+_WAIT_STANDALONE = Text("Wait until {node} can be taken out of service")
 WAIT_FOR_TASKS = Text("Wait for backups and migrations to finish")
 NO_OTHER_REBOOT = Text("no other reboot intervenes")
 NO_TRANSFERS = Text("no backup, migration or other task interferes")
