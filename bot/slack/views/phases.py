@@ -7,6 +7,7 @@ from itertools import groupby
 
 from bot.approvals.labels import STATE_ICONS
 from bot.approvals.request import Progress, Request, State
+from bot.commands._whole_commands import list_calls, whole_commands
 from bot.commands.plan_summary import group_steps
 from bot.core.i18n import Language, Text
 from bot.core.plan import Plan
@@ -71,8 +72,17 @@ def _commands(plan: Plan, phase: Phase) -> list[str]:
     for group in group_steps(replace(plan, steps=steps)):
         repeats = f" (+{len(group.steps) - 1})" if group.repeats else ""
         for command, key in zip(group.commands, (*group.steps[0].key_commands, ""), strict=False):
-            lines.append(format_batch(key, steps) or command + repeats)
+            retries_only = key.endswith(" start") and _is_listed_earlier(key, plan, phase)
+            if not retries_only:
+                lines.append(format_batch(key, steps) or command + repeats)
     return [*dict.fromkeys(lines)]
+
+
+def _is_listed_earlier(key: str, plan: Plan, phase: Phase) -> bool:
+    """Return whether earlier phases make all of this phase's calls of a command that it runs for each guest."""
+    calls = {call for number in phase.numbers for call in list_calls(key, plan.steps[number])}
+    earlier = {command for step in plan.steps[: phase.numbers[0]] for command in whole_commands(step)}
+    return bool(calls) and calls <= earlier
 
 
 DETAILS = Text("The full plan has {n:the step and its|all {n} steps and their} preconditions")
