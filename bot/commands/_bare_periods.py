@@ -8,7 +8,7 @@ from datetime import UTC
 from bot.commands.audit_filters import FILTER_ALIASES
 from bot.core.i18n import UserError
 from bot.core.time_grammar import calendar_names
-from bot.core.timeparse import Calendar, fold, parse_time_range
+from bot.core.timeparse import AmbiguousMonthError, Calendar, fold, parse_time_range
 
 _ANY_DAY = Calendar.at(1_735_600_000_000_000, UTC)  # the end of a leap year, to check syntax only
 _FREE_FORM_FILTERS = frozenset({"text", "since", "until"})
@@ -47,6 +47,8 @@ def _period_filters(words: str) -> list[str]:
     is_bound = bound in {"since", "until"}
     try:
         span = parse_time_range(rest if is_bound else words, _ANY_DAY)
+    except AmbiguousMonthError:
+        return [f"{bound}:{rest}" if is_bound else f"since:{words}"]  # the filter then gives the reason
     except UserError:
         return []
     if is_bound:

@@ -53,6 +53,10 @@ _HOURS_OF_PART = {"morning": (0, 12), "afternoon": (12, 18), "evening": (18, 24)
 _ALSO_WORDS = frozenset({"west", "wet", "est", "et", "pt", "ct", "mt"})  # zones only in capitals
 
 
+class AmbiguousMonthError(UserError):
+    """A word is both a month and a weekday. It is a time all the same, so it must not be retried as a name."""
+
+
 @dataclass(frozen=True)
 class RelativeTime:
     """An amount of time before now, with calendar months and years. `typed` is the original text."""
@@ -325,7 +329,7 @@ def _find_month(normalized: str, today: date) -> tuple[int, int] | None:
         return None
     if named["year"]:
         return int(named["year"]), month
-    if named["name"] in calendar_names("days"):  # `mar` is mardi
+    if named["name"] in calendar_names("days") and not normalized.startswith(("in ", "en ")):
         return None
     latest_month = today.month - 1 if named["last"] or named["dernier"] else today.month
     return (today.year if month <= latest_month else today.year - 1), month
@@ -353,6 +357,8 @@ def _parse_past(normalized: str, calendar: Calendar) -> TimeRange | None:
     moment, typed = parse_moment(normalized), truncate(normalized)
     if moment is None or moment.delay_s is not None or moment.direction not in {"", "last"} or typed.isdecimal():
         return None
+    if moment.weekday is not None and not (moment.clock or moment.part or moment.date):
+        _refuse_month_or_weekday(normalized)
     day = _date_of(moment, calendar.now, typed)
     if moment.part == "night" and not moment.has_day and calendar.now.hour < 18:
         day = calendar.now.date() - timedelta(days=1)
@@ -366,6 +372,13 @@ def _parse_past(normalized: str, calendar: Calendar) -> TimeRange | None:
         if moment.part:
             return TimeRange(*(calendar.to_us(midnight + timedelta(hours=n)) for n in _HOURS_OF_PART[moment.part]))
     return _day_range(calendar, day, _add_days(day, 1))
+
+
+def _refuse_month_or_weekday(normalized: str) -> None:
+    """Refuse `mar`, which is March in English and mardi in French."""
+    for word in re.findall(r"[a-z]+", normalized):
+        if word in calendar_names("months") and word in calendar_names("days"):
+            raise AmbiguousMonthError(_MONTH_OR_WEEKDAY.format(word=word))
 
 
 def _date_of(moment: Moment, now: datetime, typed: str) -> date:
@@ -456,6 +469,7 @@ _NO_TIME_OF_DAY = Text("“{word}” has no time of day. Add one, as in “{word
 _DURATION_AS_TIME = Text("“{word}” is a duration, not a time. For that long from now, write “in {word}”")
 _WHICH_HALF = Text("“{word}” could be {early} or {late}. Write one of these")
 _WHICH_MIDNIGHT = Text("“{word}” could be the start or the end of that day. Write 00:00 or 24:00")
+_MONTH_OR_WEEKDAY = Text("“{word}” could be March or Tuesday (mardi). Write the month or the day in full")
 _WHICH_WEEK = Text("“{word}” could be on {first} or on {second}. Give the date")
 _CONTRADICTS = Text("In “{word}”, the time is not in that part of the day. Use the 24-hour clock alone, as in 14:30")
 _WRONG_WEEKDAY = Text("In “{word}”, the weekday is not that of {day}")

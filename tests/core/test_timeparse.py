@@ -56,7 +56,8 @@ def parsed_range(words: str) -> tuple[str, str]:
         ("december", "2025-12-01", "2026-01-01"),
         ("en août", "2026-08-01", "2026-09-01"),
         ("sept", "2026-09-01", "2026-10-01"),
-        ("mar", "2026-11-24", "2026-11-25"),
+        ("mardi", "2026-11-24", "2026-11-25"),
+        ("in mar", "2026-03-01", "2026-04-01"),
         ("mar 2024", "2024-03-01", "2024-04-01"),
         ("2026-11", "2026-11-01", "2026-12-01"),
         ("2/2024", "2024-02-01", "2024-03-01"),
@@ -222,4 +223,10 @@ def test_duration(spellings: str, seconds: int | None) -> None:
 )
 def test_invalid_month_is_named(words, error):
     with pytest.raises(UserError, match=error):
+        parse_time_range(words, PARIS)
+
+
+@pytest.mark.parametrize("words", ["Mar", "mar.", "last mar", "mar dernier"])
+def test_march_or_mardi_is_refused(words: str) -> None:
+    with pytest.raises(UserError, match="March or Tuesday"):
         parse_time_range(words, PARIS)

@@ -13,6 +13,7 @@ from bot.commands.spelling import closest
 from bot.core.durations import NUMBER_WORDS
 from bot.core.i18n import UserError
 from bot.core.timeparse import (
+    AmbiguousMonthError,
     Calendar,
     calendar_words,
     is_schedule,
@@ -112,6 +113,8 @@ def _resembles_time(word: str) -> bool:
 def _is_period(words: str) -> bool:
     try:
         parse_time_range(words, _ANY_DAY)
+    except AmbiguousMonthError:
+        return True  # the command then gives the reason
     except UserError:
         return False
     return True
