@@ -33,7 +33,7 @@ _IMPERATIVES = frozenset(
 ) | {"maintenance"}
 # Verbs that get their meaning from a word after their object: `turn 101 off`.
 _SPLIT_VERBS = _set(
-    "turn switch power take bring get put kick shut move roll force mets mettre mettez met remets remettre"
+    "turn switch power take bring get put pull kick shut move roll force mets mettre mettez met remets remettre"
 )
 _PARTICLES = _set("off down offline online up back out of a jour sous hors tension")
 _PLEASE = r"please|pls|plz|kindly|thanks|thank you|merci|stp|svp|s il (?:te|vous) plait|bot|and|et"
@@ -197,7 +197,9 @@ class Sentence:
         return is_typo and closest(word, _IMPERATIVES, _IMPERATIVES) is not None
 
     def _has_object(self, at: int) -> bool:
-        return self._word(at + 1) in _NAMES | _DETERMINERS or self._means(at + 1, {"all", "node", "guest", "corosync"})
+        return self._word(at + 1) in _NAMES | _DETERMINERS or self._means(
+            at + 1, {"all", "node", "guest", "corosync", "ha"}
+        )
 
     def _after_order(self, start: int) -> Iterator[int]:
         """Yield where an order that begins at `start` may end."""

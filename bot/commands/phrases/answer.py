@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Collection
+from collections.abc import Callable, Collection, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from functools import cache
 
@@ -11,7 +11,8 @@ from bot.commands.gather import OutputDigest
 from bot.commands.phrases._claims import lead_with, lead_with_free_memory, lead_with_node
 from bot.commands.phrases._grammar import is_disruptive
 from bot.commands.phrases._other_clusters import Locator
-from bot.commands.phrases.matcher import Interpretation, has_word_as_name, interpret
+from bot.commands.phrases.lexicon import concepts_of, split_words
+from bot.commands.phrases.matcher import MAX_OFFERS, Interpretation, has_word_as_name, interpret
 from bot.commands.planner import DryRunReport
 from bot.commands.processor import WHICH_CLUSTER, CollectorHook, CommandProcessor
 from bot.commands.resolver import KnownNames
@@ -31,7 +32,7 @@ def answer_line(
     Only a line that is a valid command can create a request.
     """
     response = processor.process(line, who, channel, track)
-    asker = _Asker(processor, who, channel)
+    asker = _Asker(processor, who, channel, split_words(line))
     if not _may_be_phrase(processor, response, channel):
         return asker.locator.complete_command(asker.with_overview(response), line)
     guest_names = cache(asker.guest_names)
@@ -59,7 +60,7 @@ def answer_script_line(
     if meaning is None:
         return response
     lines = asker.allowed(meaning.reads[:1] or meaning.offers)[0]
-    hints = [*filter(None, [meaning.note]), *(CLOSEST.format(line=one) for one in lines)]
+    hints = [*filter(None, [meaning.note]), *meaning.limits, *(CLOSEST.format(line=one) for one in lines)]
     hints += [describe_unused(meaning.unused)] if lines and meaning.unused else []
     return replace(response, refusal=join_texts((response.refusal, *hints), "\n")) if hints else response
 
@@ -83,6 +84,7 @@ class _Asker:
     processor: CommandProcessor
     who: User
     channel: str | None
+    words: Sequence[str] = ()  # of the typed line
     outputs: list[OutputDigest] = field(default_factory=list)
     vmids: dict[str, set[str]] = field(default_factory=dict)  # of the names that were looked up
 
@@ -111,6 +113,30 @@ class _Asker:
         return replace(response, offers=("overview",)) if lacks_cluster or may_mean_all else response
 
     def guest_names(self, cluster: ClusterName | None) -> Collection[str] | None:
+        """Return the names that the phrase may use. Words of the vocabulary cost a read only if they may be names."""
+        default = self.processor.known_names(self.channel).default
+        here = cluster or default
+        watched = {name.lower() for name in self.processor.known_guests(here).values()} if here else set()
+        concepts = {concept for word in self.words for concept in concepts_of(word) or ()}
+        is_history = "who" in concepts and not concepts.isdisjoint({"switched", "start", "stop", "restart", "migrate"})
+        foreign = self._watched_names() if cluster is None and (default is None or is_history) else []
+        is_unnamed = bool(watched) and not any({word, word.removesuffix("s")} & watched for word in self.words)
+        if is_unnamed and all(concepts_of(word) is not None for word in self.words):
+            return foreign
+        names = self._read_names(cluster)
+        return [*foreign, *(names or ())] if foreign else names
+
+    def _watched_guests(self) -> dict[ClusterName, Mapping[int, str]]:
+        readable = (name for name in self.processor.clusters if self._may_run(f"guests --cluster {name}"))
+        return {name: self.processor.known_guests(name) for name in readable}
+
+    def _watched_names(self) -> list[str]:
+        """Return the typed words that name a guest in any cluster."""
+        return [
+            name for guests in self._watched_guests().values() for name in guests.values() if name.lower() in self.words
+        ]
+
+    def _read_names(self, cluster: ClusterName | None) -> Collection[str] | None:
         line = f"guests --all --cluster {cluster}" if cluster else "guests --all"
         response = self.processor.process(line, self.who, self.channel)
         self.outputs.extend(response.outputs)
@@ -125,12 +151,30 @@ class _Asker:
     def _with_vmid(self, line: str) -> str:
         """Give `history` a guest's VMID. It asks no node for names, so it knows none without the health watch."""
         action, *words = line.split(" ")
-        vmids = self.vmids.get(words[0].lower(), set()) if action == "history" and words else set()
-        if len(vmids) != 1 or words[0].isdecimal():
+        if action != "history" or not words:
+            return line
+        if words[0].isdecimal():
+            home = self._find_home(words[0]) if "--cluster" not in words else None
+            return f"{line} --cluster {home}" if home else line
+        vmids = self.vmids.get(words[0].lower(), set())
+        if len(vmids) != 1:
             return line
         if len(self.processor.clusters) > 1 and "--cluster" not in words:
             words += ["--cluster", self.processor.cluster_for(None, self.channel).name]
         return " ".join([action, *vmids, *words[1:]])
+
+    def _find_home(self, vmid: str) -> ClusterName | None:
+        """Return the cluster that has a VMID now, this channel's first. A deleted guest may have been in any."""
+        is_deleted = any(word == "destroyed" or "remove" in (concepts_of(word) or ()) for word in self.words)
+        if len(self.processor.clusters) < 2 or is_deleted:
+            return None
+        here = self.processor.known_names(self.channel).default
+        homes = [name for name, guests in self._watched_guests().items() if int(vmid) in guests]
+        if here and not self.processor.known_guests(here):
+            self._read_names(None)
+        if here in homes or any(vmid in vmids for vmids in self.vmids.values()):
+            return here
+        return homes[0] if len(homes) == 1 else None
 
     def answer(self, refused: Response, meaning: Interpretation, track: CollectorHook | None) -> Response:
         offers, denial = self.allowed(tuple(map(self._with_vmid, meaning.offers)))
@@ -140,7 +184,10 @@ class _Asker:
             return Response(refused.line, refusal=meaning.note or denial)
         if blocked := self._find_better_recovery(offers):
             return replace(blocked, is_resolved=True, unused=meaning.unused)
-        return Response(refused.line, refusal=meaning.note or _choose(len(offers), meaning.unused), offers=offers)
+        question = _choose(len(offers), meaning.unused)
+        if meaning.is_for_all_clusters and (here := self.processor.known_names(self.channel).default):
+            question = join_texts((question, _ONE_CLUSTER.format(cluster=here)), " ")
+        return Response(refused.line, refusal=meaning.note or question, offers=offers)
 
     def _find_better_recovery(self, offers: tuple[str, ...]) -> Response | None:
         """Return the refusal of the offered `recover`, if that leads on with a fence or a forced quorum."""
@@ -166,6 +213,14 @@ class _Asker:
             return replace(response, line=refused.line, is_resolved=False)
         if response.is_incomplete:
             return Response(refused.line, refusal=_choose(1, meaning.unused), offers=(line,))
+        if meaning.is_for_all_clusters and response.cluster and response.action != "overview" and self._is_read(line):
+            others = (f"{line} --cluster {name}" for name in self.processor.clusters if name != response.cluster)
+            offers = self.allowed(tuple(others))[0][:MAX_OFFERS] if "--cluster" not in line else offers
+            meaning = replace(meaning, limits=(*meaning.limits, _ONE_CLUSTER.format(cluster=response.cluster)))
+        if meaning.asks_whether and "--dry-run" not in line and response.action != "impact":
+            meaning = replace(meaning, limits=(_NOT_WHETHER,))
+        elif meaning.reads[0].startswith("logs") and response.action == "diagnose":
+            meaning = replace(meaning, limits=(_NO_LOGS,))
         report = response.report and self._adapt(response.report, response.action or "", meaning)
         return replace(response, report=report, is_resolved=True, offers=offers, unused=meaning.unused)
 
@@ -178,11 +233,21 @@ class _Asker:
             report = lead_with_free_memory(report)
         elif meaning.claim:
             report = lead_with_node(report, is_about_restart=meaning.claim == "restart")
-        if meaning.unused or meaning.note or meaning.is_complaint:
+        was_ok = report.level is Severity.GOOD
+        if meaning.unused or meaning.note or meaning.is_complaint or meaning.limits:
             report = _without_ok(report, meaning.unused)
         if meaning.order and not self._denial(meaning.order):
             return lead_with(report, _ORDER_ALONE.format(words=meaning.unused[0], line=meaning.order))
-        return lead_with(report, meaning.note) if meaning.note else report
+        if meaning.note or meaning.limits:
+            return lead_with(report, meaning.note or join_texts(meaning.limits, "\n"))
+        if was_ok and report.level is Severity.NOTE and self._may_be_question(meaning.unused):
+            return lead_with(report, _MAY_NOT_ANSWER)
+        return report
+
+    def _may_be_question(self, unused: tuple[str, ...]) -> bool:
+        """Rule out options, and the name of a node, which a report on its cluster includes."""
+        known = self.processor.known_names(self.channel)
+        return any(not run.startswith("-") and not known.is_node(run) for run in unused)
 
     def _without_disruption(self, report: Report, action: str) -> Report:
         """Drop the buttons and next steps that disrupt. A finding's advice stays, since it rests on facts."""
@@ -244,5 +309,9 @@ def _without_ok(report: Report, unused: tuple[str, ...]) -> Report:
 
 
 CHOOSE = Text("Nothing was run. Did you mean {n:this command|one of these commands}?")
+_ONE_CLUSTER = Text("This covers only {cluster}, not every cluster.")
+_NOT_WHETHER = Text("This report does not say whether the change is possible or safe.")
+_NO_LOGS = Text("The log was not read. This report shows the health checks instead.")
+_MAY_NOT_ANSWER = Text("This report may not answer your question.")
 CLOSEST = Text("Closest command: pve-cluster-bot do {line}")
 _ORDER_ALONE = Text("“{words}” was not understood. If that changes nothing, run: {suggestion}").suggest("{line:words}")

@@ -7,7 +7,7 @@ from collections.abc import Iterable, Mapping
 from difflib import get_close_matches
 
 from bot.commands.aliases import fold
-from bot.commands.phrases.vocabulary import FILLER, MOODS, TOPICS, VERBS
+from bot.commands.phrases.vocabulary import FILLER, MOODS, RELATED, TOPICS, VERBS
 from bot.commands.spelling import closest
 
 _WORD = re.compile(r"[^\W_]+(?:[-_.:][^\W_]+)*")
@@ -22,7 +22,7 @@ def _index(tables: Iterable[Mapping[str, str]]) -> dict[str, frozenset[str]]:
     index: dict[str, frozenset[str]] = dict.fromkeys(FILLER.split(), frozenset())
     for concept, words in (entry for table in tables for entry in table.items()):
         for word in words.split():
-            index[word] = index.get(word, frozenset()) | {concept}
+            index[word] = index.get(word, frozenset()) | {concept, RELATED.get(concept, concept)}
     return index
 
 
@@ -60,12 +60,19 @@ def is_verb(word: str) -> bool:
     return not VERBS.keys().isdisjoint(concepts_of(word.partition("-")[0]) or ())
 
 
-def concepts_of_typo(word: str) -> frozenset[str] | None:
-    if len(word) < _MIN_TYPO_LENGTH or not word.isalpha() or word.isupper():
-        return None
+def correct_typo(word: str) -> str | None:
+    """Return the word of the vocabulary that this one is with a letter swapped, doubled or dropped."""
     for form in dict.fromkeys((word, word.removesuffix("s"))):
         alike = [name for name in _SPELLINGS if abs(len(name) - len(form)) < 2 and name[0] == form[0]]
         if near := closest(form, alike, alike):
-            return concepts_of(near)
+            return near
+    return None
+
+
+def concepts_of_typo(word: str) -> frozenset[str] | None:
+    if len(word) < _MIN_TYPO_LENGTH or not word.isalpha() or word.isupper():
+        return None
+    if near := correct_typo(word):
+        return concepts_of(near)
     similar = get_close_matches(word, _LOOSE_SPELLINGS, n=1, cutoff=_MIN_SIMILARITY)
     return concepts_of(similar[0]) if similar and similar[0][0] == word[0] else None

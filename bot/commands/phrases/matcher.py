@@ -14,8 +14,9 @@ from bot.cluster.pve.guest_selector import GuestList, GuestSelector
 from bot.commands import parser
 from bot.commands.aliases import expand_alias, fold, translate_action
 from bot.commands.phrases import rules
+from bot.commands.phrases._directions import find_contradiction, find_directions, pair_targets
 from bot.commands.phrases._grammar import Sentence, is_disruptive, is_prohibition
-from bot.commands.phrases.leftovers import find_unused, rule_concepts
+from bot.commands.phrases.leftovers import find_limits, find_unused, rule_concepts
 from bot.commands.phrases.lexicon import concepts_of, is_verb, split_words
 from bot.commands.phrases.qualifiers import split_qualifiers
 from bot.commands.phrases.reading import GuestNames, Reading, read_phrase
@@ -67,6 +68,9 @@ class Interpretation:
         is_complaint: Whether the phrase states a fault, which a report without findings does not disprove.
         order: The command for the phrase without its `unused` remark. It is named, but gets no button.
         answers_order: Whether a rule chose the read for this very order, as `diagnose quorum` for `restore quorum`.
+        limits: What the phrase asks about and the bot does not read. The report must say so first.
+        asks_whether: Whether the phrase asks if a change could be made, which only a dry run or `impact` answers.
+        is_for_all_clusters: Whether the phrase is about every cluster, whatever its commands cover.
     """
 
     reads: tuple[str, ...] = ()
@@ -79,6 +83,9 @@ class Interpretation:
     is_complaint: bool = False
     order: str = ""
     answers_order: bool = False
+    limits: tuple[Text, ...] = ()
+    asks_whether: bool = False
+    is_for_all_clusters: bool = False
 
 
 def interpret(
@@ -102,10 +109,12 @@ def interpret(
         has_syntax = True  # `run restart-unit pve01 corosync` must not become a restart of corosync
     if has_action and (has_syntax or _has_own_option([*text.split(), *tail], named, actions)):
         return None  # an attempt at the exact syntax, which the parser's message helps with
-    reading = read_phrase(f"{text} {cluster or ''}", known, guest_names)
+    reading = _read(f"{text} {cluster or ''}", known, guest_names)
     if len(reading.values.get("CLUSTER", ())) > 1 or (cluster and not known.cluster(cluster)):
         return None
-    if _has_only_bad_arguments(actions.get(translate_action([first])[0]), others, reading):
+    if reading.sequence and reading.sequence[0].words == ("GUEST",):
+        named = ["guests"]  # `build is down` is not the command of that name
+    elif _has_only_bad_arguments(actions.get(translate_action([first])[0]), others, reading):
         return None  # the parser has named them
     is_prose = is_plain and (bool(others) or "?" in text)
     is_hopeless = is_prose and not has_action and action_hint(first, actions) is None
@@ -116,7 +125,16 @@ def interpret(
     meaning = meaning and _without_unrelated_read(meaning, reading, names_change=_names_change(named, actions))
     if named[0] != RUN_ACTION and _may_mean_declared_command(text, meaning, actions):
         meaning = matcher.point_to_run_list(meaning or Interpretation())
-    return meaning
+    return meaning and replace(meaning, is_for_all_clusters=reading.has("fleet"))
+
+
+def _read(text: str, known: KnownNames, guest_names: GuestNames) -> Reading:
+    reading = read_phrase(text, known, guest_names)
+    reading.concepts |= find_directions(reading)
+    is_limited = any(map(reading.has, ("NODE", "GUEST", "CLUSTER", "cluster")))
+    if reading.has("everything") and len(known.hosts) > 1 and not is_limited:
+        reading.concepts.add("fleet")
+    return reading
 
 
 def _without_unrelated_read(meaning: Interpretation, reading: Reading, *, names_change: bool) -> Interpretation | None:
@@ -278,7 +296,7 @@ class _Matcher:
             return None
         cluster = whole.values.get("CLUSTER", [""])[0]
         for order, remark in _split_remark(text):
-            reading = read_phrase(f"{order} {cluster}", self.known, guest_names)
+            reading = _read(f"{order} {cluster}", self.known, guest_names)
             has_all_names = all(reading.values.get(kind) == whole.values.get(kind) for kind in ("NODE", "GUEST"))
             if not has_all_names or not _may_be_reason(remark) or not Sentence(reading).opens_with_order:
                 continue
@@ -301,14 +319,21 @@ class _Matcher:
         return Interpretation(offers=self._lines(("status", "diagnose", "help")), note=rules.NO_MATCH)
 
     def _guard(self, rule: PhraseRule, found: Interpretation) -> Interpretation:
-        """Let a disruptive change through only for a request that is fully understood. Every match passes here."""
+        """Withhold a change that the phrase may not have asked for. Every match passes here."""
         lines = [line for template in rule.offers for line in self._fill(template) if line.split()[0] in self.actions]
         if rule.note in (rules.NO_SERVICE, rules.NO_POWER) and not (
             Sentence(self.reading).opens_with_order or self._fits("whatif|howto")
         ):
             return self._describe()
+        opposite = find_contradiction(self.reading, lines[0], rule_concepts(rule, lines[0])) if lines else ""
+        if opposite and not found.note:
+            return self._refuse_opposite(rule, ", ".join(found.unused) or opposite)
         if not any(is_disruptive(line, self.actions) for line in lines):
             return self._as_read(found)
+        return self._guard_disruption(rule, found, lines)
+
+    def _guard_disruption(self, rule: PhraseRule, found: Interpretation, lines: Sequence[str]) -> Interpretation:
+        """Let a disruptive change through only for a request that is fully understood."""
         action = self.actions[lines[0].split()[0]]
         declared = (*action.keywords, *(word for one in action.subcommands for word in one.keywords))
         keywords = {word + plural for one in declared for word in split_words(one) for plural in ("", "s")}
@@ -324,6 +349,12 @@ class _Matcher:
         unused = found.unused or (truncate(self.reading.text, 60),)
         note = _NOT_UNDERSTOOD.format(words=", ".join(unused))
         return Interpretation(read, note=note, unused=found.unused, is_description=True)
+
+    def _refuse_opposite(self, rule: PhraseRule, opposite: str) -> Interpretation:
+        if not Sentence(self.reading).has_order:
+            return self._describe()
+        note = _NOT_UNDERSTOOD.format(words=opposite)
+        return Interpretation(self._lines((rule.read,))[:1], note=note, is_description=True)
 
     @property
     def _asks_whether(self) -> bool:
@@ -418,7 +449,8 @@ class _Matcher:
         """Answer with a dry run. The read may stand in for a refused one only if it keeps the time and the nodes."""
         is_exact = " --at " not in "".join(dry_runs) and "," not in "".join(dry_runs) and not self.reading.exception
         answers = (*dry_runs[:1], *(reads if is_exact or not dry_runs else ()))
-        return self._with_unused(Interpretation(answers, tuple(dry_runs[1:])), rule, dry_runs or reads)
+        meaning = self._with_unused(Interpretation(answers, tuple(dry_runs[1:])), rule, dry_runs or reads)
+        return replace(meaning, asks_whether=self.reading.has("whatif") or bool(dry_runs))
 
     @property
     def _time(self) -> str:
@@ -438,7 +470,7 @@ class _Matcher:
         words = [one for one in find_unused(reading, rule, lines) if one not in reading.exception]
         unused = tuple(filter(None, (*words, exception, time, options)))
         is_later = bool(time or (unused and any(map(is_verb, reading.words))))
-        return replace(found, unused=unused, is_later=is_later)
+        return replace(found, unused=unused, is_later=is_later, limits=find_limits(reading, rule, lines))
 
     def _with_exception(self, line: str) -> str:
         """Apply `except pve03` or `without rebooting`. Raise `UserError` rather than include what was left out."""
@@ -487,7 +519,16 @@ class _Matcher:
 
     def _fill(self, template: str) -> Iterator[str]:
         """Yield the line once for each node or guest that the phrase names."""
-        values = self.reading.values
+        pairs = pair_targets(self.reading) if "TARGET" in template else []
+        if len(pairs) < 2:
+            yield from self._fill_with(template, self.reading.values)
+            return
+        others = {name: values for name, values in self.reading.values.items() if name != "TARGET"}
+        for guests, target in pairs:
+            targets = {"TARGET": [target]} if target else {}
+            yield from self._fill_with(template, {**others, "GUEST": [",".join(guests)], **targets})
+
+    def _fill_with(self, template: str, values: Mapping[str, list[str]]) -> Iterator[str]:
         template = _OPTIONAL.sub(
             lambda part: f" {part[1]}" if values.keys() >= set(_PLACEHOLDER.findall(part[1])) else "", template
         )

@@ -9,7 +9,8 @@ from dataclasses import dataclass, field, replace
 from bot.cluster.host._cluster_units import STARTABLE
 from bot.commands.aliases import fold
 from bot.commands.phrases._free_names import FreeName, find_snapshot, find_storage
-from bot.commands.phrases.lexicon import concepts_of, concepts_of_typo, is_verb, split_parts, split_words
+from bot.commands.phrases._word_names import may_name_guest
+from bot.commands.phrases.lexicon import concepts_of, concepts_of_typo, correct_typo, is_verb, split_parts, split_words
 from bot.commands.phrases.qualifiers import split_qualifiers, time_values
 from bot.commands.phrases.vocabulary import TOPICS, VERBS
 from bot.commands.resolver import KnownNames
@@ -22,7 +23,7 @@ GuestNames = Callable[[ClusterName | None], Collection[str] | None]
 """Return the names of a cluster's guests, or None if they cannot be read."""
 
 _CLAUSE_END = re.compile(r"(?:[,.!:]| -) +(?=\S)| (?=(?:because|due to|car|parce|[aà] cause) )")
-_CONJUNCTION = re.compile(r"(?<=\d) (?:and then|and|then|et puis|et|puis) (?=(\S+))", re.IGNORECASE)
+_CONJUNCTION = re.compile(r"(\S+) (?:and then|and|then|et puis|et|puis) (?=(\S+))", re.IGNORECASE)
 _DROPS_NODE = re.compile(r"(?:please )?(?:skip|exclude|exclu\w*|saute\w*) ")
 _PRONOUNS = frozenset({"it", "its", "them", "ses"})
 _VMID = re.compile(r"(?:(vm|ct|lxc|vmid)[-:]?)?([1-9][0-9]{2,8})")
@@ -48,7 +49,6 @@ _PERIODS = {
     **dict.fromkeys(("this morning", "ce matin"), "today"),
 }
 _MAX_EXPRESSION = 5
-_BEFORE_GUEST = frozenset({"guest", "restart", "start", "stop", "snapshot", "rollback"})
 # After one of these, `back up` is not about backups.
 _BEFORE_BACK_UP = frozenset(
     ["NODE", "GUEST", "is", "are", "came", "its", "it", "them", "all", "everything", "cluster", "nodes", "vms"]
@@ -66,11 +66,16 @@ _STORAGE = re.compile(r"local(?:-[a-z0-9]+)?|[a-z0-9]+-(?:lvm|zfs|nfs|thin|pool)
 
 @dataclass(frozen=True)
 class Term:
-    """A word or expression that is not filler, with its concepts or the value that it gives. Unknown words have none."""
+    """A word or expression that is not filler, with its concepts or the value that it gives. Unknown words have none.
+
+    Attributes:
+        is_guess: Whether the concepts are those of a word that only looks alike, as `fire` does to `fibre`.
+    """
 
     words: tuple[str, ...]
     concepts: frozenset[str] = frozenset()
     value: str = ""
+    is_guess: bool = False
 
 
 @dataclass
@@ -135,6 +140,17 @@ def _add_name(reading: Reading, placeholder: str, free_name: FreeName, text: str
     reading.terms.append(Term(tuple(words), value=free_name.name))
     reading.values[placeholder] = [free_name.name]
     reading.text = text
+    if _is_for_some_guests(reading, free_name.name):
+        reading.concepts.add("MIXED")
+
+
+def _is_for_some_guests(reading: Reading, name: str) -> bool:
+    """Recognize `back up wiki to pbs and db to nas`, where the name does not apply to every guest."""
+    guests = {guest.lower() for guest in reading.values.get("GUEST", ())}
+    words = [vmid[2] if (vmid := _VMID.fullmatch(word)) else word for word in split_words(reading.text)]
+    places = [at for at, word in enumerate(words) if word in guests]
+    between = words[min(places) : max(places)] if len(guests) > 1 and places else []
+    return name.lower() in between or any(word not in guests and concepts_of(word) is None for word in between)
 
 
 def _is_precaution(reading: Reading, time: str) -> bool:
@@ -149,7 +165,11 @@ def _read_qualified(text: str, cluster: ClusterName | None, known: KnownNames, g
     def is_name(word: str) -> bool:
         if known.is_node(word) or known.cluster(word):
             return True
-        return _may_be_guest([word], 0) and word in map(str.lower, guest_names(cluster) or ())
+        return (
+            bool(_NAME.fullmatch(word))
+            and concepts_of(word) is None
+            and word in map(str.lower, guest_names(cluster) or ())
+        )
 
     found = split_qualifiers(text, is_name)
     reading = _read_order(found.rest, known, guest_names)
@@ -177,7 +197,8 @@ def _read_qualified(text: str, cluster: ClusterName | None, known: KnownNames, g
 
 def _read_order(text: str, known: KnownNames, guest_names: GuestNames) -> Reading:
     """Read the clause that gives the order. In `pve04 is dead, remove it`, the rest only says what "it" is."""
-    whole, clauses = _read(text, known, guest_names), _split_clauses(text)
+    whole = _read(text, known, guest_names)
+    clauses = _split_clauses(text, {name.lower() for kind in ("GUEST", "NODE") for name in whole.values.get(kind, ())})
     orders = [_read(clause, known, guest_names) for clause in clauses if _starts_with_verb(clause)]
     if len(clauses) < 2 or not orders:
         return whole
@@ -192,11 +213,18 @@ def _read_order(text: str, known: KnownNames, guest_names: GuestNames) -> Readin
     return whole
 
 
-def _split_clauses(text: str) -> list[str]:
+def _split_clauses(text: str, names: Collection[str]) -> list[str]:
     """Split at punctuation and before a second order, but not within a list such as `pve01, pve02 and pve03`."""
+
+    def end_order(conjunction: re.Match[str]) -> str:
+        has_target = any(word[-1].isdecimal() or word in names for word in split_words(text[: conjunction.end(1)]))
+        following = fold(conjunction[2])
+        is_new_order = has_target and is_verb(following) and following not in names
+        return f"{conjunction[1]}, " if is_new_order else conjunction[0]
+
     clauses: list[str] = []
-    for clause in _CLAUSE_END.split(_CONJUNCTION.sub(lambda end: ", " if is_verb(fold(end[1])) else end[0], text)):
-        if clauses and not any(map(concepts_of, split_words(clause))):
+    for clause in _CLAUSE_END.split(_CONJUNCTION.sub(end_order, text)):
+        if clauses and not any(concepts_of(word) for word in split_words(clause) if word not in names):
             clauses[-1] += f" {clause}"
         else:
             clauses.append(clause)
@@ -328,21 +356,25 @@ def _may_be_guest(words: Sequence[str], at: int) -> bool:
     word = words[at]
     if not _NAME.fullmatch(word):
         return False
-    concepts, before = concepts_of(word), concepts_of(words[at - 1]) or () if at else ()
-    is_object = at == len(words) - 1 and not _BEFORE_GUEST.isdisjoint(before)
-    return concepts is None or (is_object and bool(concepts))
+    return concepts_of(word) is None or may_name_guest(words, at)
 
 
 def _mark_guests(words: list[str], reading: Reading, names: Collection[str] | None) -> list[str]:
     by_word = {name.lower(): name for name in names or ()}
+    for owner in re.findall(r"([\w.-]+)['’]s\b", reading.text.lower()):  # `split_words` drops the apostrophe
+        by_word |= {f"{owner}s": by_word[owner]} if owner in by_word else {}
     marked = list(words)
-    for at, word in enumerate(words):
+    # Unknown words first, then from the end: in `backup proxy`, the first word is the verb.
+    for at in sorted(range(len(words)), key=lambda at: (concepts_of(words[at]) is not None, -at)):
+        word = words[at]
         looks_like_name = names is None and concepts_of(word) is None and word[-1].isdecimal()
         looks_like_name &= _TOWARDS.isdisjoint(words[at - 1 : at])
-        if _may_be_guest(words, at) and (word in by_word or looks_like_name):
+        if (word in by_word or looks_like_name) and _may_be_guest(marked, at):
+            marked[at] = "GUEST"
+    for word, mark in zip(words, marked, strict=True):
+        if mark != word:
             reading.add("GUEST", by_word.get(word, word))
             reading.terms.append(Term(tuple(split_parts(word)), value=by_word.get(word, word)))
-            marked[at] = "GUEST"
     return marked
 
 
@@ -364,7 +396,8 @@ def _add_concepts(words: list[str], values: list[str], reading: Reading) -> None
             reading.concepts |= concepts
             awaits_object |= not VERBS.keys().isdisjoint(concepts)
         if not words[at].isupper() and concepts != frozenset():
-            reading.terms.append(Term(tuple(words[at : at + length]), concepts or frozenset()))
+            is_guess = length == 1 and bool(concepts) and not concepts_of(words[at]) and not correct_typo(words[at])
+            reading.terms.append(Term(tuple(words[at : at + length]), concepts or frozenset(), is_guess=is_guess))
         at += length
     _add_split_verbs(words, reading)
 
@@ -373,7 +406,11 @@ def _add_split_verbs(words: list[str], reading: Reading) -> None:
     """Find verbs whose object comes between their parts: `turn 101 off`, `mets pve02 à jour`."""
     text = " ".join(words)
     for pattern, concept in (
-        (r"\b(turn|switch|power) .+ off\b|\b(take|bring) .+ (down|offline)\b", "stop"),
+        (r"\boff (and|then) (then |back )*on\b", "restart"),
+        (
+            r"\b(turn|switch|power) .+ off\b(?! (and|then) (then |back )*on\b)|\b(take|bring) .+ (down|offline)\b",
+            "stop",
+        ),
         (r"\b(turn|switch|power) .+ on( again| please| pls)?$|\b(bring|spin|fire|power) .+ up\b", "start"),
         (r"\b(turn|switch|power) (.+ )?back on\b|\b(mettre|mets|mettez|remettre|remets) (.+ )?sous tension\b", "start"),
         (r"\b(mettre|mets|mettez) (.+ )?hors tension\b", "stop"),
@@ -397,7 +434,7 @@ def _add_split_verbs(words: list[str], reading: Reading) -> None:
         (r"\b(mettre|mets|met|mettez) .+ a jour\b", "update"),
         (r"\b(get|take) .+ off NODE", "drain"),
         (r"\bdid .+ (do|change)\b|\ba fait\b", "history"),
-        (r"^(can|could|should) .+ be\b", "whatif"),
+        (r"^(can|could|should) (.+ be\b|GUEST migrate\b)", "whatif"),
         # Filler elsewhere: `schedule` and `planifie` also open an order.
         (r"\b(the|s|show|update|reboot|maintenance) schedule\b|^schedule$|\bau programme\b", "scheduled"),
         (r"\b(est|il|de|rien|redemarrage|reboot|deploiement) (planifie|programme)\b", "scheduled"),
@@ -414,6 +451,14 @@ def _add_split_verbs(words: list[str], reading: Reading) -> None:
         (rf"{_TAKE_A}(snapshot|snap|instantane|cliche)\b|\b(snapshot|snap) {_A_GUEST}", "take_snapshot"),
         (rf"{_TAKE_A}(backup|vzdump|sauvegarde)\b|\bback {_A_GUEST} up\b", "take_backup"),
         (rf"(?<!last )\b(back up|backup|vzdump|sauvegarde|sauvegarder|sauvegardez) {_A_GUEST}", "take_backup"),
+        (
+            (
+                r"\b(this|that|the|my|cette|ce|cet|la|le|ma|mon) (vm|ct|guest|container|conteneur|machine)\b"
+                r"(?! (list|with|that|which|qui|avec|la plus|le plus))"
+            ),
+            "ONE_GUEST",
+        ),
+        (r"\b(it|this|that)( down| off)?$|^qui l a ", "PRONOUN"),
         (r"^comment (?!va|vont|se|ca|est|sont)", "howto"),
     ):
         if re.search(pattern, text):

@@ -85,6 +85,15 @@ _ONLY_GUESTS = Text("Only a guest can be rolled back, to one of its snapshots.")
 _ROLL_BACK_TO = Text("To roll back, name one of the guest's snapshots: /pve-cluster guest rollback GUEST SNAPSHOT")
 _DELETE_WHICH = Text("To delete a snapshot, name it: /pve-cluster guest delsnapshot GUEST SNAPSHOT")
 
+_NAME_THE_GUEST = Text("Which guest? Ask again with its name or VMID.")
+_ONE_AT_A_TIME = Text(
+    "No change is offered, because it is not clear which target goes with which name. Give one order for each."
+)
+_WHICH_WAY = Text(
+    "No change is offered, because it is not clear which way the guests should move. Name them, or use "
+    "/pve-cluster evacuate NODE to empty a node, or /pve-cluster return NODE to bring its guests back."
+)
+
 _ALTER = "create|add|remove|edit|reset"
 _GUEST = "guest|GUEST"
 _NOT_A_PART = (
@@ -107,7 +116,8 @@ _EXPORT = "audit export [node:NODE] [since:SINCE] [until:UNTIL]"
 _SCHEDULED = "scheduled !backup !replication !cert !cancel !deny !stop !approve !howto !whatif !why !problem !who !ID"
 # What `overview` does not show, or shows less well than the topic's own command.
 _NOT_IN_OVERVIEW = (
-    "!NODE !GUEST !cert !ceph !ha !link !log !replication !qdevice !corosync !version !history !audit !who !request"
+    "!NODE !GUEST !cert !ceph !ha !link !log !replication !qdevice !corosync !version !history !audit !who !request "
+    "!maintenance !snooze !ack !impact !snapshot !clock !host_fault !sensor !smart !scrub"
 )
 
 # Apply however the phrase is worded.
@@ -120,9 +130,9 @@ ALWAYS = (
     _unsupported("firewall !link !corosync", NO_FIREWALL),
     _unsupported("hardware !updates", NO_HARDWARE),
     _unsupported(f"bmc restart|start|stop|power_cycle|update|install|{_ALTER} !via_bmc !power_state", NO_HARDWARE),
-    _unsupported(f"restore !snapshot {_NOT_QUORUM} !maintenance !NODE", NO_RESTORE, "backups [GUEST]"),
+    _unsupported(f"restore !snapshot !restorable {_NOT_QUORUM} !maintenance !NODE", NO_RESTORE, "backups [GUEST]"),
     _unsupported("restore guest|GUEST !snapshot", NO_RESTORE, "backups [GUEST]"),
-    _unsupported("restore|rollback backup !SNAPSHOT", NO_RESTORE, "backups [GUEST]"),
+    _unsupported("restore|rollback backup !SNAPSHOT !restorable", NO_RESTORE, "backups [GUEST]"),
     _unsupported(f"rollback !GUEST !guest !snapshot {_NOT_QUORUM} !problem !past", _ONLY_GUESTS, "help guest"),
     _unsupported("hostname !guest !GUEST", CHECK_HOSTNAME, "diagnose join [NODE]"),
     PhraseRule("audit verify", "audit verify"),
@@ -144,6 +154,11 @@ ALWAYS = (
 
 # Apply to orders, and to questions about whether or how to do something.
 CHANGES = (
+    _change("UNDO snooze !ha", "snooze end NODES", "snooze end GUEST"),
+    _change("UNDO ack", "ack end NODE", "ack end GUEST"),
+    PhraseRule("UNDO snooze !ha", "snooze"),
+    PhraseRule("UNDO ack", "ack"),
+    _change("UNDO ha disarm|snooze !GUEST", "ha arm", read="ha"),
     _change("snooze cluster|CLUSTER !NODE !GUEST !ha !unsnooze", "snooze all [--duration DURATION]"),
     _change("unsnooze", "snooze end NODES", "snooze end GUEST"),
     _change("snooze !ha !unsnooze", "snooze NODES [--duration DURATION]", "snooze GUEST [--duration DURATION]"),
@@ -160,6 +175,8 @@ CHANGES = (
     _change("cancel ID", "requests cancel ID", "requests stop ID"),
     _unsupported("cancel|deny !maintenance !backup !task", WHICH_REQUEST, "requests"),
     _unsupported("stop request|update|updates|migrate|drain|restart", WHICH_REQUEST, "requests"),
+    _unsupported("UNDO !maintenance !backup !task", WHICH_REQUEST, "requests"),
+    _unsupported("MIXED", _ONE_AT_A_TIME, "guests"),
     _change("export audit|history|log", _EXPORT),
     _change("rollback SNAPSHOT GUEST rollback|snapshot", "guest rollback GUEST SNAPSHOT", read="guests GUEST"),
     _change("restore snapshot SNAPSHOT GUEST", "guest rollback GUEST SNAPSHOT", read="guests GUEST"),
@@ -169,9 +186,19 @@ CHANGES = (
     _change(f"take_snapshot memory GUEST {_ONLY_A_COPY}", "guest snapshot GUEST [SNAPSHOT] --ram", read="guests GUEST"),
     _change(f"take_snapshot GUEST {_ONLY_A_COPY}", "guest snapshot GUEST [SNAPSHOT]", read="guests GUEST"),
     _change(f"take_snapshot {_ONLY_A_COPY} !NODE !storage !ceph", "guest snapshot", read="help guest"),
-    _change("maintenance leave|stop|remove|return|cancel|down|back", "maintenance leave [NODE]", read="maintenance"),
+    _change("maintenance LEAVING !ENTERING", "maintenance leave [NODE]", read="maintenance"),
+    _change(
+        "maintenance ENTERING leave|remove|return|back|down|drain|run !LEAVING !progress",
+        "maintenance enter [NODE]",
+        read="maintenance",
+    ),
+    _change(
+        "maintenance leave|stop|remove|return|cancel|down|back !ENTERING",
+        "maintenance leave [NODE]",
+        read="maintenance",
+    ),
     _change("maintenance enter|start|edit|install|run|drain", "maintenance enter [NODE]", read="maintenance"),
-    _change("maintenance NODE", "maintenance enter NODE", read="maintenance"),
+    _change("maintenance NODE !stop !restart !update", "maintenance enter NODE", read="maintenance"),
     _change("qdevice remove", "qdevice remove", read="qdevice"),
     _change("qdevice restore|rollback", "qdevice restore", read="qdevice"),
     _change("qdevice add|install|create", "qdevice setup [IP]", read="qdevice"),
@@ -233,6 +260,9 @@ CHANGES = (
         "recover SOURCE --to OTHER --disable-replication",
         read="impact SOURCE",
     ),
+    _change("recover SOURCE OTHER !GUEST", "recover SOURCE --to OTHER --disable-replication", read="impact SOURCE"),
+    _unsupported("recover|migrate TO_NODE guest|all !GUEST !back !elsewhere !dead_node", _WHICH_WAY, "guests"),
+    _unsupported("return|back FROM_NODE !GUEST", _WHICH_WAY, "guests"),
     _change("recover NODE", "recover NODE --disable-replication", read="impact NODE"),
     _change("recover guest|node|down !GUEST", "recover", read="impact"),
     _change(
@@ -293,6 +323,23 @@ CHANGES = (
 READS = (
     PhraseRule("ID", "requests ID"),
     PhraseRule(f"fleet {_NOT_IN_OVERVIEW}", "overview"),
+    _unsupported("ONE_GUEST !GUEST !NODE !consumes !howto", _NAME_THE_GUEST, "guests"),
+    _unsupported(
+        "who switched|start|stop|restart|migrate !GUEST !NODE !guest !node !cluster !CLUSTER UNKNOWN|PRONOUN",
+        _NAME_THE_GUEST,
+        "guests",
+    ),
+    PhraseRule(
+        f"who switched|start|stop|migrate guest !GUEST {_NOT_OF_A_PART}",
+        "history what:guest [node:NODE] [since:SINCE] [until:UNTIL]",
+    ),
+    PhraseRule("clock !GUEST !log !daemon", "nodes [NODE]"),
+    PhraseRule("host_fault|sensor NODE !GUEST !log", "nodes NODE"),
+    PhraseRule("host_fault|sensor !GUEST !log", "diagnose"),
+    PhraseRule("drive|kernel error NODE !GUEST !log !smart", "nodes NODE"),
+    PhraseRule("drive|kernel error !GUEST !log !smart !ceph", "diagnose"),
+    PhraseRule("same_version !kernel !ceph !GUEST", "nodes"),
+    PhraseRule("pve_version NODE !kernel !updates !update !ceph !GUEST", "nodes NODE"),
     PhraseRule("snapshot|rollback GUEST problem|why !config_lock", "tasks GUEST"),
     PhraseRule("snapshot|rollback|rolled_back GUEST !config_lock !history !task", "guests GUEST"),
     PhraseRule("snapshot|rollback howto", "help guest"),
@@ -310,7 +357,7 @@ READS = (
     PhraseRule("snooze|unsnooze", "snooze"),
     PhraseRule("ack", "ack"),
     PhraseRule("config_lock backup|snapshot|migrate", "guests [GUEST] [--node NODE]"),
-    PhraseRule(f"who {_GUEST_EVENTS} GUEST {_NOT_OF_A_PART}", _GUEST_HISTORY),
+    PhraseRule(f"who|when {_GUEST_EVENTS} GUEST {_NOT_OF_A_PART}", _GUEST_HISTORY),
     PhraseRule(
         f"who switched|power_state|power_cycle|power_cut|mains|fence|stop|start|reset NODE {_ONLY_POWER}",
         _POWER_HISTORY,
@@ -355,6 +402,7 @@ READS = (
     PhraseRule("migrate GUEST", "tasks GUEST"),
     PhraseRule("migrate|drain", "tasks [GUEST] [--node NODE]"),
     PhraseRule("maintenance", "maintenance"),
+    PhraseRule("ha GUEST !problem !why !down", "guests GUEST"),
     PhraseRule("ha", "ha"),
     PhraseRule("log GUEST", "tasks GUEST"),
     PhraseRule("log corosync|quorum|link|cluster !DAEMON", "corosync log [NODE]"),
@@ -393,6 +441,7 @@ READS = (
     PhraseRule("wizard", offers=("wizard",)),
     PhraseRule("help", "help"),
     PhraseRule("SINCE past", "history [GUEST] since:SINCE [until:UNTIL]"),
+    PhraseRule("everything !cluster !mains", "overview"),
     PhraseRule("status|down|cluster|CLUSTER|mains", "status"),
     PhraseRule("where !UNKNOWN", "guests"),
     PhraseRule("ask|all|verify !UNKNOWN", "status"),

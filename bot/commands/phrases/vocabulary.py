@@ -12,12 +12,12 @@ from collections.abc import Mapping
 VERBS: Mapping[str, str] = {
     "restart": "restart* reboot* bounce kick cycle power_cycle recycle redemarr* relanc* reamorc*",
     "start": "wake_on_lan start boot boot_up bring_up spin_up fire_up power_on power_up poweron turn_on switch_on wake launch "
-    "demarrer demarre demarrez allum* rallum* lancer lance",
+    "demarrer demarre demarrez demarrage allum* rallum* lancer lance",
     "stop": "stop shutdown shut shut_down shutting_down halt poweroff power_off power_down turn_off switch_off kill "
-    "take_down bring_down arreter arrete arretez arret eteindre eteins eteignez couper coupe stopper stoppe tuer tuez "
+    "shutting take_down bring_down arreter arrete arretez arret eteindre eteins eteignez couper coupe stopper stoppe tuer tuez "
     "tue_la tue_le",
     "migrate": "migrat* live_migrate move moving moved relocate send migrer migre migrez deplac* bouge* bascul* transfer*",
-    "drain": "drain* evacu* empty vacate migrateall clear_out vider vide videz liberer",
+    "drain": "out_of_service hors_service drain* evacu* empty vacate migrateall clear_out vider vide videz liberer",
     "update": "update updated updating upgrade upgraded upgrading patch patched patching patcher patche dist_upgrade "
     "full_upgrade pveupgrade mettre_a_jour mets_a_jour met_a_jour mettez_a_jour mis_a_jour upgrader updater",
     "install": "install apply setup set_up deploy configure installer installe appliqu* configurer",
@@ -40,7 +40,7 @@ VERBS: Mapping[str, str] = {
     "edit": "more_ram more_memory more_cpu more_core plus_de_ram edit change set resize grow expand extend increase raise lower bump decrease modify rename attach tune "
     "modifi* editer changer agrandi* augment* redimensionn* renomm* regler",
     "enter": "enter enable put begin place activate entrer activer active mettre mets met passer passe",
-    "leave": "leave exit disable end finish done out out_of deactivate quitter sortir sors sort fin terminer "
+    "leave": "leave exit lift disable end finish done out out_of deactivate quitter sortir sors sort fin terminer "
     "desactiv* enleve*",
     "return": "return bring_back put_back back_in_service back_into_service in_service undrain uncordon rapatri* "
     "en_service ramen* remettre remets",
@@ -50,14 +50,14 @@ VERBS: Mapping[str, str] = {
     "retour_arriere",
     "repair": "repair fix resume dpkg_configure repar* corrig*",
     "disarm": "disarm* pause suspend freeze desarm* suspendre geler",
-    "arm": "arm rearm* resume unfreeze armer",
+    "arm": "arm rearm* resume unpause unfreeze armer",
     "cancel": "cancel* abort withdraw undo never_mind nevermind annul* abandon*",
     "deny": "deny reject decline refuser refuse rejet*",
     "approve": "approve lgtm sign_off approuver approuve valider valide",
     "ack": "ack acked acknowledg* on_it im_on_it looking_into acquitt* je_m_en_occupe je_prends pris_en_compte",
-    "snooze": "snooz* mute muted silenced silence quiet shut_up hush ignore suppress stop_alerting stop_spamming sourdine taire "
+    "snooze": "snooz* mute muted muting silenced silencing silence quiet shut_up hush ignore ignoring suppress stop_alerting stop_spamming sourdine taire "
     "silencieux ignorer",
-    "unsnooze": "unsnooze unmute unsilence",
+    "unsnooze": "unsnooze unmute unsilence unignore",
     "test": "test tester teste",
     "export": "export* extract extrais extraire csv download telecharg*",
     "copy": "cp tar copy archive copier",
@@ -66,24 +66,35 @@ VERBS: Mapping[str, str] = {
 }
 # What it is about.
 TOPICS: Mapping[str, str] = {
-    "status": "status state reach reachable health healthy ok okay fine good alive overview summary sitrep dashboard look looking "
-    "doing going up_and_running green vert stat st ping online info information detail describe etat statut sante ca_va va "
+    "status": "rien_a_signaler status state health healthy ok okay fine good alive overview summary sitrep dashboard look looking "
+    "doing going up_and_running green vert stat st online info information detail describe etat statut sante ca_va va "
     "vont resume_du bilan apercu en_ligne roule marche fonctionne operational happy situation how_are how_is hows",
     "problem": "problem issue wrong broken broke error fail* trouble* diagnos* diag debug doctor investigate warning "
     "on_its_own red loop looping boucle outage fire happening going_on matter sick unhealthy degraded slow weird bad critical healthcheck health_check "
     "not_working probleme souci erreur panne echec echou* casse cloche ne_va_pas va_pas marche_pas se_passe anomalie "
     "lent rame depann* avertissement rouge ko",
-    "down": "down dead die died dying offline unreachable crash* gone lost lose losing loss missing stopped off grey "
-    "gray question_mark not_running not_responding unresponsive hung hang* frozen locked_up wedged freezes gele no_ssh no_ping fenced mort meurt hors_ligne hs "
-    "injoignable tomb* perd* perte plant* en_panne froze fige* eteint eteinte arretee repond_pas repond_plus ko",
+    "down": "down dead die died dying offline gone lost lose losing loss missing stopped off grey "
+    "gray question_mark not_running fenced mort meurt hors_ligne hs tomb* perd* perte en_panne eteint eteinte arretee ko",
+    "hung": "unreachable crash* not_responding unresponsive hung hang* frozen locked_up wedged freezes gele no_ssh no_ping "
+    "injoignable plant* froze fige* repond_pas repond_plus",
+    "reach": "reach reachable ping pinging responding responsive respond joignable repond repondent",
+    "error": "error erreur",
+    "outage": "outage blackout coupure",
     "alert": "alert alarm incident notification page paged paging alerte alarme",
     "node": "node every_cluster_node each_cluster_node any_cluster_node which_cluster_node which_node which_host what_node host server member membership hypervisor box noeud hote serveur membre hyperviseur",
-    "load": "uptime usage load cpu ram memory mem free top htop busy utilization utilisation resource charge memoire "
-    "ressource overloaded swap ip address adresse time_sync ntp clock chrony* timedatectl horloge",
+    "load": "usage load cpu ram memory mem free top htop busy utilization utilisation resource charge memoire "
+    "ressource overloaded",
+    "uptime": "uptime how_long combien_de_temps",
+    "swap": "swap swapping",
+    "address": "ip address addresses adresse",
+    "clock": "time_sync time_synced time_in_sync time_drift ntp clock clocks_in_sync clock_sync clocks_synced chrony* "
+    "timedatectl horloge horloges_synchro*",
+    "host_fault": "nic bond bonding lacp carte_reseau ecc mce oom out_of_memory panic oops mdadm mdstat multipath",
+    "sensor": "hardware materiel materielle raid megaraid perc hba sensor capteur overheat* surchauff*",
     "slow": "slow* sluggish lag laggy lagging crawl* overload* busy busiest hog* perf performance bottleneck pressure psi "
     "iowait io io_wait io_delay i_o swapping thrash* under_load lent lente lenteur lentement rame ralenti* surcharg* "
     "pression performant",
-    "compute": "cpu processor ram memory mem swap processeur memoire",
+    "compute": "cpu vcpu core processor ram memory mem processeur coeur memoire",
     "memory": "ram memory mem memoire more_ram more_memory plus_de_ram",
     "spare": "free available spare unused remaining headroom room capacity enough libre dispo disponible capacite assez",
     "fleet": "clusters grappes every_cluster each_cluster any_cluster which_cluster what_cluster other_cluster fleet "
@@ -98,31 +109,48 @@ TOPICS: Mapping[str, str] = {
     "conteneur machine_virtuelle",
     "where": "where which_node which_host what_node what_host locate location find hosted hosting live running runs "
     "whats_on what_is_on ou_est ou_sont ou_se ou_tourne quel_noeud tourne tournent trouve* heberg*",
-    "storage": "storage disk space full capacity datastore zfs zpool lvm lvs vgs pvs thin df nfs iscsi cifs pvesm "
-    "lsblk volume filesystem mount mounted room smart smartctl scrub pool stockage disque espace plein pleine sature* "
-    "capacite de_place de_la_place la_place",
+    "storage": "storage datastore zfs zpool lvm thin nfs iscsi cifs pvesm filesystem mount mounted stockage",
+    "space": "space full capacity df room out_of_space out_of_disk espace plein pleine sature* capacite de_place "
+    "de_la_place la_place",
+    "size": "size big large taille",
+    "pool": "pool",
+    "drive": "disk drive hard_drive ssd nvme hdd disque disque_dur",
+    "smart": "smart smartctl smartd s_m_a_r_t wear wearout wear_level worn sector bad_sector reallocated usure secteur",
+    "scrub": "scrub scrubbed scrubbing resilver*",
+    "volume": "volume lvs vgs pvs lsblk partition",
     "ceph": "slow_ops ceph osd pg mon mgr mds rbd rados cephfs pveceph noout placement_group rebalanc* backfill*",
-    "backup": "backup backed backed_up back_up vzdump pbs dump proxmox_backup_client unprotected sauvegard* "
-    "restore_point",
-    "replication": "replica* repl pvesr sync synced zsync repliq* synchro* rpo",
+    "backup": "backup backed backed_up back_up vzdump dump proxmox_backup_client unprotected sauvegard* restore_point",
+    "backup_server": "pbs backup_server serveur_de_sauvegarde",
+    "restorable": "restorable restaurable verified verification verifiee",
+    "next_backup": "next_backup backup_schedule prochaine_sauvegarde",
+    "replication": "replica* repl pvesr sync synced repliq* synchro* rpo",
+    "zsync": "zsync",
     "task": "task job tache upid",
-    "updates": "package_list needrestart updates upgrades patches package upgradable upgradeable outdated out_of_date up_to_date apt apt_get "
-    "dpkg cve security repo repository mise_a_jour mises_a_jour maj a_jour paquet correctif securite depot pveupdate "
+    "updates": "package_list updates upgrades patches package upgradable upgradeable outdated out_of_date up_to_date apt apt_get "
+    "dpkg repo repository mise_a_jour mises_a_jour maj a_jour paquet correctif depot pveupdate "
     "apt_update apt_get_update",
-    "version": "version pveversion kernel uname release noyau",
+    "security": "security secure securite securise",
+    "cve": "cve vuln* faille",
+    "needrestart": "needrestart",
+    "version": "version",
+    "pve_version": "version pveversion release",
+    "same_version": "same_version versions_match meme_version",
+    "kernel": "kernel kernel_version uname noyau version_du_noyau",
     "cert": "cert certificate ssl tls x509 expir* openssl https certif* updatecerts",
     "acme": "acme letsencrypt lets_encrypt",
     "ca": "root_ca cluster_ca the_ca autorite",
-    "ha": "ha high_availability ha_manager crm lrm watchdog fencing haute_dispo* pve_ha_lrm pve_ha_crm master",
-    "quorum": "quorum quorate inquorate vote split_brain splitbrain read_only readonly quorumtool lecture_seule",
+    "ha": "ha armed high_availability ha_manager crm lrm watchdog fencing haute_dispo* pve_ha_lrm pve_ha_crm master",
+    "quorum": "quorum quorate inquorate vote split_brain splitbrain quorumtool",
+    "read_only": "read_only readonly lecture_seule",
     "expected": "expected attendu",
     "qdevice": "qdevice qdev qnetd q_device witness tiebreaker tie_breaker arbiter arbitre temoin corosync_qdevice",
     "corosync": "corosync totem token cmapctl",
-    "link": "link ring ring0 ring1 link0 link1 knet network networking latency mtu flap* packet connectivity cfgtool "
-    "nic lien anneau reseau latence",
+    "link": "link ring ring0 ring1 link0 link1 knet network networking latency mtu flap* connectivity cfgtool "
+    "lien anneau reseau latence",
+    "traffic": "packet packet_loss bandwidth throughput traffic trafic bande_passante debit perte_de_paquet",
     "dmesg": "dmesg",
     "log": "log journal journalctl journaux syslog dmesg tail",
-    "config": "config conf configuration setting parametre",
+    "config": "config conf configuration setting parametre onboot autostart start_at_boot start_on_boot",
     "pmxcfs": "pmxcfs etc_pve config_db cluster_config cluster_configuration config_du_cluster",
     "maintenance": "maintenance maint cordon node_maintenance",
     "daemon": "daemon service systemctl demon chrony chronyd",
@@ -136,7 +164,7 @@ TOPICS: Mapping[str, str] = {
     "happens_if would_happen what_breaks se_passe_t_il_si se_passe_si et_si surviv* risk risque",
     "help": "help command usage manual doc documentation what_can_you_do what_can_i_do what_do_you_do who_are_you "
     "hello hi hey menu option aide commande bonjour salut sais_tu_faire peux_tu_faire tu_sais_faire",
-    "mains": "power electricity blackout courant electricite coupure",
+    "mains": "power electricity blackout courant electricite coupure power_supply psu ups onduleur",
     "postpone": "postpon* reschedul* defer push_back put_off reporte reporter reportez repouss* decal* replanifi*",
     "rollout": "rollout deploiement",
     "lock": "lock locked stuck verrou* bloque* coince*",
@@ -151,7 +179,10 @@ TOPICS: Mapping[str, str] = {
     "wizard": "wizard assistant",
     "picture": "picture diagram topology map graph draw schema topologie dessin",
     "graph": "graph chart plot graphe graphique courbe",
-    "consumes": "eat eating consum* hog* busy busiest top hungry consomm* bouffe* mange* gourmand* utilise*",
+    "consumes": "eat eating consum* hog* busy busiest top hungry overload* filling what_is_using whats_using consomm* "
+    "bouffe* mange* gourmand* utilise* surcharg* remplit",
+    "tag": "tag tagged etiquette",
+    "valid": "valid integrity integrite",
     "snapshot": "snapshot snapshotted snap listsnapshot delsnapshot instantane cliche",
     "rolled_back": "rolled_back reverted",
     # Outside the bot's scope.
@@ -163,7 +194,7 @@ TOPICS: Mapping[str, str] = {
 }
 # How it is said.
 MOODS: Mapping[str, str] = {
-    "ask": "qu_est_ce_qui ce_qui migrations progress in_progress en_cours what whats which where wheres why is are isnt arent does any anything anyone show list display view see get "
+    "ask": "what_is_using whats_using how_long combien_de_temps qu_est_ce_qui ce_qui migrations progress in_progress en_cours what whats which where wheres why is are isnt arent does any anything anyone show list display view see get "
     "check tell how_many how_much has have status state needed required available quel quelle quoi ou_est "
     "pourquoi combien est_il est_elle est_ce_que est_ce_qu y_a_t_il il_y_a affich* montr* liste lister voir etat "
     "statut dispo disponible",
@@ -176,6 +207,7 @@ MOODS: Mapping[str, str] = {
     "whatif": "what_would can_i can_we could_i could_we should_i should_we may_i safe safely ok_to okay_to ready possible dry_run "
     "dryrun simulate preview plan what_if if_i if_we happens_if what_happens would_happen puis_je peut_on on_peut "
     "je_peux est_ce_que_je_peux sans_risque simul* si_je si_on si_j et_si se_passe_t_il_si pret prete",
+    "safe": "safe safely ready sans_risque pret prete",
     "howto": "how_do how_to how_can how_would explain syntax help comment_faire comment_on comment_je explique* aide",
     "polite": "please pls plz can_you could_you would_you will_you peux_tu pouvez_vous tu_peux stp svp kindly go_ahead "
     "have_to time_to veuillez s_il_te_plait s_il_vous_plait pourrais_tu pourriez_vous j_aimerais je_dois je_souhaite",
@@ -187,10 +219,24 @@ MOODS: Mapping[str, str] = {
     "in_turn": "one_at_a_time one_by_one un_par_un in_turn rolling un_a_la_fois",
     "condition": "if unless first other only because si seulement autre car parce_que parce_qu",
     "all": "all every_cluster_node everything every everyone whole entire everywhere tout tous toute partout",
+    "everything": "everything tout rien_a_signaler all_good all_ok all_okay all_fine all_green all_well all_is_well all_clear all_systems",
     "least": "least lowest moins",
     "mine": "my mine mes ma mon_dernier",
     "back": "back revenu revenue de_retour retabli*",
     "force": "force forced forcibly forcefully by_force hard kill forcer tuer tuez tue_la tue_le brutalement",
+}
+# Concepts that lead to the report of a broader one. Whether that report answers them is for `_coverage` to say.
+RELATED: Mapping[str, str] = {
+    **dict.fromkeys(("space", "pool", "drive", "smart", "scrub", "volume"), "storage"),
+    **dict.fromkeys(("uptime", "swap", "address", "clock"), "load"),
+    **dict.fromkeys(("security", "cve", "needrestart"), "updates"),
+    **dict.fromkeys(("pve_version", "same_version", "kernel"), "version"),
+    "hung": "down",
+    "reach": "status",
+    "read_only": "quorum",
+    **dict.fromkeys(("next_backup", "backup_server"), "backup"),
+    "zsync": "replication",
+    "traffic": "link",
 }
 # Words that carry no meaning here, and so are neither names nor typos.
 FILLER = (
@@ -199,7 +245,7 @@ FILLER = (
     "still again yet too very really some someone something much many more most how up over than then no yes can "
     "could should would will want wanna like let lets go give got gimme thanks thank quick quickly "
     "schedule planifie planifier programme programmer both standalone gracefully cleanly proprement vite must try alors puis oui peut left used use using mode sudo pve proxmox bot one each per "
-    "damn stupid bloody open next long old latest work working worked seem keep away live_migration "
+    "pull anymore guys between entre wtf toujours vraiment actually damn stupid bloody open next long old latest work working worked seem keep away live_migration "
     "le la les l un une des du de d au aux en sur dans pour par avec sans et ou mais donc ce cet cette ces c ca cela "
     "est sont suis a ai as ont ete il elle ils elles on je j tu nous vous me moi te t se s y n qu que qui comment "
     "son sa ses notre nos votre vers depuis bien plus encore deja actuel* merci veux voudrais faut reste "
