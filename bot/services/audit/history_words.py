@@ -9,7 +9,7 @@ from dataclasses import dataclass
 from bot.commands.audit_filters import FILTER_ALIASES
 from bot.core.i18n import Text, UserError
 from bot.core.names import NodeName
-from bot.core.timeparse import Calendar, TimeRange, fold, parse_time_range
+from bot.core.timeparse import AmbiguousMonthError, Calendar, TimeRange, fold, parse_time_range
 from bot.services.audit.args import Filter
 
 # As in `history of vm 130` and `historique du conteneur 200`.
@@ -71,6 +71,8 @@ def _find_time(words: Sequence[str], known: Collection[str], calendar: Calendar)
             continue
         try:
             return start, end, parse_time_range(" ".join(run), calendar)
+        except AmbiguousMonthError:
+            raise
         except UserError:
             continue
     return None

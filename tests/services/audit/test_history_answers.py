@@ -80,6 +80,12 @@ def test_unknown_name_leads_with_the_close_match(word: str, near: str) -> None:
     assert f"“{near}”?" in answer.headline.render("en")
 
 
+@pytest.mark.parametrize("line", ["Mar", "130 last mar", "since mar", "since:mar"])
+def test_march_or_mardi_is_refused(line: str) -> None:
+    with pytest.raises(UserError, match="March or Tuesday"):
+        search(*line.split())
+
+
 def test_reader_with_a_hidden_cluster_is_offered_no_node() -> None:
     assert not search("pve2", reach=replace(FULL_ACCESS, but=frozenset({"prod"}))).near
 
