@@ -127,10 +127,11 @@ def test_stopped_corosync_is_distinguished_from_missing_node() -> None:
     assert seen.level is Severity.BAD
 
 
-def test_a_host_in_no_cluster_says_so() -> None:
+def test_healthy_standalone_host_is_ok() -> None:
     seen = asked(RecordedNodes("standalone", healthy_reads()))
-    assert (seen.level, seen.data["clustered"]) == (Severity.NOTE, False)
-    assert [found.command for found in seen.findings] == ["wizard"]
+    assert (seen.level, seen.data["clustered"]) == (Severity.GOOD, False)
+    assert seen.headline.render("en") == "pve01 is healthy"
+    assert (seen.findings, seen.brief) == ((), None)
 
 
 def test_no_response_from_any_node_is_unknown() -> None:

@@ -55,7 +55,7 @@ def test_first_cluster_is_default_unless_channel_overrides(demo: Demo, channel: 
 @pytest.mark.parametrize(("line", "channel"), [("status", "C0NEW"), ("status --cluster pve-new", "C0OPS")])
 def test_second_clusters_hosts_start_standalone(demo: Demo, line: str, channel: str) -> None:
     reply = demo.send_command(line, channel=channel)
-    assert "all responding nodes are standalone" in reply
+    assert "OK · new01, new02, new03 are healthy\nStandalone installation" in reply
     assert "pve-new" in reply
 
 
