@@ -23,6 +23,7 @@ def preliminary(report: Report, pending: Sequence[NodeName]) -> Report:
         Severity.UNKNOWN,
         HEADLINE.format(nodes=", ".join(pending)),
         pairs=tuple(pair for pair in report.pairs if not is_undecided(pair[0])),
+        small_pairs=report.small_pairs,
         findings=tuple(
             replace(finding, fix=None, command="")
             for finding in report.findings

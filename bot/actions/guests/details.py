@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 
 from bot.actions.guests._care import describe_addresses, describe_last_backup, describe_snapshots
 from bot.actions.guests._usage import cpu_percent
@@ -35,13 +35,20 @@ def describe_guest(guest: ListedGuest, facts: Facts, *, show_all: bool = False) 
     for detail in care:
         details |= detail.data
     answers = [(detail.label, detail.value) for detail in care]
+    figures, settings = tuple(_describe_figures(guest, needs)), tuple(_describe_settings(guest, needs, jobs))
     return Report(
         Severity.UNKNOWN if guest.state == UNKNOWN and not guest.is_template else Severity.GOOD,
         HEADLINE.format(guest=name_guest(guest), node=guest.node, state=describe_state(guest, facts)),
-        pairs=(*_describe_figures(guest, needs), *answers, *_describe_settings(guest, needs, jobs)),
+        pairs=(*figures, *answers, *settings),
+        small_pairs=(tuple(label for label, _ in figures), _minor_labels(guest, settings)),
         findings=tuple(finding for detail in care for finding in detail.findings),
         data={"guests": [{**guest_to_json(guest, facts), **details}]},
     )
+
+
+def _minor_labels(guest: ListedGuest, settings: Sequence[tuple[Text, Cell]]) -> tuple[Text, ...]:
+    """Keep an HA state in normal type: HA may override what people do with the guest."""
+    return tuple(label for label, _ in settings if label is not HA or guest.ha_state == "")
 
 
 def name_guest(guest: ListedGuest) -> str:

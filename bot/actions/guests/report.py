@@ -75,7 +75,7 @@ def _report_guest(
     details = describe_guest(guest, facts, show_all=args.all)
     graph = () if guest.is_template else (graph_button(details_line(guest, facts)),)
     buttons = (*graph, *change_buttons(guest, everyone, facts, problems))
-    details = replace(details, next=_explain_locks([guest]), buttons=buttons)
+    details = replace(details, next=_explain_locks([guest]), buttons=buttons, findings_first=bool(problems))
     return with_problems(details, (*problems, *details.findings), show_all=args.all)
 
 

@@ -1,5 +1,6 @@
 """A guest's CPU use, addresses, last backup and snapshots, and `guests --sort`."""
 
+import re
 import time
 from concurrent.futures import Future
 from pathlib import Path
@@ -19,6 +20,7 @@ from bot.demo.cluster.model.pve import GuestSnapshot
 from bot.demo.cluster.model.state import Power
 from bot.demo.cluster.simulated import SimulatedCluster, pve_new
 from bot.demo.cluster.workloads import sample_cluster
+from bot.slack.views.small_type import render_pairs
 from tests.actions.guest.test_commands import STANDALONE, EditedNodes, ask
 from tests.actions.listings import recorded
 from tests.support.in_process import run
@@ -60,6 +62,16 @@ def guest(result):
 def shown(result, label):
     value = next(value for name, value in result.report.pairs if name.render("en") == label)
     return value if isinstance(value, str) else value.render("en")
+
+
+def test_slack_shows_each_value_once_with_figures_and_settings_in_small_type():
+    report = ask("guests wiki", SAMPLE).report
+    blocks = render_pairs(report, "en")
+    assert [part.block["type"] for part in blocks] == ["rich_text", "context", "context"]
+    for part, label in zip(blocks, ("IP addresses", "Memory", "Disks"), strict=True):
+        assert f"{label}: " in part.text
+    labels = [label for part in blocks for label in re.findall(r"(?:^|\n| · )([\w ]+): ", part.text)]
+    assert sorted(labels) == sorted(label.render("en") for label, _ in report.pairs)
 
 
 @pytest.mark.parametrize(("name", "address"), [("wiki", "10.20.1.41"), ("dns1", "10.20.1.21")])
