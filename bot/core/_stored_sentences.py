@@ -74,6 +74,9 @@ FENCING_ADVICE = StoredSentence(
     )
 )
 
+# The advice for a node that is off and only needs power.
+POWER_ON_ADVICE = StoredSentence(("To start it: /pve-cluster power on {node}",))
+
 # The headline in a health snapshot of 0.1.0. Later releases store its code.
 STANDALONE = "Not in a cluster: the nodes that answered stand alone"
 

@@ -231,7 +231,7 @@ def _advise_boot(reading: PowerReading, *, offers_recovery: bool) -> tuple[Text,
     elif reading.may_harm:
         step, command = _CHECK_BOOT, f"power status {node}"
     else:
-        step, command = _POWER_ON, f"power on {node}"
+        step, command = START_NODE, f"power on {node}"
     parts = [step, _IF_STAYS_OFF] if offers_recovery else [step]
     return join_texts((part.format(node=node) for part in parts), ". "), command
 
@@ -301,7 +301,7 @@ _EVENTS_UNREAD = Text("The BMC's event log was not read")
 _EVENT = Text("BMC event, {age}: “{message}”")
 _UNDATED = Text("age unknown")
 _BY_BMC = Text("By BMC: {states}")
-_POWER_ON = Text("To start it: {suggestion}").suggest("power on {node}")
+START_NODE = Text("To start it: {suggestion}").suggest("power on {node}")
 _BY_HAND_AND_RETURN = Text("If {node} is off, someone must power it on. Once it has rejoined, run `return {node}`")
 _WAIT_FOR = Text("Keep it off until {node} has rejoined")
 _CHECK_BOOT = Text("Powering it on may overwrite data or split the cluster. Check first: {suggestion}").suggest(

@@ -2,22 +2,24 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Callable, Collection, Iterator, Sequence
 from dataclasses import dataclass, replace
 from enum import IntEnum, auto
 
 from slack_sdk import WebClient
 from slack_sdk.errors import SlackApiError, SlackClientError
 
+from bot.actions.status import STANDALONE
 from bot.cluster.changes._recorded_harm import MAX_JOBS
 from bot.cluster.ha.checks import AWAIT_FENCING
 from bot.cluster.health._open_measures import RECOVERY
 from bot.cluster.health.brief import is_data_risk
 from bot.cluster.health.host.previous_boot import UNCLEAN_RESTART
+from bot.cluster.health.power import START_NODE
 from bot.cluster.impact._outlook import describe_outlook
 from bot.cluster.packages.summaries import abbreviate
 from bot.cluster.pveceph.health import SEE_DETAIL
-from bot.core._stored_sentences import FENCING_ADVICE
+from bot.core._stored_sentences import FENCING_ADVICE, POWER_ON_ADVICE
 from bot.core.action import Finding, Severity
 from bot.core.attachments import NavButton
 from bot.core.bmc import Power
@@ -27,7 +29,7 @@ from bot.services.monitoring._network_alert import is_network_alert
 from bot.services.monitoring._outage_alert import OUTAGE_KINDS, is_outage, topic_of
 from bot.services.monitoring.health_monitor import MessageNotEditableError
 from bot.services.monitoring.incidents import Incident, IncidentEntry, NodeImpact
-from bot.services.monitoring.snapshot import CEPH, MARGIN, OFF, QUORUM
+from bot.services.monitoring.snapshot import CEPH, MARGIN, OFF, QUORUM, HealthIssue
 from bot.services.monitoring.snoozes import ACK, SNOOZE, command_for
 from bot.slack.api.errors import BAD_BLOCKS, PermanentError, classify_error, parse_failure
 from bot.slack.outbound._network_alert import render_network_alert
@@ -188,8 +190,10 @@ def _report_parts(cluster: str, incident: Incident, language: Language) -> list[
     lines = _without_repeats(_ranked(incident))
     impacts = [impact for impact in _dead_nodes(incident) if impact.text]
     states_margin = False
+    headline_level = _finding(lines[0]).level
     if impacts and lines[0].trouble.kind == OFF:
         parts = [_Part(_render_impacts(cluster, impacts, lines[0], language), _Priority.ESSENTIAL)]
+        headline_level = lines[0].trouble.level
         parts += _outlook_parts(impacts, language)
         parts += _impact_parts(impacts, language) if len(impacts) > 1 else []
         if any(map(_only_awaits_ha, lines)):
@@ -202,10 +206,15 @@ def _report_parts(cluster: str, incident: Incident, language: Language) -> list[
     holders = sorted({*incident.newer_disks, *incident.protections})
     parts += _warning_parts(_NEWER_DISKS, holders if incident.over_us is None else (), language)
     parts[1:1] = _recurrence_parts(incident, language)
-    parts += _issue_parts(incident, lines, language)
+    parts += _issue_parts(incident, lines, headline_level, language)
     if not states_margin:
-        parts.append(_Part(block_kit.pairs(((CLUSTER_LABEL, incident.verdict),), language), _Priority.STATE))
+        parts.append(_Part(_render_cluster_state(incident.verdict, language), _Priority.STATE))
     return [*parts, _Part(_render_replacement_note(incident, language), _Priority.HISTORY)]
+
+
+def _render_cluster_state(verdict: Text, language: Language) -> list[Block]:
+    """Render the quorum in small type. A standalone host has none."""
+    return [] if verdict.code == STANDALONE.code else [block_kit.context(verdict.render(language))]
 
 
 def _without_repeats(lines: list[IncidentEntry]) -> list[IncidentEntry]:
@@ -314,6 +323,11 @@ def _snooze_buttons(cluster: str, ongoing: list[IncidentEntry]) -> tuple[NavButt
 
 def _buttons(cluster: str, incident: Incident, ongoing: list[IncidentEntry]) -> tuple[NavButton, ...]:
     """Each runs with the permissions of the user who clicks it."""
+    labels = _label_commands(incident, ongoing)
+    return tuple(NavButton(label, f"{command} --cluster {cluster}") for command, label in labels.items())
+
+
+def _label_commands(incident: Incident, ongoing: list[IncidentEntry]) -> dict[str, Text]:
     dead = _dead_nodes(incident)[:DEAD_NODES_MAX]
     labels = _label_protection(incident)
     labels |= {impact.recover_command: _FENCE.format(node=impact.node) for impact in dead if impact.offers_fence}
@@ -336,7 +350,7 @@ def _buttons(cluster: str, incident: Incident, ongoing: list[IncidentEntry]) -> 
         command = f"impact {dead[0].node}"
         labels[command] = labels.pop(command)
     labels["diagnose"] = DIAGNOSE
-    return tuple(NavButton(label, f"{command} --cluster {cluster}") for command, label in labels.items())
+    return labels
 
 
 def _label_protection(incident: Incident) -> dict[str, Text]:
@@ -356,6 +370,8 @@ def _label_fix(command: str, incident: Incident) -> dict[str, Text]:
             if node in incident.newer_disks and any(impact.node == node for impact in incident.impacts):
                 labels[f"{command} --keep-disks"] = _RETURN_KEEPING_DISKS.format(node=node)
             return labels
+        case ["power", "on", node] if not node.startswith("-"):
+            return {command: _POWER_ON.format(node=node)}
         case ["return", node, "--keep-disks"]:
             return {command: _RETURN_KEEPING_DISKS.format(node=node)}
     return {command: block_kit.COMMAND_LABEL.format(line=command)}
@@ -449,9 +465,22 @@ def _resolved_level(line: IncidentEntry) -> Severity:
     return Severity.GOOD if line.outcome.is_healthy else Severity.NOTE
 
 
-def _issue_parts(incident: Incident, lines: list[IncidentEntry], language: Language) -> Iterator[_Part]:
-    """Yield each issue and its details. The first of each kind of risk to data is essential."""
+def _only_names_button(issue: HealthIssue, buttons: Collection[str]) -> bool:
+    if issue.fix is not None and issue.fix.code == SEE_DETAIL.code:
+        return True
+    is_bare = any(POWER_ON_ADVICE.matches(issue.fix, START_NODE.format(node=node)) for node in issue.subjects)
+    return is_bare and issue.command in buttons
+
+
+def _issue_parts(
+    incident: Incident, lines: list[IncidentEntry], headline_level: Severity, language: Language
+) -> Iterator[_Part]:
+    """Yield each issue and its details. The first of each kind of risk to data is essential.
+
+    An issue names its level only if the headline has not.
+    """
     risks = set()
+    buttons = _label_commands(incident, [*filter(_is_ongoing, _ranked(incident))]) if _is_live(incident) else {}
     for line in lines:
         finding = _finding(line)
         if not _is_ongoing(line):
@@ -468,13 +497,15 @@ def _issue_parts(incident: Incident, lines: list[IncidentEntry], language: Langu
         else:
             priority = _Priority.NEWS if line.power or not line.began_us else _Priority.ISSUE
         is_counted = _is_ongoing(line) or incident.over_us is not None or not is_outage(incident)
-        statement = _Part(block_kit.finding(replace(finding, fix=None), language), priority, is_issue=is_counted)
+        blocks = block_kit.finding(
+            replace(finding, fix=None), language, names_level=finding.level is not headline_level
+        )
+        statement = _Part(blocks, priority, is_issue=is_counted)
         yield statement
         # The advice for a silent node warns of what its power state allows.
         advice_priority = _Priority.ISSUE if line.power else _Priority.ADVICE
         repeats_warning = line.trouble.kind == RECOVERY and line.trouble.subjects[0] in incident.newer_disks
-        only_names_button = finding.fix is not None and finding.fix.code == SEE_DETAIL.code
-        if finding.fix and not (repeats_warning or only_names_button):
+        if finding.fix and not (repeats_warning or _only_names_button(line.trouble, buttons)):
             yield _Part(block_kit.next_steps((finding.fix,), language), advice_priority, detail_of=statement)
         if note := _note(line, language):
             yield _Part(note, _Priority.STATE, detail_of=statement)
@@ -513,6 +544,7 @@ RECOVER = Text("Recover {node}")
 _FENCE = Text("Fence and recover {node}")
 _PROTECT = Text("Protect newer disks")
 _IMPACT_OF_ALL = Text("Impact")
+_POWER_ON = Text("Power on {node}")
 _RETURN = Text("Return {node} to service")
 _RETURN_KEEPING_DISKS = Text("Return {node}, keep its disks")
 _NEWER_DISKS = Text("⚠️ Recovered guests have newer data on {nodes}. A boot or a sync can overwrite it")
@@ -526,7 +558,6 @@ _OPEN_CURRENT = Text("Open the current alert")
 _LEAVE_TO_HA = Text("HA needs 2 to 3 min. Do not start or move HA guests by hand")
 ONGOING = Text("{cluster}: {what}")
 RECOVERED = Text("recovered after {minutes} min")
-CLUSTER_LABEL = Text("Cluster")
 RESOLVED = Text("After {minutes} min: {what}", code="watch.resolved")
 _ENDED = Text("alert ended after {minutes} min")
 _OVER = Text("{cluster}: {what} ({when})")

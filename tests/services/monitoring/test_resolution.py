@@ -49,7 +49,7 @@ def test_ha_alert_says_where_the_service_is_while_its_node_stays_offline(ha, exp
     before = poll(MonitorState(), issue("off pve03"), issue("ha-fence pve03", 130))
     after = poll(before, issue("off pve03"), ha=ha)
     text = message(after)
-    assert f"After 1 min: {expected}\nCluster: has quorum" in text
+    assert f"After 1 min: {expected}\nhas quorum" in text
     assert ("✅" in text, "problem ha-fence" in text) == (is_healthy, False)
     [event] = transition_events("lab", before, after)
     assert (event.detail["resolution"]["en"], event.detail["guests"]) == (expected, [130])

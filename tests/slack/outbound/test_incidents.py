@@ -9,6 +9,7 @@ from unittest.mock import Mock
 import pytest
 from slack_sdk.errors import SlackApiError
 
+from bot.actions.status import STANDALONE
 from bot.core.action import Severity
 from bot.core.i18n import Language, Text, UserError, verbatim
 from bot.demo.slack.kit.lint import lint_blocks
@@ -30,6 +31,17 @@ def incident(lines: int = 1, *, over_us: int | None = None, ts: str = "") -> Inc
     return Incident(
         1, tuple(IncidentEntry(one, 1, over_us) for one in issues), Text("no quorum <!here>", "pas de quorum"), ts
     )
+
+
+def test_alert_says_its_level_once_and_the_quorum_in_small_type() -> None:
+    blocks = render_incident("pve-prod", incident(2), "en")["blocks"]
+    assert (blocks_text(blocks).count("Problem"), blocks_text(blocks).count("⛔")) == (1, 2)
+    assert [blocks_text([block]) for block in blocks if block["type"] == "context"] == ["no quorum <!here>"]
+
+
+def test_alert_of_a_standalone_host_has_no_cluster_state() -> None:
+    blocks = render_incident("pve01", replace(incident(), verdict=STANDALONE), "en")["blocks"]
+    assert [block["type"] for block in blocks if block["type"] != "actions"] == ["header"]
 
 
 def ours(_channel: str) -> None:
