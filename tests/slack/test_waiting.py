@@ -16,6 +16,7 @@ from bot.core.units import MINUTE_US
 from bot.demo.slack.people import Person
 from bot.services.monitoring.incidents import Incident, IncidentEntry
 from bot.services.monitoring.snapshot import HealthIssue
+from bot.slack.outbound import delivery
 from bot.slack.views.request_card import render_card
 from bot.store import SqlSnapshotRepository
 from tests.slack.harness import OPS, SlackHarness
@@ -139,6 +140,15 @@ async def test_open_alert_brings_reminders_forward(slack, cluster, alert_minute,
     assert reminded_at == expected
 
 
+async def test_late_reason_gets_a_message_of_its_own(slack, monkeypatch):
+    monkeypatch.setattr(delivery, "_REVISION_US", -1)
+    async with slack.open():
+        await slack.asks()
+        await slack.told("U0CAROL", "deny")
+        await slack.submits("U0CAROL", {"reason": "not now"})
+    assert ["not now" in message["text"] for message in slack.messages("D0ALICE")] == [False, True]
+
+
 @pytest.mark.parametrize("via", ["button", "command"])
 async def test_denial_reaches_requester_and_history_with_its_reason(slack, via):
     reason = "not now <!channel>"
@@ -150,7 +160,11 @@ async def test_denial_reaches_requester_and_history_with_its_reason(slack, via):
         else:
             await slack.send_command(f'requests deny req1 --reason "{reason}"', "U0CAROL")
         direct = slack.messages("D0ALICE")
+        thread = [message for message in slack.messages() if message.get("thread_ts")]
         await slack.send_command("history")
+    assert len(direct) == 1
+    assert ["Denied by carol: not now" in shown(message) for message in thread] == [True]
+    assert shown(direct[0]).lower().count("denied") == 1
     assert "Denied by carol: not now" in shown(direct[-1])
     assert "not now" in direct[-1]["text"]
     assert "<!channel>" not in direct[-1]["text"]

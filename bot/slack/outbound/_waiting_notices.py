@@ -1,4 +1,4 @@
-"""Messages between a requester and the approvers: reminders, and the reason for a denial."""
+"""Messages between a requester and the approvers: reminders, and who ended a request and why."""
 
 from __future__ import annotations
 
@@ -6,15 +6,16 @@ from collections.abc import Callable, Sequence
 from dataclasses import dataclass, replace
 
 from bot.approvals._waiting import waits_for_others
-from bot.approvals.messages import CARD_LINK_KEY, OutboundMessage
-from bot.approvals.request import Request, Verdict
+from bot.approvals.labels import STATE_ICONS, STATE_LABELS
+from bot.approvals.messages import CARD_LINK_KEY, REVISION_KEY, OutboundMessage
+from bot.approvals.request import Request, State, Verdict
 from bot.core.action import Finding, Json, Severity
 from bot.core.i18n import Language, Text
 from bot.services.requests_command import PERSON
 from bot.slack.views import block_kit
 from bot.slack.views.block_kit import Block
 from bot.slack.views.request_card import REVIEW
-from bot.slack.views.request_summary import request_button
+from bot.slack.views.request_summary import request_button, summarize_outcome
 
 
 @dataclass(frozen=True)
@@ -42,14 +43,27 @@ class WaitingNotices:
         direct = [self._direct_message(user, self._reminder(text, self.language_of(user))) for user in users]
         return (reply, *direct)
 
-    def explain(self) -> tuple[OutboundMessage, ...]:
-        """Send the requester a reason that was given after the denial. A shell user has only the thread."""
+    def report_decision(self) -> tuple[OutboundMessage, ...]:
+        """Tell the thread who denied or cancelled the request and why, and the requester too after a denial.
+
+        The reason usually follows the denial by seconds. Its messages then replace the first ones.
+        """
         request = self.request
         user = request.requester.user
-        notice = Finding(Severity.NOTE, _EXPLAINED.format(words=request.plan.summary, id=request.id, why=request.why))
-        if PERSON.fullmatch(user):
-            return (self._direct_message(user, block_kit.finding(notice, self.language_of(user))),)
-        return (block_kit.build_message(self.thread, block_kit.finding(notice, self.language), self.at_us),)
+        messages = []
+        if request.channel != user or request.state is not State.DENIED:
+            thread = f"{request.channel}#{request.parent_id or request.id}"
+            messages.append(block_kit.build_message(thread, self._decision(self.language), self.at_us))
+        if request.state is State.DENIED and PERSON.fullmatch(user):
+            messages.append(self._direct_message(user, self._decision(self.language_of(user))))
+        subject = f"decision {request.id}"
+        return tuple(replace(message, payload={**message.payload, REVISION_KEY: subject}) for message in messages)
+
+    def _decision(self, language: Language) -> list[Block]:
+        request = self.request
+        why = summarize_outcome(request) or STATE_LABELS[request.state]
+        text = _EXPLAINED.format(words=request.plan.summary, id=request.id, why=why)
+        return block_kit.paragraph(f"{STATE_ICONS[request.state]} {text.render(language)}")
 
     def _reminder(self, text: Text, language: Language) -> list[Block]:
         """Render a reminder. Its button also works for an approver who cannot open the card's channel."""

@@ -129,8 +129,8 @@ class RequestNotices:
         return self._waiting(request).remind(reminder_text, reminder.hangs, is_urgent=reminder.is_urgent)
 
     def explained(self, request: Request) -> tuple[OutboundMessage, ...]:
-        """Tell the requester the reason that was added to a denial."""
-        return self._waiting(request).explain()
+        """Tell the requester and the thread the reason that was added to a denial."""
+        return self._waiting(request).report_decision()
 
     def _waiting(self, request: Request) -> WaitingNotices:
         return WaitingNotices(request, _thread_address(request), self.now_us(), self.language, self._language_of)
@@ -141,12 +141,14 @@ class RequestNotices:
             return ()
         if request.state is not State.INDETERMINATE and _is_reported_by_rollout(request):
             return ()
+        if request.state in {State.DENIED, State.CANCELLED}:
+            return self._waiting(request).report_decision()
         worst = find_worst_finding(request)
         notice = _build_notice(request, worst)
         # If the card is in the requester's direct messages, the report already arrives there.
         is_seen = request.state in {State.SUCCEEDED, State.FAILED} and request.channel == request.requester.user
         is_seen |= request.state is State.SUCCEEDED and _is_card_enough(request, places)
-        persons = _user_ids([request.requester.user]) if request.state is not State.CANCELLED and not is_seen else []
+        persons = _user_ids([request.requester.user]) if not is_seen else []
         if request.state is State.INDETERMINATE:
             persons += _user_ids(places)
         # A completed run posts its own report in the thread.
@@ -276,7 +278,6 @@ def _describe_outcome(request: Request, worst: Finding | None) -> Text:
 LEVELS: Mapping[State, Severity] = {
     State.SUCCEEDED: Severity.GOOD,
     State.RECONCILED: Severity.NOTE,
-    State.CANCELLED: Severity.NOTE,
     State.FAILED: Severity.BAD,
     State.INDETERMINATE: Severity.BAD,
 }
