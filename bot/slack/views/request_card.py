@@ -154,9 +154,8 @@ def _approvers_row(request: Request, names: Text | None) -> tuple[Text, Cell]:
 
 
 def _is_plain_success(request: Request) -> bool:
-    """Return whether a change to guests was verified as OK. Its steps' output then only repeats the outcome."""
-    is_verified = request.result is not None and request.result.level is Severity.GOOD
-    return request.state is State.SUCCEEDED and is_verified and request.plan.action == "guest"
+    """Return whether a change to guests left nothing to warn of. Its steps' output then only repeats the outcome."""
+    return request.state is State.SUCCEEDED and request.result is None and request.plan.action == "guest"
 
 
 def still_needed(request: Request) -> Text | None:

@@ -8,6 +8,7 @@ from bot.approvals.request import Progress, State, StepRun
 from bot.core import overrides
 from bot.core.action import Finding, Severity, blocker
 from bot.core.i18n import verbatim
+from bot.core.run_result import RunResult
 from bot.slack.views.modals import render_request_modal
 from bot.slack.views.request_card import render_card
 from tests.demo.request_cards import blocks_text
@@ -64,6 +65,21 @@ def test_a_finished_card_shows_the_outcome_and_overrides_but_no_prediction(state
         assert (prediction in card_text(pending), prediction in card_text(finished)) == (True, False)
     assert "Outcome: as observed" in card_text(finished)
     assert "too little memory" in card_text(finished)
+
+
+@pytest.mark.parametrize(
+    ("action", "state", "result", "is_shown"),
+    [
+        ("guest", State.SUCCEEDED, None, False),
+        ("guest", State.SUCCEEDED, RunResult(Severity.WARNING), True),
+        ("guest", State.FAILED, None, True),
+        ("run", State.SUCCEEDED, None, True),
+    ],
+)
+def test_only_a_guest_change_without_warnings_omits_its_output(action, state, result, is_shown):
+    steps = (StepRun(0, Progress.DONE, said="task output"),)
+    request = make_request(made=replace(make_plan(), action=action), state=state)
+    assert ("task output" in card_text(replace(request, steps=steps, result=result))) is is_shown
 
 
 def test_a_finished_removal_still_warns_that_the_node_must_stay_off():
