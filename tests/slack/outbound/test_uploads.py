@@ -77,13 +77,24 @@ def signing_slack(local_slack: LocalSlack, engine: Engine, threads: ThreadPoolEx
     return SlackHarness(local_slack, engine, threads, key=f"file:{tmp_path}/audit.key")
 
 
+async def test_export_is_confirmed_from_its_reply(signing: SlackHarness) -> None:
+    record_events(signing, "pve-prod")
+    async with signing.open():
+        await signing.send_command("audit export who:bob")
+        await signing.told("U0ALICE", "form/approve", signing.messages()[-1])
+        await signing.submits("U0ALICE", {})
+        await signing.runs()
+    assert [file["name"].rpartition(".")[2] for file in files(signing, ALICE)] == ["jsonl", "py"]
+
+
 async def test_confirmed_export_is_sent_as_verifiable_file(
     signing: SlackHarness, transport: str, tmp_path: Path
 ) -> None:
     record_events(signing, "pve-prod", "pve-prod", None)
     async with signing.open(transport):
         reply = await signing.send_command("audit export who:bob")
-        assert "Needed: the requester" in reply
+        assert "needs your confirmation" in reply
+        assert "Its card is in your direct messages" in reply
         assert files(signing, ALICE) == []
         card = signing.card(ALICE)
         assert "Export 2 events from the audit log" in card["text"]
