@@ -281,6 +281,8 @@ class CommandHandler:
         if glass_group and self.approvals.load_break_glass_policy().unreviewed:
             glass_group = ""
         refusal = NO_APPROVERS.format(missing=describe_approvers(request.requirements.with_quotas(missing)))
+        causes = [finding.text for finding in request.plan.findings if finding.code == "policy.not-routine"]
+        refusal = join_texts((refusal, *causes), "\n")
         raise UserError(join_texts((refusal, *list_ways_out(request, missing, who, glass_group)), "\n→ "))
 
 

@@ -89,6 +89,12 @@ def test_single_operator_is_not_offered_break_glass_that_is_off():
     assert host.send("guest start 101").filing
 
 
+def test_single_operator_learns_why_a_snapshot_is_not_routine():
+    host = Installation("pve01", users=[ALICE])
+    assert "Not routine" in host.send("guest snapshot 100 before --ram").answer.refusal.render("en")
+    assert host.send("guest snapshot 101 before").filing
+
+
 def test_default_policy_asks_for_a_colleague_in_the_channel():
     host = Installation("pve01", users=[ALICE], rules=[Rule(actions=frozenset({"guest"}))])
     assert "channel" in host.ways_out("guest reboot 100")[0]
