@@ -16,6 +16,9 @@ from bot.slack.api.client import sync_client
 from bot.slack.outbound.replies import build_replies
 from tests.browser.conftest import post
 from tests.browser.test_gallery import layout_problems
+from tests.demo.demo_process import running_demo
+from tests.demo.recovery_flow import Team
+from tests.demo.request_cards import Card, request_cards, until
 from tests.slack.fleet_harness import ALICE, Fleet, watched
 from tests.slack.harness import OPS, SlackHarness
 
@@ -86,6 +89,25 @@ def test_dead_node_and_two_healthy_clusters_fit_one_screen(slack, engine, window
             expect(messages.last).to_contain_text(words)
         assert layout_problems(messages.last) == []
         assert messages.last.bounding_box()["height"] <= limit_px
+
+
+def test_home_tab_shows_a_rollout_once(windows, picture, tmp_path):
+    with running_demo(tmp_path) as demo:
+        demo.sim("guests", cluster="pve-new")
+        Team(demo, "C0OPS").run("guest shutdown 100", by_button=False)
+        Team(demo, "C0NEW").type("update --all")
+        card = Card(demo, until(lambda: request_cards(demo, "C0NEW") or None)[-1]["ts"], "C0NEW")
+        assert card.approve("U0CAROL", "pve-new", "")["errors"] == {}
+        page = windows(demo.about["page"], viewport={"width": 390, "height": 2400})
+        page.get_by_role("button", name="App Home").click()
+        home = page.locator("#messages .home")
+        expect(home).to_contain_text("Rollouts", timeout=120_000)
+        expect(home).not_to_contain_text("Not checked yet", timeout=120_000)
+        picture(home, "overview-home-rollout")
+        assert home.inner_text().count("Update ") == 1
+        assert layout_problems(home) == []
+        assert home.bounding_box()["height"] < 2 * SCREEN_PX
+        page.close()
 
 
 @pytest.mark.parametrize("size", [1, 3, 30])

@@ -30,7 +30,7 @@ def test_example_shows_what_the_readme_promises(windows, picture, tmp_path):
         expect(messages.last).to_contain_text("intact", timeout=RUN_MS)
         picture(page, "readme-example")
 
-        page.set_viewport_size({"width": 1240, "height": 1500})
+        page.set_viewport_size({"width": 1320, "height": 1500})
         demo.sim("guests", cluster="pve-new")
         type_line(page, "/pve-cluster overview")
         expect(messages.last).to_contain_text("pve-new · 3 nodes")

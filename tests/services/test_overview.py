@@ -451,6 +451,7 @@ def test_guest_fault_without_an_alert_is_listed_beside_a_worse_one(engine):
         ({"uncovered": 9}, {}, "no backup job"),
         ({"uncovered": 1}, {"ok": 8}, "8/9 backed up · 1 guest without a job"),
         ({"unknown": 2}, {"ok": 7}, "Backups: 2 unknown"),
+        ({"unknown": 9}, {}, "Backups: 9 unknown"),
         (None, {}, "Backups not checked"),
     ],
 )
@@ -465,6 +466,7 @@ def test_backups_are_always_stated_and_never_overstated(engine, faults, sound, w
     )
     text = text_of(fleet.stored())
     assert text.count(words) == 1
+    assert "0/9 backed up" not in text
     assert ("all backed up" in text) is (words == "all backed up")
 
 

@@ -61,7 +61,7 @@ def describe_backups(state: ClusterState, stated: Collection[str]) -> Iterator[T
         return
     elif total and sound["ok"] == total and not any(faults.values()):
         yield _ALL_BACKED_UP
-    elif total != 0:
+    elif total != 0 and (any(sound.values()) or not faults["unknown"]):  # "0/9" would claim that none is
         yield _BACKED_UP.format(ok=sound["ok"], total="?" if total is None else total)
         for other in (BackupState.PENDING, BackupState.EXEMPT):
             if count := sound[other.value]:

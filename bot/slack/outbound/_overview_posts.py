@@ -19,6 +19,7 @@ from bot.services.monitoring.snapshot import CERTS, LINKS, STATUS, HealthSnapsho
 from bot.slack.outbound.replies import render_report, split_messages
 from bot.slack.views import block_kit
 from bot.slack.views.block_kit import Block
+from bot.slack.views.overview import render_dated
 
 # The watch posts the findings of these commands in its channel, whatever the policy says.
 _SHOWN_BY_ALERTS = frozenset({NAME, STATUS, LINKS, CERTS, "backups"})
@@ -37,7 +38,7 @@ class OverviewPosts:
             self._watched_in(channel), lambda line, name: line in _SHOWN_BY_ALERTS or may_share(line, name)
         )
         footer = _DAILY.format(moment=format_timestamp(self.now_us())).render(language)
-        return self._pack(channel, [*render_report(report, language, ""), *block_kit.paragraph(footer)], language)
+        return self._pack(channel, [*render_report(report, language, ""), render_dated(footer)], language)
 
     def is_polled(self, channel: str) -> bool:
         return len(self._current_snapshots(channel)) == len(self._watched_in(channel))

@@ -98,7 +98,7 @@ def _render_group(sections: Sequence[Section], language: Language) -> list[Block
         if len(texts[-1]) + len(text) >= TEXT_MAX:
             texts.append("")
         texts[-1] = f"{texts[-1]}\n{text}".lstrip("\n")
-    blocks = [block_kit.rich(*_spans(text), text=text) for text in texts if text]
+    blocks = [render_dated(text) for text in texts if text]
     buttons = [NavButton(verbatim(section.cluster), section.buttons[0].line) for section in sections if section.buttons]
     return blocks + _render_buttons(buttons, language)
 
@@ -123,6 +123,11 @@ def _finding_line(finding: Finding, section: Section, language: Language) -> str
 def _spans(text: str, date_format: str = _SHORT_DATE) -> Iterator[Object]:
     for span in block_kit.localize_dates(text):
         yield {**span, "format": date_format} if span["type"] == "date" else span
+
+
+def render_dated(text: str) -> Block:
+    """Render a line whose times are local, and without seconds."""
+    return block_kit.rich(*_spans(text), text=text)
 
 
 def _render_footer(footer: str) -> Block:
