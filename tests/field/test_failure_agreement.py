@@ -64,7 +64,7 @@ def warnings(site, **options):
     snapshot = poll(site, **options)
     if any(issue.code in FAILURE_CODES for issue in snapshot.troubles):
         places |= {"alert", "overview"}
-    figures = SimpleNamespace(responding={"pve01", "pve02", "pve03"}, guest_names="")
+    figures = SimpleNamespace(responding={"pve01", "pve02", "pve03"}, guest_names="", nodes=())
     if read_slow_facts(Cluster("lab", site, **options).background_collector(), figures, 1).failures:
         places.add("overview")
     return places

@@ -185,7 +185,9 @@ def _main_buttons(entry: _Entry) -> tuple[NavButton, ...]:
         return _list_buttons(state, entry.shown)
     findings = entry.shown
     if entry.level is Severity.BAD and state.may_run("diagnose"):  # which says more than `status`
-        findings = [replace(finding, command="diagnose") if finding.command == STATUS else finding for finding in findings]
+        findings = [
+            replace(finding, command="diagnose") if finding.command == STATUS else finding for finding in findings
+        ]
     buttons = _list_buttons(state, findings)
     return (*buttons[:_MAX_BUTTONS], _button(NAME, state.name))
 

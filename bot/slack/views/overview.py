@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterator, Sequence
+from dataclasses import replace
 from itertools import groupby
 
 from bot.approvals.labels import with_severity
@@ -11,6 +12,7 @@ from bot.commands.parser import SLASH
 from bot.core.action import Finding, Json, Section, Severity
 from bot.core.attachments import NavButton
 from bot.core.i18n import Language, verbatim
+from bot.core.names import truncate
 from bot.core.timeparse import TIMESTAMP_PATTERN
 from bot.slack.views import block_kit
 from bot.slack.views.block_kit import (
@@ -78,7 +80,19 @@ def _render_full(section: Section, language: Language, *, has_title: bool) -> li
     ]
     if lines:
         blocks.append(block_kit.context("\n".join(lines)))
-    return clarify_buttons(blocks + _render_buttons(buttons, language), language)
+    return [*map(_cut_labels, clarify_buttons(blocks + _render_buttons(buttons, language), language))]
+
+
+def _cut_labels(part: Block) -> Block:
+    """Keep a row of buttons narrow. A long command is in the text, and its label starts with what sets it apart."""
+    elements: list[Json] = []
+    match part.block:
+        case {"type": "actions", "elements": list(buttons)}:
+            for button in buttons:
+                match button:
+                    case {"text": {"text": str(label)}} if isinstance(button, dict):
+                        elements.append({**button, "text": block_kit.plain(truncate(label, VISIBLE_LABEL_MAX))})
+    return replace(part, block={**part.block, "elements": elements}) if elements else part
 
 
 def _render_row(section: Section, language: Language) -> list[Block]:
@@ -113,10 +127,11 @@ def _short_text(section: Section, language: Language) -> str:
 
 
 def _finding_line(finding: Finding, section: Section, language: Language) -> str:
-    """Give an icon only to a finding whose severity is not that of its cluster."""
-    text = block_kit.clean(finding.text.render(language))
+    """State the severity of a finding only if it is not that of its cluster."""
     if finding.level is not section.level:
-        return f"{SEVERITY_ICONS[finding.level]} {text}"
+        labelled = block_kit.clean(with_severity(finding.level, finding.text).render(language))
+        return f"{SEVERITY_ICONS[finding.level]} {labelled}"
+    text = block_kit.clean(finding.text.render(language))
     return f"• {text}" if len(section.findings) > 1 else text
 
 

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+import re
 
 import pytest
 from slack_sdk.models.blocks import Block
@@ -17,6 +18,8 @@ from tests.slack.outbound.test_replies import strings
 from tests.slack.request_strategies import LANGUAGES, all_text, missing_scripts, normalize
 
 pytestmark = [pytest.mark.integration, pytest.mark.parametrize("language", LANGUAGES)]
+# In the overview, the headline has the severity in words, and a cluster's faults follow its name.
+CLUSTER_TITLE = re.compile(r"^\S+ pve-\d+", re.MULTILINE)
 
 
 def every(language: Language) -> dict[str, Object]:
@@ -52,7 +55,8 @@ def test_every_icon_has_a_text_label(language: Language) -> None:
     for one in every(language).values():
         everything = all_text(one["blocks"])
         states = {STATE_ICONS[state] for state in STATE_LABELS if STATE_LABELS[state].render(language) in everything}
-        for words in strings(one["blocks"]):
+        for text in strings(one["blocks"]):
+            words = CLUSTER_TITLE.sub("", text) if one.get("type") == "home" else text
             marked = [level for level, mark in SEVERITY_ICONS.items() if mark in words and mark not in states]
             assert all(SEVERITY_LABELS[level].render(language) in words for level in marked if level in SEVERITY_LABELS)
 
