@@ -64,7 +64,7 @@ def test_reply_has_the_evidence_and_the_buttons(line):
     result = run(sample_site(), line, bmcs=FakeBmcs({DEAD: FROZEN}))
     assert changes_offered(result) - {"power off new03"} == {CYCLE, RECOVER}
     shown = "\n".join(block.text for block in render_report(result.report, "en", "lab"))
-    for part in ("on but silent", "DIMM A1 failed", f"Run: {CYCLE}", "Run: recover new03"):
+    for part in ("on but silent", "DIMM A1 failed", f"Run: {CYCLE}", "new03: recover --", "/pve-cluster recover new03"):
         assert part in shown
 
 

@@ -347,3 +347,4 @@ def test_failed_return_names_the_absent_host_instead_of_offering_a_retry():
     )
     assert "impact pve01" in drill.shown
     assert "Run: return pve02" not in drill.shown
+    assert "pve02: return --" not in drill.shown

@@ -37,6 +37,7 @@ ALLOWED = {
         "slack/views/request_summary.py:requester_rows": 1,
         "slack/views/request_summary.py:render_diff": 1,
         "slack/views/request_summary.py:summarize_outcome": 1,
+        "slack/views/button_labels.py:_lead_with_target": 1,
         "slack/views/brief.py:_evidence_lines": 2,
     },
     "avoids saying the same thing twice, whatever it is": {
@@ -46,7 +47,7 @@ ALLOWED = {
         "cluster/health/headlines.py:states": 2,
         "services/rollouts.py:_record_wait": 1,
         "slack/outbound/incidents.py:_without_repeats": 1,
-        "slack/outbound/replies.py:render_report": 1,
+        "slack/outbound/replies.py:_render_full": 1,
         "slack/outbound/replies.py:_render_finding": 2,
         "slack/views/_next_step.py:without_repeats": 1,
         "slack/views/brief.py:render_brief": 2,

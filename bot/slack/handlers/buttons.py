@@ -104,6 +104,9 @@ class ButtonHandler:
         account = account_of(body)
         language = partial(self.receiver.user_language, account.user)
         modal = Modal(self.app.client, body["trigger_id"], language, is_in_modal(body))
+        source = body.get("view") or {}
+        if source.get("callback_id") == answer_modal.CALLBACK_ID and source.get("previous_view_id"):
+            modal.view_id = source["id"]  # Slack stacks three modals, and the form may open the full plan
         try:
             view = await modal.load(partial(self._build_modal, kind, value, account, channel_of(body)))
             await modal.show(with_thread(view, thread_of(body)))

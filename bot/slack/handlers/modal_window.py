@@ -28,35 +28,36 @@ class Modal:
     """One modal window. `language` returns the user's language within the given number of seconds.
 
     With `is_stacked`, it opens on top of the modal that the trigger came from, which keeps its inputs.
+    With `view_id`, it takes the place of that open modal.
     """
 
     client: AsyncWebClient
     trigger_id: str
     language: Callable[[float], Awaitable[Language]]
     is_stacked: bool = False
-    _view_id: str = ""
+    view_id: str = ""
 
     async def show(self, view: Object) -> None:
         """Open the window, or replace its content if it is open."""
-        if self._view_id:
+        if self.view_id:
             await self._update(view)
         else:
             open_view = self.client.views_push if self.is_stacked else self.client.views_open
             opened = await open_view(trigger_id=self.trigger_id, view=view)
-            self._view_id = opened["view"]["id"]
+            self.view_id = opened["view"]["id"]
 
     async def _update(self, view: Object) -> None:
         try:
-            await self.client.views_update(view_id=self._view_id, view=view)
+            await self.client.views_update(view_id=self.view_id, view=view)
         except CALL_ERRORS:
             await self._show_error(NOT_SHOWN)
             raise
 
     async def _show_error(self, problem: Text) -> None:
-        if self._view_id:
+        if self.view_id:
             view = render_error_modal(problem, await self.language(LANGUAGE_S))
             with suppress(*CALL_ERRORS):
-                await self.client.views_update(view_id=self._view_id, view=view)
+                await self.client.views_update(view_id=self.view_id, view=view)
 
     async def load(self, work: Callable[[], T]) -> T:
         """Run `work` in a thread, with a placeholder if it is slow.
@@ -67,7 +68,7 @@ class Modal:
         task = asyncio.create_task(asyncio.to_thread(_run, work))
         try:
             await asyncio.wait([task], timeout=PLACEHOLDER_AFTER_S)
-            if not task.done() and not self._view_id:
+            if not task.done() and not self.view_id:
                 await self.show(_placeholder(await self.language(LANGUAGE_S)))
             return await task
         except UserError as error:

@@ -10,6 +10,8 @@ from typing import Any
 import pytest
 
 from bot.approvals.request import State
+from bot.approvals.requirements import REQUESTER, ApproverQuota
+from bot.commands.policy import Rule
 from bot.commands.result import Response
 from bot.core.action import CodeBlock, Finding, Report, Severity, Table
 from bot.core.i18n import verbatim
@@ -131,6 +133,20 @@ async def test_buttons_in_the_modal_leave_room_for_a_form(slack: SlackHarness):
     assert len(modals(slack)) == 2
     assert "/pve-cluster audit" in top_text(slack)
     assert slack.messages(DIRECT) == []
+
+
+async def test_request_from_a_second_answer_can_be_confirmed_after_reading_its_full_plan(slack: SlackHarness):
+    slack = replace(slack, rules=(Rule(approvals=(ApproverQuota(REQUESTER),)),))
+    async with slack.open():
+        await press_on_home(slack, "help")
+        await slack.settle()
+        await press_in_modal(slack, "gear turn")
+        await click(slack, modals(slack)[-1]["id"], "form/approve")
+        await click(slack, modals(slack)[-1]["id"], "form/plan")
+        assert [view["callback_id"] for view in modals(slack)[1:]] == ["form/approve", "form/plan"]
+        await close(slack)
+        await slack.submits(ALICE, {})
+    assert slack.request().state is State.APPROVED
 
 
 async def test_dry_run_details_open_on_top_of_the_answer(slack: SlackHarness):
