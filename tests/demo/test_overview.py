@@ -27,6 +27,6 @@ def test_overview_follows_an_update(tmp_path):
         clusters = demo.ask("do", "--json", "overview")["data"]["clusters"]
         assert [(cluster["name"], cluster["level"]) for cluster in clusters] == [
             ("pve-prod", "bad"),
-            ("pve-new", "note"),
+            ("pve-new", "good"),
         ]
         assert not any(line.startswith("power on") for line in clusters[0]["commands"])
