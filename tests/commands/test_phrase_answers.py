@@ -8,7 +8,9 @@ import pytest
 
 from bot.commands.phrases import _coverage, rules, vocabulary
 from bot.commands.phrases.answer import answer_line, answer_script_line
+from bot.commands.phrases.matcher import interpret
 from bot.commands.processor import Cluster
+from bot.commands.resolver import KnownNames
 from bot.core.action import Report, Severity
 from bot.core.i18n import verbatim
 from bot.demo.cluster.model.guests import GuestSpec
@@ -79,6 +81,21 @@ def test_every_read_with_a_verdict_says_what_it_answers():
     assert unlisted == {
         *("ack", "audit", "corosync", "expected", "help", "history", "impact", "logs", "pmxcfs", "requests", "snooze")
     }
+
+
+@pytest.mark.parametrize(
+    ("phrase", "line"),
+    [
+        ("who stopped proxy?", "history what:power node:proxy"),
+        ("is storage ok?", "nodes storage"),
+        ("take build out for maintenance", "maintenance enter build"),
+        ("restart proxy and build", "reboot proxy,build"),
+    ],
+)
+def test_name_of_a_node_beats_a_word(real, phrase, line):
+    known = KnownNames({"lab": dict.fromkeys(("proxy", "storage", "build"), "")}, "lab")
+    meaning = interpret(phrase, real.actions, known)
+    assert (*meaning.reads, *meaning.offers, *meaning.unused) == (line,)
 
 
 def test_report_on_one_cluster_says_that_it_is_not_everything(real):

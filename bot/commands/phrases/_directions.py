@@ -14,7 +14,10 @@ _ENDING = frozenset({"stop", "leave", "cancel", "remove", "rollback"})
 _UNDOABLE = frozenset({"start", "stop", "restart", "drain", "migrate", "snooze", "ack", "disarm", "recover", "fence"})
 _BETWEEN = frozenset({"the", "my", "this", "that", "of", "l", "la", "le", "de", "d", "ma", "mon", "ha"})
 _NO_LONGER = re.compile(r"\b(?:no more|no longer|plus de|plus en)\b")
-_INTO_MAINTENANCE = re.compile(r"\b(?:for|into|in|to|pour|en) (?:\w+ )?maint(?:enance)?\b")
+_WITHDRAWS = re.compile(r"\b(?:un-|unack|clear|unset|reset|release|revoke|l[eè]ve)", re.IGNORECASE)
+_SWITCHED_ON = re.compile(r"(?:GUEST|NODE) (?:on|up|in)(?: and| then|$)")
+_SWITCHED_OFF = re.compile(r"(?:GUEST|NODE) (?:off|down|out)\b")
+_INTO_MAINTENANCE = re.compile(r"\b(?:(?:for|pour) (?:\w+ )?|(?<!end )(?:into|in|to|en) )maint(?:enance)?\b")
 _MAINTENANCE_ENDED = re.compile(r"\bmaint(?:enance)? .*\b(?:over|finished|complete\w*|ended|terminee?|finie?)\b")
 _OUT_OF_MAINTENANCE = re.compile(
     r"\b(?:from|off|out of|hors|hors de) (?:the )?maint(?:enance)?\b|\bleve[rz]? la maintenance\b"
@@ -45,13 +48,17 @@ def find_directions(reading: Reading) -> set[str]:
     terms = reading.sequence
     text = " ".join(word for term in terms for word in term.words)
     has_one_node = len(reading.values.get("NODE", ())) == 1
+    has_several_names = any(len(reading.values.get(kind, ())) > 1 for kind in ("NODE", "GUEST"))
+    goes_both_ways = has_several_names and _SWITCHED_ON.search(text) and _SWITCHED_OFF.search(text)
+    is_about_alerts = reading.has("snooze") or reading.has("ack")
     conditions = {
-        "UNDO": _ends_change(terms) or (_NO_LONGER.search(text) and (reading.has("snooze") or reading.has("ack"))),
+        "UNDO": _ends_change(terms)
+        or (is_about_alerts and (_NO_LONGER.search(text) or _WITHDRAWS.match(reading.text))),
         "ENTERING": _INTO_MAINTENANCE.search(text) and not reading.has("cancel") and not _NO_LONGER.search(text),
         "LEAVING": _OUT_OF_MAINTENANCE.search(text) or _MAINTENANCE_ENDED.search(text),
         "FROM_NODE": has_one_node and re.search(r"\b(?:from|off|off of|out of|depuis) (?:node )?NODE", text),
         "TO_NODE": has_one_node and re.search(r"\b(?:to|onto|into|vers|sur) (?:node |le noeud )?NODE", text),
-        "MIXED": _has_mixed_targets(reading),
+        "MIXED": goes_both_ways or _has_mixed_targets(reading),
     }
     return {concept for concept, holds in conditions.items() if holds}
 
@@ -136,7 +143,10 @@ def find_contradiction(reading: Reading, line: str, covered: Collection[str]) ->
     opposites = reading.concepts.intersection(
         _OPPOSITES.get(f"{action} {subcommand}", _OPPOSITES.get(action, "")).split()
     )
-    for term in reading.terms:
+    first = next((term for term in reading.terms if not term.value and term.concepts != {"polite"}), None)
+    if action in {"snooze", "ack"} and first and not first.concepts:  # an unknown verb may undo it
+        return " ".join(first.words)
+    for term in reading.sequence:
         is_state = "down" in term.concepts and term.words != ("off",)  # `101 is down, start it`
         if not is_state and not opposites.isdisjoint(term.concepts) and term.concepts.isdisjoint(covered):
             return " ".join(term.words)

@@ -219,7 +219,8 @@ def _split_clauses(text: str, names: Collection[str]) -> list[str]:
     def end_order(conjunction: re.Match[str]) -> str:
         has_target = any(word[-1].isdecimal() or word in names for word in split_words(text[: conjunction.end(1)]))
         following = fold(conjunction[2])
-        is_new_order = has_target and is_verb(following) and following not in names
+        is_order = is_verb(following) or following in {"turn", "switch", "power", "bring"}
+        is_new_order = has_target and is_order and following not in names
         return f"{conjunction[1]}, " if is_new_order else conjunction[0]
 
     clauses: list[str] = []
@@ -234,7 +235,8 @@ def _split_clauses(text: str, names: Collection[str]) -> list[str]:
 def _starts_with_verb(clause: str) -> bool:
     meanings = (concepts for word in split_words(clause) if (concepts := concepts_of(word)) != frozenset())
     first = next((concepts for concepts in meanings if concepts != frozenset({"polite"})), None)
-    return not VERBS.keys().isdisjoint(first or ())
+    opening = concepts_of("_".join(split_words(clause)[:2]))  # `power on`
+    return not VERBS.keys().isdisjoint({*(first or ()), *(opening or ())})
 
 
 def _read(text: str, known: KnownNames, guest_names: GuestNames) -> Reading:

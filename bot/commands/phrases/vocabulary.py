@@ -54,7 +54,7 @@ VERBS: Mapping[str, str] = {
     "cancel": "cancel* abort withdraw undo never_mind nevermind annul* abandon*",
     "deny": "deny reject decline refuser refuse rejet*",
     "approve": "approve lgtm sign_off approuver approuve valider valide",
-    "ack": "ack acked acknowledg* on_it im_on_it looking_into acquitt* je_m_en_occupe je_prends pris_en_compte",
+    "ack": "ack acked unack* acknowledg* on_it im_on_it looking_into acquitt* je_m_en_occupe je_prends pris_en_compte",
     "snooze": "snooz* mute muted muting silenced silencing silence quiet shut_up hush ignore ignoring suppress stop_alerting stop_spamming sourdine taire "
     "silencieux ignorer",
     "unsnooze": "unsnooze unmute unsilence unignore",
