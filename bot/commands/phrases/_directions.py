@@ -14,7 +14,10 @@ _ENDING = frozenset({"stop", "leave", "cancel", "remove", "rollback"})
 _UNDOABLE = frozenset({"start", "stop", "restart", "drain", "migrate", "snooze", "ack", "disarm", "recover", "fence"})
 _BETWEEN = frozenset({"the", "my", "this", "that", "of", "l", "la", "le", "de", "d", "ma", "mon", "ha"})
 _NO_LONGER = re.compile(r"\b(?:no more|no longer|plus de|plus en)\b")
-_WITHDRAWS = re.compile(r"\b(?:un-|unack|clear|unset|reset|release|revoke|l[eè]ve)", re.IGNORECASE)
+_WITHDRAWS = re.compile(
+    r"\bunack|\b(?:un-|(?:clear|unset|reset|release|revoke|l[eè]ve[rz]?) (?:\w+ |l['’])?)(?:ac|snooz|mute|silenc|sourd)",
+    re.IGNORECASE,
+)
 _SWITCHED_ON = re.compile(r"(?:GUEST|NODE) (?:on|up|in)(?: and| then|$)")
 _SWITCHED_OFF = re.compile(r"(?:GUEST|NODE) (?:off|down|out)\b")
 _INTO_MAINTENANCE = re.compile(r"\b(?:(?:for|pour) (?:\w+ )?|(?<!end )(?:into|in|to|en) )maint(?:enance)?\b")
@@ -53,7 +56,7 @@ def find_directions(reading: Reading) -> set[str]:
     is_about_alerts = reading.has("snooze") or reading.has("ack")
     conditions = {
         "UNDO": _ends_change(terms)
-        or (is_about_alerts and (_NO_LONGER.search(text) or _WITHDRAWS.match(reading.text))),
+        or (is_about_alerts and (_NO_LONGER.search(text) or _WITHDRAWS.search(reading.text))),
         "ENTERING": _INTO_MAINTENANCE.search(text) and not reading.has("cancel") and not _NO_LONGER.search(text),
         "LEAVING": _OUT_OF_MAINTENANCE.search(text) or _MAINTENANCE_ENDED.search(text),
         "FROM_NODE": has_one_node and re.search(r"\b(?:from|off|off of|out of|depuis) (?:node )?NODE", text),
