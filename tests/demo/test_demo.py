@@ -340,7 +340,7 @@ def test_directory_from_earlier_version_is_reused(tmp_path: Path) -> None:
     (tmp_path / "nodes.json").write_text(json.dumps(nodes))
     with running_demo(tmp_path) as demo:
         assert "pve04 is still listed in the cluster, but is now a standalone host" in demo.send_command("status")
-        assert "are standalone" in demo.send_command("status", channel="C0NEW")
+        assert "Standalone installation" in demo.send_command("status", channel="C0NEW")
 
 
 def test_signal_delivered_to_another_thread_stops_demo(tmp_path: Path) -> None:
