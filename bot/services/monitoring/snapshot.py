@@ -516,6 +516,10 @@ def _unresponsive_nodes(facts: Facts, cluster: ClusterViews) -> tuple[str, ...]:
     return tuple(sorted(silent & cluster.ids.keys() if cluster.ids else silent))
 
 
+def is_standalone_verdict(state: Text) -> bool:
+    return state.code == status.STANDALONE.code
+
+
 def freeze_text(text: Text) -> Text:
     """Substitute a text's values in both languages, so that it can be stored."""
     return literal(text.render("en"), text.render("fr")).with_code(text.code)

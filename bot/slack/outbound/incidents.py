@@ -9,7 +9,6 @@ from enum import IntEnum, auto
 from slack_sdk import WebClient
 from slack_sdk.errors import SlackApiError, SlackClientError
 
-from bot.actions.status import STANDALONE
 from bot.cluster.changes._recorded_harm import MAX_JOBS
 from bot.cluster.ha.checks import AWAIT_FENCING
 from bot.cluster.health._open_measures import RECOVERY
@@ -29,7 +28,7 @@ from bot.services.monitoring._network_alert import is_network_alert
 from bot.services.monitoring._outage_alert import OUTAGE_KINDS, is_outage, topic_of
 from bot.services.monitoring.health_monitor import MessageNotEditableError
 from bot.services.monitoring.incidents import Incident, IncidentEntry, NodeImpact
-from bot.services.monitoring.snapshot import CEPH, MARGIN, OFF, QUORUM, HealthIssue
+from bot.services.monitoring.snapshot import CEPH, MARGIN, OFF, QUORUM, HealthIssue, is_standalone_verdict
 from bot.services.monitoring.snoozes import ACK, SNOOZE, command_for
 from bot.slack.api.errors import BAD_BLOCKS, PermanentError, classify_error, parse_failure
 from bot.slack.outbound._network_alert import render_network_alert
@@ -214,7 +213,7 @@ def _report_parts(cluster: str, incident: Incident, language: Language) -> list[
 
 def _render_cluster_state(verdict: Text, language: Language) -> list[Block]:
     """Render the quorum in small type. A standalone host has none."""
-    return [] if verdict.code == STANDALONE.code else [block_kit.context(verdict.render(language))]
+    return [] if is_standalone_verdict(verdict) else [block_kit.context(verdict.render(language))]
 
 
 def _without_repeats(lines: list[IncidentEntry]) -> list[IncidentEntry]:
