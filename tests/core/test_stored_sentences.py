@@ -4,6 +4,7 @@ import pytest
 
 from bot.approvals.rollout_outcomes import _SOAK_NOT_PASSED
 from bot.cluster.ha.checks import AWAIT_FENCING
+from bot.cluster.health.power import START_NODE
 from bot.cluster.operations.reboot import leftovers, phases
 from bot.core import _stored_sentences as table
 from bot.core.bmc import NOT_NEEDED
@@ -16,6 +17,7 @@ CURRENT = {
     table.NODE_NOT_BACK: leftovers.OFFLINE,
     table.POWER_UNCHANGED: NOT_NEEDED,
     table.FENCING_ADVICE: AWAIT_FENCING,
+    table.POWER_ON_ADVICE: START_NODE,
 }
 FENCING = "Fencing pve02 and recovery normally take two to three minutes. {}. Follow it with /pve-cluster ha status"
 # As the releases stored them. Do not edit these to make a test pass.
@@ -28,6 +30,7 @@ RELEASED = [
     (table.POWER_UNCHANGED, "Aucune requête n'était nécessaire"),
     (table.FENCING_ADVICE, FENCING.format("Do not start the guests by hand")),
     (table.FENCING_ADVICE, FENCING.format("Do not start or move the guests by hand")),
+    (table.POWER_ON_ADVICE, "To start it: /pve-cluster power on pve02"),
 ]
 REWORDED = Text("Reworded for {node}", "Reformulé pour {node}").format(node="pve02")
 

@@ -491,7 +491,7 @@ def test_long_command_stays_in_the_text(engine):
     fleet = Fleet(engine, lab=Nodes())
     command = "guests --node pve03 --pool production"
     with_issues(fleet, [HealthIssue("daemons pve03", Severity.BAD, verbatim("stopped"), command=command)])
-    assert buttons_of(fleet.ask())[0]["text"]["text"] == "pve03: guests --pool production"
+    assert buttons_of(fleet.ask())[0]["text"]["text"] == "pve03: guests --pool producti…"
     assert f"/pve-cluster {command} --cluster lab" in text_of(fleet.ask())
 
 

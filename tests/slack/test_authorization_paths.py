@@ -27,6 +27,7 @@ from bot.demo.slack.server import LocalSlack
 from bot.services.approval_service import ApprovalService
 from bot.services.requests_command import ACTION, NAME
 from bot.slack.handlers.conf_editor import CALLBACK_ID, CONF, EditorMetadata
+from bot.slack.views.answer_modal import CALLBACK_ID as ANSWER_CALLBACK_ID
 from bot.slack.views.block_kit import FORM_ACTION_ID
 from bot.slack.views.command_form import CALLBACK_ID as COMMAND_FORM_CALLBACK_ID
 from bot.slack.views.modals import KINDS, RequestMetadata
@@ -149,7 +150,8 @@ def _payloads(user: str) -> Iterator[Callable[[Request], dict[str, Any]]]:
     yield partial(_editor_submission, user)
     for page in ("wizard/hosts", "wizard/ask", "wizard/qdevice", COMMAND_FORM_CALLBACK_ID):
         yield partial(_form_submission, user, page)
-    yield partial(_wizard_closed, user)
+    for page in ("wizard/hosts", ANSWER_CALLBACK_ID):
+        yield partial(_form_closed, user, page)
     for what in INTERACTIONS:
         yield partial(_other, user, what)
     for line in _lines():
@@ -194,9 +196,9 @@ def _form_submission(user: str, page: str, about: Request) -> dict[str, Any]:
     return WHO | {"user": {"id": user, "team_id": "T0LOCAL"}, "type": "view_submission", "view": view | meant}
 
 
-def _wizard_closed(user: str, about: Request) -> dict[str, Any]:
-    """Build the payload for closing the wizard."""
-    return _form_submission(user, "wizard/hosts", about) | {"type": "view_closed"}
+def _form_closed(user: str, page: str, about: Request) -> dict[str, Any]:
+    """Build the payload for closing the wizard or an answer."""
+    return _form_submission(user, page, about) | {"type": "view_closed"}
 
 
 def _other(user: str, what: str, about: Request) -> dict[str, Any]:

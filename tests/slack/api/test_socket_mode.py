@@ -156,7 +156,7 @@ async def test_an_acknowledgement_may_be_larger_than_64_kb(local_slack: LocalSla
 
     @app.command("/pve-cluster")
     async def typed(ack: AsyncAck) -> None:
-        await ack(text="x", blocks=[_section(n) for n in range(40)])
+        await ack(text="x" * 116_000)  # Slack truncates a long text, but rejects as many characters in blocks
 
     async with over_socket(local_slack, app) as one:
         await connected(one)
@@ -263,7 +263,3 @@ async def test_successor_with_other_settings_leaves_the_socket_alone(local_slack
         assert not successor.connected.is_set()
         await is_answered(local_slack)
     await until(lambda: not local_slack.socket_mode.sockets)
-
-
-def _section(number: int) -> dict[str, Any]:
-    return {"type": "section", "text": {"type": "plain_text", "text": str(number) + "x" * 2_900}}

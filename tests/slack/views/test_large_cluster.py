@@ -52,13 +52,16 @@ def test_cards_have_short_text_and_answers_have_all_their_words(language: Langua
 
 
 def test_every_icon_has_a_text_label(language: Language) -> None:
-    for one in every(language).values():
+    for name, one in every(language).items():
         everything = all_text(one["blocks"])
         states = {STATE_ICONS[state] for state in STATE_LABELS if STATE_LABELS[state].render(language) in everything}
+        headline = next(iter(strings(one["blocks"])), "")
         for text in strings(one["blocks"]):
             words = CLUSTER_TITLE.sub("", text) if one.get("type") == "home" else text
             marked = [level for level, mark in SEVERITY_ICONS.items() if mark in words and mark not in states]
-            assert all(SEVERITY_LABELS[level].render(language) in words for level in marked if level in SEVERITY_LABELS)
+            # An alert names the level of its headline only there.
+            named = f"{headline} {words}" if "incident" in name else words
+            assert all(SEVERITY_LABELS[level].render(language) in named for level in marked if level in SEVERITY_LABELS)
 
 
 def test_a_script_for_each_of_fifty_nodes_is_complete_in_the_full_plan(language: Language) -> None:
