@@ -7,6 +7,7 @@ from collections.abc import Iterator, Mapping
 from dataclasses import replace
 
 from bot.cluster._task_records.attribution import Origin, TaskRecord
+from bot.cluster._task_records.descriptions import describe_actor, describe_task
 from bot.cluster._task_records.facts import TaskFacts
 from bot.cluster.packages.summaries import abbreviate
 from bot.cluster.pve.task_history import ROOT, TaskHistory
@@ -109,15 +110,21 @@ def _listed_since_s(history: TaskHistory) -> int | None:
 
 def _paragraph(row: TaskRow, page: TaskPage, reader: DisplayContext) -> tuple[Text, Cell]:
     record = row.record
-    lines = [_actor(record), verbatim(f"{_time(record.task.started_s, reader)} · {_place(row, page)}")]
+    lines = [describe_actor(record), verbatim(f"{_time(record.task.started_s, reader)} · {_place(row, page)}")]
     if record.outcome != "succeeded":
         lines.append(_outcome(record))
-    return _title(record), join_texts([*lines, verbatim("")], "\n")  # a blank line separates the rows
+    return describe_task(record), join_texts([*lines, verbatim("")], "\n")  # a blank line separates the rows
 
 
 def _cells(row: TaskRow, page: TaskPage, reader: DisplayContext) -> tuple[Cell, ...]:
     record = row.record
-    return _time(record.task.started_s, reader), _place(row, page), _title(record), _actor(record), _outcome(record)
+    return (
+        _time(record.task.started_s, reader),
+        _place(row, page),
+        describe_task(record),
+        describe_actor(record),
+        _outcome(record),
+    )
 
 
 def _time(at_s: int, reader: DisplayContext) -> str:
@@ -130,22 +137,6 @@ def _place(row: TaskRow, page: TaskPage) -> str:
 
 def _in_cluster(name: str, cluster: str, page: TaskPage) -> str:
     return f"{name} ({cluster})" if len(page.facts) > 1 else name
-
-
-def _title(record: TaskRecord) -> Text:
-    prefix = "" if record.operation == "backup" else record.last_task.type[:2]  # vzdump also backs up VMs
-    kind = {"qm": "VM", "vz": "CT"}.get(prefix, "VMID")
-    return _TITLES[record.operation].format(guest=f"{kind} {record.task.id}")
-
-
-def _actor(record: TaskRecord) -> Text:
-    user = record.task.user
-    actor = _TOKEN.format(user=user) if "!" in user else verbatim(user)
-    if record.origin in _ORIGINS:
-        return _ORIGINS[record.origin]
-    if record.ha_task:
-        return _THROUGH_HA.format(user=actor)
-    return _DURING_MIGRATION.format(user=actor, node=record.migration_source) if record.migration_source else actor
 
 
 def _outcome(record: TaskRecord) -> Text:
@@ -217,40 +208,8 @@ _REPEAT = Text("For older tasks, repeat the command with {filter}")
 _NODE = Text("Node")
 _TASK = Text("Task")
 _USER = Text("User")
-_TOKEN = Text("{user} (API token)")
-_THROUGH_HA = Text("{user}, through HA")
-_DURING_MIGRATION = Text("{user}, during the migration from {node}")
-_ORIGINS = {
-    Origin.HA: verbatim("HA"),
-    Origin.MIGRATION: Text("an incoming migration"),
-    Origin.NODE: Text("the node's boot or shutdown"),
-    Origin.REBOOT: Text("the guest's reboot"),
-    Origin.JOB: Text("a scheduled job"),
-}
 _OUTCOMES = {
     "running": Text("Not finished"),
     "failed": Text("Task failed: “{error}”"),
     "requested": Text("Requested from HA"),
-}
-_TITLES = {
-    "start": Text("Start of {guest}"),
-    "stop": Text("Stop of {guest}"),
-    "shutdown": Text("Shutdown of {guest}"),
-    "reboot": Text("Reboot of {guest}"),
-    "reset": Text("Reset of {guest}"),
-    "suspend": Text("Suspension of {guest}"),
-    "resume": Text("Resumption of {guest}"),
-    "migrate": Text("Migration of {guest}"),
-    "create": Text("Creation of {guest}"),
-    "restore": Text("Restore of {guest}"),
-    "rollback": Text("Rollback of {guest}"),
-    "snapshot": Text("Snapshot of {guest}"),
-    "delsnapshot": Text("Deletion of a snapshot of {guest}"),
-    "backup": Text("Backup of {guest}"),
-    "destroy": Text("Deletion of {guest}"),
-    "shell": Text("Node shell"),
-    "bulk-start": Text("Bulk start"),
-    "bulk-shutdown": Text("Bulk shutdown"),
-    "bulk-suspend": Text("Bulk suspend"),
-    "bulk-migrate": Text("Bulk migration"),
 }
