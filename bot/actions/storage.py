@@ -9,6 +9,7 @@ from dataclasses import KW_ONLY, dataclass, field, fields, replace
 from functools import cached_property
 from typing import Self
 
+from bot.cluster._failures.evidence_links import resolve_links
 from bot.cluster._failures.findings import describe_failures
 from bot.cluster._failures.tasks import FailureFacts
 from bot.cluster.corosync.pmxcfs_log import PmxcfsLog
@@ -145,7 +146,8 @@ def report(args: StorageArgs, facts: Facts, _after: Facts) -> Report:
         Severity.GOOD if rows else Severity.NOTE, _headline(rows), data={"storages": [*map(_row_to_json, rows)]}
     )
     listing = with_table(listing, COLUMNS, [*map(_format_row, ranked)], "--node, STORAGE", show_all=args.all)
-    return with_problems(listing, found, show_all=args.all)
+    listing = with_problems(listing, found, show_all=args.all)
+    return resolve_links(listing, "storage ") if args.storage else listing
 
 
 def _list_rows(args: StorageArgs, facts: Facts, source: NodeName, config: Storages) -> Iterator[_Row]:

@@ -7,6 +7,7 @@ from dataclasses import replace
 
 from bot.actions.guest.facts import BACKUP_LOCK, HIBERNATED_LOCK, Selected
 from bot.actions.guest.reads import RUNNING, STOPPED
+from bot.cluster._failures.evidence_links import guest_report, link_evidence
 from bot.cluster.backups.running import check_running_backup
 from bot.cluster.fitness import Part
 from bot.cluster.ha.status import ERROR
@@ -88,7 +89,8 @@ def check_ha(guest: Selected, *states: str) -> Iterator[Finding]:
     elif ha.master_problem:
         yield from ha.require_master()
     elif guest.ha_state == ERROR:
-        yield blocker(HA_ERROR.format(guest=guest.label), CLEAR_ERROR.format(node=guest.node, sid=guest.sid))
+        refusal = blocker(HA_ERROR.format(guest=guest.label), CLEAR_ERROR.format(node=guest.node, sid=guest.sid))
+        yield link_evidence(refusal, guest_report(guest.id))
     elif guest.ha_state not in states:
         yield offer(blocker(HA_BUSY.format(guest=guest.label, state=guest.ha_state or "queued")), "ha status")
     else:

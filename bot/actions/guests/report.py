@@ -12,6 +12,7 @@ from bot.actions.guests._selection import select_guests
 from bot.actions.guests._usage import SORT_COLUMNS, format_usage, rank_by_usage
 from bot.actions.guests.details import describe_guest, describe_state, guest_to_json, name_guest
 from bot.actions.guests.facts import UNKNOWN, Facts, GuestsArgs, ListedGuest
+from bot.cluster._failures.evidence_links import resolve_links
 from bot.cluster._failures.findings import describe_failures
 from bot.cluster.health import _failed_tasks, registry
 from bot.cluster.health.coverage import REFUSED
@@ -55,7 +56,7 @@ def report(args: GuestsArgs, facts: Facts, _after: Facts) -> Report:
     listing = (
         _list_by_usage(args, args.sort, facts, guests) if args.sort else _list_by_problem(args, facts, guests, found)
     )
-    return with_problems(listing, found, show_all=args.all)
+    return resolve_links(with_problems(listing, found, show_all=args.all), "guests --node ")
 
 
 def _list_by_problem(
@@ -76,7 +77,7 @@ def _report_guest(
     graph = () if guest.is_template else (graph_button(details_line(guest, facts)),)
     buttons = (*graph, *change_buttons(guest, everyone, facts, problems))
     details = replace(details, next=_explain_locks([guest]), buttons=buttons, findings_first=bool(problems))
-    return with_problems(details, (*problems, *details.findings), show_all=args.all)
+    return resolve_links(with_problems(details, (*problems, *details.findings), show_all=args.all), "guests ")
 
 
 def _list_by_usage(args: GuestsArgs, resource: str, facts: Facts, guests: Sequence[ListedGuest]) -> Report:
