@@ -17,6 +17,7 @@ from bot.cluster.placement.checks import check_balancer
 from bot.cluster.pve.resources import LXC
 from bot.cluster.pve.usage import FAILED_STATES
 from bot.core.action import Finding, FollowupReads, Json, Report, Severity, Step, blocker
+from bot.core.evidence_links import guest_report, link_evidence
 from bot.core.i18n import Text, UserError, suggest
 
 _T = TypeVar("_T")
@@ -184,7 +185,8 @@ def _describe_reset(guest: Selected) -> Iterator[Finding]:
     yield Finding(Severity.WARNING, _LOSES_DATA.format(**values))
     yield Finding(Severity.WARNING, _BOOTS.format(**values))
     if guest.status in FAILED_STATES:
-        yield Finding(Severity.WARNING, _MAY_HALT_AGAIN.format(**values))
+        details = guest_report(guest.id, guest.node if guest.is_standalone else "")
+        yield link_evidence(Finding(Severity.WARNING, _MAY_HALT_AGAIN.format(**values)), details)
     elif guest.status != RUNNING:
         yield Finding(Severity.NOTE, _RESUMES.format(**values))
     if _is_being_stopped_by_ha(guest):

@@ -293,8 +293,10 @@ ENTER_PENDING = Text("Maintenance was requested, but {node} is not in maintenanc
 NOT_ENTERED = Text("{node} is not in maintenance")
 MOVED = Text("Migrated: {services}", code="maintenance.services-moved")
 MOVES_PENDING = Text("Not migrated yet: {services}", code="maintenance.migration-pending")
-SEE_TASKS = Text("HA retries automatically. Check the task log or {log_command} on {node}").suggest_log(
-    "journalctl -u pve-ha-lrm"
+SEE_TASKS = (
+    Text("HA retries automatically. For its errors: {suggestion}, or {log_command} on {node}")
+    .suggest("tasks --node {node}")
+    .suggest_log("journalctl -u pve-ha-lrm")
 )
 HA_CONTINUES = Text(
     "HA continues in the background. {node} stays in maintenance until you end it", code="maintenance.continues"

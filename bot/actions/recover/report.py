@@ -16,6 +16,7 @@ from bot.cluster.operations.replication_jobs import CHECK_BOOT
 from bot.cluster.placement.messages import format_guests
 from bot.cluster.pve.replication import ReplicationJob, format_job_ids
 from bot.core.action import Finding, Json, Report, Severity, Table
+from bot.core.evidence_links import guest_report, link_evidence
 from bot.core.i18n import Text, suggest
 from bot.core.introspect import format_line
 
@@ -184,11 +185,12 @@ def _describe_replication(recovery: Recovery, outcomes: Mapping[int, str]) -> It
 
 
 def _failed_starts(recovery: Recovery) -> list[Finding]:
-    return [
-        Finding(Severity.BAD, START_FAILED.format(guest=guest.label, node=guest.node, error=error))
-        for guest in recovery.unstarted
-        if (error := recovery.progress.notes[guest.id].error)
-    ]
+    findings = []
+    for guest in recovery.unstarted:
+        if error := recovery.progress.notes[guest.id].error:
+            text = START_FAILED.format(guest=guest.label, node=guest.node, error=error)
+            findings.append(link_evidence(Finding(Severity.BAD, text), guest_report(guest.id)))
+    return findings
 
 
 def _describe_return(recovery: Recovery) -> list[Finding]:

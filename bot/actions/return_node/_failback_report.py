@@ -28,6 +28,7 @@ from bot.cluster.pve.args import GuestIds
 from bot.cluster.pve.run_record import RunRecord
 from bot.cluster.quorum.checks import check_qdevice_after_boot
 from bot.core.action import Finding, Json, Report, Severity
+from bot.core.evidence_links import advise_after_evidence, guest_report
 from bot.core.i18n import Text, suggest
 from bot.core.introspect import format_line
 from bot.core.names import NodeName
@@ -75,7 +76,7 @@ def failure(after: Failback) -> Report:
     advice = []
     if not left.is_online:
         findings.insert(0, Finding(Severity.BAD, *left.describe_offline()))
-    advice += [_START.format(id=vmid) for vmid in left.failed]
+    advice += [advise_after_evidence(guest_report(vmid), _START.format(id=vmid)) for vmid in left.failed]
     misfits = _find_misfits(after) if left.is_online else []
     if misfits:
         text = _MISFITS.format(node=node, guests=format_guests(misfits))

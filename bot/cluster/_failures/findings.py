@@ -6,6 +6,7 @@ from collections.abc import Iterable, Iterator, Sequence
 
 from bot.cluster._failures.tasks import TaskFailure, without_numbers
 from bot.cluster.pve.task_history import BACKUP
+from bot.cluster.pve.task_names import log_command, short_name
 from bot.cluster.pve.task_operations import REFRESH
 from bot.core.action import Finding, Severity, Subject
 from bot.core.ages import format_age
@@ -48,7 +49,9 @@ def _describe_group(failures: Sequence[TaskFailure]) -> Finding:
     nodes = {failure.node for failure in failures}
     guests = sorted({failure.vmid for failure in failures if failure.vmid})
     command = "tasks"
-    if len(guests) == 1:
+    if len(failures) == 1:
+        command = log_command(last.task)
+    elif len(guests) == 1:
         command = f"tasks {guests[0]}"
     elif len(nodes) == 1:
         command = f"tasks --node {last.node}"
@@ -57,7 +60,8 @@ def _describe_group(failures: Sequence[TaskFailure]) -> Finding:
     subject = Subject(tuple(sorted(nodes)), tuple(guests), last.storage)
     if last.operation == REFRESH:
         return Finding(Severity.WARNING, quote_failures(failures), FIX_REFRESH, command="updates", subject=subject)
-    return Finding(Severity.WARNING, quote_failures(failures), _FIX, command=command, subject=subject)
+    fix = _FIX.format(task=short_name(last.task))
+    return Finding(Severity.WARNING, quote_failures(failures), fix, command=command, subject=subject)
 
 
 def quote_failures(failures: Sequence[TaskFailure]) -> Text:
@@ -86,4 +90,4 @@ _BETWEEN = Text("from {nodes} to {target}")
 _WITH_STORAGE = Text("{where} (storage {storage})")
 # The nightly run discards apt's output (pve-manager 9.2.11, bin/pveupdate).
 FIX_REFRESH = Text("The task's log omits apt's error. Repair the node's repositories, then refresh the package lists")
-_FIX = Text("Fix that error, then repeat the task. Its full log is in the node's Task History")
+_FIX = Text("Fix that error, then repeat the task. For its log: {suggestion}").suggest("tasks log {task}")

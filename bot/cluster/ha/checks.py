@@ -15,6 +15,7 @@ from bot.cluster.host.clock import Clock
 from bot.cluster.quorum.views import ClusterViews
 from bot.core._clock_times import as_age
 from bot.core.action import NOT_QUERIED, Finding, PerNode, Severity, Subject
+from bot.core.evidence_links import guest_report, link_evidence
 from bot.core.i18n import Text, UserError
 from bot.core.names import NodeName
 from bot.core.suggestion import Suggestion
@@ -224,7 +225,7 @@ def _format_duration(seconds: int) -> str:
 
 
 def check_service_errors(ha: Ha, configured: HaResources | None = None) -> Iterator[Finding]:
-    """Report the services in error, each with the command that restores its requested state, by default `started`."""
+    """Report the services in error, each with the way back to its requested state, by default `started`."""
     for sid, (node, state) in sorted(ha.services.items()):
         if state != ERROR:
             continue
@@ -237,7 +238,8 @@ def check_service_errors(ha: Ha, configured: HaResources | None = None) -> Itera
         elif stays_off or is_node_lost:
             yield replace(finding, fix=_CLEAR_AND_STOP.format(sid=sid), command=f"ha set {sid} --state stopped")
         else:
-            yield replace(finding, fix=CLEAR_ERROR.format(sid=sid, node=node), command=f"ha set {sid} --state started")
+            finding = replace(finding, fix=CLEAR_ERROR.format(sid=sid, node=node))
+            yield link_evidence(finding, guest_report(sid.rpartition(":")[2]), then=[f"ha set {sid} --state started"])
 
 
 def advise_config_move(sid: str, holder: str) -> Text:

@@ -17,6 +17,7 @@ from bot.cluster.pve.guest_selector import guest_type
 from bot.cluster.pve.task_history import TaskEntry
 from bot.core.action import Finding, PerNode, Severity, Subject
 from bot.core.ages import format_age
+from bot.core.evidence_links import guest_report, link_evidence
 from bot.core.i18n import Text
 from bot.core.names import NodeName
 from bot.core.timeparse import format_timestamp
@@ -26,6 +27,7 @@ from bot.core.units import SECOND_US
 _MAIN_PROCESSES = {"VM": ("kvm",), "CT": ("systemd", "init")}
 _SAME_EVENT_US = 60 * SECOND_US
 _MAX_QUOTED = 3
+_MAX_LINKED = 5
 
 
 def _stopped_guests(facts: Facts, node: NodeName) -> dict[int, str]:
@@ -66,7 +68,7 @@ def find_down_guests(
             elif vmid in evidence.expected:
                 unexplained[vmid] = f"{kind} {vmid}"
         if failed:
-            yield _describe_failed_starts(node, failed)
+            yield _link_guests(facts, _describe_failed_starts(node, failed))
         if unexplained:
             yield _describe_unexplained_stops(node, unexplained)
         yield from find_restarted_guests(facts, node, evidence, kills, only)
@@ -93,12 +95,23 @@ def _describe_death(facts: Facts, node: NodeName, kind: str, vmid: int, line: Lo
     if kill:
         text, fix = (_HOST_MEMORY, _FREE_MEMORY) if kill.is_host_wide else (_MEMORY_LIMIT, _RAISE_LIMIT)
     else:
-        text, fix = (_MEMORY, _FREE_MEMORY) if "'oom-kill'" in line.text else (_CRASHED, _READ_JOURNAL)
+        text, fix = (_MEMORY, _FREE_MEMORY) if "'oom-kill'" in line.text else (_CRASHED, _FIX_CAUSE)
     values = {"kind": kind, "vmid": vmid, "node": node, "age": format_age(age_s)}
     # `check` lets the node's own finding about its memory be folded into this one.
     text = text.format(**values, check="oom" if kill and kill.is_host_wide else "")
     fix = (_START_VM if kind == "VM" else _START_CT).format(first=fix.format(node=node), vmid=vmid, node=node)
-    return with_evidence(Finding(Severity.BAD, text, fix, subject=Subject((node,), (vmid,))), log_evidence(node, line))
+    finding = Finding(Severity.BAD, text, fix, subject=Subject((node,), (vmid,)))
+    return _link_guests(facts, with_evidence(finding, log_evidence(node, line)))
+
+
+def _link_guests(facts: Facts, finding: Finding) -> Finding:
+    """Lead to the guest's report. Several guests may have different causes, so their list leads to each."""
+    node = finding.subject.nodes[0]
+    host = node if node in facts.standalone_hosts else ""
+    reports = [guest_report(vmid, host) for vmid in finding.subject.guests]
+    if len(reports) == 1:
+        return link_evidence(finding, reports[0])
+    return link_evidence(finding, f"guests --node {node}", then=reports[:_MAX_LINKED])
 
 
 def _describe_failed_starts(node: NodeName, failed: Mapping[str, TaskEntry]) -> Finding:
@@ -138,7 +151,7 @@ _MEMORY = Text("{kind} {vmid} on {node} is down: the kernel killed it {age} for 
 )
 _FREE_MEMORY = Text("Free memory on {node} or move a guest to another node")
 _RAISE_LIMIT = Text("Raise its memory limit")
-_READ_JOURNAL = Text("Look for the cause in the journal of {node}")
+_FIX_CAUSE = Text("Fix the cause")
 _START_CT = Text("{first}. Then start it: `{suggestion}`").suggest("guest start {vmid}", has_button=False)
 _START_VM = Text(
     "{first}. Then start it: `{suggestion}`. If it should stay off, run `qm stop {vmid}` on {node}"

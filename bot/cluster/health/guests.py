@@ -8,6 +8,7 @@ from bot.cluster.health.declaration import NODE, Alert, InRollout, InStatus, OnC
 from bot.cluster.health.facts import Facts
 from bot.cluster.packages.summaries import abbreviate
 from bot.core.action import Finding, Severity, Subject
+from bot.core.evidence_links import guest_report, link_evidence
 from bot.core.i18n import Text
 from bot.core.names import NodeName
 
@@ -23,12 +24,13 @@ def check(facts: Facts) -> Iterator[Finding]:
         vmids.sort()
         values = {"node": node, "state": state, "n": len(vmids), "guests": abbreviate([*map(str, vmids)], 10)}
         text, fix = (IO_ERROR, RESUME) if state == "io-error" else (FAILED, RESTART)
-        yield Finding(
+        finding = Finding(
             Severity.BAD,
             text.format(**values),
             fix.format(node=node, vmid=vmids[0]),
             subject=Subject((node,), tuple(vmids)),
         )
+        yield link_evidence(finding, guest_report(vmids[0], node if node in facts.standalone_hosts else ""))
 
 
 IO_ERROR = Text("{n:VM|VMs} {guests} on {node} {n:is|are} paused by a disk error (io-error)", code="guest.io-error")

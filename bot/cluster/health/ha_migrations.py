@@ -12,6 +12,7 @@ from bot.cluster.pve.task_activity import RecentTasks
 from bot.cluster.pve.task_history import TaskEntry, TaskHistory, TaskLogs
 from bot.core.action import Finding, PerNode, Severity, Subject
 from bot.core.ages import format_age
+from bot.core.evidence_links import guest_report, link_evidence
 from bot.core.i18n import Text
 from bot.core.names import NodeName
 
@@ -40,7 +41,8 @@ def find_loops(histories: _Histories, resources: HaResources | None, logs: PerNo
                 age=format_age(history.asked_at_s - failures[-1].started_s),
                 error=logs.by_node.get(node, TaskLogs()).explain(last),
             )
-            yield Finding(Severity.WARNING, text, _FIX.format(node=node), subject=Subject((node,), (int(last.id),)))
+            finding = Finding(Severity.WARNING, text, _FIX.format(node=node), subject=Subject((node,), (int(last.id),)))
+            yield link_evidence(finding, guest_report(last.id))
 
 
 def _loops(history: TaskHistory, resources: HaResources | None) -> Iterator[list[TaskEntry]]:

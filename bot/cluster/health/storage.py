@@ -28,6 +28,7 @@ from bot.cluster.pve.remedies import Remedy, storage_remedy
 from bot.cluster.pve.storages import Storage
 from bot.cluster.pve.usage import StorageUsage
 from bot.core.action import Finding, PerNode, Severity, Subject
+from bot.core.evidence_links import link_evidence
 from bot.core.i18n import Text, join_texts
 from bot.core.names import NodeName
 
@@ -140,7 +141,13 @@ def _check_inactive(facts: Facts) -> Iterator[Finding]:
             join_texts((fix, DISABLE.format(storage=id_)), ". ") if may_be_off and not has_guests else fix,
             subject=subject,
         )
+        if not (remedies or is_pool_inactive):  # the advice does not name the cause
+            finding = link_evidence(finding, _storage_report(facts, id_, subject.nodes[0]))
         yield with_evidence(finding, *(quote for _, quote in errors))
+
+
+def _storage_report(facts: Facts, id_: str, node: NodeName) -> str:
+    return f"storage {id_} --node {node}" if node in facts.standalone_hosts else f"storage {id_}"
 
 
 def _distinct_errors(

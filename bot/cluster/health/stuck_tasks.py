@@ -21,6 +21,7 @@ from bot.cluster.health.facts import Facts
 from bot.cluster.health.task_reads import recent_tasks, without_tasks
 from bot.cluster.pve.task_activity import RecentTasks, RunningBackup, RunningBackups, TaskLogTimes
 from bot.cluster.pve.task_history import BACKUP, CONSOLE_TYPES, TaskEntry, TaskHistory
+from bot.cluster.pve.task_names import log_command, short_name
 from bot.cluster.pve.usage import ClusterUsage
 from bot.core.action import Finding, PerNode, Severity, Subject
 from bot.core.ages import format_age
@@ -70,7 +71,8 @@ def find_stuck_tasks(
                 why = _STORAGE_INACTIVE.format(storage=backup.storage)
                 yield _finding(node, task, backup, now_s, (why, _RESTORE_STORAGE.format(storage=backup.storage)))
             elif silent_s >= _silence_limit_s(task, backup):
-                yield _finding(node, task, backup, now_s, (_SILENT.format(age=format_age(silent_s)), _CHECK_STORAGE))
+                fix = _CHECK_STORAGE.format(task=short_name(task))
+                yield _finding(node, task, backup, now_s, (_SILENT.format(age=format_age(silent_s)), fix))
 
 
 def _is_inactive(storage: str, node: NodeName, usage: ClusterUsage | None) -> bool:
@@ -93,6 +95,7 @@ def _finding(node: NodeName, task: TaskEntry, backup: RunningBackup, now_s: int,
         Severity.WARNING,
         text.format(task=f"{task.type} {task.id}".strip(), vmid=str(vmid), node=node, age=age, why=why),
         join_texts((fix, stop), ". "),
+        command=log_command(task),
         subject=Subject((node,), (vmid,) if vmid else ()),
     )
 
@@ -121,7 +124,7 @@ _BACKUP_STUCK = Text(
 _STORAGE_INACTIVE = Text("its storage {storage} is not active")
 _SILENT = Text("it last wrote to its log {age}")
 _RESTORE_STORAGE = Text("Restore storage {storage} first")
-_CHECK_STORAGE = Text("Check the task's log and the storage that it uses")
+_CHECK_STORAGE = Text("Check the storage that the task uses, and its log: {suggestion}").suggest("tasks log {task}")
 _STOP = Text("If the task still makes no progress, stop it: `{command}`")
 
 CHECK = declare(

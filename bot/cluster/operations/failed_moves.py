@@ -10,8 +10,10 @@ from bot.cluster.ha.facts import service_id
 from bot.cluster.placement.model import ClusterModel
 from bot.cluster.pve.power_failures import describe_failure
 from bot.cluster.pve.task_history import TaskEntry, TaskHistory, TaskLogs
+from bot.cluster.pve.task_names import short_name
 from bot.cluster.quorum.views import ClusterViews
 from bot.core.action import Finding, FollowupReads, PerNode
+from bot.core.evidence_links import guest_report, link_evidence
 from bot.core.i18n import Text
 from bot.core.names import NodeName
 
@@ -26,7 +28,7 @@ def task_reads(views: ClusterViews) -> FollowupReads:
 
 
 def explain(model: ClusterModel, histories: PerNode[TaskHistory], vmids: Collection[int]) -> Iterator[Finding]:
-    """Quote the task that failed for each guest, and offer to start those that are down. All of them should run."""
+    """Quote the task that failed for each guest, and say how to start those that are down. All of them should run."""
     for vmid in sorted(set(vmids) & model.resources.guests.keys()):
         guest = model.resources.guests[vmid]
         is_ha = service_id(guest) in model.ha.status.services
@@ -36,7 +38,7 @@ def explain(model: ClusterModel, histories: PerNode[TaskHistory], vmids: Collect
         if failure is None:
             continue
         if guest.status == "stopped" and not (is_ha or guest.lock):
-            failure = replace(failure, fix=_FIX_AND_START.format(vmid=vmid), command=f"guest start {vmid}")
+            failure = link_evidence(replace(failure, fix=_FIX_AND_START.format(vmid=vmid)), guest_report(vmid))
         yield failure
     for error in check_service_errors(model.ha.status):
         if not set(error.subject.guests).isdisjoint(vmids):
@@ -60,8 +62,8 @@ def _recent_failure(histories: PerNode[TaskHistory], vmid: int, types: Collectio
         return None
     node = max(failures, key=lambda name: failures[name].started_s)
     quote = describe_failure(node, failures[node], histories.by_node[node], TaskLogs())
-    return replace(quote, fix=_SEE_LOG.format(vmid=vmid))
+    return replace(quote, fix=_SEE_LOG.format(task=short_name(failures[node])))
 
 
-_SEE_LOG = Text("For the errors in its log: {suggestion}").suggest("tasks {vmid}")
+_SEE_LOG = Text("For the errors in its log: {suggestion}").suggest("tasks log {task}")
 _FIX_AND_START = Text("Fix that error, then run {suggestion}").suggest("guest start {vmid}")

@@ -50,7 +50,7 @@ def test_a_node_that_was_left_in_maintenance_gets_the_button_that_ends_it() -> N
 def test_ha_service_in_error_ranks_first_with_recovery_advice() -> None:
     found = first_finding(ha(service_status={"vm:100": {"node": "pve02", "state": "error"}}))
     assert (found.level, en(found.text)) == (Severity.BAD, en(checks.IN_ERROR.format(sid="vm:100", node="pve02")))
-    assert found.command == "ha set vm:100 --state started"
+    assert found.command == "guests 100"
 
 
 def lrm_status(*ages_s: int) -> str:

@@ -113,7 +113,7 @@ TEMPLATE = ("onboot", "101.conf:memory: 4096", "101.conf:template: 1")
             "guest.ha-disarmed",
             "ha arm",
         ),
-        ("reboot 100", HA, [ha_state("error")], "guest.ha-error", ""),
+        ("reboot 100", HA, [ha_state("error")], "guest.ha-error", "guests 100"),
         ("shutdown 100", HA, [ha_state("migrate")], "guest.ha-busy", "ha status"),
         ("reboot 100", HA, [("lrm_status", '"timestamp":', '"timestamp":1,"x":')], "guest.ha-lrm-stale", "ha status"),
     ],

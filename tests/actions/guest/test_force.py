@@ -51,7 +51,7 @@ def blockers(result):
         ("shutdown 100", HA, [ha_state("migrate")], "guest.ha-busy", "ha status"),
         ("reboot 100", HA, [ha_state("migrate")], "guest.ha-busy", "ha status"),
         ("shutdown 100", FROZEN, [ha_state("error")], "guest.ha-disarmed", "ha arm"),
-        ("reboot 100", IN_ERROR, (), "guest.ha-error", ""),
+        ("reboot 100", IN_ERROR, (), "guest.ha-error", "guests 100"),
         ("reboot 102", PLAIN, (), "guest.reset-container", "guest reboot 102"),
         ("reboot 100", PLAIN, [NO_MONITOR], "guest.reset-no-monitor", ""),
         ("reboot 100", PLAIN, [status("postmigrate")], "guest.reset-migrating", "tasks"),

@@ -222,11 +222,8 @@ def test_managing_an_ignored_guest_arms_its_node(state):
     assert result.finding("ha.arms-watchdog").text.values["node"] == "pve01"
 
 
-def test_a_service_in_error_offers_to_clear_it():
-    assert (
-        ask("healthy", service={"state": "error"}).finding("ha.service-error").command
-        == "ha set vm:100 --state started"
-    )
+def test_a_service_in_error_leads_to_the_guest():
+    assert ask("healthy", service={"state": "error"}).finding("ha.service-error").command == "guests 100"
 
 
 @pytest.mark.parametrize("line", ["maintenance enter pve02", "ha disarm"])

@@ -153,7 +153,7 @@ def test_status_without_ha_data() -> None:
 @pytest.mark.parametrize(
     ("other", "text", "ask"),
     [
-        (service_in_state("error"), checks.IN_ERROR, "ha set vm:100 --state started"),
+        (service_in_state("error"), checks.IN_ERROR, "guests 100"),
         (service_in_state("error", "stopped"), checks.IN_ERROR, "ha set vm:100 --state stopped"),
         (service_in_state("stopped", "disabled"), status.IS_DISABLED, "ha set vm:100 --state started"),
         (service_in_state("started", sid="vm:777"), status.NO_GUEST, "ha remove vm:777"),

@@ -14,6 +14,7 @@ from tests.support.rollout_harness import three_nodes
 
 pytestmark = pytest.mark.integration
 CLEAR, CLEAR_STOPPED = "ha set ct:201 --state started", "ha set ct:201 --state stopped"
+DETAILS = "guests 201"
 
 
 def cluster(*broken, ha=True, kind="lxc"):
@@ -28,13 +29,18 @@ def cluster(*broken, ha=True, kind="lxc"):
 def in_error():
     day = cluster(*NODES)
     day.run("guest shutdown 201")
-    assert CLEAR in offers(day.run("guest start 201"))
+    assert DETAILS in offers(day.run("guest start 201"))
     assert guest(day, 201) == ("pve01", False)
     return day
 
 
 def offers(report):
     return {finding.command for finding in report.findings}
+
+
+def offers_in_details(day):
+    report = day.ask(DETAILS).report
+    return {*offers(report), *report.commands, *(button.line.partition(" --cluster")[0] for button in report.buttons)}
 
 
 def failed_task(report):
@@ -56,7 +62,8 @@ def test_failed_start_is_quoted_and_the_offer_starts_the_guest(line, ha):
     assert not day.cluster.situation.reboots
     assert failed_task(report) == "vzstart 201"
     command = CLEAR if ha else "guest start 201"
-    assert command in offers(report)
+    assert next(finding.command for finding in report.findings if finding.command in {DETAILS, command}) == DETAILS
+    assert command in offers_in_details(day)
     day.change(unstartable=frozenset())
     assert day.run(command).level is Severity.GOOD
     assert guest(day, 201)[1]
@@ -66,7 +73,8 @@ def test_failed_start_is_quoted_and_the_offer_starts_the_guest(line, ha):
 def test_node_reboots_only_after_the_repair(ha, repair):
     day = cluster("pve01", "pve03", ha=ha)
     began = day.service_state()
-    assert repair in offers(day.run("reboot pve02"))
+    assert DETAILS in offers(day.run("reboot pve02"))
+    assert repair in offers_in_details(day)
     assert day.blockers("reboot pve02") == ["reboot.moved-guests-down"]
     assert not day.cluster.situation.reboots
     day.change(unstartable=frozenset())
@@ -129,12 +137,6 @@ def test_stopped_guest_moves_without_starting():
     assert day.run("evacuate pve02").level is Severity.GOOD
 
 
-def test_findings_about_the_error_offer_to_clear_it():
-    day = in_error()
-    for line in ("status", "ha", "guests", "evacuate pve01"):
-        assert CLEAR in offers(day.ask(line).report), line
-
-
 def test_clearing_without_a_repair_quotes_the_next_failure():
     report = in_error().run(CLEAR)
     assert (report.level, failed_task(report)) == (Severity.BAD, "vzstart 201")
@@ -144,7 +146,7 @@ def test_clearing_starts_no_second_copy():
     day = in_error()
     undo = rewrite(day, GuestProcesses.ARGV, lambda node, text: "lxc 201\n" if node == "pve03" else text)
     assert day.blockers(CLEAR) == ["ha.error-runs-elsewhere"]
-    assert CLEAR not in offers(day.ask("status").report)
+    assert CLEAR not in {*offers(day.ask("status").report), *offers_in_details(day)}
     undo()
     day.cluster.power("pve01", "off")
     assert day.blockers(CLEAR) == ["ha.error-node-offline"]

@@ -33,6 +33,7 @@ from bot.cluster.pve.resources import LXC
 from bot.cluster.pve.snapshot_support import REPLICATION_PREFIX, VolumeSnapshots, find_newer_blockers
 from bot.core import overrides
 from bot.core.action import Finding, FollowupReads, Json, Report, Severity, Step, Subcommand, blocker
+from bot.core.evidence_links import guest_report, link_evidence
 from bot.core.i18n import Text
 from bot.core.names import NodeName
 from bot.core.overrides import AcceptedRisks
@@ -150,7 +151,8 @@ def _describe_ha(args: _Args, rollback: _Rollback) -> list[Finding]:
     guest, model = rollback.subject.guest, rollback.subject.facts.model
     if guest.ha_state == ERROR:
         fix = checks.CLEAR_ERROR.format(node=guest.node, sid=guest.sid)
-        return [Finding(Severity.WARNING, _STAYS_IN_ERROR.format(guest=guest.label), fix)]
+        warning = Finding(Severity.WARNING, _STAYS_IN_ERROR.format(guest=guest.label), fix)
+        return [link_evidence(warning, guest_report(guest.id))]
     if not rollback.will_run:
         return []
     findings = [*checks.warn_of_rearming(guest, will_run=True), *check_balancer(model)]
