@@ -9,7 +9,6 @@ from dataclasses import KW_ONLY, dataclass, field, fields, replace
 from functools import cached_property
 from typing import Self
 
-from bot.cluster._failures.evidence_links import resolve_links
 from bot.cluster._failures.findings import describe_failures
 from bot.cluster._failures.tasks import FailureFacts
 from bot.cluster.corosync.pmxcfs_log import PmxcfsLog
@@ -38,6 +37,7 @@ from bot.core.action import (
     Subcommand,
     followups_in,
 )
+from bot.core.evidence_links import resolve_links
 from bot.core.i18n import Text, UserError, join_texts, verbatim
 from bot.core.names import NodeName, truncate
 

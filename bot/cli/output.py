@@ -109,7 +109,8 @@ def format_finding(finding: Finding, spoken: Language) -> str:
 def _format_advice(finding: Finding, spoken: Language) -> str:
     fix = f"\n   → {finding.fix.render(spoken)}" if finding.fix else ""
     command = f"{SLASH} {finding.command}"
-    ask = f"\n   → {command}" if finding.command and not fix.endswith(command) else ""
+    is_named = fix.endswith(command) or f"{command}. " in fix
+    ask = f"\n   → {command}" if finding.command and not is_named else ""
     return fix + ask
 
 

@@ -42,7 +42,7 @@ ALLOWED = {
     },
     "avoids saying the same thing twice, whatever it is": {
         "approvals/outcomes.py:find_worst_finding": 1,
-        "cli/output.py:_format_advice": 1,
+        "cli/output.py:_format_advice": 2,
         "cluster/health/headlines.py:split_lead": 1,
         "cluster/health/headlines.py:states": 2,
         "services/rollouts.py:_record_wait": 1,

@@ -7,7 +7,6 @@ from dataclasses import replace
 
 from bot.actions.guest.facts import BACKUP_LOCK, HIBERNATED_LOCK, Selected
 from bot.actions.guest.reads import RUNNING, STOPPED
-from bot.cluster._failures.evidence_links import guest_report, link_evidence
 from bot.cluster.backups.running import check_running_backup
 from bot.cluster.fitness import Part
 from bot.cluster.ha.status import ERROR
@@ -17,6 +16,7 @@ from bot.cluster.operations.evacuate.checks import COMMAND, STATUS, WAIT, WHERE_
 from bot.cluster.placement.obstacles import host_obstacle
 from bot.cluster.pve.usage import FAILED_STATES
 from bot.core.action import Finding, Severity, blocker
+from bot.core.evidence_links import guest_report, link_evidence
 from bot.core.i18n import Text
 
 

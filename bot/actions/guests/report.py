@@ -12,7 +12,6 @@ from bot.actions.guests._selection import select_guests
 from bot.actions.guests._usage import SORT_COLUMNS, format_usage, rank_by_usage
 from bot.actions.guests.details import describe_guest, describe_state, guest_to_json, name_guest
 from bot.actions.guests.facts import UNKNOWN, Facts, GuestsArgs, ListedGuest
-from bot.cluster._failures.evidence_links import resolve_links
 from bot.cluster._failures.findings import describe_failures
 from bot.cluster.health import _failed_tasks, registry
 from bot.cluster.health.coverage import REFUSED
@@ -26,6 +25,7 @@ from bot.cluster.pve.guest_index import GuestIndex
 from bot.cluster.pve.guest_selector import guest_type
 from bot.cluster.usage_graph import graph_button, report_graph
 from bot.core.action import Cell, Finding, Json, PerNode, Report, Severity, Table
+from bot.core.evidence_links import resolve_links
 from bot.core.i18n import Text, join_texts
 from bot.core.names import NodeName, truncate
 
