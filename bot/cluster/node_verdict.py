@@ -38,6 +38,7 @@ class NodeVerdict:
         may_be_quorate: Whether it could be working in a quorate partition that the bot cannot see.
         fault: Why it cannot run a step, although it is running.
         is_listed_standalone: Whether the cluster lists it, but it has no cluster configuration and cannot rejoin.
+        lacks_quorum: Whether it reports itself that it has no quorum. It can regain that at any time.
     """
 
     node: NodeName
@@ -50,6 +51,7 @@ class NodeVerdict:
     may_be_quorate: bool = False
     fault: NodeFault | None = None
     is_listed_standalone: bool = False
+    lacks_quorum: bool = False
 
     @property
     def state(self) -> NodeState:

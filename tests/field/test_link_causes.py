@@ -120,4 +120,6 @@ def test_a_qdevice_that_drops_the_connection_can_be_removed():
 def test_a_qnetd_that_is_down_does_not_point_to_certificates(log):
     result = disconnected(*log).run()
     assert result.alarms == ["qdevice.disconnected", "qdevice.odd-node-count"]
+    assert "If that host is gone for good" in result.finding("qdevice.disconnected").fix.render("en")
+    assert result.finding("qdevice.disconnected").command != "qdevice remove"
     assert "certificates" not in advice(result.findings[0])

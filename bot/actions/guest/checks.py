@@ -11,6 +11,7 @@ from bot.cluster.backups.running import check_running_backup
 from bot.cluster.fitness import Part
 from bot.cluster.ha.status import ERROR
 from bot.cluster.health.changes import Dependencies, check_dependencies
+from bot.cluster.health.inquorate_guests import warn_of_forcing
 from bot.cluster.operations.evacuate import refusals
 from bot.cluster.operations.evacuate.checks import COMMAND, STATUS, WAIT, WHERE_SERVICES, WHICH_SERVICES
 from bot.cluster.placement.obstacles import host_obstacle
@@ -28,9 +29,9 @@ def check_node(guest: Selected) -> list[Finding]:
     """Check that the guest's node can change it and gave the facts. The other checks depend on this."""
     facts, node, best = guest.facts, guest.node, guest.views.best
     if best and not best.quorate and not guest.is_standalone:
-        return [blocker(NO_QUORUM.format(votes=best.total, needed=best.needed), STATUS)]
+        return [blocker(NO_QUORUM.format(votes=best.total, needed=best.needed), STATUS), *_describe_node(guest)]
     if not guest.is_reachable:
-        return [offer(blocker(NODE_OFFLINE.format(guest=guest.label, node=node)), f"impact {node}")]
+        return [_refuse_outsider(guest), *_describe_node(guest)]
     if broken := [*guest.views.fitness.without(Part.SYNC).check_source(node, by_ha=False)]:
         return broken
     if (own := guest.views.ring.get(node)) and not own.quorate:  # it lacks the QDevice's vote
@@ -48,6 +49,24 @@ def check_node(guest: Selected) -> list[Finding]:
         for errors, what in required
         if node in errors
     ]
+
+
+def _refuse_outsider(guest: Selected) -> Finding:
+    node = guest.node
+    if not guest.views.verdict(node).lacks_quorum:
+        return offer(blocker(NODE_OFFLINE.format(guest=guest.label, node=node)), f"impact {node}")
+    guests = guest.facts.inquorate.assess(guest.views).get(node)
+    state = guests.state_of(guest.id) if guests else ""
+    text = {RUNNING: _RUNS_OUTSIDE, STOPPED: _STOPPED_OUTSIDE}.get(state, _NODE_OUTSIDE)
+    if guests and guests.is_waiting(guest.id):
+        text = _WAITS_OUTSIDE
+    fix = _REJOIN.format(advice=warn_of_forcing(node, guests))
+    return blocker(text.format(guest=guest.label, node=node).with_code(NODE_OFFLINE.code), fix)
+
+
+def _describe_node(guest: Selected) -> list[Finding]:
+    """Add the state of all guests on a node without quorum, as far as it was read. The refusal has the advice."""
+    return [replace(finding, fix=None) for finding in guest.facts.inquorate.check(guest.views, guest.node)]
 
 
 def check_lock(guest: Selected) -> Iterator[Finding]:
@@ -128,6 +147,11 @@ NODE_OFFLINE = Text(
     "{guest} is on {node}, which is offline or does not respond. Unless {node} is off, the guest may still run there",
     code="guest.node-offline",
 )
+_NODE_OUTSIDE = Text("{guest} is on {node}, which is up but has no quorum. The guest may still run there")
+_RUNS_OUTSIDE = Text("{guest} is running on {node}, which is up but has no quorum")
+_STOPPED_OUTSIDE = Text("{guest} cannot start on {node}, which is up but has no quorum")
+_WAITS_OUTSIDE = Text("{guest} waits for quorum: {node} starts it once it has rejoined")
+_REJOIN = Text("{advice}. Find the cause: {suggestion}").suggest("diagnose quorum")
 WHICH_STATE = Text("the guest's status")
 TEMPLATE = Text("{guest} is a template, which never runs", code="guest.template")
 HIBERNATED = Text("{guest} is hibernated. Starting it resumes it and clears its lock", code="guest.hibernated")

@@ -10,6 +10,7 @@ from bot.actions.guest.reads import GuestBackupTasks, GuestProcess, GuestState
 from bot.cluster.ha.balancer import LoadBalancer
 from bot.cluster.ha.facts import service_id
 from bot.cluster.health import changes
+from bot.cluster.health.inquorate_guests import InquorateFacts
 from bot.cluster.operations.reboot.guests import facts as guests
 from bot.cluster.operations.reboot.guests.status import seen_from
 from bot.cluster.operations.reboot.guests.steps import TOOLS
@@ -71,6 +72,7 @@ class Facts(guests.Facts):
     states: PerNode[GuestState] = NOT_QUERIED
     processes: PerNode[GuestProcess] = NOT_QUERIED
     backup_tasks: PerNode[GuestBackupTasks] = NOT_QUERIED
+    inquorate: InquorateFacts = field(default_factory=InquorateFacts)
 
     @cached_property
     def entries(self) -> tuple[GuestEntry, ...]:
@@ -233,7 +235,10 @@ def start_reads(args: Args, facts: Facts) -> FollowupReads:
     """Also ask every other node that answers whether the guest runs there."""
     guest = select(args, facts)
     others = () if facts.approved else (node for node in guest.other_nodes if node in facts.quorum.by_node)
-    return {**boot_reads(args, facts), "processes": dict.fromkeys(others, GuestProcess.argv(guest.id))}
+    reads = {**boot_reads(args, facts), "processes": dict.fromkeys(others, GuestProcess.argv(guest.id))}
+    if guest.views.verdict(guest.node).lacks_quorum:  # the start is refused, and these reads explain it
+        reads |= followups_in("inquorate", InquorateFacts.followup_reads(guest.views))
+    return reads
 
 
 TIMEOUT_TOO_LONG = Text("--timeout can be at most {most} seconds")

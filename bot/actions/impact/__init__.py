@@ -10,7 +10,7 @@ from bot.cluster.backups import facts as backups
 from bot.cluster.backups.facts import BackupFacts
 from bot.cluster.health.reads import NO_ANSWERS
 from bot.cluster.impact import facts as impact
-from bot.cluster.impact.facts import ImpactFacts
+from bot.cluster.impact.absent_nodes import AbsentNodeFacts
 from bot.cluster.impact.outage import assess_outages
 from bot.cluster.impact.summary import rank
 from bot.cluster.pve.power_failures import explain_failures, failed_tasks
@@ -33,7 +33,7 @@ class Args:
 
 
 @dataclass(frozen=True)
-class Facts(ImpactFacts):
+class Facts(AbsentNodeFacts):
     backups: BackupFacts = field(default_factory=BackupFacts)
     history: PerNode[TaskHistory] = field(default=NO_ANSWERS, kw_only=True)
     task_logs: PerNode[TaskLogs] = field(default=NOT_QUERIED, kw_only=True)
@@ -52,6 +52,7 @@ def followup_reads(args: Args, facts: Facts) -> FollowupReads:
         "bmc": facts.views.bmc_reads(),
         **impact.followup_facts(facts, args.node),
         **backups.followup_facts(facts.backups),
+        **facts.absent_node_reads(),
         "task_logs": {node: TaskLogs.argv(tasks) for node, tasks in failed_tasks(facts.history, vmids).items()},
     }
 
@@ -70,6 +71,8 @@ def build_report(args: Args, facts: Facts, _after: Facts) -> Report:
     data: dict[str, Json] = {"nodes": [outage_to_json(outage, now_s) for outage in outages]}
     if lost := [outage for outage in outages if not outage.is_member]:
         data[STOPPED_ELSEWHERE] = {outage.node: stopped_elsewhere_to_json(outage, facts) for outage in lost}
+    if inquorate := facts.inquorate_guests:
+        data["without_quorum"] = {node: guests.to_json() for node, guests in inquorate.items()}
     unstarted = {guest.id for outage in outages for guest in outage.unstarted}
     causes = [*explain_failures(facts.history, facts.task_logs, unstarted)][: None if args.all else _MAX_CAUSES]
     if args.node:

@@ -11,7 +11,8 @@ from bot.cluster.changes._return_offers import offer_return
 from bot.cluster.ha.checks import advise_config_move
 from bot.cluster.ha.recovery import expects_master
 from bot.cluster.ha.status import ERROR
-from bot.cluster.impact.facts import ImpactFacts
+from bot.cluster.health.long_absence import advise_removal
+from bot.cluster.impact.absent_nodes import AbsentNodeFacts
 from bot.cluster.impact.old_volumes import report_old_volumes, warn_of_old_volumes
 from bot.cluster.impact.outage import Outage, RecoveredGuest
 from bot.cluster.impact.reversal import warn_of_reversal
@@ -34,7 +35,7 @@ _MAX_ROWS, _MAX_GROUPS, _MAX_REASONS, _MAX_BUTTONS = 12, 6, 3, 3
 
 def report_all(
     outages: Sequence[Outage],
-    facts: ImpactFacts,
+    facts: AbsentNodeFacts,
     backups: BackupFacts,
     data: Mapping[str, Json],
     *,
@@ -51,12 +52,17 @@ def report_all(
         level,
         headline.format(cluster=facts.views.name, n=len(troubled), total=len(outages)),
         pairs=tuple(
-            (DOWN_LABEL.format(node=outage.node) if outage.is_down else verbatim(outage.node), summarize(outage))
+            (
+                DOWN_LABEL.format(node=outage.node) if outage.is_down else verbatim(outage.node),
+                _summarize(outage, facts),
+            )
             for outage in outages
         ),
         findings=(
             *_common_findings(facts, backups),
+            *facts.inquorate.check(facts.views),
             *(one for outage in outages for one in _offer_recover(outage, facts, bmc)),
+            *(finding for outage in outages for finding in _offer_removal(outage, facts)),
         ),
         data=data,
         next=tuple(suggest(f"impact {outage.node}") for outage in troubled[:_MAX_BUTTONS]),
@@ -65,7 +71,7 @@ def report_all(
 
 def report_node(
     outage: Outage,
-    facts: ImpactFacts,
+    facts: AbsentNodeFacts,
     backups: BackupFacts,
     data: Mapping[str, Json],
     *,
@@ -85,7 +91,7 @@ def report_node(
         Severity.NOTE if level is Severity.GOOD and not outage.is_member else level,
         _headline(outage, facts),
         pairs=(
-            (GUESTS, summarize(outage)),
+            (GUESTS, _summarize(outage, facts)),
             (QUORUM, _describe_quorum(outage, facts)),
             *([(CEPH, _describe_ceph(outage))] if outage.ceph else []),
             (HA, _describe_ha(facts, outage)),
@@ -99,6 +105,7 @@ def report_node(
             *_offer_recover(outage, facts, bmc),
             *warn_of_reversal(outage.node, outage.reversed_jobs, is_quorate=not outage.loses_quorum),
             *(() if outage.is_member else returns),
+            *_offer_removal(outage, facts),
             *(explained if show_all else explained[:_MAX_GROUPS]),
             *_common_findings(facts, backups),
         ),
@@ -108,10 +115,20 @@ def report_node(
     )
 
 
-def _headline(outage: Outage, facts: ImpactFacts) -> Text:
+def _summarize(outage: Outage, facts: AbsentNodeFacts) -> Text:
+    is_up_outside = not outage.is_member and outage.node in facts.inquorate_guests
+    return _IF_LOST.format(effects=summarize(outage)) if is_up_outside and outage.counts else summarize(outage)
+
+
+def _headline(outage: Outage, facts: AbsentNodeFacts) -> Text:
     total, restarting = outage.counts.total() + len(outage.unstarted), outage.counts[Verdict.RESTARTS]
+    inquorate = facts.inquorate_guests.get(outage.node)
     if outage.unread:
         text = NODE_UNKNOWN
+    elif outage.node in facts.long_gone and not (total or outage.on_old_volumes):
+        text = _LONG_GONE.format(age=format_age(facts.long_gone[outage.node]))
+    elif inquorate and inquorate.waiting and not outage.is_member:
+        text = _GUESTS_WAIT.format(n=len(inquorate.waiting))
     elif outage.is_down:
         text = WENT_DOWN if total else _WENT_DOWN_OLD_VOLUMES if outage.on_old_volumes else WENT_DOWN_EMPTY
     elif not outage.is_member:
@@ -125,7 +142,7 @@ def _headline(outage: Outage, facts: ImpactFacts) -> Text:
     return text.format(node=outage.node, guests=total, restarting=restarting, stalled=len(outage.stalled_guests))
 
 
-def _describe_quorum(outage: Outage, facts: ImpactFacts) -> Text:
+def _describe_quorum(outage: Outage, facts: AbsentNodeFacts) -> Text:
     votes, file = outage.votes, facts.views.file
     if votes is None:
         return UNKNOWN
@@ -147,7 +164,7 @@ def _describe_ceph(outage: Outage) -> Text:
     return CEPH_FIGURES.format(state=state, osds=len(ceph.osds), left=ceph.monitors_left, monitors=ceph.monitors)
 
 
-def _describe_ha(facts: ImpactFacts, outage: Outage) -> Text:
+def _describe_ha(facts: AbsentNodeFacts, outage: Outage) -> Text:
     if outage.unread:
         return UNKNOWN
     if not facts.scheduler.config.by_sid:
@@ -159,10 +176,13 @@ def _describe_ha(facts: ImpactFacts, outage: Outage) -> Text:
     return HA_ARMED if expects_master(facts.master_problem) else HA_NO_MASTER
 
 
-def _cluster_findings(outage: Outage, facts: ImpactFacts) -> Iterator[Finding]:
+def _cluster_findings(outage: Outage, facts: AbsentNodeFacts) -> Iterator[Finding]:
     node = outage.node
+    yield from facts.inquorate.check(facts.views, node)
     if not (outage.is_member or outage.is_down):
         text = _RUNS_OUTSIDE if facts.responds(node) else MAY_STILL_RUN
+        if node in facts.inquorate_guests:
+            text = _MAY_REJOIN
         yield Finding(Severity.BAD, text.format(node=node), DIAGNOSE, subject=Subject((node,)))
     if outage.fenced:
         text = FENCES if outage.fenced_guests else _FENCES_IDLE
@@ -184,7 +204,7 @@ def _cluster_findings(outage: Outage, facts: ImpactFacts) -> Iterator[Finding]:
         yield Finding(Severity.NOTE, ALSO_OFFLINE.format(nodes=", ".join(others)), subject=Subject(tuple(others)))
 
 
-def _common_findings(facts: ImpactFacts, backups: BackupFacts) -> Iterator[Finding]:
+def _common_findings(facts: AbsentNodeFacts, backups: BackupFacts) -> Iterator[Finding]:
     views = facts.views
     if views.best:
         yield from () if views.best.quorate else check_margin(views, views.best)
@@ -231,7 +251,7 @@ def _explain_missing_disks(guest: RecoveredGuest) -> Finding:
     )
 
 
-def _offer_recover(outage: Outage, facts: ImpactFacts, bmc: PerNode[BmcState]) -> Iterator[Finding]:
+def _offer_recover(outage: Outage, facts: AbsentNodeFacts, bmc: PerNode[BmcState]) -> Iterator[Finding]:
     views = replace(facts.views, bmc=bmc)
     if outage.allows_recover and any(views.verdict(node).is_on_but_silent for node in views.possible_majority):
         text = _MAY_BE_MAJORITY.format(nodes=", ".join(views.possible_majority))
@@ -265,7 +285,14 @@ def _offer_recover(outage: Outage, facts: ImpactFacts, bmc: PerNode[BmcState]) -
         )
 
 
-def _warn_of_unstarted(outage: Outage, facts: ImpactFacts) -> Iterator[Finding]:
+def _offer_removal(outage: Outage, facts: AbsentNodeFacts) -> Iterator[Finding]:
+    if outage.node in facts.long_gone:
+        text = _STILL_LISTED.format(node=outage.node)
+        advice = advise_removal(facts.views, outage.node, facts.long_gone)
+        yield Finding(Severity.NOTE, text, advice, subject=Subject((outage.node,)))
+
+
+def _warn_of_unstarted(outage: Outage, facts: AbsentNodeFacts) -> Iterator[Finding]:
     """Name the guests that may have been running and that the offered `recover` would not start."""
     entries = facts.index.any.by_id if facts.index.any else {}
     at_boot = {vmid for vmid, entry in entries.items() if entry.starts_at_boot}
@@ -350,6 +377,10 @@ NODE_UNKNOWN = Text("The impact of losing {node} is unknown")
 WENT_DOWN = Text("{node} went down, and {guests} of its guests {guests:is|are} still down")
 _WENT_DOWN_OLD_VOLUMES = Text("{node} went down, and HA moved guests onto old volumes")
 WENT_DOWN_EMPTY = Text("{node} went down. No guest is waiting for recovery")
+_IF_LOST = Text("If it is lost: {effects}")
+_LONG_GONE = Text("{node} went down {age}. No guest is waiting for recovery")
+_STILL_LISTED = Text("The cluster still expects the vote of {node}", code="impact.long-gone")
+_GUESTS_WAIT = Text("{node} is up without quorum, and {n} of its guests {n:is|are} down until it has rejoined")
 IS_OUTSIDE = Text("{node} has left the cluster with {guests} {guests:guest|guests}")
 WOULD_LOSE_QUORUM = Text("Losing {node} would cost the cluster its quorum")
 _ALREADY_LOST = Text("Quorum is already lost, so no guest of {node} could restart elsewhere")
@@ -381,6 +412,9 @@ MAY_STILL_RUN = Text(
 )
 _RUNS_OUTSIDE = Text(
     "{node} is up but outside the cluster, so its guests may still be running. The verdicts apply if it is lost"
+).with_code(MAY_STILL_RUN.code)
+_MAY_REJOIN = Text(
+    "{node} is up but outside the cluster. It can regain quorum and start guests at any time. The verdicts apply if it is lost"
 ).with_code(MAY_STILL_RUN.code)
 DIAGNOSE = Text("Find out why: {suggestion}").suggest("diagnose")
 FENCES = Text(

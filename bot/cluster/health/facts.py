@@ -24,6 +24,8 @@ from bot.cluster.ha.selection import HaScheduler
 from bot.cluster.ha.status import Ha, Lrms
 from bot.cluster.health.cause_facts import CauseFacts, cause_followups
 from bot.cluster.health.dpkg_status import DpkgStatus
+from bot.cluster.health.inquorate_guests import InquorateFacts
+from bot.cluster.health.long_absence import AbsenceFacts
 from bot.cluster.health.nodes import NodeHealth
 from bot.cluster.health.pinned_host_keys import PinnedHostKeys
 from bot.cluster.health.reads import NO_ANSWERS
@@ -148,6 +150,8 @@ class Facts(FactGroup):
     bmc: PerNode[BmcState] = field(default=NOT_QUERIED, kw_only=True)
     balancer: PerNode[LoadBalancer] = field(default=NOT_QUERIED, kw_only=True)
     ceph_retry: PerNode[CephStatus] = field(default=NOT_QUERIED, kw_only=True)
+    inquorate: InquorateFacts = field(default_factory=InquorateFacts, kw_only=True)
+    absences: AbsenceFacts = field(default_factory=AbsenceFacts, kw_only=True)
 
     @property
     def ceph_answers(self) -> PerNode[CephStatus]:
@@ -375,6 +379,7 @@ def quick_followups(facts: Facts) -> FollowupReads:
         "dpkg": dict.fromkeys(unsettled, DpkgState.ARGV),
         "last_install": dict.fromkeys(unsettled, LastInstall.ARGV),
         **followups_in("causes", causes),
+        **followups_in("inquorate", InquorateFacts.followup_reads(facts.views)),
         **{one.name: select(facts) for one in fields(facts) if (select := one.metadata.get(FOLLOWUP))},
     }
 

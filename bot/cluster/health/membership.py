@@ -11,6 +11,7 @@ from bot.cluster.health._guests_without_quorum import with_guest_state
 from bot.cluster.health._power_loss import NO_POWER, check_power_loss
 from bot.cluster.health.declaration import NODE, Alert, InRollout, InStatus, Topic, declare, without_ha_view
 from bot.cluster.health.facts import Facts
+from bot.cluster.health.inquorate_guests import WAITING, WITHOUT_QUORUM
 from bot.cluster.health.reads import NO_READER
 from bot.cluster.health.resolutions import describe_node, describe_quorum
 from bot.cluster.links import checks as link_checks
@@ -28,12 +29,14 @@ from bot.cluster.quorum.forcing import advise_from_power
 from bot.cluster.quorum.views import check_views
 from bot.core.action import Finding, PerNode
 from bot.core.i18n import Text
+from bot.core.names import NodeName
 
 
 def check(facts: Facts) -> Iterator[Finding]:
     views = facts.views
     yield from check_power_loss(facts)
     yield from check_views(views)
+    yield from facts.inquorate.check(views)
     if best := views.best:
         advice = advise_from_power(views, facts.daemon)
         for margin in check_margin(views, best):
@@ -50,7 +53,13 @@ def _reads(facts: Facts) -> tuple[PerNode[Any], ...]:
     return (facts.quorum, facts.members) if has_no_cluster else (facts.quorum, facts.members, facts.conf)
 
 
+def _unknown_waiting(facts: Facts) -> set[NodeName]:
+    unread = {*facts.quorum.errors, *facts.conf.errors, *facts.inquorate.exits.errors}
+    return unread | facts.inquorate.unassessed(facts.views)
+
+
 OFF, MARGIN, QUORUM = "off", "margin", "quorum"
+WAITING_GUESTS = "waiting-guests"
 TOPIC = Topic(
     "quorum",
     Text("quorum and membership"),
@@ -70,6 +79,7 @@ _PMXCFS_FINDINGS = (
 )
 _QDEVICE_FINDINGS = (quorum_checks.QDEVICE_NOT_VOTING, qdevice_votes.SUSPENDED, qdevice_votes.NOT_COUNTED)
 WITHOUT_ALERT = (
+    WITHOUT_QUORUM.code,
     "node.not-a-member",
     "node.not-configured",
     "node.standalone",
@@ -120,6 +130,12 @@ CHECK = declare(
             worse=OFF,
             severe_for=(quorum_views.UNREACHABLE.code,),
             resolved=Text("{node} responds to the bot"),
+        ),
+        Alert(
+            WAITING_GUESTS,
+            {NODE: (WAITING,)},
+            unknown=_unknown_waiting,
+            resolved=Text("No guest on {node} waits for quorum"),
         ),
         Alert("reader", {(): (NO_READER,)}, resolved=Text("The reader runs the reads of the health watch again")),
         Alert(

@@ -7,18 +7,20 @@ from dataclasses import dataclass, field, replace
 
 from bot.cluster.changes._boot_harm import may_boot_harm
 from bot.cluster.changes._return_offers import find_predecessor, leads_to_return
+from bot.cluster.ha.status import Lrms
 from bot.cluster.health._service_repairs import repair_hang_first
 from bot.cluster.health.absence import POWERED_OFF
 from bot.cluster.health.evidence import evidence_of, with_evidence, without_evidence
 from bot.cluster.health.facts import Facts
 from bot.cluster.health.headlines import split_lead
+from bot.cluster.health.long_absence import AbsenceFacts, advise_removal
 from bot.cluster.health.replication import find_overwriting_jobs
 from bot.cluster.node_verdict import POWER_STATEMENTS, POWER_UNKNOWN, with_reading_time
 from bot.cluster.packages.summaries import abbreviate
 from bot.cluster.parsing.results import NO_ANSWER
-from bot.cluster.quorum.checks import OFFLINE
+from bot.cluster.quorum.checks import NO_MARGIN, OFFLINE, POWER
 from bot.cluster.quorum.views import UNREACHABLE
-from bot.core.action import Finding, FollowupReads, Json, Report
+from bot.core.action import Finding, FollowupReads, Json, Report, followups_in
 from bot.core.ages import format_age
 from bot.core.bmc import BmcState, Power
 from bot.core.i18n import Text, join_texts, verbatim
@@ -117,7 +119,20 @@ def _silent_nodes(facts: Facts) -> list[NodeName]:
 
 
 def power_followups(facts: Facts, only: NodeName | None = None) -> FollowupReads:
-    return {"bmc": {node: BmcState.DETAILS for node in _silent_nodes(facts) if only in {None, node}}}
+    silent = [node for node in _silent_nodes(facts) if only in {None, node}]
+    absences = AbsenceFacts.followup_reads(facts.views, _lrms(facts), _possible_owners(facts)) if silent else {}
+    return {"bmc": dict.fromkeys(silent, BmcState.DETAILS), **followups_in("absences", absences)}
+
+
+def _lrms(facts: Facts) -> Lrms | None:
+    lrms = facts.from_member(facts.lrm)
+    return lrms.with_clocks(facts.clocks) if lrms else None
+
+
+def _possible_owners(facts: Facts) -> set[str]:
+    """Return the nodes that have guests, or all if the list of guests was not read."""
+    usage = facts.cluster_usage
+    return {guest.node for guest in usage.guests.values()} if usage.asked_at_s else {*facts.views.ids}
 
 
 def power_readings(facts: Facts) -> dict[NodeName, PowerReading]:
@@ -169,7 +184,25 @@ def explain_power(facts: Facts, findings: Iterable[Finding]) -> tuple[Finding, .
             )
             if reading.power is Power.OFF and reading.may_start and (repair := repair_hang_first(facts, node)):
                 found[own[0]] = repair.apply(found[own[0]])
-    return tuple(_with_manual_return(facts, finding) for finding in found)
+    found = [_with_manual_return(facts, finding) for finding in found]
+    if facts.absences.logs.by_node:
+        ages_s = facts.absences.find_long_gone(facts.views, _lrms(facts), _possible_owners(facts))
+        return tuple(_with_removal(facts, finding, ages_s) for finding in found)
+    return tuple(found)
+
+
+def _with_removal(facts: Facts, finding: Finding, ages_s: Mapping[NodeName, int]) -> Finding:
+    """Add that a node that has long been gone can be removed. A command that brings it back keeps the button."""
+    views = facts.views
+    if finding.code == NO_MARGIN.code and ages_s and ages_s.keys() == {*views.missing()}:
+        return replace(finding, fix=_STOP_NO_NODE.format(nodes=", ".join(ages_s), n=len(ages_s)))
+    node = next(iter(finding.subject.nodes), None)
+    if finding.code != OFFLINE.code or node is None or node not in ages_s:
+        return finding
+    removal = advise_removal(views, node, ages_s)
+    if finding.fix is None or finding.fix.is_from(POWER):
+        return replace(finding, fix=join_texts((removal, _IF_WANTED), ". "))
+    return replace(finding, fix=join_texts((finding.fix, removal), ". "))
 
 
 def _with_manual_return(facts: Facts, finding: Finding) -> Finding:
@@ -303,6 +336,8 @@ _UNDATED = Text("age unknown")
 _BY_BMC = Text("By BMC: {states}")
 START_NODE = Text("To start it: {suggestion}").suggest("power on {node}")
 _BY_HAND_AND_RETURN = Text("If {node} is off, someone must power it on. Once it has rejoined, run `return {node}`")
+_IF_WANTED = Text("Otherwise check its power and network")
+_STOP_NO_NODE = Text("Do not stop any node until {nodes} {n:has|have} rejoined or been removed")
 _WAIT_FOR = Text("Keep it off until {node} has rejoined")
 _CHECK_BOOT = Text("Powering it on may overwrite data or split the cluster. Check first: {suggestion}").suggest(
     "power status {node}"

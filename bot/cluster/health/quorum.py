@@ -10,9 +10,10 @@ from bot.cluster.ha import watchdog
 from bot.cluster.ha.status import Ha
 from bot.cluster.health import membership, outsiders
 from bot.cluster.health.corosync import STARTING
-from bot.cluster.health.declaration import Alert, InRollout, InStatus, Topic, declare
+from bot.cluster.health.declaration import Alert, InRollout, InStatus, OnCard, Topic, declare
 from bot.cluster.health.evidence import with_evidence
 from bot.cluster.health.facts import Facts
+from bot.cluster.health.inquorate_guests import WAITING
 from bot.cluster.quorum import qdevice_checks, qdevice_votes, views
 from bot.cluster.quorum.checks import (
     FIND_OUT,
@@ -41,6 +42,7 @@ def check(facts: Facts) -> Iterator[Finding]:
     if best and not best.quorate:
         yield from explain_lost_quorum(facts, best)
     yield from _check_views(facts)
+    yield from facts.inquorate.check(facts.views)
     if best:
         yield from describe_forced_quorum(facts.views)
         yield from _check_margin(facts, best)
@@ -157,6 +159,7 @@ CHECK = declare(
     status=InStatus.PROBLEMS,
     rollout=InRollout.HALT,
     is_on_cards=True,
+    on_card=OnCard(for_guests=(WAITING.code,)),
     alerts=(
         Alert(
             "removed",

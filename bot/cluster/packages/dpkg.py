@@ -117,7 +117,10 @@ def check_dpkg(states: PerNode[DpkgState], node: NodeName, last: PerNode[LastIns
 def describe_fix(failure: LastInstall) -> Text:
     """Say what has to be fixed before a repair can succeed."""
     if failure.module:
-        return FIX_MODULE.format(module=failure.module, log=failure.make_log)
+        # The log is /var/lib/dkms/MODULE/VERSION/build/make.log.
+        build = failure.make_log.removeprefix("/var/lib/dkms/").removesuffix("/build/make.log")
+        install = FIX_MODULE.format(module=failure.module, log=failure.make_log)
+        return _OR_REMOVE_MODULE.format(install=install, build=build)
     return {Cause.SPACE: FIX_SPACE, Cause.GRUB: FIX_GRUB}.get(failure.cause, FIX_ERROR)
 
 
@@ -132,6 +135,10 @@ REPAIR_AFTER = Text("{fix}. Then finish the installation with `updates repair {n
 FIX_ERROR = Text("Fix that error first")
 FIX_MODULE = Text(
     "The DKMS module {module} does not build: see {log}. First install a version that supports the kernel"
+)
+_OR_REMOVE_MODULE = Text(
+    "{install}. If the module is left over from software that is no longer used, remove it instead: purge its package "
+    "or, if it has none, run `dkms remove {build} --all`"
 )
 FIX_SPACE = Text(
     "First free space on that file system. If it is an ESP, mount it and delete the files of an unused kernel"

@@ -82,6 +82,7 @@ class GuestExits:
         recent: The exits of the last day, oldest first.
         expected: Guests with `onboot` whose last such task is a successful start in this boot. Those that run may
             be missing.
+        is_starting_all: Whether the task `startall` runs. After a boot it lasts until the node has had quorum.
     """
 
     ARGV: ClassVar[tuple[str, ...]] = ("sh", "-c", _SCRIPT, "guest-exits")
@@ -92,6 +93,7 @@ class GuestExits:
     tasks_until_s: Mapping[int, int] = field(default_factory=dict)
     recent: tuple[GuestExit, ...] = ()
     expected: frozenset[int] = frozenset()
+    is_starting_all: bool = False
 
     @classmethod
     def parse(cls, output: CommandResult) -> Self:
@@ -115,6 +117,7 @@ class GuestExits:
                 until_s,
                 _parse_recent(rows, messages),
                 frozenset(map(int, rows.get("expected", ()))),
+                is_starting_all="startall" in rows,
             )
         except ValueError as error:
             raise ParseError(f"line 1: {output.stdout[:200]!r}") from error

@@ -110,10 +110,16 @@ def _check_daemon(
         Finding(
             Severity.WARNING,
             UNCONNECTED.format(node=node, host=daemon.host, state=daemon.state),
-            CHECK_QNETD,
+            _CHECK_OR_REMOVE.format(check=CHECK_QNETD) if _can_do_without(views) else CHECK_QNETD,
             subject=Subject((node,)),
         )
     ]
+
+
+def _can_do_without(views: ClusterViews) -> bool:
+    """Return whether the QDevice votes for no node, and its removal has the quorum and the nodes that it needs."""
+    has_vote = any(view.qdevice and view.qdevice.cast for view in views.by_node.values())
+    return views.best is not None and views.best.quorate and not has_vote and not views.missing()
 
 
 def format_device_votes(device: Device) -> Text:
@@ -153,5 +159,8 @@ SET_UP_AGAIN = Text(
 SET_UP_LATER = Text(
     "Confirm it with journalctl -u corosync-qnetd on that host. To issue new certificates, bring all nodes online, then "
     "remove the QDevice and set it up again"
+)
+_CHECK_OR_REMOVE = Text("{check}. If that host is gone for good, remove the QDevice: `{suggestion}`").suggest(
+    "qdevice remove", has_button=False
 )
 CHECK_QNETD = Text("Check that the host is up, corosync-qnetd is running, and TCP 5403 is open from the nodes")

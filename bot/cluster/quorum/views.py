@@ -80,7 +80,16 @@ class ClusterViews:
             bmc_error=self.bmc.errors.get(node),
             fault=self.fitness.step_fault(node),
             is_listed_standalone=self._is_listed_standalone(node),
+            lacks_quorum=self._lacks_quorum(node),
         )
+
+    def _lacks_quorum(self, node: NodeName) -> bool:
+        """Its own corosync.conf shows that /etc/pve works there, and that it has not become a standalone host."""
+        quorum = self.quorum.by_node.get(node)
+        if quorum is None or (quorum.view and quorum.view.quorate):
+            return False
+        conf = self.conf.by_node.get(node)
+        return conf is not None and conf.name == self.name and node in self.ids
 
     def _is_listed_standalone(self, node: NodeName) -> bool:
         members = self.members.by_node.get(node)

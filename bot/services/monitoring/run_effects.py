@@ -10,6 +10,7 @@ from itertools import zip_longest
 from bot.actions import links
 from bot.approvals.request import NEVER_RAN, Request
 from bot.cluster.ha import checks as ha_checks
+from bot.cluster.health.membership import WAITING_GUESTS
 from bot.cluster.health.nodes import PMXCFS_ERROR
 from bot.cluster.operations.reboot import phases
 from bot.commands.parser import parse
@@ -21,7 +22,7 @@ from bot.core.units import SECOND_US
 from bot.services.monitoring.snapshot import CEPH, MARGIN, OFF, QUORUM, HealthIssue, HealthSnapshot
 
 SETTLE_S = 60  # pmxcfs, pvestatd and HA catch up after the step that disturbed them
-_MEMBERSHIP_KINDS = frozenset({OFF, "files", "metrics", "ha-lrm", "link", "cut"})
+_MEMBERSHIP_KINDS = frozenset({OFF, "files", "metrics", "ha-lrm", "link", "cut", WAITING_GUESTS})
 _RESTART_KINDS = frozenset({"unheard", "shutdown", "daemons", "hung", "storage", "packages"})
 
 

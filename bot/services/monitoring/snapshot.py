@@ -631,7 +631,7 @@ _TOPICS_OF = {
 _OUTAGE_KINDS = frozenset(
     {
         *(OFF, "unheard", shutdown.SHUTDOWN, "files", "pmxcfs", "daemons", "hung", "metrics", "time-sync"),
-        *(QUORUM, MARGIN, "qdevice", "link", "parted", "cut", "mtu"),
+        *(QUORUM, MARGIN, "qdevice", "link", "parted", "cut", "mtu", membership.WAITING_GUESTS),
         *(CEPH, "ceph-error", "ceph-unresponsive", "storage", "replication"),
     }
 )

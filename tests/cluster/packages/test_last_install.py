@@ -73,6 +73,7 @@ def test_a_repair_is_offered_only_after_the_fix_for_a_module(state, version):
     assert (finding.code, finding.command) == ("packages.unfinished", "")
     assert "Bad return status for module build" in finding.text.render("en")
     assert finding.fix.render("en").startswith("The DKMS module lab-nic does not build")
+    assert "`dkms remove lab-nic/1.0 --all`" in finding.fix.render("en")
     assert check_dpkg(dpkg, NODE, PerNode({NODE: LastInstall()}, {}))[0].command == "updates repair pve01"
 
 
