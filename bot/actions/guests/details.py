@@ -63,6 +63,8 @@ def describe_state(guest: ListedGuest, facts: Facts) -> Text:
         state = NODE_OFFLINE if facts.is_offline(guest.node) else NO_STATUS
     else:
         state = _STATES.get(guest.state) or verbatim(guest.state)
+        if inquorate := facts.inquorate_guests.get(guest.node):
+            state = _WAITING if inquorate.is_waiting(guest.id) else _WITHOUT_QUORUM.format(state=state)
     return LOCKED.format(state=state, lock=truncate(guest.lock, 20)) if guest.lock else state
 
 
@@ -145,6 +147,8 @@ _STATES = {
 HEADLINE = Text("{guest} on {node}: {state}")
 TEMPLATE = Text("template")
 NODE_OFFLINE = Text("unknown (node offline)")
+_WAITING = Text("stopped, waits for quorum")
+_WITHOUT_QUORUM = Text("{state} (no quorum)")
 NO_STATUS = Text("unknown")
 LOCKED = Text("{state}, locked ({lock})")
 UPTIME, CPUS, MEMORY = Text("Uptime"), Text("vCPUs"), Text("Memory")

@@ -16,6 +16,7 @@ from bot.cluster.corosync.pmxcfs_log import PmxcfsLog
 from bot.cluster.ha.config import HaResources, HaRules
 from bot.cluster.ha.status import Ha, Lrms
 from bot.cluster.health import facts as health
+from bot.cluster.health.inquorate_guests import InquorateFacts, InquorateGuests
 from bot.cluster.health.listing import ListingFacts
 from bot.cluster.health.reads import NO_ANSWERS
 from bot.cluster.host.kernel_log import KernelLog
@@ -32,7 +33,7 @@ from bot.cluster.pve.rrd_history import RrdHistory
 from bot.cluster.pve.storages import Storages
 from bot.cluster.pve.task_activity import RecentTasks
 from bot.cluster.pve.usage import ClusterUsage, GuestStatus
-from bot.core.action import NOT_QUERIED, FollowupReads, PerNode, ProtectedGuests
+from bot.core.action import NOT_QUERIED, FollowupReads, PerNode, ProtectedGuests, followups_in
 from bot.core.i18n import Text, UserError
 from bot.core.names import NodeName, truncate
 
@@ -151,6 +152,11 @@ class Facts(ListingFacts):
     addresses: PerNode[GuestAddresses] = field(default=NOT_QUERIED, kw_only=True)
     guest_snapshots: PerNode[GuestSnapshots] = field(default=NOT_QUERIED, kw_only=True)
     history: PerNode[RrdHistory] = field(default=NOT_QUERIED, kw_only=True)
+    inquorate: InquorateFacts = field(default_factory=InquorateFacts, kw_only=True)
+
+    @cached_property
+    def inquorate_guests(self) -> dict[str, InquorateGuests]:
+        return {str(node): guests for node, guests in self.inquorate.assess(self.base.views).items()}
 
     @cached_property
     def health(self) -> health.Facts:
@@ -194,13 +200,15 @@ class Facts(ListingFacts):
         for vmid in sorted({*usage.guests, *configs}):
             status, config, state = usage.guests.get(vmid), configs.get(vmid), usage.current_state(vmid)
             place, label = status or configs[vmid], config or usage.guests[vmid]
+            inquorate = self.inquorate_guests.get(place.node)
+            process_state = inquorate.state_of(vmid) if inquorate else ""
             yield ListedGuest(
                 vmid,
                 place.kind,
                 place.node,
                 label.name or place.name,
                 source,
-                state or UNKNOWN,
+                state or process_state or UNKNOWN,
                 label.is_template,
                 config,
                 status if state else None,
@@ -236,6 +244,7 @@ def followup_reads(args: GuestsArgs, facts: Facts) -> FollowupReads:
     reads = {**reads, **{name: dict.fromkeys(nodes, argv) for name, argv in on_each_node.items()}}
     reads = {**reads, "processes_again": dict.fromkeys(facts.processes.by_node, GuestProcesses.ARGV)}
     reads = {**reads, **facts.failures.followup_reads()}
+    reads = {**reads, **followups_in("inquorate", InquorateFacts.followup_reads(facts.base.views))}
     if args.guest is None:
         return reads
     members = facts.base.views.ids

@@ -110,7 +110,7 @@ def _find_problems(args: GuestsArgs, facts: Facts, guests: Sequence[ListedGuest]
     yield from _check_volumes(facts, [guest for guest in guests if guest.kind == "lxc"])
     yield from _check_locks(facts, [guest for guest in guests if guest.lock])
     yield from _check_tasks(args, facts, guests)
-    yield from facts.check_sources({*nodes, *filter(None, [args.node])})
+    yield from _check_nodes(facts, {*nodes, *filter(None, [args.node])})
     yield from facts.check_reads(
         guests=(facts.base.metrics,),
         ha=(facts.ha, facts.lrm, facts.resources, facts.rules),
@@ -120,6 +120,15 @@ def _find_problems(args: GuestsArgs, facts: Facts, guests: Sequence[ListedGuest]
         yield from (Finding(Severity.NOTE, text.format(why=why)) for why in fact.errors.values())
     if not facts.member and args.node is None:
         yield from facts.check_reads(guests=(facts.members,))  # a standalone host that is off
+
+
+def _check_nodes(facts: Facts, nodes: set[str]) -> Iterator[Finding]:
+    """Say what a node without quorum reports about its guests, instead of calling their state unknown."""
+    for finding in facts.inquorate.check(facts.base.views):
+        if not nodes.isdisjoint(finding.subject.nodes):
+            level = Severity.WARNING if finding.level is Severity.NOTE else finding.level
+            yield replace(finding, level=level, command="diagnose quorum")
+    yield from facts.check_sources(nodes - facts.inquorate_guests.keys())
 
 
 def _check_tasks(args: GuestsArgs, facts: Facts, guests: Sequence[ListedGuest]) -> Iterator[Finding]:

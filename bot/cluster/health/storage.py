@@ -298,7 +298,7 @@ _ACTIVATE_POOL = Text(
     "On {node}, `lvchange -ay {pool}` shows why LVM does not activate it. If the pool needs a repair, copy its disks "
     "first, then follow “Metadata check and repair” in `man lvmthin`"
 )
-DISABLE = Text("If it is switched off on purpose, disable it meanwhile: pvesm set {storage} --disable 1")
+DISABLE = Text("If it is switched off on purpose or gone for good, disable it: pvesm set {storage} --disable 1")
 STARTING = Text("Storage {storage} is not active yet on {node}, just after a restart", code="storage.starting")
 CHECK_SERVER = Text("Check the storage server and the network to it")
 CHECK_MOUNT = Text("Check that its disk is present and mounted")

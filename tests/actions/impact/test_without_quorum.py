@@ -55,7 +55,7 @@ def poll(site):
     return snapshot.build_snapshot(FactCollector(site).gather(snapshot.Facts, snapshot.followup_reads), 0)
 
 
-@pytest.mark.parametrize("line", [*REPORTS, START])
+@pytest.mark.parametrize("line", [*REPORTS, START, "guests", f"guests {VM}"])
 def test_guests_that_start_at_boot_wait_for_their_node(line):
     finding = run(booted_alone(), line).finding(WAITING)
     assert (finding.level, finding.subject) == (Severity.BAD, Subject(("new03",), (VM, CONTAINER, REPLICATED)))
@@ -66,6 +66,16 @@ def test_forcing_quorum_would_start_the_recovered_guest_twice(line):
     fixes = " ".join(map(advice, run(booted_alone(), line).findings))
     assert "Do not force quorum on new03" in fixes
     assert f"second copy of VM {HA_VM}" in fixes
+
+
+def test_guest_list_has_the_states_that_the_node_reports():
+    site = booted_alone()
+    site.edit(GuestProcesses.ARGV, lambda _: f"qemu {VM}\n", "new03")
+    result = run(site, "guests --node new03")
+    states = {guest["id"]: guest["state"] for guest in result.report.data["guests"]}
+    assert states == {VM: "running", CONTAINER: "stopped", REPLICATED: "stopped"}
+    assert "listing.node-offline" not in result.codes
+    assert not any(button.line.startswith("guest ") for button in run(site, f"guests {CONTAINER}").report.buttons)
 
 
 def test_start_is_refused_because_the_guest_waits():
@@ -88,7 +98,7 @@ def test_guest_that_runs_there_is_named_and_does_not_wait():
     assert f"VM {VM} still runs on new03" in finding_text(run(site, "status").finding(WAITING))
 
 
-@pytest.mark.parametrize("line", ["status", "diagnose", "impact new03"])
+@pytest.mark.parametrize("line", ["status", "diagnose", "impact new03", "guests"])
 def test_node_that_was_only_cut_off_still_runs_its_guests(line):
     site = Site()
     set_links(site, "new03", up=False)
@@ -130,7 +140,7 @@ def test_alert_names_the_guests_and_ends_with_quorum():
     assert {WAITING, WITHOUT_QUORUM}.isdisjoint(run(site, "diagnose").codes)
 
 
-@pytest.mark.parametrize("line", ["status", "diagnose", "impact"])
+@pytest.mark.parametrize("line", ["status", "diagnose", "impact", "guests"])
 def test_cluster_that_booted_without_quorum_also_waits_with_its_ha_guests(line):
     finding = run(all_booted_alone(), line).finding(WAITING)
     assert finding.subject == Subject(NODES, (110, 111, 120, HA_VM, VM, CONTAINER, REPLICATED))
