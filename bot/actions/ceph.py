@@ -3,14 +3,22 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Mapping
-from dataclasses import dataclass, replace
+from dataclasses import dataclass, field, replace
 
+from bot.cluster.health._ceph_causes import MonitorSpace, explain_by_mtu
 from bot.cluster.health.coverage import not_checked
 from bot.cluster.health.evidence import ceph_check_of, with_evidence
+from bot.cluster.health.host.mtus import check_ceph_mtus
 from bot.cluster.health.listing import format_bytes, with_problems
 from bot.cluster.health.osds import find_down_osds
+from bot.cluster.health.reads import NO_ANSWERS
+from bot.cluster.host.addresses import Addresses
+from bot.cluster.host.file_systems import FileSystems
+from bot.cluster.host.root_disk import RootDisk
+from bot.cluster.host.unit_faults import UnitFaults
 from bot.cluster.packages.summaries import abbreviate
 from bot.cluster.pve.ceph import Ceph
+from bot.cluster.pve.networks import ConfiguredNetworks
 from bot.cluster.pve.storages import Storages
 from bot.cluster.pveceph._detail import PATIENT, CephHealthDetail
 from bot.cluster.pveceph._followups import retry_query, with_retry
@@ -62,9 +70,27 @@ class Facts:
     osds: PerNode[OsdStates] = NOT_QUERIED
     retry: PerNode[CephStatus] = NOT_QUERIED
     detail: PerNode[CephHealthDetail] = NOT_QUERIED
+    addresses: PerNode[Addresses] = field(default=NO_ANSWERS, kw_only=True)
+    networks: PerNode[ConfiguredNetworks] = field(default=NO_ANSWERS, kw_only=True)
+    root_disks: PerNode[RootDisk] = field(default=NOT_QUERIED, kw_only=True)
+    file_systems: PerNode[FileSystems] = field(default=NOT_QUERIED, kw_only=True)
+    units: PerNode[UnitFaults] = field(default=NOT_QUERIED, kw_only=True)
 
 
 def followup_reads(_args: CephArgs, facts: Facts) -> FollowupReads:
+    return {**_ceph_reads(facts), **_monitor_reads(facts)}
+
+
+def _monitor_reads(facts: Facts) -> FollowupReads:
+    status = cluster_status(facts.ceph)
+    if status is None or (status.health and status.monitors_up == status.monitors):
+        return {}
+    nodes = [node for node, answer in facts.ceph.by_node.items() if answer.is_set_up]
+    argvs = {"root_disks": RootDisk.ARGV, "file_systems": FileSystems.ARGV, "units": UnitFaults.ARGV}
+    return {name: dict.fromkeys(nodes, argv) for name, argv in argvs.items()}
+
+
+def _ceph_reads(facts: Facts) -> FollowupReads:
     if retry := retry_query(facts.ceph):
         argvs = {"detail": CephHealthDetail.ARGV, "daemons": Ceph.ARGV, "osds": (*PATIENT, *OsdStates.ARGV)}
         return {"retry": retry, **{name: dict.fromkeys(retry, argv) for name, argv in argvs.items()}}
@@ -90,7 +116,7 @@ def report(args: CephArgs, facts: Facts, _after: Facts) -> Report:
     status = cluster_status(facts.ceph)
     if status is None:
         return _report_without_ceph(args, facts)
-    found = [_with_detail(args, finding, facts.detail.any) for finding in check_health(facts.ceph, facts.detail.any)]
+    found = [_with_detail(args, finding, facts.detail.any) for finding in _check_with_causes(facts)]
     if not status.health:
         headline = UNKNOWN if status.has_conf_error else UNRESPONSIVE
         silent = Report(Severity.BAD, headline, data={"set_up": True, "health": None})
@@ -106,8 +132,20 @@ def report(args: CephArgs, facts: Facts, _after: Facts) -> Report:
     found += check_monitor_count(status.monitors)
     if "daemons" in _needed_reads(status):
         found += not_checked({"ceph": (facts.daemons, facts.osds)})
+    found += not_checked({"mtus": (facts.addresses, facts.networks)}, skip=facts.ceph.errors)
     result = with_problems(result, found, show_all=args.all)
     return replace(result, findings=_without_repeated_fixes(result.findings))
+
+
+def _check_with_causes(facts: Facts) -> list[Finding]:
+    detail = facts.detail.any or CephHealthDetail()
+    space = MonitorSpace(facts.root_disks, facts.file_systems, facts.units, quotes_units=True)
+    findings = [space.explain(finding, detail) or finding for finding in check_health(facts.ceph, facts.detail.any)]
+    # A host outside the cluster has no ceph.conf.
+    users = {node: networks for node, networks in facts.networks.by_node.items() if networks.ceph_public}
+    addresses = {node: ends for node, ends in facts.addresses.by_node.items() if node in users}
+    findings += check_ceph_mtus(addresses, next(iter(users.values()), ConfiguredNetworks()))
+    return explain_by_mtu(findings)
 
 
 def _with_detail(args: CephArgs, finding: Finding, detail: CephHealthDetail | None) -> Finding:

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import shlex
 from collections.abc import Collection, Iterator, Mapping
 from dataclasses import dataclass, fields
 from functools import cached_property
@@ -15,6 +16,7 @@ from bot.cluster.ha.status import DISARMED, Ha, Lrms
 from bot.cluster.ha.watchdog import armed_nodes
 from bot.cluster.host._repair_advice import FIND_PMXCFS_REPAIR, advise_start, start_command
 from bot.cluster.host.clock import Clock
+from bot.cluster.host.file_systems import CHECK_DISK, FREE_INODES, FREE_SPACE, FileSystem, FileSystems, Need
 from bot.cluster.host.identity import Identity
 from bot.cluster.host.root_disk import RootDisk, RootInodes
 from bot.cluster.host.services import PMXCFS, WATCHDOG_MUX, Daemons
@@ -28,11 +30,16 @@ from bot.core.introspect import field_types
 from bot.core.names import NodeName
 
 _LRM = "pve-ha-lrm"
+_PARTS = {Need.STEPS: Part.DISK, Need.TASKS: Part.TASKS, Need.GUESTS: Part.FILES}
 
 
 def facts_for_change(declared: Collection[Any]) -> dict[Any, type]:
     """Return what a change reads besides its `declared` facts, by field type. None of it can hang with /etc/pve."""
-    facts: dict[Any, type] = {PerNode[RootDisk]: RootDisk, PerNode[RootInodes]: RootInodes}
+    facts: dict[Any, type] = {
+        PerNode[RootDisk]: RootDisk,
+        PerNode[RootInodes]: RootInodes,
+        PerNode[FileSystems]: FileSystems,
+    }
     if PerNode[Quorum] in declared:
         facts |= {PerNode[Identity]: Identity, PerNode[PmxcfsLog]: PmxcfsLog}
     if PerNode[Lrms] in declared:
@@ -55,6 +62,7 @@ class NodeEvidence:
     ha: PerNode[Ha] = NOT_QUERIED
     jobs: PerNode[ShutdownJobs] = NOT_QUERIED
     local: PerNode[LocalConf] = NOT_QUERIED
+    file_systems: PerNode[FileSystems] = NOT_QUERIED
 
     @classmethod
     def from_reads(cls, reads: Mapping[Any, Any]) -> Self:
@@ -136,12 +144,14 @@ class NodeEvidence:
     def _disk_faults(self) -> Iterator[NodeFault]:
         for node, inodes in self.inodes.by_node.items():
             if inodes.is_read_only:
-                yield _fault(node, Part.DISK, _DISK_READ_ONLY, _CHECK_DISK)
+                yield _fault(node, Part.DISK, _DISK_READ_ONLY, CHECK_DISK)
             elif inodes.is_full:
                 yield _fault(node, Part.DISK if inodes.is_exhausted else Part.SPACE, _NO_INODES, _FREE_INODES)
         for node, disk in self.disks.by_node.items():
             if disk.is_full:
                 yield _fault(node, Part.DISK if disk.is_exhausted else Part.SPACE, _DISK_FULL, _FREE_SPACE)
+        for node, file_systems in self.file_systems.by_node.items():
+            yield from filter(None, (_file_system_fault(node, other) for other in file_systems.others))
 
     def name_faults(self) -> Iterator[NodeFault]:
         """Go by corosync's node ID, so that a mix-up in config.toml does not look like a renamed member."""
@@ -205,6 +215,24 @@ class NodeEvidence:
         return newest.with_clocks(self.clocks) if newest else None
 
 
+def _file_system_fault(node: NodeName, file_system: FileSystem) -> NodeFault | None:
+    """One that neither steps nor guests need, such as Ceph's, is left to the health check's warning on the card."""
+    if file_system.inodes.is_read_only:
+        text, fix = _MOUNT_READ_ONLY, CHECK_DISK
+    elif file_system.is_full:
+        text, fix = _MOUNT_FULL, FREE_SPACE
+    elif file_system.lacks_inodes:
+        text, fix = _MOUNT_WITHOUT_INODES, FREE_INODES
+    else:
+        return None
+    for need, part in _PARTS.items():
+        if need in file_system.needs:
+            text = text.format(mount=file_system.mount)
+            fix = fix.format(path=shlex.quote(file_system.mount))
+            return _fault(node, part if file_system.is_unwritable else Part.SPACE, text, fix)
+    return None
+
+
 def _fault(node: NodeName, part: Part, text: Text, fix: Text, command: str = "") -> NodeFault:
     return NodeFault(node, part, text.format(node=node), fix.format(node=node, command=command), command)
 
@@ -217,7 +245,9 @@ _FREE_SPACE = Text("Free space on {node}. To find large directories: du -xh --ma
 _NO_INODES = Text("The root disk of {node} has run out of inodes")
 _FREE_INODES = Text("Delete unneeded files on {node}. To find them: du -x --inodes --max-depth=3 / | sort -n")
 _DISK_READ_ONLY = Text("The root file system of {node} is read-only")
-_CHECK_DISK = Text("On {node}, look for disk errors: {log_command}").suggest_log("journalctl -k")
+_MOUNT_FULL = Text("{mount} on {node} is full")
+_MOUNT_WITHOUT_INODES = Text("{mount} on {node} has run out of inodes")
+_MOUNT_READ_ONLY = Text("{mount} on {node} is read-only")
 _REJECTS_WRITES = Text("pmxcfs on {node} could not write its database, and rejects all writes to /etc/pve")
 _NOT_RUNNING = Text("{unit} is not running on {node}")
 _UNMASK = Text("On {node}: systemctl unmask {unit} && systemctl start {unit}")

@@ -17,12 +17,14 @@ from bot.core.names import NodeName, truncate
 class Part(Enum):
     """What is wrong with a node."""
 
-    DISK = auto()  # not even root can write to the root disk, so a step cannot record its start
+    DISK = auto()  # not even root can write to the root disk, or to another file system that every step needs
     NAME = auto()  # its own name is not the one in corosync.conf
     PMXCFS = auto()  # /etc/pve hangs, is not mounted or rejects writes
     SYNC = auto()  # /etc/pve is read-only despite quorum, as it also is for some seconds after a start
     LRM = auto()  # nothing carries out HA's commands there
-    SPACE = auto()  # the root disk is full, but root can still write
+    SPACE = auto()  # a file system is full, but root can still write
+    TASKS = auto()  # no task can create its log
+    FILES = auto()  # nothing can be written to a directory that some guests or tasks need
 
 
 @dataclass(frozen=True)
@@ -104,13 +106,13 @@ class Fitness:
 
     def source_fault(self, node: str, *, by_ha: bool) -> NodeFault | None:
         """Return why the node cannot give up, start or stop its guests. Such a node counts as broken."""
-        return self.step_fault(node) or (self.find(node, Part.LRM) if by_ha else None)
+        return self.step_fault(node) or self.find(node, Part.TASKS) or (self.find(node, Part.LRM) if by_ha else None)
 
     def target_fault(self, node: str, *, by_ha: bool) -> NodeFault | None:
         """Return why the node cannot receive a guest. One whose disk is about to fail it can still be emptied."""
         if not self.faults:
             return None
-        return self.source_fault(node, by_ha=by_ha) or self.find(node, Part.SPACE)
+        return self.source_fault(node, by_ha=by_ha) or self.find(node, Part.FILES, Part.SPACE)
 
     def check_source(self, node: str, *, by_ha: bool) -> Iterator[Finding]:
         if fault := self.source_fault(node, by_ha=by_ha):
@@ -130,7 +132,7 @@ class Fitness:
     def check_disarming(self) -> Iterator[Finding]:
         """HA is disarmed only once the LRM of every online node has confirmed it (Manager.pm, handle_disarm)."""
         for node in self.members:
-            if fault := self.without(Part.SYNC).source_fault(node, by_ha=True):
+            if fault := self.without(Part.SYNC, Part.TASKS).source_fault(node, by_ha=True):
                 yield fault.refuse(_CANNOT_DISARM)
 
     def check_membership_change(self, node: NodeName) -> Iterator[Finding]:

@@ -43,6 +43,8 @@ def check_steps(
     for node in sorted(writing):
         if fault := lasting.step_fault(node, needs_pmxcfs=_needs_pmxcfs(command)):
             yield fault.refuse(_CANNOT_RUN)
+        elif fault := fitness.find(node, Part.TASKS, Part.FILES):
+            yield fault.warn(_MAY_NEED_FILES)
         elif fault := fitness.find(node, Part.SPACE):
             yield fault.warn(_MAY_FAIL)
     if any(finding.code == WILL_DISARM.code for finding in findings):
@@ -121,4 +123,5 @@ def _without_wrong_advice(finding: Finding, fault: NodeFault) -> Finding:
 
 _CANNOT_RUN = Text("{fault}. This change cannot run there", code="node.cannot-run-step")
 _MAY_FAIL = Text("{fault}. Root can still write to it, but this change may fail", code="node.step-may-fail")
+_MAY_NEED_FILES = Text("{fault}. This change may fail").with_code(_MAY_FAIL.code)
 _CAUSE = Text("{node} needs repair. {fault}", code="node.needs-repair")

@@ -44,7 +44,7 @@ def _check_broken(fault: NodeFault, facts: Facts, *, is_cycle: bool) -> Iterator
     yield replace(fault.refuse(_BROKEN), override=BROKEN_NODE)
     if fault.node in facts.nodes:
         yield from _check_vote(assess_outages(facts, [fault.node])[0], is_cycle=is_cycle)
-    if is_cycle and fault.part in {Part.DISK, Part.NAME}:
+    if is_cycle and fault.part in {Part.DISK, Part.TASKS, Part.NAME}:
         yield Finding(Severity.WARNING, _OUTLASTS_BOOT.format(node=fault.node))
 
 

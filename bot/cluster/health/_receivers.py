@@ -18,9 +18,11 @@ from bot.cluster.health.declaration import with_reads
 from bot.cluster.health.evidence import symptom_codes, without_evidence
 from bot.cluster.health.facts import Facts, quick_followups
 from bot.cluster.health.fencing import FENCED
+from bot.cluster.health.host.mtus import MTU_DIFFERS, migration_nodes_of
 from bot.cluster.health.host.multipath import MultipathMaps
 from bot.cluster.health.pinned_host_keys import PinnedHostKeys
 from bot.cluster.health.reads import NO_ANSWERS
+from bot.cluster.host.addresses import Addresses
 from bot.cluster.host.ssh_keys import HostKeys
 from bot.cluster.host.versions import PveVersion
 from bot.cluster.packages.summaries import abbreviate
@@ -43,8 +45,8 @@ _CHECKS = tuple(check for check in overview.CHECKS if check not in _LEFT_OUT)
 _HA_RESOURCE_CODES = ("ha.service-", "ha.recovery-", "ha.guests-", "ha.awaiting-start", "ha.left-in-maintenance")
 _MAX_FINDINGS = 5
 
-FROM_ALL_MEMBERS = (FenceLog, MultipathMaps, TaskHistory)
-"""Any member may have fenced a node or run a guest's task, and a missing path shows only by comparison."""
+FROM_ALL_MEMBERS = (Addresses, FenceLog, MultipathMaps, TaskHistory)
+"""Any member may have fenced a node or run a guest's task, and a missing path or an odd MTU shows only by comparison."""
 
 
 @dataclass(frozen=True)
@@ -113,6 +115,8 @@ def note_unread(facts: ReceiverFacts, nodes: Collection[NodeName]) -> Iterator[F
 
 def _concerns(finding: Finding, nodes: Collection[NodeName], facts: ReceiverFacts) -> bool:
     named = set(finding.subject.nodes)
+    if finding.code == MTU_DIFFERS.code:  # the odd one may be the node that the guests leave
+        named.update(migration_nodes_of(finding))
     if named.isdisjoint(nodes) or finding.code.startswith(_HA_RESOURCE_CODES):
         return False
     # The plan knows which nodes are missing. Of one that it boots, only the past is news.

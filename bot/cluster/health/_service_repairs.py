@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import shlex
 from dataclasses import dataclass, replace
 
 from bot.cluster.changes._recorded_harm import KEEP_DATA, check_newer_disks
@@ -15,6 +16,7 @@ from bot.cluster.health.nodes import FREE, FULL_INODES, FULL_KIB
 from bot.cluster.health.pmxcfs import ALSO_ENABLE, hosts_fix
 from bot.cluster.host._cluster_units import FIREWALL, LRM, QDEVICE, RRDCACHED, SCHEDULER, STARTABLE
 from bot.cluster.host._repair_advice import THEN_RESTART_PMXCFS, THEN_START_UNITS, advise_start, start_command
+from bot.cluster.host.file_systems import CHECK_DISK, FREE_SPACE, FileSystem, FileSystems, Need
 from bot.cluster.host.services import CRM, HA_UNITS, PMXCFS, RESTARTABLE, WATCHDOG_MUX, Service
 from bot.cluster.host.unit_faults import UnitFaults
 from bot.cluster.quorum import qdevice_votes
@@ -188,6 +190,9 @@ def _host_obstacle(facts: Facts, node: NodeName) -> Repair | None:
     name = facts.own_name.by_node.get(node)
     if name and name.address is None:
         return Repair(hosts_fix(facts, node), cause=_NAME_UNRESOLVED)
+    if file_system := _unwritable_file_system(facts, node):
+        is_read_only = file_system.inodes.is_read_only
+        return Repair(CHECK_DISK if is_read_only else FREE_SPACE.format(path=shlex.quote(file_system.mount)))
     return Repair(FREE) if _is_disk_full(facts, node) else None
 
 
@@ -214,8 +219,17 @@ def _is_disk_full(facts: Facts, node: NodeName) -> bool:
     return lacks_inodes or (disk is not None and disk.available_kib < FULL_KIB)
 
 
+def _unwritable_file_system(facts: Facts, node: NodeName) -> FileSystem | None:
+    """Return one beside the root disk without which neither pmxcfs nor a step can run."""
+    file_systems = facts.read(FileSystems).by_node.get(node)
+    for file_system in file_systems.others if file_systems else ():
+        if file_system.is_unwritable and Need.STEPS in file_system.needs:
+            return file_system
+    return None
+
+
 def can_run_repair(facts: Facts, node: NodeName) -> bool:
-    return node in facts.services.by_node and not _is_disk_full(facts, node)
+    return node in facts.services.by_node and not (_is_disk_full(facts, node) or _unwritable_file_system(facts, node))
 
 
 def _start(facts: Facts, node: NodeName, units: list[str], named: str) -> Repair:

@@ -45,6 +45,9 @@ _IMPACT = (
         "pmxcfs.",
         "disk.root-full",
         "disk.inodes-full",
+        "disk.file-system-full",
+        "disk.file-system-inodes-full",
+        "disk.file-system-read-only",
     ),
     *((check,) for check in SERVICE_AT_RISK),
     (

@@ -13,6 +13,7 @@ from bot.core.action import CommandResult, ParseError
 
 Network = IPv4Network | IPv6Network
 
+_GUEST_PORTS = ("tap", "veth", "fwpr", "fwln")  # pve-common 9.2.1, Network.pm
 _parse_ip = lru_cache(maxsize=4096)(ip_address)
 
 
@@ -89,10 +90,41 @@ class Addresses:
                 pending += [*parts, known[name].below]
         return tuple(sorted(name for name, has_ports in found.items() if has_ports))
 
+    def narrowest_interfaces(self) -> dict[Network, Interface]:
+        """Return for each subnet the interface that limits its MTU: the one with the address, or a port below it."""
+        narrowest: dict[Network, Interface] = {}
+        for interface in self.interfaces:
+            subnets = [address.network for address in interface.addresses if is_on_link(address.network)]
+            if not subnets or interface.is_down or interface.name == "lo":
+                continue
+            limit = self._limit_of(interface, frozenset())
+            for subnet in subnets:
+                narrowest[subnet] = min(narrowest.get(subnet, limit), limit, key=_mtu_of)
+        return narrowest
+
+    def _limit_of(self, interface: Interface, above: frozenset[str]) -> Interface:
+        """Of a bridge's ports, the widest counts: which of them leads to the other nodes is unknown."""
+        above |= {interface.name}
+        limits = []
+        for lower in self.interfaces:
+            is_below = lower.master == interface.name or lower.name == interface.below
+            if is_below and not (lower.name in above or lower.is_down or lower.name.startswith(_GUEST_PORTS)):
+                limits.append(self._limit_of(lower, above))
+        return min(interface, max(limits, key=_mtu_of, default=interface), key=_mtu_of)
+
     @staticmethod
     def _network(interface: Interface, ip: str) -> Network | None:
         wanted = _parse_ip(ip)
         return next((address.network for address in interface.addresses if address.ip == wanted), None)
+
+
+def is_on_link(network: Network) -> bool:
+    """In a routed mesh the address is on a loopback or dummy interface, whose MTU says nothing about the path."""
+    return network.num_addresses > 1
+
+
+def _mtu_of(interface: Interface) -> int:
+    return interface.mtu
 
 
 def _parse_interface(each: Mapping[str, Any]) -> Interface:

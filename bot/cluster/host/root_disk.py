@@ -33,6 +33,7 @@ class RootDisk:
     available_kib: int
     used_percent: int
     unused_kib: int = field(default=0, kw_only=True, compare=False)  # includes the blocks reserved for root
+    size_kib: int = field(default=0, kw_only=True, compare=False)
 
     @property
     def is_full(self) -> bool:
@@ -49,7 +50,8 @@ class RootDisk:
         if output.exit != 0 or row is None:
             raise ParseError(f"exit {output.exit}, line 1: {(output.stderr or output.stdout).strip()[:200]!r}")
         sizes = _SIZES.search(output.stdout)
-        return cls(max(0, int(row[1])), int(row[2]), unused_kib=int(sizes[1]) - int(sizes[2]) if sizes else 0)
+        size, used = map(int, sizes.groups()) if sizes else (0, 0)
+        return cls(max(0, int(row[1])), int(row[2]), unused_kib=size - used, size_kib=size)
 
 
 @dataclass(frozen=True)

@@ -11,6 +11,7 @@ from bot.cluster.ha.log import FenceLog
 from bot.cluster.ha.selection import HaScheduler
 from bot.cluster.health.reads import NO_ANSWERS
 from bot.cluster.host.addresses import Addresses
+from bot.cluster.host.file_systems import FileSystems
 from bot.cluster.host.root_disk import RootDisk, RootInodes
 from bot.cluster.host.services import Daemons
 from bot.cluster.node_verdict import NodeVerdict
@@ -65,6 +66,7 @@ class ImpactFacts(HaFacts, FactGroup):
     daemons: PerNode[Daemons] = field(default=NO_ANSWERS, kw_only=True)
     root_disks: PerNode[RootDisk] = field(default=NO_ANSWERS, kw_only=True)
     root_inodes: PerNode[RootInodes] = field(default=NO_ANSWERS, kw_only=True)
+    file_systems: PerNode[FileSystems] = field(default=NO_ANSWERS, kw_only=True)
 
     @cached_property
     def scheduler(self) -> HaScheduler:

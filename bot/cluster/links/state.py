@@ -12,7 +12,7 @@ from typing import ClassVar, Self
 from bot.cluster.conf.model import CorosyncConf, is_ip
 from bot.cluster.corosync.cmap import parse_cmap
 from bot.cluster.corosync.log import CorosyncLog
-from bot.cluster.host.addresses import Addresses
+from bot.cluster.host.addresses import Addresses, is_on_link
 from bot.cluster.links.failover_log import mark_link_tests
 from bot.cluster.pve.members import Members
 from bot.core.action import NOT_QUERIED, CommandResult, ParseError, PerNode, Subject
@@ -258,7 +258,11 @@ def most_common_mtus(found: tuple[LinkPair, ...]) -> Mapping[int, int]:
         mtu = pair.mtu
         if mtu is not None:
             by_link.setdefault(pair.link, []).append(mtu)
-    return {link: max(set(mtus), key=lambda mtu: (mtus.count(mtu), mtu)) for link, mtus in by_link.items()}
+    return {link: most_common_mtu(mtus) for link, mtus in by_link.items()}
+
+
+def most_common_mtu(mtus: list[int]) -> int:
+    return max(set(mtus), key=lambda mtu: (mtus.count(mtu), mtu))
 
 
 def _is_lost(pairs: list[LinkPair]) -> bool:
@@ -283,8 +287,7 @@ def _interface_mtu(facts: LinkFacts, conf: CorosyncConf, node: NodeName, ip: str
     own = facts.addresses.by_node.get(node)
     interface = own.interface_of(ip) if own and ip else None
     network = own.network_of(ip) if own and ip else None
-    # In a routed mesh the address is on a loopback or dummy interface, whose MTU says nothing about the path.
-    return interface.mtu if interface and network and network.num_addresses > 1 else 0
+    return interface.mtu if interface and network and is_on_link(network) else 0
 
 
 def _has_gone_down(stat: LinkStat | None) -> bool:
