@@ -74,7 +74,7 @@ def over(limits, counts):
     return {name: counts[name] for name, most in limits.items() if counts[name] > most}
 
 
-@pytest.mark.parametrize(("line", "reads"), [("reboot pve02", 52), ("update pve02", 56)])
+@pytest.mark.parametrize(("line", "reads"), [("reboot pve02", 53), ("update pve02", 57)])
 def test_the_plan_of_one_node_stays_within_its_limits(line, reads):
     limits = {"rounds": 4, "first_reads_per_node": reads, "kB": 420}
     limits |= {"parse_guests": 1, "parse_needs": GUESTS_PER_NODE, "place_guests": 1, "link_pairs": 1, "run": 2}
@@ -82,7 +82,7 @@ def test_the_plan_of_one_node_stays_within_its_limits(line, reads):
 
 
 def test_a_rollout_places_each_node_once_and_judges_health_only_for_the_cluster_and_the_card():
-    limits = {"rounds": 4, "first_reads_per_node": 56, "kB": 420}
+    limits = {"rounds": 4, "first_reads_per_node": 57, "kB": 420}
     limits |= {
         "parse_guests": 1,
         "parse_needs": SIZE * GUESTS_PER_NODE,

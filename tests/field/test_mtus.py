@@ -42,10 +42,10 @@ def with_mtus(mtus, settings=CEPH, state=None, subnet="10.77.2", **options):
 
 
 def test_recorded_settings_are_parsed():
-    networks = ConfiguredNetworks.parse(recorded(ConfiguredNetworks, "configured"))
+    networks = ConfiguredNetworks.parse(recorded(ConfiguredNetworks))
     assert networks.ceph_public == networks.ceph_cluster == (ip_network("10.93.0.0/24"),)
     assert networks.migration == (ip_network("10.77.3.0/24"),)
-    assert ConfiguredNetworks.parse(recorded(ConfiguredNetworks)) == ConfiguredNetworks()
+    assert ConfiguredNetworks.parse(recorded(ConfiguredNetworks, "no-files")) == ConfiguredNetworks()
 
 
 def test_ceph_accepts_a_list_of_networks():
