@@ -148,6 +148,8 @@ RULES = (
     CauseRule(_CLOCK_OFF, {"ceph.warning:MON_CLOCK_SKEW"}),
     CauseRule({_OSD_DOWN}, {*_COPIES_MISSING, _MON_DOWN}),
     CauseRule({_OSD_DOWN, _MON_DOWN}, {*_CLOCK_OFF, "node.clock-not-synchronized"}, marker="has_wrong_clock"),
+    CauseRule({_MON_DOWN}, {"disk.root-low"}, marker="has_low_root_disk"),
+    CauseRule({_MON_DOWN}, {"disk.file-system-low:ceph-mon"}, marker="has_low_file_system"),
     CauseRule({_PGS_INACTIVE}, {_OSD_DOWN, *_COPIES_MISSING}, on_any_node=True, level=Severity.BAD),
     CauseRule({_OSD_DOWN}, {_PGS_INACTIVE}),
     CauseRule({"ceph.warning:OSD_NEARFULL"}, {"ceph.warning:POOL_NEARFULL"}),
