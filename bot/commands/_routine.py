@@ -34,8 +34,10 @@ _HARMLESS_WARNINGS = frozenset(
         "guest.in-maintenance",
         "guest.may-not-start",
         "guest.migration-failed-before",
+        "guest.start-in-doubt",
         "guest.backup-without-disks",
         "placement.config-check",
+        "placement.start-in-doubt",
         # Unless the node is known not to have had the guest, the plan also has guest.may-run-elsewhere.
         "guest.copy-not-checked",
         # The ordinary effects of a start or a migration.

@@ -35,7 +35,7 @@ _EXTRAS = {"routine", "stopped", "needs-data", "host-cpu", "old-xeon", "snapshot
 _SNAPSHOT_S = NOON_US // SECOND_US - 86400
 _AFFINITIES = {"apart": "negative", "together": "positive"}
 _OLD_XEON = (
-    "vendor_id\t: GenuineIntel\ncpu family\t: 6\nmodel\t\t: 45\nmodel name\t: Xeon E5-2620\nflags\t\t: sse4_2 aes\n"
+    "vendor_id\t: GenuineIntel\ncpu family\t: 6\nmodel\t\t: 45\nmodel name\t: Xeon E5-2620\nflags\t\t: sse4_2 aes vmx\n"
 )
 
 

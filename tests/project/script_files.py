@@ -55,6 +55,7 @@ PINS = (
     Pin("cluster/ha/live_status.pl", "live_status:ARGV", "12264f908d63"),
     Pin("cluster/ha/await_lrms.sh", "shutdown:_AWAIT_LRMS", "4bec7681af0c"),
     Pin("cluster/health/host/bond_ports.pl", "bond_ports:_PERL", "caecf1c77b94"),
+    Pin("cluster/host/guest_support.pl", "guest_support:GuestSupport.ARGV", "54f949733eec"),
     Pin("cluster/host/kernel_log.sh", "_kernel_log_scripts:RELEASED_SCRIPT", "10b0ac7c7e53"),
     Pin("cluster/host/kernel_log.pl", "_kernel_log_scripts:PERL_READ", "8f43d46bf92c"),
     Pin("cluster/host/kernel_log.pl", "_kernel_log_scripts:PERL_READ_0_6", "5e65c79d1caa"),

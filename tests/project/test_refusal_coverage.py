@@ -36,6 +36,7 @@ VOLUMES = (
     "placement.storage-type",
 )
 NEWER_DISKS = ("placement.overwrites-newer-disks",)  # in tests/drills/test_newer_disks.py, like HA's
+CANNOT_RUN = ("placement.cannot-run",)  # in tests/cluster/placement/test_start_needs.py
 IN_BACKUP = ("guest.in-backup",)  # in tests/actions/guest/test_backup.py
 CONTESTED = ("qdevice.vote-contested",)  # in test_qdevice_vote.py of tests/lab and tests/drills
 # Keyed by action and subcommands; an action alone stands for all of its changes.
@@ -61,16 +62,23 @@ TABLES = {
         ("corosync.service-conf-rejected",),  # in tests/actions/corosync
     ),
     "create": (create_cases.REFUSALS,),
-    "evacuate": (evacuate_cases.REFUSALS, IN_USE, VOLUMES, NEWER_DISKS),
-    "ha": (ha_cases.REFUSALS, ha_cases.TESTED_WITHOUT_LAB, ("placement.ha-overwrites-newer-disks",), IN_BACKUP),
+    "evacuate": (evacuate_cases.REFUSALS, IN_USE, VOLUMES, NEWER_DISKS, CANNOT_RUN),
+    "ha": (
+        ha_cases.REFUSALS,
+        ha_cases.TESTED_WITHOUT_LAB,
+        ("placement.ha-overwrites-newer-disks",),
+        IN_BACKUP,
+        CANNOT_RUN,
+    ),
     "join": (join_cases.CASES,),
     "links add remove priority": (links_cases.REFUSALS, links_cases.TESTED_SEPARATELY),
     "links test": (failover_cases.REFUSALS, failover_cases.TESTED_SEPARATELY),
-    "maintenance enter": (maintenance_cases.ENTER_REFUSALS, IN_USE, NEWER_DISKS, CONTESTED),
+    "maintenance enter": (maintenance_cases.ENTER_REFUSALS, IN_USE, NEWER_DISKS, CONTESTED, CANNOT_RUN),
     "maintenance leave": (
         maintenance_cases.LEAVE_REFUSALS,
         IN_USE,
         NEWER_DISKS,
+        CANNOT_RUN,
         ("placement.ha-overwrites-newer-disks",),
     ),
     "qdevice setup remove": (

@@ -69,6 +69,7 @@ NEVER_BLOCKING = {
     "placement.memory-limits",
     "placement.qemu-too-old",
     "placement.snippet-missing",
+    "placement.start-in-doubt",
     "placement.target-hardware-fault",
     "placement.target-shuts-down",
     "placement.vlan-missing",

@@ -15,6 +15,7 @@ from bot.cluster.health.inquorate_guests import warn_of_forcing
 from bot.cluster.operations.evacuate import refusals
 from bot.cluster.operations.evacuate.checks import COMMAND, STATUS, WAIT, WHERE_SERVICES, WHICH_SERVICES
 from bot.cluster.placement.obstacles import host_obstacle
+from bot.cluster.placement.start_needs import check_start
 from bot.cluster.pve.usage import FAILED_STATES
 from bot.core.action import Finding, Severity, blocker
 from bot.core.evidence_links import guest_report, link_evidence
@@ -127,7 +128,7 @@ def warn_of_rearming(guest: Selected, *, will_run: bool) -> Iterator[Finding]:
 
 
 def boot_warnings(guest: Selected) -> list[Finding]:
-    """Warn of what changes at the next start, and of what may make it fail."""
+    """Warn of what changes at the next start, and of what may make it fail. Refuse one that must fail."""
     found = []
     if guest.state and guest.state.pending:
         found.append(Finding(Severity.WARNING, PENDING.format(options=", ".join(guest.state.pending))))
@@ -137,6 +138,8 @@ def boot_warnings(guest: Selected) -> list[Finding]:
         running = replace(placed, conditions=replace(placed.conditions, runs=True))
         if why := host_obstacle(model, running, guest.node):
             found.append(Finding(Severity.WARNING, MAY_NOT_START.format(guest=guest.label, why=why)))
+    if placed:
+        found += check_start(model, placed, guest.label)
     storages = placed.storages if placed else ()
     needs = Dependencies(guest.node, guests=(guest.id,), storages=storages, targets=(guest.node,))
     return [*found, *check_dependencies(guest.facts.health, needs, said=found)]

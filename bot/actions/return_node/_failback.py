@@ -24,6 +24,7 @@ from bot.cluster.placement.messages import DETAIL
 from bot.cluster.placement.model import ClusterModel
 from bot.cluster.placement.obstacles import departure_obstacles, host_obstacle
 from bot.cluster.placement.risks import DATA_LOSS_CODES
+from bot.cluster.placement.start_needs import arrival_obstacle
 from bot.cluster.pve import protected
 from bot.cluster.pve.replication import Replication, ReplicationJob
 from bot.core import overrides
@@ -249,7 +250,9 @@ class Failback:
         if job := model.disabled_job(guest, self.node):
             yield _JOB_DISABLED.format(guest=guest.label, job=job.id)
         is_reporting = self.node in model.resources.nodes and not self.boots
-        if is_reporting and (why := host_obstacle(model, guest, self.node)):
+        if is_reporting and (
+            why := host_obstacle(model, guest, self.node) or arrival_obstacle(model, guest, self.node)
+        ):
             yield DETAIL.format(guest=guest.label, why=why)
 
     @cached_property

@@ -9,6 +9,7 @@ from pkgutil import iter_modules
 from bot.cluster.health import (
     _boot_loader,
     _failed_tasks,
+    _guest_needs,
     _open_measures,
     backups,
     ceph,
@@ -66,6 +67,7 @@ CHECKS = (
     fencing.CHECK,
     storage.CHECK,
     guests.CHECK,
+    _guest_needs.CHECK,
     down_guests.CHECK,
     guest_copies.CHECK,
     stuck_tasks.CHECK,

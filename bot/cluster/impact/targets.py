@@ -23,6 +23,7 @@ from bot.cluster.placement.risks import (
     missing_snippets,
     shuts_down,
 )
+from bot.cluster.placement.start_needs import start_doubt, start_obstacle
 from bot.cluster.pve.guest_needs import Disk
 from bot.cluster.pve.replicas import Replica
 from bot.core.i18n import Text
@@ -277,10 +278,17 @@ class TargetFinder:
         hardware = (needs.bridges, needs.nics, guest.kind, machine, needs.cpu, needs.vcpus, *needs.mappings.values())
         # Guests share a result, so the key must hold everything about a guest that `_judge_hosts` depends on.
         has_failed = any((guest.id, node) in self.facts.placement.failed_targets for node in self.facts.online)
-        key = (_storages(disks), guest.runs, needs.snippets, hardware, guest.id if has_failed else None)
+        is_special = has_failed or guest.id in self._with_own_needs
+        key = (_storages(disks), guest.runs, needs.snippets, hardware, guest.id if is_special else None)
         if key not in self._hosts:
             self._hosts[key] = self._judge_hosts(guest, disks)
         return self._hosts[key]
+
+    @cached_property
+    def _with_own_needs(self) -> frozenset[int]:
+        """The guests that lack a host path on some node, or do without KVM."""
+        answers = self.facts.placement.support.by_node.values()
+        return frozenset(vmid for support in answers for vmid in (*support.gaps, *support.emulated_next))
 
     def _judge_hosts(self, guest: Guest, disks: list[Disk]) -> Options:
         model = self.facts.model
@@ -291,6 +299,7 @@ class TargetFinder:
             if node == self.lost:
                 continue
             obstacle = host_obstacle(model, starting, node) or too_few_cpus(model, guest, node)
+            obstacle = obstacle or start_obstacle(model, guest, node)
             if fault := model.fitness.step_fault(node):
                 obstacles[node] = fault.text
             elif obstacle:
@@ -301,6 +310,8 @@ class TargetFinder:
 
     def _target(self, guest: Guest, node: NodeName) -> Target:
         risks = tuple(self._host_risks(guest, node))
+        if doubt := start_doubt(self.facts.model, guest, node):
+            risks += (doubt,)
         failure = self.facts.placement.failed_targets.get((guest.id, node))
         if failure and failure.is_of_start:  # a recovery transfers nothing
             risks += (quote_failures([failure]),)

@@ -10,6 +10,7 @@ from bot.cluster.ha._arrivals import forecast_arrivals, is_allowed, is_drawn
 from bot.cluster.ha.balancer import LoadBalancer
 from bot.cluster.placement.guest import Guest
 from bot.cluster.placement.model import ClusterModel
+from bot.cluster.placement.start_needs import arrival_obstacle, refuse_arrivals
 from bot.core.action import Finding, Severity, Subject, blocker
 from bot.core.i18n import Text
 from bot.core.names import NodeName
@@ -17,7 +18,7 @@ from bot.core.overrides import REPLICATION
 
 
 def check_ha_moves(model: ClusterModel, vmids: Iterable[int], online: Collection[NodeName]) -> Iterator[Finding]:
-    """Refuse to let HA run these guests if it may then migrate one onto its newer disks, or to a broken node."""
+    """Refuse to let HA run these guests if it may then migrate one onto its newer disks, or to an unfit node."""
     usable = model.ha.usable_nodes
     available = {node for node in usable if node in online}
     for guest in filter(None, map(model.guest, sorted(vmids))):
@@ -26,6 +27,8 @@ def check_ha_moves(model: ClusterModel, vmids: Iterable[int], online: Collection
         broken = [node for node in available if node != guest.node and model.fitness.target_fault(node, by_ha=True)]
         chosen = [node for node in broken if _may_move(model, guest, node, available)]
         yield from model.fitness.check_ha_targets({guest.sid: chosen})
+        unfit = [node for node in available if node != guest.node and arrival_obstacle(model, guest, node)]
+        yield from refuse_arrivals(model, guest, [node for node in unfit if _may_move(model, guest, node, available)])
         for target in usable:
             # When an offline node returns, an enabled job overwrites its disks whatever HA does.
             if target not in online and not model.disabled_job(guest, target):

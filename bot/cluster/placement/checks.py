@@ -8,7 +8,7 @@ from dataclasses import replace
 from bot.cluster._overwrites import with_loss
 from bot.cluster.ha._arrivals import find_balanced
 from bot.cluster.measures import NewerDisk
-from bot.cluster.placement import _volumes, compatibility, refusals, risks
+from bot.cluster.placement import _volumes, compatibility, refusals, risks, start_needs
 from bot.cluster.placement._failed_targets import check_earlier_moves
 from bot.cluster.placement._ha_moves import warn_of_balanced_overwrites
 from bot.cluster.placement.capacity import Intake, Shortage
@@ -35,7 +35,7 @@ def check_moves(
     """Warn of each kind of risk once, except those in `skip`, and say what could not be checked.
 
     A move that may overwrite newer disks is refused unless the requester accepts that. One that would
-    take a volume from another guest is always refused.
+    take a volume from another guest, or end on a node without KVM or a host path that the guest needs, is always refused.
     `ha_chooses`: whether the moves of HA guests are only those that HA may choose from.
     """
     found: dict[str, dict[int, list[Text]]] = {}
@@ -64,6 +64,7 @@ def check_moves(
         if code in losses:
             finding = with_loss(replace(finding, level=Severity.BAD, blocks=True, override=REPLICATION), losses[code])
         yield finding
+    yield from _check_start_needs(model, moves)
     yield from _check_hardware(model, moves, ha_chooses=ha_chooses)
     yield from _check_connections(model, moves)
     yield from _check_failures(model, moves)
@@ -71,6 +72,14 @@ def check_moves(
     yield from _unchecked(model, moves)
     yield from _note_unread_disks(model, moves)
     yield from note_unread_options(model, {target for _, _, target in moves})
+
+
+def _check_start_needs(model: ClusterModel, moves: Sequence[Move]) -> Iterator[Finding]:
+    targets: dict[int, set[NodeName]] = {}
+    for guest, _, target in moves:
+        targets.setdefault(guest.id, set()).add(target)
+    for guest in {guest.id: guest for guest, _, _ in moves}.values():
+        yield from start_needs.refuse_arrivals(model, guest, targets[guest.id])
 
 
 def _check_connections(model: ClusterModel, moves: Sequence[Move]) -> Iterator[Finding]:
@@ -115,8 +124,9 @@ def _note_unread_disks(model: ClusterModel, moves: Sequence[Move]) -> Iterator[F
 
 
 def note_unread_options(model: ClusterModel, targets: Collection[NodeName]) -> Iterator[Finding]:
-    """Say if the guests' raw options, or the targets' Open vSwitch ports, could not be read."""
+    """Say if the guests' raw options, or the targets' Open vSwitch ports, KVM or host paths, could not be read."""
     facts = model.facts
+    yield from start_needs.note_unread(model, targets)
     if targets and (why := next(iter(facts.raw_options.errors.values()), None)):
         yield Finding(Severity.NOTE, _RAW_OPTIONS_UNREAD.format(why=why))
     unread = []
@@ -273,8 +283,8 @@ def check_return(
 ) -> list[Finding]:
     """Check that guests fit on `node`. One that is there now is taken to leave first, for the nodes in `via`.
 
-    Only a full storage, overwriting newer disks and a volume that another guest uses block, since they do harm.
-    The rest warns. Versions are compared only if `versions` is set, since the caller
+    Only a full storage, overwriting newer disks, a volume that another guest uses and a lack of KVM or a host path
+    block, since they do harm. The rest warns. Versions are compared only if `versions` is set, since the caller
     may be about to update `node`.
     """
     guests = tuple(filter(None, map(model.guest, sorted(set(vmids)))))
@@ -336,7 +346,15 @@ _DISKS_UNREAD = Text(
 )
 UNCHECKED_CODES = frozenset(
     text.code
-    for text in (NOT_CHECKED, _NOT_COMPARED, _HARDWARE_UNREAD, _RAW_OPTIONS_UNREAD, _OVS_UNREAD, _DISKS_UNREAD)
+    for text in (
+        NOT_CHECKED,
+        _NOT_COMPARED,
+        _HARDWARE_UNREAD,
+        _RAW_OPTIONS_UNREAD,
+        _OVS_UNREAD,
+        _DISKS_UNREAD,
+        start_needs.NOT_CHECKED,
+    )
 )
 _HA_MAY_CHOOSE = Text("{why}, and HA may choose {target}")
 REBALANCES = Text(

@@ -11,6 +11,7 @@ from bot.cluster.ha.balancer import LoadBalancer
 from bot.cluster.host._ovs_bridges import OvsBridges
 from bot.cluster.host.boot_state import BootState
 from bot.cluster.host.bridges import Bridges
+from bot.cluster.host.guest_support import GuestSupport
 from bot.cluster.host.hardware import Interfaces, Processor
 from bot.cluster.host.kernel_log import KernelLog
 from bot.cluster.host.shutdown_jobs import ShutdownJobs
@@ -49,6 +50,7 @@ class PlacementFacts(FactGroup):
     ovs: PerNode[OvsBridges] = NOT_QUERIED
     firewall: PerNode[FirewalledGuests] = field(default=NOT_QUERIED, kw_only=True)
     jobs: PerNode[ShutdownJobs] = field(default=NOT_QUERIED, kw_only=True)
+    support: PerNode[GuestSupport] = field(default=NOT_QUERIED, kw_only=True)
     failures: FailureFacts = field(default_factory=FailureFacts)
     rechecked: RecheckedPreconditions = field(default_factory=RecheckedPreconditions)
 
@@ -116,6 +118,7 @@ def followup_facts(
         "interfaces": dict.fromkeys(ring, Interfaces.ARGV),
         "snippets": dict.fromkeys(ring, Snippets.ARGV),
         "boots": dict.fromkeys(ring, BootState.ARGV),
+        "support": {node: GuestSupport.ARGV for node in ring if moves or guests_of in {None, node}},
         "mappings": {first: Mappings.ARGV},
         "balancer": {first: LoadBalancer.ARGV},
     }

@@ -7,6 +7,7 @@ from collections.abc import Collection, Iterator
 from bot.cluster.placement import _volumes, refusals
 from bot.cluster.placement.guest import Guest
 from bot.cluster.placement.model import ClusterModel
+from bot.cluster.placement.start_needs import arrival_obstacle
 from bot.cluster.placement.transfer import ZFS
 from bot.cluster.pve.guest_needs import Disk
 from bot.cluster.pve.resources import LXC
@@ -72,7 +73,7 @@ def _can_migrate_snapshots(model: ClusterModel, guest: Guest, disk: Disk) -> boo
 
 
 def host_obstacle(model: ClusterModel, guest: Guest, node: NodeName) -> Text | None:
-    """Return why `node` cannot run the guest, however it gets there. HA rules and capacity are judged separately."""
+    """Return why `node` cannot run the guest, however it gets there. HA rules, capacity and `start_needs` are separate."""
     for disk in guest.conditions.disks:
         if disk.storage and not _has_storage(model, guest, disk, node):
             return NO_STORAGE.format(target=node, storage=disk.storage)
@@ -125,7 +126,7 @@ def migration_obstacle(model: ClusterModel, guest: Guest, target: NodeName) -> T
         return obstacle
     if target in conditions.forbidden or (conditions.allowed is not None and target not in conditions.allowed):
         return FORBIDDEN.format(target=target, why=conditions.forbidden.get(target, "?"))
-    if obstacle := host_obstacle(model, guest, target):
+    if obstacle := host_obstacle(model, guest, target) or arrival_obstacle(model, guest, target):
         return obstacle
     return _replication_obstacle(model, guest, target)
 

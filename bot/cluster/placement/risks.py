@@ -10,6 +10,7 @@ from bot.cluster.placement.compatibility import machine_gap, network_gaps
 from bot.cluster.placement.guest import Guest
 from bot.cluster.placement.model import ClusterModel
 from bot.cluster.placement.obstacles import too_few_cpus
+from bot.cluster.placement.start_needs import arrival_obstacle, start_doubt, start_obstacle
 from bot.cluster.pve.guest_needs import Disk
 from bot.core.i18n import Text, join_texts
 from bot.core.names import NodeName
@@ -33,6 +34,8 @@ def find_risks(
         yield OLDER_QEMU, too_old
     if missing := missing_snippets(model, guest, target):
         yield _NO_SNIPPET, f"{target}: {', '.join(missing)}"
+    if doubt := _unmet_need(model, guest, target):
+        yield _UNMET_NEED, doubt
     if shuts_down(model, target):
         yield _SHUTS_DOWN, target
     if faults := hardware_faults(model, target):
@@ -42,6 +45,13 @@ def find_risks(
     elif newer := model.describe_newer_disks(guest, target):
         yield _OVERWRITES_NEWER_DISKS, newer
     yield from _host_risks(model, guest, source, target)
+
+
+def _unmet_need(model: ClusterModel, guest: Guest, target: NodeName) -> Text | None:
+    """Return what the target may lack for the guest, unless that rules the move out."""
+    if arrival_obstacle(model, guest, target):
+        return None
+    return start_obstacle(model, guest, target, is_live=guest.migrates_live) or start_doubt(model, guest, target)
 
 
 def _host_risks(model: ClusterModel, guest: Guest, source: NodeName, target: NodeName) -> Iterator[tuple[Text, str]]:
@@ -155,6 +165,7 @@ _NO_SNIPPET = Text(
     "A hook script or cloud-init file was not found on the target, so these guests may fail to start there: {guests}",
     code="placement.snippet-missing",
 )
+_UNMET_NEED = Text("These guests may fail to start on the target: {guests}", code="placement.start-in-doubt")
 _SHUTS_DOWN = Text(
     "A shutdown is scheduled or under way on the target of these guests: {guests}", code="placement.target-shuts-down"
 )
@@ -176,6 +187,7 @@ FIXES = {
     ),
     MAY_REJECT_CONFIG.code: Text("Upgrade the targets first"),
     _NO_SNIPPET.code: Text("Copy the file to the target, or move it to shared storage"),
+    _UNMET_NEED.code: Text("Check that on the target first, or choose another one"),
     _SHUTS_DOWN.code: Text("Choose another target, or cancel a scheduled shutdown there with shutdown -c"),
     RUNS_DISABLED_JOB.code: SAVE_FIRST,
     NO_BRIDGE.code: Text("Create the bridge on the target first, or apply the SDN configuration there"),

@@ -100,7 +100,12 @@ def test_every_refusal_has_a_test_case(subcommand: str, check: object, seen: dic
     stranger = Args(NodeName("pve09"))
     assert callable(check)
     assert blocking(check(stranger, facts())) == {"maintenance.unknown-node"}
-    in_placement_tests = {"placement.runs-disabled-job", "placement.overwrites-newer-disks", "placement.volume-in-use"}
+    in_placement_tests = {
+        "placement.runs-disabled-job",
+        "placement.overwrites-newer-disks",
+        "placement.volume-in-use",
+        "placement.cannot-run",
+    }
     in_drills = {
         "node.list-unknown",
         "qdevice.vote-contested" if subcommand == "enter" else "placement.ha-overwrites-newer-disks",

@@ -32,7 +32,9 @@ from tests.support.healthy_cluster import THREE
 from tests.support.in_process import run
 
 PEERS = ("pve02", "pve03")
-INTEL = "vendor_id\t: GenuineIntel\ncpu family\t: 6\nmodel\t: 62\nmodel name\t: Xeon E5-2650 v2\nflags\t: sse4_2 aes\n"
+INTEL = (
+    "vendor_id\t: GenuineIntel\ncpu family\t: 6\nmodel\t: 62\nmodel name\t: Xeon E5-2650 v2\nflags\t: sse4_2 aes vmx\n"
+)
 
 
 def vm(*lines, vmid=100, **more):

@@ -1,14 +1,16 @@
-"""Simulate the reads that placement adds: guest configurations, processors, bridges and QEMU."""
+"""Simulate the reads that placement adds: guest configurations, processors, KVM, bridges and QEMU."""
 
 from __future__ import annotations
 
 import re
 
 from bot.cluster.ha.balancer import LoadBalancer
+from bot.cluster.host.guest_support import GuestSupport
 from bot.cluster.host.hardware import Interfaces, Processor
 from bot.cluster.pve._raw_options import RawOptions
 from bot.cluster.pve.firewall import FirewalledGuests
 from bot.cluster.pve.machines import QemuPackages
+from bot.cluster.pve.resources import QEMU
 from bot.demo.cluster.handlers.disk import FOLDERS, NODES
 from bot.demo.cluster.handlers.packages import installed_versions
 from bot.demo.cluster.host import Argv, Files, HostContext, ReadHandler
@@ -51,6 +53,18 @@ def _grep_settings(files: dict[str, str], argv: Argv) -> ProcessOutput:
     return ProcessOutput("".join(lines), "", int(not lines))
 
 
+def _guest_support(host: HostContext) -> ProcessOutput:
+    """Every host path exists. /dev/kvm does if the processor supports it."""
+    cpuinfo = dict(host.now.layout.processors).get(host.node, _CPUINFO)
+    lines = ["kvm no" if re.search(r"(?m)^flags(?!.*\b(vmx|svm)\b)", cpuinfo) else "kvm yes"]
+    for id_, _, kind, _ in guests(host.now, host.node):
+        options = guest_config(host.now, host.node, id_).partition("\n[")[0].splitlines()
+        is_foreign = "arch: aarch64" in options and "kvm: 1" not in options
+        if kind == QEMU and (is_foreign or "kvm: 0" in options or "template: 1" in options):
+            lines += [f"emulated {id_} now", f"emulated {id_} next"]
+    return ProcessOutput("\n".join([*lines, "end\n"]))
+
+
 def _answer(host: HostContext, argv: Argv) -> ProcessOutput | None:
     match argv:
         case ("grep", "-rE", "--include=*.conf", pattern, *folders):
@@ -64,7 +78,7 @@ def _answer(host: HostContext, argv: Argv) -> ProcessOutput | None:
             return ProcessOutput("".join(f"{name}\t{versions[name]}\n" for name in argv[2:] if name in versions))
         case ("sh", "-c", _, name) if name in _SCRIPT_OUTPUTS:
             return ProcessOutput(_SCRIPT_OUTPUTS[name])
-    return _FIXED_OUTPUTS.get(argv)
+    return _guest_support(host) if argv == GuestSupport.ARGV else _FIXED_OUTPUTS.get(argv)
 
 
 def _files(host: HostContext) -> Files:

@@ -22,6 +22,7 @@ from bot.cluster.operations.reboot.guests.status import seen_from
 from bot.cluster.placement import _volumes
 from bot.cluster.placement.checks import UNCHECKED_CODES, check_return
 from bot.cluster.placement.obstacles import migration_obstacle
+from bot.cluster.placement.start_needs import arrival_obstacle
 from bot.cluster.placement.transfer import copied_disks
 from bot.cluster.pve import protected
 from bot.cluster.pve.args import GuestIds
@@ -240,7 +241,17 @@ class Drain:
             staying = [guest for _, guest, _ in stuck if self._blocks(refused)] if evac.targets else [*evac.guests]
             if not overrides.accepts(self.args.accept, overrides.REPLICATION):
                 staying += self._placement.overwriting
-            yield from self._suggest_shutdown(self._with_unreturnable(staying))
+            yield from self._suggest_shutdown(self._with_unreturnable([*staying, *self._misdirected]))
+
+    @property
+    def _misdirected(self) -> list[Guest]:
+        """The guests for which HA may choose a node that cannot run them."""
+        model = self._placement.evac.model
+        return [
+            guest
+            for guest, _ in self._placement.moves
+            if any(arrival_obstacle(model, guest, target) for target in self.destinations[guest.id])
+        ]
 
     def check_way_back(self, guests: Iterable[int] | None = None) -> list[Finding]:
         """Check that the guests, by default those that this drain moves, will fit on the node again."""
@@ -300,6 +311,7 @@ class Drain:
             for guest, _ in self._placement.moves
             for target in (self.destinations[guest.id] if guest.is_ha else ())
             if target not in evac.targets or migration_obstacle(evac.model, guest, target)
+            if not arrival_obstacle(evac.model, guest, target)  # which refuses the drain
         ]
         if found:
             text = HA_CHOOSES.format(guests=impact.format_list([label for _, label in found]))
