@@ -8,6 +8,7 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import dataclass
 from ipaddress import ip_network
+from typing import Any
 
 from bot.cluster.health.declaration import EVERYWHERE, Alert, InRollout, InStatus, Read, Topic, declare, members, unread
 from bot.cluster.health.facts import Facts
@@ -18,7 +19,7 @@ from bot.cluster.packages.summaries import abbreviate
 from bot.cluster.pve.networks import ConfiguredNetworks
 from bot.cluster.pve.storages import Storages
 from bot.cluster.pveceph.conf import hosts_of
-from bot.core.action import Finding, Severity, Subject
+from bot.core.action import Finding, PerNode, Severity, Subject
 from bot.core.i18n import Text, join_texts
 from bot.core.names import NodeName
 
@@ -46,7 +47,18 @@ def migration_nodes_of(finding: Finding) -> tuple[NodeName, ...]:
 
 
 def _check(facts: Facts) -> Iterator[Finding]:
-    members = {node: ends for node, ends in facts.addresses.by_node.items() if node in facts.views.ids}
+    addresses = {node: ends for node, ends in facts.addresses.by_node.items() if node in facts.views.ids}
+    return _compare(addresses, _find_uses(facts))
+
+
+def _reads(facts: Facts) -> tuple[PerNode[Any], ...]:
+    if not facts.views.ids:
+        return ()
+    networks = facts.read(ConfiguredNetworks)
+    return (networks, facts.addresses) if _find_uses(facts) else (networks,)
+
+
+def _find_uses(facts: Facts) -> list[_Use]:
     networks = facts.from_member(facts.read(ConfiguredNetworks)) or ConfiguredNetworks()
     uses = [
         *_ceph_uses(networks),
@@ -54,7 +66,7 @@ def _check(facts: Facts) -> Iterator[Finding]:
         _Use(_REPLICATION, networks.replication),
         *_storage_uses(facts.from_member(facts.storages) or Storages()),
     ]
-    return _compare(members, [use for use in uses if use.networks])
+    return [use for use in uses if use.networks]
 
 
 def _ceph_uses(networks: ConfiguredNetworks) -> Iterator[_Use]:
@@ -139,7 +151,7 @@ CHECK = declare(
     Topic(
         "mtus",
         Text("MTUs for Ceph, migrations and storages"),
-        lambda facts: (facts.read(ConfiguredNetworks), facts.addresses) if facts.views.ids else (),
+        _reads,
         unknown=_unknown,
     ),
     reads=(Read(ConfiguredNetworks),),
