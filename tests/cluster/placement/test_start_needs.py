@@ -8,6 +8,8 @@ import pytest
 from bot.cluster.host.guest_support import GuestSupport, PathGap
 from bot.cluster.host.hardware import Processor
 from bot.core.action import CommandResult, ParseError, Severity
+from bot.demo.cluster.simulated import SimulatedCluster, pve_new
+from bot.demo.cluster.workloads import sample_cluster
 from tests.actions.impact.site import CONTAINER, HA_VM, REPLICATED, VM, Site
 from tests.actions.recover.helpers import sample_site
 from tests.cluster.placement import test_reads
@@ -89,6 +91,11 @@ def test_incomplete_output_is_an_error(stdout):
         GuestSupport.parse(CommandResult("pve01", 0, stdout, ""))
 
 
+def healthy():
+    """The default clock of `Site` stands still, which `diagnose` reports after a while."""
+    return Site(SimulatedCluster(sample_cluster(pve_new())))
+
+
 def reporting(site, nodes, *lines):
     for node in nodes:
         site.edit(GuestSupport.ARGV, lambda text: text.replace("end\n", "\n".join((*lines, "end\n"))), node)
@@ -96,7 +103,7 @@ def reporting(site, nodes, *lines):
 
 
 def without_kvm(*nodes, cause="device"):
-    site = Site()
+    site = healthy()
     for node in nodes:
         if cause == "flag":
             site.edit(Processor.ARGV, lambda text: text.replace(" svm", ""), node)
@@ -159,14 +166,14 @@ def test_recovery_avoids_a_node_that_cannot_run_the_guest(vmid, answer, why):
 @pytest.mark.parametrize("line", ["diagnose", "evacuate new03", "reboot new03", "impact new03", f"guest reboot {VM}"])
 def test_emulated_vms_need_no_kvm(line):
     result = run(emulating(without_kvm(*NODES, cause="flag")), line)
-    assert result.codes == run(Site(), line).codes
+    assert result.codes == run(healthy(), line).codes
     assert not result.refused
 
 
 def test_a_node_without_flags_is_judged_by_its_device():
-    site = Site()
+    site = healthy()
     site.edit(Processor.ARGV, lambda _text: "")  # as on arm64
-    assert run(site, "diagnose").codes == run(Site(), "diagnose").codes
+    assert run(site, "diagnose").codes == run(healthy(), "diagnose").codes
     assert not run(site, f"guest migrate {VM} new01").refused
 
 
@@ -175,16 +182,16 @@ def test_a_node_for_containers_is_only_noted():
     vmids = site.cluster.situation.layout.all_guests.keys() - {VM}
     result = run(reporting(site, NODES, *(f"emulated {vmid} next" for vmid in vmids)), "diagnose")
     assert result.finding("node.containers-only").level is Severity.NOTE
-    assert result.alarms == run(Site(), "diagnose").alarms
+    assert result.alarms == run(healthy(), "diagnose").alarms
 
 
 @pytest.mark.parametrize("line", ["diagnose", "reboot new03", "impact new03", f"guest reboot {VM}"])
 def test_an_older_reader_only_adds_a_note(line):
-    site = Site()
+    site = healthy()
     site.refuse(GuestSupport.ARGV)
     result = run(site, line)
     assert {"placement.needs-not-checked", "node.not-checked"}.intersection(result.codes)
-    assert result.alarms == run(Site(), line).alarms
+    assert result.alarms == run(healthy(), line).alarms
 
 
 def test_under_an_older_reader_a_missing_flag_still_counts():
@@ -195,35 +202,35 @@ def test_under_an_older_reader_a_missing_flag_still_counts():
 
 
 def test_a_container_goes_only_to_a_node_with_its_path():
-    site = reporting(Site(), ["new01"], NO_PATH)
+    site = reporting(healthy(), ["new01"], NO_PATH)
     assert "new01: /run/share (mp0) does not exist" in refusals(run(site, f"guest migrate {CONTAINER} new01"))
     assert not run(site, f"guest migrate {CONTAINER} new02").refused
     assert site.guest(CONTAINER)["nodes"] == ["new02"]
     assert site.guest(VM)["nodes"] == ["new01", "new02"]
-    assert run(site, "diagnose").codes == run(Site(), "diagnose").codes
+    assert run(site, "diagnose").codes == run(healthy(), "diagnose").codes
 
 
 @pytest.mark.parametrize("lines", [(NO_PATH, f"hook {CONTAINER}"), (NO_PATH.replace("missing", "unknown"),)])
 def test_a_doubtful_path_only_warns(lines):
-    site = reporting(Site(), NODES, *lines)
+    site = reporting(healthy(), NODES, *lines)
     for line, code in (("migrate", "placement.start-in-doubt"), ("reboot", "guest.start-in-doubt")):
         result = run(site, f"guest {line} {CONTAINER}")
         assert "/run/share" in result.finding(code).text.render("en")
         assert not result.refused
-    assert run(site, "diagnose").alarms == run(Site(), "diagnose").alarms
+    assert run(site, "diagnose").alarms == run(healthy(), "diagnose").alarms
 
 
 def test_a_running_container_that_cannot_start_again_is_not_rebooted():
-    site = reporting(Site(), ["new03"], NO_PATH)
+    site = reporting(healthy(), ["new03"], NO_PATH)
     assert run(site, f"guest reboot {CONTAINER}").finding("guest.cannot-start").blocks
     assert run(site, "diagnose").finding("guest.host-path-missing").subject.guests == (CONTAINER,)
 
 
 def with_stopped(vmid):
-    site = Site()
+    site = healthy()
     state = site.cluster.situation
     guests = tuple(replace(guest, runs=guest.runs and guest.id != vmid) for guest in state.layout.all_guests.values())
-    return Site(type(site.cluster)(replace(state, layout=replace(state.layout, guests=guests))))
+    return Site(SimulatedCluster(replace(state, layout=replace(state.layout, guests=guests))))
 
 
 def test_a_stopped_container_is_reported_only_if_it_should_run():
