@@ -11,7 +11,7 @@ from bot.actions.guest.backup.reads import GuestArchives
 from bot.actions.logs.journal import Journal
 from bot.actions.qdevice import prepare
 from bot.actions.remove import ceph as ceph_removal
-from bot.cluster._task_records.evidence import TaskMarkers, TaskUnits
+from bot.cluster._task_records.evidence import BackupStops, TaskMarkers, TaskUnits
 from bot.cluster.backups.listing import BackupListings
 from bot.cluster.certs.facts import PeerCertificate, ServedCertificate
 from bot.cluster.corosync.conf_test import Candidate
@@ -39,6 +39,7 @@ from bot.cluster.pve.rrd_history import RrdHistory
 from bot.cluster.pve.snapshot_support import VolumeSnapshots
 from bot.cluster.pve.task_activity import RunningBackups, TaskLogTimes
 from bot.cluster.pve.task_history import TaskLogs
+from bot.cluster.pve.task_log import TaskLogTail
 from bot.cluster.pveceph import maps
 from bot.cluster.pveceph.crush import CephCrushMap
 from bot.cluster.pveceph.health import CephStatus
@@ -130,8 +131,9 @@ def _guest_reads() -> Iterator[AllowedRead]:
     yield AllowedRead(GuestConfigs, GuestConfigs.argv(), repeated=(_NODE_FOLDER,))
     yield _ending_in(BackupListings, BackupListings.argv(_SAMPLE, "local"), _NODE, _STORAGE)
     yield AllowedRead(GuestArchives, GuestArchives.COMMAND, (_NODE, _STORAGE), (_NUMBER,))
-    for by_task in (TaskLogs, TaskLogTimes, RunningBackups, MigrationTargets, TaskMarkers):
+    for by_task in (TaskLogs, TaskLogTimes, RunningBackups, MigrationTargets, TaskMarkers, BackupStops):
         yield AllowedRead(by_task, by_task.argv(()), repeated=(_TASK_LOG,))
+    yield AllowedRead(TaskLogTail, TaskLogTail.COMMAND, (_TASK_LOG,))
     yield AllowedRead(TaskUnits, TaskUnits.argv(()), repeated=(TaskUnits.ARGUMENT,))
 
 

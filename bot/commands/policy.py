@@ -112,6 +112,7 @@ RISKS: Mapping[tuple[str, str], Risk] = {
     ("replication", "disable"): Risk.DESTRUCTIVE,
     ("replication", "enable"): Risk.DESTRUCTIVE,
     ("tasks", "tasks"): Risk.READ,
+    ("tasks", "log"): Risk.READ,
     ("tasks", "dismiss"): Risk.CHANGE,  # like a snooze, it takes effect without a request
     ("logs", "logs"): Risk.READ,
     ("ceph", "ceph"): Risk.READ,

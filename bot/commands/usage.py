@@ -196,6 +196,7 @@ FIELD_LABELS: Mapping[str, Text] = {
     "storage": Text("Storage"),
     "tag": Text("Tag"),
     "task": Text("Failed task (its type, guest or node)"),
+    "task_id": Text("Task (its UPID, or the name that `tasks` shows)"),
     "text": Text("Text"),
     "ticket": Text("Ticket"),
     "timeout": Text("Timeout in seconds"),

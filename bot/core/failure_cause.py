@@ -9,7 +9,7 @@ from bot.core.redact import redact_log
 
 CONTEXT_LINES = 4
 """How far ahead of an error its cause is looked for."""
-_MAX_CHARS, _HEAD_CHARS = 240, 80
+_MAX_CHARS = 480
 
 _PREFIX = re.compile(r"^(?:\d{4}-\d\d-\d\d \d\d:\d\d:\d\d )?(?:INFO: )?")  # of migration and backup logs
 _LABEL = re.compile(r"^(?:TASK )?ERROR: ")
@@ -21,6 +21,7 @@ _ERROR = re.compile(
 )
 _HARMLESS = re.compile(
     r"(?:^|\s)(?:W|WARN|WARNING|[Ww]arning): |checking/canceling old backup job|conntrack state migration"
+    r"|^restarting vm$|^guest is online again after "  # a failed backup in stop mode logs these ahead of its error
     r"|task started by HA|failed to connect to monitor socket"
     r"|unable to (?:freeze|thaw) guest fs|guest-fsfreeze-"  # the backup goes on (qemu-server, VZDump/QemuServer.pm)
 )
@@ -32,7 +33,14 @@ _VAGUE = re.compile(
     r"|Failed to (?:run lxc\.hook|initialize container|spawn container)|unable to add node: command failed \("
 )
 # Vague too, but they tell at which stage a container's start failed.
-_LXC_STAGE = re.compile(r"Script exited with status \d+|Failed to run lxc\.hook\.[\w-]+")
+_LXC_STAGE = re.compile(r"Script exited with status \d+|Failed to run lxc\.hook\.[\w-]+|Failed to spawn container")
+# These tasks log no progress, so whatever precedes the error is the output of QEMU, LXC or a hook script.
+_PROGRAM_FAILED = re.compile(r"TASK ERROR: (?:start failed: |startup for container |hookscript error )")
+# Backups and migrations repeat the label on each line of an error (pve-guest-common: VZDump/Plugin.pm, debugmsg;
+# AbstractMigrate.pm, log). These begin a new one.
+_NEXT_ERROR = re.compile(r"ERROR: (?:Backup of VM \d+ failed|Backup job failed|migration (?:aborted|finished)) ")
+# "Died" says nothing without it.
+_PERL_LOCATION = re.compile(r"(?<!Died) +at (?:/\S+|\(eval \d+\)) line \d+(?:, <\w*> (?:line|chunk) \d+)?\.(?!\S)")
 # A join lists its reasons ahead of these summaries (pve-cluster 9.1.6, Cluster/Setup.pm).
 _JOIN_REASONS = {
     "Check if node may join a cluster failed!": re.compile(r"\* (.+)"),
@@ -82,10 +90,14 @@ def find_first_error(lines: Sequence[str]) -> int | None:
 
 def explain_line(lines: Sequence[str], at: int) -> str:
     """Return the error at `at`, or the message ahead of it if the error is no more than an exit code or a summary."""
+    context = lines[max(0, at - CONTEXT_LINES) : at]
+    if _PROGRAM_FAILED.match(lines[-1]) and len(lines) - at <= CONTEXT_LINES + 1:
+        return _explain_program(lines[max(0, min(at, len(lines) - 1 - CONTEXT_LINES)) : -1], lines[-1])
+    if continuation := _find_continuation(lines, at):
+        lines = [*lines[:at], " ".join([lines[at], *continuation])]
     # dpkg gives the reason on the next line, and DKMS the module's build log.
     if lines[at].endswith(":") or "".join(lines[at + 1 : at + 2]).startswith("Consult "):
         return shorten(" ".join(lines[at : at + 2]))
-    context = lines[max(0, at - CONTEXT_LINES) : at]
     if pattern := _JOIN_REASONS.get(without_label(lines[at])):
         return _with_details([match[1] for match in map(pattern.match, context) if match], lines[at])
     if not _VAGUE.search(lines[at]):
@@ -103,6 +115,31 @@ def explain_line(lines: Sequence[str], at: int) -> str:
     return _with_details(messages[:1] or _LXC_STAGE.findall("\n".join(context)), lines[at])
 
 
+def _find_continuation(lines: Sequence[str], at: int) -> list[str]:
+    """Return the further lines of an error that a backup or migration logged."""
+    continuation: list[str] = []
+    if lines[at].startswith("ERROR: "):
+        for line in lines[at + 1 :]:
+            if not line.startswith("ERROR:") or _NEXT_ERROR.match(line):
+                break
+            continuation += line.removeprefix("ERROR:").split()
+    return continuation
+
+
+def _explain_program(output: Sequence[str], error: str) -> str:
+    """Quote all that the program printed, whatever its wording. If none of it is a complaint, the error stays."""
+    messages = []
+    for line in output:
+        if stage := _LXC_STAGE.search(line):
+            messages.append(stage[0])
+        elif not (_HARMLESS.search(line) or _VAGUE.search(line)):
+            messages.append(line)
+    details = "; ".join(messages)
+    if _VAGUE.search(error) and _COMPLAINT.search(details) and not _LXC_STAGE.search(details):
+        return shorten(details)
+    return _with_details(messages, error)
+
+
 def _with_details(details: Sequence[str], error: str) -> str:
     return f"{shorten('; '.join(details))} · {shorten(without_label(error))}" if details else shorten(error)
 
@@ -117,6 +154,12 @@ def without_label(line: str) -> str:
 
 
 def shorten(line: str) -> str:
-    """Reduce a long command to its program, and cut a long line in the middle, because the reason is at its end."""
+    """Mask a line, reduce a long command to its program, and drop the place in Proxmox's code where it failed."""
     line = _COMMAND.sub(r"command '\1' failed: ", redact_log(line))
-    return line if len(line) <= _MAX_CHARS else f"{line[:_HEAD_CHARS]}…{line[_HEAD_CHARS + 1 - _MAX_CHARS :]}"
+    return cut_middle(_PERL_LOCATION.sub("", line), _MAX_CHARS)
+
+
+def cut_middle(line: str, max_chars: int) -> str:
+    """Cut a long error in the middle, because the reason is at its end."""
+    head_chars = max_chars // 3
+    return line if len(line) <= max_chars else f"{line[:head_chars]}…{line[head_chars + 1 - max_chars :]}"

@@ -20,7 +20,14 @@ from bot.services._overview.action import NAME as OVERVIEW
 
 # Reads that concern keys or accounts, that may hold secrets, or that only open a form.
 _PRIVATE = frozenset(
-    {("certs", "backup"), ("certs", "acme list"), ("corosync", "edit"), ("logs", "logs"), ("wizard", "wizard")}
+    {
+        ("certs", "backup"),
+        ("certs", "acme list"),
+        ("corosync", "edit"),
+        ("logs", "logs"),
+        ("tasks", "log"),
+        ("wizard", "wizard"),
+    }
 )
 
 

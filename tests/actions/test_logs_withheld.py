@@ -195,5 +195,5 @@ def test_real_journal_gives_no_password(tmp_path, login):
 def test_real_task_logs_give_no_password(tmp_path):
     log = "\n".join(REAL["task_logs"])
     causes = [errors.cause for errors in TaskLogs.parse(CommandResult("pve01", 0, log)).by_upid.values()]
-    assert "start failed: command '/usr/bin/kvm ***' failed: got timeout" in causes
+    assert any(cause.endswith("start failed: command '/usr/bin/kvm ***' failed: got timeout") for cause in causes)
     assert "hunter" not in "".join(causes) + through_reader(tmp_path, "TaskLogs", log) + recorded("TaskLogs", log)

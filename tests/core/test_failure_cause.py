@@ -16,6 +16,8 @@ NO_LINKS = "no links given but multiple links found on other nodes, fallback onl
 RECORDED = {
     "backup-hook": "mount: /mnt/x: special device does not exist",
     "backup-long-command": "vma: write error - No space left on device",
+    "backup-stop-mode-full": "tar: -: Wrote only 6144 of 10240 bytes · "
+    "Backup of VM 200 failed - command 'tar' failed: exit code 2",
     "backup-storage-full": "tar: -: Cannot write: No space left on device",
     "join-api": f"{NO_LINKS} · Cluster join aborted!",
     "join-checks": "authentication key '/etc/corosync/authkey' already exists; "
@@ -33,6 +35,8 @@ RECORDED = {
     "start-container": "unable to get PID for CT 200 (not running?)",
     "start-container-hook": "Script exited with status 127; Failed to run lxc.hook.pre-start"
     " · startup for container '200' failed",
+    "start-hookscript": "checking the licence server for guest 105; licence server lic01 does not answer · "
+    "hookscript error for 105 on pre-start: command '/mnt/shared/snippets/check.sh 105 pre-start' failed: exit code 3",
     "start-missing-volume": "volume 'local:iso/x.iso' does not exist",
     "start-qemu-option": "kvm: -object nope: Parameter 'qom-type' does not accept value 'nope'",
     "vzdump": "Backup of VM 201 failed - CT is locked (snapshot)",
@@ -54,6 +58,15 @@ REPORTED = [
     (f"{STARTING}\n{REMOTE}", "online migrate failure - remote command failed with exit code 255"),
     (f"INFO: creating vzdump archive 'a'\nERROR: {LONG}: exit code 2", "command 'tar' failed: exit code 2"),
     (f"TASK ERROR: {LONG}: got timeout", "command 'tar' failed: got timeout"),
+    (
+        f"{STARTING}\nERROR: no route:\nERROR: a\nERROR: b\nERROR: migration aborted (duration 00:00:01)",
+        "no route: a b",
+    ),
+    ("TASK ERROR: no lease: pool empty at /usr/share/perl5/PVE/A.pm line 7, <GEN2> line 1. ", "no lease: pool empty"),
+    (
+        "Error: no key\n/etc/keys is empty\nTASK ERROR: start failed: QEMU exited with code 1",
+        "Error: no key; /etc/keys is empty",
+    ),
     ("an earlier step failed\nTASK ERROR: VM is locked (backup)", "VM is locked (backup)"),
     (
         (
@@ -62,7 +75,7 @@ REPORTED = [
             '__lxc_start: 2034 Failed to initialize container "200"\n'
             "TASK ERROR: startup for container '200' failed"
         ),
-        "the share is full · startup for container '200' failed",
+        "the share is full; Script exited with status 1; Failed to run lxc.hook.pre-start · startup for container '200' failed",
     ),
 ]
 
@@ -120,7 +133,7 @@ def test_long_error_keeps_both_ends():
     cause = find_cause(f"TASK ERROR: unable to restore {'a/' * 300} - permission denied")
     assert cause.startswith("unable to restore")
     assert cause.endswith("permission denied")
-    assert len(cause) <= 240
+    assert len(cause) <= 480
 
 
 def test_failed_freeze_is_not_the_cause_of_a_failed_backup():

@@ -97,7 +97,7 @@ def test_storage_named_by_the_error_comes_before_the_target():
     [
         ("pbs: error fetching datastores - 401 Unauthorized", "pvesm set pbs --password"),
         (f"pbs: error fetching datastores - fingerprint '{NEW}' not verified, abort!", "cert info"),
-        ("unable to connect to VM 100 qmp socket - Connection refused", "Task History"),
+        ("unable to connect to VM 100 qmp socket - Connection refused", "tasks log pve01-"),
     ],
 )
 def test_failed_backup(vmid, error, advice):

@@ -281,6 +281,8 @@ EVIDENCE = {
     "TaskHistory": TASK_FILES,
     "TaskLogs": TASK_FILES,
     "MigrationTargets": TASK_FILES,
+    "TaskLogTail": TASK_FILES,
+    "BackupStops": pve_manager("PVE/VZDump.pm"),
     "TaskMarkers": TASK_FILES,
     "TaskUnits": TASK_FILES,
     "TaskLogTimes": TASK_FILES,

@@ -258,6 +258,20 @@ def test_repeated_failure_is_a_warning(engine):
     assert "tasks --cluster lab" in cluster["commands"]
 
 
+def test_guest_that_keeps_being_reset_is_a_warning(engine):
+    def history(answer):
+        times = [now_us() // SECOND_US - 330 * n for n in range(1, 13)] if answer.node == "pve01" else []
+        return "".join(f"UPID:pve01:00000EAB:00078A54:{at:08X}:qmreset:100:ci@pve!watch: {at:08X} OK\n" for at in times)
+
+    fleet = Fleet(engine, lab=Nodes(edits={TaskHistory.ARGV: history}))
+    fleet.poll()
+    cluster = first(fleet.stored())
+    assert (cluster["level"], cluster["failures"]) == ("warning", 0)
+    assert "12 times" in cluster["health"]
+    assert "ci@pve!watch" in cluster["health"]
+    assert "diagnose --cluster lab" in cluster["commands"]
+
+
 def test_overdue_backup_is_shown_to_those_who_may_read_backups(engine):
     site = backup_site.Site(backups={"pbs": [(100, "qemu", 5 * backup_site.DAY)]})
     fleet = Fleet(engine, lab=site, rules=only_ops("backups"))

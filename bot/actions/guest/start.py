@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 from dataclasses import dataclass, field, replace
 
 from bot.actions.guest import _copies, binding, checks, outcome
@@ -19,6 +19,7 @@ from bot.actions.guest.facts import (
 from bot.actions.guest.reads import RUNNING
 from bot.cluster.ha.checks import check_service_errors
 from bot.cluster.ha.status import MAINTENANCE
+from bot.cluster.health._failed_tasks import tasks_of
 from bot.cluster.health.reads import NO_ANSWERS
 from bot.cluster.operations.evacuate.plan import RUN
 from bot.cluster.operations.reboot.guests import steps
@@ -27,8 +28,9 @@ from bot.cluster.placement.capacity import Intake
 from bot.cluster.placement.checks import check_balancer
 from bot.cluster.placement.messages import format_gib
 from bot.cluster.pve.guest_selector import GuestList
-from bot.cluster.pve.power_failures import explain_failures, failed_tasks
+from bot.cluster.pve.power_failures import explain_failures, failed_tasks, quote_failure
 from bot.cluster.pve.task_history import TaskHistory, TaskLogs
+from bot.cluster.pve.task_operations import START
 from bot.core import overrides
 from bot.core.action import NOT_QUERIED, Finding, FollowupReads, PerNode, Report, Severity, Step, Subcommand, blocker
 from bot.core.bmc import BmcState
@@ -72,7 +74,23 @@ def check(args: Args, facts: Facts) -> list[Finding]:
     if refused:
         return refused
     balanced = check_balancer(guest.facts.model)
-    return [*_check_failback(args, guest), *_describe(guest), *checks.boot_warnings(guest), *balanced]
+    warnings = checks.boot_warnings(guest)
+    return [*_check_failback(args, guest), *_quote_last_start(guest, warnings), *_describe(guest), *warnings, *balanced]
+
+
+def _quote_last_start(guest: Selected, warnings: Iterable[Finding]) -> Iterator[Finding]:
+    """Quote the guest's last start if it failed. `warnings` does so once it has failed twice."""
+    if any(
+        guest.id in finding.subject.guests and finding.text.values.get("operation") == START for finding in warnings
+    ):
+        return
+    tasks = tasks_of(guest.facts.health)
+    if guest.is_standalone:  # another host's guest may have the same VMID
+        tasks = tasks.on([guest.node])
+    starts = (failure for failure in tasks.failures if failure.vmid == guest.id and failure.operation == START)
+    last = next(starts, None)
+    if last and not tasks.is_resolved(last):
+        yield quote_failure(last.task, last.error, last.age_s, last.node)
 
 
 def _check_failback(args: Args, guest: Selected) -> list[Finding]:

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from bot.actions.tasks import dismiss, facts, report
+from bot.actions.tasks import _log, dismiss, facts, report
 from bot.core.action import Action, Subcommand
 from bot.core.i18n import Text
 
@@ -21,6 +21,7 @@ ACTION = Action(
             on=lambda args: (args.node,) if args.node else None,
             followup_reads=facts.followup_reads,
         ),
+        _log.SUBCOMMAND,
         Subcommand(
             name="dismiss",
             summary=Text("Dismiss the warning about a failed task"),
@@ -39,6 +40,7 @@ ACTION = Action(
         "tasks",
         "tasks 101",
         "tasks --node pve02 --days 30 --all",
+        "tasks log pve01-3fa9c2d1",
         'tasks dismiss qmclone 101 --reason "not needed"',
     ),
 )

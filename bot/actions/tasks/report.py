@@ -24,6 +24,7 @@ from bot.cluster.packages.summaries import abbreviate
 from bot.cluster.parsing.results import no_answer_finding
 from bot.cluster.pve.task_excuses import Excuse
 from bot.cluster.pve.task_history import BACKUP, TaskEntry, TaskErrors
+from bot.cluster.pve.task_names import suggest_log
 from bot.cluster.pve.task_operations import BY_TYPE, REFRESH
 from bot.cluster.pve.usage import ClusterUsage
 from bot.core.action import Finding, Json, Report, Severity, Subject, Table
@@ -148,19 +149,20 @@ def describe_failure(failure: Failure, now_s: int) -> Finding:
         error=error,
     )
     subject = Subject((failure.node,), guests)
+    read_log = suggest_log(task)
     if failure.is_resolved:
         text = join_texts((text, HAS_SUCCEEDED), ". ").with_code("tasks.resolved")
-        return Finding(Severity.NOTE, text, subject=subject)
+        return Finding(Severity.NOTE, text, read_log, subject=subject)
     if failure.excuse:
         text = join_texts((text, _EXCUSES[failure.excuse]), ". ").with_code("tasks.no-fault")
-        return Finding(Severity.NOTE, text, subject=subject)
+        return Finding(Severity.NOTE, text, read_log, subject=subject)
     if failure.dismissal:
         text = join_texts((text, failure.dismissal), ". ").with_code("tasks.dismissed")
-        return Finding(Severity.NOTE, text, subject=subject)
+        return Finding(Severity.NOTE, text, read_log, subject=subject)
     if BY_TYPE.get(task.type) == REFRESH:
         return Finding(Severity.WARNING, text, FIX_REFRESH, command="updates", subject=subject)
     command = f"diagnose join {failure.node}" if task.type == "clusterjoin" else ""
-    return Finding(Severity.WARNING, text, command=command, subject=subject)
+    return Finding(Severity.WARNING, text, read_log, command=command, subject=subject)
 
 
 def _check_logs(args: Args, facts: Facts, vmid: int | None) -> Iterator[Finding]:

@@ -2,19 +2,28 @@
 
 from __future__ import annotations
 
+import re
 from dataclasses import dataclass, replace
 from enum import StrEnum
 
-from bot.cluster._task_records.evidence import SCOPE_PREFIX, TaskMarkers, TaskUnits
-from bot.cluster._task_records.facts import OPERATIONS, RELATED_WITHIN_S, TaskFacts, TaskScope, select_tasks
+from bot.cluster._task_records.evidence import SCOPE_PREFIX, BackupStop, BackupStops, TaskMarkers, TaskUnits
+from bot.cluster._task_records.facts import (
+    OPERATIONS,
+    RELATED_WITHIN_S,
+    TaskFacts,
+    TaskScope,
+    select_backups,
+    select_tasks,
+)
 from bot.cluster.pve._migration_targets import MigrationTargets
 from bot.cluster.pve.task_history import ROOT, TaskEntry
+from bot.cluster.pve.task_operations import SHUTDOWN
 from bot.core.names import NodeName
 from bot.core.step_ticket import unit_name
 
 
 class Origin(StrEnum):
-    """What started a task. With `USER`, only the Proxmox user is known."""
+    """What started a task. With `USER`, the Proxmox user is known, and perhaps a systemd unit."""
 
     USER = "user"
     BOT = "bot"
@@ -31,6 +40,8 @@ _SERVICES = {
     "qmeventd.service": Origin.REBOOT,  # qemu-server 9.2.6, CLI/qm.pm: cleanup
     "pvescheduler.service": Origin.JOB,
 }
+_API_DAEMONS = frozenset({"pvedaemon.service", "pveproxy.service"})  # they act for whoever logged in
+_LOGIN = re.compile(r"session-\w+\.scope|user@\d+\.service|(?:sshd?|(?:serial-)?getty)(?:@.*)?\.service")
 _HA_REQUESTS = {"hastart": {"start"}, "hastop": {"stop", "shutdown"}, "hamigrate": {"migrate"}}
 
 
@@ -42,6 +53,8 @@ class TaskRecord:
         target: The target of a migration, if its log names one.
         ha_task: The task in which HA carried out this request.
         migration_source: The node that was migrating the guest to this one when root started the task.
+        unit: The systemd unit in which root started the task, unless `origin` names it or it serves the API.
+        backup_stop: Set if this is a guest's stop within a backup. `task` then has that guest's ID and times.
     """
 
     node: NodeName
@@ -50,6 +63,12 @@ class TaskRecord:
     target: str = ""
     ha_task: TaskEntry | None = None
     migration_source: str = ""
+    unit: str = ""
+    backup_stop: BackupStop | None = None
+
+    @property
+    def is_from_login(self) -> bool:
+        return _LOGIN.fullmatch(self.unit) is not None
 
     @property
     def last_task(self) -> TaskEntry:
@@ -57,7 +76,7 @@ class TaskRecord:
 
     @property
     def operation(self) -> str:
-        return OPERATIONS[self.last_task.type]
+        return SHUTDOWN if self.backup_stop else OPERATIONS[self.last_task.type]
 
     @property
     def outcome(self) -> str:
@@ -71,10 +90,10 @@ class TaskRecord:
 def attribute_tasks(scope: TaskScope, facts: TaskFacts) -> list[TaskRecord]:
     """Return the operations in the scope, including the bot's. Each node's are in order, oldest first."""
     records = []
+    backups = select_backups(scope, facts)
     for node, tasks in select_tasks(scope, facts).items():
-        targets = facts.targets.by_node.get(node, MigrationTargets()).by_upid
-        on_node = [TaskRecord(node, task, _origin(task, node, facts), targets.get(task.upid, "")) for task in tasks]
-        records += _merge_ha_requests(on_node[::-1])
+        on_node = _merge_ha_requests([attribute_task(task, node, facts) for task in reversed(tasks)])
+        records += _merge_backup_stops(on_node, _find_backup_stops(backups.get(node, []), node, facts))
     return [record for record in _merge_migrations(records) if _is_in_scope(record, scope) and not _is_job(record)]
 
 
@@ -85,12 +104,19 @@ def _is_job(record: TaskRecord) -> bool:
 
 def _is_in_scope(record: TaskRecord, scope: TaskScope) -> bool:
     has_node = not scope.node or scope.node in {record.node.lower(), record.target.lower()}
-    return has_node and scope.since_s <= record.task.started_s < scope.until_s
+    has_guest = not scope.vmid or record.task.vmid == scope.vmid
+    return has_node and has_guest and scope.since_s <= record.task.started_s < scope.until_s
 
 
-def _origin(task: TaskEntry, node: NodeName, facts: TaskFacts) -> Origin:
+def attribute_task(task: TaskEntry, node: NodeName, facts: TaskFacts) -> TaskRecord:
     unit = facts.units.by_node.get(node, TaskUnits()).by_upid.get(task.upid, "")
-    markers = facts.markers.by_node.get(node, TaskMarkers())
+    origin = _origin(task, unit, facts.markers.by_node.get(node, TaskMarkers()))
+    target = facts.targets.by_node.get(node, MigrationTargets()).by_upid.get(task.upid, "")
+    is_worth_naming = origin is Origin.USER and unit not in _API_DAEMONS
+    return TaskRecord(node, task, origin, target, unit=unit if is_worth_naming else "")
+
+
+def _origin(task: TaskEntry, unit: str, markers: TaskMarkers) -> Origin:
     if unit.startswith((unit_name(""), SCOPE_PREFIX)):
         return Origin.BOT
     if task.upid in markers.by_ha:
@@ -98,6 +124,36 @@ def _origin(task: TaskEntry, node: NodeName, facts: TaskFacts) -> Origin:
     if task.upid in markers.incoming:
         return Origin.MIGRATION
     return _SERVICES.get(unit, Origin.USER)
+
+
+def _find_backup_stops(backups: list[TaskEntry], node: NodeName, facts: TaskFacts) -> list[TaskRecord]:
+    logs = facts.stops.by_node.get(node, BackupStops())
+    records = []
+    for backup in backups:
+        for stop in logs.of(backup):
+            # Its own row, or `backups`, tells whether the backup failed.
+            status = "OK" if stop.ended_s and stop.was_restarted else backup.status
+            task = replace(backup, id=str(stop.vmid), started_s=stop.started_s, ended_s=stop.ended_s, status=status)
+            records.append(replace(attribute_task(task, node, facts), backup_stop=stop))
+    return records
+
+
+def _merge_backup_stops(oldest_first: list[TaskRecord], stops: list[TaskRecord]) -> list[TaskRecord]:
+    """Replace the tasks in which vzdump shuts down or starts a VM. A container has none."""
+    if not stops:
+        return oldest_first
+    by_guest: dict[int | None, list[TaskEntry]] = {}
+    for stop in stops:
+        by_guest.setdefault(stop.task.vmid, []).append(stop.task)
+    others = [record for record in oldest_first if not _is_part_of(record.task, by_guest.get(record.task.vmid, []))]
+    return sorted((*others, *stops), key=lambda record: record.task.started_s)
+
+
+def _is_part_of(task: TaskEntry, backups: list[TaskEntry]) -> bool:
+    """Tell by the time: a backup locks its guest, so only root's `--skiplock`, which vzdump uses, can succeed."""
+    if task.user != ROOT or task.type not in {"qmshutdown", "qmstart"} or task.has_failed:
+        return False
+    return any(backup.started_s <= task.started_s <= (backup.ended_s or task.started_s) for backup in backups)
 
 
 def _merge_ha_requests(oldest_first: list[TaskRecord]) -> list[TaskRecord]:

@@ -3,10 +3,14 @@
 from __future__ import annotations
 
 from bot.cluster._task_records.attribution import Origin, TaskRecord
+from bot.cluster.pve.guest_selector import guest_type
 from bot.core.i18n import Text, verbatim
 
 
 def describe_task(record: TaskRecord) -> Text:
+    if stop := record.backup_stop:
+        guest = f"{guest_type(stop.kind)} {stop.vmid}"
+        return (_RESTART_FOR_BACKUP if stop.was_restarted else _STOP_FOR_BACKUP).format(guest=guest)
     prefix = "" if record.operation == "backup" else record.last_task.type[:2]  # vzdump also backs up VMs
     kind = {"qm": "VM", "vz": "CT"}.get(prefix, "VMID")
     return _TITLES[record.operation].format(guest=f"{kind} {record.task.id}")
@@ -17,12 +21,20 @@ def describe_actor(record: TaskRecord) -> Text:
     actor = _TOKEN.format(user=user) if "!" in user else verbatim(user)
     if record.origin in _ORIGINS:
         return _ORIGINS[record.origin]
+    if record.migration_source:  # the source logs in to start a container, which is no person's login
+        return _DURING_MIGRATION.format(user=actor, node=record.migration_source)
+    if record.unit:
+        actor = (_FROM_LOGIN if record.is_from_login else _FROM_UNIT).format(user=actor, unit=record.unit)
     if record.ha_task:
         return _THROUGH_HA.format(user=actor)
-    return _DURING_MIGRATION.format(user=actor, node=record.migration_source) if record.migration_source else actor
+    return actor
 
 
 _TOKEN = Text("{user} (API token)")
+_FROM_UNIT = Text("{user}, from {unit}")
+_FROM_LOGIN = Text("{user}, from an SSH or console login")
+_RESTART_FOR_BACKUP = Text("Stop and restart of {guest} for a backup")
+_STOP_FOR_BACKUP = Text("Stop of {guest} for a backup")
 _THROUGH_HA = Text("{user}, through HA")
 _DURING_MIGRATION = Text("{user}, during the migration from {node}")
 _ORIGINS = {

@@ -4,9 +4,9 @@ from __future__ import annotations
 
 from dataclasses import dataclass
 
-from bot.cluster._task_records.evidence import TaskMarkers, TaskUnits
+from bot.cluster._task_records.evidence import BackupStops, TaskMarkers, TaskUnits
 from bot.cluster.pve._migration_targets import MigrationTargets
-from bot.cluster.pve.task_history import ROOT, TaskEntry, TaskHistory
+from bot.cluster.pve.task_history import BACKUP, ROOT, TaskEntry, TaskHistory
 from bot.cluster.pve.task_operations import BY_TYPE, CERTIFICATE, CLONE, DOWNLOAD, REFRESH, SERVICE
 from bot.core.action import NOT_QUERIED, FollowupReads, PerNode
 from bot.core.names import NodeName
@@ -20,6 +20,7 @@ OPERATIONS = {
 }
 RELATED_WITHIN_S = 120  # HA's CRM and LRM each work in rounds of 10 s
 _MAX_EXAMINED = 150  # each is an argument of the follow-up reads
+_MAX_BACKUPS = 40  # per node
 
 
 @dataclass(frozen=True)
@@ -40,6 +41,7 @@ class TaskFacts:
     units: PerNode[TaskUnits] = NOT_QUERIED
     markers: PerNode[TaskMarkers] = NOT_QUERIED
     targets: PerNode[MigrationTargets] = NOT_QUERIED
+    stops: PerNode[BackupStops] = NOT_QUERIED
 
 
 def examined_since_s(scope: TaskScope, facts: TaskFacts) -> float:
@@ -63,6 +65,22 @@ def select_tasks(scope: TaskScope, facts: TaskFacts) -> dict[NodeName, list[Task
     return selected
 
 
+def select_backups(scope: TaskScope, facts: TaskFacts) -> dict[NodeName, list[TaskEntry]]:
+    """Return each node's newest backups that may have stopped a guest in the scope. Only their logs tell."""
+    since_s = examined_since_s(scope, facts)
+    selected = {}
+    for node, history in facts.history.by_node.items():
+        if scope.node not in {"", node.lower()}:
+            continue
+        backups = []
+        for task in history.tasks:
+            is_in_period = task.started_s < scope.until_s and since_s <= (task.ended_s or scope.until_s)
+            if task.type == BACKUP and is_in_period and (not scope.vmid or task.vmid in {None, scope.vmid}):
+                backups.append(task)
+        selected[node] = backups[:_MAX_BACKUPS]
+    return selected
+
+
 def _relevant_tasks(scope: TaskScope, facts: TaskFacts, node: NodeName) -> list[TaskEntry]:
     tasks = [task for task in facts.history.by_node[node].tasks if task.type in OPERATIONS]
     tasks = [task for task in tasks if task.id or task.type != "vzdump"]  # a backup of several guests names none
@@ -77,10 +95,15 @@ def followup_reads(scope: TaskScope, facts: TaskFacts) -> FollowupReads:
     units = {}
     markers = {}
     targets = {}
+    stops = {}
+    backups_by_node = select_backups(scope, facts)
     for node, tasks in select_tasks(scope, facts).items():
-        if by_root := [task for task in tasks if task.user == ROOT]:
+        if backups := backups_by_node.get(node, []):
+            stops[node] = BackupStops.argv(backups)
+        if by_root := [task for task in dict.fromkeys((*tasks, *backups)) if task.user == ROOT]:
             units[node] = TaskUnits.argv(by_root)
+        if by_root := [task for task in tasks if task.user == ROOT]:
             markers[node] = TaskMarkers.argv(by_root)
         if migrations := [task for task in tasks if OPERATIONS[task.type] == "migrate"]:
             targets[node] = MigrationTargets.argv(migrations)
-    return {"units": units, "markers": markers, "targets": targets}
+    return {"units": units, "markers": markers, "targets": targets, "stops": stops}

@@ -8,6 +8,7 @@ from dataclasses import replace
 from bot.cluster.backups.latest import UNLISTED, Backup
 from bot.cluster.backups.status import BackupState, BackupStatusFacts, Failure, GuestBackups, StorageVerdict
 from bot.cluster.pve.remedies import Remedy, storage_remedy
+from bot.cluster.pve.task_names import short_name, suggest_log
 from bot.core._guest_label import guest_label
 from bot.core.action import Finding, Severity, Subject
 from bot.core.ages import format_age
@@ -70,7 +71,9 @@ def _remedy(facts: BackupStatusFacts, error: str, storage: str) -> Remedy | None
 
 def _failure_fix(facts: BackupStatusFacts, failure: Failure) -> Text:
     remedy = _remedy(facts, failure.error, failure.storage)
-    return _RUN_AGAIN.format(advice=remedy.advice) if remedy else READ_LOG.format(node=failure.task.node)
+    if remedy is None:
+        return READ_LOG.format(task=short_name(failure.task))
+    return join_texts((_RUN_AGAIN.format(advice=remedy.advice), suggest_log(failure.task)), ". ")
 
 
 def _listing_fix(facts: BackupStatusFacts, unlisted: Text) -> Text | None:
@@ -161,7 +164,9 @@ _FAILED_ON = Text(
     "The last backup to {storage} failed for {guests}. Guest {vmid}: “{error}”. Its last good backup there: {last}"
 )
 _TASK_FAILED_ON = Text("The last backup task to {storage} on {nodes} failed {when}: “{error}”")
-READ_LOG = Text("Read the log under {node} → Task History. Fix the cause, then use Datacenter → Backup → Run now")
+READ_LOG = Text("Read the task's log: {suggestion}. Fix the cause, then use Datacenter → Backup → Run now").suggest(
+    "tasks log {task}"
+)
 _RUN_AGAIN = Text("{advice}. Then use Datacenter → Backup → Run now")
 CORRUPT = Text(
     "The newest backup failed verification for {guests}. {n:Last good backup|Oldest last good backup}: {last}",

@@ -14,7 +14,7 @@ from bot.cluster.packages.summaries import abbreviate
 from bot.cluster.parsing.journal import LogLine
 from bot.cluster.pve.guest_exits import GuestExits
 from bot.cluster.pve.guest_selector import guest_type
-from bot.cluster.pve.task_history import TaskEntry
+from bot.cluster.pve.task_history import TaskEntry, TaskLogs
 from bot.core.action import Finding, PerNode, Severity, Subject
 from bot.core.ages import format_age
 from bot.core.evidence_links import guest_report, link_evidence
@@ -68,7 +68,7 @@ def find_down_guests(
             elif vmid in evidence.expected:
                 unexplained[vmid] = f"{kind} {vmid}"
         if failed:
-            yield _link_guests(facts, _describe_failed_starts(node, failed))
+            yield _link_guests(facts, _describe_failed_starts(facts, node, failed))
         if unexplained:
             yield _describe_unexplained_stops(node, unexplained)
         yield from find_restarted_guests(facts, node, evidence, kills, only)
@@ -114,12 +114,13 @@ def _link_guests(facts: Facts, finding: Finding) -> Finding:
     return link_evidence(finding, f"guests --node {node}", then=reports[:_MAX_LINKED])
 
 
-def _describe_failed_starts(node: NodeName, failed: Mapping[str, TaskEntry]) -> Finding:
+def _describe_failed_starts(facts: Facts, node: NodeName, failed: Mapping[str, TaskEntry]) -> Finding:
     vmids = tuple(int(task.id) for task in failed.values())
     text = _START_FAILED.format(n=len(failed), guests=abbreviate([*failed], 10), node=node)
-    by_error = {task.status: (guest, task) for guest, task in reversed([*failed.items()])}
+    logs = facts.read(TaskLogs).by_node.get(node, TaskLogs())  # `status` and the watch do not read them
+    by_error = {logs.explain(task): (guest, task) for guest, task in reversed([*failed.items()])}
     quotes = (
-        _TASK_ERROR.format(guest=guest, at=format_timestamp(task.started_s * SECOND_US), error=task.status[:200])
+        _TASK_ERROR.format(guest=guest, at=format_timestamp(task.started_s * SECOND_US), error=logs.explain(task))
         for guest, task in sorted(by_error.values(), key=lambda pair: pair[0])[:_MAX_QUOTED]
     )
     finding = Finding(Severity.BAD, text, _FIX_START.format(vmid=vmids[0]), subject=Subject((node,), vmids))

@@ -6,6 +6,7 @@ from collections.abc import Collection, Iterator
 
 from bot.cluster.pve.task_excuses import had_nothing_to_do
 from bot.cluster.pve.task_history import TaskEntry, TaskHistory, TaskLogs
+from bot.cluster.pve.task_names import suggest_log
 from bot.cluster.pve.task_operations import BY_TYPE, HA_REQUESTS, SHUTDOWN, START, STOP
 from bot.core.action import Finding, PerNode, Severity, Subject
 from bot.core.ages import format_age
@@ -44,9 +45,12 @@ def explain_failures(
 
 def describe_failure(node: NodeName, task: TaskEntry, history: TaskHistory, logs: TaskLogs) -> Finding:
     """Quote a guest's failed task from the `history` of `node`."""
-    age = format_age(history.asked_at_s - (task.ended_s or 0))
-    text = _FAILED.format(task=f"{task.type} {task.id}", node=node, age=age, error=logs.explain(task))
-    return Finding(Severity.WARNING, text, subject=Subject((node,), (int(task.id),)))
+    return quote_failure(task, logs.explain(task), history.asked_at_s - (task.ended_s or 0), node)
+
+
+def quote_failure(task: TaskEntry, error: str, age_s: int, node: NodeName) -> Finding:
+    text = _FAILED.format(task=f"{task.type} {task.id}", node=node, age=format_age(age_s), error=error)
+    return Finding(Severity.WARNING, text, suggest_log(task), subject=Subject((node,), (int(task.id),)))
 
 
 _FAILED = Text("{task} failed on {node} {age}: “{error}”", code="guest.task-failed")

@@ -8,6 +8,7 @@ from __future__ import annotations
 import re
 from collections.abc import Iterable, Mapping
 from dataclasses import dataclass, field
+from itertools import takewhile
 from typing import ClassVar, Self
 
 from bot.cluster.pve.guest_needs import require_grep_output
@@ -84,7 +85,8 @@ class TaskEntry:
 
     @property
     def log_path(self) -> str:
-        return f"{DIRECTORY}/{self.started_s % 16:X}/{self.upid}"
+        """Its folder is the last digit of the start time in the UPID."""
+        return f"{DIRECTORY}/{self.upid.split(':')[4][-1].upper()}/{self.upid}"
 
 
 @dataclass(frozen=True)
@@ -198,15 +200,22 @@ def _parse_errors(lines: list[str]) -> TaskErrors:
     for at, line in enumerate(lines):
         if match := _FINISHED_BACKUP.match(line):
             finished.add(int(match[1]))
+            start = at + 1
         elif match := _FAILED_BACKUP.match(line):
-            failed[int(match[1])] = find_cause("\n".join([*lines[start:at], f"ERROR: {match[2]}"]))
-        start = at + 1 if match else start
+            rest = [*takewhile(_continues_error, lines[at + 1 :])]
+            failed[int(match[1])] = find_cause("\n".join([*lines[start:at], f"ERROR: {match[2]}", *rest]))
+            start = at + 1 + len(rest)
     # A status has single spaces. A long cause must be cut at the same place to be recognized in it.
     log = re.sub(r"(?<=\S)[ \t]+", " ", "\n".join(lines))
     cause = find_cause(log) if any("ERROR: " in line for line in lines) else ""
     command = next((match[1] for match in map(_BACKUP_COMMAND.match, lines) if match), "")
     remote = None if "can't migrate" in log else _REMOTE_NODE.search(log)  # the source refuses, whatever the target
     return TaskErrors(cause, failed, frozenset(finished), command, remote_node=remote[1] if remote else "")
+
+
+def _continues_error(line: str) -> bool:
+    """Adjacent lines of grep's output are adjacent in the log, or else the second has its context in between."""
+    return line.startswith("ERROR: ") and not _FAILED_BACKUP.match(line)
 
 
 def _clean(error: str) -> str:

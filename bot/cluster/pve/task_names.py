@@ -5,6 +5,7 @@ from __future__ import annotations
 import hashlib
 
 from bot.cluster.pve.task_history import TaskEntry
+from bot.core.i18n import Text
 
 
 def short_name(task: TaskEntry) -> str:
@@ -15,3 +16,10 @@ def short_name(task: TaskEntry) -> str:
 def log_command(task: TaskEntry) -> str:
     """Return the command that shows the end of the task's log."""
     return f"tasks log {short_name(task)}"
+
+
+def suggest_log(task: TaskEntry) -> Text:
+    return _SEE_LOG.format(task=short_name(task))
+
+
+_SEE_LOG = Text("To read the task's log: {suggestion}").suggest("tasks log {task}")

@@ -10,6 +10,7 @@ from bot.actions import backups as backups_action
 from bot.actions.status import STANDALONE
 from bot.actions.updates.status import SOME_PENDING, SOME_REBOOTS, SOME_UNKNOWN
 from bot.approvals.request import State
+from bot.cluster._task_records.interruptions import INTERRUPTED
 from bot.cluster.backups.status import BackupState
 from bot.cluster.health import backups
 from bot.cluster.health.evidence import ORDER
@@ -18,7 +19,7 @@ from bot.cluster.impact._outlook import describe_outlook
 from bot.commands.rollout_status import STARTS, label_state, scheduled_start_us
 from bot.core import _stored_sentences
 from bot.core.action import Finding, Severity
-from bot.core.i18n import Text, join_texts, per_language
+from bot.core.i18n import Text, join_texts, literal, per_language
 from bot.core.names import truncate
 from bot.core.timeparse import TIMESTAMP_PATTERN, format_timestamp
 from bot.services._overview.down_guests import list_stranded
@@ -30,6 +31,7 @@ HEALTHY = frozenset({Severity.GOOD, Severity.NOTE})
 BACKUPS_CODE, UPDATES_CODE = "overview.backups", "overview.updates"
 _READING_TIME = re.compile(rf" \([^()]*{TIMESTAMP_PATTERN.pattern}\)")
 _MAX_REQUESTS = 2
+_MAX_INTERRUPTED = 2
 _MAX_CHARACTERS = 160
 
 
@@ -43,7 +45,7 @@ def list_findings(state: ClusterState) -> list[Finding]:
             findings.append(Finding(Severity.UNKNOWN, _STALE, command=STATUS))
         findings += _check_health(state, state.snapshot)
     if not is_unread(state):
-        for check in (_check_usage, _check_backups, _check_failures, _check_updates):
+        for check in (_check_usage, _check_backups, _check_failures, _check_interruptions, _check_updates):
             findings += [finding for finding in check(state) if state.may_run(finding.command)]
     if state.may_run("requests"):
         findings += _check_requests(state)
@@ -183,6 +185,16 @@ def _check_failures(state: ClusterState) -> Iterator[Finding]:
         yield Finding(Severity.WARNING, _FAILURES.format(n=state.failures), command="tasks")
 
 
+def _check_interruptions(state: ClusterState) -> Iterator[Finding]:
+    if not state.may_run("tasks"):
+        return
+    sentences = [*state.current_slow.interruptions.values()]
+    for sentence in sentences[:_MAX_INTERRUPTED]:
+        yield Finding(Severity.WARNING, literal(**sentence).with_code(INTERRUPTED.code), command="diagnose")
+    if others := sentences[_MAX_INTERRUPTED:]:
+        yield Finding(Severity.WARNING, _MORE_INTERRUPTED.format(n=len(others)), command="diagnose")
+
+
 def _check_updates(state: ClusterState) -> Iterator[Finding]:
     counts = state.updates
     if counts is None:
@@ -234,5 +246,6 @@ _NO_TASKS = Text("Failed tasks not checked", code="overview.tasks-unknown")
 _NO_UPDATES = Text("Updates not checked", code="overview.updates-unknown")
 _BACKUPS = Text("Backups: {counts}", code="overview.backups")
 _UNCOVERED = Text("{n} {n:guest|guests} without a job")
+_MORE_INTERRUPTED = Text("{n} more {n:guest keeps|guests keep} being stopped or restarted", code="overview.interrupted")
 _FAILURES = Text("{n} unresolved task {n:failure|failures}", code="overview.failures")
 _MORE_REQUESTS = Text("… and {n} more open {n:request|requests}", code="overview.more-requests")

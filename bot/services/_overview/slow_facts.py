@@ -1,4 +1,4 @@
-"""What is too costly for every poll: pending updates, due reboots, failed tasks and a dead node's guests."""
+"""What is too costly for every poll: pending updates, due reboots, failed tasks, interruptions and a dead node's guests."""
 
 from __future__ import annotations
 
@@ -6,14 +6,14 @@ import json
 from dataclasses import asdict, dataclass, field, replace
 from typing import Protocol
 
-from bot.cluster.health import _failed_tasks
+from bot.cluster.health import _failed_tasks, _interrupted_guests
 from bot.cluster.health.declaration import with_reads
 from bot.cluster.packages.facts import PackageFacts, subscription_reads
 from bot.cluster.packages.overview import is_reboot_due, pending_count
 from bot.cluster.packages.repositories import Subscription
 from bot.cluster.packages.space import PackageSpace, UpgradeSize
 from bot.commands.gather import FactCollector
-from bot.core.action import NOT_QUERIED, PerNode
+from bot.core.action import NOT_QUERIED, PerNode, Severity
 from bot.core.names import NodeName
 from bot.core.units import MINUTE_US
 from bot.services._overview.down_guests import DownGuests, read_down_guests
@@ -50,6 +50,7 @@ class SlowFacts:
         tasks_read: The nodes on which that check ran.
         guest_names: As in `Figures`. These remain while the cluster is unreachable.
         is_superseded: Whether the bot has since run a change that affects them.
+        interruptions: The sentence about each guest that keeps being stopped or restarted, by VMID and language.
     """
 
     at_us: int = 0
@@ -60,6 +61,7 @@ class SlowFacts:
     guest_names: str = ""
     is_superseded: bool = False
     down: DownGuests = field(default_factory=DownGuests)
+    interruptions: dict[str, dict[str, str]] = field(default_factory=dict)
 
     def is_older_than(self, age_us: int, now_us: int) -> bool:
         return not self.at_us or not -MINUTE_US <= now_us - self.at_us < age_us
@@ -116,7 +118,7 @@ class _PackageFacts(PackageFacts):
 
 
 @dataclass(frozen=True)
-@with_reads((_failed_tasks.CHECK,))
+@with_reads((_failed_tasks.CHECK, _interrupted_guests.CHECK))
 class _TaskFacts(snapshot.Facts):
     """With the health facts, which tell whether the subject of a failure has been repaired."""
 
@@ -133,7 +135,19 @@ def read_slow_facts(collector: FactCollector, figures: Figures, at_us: int) -> S
         tasks_read=tuple(map(str, _failed_tasks.tasks_of(health).history.by_node)),
         guest_names=figures.guest_names,
         down=read_down_guests(collector, figures),
+        interruptions=_describe_interruptions(health),
     )
+
+
+def _describe_interruptions(health: _TaskFacts) -> dict[str, dict[str, str]]:
+    sentences = {}
+    for finding in _interrupted_guests.CHECK.run(health):
+        if finding.level is Severity.WARNING:
+            sentences[str(finding.subject.guests[0])] = {
+                "en": finding.text.render("en"),
+                "fr": finding.text.render("fr"),
+            }
+    return sentences
 
 
 def catch_up(last: SlowFacts, collector: FactCollector, figures: Figures) -> SlowFacts:

@@ -13,8 +13,9 @@ from bot.cluster.packages.summaries import abbreviate
 from bot.cluster.pve.task_history import ROOT, TaskHistory
 from bot.core.action import Cell, Finding, Json, Report, Severity, Table
 from bot.core.attachments import NavButton
+from bot.core.failure_cause import cut_middle
 from bot.core.i18n import Text, join_texts, verbatim
-from bot.core.names import NodeName, truncate
+from bot.core.names import NodeName
 from bot.core.timeparse import format_iso_utc
 from bot.core.units import SECOND_US
 from bot.services.audit import listing
@@ -66,10 +67,12 @@ def _report(page: TaskPage, search: HistorySearch, reader: DisplayContext) -> Re
 def _gaps(page: TaskPage) -> Iterator[Text]:
     unread: dict[str, Text] = {}
     unchecked: dict[str, Text] = {}
+    without_stops: dict[str, Text] = {}
     for cluster, facts in page.facts.items():
+        without_stops |= {_in_cluster(node, cluster, page): why for node, why in facts.stops.errors.items()}
         unread |= {_in_cluster(node, cluster, page): why for node, why in facts.history.errors.items()}
         unchecked |= {_in_cluster(node, cluster, page): why for node, why in _origin_errors(facts).items()}
-    for message, errors in ((_UNREAD, unread), (_UNCHECKED, unchecked)):
+    for message, errors in ((_UNREAD, unread), (_UNCHECKED, unchecked), (_STOPS_UNCHECKED, without_stops)):
         if errors:
             yield message.format(nodes=abbreviate([*errors], _MAX_NAMED_NODES), why=next(iter(errors.values())))
 
@@ -80,12 +83,17 @@ def _origin_errors(facts: TaskFacts) -> Mapping[NodeName, Text]:
 
 def _caveats(page: TaskPage) -> Iterator[Text]:
     records = [row.record for row in page.rows]
-    if any(record.origin is Origin.USER and record.task.user == ROOT for record in records):
+    if any(map(_is_anonymous_root, records)):
         yield _SHARED_ROOT
     if any(record.operation == "shell" for record in records):
         yield _SHELL_NODE
     if page.own_count:
         yield _OWN.format(n=page.own_count)
+
+
+def _is_anonymous_root(record: TaskRecord) -> bool:
+    is_root = record.origin is Origin.USER and record.task.user == ROOT
+    return is_root and (not record.unit or record.is_from_login)
 
 
 def _coverage(page: TaskPage, reader: DisplayContext) -> Text:
@@ -140,7 +148,7 @@ def _in_cluster(name: str, cluster: str, page: TaskPage) -> str:
 
 
 def _outcome(record: TaskRecord) -> Text:
-    status = truncate(record.last_task.status, _MAX_ERROR_LENGTH)
+    status = cut_middle(record.last_task.status, _MAX_ERROR_LENGTH)
     return _OUTCOMES[record.outcome].format(error=status) if record.outcome in _OUTCOMES else verbatim(status)
 
 
@@ -157,7 +165,7 @@ def _cluster_data(facts: TaskFacts) -> Json:
     return {
         "covered_since_s": {node: _listed_since_s(history) for node, history in facts.history.by_node.items()},
         "unread_nodes": [*facts.history.errors],
-        "unchecked_nodes": [*_origin_errors(facts)],
+        "unchecked_nodes": [*{**_origin_errors(facts), **facts.stops.errors}],
     }
 
 
@@ -170,6 +178,7 @@ def _row_data(row: TaskRow) -> Json:
         "operation": record.operation,
         "user": record.task.user,
         "origin": record.origin.value,
+        "unit": record.unit or None,
         "started_s": record.task.started_s,
         "ended_s": record.last_task.ended_s,
         "outcome": record.outcome,
@@ -189,6 +198,9 @@ _UNREADABLE = Text("Cannot list the tasks: no node could be read")
 _UNREAD = Text("The tasks on {nodes} are missing: {why}", code="history.tasks-unread")
 _UNCHECKED = Text(
     "Tasks of the bot, HA or a migration may appear as root@pam on {nodes}: {why}", code="history.tasks-unchecked"
+)
+_STOPS_UNCHECKED = Text(
+    "Not checked on {nodes}: whether a backup stopped a guest. {why}", code="history.stops-unchecked"
 )
 _SHARED_ROOT = Text("Proxmox does not record which person or program acted as root@pam", code="history.tasks-root")
 _SHELL_NODE = Text(

@@ -137,7 +137,9 @@ def _matches(record: TaskRecord, query: HistoryQuery) -> bool:
         return False
     task = record.task
     words = (task.user, task.type, task.id, record.operation, record.node, record.target, record.last_task.status)
-    return record.operation in _operations(query) and audit.text.casefold() in " ".join(words).casefold()
+    return (
+        record.operation in _operations(query) and audit.text.casefold() in " ".join((*words, record.unit)).casefold()
+    )
 
 
 NO_TASKS = Text("To see Proxmox's tasks, name a VMID or a node of a cluster on which you may run `tasks`")

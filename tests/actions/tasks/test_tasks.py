@@ -79,14 +79,14 @@ def test_guest_sees_the_backup_of_several_guests_only_if_it_failed_there(recorde
 
 @pytest.mark.parametrize(
     ("later", "code", "command"),
-    [("", "tasks.failed", "diagnose join pve03"), (entry("clusterjoin", "", 1, "OK"), "tasks.resolved", "")],
+    [("", "tasks.failed", "diagnose join pve03"), (entry("clusterjoin", "", 1, "OK"), "tasks.resolved", "tasks log")],
 )
 def test_failed_join_offers_a_diagnosis_until_a_join_succeeds(tmp_path, later, code, command):
     files = {"index": entry("clusterjoin", "", 2, "Cluster join aborted!") + later}
     logs = {upid("clusterjoin", "", 2): (DATA / "join-api.log").read_text()}
     finding = run(TaskNodes(tmp_path, files, logs), "tasks --all").finding(code)
     assert "no links given" in finding.text.render("en")
-    assert finding.command == command
+    assert finding.command.startswith(command)
 
 
 def test_backup_without_a_log_leaves_the_guest_unknown(tmp_path):

@@ -64,6 +64,7 @@ OUTPUTS = {
     "SshTrust": "nas 255|proxy --password §\n",
     "RunningBackups": BACKUP,
     "TaskLogs": f"{UPID}-INFO: PBS_PASSWORD=§\n{BACKUP}",
+    "TaskLogTail": "==> log <==\nPBS_PASSWORD=§\nupdate VM 100: -description a\n\n§\nTASK ERROR: tool --password §\n",
     "Tasks": '[{"status":"tool --password §"}]',
     "ReplicationStates": '{"100":{"a":{"error":"tool --password §"}}}',
     "LastInstall": "dpkg: error: secret=§\n",

@@ -24,15 +24,16 @@ from bot.services.audit.listing import DisplayContext
 RECORDING = Path(__file__).parents[2] / "data/tasks/who-stopped.json"
 DANA = "acceptance-dana@pve"
 ROOT = "root@pam"
+SHELL = f"{ROOT}, from an SSH or console login"
 VM_99920 = [
-    ("create", ROOT),
-    ("start", ROOT),
+    ("create", SHELL),
+    ("start", SHELL),
     ("stop", DANA),
     ("migrate", f"{DANA}!script (API token)"),
-    ("stop", ROOT),
+    ("stop", SHELL),
     ("start", "HA"),
     ("stop", f"{DANA}, through HA"),
-    ("destroy", ROOT),
+    ("destroy", SHELL),
 ]
 
 
@@ -87,19 +88,19 @@ def test_each_operation_is_attributed_once(nodes):
 
 def test_container_restart_is_related_to_its_migration(nodes):
     assert actors(history(nodes, "99921", node="pve02")) == [
-        ("migrate", ROOT),
+        ("migrate", SHELL),
         ("start", f"{ROOT}, during the migration from pve01"),
-        ("destroy", ROOT),
+        ("destroy", SHELL),
     ]
 
 
 def test_bots_reboot_and_migration_are_left_out(nodes):
     assert actors(history(nodes, "99922"))[2:] == [
         ("start", "the guest's reboot"),
-        ("start", ROOT),
-        ("shutdown", ROOT),
-        ("start", ROOT),
-        ("migrate", f"{ROOT}, through HA"),
+        ("start", SHELL),
+        ("shutdown", SHELL),
+        ("start", SHELL),
+        ("migrate", f"{SHELL}, through HA"),
     ]
 
 
@@ -112,7 +113,7 @@ def test_request_survives_has_shutdown_before_the_migration(nodes):
     upid = "UPID:pve02:00000F95:00008D00:6B370B36:qmshutdown:99922:root@pam:"
     nodes.lines["pve02"]["index"].append(f"{upid} 6B370B37 OK")
     nodes.lines["pve02"]["markers"].append(f"/var/log/pve/tasks/6/{upid}:task started by HA resource agent")
-    assert actors(history(nodes, "99922"))[-2:] == [("migrate", f"{ROOT}, through HA"), ("shutdown", "HA")]
+    assert actors(history(nodes, "99922"))[-2:] == [("migrate", f"{SHELL}, through HA"), ("shutdown", "HA")]
 
 
 def test_older_reader_hides_and_labels_nothing(nodes):
@@ -136,7 +137,7 @@ def test_silent_nodes_are_named(nodes):
 
 def test_filters(nodes):
     assert actors(history(nodes, "99920", text="DANA", what="power")) == [VM_99920[2], VM_99920[6]]
-    assert actors(history(nodes, node="pve02", outcomes=frozenset({"failed"}))) == [("start", ROOT)]
+    assert actors(history(nodes, node="pve02", outcomes=frozenset({"failed"}))) == [("start", SHELL)]
     assert actors(history(nodes, node="pve01", text="bulk")) == [("bulk-start", "the node's boot or shutdown")]
     assert actors(history(nodes, "99920", since_us=0x6B370A8D * SECOND_US)) == VM_99920[6:]
 

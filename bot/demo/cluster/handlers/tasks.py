@@ -8,6 +8,7 @@ from collections.abc import Iterator
 from bot.cluster._task_records.evidence import SCOPE_PREFIX, TaskUnits
 from bot.cluster.pve.task_activity import RecentTasks
 from bot.cluster.pve.task_history import DIRECTORY, ROOT, TaskHistory
+from bot.cluster.pve.task_log import TaskLogTail
 from bot.demo.cluster.handlers import ha
 from bot.demo.cluster.host import Argv, HostContext, ReadHandler
 from bot.demo.cluster.program import ProcessOutput
@@ -66,11 +67,23 @@ def _journal(host: HostContext, matches: Argv) -> Iterator[str]:
         yield json.dumps({"MESSAGE": match.removeprefix("MESSAGE="), "_SYSTEMD_UNIT": unit}) + "\n"
 
 
+def _log(host: HostContext, path: str) -> ProcessOutput:
+    """Answer with the task's result: the state keeps no more of a log."""
+    text = f"==> {path} <==\n"
+    for line in _history(host, with_index=True).stdout.splitlines():
+        upid, _, result = line.partition(" ")
+        if path.endswith(upid) and (status := result.partition(" ")[2]):
+            text += "TASK OK\n" if status == "OK" else f"TASK ERROR: {status}\n"
+    return ProcessOutput(text)
+
+
 def _answer(host: HostContext, argv: Argv) -> ProcessOutput | None:
     if argv in {TaskHistory.ARGV, RecentTasks.ARGV}:
         return _history(host, with_index=argv == TaskHistory.ARGV)
     if argv[:1] == ("stat",) and argv[-1].startswith(DIRECTORY):
         return ProcessOutput("".join(f"{int(host.clock)} {path}\n" for path in argv[3:]))
+    if argv[:-1] == TaskLogTail.COMMAND:
+        return _log(host, argv[-1])
     if argv[:2] == ("grep", "-aHE") and argv[-1].startswith(DIRECTORY):
         return ProcessOutput(exit=1)
     if argv[: len(TaskUnits.argv(()))] == TaskUnits.argv(()):
