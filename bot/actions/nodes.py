@@ -39,6 +39,7 @@ from bot.cluster.pve.rrd_history import RrdHistory
 from bot.cluster.pve.task_history import TaskHistory
 from bot.cluster.quorum.quorumtool import Quorum
 from bot.cluster.quorum.views import ClusterViews, errors_by_node, format_by_value, pmxcfs_outages
+from bot.cluster.recent_evidence.subjects import NodeEvidence
 from bot.cluster.usage_graph import graph_button, report_graph
 from bot.core.action import (
     NOT_QUERIED,
@@ -51,6 +52,7 @@ from bot.core.action import (
     Report,
     Severity,
     Subcommand,
+    Subject,
     Table,
     followups_in,
 )
@@ -200,6 +202,7 @@ def report(args: Args, facts: Facts, _after: Facts) -> Report:
         result = with_load(result, _load(args.node, facts))
         pairs = (*result.pairs, *_describe_node(args.node, facts))
         result = replace(result, pairs=pairs, buttons=(graph_button(f"nodes {args.node}"),))
+        result = replace(result, evidence_request=_request_evidence(args.node, facts))
     return lead_with_cause(result) if answered else result
 
 
@@ -245,10 +248,20 @@ def _check_hosts(args: Args, facts: Facts, answered: list[NodeName]) -> Iterator
 
 
 def _check_tasks(args: Args, facts: Facts) -> Iterator[Finding]:
-    """Include the peers' tasks, because a guest's task may have succeeded there since."""
-    history = PerNode({**facts.peer_tasks.by_node, **facts.failures.history.by_node}, {})
-    failures = _failed_tasks.find_persistent(facts.health, replace(facts.failures, history=history))
+    failures = _failed_tasks.find_persistent(facts.health, _with_peer_tasks(facts))
     return describe_failures(failure for failure in failures if args.node in {failure.node, failure.target})
+
+
+def _with_peer_tasks(facts: Facts) -> FailureFacts:
+    """Include the peers' tasks, because a guest's task may have succeeded there since."""
+    history = PerNode({**facts.peer_tasks.by_node, **facts.failures.history.by_node}, facts.failures.history.errors)
+    return replace(facts.failures, history=history)
+
+
+def _request_evidence(node: NodeName, facts: Facts) -> NodeEvidence:
+    request = NodeEvidence(Subject((node,)), facts.health, _with_peer_tasks(facts))
+    booted = facts.booted.by_node.get(node)
+    return replace(request, uptime_s=booted.uptime_s) if booted else request
 
 
 def _node_names(args: Args, facts: Facts) -> list[NodeName]:

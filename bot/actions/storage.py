@@ -25,6 +25,7 @@ from bot.cluster.packages.summaries import abbreviate
 from bot.cluster.pve.pools import StorageLog, ThinPool, ThinPools, ZfsErrors, ZfsPools
 from bot.cluster.pve.storages import Storage, Storages
 from bot.cluster.pve.usage import StorageUsage
+from bot.cluster.recent_evidence.subjects import StorageEvidence, cluster_tasks
 from bot.core.action import (
     Action,
     Cell,
@@ -35,6 +36,7 @@ from bot.core.action import (
     Report,
     Severity,
     Subcommand,
+    Subject,
     followups_in,
 )
 from bot.core.evidence_links import resolve_links
@@ -146,8 +148,18 @@ def report(args: StorageArgs, facts: Facts, _after: Facts) -> Report:
         Severity.GOOD if rows else Severity.NOTE, _headline(rows), data={"storages": [*map(_row_to_json, rows)]}
     )
     listing = with_table(listing, COLUMNS, [*map(_format_row, ranked)], "--node, STORAGE", show_all=args.all)
+    if args.storage and rows:
+        listing = replace(listing, evidence_request=_request_evidence(args.storage, facts, rows))
     listing = with_problems(listing, found, show_all=args.all)
     return resolve_links(listing, "storage ") if args.storage else listing
+
+
+def _request_evidence(id_: str, facts: Facts, rows: Sequence[_Row]) -> StorageEvidence | None:
+    nodes = tuple(node for row in rows for node, state in row.states.items() if state != _DISABLED)
+    if not nodes:
+        return None
+    tasks = cluster_tasks(facts.health, facts.failures, nodes[0])
+    return StorageEvidence(Subject(nodes, storage=id_), facts.health, tasks)
 
 
 def _list_rows(args: StorageArgs, facts: Facts, source: NodeName, config: Storages) -> Iterator[_Row]:

@@ -55,6 +55,8 @@ def print_report(report: Report, spoken: Language) -> None:
     lead, others = split_lead(report, spoken)
     if lead and (details := f"{_format_advice(lead.finding, spoken)}\n{lead.details}".strip("\n")):
         console.print(details)
+    for code in report.code if report.code_first else ():
+        _print_code(console, code, spoken)
     if report.summary:
         console.print(f"\n{report.summary.render(spoken)}")
     findings = end_with_safe_way(others)
@@ -75,7 +77,7 @@ def _print_details(console: Console, report: Report, spoken: Language) -> None:
         _print_section(console, section, spoken)
     for table in report.tables:
         _print_table(console, table, spoken)
-    for code in report.code:
+    for code in () if report.code_first else report.code:
         _print_code(console, code, spoken)
     for step in report.next:
         console.print(f"→ {step.render(spoken)}")

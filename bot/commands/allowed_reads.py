@@ -20,6 +20,7 @@ from bot.cluster.host._cluster_units import STARTABLE
 from bot.cluster.host.apt import INSTALL, AptTrial
 from bot.cluster.host.bonds import Bonds, LacpRates
 from bot.cluster.host.daemon_log import DaemonLog
+from bot.cluster.host.error_log import ErrorLog
 from bot.cluster.host.reachability import Paths
 from bot.cluster.host.resolver import KnownNames
 from bot.cluster.host.services import DAEMONS, RESTARTABLE
@@ -142,6 +143,7 @@ def _host_reads() -> Iterator[AllowedRead]:
         yield AllowedRead(DaemonLog, DaemonLog.argv(unit))
     yield _ending_in(Bystanders, Bystanders.argv(""), "|".join(STARTABLE))
     yield AllowedRead(Journal, Journal.COMMAND, Journal.ARGUMENTS)
+    yield AllowedRead(ErrorLog, ErrorLog.ARGV)
     certificates = (rf"{_NODE_FOLDER}/pve-ssl\.pem", rf"{_NODE_FOLDER}/pveproxy-ssl\.pem")
     yield _ending_in(PeerCertificate, PeerCertificate.argv(_SAMPLE), *certificates)
     yield AllowedRead(Bonds, Bonds.argv(()), repeated=(f"{_INTERFACE}/bonding/mode",))

@@ -324,7 +324,7 @@ class FactCollector:
         gathered = _build(facts, {kind: PerNode({}, {}) for _, kind in declared} | found)
         if measures != NO_MEASURES or measures.back_from_power_off or self.fitness.faults or self.fitness.hang:
             gathered = _with_measures(gathered, measures, self.fitness)
-        gathered = self._gather_followups(gathered, followup_reads)
+        gathered = self.gather_followups(gathered, followup_reads)
         observed = self._observe(record, gathered) if record else measures
         if observed != measures or observed.last_guests:
             return _with_measures(gathered, observed, self.fitness)
@@ -353,7 +353,7 @@ class FactCollector:
             missing += [(fact, node) for node in unasked if is_wanted(fact, node)]
         self._read_missing(reads, missing)
         found = {PerNode[fact]: read for fact, read in reads.items()}  # type: ignore[valid-type]
-        return self._gather_followups(_build(facts, found), followup_reads)
+        return self.gather_followups(_build(facts, found), followup_reads)
 
     def _confirm_missing_ha_status(self, reads: dict[Any, Any]) -> None:
         """Read manager_status again if HA is in use: it is missing for a moment whenever the CRM replaces it."""
@@ -367,7 +367,7 @@ class FactCollector:
 
     def _assess(self, evidence: NodeEvidence) -> Fitness:
         if self.is_for_change and evidence.followup_reads():
-            evidence = self._gather_followups(evidence, NodeEvidence.followup_reads)
+            evidence = self.gather_followups(evidence, NodeEvidence.followup_reads)
         return evidence.assess()
 
     def _load_record(self) -> tuple[LoadedMeasures | None, OpenMeasures]:
@@ -409,7 +409,7 @@ class FactCollector:
             for fact, parsed_parts in parts.items():
                 _add_read(reads, fact, _merged(parsed_parts))
 
-    def _gather_followups(self, facts: Any, followup_reads: FollowupSelector) -> Any:
+    def gather_followups(self, facts: Any, followup_reads: FollowupSelector) -> Any:
         """Run follow-up reads, on configured hosts only. Batched facts come last; the rest run in parallel."""
         kinds = {path: get_args(kind)[0] for path, kind, _ in declared_fields(type(facts)) if get_args(kind)}
         reads = followup_reads(facts)
@@ -438,7 +438,7 @@ class FactCollector:
         for path, collect in on_bmc.items():
             facts = _with_field(facts, path, collect())
         if isinstance(reads, StagedReads):
-            return self._gather_followups(facts, reads.then)
+            return self.gather_followups(facts, reads.then)
         return self._with_dismissals(facts, kinds)
 
     def _with_dismissals(self, facts: Any, kinds: Mapping[str, Any]) -> Any:

@@ -29,6 +29,7 @@ from bot.commands._button_check import ButtonCheck
 from bot.commands._cut_evidence import with_cut_evidence
 from bot.commands._everyday_help import everyday_help
 from bot.commands._receiver_health import with_receiver_health
+from bot.commands._recent_evidence import with_evidence
 from bot.commands._reinstalled_nodes import explain_reinstalled, find_suspects
 from bot.commands._way_out import add_way_out, find_silent_subject, point_to_impact
 from bot.commands.gather import (
@@ -313,7 +314,8 @@ class CommandProcessor:
         answer_from = partial(self._gather_and_respond, base, command, cluster)
         if track and command.verb.change is None:
             collector = track(collector, answer_from)
-        return self._with_way_out(answer_from(collector), command, user, cluster, collector)
+        response = with_evidence(answer_from(collector), collector, lambda line: self._may_run(line, user, cluster))
+        return self._with_way_out(response, command, user, cluster, collector)
 
     def _help(self, command: Command, user: User, channel: str | None) -> Report:
         is_in_slack = user.standing is MembershipStatus.MEMBER

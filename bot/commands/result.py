@@ -65,6 +65,7 @@ class Response:
         is_on_card: Whether a card in front of the user shows what `said` says, so that Slack needs no reply.
         submitted: The request that `said` announces.
         logged_cluster: The cluster that an answer from the bot's own data concerns, for its audit event.
+        includes: The other reads, by action name, whose content the report shows under their permissions.
     """
 
     line: str
@@ -87,6 +88,7 @@ class Response:
     is_on_card: bool = False
     logged_cluster: ClusterName | None = None
     submitted: Request | None = None
+    includes: tuple[str, ...] = ()
 
     @property
     def understood(self) -> Text | None:

@@ -359,6 +359,13 @@ class _NodeVerdict(Protocol):
     def describe(self, *, with_time: bool = True) -> Text: ...
 
 
+class _EvidenceRequest(Protocol):
+    """A `bot.cluster.recent_evidence.subjects.EvidenceRequest`, which is in a higher layer."""
+
+    @property
+    def subject(self) -> Subject: ...
+
+
 @dataclass(frozen=True)
 class Report:
     """The output of a command, with fields in display order.
@@ -379,6 +386,8 @@ class Report:
         verdicts: The state of each node that ran none of the command's reads. The processor fills it in, also for a
             refusal. It is not shown or stored.
         deferred: The JSON description of a private report that follows in Slack. That report is never stored.
+        evidence_request: The guest, node or storage whose recent evidence the processor adds. It is not shown or stored.
+        code_first: Whether `code` follows the headline, before any button.
     """
 
     level: Severity
@@ -400,6 +409,8 @@ class Report:
     sections: tuple[Section, ...] = field(default=(), kw_only=True)
     verdicts: Mapping[NodeName, _NodeVerdict] = field(default_factory=dict, kw_only=True, compare=False)
     deferred: str = field(default="", kw_only=True)
+    evidence_request: _EvidenceRequest | None = field(default=None, kw_only=True, compare=False, repr=False)
+    code_first: bool = field(default=False, kw_only=True)
 
 
 @dataclass(frozen=True, kw_only=True)

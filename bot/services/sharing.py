@@ -33,7 +33,7 @@ _PRIVATE = frozenset(
 
 def is_shareable(answer: Response) -> bool:
     """Return whether the response is a private report read from a cluster. The bot's own records have no cluster."""
-    if points_elsewhere(answer):
+    if points_elsewhere(answer) or "logs" in answer.includes:
         return False
     key = (answer.action or "", answer.verb or "")
     is_read = policy.RISKS.get(key) is Risk.READ and key not in _PRIVATE
@@ -70,7 +70,8 @@ class ReportSharing:
                 messages = self._narrow_overview(who, copy["line"], copy["channel"])
                 moment = format_timestamp(asked.at_us)
             else:
-                self._authorize(who, copy["line"], ClusterName(copy["cluster"]), copy["channel"])
+                for line in (copy["line"], *copy.get("includes", ())):
+                    self._authorize(who, line, ClusterName(copy["cluster"]), copy["channel"])
         except UserError as refused:
             return Response(asked.line, refusal=refused.text, **subject)
         attribution = SHARED_BY.format(name=who.name, moment=moment)

@@ -10,7 +10,9 @@ from bot.commands.policy import RISKS
 from bot.core.action import Risk
 
 ROOT = Path(bot.__file__).parent
-ADVICE = re.compile(r"\b(fix|find|for) (the|that|its) (cause|error)\b|cause is fixed|find out why|Task History", re.I)
+ADVICE = re.compile(
+    r"\b(fix|find|for) (the|that|its) (cause|error)\b|cause is fixed|find out why|Task History", re.IGNORECASE
+)
 ACTIONS = all_actions()
 
 # The advice whose own first command is no read, by where its evidence is.

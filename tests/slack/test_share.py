@@ -6,7 +6,7 @@ import pytest
 from sqlalchemy import delete
 
 from bot.approvals.messages import InboundCommand
-from bot.commands import policy
+from bot.commands import policy, processor
 from bot.commands.policy import Rule
 from bot.commands.result import Response
 from bot.core.action import Report, Risk, Severity
@@ -114,6 +114,18 @@ async def test_restricted_report_is_shared_only_in_the_clusters_channels(
         reply = await slack.told("U0ALICE", "share", await read(slack, channel))
     assert len(public(slack, channel)) == count
     assert ("restricted to ops" in reply) == (count == 0)
+
+
+@pytest.mark.parametrize(("channel", "count"), [(OPS, 1), ("C0GENERAL", 0)])
+async def test_report_that_includes_another_read_follows_its_restriction(
+    local_slack, engine, threads, monkeypatch, channel, count
+):
+    monkeypatch.setattr(processor, "with_evidence", lambda response, *_: replace(response, includes=("gear turn",)))
+    rule = Rule(risks=frozenset({Risk.DESTRUCTIVE}), groups=frozenset({"ops"}))
+    slack = SlackHarness(local_slack, engine, threads, rules=(rule,))
+    async with slack.open():
+        await slack.told("U0ALICE", "share", await read(slack, channel))
+    assert len(public(slack, channel)) == count
 
 
 async def test_user_who_lost_access_cannot_share(slack):

@@ -8,6 +8,7 @@ from functools import cached_property
 from typing import Self
 
 from bot.cluster._failures.tasks import FailureFacts
+from bot.cluster._task_records.evidence import TaskUnits
 from bot.cluster.backups.facts import BackupFacts
 from bot.cluster.backups.guest_files import BackupOptions, ChangeTimes
 from bot.cluster.backups.jobs import PoolMembers, VzdumpJobs
@@ -19,6 +20,7 @@ from bot.cluster.health import facts as health
 from bot.cluster.health.inquorate_guests import InquorateFacts, InquorateGuests
 from bot.cluster.health.listing import ListingFacts
 from bot.cluster.health.reads import NO_ANSWERS
+from bot.cluster.host.guest_support import GuestSupport
 from bot.cluster.host.kernel_log import KernelLog
 from bot.cluster.parsing.results import select_nodes
 from bot.cluster.pve.guest_addresses import GuestAddresses
@@ -153,6 +155,8 @@ class Facts(ListingFacts):
     guest_snapshots: PerNode[GuestSnapshots] = field(default=NOT_QUERIED, kw_only=True)
     history: PerNode[RrdHistory] = field(default=NOT_QUERIED, kw_only=True)
     inquorate: InquorateFacts = field(default_factory=InquorateFacts, kw_only=True)
+    support: PerNode[GuestSupport] = field(default=NOT_QUERIED, kw_only=True)
+    task_units: PerNode[TaskUnits] = field(default=NOT_QUERIED, kw_only=True)
 
     @cached_property
     def inquorate_guests(self) -> dict[str, InquorateGuests]:

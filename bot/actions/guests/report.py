@@ -8,6 +8,7 @@ from dataclasses import replace
 from typing import TypeVar
 
 from bot.actions.guests._buttons import change_buttons, details_line
+from bot.actions.guests._causes import find_causes, request_evidence
 from bot.actions.guests._selection import select_guests
 from bot.actions.guests._usage import SORT_COLUMNS, format_usage, rank_by_usage
 from bot.actions.guests.details import describe_guest, describe_state, guest_to_json, name_guest
@@ -47,7 +48,7 @@ def report(args: GuestsArgs, facts: Facts, _after: Facts) -> Report:
         return report_graph(name_guest(guests[0]), details_line(guests[0], facts), facts.history)
     found = _failed_tasks.without_restated([*_find_problems(args, facts, guests)])
     if args.guest is not None and len(guests) == 1:
-        return _report_guest(args, facts, guests[0], everyone, found)
+        return _report_guest(args, facts, guests[0], everyone, [*found, *find_causes(guests[0], facts)])
     if not guests:
         hints = tuple(_list_choices(args, everyone))
         return with_problems(
@@ -77,6 +78,7 @@ def _report_guest(
     graph = () if guest.is_template else (graph_button(details_line(guest, facts)),)
     buttons = (*graph, *change_buttons(guest, everyone, facts, problems))
     details = replace(details, next=_explain_locks([guest]), buttons=buttons, findings_first=bool(problems))
+    details = replace(details, evidence_request=request_evidence(guest, facts))
     return resolve_links(with_problems(details, (*problems, *details.findings), show_all=args.all), "guests ")
 
 

@@ -11,6 +11,7 @@ from itertools import groupby
 from bot.actions.logs._page import TEXT_MAX, Line, Page, build_page
 from bot.actions.logs.facts import Args, Facts, resolve_period
 from bot.actions.logs.journal import Message
+from bot.cluster.host.journal_entries import guest_pattern, printable
 from bot.cluster.pve.guest_selector import resolve_guest
 from bot.core.action import CodeBlock, Finding, Json, Report, Severity
 from bot.core.attachments import NavButton
@@ -19,12 +20,6 @@ from bot.core.names import truncate
 from bot.core.timeparse import format_iso_utc, format_timestamp, local_time
 from bot.core.units import SECOND_US
 
-# A VMID in messages, HA resources, volumes, interfaces, paths, units and task IDs.
-_GUEST = (
-    r"(?:\b(?:vm|ct|vmid|guest|container)[ :=-]'?|\b(?:subvol|base|lxc)-|\b(?:qemu-server|qemu|lxc|images)/"
-    r"|\bcleanup for |\bpve-(?:container|container-debug|dbus-vmstate)@|\b(?:tap|veth|fwbr|fwln|fwpr)){id}(?!\d)"
-    r"|(?<![\w-]){id}\.scope|UPID(?::[^:\s]+){{5}}:{id}:|^{id}-\d+: "
-)
 _QUOTE = re.compile('[\u00ab\u2039] ?| ?[\u00bb\u203a]|["`\u2018-\u201f\u2032\u2033]')
 _PATTERN_SYNTAX = re.compile(r"[|*?\\]|\.\+|\[\w-\w|^\^|\$$")
 
@@ -77,7 +72,7 @@ def _check_nodes(facts: Facts) -> Iterator[Finding]:
 def _build_filter(args: Args, facts: Facts) -> Callable[[Message], bool]:
     search_text = _fold(re.sub(r"\s+", " ", args.grep or ""))
     vmid = _resolve_vmid(args, facts)
-    guest = re.compile("" if vmid is None else _GUEST.format(id=vmid), re.IGNORECASE)
+    guest = re.compile("") if vmid is None else guest_pattern(vmid)
 
     @cache
     def is_wanted(message: Message) -> bool:
@@ -121,17 +116,12 @@ def _render_days(args: Args, page: Page) -> Iterator[CodeBlock]:
 def _render_line(args: Args, line: Line) -> Text:
     last = local_time(line.at_us, args.time_zone)
     origin = line.message.program if args.node else f"{line.node} {line.message.program}"
-    text = f"{last:%H:%M:%S} {origin}: {_printable(truncate(line.message.text, TEXT_MAX))}"
+    text = f"{last:%H:%M:%S} {origin}: {printable(truncate(line.message.text, TEXT_MAX))}"
     if line.count == 1:
         return verbatim(text)
     first = local_time(line.first_us, args.time_zone)
     since = f"{first:%H:%M:%S}" if first.date() == last.date() else f"{first:%Y-%m-%d %H:%M}"
     return _REPEATED.format(line=text, n=line.count, since=since)
-
-
-def _printable(text: str) -> str:
-    """Keep a message from moving a terminal's cursor, or starting a line of its own."""
-    return "".join(char if char.isprintable() else "\N{REPLACEMENT CHARACTER}" for char in text)
 
 
 def _line_data(line: Line) -> Json:
@@ -141,7 +131,7 @@ def _line_data(line: Line) -> Json:
         "first_us": line.first_us,
         "count": line.count,
         "program": line.message.program,
-        "text": _printable(line.message.text),
+        "text": printable(line.message.text),
     }
 
 

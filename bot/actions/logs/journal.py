@@ -9,15 +9,15 @@ import re
 from dataclasses import dataclass
 from typing import ClassVar, NamedTuple, Self
 
-from bot.cluster.host.unit_kinds import IDENTIFIERS, LOG_UNIT_PATTERN, SPAWN_FAILED_ID
+from bot.cluster.host.journal_entries import ENTRY_FUNCTIONS, SETTINGS
+from bot.cluster.host.unit_kinds import LOG_UNIT_PATTERN
 from bot.cluster.parsing._perl_read import perl_read
 from bot.core._script_files import load_script
 from bot.core.action import CommandResult, ParseError
 from bot.core.masks import Masks
 from bot.core.redact import redact_log
 
-_SCRIPT = load_script(__name__, "journal.pl")
-_SETTINGS = re.compile(r"(?:update VM \d+|starting new backup job): ")
+_SCRIPT = load_script(__name__, "journal.pl", ENTRY_FUNCTIONS=ENTRY_FUNCTIONS)
 _ROW = re.compile(r"(\d{1,16}) (\d+)(?: (\S+) (\S+) >(.*))?")
 _LAST_ROW = re.compile(r"end|more (\d{1,16})")
 # systemd 252, then 257.
@@ -29,14 +29,14 @@ def drop_note_lines(output: str) -> str:
 
     The lines of an entry share their time, and come last line first.
     """
-    if not _SETTINGS.search(output):
+    if not SETTINGS.search(output):
         return output
     rows = output.split("\n")
     matches = [_ROW.fullmatch(row) for row in rows]
     definitions: dict[str, str] = {}  # by the number of the line
     first_rows: dict[str, int] = {}  # by the time of the entry
     for index, match in enumerate(matches):
-        if match and _SETTINGS.search(definitions.setdefault(match[2], match.string[match.end(2) :])):
+        if match and SETTINGS.search(definitions.setdefault(match[2], match.string[match.end(2) :])):
             first_rows[match[1]] = index
     kept = []
     for index, match in enumerate(matches):
@@ -66,14 +66,7 @@ class Journal:
         has_boot: False if the previous boot was requested and the journal has none.
     """
 
-    COMMAND: ClassVar = perl_read(
-        "logs",
-        _SCRIPT,
-        UNITS=LOG_UNIT_PATTERN,
-        IDENTIFIERS="|".join(IDENTIFIERS),
-        SPAWN_FAILED=SPAWN_FAILED_ID,
-        SETTINGS=_SETTINGS.pattern,
-    )
+    COMMAND: ClassVar = perl_read("logs", _SCRIPT, UNITS=LOG_UNIT_PATTERN)
     ARGUMENTS: ClassVar = (f"all|kernel|{LOG_UNIT_PATTERN}", "any|previous", "[0-9]{1,19}", "[0-9]{1,16}", "[0-9]{1,4}")
     MASKS: ClassVar[Masks] = Masks(free_text=(r"^\d+ \d+ \S+ \S+ >\K.+",))
     MAX_BYTES: ClassVar[int] = 4 << 20

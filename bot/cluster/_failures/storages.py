@@ -1,4 +1,4 @@
-"""Find the storage that a task's ID or error names."""
+"""Find the storage that a task or a log line names."""
 
 from __future__ import annotations
 
@@ -19,6 +19,16 @@ def find_named_storage(task: TaskEntry, error: str, storages: Mapping[str, Stora
         for pattern in _patterns(id_, storage):
             matches += [(len(match[0]), id_) for match in re.finditer(rf"(?<![\w./-]){pattern}", error)]
     return max(matches)[1] if matches else ""
+
+
+def storage_pattern(id_: str, storage: Storage) -> re.Pattern[str]:
+    """Return the pattern for a log line about the storage, its pool or its server."""
+    patterns = [*_patterns(id_, storage), rf"^{re.escape(id_)}: "]
+    servers = filter(None, map(storage.options.get, ("server", "portal", "target")))
+    patterns += [rf"{re.escape(server)}(?![\w-]|\.\w)" for server in servers]
+    if storage.type == "zfspool" and (pool := storage.options.get("pool", "").partition("/")[0]):
+        patterns.append(rf"(?i:pool)[ =]'?{re.escape(pool)}(?![\w.-])")
+    return re.compile(rf"(?<![\w./-])(?:{'|'.join(patterns)})")
 
 
 def _patterns(id_: str, storage: Storage) -> Iterator[str]:

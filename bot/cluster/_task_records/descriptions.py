@@ -38,6 +38,7 @@ _STOP_FOR_BACKUP = Text("Stop of {guest} for a backup")
 _THROUGH_HA = Text("{user}, through HA")
 _DURING_MIGRATION = Text("{user}, during the migration from {node}")
 _ORIGINS = {
+    Origin.BOT: Text("the bot"),
     Origin.HA: verbatim("HA"),
     Origin.MIGRATION: Text("an incoming migration"),
     Origin.NODE: Text("the node's boot or shutdown"),

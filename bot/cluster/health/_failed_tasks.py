@@ -44,10 +44,14 @@ def find_persistent(facts: Facts, tasks: FailureFacts) -> list[TaskFailure]:
     members = tasks.history.by_node.keys() - facts.standalone_hosts
     failures = []
     for nodes in (members, *({host} for host in facts.standalone_hosts)):
-        cluster = tasks.on(nodes)
-        current = (failure for failure in cluster.unresolved if not is_obsolete(failure, facts, cluster))
-        failures += select_persistent([_with_storage(failure, facts) for failure in current])
+        failures += select_persistent(find_current(facts, tasks.on(nodes)))
     return failures
+
+
+def find_current(facts: Facts, cluster: FailureFacts) -> list[TaskFailure]:
+    """Return the unresolved failures of one cluster or standalone host, also those that happened only once."""
+    current = (failure for failure in cluster.unresolved if not is_obsolete(failure, facts, cluster))
+    return [_with_storage(failure, facts) for failure in current]
 
 
 def is_obsolete(failure: TaskFailure, facts: Facts, tasks: FailureFacts) -> bool:

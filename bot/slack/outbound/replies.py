@@ -149,6 +149,7 @@ def _copy_for_sharing(answer: Response, command: InboundCommand, packed: list[li
         "action": answer.action,
         "verb": answer.verb,
         "cluster": answer.cluster,
+        "includes": [*answer.includes],
         "moment": format_timestamp(command.at_us),
         "messages": [dict(block_kit.build_message("", one, command.at_us).payload) for one in packed],
     }
@@ -219,8 +220,12 @@ def render_report(told: Report, language: Language, cluster: str) -> list[Block]
 def _render_full(told: Report, language: Language, cluster: str) -> list[Block]:
     blocks = block_kit.headline(told.level, told.headline, language)
     lead, others = split_lead(told, language)
+    code = [block for lines in told.code for block in block_kit.code(lines, language)]
     if lead:
         blocks += block_kit.lead_details(replace(lead, details=""), language)
+    if told.code_first:
+        blocks += code
+    if lead:
         blocks += block_kit.suggestion_button(lead.finding, cluster, language) + block_kit.paragraph(lead.details)
     if told.summary:
         blocks += block_kit.paragraph(told.summary.render(language))
@@ -233,8 +238,8 @@ def _render_full(told: Report, language: Language, cluster: str) -> list[Block]:
     blocks += render_sections(told.sections, language)
     for number, one in enumerate(told.tables):
         blocks += (block_kit.plain_table if number else block_kit.table)(one, language)
-    for lines in told.code:
-        blocks += block_kit.code(lines, language)
+    if not told.code_first:
+        blocks += code
     buttons = {ask: block_kit.command_button(ask, cluster, language) for ask in told.commands}
     in_full = {f"{SLASH} {ask}" for ask, button in buttons.items() if button and label_shows(ask, language)}
     blocks += block_kit.next_steps(tuple(step for step in told.next if step.render("en") not in in_full), language)

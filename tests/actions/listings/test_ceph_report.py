@@ -38,7 +38,8 @@ def test_figures(state, expected):
 
 def test_long_list_of_checks_is_cut_on_screen_only():
     result = report("node-down")
-    assert (len(result.findings), len(result.report.data["problems"])) == (5, 6)
+    warnings = [problem for problem in result.report.data["problems"] if problem["code"] == "ceph.warning"]
+    assert (len(result.findings), len(warnings)) == (5, 6)
     assert result.findings[0].text.values["check"] == "PG_DEGRADED"
     assert [finding.fix is not None for finding in result.findings] == [False] * 4 + [True]
     assert "osd.0 down/in (pve01)" in result.text

@@ -56,6 +56,7 @@ OUTPUTS = {
     "TaskHistory": TASK + TASK.replace(": 65A1", ": 1 65A1"),
     "GuestExits": f"start 100 {TASK}crash 1.000000 pve01 QEMU[1]: api_key=§\nend\n",
     "KernelLog": "fault 1 1.000000 pve01 kernel: I/O error password=§\n",
+    "ErrorLog": "5 900 1 3 pvestatd.service pvestatd >mount -o password=§ failed\nend\n",
     "PreviousBoot": "pstore Kernel panic - secret=§\n",
     "GuestIndex": "/etc/pve/nodes/a/qemu-server/100.conf:smbios1: base64=1,serial=§\n",
     "BondPorts": "@configured\nbond0 auto linux eno1 eno2 # switch login §\n",

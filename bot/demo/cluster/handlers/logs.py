@@ -1,10 +1,12 @@
-"""Answer the read of `logs` with a journal that follows the simulated state."""
+"""Answer the reads of `logs` and of recent errors with a journal that follows the simulated state."""
 
 from __future__ import annotations
 
+import re
 from collections.abc import Iterator
 
 from bot.actions.logs.journal import Journal
+from bot.cluster.host.error_log import ERROR_WORDS, ErrorLog
 from bot.cluster.parsing.journal import parse_journal
 from bot.core.units import SECOND_US
 from bot.demo.cluster.handlers.unit_faults import CHRONY_ERROR
@@ -19,6 +21,8 @@ _DAY_S = 86_400
 
 
 def _answer(host: HostContext, argv: Argv) -> ProcessOutput | None:
+    if argv == ErrorLog.ARGV:
+        return _answer_errors(host)
     if argv[: len(Journal.COMMAND)] != Journal.COMMAND:
         return None
     source, boot, since, until, _ = argv[len(Journal.COMMAND) :]
@@ -31,6 +35,14 @@ def _answer(host: HostContext, argv: Argv) -> ProcessOutput | None:
         is_in_period = int(since) <= at_us <= (int(until) or at_us)
         if is_in_period and source in {"all", program, unit.removesuffix(".service")}:
             rows.append(f"{at_us} {len(rows) + 1} {unit} {program} >{text}\n")
+    return ProcessOutput("".join(rows) + "end\n")
+
+
+def _answer_errors(host: HostContext) -> ProcessOutput:
+    errors = [entry for entry in _faults(host) if re.search(ERROR_WORDS, entry[-1], re.IGNORECASE)]
+    rows = []
+    for number, (at_us, unit, program, text) in enumerate(sorted(errors, reverse=True), 1):
+        rows.append(f"{at_us} 900 {number} 3 {unit} {program} >{text}\n")
     return ProcessOutput("".join(rows) + "end\n")
 
 

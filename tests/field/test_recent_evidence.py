@@ -1,0 +1,285 @@
+"""A guest's, node's or storage's report shows its recent evidence. The read's own script runs on each journal."""
+
+import json
+import re
+import subprocess
+from dataclasses import replace
+from pathlib import Path
+
+import pytest
+
+from bot.cluster.host.error_log import ErrorLog
+from bot.commands.policy import Rule
+from bot.connectors.ssh import messages
+from bot.core.action import CommandResult, Severity
+from bot.services.sharing import is_shareable
+from tests.field.node import NOW
+from tests.field.test_failed_tasks import TaskSite
+from tests.field.test_tasks_and_locks import DAY_S
+from tests.support import journal_files
+from tests.support.builders import ALICE
+from tests.support.in_process import Result, build_processor, run, ssh_failure
+
+pytestmark = pytest.mark.integration
+
+RECORDED = json.loads((Path(__file__).parents[1] / "data/real-pve-9.2/excerpts/recent-errors.json").read_text())
+NO_ISO = "volume 'nas:iso/setup.iso' does not exist"
+NO_SPACE = "cannot write the list of active tasks - No space left on device"
+
+
+class JournalSite(TaskSite):
+    """VM 560 is stopped on pve03, unless `running_for` says otherwise."""
+
+    def __init__(self, folder):
+        super().__init__(folder)
+        self.journals = {node: [] for node in self.names}
+        self.calls = []
+        self._publish("0:vm560:stopped")
+
+    def running_for(self, uptime_s):
+        self._publish(f"{uptime_s}:vm560:running")
+
+    def _publish(self, status):
+        for state in self.others.states.values():
+            files = state["files"]
+            files["/etc/pve/.rrd"] = re.sub(r"(?<=/560:)\d+:vm560:\w+", status, files["/etc/pve/.rrd"])
+
+    def log(self, age_s, priority, line, node="pve03", **fields):
+        program, _, message = line.partition(": ")
+        if program == "kernel":
+            fields["_TRANSPORT"] = "kernel"
+        self.add_entry(node, NOW - age_s, message, program, PRIORITY=priority, **fields)
+
+    def add_entry(self, node, at_s, message, unit, **fields):
+        self.journals[node].append((at_s, journal_files.entry(journal_files.NOW_S - at_s, message, unit, **fields)))
+
+    def replay(self, name, vmid=0):
+        """Add a recording that has just ended, with its guest `vmid` as VM 560."""
+        recording = RECORDED[name]
+        shift_s = NOW - recording["ended_at"]
+
+        def convert(text):
+            text = re.sub(r"\b6B38[0-9A-F]{4}\b", lambda at: f"{int(at[0], 16) + shift_s:08X}", text)
+            return re.sub(rf"\b{vmid}\b", "560", text) if vmid else text
+
+        for node, files in recording["nodes"].items():
+            for entry in files["journal"]:
+                fields = dict(entry)
+                at_s = int(fields.pop("__REALTIME_TIMESTAMP")) / 1e6 + shift_s
+                self.add_entry(node, at_s, convert(fields.pop("MESSAGE")), "", **fields)
+            (self.folder / node / "index").write_text("".join(f"{convert(line)}\n" for line in files["index"]))
+            for upid, log in files["task_logs"].items():
+                path = self.folder / node / convert(upid).split(":")[4][-1] / convert(upid)
+                path.parent.mkdir(exist_ok=True)
+                path.write_text(convert(log))
+
+    def _answer(self, call):
+        self.calls.append(call)
+        if self.refused(call):
+            return ssh_failure(messages.SUDO_REFUSED, call.node, error="not allowed")
+        if call.argv[-1].startswith("MESSAGE="):  # no unit is known for any task
+            return CommandResult(call.node, 0, "")
+        if call.argv != ErrorLog.ARGV:
+            return super()._answer(call)
+        home = self.folder / call.node
+        entries = sorted(self.journals[call.node], key=lambda entry: entry[0])
+        journal_files.write_export(home, [entry for _, entry in entries])
+        done = subprocess.run(call.argv, env={"PATH": f"{home}:/usr/bin"}, capture_output=True, text=True, check=False)
+        return CommandResult(call.node, done.returncode, done.stdout, done.stderr, sent_at_us=NOW * 10**6)
+
+
+@pytest.fixture
+def site(tmp_path):
+    return JournalSite(tmp_path)
+
+
+def events(result, *kinds):
+    listed = result.report.data["evidence"]["events"]
+    return [event["error"] or event["text"] for event in listed if not kinds or event["kind"] in kinds]
+
+
+def errors(site, line="guests 560"):
+    return events(run(site, line), "failed-task", "journal")
+
+
+def buttons(result):
+    return [button.line.removesuffix(" --cluster lab") for button in result.report.buttons]
+
+
+def run_under(site, *rules):
+    return Result(replace(build_processor(site), rules=rules).process("guests 560", ALICE))
+
+
+def test_one_failed_start_is_quoted_before_the_button_that_retries(site):
+    site.task("qmstart:560", 400, NO_ISO, "pve03", log=f"TASK ERROR: {NO_ISO}\n")
+    result = run(site, "guests 560")
+    assert f"6 min ago · Start of VM 560 by root@pam failed: {NO_ISO}" in result.text
+    assert (result.report.level, result.alarms, result.report.code_first) == (Severity.NOTE, [], True)
+    assert buttons(result)[0].startswith("tasks log pve03-")
+    assert "guest start 560" in buttons(result)
+
+
+def test_a_later_success_resolves_the_failure_and_its_lines(site):
+    site.task("qmstart:560", 400, NO_ISO, "pve03")
+    site.log(390, 3, "pvedaemon: VM 560 qmp command failed - got timeout")
+    site.task("qmstart:560", 300, "OK", "pve03")
+    result = run(site, "guests 560")
+    assert (result.report.code_first, events(result)) == (False, ["Start of VM 560 by root@pam"])
+    assert buttons(result)[0] == "history 560"
+
+
+def test_an_ha_workers_error_is_quoted_although_it_names_no_guest(site):
+    site.replay("full-var-log", 108)
+    assert errors(site) == ["pve-ha-lrm: starting worker failed: mkdir /var/log/pve/tasks/6: No space left on device"]
+    assert buttons(run(site, "guests 560"))[0] == "logs pve03 --guest 560"
+
+
+def test_repeats_are_counted_and_another_resources_error_is_left_out(site):
+    for pid, age_s in ((70, 1830), (71, 1820)):
+        site.log(age_s, 6, "pve-ha-lrm: starting service vm:560", _PID=pid)
+        site.log(age_s - 1, 3, f"pve-ha-lrm: {NO_SPACE}", _PID=pid)
+    site.log(1820, 6, "pve-ha-lrm: starting service vm:5600", _PID=72)
+    site.log(1819, 3, "pve-ha-lrm: not about this guest", _PID=72)
+    assert errors(site) == [f"pve-ha-lrm: {NO_SPACE}"]
+    assert f"{NO_SPACE} [2 times]" in run(site, "guests 560").text
+    site.running_for(600)
+    assert errors(site) == []
+
+
+@pytest.mark.parametrize(
+    ("vmid", "reason"), [(103, "bridge 'vmbr7' does not exist"), (104, "not a valid device model")]
+)
+def test_the_reason_for_an_ha_error_is_not_buried_by_what_followed(site, vmid, reason):
+    site.replay("ha-start-failures", vmid)
+    result = run(site, "guests 560")
+    assert reason in events(result, "failed-task")[-1]
+    assert events(result, "journal") == []
+
+
+@pytest.mark.parametrize(
+    ("priority", "line", "fields"),
+    [
+        (4, "pvestatd: VM 560 qmp command failed - got timeout", {}),
+        (6, "QEMU: KVM: entry failed, hardware error 0x80000021", {"_SYSTEMD_UNIT": "560.scope"}),
+        (6, "kernel: oom-kill:constraint=CONSTRAINT_NONE,task_memcg=/qemu.slice/560.scope,task=kvm", {}),
+    ],
+)
+def test_lines_that_name_the_guest_are_quoted(site, priority, line, fields):
+    site.log(100, priority, line, **fields)
+    assert errors(site) == [line]
+
+
+def test_the_kernels_error_during_a_failed_start_is_quoted(site):
+    site.task("qmstart:560", 400, "start failed: QEMU exited with code 1", "pve03")
+    site.log(400, 3, "kernel: vfio-pci 0000:01:00.0: BAR 0: can't reserve")
+    site.log(900, 3, "kernel: an earlier error")
+    assert errors(site)[1:] == ["kernel: vfio-pci 0000:01:00.0: BAR 0: can't reserve"]
+
+
+def test_ordinary_work_and_slips_leave_no_errors(site):
+    site.task("qmshutdown:560", 500, "OK", "pve03")
+    site.log(495, 4, "pvestatd: VM 560 qmp command failed - unable to connect to VM 560 qmp socket")
+    site.task("qmsnapshot:560", 300, "snapshot feature is not available", "pve03")
+    site.log(300, 3, "qm: VM 560 snapshot feature is not available", _SYSTEMD_UNIT="session-1.scope")
+    site.log(200, 6, "pvedaemon: update VM 560: -memory 512")
+    site.log(100, 4, "pvestatd: VM 560 qmp command failed - VM 560 not running")
+    site.log(8 * DAY_S, 3, "pvestatd: VM 560 long ago")
+    result = run(site, "guests 560")
+    assert (result.report.code_first, events(result)) == (False, ["Shutdown of VM 560 by root@pam"])
+
+
+def test_a_refused_start_is_shown_until_the_guest_runs(site):
+    site.task("qmstart:560", 400, "VM is locked (backup)", "pve03")
+    assert errors(site) == ["VM is locked (backup)"]
+    site.running_for(100)
+    assert errors(site) == []
+
+
+def test_repeated_interruptions_are_a_warning_with_a_button_to_the_history(site):
+    site.running_for(120)
+    for age_s in range(130, 4000, 330):
+        site.task("qmstop:560", age_s, "OK", "pve03")
+        site.task("qmstart:560", age_s - 8, "OK", "pve03")
+    result = run(site, "guests 560")
+    assert "12 times" in result.report.headline.render("en")
+    assert (result.alarms, result.finding("guest.interrupted").command) == (["guest.interrupted"], "history 560")
+    assert events(result) == [f"{operation} of VM 560 by root@pam" for operation in ("Start", "Stop", "Start")]
+
+
+def test_a_node_shows_its_own_errors_of_this_boot(site):
+    uptime_s = 7200
+    site.others.states["pve03"]["files"]["/proc/uptime"] = f"{uptime_s}.00 1.00\n"
+    site.log(uptime_s + 60, 2, "kernel: watchdog: watchdog0: watchdog did not stop!")
+    site.log(uptime_s - 5, 3, "kernel: ACPI Error: AE_NOT_FOUND")
+    site.log(
+        uptime_s - 20, 2, "pmxcfs: [quorum] crit: quorum_initialize failed: 2", _SYSTEMD_UNIT="pve-cluster.service"
+    )
+    site.log(900, 4, "kernel: hrtimer: interrupt took 12000 ns")
+    site.log(800, 3, "pvedaemon: authentication failure; rhost=::ffff:192.0.2.7 user=root@pam")
+    site.log(700, 4, "corosync: [KNET  ] host: host: 2 has no active links")
+    site.log(600, 4, "pvestatd: VM 560 qmp command failed - got timeout")
+    site.log(500, 3, "nginx: not a covered unit")
+    assert errors(site, "nodes pve03") == []
+    site.log(400, 3, f"pvedaemon: {NO_SPACE}")
+    site.log(300, 5, "kernel: nfs: server 192.0.2.9 not responding, still trying")
+    expected = ["kernel: nfs: server 192.0.2.9 not responding, still trying", f"pvedaemon: {NO_SPACE}"]
+    assert errors(site, "nodes pve03") == expected
+    assert errors(site, "storage nas") == expected[:1]
+
+
+def test_a_storage_shows_its_lines_and_its_failed_task(site):
+    site.replay("unavailable-storage")
+    assert errors(site, "storage nas") == ["pvestatd: storage 'nas' is not online"]
+    site.task("qmstart:560", 400, NO_ISO, "pve03")
+    assert errors(site, "storage nas") == ["pvestatd: storage 'nas' is not online", NO_ISO]
+    assert "on pve03 · qmstart 560 by root@pam failed" in run(site, "storage nas").text
+
+
+def test_lines_are_masked_bounded_and_kept_out_of_the_headline(site):
+    for number in range(20):
+        site.log(100 + number, 3, f"pvedaemon: VM 560 {'x' * number} password=hunter2\x1b[2J {'word ' * 900}")
+    result = run(site, "guests 560")
+    assert len(events(result)) == 6
+    assert "14 older errors" in result.text
+    assert not re.search("hunter2|\x1b", result.text + json.dumps(result.report.data))
+    assert len(result.report.code[0].lines.render("en")) < 3000
+    assert "pvedaemon" not in result.report.headline.render("en")
+
+
+def test_a_flood_hides_no_other_programs_line_and_is_named(site):
+    site.log(5000, 4, "pvestatd: VM 560 qmp command failed - got timeout")
+    for sector in range(400):
+        site.log(100 + sector, 3, f"kernel: I/O error, dev sda, sector {sector}")
+    result = run(site, "guests 560")
+    assert events(result) == ["pvestatd: VM 560 qmp command failed - got timeout"]
+    assert "evidence.cut" in result.codes
+
+
+def test_a_failed_read_is_not_checked(site):
+    site.refused = lambda call: call.argv == ErrorLog.ARGV
+    result = run(site, "guests 560")
+    assert "pve03: errors in the journal not checked" in result.finding("evidence.not-checked").text.render("en")
+    assert result.report.level is Severity.NOTE
+
+
+def test_each_part_follows_its_commands_permission(site):
+    site.task("qmstart:560", 400, NO_ISO, "pve03")
+    site.log(100, 3, "pvedaemon: VM 560 has a secret problem")
+    assert not is_shareable(run(site, "guests 560").answer)
+
+    without_logs = run_under(site)
+    assert (events(without_logs), without_logs.report.data["evidence"]["withheld"]) == ([NO_ISO], ["logs"])
+    assert "evidence.logs-withheld" in without_logs.codes
+    assert (is_shareable(without_logs.answer), without_logs.answer.includes) == (True, ("tasks",))
+
+    without_both = run_under(site, Rule(actions=frozenset({"tasks", "logs"}), groups=frozenset({"nobody"})))
+    assert {"evidence.tasks-withheld", "evidence.logs-withheld"} <= {*without_both.codes}
+    assert not re.search("secret|setup.iso", without_both.text + json.dumps(without_both.report.data))
+    assert not [line for line in buttons(without_both) if line.startswith(("tasks", "logs"))]
+
+
+@pytest.mark.parametrize("line", ["status", "diagnose", "guests", "nodes", "storage", "guests 560 --graph"])
+def test_other_reports_do_not_read_the_errors(site, line):
+    run(site, line)
+    site.watch()
+    assert ErrorLog.ARGV not in [call.argv for call in site.calls]
