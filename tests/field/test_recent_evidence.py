@@ -113,7 +113,7 @@ def run_under(site, *rules):
 def test_one_failed_start_is_quoted_before_the_button_that_retries(site):
     site.task("qmstart:560", 400, NO_ISO, "pve03", log=f"TASK ERROR: {NO_ISO}\n")
     result = run(site, "guests 560")
-    assert f"6 min ago · Start of VM 560 by root@pam failed: {NO_ISO}" in result.text
+    assert f"6 min ago · Start of VM 560 failed (by root@pam): {NO_ISO}" in result.text
     assert (result.report.level, result.alarms, result.report.code_first) == (Severity.NOTE, [], True)
     assert buttons(result)[0].startswith("tasks log pve03-")
     assert "guest start 560" in buttons(result)
@@ -232,7 +232,7 @@ def test_a_storage_shows_its_lines_and_its_failed_task(site):
     assert errors(site, "storage nas") == ["pvestatd: storage 'nas' is not online"]
     site.task("qmstart:560", 400, NO_ISO, "pve03")
     assert errors(site, "storage nas") == ["pvestatd: storage 'nas' is not online", NO_ISO]
-    assert "on pve03 · qmstart 560 by root@pam failed" in run(site, "storage nas").text
+    assert "on pve03 · qmstart 560 failed (by root@pam)" in run(site, "storage nas").text
 
 
 def test_lines_are_masked_bounded_and_kept_out_of_the_headline(site):

@@ -96,7 +96,7 @@ def find_journal_events(request: EvidenceRequest, facts: EvidenceFacts) -> list[
 
 _TO = Text("{task} to {node}")
 _BY = Text("{task} by {actor}")
-_FAILED = Text("{task} by {actor} failed")
+_FAILED = Text("{task} failed (by {actor})")
 _OUTCOMES = {
     "running": Text("{task} by {actor}, not finished"),
     "requested": Text("{task} by {actor}, requested from HA"),

@@ -68,7 +68,8 @@ def _describe_gaps(request: EvidenceRequest, facts: EvidenceFacts) -> Iterator[F
 def _render(
     events: Sequence[Event], omitted: int, request: EvidenceRequest, facts: EvidenceFacts, report: Report
 ) -> CodeBlock:
-    now_s = max(read.asked_at_s for read in (*facts.history.by_node.values(), *facts.errors.by_node.values()))
+    read_times_s = [history.asked_at_s for history in facts.history.by_node.values()]
+    now_s = max([*read_times_s, *(log.asked_at_s for log in facts.errors.by_node.values())])
     findings = "\n".join(finding.text.render("en") for finding in report.findings)
     lines = []
     for event in events:
