@@ -99,7 +99,7 @@ class EvidenceRequest(ABC):
         return {(task.node, int(task.upid.split(":")[2], 16)): task for task in reversed(self.tasks.finished)}
 
     def _task_of(self, node: NodeName, line: ErrorLine) -> TaskEntry | None:
-        """Return the task whose worker logged the line. A UPID holds the worker's PID."""
+        """Return the task whose worker logged the line, so that its log has it too. A UPID holds the worker's PID."""
         task = self._tasks_by_worker.get((node, line.pid))
         return task if task and _is_during(line, task) else None
 
@@ -171,16 +171,16 @@ class GuestEvidence(EvidenceRequest):
                 if line.priority > _WARNING:
                     continue
             is_of_worker = line.program == "pve-ha-lrm" and line.at_s - named_at_s.get(line.pid, 0) <= _HA_WORKER_S
-            is_of_other_task = self._task_of(node, line) is not None or self._is_by_product(line)
-            if self._is_of_failure(node, line) or ((is_named or is_of_worker) and not is_of_other_task):
+            is_of_task = self._task_of(node, line) is not None or self._is_by_product(line)
+            if ((is_named or is_of_worker) and not is_of_task) or self._is_kernel_error_of_start(node, line):
                 yield line
 
-    def _is_of_failure(self, node: NodeName, line: ErrorLine) -> bool:
-        """Count the kernel's errors during a failed start too: they name a device or volume, but not the guest."""
-        tasks = [failure.task for failure in self.failures if failure.node == node and guest_of(failure.task)]
-        if line.program != "kernel":
-            return line.priority <= _WARNING and self._task_of(node, line) in tasks
-        return _is_kernel_error(line) and any(operation_of(task) == START and _is_during(line, task) for task in tasks)
+    def _is_kernel_error_of_start(self, node: NodeName, line: ErrorLine) -> bool:
+        """Return whether it came during the failed start. The kernel names a device or volume, but not the guest."""
+        if line.program != "kernel" or not _is_kernel_error(line):
+            return False
+        starts = (failure for failure in self.failures if failure.node == node and failure.operation == START)
+        return any(_is_during(line, failure.task) for failure in starts)
 
     def _is_by_product(self, line: ErrorLine) -> bool:
         """Return whether the line came with a task that succeeded, was a slip or has since been resolved."""
