@@ -60,6 +60,14 @@ def test_healthy_layouts_are_quiet(name):
     assert with_recording(name).run().codes == healthy().run().codes
 
 
+@pytest.mark.parametrize(("storage_kib", "others"), [(4_000_000, []), (9_000_000, ["storage.full"])])
+def test_storage_on_a_full_var_is_not_reported_again(storage_kib, others):
+    state = with_output(f"{ROOT}/var/lib/pve-cluster ext4 4000000 4000000 0 9000 8000 /dev/sdb1 /var\n")
+    size = storage_kib * 1024
+    state.substitute("files", "/etc/pve/.rrd", r"(/pve02/local:[^:]+):.*", rf"\1:{size}:{size}")
+    assert sorted(state.run("status").alarms) == ["disk.file-system-full", *others]
+
+
 def test_read_only_image_is_quiet():
     output = f"read-only /var/lib/lxc\n{ROOT}/var/lib/lxc squashfs 4096 4096 0 11 0 /dev/loop0 /var/lib/lxc\n"
     assert with_output(output).run().codes == healthy().run().codes

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import math
 import re
 from collections.abc import Iterable, Iterator
 from dataclasses import dataclass, field
@@ -22,6 +23,7 @@ from bot.cluster.health.declaration import (
 from bot.cluster.health.evidence import log_evidence, with_evidence
 from bot.cluster.health.facts import Facts
 from bot.cluster.health.nodes import LOW_KIB, LOW_PERCENT, STARTUP_S
+from bot.cluster.host.file_systems import FileSystems
 from bot.cluster.placement.messages import format_gib
 from bot.cluster.pve.pools import ThinPool, ZfsErrors, ZfsPools
 from bot.cluster.pve.remedies import Remedy, storage_remedy
@@ -32,6 +34,7 @@ from bot.core.evidence_links import link_evidence
 from bot.core.i18n import Text, join_texts
 from bot.core.names import NodeName
 
+_LOCAL_PATH = "/var/lib/vz"
 FULL_PERCENT = 99
 METADATA_LOW_PERCENT, METADATA_FULL_PERCENT = 80, 95
 _MAX_ERRORS = 3
@@ -187,7 +190,7 @@ def _check_space(facts: Facts) -> Iterator[Finding]:
     for node, active in facts.active_storages.items():
         for id_, storage in facts.enabled_storages(node).items():
             usage = active.get(id_)
-            if usage and usage.percent >= LOW_PERCENT and not _is_low_root_disk(facts, node, storage):
+            if usage and usage.percent >= LOW_PERCENT and not _is_on_low_disk(facts, node, storage, usage):
                 # Directories on one file system report the same size.
                 name = pool_name(storage) or (usage.total if storage.type == "dir" else f"storage {id_}")
                 is_common = storage.is_shared and node not in facts.standalone_hosts
@@ -197,11 +200,17 @@ def _check_space(facts: Facts) -> Iterator[Finding]:
     yield from map(_space_finding, pools.values())
 
 
-def _is_low_root_disk(facts: Facts, node: NodeName, storage: Storage) -> bool:
-    """Return whether the check of the root disk reports this already."""
+def _is_on_low_disk(facts: Facts, node: NodeName, storage: Storage, usage: StorageUsage) -> bool:
+    """Return whether the check of the root disk, or of a separate /var, reports this already."""
+    if storage.options.get("path") != _LOCAL_PATH:
+        return False
     disk = facts.disks.by_node.get(node)
-    is_low = disk is not None and disk.used_percent >= LOW_PERCENT and disk.available_kib < LOW_KIB
-    return is_low and storage.options.get("path") == "/var/lib/vz"
+    file_systems = facts.read(FileSystems).by_node.get(node)
+    for other in file_systems.others if file_systems else ():
+        if _LOCAL_PATH.startswith(f"{other.mount}/"):
+            # With another size, the storage has a file system of its own.
+            disk = other.blocks if math.isclose(other.blocks.size_kib * 1024, usage.total, rel_tol=0.01) else None
+    return disk is not None and disk.used_percent >= LOW_PERCENT and disk.available_kib < LOW_KIB
 
 
 def _space_finding(pool: _Pool) -> Finding:
