@@ -1,6 +1,6 @@
 """Keep `ha add`, `ha set` and `ha arm` from letting HA migrate a recovered guest onto its newer disks.
 
-Nor do `add` and `set` hand a guest to a broken node.
+Nor do `add` and `set` hand a guest to a broken node, or to one without KVM or the host paths that it needs.
 """
 
 from __future__ import annotations
@@ -11,8 +11,11 @@ from bot.actions.ha.facts import AddArgs, Facts, MoveFacts, SetArgs
 from bot.cluster.fitness import Part
 from bot.cluster.ha.balancer import LoadBalancer
 from bot.cluster.ha.facts import followup_guests, service_id
+from bot.cluster.host.guest_support import GuestSupport
+from bot.cluster.host.hardware import Processor
 from bot.cluster.placement._ha_moves import check_ha_moves
 from bot.cluster.placement.checks import check_balancer
+from bot.cluster.placement.start_needs import check_start
 from bot.cluster.pve.resources import Resources
 from bot.core.action import Finding, FollowupReads
 
@@ -33,14 +36,30 @@ def followup_reads(args: object, facts: Facts) -> FollowupReads:
     return {**on_zfs, **followup_guests(args, facts), **balancer}
 
 
+def start_reads(args: AddArgs | SetArgs, facts: Facts) -> FollowupReads:
+    """Request what each member offers to guests, if HA is to run this one."""
+    if args.state not in {None, "started"} or not isinstance(facts, MoveFacts):
+        return {}
+    ring = facts.views.ring
+    return {"support": dict.fromkeys(ring, GuestSupport.ARGV), "processors": dict.fromkeys(ring, Processor.ARGV)}
+
+
 def check_resource(args: AddArgs | SetArgs, facts: Facts) -> Iterator[Finding]:
     """HA migrates only started resources by itself."""
     if args.state != "ignored":
         yield from _check_owner(args, facts)
     if args.state in {None, "started"}:
+        yield from _check_start(args, facts)
         yield from _check(facts, [args.sid.id])
     if args.state != "ignored" and isinstance(facts, MoveFacts):
         yield from check_balancer(facts.model, without=[facts.full_sid(args.sid)])
+
+
+def _check_start(args: AddArgs | SetArgs, facts: Facts) -> Iterator[Finding]:
+    """HA leaves a running guest as it is, unless its error is cleared."""
+    guest = facts.model.guest(args.sid.id)
+    if guest and (not guest.runs or guest.id in facts.failed_guests):
+        yield from check_start(facts.model, guest, facts.full_sid(args.sid))
 
 
 def _check_owner(args: AddArgs | SetArgs, facts: Facts) -> Iterator[Finding]:

@@ -35,7 +35,8 @@ def _missing_owner(args: AddArgs | SetArgs | RemoveArgs, facts: Facts) -> Missin
 def followup_reads(args: AddArgs | SetArgs, facts: Facts) -> FollowupReads:
     node = _missing_owner(args, facts)
     probes = address_probes(facts.views.ring, node.absence.addresses) if node else {}
-    return {**_failback.followup_reads(args, facts), **followup_facts(args, facts), **probes}
+    moves = {**_failback.followup_reads(args, facts), **_failback.start_reads(args, facts)}
+    return {**moves, **followup_facts(args, facts), **probes}
 
 
 def check(args: AddArgs | SetArgs, facts: Facts) -> Iterator[Finding]:

@@ -19,6 +19,8 @@ from bot.cluster.health import ha_migrations
 from bot.cluster.health.causes import fold
 from bot.cluster.health.reads import NO_ANSWERS
 from bot.cluster.host.candidates import Candidates
+from bot.cluster.host.guest_support import GuestSupport
+from bot.cluster.host.hardware import Processor
 from bot.cluster.host.reachability import Paths
 from bot.cluster.host.services import Daemons
 from bot.cluster.links.state import LinkStats
@@ -174,6 +176,8 @@ class MoveFacts(Facts):
 
     disk_evidence: DiskEvidence = field(default_factory=DiskEvidence)
     balancer: PerNode[LoadBalancer] = NOT_QUERIED
+    support: PerNode[GuestSupport] = NOT_QUERIED
+    processors: PerNode[Processor] = NOT_QUERIED
 
     @cached_property
     def model(self) -> ClusterModel:
@@ -181,7 +185,7 @@ class MoveFacts(Facts):
             super().model,
             replication=self.disk_evidence.config(self.views),
             ha=self.scheduler.with_balancer(self.balancer),
-            facts=PlacementFacts(balancer=self.balancer),
+            facts=PlacementFacts(balancer=self.balancer, support=self.support, processors=self.processors),
             disk_evidence=self.disk_evidence,
             newer_disks=self.views.measures.newer_disks,
         )

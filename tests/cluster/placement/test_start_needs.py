@@ -261,3 +261,21 @@ def test_guests_do_not_return_to_a_node_that_has_lost_kvm():
     assert not run(site, "maintenance leave new03").refused
     site.answers["new03", "guest-support"] = "kvm no\nend\n"
     assert run(site, "maintenance leave new03").finding("placement.cannot-run").blocks
+
+
+def test_ha_is_not_asked_to_start_a_guest_without_its_path():
+    site = reporting(with_stopped(CONTAINER), NODES, NO_PATH)
+    assert "/run/share" in refusals(run(site, f"ha add ct:{CONTAINER}"))
+    assert not run(site, f"ha add ct:{CONTAINER} --state stopped").refused
+    assert not run(reporting(healthy(), NODES, NO_PATH), f"ha add ct:{CONTAINER}").refused  # it runs already
+
+
+def test_ha_is_not_asked_to_start_a_vm_without_kvm():
+    site = sample_site()
+    site.cluster.power("new03", "on")
+    site.execute(run(site, f"ha set vm:{HA_VM} --state stopped").plan.steps)
+    line = f"ha set vm:{HA_VM} --state started"
+    site.answers["new01", "guest-support"] = "kvm no\nend\n"
+    assert not run(site, line).refused
+    site.answers["new03", "guest-support"] = "kvm no\nend\n"
+    assert run(site, line).finding("guest.cannot-start").blocks
