@@ -8,6 +8,7 @@ from pathlib import Path
 
 import pytest
 
+from bot.actions.logs.journal import Journal
 from bot.cluster.host.error_log import ErrorLog
 from bot.commands.policy import Rule
 from bot.connectors.ssh import messages
@@ -79,7 +80,7 @@ class JournalSite(TaskSite):
             return ssh_failure(messages.SUDO_REFUSED, call.node, error="not allowed")
         if call.argv[-1].startswith("MESSAGE="):  # no unit is known for any task
             return CommandResult(call.node, 0, "")
-        if call.argv != ErrorLog.ARGV:
+        if call.argv != ErrorLog.ARGV and call.argv[: len(Journal.COMMAND)] != Journal.COMMAND:
             return super()._answer(call)
         home = self.folder / call.node
         entries = sorted(self.journals[call.node], key=lambda entry: entry[0])
@@ -131,7 +132,18 @@ def test_a_later_success_resolves_the_failure_and_its_lines(site):
 def test_an_ha_workers_error_is_quoted_although_it_names_no_guest(site):
     site.replay("full-var-log", 108)
     assert errors(site) == ["pve-ha-lrm: starting worker failed: mkdir /var/log/pve/tasks/6: No space left on device"]
-    assert buttons(run(site, "guests 560"))[0] == "logs pve03 --guest 560"
+    assert buttons(run(site, "guests 560"))[0].startswith("logs pve03 --until ")
+
+
+@pytest.mark.parametrize("error", [NO_SPACE, "VM 560 qmp command failed - got timeout"])
+def test_the_journal_button_opens_at_the_error(site, error):
+    site.log(2 * DAY_S + 1, 6, "pve-ha-lrm: starting service vm:560", _PID=70)
+    site.log(2 * DAY_S, 3, f"pve-ha-lrm: {error}", _PID=70)
+    for number in range(300):
+        site.log(100 + number, 6, f"pvedaemon: update VM 560: -memory {number}")
+    command = buttons(run(site, "guests 560"))[0]
+    assert ("--guest 560" in command) == ("560" in error)
+    assert [line["text"] for line in run(site, command).report.data["lines"]] == ["starting service vm:560", error]
 
 
 def test_repeats_are_counted_and_another_resources_error_is_left_out(site):

@@ -6,6 +6,7 @@ from collections.abc import Collection, Iterator, Sequence
 from dataclasses import replace
 
 from bot.cluster.host.error_log import MAX_REPEATS
+from bot.cluster.host.journal_entries import guest_pattern
 from bot.cluster.pve.task_names import log_command
 from bot.cluster.recent_evidence.events import Event, Kind, find_journal_events, find_task_events
 from bot.cluster.recent_evidence.facts import EvidenceFacts
@@ -15,6 +16,8 @@ from bot.core.ages import format_age
 from bot.core.attachments import NavButton
 from bot.core.i18n import Text, join_texts
 from bot.core.names import abbreviate
+from bot.core.timeparse import format_iso_utc
+from bot.core.units import SECOND_US
 
 TASKS, LOGS = "tasks", "logs"
 _MAX_LINES = 6
@@ -82,7 +85,7 @@ def _render(
         lines.append(template.format(age=format_age(now_s - event.at_s), node=event.node, text=text))
     if omitted > 0:
         lines.append(_OMITTED.format(n=omitted))
-    return CodeBlock(_TITLE, join_texts(lines, "\n"))
+    return CodeBlock(_TITLE, join_texts(lines, "\n\n"))  # on a phone, each event wraps over several lines
 
 
 def _buttons(events: Sequence[Event], request: EvidenceRequest) -> Iterator[NavButton]:
@@ -90,9 +93,18 @@ def _buttons(events: Sequence[Event], request: EvidenceRequest) -> Iterator[NavB
     if Kind.FAILED_TASK in newest:
         yield NavButton(_TASK_LOG, log_command(request.failures[-1].task))
     if Kind.JOURNAL in newest:
-        yield NavButton(_JOURNAL, request.logs_command(newest[Kind.JOURNAL].node))
+        yield NavButton(_JOURNAL, _logs_command(newest[Kind.JOURNAL], request))
     if Kind.OPERATION in newest:
         yield NavButton(_HISTORY, f"history {(request.subject.guests or request.subject.nodes)[0]}")
+
+
+def _logs_command(event: Event, request: EvidenceRequest) -> str:
+    """Open the page that ends with the event's line. `--guest` would hide a line that does not name the guest."""
+    command = f"logs {event.node}"
+    for vmid in request.subject.guests:
+        if guest_pattern(vmid).search(event.text.render("en")):
+            command += f" --guest {vmid}"
+    return f"{command} --until {format_iso_utc(event.at_s * SECOND_US)}"
 
 
 def _event_to_json(event: Event) -> Json:

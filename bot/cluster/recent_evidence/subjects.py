@@ -81,9 +81,6 @@ class EvidenceRequest(ABC):
         return now_s - self.PERIOD_S
 
     @abstractmethod
-    def logs_command(self, node: NodeName) -> str: ...
-
-    @abstractmethod
     def _is_concerned(self, failure: TaskFailure) -> bool: ...
 
     @abstractmethod
@@ -142,9 +139,6 @@ class GuestEvidence(EvidenceRequest):
         period_s = self.PERIOD_S if self.uptime_s is None else min(DAY_S, self.uptime_s)
         starts = [task for task in self._guest_tasks if operation_of(task) in {START, REBOOT} and not task.has_failed]
         return max([now_s - period_s, *(task.started_s for task in starts)])
-
-    def logs_command(self, node: NodeName) -> str:
-        return f"logs {node} --guest {self._vmid}"
 
     @property
     def _vmid(self) -> int:
@@ -211,9 +205,6 @@ class NodeEvidence(EvidenceRequest):
     def lines_since_s(self, now_s: int) -> int:
         return now_s - min(self.PERIOD_S, self.uptime_s)
 
-    def logs_command(self, node: NodeName) -> str:
-        return f"logs {node}"
-
     def _is_concerned(self, failure: TaskFailure) -> bool:
         return self.subject.nodes[0] in {failure.node, failure.target}
 
@@ -234,9 +225,6 @@ class NodeEvidence(EvidenceRequest):
 @dataclass(frozen=True)
 class StorageEvidence(EvidenceRequest):
     """The subject's nodes are those on which the storage is enabled."""
-
-    def logs_command(self, node: NodeName) -> str:
-        return f"logs {node}"
 
     def _is_concerned(self, failure: TaskFailure) -> bool:
         return failure.storage == self.subject.storage and (failure.target or failure.node) in self.subject.nodes
