@@ -69,6 +69,7 @@ TABLES = {
         ("placement.ha-overwrites-newer-disks",),
         IN_BACKUP,
         CANNOT_RUN,
+        ("guest.cannot-start",),  # beside CANNOT_RUN
     ),
     "join": (join_cases.CASES,),
     "links add remove priority": (links_cases.REFUSALS, links_cases.TESTED_SEPARATELY),
