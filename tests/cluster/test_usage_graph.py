@@ -73,8 +73,8 @@ def test_malformed_output_is_an_error(stdout):
 @pytest.mark.parametrize("line", ["guests 100", "guests lxc102", "nodes pve02"])
 def test_button_leads_to_the_graph_and_back(line):
     details = ask(line).report
-    report = ask(details.buttons[0].line).report
-    assert details.buttons[0].line.endswith(" --graph --cluster lab")
+    (graph,) = [button.line for button in details.buttons if button.line.endswith(" --graph --cluster lab")]
+    report = ask(graph).report
     assert chart(report, "fr")["picture"] == "history"
     assert ask(report.buttons[0].line).report.headline == details.headline
 

@@ -230,7 +230,10 @@ def _remaining_findings(args: Args, after: Facts) -> Iterator[Finding]:
         yield pinned_warning(room, stuck)
     if still := [f"{sid} ({after.state_label(sid)})" for sid in room.moving if sid not in stuck]:
         yield Finding(
-            Severity.WARNING, MOVES_PENDING.format(services=format_list(still)), SEE_TASKS.format(node=args.node)
+            Severity.WARNING,
+            MOVES_PENDING.format(services=format_list(still)),
+            SEE_TASKS.format(node=args.node),
+            command=f"tasks --node {args.node}",
         )
     if running := [format_guest(guest) for guest in room.staying() if may_run(guest)]:
         text = UNMANAGED_GUESTS.format(node=args.node, guests=format_list(running))
@@ -293,10 +296,8 @@ ENTER_PENDING = Text("Maintenance was requested, but {node} is not in maintenanc
 NOT_ENTERED = Text("{node} is not in maintenance")
 MOVED = Text("Migrated: {services}", code="maintenance.services-moved")
 MOVES_PENDING = Text("Not migrated yet: {services}", code="maintenance.migration-pending")
-SEE_TASKS = (
-    Text("HA retries automatically. For its errors: {suggestion}, or {log_command} on {node}")
-    .suggest("tasks --node {node}")
-    .suggest_log("journalctl -u pve-ha-lrm")
+SEE_TASKS = Text("HA retries automatically. Check the task log or {log_command} on {node}").suggest_log(
+    "journalctl -u pve-ha-lrm"
 )
 HA_CONTINUES = Text(
     "HA continues in the background. {node} stays in maintenance until you end it", code="maintenance.continues"
