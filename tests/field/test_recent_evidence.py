@@ -135,6 +135,15 @@ def test_an_ha_workers_error_is_quoted_although_it_names_no_guest(site):
     assert buttons(run(site, "guests 560"))[0].startswith("logs pve03 --until ")
 
 
+@pytest.mark.parametrize(("work", "shown"), [("starting", [f"pve-ha-lrm: {NO_SPACE}"]), ("stopping", [])])
+def test_the_error_of_a_start_by_ha_is_no_by_product_of_the_stop_before_it(site, work, shown):
+    site.task("qmstop:560", 400, "OK", "pve03")
+    site.log(392, 6, f"pve-ha-lrm: {work} service vm:560", _PID=70)
+    site.log(391, 3, f"pve-ha-lrm: {NO_SPACE}", _PID=70)
+    site.log(390, 4, "pvestatd: VM 560 qmp command failed - unable to connect to VM 560 qmp socket")
+    assert errors(site) == shown
+
+
 @pytest.mark.parametrize("error", [NO_SPACE, "VM 560 qmp command failed - got timeout"])
 def test_the_journal_button_opens_at_the_error(site, error):
     site.log(2 * DAY_S + 1, 6, "pve-ha-lrm: starting service vm:560", _PID=70)

@@ -157,15 +157,19 @@ class GuestEvidence(EvidenceRequest):
         """Include an HA worker's errors, which do not name its one resource (pve-ha-manager 5.2.0, LRM.pm)."""
         this_guest, any_guest = guest_pattern(self._vmid), guest_pattern()
         named_at_s: dict[int, int] = {}  # by the PID of an HA worker
+        starting_workers: set[int] = set()
         for line in lines:
             words = f"{line.text} {line.unit}"
             is_named = this_guest.search(words) is not None
             if line.program == "pve-ha-lrm" and any_guest.search(words):
                 named_at_s[line.pid] = line.at_s if is_named else 0
+                if line.text.startswith("starting service"):
+                    starting_workers.add(line.pid)
                 if line.priority > _WARNING:
                     continue
             is_of_worker = line.program == "pve-ha-lrm" and line.at_s - named_at_s.get(line.pid, 0) <= _HA_WORKER_S
-            is_of_task = self._task_of(node, line) is not None or self._is_by_product(line)
+            is_of_start = is_of_worker and line.pid in starting_workers
+            is_of_task = self._task_of(node, line) is not None or self._is_by_product(line, is_of_start=is_of_start)
             if ((is_named or is_of_worker) and not is_of_task) or self._is_kernel_error_of_start(node, line):
                 yield line
 
@@ -176,9 +180,12 @@ class GuestEvidence(EvidenceRequest):
         starts = (failure for failure in self.failures if failure.node == node and failure.operation == START)
         return any(_is_during(line, failure.task) for failure in starts)
 
-    def _is_by_product(self, line: ErrorLine) -> bool:
-        """Return whether the line came with a task that succeeded, was a slip or has since been resolved."""
-        return any(_is_during(line, task, after_s) for task, after_s in self._settled_tasks)
+    def _is_by_product(self, line: ErrorLine, *, is_of_start: bool) -> bool:
+        """Return whether the line came with a task that succeeded, was a slip or has since been resolved.
+
+        HA can try a start within seconds of a stop, and that start's errors are not the stop's.
+        """
+        return any(_is_during(line, task, 0 if is_of_start else after_s) for task, after_s in self._settled_tasks)
 
     @cached_property
     def _settled_tasks(self) -> list[tuple[TaskEntry, int]]:
