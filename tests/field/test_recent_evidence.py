@@ -235,6 +235,8 @@ def test_a_node_shows_its_own_errors_of_this_boot(site):
     site.log(
         uptime_s - 20, 2, "pmxcfs: [quorum] crit: quorum_initialize failed: 2", _SYSTEMD_UNIT="pve-cluster.service"
     )
+    for line in ("cpg_initialize failed: CS_ERR_LIBRARY (failed to connect to corosync)", "can't initialize service"):
+        site.log(1000, 2, f"pmxcfs: [dcdb] crit: {line}", _SYSTEMD_UNIT="pve-cluster.service")
     site.log(900, 4, "kernel: hrtimer: interrupt took 12000 ns")
     site.log(800, 3, "pvedaemon: authentication failure; rhost=::ffff:192.0.2.7 user=root@pam")
     site.log(700, 4, "corosync: [KNET  ] host: host: 2 has no active links")

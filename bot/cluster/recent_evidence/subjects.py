@@ -36,6 +36,8 @@ _NOT_EVIDENCE = re.compile(
 _END_OF_TASK = re.compile(r"> end task (UPID:\S+)")
 # `links` and `corosync log` interpret corosync's lines, of which every reboot of a peer causes some.
 _COROSYNC = "corosync"
+# pmxcfs starts before corosync, also in `pvecm create` and `add`. The health checks report a corosync that stays away.
+_BEFORE_COROSYNC = re.compile(r"\[\w+\] crit: (?:\w+_initialize failed|can't initialize service)")
 _NOISY_AT_BOOT = frozenset({"kernel", "pmxcfs"})
 
 
@@ -220,7 +222,8 @@ class NodeEvidence(EvidenceRequest):
         booted_s = now_s - self.uptime_s
         for line in lines:
             is_boot_noise = line.program in _NOISY_AT_BOOT and line.at_s < booted_s + _BOOT_S
-            if is_boot_noise or line.program == _COROSYNC or self._task_of(node, line):
+            is_about_corosync = line.program == _COROSYNC or _BEFORE_COROSYNC.match(line.text) is not None
+            if is_boot_noise or is_about_corosync or self._task_of(node, line):
                 continue
             if line.program == "kernel":
                 if _is_kernel_error(line):
