@@ -58,7 +58,10 @@ for line in sys.stdin:
     started = time.perf_counter()
     HistoryService(audit).answer(command, who, None)
     took_ms = (time.perf_counter() - started) * 1000
-    rows = [(row.position, row.summary.render("en"), sorted(row.involves), repr(row.approval)) for row in page.rows]
+    rows = []
+    for row in page.rows:
+        approval = row.approval.request, repr(row.approval.approvers), row.approval.is_break_glass  # in both versions
+        rows.append((row.position, row.summary.render("en"), sorted(row.involves), approval))
     print(json.dumps([took_ms, [*rows, page.older]]), flush=True)
 """
 _Search = Callable[[str], tuple[float, list[object]]]
