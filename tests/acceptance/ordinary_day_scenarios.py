@@ -115,6 +115,9 @@ def _ordinary_day(bed: Testbed) -> None:
     assert not left, "warnings remain\n" + "\n".join(left)
     overview = bed.team.expect_reply("overview", "firmware")
     assert "fail" not in overview, f"the overview reports a failure\n{overview}"
+    for vmid in (_CT, _REBOOTED_CT):
+        errors = bed.team.read_errors("guests", str(vmid))
+        assert not errors, f"the healthy container {vmid} shows errors: {errors}"
 
     bed.team.ask(f"snooze end {rebooted}")
     first.run(f"pvesh delete /cluster/backup/{BACKUP_JOB}")

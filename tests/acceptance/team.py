@@ -9,6 +9,8 @@ import sys
 import time
 from collections.abc import Callable, Collection, Iterator
 from contextlib import ExitStack, closing, contextmanager
+from dataclasses import dataclass
+from itertools import takewhile
 from pathlib import Path
 from tempfile import TemporaryDirectory
 
@@ -44,6 +46,31 @@ _REPLY_TIMEOUT_S = 120
 _SETTLE_TIMEOUT_S = 360  # after power cuts, the bot distrusts the membership for five minutes
 _ALERT_TIMEOUT_S = 420
 _RUN_TIMEOUT_S = 2400
+
+
+@dataclass(frozen=True)
+class Reply:
+    """A message that answers a command or a button."""
+
+    message: dict
+
+    @property
+    def text(self) -> str:
+        return blocks_text(self.message["blocks"])
+
+    @property
+    def commands(self) -> list[str]:
+        """Those of its buttons."""
+        return [*map(_command_of, _buttons(self.message))]
+
+    def button(self, command: str) -> dict:
+        assert command in self.commands, f"the reply offers {self.commands}, but not `{command}`\n{self.text}"
+        return _buttons(self.message)[self.commands.index(command)]
+
+    def text_above(self, command: str) -> str:
+        blocks = self.message["blocks"]
+        button = self.button(command)
+        return blocks_text(takewhile(lambda block: button not in block.get("elements", ()), blocks))
 
 
 class Team:
@@ -151,6 +178,30 @@ class Team:
         """Type a slash command, and return the reply."""
         self._progress(f"/pve-cluster {line}")
         return self._act("slash", text=line)
+
+    def open_report(self, line: str) -> Reply:
+        """Type a slash command, and return the reply with its buttons."""
+        self._progress(f"/pve-cluster {line}")
+        return Reply(self._collect_replies("slash", text=line)[0])
+
+    def follow(self, reply: Reply, command: str) -> Reply:
+        """Press a button that opens another report."""
+        button = reply.button(command)
+        self._progress(f"[{button['text']['text']}]")
+        click = {"ts": reply.message["ts"], "action_id": button["action_id"], "value": button["value"]}
+        return Reply(self._collect_replies("click", **click)[0])
+
+    def change_from(self, reply: Reply, command: str) -> None:
+        """Press a button that requests a change, approve it and wait until it has succeeded."""
+        self._press(command, reply.message["ts"], reply.button(command))
+
+    def read_errors(self, *words: str) -> list[str]:
+        """Return the failed tasks and journal lines among the recent events of a guest, node or storage."""
+        report = self.read_report(*words)
+        gaps = [finding["text"] for finding in report["findings"] if finding["code"].startswith("evidence.")]
+        assert not gaps, f"`{' '.join(words)}` lacks some events: {gaps}"
+        errors = [event for event in report["data"]["evidence"]["events"] if event["kind"] != "operation"]
+        return [f"{event['text']}: {event['error']}" if event["error"] else event["text"] for event in errors]
 
     def expect_reply(self, line: str, *quotes: str) -> str:
         reply = self.ask(line)
@@ -324,14 +375,18 @@ class Team:
             if is_public(message) != public:
                 continue
             for button in _buttons(message):
-                if button.get("value", "").partition(" --cluster")[0] == command:
+                if _command_of(button) == command:
                     return message["ts"], button
         return None
 
     def _act(self, action: str, **details) -> str:
+        return "\n".join(blocks_text(message["blocks"]) for message in self._collect_replies(action, **details))
+
+    def _collect_replies(self, action: str, **details) -> list[dict]:
+        """Return the messages that appeared or changed, beginning with the action's own reply."""
         answer = self._site.sim(action, user=_ALICE, channel=OPS, wait_s=_REPLY_TIMEOUT_S, **details)
         assert answer["ack"]["ok"], f"the bot did not acknowledge {details}"
-        return "\n".join(blocks_text(message["blocks"]) for message in answer["messages"])
+        return answer["messages"]
 
     def _submit(self, line: str, request: Callable[[], str]) -> Card:
         earlier = len(request_cards(self._site))
@@ -390,3 +445,7 @@ def _result_of(card: Card) -> str | None:
 def _buttons(message: dict) -> list[dict]:
     elements = (element for block in message["blocks"] for element in block.get("elements", ()))
     return [element for element in elements if element["type"] == "button"]
+
+
+def _command_of(button: dict) -> str:
+    return button.get("value", "").partition(" --cluster")[0]
