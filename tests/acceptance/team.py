@@ -1,5 +1,6 @@
 """The real bot on the local Slack, and its two users: Alice requests, and Bob approves what is not routine."""
 
+import getpass
 import json
 import os
 import re
@@ -90,7 +91,8 @@ class Team:
         """Set the bot up as the quick start does, and start it."""
         inventory = self._inventory
         slack = (f"--slack-url={self._slack.url}/api/", "--channel=ops", "--operator=alice", "--operator=bob")
-        self.init(*slack, *(f"root@{host.address}" for host in inventory.hosts))
+        shell_user = f"--shell-user={getpass.getuser()}=alice"  # so that `do` may read the journal, as operators may
+        self.init(*slack, shell_user, *(f"root@{host.address}" for host in inventory.hosts))
         if inventory.qdevice:
             self.init("--qdevice", f"root@{inventory.qdevice}")
         for host in inventory.hosts:
