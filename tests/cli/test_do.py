@@ -26,6 +26,7 @@ READS = [(name, verb.name) for name, action in ACTIONS.items() for verb in actio
 TELLS = ("diagnose", "join")  # that the node does not answer is why it cannot join
 NODE_READS = [read for read in READS if read[0] != "help" and read not in {TELLS, ("run", "list")}]
 DISMISS = ("tasks", "dismiss")  # refused unless a task has failed
+TASK_LOG = ("tasks", "log")  # refused unless the node lists the task
 OF_A_NODE = {("diagnose", "join"), ("diagnose", "corosync"), DISMISS}
 # pve04 is off. An action in neither set is only held to the exit code of its own level.
 NEED_EVERY_NODE = {"updates", "logs", "tasks", "power"}
@@ -61,10 +62,12 @@ def unready(tmp_path: Path) -> Shell:
 def words(action: str, subcommand: str, node: str = "") -> tuple[str, ...]:
     """Add `node` if the subcommand needs one."""
     named = (action,) if action == subcommand else (action, *subcommand.split())
+    if (action, subcommand) == TASK_LOG and node:
+        return (*named, f"{node}-3fa9c2d1")
     return (*named, node) if (action, subcommand) in OF_A_NODE and node else named
 
 
-@pytest.mark.parametrize(("action", "subcommand"), [read for read in READS if read != DISMISS])
+@pytest.mark.parametrize(("action", "subcommand"), [read for read in READS if read not in {DISMISS, TASK_LOG}])
 def test_json_is_one_object_with_the_answer(
     shell: Shell, capsys: pytest.CaptureFixture[str], action: str, subcommand: str
 ) -> None:
@@ -83,6 +86,12 @@ def test_dismissal_is_refused_if_no_task_has_failed(shell, capsys):
     ran = shell.here(capsys, "do", "--json", "--cluster", "pve-prod", "--", *words(*DISMISS, "pve01"))
     assert (ran.json["ok"], ran.code, ran.stderr) == (False, 1, "")
     assert "No unresolved failed task matches “pve01”" in ran.json["said"]
+
+
+def test_log_is_refused_if_the_node_does_not_list_the_task(shell, capsys):
+    ran = shell.here(capsys, "do", "--json", "--cluster", "pve-prod", "--", *words(*TASK_LOG, "pve01"))
+    assert (ran.json["ok"], ran.code, ran.stderr) == (False, 1, "")
+    assert "pve01 does not list the task pve01-3fa9c2d1" in ran.json["said"]
 
 
 def test_updates_exits_with_0_when_all_queried_nodes_are_known(shell, capsys):
