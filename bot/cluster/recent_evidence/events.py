@@ -11,6 +11,7 @@ from bot.cluster._failures.tasks import TaskFailure, without_numbers
 from bot.cluster._task_records.attribution import Origin, TaskRecord, attribute_tasks
 from bot.cluster._task_records.descriptions import describe_actor, describe_task
 from bot.cluster.host.error_log import MAX_REPEATS, ErrorLine
+from bot.cluster.host.journal_entries import guest_pattern
 from bot.cluster.recent_evidence.facts import EvidenceFacts, operations_scope
 from bot.cluster.recent_evidence.subjects import EvidenceRequest
 from bot.core.i18n import Text, verbatim
@@ -44,6 +45,7 @@ class Event:
     text: Text
     error: str = ""
     count: int = 1
+    named_guest: int | None = None  # the subject, if a journal line names it
 
 
 def find_task_events(request: EvidenceRequest, facts: EvidenceFacts) -> list[Event]:
@@ -90,8 +92,13 @@ def find_journal_events(request: EvidenceRequest, facts: EvidenceFacts) -> list[
             events[key] = replace(events[key], count=min(events[key].count + 1, MAX_REPEATS))
         elif key[1] not in quoted:
             quote = verbatim(f"{line.program}: {truncate(text, _MAX_LINE_LENGTH)}")
-            events[key] = Event(Kind.JOURNAL, line.at_s, node, quote)
+            events[key] = Event(Kind.JOURNAL, line.at_s, node, quote, named_guest=_named_guest(request, line))
     return [*events.values()]
+
+
+def _named_guest(request: EvidenceRequest, line: ErrorLine) -> int | None:
+    words = f"{line.text} {line.unit}"
+    return next((vmid for vmid in request.subject.guests if guest_pattern(vmid).search(words)), None)
 
 
 _TO = Text("{task} to {node}")

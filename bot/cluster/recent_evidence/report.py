@@ -6,7 +6,6 @@ from collections.abc import Collection, Iterator, Sequence
 from dataclasses import replace
 
 from bot.cluster.host.error_log import MAX_REPEATS
-from bot.cluster.host.journal_entries import guest_pattern
 from bot.cluster.pve.task_names import log_command
 from bot.cluster.recent_evidence.events import Event, Kind, find_journal_events, find_task_events
 from bot.cluster.recent_evidence.facts import EvidenceFacts
@@ -93,18 +92,15 @@ def _buttons(events: Sequence[Event], request: EvidenceRequest) -> Iterator[NavB
     if Kind.FAILED_TASK in newest:
         yield NavButton(_TASK_LOG, log_command(request.failures[-1].task))
     if Kind.JOURNAL in newest:
-        yield NavButton(_JOURNAL, _logs_command(newest[Kind.JOURNAL], request))
+        yield NavButton(_JOURNAL, _logs_command(newest[Kind.JOURNAL]))
     if Kind.OPERATION in newest:
         yield NavButton(_HISTORY, f"history {(request.subject.guests or request.subject.nodes)[0]}")
 
 
-def _logs_command(event: Event, request: EvidenceRequest) -> str:
+def _logs_command(event: Event) -> str:
     """Open the page that ends with the event's line. `--guest` would hide a line that does not name the guest."""
-    command = f"logs {event.node}"
-    for vmid in request.subject.guests:
-        if guest_pattern(vmid).search(event.text.render("en")):
-            command += f" --guest {vmid}"
-    return f"{command} --until {format_iso_utc(event.at_s * SECOND_US)}"
+    option = f" --guest {event.named_guest}" if event.named_guest else ""
+    return f"logs {event.node}{option} --until {format_iso_utc(event.at_s * SECOND_US)}"
 
 
 def _event_to_json(event: Event) -> Json:
