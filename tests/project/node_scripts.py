@@ -64,6 +64,7 @@ PERL = {
     "bot.cluster.backups.listing._REDUCE",
     "bot.cluster.host._kernel_log_scripts._NIC_WORKS",
     "bot.cluster.host._kernel_log_scripts._PERL_SCRIPT",
+    "bot.cluster.host.error_log._SCRIPT",
     "bot.cluster.host.unit_faults._SCRIPT",
     "bot.cluster.pve._combined_reads._SCRIPT",
     "bot.connectors.ssh.reader._TEMPLATE",
