@@ -105,6 +105,7 @@ def test_a_backup_lock_is_cleared_only_while_no_backup_runs(lab: Lab, bot: Chang
 
 
 def test_a_backup_outlives_the_step_that_starts_it(lab: Lab, bot: ChangeDriver) -> None:
+    run(lab, NODE, "pvesm set local --content images,rootdir,backup")
     with stub_tool(NODE, "vzdump", VZDUMP)(lab):
         request = bot.change("guest backup 100 --storage local")
         assert_state(request, State.RUNNING)
