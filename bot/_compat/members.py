@@ -112,10 +112,10 @@ def with_old_protocols(function: Callable[..., object], renamed: Mapping[str, st
     """Wrap a function so that its arguments may implement the old names of protocol methods."""
 
     def adapt(value: object) -> object:
-        found = {new: old for old, new in renamed.items() if _has_own(value, old)}
-        for new, old in found.items():
+        old_names = {new: old for old, new in renamed.items() if _has_own(value, old)}
+        for new, old in old_names.items():
             warn(f"{type(value).__name__}.{old}", new)
-        return _OldImplementation(value, found) if found else value
+        return _OldImplementation(value, old_names) if old_names else value
 
     @wraps(function)
     def call(*args: object, **options: object) -> object:

@@ -69,7 +69,7 @@ def report(args: BackupsArgs, gathered: Facts, _after: Facts) -> Report:
         *_stale_locks(facts, statuses),
         *findings.check_unknown(statuses, facts),
     ]
-    is_unknown = any(one.state is BackupState.UNKNOWN for one in statuses)
+    is_unknown = any(status.state is BackupState.UNKNOWN for status in statuses)
     has_warning = any(finding.level is Severity.WARNING for finding in problems)
     is_single = args.guest is not None
     rows = max(MIN_ROWS, MAX_ROWS - 2 * len(problems))  # findings take the room of rows on a phone
@@ -89,16 +89,16 @@ def _select(args: BackupsArgs, facts: BackupStatusFacts) -> list[GuestBackups]:
     nodes = sorted({*(facts.views.ids or facts.readers), *(guest.node for guest in facts.guests.values())})
     if args.node and args.node not in nodes:
         raise UserError(NO_SUCH_NODE.format(node=args.node, known=", ".join(nodes)))
-    statuses = [one for one in facts.statuses if args.node in {None, one.guest.node}]
+    statuses = [status for status in facts.statuses if args.node in {None, status.guest.node}]
     if args.guest is None:
         return statuses
     if args.guest.id is None and facts.index.errors:
         raise NodeUnreachableError(NO_MEMBER.format(why=next(iter(facts.index.errors.values()))))
-    namesakes = [one.guest for one in statuses if one.guest.name.lower() == args.guest.lower()]
+    namesakes = [status.guest for status in statuses if status.guest.name.lower() == args.guest.lower()]
     guest = resolve_guest(args.guest, namesakes if namesakes and args.guest.id is None else facts.guests.values())
     if args.node not in {None, guest.node}:
         raise UserError(ELSEWHERE.format(vmid=guest.id, home=guest.node, node=args.node))
-    return [one for one in statuses if one.guest.id == guest.id]
+    return [status for status in statuses if status.guest.id == guest.id]
 
 
 def _failed_runs(facts: Facts, statuses: Sequence[GuestBackups]) -> Iterator[Finding]:
@@ -111,13 +111,13 @@ def _failed_runs(facts: Facts, statuses: Sequence[GuestBackups]) -> Iterator[Fin
 
 
 def _stale_locks(facts: BackupStatusFacts, statuses: Sequence[GuestBackups]) -> Iterator[Finding]:
-    selected = GuestIndex({one.guest.id: one.guest for one in statuses})
+    selected = GuestIndex({status.guest.id: status.guest for status in statuses})
     return check_backup_locks(selected, select_nodes(facts.tasks, facts.readers).by_node)
 
 
-def _worst_first(one: GuestBackups) -> tuple[bool, int, int, int]:
-    last_s = one.latest.backup.at_s if one.latest.backup else 0
-    return not one.is_overdue, _ORDER.index(one.state), last_s, one.guest.id
+def _worst_first(status: GuestBackups) -> tuple[bool, int, int, int]:
+    last_s = status.latest.backup.at_s if status.latest.backup else 0
+    return not status.is_overdue, _ORDER.index(status.state), last_s, status.guest.id
 
 
 def _headline(statuses: Sequence[GuestBackups], *, is_single: bool) -> Text:
@@ -125,37 +125,40 @@ def _headline(statuses: Sequence[GuestBackups], *, is_single: bool) -> Text:
         return NO_GUESTS
     if is_single:
         return ONE.format(guest=findings.name_guests(statuses), state=STATES[statuses[0].state])
-    counts = Counter(one.state for one in statuses)
+    counts = Counter(status.state for status in statuses)
     parts = (COUNT.format(n=n, state=STATES[state]) for state, n in counts.items())
     return HEADLINE.format(n=len(statuses), counts=join_texts(parts, " · "))
 
 
 def _table(facts: BackupStatusFacts, statuses: Sequence[GuestBackups]) -> Table:
-    rows = ((truncate(findings.name_guests([one]), 22), STATES[one.state], _cause(facts, one)) for one in statuses)
+    rows = (
+        (truncate(findings.name_guests([status]), 22), STATES[status.state], _cause(facts, status))
+        for status in statuses
+    )
     return Table((GUEST, STATE, LAST), tuple(rows))
 
 
-def _cause(facts: BackupStatusFacts, one: GuestBackups) -> Text:
+def _cause(facts: BackupStatusFacts, status: GuestBackups) -> Text:
     """Return the age of the last good backup, on the storage that explains the state if another has a newer one."""
-    worst = next(iter(one.verdicts), None)
-    if worst is None or one.state is BackupState.OK or worst.latest.backup == one.latest.backup:
-        return _last(facts, one)
+    worst = next(iter(status.verdicts), None)
+    if worst is None or status.state is BackupState.OK or worst.latest.backup == status.latest.backup:
+        return _last(facts, status)
     return _LAST_ON.format(last=findings.format_last_backup(facts, worst), storage=worst.storage)
 
 
-def _last(facts: BackupStatusFacts, one: GuestBackups) -> Text:
-    is_unknown = one.latest.backup is None and (one.latest.unknown or one.why)
-    return findings.UNKNOWN if is_unknown else findings.format_backup_age(facts, one.latest.backup)
+def _last(facts: BackupStatusFacts, status: GuestBackups) -> Text:
+    is_unknown = status.latest.backup is None and (status.latest.unknown or status.why)
+    return findings.UNKNOWN if is_unknown else findings.format_backup_age(facts, status.latest.backup)
 
 
-def _details(facts: BackupStatusFacts, one: GuestBackups) -> Iterator[tuple[Text, Cell]]:
-    yield NODE, one.guest.node
-    yield LAST, _last(facts, one)
-    if backup := one.latest.backup:
+def _details(facts: BackupStatusFacts, status: GuestBackups) -> Iterator[tuple[Text, Cell]]:
+    yield NODE, status.guest.node
+    yield LAST, _last(facts, status)
+    if backup := status.latest.backup:
         yield STORAGE, str(Location(backup.storage, backup.node))
-    if one.jobs:
-        yield JOBS, ", ".join(f"{job.id} ({job.schedule})" for job in one.jobs)
-    for storage, verdict in one.by_storage.items() if len(one.by_storage) > 1 else ():
+    if status.jobs:
+        yield JOBS, ", ".join(f"{job.id} ({job.schedule})" for job in status.jobs)
+    for storage, verdict in status.by_storage.items() if len(status.by_storage) > 1 else ():
         if storage:
             yield (
                 verbatim(storage),
@@ -164,15 +167,17 @@ def _details(facts: BackupStatusFacts, one: GuestBackups) -> Iterator[tuple[Text
 
 
 def _notes(facts: BackupStatusFacts, statuses: Sequence[GuestBackups], *, is_single: bool) -> Iterator[Finding]:
-    covered = [one for one in statuses if one.jobs and one.state is not BackupState.EXEMPT]
+    covered = [status for status in statuses if status.jobs and status.state is not BackupState.EXEMPT]
     notes = [listing_age_note(facts)]
-    if partial := [one for one in covered if one.latest.excluded_disks]:
-        disks = [f"{one.guest.id} ({', '.join(one.latest.excluded_disks)})" for one in partial]
+    if partial := [status for status in covered if status.latest.excluded_disks]:
+        disks = [f"{status.guest.id} ({', '.join(status.latest.excluded_disks)})" for status in partial]
         notes.append(EXCLUDED.format(disks=findings.first_few(disks)))
-    if local := [one for one in covered if one.latest.backup and one.latest.backup.node == one.guest.node]:
+    if local := [
+        status for status in covered if status.latest.backup and status.latest.backup.node == status.guest.node
+    ]:
         notes.append(LOCAL.format(guests=findings.name_guests(local)))
-    if not any(one.why for one in statuses):
-        notes.append(next(filter(None, (one.latest.unknown for one in statuses)), None))
+    if not any(status.why for status in statuses):
+        notes.append(next(filter(None, (status.latest.unknown for status in statuses)), None))
     notes += [NO_TASKS.format(node=node, why=why) for node, why in facts.tasks.errors.items() if node in facts.readers][
         :1
     ]
@@ -183,7 +188,7 @@ def _notes(facts: BackupStatusFacts, statuses: Sequence[GuestBackups], *, is_sin
 
 def _data(facts: BackupStatusFacts, statuses: Sequence[GuestBackups]) -> dict[str, Json]:
     return {
-        "guests": [_guest_data(facts, one) for one in statuses],
+        "guests": [_guest_data(facts, status) for status in statuses],
         "jobs": None if facts.jobs is None else [_job_data(job) for job in facts.jobs],
         "not_listed": [
             {"storage": location.storage, "node": location.node or None, "error": why.render("en")}
@@ -193,21 +198,21 @@ def _data(facts: BackupStatusFacts, statuses: Sequence[GuestBackups]) -> dict[st
     }
 
 
-def _guest_data(facts: BackupStatusFacts, one: GuestBackups) -> Json:
-    guest, unknown = one.guest, one.why or one.latest.unknown
+def _guest_data(facts: BackupStatusFacts, status: GuestBackups) -> Json:
+    guest, unknown = status.guest, status.why or status.latest.unknown
     return {
         "vmid": guest.id,
         "name": guest.name,
         "type": guest.kind,
         "node": guest.node,
-        "state": one.state.value,
-        "jobs": [job.id for job in one.jobs],
-        "last_good": _backup_data(facts, one.latest.backup),
-        "failed_verification": _backup_data(facts, one.latest.corrupt),
-        "error": one.failure.error if one.failure else None,
-        "excluded_disks": [*one.latest.excluded_disks],
+        "state": status.state.value,
+        "jobs": [job.id for job in status.jobs],
+        "last_good": _backup_data(facts, status.latest.backup),
+        "failed_verification": _backup_data(facts, status.latest.corrupt),
+        "error": status.failure.error if status.failure else None,
+        "excluded_disks": [*status.latest.excluded_disks],
         "unknown": unknown.render("en") if unknown else None,
-        "storages": [_verdict_data(facts, verdict) for verdict in one.by_storage.values()],
+        "storages": [_verdict_data(facts, verdict) for verdict in status.by_storage.values()],
     }
 
 

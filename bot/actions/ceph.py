@@ -116,11 +116,11 @@ def report(args: CephArgs, facts: Facts, _after: Facts) -> Report:
     status = cluster_status(facts.ceph)
     if status is None:
         return _report_without_ceph(args, facts)
-    found = [_with_detail(args, finding, facts.detail.any) for finding in _check_with_causes(facts)]
+    findings = [_with_detail(args, finding, facts.detail.any) for finding in _check_with_causes(facts)]
     if not status.health:
         headline = UNKNOWN if status.has_conf_error else UNRESPONSIVE
         silent = Report(Severity.BAD, headline, data={"set_up": True, "health": None})
-        return with_problems(silent, found, show_all=args.all)
+        return with_problems(silent, findings, show_all=args.all)
     osds, monitors = _faulty_osds(facts), _missing_monitors(facts, status)
     result = Report(
         Severity.GOOD,
@@ -128,12 +128,12 @@ def report(args: CephArgs, facts: Facts, _after: Facts) -> Report:
         pairs=(*_describe_daemons(status, osds, monitors), *_describe_data(status.details)),
         data=_to_json(facts, status),
     )
-    found += find_down_osds(facts.ceph, facts.osds.any, facts.daemons.any)
-    found += check_monitor_count(status.monitors)
+    findings += find_down_osds(facts.ceph, facts.osds.any, facts.daemons.any)
+    findings += check_monitor_count(status.monitors)
     if "daemons" in _needed_reads(status):
-        found += not_checked({"ceph": (facts.daemons, facts.osds)})
-    found += not_checked({"mtus": (facts.addresses, facts.networks)}, skip=facts.ceph.errors)
-    result = with_problems(result, found, show_all=args.all)
+        findings += not_checked({"ceph": (facts.daemons, facts.osds)})
+    findings += not_checked({"mtus": (facts.addresses, facts.networks)}, skip=facts.ceph.errors)
+    result = with_problems(result, findings, show_all=args.all)
     return replace(result, findings=_without_repeated_fixes(result.findings))
 
 
@@ -172,8 +172,10 @@ def _without_repeated_fixes(findings: tuple[Finding, ...]) -> tuple[Finding, ...
 
 def _report_without_ceph(args: CephArgs, facts: Facts) -> Report:
     """No node that answered has Ceph. A Ceph storage without `monhost` shows that one of the others has."""
-    storages = {id_: one for each in facts.storages.by_node.values() for id_, one in each.by_id.items()}
-    on_ceph = {id_: "monhost" in one.options for id_, one in storages.items() if one.type in {"rbd", "cephfs"}}
+    storages = {id_: storage for each in facts.storages.by_node.values() for id_, storage in each.by_id.items()}
+    on_ceph = {
+        id_: "monhost" in storage.options for id_, storage in storages.items() if storage.type in {"rbd", "cephfs"}
+    }
     if not facts.ceph.by_node or (facts.ceph.errors and not all(on_ceph.values())):
         unknown = Report(Severity.UNKNOWN, UNKNOWN, data={"set_up": None, "health": None})
         return with_problems(unknown, not_checked({"ceph": (facts.ceph,)}, level=Severity.UNKNOWN), show_all=args.all)

@@ -128,7 +128,7 @@ def _followup_facts(args: Args, facts: Facts) -> FollowupReads:
     members = facts.members.by_node.get(args.node) if args.node else None
     peers = [node for node, peer in members.nodes.items() if peer.online and node != args.node] if members else []
     health = {**quick_followups(facts.health)}
-    if args.node and any(own.maps for own in facts.health.read(MultipathMaps).by_node.values()):
+    if args.node and any(multipath.maps for multipath in facts.health.read(MultipathMaps).by_node.values()):
         health[field_of(MultipathMaps)] = dict.fromkeys((args.node, *peers), MultipathMaps.ARGV)
     bmc_reads = facts.views.bmc_reads(BmcState.DETAILS)
     witnesses = [node for node in facts.bmcs if node != args.node] if args.node in bmc_reads else []
@@ -168,7 +168,7 @@ def report(args: Args, facts: Facts, _after: Facts) -> Report:
     outages = pmxcfs_outages(ClusterViews(facts.quorum, facts.members, NOT_QUERIED))
     explained = {*outages, *absent}
     silent = [finding for finding in _failed_read_findings(facts) if finding.text.values["node"] not in explained]
-    found: tuple[Finding, ...] = (
+    findings: tuple[Finding, ...] = (
         *outages.values(),
         *health.findings(),
         *rank_findings(_check_hosts(args, facts, answered)),
@@ -180,13 +180,13 @@ def report(args: Args, facts: Facts, _after: Facts) -> Report:
         *not_checked(health.reads, health.unavailable),
     )
     stopping = [node for node in shutdown.find_stopping(facts.health) if node in nodes]
-    found = (*shutdown.describe_shutdowns(stopping), *shutdown.without_symptoms(stopping, found))
+    findings = (*shutdown.describe_shutdowns(stopping), *shutdown.without_symptoms(stopping, findings))
     usage = {node: _usage(node, facts) for node in _node_names(args, facts)}
     result = Report(
-        level=_level(answered, found),
+        level=_level(answered, findings),
         headline=_headline(nodes, answered, differences),
         pairs=tuple(_describe_nodes(facts)),
-        findings=found,
+        findings=findings,
         findings_first=True,
         tables=(Table(COLUMNS, tuple(_row(node, facts, usage[node]) for node in nodes)),),
         next=tuple(suggest(command) for command in ("status", "links status", "certs status")),
@@ -280,17 +280,17 @@ def _headline(nodes: list[NodeName], answered: list[NodeName], differences: list
     return verdict.format(answered=len(answered), nodes=len(nodes))
 
 
-def _level(answered: list[NodeName], found: tuple[Finding, ...]) -> Severity:
+def _level(answered: list[NodeName], findings: tuple[Finding, ...]) -> Severity:
     if not answered:
         return Severity.UNKNOWN
-    return worst_severity(finding.level for finding in found if finding.level is not Severity.NOTE)
+    return worst_severity(finding.level for finding in findings if finding.level is not Severity.NOTE)
 
 
 def _check_versions(facts: Facts) -> list[Finding]:
     pve = dict(sorted({**facts.peer_versions.by_node, **facts.pve.by_node}.items()))
     mixed = next(check_major_versions(PerNode(pve, {})), None)
     compared: list[tuple[Text, Mapping[NodeName, object], Text | None]] = [
-        (PVE, {node: own.version for node, own in pve.items()}, mixed.fix if mixed else UPGRADE),
+        (PVE, {node: release.version for node, release in pve.items()}, mixed.fix if mixed else UPGRADE),
         (COROSYNC, {node: corosync.version for node, corosync in facts.corosync.by_node.items()}, NO_RELOAD),
         (CONFIG, {node: m.version for node, m in facts.members.by_node.items() if m.cluster}, SEE_STATUS),
     ]
@@ -396,8 +396,8 @@ def _guest_count(node: NodeName, facts: Facts) -> GuestCount | None:
 
     The last status of an offline node's guests stays in .rrd for five minutes, and says nothing about them now.
     """
-    if own := facts.guests.by_node.get(node):
-        return own.on(node)
+    if own_guests := facts.guests.by_node.get(node):
+        return own_guests.on(node)
     reader, guests = next(iter(facts.guests.by_node.items()), (None, None))
     if reader is None or guests is None:
         return None

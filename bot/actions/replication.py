@@ -87,10 +87,10 @@ def report(args: ReplicationArgs, facts: Facts, _after: Facts) -> Report:
         vmid = resolve_guest(args.guest, index.by_id.values()).id
     elif args.guest is not None and vmid is None:
         return facts.unreadable_report(NO_NAMES, "jobs", facts.index)
-    found = registry.run(_CHECKS, facts.health)
+    findings = registry.run(_CHECKS, facts.health)
     rows = [
         row
-        for row in _list_rows(facts, config, index or GuestIndex(), found)
+        for row in _list_rows(facts, config, index or GuestIndex(), findings)
         if vmid in {None, row.job.guest} and args.node in {None, row.source, row.job.target}
     ]
     if not rows:
@@ -101,11 +101,11 @@ def report(args: ReplicationArgs, facts: Facts, _after: Facts) -> Report:
     level = Severity.UNKNOWN if "unknown" in states else Severity.GOOD if states <= _HEALTHY else Severity.NOTE
     listing = Report(level, _headline(rows), data={"jobs": [*map(_row_to_json, rows)]})
     listing = with_table(listing, COLUMNS, [*map(_format_row, ranked)], "--node, GUEST", show_all=args.all)
-    return with_problems(listing, _select_problems(facts, rows, found), show_all=args.all)
+    return with_problems(listing, _select_problems(facts, rows, findings), show_all=args.all)
 
 
-def _list_rows(facts: Facts, config: Replication, index: GuestIndex, found: Sequence[Finding]) -> Iterator[_Row]:
-    late = (finding.subject for finding in found if finding.code == OVERDUE.code)
+def _list_rows(facts: Facts, config: Replication, index: GuestIndex, findings: Sequence[Finding]) -> Iterator[_Row]:
+    late = (finding.subject for finding in findings if finding.code == OVERDUE.code)
     overdue = {(vmid, subject.nodes[-1]) for subject in late for vmid in subject.guests}
     interrupted = {job for disk in facts.health.views.measures.newer_disks for job in disk.jobs}
     for stored in sorted(config.jobs, key=lambda job: (job.guest, job.id)):
@@ -139,11 +139,11 @@ def _judge(job: ReplicationJob, runs: JobState | None, *, is_overdue: bool) -> s
     return "syncing" if runs.is_running else "ok" if runs.last_sync_s else "pending"
 
 
-def _select_problems(facts: Facts, rows: Sequence[_Row], found: Sequence[Finding]) -> Iterator[Finding]:
+def _select_problems(facts: Facts, rows: Sequence[_Row], findings: Sequence[Finding]) -> Iterator[Finding]:
     jobs, sources = {(row.job.guest, row.job.target) for row in rows}, {row.source for row in rows}
     targets = {row.job.target for row in rows}
     has_orphans = not targets <= facts.base.views.ids.keys()
-    for finding in found:
+    for finding in findings:
         subject = finding.subject
         if _open_measures.CHECK.declares(finding.code):
             if finding.level is Severity.WARNING and any(row.job.guest in subject.guests for row in rows):

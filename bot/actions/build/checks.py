@@ -90,9 +90,9 @@ def _check_existing(building: BuildState) -> Iterator[Finding]:
         yield blocker(ALREADY_COMPLETE.format(name=name, nodes=nodes), SEE_STATUS)
     for each in building.existing:
         conf = building.facts.conf.by_node.get(each.node)
-        own = conf.nodes[each.node].addresses if conf and each.node in conf.nodes else each.links
-        if dict(own) != dict(each.links):
-            values = {"node": each.node, "name": name, "own": ",".join(own.values())}
+        addresses = conf.nodes[each.node].addresses if conf and each.node in conf.nodes else each.links
+        if dict(addresses) != dict(each.links):
+            values = {"node": each.node, "name": name, "own": ",".join(addresses.values())}
             fix = USE_CURRENT_ADDRESSES.format(node=each.node, own=values["own"])
             yield blocker(ADDRESS_MISMATCH.format(**values, typed=",".join(each.links.values())), fix)
 
@@ -106,17 +106,17 @@ def _check_join(building: BuildState, join: JoinState) -> Iterator[Finding]:
     superseded = {impact.EVEN.code, impact.ODD.code}
     if join is not building.joins[-1]:
         superseded.add(impact.TOKEN_TIMEOUT_HIGH.code)
-    for found in join_checks.check(join.args, join.facts):
-        if found.text.code == impact.REPLACED.code and len(building.joins) > 1:
-            yield replace(found, text=found.text.format(node=EACH_JOINING_NODE))
-        elif found.text.code not in superseded:
-            yield found
+    for finding in join_checks.check(join.args, join.facts):
+        if finding.text.code == impact.REPLACED.code and len(building.joins) > 1:
+            yield replace(finding, text=finding.text.format(node=EACH_JOINING_NODE))
+        elif finding.text.code not in superseded:
+            yield finding
 
 
-def _deduplicate(found: Iterable[Finding]) -> list[Finding]:
+def _deduplicate(findings: Iterable[Finding]) -> list[Finding]:
     """Drop findings with identical text and put blockers first."""
     kept: dict[str, Finding] = {}
-    for each in sorted(found, key=lambda finding: not finding.blocks):
+    for each in sorted(findings, key=lambda finding: not finding.blocks):
         kept.setdefault(each.text.render("en"), each)
     return [*kept.values()]
 

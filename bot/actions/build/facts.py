@@ -37,7 +37,7 @@ class Facts(join.Facts):
         """Return a copy that omits the given nodes, as if they were not configured."""
         each = {field.name: getattr(self, field.name) for field in fields(self)}
         rest: dict[str, Any] = {
-            name: exclude_nodes(own, *nodes) for name, own in each.items() if isinstance(own, PerNode)
+            name: exclude_nodes(fact, *nodes) for name, fact in each.items() if isinstance(fact, PerNode)
         }
         return replace(self, **rest)
 

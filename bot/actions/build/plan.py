@@ -123,8 +123,8 @@ def preconditions(args: Args, facts: Facts) -> dict[str, Json]:
         "cluster": args.name if building.existing else "",
         "config_version": conf.version if conf else 0,
         "members": [*sorted(building.views.ids)],
-        "hosts": {node: found.host for node, found in hosts.items()},
-        "clusters": {node: found.cluster for node, found in hosts.items()},
+        "hosts": {node: identity.host for node, identity in hosts.items()},
+        "clusters": {node: identity.cluster for node, identity in hosts.items()},
         "addresses": {node: [*routable_addresses(addresses[node])] for node in hosts if node in addresses},
         "fingerprint": next((each.fingerprint for each in building.joins), ""),
     }

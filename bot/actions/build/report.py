@@ -25,7 +25,7 @@ _PVECM_ADD_STEP = 2  # assumed failed step of a join: at that point the temporar
 
 def report(args: Args, _before: Facts, after: Facts) -> Report:
     now = BuildState(args, after)
-    missing = tuple({found.text.render("en"): found for found in _verify_nodes(now)}.values())
+    missing = tuple({finding.text.render("en"): finding for finding in _verify_nodes(now)}.values())
     names = [str(each.node) for each in now.existing]
     data: dict[str, Json] = {
         "cluster": args.name,
@@ -36,7 +36,9 @@ def report(args: Args, _before: Facts, after: Facts) -> Report:
         return Report(Severity.BAD, NO_CLUSTER.format(name=args.name), findings=missing, next=(STATUS,), data=data)
     votes = current_votes(now)
     values = {"name": args.name, "count": len(names), "wanted": len(args.nodes), "nodes": ", ".join(names)}
-    level = max((found.level for found in missing), key=[Severity.WARNING, Severity.BAD].index, default=Severity.GOOD)
+    level = max(
+        (finding.level for finding in missing), key=[Severity.WARNING, Severity.BAD].index, default=Severity.GOOD
+    )
     text = BUILT if level is Severity.GOOD else INCOMPLETE
     headline = text.format(**values, present=votes.present, expected=votes.expected, survives=votes.survives)
     device = (even_votes_warning(votes),) if level is Severity.GOOD and votes.expected % 2 == 0 else ()

@@ -139,12 +139,12 @@ class BuildState:
     @cached_property
     def joins(self) -> tuple[JoinState, ...]:
         """One state per pending host, each assuming that the earlier joins succeeded."""
-        found, facts = [], self.facts if self.existing else with_member(self.facts, self.args.name, self.first)
+        states, facts = [], self.facts if self.existing else with_member(self.facts, self.args.name, self.first)
         for number, new in enumerate(self.pending, 1):
             later = [each.node for each in self.pending[number:]]
-            found.append(self.join_state(new, facts.without(*later)))
+            states.append(self.join_state(new, facts.without(*later)))
             facts = with_member(facts, self.args.name, new)
-        return tuple(found)
+        return tuple(states)
 
     def join_state(self, new: NodeLinks, facts: Facts) -> JoinState:
         member = Peer(str(self.first.node))

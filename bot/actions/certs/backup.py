@@ -25,7 +25,7 @@ def report(_args: NoArgs, facts: Facts, _after: Facts) -> Report:
     by_node = facts.certificates.by_node
     if not by_node or not facts.texts.by_node:
         return Report(Severity.UNKNOWN, NO_NODE_ANSWERED, findings=tuple(_unreachable_findings(facts)))
-    data: dict[str, Json] = {node: dict(found.by_file) for node, found in facts.texts.by_node.items()}
+    data: dict[str, Json] = {node: dict(texts.by_file) for node, texts in facts.texts.by_node.items()}
     unusable = tuple(_unusable_findings(facts))
     level = Severity.WARNING if facts.certificates.errors or unusable else Severity.GOOD
     return Report(
@@ -57,8 +57,8 @@ def _unusable_findings(facts: Facts) -> Iterator[Finding]:
 def _table(facts: Facts) -> Table:
     rows = tuple(
         (node, cert.file, f"{format_date(cert.not_before_us)} – {format_date(cert.not_after_us)}", cert.fingerprint)
-        for node, found in facts.certificates.by_node.items()
-        for cert in found.by_file.values()
+        for node, certificates in facts.certificates.by_node.items()
+        for cert in certificates.by_file.values()
     )
     return Table((NODE_COLUMN, FILE, VALIDITY, FINGERPRINT), rows)
 
@@ -66,8 +66,8 @@ def _table(facts: Facts) -> Table:
 def _pem_blocks(facts: Facts) -> Iterator[CodeBlock]:
     """Yield each distinct certificate once, so the shared CA is not repeated for every node."""
     seen: set[str] = set()
-    for node, found in facts.texts.by_node.items():
-        for file, text in found.by_file.items():
+    for node, texts in facts.texts.by_node.items():
+        for file, text in texts.by_file.items():
             if text not in seen:
                 seen.add(text)
                 yield CodeBlock(
@@ -78,8 +78,8 @@ def _pem_blocks(facts: Facts) -> Iterator[CodeBlock]:
 def _backup_commands() -> str:
     """Return the manual backup commands. They work on any node; the paths are relative, as tar expects."""
     kept = f"etc/pve/{CA} etc/pve/priv/pve-root-ca.key etc/pve/nodes/*/{NODE} etc/pve/nodes/*/pve-ssl.key"
-    own = "$(ls -d etc/pve/nodes/*/pveproxy-ssl.* etc/pve/priv/acme 2>/dev/null)"
-    return f"umask 077; cd /; tar -cf {ARCHIVE} {kept} {own}\ntar -tvf {ARCHIVE}"
+    optional_paths = "$(ls -d etc/pve/nodes/*/pveproxy-ssl.* etc/pve/priv/acme 2>/dev/null)"
+    return f"umask 077; cd /; tar -cf {ARCHIVE} {kept} {optional_paths}\ntar -tvf {ARCHIVE}"
 
 
 HEADLINE = Text("Certificates and fingerprints to store outside the cluster")

@@ -39,10 +39,10 @@ def check_cluster(facts: Facts) -> Iterator[Finding]:
 
 def check_ca_intact(facts: Facts) -> Iterator[Finding]:
     """Check that the CA is intact, because `pvecm updatecerts` would otherwise create a new one."""
-    for node, found in facts.authority.by_node.items():
+    for node, authority in facts.authority.by_node.items():
         if node in facts.members.by_node and not facts.members.by_node[node].mounted:
             continue  # every file looks missing there; `check_nodes` refuses such a node
-        missing = ", ".join(file for file in FILES if file not in found.files)
+        missing = ", ".join(file for file in FILES if file not in authority.files)
         if missing:
             yield blocker(NO_CA.format(missing=missing), ca_checks.RENEW_CA)
             return

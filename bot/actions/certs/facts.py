@@ -68,8 +68,8 @@ class Facts:
         return conf.version if conf else 0
 
     def certificate(self, node: NodeName, file: str = NODE) -> Certificate | None:
-        found = self.certificates.by_node.get(node)
-        return found.by_file.get(file) if found else None
+        certificates = self.certificates.by_node.get(node)
+        return certificates.by_file.get(file) if certificates else None
 
     def fault(self, node: NodeName, file: str = NODE) -> Text | None:
         """Return why a certificate or its key is unusable, or None if it is usable or was not read."""
@@ -78,8 +78,8 @@ class Facts:
 
     def fingerprint(self, node: NodeName, file: str = NODE) -> str:
         """Return the fingerprint of a certificate file, or "" if it is missing."""
-        found = self.certificate(node, file)
-        return found.fingerprint if found else ""
+        certificate = self.certificate(node, file)
+        return certificate.fingerprint if certificate else ""
 
     def expected_fingerprint(self, node: NodeName) -> str:
         """Return the fingerprint that pveproxy should serve according to the node's files, or ""."""
@@ -96,8 +96,8 @@ class Facts:
         )
 
     def days_left(self, node: NodeName, file: str = CA) -> int | None:
-        found, certificates = self.certificate(node, file), self.certificates.by_node.get(node)
-        return certificates.days_left(found) if found and certificates else None
+        certificate, certificates = self.certificate(node, file), self.certificates.by_node.get(node)
+        return certificates.days_left(certificate) if certificate and certificates else None
 
 
 def followup_facts(_args: object, facts: Facts) -> FollowupReads:

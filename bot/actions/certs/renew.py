@@ -40,12 +40,12 @@ def check(args: Args, facts: Facts) -> list[Finding]:
 
 def warn_custom_certificate(node: NodeName, facts: Facts) -> Iterator[Finding]:
     """Warn about a custom certificate, which pveproxy prefers and `pvecm updatecerts` never changes."""
-    found = facts.certificate(node, CUSTOM)
-    if found and not facts.fault(node, CUSTOM):
+    custom = facts.certificate(node, CUSTOM)
+    if custom and not facts.fault(node, CUSTOM):
         has_successor = _faults.advise_installing(node, facts.certificates.by_node[node]) is not None
         yield Finding(
             Severity.WARNING,
-            CUSTOM_UNCHANGED.format(node=node, issuer=found.issuer, until=format_date(found.not_after_us)),
+            CUSTOM_UNCHANGED.format(node=node, issuer=custom.issuer, until=format_date(custom.not_after_us)),
             None if has_successor else RENEW_CUSTOM.format(node=node),
         )
 
@@ -60,8 +60,8 @@ def _notes(node: NodeName, facts: Facts) -> Iterator[Finding]:
 
 
 def summarize(args: Args, facts: Facts) -> Text:
-    found = facts.certificate(args.node)
-    until = format_date(found.not_after_us) if found else messages.NONE
+    certificate = facts.certificate(args.node)
+    until = format_date(certificate.not_after_us) if certificate else messages.NONE
     return SUMMARY.format(node=args.node, until=until)
 
 
@@ -151,13 +151,13 @@ def certificate_table(nodes: tuple[NodeName, ...], before: Facts, after: Facts) 
 def _rows(node: NodeName, before: Facts, after: Facts) -> Iterator[tuple[Cell, ...]]:
     for when, facts in ((BEFORE, before), (NOW, after)):
         for file in (NODE, CUSTOM):
-            found = facts.certificate(node, file)
-            if found:
+            certificate = facts.certificate(node, file)
+            if certificate:
                 yield (
                     node,
                     when.format(file=file),
-                    f"{format_date(found.not_before_us)} – {format_date(found.not_after_us)}",
-                    found.fingerprint,
+                    f"{format_date(certificate.not_before_us)} – {format_date(certificate.not_after_us)}",
+                    certificate.fingerprint,
                 )
     if node in after.served.by_node:
         yield node, SERVED, "", after.served_fingerprint(node) or after.served.by_node[node].why or "—"

@@ -28,9 +28,9 @@ RETRY = _RETRY.render("en")
 
 def check(_args: NoArgs, facts: Facts) -> list[Finding]:
     nodes = facts.queried_members
-    found = [*checks.check_cluster(facts), *checks.check_nodes(nodes, facts), *_check_all_online(nodes, facts)]
+    findings = [*checks.check_cluster(facts), *checks.check_nodes(nodes, facts), *_check_all_online(nodes, facts)]
     return [
-        *found,
+        *findings,
         *(warning for node in nodes for warning in _archive.warn_archived(node, facts)),
         *_warn_custom_certificates(facts),
         *_impact(facts),
@@ -80,7 +80,7 @@ def _impact(facts: Facts) -> list[Finding]:
 
 def _has_ca(facts: Facts) -> bool:
     """Return whether any node reports CA files to archive. All nodes share /etc/pve."""
-    return any(found.files for found in facts.authority.by_node.values())
+    return any(authority.files for authority in facts.authority.by_node.values())
 
 
 def summarize(_args: NoArgs, facts: Facts) -> Text:
@@ -208,8 +208,8 @@ def _build_report(before: Facts, after: Facts, level: Severity, text: Text, *fol
 
 def _is_done(node: NodeName, before: Facts, after: Facts) -> bool:
     """Return whether the node has a certificate from the new CA and serves it, or serves its custom one."""
-    found, ca = after.certificates.by_node.get(node), after.fingerprint(before.first_member, CA)
-    is_of_it = found is not None and found.signed is True and after.fingerprint(node, CA) == ca
+    certificates, ca = after.certificates.by_node.get(node), after.fingerprint(before.first_member, CA)
+    is_of_it = certificates is not None and certificates.signed is True and after.fingerprint(node, CA) == ca
     is_another = ca not in {"", before.fingerprint(before.first_member, CA)}
     return is_another and is_of_it and was_renewed(node, before, after) and after.serves_current_certificate(node)
 

@@ -48,7 +48,7 @@ def report(_args: NoArgs, facts: Facts, _after: Facts) -> Report:
     listed = {node for members in facts.members.by_node.values() for node in members.nodes}
     absent = absent_hosts(facts.certificates, listed)
     unread = {**facts.members.errors, **facts.certificates.errors}
-    found = (
+    findings = (
         *_check_certificates(facts),
         *(
             Finding(Severity.WARNING, NOT_MOUNTED.format(node=node), CHECK_PMXCFS.format(node=node))
@@ -56,17 +56,17 @@ def report(_args: NoArgs, facts: Facts, _after: Facts) -> Report:
         ),
         *(no_answer_finding(node, reason) for node, reason in unread.items() if node not in absent),
     )
-    is_only_unmounted = {finding.code for finding in found} == {NOT_MOUNTED.code}
-    level = worst_severity((finding.level for finding in found), answered=bool(by_node))
+    is_only_unmounted = {finding.code for finding in findings} == {NOT_MOUNTED.code}
+    level = worst_severity((finding.level for finding in findings), answered=bool(by_node))
     result = Report(
         level,
         NOT_CHECKED.format(nodes=", ".join(unmounted)) if is_only_unmounted else _headline(level, by_node),
         pairs=_list_unchecked_keys(by_node),
-        findings=found,
+        findings=findings,
         tables=(_table(by_node), _fingerprints(by_node)) if by_node else (),
         next=(suggest("nodes"), suggest("help certs")),
         data={
-            "nodes": {node: [_data(c, found) for c in found.by_file.values()] for node, found in by_node.items()},
+            "nodes": {node: [_data(c, certs) for c in certs.by_file.values()] for node, certs in by_node.items()},
             "silent": {node: reason.render("en") for node, reason in facts.certificates.errors.items()},
         },
     )
@@ -85,7 +85,7 @@ def _check_certificates(facts: Facts) -> list[Finding]:
 
 
 def _list_unchecked_keys(by_node: Mapping[NodeName, Certificates]) -> tuple[tuple[Text, Text], ...]:
-    nodes = [node for node, found in by_node.items() if found.by_file.keys() - found.key_states.keys()]
+    nodes = [node for node, certs in by_node.items() if certs.by_file.keys() - certs.key_states.keys()]
     return ((_KEYS_NOT_CHECKED, verbatim(", ".join(nodes))),) if nodes else ()
 
 
@@ -94,7 +94,7 @@ def _headline(level: Severity, by_node: Mapping[NodeName, Certificates]) -> Text
         return NO_NODE_ANSWERED
     if level is not Severity.GOOD:
         return NOT_ALL_GOOD.format(nodes=node_count(len(by_node)))
-    left = [found.days_left(c) for found in by_node.values() for c in found.by_file.values()]
+    left = [certs.days_left(c) for certs in by_node.values() for c in certs.by_file.values()]
     return ALL_GOOD.format(days=format_days(min(left, default=0)), nodes=node_count(len(by_node)))
 
 
@@ -105,34 +105,34 @@ def _table(by_node: Mapping[NodeName, Certificates]) -> Table:
             certificate.file,
             certificate.issuer,
             format_date(certificate.not_after_us),
-            str(found.days_left(certificate)),
-            SERVED if _is_served(certificate, found) else verbatim(""),
+            str(certs.days_left(certificate)),
+            SERVED if _is_served(certificate, certs) else verbatim(""),
         )
-        for node, found in by_node.items()
-        for certificate in found.by_file.values()
+        for node, certs in by_node.items()
+        for certificate in certs.by_file.values()
     )
     return Table((NODE, FILE, ISSUER, UNTIL, DAYS, PVEPROXY), rows)
 
 
-def _is_served(certificate: Certificate, found: Certificates) -> bool:
-    return certificate.file == _faults.loaded_file(found) and not _faults.describe_fault(found, certificate.file)
+def _is_served(certificate: Certificate, certs: Certificates) -> bool:
+    return certificate.file == _faults.loaded_file(certs) and not _faults.describe_fault(certs, certificate.file)
 
 
 def _fingerprints(by_node: Mapping[NodeName, Certificates]) -> Table:
-    rows = tuple((node, found.served.fingerprint) for node, found in by_node.items() if found.served)
+    rows = tuple((node, certs.served.fingerprint) for node, certs in by_node.items() if certs.served)
     return Table((NODE, FINGERPRINT), rows, JOIN_FINGERPRINTS)
 
 
-def _data(certificate: Certificate, found: Certificates) -> Json:
+def _data(certificate: Certificate, certs: Certificates) -> Json:
     return {
         "file": certificate.file,
         "subject": certificate.subject,
         "issuer": certificate.issuer,
         "not_after_us": certificate.not_after_us,
-        "days_left": found.days_left(certificate),
+        "days_left": certs.days_left(certificate),
         "fingerprint": certificate.fingerprint,
         "names": [*certificate.names],
-        "served": _is_served(certificate, found),
+        "served": _is_served(certificate, certs),
     }
 
 

@@ -65,9 +65,9 @@ def _notes(nodes: tuple[NodeName, ...], facts: Facts) -> Iterator[Finding]:
     yield Finding(Severity.NOTE, KEEPS_CERTIFICATES, RENEW.format(node=nodes[0] if len(nodes) == 1 else "NODE"))
     for node in nodes:
         yield from _warn_unrepaired(node, facts)
-        found = facts.certificate(node)
-        if found:
-            yield from check_expiry(node, found, facts.certificates.by_node[node])
+        certificate = facts.certificate(node)
+        if certificate:
+            yield from check_expiry(node, certificate, facts.certificates.by_node[node])
 
 
 def summarize(args: Args, facts: Facts) -> Text:
@@ -136,7 +136,7 @@ def failure_report(args: Args, before: Facts, after: Facts, _number: int) -> Rep
     if not rest:
         return Report(Severity.WARNING, DONE_DESPITE_ERROR.format(nodes=", ".join(done)), next=(suggest("certs"),))
     text = (PARTLY_DONE if done else NONE_DONE).format(done=", ".join(done), rest=", ".join(undone))
-    findings = tuple(found for node in rest for found in _incomplete_findings(node, before, after, succeeded))
+    findings = tuple(finding for node in rest for finding in _incomplete_findings(node, before, after, succeeded))
     again = (suggest(f"certs update --node {node}") for node in rest)
     level, headline = (
         (Severity.BAD, text) if undone else (Severity.UNKNOWN, NODE_STATE_UNKNOWN.format(nodes=", ".join(rest)))

@@ -234,8 +234,10 @@ def failure_report(args: ConfChangeArgs, before: ConfUpdateFacts, after: ConfUpd
     level, headline = outcome.failure_headline
     if not after.text or after.views.best is None:
         return Report(level, headline, data=outcome.data)
-    found, tables = (*outcome.findings, *warn_stale_timers(after)), (node_table(outcome),)
-    return Report(level, headline, findings=found, tables=tables, code=(LIST_BACKUPS,), next=(SHOW,), data=outcome.data)
+    findings, tables = (*outcome.findings, *warn_stale_timers(after)), (node_table(outcome),)
+    return Report(
+        level, headline, findings=findings, tables=tables, code=(LIST_BACKUPS,), next=(SHOW,), data=outcome.data
+    )
 
 
 def node_table(outcome: UpdateOutcome) -> Table:
@@ -262,8 +264,8 @@ def warn_stale_timers(facts: ConfUpdateFacts) -> Iterator[Finding]:
 
 
 def _timeout_cell(facts: ConfUpdateFacts, node: NodeName, key: str) -> str:
-    own = facts.running.by_node.get(node)
-    return str((own.totem or {}).get(key, "–")) if own else "–"
+    running = facts.running.by_node.get(node)
+    return str((running.totem or {}).get(key, "–")) if running else "–"
 
 
 IMMUTABLE_KEY = Text(

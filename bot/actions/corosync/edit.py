@@ -25,17 +25,17 @@ class Facts:
 def report(_args: NoArgs, facts: Facts, _after: Facts) -> Report:
     """Show the file. If it fits in the editor, the report's data holds its text and digest."""
     copies = ConfCopies(facts.shared, facts.local)
-    found = tuple(check_copies(copies))
+    findings = tuple(check_copies(copies))
     if not copies.texts:
         unreachable = tuple(no_answer_finding(node, reason) for node, reason in facts.shared.errors.items())
         return Report(Severity.UNKNOWN, NO_CLUSTER, findings=unreachable)
     text = next(iter(copies.texts.values()))
     if objection := _form_error(text):
-        return Report(Severity.BAD, objection, findings=found, next=(SET,))
+        return Report(Severity.BAD, objection, findings=findings, next=(SET,))
     code = (CodeBlock(FILE, text),)
     data = {TEXT: text, SINCE: digest(text)}
     version = config_version(text)
-    return Report(Severity.NOTE, OPEN.format(version=version), findings=found, code=code, next=(SET,), data=data)
+    return Report(Severity.NOTE, OPEN.format(version=version), findings=findings, code=code, next=(SET,), data=data)
 
 
 def _form_error(text: str) -> Text | None:

@@ -92,7 +92,7 @@ def check(_args: NoArgs, facts: Facts) -> list[Finding]:
     issues = [*checks.lint_findings(lint(facts.text), LINT_ERROR, is_new=_is_new_version(update, facts))]
     if update.parse_error:
         unreadable = blocker(LINT_ERROR.format(what=update.parse_error), LINT)
-        return issues if any(found.blocks for found in issues) else [*issues, unreadable]
+        return issues if any(issue.blocks for issue in issues) else [*issues, unreadable]
     return [
         *update.check_cluster(),
         *issues,
@@ -177,8 +177,8 @@ def _build_report(outcome: UpdateOutcome, level: Severity, headline: Text) -> Re
         return Report(level, headline, data=outcome.data)
     timers: tuple[Finding, ...] = tuple(warn_stale_timers(outcome.after))
     worst = Severity.WARNING if timers and level is Severity.GOOD else level
-    found = (*outcome.findings, *timers)
-    return Report(worst, headline, findings=found, tables=(node_table(outcome),), next=(SHOW,), data=outcome.data)
+    findings = (*outcome.findings, *timers)
+    return Report(worst, headline, findings=findings, tables=(node_table(outcome),), next=(SHOW,), data=outcome.data)
 
 
 LINT_ERROR = Text("Every node would load an invalid corosync.conf: {what}", code="corosync.reload-conf-invalid")

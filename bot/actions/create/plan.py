@@ -38,8 +38,8 @@ def preconditions(args: Args, facts: Facts) -> dict[str, Json]:
 
 def predict_votes(args: Args, _facts: Facts) -> tuple[Votes | None, Votes | None]:
     """Return the votes before (zero) and after."""
-    own = int(args.votes or 1)
-    return Votes(0, 0, 0, quorate=False, survives=0), Votes(own, own, votes_needed(own), quorate=True, survives=0)
+    votes = int(args.votes or 1)
+    return Votes(0, 0, 0, quorate=False, survives=0), Votes(votes, votes, votes_needed(votes), quorate=True, survives=0)
 
 
 def describe_undo(args: Args, _facts: Facts) -> Text:

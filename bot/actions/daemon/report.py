@@ -61,12 +61,12 @@ def _judge_status(args: Args, facts: Facts) -> tuple[Severity, Text, tuple[Text,
 
 def failure_report(args: Args, before: Facts, now: Facts, _step: int) -> Report:
     """Never report success: a daemon that restarts in a loop, or stalls after one update, can look healthy."""
-    found, values = report(args, before, now), {"node": args.node, "unit": args.unit}
-    if found.level is not Severity.GOOD:
-        return found
+    outcome, values = report(args, before, now), {"node": args.node, "unit": args.unit}
+    if outcome.level is not Severity.GOOD:
+        return outcome
     steps = (READ_JOURNAL, CHECK_STORAGE) if args.unit == PVESTATD else (READ_JOURNAL,)
     return replace(
-        found,
+        outcome,
         level=Severity.WARNING,
         headline=UNSTABLE.format(**values),
         next=tuple(step.format(**values) for step in steps),

@@ -45,8 +45,10 @@ class _Args:
 
 
 def _report(args: _Args, facts: _AllFacts, after: _AllFacts) -> Report:
-    found = report.report_all(NoArgs(), facts, after)
-    return found if args.all else replace(found, brief=Brief(full="diagnose --all", commands=report.NEXT["all"]))
+    diagnosis = report.report_all(NoArgs(), facts, after)
+    return (
+        diagnosis if args.all else replace(diagnosis, brief=Brief(full="diagnose --all", commands=report.NEXT["all"]))
+    )
 
 
 SUMMARY = Text("Find problems, with evidence and fixes")

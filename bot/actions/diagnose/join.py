@@ -27,10 +27,10 @@ def followup_facts(args: NodeArgs, facts: Facts) -> FollowupReads:
 
 def report(args: NodeArgs, facts: Facts, _after: Facts) -> Report:
     joining = _simulate_join(args.node, facts)
-    found = rank_findings(_with_command(finding, args.node) for finding in _findings(joining))
-    done = joining.new_node in joining.views.ids or any(finding.blocks for finding in found)
+    findings = rank_findings(_with_command(finding, args.node) for finding in _findings(joining))
+    done = joining.new_node in joining.views.ids or any(finding.blocks for finding in findings)
     command = f"join {joining.args.member} --node {args.node}"
-    result = build_report("join", found, NO_OBSTACLES.format(node=args.node))
+    result = build_report("join", findings, NO_OBSTACLES.format(node=args.node))
     return result if done else replace(result, next=(suggest(command),))
 
 
@@ -44,8 +44,8 @@ def _findings(joining: JoinState) -> Iterator[Finding]:
 def _check_existing_member(joining: JoinState) -> Iterator[Finding]:
     """Check corosync on a node that the cluster already lists as a member."""
     node, quorum = joining.new_node, joining.facts.quorum
-    own, values = quorum.by_node.get(node), {"node": node, "cluster": joining.views.name}
-    if own and own.view and own.view.quorate and joining.views.online(node):
+    node_quorum, values = quorum.by_node.get(node), {"node": node, "cluster": joining.views.name}
+    if node_quorum and node_quorum.view and node_quorum.view.quorate and joining.views.online(node):
         yield Finding(Severity.GOOD, MEMBER.format(**values))
         return
     reason = quorum.errors.get(node, NO_VIEW)
@@ -66,9 +66,9 @@ def _simulate_join(node: NodeName, facts: Facts) -> JoinState:
     return JoinState(Args(Peer(str(member)), node=node), facts)
 
 
-def _with_command(found: Finding, node: NodeName) -> Finding:
-    ask = SUGGESTED_COMMANDS.get(found.fix.code, "").format(node=node) if found.fix else ""
-    return replace(found, command=found.command or ask)
+def _with_command(finding: Finding, node: NodeName) -> Finding:
+    ask = SUGGESTED_COMMANDS.get(finding.fix.code, "").format(node=node) if finding.fix else ""
+    return replace(finding, command=finding.command or ask)
 
 
 NO_OBSTACLES = Text("Found nothing that prevents {node} from joining")

@@ -54,9 +54,9 @@ def report_corosync(args: NodeArgs, facts: Facts, _after: Facts) -> Report:
         known = ", ".join(facts.nodes)
         unknown = Finding(Severity.BAD, NOT_LISTED.format(node=args.node, known=known), enroll_new_host(args.node))
         return build_report("corosync", (unknown,), GOOD)
-    found = registry.run(_SCOPES["corosync"], facts)
-    found += [finding for finding in _inaccessible(facts) if finding.code != views.NO_PMXCFS.code]
-    about = [finding for finding in found if _concerns(finding, args)]
+    findings = registry.run(_SCOPES["corosync"], facts)
+    findings += [finding for finding in _inaccessible(facts) if finding.code != views.NO_PMXCFS.code]
+    about = [finding for finding in findings if _concerns(finding, args)]
     return _report("corosync", facts, about, only=args)
 
 
@@ -82,14 +82,16 @@ def build_report(chapter: str, found: tuple[Finding, ...], nothing: Text) -> Rep
     )
 
 
-def _report(chapter: str, facts: Facts, found: Iterable[Finding], only: NodeArgs | None = None) -> Report:
+def _report(chapter: str, facts: Facts, check_findings: Iterable[Finding], only: NodeArgs | None = None) -> Report:
     reads = registry.reads_of(_SCOPES[chapter], facts)
     failed_reads = [
         finding for finding in _failed_read_findings(facts, reads) if only is None or only.node in finding.subject.nodes
     ]
-    findings = (*found, *failed_reads)
+    findings = (*check_findings, *failed_reads)
     if chapter != "certs":
-        findings = tuple(one for one in explain_absences(facts, findings) if only is None or _concerns(one, only))
+        findings = tuple(
+            finding for finding in explain_absences(facts, findings) if only is None or _concerns(finding, only)
+        )
     findings = group_by_cause(explain_power(facts, findings))
     if facts.services.by_node or facts.quorum.by_node:
         nodes = Text("{n} {n:node|nodes}").format(n=len(facts.services.by_node))
@@ -132,9 +134,9 @@ def _failures(facts: Facts, fact: PerNode[object]) -> PerNode[object]:
     return PerNode({}, silent)
 
 
-def _report_no_answer(chapter: str, found: tuple[Finding, ...]) -> Report:
-    data: dict[str, Json] = {"chapter": chapter, "findings": [_data(finding) for finding in found]}
-    return Report(Severity.UNKNOWN, NO_NODE_ANSWERED, findings=found, data=data)
+def _report_no_answer(chapter: str, findings: tuple[Finding, ...]) -> Report:
+    data: dict[str, Json] = {"chapter": chapter, "findings": [_data(finding) for finding in findings]}
+    return Report(Severity.UNKNOWN, NO_NODE_ANSWERED, findings=findings, data=data)
 
 
 def _run_checks(facts: Facts, chapter: str) -> Iterator[Finding]:
@@ -175,16 +177,16 @@ def _headline(wrong: list[Finding]) -> Text:
     return AND_MORE.format(first=first, more=others)
 
 
-def _data(found: Finding) -> Json:
-    fix = found.fix.render("en") if found.fix else None
+def _data(finding: Finding) -> Json:
+    fix = finding.fix.render("en") if finding.fix else None
     return {
-        "code": found.code,
-        "level": found.level.value,
-        "text": found.text.render("en"),
+        "code": finding.code,
+        "level": finding.level.value,
+        "text": finding.text.render("en"),
         "fix": fix,
-        "ask": found.command,
-        "symptoms": [*symptom_codes(found)],
-        "subject": found.subject.to_json(),
+        "ask": finding.command,
+        "symptoms": [*symptom_codes(finding)],
+        "subject": finding.subject.to_json(),
     }
 
 

@@ -157,9 +157,9 @@ def _guest_findings(evac: Evacuation, guest: Guest, target: NodeName) -> list[Fi
     now = next((current for current in evac.guests if current.id == guest.id), None)
     if now is None:
         return _moved_guest_findings(evac, guest, target)
-    found = [_lock_warning(now)] if now.conditions.lock else []
+    findings = [_lock_warning(now)] if now.conditions.lock else []
     if guest.runs and not now.runs:
-        found.append(
+        findings.append(
             Finding(
                 Severity.BAD,
                 DOWN.format(guest=guest.label, node=evac.node),
@@ -167,21 +167,21 @@ def _guest_findings(evac: Evacuation, guest: Guest, target: NodeName) -> list[Fi
             )
         )
     if guest.is_ha or now.is_ha:  # `qm migrate` of an HA guest only queues a request
-        found.append(Finding(Severity.WARNING, HA_MAY_STILL_MOVE.format(guest=guest.label), SEE_HA_STATUS))
-    return found or [Finding(Severity.NOTE, UNCHANGED.format(guest=guest.label, node=evac.node), SEE_OUTPUT)]
+        findings.append(Finding(Severity.WARNING, HA_MAY_STILL_MOVE.format(guest=guest.label), SEE_HA_STATUS))
+    return findings or [Finding(Severity.NOTE, UNCHANGED.format(guest=guest.label, node=evac.node), SEE_OUTPUT)]
 
 
 def _moved_guest_findings(evac: Evacuation, guest: Guest, target: NodeName) -> list[Finding]:
     """Report a guest that moved although the command failed, for example during cleanup or startup."""
     now = evac.resources.guests.get(guest.id)
-    found = [
+    findings = [
         Finding(
             Severity.NOTE, MOVED_DESPITE_ERROR.format(guest=guest.label, target=now.node if now else target), SEE_OUTPUT
         )
     ]
     if guest.runs and now is not None and now.status == "stopped":
-        found.append(Finding(Severity.BAD, DOWN.format(guest=guest.label, node=now.node), _start_advice(guest)))
-    return found
+        findings.append(Finding(Severity.BAD, DOWN.format(guest=guest.label, node=now.node), _start_advice(guest)))
+    return findings
 
 
 def _lock_warning(now: Guest) -> Finding:

@@ -66,16 +66,16 @@ def check(args: Args, facts: Facts) -> list[Finding]:
 
 def _check_number(n: int, view: QuorumView) -> list[Finding]:
     """Refuse a number that corosync would reject (votequorum.c) or that would not help."""
-    found, right = predict_expected(view, n), suggest_expected(view)
+    predicted, right = predict_expected(view, n), suggest_expected(view)
     fix = TRY.format(n=right) if right else None
     needs = {"n": n, "needed": votes_needed(max(n, min_expected_votes(view))), "votes": view.total}
     if n < view.total and view.quorate:
         return [blocker(_NOTHING_TO_FORCE.format(votes=view.total))]
     if n < view.total:
         return [blocker(TOO_LOW.format(n=n, votes=view.total), fix)]
-    if not found.accepted:
+    if not predicted.accepted:
         return [blocker(TOO_HIGH.format(**needs))]
-    if not found.quorate:
+    if not predicted.quorate:
         return [blocker(NO_EFFECT.format(**needs), fix)]
     if view.quorate:
         return [blocker(_quorate_refusal(n, view).format(n=n, expected=view.expected, votes=view.total))]
@@ -91,21 +91,24 @@ def _quorate_refusal(n: int, view: QuorumView) -> Text:
 
 def _check_membership_known(facts: Facts) -> list[Finding]:
     """Refuse if the bot cannot tell reliably which nodes are missing."""
-    file, own = facts.views.file, facts.survivor_conf
-    if file is None or own is None:
+    file, own_conf = facts.views.file, facts.survivor_conf
+    if file is None or own_conf is None:
         return [blocker(CONF_UNREADABLE.format(node=facts.survivor), START_PMXCFS.format(node=facts.survivor))]
-    found = [
+    blockers = [
         blocker(NOT_CONFIGURED.format(node=node), facts.views.enrollment_fix(node))
         for node in facts.absent
         if not facts.is_configured(node)
     ]
-    if file.name != own.name:
-        return [*found, blocker(OTHER_CLUSTER.format(node=facts.survivor, own=own.name, other=file.name), CHECK_CONFIG)]
-    if file.version > own.version:
+    if file.name != own_conf.name:
+        return [
+            *blockers,
+            blocker(OTHER_CLUSTER.format(node=facts.survivor, own=own_conf.name, other=file.name), CHECK_CONFIG),
+        ]
+    if file.version > own_conf.version:
         newer = ", ".join(node for node, conf in facts.conf.by_node.items() if conf.version == file.version)
-        found.append(blocker(STALE.format(nodes=newer, version=file.version, own=own.version), LINKS))
+        blockers.append(blocker(STALE.format(nodes=newer, version=file.version, own=own_conf.version), LINKS))
     rings = {(view.ring, view.member_ids, view.quorate) for view in facts.partition.values()}
-    return [*found, blocker(DISAGREE, RETRY)] if len(rings) > 1 else found
+    return [*blockers, blocker(DISAGREE, RETRY)] if len(rings) > 1 else blockers
 
 
 def _check_absent_nodes(facts: Facts, *, fences: bool) -> list[Finding]:
@@ -162,8 +165,8 @@ def _absent_node_warnings(facts: Facts) -> list[Finding]:
 
 
 def _describe_stopped(facts: Facts, node: NodeName) -> Text:
-    own = facts.guests.by_node.get(node)
-    count = own.on(node) if own else None
+    guests = facts.guests.by_node.get(node)
+    count = guests.on(node) if guests else None
     if count is None or count.unknown:
         return STOPPED_UNKNOWN.format(node=node)
     return STOPPED.format(node=node, running=count.running, total=count.total)
@@ -179,20 +182,20 @@ def _describe_unreachable(facts: Facts, node: NodeName) -> Text:
 
 def _describe_impact(facts: Facts, *, fences: bool) -> list[Finding]:
     unverified = [] if fences else off_proof.unverified_nodes(map(facts.views.verdict, facts.absent))
-    found = [Finding(Severity.WARNING, SPLIT_BRAIN_RISK.format(nodes=", ".join(unverified)))] if unverified else []
+    findings = [Finding(Severity.WARNING, SPLIT_BRAIN_RISK.format(nodes=", ".join(unverified)))] if unverified else []
     if device := facts.missing_device:
         are_off = not fences and not unverified
         text = _DEVICE_DOWN if are_off else DEVICE
-        found.append(Finding(Severity.WARNING, text.format(host=device.host)))
+        findings.append(Finding(Severity.WARNING, text.format(host=device.host)))
         if facts.suspends_device:
-            found.append(
+            findings.append(
                 Finding(Severity.WARNING, SUSPENDS, RECOVER_LMS if device.algorithm == "lms" else RECOVER_FFSPLIT)
             )
-    found += warn_of_manual_boot(facts.absent if fences else facts.unreachable, facts.views)
-    found += _describe_ha(facts, fences=fences)
+    findings += warn_of_manual_boot(facts.absent if fences else facts.unreachable, facts.views)
+    findings += _describe_ha(facts, fences=fences)
     if fences:  # its undo text says that the value is temporary
-        return found
-    return [*found, Finding(Severity.NOTE, TEMPORARY)]
+        return findings
+    return [*findings, Finding(Severity.NOTE, TEMPORARY)]
 
 
 def _describe_ha(facts: Facts, *, fences: bool) -> Iterator[Finding]:
@@ -359,24 +362,24 @@ def failure_report(args: Args, before: Facts, after: Facts, number: int) -> Repo
     if before.views.best is None:  # a process that took the run over has only the later facts
         return replace(result, next=(suggest("diagnose"),), data={**result.data, "step": number + 1})
     steps = plan(args, replace(before, rechecked=RecheckedPreconditions(after.approved)))
-    found = [finding for finding in result.findings if not _offers_needless_return(finding, after)]
+    findings = [finding for finding in result.findings if not _offers_needless_return(finding, after)]
     if after.partition and not after.view.quorate:
         votes = {"votes": _format_votes(after.view.total), "expected": after.view.expected}
         result = replace(result, headline=_NOT_FORCED.format(**votes, needed=after.view.needed))
-        found += _describe_power(after)
+        findings += _describe_power(after)
     attempted = [step.on for step in steps[: number + 1] if step.argv == qdevice_votes.SUSPEND_ARGV]
     if unseen := [node for node in attempted if node not in after.partition or after.partition[node].qdevice is None]:
-        found.append(Finding(Severity.UNKNOWN, MAYBE_SUSPENDED.format(nodes=", ".join(unseen))))
+        findings.append(Finding(Severity.UNKNOWN, MAYBE_SUSPENDED.format(nodes=", ".join(unseen))))
     if masked := [
         node for node in before.stopped if _mask_step(node) in steps[:number] and _unmask_step(node) in steps[number:]
     ]:
-        found.append(Finding(Severity.WARNING, STILL_MASKED.format(nodes=", ".join(masked)), UNMASK))
+        findings.append(Finding(Severity.WARNING, STILL_MASKED.format(nodes=", ".join(masked)), UNMASK))
     can_retry = not args.accept and not any(finding.blocks for finding in check(args, after))
     return replace(
         result,
         level=Severity.WARNING if result.level is Severity.GOOD else result.level,
         headline=INTERRUPTED.format(step=number + 1, steps=len(steps), state=result.headline),
-        findings=tuple(found),
+        findings=tuple(findings),
         next=(suggest(format_line("expected", args) if can_retry else "diagnose"),),
         data={**result.data, "step": number + 1},
     )

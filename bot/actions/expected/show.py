@@ -40,10 +40,12 @@ class Facts:
 
 def report(_args: NoArgs, facts: Facts, _after: Facts) -> Report:
     views = facts.views
-    found = check_views(views)
+    findings = check_views(views)
     if views.best is None:
         level = Severity.NOTE if views.standalone else Severity.UNKNOWN
-        return Report(level, STANDALONE if views.standalone else QUORUM_UNKNOWN, findings=found, data={"quorate": None})
+        return Report(
+            level, STANDALONE if views.standalone else QUORUM_UNKNOWN, findings=findings, data={"quorate": None}
+        )
     is_suspended = qdevice_votes.is_suspended(views, views.best)
     view = qdevice_votes.suspended(views.best) if is_suspended else views.with_configured_qdevice(views.best)
     device = (*qdevice_votes.blocking_findings(views, facts.daemon), *qdevice_votes.restore_findings(views))
@@ -53,7 +55,7 @@ def report(_args: NoArgs, facts: Facts, _after: Facts) -> Report:
         level=Severity.UNKNOWN if views.is_quorum_unknown else level,
         headline=_headline(views, view),
         pairs=_summary_fields(views, view),
-        findings=(*forced, *device, *_risk_findings(facts, view), *found),
+        findings=(*forced, *device, *_risk_findings(facts, view), *findings),
         tables=(_table(view),),
         next=tuple(suggest(command) for command in ("status", "nodes")),
         data=_data(views, view),

@@ -35,8 +35,8 @@ def check_node(guest: Selected) -> list[Finding]:
         return [_refuse_outsider(guest), *_describe_node(guest)]
     if broken := [*guest.views.fitness.without(Part.SYNC).check_source(node, by_ha=False)]:
         return broken
-    if (own := guest.views.ring.get(node)) and not own.quorate:  # it lacks the QDevice's vote
-        return [blocker(NO_QUORUM.format(votes=own.total, needed=own.needed), STATUS)]
+    if (view := guest.views.ring.get(node)) and not view.quorate:  # it lacks the QDevice's vote
+        return [blocker(NO_QUORUM.format(votes=view.total, needed=view.needed), STATUS)]
     members = facts.members.by_node.get(node)
     if not guest.is_standalone and not (members and members.quorate):
         return [blocker(refusals.READ_ONLY.format(node=node), WAIT)]
@@ -129,20 +129,20 @@ def warn_of_rearming(guest: Selected, *, will_run: bool) -> Iterator[Finding]:
 
 def boot_warnings(guest: Selected) -> list[Finding]:
     """Warn of what changes at the next start, and of what may make it fail. Refuse one that must fail."""
-    found = []
+    findings = []
     if guest.state and guest.state.pending:
-        found.append(Finding(Severity.WARNING, PENDING.format(options=", ".join(guest.state.pending))))
+        findings.append(Finding(Severity.WARNING, PENDING.format(options=", ".join(guest.state.pending))))
     model = guest.facts.model
     placed = model.guest(guest.id)
     if placed and guest.node in model.resources.nodes:
         running = replace(placed, conditions=replace(placed.conditions, runs=True))
         if why := host_obstacle(model, running, guest.node):
-            found.append(Finding(Severity.WARNING, MAY_NOT_START.format(guest=guest.label, why=why)))
+            findings.append(Finding(Severity.WARNING, MAY_NOT_START.format(guest=guest.label, why=why)))
     if placed:
-        found += check_start(model, placed, guest.label)
+        findings += check_start(model, placed, guest.label)
     storages = placed.storages if placed else ()
     needs = Dependencies(guest.node, guests=(guest.id,), storages=storages, targets=(guest.node,))
-    return [*found, *check_dependencies(guest.facts.health, needs, said=found)]
+    return [*findings, *check_dependencies(guest.facts.health, needs, said=findings)]
 
 
 NO_QUORUM = Text("Guests cannot be changed without quorum ({votes} of {needed} required votes)", code="guest.no-quorum")

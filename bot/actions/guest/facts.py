@@ -89,8 +89,8 @@ class Facts(guests.Facts):
             (node for node in known if node not in hosts),
             key=lambda node: (node not in views.ring, views.verdict(node).fault is not None),
         )
-        own = (entry for host in hosts for entry in known[host].by_id.values() if entry.node == host)
-        return (*(known[members[0]].by_id.values() if members else ()), *own)
+        standalone_guests = (entry for host in hosts for entry in known[host].by_id.values() if entry.node == host)
+        return (*(known[members[0]].by_id.values() if members else ()), *standalone_guests)
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -206,11 +206,11 @@ def state_reads(args: Args, facts: Facts) -> FollowupReads:
 
 def boot_reads(args: Args, facts: Facts) -> FollowupReads:
     """Add what shows whether the guest can start on its node."""
-    guest, own = select(args, facts), state_reads(args, facts)
-    if facts.approved or not own:
-        return own
+    guest, reads = select(args, facts), state_reads(args, facts)
+    if facts.approved or not reads:
+        return reads
     return {
-        **own,
+        **reads,
         "resources": {guest.node: Resources.ARGV},
         **placement.followup_facts(guest.views, guests_of=guest.node, moves=False),
         **followups_in("health", changes.followup_facts(facts.health)),

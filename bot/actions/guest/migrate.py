@@ -52,10 +52,10 @@ def _place(args: MigrateArgs, facts: Facts, earlier: _Moves = ()) -> tuple[Selec
 
 
 def followup_reads(args: MigrateArgs, facts: Facts) -> FollowupReads:
-    guest, own = select(args, facts), state_reads(args, facts)
+    guest, reads = select(args, facts), state_reads(args, facts)
     if not facts.approved:
-        return {**own, **all_followup_facts(Args(guest.node), facts)}
-    return {**own, "resources": {guest.node: Resources.ARGV}, **failed_moves.task_reads(guest.views)} if own else {}
+        return {**reads, **all_followup_facts(Args(guest.node), facts)}
+    return {**reads, "resources": {guest.node: Resources.ARGV}, **failed_moves.task_reads(guest.views)} if reads else {}
 
 
 def check(args: MigrateArgs, facts: Facts, earlier: _Moves = ()) -> list[Finding]:
@@ -72,10 +72,12 @@ def check(args: MigrateArgs, facts: Facts, earlier: _Moves = ()) -> list[Finding
     if not evac.leaving:
         return [blocker(JUST_MOVED.format(guest=guest.label, node=guest.node))]
     plan = place_guests(evac)
-    found = [*_check_placement(guest, plan), *_describe(guest, plan)]
-    ids = tuple(one.id for one in evac.leaving)
+    findings = [*_check_placement(guest, plan), *_describe(guest, plan)]
+    ids = tuple(mover.id for mover in evac.leaving)
     needs = Dependencies(guest.node, guests=ids, storages=plan.storages, targets=plan.receivers)
-    return overrides.with_offer([*found, *check_dependencies(facts.health, needs, said=found)], "guest migrate", args)
+    return overrides.with_offer(
+        [*findings, *check_dependencies(facts.health, needs, said=findings)], "guest migrate", args
+    )
 
 
 def _check_route(args: MigrateArgs, guest: Selected) -> Iterator[Finding]:
@@ -92,14 +94,14 @@ def _check_placement(guest: Selected, plan: Placement) -> Iterator[Finding]:
     if guest.is_ha:
         yield from guest.facts.ha_facts.require_master()
         yield from guest.views.fitness.check_source(guest.node, by_ha=True)
-    if back := [one for one, target in plan.moves if would_fail_back(evac, one, target)]:
+    if back := [mover for mover, target in plan.moves if would_fail_back(evac, mover, target)]:
         yield blocker(refusals.HA_FAILS_BACK.format(node=guest.node, guests=format_guests(back)), CHANGE_RULE)
 
 
 def _describe(guest: Selected, plan: Placement) -> Iterator[Finding]:
-    if partners := [one for one, _ in plan.moves if one.id != guest.id]:
+    if partners := [mover for mover, _ in plan.moves if mover.id != guest.id]:
         yield Finding(Severity.WARNING, MOVES_ALONG.format(guests=format_guests(partners)))
-    if live := [one for one, _ in plan.moves if one.migrates_live]:
+    if live := [mover for mover, _ in plan.moves if mover.migrates_live]:
         yield Finding(Severity.NOTE, LIVE.format(guests=format_guests(live)))
     yield from evacuate.describe_impact(plan)
     yield from evacuate.headroom_findings(plan)
@@ -114,7 +116,7 @@ def plan(args: MigrateArgs, facts: Facts, earlier: _Moves = ()) -> tuple[Step, .
 def preconditions(args: MigrateArgs, facts: Facts, earlier: _Moves = ()) -> dict[str, Json]:
     """Add the target, and for each guest that moves along whether it runs."""
     guest, placed = _place(args, facts, earlier)
-    partners: dict[str, Json] = {str(one.id): one.runs for one, _ in placed.moves if one.id != guest.id}
+    partners: dict[str, Json] = {str(mover.id): mover.runs for mover, _ in placed.moves if mover.id != guest.id}
     avoided = facts.placement.preconditions(placed.homes)
     return (
         binding.preconditions(args, facts) | avoided | {"target": placed.homes.get(guest.id), "moves_along": partners}
@@ -174,10 +176,12 @@ def _conclude(guest: Selected, before: Facts) -> Report:
 
 def _partners_arrived(guest: Selected, before: Facts) -> bool:
     partners, model = guest.facts.approved.get("moves_along"), guest.facts.model
-    found = [(model.guest(int(id_)), ran) for id_, ran in partners.items()] if isinstance(partners, dict) else []
+    placed = [(model.guest(int(id_)), ran) for id_, ran in partners.items()] if isinstance(partners, dict) else []
     return all(
-        one and one.node == guest.node and (not ran or is_seen_running(one, before.model.ha.status, model.ha.status))
-        for one, ran in found
+        partner
+        and partner.node == guest.node
+        and (not ran or is_seen_running(partner, before.model.ha.status, model.ha.status))
+        for partner, ran in placed
     )
 
 

@@ -23,10 +23,10 @@ def select_guests(args: GuestsArgs, guests: Sequence[ListedGuest]) -> list[Liste
     if args.guest is None:
         return kept
     try:
-        found = resolve_guest(args.guest, kept)
+        named = resolve_guest(args.guest, kept)
     except UserError:
         if len(kept) == len(guests) or any(guest.name.lower() == args.guest.lower() for guest in kept):
             raise
         resolve_guest(args.guest, guests)  # raises unless only the filters exclude it
         return []
-    return [guest for guest in kept if guest.id == found.id]  # standalone hosts can share a VMID
+    return [guest for guest in kept if guest.id == named.id]  # standalone hosts can share a VMID

@@ -173,7 +173,7 @@ class Facts(ListingFacts):
             pmxcfs=self.pmxcfs,
             processes=self.processes,
             processes_again=self.processes_again,
-            guest_index=PerNode({node: own for node, own in self.index.by_node.items() if node == self.member}, {}),
+            guest_index=PerNode({node: index for node, index in self.index.by_node.items() if node == self.member}, {}),
         )
 
     def backups_of(self, source: NodeName) -> BackupFacts:

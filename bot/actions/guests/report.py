@@ -46,25 +46,27 @@ def report(args: GuestsArgs, facts: Facts, _after: Facts) -> Report:
     guests = select_guests(args, everyone)
     if args.graph and len(guests) == 1:
         return report_graph(name_guest(guests[0]), details_line(guests[0], facts), facts.history)
-    found = _failed_tasks.without_restated([*_find_problems(args, facts, guests)])
+    problems = _failed_tasks.without_restated([*_find_problems(args, facts, guests)])
     if args.guest is not None and len(guests) == 1:
-        return _report_guest(args, facts, guests[0], everyone, [*found, *find_causes(guests[0], facts)])
+        return _report_guest(args, facts, guests[0], everyone, [*problems, *find_causes(guests[0], facts)])
     if not guests:
         hints = tuple(_list_choices(args, everyone))
         return with_problems(
-            Report(Severity.NOTE, NO_MATCH if everyone else NONE, next=hints, data={"guests": []}), found
+            Report(Severity.NOTE, NO_MATCH if everyone else NONE, next=hints, data={"guests": []}), problems
         )
     listing = (
-        _list_by_usage(args, args.sort, facts, guests) if args.sort else _list_by_problem(args, facts, guests, found)
+        _list_by_usage(args, args.sort, facts, guests) if args.sort else _list_by_problem(args, facts, guests, problems)
     )
-    return resolve_links(with_problems(listing, found, show_all=args.all), "guests --node ")
+    return resolve_links(with_problems(listing, problems, show_all=args.all), "guests --node ")
 
 
 def _list_by_problem(
     args: GuestsArgs, facts: Facts, guests: Sequence[ListedGuest], problems: Sequence[Finding]
 ) -> Report:
     troubled = {vmid for finding in problems for vmid in finding.subject.guests}
-    ranked = sorted(guests, key=lambda one: (one.id not in troubled, not _is_unknown(one), not one.lock, one.id))
+    ranked = sorted(
+        guests, key=lambda guest: (guest.id not in troubled, not _is_unknown(guest), not guest.lock, guest.id)
+    )
     data: dict[str, Json] = {"guests": [guest_to_json(guest, facts) for guest in guests]}
     listing = Report(Severity.GOOD, _headline(guests), next=_explain_locks(guests), data=data)
     rows = [_row(guest, facts) for guest in ranked]
@@ -183,7 +185,7 @@ def _check_locks(facts: Facts, locked: Sequence[ListedGuest]) -> Iterator[Findin
     views, histories = facts.base.views, facts.tasks.by_node
     for source in dict.fromkeys(guest.source for guest in locked):
         yield from find_stale_locks(
-            GuestIndex({one.id: one.config for one in locked if one.source == source and one.config}),
+            GuestIndex({guest.id: guest.config for guest in locked if guest.source == source and guest.config}),
             histories,
             facts.snapshots.by_node.get(source),
             facts.change_times.by_node.get(source),

@@ -23,11 +23,11 @@ class ServiceId(str):
     id: int
 
     def __new__(cls, word: str) -> Self:
-        found = _SID.fullmatch(word.lower())
-        if found is None:
+        match = _SID.fullmatch(word.lower())
+        if match is None:
             raise UserError(NOT_A_SID.format(word=truncate(word)))
         self = super().__new__(cls, word.lower())
-        self.kind, self.id = found[1] or "", int(found[2])
+        self.kind, self.id = match[1] or "", int(match[2])
         return self
 
 

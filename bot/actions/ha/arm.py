@@ -58,11 +58,11 @@ def check(_args: NoArgs, facts: Facts) -> list[Finding]:
         return bad
     is_disarmed = facts.state is not None and bool(facts.state.disarm)
     bad = [*facts.require_master(), *check_disarm_supported(facts), *([] if is_disarmed else [blocker(NOT_DISARMED)])]
-    found = bad or [*missing_nodes.check(facts)]
-    if blockers := [finding for finding in found if finding.blocks]:
+    findings = bad or [*missing_nodes.check(facts)]
+    if blockers := [finding for finding in findings if finding.blocks]:
         return blockers
     args = _args if isinstance(_args, ArmArgs) else ArmArgs()
-    return overrides.with_offer([*found, *_failback.check_all(facts), *describe_impact(facts)], "ha arm", args)
+    return overrides.with_offer([*findings, *_failback.check_all(facts), *describe_impact(facts)], "ha arm", args)
 
 
 def report(_args: NoArgs, _before: Facts, after: Facts) -> Report:

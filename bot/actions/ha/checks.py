@@ -46,8 +46,8 @@ def _require_facts(*required: tuple[PerNode[Any], Text]) -> Iterator[Finding]:
 
 def warn_disarmed(facts: Facts) -> Iterator[Finding]:
     if facts.state is not None and facts.state.disarm:
-        found = Finding(Severity.WARNING, DISARMED_WARNING.format(state=facts.state.disarm))
-        yield checks.suggest_arming(found, facts.views, facts.state) if facts.accepts_commands else found
+        warning = Finding(Severity.WARNING, DISARMED_WARNING.format(state=facts.state.disarm))
+        yield checks.suggest_arming(warning, facts.views, facts.state) if facts.accepts_commands else warning
 
 
 def check_protected(sid: ServiceId, state: str, facts: Facts) -> Iterator[Finding]:

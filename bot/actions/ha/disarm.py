@@ -44,11 +44,11 @@ def remind(_args: DisarmArgs, facts: Facts) -> Report | None:
         raise UserError(messages.STATE_UNKNOWN)
     if not facts.state.disarm:
         return None
-    found = checks.suggest_arming(Finding(Severity.WARNING, NO_RECOVERY), facts.views, facts.state)
+    warning = checks.suggest_arming(Finding(Severity.WARNING, NO_RECOVERY), facts.views, facts.state)
     return Report(
         Severity.WARNING,
         STILL_DISARMED.format(state=facts.state.disarm),
-        findings=facts.offerable([found]),
+        findings=facts.offerable([warning]),
         data=report_data(facts),
     )
 

@@ -112,10 +112,10 @@ class Facts(HaFacts):
 
     @property
     def waiting_commands(self) -> list[Finding]:
-        found = check_commands(
+        findings = check_commands(
             self.views, self.ha, self.crm_commands, self.clocks, resources=self.services, daemons=self.daemons
         )
-        return fold(found)
+        return fold(findings)
 
     @property
     def cannot_disarm(self) -> dict[NodeName, HaPackage]:
@@ -217,7 +217,7 @@ def followup_status(args: object, facts: Facts) -> FollowupReads:
     return {
         **followup_guests(args, facts),
         "fence_logs": dict.fromkeys(facts.ha.by_node, FenceLog.ARGV),
-        "task_logs": {node: TaskLogs.argv(own) for node, own in tasks.items()},
+        "task_logs": {node: TaskLogs.argv(node_tasks) for node, node_tasks in tasks.items()},
     }
 
 

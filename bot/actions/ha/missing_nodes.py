@@ -82,8 +82,8 @@ def _locations(facts: Facts) -> Iterator[tuple[str, str]]:
         if sid in manager.services and not (owner and manager.disarm_mode == IGNORE_MODE):
             yield sid, manager.services[sid][0]
         # Its configuration may have been moved off a node that still runs it.
-        for node, own in facts.processes.by_node.items():
-            if vmid in own.kinds and node in {*facts.views.ids, *facts.views.removed_nodes}:
+        for node, processes in facts.processes.by_node.items():
+            if vmid in processes.kinds and node in {*facts.views.ids, *facts.views.removed_nodes}:
                 yield sid, node
 
 

@@ -53,9 +53,9 @@ def node_table(facts: Facts) -> Table:
 
 def _node_row(node: str, facts: Facts) -> tuple[Cell, ...]:
     lrms, state = facts.lrm_statuses, facts.state
-    own = lrms.by_node.get(node) if lrms else None
-    is_stale = lrms is not None and own is not None and lrms.is_stale(node)
-    lrm_cell: Cell = LRM_STALE if is_stale else f"{own.mode or '?'}, {own.state}" if own else NONE
+    lrm = lrms.by_node.get(node) if lrms else None
+    is_stale = lrms is not None and lrm is not None and lrms.is_stale(node)
+    lrm_cell: Cell = LRM_STALE if is_stale else f"{lrm.mode or '?'}, {lrm.state}" if lrm else NONE
     here = sum(place == node for place, _ in (state.services if state else {}).values())
     online = facts.views.online(next(name for name in facts.nodes if name == node))
     ring: Cell = UNKNOWN if online is None else YES if online else NO

@@ -35,7 +35,7 @@ def report(_args: NoArgs, facts: Facts, _after: Facts) -> Report:
         )
     if not service_ids(facts):
         return _report_unused(facts)
-    found = (
+    findings = (
         *_check_quorum(facts),
         *facts.health,
         *_check_tasks(facts),
@@ -49,22 +49,22 @@ def report(_args: NoArgs, facts: Facts, _after: Facts) -> Report:
     text = HEALTHY if facts.lrm_statuses else LRM_NOT_READ
     if facts.master_problem:
         text = NO_MASTER
-    elif any(item.level is Severity.BAD for item in found):
+    elif any(item.level is Severity.BAD for item in findings):
         text = DEGRADED
     headline = text.format(guests=guests, master=facts.state.master or "?", armed=armed)
     result = Report(
-        _level(found, Severity.GOOD),
+        _level(findings, Severity.GOOD),
         headline,
-        findings=found,
+        findings=findings,
         tables=(service_table(facts), node_table(facts)),
         data=report_data(facts),
     )
     return lead_with_cause(result)
 
 
-def _level(found: Collection[Finding], otherwise: Severity) -> Severity:
+def _level(findings: Collection[Finding], otherwise: Severity) -> Severity:
     """Return the worst level. What was not checked may hide a warning, so it ranks above a note."""
-    return min((otherwise, *(finding.level for finding in found)), key=ORDER.index)
+    return min((otherwise, *(finding.level for finding in findings)), key=ORDER.index)
 
 
 def _report_unused(facts: Facts) -> Report:
@@ -72,15 +72,15 @@ def _report_unused(facts: Facts) -> Report:
 
     An LRM keeps its watchdog for 60 idle rounds after its last service (pve-ha-manager 5.2.0, LRM.pm, work).
     """
-    found = [*facts.health, *facts.waiting_commands, *warn_disarmed(facts)]
+    findings = [*facts.health, *facts.waiting_commands, *warn_disarmed(facts)]
     if facts.armed:
         text = STILL_ARMED.format(nodes=", ".join(sorted(facts.armed)), seconds=Ha.WATCHDOG_S)
-        found = [*_check_quorum(facts), *found, Finding(Severity.NOTE, text)]
+        findings = [*_check_quorum(facts), *findings, Finding(Severity.NOTE, text)]
     elif facts.lrm_statuses is None:
-        found.append(Finding(Severity.UNKNOWN, LRM_UNKNOWN))
+        findings.append(Finding(Severity.UNKNOWN, LRM_UNKNOWN))
     headline = NO_GUESTS if facts.armed or facts.lrm_statuses is None else UNUSED
-    level = _level(found, Severity.NOTE)
-    return lead_with_cause(Report(level, headline, findings=tuple(found), next=(SEE_HELP,), data=report_data(facts)))
+    level = _level(findings, Severity.NOTE)
+    return lead_with_cause(Report(level, headline, findings=tuple(findings), next=(SEE_HELP,), data=report_data(facts)))
 
 
 def _check_quorum(facts: Facts) -> Iterator[Finding]:

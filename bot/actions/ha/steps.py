@@ -66,8 +66,8 @@ def resource_guard(args: ResourceArgs, facts: Facts, state: str | None) -> str:
 def _configured_state_command(name: str) -> str:
     """Return a command that prints the requested state: `started` if unset, `nothing` if the resource is absent."""
     head = quote(f"/^{name.replace(':', ': ')}$/,/^$/p")
-    found = f"cat {HaResources.ARGV[-1]} 2>/dev/null | sed -n {head}"
-    return f"""{found} | awk '{{ s = "{DEFAULT_STATE}" }} $1 == "state" {{ w = $2 }} END {{ print w ? w : s ? s : "nothing" }}'"""
+    read_section = f"cat {HaResources.ARGV[-1]} 2>/dev/null | sed -n {head}"
+    return f"""{read_section} | awk '{{ s = "{DEFAULT_STATE}" }} $1 == "state" {{ w = $2 }} END {{ print w ? w : s ? s : "nothing" }}'"""
 
 
 def _guest_location_guard(args: ResourceArgs, facts: Facts) -> tuple[str, ...]:

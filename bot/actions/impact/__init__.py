@@ -79,7 +79,7 @@ def build_report(args: Args, facts: Facts, _after: Facts) -> Report:
         report = report_node(outages[0], facts, facts.backups, data, show_all=args.all, bmc=facts.bmc)
     else:
         report = report_all(outages, facts, facts.backups, data, bmc=facts.bmc)
-    at = max((at + 1 for at, one in enumerate(report.findings) if unstarted & {*one.subject.guests}), default=0)
+    at = max((at + 1 for at, finding in enumerate(report.findings) if unstarted & {*finding.subject.guests}), default=0)
     return replace(report, findings=(*report.findings[:at], *causes, *report.findings[at:]))
 
 

@@ -101,9 +101,9 @@ def _guest_to_json(impact: GuestImpact, reasons: dict[int, str], now_s: int) -> 
     }
 
 
-def _old_volumes_to_json(found: OldVolumes) -> Json:
-    why = found.unknown.render("en") if found.unknown else None
-    return {"node": found.node, "volumes": [*found.volumes], "not_checked": why}
+def _old_volumes_to_json(old_volumes: OldVolumes) -> Json:
+    why = old_volumes.unknown.render("en") if old_volumes.unknown else None
+    return {"node": old_volumes.node, "volumes": [*old_volumes.volumes], "not_checked": why}
 
 
 def _data_to_json(impact: GuestImpact, now_s: int) -> Json:

@@ -61,7 +61,7 @@ def report_all(
         findings=(
             *_common_findings(facts, backups),
             *facts.inquorate.check(facts.views),
-            *(one for outage in outages for one in _offer_recover(outage, facts, bmc)),
+            *(finding for outage in outages for finding in _offer_recover(outage, facts, bmc)),
             *(finding for outage in outages for finding in _offer_removal(outage, facts)),
         ),
         data=data,
@@ -229,7 +229,12 @@ def _recovery_findings(outage: Outage) -> Iterator[Finding]:
         (failed, Severity.BAD, HA_FAILED, SEE_HA),
         (starting, Severity.WARNING, pending, advice),
         ([guest for guest in outage.recovered if guest.is_recovered], Severity.GOOD, HA_MOVED, None),
-        ([one for one in outage.recovered if not (one.is_running or one.is_down)], Severity.NOTE, _HA_STOPPED, None),
+        (
+            [guest for guest in outage.recovered if not (guest.is_running or guest.is_down)],
+            Severity.NOTE,
+            _HA_STOPPED,
+            None,
+        ),
     )
     yield from (_explain_missing_disks(guest) for guest in outage.recovered if guest.replica_nodes)
     for guests, level, text, fix in kinds:
@@ -274,7 +279,9 @@ def _offer_recover(outage: Outage, facts: AbsentNodeFacts, bmc: PerNode[BmcState
             command=recover,
             subject=Subject((outage.node,), ids),
         )
-    if outage.allows_recover and (partial := [one.guest for one in outage.guests if one.is_partly_recoverable]):
+    if outage.allows_recover and (
+        partial := [impact.guest for impact in outage.guests if impact.is_partly_recoverable]
+    ):
         ids = tuple(sorted(guest.id for guest in partial))
         yield Finding(
             Severity.WARNING,
@@ -296,8 +303,8 @@ def _warn_of_unstarted(outage: Outage, facts: AbsentNodeFacts) -> Iterator[Findi
     """Name the guests that may have been running and that the offered `recover` would not start."""
     entries = facts.index.any.by_id if facts.index.any else {}
     at_boot = {vmid for vmid, entry in entries.items() if entry.starts_at_boot}
-    movable = (one for one in outage.guests if one.is_recoverable or one.is_partly_recoverable)
-    left = [one.guest for one in movable if not one.is_idle and one.guest.id not in at_boot]
+    movable = (impact for impact in outage.guests if impact.is_recoverable or impact.is_partly_recoverable)
+    left = [impact.guest for impact in movable if not impact.is_idle and impact.guest.id not in at_boot]
     if outage.allows_recover and left:
         text = _STAY_STOPPED.format(guests=abbreviate([guest.label for guest in left]))
         subject = Subject((outage.node,), tuple(guest.id for guest in left))

@@ -70,7 +70,10 @@ class Args:
 
 def followup_facts(args: Args, facts: AddFacts) -> FollowupReads:
     pings = pings_for_routes(args.routes, facts.addresses)
-    return {**common.followup_facts(args, facts), "paths": {node: Paths.argv(own) for node, own in pings.items()}}
+    return {
+        **common.followup_facts(args, facts),
+        "paths": {node: Paths.argv(node_pings) for node, node_pings in pings.items()},
+    }
 
 
 def check(args: Args, facts: AddFacts) -> list[Finding]:
@@ -78,16 +81,16 @@ def check(args: Args, facts: AddFacts) -> list[Finding]:
     if conf is None:
         return check_conf_update(args, facts, [])
     incomplete = [*_check_link(args, conf), *_check_nodes(args, conf)]
-    own = [
+    findings = [
         *incomplete,
         *_check_addresses(args, facts),
         *_check_ip_version(args, conf),
         *_check_same_subnet(args, facts),
     ]
     if incomplete:  # an incomplete link gives no file to validate
-        return [*own, *general_blockers(facts)]
+        return [*findings, *general_blockers(facts)]
     return [
-        *check_conf_update(args, facts, own),
+        *check_conf_update(args, facts, findings),
         *_check_connectivity(args, conf, facts),
         *_redundancy_notes(args, conf, facts),
     ]
@@ -134,8 +137,8 @@ def _check_same_subnet(args: Args, facts: AddFacts) -> Iterator[Finding]:
 
     Host addresses (/32, /128) are exempt: they are meant to be routed, in a full mesh or an SDN fabric.
     """
-    found = {node: _network(node, ip, facts) for node, ip in args.ips.items()}
-    networks = {node: network for node, network in found.items() if network}
+    network_by_node = {node: _network(node, ip, facts) for node, ip in args.ips.items()}
+    networks = {node: network for node, network in network_by_node.items() if network}
     is_routed = all(network.num_addresses == 1 for network in networks.values())
     if len({*networks.values()}) > 1 and not is_routed:
         listed = " · ".join(f"{node}: {network}" for node, network in networks.items())
@@ -143,8 +146,8 @@ def _check_same_subnet(args: Args, facts: AddFacts) -> Iterator[Finding]:
 
 
 def _network(node: NodeName, ip: str, facts: AddFacts) -> Network | None:
-    own = facts.addresses.by_node.get(node)
-    return own.network_of(ip) if own else None
+    addresses = facts.addresses.by_node.get(node)
+    return addresses.network_of(ip) if addresses else None
 
 
 def _check_connectivity(args: Args, conf: CorosyncConf, facts: AddFacts) -> Iterator[Finding]:
@@ -165,7 +168,7 @@ def _check_shared_networks(args: Args, conf: CorosyncConf, facts: AddFacts) -> I
     for node, ip in args.ips.items():
         others = {link: its for link, its in conf.nodes[node].addresses.items() if is_ip(its)}
         wanted = PlannedLinks(node, {**others, args.link: ip})
-        unique |= {found.text.render("en"): found for found in preflight.check_subnets(wanted, facts.addresses)}
+        unique |= {finding.text.render("en"): finding for finding in preflight.check_subnets(wanted, facts.addresses)}
     yield from unique.values()
 
 

@@ -109,10 +109,10 @@ def check_conf_update(args: LinkChangeArgs, facts: Facts, own: list[Finding]) ->
         return [*own, blocker(NO_CLUSTER)]
     try:
         update = build_update(args, facts)
-        found = update.findings()
+        update_findings = update.findings()
     except (UserError, ConfSyntaxError) as why:
         return [*own, *failed_edit_blockers(facts, why)]
-    return [*own, *found, *([update.diff_finding, *_traffic_note(update)] if update.ring else [])]
+    return [*own, *update_findings, *([update.diff_finding, *_traffic_note(update)] if update.ring else [])]
 
 
 def redundancy_finding(links: tuple[int, int], networks: tuple[int, int]) -> Finding:
@@ -138,10 +138,10 @@ def report(args: LinkChangeArgs, before: Facts, after: Facts) -> Report:
     level, headline = outcome.headline
     if after.views.best is None:
         return Report(level, headline, data=outcome.data)
-    found = (*outcome.findings, *_check_connected(args, before, after))
-    worst = worst_severity((level, *(each.level for each in found)))
+    findings = (*outcome.findings, *_check_connected(args, before, after))
+    worst = worst_severity((level, *(each.level for each in findings)))
     return Report(
-        worst, headline, findings=found, tables=_tables(outcome, after), next=(STATUS,), data=_data(outcome, after)
+        worst, headline, findings=findings, tables=_tables(outcome, after), next=(STATUS,), data=_data(outcome, after)
     )
 
 
@@ -150,9 +150,9 @@ def failure_report(args: LinkChangeArgs, before: Facts, after: Facts, _number: i
     level, headline = outcome.failure_headline
     if not after.text or after.views.best is None:
         return Report(level, headline, data=outcome.data)
-    found, code = (*outcome.findings, *_check_connected(args, before, after)), (LIST_BACKUPS,)
+    findings, code = (*outcome.findings, *_check_connected(args, before, after)), (LIST_BACKUPS,)
     tables, data = _tables(outcome, after), _data(outcome, after)
-    return Report(level, headline, findings=found, tables=tables, code=code, next=(STATUS,), data=data)
+    return Report(level, headline, findings=findings, tables=tables, code=code, next=(STATUS,), data=data)
 
 
 def _check_connected(args: LinkChangeArgs, before: Facts, after: Facts) -> Iterator[Finding]:
@@ -178,13 +178,13 @@ def _tables(outcome: UpdateOutcome, after: Facts) -> tuple[Table, ...]:
 
 def _link_rows(after: Facts) -> Iterator[tuple[Cell, ...]]:
     for link, priority in _priorities(after).items():
-        found = [pair for pair in after.pairs if pair.link == link]
+        pairs = [pair for pair in after.pairs if pair.link == link]
         carries = YES if link == active_link(_priorities(after)) else ""
-        yield str(link), str(priority), f"{_count_connected(found)} / {len(found)}", carries
+        yield str(link), str(priority), f"{_count_connected(pairs)} / {len(pairs)}", carries
 
 
-def _count_connected(found: list[LinkPair]) -> int:
-    return sum(pair.connected is True for pair in found)
+def _count_connected(pairs: list[LinkPair]) -> int:
+    return sum(pair.connected is True for pair in pairs)
 
 
 def _priorities(after: Facts) -> Mapping[int, int]:

@@ -37,11 +37,11 @@ class Facts(conf_update.ConfUpdateFacts):
 
     def peer_counts(self, node: NodeName) -> dict[int, int]:
         """Return the node's number of connected peers per link, or {} if unknown."""
-        own = self.stats.by_node.get(node)
-        if self.newest_conf is None or own is None or own.links is None:
+        stats = self.stats.by_node.get(node)
+        if self.newest_conf is None or stats is None or stats.links is None:
             return {}
         here = self.newest_conf.nodes[node].id
-        up = [link for (peer, link), stat in own.links.items() if peer != here and stat.connected]
+        up = [link for (peer, link), stat in stats.links.items() if peer != here and stat.connected]
         return {link: up.count(link) for link in self.newest_conf.links}
 
 

@@ -139,17 +139,17 @@ class Failover:
     def stale_timers(self) -> dict[NodeName, int]:
         """The link timeout in ms of each node that would not detect the failure before the token times out."""
         running = self.facts.running.by_node
-        found = {
+        timeouts_by_node = {
             node: stale_ping_timeouts(running[node], self.token_ms)
             for node in (self.node, *self.peers)
             if node in running
         }
-        return {node: links[self.link] for node, links in found.items() if self.link in links}
+        return {node: links[self.link] for node, links in timeouts_by_node.items() if self.link in links}
 
     def _runtime_value(self, node: NodeName, key: str) -> int | None:
         running = self.facts.running.by_node.get(node)
-        found = (running.totem or {}).get(key) if running else None
-        return found if isinstance(found, int) else None
+        setting = (running.totem or {}).get(key) if running else None
+        return setting if isinstance(setting, int) else None
 
     @property
     def addresses(self) -> dict[NodeName, str]:
@@ -160,15 +160,15 @@ class Failover:
     @property
     def has_ip_addresses(self) -> bool:
         """Whether every node has an IP address on the link, all of the same family."""
-        found = self.addresses
-        ips = [ip_address(address) for address in found.values() if is_ip(address)]
+        addresses = self.addresses
+        ips = [ip_address(address) for address in addresses.values() if is_ip(address)]
         return len(ips) == len(self.conf.nodes) and len({ip.version for ip in ips}) == 1
 
     @property
     def link_mode(self) -> str:
         """The configured link mode. In the default, `passive`, one link carries traffic at a time."""
-        found = self.conf.root.last("totem", "link_mode")
-        return found.value if found else PASSIVE
+        setting = self.conf.root.last("totem", "link_mode")
+        return setting.value if setting else PASSIVE
 
     @property
     def transport(self) -> str:
@@ -189,8 +189,8 @@ class Failover:
         stats = self.facts.stats.by_node.get(one)
         if stats is None or stats.links is None:
             return None
-        found = stats.links.get((self.conf.nodes[other].id, link))
-        return found is not None and found.connected
+        stat = stats.links.get((self.conf.nodes[other].id, link))
+        return stat is not None and stat.connected
 
     def is_connected_both_ways(self, peer: NodeName, link: int) -> bool:
         """Return whether neither end reports the link as down."""

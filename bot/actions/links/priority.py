@@ -52,9 +52,9 @@ def check(args: Args, facts: Facts) -> list[Finding]:
     conf = facts.newest_conf
     if conf is None:
         return check_conf_update(args, facts, [])
-    own = [*_check_links(args, conf)]
-    if own:
-        return [*own, *general_blockers(facts)]
+    blockers = [*_check_links(args, conf)]
+    if blockers:
+        return [*blockers, *general_blockers(facts)]
     return [*check_conf_update(args, facts, []), *_traffic_notes(args, conf, facts)]
 
 

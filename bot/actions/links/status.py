@@ -23,21 +23,21 @@ def report(_args: NoArgs, facts: LinkFacts, _after: LinkFacts) -> Report:
     conf = newest_conf(facts.conf)
     if conf is None:
         return _report_unknown(facts)
-    found = link_pairs(facts, conf)
+    pairs = link_pairs(facts, conf)
     absent = {(node,) for node in absent_hosts(facts.stats, conf.nodes)}
-    wrong = tuple(finding for finding in check_links(found, conf, facts) if finding.subject.nodes not in absent)
+    wrong = tuple(finding for finding in check_links(pairs, conf, facts) if finding.subject.nodes not in absent)
     running = [node for node, stats in facts.stats.by_node.items() if stats.links is not None]
-    if conf.transport != "knet" and running and not any(pair.ends for pair in found):
+    if conf.transport != "knet" and running and not any(pair.ends for pair in pairs):
         headline = NOT_KNET.format(nodes=", ".join(running), transport=conf.transport)
         level = worst_severity(finding.level for finding in wrong)
-        return lead_with_cause(Report(level, headline, findings=wrong, data=_data(found, conf, facts)))
-    level = _level(found, wrong)
-    odd = found if len(found) <= MAX_ROWS else problem_pairs(found, facts)
+        return lead_with_cause(Report(level, headline, findings=wrong, data=_data(pairs, conf, facts)))
+    level = _level(pairs, wrong)
+    odd = pairs if len(pairs) <= MAX_ROWS else problem_pairs(pairs, facts)
     listed = odd[:MAX_ROWS]
     result = Report(
         level=level,
-        headline=_headline(found, level, conf),
-        pairs=(*_priorities(conf), *_omitted_counts(found, odd)),
+        headline=_headline(pairs, level, conf),
+        pairs=(*_priorities(conf), *_omitted_counts(pairs, odd)),
         findings=wrong,
         tables=(_table(listed),) if listed else (),
         next=(
@@ -45,9 +45,9 @@ def report(_args: NoArgs, facts: LinkFacts, _after: LinkFacts) -> Report:
             suggest("corosync show"),
             suggest("status"),
         ),
-        data=_data(found, conf, facts),
+        data=_data(pairs, conf, facts),
     )
-    names_cause = level is Severity.UNKNOWN or any(pair.connected is False for pair in found)
+    names_cause = level is Severity.UNKNOWN or any(pair.connected is False for pair in pairs)
     return result if names_cause else lead_with_cause(result)
 
 
@@ -67,24 +67,24 @@ def _report_unknown(facts: LinkFacts) -> Report:
     )
 
 
-def _level(found: tuple[LinkPair, ...], wrong: tuple[Finding, ...]) -> Severity:
-    if found and all(pair.connected is None for pair in found):
+def _level(pairs: tuple[LinkPair, ...], wrong: tuple[Finding, ...]) -> Severity:
+    if pairs and all(pair.connected is None for pair in pairs):
         return Severity.UNKNOWN
     return worst_severity(finding.level for finding in wrong)
 
 
-def _headline(found: tuple[LinkPair, ...], level: Severity, conf: CorosyncConf) -> Text:
-    if not found:
+def _headline(pairs: tuple[LinkPair, ...], level: Severity, conf: CorosyncConf) -> Text:
+    if not pairs:
         return SINGLE_NODE
     if level is Severity.UNKNOWN:
         return UNKNOWN_STATE
-    down = sum(pair.connected is False for pair in found)
+    down = sum(pair.connected is False for pair in pairs)
     if down:
-        return SOME_DOWN.format(down=down, all=len(found))
-    unseen = sum(pair.connected is None for pair in found)
+        return SOME_DOWN.format(down=down, all=len(pairs))
+    unseen = sum(pair.connected is None for pair in pairs)
     if unseen:
-        return SOME_UNKNOWN.format(unseen=unseen, all=len(found))
-    return ALL_UP.format(links=len(conf.links), all=len(found))
+        return SOME_UNKNOWN.format(unseen=unseen, all=len(pairs))
+    return ALL_UP.format(links=len(conf.links), all=len(pairs))
 
 
 def _priorities(conf: CorosyncConf) -> Iterator[tuple[Text, Cell]]:
@@ -92,18 +92,18 @@ def _priorities(conf: CorosyncConf) -> Iterator[tuple[Text, Cell]]:
         yield LINK_N.format(link=link), PRIORITY.format(priority=conf.priorities[link])
 
 
-def _omitted_counts(found: tuple[LinkPair, ...], odd: tuple[LinkPair, ...]) -> Iterator[tuple[Text, Cell]]:
+def _omitted_counts(pairs: tuple[LinkPair, ...], odd: tuple[LinkPair, ...]) -> Iterator[tuple[Text, Cell]]:
     """Count the connections left out of the table, by reason."""
     more = len(odd[MAX_ROWS:])
-    normal = sum(bool(pair.connected) for pair in found) - sum(bool(pair.connected) for pair in odd)
-    rest = len(found) - len(odd) - normal
+    normal = sum(bool(pair.connected) for pair in pairs) - sum(bool(pair.connected) for pair in odd)
+    rest = len(pairs) - len(odd) - normal
     for count, text in ((more, MORE_UNHEALTHY), (normal, HEALTHY), (rest, UNREACHABLE)):
         if count:
             yield NOT_LISTED, text.format(count=count)
 
 
-def _table(found: tuple[LinkPair, ...]) -> Table:
-    return Table((LINK, PAIR, STATE, SINCE, LATENCY, MTU, DOWNS), tuple(_row(pair) for pair in found))
+def _table(pairs: tuple[LinkPair, ...]) -> Table:
+    return Table((LINK, PAIR, STATE, SINCE, LATENCY, MTU, DOWNS), tuple(_row(pair) for pair in pairs))
 
 
 def _row(pair: LinkPair) -> tuple[Cell, ...]:
@@ -129,10 +129,10 @@ def _time_cell(at_us: int | None) -> Cell:
     return UNLOGGED if at_us is None else format_timestamp(at_us)
 
 
-def _data(found: tuple[LinkPair, ...], conf: CorosyncConf, facts: LinkFacts) -> dict[str, Json]:
+def _data(pairs: tuple[LinkPair, ...], conf: CorosyncConf, facts: LinkFacts) -> dict[str, Json]:
     return {
         "links": [{"link": link, "priority": conf.priorities[link]} for link in conf.links],
-        "pairs": [_pair_data(pair) for pair in found],
+        "pairs": [_pair_data(pair) for pair in pairs],
         "stopped": list(stopped_nodes(facts)),
         "silent": {node: reason.render("en") for node, reason in facts.stats.errors.items()},
     }

@@ -50,7 +50,7 @@ def check(args: Args, facts: Facts) -> list[Finding]:
     if bad := checks.check_prerequisites(args, facts):
         return bad
     room = MigrationForecast(args.node, facts)
-    found = [
+    findings = [
         *checks.check_ha_ready(args, facts),
         *facts.offerable(_check_node(args, facts)),
         *_check_targets(args, room),
@@ -58,10 +58,10 @@ def check(args: Args, facts: Facts) -> list[Finding]:
         *facts.views.fitness.check_ha_targets({sid: room.allowed_targets(sid) for sid in room.leaving}),
         *protected.check_migration(facts.protected, room.leaving),
     ]
-    if any(finding.blocks for finding in found):  # the impact is then irrelevant
-        return found
-    found += (*checks.manager_notes(facts), *impact.describe_impact(room), *impact.check_ceph(room))
-    return overrides.with_offer(found, "maintenance enter", args)
+    if any(finding.blocks for finding in findings):  # the impact is then irrelevant
+        return findings
+    findings += (*checks.manager_notes(facts), *impact.describe_impact(room), *impact.check_ceph(room))
+    return overrides.with_offer(findings, "maintenance enter", args)
 
 
 @dataclass(frozen=True)
@@ -82,9 +82,9 @@ def followup_with_health(args: Args, facts: EnterFacts) -> FollowupReads:
 
 def check_with_health(args: Args, facts: EnterFacts) -> list[Finding]:
     """Add the health findings on the guests that move, their storages and the nodes that may receive them."""
-    found = check(args, facts)
+    findings = check(args, facts)
     if checks.check_prerequisites(args, facts):
-        return found
+        return findings
     room = MigrationForecast(args.node, facts)
     needs = changes.Dependencies(
         args.node,
@@ -92,7 +92,7 @@ def check_with_health(args: Args, facts: EnterFacts) -> list[Finding]:
         storages=tuple(sorted({storage for guest in room.guests for storage in guest.storages})),
         targets=_allowed_targets(room),
     )
-    return [*found, *changes.check_dependencies(facts.dependencies, needs, said=found)]
+    return [*findings, *changes.check_dependencies(facts.dependencies, needs, said=findings)]
 
 
 def _allowed_targets(room: MigrationForecast) -> tuple[NodeName, ...]:
@@ -170,13 +170,13 @@ def remind(args: Args, facts: Facts) -> Report | None:
     if args.node not in facts.views.ids or not facts.is_requested(args.node):
         return None
     away = [sid for sid in facts.returning_services(args.node) if facts.node_of(sid) != args.node]
-    found = [Finding(Severity.WARNING, DISPLACED.format(services=format_list(away), node=args.node))] if away else []
+    warnings = [Finding(Severity.WARNING, DISPLACED.format(services=format_list(away), node=args.node))] if away else []
     master = facts.master_problem
     end = master or Finding(Severity.NOTE, END_MAINTENANCE, command=messages.leave_command(args.node))
     return Report(
         Severity.WARNING,
         STILL_IN_MAINTENANCE.format(node=args.node, cluster=facts.views.name),
-        findings=(*found, end),
+        findings=(*warnings, end),
         next=(messages.STATUS,)
         if master
         else (messages.slash_command(messages.leave_command(args.node)), messages.STATUS),
@@ -247,22 +247,22 @@ def failure_report(args: Args, before: Facts, after: Facts) -> Report:
         text = ENTERED_WITH_GUESTS_DOWN
     moved = (sid for sid in after.approved_services("services") if after.node_of(sid) != args.node)
     causes = after.explain_moves((*before.movable_services(args.node), *moved))
-    found = (*causes, *_moved_findings(args, before, after), *_remaining_findings(args, after))
+    findings = (*causes, *_moved_findings(args, before, after), *_remaining_findings(args, after))
     if after.is_requested(args.node) or after.is_in_maintenance(args.node):
-        found = (
+        findings = (
             Finding(
                 Severity.NOTE, HA_CONTINUES.format(node=args.node), BACK_OUT, command=messages.leave_command(args.node)
             ),
-            *found,
+            *findings,
         )
     elif level is Severity.BAD:
-        found = (
+        findings = (
             Finding(
                 Severity.NOTE, ENTER_NOT_REQUESTED.format(node=args.node), command=messages.enter_command(args.node)
             ),
-            *found,
+            *findings,
         )
-    return build_report(args, after, Severity.WARNING if level is Severity.GOOD else level, text, found)
+    return build_report(args, after, Severity.WARNING if level is Severity.GOOD else level, text, findings)
 
 
 OFFLINE = Text(

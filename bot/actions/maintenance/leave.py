@@ -19,16 +19,16 @@ from bot.core.i18n import Text
 def check(args: Args, facts: Facts) -> list[Finding]:
     if bad := checks.check_prerequisites(args, facts):
         return bad
-    found = [
+    findings = [
         *checks.check_ha_ready(args, facts),
         *_check_requested(args, facts),
         *_check_fitness(args, facts),
         *protected.check_migration(facts.protected, arriving_services(args.node, facts)),
     ]
-    if any(finding.blocks for finding in found):
-        return found
+    if any(finding.blocks for finding in findings):
+        return findings
     return overrides.with_offer(
-        [*found, *checks.manager_notes(facts), *_impact(args, facts)], "maintenance leave", args
+        [*findings, *checks.manager_notes(facts), *_impact(args, facts)], "maintenance leave", args
     )
 
 
@@ -98,15 +98,15 @@ def describe_undo(args: Args, _facts: Facts) -> Text:
 def failure_report(args: Args, before: Facts, after: Facts) -> Report:
     """Report the state after a failed step, and offer a retry if HA did not get the request."""
     level, text = _leave_outcome(args, before, after)
-    found = (*after.explain_moves(after.approved_services("back")), *_failback_findings(args, before, after))
+    findings = (*after.explain_moves(after.approved_services("back")), *_failback_findings(args, before, after))
     if level is Severity.BAD:
-        found = (
+        findings = (
             Finding(
                 Severity.NOTE, LEAVE_NOT_REQUESTED.format(node=args.node), command=messages.leave_command(args.node)
             ),
-            *found,
+            *findings,
         )
-    return build_report(args, after, Severity.WARNING if level is Severity.GOOD else level, text, found)
+    return build_report(args, after, Severity.WARNING if level is Severity.GOOD else level, text, findings)
 
 
 def report(args: Args, before: Facts, after: Facts) -> Report:

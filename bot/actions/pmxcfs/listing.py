@@ -29,18 +29,18 @@ def nodes_to_query(args: Args) -> tuple[NodeName, ...] | None:
 
 def report(args: Args, facts: Facts, _after: Facts) -> Report:
     unknown = tuple(no_answer_finding(node, why) for node, why in facts.archives.errors.items())
-    found = {node: own.archives for node, own in facts.archives.by_node.items()}
-    if not found:
+    archives = {node: listing.archives for node, listing in facts.archives.by_node.items()}
+    if not archives:
         return Report(Severity.UNKNOWN, UNREADABLE, findings=unknown)
-    count = sum(map(len, found.values()))
+    count = sum(map(len, archives.values()))
     result = Report(
         Severity.WARNING if unknown else Severity.GOOD if count else Severity.NOTE,
-        (LISTED.format(n=count) if count else NONE.format(nodes=", ".join(found))).format(directory=DIRECTORY),
+        (LISTED.format(n=count) if count else NONE.format(nodes=", ".join(archives))).format(directory=DIRECTORY),
         findings=unknown,
-        tables=archive_tables(found),
+        tables=archive_tables(archives),
         code=(RESTORE,) if count else (),
         next=(suggest("pmxcfs backup" + (f" --node {args.node}" if args.node else "")),),
-        data=archive_data(found),
+        data=archive_data(archives),
     )
     return lead_with_cause(result)
 

@@ -63,7 +63,9 @@ def _followup_reads(_args: _Args, facts: _Facts) -> FollowupReads:
 def _record(facts: Facts) -> Outage:
     """Add the present state to what an unfinished outage has recorded, so that a second attempt forgets nothing."""
     earlier, nodes, ha = Outage.of(facts.outage) or Outage(), facts.responding, facts.ha_state
-    remote = {id_: one for id_, one in facts.storages.by_node[nodes[0]].by_id.items() if _is_remote(one, facts)}
+    remote = {
+        id_: storage for id_, storage in facts.storages.by_node[nodes[0]].by_id.items() if _is_remote(storage, facts)
+    }
     recorded = {guest.id: guest for guest in earlier.guests}
     guests = {id_: guest for id_, guest in recorded.items() if guest.node not in nodes} | {
         id_: _describe(guest, remote, facts)
@@ -89,7 +91,7 @@ def _record(facts: Facts) -> Outage:
         noout=earlier.noout or (bool(with_ceph) and facts.is_quorate and not facts.has_noout),
         ceph_node=earlier.ceph_node if earlier.ceph_node in with_ceph or not with_ceph else with_ceph[0],
         ceph_nodes=tuple(sorted({*earlier.ceph_nodes, *with_ceph})),
-        ceph_storages=tuple(sorted(id_ for id_, one in defined.items() if _is_own_ceph(one, facts))),
+        ceph_storages=tuple(sorted(id_ for id_, storage in defined.items() if _is_own_ceph(storage, facts))),
         stops_in_background=True,
     )
 
@@ -121,8 +123,8 @@ def _describe(guest: Resource, remote: dict[str, Storage], facts: Facts) -> Stop
 def _check(args: _Args, facts: _Facts) -> list[Finding]:
     if args.minutes is not None and args.minutes > MAX_MINUTES:
         return [blocker(BAD_MINUTES.format(most=MAX_MINUTES))]
-    found = [*check_nodes(facts)] or [*check_workloads(_record(facts), facts, facts.bmc)]
-    return [finding for finding in found if finding.blocks] or found
+    findings = [*check_nodes(facts)] or [*check_workloads(_record(facts), facts, facts.bmc)]
+    return [finding for finding in findings if finding.blocks] or findings
 
 
 def _preconditions(_args: _Args, facts: _Facts) -> dict[str, Json]:
@@ -171,24 +173,24 @@ def _report_silence(facts: _Facts, level: Severity, data: dict[str, Json]) -> Re
     states = {node: gates.verdict_of(node, facts, facts.bmc).state for node in (*_approved(facts).boot_ids, *left_out)}
     off = [node for node, state in states.items() if state is NodeState.OFF]
     unknown = [node for node, state in states.items() if state is NodeState.UNKNOWN]
-    found = [Finding(Severity.NOTE, confirmation.describe_error(node, facts.bmc)) for node in facts.bmc.errors]
+    findings = [Finding(Severity.NOTE, confirmation.describe_error(node, facts.bmc)) for node in facts.bmc.errors]
     if len(unknown) == len(states):
-        found.insert(0, Finding(Severity.NOTE, _NO_PROOF))
+        findings.insert(0, Finding(Severity.NOTE, _NO_PROOF))
     elif unknown:
-        found.insert(0, Finding(Severity.NOTE, _NO_PROOF_FOR.format(nodes=format_list([*unknown]))))
+        findings.insert(0, Finding(Severity.NOTE, _NO_PROOF_FOR.format(nodes=format_list([*unknown]))))
     is_all_off = bool(off) and len(off) == len(states)
     if off and not is_all_off:
-        found.append(Finding(Severity.NOTE, _SOME_OFF.format(nodes=format_list([*off]))))
+        findings.append(Finding(Severity.NOTE, _SOME_OFF.format(nodes=format_list([*off]))))
     data = {**data, **confirmation.power_data(states, facts.bmc)}
     if on := [node for node in states if node not in {*off, *unknown}]:
         headline = _STILL_POWERED.format(nodes=format_list([*on]))
         if untouched := [node for node in on if node in left_out]:
-            found.insert(0, Finding(Severity.WARNING, _NOT_SHUT_DOWN.format(nodes=format_list([*untouched]))))
+            findings.insert(0, Finding(Severity.WARNING, _NOT_SHUT_DOWN.format(nodes=format_list([*untouched]))))
         return Report(
-            Severity.BAD, headline, findings=tuple(found), next=(_CHECK_CONSOLES, _bring_back(facts)), data=data
+            Severity.BAD, headline, findings=tuple(findings), next=(_CHECK_CONSOLES, _bring_back(facts)), data=data
         )
     headline = _ALL_OFF if is_all_off else _SILENT
-    return Report(level, headline, findings=tuple(found), next=(_bring_back(facts),), data=data)
+    return Report(level, headline, findings=tuple(findings), next=(_bring_back(facts),), data=data)
 
 
 def _result(args: _Args, before: _Facts, after: _Facts) -> Report:

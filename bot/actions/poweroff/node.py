@@ -37,10 +37,10 @@ def _run(args: Args, facts: Facts) -> NodeRun:
 
 def _check(args: Args, facts: Facts) -> list[Finding]:
     run = _run(args, facts)
-    found = run.check()
-    if any(finding.blocks for finding in found):
-        return found
-    return [*_warn_of_absence(run), *(finding for finding in found if finding.code != SHUT_DOWN.code)]
+    findings = run.check()
+    if any(finding.blocks for finding in findings):
+        return findings
+    return [*_warn_of_absence(run), *(finding for finding in findings if finding.code != SHUT_DOWN.code)]
 
 
 def _warn_of_absence(run: NodeRun) -> Iterator[Finding]:
@@ -67,17 +67,17 @@ def _result(args: Args, before: _Facts, after: _Facts) -> Report:
         headline = _BOOTED if left.has_rebooted else _STILL_PRESENT
         return replace(_failure(args, before, after, 0), headline=headline.format(node=node), data=data)
     members = after.approved.get("ring")
-    found = [*_check_remaining_nodes(left)] if isinstance(members, list) and len(members) > 1 else []
+    findings = [*_check_remaining_nodes(left)] if isinstance(members, list) and len(members) > 1 else []
     if verdict.is_on_but_silent:
         advice = (_CHECK_CONSOLE.format(node=node), _RETURN_IF_BACK.format(node=node))
-        return Report(Severity.BAD, _STILL_ON.format(node=node), findings=tuple(found), next=advice, data=data)
-    levels = {finding.level for finding in found}
+        return Report(Severity.BAD, _STILL_ON.format(node=node), findings=tuple(findings), next=advice, data=data)
+    levels = {finding.level for finding in findings}
     if node in after.bmc.errors:
-        found.insert(0, Finding(Severity.NOTE, confirmation.describe_error(node, after.bmc)))
+        findings.insert(0, Finding(Severity.NOTE, confirmation.describe_error(node, after.bmc)))
     return Report(
         next((level for level in (Severity.BAD, Severity.UNKNOWN, Severity.WARNING) if level in levels), Severity.GOOD),
         (_IS_OFF if verdict.is_off else _SILENT).format(node=node),
-        findings=tuple(found),
+        findings=tuple(findings),
         next=tuple(
             text.format(node=node) for text in ((_RETURN,) if verdict.is_off else (_NO_PROOF, report.RETURN_ONCE_ON))
         ),

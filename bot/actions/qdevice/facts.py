@@ -170,15 +170,15 @@ class QdeviceState:
 
     def is_qnetd_address(self, address: str) -> bool:
         """Return whether the qnetd host has this IP address. A hostname, which corosync.conf allows, never matches."""
-        own = self.facts.outside.by_node.get(self.qnetd_host) if self.qnetd_host else None
-        return own is not None and is_ip(address) and own.has(address)
+        addresses = self.facts.outside.by_node.get(self.qnetd_host) if self.qnetd_host else None
+        return addresses is not None and is_ip(address) and addresses.has(address)
 
     @cached_property
     def ssh_addresses(self) -> dict[str, NodeName]:
         """The addresses that the nodes use to log in to each other, as listed by pmxcfs."""
         lists = self.facts.members.by_node.values()
-        found = {at.address: node for each in lists for node, at in each.nodes.items() if at.address}
-        return {address: node for address, node in sorted(found.items()) if node in self.nodes}
+        node_by_address = {at.address: node for each in lists for node, at in each.nodes.items() if at.address}
+        return {address: node for address, node in sorted(node_by_address.items()) if node in self.nodes}
 
     def owner_of(self, address: str) -> NodeName | None:
         """Return the node that has this address according to its interfaces, corosync.conf or pmxcfs."""
@@ -224,12 +224,12 @@ class QdeviceState:
         """Predict the votes with a working QDevice that has `worth` votes; 0 means no QDevice."""
         listed = self.conf.nodes if self.conf else {}
         expected = sum(node.votes for node in listed.values()) + worth
-        own = [member.votes for member in self.view.members]
-        needed, present = votes_needed(expected), sum(own) + worth
+        member_votes = [member.votes for member in self.view.members]
+        needed, present = votes_needed(expected), sum(member_votes) + worth
         return Votes(
             present,
             expected,
             needed,
             present >= needed,
-            count_tolerated_failures((*own, *([worth] if worth else [])), needed),
+            count_tolerated_failures((*member_votes, *([worth] if worth else [])), needed),
         )

@@ -100,8 +100,8 @@ def can_log_in(standing: QdeviceState, address: str) -> bool:
 
 def has_temporary_login(standing: QdeviceState) -> bool | None:
     """Return whether the qnetd host has a temporary key for the executor, or None if unknown."""
-    found = standing.facts.brief.by_node.get(standing.qnetd_host) if standing.qnetd_host else None
-    return key_comment(standing.executor) in found.comments if found else None
+    logins = standing.facts.brief.by_node.get(standing.qnetd_host) if standing.qnetd_host else None
+    return key_comment(standing.executor) in logins.comments if logins else None
 
 
 def needs_qnetd_start(standing: QdeviceState) -> bool:

@@ -29,10 +29,10 @@ def require_qnetd_host(standing: QdeviceState) -> NodeName:
 
 def address_guard(address: str) -> str:
     """Return a guard line that requires the host to have this address."""
-    own = quote(address)
+    quoted = quote(address)
     return precondition(
         HAS_ADDRESS.format(address=address),
-        f"ip -o addr | tr ' /' '\\n\\n' | grep -qxF {own} || {{ echo 'not the host of' {own} >&2; exit 1; }}",
+        f"ip -o addr | tr ' /' '\\n\\n' | grep -qxF {quoted} || {{ echo 'not the host of' {quoted} >&2; exit 1; }}",
     )
 
 

@@ -67,12 +67,12 @@ def server_steps(standing: QdeviceState) -> tuple[Step, ...]:
 
 
 def _server_guards(standing: QdeviceState) -> tuple[str, ...]:
-    own = quote(f"cluster-{_escape_glob(standing.views.name)}.crt")
+    own_certificate = quote(f"cluster-{_escape_glob(standing.views.name)}.crt")
     there = (qnetd_host.address_guard(standing.device.host),) if standing.device else ()
     return (
         *there,
         precondition(QNETD_IDLE, _NO_CLIENTS),
-        precondition(QNETD_UNSHARED, _NO_OTHER_CERTIFICATES.replace("@OWN@", own)),
+        precondition(QNETD_UNSHARED, _NO_OTHER_CERTIFICATES.replace("@OWN@", own_certificate)),
     )
 
 
@@ -105,13 +105,13 @@ def check_server(standing: QdeviceState) -> Iterator[Finding]:
 
 def _check_other_clusters(standing: QdeviceState, host: NodeName) -> Iterator[Finding]:
     """Find other users of qnetd by name. If this cluster has no QDevice, any client is another cluster."""
-    own, facts = standing.views.name, standing.facts
+    own_cluster, facts = standing.views.name, standing.facts
     qnetd, known = facts.qnetd.by_node.get(host), facts.certificates.by_node.get(host)
-    connected = [name for name in qnetd.clusters if name != own or not standing.device] if qnetd else []
-    signed = [name for name in known.clusters if name != own] if known else []
+    connected = [name for name in qnetd.clusters if name != own_cluster or not standing.device] if qnetd else []
+    signed = [name for name in known.clusters if name != own_cluster] if known else []
     if connected:
-        found = OTHERS_CONNECTED.format(host=host, clusters=", ".join(connected))
-        yield blocker(found, messages.WITHOUT_SERVER)
+        text = OTHERS_CONNECTED.format(host=host, clusters=", ".join(connected))
+        yield blocker(text, messages.WITHOUT_SERVER)
     if signed:
         yield blocker(
             OTHERS_SIGNED.format(host=host, clusters=", ".join(signed)), messages.DROP_SIGNED.format(host=host)
@@ -263,18 +263,18 @@ def report(args: RemoveArgs, before: Facts, after: Facts) -> Report:
     now = QdeviceState(after)
     if not now.ring or now.views.file is None:
         return Report(Severity.UNKNOWN, STATE_UNKNOWN, next=(suggest("status"),), data={"removed": None})
-    found = (*_leftover_findings(now), *_unanswered_findings(now))
+    findings = (*_leftover_findings(now), *_unanswered_findings(now))
     there = tuple(server_findings(now)) if args.server else ()
-    is_complete = not found and (not args.server or is_qnetd_removed(now))
+    is_complete = not findings and (not args.server or is_qnetd_removed(now))
     level = Severity.BAD if now.device else Severity.GOOD if is_complete else Severity.WARNING
-    text = STILL_CONFIGURED if now.device else REMOVED_WITH_LEFTOVERS if found else REMOVED
+    text = STILL_CONFIGURED if now.device else REMOVED_WITH_LEFTOVERS if findings else REMOVED
     stays = () if now.device else tuple(_qnetd_host_note(QdeviceState(before)))
     return Report(
         level,
         _headline(text, now),
-        findings=(*found, *there, *stays),
+        findings=(*findings, *there, *stays),
         next=(suggest("status"),),
-        data=_data(now, done=not found),
+        data=_data(now, done=not findings),
     )
 
 
@@ -283,19 +283,19 @@ def failure_report(args: RemoveArgs, _before: Facts, after: Facts, number: int) 
     now = QdeviceState(after)
     if not now.ring or now.views.file is None:
         return Report(Severity.UNKNOWN, STATE_UNKNOWN, next=(suggest("status"),), data={"removed": None})
-    found = (*_leftover_findings(now), *_unanswered_findings(now))
-    level = Severity.BAD if now.device or found else Severity.WARNING
-    text = STILL_CONFIGURED if now.device else PARTLY_REMOVED if found else REMOVED
+    findings = (*_leftover_findings(now), *_unanswered_findings(now))
+    level = Severity.BAD if now.device or findings else Severity.WARNING
+    text = STILL_CONFIGURED if now.device else PARTLY_REMOVED if findings else REMOVED
     retry = f"qdevice remove{' --server' if args.server else ''}"
     there = tuple(server_findings(now)) if args.server else ()
-    is_left = now.device or found or (args.server and not is_qnetd_removed(now))
+    is_left = now.device or findings or (args.server and not is_qnetd_removed(now))
     commands = ("qdevice status", retry) if is_left else ("status",)
     return Report(
         level,
         _headline(text, now),
-        findings=(*found, *there, Finding(Severity.NOTE, LOCK)),
+        findings=(*findings, *there, Finding(Severity.NOTE, LOCK)),
         next=tuple(suggest(each) for each in commands),
-        data={**_data(now, done=not found), "step": number + 1},
+        data={**_data(now, done=not findings), "step": number + 1},
     )
 
 
@@ -316,8 +316,8 @@ def _leftover_findings(now: QdeviceState) -> Iterator[Finding]:
             text = _DAEMON_FAILED.format(node=node)
             yield Finding(Severity.WARNING, text, _RESET_FAILED.format(node=node), command="qdevice remove")
     for node, view in now.ring.items():
-        own = now.facts.conf.by_node.get(node)
-        nodes = sum(each.votes for each in own.nodes.values()) if own else None
+        conf = now.facts.conf.by_node.get(node)
+        nodes = sum(each.votes for each in conf.nodes.values()) if conf else None
         if now.device is None and ((view.qdevice and view.qdevice.cast) or (nodes and view.expected > nodes)):
             yield Finding(Severity.WARNING, VOTES_STILL_EXPECTED.format(node=node, expected=view.expected))
 

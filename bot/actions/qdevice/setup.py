@@ -84,16 +84,16 @@ def _check_node_count(args: SetupArgs, standing: QdeviceState) -> Iterator[Findi
 
 
 def _check_address(args: SetupArgs, standing: QdeviceState) -> Iterator[Finding]:
-    address, network, own = args.address, args.network, standing.facts.addresses
+    address, network, address_fact = args.address, args.network, standing.facts.addresses
     owner = standing.owner_of(address)
     if owner is not None:
         yield blocker(ADDRESS_IN_CLUSTER.format(address=address, node=owner), messages.MOVE_OUT)
-    yield from common.require_fact(standing, own, messages.FACT_ADDRESSES)
+    yield from common.require_fact(standing, address_fact, messages.FACT_ADDRESSES)
     if network is None:
         return
     if not network.contains(address):
         yield blocker(OUTSIDE_NETWORK.format(address=address, network=network), messages.OTHER_NETWORK)
-    for node, addresses in own.by_node.items():
+    for node, addresses in address_fact.by_node.items():
         if node in standing.nodes and addresses.address_in(network.network) is None:
             yield blocker(NOT_IN_NETWORK.format(node=node, network=network), messages.OTHER_NETWORK)
 
@@ -106,22 +106,22 @@ def _check_packages(args: SetupArgs, standing: QdeviceState) -> Iterator[Finding
             )
 
 
-def _suggest_prepare(args: SetupArgs, standing: QdeviceState, found: Finding) -> Finding:
+def _suggest_prepare(args: SetupArgs, standing: QdeviceState, finding: Finding) -> Finding:
     """Mention `--prepare` in the fix, and offer a button if the bot has a login on the qnetd host."""
     if args.prepare:
-        return found
+        return finding
     enroll = messages.OR_ENROLL.format(command=init_command(args.address, qdevice=True))
-    fix = (messages.OR_PREPARE if standing.qnetd_host else enroll).format(fix=found.fix)
+    fix = (messages.OR_PREPARE if standing.qnetd_host else enroll).format(fix=finding.fix)
     return replace(
-        found, fix=fix, command=args.command_line(prepare=True) if standing.is_qnetd_address(args.address) else ""
+        finding, fix=fix, command=args.command_line(prepare=True) if standing.is_qnetd_address(args.address) else ""
     )
 
 
 def _check_port(args: SetupArgs, standing: QdeviceState) -> Iterator[Finding]:
     paths = standing.facts.paths
     yield from common.require_fact(standing, paths, messages.FACT_REACHABILITY)
-    for node, found in paths.by_node.items():
-        port_state = found.port_state(args.address, QNETD_PORT)
+    for node, node_paths in paths.by_node.items():
+        port_state = node_paths.port_state(args.address, QNETD_PORT)
         if port_state in {None, PortState.OPEN} or (
             args.prepare and port_state is PortState.REFUSED and prepare.needs_qnetd_start(standing)
         ):
@@ -137,18 +137,18 @@ def _check_root_login(args: SetupArgs, standing: QdeviceState) -> Iterator[Findi
     """Require a non-interactive login to the qnetd host with the executor's RSA key."""
     executor, facts = standing.executor, standing.facts
     values = {"executor": executor, "address": args.address}
-    own, trust = facts.own_key.by_node.get(executor), facts.trust.by_node.get(executor)
+    own_key, trust = facts.own_key.by_node.get(executor), facts.trust.by_node.get(executor)
     yield from common.require_fact(standing, facts.own_key, messages.FACT_KEY)
-    if own is not None and own.key is None:
+    if own_key is not None and own_key.key is None:
         yield blocker(NO_ROOT_KEY.format(node=executor), messages.MAKE_KEY.format(node=executor))
         return
     tried = trust.tried.get(args.address) if trust else None
     if tried is None or tried.way is LoginStatus.OPEN or (args.prepare and tried.way is not LoginStatus.OTHER):
         return
-    found = blocker(
+    refusal = blocker(
         _LOGIN_REFUSALS[tried.way].format(said=tried.said or "?", **values), messages.COPY_KEY.format(**values)
     )
-    yield found if tried.way is LoginStatus.OTHER else _suggest_prepare(args, standing, found)
+    yield refusal if tried.way is LoginStatus.OTHER else _suggest_prepare(args, standing, refusal)
 
 
 def _check_cluster_name(args: SetupArgs, standing: QdeviceState) -> Iterator[Finding]:
@@ -286,8 +286,8 @@ def _remaining_logins(args: SetupArgs, before: Facts, now: QdeviceState) -> Iter
     if not args.prepare or not prepare.needs_login(QdeviceState(before), args.address):
         yield Finding(Severity.NOTE, prepare.ROOT_LOGIN_KEPT.format(address=args.address))
     else:
-        found = prepare.login_findings(args, QdeviceState(before), now)
-        yield from (finding for finding in found if finding.code != prepare.LOGIN_REMOVED.code)
+        findings = prepare.login_findings(args, QdeviceState(before), now)
+        yield from (finding for finding in findings if finding.code != prepare.LOGIN_REMOVED.code)
 
 
 def detect_progress(now: QdeviceState) -> SetupProgress:

@@ -40,15 +40,15 @@ def report(_args: NoArgs, facts: Facts, _after: Facts) -> Report:
     device = views.file.device
     if device is None:
         return _not_configured(len(views.ids), check_views(views))
-    found = (*qdevice_checks.check_qdevice(views, facts.daemon, device, facts.logs), *check_views(views))
+    findings = (*qdevice_checks.check_qdevice(views, facts.daemon, device, facts.logs), *check_views(views))
     cast = _votes_cast(views)
     result = Report(
-        level=_level(cast, found),
+        level=_level(cast, findings),
         headline=UNKNOWN_STATE
         if cast is None
         else (WORKS if cast else NOT_VOTING).format(votes=format_device_votes(device), host=device.host),
         pairs=_summary_fields(facts, device, cast),
-        findings=found,
+        findings=findings,
         tables=(_table(facts, views),),
         next=tuple(suggest(command) for command in ("status", "expected")),
         data=_data(facts, views, device),
@@ -56,11 +56,11 @@ def report(_args: NoArgs, facts: Facts, _after: Facts) -> Report:
     return lead_with_cause(result) if cast else result
 
 
-def _not_configured(nodes: int, found: tuple[Finding, ...]) -> Report:
+def _not_configured(nodes: int, findings: tuple[Finding, ...]) -> Report:
     advice = TWO_NODES if nodes == 2 else EVEN if nodes % 2 == 0 else ODD
     note = Finding(Severity.WARNING if nodes == 2 else Severity.NOTE, advice.format(nodes=nodes))
     level = Severity.WARNING if nodes == 2 else Severity.NOTE
-    return Report(level, NOT_CONFIGURED, findings=(note, *found), data={"configured": False, "nodes": nodes})
+    return Report(level, NOT_CONFIGURED, findings=(note, *findings), data={"configured": False, "nodes": nodes})
 
 
 def _votes_cast(views: ClusterViews) -> int | None:
@@ -71,12 +71,12 @@ def _votes_cast(views: ClusterViews) -> int | None:
     return None if views.unknown_nodes and not cast else cast
 
 
-def _level(cast: int | None, found: tuple[Finding, ...]) -> Severity:
+def _level(cast: int | None, findings: tuple[Finding, ...]) -> Severity:
     if cast is None:
         return Severity.UNKNOWN
-    if any(finding.level is Severity.BAD for finding in found):
+    if any(finding.level is Severity.BAD for finding in findings):
         return Severity.BAD
-    return Severity.GOOD if cast and not any(f.level is Severity.WARNING for f in found) else Severity.WARNING
+    return Severity.GOOD if cast and not any(f.level is Severity.WARNING for f in findings) else Severity.WARNING
 
 
 def _summary_fields(facts: Facts, device: Device, cast: int | None) -> tuple[tuple[Text, Cell], ...]:

@@ -42,8 +42,8 @@ def check(args: Args, facts: Facts) -> list[Finding]:
         text = _NONE_RECOVERABLE if recovery.stranded else NOTHING_TO_DO
         return [blocker(text.format(node=args.node)), *left, *manager]
     memory = (finding for intake in recovery.intakes for finding in check_memory(intake))
-    found = [*memory, *_warn_of_second_copy(recovery), *notes.describe_moves(recovery), *left]
-    return overrides.with_offer([*found, *manager], "recover", args)
+    findings = [*memory, *_warn_of_second_copy(recovery), *notes.describe_moves(recovery), *left]
+    return overrides.with_offer([*findings, *manager], "recover", args)
 
 
 def _check_node(recovery: Recovery) -> Iterator[Finding]:
@@ -116,13 +116,15 @@ def signs_of_life(recovery: Recovery) -> list[Text]:
 def _check_cluster(recovery: Recovery) -> Iterator[Finding]:
     absence = recovery.absence
     view = absence.view
-    rivals = [node for node, own in absence.views.by_node.items() if own.quorate and node not in absence.ring]
+    rivals = [
+        node for node, peer_view in absence.views.by_node.items() if peer_view.quorate and node not in absence.ring
+    ]
     if not view.quorate:
         fix, _ = advise_from_power(recovery.facts.views) or (RESTORE_QUORUM, "")
         yield blocker(NO_QUORUM.format(votes=view.total, needed=view.needed), fix)
     elif rivals:
         yield blocker(SPLIT.format(nodes=", ".join(rivals)), command="status")
-    elif not recovery.hosts or len({own.ring for own in absence.ring.values()}) > 1:
+    elif not recovery.hosts or len({member_view.ring for member_view in absence.ring.values()}) > 1:
         yield blocker(UNSETTLED, TRY_AGAIN)
 
 

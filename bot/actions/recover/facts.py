@@ -77,6 +77,6 @@ def _needs_listings(args: Args, facts: Facts) -> bool:
     if facts.rechecked:
         return False
     config = facts.scheduler.config
-    own = (id_ for id_, guest in facts.backups.usage.guests.items() if guest.node == args.node)
+    vmids = (id_ for id_, guest in facts.backups.usage.guests.items() if guest.node == args.node)
     is_online = facts.views.online(args.node)
-    return not is_online and any(not (config.manages(f"vm:{id_}") or config.manages(f"ct:{id_}")) for id_ in own)
+    return not is_online and any(not (config.manages(f"vm:{id_}") or config.manages(f"ct:{id_}")) for id_ in vmids)

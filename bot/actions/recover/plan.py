@@ -190,8 +190,8 @@ def undo(args: Args, _facts: Facts) -> Text:
         (_UNDO_ABANDON, recovery.abandoned),
         (_UNDO_DISABLE, disables_jobs and not (has_replicas or recovery.abandoned)),
     )
-    found = [text.format(node=args.node, suffix=scripts.ABANDONED) for text, applies in parts if applies]
-    details = join_texts(found or [_UNDO_DELETE], ". ")
+    sentences = [text.format(node=args.node, suffix=scripts.ABANDONED) for text, applies in parts if applies]
+    details = join_texts(sentences or [_UNDO_DELETE], ". ")
     if args.fence and has_replicas:  # the card shows only the first line
         return join_texts((_UNDO_OVERWRITES.format(node=args.node), details), "\n")
     return details

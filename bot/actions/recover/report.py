@@ -56,7 +56,8 @@ def report(args: Args, _before: Facts, after: Facts) -> Report:
     data: dict[str, Json] = {
         "node": args.node,
         "guests": [
-            {"id": id_, "node": one.node if one else None, "outcome": outcomes[id_]} for id_, one in places.items()
+            {"id": id_, "node": guest.node if guest else None, "outcome": outcomes[id_]}
+            for id_, guest in places.items()
         ],
         "left": [guest.id for guest in recovery.guests],
     }
@@ -84,11 +85,11 @@ def _without_abandon_button(finding: Finding) -> Finding:
 def failure_report(args: Args, before: Facts, after: Facts, _step: int) -> Report:
     if args.fence and _step == 0:  # the power-off
         return _report_unfenced(Recovery(args, after))
-    found = report(args, before, after)
-    if found.level in {Severity.UNKNOWN, Severity.BAD}:
-        return found
+    result = report(args, before, after)
+    if result.level in {Severity.UNKNOWN, Severity.BAD}:
+        return result
     # Every start succeeded, so the final check failed: a guest has stopped again, or its node did not answer.
-    return replace(found, level=Severity.BAD, headline=NOT_CONFIRMED, next=(), commands=("guests",))
+    return replace(result, level=Severity.BAD, headline=NOT_CONFIRMED, next=(), commands=("guests",))
 
 
 def _report_unfenced(recovery: Recovery) -> Report:
@@ -102,16 +103,16 @@ def _report_unfenced(recovery: Recovery) -> Report:
 
 def _outcomes(recovery: Recovery) -> dict[int, str]:
     approved, model = recovery.facts.approved, recovery.facts.model
-    to_start, found = _ids(approved.get(TO_START)), {}
+    to_start, outcomes = _ids(approved.get(TO_START)), {}
     for id_ in _ids(approved.get(TARGETS)):
         guest = model.guest(id_)
         if guest is None or guest.node == recovery.node:
-            found[id_] = "not-moved"
+            outcomes[id_] = "not-moved"
         elif id_ in to_start:
-            found[id_] = "not-started" if id_ in recovery.progress.notes else "started"
+            outcomes[id_] = "not-started" if id_ in recovery.progress.notes else "started"
         else:
-            found[id_] = "moved"
-    return found | {id_: "not-moved" if model.guest(id_) else "abandoned" for id_ in _ids(approved.get(TO_ABANDON))}
+            outcomes[id_] = "moved"
+    return outcomes | {id_: "not-moved" if model.guest(id_) else "abandoned" for id_ in _ids(approved.get(TO_ABANDON))}
 
 
 def _ids(value: Json) -> list[int]:
@@ -173,11 +174,13 @@ def _describe_replication(recovery: Recovery, outcomes: Mapping[int, str]) -> It
     """Say what becomes of the node's disks when it returns."""
     node, model = recovery.node, recovery.facts.model
     moved = {id_: guest.node for id_ in outcomes if (guest := model.guest(id_)) and guest.node != node}
-    own = (job for job in model.replication.jobs if job.guest in moved and job.target_from(moved[job.guest]) == node)
+    reversed_jobs = (
+        job for job in model.replication.jobs if job.guest in moved and job.target_from(moved[job.guest]) == node
+    )
     by_ha = (job for job in recovery.overwriting_jobs if job.guest not in outcomes)
     if recovery.absence.is_listed:
         best = recovery.absence.views.best
-        yield from warn_of_reversal(node, [*own, *by_ha], is_quorate=best is not None and best.quorate)
+        yield from warn_of_reversal(node, [*reversed_jobs, *by_ha], is_quorate=best is not None and best.quorate)
     if jobs := format_job_ids(job for job in _jobs_to_stop(recovery) if not job.is_enabled):
         yield Finding(Severity.NOTE, _DISABLED.format(jobs=jobs), notes.KEEP_DISABLED.format(node=node))
     if "abandoned" in outcomes.values():
@@ -195,10 +198,10 @@ def _failed_starts(recovery: Recovery) -> list[Finding]:
 
 def _describe_return(recovery: Recovery) -> list[Finding]:
     node = recovery.node
-    found = [Finding(Severity.BAD, IS_BACK.format(node=node), CHECK_UPTIME.format(node=node), command="nodes")]
+    findings = [Finding(Severity.BAD, IS_BACK.format(node=node), CHECK_UPTIME.format(node=node), command="nodes")]
     if recovery.guests:
-        found.append(Finding(Severity.NOTE, STILL_THERE.format(node=node, guests=format_guests(recovery.guests))))
-    return [*found, *notes.describe_unstarted(recovery)]
+        findings.append(Finding(Severity.NOTE, STILL_THERE.format(node=node, guests=format_guests(recovery.guests))))
+    return [*findings, *notes.describe_unstarted(recovery)]
 
 
 def _next_steps(recovery: Recovery, *, is_done: bool) -> tuple[tuple[Text, ...], tuple[str, ...]]:

@@ -91,10 +91,10 @@ class CephRemoval:
         """The copies that each pool keeps, by ID. Without a manager, these are the fewest that the maps guarantee."""
         if self.remains is None:
             return {}
-        osd_map, own = self.remains.osd_map, self.remains.osds.keys()
+        osd_map, own_osds = self.remains.osd_map, self.remains.osds.keys()
         if self.groups:
-            return count_copies(osd_map, self.groups, own)
-        return estimate_copies(osd_map, self.remains.crush, osd_map.down.union(own))
+            return count_copies(osd_map, self.groups, own_osds)
+        return estimate_copies(osd_map, self.remains.crush, osd_map.down.union(own_osds))
 
     @property
     def required_copies(self) -> dict[str, int]:
@@ -106,10 +106,10 @@ class CephRemoval:
     @property
     def unsafe_states(self) -> Counter[str]:
         """The number of placement groups in each state that forbids a purge."""
-        found: Counter[str] = Counter()
+        counts: Counter[str] = Counter()
         for states in self.groups.states.values() if self.groups else ():
-            found.update({state: count for state, count in states.items() if not _is_safe(state)})
-        return found
+            counts.update({state: count for state, count in states.items() if not _is_safe(state)})
+        return counts
 
     @property
     def has_outdated_states(self) -> bool:

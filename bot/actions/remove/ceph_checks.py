@@ -50,8 +50,8 @@ def describe_leftovers(args: Args, removal: Removal) -> Iterator[Finding]:
 def _check_daemons(args: Args, ceph: CephRemoval) -> Iterator[Finding]:
     removal = ceph.removal
     node, listed = removal.node, removal.facts.ceph
-    answers = [one for member, one in listed.by_node.items() if member in removal.ring and one.by_node]
-    if daemons := sorted({name for one in answers for name in one.on(node)}):
+    answers = [answer for member, answer in listed.by_node.items() if member in removal.ring and answer.by_node]
+    if daemons := sorted({name for answer in answers for name in answer.on(node)}):
         text, command = refusals.CEPH.format(node=node, daemons=", ".join(daemons)), command_with_ceph(args)
         if ceph.is_absent:
             yield blocker(text, _EXTERNAL.format(node=node))

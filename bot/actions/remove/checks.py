@@ -19,17 +19,17 @@ def check(args: Args, facts: Facts) -> list[Finding]:
 
 
 def _check_cleanup(removal: Removal, args: Args) -> list[Finding]:
-    found = cleanup.check(removal)
-    if any(each.blocks and each.code != cleanup.NOTHING_TO_DO.code for each in found):
-        return found
+    findings = cleanup.check(removal)
+    if any(each.blocks and each.code != cleanup.NOTHING_TO_DO.code for each in findings):
+        return findings
     in_ceph = ceph_checks.check(args, removal)
     if CephRemoval(removal).names or any(each.blocks for each in in_ceph):
-        notes = [each for each in found if not each.blocks]
-        only_ceph = [blocker(_ONLY_CEPH.format(node=args.node))] if notes != found and not args.ceph else []
-        found = [*only_ceph, *notes]
+        notes = [each for each in findings if not each.blocks]
+        only_ceph = [blocker(_ONLY_CEPH.format(node=args.node))] if notes != findings and not args.ceph else []
+        findings = [*only_ceph, *notes]
     if args.ceph and CephRemoval(removal).names:
-        found += off_proof.check_power(removal.verdict(removal.facts.views))
-    return [*found, *in_ceph]
+        findings += off_proof.check_power(removal.verdict(removal.facts.views))
+    return [*findings, *in_ceph]
 
 
 def _check_removal(removal: Removal, args: Args) -> list[Finding]:
@@ -39,14 +39,14 @@ def _check_removal(removal: Removal, args: Args) -> list[Finding]:
         return [blocker(NODES_UNKNOWN)]
     if not removal.is_listed:
         return [_no_such_node(removal)]
-    found = [
+    findings = [
         *quorum.check(removal),
         *offline.check(removal),
         *resources.check(removal, delete_jobs=args.delete_replication, with_ceph=args.ceph),
         *ceph_checks.check(args, removal),
     ]
     return [
-        *found,
+        *findings,
         *quorum.lowering_warnings(removal),
         *quorum.describe_impact(removal),
         *offline.probe_warnings(removal),
@@ -61,7 +61,7 @@ def _no_such_node(removal: Removal) -> Finding:
     if CephRemoval(removal).names:
         command = f"remove {removal.node} --cleanup --ceph"
         return blocker(text, _CLEANUP_WITH_CEPH.format(command=command), command)
-    can_clean_up = not any(found.blocks for found in cleanup.check(removal))
+    can_clean_up = not any(finding.blocks for finding in cleanup.check(removal))
     return blocker(text, CLEANUP.format(node=removal.node) if can_clean_up else None)
 
 

@@ -78,12 +78,16 @@ def find_leftovers(removal: Removal) -> NodeLeftovers:
 
 def plan(removal: Removal) -> tuple[Step, ...]:
     """Return one step per leftover. The directory comes first, so that a failed archive changes nothing."""
-    found = find_leftovers(removal)
-    return (*_directory_steps(removal, found), *_key_steps(removal, found), *_reference_steps(removal, found))
+    leftovers = find_leftovers(removal)
+    return (
+        *_directory_steps(removal, leftovers),
+        *_key_steps(removal, leftovers),
+        *_reference_steps(removal, leftovers),
+    )
 
 
-def _directory_steps(removal: Removal, found: NodeLeftovers) -> Iterator[Step]:
-    if found.folder is not None:
+def _directory_steps(removal: Removal, leftovers: NodeLeftovers) -> Iterator[Step]:
+    if leftovers.folder is not None:
         title = ARCHIVE_TITLE.format(folder=f"{NODES_DIR}/{removal.node}", executor=removal.executor)
         yield _step(
             removal,
@@ -94,11 +98,11 @@ def _directory_steps(removal: Removal, found: NodeLeftovers) -> Iterator[Step]:
         )
 
 
-def _key_steps(removal: Removal, found: NodeLeftovers) -> Iterator[Step]:
+def _key_steps(removal: Removal, leftovers: NodeLeftovers) -> Iterator[Step]:
     node = removal.node
-    if found.logins:
+    if leftovers.logins:
         is_same = guards.require_output(
-            "keys of the node", scripts.authorized_keys_digest(node), _digest(found.logins), SAME_KEYS
+            "keys of the node", scripts.authorized_keys_digest(node), _digest(leftovers.logins), SAME_KEYS
         )
         yield _step(
             removal,
@@ -107,37 +111,37 @@ def _key_steps(removal: Removal, found: NodeLeftovers) -> Iterator[Step]:
             is_same,
             key_files=scripts.AUTHORIZED_KEYS_FILES,
         )
-    if found.hosts:
+    if leftovers.hosts:
         is_same = guards.require_output(
-            "host keys of the node", scripts.known_hosts_digest(found.names), _digest(found.hosts), SAME_KEYS
+            "host keys of the node", scripts.known_hosts_digest(leftovers.names), _digest(leftovers.hosts), SAME_KEYS
         )
         yield _step(
             removal,
             KNOWN_HOSTS_TITLE.format(node=node),
-            scripts.remove_known_hosts(found.names),
+            scripts.remove_known_hosts(leftovers.names),
             is_same,
             key_files=scripts.KNOWN_HOSTS_FILES,
         )
 
 
-def _reference_steps(removal: Removal, found: NodeLeftovers) -> Iterator[Step]:
-    for id_, remaining in (found.storages or {}).items():
+def _reference_steps(removal: Removal, leftovers: NodeLeftovers) -> Iterator[Step]:
+    for id_, remaining in (leftovers.storages or {}).items():
         yield _step(
             removal, STORAGE_TITLE.format(node=removal.node, storage=id_), resources.storage_update_argv(id_, remaining)
         )
-    for rule in found.rules:
+    for rule in leftovers.rules:
         yield _step(
             removal, RULE_TITLE.format(node=removal.node, rule=rule.name), resources.rule_update_argv(rule, removal)
         )
-    for job in found.jobs:
+    for job in leftovers.jobs:
         yield _step(removal, JOB_TITLE.format(job=job.id), resources.deletion_argv(removal, job))
     yield from wait_for_jobs(removal)
 
 
 def wait_for_jobs(removal: Removal) -> Iterator[Step]:
     """Wait for the guests' nodes to delete the jobs, after their snapshots. An offline node does so when it returns."""
-    found = resources.replication_jobs(removal)
-    if jobs := [job.id for job in found if resources.job_owner(removal, job) in removal.ring]:
+    node_jobs = resources.replication_jobs(removal)
+    if jobs := [job.id for job in node_jobs if resources.job_owner(removal, job) in removal.ring]:
         yield Step(removal.executor, _JOB_WAIT, scripts.jobs_gone_probe(jobs), timeout_s=_JOB_WAIT_S, wait=True)
 
 
@@ -198,13 +202,13 @@ def _check_removed(removal: Removal) -> list[Finding]:
     remove_first = (REMOVE_FIRST if _looks_removable(removal) else PREPARE_REMOVAL).format(node=node)
     listed = [name for name, conf in facts.conf.by_node.items() if node in conf.nodes and name != node]
     known = [name for name, members in facts.members.by_node.items() if node in members.nodes and name != node]
-    own = facts.members.by_node.get(node)
-    found = [blocker(STILL_LISTED.format(node=node, nodes=", ".join(listed)), remove_first)] if listed else []
+    own_members = facts.members.by_node.get(node)
+    blockers = [blocker(STILL_LISTED.format(node=node, nodes=", ".join(listed)), remove_first)] if listed else []
     if known:
-        found.append(blocker(STILL_A_MEMBER.format(node=node, nodes=", ".join(known)), remove_first))
-    if own is not None and own.cluster == removal.views.name and not (listed or known):
-        found.append(blocker(NODE_RETURNED.format(node=node), RESET.format(node=node)))
-    return found
+        blockers.append(blocker(STILL_A_MEMBER.format(node=node, nodes=", ".join(known)), remove_first))
+    if own_members is not None and own_members.cluster == removal.views.name and not (listed or known):
+        blockers.append(blocker(NODE_RETURNED.format(node=node), RESET.format(node=node)))
+    return blockers
 
 
 def _check_renamed(removal: Removal) -> Iterator[Finding]:
@@ -215,7 +219,7 @@ def _check_renamed(removal: Removal) -> Iterator[Finding]:
 
 def _looks_removable(removal: Removal) -> bool:
     is_off = removal.is_listed and not removal.is_online and not offline.is_reachable(removal)
-    needs_ceph = any(found.blocks for found in ceph_checks.check(Args(removal.node), removal))
+    needs_ceph = any(finding.blocks for finding in ceph_checks.check(Args(removal.node), removal))
     return is_off and not (quorum.check(removal) or resources.check(removal) or needs_ceph)
 
 
@@ -230,14 +234,14 @@ def _check_members_answer(removal: Removal) -> list[Finding]:
 def _check_unused(removal: Removal) -> list[Finding]:
     """Refuse during a corosync.conf change, or if guests, HA services or the bot's key would be affected."""
     node, lists = removal.node, removal.facts.keys.by_node.get(removal.executor)
-    found = [
+    blockers = [
         *quorum.check_conf_idle(removal, CHANGING),
         *resources.check_guests(removal, GUESTS),
         *resources.check_ha_services(removal, SERVICES),
     ]
     if lists and lists.bot in lists.logins_of(node):
-        found.append(blocker(BOT_KEY.format(node=node, name=lists.bot.split()[-1]), RENAME))
-    return found
+        blockers.append(blocker(BOT_KEY.format(node=node, name=lists.bot.split()[-1]), RENAME))
+    return blockers
 
 
 def _require_facts(removal: Removal) -> list[Finding]:
@@ -254,7 +258,7 @@ def _notes(removal: Removal) -> list[Finding]:
         for rule in resources.referencing_rules(removal)
         if not rule.negative and not rule.nodes_without(removal.node)
     ]
-    found = [
+    storage_notes = [
         Finding(
             Severity.NOTE,
             resources.ONLY_IN_STORAGE.format(node=removal.node, storage=id_),
@@ -263,7 +267,7 @@ def _notes(removal: Removal) -> list[Finding]:
         for id_ in exclusive_storages
     ]
     return [
-        *found,
+        *storage_notes,
         *resources.obsolete_rules(removal),
         *resources.backup_job_notes(removal),
         *(
@@ -280,8 +284,8 @@ def _notes(removal: Removal) -> list[Finding]:
 
 
 def _is_in_ha(removal: Removal) -> bool:
-    own = removal.facts.ha.by_node.get(removal.executor)
-    return own is not None and removal.node in own.nodes
+    ha = removal.facts.ha.by_node.get(removal.executor)
+    return ha is not None and removal.node in ha.nodes
 
 
 QUORUM_UNKNOWN = Text(

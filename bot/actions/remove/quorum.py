@@ -98,17 +98,17 @@ def _check_writable(removal: Removal) -> list[Finding]:
     view, predicted = removal.view, votes_after(removal)
     if not view.quorate:
         return [blocker(refusals.NO_QUORUM.format(votes=view.total, needed=view.needed), RESTORE_QUORUM)]
-    found = [blocker(refusals.READ_ONLY.format(executor=removal.executor), WAIT)] if not can_write(removal) else []
+    blockers = [blocker(refusals.READ_ONLY.format(executor=removal.executor), WAIT)] if not can_write(removal) else []
     if not predicted.quorate:
         lost = {"needed": predicted.needed, "expected": predicted.expected, "votes": predicted.present}
         fix = qdevice_votes.BRING_BACK if qdevice_votes.blocks_quorum(view_after_reload(removal)) else BRING_BACK
-        found.append(blocker(refusals.LOSES_QUORUM.format(node=removal.node, **lost), fix))
-    return found
+        blockers.append(blocker(refusals.LOSES_QUORUM.format(node=removal.node, **lost), fix))
+    return blockers
 
 
 def can_write(removal: Removal) -> bool:
-    own = removal.facts.members.by_node.get(removal.executor)
-    return own is not None and own.quorate
+    members = removal.facts.members.by_node.get(removal.executor)
+    return members is not None and members.quorate
 
 
 def _check_members_answer(removal: Removal) -> list[Finding]:
@@ -169,23 +169,23 @@ def _partitioned_nodes(removal: Removal) -> list[NodeName]:
 
 
 def check_conf_idle(removal: Removal, text: Text) -> list[Finding]:
-    found = removal.facts.change.by_node.get(removal.executor)
-    if found is None:
+    change = removal.facts.change.by_node.get(removal.executor)
+    if change is None:
         return []
-    locked = [blocker(text.format(path=LOCK), EXPIRES.format(seconds=HELD_S))] if found.locked else []
+    locked = [blocker(text.format(path=LOCK), EXPIRES.format(seconds=HELD_S))] if change.locked else []
     return [
         *locked,
-        *([blocker(text.format(path=STAGING_PATH), FINISH.format(path=STAGING_PATH))] if found.prepared else []),
+        *([blocker(text.format(path=STAGING_PATH), FINISH.format(path=STAGING_PATH))] if change.prepared else []),
     ]
 
 
 def describe_impact(removal: Removal) -> list[Finding]:
     """Describe the effect on the failure margin, the QDevice and other offline nodes."""
     predicted, conf = votes_after(removal), removal.conf
-    found = [Finding(Severity.WARNING, NO_MARGIN)] if predicted.quorate and predicted.survives == 0 else []
+    findings = [Finding(Severity.WARNING, NO_MARGIN)] if predicted.quorate and predicted.survives == 0 else []
     if conf and conf.device:
         parity = ODD if (len(conf.nodes) - 1) % 2 else EVEN
-        found.append(Finding(Severity.NOTE, DEVICE.format(host=conf.device.host), parity))
+        findings.append(Finding(Severity.NOTE, DEVICE.format(host=conf.device.host), parity))
     off = [
         other
         for other in removal.absent
@@ -193,7 +193,7 @@ def describe_impact(removal: Removal) -> list[Finding]:
     ]
     version = conf.version if conf else 0
     return [
-        *found,
+        *findings,
         *(Finding(Severity.WARNING, OFFLINE_NODE_OUTDATED.format(other=other, version=version)) for other in off),
     ]
 

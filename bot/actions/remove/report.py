@@ -50,9 +50,9 @@ def _offer_cleanup_once(removal: Removal, leftovers: list[Finding]) -> list[Find
 def _directory_findings(removal: Removal) -> Iterator[Finding]:
     folder = cleanup.find_leftovers(removal).folder
     if folder is not None:
-        own = removal.facts.files.by_node.get(removal.executor)
-        is_empty = own is not None and own.mounted and not own.on(removal.node)
-        guests = len(own.on(removal.node)) if own else 0
+        files = removal.facts.files.by_node.get(removal.executor)
+        is_empty = files is not None and files.mounted and not files.on(removal.node)
+        guests = len(files.on(removal.node)) if files else 0
         message = LEFTOVER_DIRECTORY.format(
             folder=f"{NODES_DIR}/{removal.node}", guests=_format_guest_files(guests), entries=", ".join(folder) or "—"
         )
@@ -64,18 +64,18 @@ def _directory_findings(removal: Removal) -> Iterator[Finding]:
 
 
 def _key_findings(removal: Removal) -> Iterator[Finding]:
-    found = cleanup.find_leftovers(removal)
-    if found.logins:
-        has_bot_key = removal.facts.keys.by_node[removal.executor].bot in found.logins
+    leftovers = cleanup.find_leftovers(removal)
+    if leftovers.logins:
+        has_bot_key = removal.facts.keys.by_node[removal.executor].bot in leftovers.logins
         yield Finding(
             Severity.NOTE,
-            LEFTOVER_KEY.format(node=removal.node, count=len(found.logins), file=LOGINS),
+            LEFTOVER_KEY.format(node=removal.node, count=len(leftovers.logins), file=LOGINS),
             cleanup.RENAME if has_bot_key else DROP_KEY.format(node=removal.node),
         )
-    if found.hosts:
+    if leftovers.hosts:
         yield Finding(
             Severity.NOTE,
-            LEFTOVER_KEY.format(node=removal.node, count=len(found.hosts), file=HOSTS),
+            LEFTOVER_KEY.format(node=removal.node, count=len(leftovers.hosts), file=HOSTS),
             DROP_HOST.format(node=removal.node),
         )
 
@@ -241,15 +241,15 @@ def _cleanup_report(after: Removal) -> Report:
 def watch(args: Args, facts: Facts) -> Report | None:
     """Report that a removed node is up again, unless it rejoined, was reset or is in another cluster."""
     removal = facts.for_node(args.node)
-    own = facts.members.by_node.get(args.node)
-    is_elsewhere = own is not None and own.mounted and own.cluster != removal.views.name
+    members = facts.members.by_node.get(args.node)
+    is_elsewhere = members is not None and members.mounted and members.cluster != removal.views.name
     if args.cleanup or not removal.ring or removal.is_listed or is_elsewhere or not offline.is_reachable(removal):
         return None
-    found = (Finding(Severity.BAD, DANGER, DISCONNECT.format(node=args.node)),)
+    findings = (Finding(Severity.BAD, DANGER, DISCONNECT.format(node=args.node)),)
     return Report(
         Severity.BAD,
         CAME_BACK.format(node=args.node),
-        findings=found,
+        findings=findings,
         next=(suggest(f"reset {args.node}"),),
     )
 
@@ -324,8 +324,8 @@ def _retry_command(after: Removal) -> str:
 
 
 def _build_failure(level: Severity, headline: Text, after: Removal, command: str) -> Report:
-    found = quorum.check(after) if after.is_listed else []
-    seen = tuple(Finding(each.level, each.text, each.fix) for each in found)
+    findings = quorum.check(after) if after.is_listed else []
+    seen = tuple(Finding(each.level, each.text, each.fix) for each in findings)
     return Report(level, headline, findings=seen, next=(suggest(command),))
 
 

@@ -33,8 +33,8 @@ def check(removal: Removal, *, delete_jobs: bool = False, with_ceph: bool = Fals
 def check_guests(removal: Removal, text: Text) -> list[Finding]:
     """Refuse if any member's config files or guest list place a guest on the node."""
     ids = _guest_ids(removal)
-    found = _describe_guests(removal, ids)
-    return [blocker(text.format(node=removal.node, guests=found), recovery.guests_fix(removal, ids))] if found else []
+    guests = _describe_guests(removal, ids)
+    return [blocker(text.format(node=removal.node, guests=guests), recovery.guests_fix(removal, ids))] if guests else []
 
 
 def _guest_ids(removal: Removal) -> list[int]:
@@ -64,8 +64,8 @@ def check_ha_services(removal: Removal, text: Text) -> list[Finding]:
 
 def referencing_rules(removal: Removal) -> tuple[HaRule, ...]:
     """Return the HA rules and groups that name the node, as read on the executor."""
-    own = removal.facts.rules.by_node.get(removal.executor)
-    return own.for_node(removal.node) if own else ()
+    ha_rules = removal.facts.rules.by_node.get(removal.executor)
+    return ha_rules.for_node(removal.node) if ha_rules else ()
 
 
 def _check_rules(removal: Removal) -> list[Finding]:
@@ -77,8 +77,8 @@ def _check_rules(removal: Removal) -> list[Finding]:
 
 
 def _exclusive_rules(removal: Removal) -> list[HaRule]:
-    own = removal.facts.rules.by_node.get(removal.executor)
-    return [rule for rule in own.rules if _selected_nodes(rule, removal) == {removal.node}] if own else []
+    ha_rules = removal.facts.rules.by_node.get(removal.executor)
+    return [rule for rule in ha_rules.rules if _selected_nodes(rule, removal) == {removal.node}] if ha_rules else []
 
 
 def _confines_guests(rule: HaRule, removal: Removal) -> bool:
@@ -129,11 +129,11 @@ def replication_jobs(removal: Removal) -> tuple[ReplicationJob, ...]:
     A job's source is the node that holds the guest's config or, failing that, the node where it last ran. A job whose
     guest was recovered on its target is about to be reversed (pve-guest-common, ReplicationState.pm: job_status).
     """
-    own = removal.facts.replication.by_node.get(removal.executor)
+    replication = removal.facts.replication.by_node.get(removal.executor)
     files = removal.facts.files.by_node.get(removal.executor)
     owners = {id_: node for node, ids in files.by_node.items() for id_ in ids} if files else {}
-    found = own.jobs if own else ()
-    return tuple(job for job in found if removal.node in _ends(job, owners.get(job.guest)))
+    jobs = replication.jobs if replication else ()
+    return tuple(job for job in jobs if removal.node in _ends(job, owners.get(job.guest)))
 
 
 def _ends(job: ReplicationJob, owner: str | None) -> set[str]:
@@ -141,19 +141,19 @@ def _ends(job: ReplicationJob, owner: str | None) -> set[str]:
 
 
 def _check_replication(removal: Removal, *, delete_jobs: bool, with_ceph: bool) -> list[Finding]:
-    node, found = removal.node, replication_jobs(removal)
-    if not found:
+    node, jobs = removal.node, replication_jobs(removal)
+    if not jobs:
         return []
-    named = ", ".join(job.id for job in found)
+    named = ", ".join(job.id for job in jobs)
     text = refusals.REPLICATION.format(node=node, jobs=named)
     if _guest_ids(removal):
         return [blocker(text, KEEP_JOBS.format(node=node))]
     if removal.is_online:
-        return [blocker(text, _advise_deletion(removal, found))]
+        return [blocker(text, _advise_deletion(removal, jobs))]
     if delete_jobs:
         return [Finding(Severity.WARNING, _JOBS_DELETED.format(node=node, jobs=named), RECREATE_JOBS)]
     command = f"remove {node} --delete-replication{' --ceph' * with_ceph}"
-    commands = "; ".join(" ".join(deletion_argv(removal, job)) for job in found)
+    commands = "; ".join(" ".join(deletion_argv(removal, job)) for job in jobs)
     return [blocker(text, DELETE_JOBS.format(node=node, commands=commands), command)]
 
 
@@ -229,11 +229,11 @@ def reference_notes(removal: Removal) -> list[Finding]:
         for rule in _exclusive_rules(removal)
         if not _confines_guests(rule, removal)
     ]
-    found = [*in_rules, *preferences, *obsolete_rules(removal), *in_storages]
+    notes = [*in_rules, *preferences, *obsolete_rules(removal), *in_storages]
     if removal.is_online or _guest_ids(removal):
         # Editing these entries now would take the storage away from the node's guests, or make HA move them.
-        found = [replace(each, fix=None) for each in found]
-    return [*found, *backup_job_notes(removal)]
+        notes = [replace(each, fix=None) for each in notes]
+    return [*notes, *backup_job_notes(removal)]
 
 
 def backup_job_notes(removal: Removal) -> list[Finding]:
@@ -251,8 +251,8 @@ def backup_job_notes(removal: Removal) -> list[Finding]:
 
 def referencing_storages(removal: Removal) -> dict[str, tuple[str, ...]]:
     """Map each storage that names the node to the nodes that would remain."""
-    own = removal.facts.storages.by_node.get(removal.executor)
-    return dict(own.remaining_nodes(removal.node)) if own else {}
+    storages = removal.facts.storages.by_node.get(removal.executor)
+    return dict(storages.remaining_nodes(removal.node)) if storages else {}
 
 
 def _storage_note(removal: Removal, id_: str, remaining: tuple[str, ...]) -> Finding:

@@ -50,18 +50,18 @@ def _check_domains(args: Args, facts: Facts) -> Iterator[Finding]:
 
 
 def _is_configured(args: Args, facts: Facts) -> bool:
-    found = facts.acme.by_node.get(args.node)
+    acme = facts.acme.by_node.get(args.node)
     wanted = dict.fromkeys(map(str, args.domain), str(args.plugin))
-    return found is not None and (found.account, dict(found.plugin_of)) == (args.account, wanted)
+    return acme is not None and (acme.account, dict(acme.plugin_of)) == (args.account, wanted)
 
 
 def _notes(args: Args, facts: Facts) -> Iterator[Finding]:
-    found = facts.acme.by_node.get(args.node)
-    if found and found.plugin_of:
-        yield Finding(Severity.NOTE, REPLACES.format(node=args.node, domains=format_domains(found)))
+    acme = facts.acme.by_node.get(args.node)
+    if acme and acme.plugin_of:
+        yield Finding(Severity.NOTE, REPLACES.format(node=args.node, domains=format_domains(acme)))
     lost = (
-        {domain: alias for domain, alias in found.alias_of.items() if not _kept_alias(domain, args, found)}
-        if found
+        {domain: alias for domain, alias in acme.alias_of.items() if not _kept_alias(domain, args, acme)}
+        if acme
         else {}
     )
     if lost:
@@ -134,14 +134,14 @@ def format_domains(acme: NodeAcme) -> str:
 
 
 def report(args: Args, _before: Facts, after: Facts) -> Report:
-    found = after.acme.by_node.get(args.node)
-    data: dict[str, Json] = {"node": args.node, "domains": dict(found.plugin_of) if found else {}}
-    if found is None:
+    acme = after.acme.by_node.get(args.node)
+    data: dict[str, Json] = {"node": args.node, "domains": dict(acme.plugin_of) if acme else {}}
+    if acme is None:
         return Report(Severity.UNKNOWN, messages.NO_ANSWER.format(node=args.node), next=(messages.SEE_LIST,), data=data)
     if not _is_configured(args, after):
         return Report(Severity.BAD, messages.NOT_DONE, next=(messages.SEE_LIST,), data=data)
     following = (suggest(f"certs acme order --node {args.node}"),)
-    return Report(Severity.GOOD, DONE.format(node=args.node, domains=format_domains(found)), next=following, data=data)
+    return Report(Severity.GOOD, DONE.format(node=args.node, domains=format_domains(acme)), next=following, data=data)
 
 
 def failure_report(args: Args, before: Facts, after: Facts, _number: int) -> Report:

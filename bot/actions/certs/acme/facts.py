@@ -22,11 +22,11 @@ class Facts(CertificateFacts):
     @property
     def account_names(self) -> frozenset[str]:
         """The accounts reported by any node. Other checks refuse nodes that do not share /etc/pve."""
-        return frozenset(name for found in self.accounts.by_node.values() for name in found.names)
+        return frozenset(name for accounts in self.accounts.by_node.values() for name in accounts.names)
 
     @property
     def api_of(self) -> dict[str, str]:
-        return {name: api for found in self.plugins.by_node.values() for name, api in found.api_of.items()}
+        return {name: api for plugins in self.plugins.by_node.values() for name, api in plugins.api_of.items()}
 
     @property
     def executor(self) -> NodeName:

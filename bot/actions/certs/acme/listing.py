@@ -41,10 +41,10 @@ def report(_args: NoArgs, facts: Facts, _after: Facts) -> Report:
     data: dict[str, Json] = {
         "accounts": [*accounts.names],
         "plugins": dict(plugins.api_of),
-        "domains": {node: dict(found.plugin_of) for node, found in facts.acme.by_node.items()},
+        "domains": {node: dict(acme.plugin_of) for node, acme in facts.acme.by_node.items()},
     }
     level = Severity.WARNING if findings else Severity.GOOD
-    count = sum(bool(found.plugin_of) for found in facts.acme.by_node.values())
+    count = sum(bool(acme.plugin_of) for acme in facts.acme.by_node.values())
     headline = HEADLINE.format(nodes=messages.node_count(count))
     result = Report(
         level,
@@ -92,11 +92,11 @@ def _check_certificate(node: NodeName, acme: NodeAcme, facts: Facts) -> Iterator
 
 def _table(facts: Facts) -> Table:
     rows = []
-    for node, found in facts.acme.by_node.items():
+    for node, acme in facts.acme.by_node.items():
         read = facts.certificates.by_node.get(node)
-        own = read.by_file.get(CUSTOM) if read else None
-        certificate = f"{own.issuer}, {format_date(own.not_after_us)}" if own else "—"
-        rows.append((node, format_domains(found) or "—", found.account, certificate))
+        custom = read.by_file.get(CUSTOM) if read else None
+        certificate = f"{custom.issuer}, {format_date(custom.not_after_us)}" if custom else "—"
+        rows.append((node, format_domains(acme) or "—", acme.account, certificate))
     return Table((NODE, DOMAINS, ACCOUNT, CERTIFICATE), tuple(rows))
 
 

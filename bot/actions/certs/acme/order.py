@@ -66,11 +66,11 @@ def _check_earlier_orders(node: NodeName, facts: Facts) -> Iterator[Finding]:
 
 
 def _check_existing_certificate(args: Args, facts: Facts) -> Iterator[Finding]:
-    found = facts.certificate(args.node, CUSTOM)
-    if (found or facts.fault(args.node, CUSTOM)) and not args.force:
+    custom = facts.certificate(args.node, CUSTOM)
+    if (custom or facts.fault(args.node, CUSTOM)) and not args.force:
         yield blocker(checks.CERTIFICATE_EXISTS.format(node=args.node), FORCE.format(node=args.node))
-    elif found:
-        yield Finding(Severity.WARNING, REPLACED.format(issuer=found.issuer, until=format_date(found.not_after_us)))
+    elif custom:
+        yield Finding(Severity.WARNING, REPLACED.format(issuer=custom.issuer, until=format_date(custom.not_after_us)))
 
 
 def _notes(args: Args, facts: Facts) -> Iterator[Finding]:

@@ -124,19 +124,19 @@ def _needs_new_vote(args: Args, facts: Facts) -> bool:
 
 def _assured_votes(args: Args, facts: Facts) -> Votes:
     """Predict the votes after the join if the QDevice casts no new vote. A join never lowers the expected votes."""
-    best, own = facts.views.best, node_votes(facts.views, args.node)
+    best, own_votes = facts.views.best, node_votes(facts.views, args.node)
     file = facts.views.file
     if best and file and qdevice_votes.is_suspended(facts.views, best):
         # The node brings the QDevice's votes back, and corosync expects them whether or not they are cast.
         restored = qdevice_votes.restored(best, file)
-        best = replace(restored, expected=max(best.expected, min_expected_votes(restored) + own))
+        best = replace(restored, expected=max(best.expected, min_expected_votes(restored) + own_votes))
     if best and rivals_with(facts.views, args.node):
         best = qdevice_votes.suspended(best)
     others = voters(best) if best else ()
-    present = (best.total if best else 0) + own
+    present = (best.total if best else 0) + own_votes
     expected = max(_expected_votes(best, file), present)
     needed = votes_needed(expected)
-    return Votes(present, expected, needed, present >= needed, count_tolerated_failures((*others, own), needed))
+    return Votes(present, expected, needed, present >= needed, count_tolerated_failures((*others, own_votes), needed))
 
 
 def _expected_votes(best: QuorumView | None, file: CorosyncConf | None) -> int:
@@ -163,7 +163,7 @@ def check(args: Args, facts: Facts) -> list[Finding]:
         *checks.require_fact(node, facts.local, messages.FACT_FILE),
         *_check_conf_matches(args, facts),
         *_check_key(node, facts),
-        *(found for peer in _possibly_running_peers(args, facts) for found in _require_peer_facts(peer, facts)),
+        *(finding for peer in _possibly_running_peers(args, facts) for finding in _require_peer_facts(peer, facts)),
         *checks.check_loaded_conf([peer for peer in facts.ids if peer != node], facts),
         *checks.require_conf_facts(node, facts.change),
         *checks.check_no_pending_change(facts),
@@ -201,15 +201,15 @@ def _require_peer_facts(node: NodeName, facts: Facts) -> Iterator[Finding]:
 
 def _check_conf_matches(args: Args, facts: Facts) -> Iterator[Finding]:
     """Check that the node's corosync.conf matches that of the running members."""
-    node, own = args.node, facts.identity.by_node[args.node]
+    node, identity = args.node, facts.identity.by_node[args.node]
     running = {other for other in facts.views.by_node if other != node}
     rest = {facts.identity.by_node[other].cluster for other in running if other in facts.identity.by_node} - {""}
     local = facts.local.by_node[node].text if node in facts.local.by_node else None
-    if rest and own.cluster not in rest:
-        text = OTHER_CLUSTER.format(node=node, own=own.cluster or checks.NONE, rest=", ".join(sorted(rest)))
+    if rest and identity.cluster not in rest:
+        text = OTHER_CLUSTER.format(node=node, own=identity.cluster or checks.NONE, rest=", ".join(sorted(rest)))
         refusal = blocker(text, messages.CHECK_CONFIG)
         shared = facts.conf.by_node.get(node)
-        is_local_damage = not own.cluster or (shared is not None and shared.name in rest)
+        is_local_damage = not identity.cluster or (shared is not None and shared.name in rest)
         yield with_restore_offer(refusal, node, facts.views) if is_local_damage else refusal
     elif other := next((text for text in _local_confs(running, facts) if local is not None and text != local), None):
         text = OTHER_FILE.format(node=node, own=config_version(local), rest=config_version(other))

@@ -125,8 +125,8 @@ def _check_ha(args: Args, facts: Facts) -> Iterator[Finding]:
         return  # its HA files predate its boot, and without quorum it cannot have armed a watchdog since
     yield from checks.require_fact(args.node, facts.ha, messages.FACT_SERVICES)
     yield from checks.require_fact(args.node, facts.lrm, messages.FACT_WATCHDOG)
-    if found := ha_services(args, facts):
-        text = SERVICES.format(node=args.node, services=", ".join(found), seconds=Ha.WATCHDOG_S)
+    if services := ha_services(args, facts):
+        text = SERVICES.format(node=args.node, services=", ".join(services), seconds=Ha.WATCHDOG_S)
         yield replace(blocker(text, MOVE_AWAY), command=f"maintenance enter {args.node}")
     elif args.node in facts.watchdogs.armed:
         text = WATCHDOG.format(node=args.node, seconds=Ha.WATCHDOG_S)

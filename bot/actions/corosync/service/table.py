@@ -23,8 +23,8 @@ def report_data(facts: Facts) -> dict[str, Json]:
 
 
 def _unit_cell(node: NodeName, facts: Facts) -> str:
-    own = facts.unit.by_node.get(node)
-    return own.active if own else "–"
+    unit = facts.unit.by_node.get(node)
+    return unit.active if unit else "–"
 
 
 def _membership_cells(node: NodeName, facts: Facts) -> tuple[Cell, Cell, Cell]:
