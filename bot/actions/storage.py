@@ -86,7 +86,7 @@ class Facts(ListingFacts):
 
     @cached_property
     def health(self) -> health.Facts:
-        base = {one.name: getattr(self.base, one.name) for one in fields(self.base)}
+        base = {fact.name: getattr(self.base, fact.name) for fact in fields(self.base)}
         base[health.field_of(ZfsErrors)] = self.zfs_errors
         base[health.field_of(MultipathMaps)] = self.multipath
         return replace(
@@ -141,8 +141,8 @@ def report(args: StorageArgs, facts: Facts, _after: Facts) -> Report:
     if args.storage is not None and args.storage not in known:
         raise UserError(NO_SUCH_STORAGE.format(word=truncate(args.storage), known=abbreviate(known, 20)))
     rows = [row for source, config in configs.items() for row in _list_rows(args, facts, source, config)]
-    found = [*_find_problems(args, facts, rows)]
-    troubled = {(finding.subject.storage, node) for finding in found for node in finding.subject.nodes}
+    findings = [*_find_problems(args, facts, rows)]
+    troubled = {(finding.subject.storage, node) for finding in findings for node in finding.subject.nodes}
     ranked = sorted(rows, key=lambda row: _rank(row, troubled))
     listing = Report(
         Severity.GOOD if rows else Severity.NOTE, _headline(rows), data={"storages": [*map(_row_to_json, rows)]}
@@ -150,7 +150,7 @@ def report(args: StorageArgs, facts: Facts, _after: Facts) -> Report:
     listing = with_table(listing, COLUMNS, [*map(_format_row, ranked)], "--node, STORAGE", show_all=args.all)
     if args.storage and rows:
         listing = replace(listing, evidence_request=_request_evidence(args.storage, facts, rows))
-    listing = with_problems(listing, found, show_all=args.all)
+    listing = with_problems(listing, findings, show_all=args.all)
     return resolve_links(listing, "storage ") if args.storage else listing
 
 
@@ -183,7 +183,7 @@ def _build_row(facts: Facts, id_: str, storage: Storage, nodes: Sequence[NodeNam
     states = {node: _ACTIVE if node in usages else _INACTIVE if node in published else _UNKNOWN for node in nodes}
     zfs = (pools.states.get(pool) for node in nodes if (pools := facts.zfs_pools.by_node.get(node)))
     thin = (lvm.by_name.get(pool) for node in nodes if (lvm := facts.thin_pools.by_node.get(node)))
-    usage = max(usages.values(), key=lambda one: one.percent, default=None)
+    usage = max(usages.values(), key=lambda node_usage: node_usage.percent, default=None)
     has_errors = any(pool in errors.pools for node in nodes if (errors := facts.zfs_errors.by_node.get(node)))
     row = _Row(id_, storage, states, usage, next(zfs, None), next(thin, None), has_errors)
     return replace(row, ceph_problems=facts.ceph.problems_of(storage), is_blocked=facts.ceph.blocks_writes(storage))

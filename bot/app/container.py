@@ -184,8 +184,8 @@ def _assemble(
 
     def answered(event: Event) -> None:
         metrics.record_command(event)
-        for one in (delivery, card_sync, homes):
-            loop.call_soon_threadsafe(one.news.set)
+        for sender in (delivery, card_sync, homes):
+            loop.call_soon_threadsafe(sender.news.set)
         services.dispatcher.wake()
         if services.rollouts:
             services.rollouts.wake()

@@ -58,10 +58,10 @@ class Readiness:
     def _errors(self) -> dict[str, str]:
         """Run the checks, skipping those of the ledger and the clock if the database is down."""
         database = _run_check(self._schema) or _run_check(self.inbox.probe_write)
-        own: Mapping[str, HealthCheck] = {"ledger": self._ledger, "clock": self._clock}
-        found = {"database": database} if database else {part: _run_check(why) for part, why in own.items()}
-        found |= {part: found.get(part) or _run_check(why) for part, why in self.others.items()}
-        return {part: why for part, why in found.items() if why}
+        checks: Mapping[str, HealthCheck] = {"ledger": self._ledger, "clock": self._clock}
+        errors = {"database": database} if database else {part: _run_check(why) for part, why in checks.items()}
+        errors |= {part: errors.get(part) or _run_check(why) for part, why in self.others.items()}
+        return {part: why for part, why in errors.items() if why}
 
     def _schema(self) -> Text | None:
         return detect_schema_change(self.inbox.engine)
@@ -119,7 +119,7 @@ def build_readiness(
     workers: Sequence[WorkerCheck] = (),
 ) -> Readiness:
     """Build the health checks. With HTTP, `slack` is None and only the bot token is checked."""
-    own: dict[str, HealthCheck] = {
+    checks: dict[str, HealthCheck] = {
         "slack": lambda: token() or (slack.health_error() if slack else None),
         "changes": services.gate.reason,
         "dispatcher": lambda: services.dispatcher.health_error() or _rollout_error(services.rollouts),
@@ -129,8 +129,8 @@ def build_readiness(
         "channels": lambda: delivery_error(store.SqlOutbox(inbox.engine), beside.channels),
     }
     for worker in workers:
-        own[worker.component] = partial(worker.run_after, own.get(worker.component, lambda: None))
-    return Readiness(inbox, system_time_us, own)
+        checks[worker.component] = partial(worker.run_after, checks.get(worker.component, lambda: None))
+    return Readiness(inbox, system_time_us, checks)
 
 
 def _rollout_error(task: PeriodicTask | None) -> Text | None:
@@ -152,9 +152,9 @@ def register_gauges(metrics: Metrics, engine: Engine, ready: Readiness, beside: 
     for part in COMPONENTS:
         for gauge in (metrics.component_unhealthy, metrics.amiss):
             gauge.labels(part).set_function(partial(_is_unhealthy, ready, part))
-    for one in beside.forwarders:
+    for forwarder in beside.forwarders:
         for gauge in (metrics.feed_backlog, metrics.feed_behind):
-            gauge.labels(one.name).set_function(partial(feeds.backlog, one))
+            gauge.labels(forwarder.name).set_function(partial(feeds.backlog, forwarder))
     for name in beside.health_monitor.watched:
         metrics.watch_age.labels(name).set_function(partial(monitoring.age_s, beside.health_monitor, name))
     store_metrics = store.StoreMetrics(engine)

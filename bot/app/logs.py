@@ -32,7 +32,7 @@ class RepeatFilter:
     def __call__(self, _logger: object, method: str, event: EventDict) -> EventDict:
         if method == "warning":
             now, line = self.monotonic(), repr(event)
-            self._said = {one: at for one, at in [*self._said.items()] if now - at < self.within_s}
+            self._said = {warning: at for warning, at in [*self._said.items()] if now - at < self.within_s}
             if line in self._said:
                 raise structlog.DropEvent
             self._said[line] = now
@@ -65,7 +65,7 @@ def _add_key_aliases(_logger: object, _method: str, event: EventDict) -> EventDi
 
 def _render_json(_logger: object, _method: str, event: EventDict) -> str:
     """Redact each value separately, since a pattern that matches to the end of the line would cut the JSON."""
-    return json.dumps({key: one if isinstance(one, int) else redact(str(one)) for key, one in event.items()})
+    return json.dumps({key: value if isinstance(value, int) else redact(str(value)) for key, value in event.items()})
 
 
 def _text_renderer() -> Callable[[object, str, EventDict], str]:

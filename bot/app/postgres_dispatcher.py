@@ -100,8 +100,8 @@ class PostgresDispatcher:
         with write_tx(self.engine) as connection:
             live = self._jobs.active_request_ids(connection)
             now_us = clock_us(connection, self.attempts.now_us)
-            for one in find_runnable(load_queue(connection), now_us, live, self.attempts.deferred_ids()):
-                self._jobs.put(connection, one.id, one.lane)
+            for request in find_runnable(load_queue(connection), now_us, live, self.attempts.deferred_ids()):
+                self._jobs.put(connection, request.id, request.lane)
 
     def _keep_working(self) -> None:
         """Restart the worker whenever it exits, as it does when PostgreSQL goes down."""

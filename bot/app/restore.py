@@ -100,7 +100,9 @@ def _booted_us() -> int:
 
 def _find_conflict(copy: VerifiedCopy, current: LogSummary | None, trust: store.TrustSources) -> Text | None:
     """Return why the backup is not an earlier state of this installation's log."""
-    anchors = [one.checkpoint for one in trust.anchors if not (trust.keyring and trust.keyring.checkpoint_error(one))]
+    anchors = [
+        anchor.checkpoint for anchor in trust.anchors if not (trust.keyring and trust.keyring.checkpoint_error(anchor))
+    ]
     if anchors:
         if anchors[-1].deployment != copy.log.deployment:
             return FOREIGN

@@ -65,7 +65,7 @@ def _force_exit() -> None:
 
 async def wait_for_any(*events: asyncio.Event) -> None:
     """Wait for the first event, so that a slow Slack connection cannot delay a signal."""
-    waits = [asyncio.create_task(one.wait()) for one in events]
+    waits = [asyncio.create_task(event.wait()) for event in events]
     await asyncio.wait(waits, return_when=asyncio.FIRST_COMPLETED)
-    for one in waits:
-        one.cancel()
+    for task in waits:
+        task.cancel()

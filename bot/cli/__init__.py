@@ -77,5 +77,5 @@ def _refuse(words: list[str], error: UserError) -> NoReturn:
 
 def asks_for_json(words: list[str]) -> bool:
     """Return whether `--json` is given, ignoring the words after `--` that `do` passes on."""
-    own = words[: words.index("--")] if "--" in words else words
-    return "--json" in own
+    own_words = words[: words.index("--")] if "--" in words else words
+    return "--json" in own_words

@@ -37,17 +37,17 @@ class BmcSetup:
         self._node, self._cluster = NodeName(node), _find_cluster(self._config, node, cluster)
         self._table = self._config.clusters[self._cluster]
         self._others = {
-            (name, one.endpoint.node): one
+            (name, binding.endpoint.node): binding
             for name, table in self._config.clusters.items()
-            for one in base.bmc_bindings(self._config, table)
+            for binding in base.bmc_bindings(self._config, table)
         }
         self._old = self._others.pop((self._cluster, self._node), None)
         self._ids: Mapping[str, HardwareId | Text] = {}
 
     def run(self, address: str | None, user: str | None, fingerprint: str | None) -> None:
         with base.LedgerSession.open(self._config):  # a change that cannot be recorded must not be made
-            self._ids = base.read_hardware_ids(self._config, self._table, (one.name for one in self._table.nodes))
-        own, old = self._own_id(), self._old
+            self._ids = base.read_hardware_ids(self._config, self._table, (node.name for node in self._table.nodes))
+        own_id, old = self._own_id(), self._old
         address = address or self._ask(_ADDRESS, "--address", old.endpoint.address if old else "")
         try:
             endpoint = self._pin(_parse_address(self._node, address), fingerprint)
@@ -58,7 +58,7 @@ class BmcSetup:
             raise UserError(_explain(error.text)) from None
         if old:  # the account may have been repaired on the BMC, with the same password
             LoginRefusals(endpoint.address, old.state_folder, time.monotonic).record_success(login)
-        system, identity = self._bind(own, systems, endpoint)
+        system, identity = self._bind(own_id, systems, endpoint)
         wrong = list(self._find_wrong_tables(endpoint, system, identity))
         try:
             self._save(endpoint, login, system, identity, wrong)
@@ -72,15 +72,15 @@ class BmcSetup:
 
     def _own_id(self) -> HardwareId:
         """Return the node's identity. The saved one lets a certificate or password be replaced while it is down."""
-        own = self._ids[self._node]
-        if isinstance(own, Text):
+        own_id = self._ids[self._node]
+        if isinstance(own_id, Text):
             if self._old is None:
-                raise UserError(_NODE_UNREAD.format(node=self._node, why=own))
-            warn(_SAVED_IDENTITY.format(node=self._node, why=own))
-            own = HardwareId.of(self._old.identity)
-        if not own.identities:
+                raise UserError(_NODE_UNREAD.format(node=self._node, why=own_id))
+            warn(_SAVED_IDENTITY.format(node=self._node, why=own_id))
+            own_id = HardwareId.of(self._old.identity)
+        if not own_id.identities:
             raise UserError(_NODE_HAS_NO_IDENTITY.format(node=self._node))
-        return own
+        return own_id
 
     def _ask(self, question: Text, option: str, default: str) -> str:
         question = question.format(node=self._node)
@@ -125,20 +125,20 @@ class BmcSetup:
                 raise UserError(_NOT_TRUSTED)
         return replace(endpoint, fingerprint=seen)
 
-    def _bind(self, own: HardwareId, systems: list[System], endpoint: Endpoint) -> tuple[System, str]:
+    def _bind(self, own_id: HardwareId, systems: list[System], endpoint: Endpoint) -> tuple[System, str]:
         """Return the system that is this node, and the identity that proves it."""
-        matching = [(system, identity) for system in systems if (identity := own.common_identity(system.id))]
+        matching = [(system, identity) for system in systems if (identity := own_id.common_identity(system.id))]
         if not matching:
-            raise UserError(self._describe_mismatch(own, systems, endpoint))
+            raise UserError(self._describe_mismatch(own_id, systems, endpoint))
         system, identity = matching[0]
-        if sum(one.id.matches(identity) for one in systems) > 1:
+        if sum(candidate.id.matches(identity) for candidate in systems) > 1:
             raise UserError(_SEVERAL_SYSTEMS.format(node=self._node, identity=identity))
         if system.power is None:
             raise UserError(endpoint.describe(_NO_POWER_STATE))
         known = self._known_ids()
         if twin := next((node for (_, node), other in known.items() if other.matches(identity)), None):
             raise UserError(_SHARED.format(node=self._node, other=twin, identity=identity))
-        if unread := ", ".join(node for node, one in self._ids.items() if isinstance(one, Text) and node != self._node):
+        if unread := ", ".join(node for node, id_ in self._ids.items() if isinstance(id_, Text) and node != self._node):
             is_new = not self._old or self._old.identity != identity
             if is_new and identity.startswith("serial:"):  # the sleds of a chassis can share one
                 raise UserError(_SERIAL_UNPROVEN.format(node=self._node, others=unread))
@@ -147,16 +147,18 @@ class BmcSetup:
 
     def _known_ids(self) -> dict[tuple[str, str], HardwareId]:
         """Return the other nodes' identities: as they report them, or else as configured."""
-        known = {(name, str(node)): HardwareId.of(one.identity) for (name, node), one in self._others.items()}
-        read = {node: one for node, one in self._ids.items() if isinstance(one, HardwareId) and node != self._node}
-        return known | {(self._cluster, node): one for node, one in read.items()}
+        known = {(name, str(node)): HardwareId.of(binding.identity) for (name, node), binding in self._others.items()}
+        read = {node: id_ for node, id_ in self._ids.items() if isinstance(id_, HardwareId) and node != self._node}
+        return known | {(self._cluster, node): id_ for node, id_ in read.items()}
 
-    def _describe_mismatch(self, own: HardwareId, systems: list[System], endpoint: Endpoint) -> Text:
+    def _describe_mismatch(self, own_id: HardwareId, systems: list[System], endpoint: Endpoint) -> Text:
         known = self._known_ids().items()
-        if owners := [node for (_, node), other in known if any(other.common_identity(one.id) for one in systems)]:
+        if owners := [
+            node for (_, node), other in known if any(other.common_identity(system.id) for system in systems)
+        ]:
             return endpoint.describe(_BELONGS_TO, other=", ".join(owners))
         if reported := [identity for system in systems for identity in system.id.identities]:
-            return endpoint.describe(_MISMATCH, reported=", ".join(reported[:8]), own=", ".join(own.identities))
+            return endpoint.describe(_MISMATCH, reported=", ".join(reported[:8]), own=", ".join(own_id.identities))
         return endpoint.describe(_BMC_HAS_NO_IDENTITY)
 
     def _find_wrong_tables(self, endpoint: Endpoint, system: System, identity: str) -> Iterator[tuple[str, str]]:
@@ -192,8 +194,8 @@ class BmcSetup:
 
     def _free_reference(self) -> str:
         """Name the password file. It must not be one that another setting uses."""
-        own = f"clusters.{self._cluster}.bmc.{self._node}.password"
-        used = {reference for key, reference in secret_references(self._config) if key != own}
+        own_key = f"clusters.{self._cluster}.bmc.{self._node}.password"
+        used = {reference for key, reference in secret_references(self._config) if key != own_key}
         names = (f"file:{self._cluster}.{self._node}.bmc-password{f'.{n}' if n > 1 else ''}" for n in count(1))
         return next(name for name in names if name not in used)
 
@@ -217,11 +219,11 @@ def _find_cluster(config: Config, node: str, named: str | None) -> str:
     if named is not None and named not in config.clusters:
         raise UserError(_NO_CLUSTER.format(name=truncate(named), known=", ".join(config.clusters)))
     nodes = {
-        name: [one.name for one in table.nodes] for name, table in config.clusters.items() if named in {None, name}
+        name: [host.name for host in table.nodes] for name, table in config.clusters.items() if named in {None, name}
     }
     having = [name for name in nodes if node in nodes[name]]
     if not having:
-        raise UserError(_NO_NODE.format(node=node, known=", ".join(one for name in nodes for one in nodes[name])))
+        raise UserError(_NO_NODE.format(node=node, known=", ".join(other for name in nodes for other in nodes[name])))
     if len(having) > 1:
         raise UserError(_SEVERAL_CLUSTERS.format(node=node, clusters=", ".join(having)))
     return having[0]
@@ -233,10 +235,10 @@ def _parse_address(node: NodeName, word: str) -> Endpoint:
     rest = rest.partition("/")[0] if scheme else rest  # as copied from a browser
     if protocol and is_ip(rest):
         return Endpoint(node, protocol, rest, BMC_PORTS[protocol])
-    found = ENDPOINT.fullmatch(rest)
-    if not protocol or not found or not 1 <= (port := int(found[3] or BMC_PORTS[protocol])) <= 65535:
+    match = ENDPOINT.fullmatch(rest)
+    if not protocol or not match or not 1 <= (port := int(match[3] or BMC_PORTS[protocol])) <= 65535:
         raise UserError(_BAD_ADDRESS)  # the word is not repeated: it may hold a password
-    return Endpoint(node, protocol, found[1] or found[2], port)
+    return Endpoint(node, protocol, match[1] or match[2], port)
 
 
 def _explain(error: Text) -> Text:

@@ -34,15 +34,15 @@ def check_bmcs(config: Config, cluster: str, reached: Collection[str]) -> Iterat
 
 
 def _check_binding(node: str, bmc: Bmc, ids: Mapping[str, HardwareId | Text]) -> Finding:
-    having = [name for name, one in ids.items() if isinstance(one, HardwareId) and one.matches(bmc.identity)]
-    own, others = ids.get(node, _NO_LOGIN), ", ".join(name for name in having if name != node)
+    having = [name for name, id_ in ids.items() if isinstance(id_, HardwareId) and id_.matches(bmc.identity)]
+    own_id, others = ids.get(node, _NO_LOGIN), ", ".join(name for name in having if name != node)
     values = {"node": node, "address": bmc.address, "identity": bmc.identity, "other": others}
     if others and node in having:
         return Finding(Severity.BAD, _SHARED.format(**values), _SHARED_FIX)
-    if others or (isinstance(own, HardwareId) and node not in having):
+    if others or (isinstance(own_id, HardwareId) and node not in having):
         return Finding(Severity.BAD, (_SWAPPED if others else _MISMATCH).format(**values), _ADD.format(node=node))
-    if isinstance(own, Text):
-        return Finding(Severity.UNKNOWN, _NOT_CHECKED.format(**values, why=own))
+    if isinstance(own_id, Text):
+        return Finding(Severity.UNKNOWN, _NOT_CHECKED.format(**values, why=own_id))
     return Finding(Severity.GOOD, _READY.format(**values))
 
 

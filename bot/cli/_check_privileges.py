@@ -46,8 +46,8 @@ def _check_excess_rights(
         yield Finding(Severity.WARNING, _UNSAFE_RULES.format(**values), fix.format(**values))
     if login.reader is None:
         return
-    own = f"(root) NOPASSWD: {READER_PATH}"
-    if others := [rule for rule in probe.sudo_rules if rule != own and not is_per_command_rule(rule)]:
+    reader_rule = f"(root) NOPASSWD: {READER_PATH}"
+    if others := [rule for rule in probe.sudo_rules if rule != reader_rule and not is_per_command_rule(rule)]:
         text = _OTHER_RULES.format(rules=truncate("; ".join(others), 200), **values)
         yield Finding(Severity.WARNING, text, _REMOVE_RULES.format(**values))
     if _is_key_listed_for_root(answers):

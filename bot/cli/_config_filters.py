@@ -295,7 +295,9 @@ def authorized_key(line: str, hide: Hide) -> str:
     if line.startswith("#") or not (key := parse_key(line)):
         return "#" if line.startswith("#") else MASK
     options = re.findall(r'(?:"(?:\\"|[^"])*"|[^,"])+', key.options)
-    kept = (one if re.fullmatch(r'[a-zA-Z1-]+|(from|expiry-time)=".*"', one) else hide(one) for one in options)
+    kept = (
+        option if re.fullmatch(r'[a-zA-Z1-]+|(from|expiry-time)=".*"', option) else hide(option) for option in options
+    )
     return line.replace(key.options, ",".join(kept), 1)
 
 

@@ -237,9 +237,9 @@ def _redact_output(output: str) -> str:
 
 def _redact_json(value: Json, key: str = "") -> Json:
     if isinstance(value, dict):
-        return {name: _redact_json(one, name) for name, one in value.items()}
+        return {name: _redact_json(member, name) for name, member in value.items()}
     if isinstance(value, list):
-        return [_redact_json(one, key) for one in value]
+        return [_redact_json(element, key) for element in value]
     pair = json.dumps({key: value})
     if redact(pair) == pair:
         return _redact(value) if isinstance(value, str) else value

@@ -49,10 +49,10 @@ def show(
     with LedgerSession.open(load_config(config)) as session:
         rows, question = _rows(session, what, limit)
         problems = {row.seq: problem for row in rows if (problem := session.ledger.problem(row))}
-        found = load_outputs(session.ledger.engine, rows) if output else {}
+        outputs = load_outputs(session.ledger.engine, rows) if output else {}
         session.record_read(shell_account(), f"{question}{' --output' if output else ''}")
     if output and not problems:
-        print_outputs(asked, found, as_json=as_json)
+        print_outputs(asked, outputs, as_json=as_json)
     elif isinstance(what[0], Filter):
         _print_events(rows, problems, as_json=as_json)
     elif not rows:
@@ -75,7 +75,7 @@ for _command in (audit_prune.prune, audit_prune.hold, audit_prune.release, erase
 
 def _rows(session: LedgerSession, what: list[str], limit: int) -> tuple[list[LedgerRow], str]:
     """Return the selected rows, oldest first, and the query as it is recorded in the ledger."""
-    filters = tuple(one for one in what if isinstance(one, Filter))
+    filters = tuple(word for word in what if isinstance(word, Filter))
     if filters == tuple(what):
         entries, question = select_events(session, ListArgs(filters), limit, "show")
         return [row for entry in entries if (row := session.ledger.row(entry.seq))], question

@@ -43,7 +43,7 @@ def export(
     from bot import store  # deferred for faster startup
     from bot.store.ledger.export import VERIFIER
 
-    as_format = as_format or {f".{one}": one for one in Format}.get(to.suffix.lower(), Format.JSONL)
+    as_format = as_format or {f".{format_}": format_ for format_ in Format}.get(to.suffix.lower(), Format.JSONL)
     which = ListArgs(tuple(filters or ()), mine=mine)
     with LedgerSession.open(load_config(config)) as session:
         query = build_query(session, store.SqlRecords(session.ledger.engine), which)

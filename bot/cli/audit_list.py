@@ -90,25 +90,25 @@ def _history_hint(source: LedgerSession, which: ListArgs) -> Text | None:
 
 
 def _filter_context(source: LedgerSession, records: LedgerReader) -> tuple[Caller, KnownFilterValues]:
-    config, own = source.config, shell_account()
+    config, account = source.config, shell_account()
     setting = AuditSettings(frozenset(config.clusters), list_action_names(), actors_by_person(config))
-    person = ShellDirectory(config).who(own).person
-    mine = setting.people.get(person, frozenset()) | {str(own)}
+    person = ShellDirectory(config).who(account).person
+    mine = setting.people.get(person, frozenset()) | {str(account)}
     caller = Caller(Scope.ALL, mine, FULL_ACCESS, Calendar.at(now_us()))
     return caller, KnownFilterValues(records, setting)
 
 
 def _fetch(records: LedgerReader, query: AuditQuery, limit: int) -> list[Entry]:
     """Return the matches, oldest first. Unlike in Slack, the scan has no limit."""
-    found: list[Entry] = []
+    entries: list[Entry] = []
     before: int | None = None
-    while len(found) < limit:
-        page = records.page(query, before=before, limit=limit - len(found))
-        found += page.entries
+    while len(entries) < limit:
+        page = records.page(query, before=before, limit=limit - len(entries))
+        entries += page.entries
         before = page.older
         if before is None:
             break
-    return found[::-1]
+    return entries[::-1]
 
 
 def _event_json(entry: Entry) -> dict[str, Json]:

@@ -36,8 +36,8 @@ def erase(config: ConfigFile, what: EventOrRequest, reason: ReasonOption) -> Non
 def load_outputs(engine: Engine, rows: Iterable[LedgerRow]) -> dict[LedgerRow, str]:
     """Return the output of each step that ends in `rows`."""
     with read_tx(engine) as connection:
-        found = ((row, load_output(connection, row.detail)) for row in rows)
-        return {row: text for row, text in found if text}
+        outputs = ((row, load_output(connection, row.detail)) for row in rows)
+        return {row: text for row, text in outputs if text}
 
 
 def print_outputs(what: str, found: dict[LedgerRow, str], *, as_json: bool) -> None:

@@ -46,25 +46,25 @@ def verify(
     """Verify the whole audit log. Exit code 0: intact; 1: altered; 3: could not be verified."""
     if db is None and jsonl is None:
         config = locate_config(config) if config else default_config()
-    if sum(one is not None for one in (config, db, jsonl)) != 1:
+    if sum(source is not None for source in (config, db, jsonl)) != 1:
         raise typer.BadParameter(ONE_OF.render(language()), param_hint="--config, --db, --jsonl")
     try:
-        found = _verify_source(config, db, jsonl, pubkey or [], anchor or [])
+        verification = _verify_source(config, db, jsonl, pubkey or [], anchor or [])
     except UserError as refused:
-        found = Verification(EXIT_UNKNOWN, CANNOT_TELL.format(why=refused.text))
+        verification = Verification(EXIT_UNKNOWN, CANNOT_TELL.format(why=refused.text))
     if as_json:
-        message = found.said.render(language())
+        message = verification.said.render(language())
         print_json(
             {
-                "ok": found.code == EXIT_INTACT,
-                "code": found.code,
+                "ok": verification.code == EXIT_INTACT,
+                "code": verification.code,
                 **message_keys(message),
-                "problem": found.problem or None,
+                "problem": verification.problem or None,
             }
         )
     else:
-        print_stderr(found.said.render(language()))
-    sys.exit(found.code)
+        print_stderr(verification.said.render(language()))
+    sys.exit(verification.code)
 
 
 def _verify_source(
@@ -73,7 +73,7 @@ def _verify_source(
     """Verify the selected source. Raise `UserError` if that is impossible."""
     if jsonl is not None:
         return _verify_export(jsonl, pubkeys, anchors)
-    keys = [parse_public_key(one) for one in pubkeys]
+    keys = [parse_public_key(pubkey) for pubkey in pubkeys]
     readers = [_open_anchor(anchor) for anchor in anchors]
     if db is not None:
         return _verify_database(db, store.TrustSources(Keyring.of(keys) if keys else None, AnchorSequence(*readers)))
@@ -87,21 +87,23 @@ def _verify_configured(config: Config, keys: list[bytes], readers: list[AnchorRe
     known = {**signing.load_keyring(config).keys, **Keyring.of(keys).keys}
     anchors = AnchorSequence(*readers, file.all) if file else AnchorSequence(*readers)
     missing = file.missing if file and not anchors else None
-    found = _verify_database(url, store.TrustSources(Keyring(known) if known else None, anchors, missing))
+    verification = _verify_database(url, store.TrustSources(Keyring(known) if known else None, anchors, missing))
     with suppress(UserError), LedgerSession.open(config) as session:
-        outcome = "answered" if found.code == EXIT_INTACT else "broken"
-        detail = {"what": "verify", "problem": found.problem or None}
+        outcome = "answered" if verification.code == EXIT_INTACT else "broken"
+        detail = {"what": "verify", "problem": verification.problem or None}
         session.ledger.record(Event(EventType.AUDIT_READ, str(shell_account()), outcome=outcome, detail=detail))
-    return found
+    return verification
 
 
-def _with_recovery_hint(path: Path, found: Verification) -> Verification:
+def _with_recovery_hint(path: Path, verification: Verification) -> Verification:
     """Add the way forward if the log fails against its anchors, as it does after a restore."""
-    if found.code == EXIT_BROKEN and "anchor" in found.problem:
+    if verification.code == EXIT_BROKEN and "anchor" in verification.problem:
         for finding in check_anchors(load_config(path), path):
             if finding.fix:
-                return replace(found, said=WITH_HINT.format(said=found.said, why=finding.text, fix=finding.fix))
-    return found
+                return replace(
+                    verification, said=WITH_HINT.format(said=verification.said, why=finding.text, fix=finding.fix)
+                )
+    return verification
 
 
 def _verify_database(url: str, trust: store.TrustSources) -> Verification:
@@ -118,13 +120,13 @@ def _verify_export(path: Path, pubkeys: list[str], anchors: list[str]) -> Verifi
 @contextmanager
 def _files(anchors: list[str]) -> Iterator[list[str]]:
     with TemporaryDirectory() as folder:
-        yield [_file(Path(folder) / str(number), one) for number, one in enumerate(anchors)]
+        yield [_file(Path(folder) / str(number), anchor) for number, anchor in enumerate(anchors)]
 
 
 def _file(path: Path, anchor: str) -> str:
     if not _is_url(anchor):
         return anchor
-    path.write_text("".join(f"{one.line}\n" for one in fetch_checkpoints(anchor)))
+    path.write_text("".join(f"{checkpoint.line}\n" for checkpoint in fetch_checkpoints(anchor)))
     return str(path)
 
 

@@ -176,8 +176,10 @@ def _check_database(config: Config, path: Path) -> Iterator[Section]:
         with base.LedgerSession.open(config) as session:
             yield "database", Finding(Severity.GOOD, DATABASE)
             yield "ledger", _check_ledger(session.ledger.verify())
-            yield from (("database", one) for one in check_other_logs(config, path, session.ledger))
-            yield from (("database", one) for one in (*check_anchors(config, path), *check_audit_file(config, path)))
+            yield from (("database", finding) for finding in check_other_logs(config, path, session.ledger))
+            yield from (
+                ("database", finding) for finding in (*check_anchors(config, path), *check_audit_file(config, path))
+            )
             yield from (
                 ("requests", _corrupt_request(*corrupt)) for corrupt in find_corrupt_requests(session.ledger.engine)
             )
@@ -187,9 +189,9 @@ def _check_database(config: Config, path: Path) -> Iterator[Section]:
     except UserError as refused:
         yield "database", Finding(Severity.BAD, refused.text.with_code("check.database-unavailable"))
         with suppress(UserError):  # an invalid database.url
-            yield from (("database", one) for one in check_other_logs(config, path))
+            yield from (("database", finding) for finding in check_other_logs(config, path))
     with suppress(UserError):
-        yield from (("database", one) for one in check_owners(config))
+        yield from (("database", finding) for finding in check_owners(config))
 
 
 def _check_ledger(verdict: VerificationResult) -> Finding:
@@ -198,10 +200,10 @@ def _check_ledger(verdict: VerificationResult) -> Finding:
     return Finding(Severity.BAD, BROKEN.format(rows=verdict.rows, problem=verdict.problem), BROKEN_FIX)
 
 
-def _corrupt_request(found: CorruptRequestError, state: str) -> Finding:
+def _corrupt_request(error: CorruptRequestError, state: str) -> Finding:
     """Report a corrupt request. A finished one is only a warning, since just its card is lost."""
     level = Severity.WARNING if state in OVER else Severity.BAD
-    return Finding(level, CORRUPT_REQUEST.format(id=found.id, state=state, why=found.why), CORRUPT_REQUEST_FIX)
+    return Finding(level, CORRUPT_REQUEST.format(id=error.id, state=state, why=error.why), CORRUPT_REQUEST_FIX)
 
 
 def _check_clock(behind_us: int) -> Iterator[Finding]:

@@ -23,7 +23,7 @@ from bot.slack.outbound.workspace_check import WorkspaceCheck
 def check_samples(path: Path, earlier: Sequence[Finding], *, consent: bool | None) -> list[Finding]:
     """Test the workspace, or say why not. `earlier` are the findings about Slack. A `consent` of None asks."""
     level = Severity.BAD if consent else Severity.NOTE
-    if not earlier or any(one.level is Severity.BAD for one in earlier):
+    if not earlier or any(finding.level is Severity.BAD for finding in earlier):
         return [Finding(level, _NOT_TESTED, _FIX_FIRST)]
     config = base.load_config(path)
     settings = base.slack_settings(config)

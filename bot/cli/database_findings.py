@@ -67,8 +67,8 @@ def check_owners(config: Config) -> Iterator[Finding]:
     files = [database, *side_files(database), Path(f"{database}.lock")] if database else []
     for file in (*files, *filter(None, [config.audit.file])):
         with suppress(OSError):
-            owner, found = expected_owner(file.parent), file.stat()
-            if owner and found.st_uid == 0 and not found.st_mode & (0o022 if found.st_gid == owner[1] else 0o002):
+            owner, stat = expected_owner(file.parent), file.stat()
+            if owner and stat.st_uid == 0 and not stat.st_mode & (0o022 if stat.st_gid == owner[1] else 0o002):
                 command = f"sudo chown {owner[0]}:{owner[1]} {shlex.quote(str(file))}"
                 yield Finding(Severity.WARNING, ROOT_OWNED.format(path=file), CHOWN.format(command=command))
 

@@ -118,8 +118,8 @@ def _database_file(config: Config, on_postgres: Text) -> Path:
 
 def _reserved(config: Config, database: Path) -> set[Path]:
     """Return the files that the bot creates when it needs them."""
-    own = {Path(f"{database}{suffix}") for suffix in ("-wal", "-shm", "-journal", ".lock")}
-    return own | ({config.audit.file.resolve()} if config.audit.file else set())
+    side_files = {Path(f"{database}{suffix}") for suffix in ("-wal", "-shm", "-journal", ".lock")}
+    return side_files | ({config.audit.file.resolve()} if config.audit.file else set())
 
 
 def _describe(done: Restored, file: Path, database: Path, *, is_checked: bool) -> Iterator[Text]:
@@ -149,7 +149,9 @@ def _show(lines: list[Text], payload: dict[str, Json], *, as_json: bool) -> None
 def _interruptible(database: Path) -> Iterator[None]:
     """Remove temporary files after SIGTERM or SIGHUP too, and say how to continue."""
     is_main = threading.current_thread() is threading.main_thread()
-    numbers = [one for one in (signal.SIGTERM, signal.SIGHUP) if is_main and signal.getsignal(one) is signal.SIG_DFL]
+    numbers = [
+        signum for signum in (signal.SIGTERM, signal.SIGHUP) if is_main and signal.getsignal(signum) is signal.SIG_DFL
+    ]
     for number in numbers:
         signal.signal(number, signal.default_int_handler)
     try:

@@ -72,7 +72,11 @@ class DoCommand(TyperCommand):
         if foreign:
             subcommands = (subcommand for action in base.all_actions().values() for subcommand in action.subcommands)
             forms = (form for subcommand in subcommands for form in subcommand.forms)
-            known = {one.option for subcommand in forms for one in (*options(subcommand), *common_options(subcommand))}
+            known = {
+                parameter.option
+                for subcommand in forms
+                for parameter in (*options(subcommand), *common_options(subcommand))
+            }
             ctx.ignore_unknown_options = foreign <= known
         return super().parse_args(ctx, args)
 
@@ -247,7 +251,7 @@ def _json(done: HandledCommand, lang: Language = "en") -> dict[str, Json]:
         "level": answer.report.level if answer.report else None,
         "severity": answer.report.level if answer.report else None,
         **message_keys(message.render(lang) if message else None),
-        "findings": [_finding(one, lang) for one in answer.report.findings] if answer.report else [],
+        "findings": [_finding(finding, lang) for finding in answer.report.findings] if answer.report else [],
         "data": dict(answer.report.data) if answer.report else {},
     }
 

@@ -10,8 +10,8 @@ from bot.core.identity import Account, MembershipStatus
 
 def require_owner(config: Config, who: Account) -> None:
     """Raise `UserError` unless the user is a configured person and, if it is set, in the `audit.owners` group."""
-    found, group = ShellDirectory(config).who(who), config.audit.owners
-    if found.standing is not MembershipStatus.OPERATOR or (group and group not in found.groups):
+    user, group = ShellDirectory(config).who(who), config.audit.owners
+    if user.standing is not MembershipStatus.OPERATOR or (group and group not in user.groups):
         raise UserError((NOT_IN.format(group=group) if group else NOT_MAPPED).format(login=who.user))
 
 

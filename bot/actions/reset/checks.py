@@ -49,16 +49,16 @@ def _unreachable(node: NodeName, facts: Facts) -> Finding:
 
 def _check_identity(node: NodeName, identity: Identity, rest: ClusterViews) -> list[Finding]:
     """Verify the hostname and cluster. Resetting the wrong host would take out a member."""
-    found = (
+    findings = (
         [blocker(HOSTNAME_MISMATCH.format(node=node, host=identity.host), CHECK_CONFIG)]
         if identity.host != node
         else []
     )
     if identity.conf is None:
-        return [*found, blocker(PARTLY_SEPARATED.format(node=node), MANUAL_FIX)]
+        return [*findings, blocker(PARTLY_SEPARATED.format(node=node), MANUAL_FIX)]
     if rest.name and identity.cluster != rest.name:
-        found.append(blocker(OTHER_CLUSTER.format(node=node, own=identity.cluster, rest=rest.name), CHECK_CONFIG))
-    return found
+        findings.append(blocker(OTHER_CLUSTER.format(node=node, own=identity.cluster, rest=rest.name), CHECK_CONFIG))
+    return findings
 
 
 def _authoritative_nodes(node: NodeName, facts: Facts) -> tuple[NodeName, ...]:
@@ -72,15 +72,19 @@ def _is_quorate_member(node: NodeName, facts: Facts) -> bool:
 
 
 def _check_guests(node: NodeName, facts: Facts) -> list[Finding]:
-    own, moved, sources = facts.guests.by_node.get(node), stale.guests(node, facts), _authoritative_nodes(node, facts)
+    guests, moved, sources = (
+        facts.guests.by_node.get(node),
+        stale.guests(node, facts),
+        _authoritative_nodes(node, facts),
+    )
     placed = {id_ for name, each in facts.guests.by_node.items() if name in sources for id_ in each.on(node)}
     ids = ", ".join(map(str, sorted(placed - moved.keys())))
-    found = [blocker(GUESTS.format(node=node, ids=ids), _guests_fix(node, facts).format(node=node))] if ids else []
+    findings = [blocker(GUESTS.format(node=node, ids=ids), _guests_fix(node, facts).format(node=node))] if ids else []
     if moved:
-        found.append(_moved_guests(node, facts, moved))
-    if own is not None and not own.mounted and not facts.is_empty(node):
-        found.append(blocker(NO_PMXCFS.format(node=node), START_PMXCFS.format(node=node)))
-    return found + _require_fact(node, facts.guests, FACT_GUESTS)
+        findings.append(_moved_guests(node, facts, moved))
+    if guests is not None and not guests.mounted and not facts.is_empty(node):
+        findings.append(blocker(NO_PMXCFS.format(node=node), START_PMXCFS.format(node=node)))
+    return findings + _require_fact(node, facts.guests, FACT_GUESTS)
 
 
 def _is_rest_quorate(node: NodeName, facts: Facts) -> bool:
@@ -111,13 +115,15 @@ def _moved_guests(node: NodeName, facts: Facts, moved: dict[int, str]) -> Findin
 
 
 def _check_mounts(node: NodeName, facts: Facts) -> list[Finding]:
-    own, detached = facts.mounts.by_node.get(node), stale.storages(node, facts)
-    kept = [mount for mount in own.shared if mount.target not in detached] if own else []
+    mounts, detached = facts.mounts.by_node.get(node), stale.storages(node, facts)
+    kept = [mount for mount in mounts.shared if mount.target not in detached] if mounts else []
     shared = ", ".join(f"{mount.target} ({mount.type})" for mount in kept)
-    found = [blocker(SHARED.format(node=node, mounts=shared), DETACH.format(node=node))] if shared else []
+    findings = [blocker(SHARED.format(node=node, mounts=shared), DETACH.format(node=node))] if shared else []
     if detached:
-        found.append(Finding(Severity.WARNING, STALE_STORAGES.format(node=node, storages=", ".join(detached.values()))))
-    return found + _require_fact(node, facts.mounts, FACT_MOUNTS)
+        findings.append(
+            Finding(Severity.WARNING, STALE_STORAGES.format(node=node, storages=", ".join(detached.values())))
+        )
+    return findings + _require_fact(node, facts.mounts, FACT_MOUNTS)
 
 
 def _check_ha_services(node: NodeName, facts: Facts) -> list[Finding]:
@@ -127,8 +133,8 @@ def _check_ha_services(node: NodeName, facts: Facts) -> list[Finding]:
     fix = MOVE_SERVICES.format(node=node) if _is_quorate_member(node, facts) else AWAIT_RECOVERY
     if not _is_quorate_member(node, facts) and not _is_rest_quorate(node, facts):
         fix = KEEP_RUNNING.format(node=node)
-    found = [blocker(SERVICES.format(node=node, services=placed), fix)] if placed else []
-    return found + _require_fact(node, facts.ha, FACT_SERVICES)
+    findings = [blocker(SERVICES.format(node=node, services=placed), fix)] if placed else []
+    return findings + _require_fact(node, facts.ha, FACT_SERVICES)
 
 
 def _check_membership(node: NodeName, facts: Facts) -> list[Finding]:
@@ -137,19 +143,19 @@ def _check_membership(node: NodeName, facts: Facts) -> list[Finding]:
     is_reused = any(id_ == facts.node_id(node) for name, id_ in facts.other_views(node).ids.items() if name != node)
     is_member = best is not None and facts.node_id(node) in best.member_ids and not is_reused
     if _is_only_node(node, facts):
-        found = [Finding(Severity.WARNING, LAST_NODE.format(node=node, cluster=facts.identity_of(node).cluster))]
+        findings = [Finding(Severity.WARNING, LAST_NODE.format(node=node, cluster=facts.identity_of(node).cluster))]
     elif (view and view.quorate) or (best and best.quorate and is_member):
-        found = [blocker(HEALTHY.format(node=node), _member_fix(node, facts, is_member=is_member).format(node=node))]
+        findings = [blocker(HEALTHY.format(node=node), _member_fix(node, facts, is_member=is_member).format(node=node))]
     elif view and len(view.members) > 1:
-        found = [blocker(IN_RING.format(node=node, count=len(view.members) - 1), RESTORE)]
+        findings = [blocker(IN_RING.format(node=node, count=len(view.members) - 1), RESTORE)]
     else:
-        found = []
+        findings = []
     if best and best.quorate and is_member:
         left = best.total - next(member.votes for member in best.members if member.id == facts.node_id(node))
         if left < votes_needed(best.expected):
             votes = Text("{n} {n:vote|votes}").format(n=left)
-            found.append(blocker(LOSES_QUORUM.format(node=node, left=votes, needed=votes_needed(best.expected))))
-    return found + _require_fact(node, facts.quorum, FACT_RING)
+            findings.append(blocker(LOSES_QUORUM.format(node=node, left=votes, needed=votes_needed(best.expected))))
+    return findings + _require_fact(node, facts.quorum, FACT_RING)
 
 
 def _member_fix(node: NodeName, facts: Facts, *, is_member: bool) -> Text:
@@ -201,18 +207,18 @@ def _describe_contents(node: NodeName, facts: Facts) -> list[Finding]:
 
 def _describe_impact(node: NodeName, facts: Facts) -> list[Finding]:
     rest = facts.other_views(node)
-    found = [
+    findings = [
         Finding(Severity.NOTE, BACKUP),
         *_describe_contents(node, facts),
         Finding(Severity.NOTE, PAUSED.format(node=node)),
     ]
     if not rest.by_node:
-        return [Finding(Severity.WARNING, CLUSTER_UNREACHABLE.format(node=node)), *found]
+        return [Finding(Severity.WARNING, CLUSTER_UNREACHABLE.format(node=node)), *findings]
     if rest.best is not None and not rest.best.quorate:
-        found.insert(0, Finding(Severity.WARNING, REST_WITHOUT_QUORUM.format(node=node)))
+        findings.insert(0, Finding(Severity.WARNING, REST_WITHOUT_QUORUM.format(node=node)))
     if node in rest.ids:
-        found.append(Finding(Severity.NOTE, STILL_LISTED.format(node=node)))
-    return found
+        findings.append(Finding(Severity.NOTE, STILL_LISTED.format(node=node)))
+    return findings
 
 
 NO_SUCH_NODE = Text("This cluster has no node “{node}”. Nodes: {known}", code="reset.unknown-node")

@@ -62,8 +62,8 @@ class Facts:
 
     def node_id(self, node: NodeName) -> int | None:
         """Return the node's ID from its own corosync.conf, falling back to the other nodes' copy."""
-        own = self.identity_of(node).node_id
-        return own if own is not None else self.other_views(node).ids.get(node)
+        own_id = self.identity_of(node).node_id
+        return own_id if own_id is not None else self.other_views(node).ids.get(node)
 
     def is_empty(self, node: NodeName) -> bool:
         """Return whether the node's /etc/pve is mounted but has no node directories, as a failed join leaves it."""

@@ -72,12 +72,14 @@ def _bot_key(node: NodeName, facts: Facts) -> tuple[str, ...]:
 
 def _guard(node: NodeName, facts: Facts) -> str:
     """Require the approved identity and membership, an empty node and a disarmed watchdog."""
-    own, view = facts.identity_of(node), facts.view(node)
+    identity, view = facts.identity_of(node), facts.view(node)
     moved, detached = stale.guests(node, facts), stale.storages(node, facts)
     return guards.build_guard(
         guards.require_hostname(node),
-        *guards.require_conf(own.cluster, own.conf.version if own.conf else 0, CONF),
-        guards.require_output("node id", _NODE_ID % node, "" if own.node_id is None else own.node_id, SAME_NODE_ID),
+        *guards.require_conf(identity.cluster, identity.conf.version if identity.conf else 0, CONF),
+        guards.require_output(
+            "node id", _NODE_ID % node, "" if identity.node_id is None else identity.node_id, SAME_NODE_ID
+        ),
         *(guards.require_ring(view) if view else (guards.require_corosync_stopped(),)),
         precondition(
             NO_OTHER_GUESTS if moved else NO_GUESTS.format(node=node),
@@ -105,12 +107,12 @@ def _ignore(patterns: Iterable[str]) -> tuple[str, ...]:
 
 
 def preconditions(args: Args, facts: Facts) -> dict[str, Json]:
-    own, view, rest = facts.identity_of(args.node), facts.view(args.node), facts.other_views(args.node)
+    identity, view, rest = facts.identity_of(args.node), facts.view(args.node), facts.other_views(args.node)
     return {
-        "cluster": own.cluster,
-        "config_version": own.conf.version if own.conf else None,
-        "node": own.host,
-        "node_id": own.node_id,
+        "cluster": identity.cluster,
+        "config_version": identity.conf.version if identity.conf else None,
+        "node": identity.host,
+        "node_id": identity.node_id,
         "ring": [*sorted(view.member_ids)] if view else None,
         "rest_quorate": rest.best.quorate if rest.best else None,
         "rest_lists_it": args.node in rest.ids if rest.ids else None,
@@ -184,8 +186,8 @@ def _key_count(node: NodeName, facts: Facts) -> int:
 
 def _removal_findings(node: NodeName, after: Facts) -> tuple[Finding, ...]:
     best = after.other_views(node).best
-    found = (Finding(Severity.NOTE, LISTED.format(node=node)),)
-    return found if best and best.quorate else (*found, Finding(Severity.WARNING, FIRST_QUORUM))
+    findings = (Finding(Severity.NOTE, LISTED.format(node=node)),)
+    return findings if best and best.quorate else (*findings, Finding(Severity.WARNING, FIRST_QUORUM))
 
 
 def _removal_commands(node: NodeName) -> tuple[Text, ...]:

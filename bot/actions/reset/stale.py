@@ -31,8 +31,8 @@ def quorate_members(node: NodeName, facts: Facts) -> tuple[NodeName, ...]:
 
 def guests(node: NodeName, facts: Facts) -> dict[int, str]:
     """Return the guests that only the outdated copy places on `node`, each with its current node."""
-    own, moved = facts.guests.by_node.get(node), _moved_guests(node, facts)
-    return {id_: moved[id_] for id_ in own.on(node) if id_ in moved} if own else {}
+    local_guests, moved = facts.guests.by_node.get(node), _moved_guests(node, facts)
+    return {id_: moved[id_] for id_ in local_guests.on(node) if id_ in moved} if local_guests else {}
 
 
 def services(node: NodeName, facts: Facts) -> set[str]:

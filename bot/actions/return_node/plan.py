@@ -132,26 +132,26 @@ def _check_seen(args: Args, facts: ReturnFacts) -> list[Finding]:
     if recorded is None and args.guests is None:
         return [_refuse_without_run(args.node, facts)]
     checks = while_off.check(left, facts) if facts.powers_on(args.node) else left.check_return()
-    found = [*overrides.apply(checks, args.accept)]
-    if any(finding.blocks and not finding.override for finding in found):
-        return found
+    findings = [*overrides.apply(checks, args.accept)]
+    if any(finding.blocks and not finding.override for finding in findings):
+        return findings
     if refused := [*_check_ids(args, left, recorded)]:
         return refused
     if recorded is None:
         text = NONE_CAN_RETURN if left.is_drained else ALREADY_BACK
         warnings = (*_warn_maintenance(left), *_warn_ceph(left))
-        return [*found, *warnings] if left.displaced.steps() else [blocker(text.format(node=args.node)), *found]
+        return [*findings, *warnings] if left.displaced.steps() else [blocker(text.format(node=args.node)), *findings]
     if recorded.powers_off and recorded.osds and facts.for_ceph.is_unknown:
         is_off, text = facts.powers_on(args.node), _CEPH_UNKNOWN.format(node=args.node)
         advice, command = (_POWER_ON_FIRST, f"power on {args.node}") if is_off else (_RETRY_SOON, "ceph")
-        found.append(blocker(text, advice.format(node=args.node), command=command))
+        findings.append(blocker(text, advice.format(node=args.node), command=command))
     displaced = Leftovers(args.node, facts, recorded).displaced
     if omitted := {*displaced.away, *displaced.down} - {*left.record.moved, *left.record.stopped, *left.displaced.ran}:
-        found.append(Finding(Severity.WARNING, OMITTED.format(guests=displaced.describe(omitted))))
+        findings.append(Finding(Severity.WARNING, OMITTED.format(guests=displaced.describe(omitted))))
     return [
-        *found,
+        *findings,
         *_describe_arrivals(left, facts),
-        *_suggest_skip(args, left, found),
+        *_suggest_skip(args, left, findings),
         *_warn_ceph(left),
     ]
 
@@ -172,9 +172,9 @@ def _check_ids(args: Args, left: Leftovers, recorded: RunRecord | None) -> Itera
         yield blocker(NOT_LISTED.format(guests=format_ids([*unknown])))
 
 
-def _suggest_skip(args: Args, left: Leftovers, found: list[Finding]) -> Iterator[Finding]:
+def _suggest_skip(args: Args, left: Leftovers, findings: list[Finding]) -> Iterator[Finding]:
     """Offer to leave away the guests that do not fit. HA would bring its own back all the same."""
-    ids = {vmid for finding in found if finding.blocks for vmid in finding.subject.guests}
+    ids = {vmid for finding in findings if finding.blocks for vmid in finding.subject.guests}
     known = left.displaced.facts
     if ids and not any(known.is_ha(known.inventory.guests[vmid]) for vmid in ids):
         skip = GuestIds(",".join(map(str, sorted(ids.union(args.skip.ids if args.skip else ())))))
@@ -223,8 +223,10 @@ def _await_ceph(left: Leftovers, minutes: int | None) -> Iterator[Step]:
     """Wait for active placement groups if a guest needs them: its migration would hang, and keep it locked."""
     facts, ids = left.facts, left.displaced.away.keys()
     configs, storages = facts.placement.configs.by_node.values(), _storage_config(left)
-    used = {disk.storage for own in configs for vmid in ids & own.by_id.keys() for disk in own.by_id[vmid].disks}
-    on_ceph = storages and any(is_hyperconverged(one) for id_, one in storages.by_id.items() if id_ in used)
+    used = {
+        disk.storage for on_node in configs for vmid in ids & on_node.by_id.keys() for disk in on_node.by_id[vmid].disks
+    }
+    on_ceph = storages and any(is_hyperconverged(storage) for id_, storage in storages.by_id.items() if id_ in used)
     if on_ceph and cluster_status(facts.ceph_status):
         yield ceph_active_step(facts.for_ceph.executor(left.node), minutes or gates.DEFAULT_WAIT_MINUTES)
 
@@ -254,7 +256,9 @@ def _awaited_storages(left: Leftovers) -> list[str]:
     if config is None:
         return [*left.record.storages]
     usable = {
-        id_ for id_, one in config.by_id.items() if not one.is_disabled and left.node in (one.nodes or [left.node])
+        id_
+        for id_, storage in config.by_id.items()
+        if not storage.is_disabled and left.node in (storage.nodes or [left.node])
     }
     return [id_ for id_ in left.record.storages if id_ in usable]
 

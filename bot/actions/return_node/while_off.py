@@ -134,9 +134,9 @@ def check(left: Leftovers, facts: ReturnFacts) -> Iterator[Finding]:
         yield Finding(Severity.WARNING, _NO_QUORUM.format(node=node))
     if not facts.replication.by_node:
         yield blocker(_REPLICATION_UNKNOWN.format(node=node), next(iter(facts.replication.errors.values()), None))
-    found, model = left.displaced.check(awaits_quorum=not is_quorate), left.displaced.facts.model
-    yield from found
-    if unreported := {RUNS_DISABLED_JOB.code, IN_USE.code} - {finding.code for finding in found}:
+    findings, model = left.displaced.check(awaits_quorum=not is_quorate), left.displaced.facts.model
+    yield from findings
+    if unreported := {RUNS_DISABLED_JOB.code, IN_USE.code} - {finding.code for finding in findings}:
         moves = [(guest, host, node) for id_, host in left.displaced.away.items() if (guest := model.guest(id_))]
         yield from (finding for finding in check_moves(model, moves) if finding.code in unreported)
     if left.displaced.away:

@@ -49,7 +49,7 @@ def report(args: Args, facts: Facts, _after: Facts) -> Report:
     shown = failures[: _MAX_WITH_ALL if args.all else min(len(failures) - resolved_count, _MAX_FAILURES)]
     rows = running[: _MAX_WITH_ALL if args.all else _MAX_RUNNING]
     gaps = [*silent, *_check_logs(args, facts, vmid)]
-    blocked = [one for one in _find_blocked(facts) if vmid is None or vmid in one.subject.guests]
+    blocked = [finding for finding in _find_blocked(facts) if vmid is None or vmid in finding.subject.guests]
     has_backup = any(failure.task.type == BACKUP and failure.is_open for failure in failures)
     hidden = len(failures) - len(shown) + len(running) - len(rows)
     hidden += 0 if args.all else len(blocked[_MAX_FAILURES:])

@@ -81,18 +81,18 @@ class NodeUpdate:
 
     def outcome(self, approved: Mapping[str, Json]) -> list[Finding]:
         """Compare the installed packages with the approved preconditions, after a run."""
-        found = check_dpkg(self.facts.dpkg, self.node, self.facts.last_install)
-        boot = [] if found else NextBoot(self.facts, self.node).outcome()
+        findings = check_dpkg(self.facts.dpkg, self.node, self.facts.last_install)
+        boot = [] if findings else NextBoot(self.facts, self.node).outcome()
         dpkg, lines = self.facts.dpkg.by_node.get(self.node), approved.get(APPROVED_KEY)
         if dpkg is None or not isinstance(lines, list):
-            return [*found, *boot]
+            return [*findings, *boot]
         changes = [PackageChange.from_line(str(line)) for line in lines]
         if missing := [change.name for change in changes if not dpkg.has_applied(change)]:
-            text = NONE_APPLIED if len(missing) == len(changes) and not found else NOT_APPLIED
-            found.append(Finding(Severity.WARNING, text.format(node=self.node, names=abbreviate(missing))))
+            text = NONE_APPLIED if len(missing) == len(changes) and not findings else NOT_APPLIED
+            findings.append(Finding(Severity.WARNING, text.format(node=self.node, names=abbreviate(missing))))
         last = self.facts.last_install.by_node.get(self.node)
         warnings = check_boot_warnings(last, self.node) if len(missing) < len(changes) else ()
-        return [*found, *boot, *warnings, *check_new_configs(dpkg, self.node, last)]
+        return [*findings, *boot, *warnings, *check_new_configs(dpkg, self.node, last)]
 
 
 DOWNLOAD = Text("Download the packages")

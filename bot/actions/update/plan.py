@@ -57,21 +57,21 @@ def _check_run(args: Args, run: NodeRun) -> list[Finding]:
     if args.reboot and args.no_reboot:
         return [blocker(CONFLICT)]
     facts, packages = run.facts, NodeUpdate(run.facts, args.node)
-    found = run.check()
+    findings = run.check()
     if run.follows_reboot and packages.count:
-        found.append(Finding(Severity.WARNING, POSTPONED.format(n=packages.count)))
-    if run.installation and not any(finding.blocks for finding in found):
+        findings.append(Finding(Severity.WARNING, POSTPONED.format(n=packages.count)))
+    if run.installation and not any(finding.blocks for finding in findings):
         names = abbreviate([change.name for change in facts.upgrade.by_node[args.node].changes])
-        found.append(Finding(Severity.NOTE, PACKAGES.format(n=packages.count, names=names)))
+        findings.append(Finding(Severity.NOTE, PACKAGES.format(n=packages.count, names=names)))
     if run.installation and run.goes_down and not run.reboots:
         changes = facts.upgrade.by_node[args.node].changes
-        risky = [one.name for one in changes if restarts.may_disconnect([one])]
-        found.append(Finding(Severity.NOTE, MAY_INTERRUPT.format(node=args.node, names=abbreviate(risky))))
-    if any(finding.code in _NO_MARGIN for finding in found):
-        found += _offer_no_reboot(args, facts)
+        risky = [change.name for change in changes if restarts.may_disconnect([change])]
+        findings.append(Finding(Severity.NOTE, MAY_INTERRUPT.format(node=args.node, names=abbreviate(risky))))
+    if any(finding.code in _NO_MARGIN for finding in findings):
+        findings += _offer_no_reboot(args, facts)
     if args.no_reboot and packages.needs_reboot:
-        found.append(Finding(Severity.WARNING, REBOOT_SKIPPED.format(node=args.node)))
-    return found
+        findings.append(Finding(Severity.WARNING, REBOOT_SKIPPED.format(node=args.node)))
+    return findings
 
 
 def _offer_no_reboot(args: Args, facts: Facts) -> Iterator[Finding]:

@@ -47,14 +47,14 @@ def check(args: Args, facts: Facts) -> list[Finding]:
             return [blocker(UNREADABLE.format(node=node), fact.errors.get(node))]
     if not facts.dpkg.by_node[node].needs_repair:
         return check_dpkg(facts.dpkg, node) or [blocker(NOTHING_TO_REPAIR.format(node=node))]
-    found = [
+    findings = [
         *check_transaction(facts.repair.by_node[node], node),
         *_check_cause(node, facts),
         Finding(Severity.WARNING, RESTARTS.format(node=node)),
     ]
     if names := [change.name for change in _changes(node, facts)]:
-        found.append(Finding(Severity.NOTE, AFFECTED.format(names=abbreviate(names, 8))))
-    return found
+        findings.append(Finding(Severity.NOTE, AFFECTED.format(names=abbreviate(names, 8))))
+    return findings
 
 
 def _check_cause(node: NodeName, facts: Facts) -> Iterator[Finding]:
@@ -98,10 +98,10 @@ def preconditions(args: Args, facts: Facts) -> dict[str, Json]:
 
 def report(args: Args, _before: Facts, facts: Facts) -> Report:
     node = args.node
-    if found := check_dpkg(facts.dpkg, node, facts.last_install):
+    if findings := check_dpkg(facts.dpkg, node, facts.last_install):
         if node not in facts.dpkg.by_node:
-            return Report(Severity.UNKNOWN, found[0].text, findings=tuple(found))
-        return Report(Severity.BAD, NOT_REPAIRED.format(node=node), findings=tuple(found))
+            return Report(Severity.UNKNOWN, findings[0].text, findings=tuple(findings))
+        return Report(Severity.BAD, NOT_REPAIRED.format(node=node), findings=tuple(findings))
     record = (facts.records.any or RunRecords()).by_node.get(node)
     ask = record.command if record and record.command else "updates"
     last = facts.last_install.by_node.get(node)

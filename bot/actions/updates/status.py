@@ -50,21 +50,21 @@ def report(args: Args, _before: Facts, facts: Facts) -> Report:
     nodes = [args.node] if args.node else sorted((queried | listed) - {*absent})
     unfinished = unfinished_runs(facts.records, nodes)
     removed = [finding for node in nodes for finding in _check_essentials(facts, node)]
-    found = (
+    findings = (
         *removed,
         *unfinished,
         *(finding for node in nodes for finding in _check_node(facts, node)),
         *not_checked({"proxmox-packages": (facts.essentials,)}, facts.dpkg.errors, Severity.UNKNOWN),
         *(Finding(Severity.NOTE, _NOT_A_MEMBER.format(node=node)) for node in absent),
     )
-    level, headline = _verdict(facts, nodes, found)
+    level, headline = _verdict(facts, nodes, findings)
     is_broken = any(finding.level is Severity.BAD for finding in removed)
     is_blocked = bool(unfinished) or is_broken or _is_too_degraded(facts)
     asks = () if is_blocked else _next_requests(facts, nodes)
     result = Report(
         Severity.BAD if is_broken else level,
         headline,
-        findings=found,
+        findings=findings,
         tables=(Table(COLUMNS, tuple(_row(facts, node) for node in nodes)),),
         code=tuple(_package_lists(facts, nodes)),
         next=tuple(suggest(ask) for ask in asks),
@@ -77,7 +77,9 @@ def report(args: Args, _before: Facts, facts: Facts) -> Report:
 def _next_requests(facts: Facts, nodes: list[NodeName]) -> tuple[str, ...]:
     """Offer the first node's command, and a rollout if several members are due and nothing known prevents it."""
     requests = {node: next_request(facts, node) for node in nodes}
-    online = {node for members in facts.members.by_node.values() for node, one in members.nodes.items() if one.online}
+    online = {
+        node for members in facts.members.by_node.values() for node, member in members.nodes.items() if member.online
+    }
     due = [node for node in nodes if node in online and (pending_count(facts, node) != 0 or is_reboot_due(facts, node))]
     is_possible = len(due) > 1 and all(requests[node].startswith(("update ", "reboot ")) for node in due)
     return (*tuple(filter(None, requests.values()))[:1], *(("update --all",) if is_possible else ()))
@@ -104,9 +106,9 @@ def _check_essentials(facts: Facts, node: NodeName) -> Iterator[Finding]:
 
 
 def _check_node(facts: Facts, node: NodeName) -> Iterator[Finding]:
-    found = check_packages(facts, node)
-    yield from found
-    if not any(finding.blocks for finding in found):
+    findings = check_packages(facts, node)
+    yield from findings
+    if not any(finding.blocks for finding in findings):
         # These would refuse the next request, but nothing is broken yet.
         obstacles = (*check_space(facts, node), *next_boot(facts, node).findings())
         yield from (replace(finding, level=Severity.WARNING, blocks=False) for finding in obstacles if finding.blocks)
@@ -115,14 +117,14 @@ def _check_node(facts: Facts, node: NodeName) -> Iterator[Finding]:
         yield from check_new_configs(dpkg, node, facts.last_install.by_node.get(node))
 
 
-def _verdict(facts: Facts, nodes: list[NodeName], found: tuple[Finding, ...]) -> tuple[Severity, Text]:
+def _verdict(facts: Facts, nodes: list[NodeName], findings: tuple[Finding, ...]) -> tuple[Severity, Text]:
     counts = [pending_count(facts, node) for node in nodes]
     totals = (
         (SOME_PENDING, sum(map(bool, counts))),
         (SOME_REBOOTS, sum(bool(is_reboot_due(facts, node)) for node in nodes)),
         (SOME_UNKNOWN, counts.count(None)),
     )
-    level = worst_severity(finding.level for finding in found if finding.level is not Severity.NOTE)
+    level = worst_severity(finding.level for finding in findings if finding.level is not Severity.NOTE)
     parts = [text.format(n=n) for text, n in totals if n]
     if not parts:
         return level, ALL_CURRENT.format(n=len(nodes)) if level is Severity.GOOD else NOTHING_TO_INSTALL

@@ -30,11 +30,11 @@ class Facts:
 
 def report(_args: NoArgs, facts: Facts, _after: Facts) -> Report:
     """List the shared networks. The report's `data` holds the choices for the form."""
-    found = shared_networks(facts.addresses, facts.own_name)
+    networks = shared_networks(facts.addresses, facts.own_name)
     unreachable = tuple(no_answer_finding(node, reason) for node, reason in sorted(facts.identity.errors.items()))
-    data: dict[str, Json] = {HOSTS: _host_clusters(facts), NETWORKS: [_network_data(each) for each in found]}
+    data: dict[str, Json] = {HOSTS: _host_clusters(facts), NETWORKS: [_network_data(each) for each in networks]}
     data[UNREACHABLE] = [*sorted(facts.identity.errors)]
-    if not found:
+    if not networks:
         level = Severity.BAD if facts.addresses.by_node else Severity.UNKNOWN
         return Report(
             level, NO_NETWORK if facts.addresses.by_node else NO_NODE_ANSWERED, findings=unreachable, data=data
@@ -43,8 +43,8 @@ def report(_args: NoArgs, facts: Facts, _after: Facts) -> Report:
         Severity.NOTE,
         OPENS,
         findings=(*unreachable, *_warn_one_host(facts)),
-        tables=(_table(found),),
-        next=(_build_command(found[:DEFAULT_LINK_COUNT]),),
+        tables=(_table(networks),),
+        next=(_build_command(networks[:DEFAULT_LINK_COUNT]),),
         data=data,
     )
 
@@ -57,7 +57,10 @@ def _warn_one_host(facts: Facts) -> tuple[Finding, ...]:
 def _host_clusters(facts: Facts) -> dict[str, Json]:
     """Map each reachable host to its cluster's name, or to "" if it is standalone."""
     lists = facts.members.by_node
-    return {node: lists[node].cluster if node in lists else own.cluster for node, own in facts.identity.by_node.items()}
+    return {
+        node: lists[node].cluster if node in lists else identity.cluster
+        for node, identity in facts.identity.by_node.items()
+    }
 
 
 def _network_data(each: SharedNetwork) -> dict[str, Json]:
@@ -69,9 +72,10 @@ def _network_data(each: SharedNetwork) -> dict[str, Json]:
     }
 
 
-def _table(found: tuple[SharedNetwork, ...]) -> Table:
+def _table(networks: tuple[SharedNetwork, ...]) -> Table:
     rows = tuple(
-        (str(each.network), MANAGEMENT if each.is_management else DEDICATED, _format_addresses(each)) for each in found
+        (str(each.network), MANAGEMENT if each.is_management else DEDICATED, _format_addresses(each))
+        for each in networks
     )
     return Table((NETWORK, KIND, ADDRESSES), rows)
 

@@ -28,21 +28,24 @@ class SharedNetwork:
 
 def shared_networks(addresses: PerNode[Addresses], names: PerNode[OwnName]) -> tuple[SharedNetwork, ...]:
     """Return the networks shared by at least two hosts (all networks of a single host), best first."""
-    found = [_describe_network(network, addresses, names) for network in _all_networks(addresses)]
-    shared = [each for each in found if len(each.addresses) >= min(2, len(addresses.by_node))]
+    networks = [_describe_network(network, addresses, names) for network in _all_networks(addresses)]
+    shared = [each for each in networks if len(each.addresses) >= min(2, len(addresses.by_node))]
     return tuple(sorted(shared, key=lambda each: (-len(each.addresses), each.is_management, str(each.network))))
 
 
 def _all_networks(addresses: PerNode[Addresses]) -> set[Network]:
     every = (
-        address for own in addresses.by_node.values() for interface in own.interfaces for address in interface.addresses
+        address
+        for host in addresses.by_node.values()
+        for interface in host.interfaces
+        for address in interface.addresses
     )
     return {address.network for address in every if not (address.ip.is_loopback or address.ip.is_link_local)}
 
 
 def _describe_network(network: Network, addresses: PerNode[Addresses], names: PerNode[OwnName]) -> SharedNetwork:
-    ips = {node: ip for node, own in sorted(addresses.by_node.items()) if (ip := own.address_in(network)) is not None}
+    ips = {node: ip for node, host in sorted(addresses.by_node.items()) if (ip := host.address_in(network)) is not None}
     interfaces = {node: addresses.by_node[node].interface_of(ip) for node, ip in ips.items()}
-    contacts = {node: own.address for node, own in names.by_node.items()}
+    contacts = {node: own_name.address for node, own_name in names.by_node.items()}
     is_management = any(contacts.get(node) == ip for node, ip in ips.items())
     return SharedNetwork(network, ips, {node: card.name for node, card in interfaces.items() if card}, is_management)

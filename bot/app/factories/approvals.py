@@ -319,7 +319,12 @@ def _build_step_monitor(
     folder, language = config.folder, config.slack.language
     bmcs = {name: cluster.bmcs for name, cluster in clusters.items() if cluster.bmcs}
     return StepMonitor(
-        executors, monotonic_us, pause.sleep, lambda one: resolve_secret(one, folder), language=language, bmcs=bmcs
+        executors,
+        monotonic_us,
+        pause.sleep,
+        lambda reference: resolve_secret(reference, folder),
+        language=language,
+        bmcs=bmcs,
     )
 
 
@@ -465,8 +470,8 @@ def _with_overview(processor: CommandProcessor, service: Callable[[], OverviewSe
     def answer(command: Command, who: User, channel: str | None) -> Report:
         return service().answer(command, who, channel)
 
-    own = {_OVERVIEW.name: answer, **processor.own}
-    return replace(processor, own=own, known_guests=lambda cluster: service().known_guests(cluster))
+    handlers = {_OVERVIEW.name: answer, **processor.own}
+    return replace(processor, own=handlers, known_guests=lambda cluster: service().known_guests(cluster))
 
 
 def _build_shell_overview(

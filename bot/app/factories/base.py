@@ -101,8 +101,8 @@ def open_clusters(config: Config, connect: Connect | None = None) -> Iterator[Ma
             for name, table in config.clusters.items()
         }
     finally:
-        for one in nodes.values():
-            one.close()
+        for ssh_nodes in nodes.values():
+            ssh_nodes.close()
 
 
 class _PveNodes(SshNodes):
@@ -159,8 +159,8 @@ def _secrets(table: ClusterTable) -> dict[str, str]:
     plugins = {
         plugin: "\n".join(f"{key}={each}" for key, each in values.items()) for plugin, values in table.acme.items()
     }
-    own = {"root_password": table.root_password} if table.root_password else {}
-    return {**own, **{f"acme.{plugin}": lines for plugin, lines in plugins.items()}}
+    passwords = {"root_password": table.root_password} if table.root_password else {}
+    return {**passwords, **{f"acme.{plugin}": lines for plugin, lines in plugins.items()}}
 
 
 def _api(config: Config, table: ClusterTable, nodes: SshNodes) -> ApiReader | None:
@@ -170,13 +170,13 @@ def _api(config: Config, table: ClusterTable, nodes: SshNodes) -> ApiReader | No
     # requests and proxmoxer take a while to load; most installations do without.
     from bot.connectors.pve_api.nodes import ApiLogin, ApiNodes
 
-    api, own = table.api, resolve_token(table.api.token_secret, config.folder)
+    api, token = table.api, resolve_token(table.api.token_secret, config.folder)
     return ApiNodes(
         {
             NodeName(node.name): ApiLogin(
                 node.host,
                 api.token_id,
-                own,
+                token,
                 api.fingerprints.get(node.name, ""),
                 connect=nodes.tunnel(NodeName(node.name)),
             )
@@ -200,26 +200,26 @@ def external_logins(config: Config, cluster: ClusterTable) -> dict[NodeName, Log
     return {NodeName(host.name): _login(config, cluster.ssh.model_copy(update=given), host)}
 
 
-def _login(config: Config, own: ClusterSshTable, node: NodeTable | QnetdTable | JumpHostTable) -> Login:
+def _login(config: Config, specific: ClusterSshTable, node: NodeTable | QnetdTable | JumpHostTable) -> Login:
     general = config.ssh
-    jump = general.jump if own.jump is None else own.jump
-    has_reader = general.reader if own.reader is None else own.reader
+    jump = general.jump if specific.jump is None else specific.jump
+    has_reader = general.reader if specific.reader is None else specific.reader
     return Login(
         host=node.host,
         port=node.port,
-        user=own.user or general.user,
-        key=own.key or general.key,
-        known_hosts=own.known_hosts or general.known_hosts,
+        user=specific.user or general.user,
+        key=specific.key or general.key,
+        known_hosts=specific.known_hosts or general.known_hosts,
         fingerprints=node.fingerprints,
-        sudo=has_reader or (general.sudo if own.sudo is None else own.sudo),
+        sudo=has_reader or (general.sudo if specific.sudo is None else specific.sudo),
         connect_timeout_s=general.connect_timeout_s,
         auth_timeout_s=general.login_timeout_s,
         keepalive_s=round(general.keepalive_s),
         channels=general.max_sessions,
         jump=_jump_login(config, general.jump_hosts[jump]) if jump else None,
-        agent=general.agent if own.agent is None else own.agent,
+        agent=general.agent if specific.agent is None else specific.agent,
         agent_socket=general.agent_socket,
-        any_agent_key=own.key is None and "key" not in general.model_fields_set,
+        any_agent_key=specific.key is None and "key" not in general.model_fields_set,
         reader=node_reader() if has_reader else None,
     )
 
@@ -233,8 +233,8 @@ def node_reader() -> Reader:
 
 
 def _jump_login(config: Config, host: JumpHostTable) -> Login:
-    own = host.model_dump(include=set(ClusterSshTable.model_fields))
-    return _login(config, ClusterSshTable().model_copy(update=own), host)
+    ssh_settings = host.model_dump(include=set(ClusterSshTable.model_fields))
+    return _login(config, ClusterSshTable().model_copy(update=ssh_settings), host)
 
 
 ReadResults = dict[NodeRead, CommandResult | NodeUnreachableError]
@@ -271,15 +271,15 @@ def _is_reachable_node(nodes: SshNodes, probe: SshProbe) -> bool:
 
 
 def all_actions() -> dict[str, Action]:
-    own = (requests_command.ACTION, *snooze_actions.ACTIONS, HISTORY, AUDIT)
+    app_actions = (requests_command.ACTION, *snooze_actions.ACTIONS, HISTORY, AUDIT)
     # A team may have had an action called `overview` before the bot did.
-    return {OVERVIEW.name: OVERVIEW, **load_actions(), **{action.name: action for action in own}}
+    return {OVERVIEW.name: OVERVIEW, **load_actions(), **{action.name: action for action in app_actions}}
 
 
 def build_processor(config: Config, known: Mapping[ClusterName, Cluster]) -> CommandProcessor:
     def zone_of(user: User) -> str:
-        own = host_zone() if user.account.team == SHELL_TEAM else user.zone
-        return first_zone(own, config.audit.reading.timezone)
+        user_zone = host_zone() if user.account.team == SHELL_TEAM else user.zone
+        return first_zone(user_zone, config.audit.reading.timezone)
 
     rules = tuple(_rule(rule) for rule in config.policy)
     actions = all_actions() | {RUN_ACTION: _build_run_action(config, rules)}
@@ -306,7 +306,9 @@ def audit_settings(config: Config, flow: CommandProcessor) -> AuditSettings:
     people = actors_by_person(config)
     rights = ReadPermissions(config.audit.reading.everybody, config.audit.reading.groups)
     clusters, actions = frozenset(flow.clusters), frozenset(flow.actions)
-    channels = frozenset({config.audit.channel or ""} - {""}).union(*(one.channels for one in flow.clusters.values()))
+    channels = frozenset({config.audit.channel or ""} - {""}).union(
+        *(cluster.channels for cluster in flow.clusters.values())
+    )
     nodes = frozenset(node for cluster in flow.clusters.values() for node in cluster.nodes.names)
     addresses: dict[str, ClusterAddress] = {
         name: ClusterAddress(cluster.channels, frozenset(cluster.nodes.names), cluster.is_default)
@@ -343,11 +345,11 @@ def _json(value: object) -> Json:
         case None | bool() | int():
             return value
         case Mapping():
-            return {str(key): _json(one) for key, one in value.items()}
+            return {str(key): _json(member) for key, member in value.items()}
         case set() | frozenset():
-            return sorted((_json(one) for one in value), key=str)
+            return sorted((_json(element) for element in value), key=str)
         case list() | tuple():
-            return [_json(one) for one in value]
+            return [_json(element) for element in value]
     return str(value)
 
 
@@ -357,7 +359,7 @@ def _rule(table: PolicyTable) -> Rule:
         clusters=table.clusters,
         risks=table.risks,
         groups=table.groups,
-        approvals=tuple(ApproverQuota(one.group, one.count) for one in table.approvals),
+        approvals=tuple(ApproverQuota(quota.group, quota.count) for quota in table.approvals),
         reason=table.reason,
         ticket=table.ticket,
         typed=table.typed,

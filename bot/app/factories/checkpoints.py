@@ -67,7 +67,7 @@ def health_error(made: Checkpointer | None) -> str | None:
     if made is None:
         return None
     waiting = [WAITS.format(place=place, why=why) for place, why in sorted(made.why.items())]
-    return "; ".join(one.render("en") for one in [*waiting, *made.anchoring.altered.values()]) or None
+    return "; ".join(problem.render("en") for problem in [*waiting, *made.anchoring.altered.values()]) or None
 
 
 def report_untrusted_database(config: Config, engine: Engine, reason: Text) -> None:

@@ -22,7 +22,7 @@ class ShellDirectory:
     language: Language = "en"
 
     def who(self, account: Account) -> User:
-        people = {login: name for name, one in self.config.people.items() for login in one.logins}
+        people = {login: name for name, person in self.config.people.items() for login in person.logins}
         name = ({resolve_login(login): name for login, name in people.items()} | people).get(account.user)
         if name is None:
             return User(account, str(account), account.user, MembershipStatus.UNMAPPED, self.language)

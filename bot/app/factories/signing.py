@@ -31,7 +31,7 @@ def load_keyring(config: Config) -> Keyring:
 
 
 def _former_keys(config: Config) -> list[bytes]:
-    return [parse_public_key(one) for one in config.audit.former_keys]
+    return [parse_public_key(key) for key in config.audit.former_keys]
 
 
 def file_anchor(config: Config) -> FileAnchor | None:

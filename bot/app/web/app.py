@@ -40,8 +40,8 @@ def build_web_app(metrics: Metrics, health: Callable[[], Health], door: SlackEnd
         return PlainTextResponse("ok")
 
     async def readyz(_request: Request) -> Response:
-        found = await run_in_threadpool(health)
-        return PlainTextResponse(str(found), 200 if found.is_ready else 503)
+        status = await run_in_threadpool(health)
+        return PlainTextResponse(str(status), 200 if status.is_ready else 503)
 
     async def numbers(_request: Request) -> Response:
         body = await run_in_threadpool(generate_latest, metrics.registry)  # some of them ask the database

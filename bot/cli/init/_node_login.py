@@ -145,9 +145,9 @@ class LoginState:
 
     def wanted_lines(self, line: str, *, is_exact: bool) -> list[str]:
         """Return the key's lines once `line` is in effect. Unless `is_exact`, other restricted lines are kept."""
-        kept = [one for one in self.lines if sources_of(one)]
+        kept = [old_line for old_line in self.lines if sources_of(old_line)]
         if is_exact:
-            kept = [one for one in kept if one == line or not key_restrictions.is_generated(one)]
+            kept = [old_line for old_line in kept if old_line == line or not key_restrictions.is_generated(old_line)]
         if not all(map(key_restrictions.is_generated, kept)):  # a second line would lift the administrator's options
             return kept
         is_allowed = all(key_restrictions.allows(kept, source) for source in sources_of(line))
@@ -156,15 +156,15 @@ class LoginState:
     @property
     def removable_root_lines(self) -> dict[str, list[str]]:
         """The lines that were written for a bot. Any other may be how the administrator logs in, with the same key."""
-        found = {path: [*filter(is_for_bot, lines)] for path, lines in self.root_lines.items()}
-        return {path: lines for path, lines in found.items() if lines}
+        bot_lines = {path: [*filter(is_for_bot, lines)] for path, lines in self.root_lines.items()}
+        return {path: lines for path, lines in bot_lines.items() if lines}
 
 
 def sources_of(line: str) -> list[str]:
     """Return the patterns in a line's `from=`, provided that it also has `restrict`."""
     options = key.options if (key := parse_key(line)) else ""
-    found = re.search(r'(?:^|,)from="([^"]+)"', options)
-    return found[1].split(",") if found and "restrict" in options.split(",") else []
+    match = re.search(r'(?:^|,)from="([^"]+)"', options)
+    return match[1].split(",") if match and "restrict" in options.split(",") else []
 
 
 @dataclass(frozen=True)

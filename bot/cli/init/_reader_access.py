@@ -106,7 +106,9 @@ class _Setup:
     def run(self) -> list[str]:
         path, shells = self.access.path, self.access.shells
         reached, unreached = shells.reach(self.group, self.logins)
-        self.hosts = {name: NodeLogin(one, self.wanted.user, self.wanted.public_key) for name, one in reached.items()}
+        self.hosts = {
+            name: NodeLogin(shell, self.wanted.user, self.wanted.public_key) for name, shell in reached.items()
+        }
         self.problems |= unreached
         self._inspect()
         is_switch = not all(map(_is_reader, self.logins.values()))
@@ -204,7 +206,7 @@ class _Setup:
                     state = host.inspect()  # the members share a file
                 if lines := state.removable_root_lines:
                     self._remove_root_key(host, state)
-                    removed = "\n".join(dict.fromkeys(line for found in lines.values() for line in found))
+                    removed = "\n".join(dict.fromkeys(line for file_lines in lines.values() for line in file_lines))
                     log.note(name, "root key removed", removed_key=removed)
                     tell(_ROOT_KEY_REMOVED.format(node=name, paths=", ".join(lines)))
         self._inspect()
@@ -274,9 +276,9 @@ def require_no_root_hop(logins: Mapping[NodeName, Login], routes: Iterable[Login
             hop = hop.jump
 
 
-def _is_same_host(one: Login, other: Login) -> bool:
-    first, second = ({*known_hosts.trusted_keys(login).fingerprints} for login in (one, other))
-    return (one.host, one.port) == (other.host, other.port) or bool(first & second)
+def _is_same_host(target: Login, other: Login) -> bool:
+    first, second = ({*known_hosts.trusted_keys(login).fingerprints} for login in (target, other))
+    return (target.host, target.port) == (other.host, other.port) or bool(first & second)
 
 
 def required_key(installer: bot_key.KeyInstaller, login: Login) -> str:

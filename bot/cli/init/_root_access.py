@@ -68,11 +68,15 @@ class RootAccess:
         """
         config = base.load_config(self.path)
         groups = HostGroup.all_in(config) if config.read_only or not self.shells.entries else [*self.shells.entries]
-        found = {group: group.logins(config) for group in groups}
-        readers = {group: logins for group, logins in found.items() if all(one.reader for one in logins.values())}
+        by_group = {group: group.logins(config) for group in groups}
+        readers = {
+            group: logins for group, logins in by_group.items() if all(login.reader for login in logins.values())
+        }
         rules = {group: _read_sudo_rules(logins) for group, logins in readers.items()}
         with_sudo = [
-            group for group, own in rules.items() if own and not any(map(_UNRESTRICTED.isdisjoint, own.values()))
+            group
+            for group, by_host in rules.items()
+            if by_host and not any(map(_UNRESTRICTED.isdisjoint, by_host.values()))
         ]
         grants = [self._plan(group, readers[group], rules[group]) for group in readers if group not in with_sudo]
         if grants:
@@ -90,8 +94,8 @@ class RootAccess:
             tell(_SWITCHED.format(hosts=grant.group.label))
         for grant in grants:
             self._remove_login(grant.group, grant.logins, grant.hosts, grant.problems)
-        for group in found.keys() - readers.keys():
-            self._remove_leftovers(group, found[group])
+        for group in by_group.keys() - readers.keys():
+            self._remove_leftovers(group, by_group[group])
 
     def _plan(self, group: HostGroup, logins: Mapping[NodeName, Login], answering: Collection[NodeName]) -> _Grant:
         login = next(iter(logins.values()))
@@ -141,7 +145,9 @@ class RootAccess:
         names = [name for name in grant.logins if name in grant.required or name in grant.writable]
         logins = {name: replace(grant.logins[name], user="root", sudo=False, reader=None) for name in names}
         with closing(SshNodes(logins, now_us=system_time_us)) as nodes:
-            failed = {one.node: grant.problems.get(one.node, one.problem) for one in nodes.probes() if one.problem}
+            failed = {
+                probe.node: grant.problems.get(probe.node, probe.problem) for probe in nodes.probes() if probe.problem
+            }
         for name in failed.keys() & grant.hosts.keys():
             failed[name] = explain_refusal(grant.hosts[name].shell, "root", failed[name])
         if len(failed) == len(logins) or not failed.keys().isdisjoint(grant.required):

@@ -99,13 +99,13 @@ class RootShells:
     def members(self, group: HostGroup) -> set[NodeName]:
         """Return the hosts that the administrator has logged in to, and the other members of their clusters."""
         entries = self.entries.get(group, ())
-        return {one.name for one in entries} | {peer.name for one in entries for peer in one.peers}
+        return {entry.name for entry in entries} | {peer.name for entry in entries for peer in entry.peers}
 
     def offline(self, group: HostGroup) -> set[NodeName]:
         """Return the members that are offline for the quorate part of their cluster or, failing that, for any."""
         entries = self.entries.get(group, [])
-        quorate = [one for one in entries if one.found.cluster and one.found.is_writable]
-        return {peer.name for one in quorate or entries for peer in one.peers if not peer.is_online}
+        quorate = [entry for entry in entries if entry.found.cluster and entry.found.is_writable]
+        return {peer.name for entry in quorate or entries for peer in entry.peers if not peer.is_online}
 
     def reach(
         self, group: HostGroup, logins: Mapping[NodeName, Login]
@@ -134,21 +134,23 @@ class RootShells:
 
     def _through_cluster(self, group: HostGroup, name: NodeName) -> RootShell:
         entries = self.entries[group]
-        if own := next((one for one in entries if one.name == name), None):
-            return own.ssh
-        shell = next(PeerSsh(one.ssh, name, peer.host) for one in entries for peer in one.peers if peer.name == name)
+        if direct := next((entry for entry in entries if entry.name == name), None):
+            return direct.ssh
+        shell = next(
+            PeerSsh(entry.ssh, name, peer.host) for entry in entries for peer in entry.peers if peer.name == name
+        )
         shell.run("true")
         return shell
 
     def _log_in(self, group: HostGroup, name: NodeName, login: Login) -> AdminSsh:
         """Log in as the user that the administrator named for another host, or else as root."""
-        user = next((one.ssh.user for entries in self.entries.values() for one in entries), "root")
+        user = next((entry.ssh.user for entries in self.entries.values() for entry in entries), "root")
         opened = AdminSsh.open(f"{user}@{login.host}", [f"-p{login.port}", *self.arguments], self.local_user)
         ssh = self.connections.enter_context(opened)
         # Only naming a host can trust or replace its key.
         key = known_hosts.HostKeyCheck(Prompts(is_unattended=True)).confirm(ssh, known_hosts.trusted_keys(login))
-        found = (enrollment.discover_external if group.is_qdevice else enrollment.discover)(ssh, key)
-        self.add(group, Entry(name, ssh, found, found.nodes))
+        discovery = (enrollment.discover_external if group.is_qdevice else enrollment.discover)(ssh, key)
+        self.add(group, Entry(name, ssh, discovery, discovery.nodes))
         return ssh
 
 

@@ -116,14 +116,14 @@ class KeyInstaller:
     def _compare(self, path: str, installed: Sequence[str], public_key: str) -> None:
         """Report a line that allows more than `--from` asks for."""
         line = key_restrictions.key_line(public_key, self.given)
-        if self.given and all(one.split()[:3] != line.split()[:3] for one in installed):
+        if self.given and all(old_line.split()[:3] != line.split()[:3] for old_line in installed):
             warn(OTHER_OPTIONS.format(path=path, installed=installed[0], line=line))
 
-    def _confirm(self, found: Discovery, login: Login, path: str, line: str) -> None:
-        if login.user == "root" and not found.is_writable:
-            raise UserError(NO_QUORUM.format(node=found.entry))
-        text = WILL_INSTALL if found.cluster and login.user == "root" else WILL_INSTALL_ON_HOST
-        tell(text.format(path=path, sources=line.split('"')[1], line=line, user=login.user, host=found.entry))
+    def _confirm(self, discovery: Discovery, login: Login, path: str, line: str) -> None:
+        if login.user == "root" and not discovery.is_writable:
+            raise UserError(NO_QUORUM.format(node=discovery.entry))
+        text = WILL_INSTALL if discovery.cluster and login.user == "root" else WILL_INSTALL_ON_HOST
+        tell(text.format(path=path, sources=line.split('"')[1], line=line, user=login.user, host=discovery.entry))
         if not self.prompts.is_unattended and not self.prompts.confirm(INSTALL, "--yes"):
             raise UserError(INSTALL_DECLINED)
 

@@ -146,7 +146,7 @@ class _Enrollment:
         if config is None and len(destinations) > 1 and are_all_empty and not self.stage.name:
             self.stage = replace(self.stage, name=_ask_cluster_name(self.stage.prompts))
         # An empty host goes to the cluster of the members and configured hosts that are named with it.
-        self.visits.sort(key=lambda one: (not one.found.cluster, inventory.cluster_of(config, one.found) is None))
+        self.visits.sort(key=lambda visit: (not visit.found.cluster, inventory.cluster_of(config, visit.found) is None))
         for visit in self.visits:
             with self._attempt(visit.destination, is_alone=len(destinations) == 1):
                 self._save(visit)
@@ -175,13 +175,13 @@ class _Enrollment:
         trusted = known_hosts.trusted_keys(listed.login) if listed else self._unlisted(ssh, config)
         key = check.confirm(ssh, trusted)
         if self.stage.is_qdevice or (listed and listed.is_qdevice):
-            found = reported = enrollment.discover_external(ssh, key)
+            discovery = reported = enrollment.discover_external(ssh, key)
         else:
             reported = enrollment.discover(ssh, key)
-            found = self._with_endpoints(reported)
-            _print_nodes(found)
+            discovery = self._with_endpoints(reported)
+            _print_nodes(discovery)
         replaced = frozenset(() if trusted.accepts(key) else trusted.fingerprints)
-        return _Visit(destination, ssh, key, replaced, found, reported.nodes)
+        return _Visit(destination, ssh, key, replaced, discovery, reported.nodes)
 
     def _unlisted(self, ssh: AdminSsh, config: Config | None) -> TrustedHostKeys:
         """Return the keys that known_hosts has for an address that is not in the config."""
@@ -190,12 +190,12 @@ class _Enrollment:
         path = (table and table.ssh.known_hosts) or default
         return known_hosts.trusted_keys(Login(ssh.host, ssh.port, ssh.user, Path(), path))
 
-    def _with_endpoints(self, found: Discovery) -> Discovery:
+    def _with_endpoints(self, discovery: Discovery) -> Discovery:
         nodes = []
-        for node in found.nodes:
+        for node in discovery.nodes:
             host, port = self.stage.endpoints.get(node.name, (node.host, None))
             nodes.append(replace(node, host=host, port=port or node.port))
-        return replace(found, nodes=tuple(nodes))
+        return replace(discovery, nodes=tuple(nodes))
 
     def _check_node_options(self) -> None:
         names = dict.fromkeys(node.name for visit in self.visits for node in visit.found.nodes)
@@ -215,10 +215,10 @@ class _Enrollment:
             if listed and listed.is_qdevice and not self.stage.name:
                 return listed.cluster
             return self._qdevice_cluster(config)
-        standalone = [one.found.entry_node for one in self.visits if not one.found.cluster]
-        nodes = [one for one in hosts if not one.is_qdevice]
-        others = {one.cluster for one in nodes if not any(map(one.is_same, standalone))}
-        empty = {one.cluster for one in nodes} - others
+        standalone = [other.found.entry_node for other in self.visits if not other.found.cluster]
+        nodes = [host for host in hosts if not host.is_qdevice]
+        others = {node.cluster for node in nodes if not any(map(node.is_same, standalone))}
+        empty = {node.cluster for node in nodes} - others
         return inventory.choose_cluster(config, visit.found, self.stage.name, companions=self.clusters, empty=empty)
 
     def _save(self, visit: _Visit) -> None:
@@ -249,9 +249,9 @@ class _Enrollment:
         self.reader.shells.add(group, entry)
         self.clusters.setdefault(changes.cluster, set()).update(sources if visit.found.is_node else ())
         (saved,) = (
-            one
-            for one in inventory.configured_hosts(base.load_config(path))
-            if (one.cluster, one.name) == (cluster, changes.entry)
+            host
+            for host in inventory.configured_hosts(base.load_config(path))
+            if (host.cluster, host.name) == (cluster, changes.entry)
         )
         if problem := bot_key.login_problem(changes.entry, saved.login):
             why = explain_refusal(visit.ssh, saved.login.user, problem)
@@ -330,7 +330,7 @@ class _Enrollment:
         ]:
             name = lacking[0]
             done.add(name)
-            visit = next((one for one in self.visits if one.found.entry == name), None)
+            visit = next((earlier for earlier in self.visits if earlier.found.entry == name), None)
             options = [word for word in self.visits[0].destination.ssh_arguments if not word.startswith("-p")]
             destination = Destination(
                 f"{self.visits[0].ssh.user}@{logins[name].host}", [f"-p{logins[name].port}", *options]
@@ -348,12 +348,14 @@ def _ask_cluster_name(prompts: Prompts) -> str:
             warn(error.text)
 
 
-def _print_nodes(found: Discovery) -> None:
-    tell(FOUND_CLUSTER.format(name=found.cluster, n=len(found.nodes)) if found.cluster else FOUND_STANDALONE)
-    for node in found.nodes:
+def _print_nodes(discovery: Discovery) -> None:
+    tell(
+        FOUND_CLUSTER.format(name=discovery.cluster, n=len(discovery.nodes)) if discovery.cluster else FOUND_STANDALONE
+    )
+    for node in discovery.nodes:
         fingerprints = " ".join(sorted(key.fingerprint for key in node.keys))
         print_stderr(f"  {node.name}  {host_pattern(node.host, node.port)}  {fingerprints}")
-    for node in found.nodes:
+    for node in discovery.nodes:
         if not node.is_online:
             warn(OFFLINE.format(node=node.name))
 

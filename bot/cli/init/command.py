@@ -43,10 +43,10 @@ def _usage_error(expected: str, hint: str | None = None) -> typer.BadParameter:
 def _parse_endpoint(word: str, hint: str) -> tuple[str, int | None]:
     if is_ip(word):
         return word, None
-    found = ENDPOINT.fullmatch(word)
-    if found is None or not 1 <= int(found[3] or 22) <= 65535:
+    match = ENDPOINT.fullmatch(word)
+    if match is None or not 1 <= int(match[3] or 22) <= 65535:
         raise _usage_error("NAME=HOST[:PORT]" if hint == "--node" else "[USER@]HOST[:PORT]", hint)
-    return found[1] or found[2], int(found[3]) if found[3] else None
+    return match[1] or match[2], int(match[3]) if match[3] else None
 
 
 def _parse_fingerprint(word: str) -> str:
@@ -272,7 +272,9 @@ def _conclude(path: Path, option: str, *, is_connected: bool) -> None:
         if not has_passed:
             raise UserError(CHECK_FAILED.format(command=command, option=option))
         tell(SAVED if is_installed else DONE.format(sudo=layout.sudo_command(), option=option))
-    elif config_file.is_hand_written(path) or any(one.channels for one in base.load_config(path).clusters.values()):
+    elif config_file.is_hand_written(path) or any(
+        cluster.channels for cluster in base.load_config(path).clusters.values()
+    ):
         tell(SAVED)
     else:
         tell(SLACK_SKIPPED.format(command=command, option=option))

@@ -115,7 +115,7 @@ def add_qdevice_host(document: tomlkit.TOMLDocument, cluster: str, host: Discove
 def update_host(document: tomlkit.TOMLDocument, cluster: str, node: str | None, values: Mapping[str, object]) -> None:
     """Set keys of a node, or of the QDevice host if `node` is None."""
     table = _table(document, "clusters", cluster)
-    host = table["qnetd"] if node is None else next(one for one in table["nodes"] if one["name"] == node)
+    host = table["qnetd"] if node is None else next(listed for listed in table["nodes"] if listed["name"] == node)
     for key, value in values.items():
         if key in host or (key, value) != ("port", 22):
             host[key] = value
@@ -124,17 +124,17 @@ def update_host(document: tomlkit.TOMLDocument, cluster: str, node: str | None, 
 def set_login(document: tomlkit.TOMLDocument, cluster: str, values: Mapping[str, object], *, is_qdevice: bool) -> None:
     """Set `user`, `sudo` or `reader` for a cluster's nodes or its QDevice host. All other hosts keep their login."""
     plain = document.unwrap()
-    own = plain["clusters"][cluster]
+    cluster_table = plain["clusters"][cluster]
     before = {key: plain.get("ssh", {}).get(key, SshTable.model_fields[key].default) for key in _LOGIN_KEYS}
     inherited = before
-    for name in ("ssh", "qnetd") if "qnetd" in own else ("ssh",):  # each inherits from the previous one
-        written = own.get(name, {})
+    for name in ("ssh", "qnetd") if "qnetd" in cluster_table else ("ssh",):  # each inherits from the previous one
+        written = cluster_table.get(name, {})
         before = {key: written.get(key, before[key]) for key in _LOGIN_KEYS}
         after = {**before, **values} if is_qdevice == (name == "qnetd") else before
         changed = {key: value for key, value in after.items() if written.get(key, inherited[key]) != value}
-        if changed and name not in own:
+        if changed and name not in cluster_table:
             _add_table(document, ("clusters", cluster, name), changed)
-        for key, value in changed.items() if name in own else ():
+        for key, value in changed.items() if name in cluster_table else ():
             table = _table(document, "clusters", cluster, name)
             if value != inherited[key]:
                 table[key] = value
@@ -168,10 +168,10 @@ def _host_values(node: DiscoveredNode) -> dict[str, object]:
 
 
 def _table(document: tomlkit.TOMLDocument, *keys: str) -> Any:
-    found: Any = document
+    table: Any = document
     for key in keys:
-        found = found[key]
-    return found
+        table = table[key]
+    return table
 
 
 def _add_table(document: tomlkit.TOMLDocument, keys: Sequence[str], values: Mapping[str, object]) -> None:

@@ -110,11 +110,11 @@ class HostChanges:
 
     def _hosts(self, config: Config | None) -> list[ConfiguredHost]:
         hosts = inventory.configured_hosts(config)
-        return [one for one in hosts if one.cluster == self.cluster and one.is_qdevice != self.found.is_node]
+        return [host for host in hosts if host.cluster == self.cluster and host.is_qdevice != self.found.is_node]
 
     def _plan_entry(self, listed: list[ConfiguredHost], confirm_replacement: Callable[[Text, HostKey], None]) -> None:
         node = self.found.entry_node
-        named = next((one for one in listed if one.name == node.name or one.is_qdevice), None)
+        named = next((host for host in listed if host.name == node.name or host.is_qdevice), None)
         old = named or inventory.find_at(listed, node.host, node.port)
         if old is None:
             self._add(node)
@@ -125,7 +125,7 @@ class HostChanges:
             self._set(old.name, RENAMED.format(old=old.name, node=node.name), name=str(node.name))
             self.note(node.name, "renamed", previous_name=str(old.name))
         is_elsewhere = not old.is_at(node.host, node.port)
-        was, now = (host_pattern(one.host, one.port) for one in (old.login, node))
+        was, now = (host_pattern(endpoint.host, endpoint.port) for endpoint in (old.login, node))
         if is_elsewhere and not self._is_trusted(old.login):
             confirm_replacement(OTHER_HOST.format(node=old.name, old=was, new=now), self.key)
             self.replaced |= old.login.fingerprints
@@ -155,7 +155,7 @@ class HostChanges:
             self._remind_of_api(self.entry)
 
     def _plan_member(self, node: DiscoveredNode, listed: list[ConfiguredHost]) -> None:
-        if old := next((one for one in listed if one.name == node.name), None):
+        if old := next((host for host in listed if host.name == node.name), None):
             if node.name in self.moved:
                 self._move(node.name, node, old.login)
         elif node.name not in self.moved and (other := inventory.find_at(listed, node.host, node.port)):
@@ -190,7 +190,7 @@ class HostChanges:
         self._remind_of_api(node.name)
 
     def _move(self, name: NodeName, node: DiscoveredNode, old: Login) -> None:
-        was, now = (host_pattern(one.host, one.port) for one in (old, node))
+        was, now = (host_pattern(endpoint.host, endpoint.port) for endpoint in (old, node))
         if was != now:
             self._set(name, MOVED.format(node=name, address=now), host=node.host, port=node.port)
             self.note(name, "address changed", address=now, previous_address=was)

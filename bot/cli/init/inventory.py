@@ -42,7 +42,7 @@ class ConfiguredHost:
 @cache
 def _resolve(host: str) -> frozenset[str]:
     try:
-        return frozenset(str(found[4][0]) for found in socket.getaddrinfo(host, None))
+        return frozenset(str(addrinfo[4][0]) for addrinfo in socket.getaddrinfo(host, None))
     except (OSError, UnicodeError):
         return frozenset()
 
@@ -63,14 +63,16 @@ def configured_hosts(config: Config | None) -> list[ConfiguredHost]:
 
 def find_at(hosts: Collection[ConfiguredHost], host: str, port: int) -> ConfiguredHost | None:
     """Return the host at this address. A node comes first: it may also be another cluster's QDevice host."""
-    return min((one for one in hosts if one.is_at(host, port)), key=lambda one: one.is_qdevice, default=None)
+    return min(
+        (listed for listed in hosts if listed.is_at(host, port)), key=lambda listed: listed.is_qdevice, default=None
+    )
 
 
 def cluster_of(config: Config | None, found: Discovery) -> str | None:
     """Return the configured cluster that lists the host or, failing that, another member of its cluster."""
-    nodes = [one for one in configured_hosts(config) if not one.is_qdevice]
-    same = [one for one in nodes if one.is_same(found.entry_node)]
-    same += [one for one in nodes for node in found.nodes if one.name == node.name and one.is_same(node)]
+    nodes = [host for host in configured_hosts(config) if not host.is_qdevice]
+    same = [host for host in nodes if host.is_same(found.entry_node)]
+    same += [host for host in nodes for node in found.nodes if host.name == node.name and host.is_same(node)]
     return same[0].cluster if same else None
 
 

@@ -18,10 +18,10 @@ _SHELL_USER = re.compile(r"\s*(uid:[0-9]+|[\w.@\\$-]+)\s*=\s*(\S.*?)\s*")
 
 def split_shell_user(word: str) -> tuple[str, str]:
     """Split LOGIN=NAME, or raise `UserError`."""
-    found = _SHELL_USER.fullmatch(word)
-    if found is None or not word.isprintable():
+    match = _SHELL_USER.fullmatch(word)
+    if match is None or not word.isprintable():
         raise UserError(SHELL_USER_FORM)
-    return found[1], found[2]
+    return match[1], match[2]
 
 
 def _parse_shell_user(word: str) -> str:

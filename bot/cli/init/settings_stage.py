@@ -121,7 +121,9 @@ class SettingsStage:
     def _link_typed(self, answer: str) -> bool:
         """Link each LOGIN=NAME, or a bare name to the administrator's login. Return whether there was any."""
         words = [word for word in answer.split(",") if word.strip()]
-        for login, name in [split_shell_user(one if "=" in one else f"{shell_account().user}={one}") for one in words]:
+        for login, name in [
+            split_shell_user(word if "=" in word else f"{shell_account().user}={word}") for word in words
+        ]:
             self._link(login, name)
         return bool(words)
 

@@ -27,10 +27,10 @@ def read_topics(text: str) -> list[str] | None:
 def add_topic(document: tomlkit.TOMLDocument, topic: str) -> None:
     """Add a topic to the comment, which follows init's header. A hand-written config has neither."""
     comments = [item.trivia for _, item in document.body if isinstance(item, Comment)]
-    if known := next((one for one in comments if one.comment.startswith(TOPICS)), None):
+    if known := next((trivia for trivia in comments if trivia.comment.startswith(TOPICS)), None):
         if topic not in known.comment.removeprefix(TOPICS).split():
             known.comment += f" {topic}"
-    elif header := next((one for one in comments if HEADER in one.comment), None):
+    elif header := next((trivia for trivia in comments if HEADER in trivia.comment), None):
         header.comment += f"\n{TOPICS} {topic}"
 
 

@@ -55,7 +55,9 @@ def _is_program(path: Path | str | None) -> bool:
 
 def is_hidden(path: Path) -> bool:
     """Return whether the service's sandbox hides a path or the target of its symlink."""
-    return any(one.is_relative_to(ROOT / hidden) for one in (path.absolute(), path.resolve()) for hidden in HIDDEN)
+    return any(
+        variant.is_relative_to(ROOT / hidden) for variant in (path.absolute(), path.resolve()) for hidden in HIDDEN
+    )
 
 
 def is_closed() -> bool:

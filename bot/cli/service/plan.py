@@ -77,7 +77,7 @@ def settings(config: Config) -> Iterator[tuple[Key, Path | str]]:
             elif isinstance(value, Path) or (isinstance(value, str) and REFERENCE.fullmatch(value)):
                 yield (*prefix, name), value
 
-    return (one for one in walk(config.model_dump(), ()) if one[0] != ("audit", "file"))
+    return (setting for setting in walk(config.model_dump(), ()) if setting[0] != ("audit", "file"))
 
 
 def file_of(value: Path | str, folder: Path) -> Path | None:
@@ -116,7 +116,7 @@ def _is_out_of_reach(path: Path, folder: Path) -> bool:
 
 def _require_secrets(config: Config, environment: Mapping[str, str]) -> None:
     references = [reference for _, reference in secret_references(config)]
-    variables = {one.removeprefix("env:") for one in references if one.startswith("env:")}
+    variables = {reference.removeprefix("env:") for reference in references if reference.startswith("env:")}
     if missing := sorted(variables - {*os.environ, *environment}):
         command = layout.sudo_command().replace("sudo", f"sudo --preserve-env={','.join(missing)}", 1)
         raise UserError(NO_VARIABLES.format(names=", ".join(missing), command=command))

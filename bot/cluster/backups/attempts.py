@@ -32,9 +32,9 @@ class Attempt:
 
     @classmethod
     def of(cls, task: TaskEntry, log: TaskErrors | None) -> Self:
-        log, own = log or TaskErrors(), [task.vmid] if task.vmid else []
-        errors = (log.failed_backups or dict.fromkeys(own, task.status)) if task.has_failed else {}
-        return cls(task, _storage(task, log), errors, log.finished_backups.union(() if task.has_failed else own))
+        log, vmids = log or TaskErrors(), [task.vmid] if task.vmid else []
+        errors = (log.failed_backups or dict.fromkeys(vmids, task.status)) if task.has_failed else {}
+        return cls(task, _storage(task, log), errors, log.finished_backups.union(() if task.has_failed else vmids))
 
     def storage_among(self, storages: Collection[str]) -> str | None:
         """Return its storage, given those of the jobs. An unknown one is assumed only if they all use the same."""

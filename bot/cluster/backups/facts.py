@@ -62,9 +62,9 @@ class BackupFacts(FactGroup):
     def readers(self) -> tuple[NodeName, ...]:
         """The responding nodes of the main partition. Without one, a single host: each has its own /etc/pve."""
         ring = self.views.ring
-        usable = {node for node, own in self.members.by_node.items() if own.mounted} & self.storages.by_node.keys()
-        found = tuple(sorted(usable & (ring or self.members.by_node).keys()))
-        return found if ring else found[:1]
+        usable = {node for node, state in self.members.by_node.items() if state.mounted} & self.storages.by_node.keys()
+        nodes = tuple(sorted(usable & (ring or self.members.by_node).keys()))
+        return nodes if ring else nodes[:1]
 
     def from_member(self, fact: PerNode[T]) -> T | None:
         return next((fact.by_node[node] for node in self.readers if node in fact.by_node), None)
@@ -90,7 +90,7 @@ class BackupFacts(FactGroup):
     @cached_property
     def guests(self) -> Mapping[int, GuestEntry]:
         """The guests that exist now. Backups and jobs may also name deleted ones."""
-        listed = {id_: GuestEntry(id_, one.kind, one.node) for id_, one in self.usage.guests.items()}
+        listed = {id_: GuestEntry(id_, guest.kind, guest.node) for id_, guest in self.usage.guests.items()}
         return dict(sorted({**listed, **(self.index.any.by_id if self.index.any else {})}.items()))
 
     @cached_property
@@ -136,12 +136,12 @@ class BackupFacts(FactGroup):
     @cached_property
     def listed_by_guest(self) -> dict[tuple[int, str], list[tuple[Location, Listing]]]:
         """The listings that have each VMID and guest type."""
-        found: dict[tuple[int, str], list[tuple[Location, Listing]]] = {}
+        by_guest: dict[tuple[int, str], list[tuple[Location, Listing]]] = {}
         for location, listing in self.contents.items():
             if isinstance(listing, Listing):
                 for guest in listing.by_guest:
-                    found.setdefault(guest, []).append((location, listing))
-        return found
+                    by_guest.setdefault(guest, []).append((location, listing))
+        return by_guest
 
 
 def _holds_backups(storage: Storage) -> bool:

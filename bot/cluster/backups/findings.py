@@ -45,8 +45,8 @@ def _check_backups(facts: BackupStatusFacts, statuses: Sequence[GuestBackups]) -
     yield from _task_findings(facts, statuses)
     for group in _by_storage(statuses, lambda verdict: verdict.state is BackupState.FAILED and not verdict.failure):
         yield _with_overdue(_finding(facts, _CORRUPT_ON.with_code(CORRUPT.code), BACK_UP_AGAIN, group), group)
-    if uncovered := [one for one in statuses if one.state is BackupState.UNCOVERED]:
-        idle = dict.fromkeys(job for one in uncovered for job in one.idle_jobs)
+    if uncovered := [status for status in statuses if status.state is BackupState.UNCOVERED]:
+        idle = dict.fromkeys(job for status in uncovered for job in status.idle_jobs)
         causes = [(TIED if job.is_enabled else DISABLED).format(job=job.id, node=job.node) for job in idle]
         text, fix = UNCOVERED.format(guests=name_guests(uncovered)), join_texts((*causes[:2], ADD_JOB), ". ")
         yield Finding(Severity.WARNING, text, fix, subject=_subject(uncovered))
@@ -55,9 +55,9 @@ def _check_backups(facts: BackupStatusFacts, statuses: Sequence[GuestBackups]) -
 def check_unknown(statuses: Sequence[GuestBackups], facts: BackupStatusFacts | None = None) -> Iterator[Finding]:
     """Yield the first few reasons why a state is unknown. A restricted sudoers list is a choice, so only a note."""
     groups: dict[str, tuple[Text, list[GuestBackups]]] = {}
-    for one in statuses:
-        if one.why:
-            groups.setdefault(one.why.render("en"), (one.why, []))[1].append(one)
+    for status in statuses:
+        if status.why:
+            groups.setdefault(status.why.render("en"), (status.why, []))[1].append(status)
     for why, group in [*groups.values()][:3]:
         is_refused = getattr(why.values.get("why"), "code", "") == _SUDO_REFUSED
         fix = _listing_fix(facts, why) if facts and why.code == UNLISTED.code else None
@@ -86,16 +86,16 @@ def _listing_fix(facts: BackupStatusFacts, unlisted: Text) -> Text | None:
 def _by_storage(statuses: Sequence[GuestBackups], is_wanted: Callable[[StorageVerdict], bool]) -> Iterator[_Group]:
     """Group the guests whose worst verdict on a storage is wanted, each group with the oldest backup first."""
     groups: dict[str, _Group] = {}
-    for one in statuses:
-        for storage, verdict in one.by_storage.items():
+    for status in statuses:
+        for storage, verdict in status.by_storage.items():
             if is_wanted(verdict):
-                groups.setdefault(storage, []).append((one, verdict))
+                groups.setdefault(storage, []).append((status, verdict))
     for _, group in sorted(groups.items()):
         yield sorted(group, key=lambda each: backup.at_s if (backup := each[1].latest.backup) else 0)
 
 
 def _finding(facts: BackupStatusFacts, text: Text, fix: Text, group: _Group) -> Finding:
-    guests, verdict = [one for one, _ in group], group[0][1]
+    guests, verdict = [status for status, _ in group], group[0][1]
     values = {"n": len(group), "guests": name_guests(guests), "storage": verdict.storage}
     text = text.format(**values, last=format_last_backup(facts, verdict))
     return Finding(Severity.WARNING, text, fix, subject=_subject(guests, verdict.storage))
@@ -117,7 +117,7 @@ def _with_overdue(finding: Finding, group: _Group) -> Finding:
 
 def _task_findings(facts: BackupStatusFacts, statuses: Sequence[GuestBackups]) -> Iterator[Finding]:
     """Leave out the tasks of a node on which they had no guest to back up."""
-    used = {(one.guest.node, job.storage) for one in statuses if one.verdicts for job in one.jobs}
+    used = {(status.guest.node, job.storage) for status in statuses if status.verdicts for job in status.jobs}
     covered = {node for node, _ in used}
     groups: dict[str, list[Failure]] = {}
     for node in sorted(covered & facts.task_failures.keys()):
@@ -134,12 +134,12 @@ def _task_findings(facts: BackupStatusFacts, statuses: Sequence[GuestBackups]) -
 
 
 def _subject(group: Sequence[GuestBackups], storage: str = "") -> Subject:
-    nodes = sorted({NodeName(one.guest.node) for one in group})
-    return Subject(tuple(nodes), tuple(sorted(one.guest.id for one in group)), storage)
+    nodes = sorted({NodeName(status.guest.node) for status in group})
+    return Subject(tuple(nodes), tuple(sorted(status.guest.id for status in group)), storage)
 
 
 def name_guests(group: Sequence[GuestBackups]) -> str:
-    return first_few([guest_label(one.guest.id, one.guest.name) for one in group])
+    return first_few([guest_label(status.guest.id, status.guest.name) for status in group])
 
 
 def first_few(names: Sequence[str]) -> str:

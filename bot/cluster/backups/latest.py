@@ -49,14 +49,14 @@ def latest_backup(
     if guest is None:
         return LatestBackup(unknown=NO_GUESTS)
     created_s = options.created_s.get(vmid, 1) if options else 1
-    found = [
+    candidates = [
         (location, listing.by_guest[vmid, guest.kind])
         for location, listing in facts.listed_by_guest.get((vmid, guest.kind), ())
         if location.node != lost and location.storage not in without
     ]
-    good = _newest(((location, newest.good_s) for location, newest in found), created_s)
+    good = _newest(((location, newest.good_s) for location, newest in candidates), created_s)
     corrupt = _newest(
-        ((location, newest.corrupt_s) for location, newest in found), good.at_s + 1 if good else created_s
+        ((location, newest.corrupt_s) for location, newest in candidates), good.at_s + 1 if good else created_s
     )
     # Another node's local storage has a backup only from before a migration, so its absence casts no doubt.
     missing = (

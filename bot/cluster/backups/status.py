@@ -113,10 +113,10 @@ class GuestBackups:
     @cached_property
     def by_storage(self) -> dict[str, StorageVerdict]:
         """The worst verdict on each storage, worst first."""
-        found: dict[str, StorageVerdict] = {}
+        worst: dict[str, StorageVerdict] = {}
         for verdict in self.verdicts:
-            found.setdefault(verdict.storage, verdict)
-        return found
+            worst.setdefault(verdict.storage, verdict)
+        return worst
 
 
 @dataclass(frozen=True)
@@ -148,22 +148,22 @@ class BackupStatusFacts(BackupFacts):
         """Each member's recent backup tasks, newest first."""
         since_s = self.now_s - _FORGET_FAILURES_S
         return {
-            node: [task for task in own.tasks if not task.is_running and task.started_s >= since_s]
-            for node, own in self.tasks.by_node.items()
+            node: [task for task in history.tasks if not task.is_running and task.started_s >= since_s]
+            for node, history in self.tasks.by_node.items()
             if node in self.readers
         }
 
     @cached_property
     def busy_nodes(self) -> frozenset[str]:
-        return frozenset(node for node, own in self.tasks.by_node.items() if own.running)
+        return frozenset(node for node, history in self.tasks.by_node.items() if history.running)
 
     @cached_property
     def attempts(self) -> dict[str, list[Attempt]]:
         """`finished_tasks`, with what their logs add."""
-        logs = {str(node): own.by_upid for node, own in self.logs.by_node.items()}
+        logs = {str(node): task_logs.by_upid for node, task_logs in self.logs.by_node.items()}
         return {
-            node: [Attempt.of(task, logs.get(node, {}).get(task.upid)) for task in own]
-            for node, own in self.finished_tasks.items()
+            node: [Attempt.of(task, logs.get(node, {}).get(task.upid)) for task in tasks]
+            for node, tasks in self.finished_tasks.items()
         }
 
     @cached_property
@@ -189,26 +189,26 @@ class BackupStatusFacts(BackupFacts):
     @cached_property
     def failures(self) -> dict[int, Failure]:
         """Each guest's last failure that no later backup has resolved."""
-        return {one.guest.id: one.failure for one in self.statuses if one.failure}
+        return {status.guest.id: status.failure for status in self.statuses if status.failure}
 
     @cached_property
     def task_failures(self) -> dict[str, list[Failure]]:
         """By node, the unresolved tasks that failed without naming a guest, as when the storage is unavailable."""
-        return {node: found for node in self.attempts if (found := [*_task_failures(self, node)])}
+        return {node: failures for node in self.attempts if (failures := [*_task_failures(self, node)])}
 
     @cached_property
     def failed_tasks(self) -> dict[str, Failure]:
         """The newest of each node's `task_failures`."""
-        return {node: own[0] for node, own in self.task_failures.items()}
+        return {node: failures[0] for node, failures in self.task_failures.items()}
 
     @cached_property
     def last_written_s(self) -> dict[str, int]:
         """When the newest backup of any guest started, by storage."""
-        found: dict[str, int] = {}
+        written_s: dict[str, int] = {}
         for location, listing in self.contents.items():
-            times = (one.good_s for one in listing.by_guest.values()) if isinstance(listing, Listing) else ()
-            found[location.storage] = max([found.get(location.storage, 0), *times])
-        return found
+            times = (newest.good_s for newest in listing.by_guest.values()) if isinstance(listing, Listing) else ()
+            written_s[location.storage] = max([written_s.get(location.storage, 0), *times])
+        return written_s
 
     def is_edited(self, guest: GuestEntry) -> bool:
         """Return whether a guest's last change, such as a migration, is more than the lock that every backup takes."""
@@ -227,7 +227,9 @@ class BackupStatusFacts(BackupFacts):
 def followup_facts(facts: BackupStatusFacts) -> FollowupReads:
     """Also request the logs of failed tasks: one task covers many guests, and only its log says which failed."""
     has_failures = any(task.has_failed for task in chain(*facts.finished_tasks.values()))
-    logs = {node: _wanted_logs(own, facts.now_s) if has_failures else [] for node, own in facts.finished_tasks.items()}
+    logs = {
+        node: _wanted_logs(tasks, facts.now_s) if has_failures else [] for node, tasks in facts.finished_tasks.items()
+    }
     reads = {
         "logs": {NodeName(node): TaskLogs.argv(tasks) for node, tasks in logs.items() if tasks},
         "pools": dict.fromkeys(facts.readers[:1], PoolMembers.ARGV),
@@ -297,40 +299,42 @@ def _due_s(job: VzdumpJob, since_s: int) -> int:
 
 def _judge_age(facts: BackupStatusFacts, guest: GuestEntry, job: VzdumpJob, *, is_protected: bool) -> StorageVerdict:
     """Judge one job by its own storage, as of the listing. `is_protected` says that any storage has a recent backup."""
-    own = latest_backup_on(facts, guest.id, job.storage)
+    on_storage = latest_backup_on(facts, guest.id, job.storage)
     if job.has_unknown_schedule:
-        return StorageVerdict(BackupState.UNKNOWN, job.storage, own, job, why=_UNKNOWN_SCHEDULE.format(job=job.id))
+        return StorageVerdict(
+            BackupState.UNKNOWN, job.storage, on_storage, job, why=_UNKNOWN_SCHEDULE.format(job=job.id)
+        )
     targets = [*_targets(facts, guest, job)]
     why = next((target for target in targets if isinstance(target, Text)), None)
     listed_s = min((target.listed_s for target in targets if isinstance(target, Listing)), default=facts.now_s)
-    if own.backup and (facts.now_s if why else listed_s) <= _due_s(job, own.backup.at_s):
-        return StorageVerdict(BackupState.OK, job.storage, own, job, why=why)
+    if on_storage.backup and (facts.now_s if why else listed_s) <= _due_s(job, on_storage.backup.at_s):
+        return StorageVerdict(BackupState.OK, job.storage, on_storage, job, why=why)
     if why := why or _left_behind(facts, guest, job):
-        return StorageVerdict(BackupState.UNKNOWN, job.storage, own, job, why=why)
-    late_s = listed_s - _due_s(job, _awaited_since_s(facts, guest, job, own, is_protected=is_protected))
+        return StorageVerdict(BackupState.UNKNOWN, job.storage, on_storage, job, why=why)
+    late_s = listed_s - _due_s(job, _awaited_since_s(facts, guest, job, on_storage, is_protected=is_protected))
     is_overdue = late_s > (DAY_S if guest.node in facts.busy_nodes else 0)
-    is_pending = not is_overdue or (own.backup is None and _may_be_running(facts, guest))
-    return StorageVerdict(BackupState.PENDING if is_pending else BackupState.OVERDUE, job.storage, own, job)
+    is_pending = not is_overdue or (on_storage.backup is None and _may_be_running(facts, guest))
+    return StorageVerdict(BackupState.PENDING if is_pending else BackupState.OVERDUE, job.storage, on_storage, job)
 
 
 def _awaited_since_s(
-    facts: BackupStatusFacts, guest: GuestEntry, job: VzdumpJob, own: LatestBackup, *, is_protected: bool
+    facts: BackupStatusFacts, guest: GuestEntry, job: VzdumpJob, on_storage: LatestBackup, *, is_protected: bool
 ) -> int:
     """Return since when a job has owed the guest a backup. Edits are no excuse while all its backups are old."""
     files = (job.file, USERS_FILE) if job.pool else (job.file,)
     times = facts.change_times.any
     if not (is_protected and times):
-        last = own.backup if is_protected else own.backup or latest_backup(facts, guest.id).backup
+        last = on_storage.backup if is_protected else on_storage.backup or latest_backup(facts, guest.id).backup
         return last.at_s if last else facts.changed_s(guest.id, *files)
     created_s = facts.options.any.created_s.get(guest.id, 0) if facts.options.any else 0
-    since_s = max(own.backup.at_s if own.backup else created_s, times.files_s.get(job.file, 0))
+    since_s = max(on_storage.backup.at_s if on_storage.backup else created_s, times.files_s.get(job.file, 0))
     # Snapshots and other jobs keep changing the guest's file, and any permission changes user.cfg. That must not
     # excuse a job that backs up nothing.
     if facts.now_s > _due_s(job, facts.last_written_s.get(job.storage, 0)):
         takes_turns = any(other.is_enabled and other.node not in {"", job.node} for other in facts.jobs or ())
-        may_have_arrived = job.node and (own.backup is None or takes_turns) and facts.is_edited(guest)
+        may_have_arrived = job.node and (on_storage.backup is None or takes_turns) and facts.is_edited(guest)
         return max(since_s, facts.changed_s(guest.id)) if may_have_arrived else since_s
-    may_be_new = job.node or _storage(facts, job).nodes or not (own.backup or job.pool or job.vmids)
+    may_be_new = job.node or _storage(facts, job).nodes or not (on_storage.backup or job.pool or job.vmids)
     return max(since_s, facts.changed_s(guest.id) if may_be_new else 0, *(times.files_s.get(file, 0) for file in files))
 
 
@@ -354,8 +358,8 @@ def _targets(facts: BackupFacts, guest: GuestEntry, job: VzdumpJob) -> Iterator[
         return
     if _storage(facts, job).is_disabled:  # a hook script may enable it for each run
         yield UNLISTED.format(storage=job.storage, why=INACTIVE)
-    own = (Location(job.storage), Location(job.storage, guest.node))
-    for location in own if job.storage else (one for one in facts.contents if one.node in {"", guest.node}):
+    places = (Location(job.storage), Location(job.storage, guest.node))
+    for location in places if job.storage else (place for place in facts.contents if place.node in {"", guest.node}):
         content = facts.contents.get(location, NOT_LISTED)
         if isinstance(content, Listing):
             yield content
@@ -367,8 +371,8 @@ def _corrupt(
     facts: BackupFacts, guest: GuestEntry, latest: LatestBackup, ages: Sequence[StorageVerdict]
 ) -> Iterator[StorageVerdict]:
     """Yield each storage whose newest backup failed verification, if a job uses it or no other has a newer one."""
-    found = {one.corrupt.storage for one in (latest, *(age.latest for age in ages)) if one.corrupt}
-    return (StorageVerdict(BackupState.FAILED, id_, latest_backup_on(facts, guest.id, id_)) for id_ in sorted(found))
+    storages = {newest.corrupt.storage for newest in (latest, *(age.latest for age in ages)) if newest.corrupt}
+    return (StorageVerdict(BackupState.FAILED, id_, latest_backup_on(facts, guest.id, id_)) for id_ in sorted(storages))
 
 
 def _open_failures(

@@ -67,17 +67,17 @@ class AcmePlugins:
         # Exit 1: no lines selected; exit 2: no file (grep(1)).
         if output.exit not in {0, 1} and "No such file or directory" not in output.stderr:
             raise ParseError(f"exit {output.exit}: {output.stderr.strip()[:200]!r}")
-        found, plugin_id = {STANDALONE: ""}, STANDALONE
+        api_by_plugin, plugin_id = {STANDALONE: ""}, STANDALONE
         for number, line in enumerate(output.stdout.splitlines(), 1):
             head, api = _SECTION_HEADER.fullmatch(line), _API.fullmatch(line)
             if head:
                 plugin_id = head[2]
-                found[plugin_id] = ""
+                api_by_plugin[plugin_id] = ""
             elif api:
-                found[plugin_id] = api[1]
+                api_by_plugin[plugin_id] = api[1]
             elif line.strip() and not line[0].isspace():
                 raise ParseError(f"line {number}: {line[:80]!r}")
-        return cls(found)
+        return cls(api_by_plugin)
 
 
 @dataclass(frozen=True)

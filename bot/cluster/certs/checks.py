@@ -32,14 +32,14 @@ def check_certificates(
     Nodes where /etc/pve is not mounted are skipped: the caller reports that cause.
     """
     clusters: dict[str, dict[NodeName, Certificates]] = {}
-    for node, found in by_node.items():
+    for node, certs in by_node.items():
         state = members.by_node.get(node)
         if state is None or state.mounted:
-            yield from (_with_usable_fix(each, node, found, state) for each in _check_node(node, found, acme))
+            yield from (_with_usable_fix(each, node, certs, state) for each in _check_node(node, certs, acme))
             if state is not None and not state.cluster:
-                yield from _check_standalone_ca(node, found)
+                yield from _check_standalone_ca(node, certs)
             else:
-                clusters.setdefault(state.cluster if state else "", {})[node] = found
+                clusters.setdefault(state.cluster if state else "", {})[node] = certs
     reported: list[Finding] = []
     for name, nodes in clusters.items():
         all_online = all(_sees_all_online(members.by_node.get(node)) for node in nodes)
@@ -54,15 +54,15 @@ def _sees_all_online(state: Members | None) -> bool:
     return state is None or (state.quorate and all(peer.online for peer in state.nodes.values()))
 
 
-def _check_node(node: NodeName, found: Certificates, acme: PerNode[NodeAcme]) -> Iterator[Finding]:
+def _check_node(node: NodeName, certs: Certificates, acme: PerNode[NodeAcme]) -> Iterator[Finding]:
     settings = acme.by_node.get(node)
     is_ordered = settings is not None and bool(settings.plugin_of)
-    yield from _check_files(node, found, is_ordered=is_ordered)
-    for certificate in found.by_file.values():
+    yield from _check_files(node, certs, is_ordered=is_ordered)
+    for certificate in certs.by_file.values():
         if certificate.file != CA:
-            yield from check_expiry(node, certificate, found, is_ordered=is_ordered)
+            yield from check_expiry(node, certificate, certs, is_ordered=is_ordered)
     ask = f"certs renew --node {node}"
-    if found.signed is False:
+    if certs.signed is False:
         yield Finding(
             Severity.BAD,
             UNSIGNED.format(node=node),
@@ -72,10 +72,10 @@ def _check_node(node: NodeName, found: Certificates, acme: PerNode[NodeAcme]) ->
         )
 
 
-def _check_files(node: NodeName, found: Certificates, *, is_ordered: bool) -> Iterator[Finding]:
+def _check_files(node: NodeName, certs: Certificates, *, is_ordered: bool) -> Iterator[Finding]:
     """Report the node's unusable certificates and keys, each with the command that replaces it."""
     for file in (CUSTOM, NODE):
-        fault = _faults.describe_fault(found, file)
+        fault = _faults.describe_fault(certs, file)
         if fault is None:
             continue
         command = f"certs renew --node {node}"
@@ -83,9 +83,9 @@ def _check_files(node: NodeName, found: Certificates, *, is_ordered: bool) -> It
         if file == CUSTOM and is_ordered:
             command = f"certs acme order --node {node} --force"
             fix = _ORDER_AGAIN
-        if file != _faults.loaded_file(found):
+        if file != _faults.loaded_file(certs):
             text = _faults.NODE_UNUSABLE if file == NODE else _faults.CUSTOM_IGNORED
-        elif file in found.by_file or file in found.unusable:
+        elif file in certs.by_file or file in certs.unusable:
             text = _faults.UNUSABLE
         else:
             text = NONE_SERVED
@@ -94,7 +94,7 @@ def _check_files(node: NodeName, found: Certificates, *, is_ordered: bool) -> It
         yield Finding(Severity.BAD, text, fix.format(node=node), command=command, subject=Subject((node,)))
 
 
-def _with_usable_fix(finding: Finding, node: NodeName, found: Certificates, state: Members | None) -> Finding:
+def _with_usable_fix(finding: Finding, node: NodeName, certs: Certificates, state: Members | None) -> Finding:
     """Replace a suggested renewal that the bot would refuse, or that would replace a custom certificate.
 
     The bot renews certificates only on a quorate member, and pve-ssl.pem only while the CA can sign.
@@ -102,38 +102,38 @@ def _with_usable_fix(finding: Finding, node: NodeName, found: Certificates, stat
     is_custom = finding.text.values.get("file") == CUSTOM
     is_unusable = "fault" in finding.text.values
     is_standalone = state is not None and not state.cluster
-    installation = None if is_custom else _faults.advise_installing(node, found)
+    installation = None if is_custom else _faults.advise_installing(node, certs)
     if state is not None and state.cluster and not state.quorate:
         fix = QUORUM_FIRST
     elif installation and not is_unusable:
         fix = installation
     elif is_standalone and is_custom:
         fix = _STANDALONE_FALL_BACK if is_unusable else STANDALONE_CUSTOM_FIX
-    elif finding.command.startswith("certs renew") and not _can_sign(found):
+    elif finding.command.startswith("certs renew") and not _can_sign(certs):
         if is_unusable and not is_standalone and _sees_all_online(state):
             return replace(finding, fix=_REPLACE_WITH_CA, command=_RENEW_CA)
         fix = CA_FIRST
     elif is_standalone:
-        fix = installation or (_STANDALONE_KEY_FIX if _faults.has_damaged_node_key(found) else STANDALONE_FIX)
+        fix = installation or (_STANDALONE_KEY_FIX if _faults.has_damaged_node_key(certs) else STANDALONE_FIX)
     else:
         return finding
     return replace(finding, fix=fix.format(node=node), command="")
 
 
-def _can_sign(found: Certificates) -> bool:
-    return _faults.describe_fault(found, CA) is None and found.days_left(found.by_file[CA]) >= CA_SIGNS_DAYS
+def _can_sign(certs: Certificates) -> bool:
+    return _faults.describe_fault(certs, CA) is None and certs.days_left(certs.by_file[CA]) >= CA_SIGNS_DAYS
 
 
-def _check_standalone_ca(node: NodeName, found: Certificates) -> Iterator[Finding]:
-    fix = _STANDALONE_CA_KEY_FIX if found.key_states.get(CA) in {"empty", "invalid"} else STANDALONE_CA_FIX
-    for each in _check_cas({node: found}, is_one_cluster=False):
+def _check_standalone_ca(node: NodeName, certs: Certificates) -> Iterator[Finding]:
+    fix = _STANDALONE_CA_KEY_FIX if certs.key_states.get(CA) in {"empty", "invalid"} else STANDALONE_CA_FIX
+    for each in _check_cas({node: certs}, is_one_cluster=False):
         text = ON_NODE.format(**{**each.text.values, "node": node, "problem": each.text}).with_code(each.code)
         yield replace(each, text=text, fix=fix.format(node=node), command="", subject=Subject((node,)))
 
 
 def acme_queries(by_node: Mapping[NodeName, Certificates]) -> dict[NodeName, tuple[str, ...]]:
     """Return the commands that read the ACME settings of nodes with a custom certificate."""
-    return {node: NodeAcme.ARGV for node, found in by_node.items() if CUSTOM in found.by_file}
+    return {node: NodeAcme.ARGV for node, certs in by_node.items() if CUSTOM in certs.by_file}
 
 
 def check_expiry(
@@ -176,13 +176,13 @@ def _thresholds_us(certificate: Certificate) -> tuple[int, int]:
 
 def _check_cas(by_node: Mapping[NodeName, Certificates], *, is_one_cluster: bool) -> Iterator[Finding]:
     """Check the CA of each node. It is one shared file, so different CAs mean different clusters."""
-    broken = next((found.broken_ca for found in by_node.values() if found.broken_ca), "")
+    broken = next((certs.broken_ca for certs in by_node.values() if certs.broken_ca), "")
     if broken:
         yield Finding(Severity.BAD, CA_BROKEN.format(why=broken), CA_FIX, command=_RENEW_CA)
     key_fault = next(filter(None, map(_faults.describe_ca_key_fault, by_node.values())), None)
     if key_fault:
         yield Finding(Severity.BAD, _faults.CA_KEY_UNUSABLE.format(fault=key_fault), CA_MISSING_FIX, command=_RENEW_CA)
-    missing = [node for node, found in by_node.items() if CA not in found.by_file and not found.broken_ca]
+    missing = [node for node, certs in by_node.items() if CA not in certs.by_file and not certs.broken_ca]
     if missing:
         yield Finding(
             Severity.BAD,
@@ -191,14 +191,14 @@ def _check_cas(by_node: Mapping[NodeName, Certificates], *, is_one_cluster: bool
             command=_RENEW_CA,
             subject=Subject(tuple(missing)),
         )
-    seen = {found.by_file[CA].fingerprint for found in by_node.values() if CA in found.by_file}
+    seen = {certs.by_file[CA].fingerprint for certs in by_node.values() if CA in certs.by_file}
     if is_one_cluster and len(seen) > 1:
         yield Finding(Severity.BAD, DIFFERENT_CA, DIFFERENT_CA_FIX)
     by_fingerprint = {
-        found.by_file[CA].fingerprint: (node, found) for node, found in by_node.items() if CA in found.by_file
+        certs.by_file[CA].fingerprint: (node, certs) for node, certs in by_node.items() if CA in certs.by_file
     }
-    for node, found in by_fingerprint.values():
-        yield from check_expiry(node, found.by_file[CA], found)
+    for node, certs in by_fingerprint.values():
+        yield from check_expiry(node, certs.by_file[CA], certs)
 
 
 def format_days(n: int) -> Text:

@@ -205,8 +205,8 @@ def _extract_fields(file: str, cert: x509.Certificate) -> Certificate:
 
 
 def _common_name(name: x509.Name) -> str:
-    found = name.get_attributes_for_oid(NameOID.COMMON_NAME)
-    return str(found[0].value) if found else name.rfc4514_string()
+    attributes = name.get_attributes_for_oid(NameOID.COMMON_NAME)
+    return str(attributes[0].value) if attributes else name.rfc4514_string()
 
 
 def _alternative_names(cert: x509.Certificate) -> tuple[str, ...]:
@@ -230,8 +230,8 @@ class CertificateTexts:
     def parse(cls, output: CommandResult) -> Self:
         """Extract the PEM blocks. Raise `ParseError` whenever `Certificates.parse` would."""
         Certificates.parse(output)
-        found = {file: "".join(_STRICT_PEM.findall(text)) for file, text in _FILE_SECTION.findall(output.stdout)}
-        return cls({file: text for file, text in found.items() if text})
+        pem_by_file = {file: "".join(_STRICT_PEM.findall(text)) for file, text in _FILE_SECTION.findall(output.stdout)}
+        return cls({file: text for file, text in pem_by_file.items() if text})
 
 
 @dataclass(frozen=True)

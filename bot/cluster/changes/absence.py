@@ -125,9 +125,9 @@ class Absence(Generic[F_co]):
         keys = [
             name for lists in facts.keys.by_node.values() for name in lists.names_of(self.node, self.other_addresses)
         ]
-        found = {address for node in confs for address in node.addresses.values()} | {*listed, *keys}
-        others = {one for one in found - self.other_addresses if one.lower() != self.node.lower()}
-        return tuple(sorted(one for one in others if is_ip(one) or _HOST.fullmatch(one)))
+        addresses = {address for node in confs for address in node.addresses.values()} | {*listed, *keys}
+        others = {address for address in addresses - self.other_addresses if address.lower() != self.node.lower()}
+        return tuple(sorted(address for address in others if is_ip(address) or _HOST.fullmatch(address)))
 
     @cached_property
     def other_addresses(self) -> frozenset[str]:
@@ -157,12 +157,12 @@ class Absence(Generic[F_co]):
 
         A refused connection counts, because it proves that a host is there.
         """
-        found: dict[str, tuple[NodeName, tuple[str, ...]]] = {}
+        by_address: dict[str, tuple[NodeName, tuple[str, ...]]] = {}
         for member, paths in self.facts.paths.by_node.items():
             for address in sorted(paths.probed_addresses - self.other_addresses):
                 if paths.reaches(address):
-                    found.setdefault(address, (member, _answered_probes(paths, address)))
-        return found
+                    by_address.setdefault(address, (member, _answered_probes(paths, address)))
+        return by_address
 
     def verdict(self, views: ClusterViews, link_stats: PerNode[LinkStats] = NOT_QUERIED) -> NodeVerdict:
         """Add what the members know to the node's verdict in `views`. Only they decide whether it is a member."""

@@ -48,7 +48,7 @@ class ConfChange:
         # Exit 1: a path does not exist (find(1)).
         if output.exit not in {0, 1} or unknown:
             raise ParseError(f"exit {output.exit}: {output.stderr.strip()[:200]!r}")
-        found = output.stdout.splitlines()
-        if unexpected := set(found) - {STAGING_PATH, LOCK}:
+        paths = output.stdout.splitlines()
+        if unexpected := set(paths) - {STAGING_PATH, LOCK}:
             raise ParseError(f"line 1: {min(unexpected)[:200]!r}")
-        return cls(STAGING_PATH in found, LOCK in found)
+        return cls(STAGING_PATH in paths, LOCK in paths)

@@ -68,8 +68,8 @@ class UpdateOutcome:
         return sorted(node for node in self.after.views.ids if self.loaded_version(node) != version)
 
     def loaded_version(self, node: NodeName) -> int | None:
-        own = self.after.loaded.by_node.get(node)
-        return own.version if own else None
+        loaded = self.after.loaded.by_node.get(node)
+        return loaded.version if loaded else None
 
     def version_cell(self, node: NodeName) -> str:
         loaded = self.loaded_version(node)

@@ -213,20 +213,20 @@ class ConfUpdate:
         yield from self._check_members()
         yield from self._check_copies()
         yield from self._check_lock()
-        versions = {found.version for found in self.facts.corosync.by_node.values()}
+        versions = {corosync.version for corosync in self.facts.corosync.by_node.values()}
         if len(versions) > 1:
             yield blocker(MIXED_COROSYNC.format(versions=", ".join(sorted(versions))), UPGRADE)
 
     def _check_copies(self) -> Iterator[Finding]:
         """Require the same file everywhere, because the swap identifies it by digest."""
-        for found in check_copies(self.facts.copies):
-            yield blocker(COPIES_DIFFER.format(finding=found.text), found.fix)
+        for finding in check_copies(self.facts.copies):
+            yield blocker(COPIES_DIFFER.format(finding=finding.text), finding.fix)
 
     def check_loaded_versions(self) -> Iterator[Finding]:
         for node, loaded in self.facts.loaded.by_node.items():
             conf = self.facts.conf.by_node.get(node)
             if conf and loaded.version is not None and loaded.version != conf.version:
-                fix = DIAGNOSE if any(found.blocks for found in self.check_cluster()) else RELOAD
+                fix = DIAGNOSE if any(finding.blocks for finding in self.check_cluster()) else RELOAD
                 yield blocker(
                     LOADED_VERSION_MISMATCH.format(node=node, loaded=loaded.version, version=conf.version), fix
                 )

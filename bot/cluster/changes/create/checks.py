@@ -87,12 +87,14 @@ def _check_leftovers(node: NodeName, facts: Facts) -> Iterator[Finding]:
 
 def _check_hostname(node: NodeName, facts: Facts) -> Iterator[Finding]:
     """Require a hostname that resolves to a local address. pvecm (Cluster.pm) and the certificates need it."""
-    own, addresses = facts.own_name.by_node.get(node), facts.addresses.by_node.get(node)
-    fix = name_repair.fix_hosts(node, own, addresses)
-    if own is not None and not own.addresses:
+    own_name, addresses = facts.own_name.by_node.get(node), facts.addresses.by_node.get(node)
+    fix = name_repair.fix_hosts(node, own_name, addresses)
+    if own_name is not None and not own_name.addresses:
         yield blocker(UNRESOLVED.format(node=node), fix)
-    elif own is not None and (own.address is None or (addresses is not None and not addresses.has(own.address))):
-        yield blocker(HOSTNAME_NOT_LOCAL.format(node=node, addresses=", ".join(own.addresses)), fix)
+    elif own_name is not None and (
+        own_name.address is None or (addresses is not None and not addresses.has(own_name.address))
+    ):
+        yield blocker(HOSTNAME_NOT_LOCAL.format(node=node, addresses=", ".join(own_name.addresses)), fix)
     yield from _require_fact(node, facts.own_name, FACT_HOST_NAME)
 
 
@@ -133,17 +135,17 @@ def _check_links(args: Args, facts: Facts) -> Iterator[Finding]:
 
 def _check_clocks(node: NodeName, facts: Facts) -> Iterator[Finding]:
     yield from _require_fact(node, facts.clock, FACT_CLOCK)
-    own = facts.clock.by_node.get(node)
-    if own is None:
+    own_clock = facts.clock.by_node.get(node)
+    if own_clock is None:
         return
-    if own.is_off_by_more_than(CLOCK_BLOCKS_S * _US):
+    if own_clock.is_off_by_more_than(CLOCK_BLOCKS_S * _US):
         fix = SET_CLOCK.format(limit=CLOCK_BLOCKS_S, node=node)
-        yield blocker(CLOCK.format(node=node, seconds=abs(own.offset_us) / _US), fix)
-    elif own.is_off_by_more_than(CLOCK_WARNS_S * _US):
-        yield _clock_warning(node, BOT, own.offset_us)
+        yield blocker(CLOCK.format(node=node, seconds=abs(own_clock.offset_us) / _US), fix)
+    elif own_clock.is_off_by_more_than(CLOCK_WARNS_S * _US):
+        yield _clock_warning(node, BOT, own_clock.offset_us)
     for other, clock in sorted(facts.clock.by_node.items()):
-        apart = clock.offset_us - own.offset_us
-        if abs(apart) - clock.error_us - own.error_us > CLOCK_WARNS_S * _US:
+        apart = clock.offset_us - own_clock.offset_us
+        if abs(apart) - clock.error_us - own_clock.error_us > CLOCK_WARNS_S * _US:
             yield _clock_warning(other, node, apart)
 
 
@@ -153,13 +155,13 @@ def _clock_warning(node: NodeName, other: object, offset_us: int) -> Finding:
 
 
 def _check_versions(node: NodeName, facts: Facts) -> Iterator[Finding]:
-    pve = {each: own.version for each, own in sorted(facts.pve.by_node.items())}
-    corosync = {each: own.version for each, own in sorted(facts.corosync.by_node.items())}
+    pve = {each: package.version for each, package in sorted(facts.pve.by_node.items())}
+    corosync = {each: package.version for each, package in sorted(facts.corosync.by_node.items())}
     yield from _version_warning(pve, PVE_DIFFERS)
     yield from _version_warning(corosync, COROSYNC_DIFFERS)
-    own = facts.corosync.by_node.get(node)
-    if own is not None and own.has_stale_rejoin_bug:
-        yield Finding(Severity.NOTE, OLD_COROSYNC.format(node=node, version=own.version), UPDATE)
+    own_corosync = facts.corosync.by_node.get(node)
+    if own_corosync is not None and own_corosync.has_stale_rejoin_bug:
+        yield Finding(Severity.NOTE, OLD_COROSYNC.format(node=node, version=own_corosync.version), UPDATE)
 
 
 def _version_warning(versions: Mapping[NodeName, str], text: Text) -> Iterator[Finding]:
@@ -168,8 +170,8 @@ def _version_warning(versions: Mapping[NodeName, str], text: Text) -> Iterator[F
 
 
 def _notes(args: Args, facts: Facts) -> Iterator[Finding]:
-    own = facts.guests.by_node.get(args.node)
-    ids = own.on(args.node) if own else ()
+    local_guests = facts.guests.by_node.get(args.node)
+    ids = local_guests.on(args.node) if local_guests else ()
     if ids:
         guests = Text("{n} {n:guest|guests}").format(n=len(ids))
         yield Finding(Severity.NOTE, GUESTS.format(node=args.node, guests=guests))

@@ -65,8 +65,8 @@ class Facts:
 
     def hostname_address(self, node: NodeName) -> str | None:
         """Return the address of the node's hostname, if other hosts can use it."""
-        own = self.own_name.by_node.get(node)
-        return own.address if own else None
+        own_name = self.own_name.by_node.get(node)
+        return own_name.address if own_name else None
 
     def view(self, node: NodeName) -> QuorumView | None:
         return self.quorum.by_node[node].view if node in self.quorum.by_node else None
@@ -74,19 +74,19 @@ class Facts:
 
 def link_addresses(args: Args, facts: Facts) -> Mapping[int, LinkAddress]:
     """Return the links to pass to pvecm, by number. Empty if none was given and the hostname has no address."""
-    given, own = links_from_args(args), facts.hostname_address(args.node)
-    return given or ({0: LinkAddress(own)} if own else {})
+    given, address = links_from_args(args), facts.hostname_address(args.node)
+    return given or ({0: LinkAddress(address)} if address else {})
 
 
 def planned_links(args: Args, facts: Facts) -> PlannedLinks:
     """Return the planned links, treating the other configured nodes in the same networks as future peers."""
     typed = link_addresses(args, facts)
-    own = {number: link.address for number, link in typed.items()}
+    own_links = {number: link.address for number, link in typed.items()}
     contacts = {node: facts.hostname_address(node) for node in facts.nodes}
     return PlannedLinks(
         args.node,
-        own,
-        peers_in_subnets(own, args.node, facts.addresses),
+        own_links,
+        peers_in_subnets(own_links, args.node, facts.addresses),
         {node: ip for node, ip in contacts.items() if ip is not None},
         {number: link.priority for number, link in typed.items() if link.priority},
     )

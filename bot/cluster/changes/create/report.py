@@ -30,8 +30,8 @@ def verify_creation(args: Args, after: Facts) -> Text | None:
 
 def _listed_addresses(node: NodeName, after: Facts) -> dict[int, str]:
     identity = after.identity.by_node.get(node)
-    own = identity.conf.nodes.get(node) if identity and identity.conf else None
-    return dict(own.addresses) if own else {}
+    conf_node = identity.conf.nodes.get(node) if identity and identity.conf else None
+    return dict(conf_node.addresses) if conf_node else {}
 
 
 def _ring_address(after: Facts, node: NodeName) -> str | None:

@@ -77,8 +77,8 @@ def _check_votes(joining: JoinState) -> Iterator[Finding]:
 def _check_writable(joining: JoinState) -> Iterator[Finding]:
     """Require a writable /etc/pve. It stays read-only for a few seconds after corosync gains quorum."""
     member, view = joining.member, joining.view
-    own = joining.views.members.by_node.get(member) if member else None
-    if view and view.quorate and own and not own.quorate:
+    members = joining.views.members.by_node.get(member) if member else None
+    if view and view.quorate and members and not members.quorate:
         yield blocker(messages.READ_ONLY.format(node=member), messages.WAIT)
 
 
@@ -114,8 +114,8 @@ def _check_interfaces(joining: JoinState) -> Iterator[Finding]:
     numbers = [each.get("linknumber") or each.get("ringnumber", "?") for each in sections]
     links = [str(link) for link in conf.links] if conf else []
     if numbers and {*numbers} != {*links}:
-        found = messages.INTERFACES.format(numbers=", ".join(numbers), links=", ".join(links))
-        yield blocker(found, messages.FIX_INTERFACES)
+        text = messages.INTERFACES.format(numbers=", ".join(numbers), links=", ".join(links))
+        yield blocker(text, messages.FIX_INTERFACES)
 
 
 def _check_qdevice(joining: JoinState) -> Iterator[Finding]:
@@ -139,8 +139,8 @@ def check_reachability(joining: JoinState) -> Iterator[Finding]:
     if port_state in {PortState.REFUSED, PortState.SILENT}:
         values = {"node": new, "member": joining.member, "port": port}
         how = REFUSED if port_state is PortState.REFUSED else NO_RESPONSE
-        found = messages.PORT_CLOSED.format(**values, address=joining.address, how=how)
-        yield blocker(found, messages.OPEN_PORT.format(**values))
+        text = messages.PORT_CLOSED.format(**values, address=joining.address, how=how)
+        yield blocker(text, messages.OPEN_PORT.format(**values))
     wanted = joining.planned_links
     if wanted.links:
         yield from preflight.check_link_addresses(wanted, joining.facts.addresses)
@@ -183,8 +183,8 @@ def _check_addresses_free(joining: JoinState) -> Iterator[Finding]:
     }
     for link in joining.links.values():
         if link.address in used:
-            found = messages.ADDRESS_TAKEN.format(address=link.address, other=used[link.address])
-            yield blocker(found, messages.FREE_ADDRESS)
+            text = messages.ADDRESS_TAKEN.format(address=link.address, other=used[link.address])
+            yield blocker(text, messages.FREE_ADDRESS)
 
 
 def check_new_node(joining: JoinState) -> Iterator[Finding]:
@@ -206,11 +206,11 @@ def _check_hostname(joining: JoinState) -> Iterator[Finding]:
     yield from require_fact(node, facts.addresses, messages.FACT_ADDRESSES)
     if node not in facts.own_name.by_node or node not in facts.addresses.by_node:
         return
-    found, here = facts.own_name.by_node[node].addresses, facts.addresses.by_node[node]
+    resolved, here = facts.own_name.by_node[node].addresses, facts.addresses.by_node[node]
     fix = name_repair.fix_hosts(node, facts.own_name.by_node[node], here)
-    if not found:
+    if not resolved:
         yield blocker(messages.NAME_UNKNOWN.format(node=node), fix)
-    for address in found:
+    for address in resolved:
         if ip_address(address).is_loopback:
             yield blocker(messages.NAME_LOOPBACK.format(node=node, address=address), fix)
         elif not here.has(address):
@@ -305,25 +305,25 @@ def _check_bot_key(joining: JoinState, member: NodeName) -> Iterator[Finding]:
     """Require the bot's key in the cluster's authorized_keys, which replaces that of the new node."""
     logins = joining.facts.logins
     yield from require_fact(member, logins, messages.FACT_KEYS)
-    own = logins.by_node.get(member)
-    if own and not own.has_bot:
-        fix = messages.ADD_KEY.format(member=member, key=own.bot or "…")
+    login_keys = logins.by_node.get(member)
+    if login_keys and not login_keys.has_bot:
+        fix = messages.ADD_KEY.format(member=member, key=login_keys.bot or "…")
         yield blocker(messages.BOT_KEY.format(node=joining.new_node), fix)
-    yield from _check_distinct_keys(joining, own.bot if own else "")
+    yield from _check_distinct_keys(joining, login_keys.bot if login_keys else "")
 
 
 def _check_distinct_keys(joining: JoinState, bot: str) -> Iterator[Finding]:
     """Refuse if the bot uses root's key of the new node. The join authorizes that key without restrictions."""
     new, keys = joining.new_node, joining.facts.own_key
     yield from require_fact(new, keys, messages.FACT_OWN_KEY)
-    own = keys.by_node.get(new)
-    if own and own.key and [own.key.type, own.key.blob] == bot.split()[:2]:
+    root_key = keys.by_node.get(new)
+    if root_key and root_key.key and [root_key.key.type, root_key.key.blob] == bot.split()[:2]:
         yield blocker(messages.SAME_KEY.format(node=new), messages.OWN_BOT_KEY)
 
 
 def _check_ca(joining: JoinState, member: NodeName) -> Iterator[Finding]:
     """Require a usable CA. The node's certificate is issued last, so a failure leaves an unusable member."""
-    seen = [own] if (own := joining.facts.certificates.by_node.get(member)) else []
+    seen = [certs] if (certs := joining.facts.certificates.by_node.get(member)) else []
     yield from ca_checks.check_ca_valid(seen)
     yield from ca_checks.check_ca_key(seen)
     yield from ca_checks.check_ca_expiry(seen)
@@ -347,36 +347,42 @@ def _check_tfa(joining: JoinState, member: NodeName) -> Iterator[Finding]:
 
 def _check_certificate(joining: JoinState, member: NodeName) -> Iterator[Finding]:
     """Compare the member's fingerprint with `--fingerprint`, another member's copy and the served one."""
-    own = joining.fingerprint
+    fingerprint = joining.fingerprint
     yield from require_fact(member, joining.facts.certificates, messages.FACT_CERTIFICATE)
-    if not own:
+    if not fingerprint:
         if member in joining.facts.certificates.by_node:
             is_damaged = bool(joining.facts.certificates.by_node[member].unusable)
             fix = NONE_SERVED_FIX.format(node=member) if is_damaged else messages.UPDATECERTS.format(member=member)
             yield blocker(messages.NO_CERTIFICATE.format(member=member), fix)
         return
     given = joining.args.fingerprint
-    if given is not None and given != own:
-        values = {"member": member, "given": given, "fingerprint": own}
+    if given is not None and given != fingerprint:
+        values = {"member": member, "given": given, "fingerprint": fingerprint}
         yield blocker(messages.WRONG_FINGERPRINT.format(**values), messages.OMIT_FINGERPRINT)
-    yield from _check_certificate_copies(joining, member, own)
-    yield from _check_served_certificate(joining, member, own)
+    yield from _check_certificate_copies(joining, member, fingerprint)
+    yield from _check_served_certificate(joining, member, fingerprint)
 
 
-def _check_certificate_copies(joining: JoinState, member: NodeName, own: str) -> Iterator[Finding]:
+def _check_certificate_copies(joining: JoinState, member: NodeName, fingerprint: str) -> Iterator[Finding]:
     for other, copy in joining.facts.copies.by_node.items():
-        if copy.fingerprint and copy.fingerprint != own:
-            values = {"member": member, "other": other, "fingerprint": own, "copy": copy.fingerprint}
+        if copy.fingerprint and copy.fingerprint != fingerprint:
+            values = {"member": member, "other": other, "fingerprint": fingerprint, "copy": copy.fingerprint}
             yield blocker(messages.COPIES_DIFFER.format(**values), messages.RETRY)
 
 
-def _check_served_certificate(joining: JoinState, member: NodeName, own: str) -> Iterator[Finding]:
+def _check_served_certificate(joining: JoinState, member: NodeName, fingerprint: str) -> Iterator[Finding]:
     """Compare the certificate served to the new node. `check_reachability` reports a closed port."""
     new, served = joining.new_node, joining.facts.served
     yield from require_fact(new, served, messages.FACT_SERVED)
     shown = served.by_node[new].fingerprint if new in served.by_node else ""
-    if shown and shown != own:
-        values = {"node": new, "address": joining.address, "member": member, "served": shown, "fingerprint": own}
+    if shown and shown != fingerprint:
+        values = {
+            "node": new,
+            "address": joining.address,
+            "member": member,
+            "served": shown,
+            "fingerprint": fingerprint,
+        }
         yield blocker(messages.SERVES_OTHER.format(**values), messages.CHECK_PVEPROXY.format(member=member))
 
 
@@ -387,8 +393,8 @@ def check_requirements(joining: JoinState) -> list[Finding]:
 
 def check_prerequisites(joining: JoinState) -> list[Finding]:
     """Refuse if the new node or the member is unknown, unreachable or a different host."""
-    found = check_new_node_answers(joining)
-    return [*found, *_check_member(joining)] if joining.new_node in joining.facts.nodes else found
+    findings = check_new_node_answers(joining)
+    return [*findings, *_check_member(joining)] if joining.new_node in joining.facts.nodes else findings
 
 
 def check_new_node_answers(joining: JoinState) -> list[Finding]:
@@ -414,8 +420,8 @@ def _check_member(joining: JoinState) -> list[Finding]:
         return [blocker(messages.NOT_A_MEMBER.format(member=typed, known=known), fix)]
     if joining.member in views.quorum.errors or joining.member not in views.members.by_node:
         silent = {**views.members.errors, **views.quorum.errors}
-        found = messages.MEMBER_UNREACHABLE.format(node=joining.member, why=silent[joining.member])
-        return [blocker(found, messages.ANOTHER_MEMBER)]
+        text = messages.MEMBER_UNREACHABLE.format(node=joining.member, why=silent[joining.member])
+        return [blocker(text, messages.ANOTHER_MEMBER)]
     if not joining.address:
         return [
             blocker(
@@ -430,8 +436,8 @@ def _check_identity(joining: JoinState, node: NodeName) -> list[Finding]:
     identity = joining.facts.identity.by_node.get(node)
     if identity is None or identity.host == node:
         return []
-    guests, own = joining.facts.guests.by_node.get(node), joining.facts.own_name.by_node.get(node)
-    fix = name_repair.fix_hostname(node, identity, guests, own) or messages.CHECK_CONFIG
+    guests, own_name = joining.facts.guests.by_node.get(node), joining.facts.own_name.by_node.get(node)
+    fix = name_repair.fix_hostname(node, identity, guests, own_name) or messages.CHECK_CONFIG
     return [blocker(messages.HOSTNAME_MISMATCH.format(node=node, host=identity.host), fix)]
 
 
