@@ -20,8 +20,8 @@ KeyPath = tuple[str, ...]
 def changed_keys(old: Section, new: Section) -> list[KeyPath]:
     """Return the paths of added, removed and changed keys, except config_version."""
     before, after = _values(old), _values(new)
-    found = {path for path, _ in (before - after) | (after - before)}
-    return sorted(found - {_VERSION})
+    paths = {path for path, _ in (before - after) | (after - before)}
+    return sorted(paths - {_VERSION})
 
 
 def needs_restart(path: KeyPath) -> bool:

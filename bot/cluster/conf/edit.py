@@ -63,9 +63,9 @@ def _join_assignments(words: Sequence[str]) -> Iterator[str]:
     remaining = list(words)
     while remaining:
         for length in (3, 2, 1):
-            found = re.fullmatch(r"([\w.-]+)(?: ?= ?| ?: ?| )(?!:$)([^\s=]+)", " ".join(remaining[:length]))
-            if found and sections_of(_key_name(found[1])):
-                yield f"{found[1]}={found[2]}"
+            match = re.fullmatch(r"([\w.-]+)(?: ?= ?| ?: ?| )(?!:$)([^\s=]+)", " ".join(remaining[:length]))
+            if match and sections_of(_key_name(match[1])):
+                yield f"{match[1]}={match[2]}"
                 del remaining[:length]
                 break
         else:

@@ -53,8 +53,8 @@ class ConfCopies:
     @property
     def texts(self) -> dict[str, str]:
         """The distinct /etc/pve copies by digest, most common first."""
-        found = [file.text for file in self.shared.by_node.values() if file.text is not None]
-        return {digest(text): text for text in sorted(found, key=found.count, reverse=True)}
+        texts = [file.text for file in self.shared.by_node.values() if file.text is not None]
+        return {digest(text): text for text in sorted(texts, key=texts.count, reverse=True)}
 
     def nodes_with(self, name: str) -> tuple[NodeName, ...]:
         files = self.shared.by_node.items()

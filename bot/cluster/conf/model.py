@@ -132,8 +132,8 @@ def get_int(section: Section, key: str, default: int) -> int:
 
 def node_addresses(node: Section) -> dict[int, str]:
     """Return the addresses in a `node` section, by link number."""
-    found = ((_RING.fullmatch(setting.key), setting.value) for setting in node.settings)
-    return {int(match[1]): value for match, value in found if match}
+    matches = ((_RING.fullmatch(setting.key), setting.value) for setting in node.settings)
+    return {int(match[1]): value for match, value in matches if match}
 
 
 def compute_timeouts(root: Section) -> Timeouts:
@@ -225,8 +225,8 @@ def link_port(root: Section, link: int) -> int:
 def link_transport(root: Section, link: int) -> str:
     """Return the transport of `link`; knet's default is `udp`."""
     totem = root.last("totem", "transport")
-    own = [section.get("knet_transport") for section in _interfaces(root, link)]
-    return totem.value if totem and totem.value != "knet" else next(filter(None, reversed(own)), "udp")
+    transports = [section.get("knet_transport") for section in _interfaces(root, link)]
+    return totem.value if totem and totem.value != "knet" else next(filter(None, reversed(transports)), "udp")
 
 
 def _interfaces(root: Section, link: int) -> Iterator[Section]:

@@ -70,8 +70,8 @@ class Section:
         return {setting.key: setting for setting in self.settings}
 
     def get(self, key: str, default: str = "") -> str:
-        found = self.setting(key)
-        return found.value if found else default
+        setting = self.setting(key)
+        return setting.value if setting else default
 
     @property
     def settings(self) -> tuple[Setting, ...]:
@@ -146,8 +146,8 @@ def with_value(root: Section, path: tuple[str, ...], value: str) -> Section:
 def value_at(root: Section, path: tuple[str, ...]) -> str | None:
     """Return the value that `with_value` would replace, or None. Raise `NoSuchSectionError` as it does."""
     if len(path) == 1:
-        found = root.setting(path[0])
-        return found.value if found else None
+        setting = root.setting(path[0])
+        return setting.value if setting else None
     return value_at(*_descend(root, path))
 
 

@@ -51,8 +51,8 @@ class LoadedTotem:
         version = keys.get("totem.config_version", 0)  # corosync's own default when the file has none
         if not isinstance(version, int):
             raise ParseError(f"totem.config_version is not a number: {version!r}")
-        own = {key: str(value) for key, value in _keys_under("totem.", keys).items() if "." not in key}
-        return cls(version, own)
+        settings = {key: str(value) for key, value in _keys_under("totem.", keys).items() if "." not in key}
+        return cls(version, settings)
 
 
 def parse_cmap(output: CommandResult) -> dict[str, int | str] | None:

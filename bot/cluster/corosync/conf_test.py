@@ -50,7 +50,7 @@ class Candidate:
 
     @classmethod
     def parse(cls, output: CommandResult) -> Self:
-        errors = [(found[1] or f"line {found[2]}").strip() for found in _ERROR.finditer(output.stderr)]
+        errors = [(match[1] or f"line {match[2]}").strip() for match in _ERROR.finditer(output.stderr)]
         if output.exit == 0 and _SUCCESS_MESSAGE in output.stderr:
             return cls()
         if output.exit in _REJECTION_CODES:

@@ -54,7 +54,7 @@ def unbound_links(node: NodeName, sockets: UdpSockets, conf: CorosyncConf) -> It
 
 
 def _compare(keys: frozenset[str], loaded: LoadedTotem, root: Section) -> Iterator[TotemDifference]:
-    written = {key: found.value for key in (*keys, *_COMPARED_INDIRECTLY) if (found := root.last("totem", key))}
+    written = {key: setting.value for key in (*keys, *_COMPARED_INDIRECTLY) if (setting := root.last("totem", key))}
     for key in sorted(keys):
         runs, file = _effective(key, loaded.settings), _effective(key, written)
         if runs != file:

@@ -79,11 +79,11 @@ class CorosyncLog:
     @cached_property
     def downs(self) -> Mapping[tuple[int, int], list[LogLine]]:
         """The "is down" lines of the current run, by peer ID and link."""
-        found: dict[tuple[int, int], list[LogLine]] = {}
+        downs: dict[tuple[int, int], list[LogLine]] = {}
         for line in self.current_run:
             if (match := LINK_EVENT.search(line.text)) and match["state"] == "down":
-                found.setdefault((int(match["host"]), int(match["link"])), []).append(line)
-        return found
+                downs.setdefault((int(match["host"]), int(match["link"])), []).append(line)
+        return downs
 
     @cached_property
     def local_addresses(self) -> Mapping[int, str]:

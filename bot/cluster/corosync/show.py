@@ -29,12 +29,12 @@ class Facts:
 
 def report(_args: NoArgs, facts: Facts, _after: Facts) -> Report:
     copies = ConfCopies(facts.shared, facts.local)
-    found = tuple(_findings(copies, facts))
-    level = _level(copies, found)
+    findings = tuple(_findings(copies, facts))
+    level = _level(copies, findings)
     return Report(
         level=level,
         headline=_headline(copies, level),
-        findings=found,
+        findings=findings,
         tables=(_timeouts_table(facts), _nodes_table(copies, facts)) if copies.texts else (),
         code=tuple(_file_listing(copies, name, text) for name, text in copies.texts.items()),
         next=(suggest("corosync lint"), suggest("corosync log")) if copies.texts else (),
@@ -53,12 +53,12 @@ def _headline(copies: ConfCopies, level: Severity) -> Text:
     return (SAME if level is Severity.GOOD else NOT_SAME).format(version=shown, nodes=members)
 
 
-def _level(copies: ConfCopies, found: tuple[Finding, ...]) -> Severity:
+def _level(copies: ConfCopies, findings: tuple[Finding, ...]) -> Severity:
     if not copies.answering:
         return Severity.UNKNOWN
-    if any(finding.level is Severity.BAD for finding in found):
+    if any(finding.level is Severity.BAD for finding in findings):
         return Severity.BAD
-    if found:
+    if findings:
         return Severity.WARNING
     return Severity.GOOD if copies.texts else Severity.NOTE
 
@@ -70,10 +70,10 @@ def _findings(copies: ConfCopies, facts: Facts) -> Iterator[Finding]:
             yield Finding(
                 Severity.BAD, STOPPED.format(node=node), STOPPED_FIX.format(node=node), subject=Subject((node,))
             )
-    for found in check_conf_loaded(
+    for finding in check_conf_loaded(
         facts.loaded, facts.local
     ):  # whether a reload can help depends on the log and the ring
-        yield replace(found, fix=DIAGNOSE_FIX.format(**found.text.values))
+        yield replace(finding, fix=DIAGNOSE_FIX.format(**finding.text.values))
     yield from _check_timeouts(facts)
     absent = copies.absent_hosts
     for node, reason in {

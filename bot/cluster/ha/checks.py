@@ -46,7 +46,7 @@ def check_ha(
     configured = from_main_partition(views, resources)
     master = master_problem(views, ha, lrm, clocks, resources=resources, pmxcfs=pmxcfs)
     has_master = master is None or master.code in {MASTER_OFFLINE.code, MASTER_STARTING.code}
-    found = [
+    findings = [
         *([master] if master else []),
         *_check_recovery(views, state, configured or HaResources(), from_main_partition(views, rules) or HaRules()),
         *_check_lost_nodes(views, state, has_master=has_master),
@@ -54,8 +54,8 @@ def check_ha(
     ]
     if (lrms := from_main_partition(views, lrm)) and _is_in_use(state, configured):
         lrms = lrms.with_clocks(clocks)
-        found += [*check_active_lrms(views, state, lrms), *_check_standby_lrms(views, state, lrms)]
-    return found
+        findings += [*check_active_lrms(views, state, lrms), *_check_standby_lrms(views, state, lrms)]
+    return findings
 
 
 def master_problem(

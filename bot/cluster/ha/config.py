@@ -139,8 +139,8 @@ class HaRules:
 
     @classmethod
     def parse(cls, output: CommandResult) -> Self:
-        found = split_head_output(output, _PATHS)
-        known = [entry for path in _PATHS for entry in parse_sections(found[path])]
+        text_by_path = split_head_output(output, _PATHS)
+        known = [entry for path in _PATHS for entry in parse_sections(text_by_path[path])]
         rules = tuple(_parse_rule(entry) for entry in known if "nodes" in entry.keys)
         return cls(rules, tuple(_parse_affinity(entry) for entry in known if _is_affinity(entry)))
 
@@ -198,11 +198,11 @@ class HaRules:
 
     @cached_property
     def _negative_rules(self) -> dict[frozenset[str], list[Affinity]]:
-        found: dict[frozenset[str], list[Affinity]] = {}
+        by_bundle: dict[frozenset[str], list[Affinity]] = {}
         for rule in self.affinities:
             for bundle in set(map(self.colocated, rule.resources)) if rule.apart else ():
-                found.setdefault(bundle, []).append(rule)
-        return found
+                by_bundle.setdefault(bundle, []).append(rule)
+        return by_bundle
 
     def without(self, sid: str) -> HaRules:
         def others(resources: tuple[str, ...]) -> tuple[str, ...]:

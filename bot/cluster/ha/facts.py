@@ -69,8 +69,8 @@ class HaFacts:
     def _can_run_commands(self, node: NodeName) -> bool:
         if self.views.fitness.step_fault(node):
             return False
-        own, writes = self.identity.by_node.get(node), self.writable.by_node.get(node)
-        return own is not None and own.host == node and writes is not None and writes.writable
+        identity, writes = self.identity.by_node.get(node), self.writable.by_node.get(node)
+        return identity is not None and identity.host == node and writes is not None and writes.writable
 
     def view(self, node: NodeName) -> QuorumView:
         return self.views.ring[node]

@@ -107,7 +107,7 @@ def _parse_matches(output: CommandResult) -> list[LogLine]:
     return sorted(parse_journal(output.stdout), key=lambda line: line.at_us)
 
 
-def _parse_changes(found: list[LogLine]) -> Iterator[NodeStateChange]:
-    for line in found:
+def _parse_changes(lines: list[LogLine]) -> Iterator[NodeStateChange]:
+    for line in lines:
         if match := _STATE_CHANGE.search(line.text):
             yield NodeStateChange(line.at_us, match[1], match[3])

@@ -80,7 +80,7 @@ def forecast_recovery(
         has_master: The result of `expects_master`.
         quorate: Whether the other nodes have quorum without `lost`.
     """
-    own = sorted(sid for sid in sids if sid in scheduler.config.by_sid)  # the manager's order
+    ha_sids = sorted(sid for sid in sids if sid in scheduler.config.by_sid)  # the manager's order
     status = scheduler.status
     obstacle = None
     if not quorate:
@@ -89,7 +89,7 @@ def forecast_recovery(
         obstacle = HaOutcome.DISARMED
     elif not has_master:
         obstacle = HaOutcome.NO_MASTER
-    outcomes = {sid: _intended_outcome(scheduler, sid, obstacle) for sid in own}
+    outcomes = {sid: _intended_outcome(scheduler, sid, obstacle) for sid in ha_sids}
     if status.nodes.get(lost) == MAINTENANCE and not any(
         _causes_fencing(scheduler, *item) for item in outcomes.items()
     ):
@@ -132,22 +132,22 @@ def _place(
     scheduler: HaScheduler, outcomes: Mapping[str, HaOutcome], available: Collection[NodeName]
 ) -> dict[str, HaRecovery]:
     """Find the candidates in the manager's order. Resources that are kept together follow the first of them."""
-    found: dict[str, HaRecovery] = {}
+    recoveries: dict[str, HaRecovery] = {}
     bundles: dict[frozenset[str], HaRecovery] = {}
     occupied: dict[frozenset[str], tuple[NodeName, ...]] = {}
     for sid, outcome in outcomes.items():
         if outcome not in {HaOutcome.STARTED, HaOutcome.MOVED}:
-            found[sid] = HaRecovery(outcome)
+            recoveries[sid] = HaRecovery(outcome)
             continue
         bundle = scheduler.colocated(sid)
         if bundle not in bundles:
             bundles[bundle] = _select(scheduler, sid, available, occupied)
         shared = bundles[bundle]
-        found[sid] = replace(shared, outcome=outcome) if shared.outcome is HaOutcome.STARTED else shared
+        recoveries[sid] = replace(shared, outcome=outcome) if shared.outcome is HaOutcome.STARTED else shared
         # A resource that stays stopped frees its node again, and the manager retries the others.
         if outcome is HaOutcome.STARTED:
             occupied[bundle] = shared.candidates
-    return found
+    return recoveries
 
 
 def _select(

@@ -127,13 +127,13 @@ class HaScheduler:
         `planned` replaces the present nodes of other services.
         """
         places = ChainMap(dict(planned), self._active) if planned else self._active
-        found = self._own_vetoes(sid, available, places)
+        vetoes = self._own_vetoes(sid, available, places)
         partners = Counter(places[item] for item in self.colocated(sid) - {sid} if item in places)
         if not partners:
-            return found
-        counts = {node: partners[node] for node, veto in found.items() if not veto}
+            return vetoes
+        counts = {node: partners[node] for node, veto in vetoes.items() if not veto}
         most = max(counts.values(), default=0)
-        return found | {node: self.together_rule(sid) for node, count in counts.items() if count < most}
+        return vetoes | {node: self.together_rule(sid) for node, count in counts.items() if count < most}
 
     def _own_vetoes(self, sid: str, available: Collection[NodeName], places: Mapping[str, str]) -> dict[NodeName, str]:
         """Apply the node rule and negative affinity, which do not depend on where the service's partners are."""
@@ -230,8 +230,8 @@ def _is_inconsistent(paired: Sequence[HaRule], nodes: Sequence[NodeName], needed
 
 
 def _positive_rules(enabled: HaRules) -> dict[frozenset[str], list[Affinity]]:
-    found: dict[frozenset[str], list[Affinity]] = {}
+    by_bundle: dict[frozenset[str], list[Affinity]] = {}
     for affinity in enabled.affinities:
         if not affinity.apart:
-            found.setdefault(enabled.colocated(*affinity.resources), []).append(affinity)
-    return found
+            by_bundle.setdefault(enabled.colocated(*affinity.resources), []).append(affinity)
+    return by_bundle

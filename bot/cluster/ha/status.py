@@ -61,15 +61,16 @@ class Lrms:
         # Exit 1: the files are missing or empty (grep(1)).
         if output.exit not in {0, 1} or output.truncated or output.stderr:
             raise ParseError(f"exit {output.exit}: {output.stderr.strip()[:200]!r}")
-        found: dict[str, str] = {}
+        text_by_node: dict[str, str] = {}
         for number, line in enumerate(output.stdout.splitlines(), 1):
             path, _, text = line.partition(":")
             node, _, name = path.removeprefix(f"{NODES_DIR}/").partition("/")
             if not path.startswith(f"{NODES_DIR}/") or name != LRM_FILE:
                 raise ParseError(f"line {number}: {line[:200]!r}")
-            found[node] = f"{found.get(node, '')}{text}\n"
+            text_by_node[node] = f"{text_by_node.get(node, '')}{text}\n"
         return cls(
-            {node: _parse_lrm(read_json(text, node)) for node, text in found.items()}, output.sent_at_us // 1_000_000
+            {node: _parse_lrm(read_json(text, node)) for node, text in text_by_node.items()},
+            output.sent_at_us // 1_000_000,
         )
 
     def with_clocks(self, clocks: PerNode[Clock]) -> Self:

@@ -55,24 +55,24 @@ def _restore(facts: Facts, node: NodeName, cause: Text) -> Repair | None:
 
 def _has_other_history(facts: Facts, node: NodeName) -> bool:
     """Return whether a corosync.conf on the node is of another cluster, or ahead of the members'."""
-    own = facts.conf.by_node.get(node)
+    conf = facts.conf.by_node.get(node)
     members = facts.from_member(facts.conf) or facts.views.file
     if members is None:
         return False
     local = facts.local.by_node.get(node)
     if local and (config_version(local.text) or 0) > members.version:
         return True
-    return own is not None and (own.name != members.name or own.version > members.version)
+    return conf is not None and (conf.name != members.name or conf.version > members.version)
 
 
 def _conf_fault(facts: Facts, node: NodeName) -> Text | None:
-    own = facts.local.by_node.get(node)
+    local_copy = facts.local.by_node.get(node)
     wanted = _members_conf(facts, node)
-    if own is None or wanted is None or own.text == wanted:
+    if local_copy is None or wanted is None or local_copy.text == wanted:
         return None
-    if own.text is None:
+    if local_copy.text is None:
         return _MISSING
-    version = config_version(own.text)
+    version = config_version(local_copy.text)
     current = config_version(wanted)
     if version is None:
         return _DAMAGED

@@ -95,7 +95,7 @@ def _for_lrm(facts: Facts, node: NodeName, _finding: Finding) -> Repair | None:
 def _for_master(facts: Facts, node: NodeName, _finding: Finding) -> Repair | None:
     """Start a CRM, unless the master's still runs: it may hold the lock."""
     ha = facts.from_member(facts.ha)
-    daemons = next((own for name, own in facts.daemons.by_node.items() if ha and name == ha.master), None)
+    daemons = next((units for name, units in facts.daemons.by_node.items() if ha and name == ha.master), None)
     master_runs = daemons is not None and CRM in daemons.by_name and daemons.by_name[CRM].is_running
     return None if master_runs or node not in facts.readers else start_unit(facts, node, CRM)
 

@@ -75,7 +75,7 @@ def _expected_ceph_checks(facts: Facts, findings: Sequence[Finding], nodes: Coll
     limits = {
         "OSD_FLAGS": daemons["osd"],
         "OSD_DOWN": daemons["osd"],
-        "OSD_HOST_DOWN": sum("osd" in own for own in kinds),
+        "OSD_HOST_DOWN": sum("osd" in node_kinds for node_kinds in kinds),
         "MON_DOWN": daemons["mon"],
         "MDS_INSUFFICIENT_STANDBY": daemons["mds"],
     }
@@ -91,11 +91,13 @@ def count_ceph_effect(finding: Finding) -> tuple[str, int]:
 
 
 def _describe(facts: Facts, node: NodeName, effects: Sequence[Finding]) -> Finding:
-    own = [one for one in effects if node in (one.subject.nodes or (node,)) and one.code not in _RESTATED]
-    fixes = [_RETURN.format(node=node), *(STOP_NO_NODE for one in own if one.code == NO_MARGIN.code)]
+    node_effects = [
+        effect for effect in effects if node in (effect.subject.nodes or (node,)) and effect.code not in _RESTATED
+    ]
+    fixes = [_RETURN.format(node=node), *(STOP_NO_NODE for effect in node_effects if effect.code == NO_MARGIN.code)]
     text = POWERED_OFF.format(node=node, last_seen_s=_last_seen_s(facts, node))
     finding = Finding(Severity.WARNING, text, join_texts(fixes, ". "), subject=Subject((node,)))
-    return with_evidence(finding, *(without_evidence(one.text) for one in own))
+    return with_evidence(finding, *(without_evidence(effect.text) for effect in node_effects))
 
 
 def _last_seen_s(facts: Facts, node: NodeName) -> int:

@@ -41,18 +41,18 @@ def check(facts: Facts) -> Iterator[Finding]:
         return
     backups = facts.backups
     by_node: dict[str, list[GuestBackups]] = {node: [] for node in backups.readers}
-    for one in backups.statuses:
-        if one.guest.node in by_node and not _is_new_and_uncovered(backups, one):
-            by_node[one.guest.node].append(one)
+    for backup in backups.statuses:
+        if backup.guest.node in by_node and not _is_new_and_uncovered(backups, backup):
+            by_node[backup.guest.node].append(backup)
     yield from findings.lead_with_overdue(
         finding for statuses in by_node.values() for finding in check_backups(backups, statuses)
     )
-    yield from check_unknown([one for statuses in by_node.values() for one in statuses], backups)
+    yield from check_unknown([backup for statuses in by_node.values() for backup in statuses], backups)
 
 
-def _is_new_and_uncovered(backups: BackupStatusFacts, one: GuestBackups) -> bool:
+def _is_new_and_uncovered(backups: BackupStatusFacts, backup: GuestBackups) -> bool:
     """Give people a day to add a new guest to a job."""
-    return one.state is BackupState.UNCOVERED and backups.now_s - backups.changed_s(one.guest.id) < DAY_S
+    return backup.state is BackupState.UNCOVERED and backups.now_s - backups.changed_s(backup.guest.id) < DAY_S
 
 
 def unchecked(facts: FactsWithBackups) -> Iterator[str]:
@@ -66,10 +66,10 @@ def unchecked(facts: FactsWithBackups) -> Iterator[str]:
     for node in sorted({*backups.views.ids, *facts.nodes} - {*backups.readers}):
         yield from (f"{AGE} {node}", f"{COVERAGE} {node}")
     unread = {*backups.tasks.errors, *backups.logs.errors}
-    undecided = {one.guest.node for one in backups.statuses if _is_undecided(one)}
+    undecided = {backup.guest.node for backup in backups.statuses if _is_undecided(backup)}
     yield from (f"{AGE} {node}" for node in sorted({*unread, *undecided, *backups.failed_tasks} & {*backups.readers}))
     yield from sorted(
-        {f"{COVERAGE} {one.guest.node}" for one in backups.statuses if _is_new_and_uncovered(backups, one)}
+        {f"{COVERAGE} {backup.guest.node}" for backup in backups.statuses if _is_new_and_uncovered(backups, backup)}
     )
 
 
@@ -80,19 +80,19 @@ def unchecked_guests(facts: FactsWithBackups) -> Iterator[str]:
         return
     read = backups.finished_tasks.keys() - backups.logs.errors.keys()
     yield from (f"{AGE} {node}" for node in sorted({*(backups.views.ids or facts.nodes)} - read))
-    for one in backups.statuses:
-        if one.state is BackupState.EXEMPT:
+    for backup in backups.statuses:
+        if backup.state is BackupState.EXEMPT:
             continue
-        vmid, is_unseen = one.guest.id, one.guest.node not in backups.readers or (one.why and not one.jobs)
-        if is_unseen or _is_new_and_uncovered(backups, one):
+        vmid, is_unseen = backup.guest.id, backup.guest.node not in backups.readers or (backup.why and not backup.jobs)
+        if is_unseen or _is_new_and_uncovered(backups, backup):
             yield from (f"{AGE} {vmid}", f"{COVERAGE} {vmid}")
             continue
-        storages = {verdict.storage for verdict in one.verdicts if verdict.why or _is_awaited(verdict)}
-        tied = {job.storage for job in (*one.jobs, *one.idle_jobs) if job.is_enabled and job.node}
-        if tied and backups.now_s - backups.changed_s(vmid) < DAY_S and backups.is_edited(one.guest):
+        storages = {verdict.storage for verdict in backup.verdicts if verdict.why or _is_awaited(verdict)}
+        tied = {job.storage for job in (*backup.jobs, *backup.idle_jobs) if job.is_enabled and job.node}
+        if tied and backups.now_s - backups.changed_s(vmid) < DAY_S and backups.is_edited(backup.guest):
             # It may have just moved, and may return to the jobs of its usual node.
-            storages |= tied - {job.storage for job in one.jobs}
-            if all(job.node for job in one.jobs):
+            storages |= tied - {job.storage for job in backup.jobs}
+            if all(job.node for job in backup.jobs):
                 yield f"{COVERAGE} {vmid}"
         yield from (f"{AGE} {vmid} {storage}".rstrip() for storage in sorted(storages))
 
@@ -101,25 +101,33 @@ def _is_awaited(verdict: StorageVerdict) -> bool:
     return verdict.state is BackupState.PENDING and bool(verdict.job and verdict.job.max_interval_s)
 
 
-def _is_undecided(one: GuestBackups) -> bool:
+def _is_undecided(backup: GuestBackups) -> bool:
     """Leave out a guest whose jobs never recur, which would stay pending for good."""
-    is_awaited = one.state is BackupState.PENDING and any(map(_is_awaited, one.verdicts))
-    is_unverified = one.state is BackupState.OK and not one.is_listed
-    return is_awaited or is_unverified or one.state is BackupState.UNKNOWN
+    is_awaited = backup.state is BackupState.PENDING and any(map(_is_awaited, backup.verdicts))
+    is_unverified = backup.state is BackupState.OK and not backup.is_listed
+    return is_awaited or is_unverified or backup.state is BackupState.UNKNOWN
 
 
 def _reads(facts: Facts) -> Sequence[PerNode[Any]]:
     if not isinstance(facts, FactsWithBackups):
         return ()
-    own = facts.backups
-    reads = (own.job_files, own.tasks, own.index, own.pools, own.options, own.change_times, own.logs)
-    return reads if own.jobs else (own.job_files,) if own.jobs is None else ()
+    backups = facts.backups
+    reads = (
+        backups.job_files,
+        backups.tasks,
+        backups.index,
+        backups.pools,
+        backups.options,
+        backups.change_times,
+        backups.logs,
+    )
+    return reads if backups.jobs else (backups.job_files,) if backups.jobs is None else ()
 
 
 def _unknown(kind: str) -> Unknown:
     def select(facts: Facts) -> Iterator[str]:
         gaps = (gap.partition(" ") for gap in (unchecked(facts) if isinstance(facts, FactsWithBackups) else ()))
-        return (node for own, _, node in gaps if own == kind)
+        return (node for topic, _, node in gaps if topic == kind)
 
     return select
 

@@ -19,12 +19,14 @@ def check(facts: Facts) -> Iterator[Finding]:
     """Yield one finding per link and problem, listing all affected nodes."""
     conf = facts.views.file
     for link in conf.links if conf else ():
-        found = {node: modes for node in facts.nodes if (modes := _balancing_bonds(facts, node, link))}
-        if found:
-            evidence = ", ".join(f"{node} {name} {mode}" for node, own in found.items() for name, mode in own.items())
-            text = BALANCING_BOND.format(link=link, nodes=", ".join(found))
+        balancing = {node: modes for node in facts.nodes if (modes := _balancing_bonds(facts, node, link))}
+        if balancing:
+            evidence = ", ".join(
+                f"{node} {name} {mode}" for node, modes in balancing.items() for name, mode in modes.items()
+            )
+            text = BALANCING_BOND.format(link=link, nodes=", ".join(balancing))
             yield with_evidence(
-                Finding(Severity.WARNING, text, BOND_FIX, subject=Subject(tuple(found), link=link)),
+                Finding(Severity.WARNING, text, BOND_FIX, subject=Subject(tuple(balancing), link=link)),
                 MODES.format(modes=evidence),
             )
         if slow := {node: names for node in facts.nodes if (names := _slow_lacp(facts, node, link))}:

@@ -59,8 +59,8 @@ def cause_followups(
     probes: PerNode[DaemonProbe] = NOT_QUERIED,
 ) -> FollowupReads:
     """Request the follow-ups of `CauseFacts`. `cut_off` holds the ends of failed connections."""
-    units = [(node, own.by_name) for node, own in daemons.by_node.items()]
-    units += [(node, own.by_name) for node, own in services.by_node.items()]
+    units = [(node, states.by_name) for node, states in daemons.by_node.items()]
+    units += [(node, states.by_name) for node, states in services.by_node.items()]
     stopped = [node for node, by_name in units if not all(service.is_running for service in by_name.values())]
     outdated = [
         node for node, package in packages.by_node.items() if package.has_stale_rejoin_bug and node in views.ids
@@ -68,7 +68,7 @@ def cause_followups(
     return {
         "disabled": dict.fromkeys(stopped, DisabledUnits.ARGV),
         "daemon_log": {
-            node: DaemonLog.argv(own.first_failed) for node, own in daemons.by_node.items() if own.first_failed
+            node: DaemonLog.argv(states.first_failed) for node, states in daemons.by_node.items() if states.first_failed
         },
         **{f"{unit}_log": dict.fromkeys(_silent_on(probes, unit), DaemonLog.argv(unit)) for unit in PORTS},
         "ports": dict.fromkeys(sorted(cut_off), ConfiguredPorts.ARGV),

@@ -21,24 +21,24 @@ def check(facts: Facts) -> Iterator[Finding]:
     by_node = facts.certificates.by_node
     findings = check_certificates(by_node, facts.acme, members=facts.members)
     yield from explain_expiry(findings, failed_orders(_failed_tasks.tasks_of(facts), by_node))
-    for node, found in by_node.items():
-        yield from _check_served(facts, node, found)
-        yield from _check_not_before(node, found)
-        yield from _check_names(facts, node, found)
+    for node, certs in by_node.items():
+        yield from _check_served(facts, node, certs)
+        yield from _check_not_before(node, certs)
+        yield from _check_names(facts, node, certs)
 
 
-def _check_served(facts: Facts, node: NodeName, found: Certificates) -> Iterator[Finding]:
+def _check_served(facts: Facts, node: NodeName, certs: Certificates) -> Iterator[Finding]:
     """Compare the certificate served on port 8006 with the node's files."""
     served = facts.served.by_node.get(node)
-    if served is None or found.served is None:
+    if served is None or certs.served is None:
         return
     if not served.fingerprint:
         yield with_evidence(
             Finding(Severity.BAD, NOT_SERVED.format(node=node), START.format(node=node), subject=Subject((node,))),
             ERROR_EVIDENCE.format(node=node, why=served.why),
         )
-    elif served.fingerprint != found.served.fingerprint and not _faults.describe_fault(found, found.served.file):
-        values = {"node": node, "shown": served.fingerprint, "file": found.served.file, "own": found.served.fingerprint}
+    elif served.fingerprint != certs.served.fingerprint and not _faults.describe_fault(certs, certs.served.file):
+        values = {"node": node, "shown": served.fingerprint, "file": certs.served.file, "own": certs.served.fingerprint}
         yield with_evidence(
             Finding(
                 Severity.WARNING, STALE_SERVED.format(node=node), RELOAD.format(node=node), subject=Subject((node,))
@@ -47,9 +47,9 @@ def _check_served(facts: Facts, node: NodeName, found: Certificates) -> Iterator
         )
 
 
-def _check_not_before(node: NodeName, found: Certificates) -> Iterator[Finding]:
-    for certificate in found.by_file.values():
-        ahead_us = certificate.not_before_us - found.asked_at_us
+def _check_not_before(node: NodeName, certs: Certificates) -> Iterator[Finding]:
+    for certificate in certs.by_file.values():
+        ahead_us = certificate.not_before_us - certs.asked_at_us
         if ahead_us > 0:
             values = {"node": node, "file": certificate.file, "minutes": -(-ahead_us // 60_000_000)}
             yield Finding(
@@ -57,13 +57,13 @@ def _check_not_before(node: NodeName, found: Certificates) -> Iterator[Finding]:
             )
 
 
-def _check_names(facts: Facts, node: NodeName, found: Certificates) -> Iterator[Finding]:
+def _check_names(facts: Facts, node: NodeName, certs: Certificates) -> Iterator[Finding]:
     """Check the names in pve-ssl.pem. Those in a custom certificate are the administrator's choice."""
-    own, address = found.by_file.get(NODE), facts.own_name.by_node.get(node)
-    if own is None or address is None or address.address is None or found.served is not own:
+    node_cert, address = certs.by_file.get(NODE), facts.own_name.by_node.get(node)
+    if node_cert is None or address is None or address.address is None or certs.served is not node_cert:
         return
-    missing = [name for name in (node, address.address) if name not in own.names]
-    if missing and own.names and not found.is_external:
+    missing = [name for name in (node, address.address) if name not in node_cert.names]
+    if missing and node_cert.names and not certs.is_external:
         values = {"node": node, "missing": ", ".join(missing)}
         finding = Finding(
             Severity.WARNING,
@@ -72,7 +72,7 @@ def _check_names(facts: Facts, node: NodeName, found: Certificates) -> Iterator[
             command=f"certs renew --node {node}",
             subject=Subject((node,)),
         )
-        yield with_evidence(finding, NAMES.format(node=node, names=", ".join(own.names)))
+        yield with_evidence(finding, NAMES.format(node=node, names=", ".join(node_cert.names)))
 
 
 NOT_SERVED = Text(

@@ -91,22 +91,22 @@ def followup_facts(facts: CardFacts) -> FollowupReads:
 
 def check_dependencies(facts: CardFacts, needs: Dependencies, said: Iterable[Finding] = ()) -> list[Finding]:
     """Return the findings about `needs` that the change's own, `said`, lack. Only an unstable network blocks."""
-    own = tuple(said)
-    failures = check_failures(facts, facts._failures, needs, own)
+    own_findings = tuple(said)
+    failures = check_failures(facts, facts._failures, needs, own_findings)
     if needs.storages not in facts._judged:
         reduced = _with_storages(facts, needs.storages)
         facts._judged[needs.storages] = reduced, registry.run(_STATE_CHECKS, reduced)
     facts, health = facts._judged[needs.storages]
     may_fence = needs.goes_down and bool(armed_nodes(facts.ha, facts.lrm, facts.clocks))
-    found = []
-    related = (one for one in health if not _is_elsewhere(one, facts, needs.node))
-    for finding in group_by_cause(_for_card(one) for one in related if _concerns(one, needs)):
+    findings = []
+    related = (finding for finding in health if not _is_elsewhere(finding, facts, needs.node))
+    for finding in group_by_cause(_for_card(finding) for finding in related if _concerns(finding, needs)):
         if may_fence and _endangers_quorum(finding, needs.node):
             fix = join_texts(filter(None, (MAY_FENCE, finding.fix)), ". ")
-            found.append(replace(finding, level=Severity.BAD, fix=fix, blocks=True))
-        elif _is_serious(finding) and not _is_said(finding, own):
-            found.append(replace(finding, level=Severity.WARNING, text=without_evidence(finding.text), blocks=False))
-    return [*found, *failures, *_not_checked(facts, needs)]
+            findings.append(replace(finding, level=Severity.BAD, fix=fix, blocks=True))
+        elif _is_serious(finding) and not _is_said(finding, own_findings):
+            findings.append(replace(finding, level=Severity.WARNING, text=without_evidence(finding.text), blocks=False))
+    return [*findings, *failures, *_not_checked(facts, needs)]
 
 
 def check_failures(
@@ -142,7 +142,7 @@ def _for_card(finding: Finding) -> Finding:
 
 def _with_storages(facts: CardFacts, ids: tuple[str, ...]) -> CardFacts:
     used = {
-        node: Storages({id_: one for id_, one in config.by_id.items() if id_ in ids})
+        node: Storages({id_: storage for id_, storage in config.by_id.items() if id_ in ids})
         for node, config in facts.storages.by_node.items()
     }
     return replace(facts, storages=PerNode(used, facts.storages.errors))
@@ -175,12 +175,14 @@ def _is_serious(finding: Finding) -> bool:
     return finding.level is Severity.BAD or (finding.level is Severity.WARNING and is_listed)
 
 
-def _is_said(finding: Finding, own: tuple[Finding, ...]) -> bool:
+def _is_said(finding: Finding, own_findings: tuple[Finding, ...]) -> bool:
     if finding.code.startswith("ceph."):
-        return any(other.code.startswith("ceph.") and other.level is not Severity.NOTE for other in own)
-    refusals = [other.code for other in own if other.blocks]
+        return any(other.code.startswith("ceph.") and other.level is not Severity.NOTE for other in own_findings)
+    refusals = [other.code for other in own_findings if other.blocks]
     is_refused = any(code.startswith(_MEMBERSHIP) or code.endswith(_MEMBERSHIP_REFUSALS) for code in refusals)
-    return any(other.code == finding.code for other in own) or (is_refused and finding.code.startswith(_MEMBERSHIP))
+    return any(other.code == finding.code for other in own_findings) or (
+        is_refused and finding.code.startswith(_MEMBERSHIP)
+    )
 
 
 def _not_checked(facts: CardFacts, needs: Dependencies) -> list[Finding]:

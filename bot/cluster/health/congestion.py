@@ -35,13 +35,13 @@ def check(facts: Facts, conf: CorosyncConf) -> Iterator[Finding]:
         for link in sorted({pair.link for pair in slow}):
             yield with_evidence(_congested([pair for pair in slow if pair.link == link]), quote)
     elif late := tuple(node for node, lines in sorted(delays.items()) if _count_intervals(_token_lines(lines)) > 1):
-        found = Finding(
+        finding = Finding(
             Severity.WARNING,
             TOKEN_TIMEOUTS.format(nodes=", ".join(late), minutes=RECENT_S // 60),
             FIND_LOSS,
             subject=Subject(late),
         )
-        yield with_evidence(found, log_evidence(late[0], _token_lines(delays[late[0]])[-1]))
+        yield with_evidence(finding, log_evidence(late[0], _token_lines(delays[late[0]])[-1]))
     elif intervals >= _MIN_INTERVALS:
         yield with_evidence(Finding(Severity.WARNING, RETRANSMITTING.format(minutes=RECENT_S // 60), FIND_LOSS), quote)
 

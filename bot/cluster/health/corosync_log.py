@@ -48,11 +48,11 @@ class Facts:
 def report(args: Args, facts: Facts, _after: Facts) -> Report:
     by_node = mark_link_tests(facts.log.by_node)
     logged = tuple(check_logs(by_node))
-    found = (*logged, *(no_answer_finding(node, reason) for node, reason in facts.log.errors.items()))
+    findings = (*logged, *(no_answer_finding(node, reason) for node, reason in facts.log.errors.items()))
     result = Report(
-        level=worst_severity((finding.level for finding in found), answered=bool(by_node)),
+        level=worst_severity((finding.level for finding in findings), answered=bool(by_node)),
         headline=_headline(by_node),
-        findings=found,
+        findings=findings,
         tables=_table(by_node),
         code=tuple(_log_excerpt(node, log, args.lines) for node, log in by_node.items()),
         next=(suggest("links"), suggest("corosync show")),
@@ -63,7 +63,9 @@ def report(args: Args, facts: Facts, _after: Facts) -> Report:
             "silent": {node: reason.render("en") for node, reason in facts.log.errors.items()},
         },
     )
-    return lead_with_cause(result) if by_node and all(one.level is not result.level for one in logged) else result
+    return (
+        lead_with_cause(result) if by_node and all(finding.level is not result.level for finding in logged) else result
+    )
 
 
 def target_nodes(args: Args) -> tuple[NodeName, ...] | None:
@@ -72,12 +74,12 @@ def target_nodes(args: Args) -> tuple[NodeName, ...] | None:
 
 def _message_times(log: CorosyncLog) -> dict[int, list[int]]:
     """Return the timestamps of each known message, by its index in `COROSYNC_MESSAGES`."""
-    found: dict[int, list[int]] = {}
+    times_us: dict[int, list[int]] = {}
     for line in log.lines:
         message = match_corosync_message(line.text)
         if message and line not in log.routine:
-            found.setdefault(COROSYNC_MESSAGES.index(message), []).append(line.at_us)
-    return dict(sorted(found.items()))
+            times_us.setdefault(COROSYNC_MESSAGES.index(message), []).append(line.at_us)
+    return dict(sorted(times_us.items()))
 
 
 def check_logs(by_node: Mapping[NodeName, CorosyncLog]) -> Iterator[Finding]:

@@ -208,7 +208,9 @@ class Check:
         return (*(code for alert in self.alerts for code in alert.codes), *self.without_alert)
 
     def declares(self, code: str) -> bool:
-        return any(code.startswith(own[:-1]) if own.endswith("*") else code == own for own in self.codes)
+        return any(
+            code.startswith(pattern[:-1]) if pattern.endswith("*") else code == pattern for pattern in self.codes
+        )
 
     def codes_with(self, behaviour: InRollout) -> set[str]:
         """Return the codes for which a rollout behaves that way."""
@@ -267,8 +269,12 @@ def declare_per_node(
     def run(facts: Facts) -> Iterator[Finding]:
         for node, value in sorted(facts.read(fact).by_node.items()):
             if applies(value) and not is_starting(facts, node):
-                for one in check(facts, node, value):
-                    yield one if one.subject.nodes else replace(one, subject=replace(one.subject, nodes=(node,)))
+                for finding in check(facts, node, value):
+                    yield (
+                        finding
+                        if finding.subject.nodes
+                        else replace(finding, subject=replace(finding.subject, nodes=(node,)))
+                    )
 
     def is_starting(facts: Facts, node: NodeName) -> bool:
         return grace_s > 0 and facts.started_within(node, grace_s)

@@ -123,7 +123,7 @@ def without_evidence(text: Text) -> Text:
 
 def rank_findings(findings: Iterable[Finding]) -> tuple[Finding, ...]:
     """Sort by level and impact, and drop duplicates. A future expiry ranks below every current outage."""
-    once = {(found.level, found.text.render("en")): found for found in findings}
+    once = {(finding.level, finding.text.render("en")): finding for finding in findings}
     return tuple(sorted(once.values(), key=_rank))
 
 
@@ -150,7 +150,7 @@ def impact_rank(
         ceph_check = "PG_AVAILABILITY"
     codes = (code, *symptoms, ceph_check)
     impact = next(
-        (rank for rank, kind in enumerate(_IMPACT) if any(one.startswith(kind) for one in codes)), len(_IMPACT)
+        (rank for rank, kind in enumerate(_IMPACT) if any(name.startswith(kind) for name in codes)), len(_IMPACT)
     )
     urgency = Severity.WARNING if code in _NOT_BROKEN_YET else level
     if code in _RESTARTS:

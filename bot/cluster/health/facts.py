@@ -215,8 +215,8 @@ class Facts(FactGroup):
         ids = {name: node.id for name, node in self.views.file.nodes.items()} if self.views.file else {}
         return any(
             not stat.connected or stat.latency_us >= state.SLOW_US
-            for node, own in self.stats.by_node.items()
-            for (peer, _), stat in (own.links or {}).items()
+            for node, stats in self.stats.by_node.items()
+            for (peer, _), stat in (stats.links or {}).items()
             if peer != ids.get(node)
         )
 
@@ -289,15 +289,19 @@ class Facts(FactGroup):
         guests = self.cluster_usage.guests
         return {
             (node, vmid): guests[vmid].node
-            for node, own in self.processes.by_node.items()
+            for node, processes in self.processes.by_node.items()
             if self.views.online(node)
-            for vmid in own.kinds
+            for vmid in processes.kinds
             if vmid in guests and guests[vmid].node != node
         }
 
     def enabled_storages(self, node: NodeName) -> dict[str, Storage]:
         config = self.from_member(self.storages, node) or Storages()
-        return {id_: one for id_, one in config.by_id.items() if not one.is_disabled and node in (one.nodes or (node,))}
+        return {
+            id_: storage
+            for id_, storage in config.by_id.items()
+            if not storage.is_disabled and node in (storage.nodes or (node,))
+        }
 
     @cached_property
     def active_storages(self) -> dict[NodeName, dict[str, StorageUsage]]:
@@ -310,7 +314,7 @@ class Facts(FactGroup):
         return {
             node: inactive
             for node, active in self.active_storages.items()
-            if (inactive := {id_: one for id_, one in self.enabled_storages(node).items() if id_ not in active})
+            if (inactive := {id_: storage for id_, storage in self.enabled_storages(node).items() if id_ not in active})
         }
 
     def runs(self, node: NodeName) -> bool:
@@ -380,7 +384,7 @@ def quick_followups(facts: Facts) -> FollowupReads:
         "last_install": dict.fromkeys(unsettled, LastInstall.ARGV),
         **followups_in("causes", causes),
         **followups_in("inquorate", InquorateFacts.followup_reads(facts.views)),
-        **{one.name: select(facts) for one in fields(facts) if (select := one.metadata.get(FOLLOWUP))},
+        **{spec.name: select(facts) for spec in fields(facts) if (select := spec.metadata.get(FOLLOWUP))},
     }
 
 
@@ -414,8 +418,8 @@ def followup_facts(_args: object, facts: Facts) -> FollowupReads:
 
 def link_interfaces(facts: Facts, node: NodeName, link: int) -> tuple[str, ...]:
     """Return the node's bridges and bonds that carry the link."""
-    own, ip = facts.addresses.by_node.get(node), facts.address(node, link)
-    return own.bridges_and_bonds(ip) if own and ip else ()
+    addresses, ip = facts.addresses.by_node.get(node), facts.address(node, link)
+    return addresses.bridges_and_bonds(ip) if addresses and ip else ()
 
 
 def _all_link_interfaces(facts: Facts, node: NodeName) -> list[str]:

@@ -46,11 +46,11 @@ def _has_guests_back(facts: Facts, fenced: Finding) -> bool:
 def check_fence_logs(logs: PerNode[FenceLog]) -> Iterator[Finding]:
     """Report each node's last fencing. Every node's journal is needed, because the master may have changed since."""
     now_us = max((log.asked_at_us for log in logs.by_node.values()), default=0)
-    fences = sorted(one for log in logs.by_node.values() for one in log.fences if now_us - one[0] < NOTE_US)
-    recoveries = sorted((one for log in logs.by_node.values() for one in log.recoveries), key=lambda one: one.at_us)
+    fences = sorted(fence for log in logs.by_node.values() for fence in log.fences if now_us - fence[0] < NOTE_US)
+    recoveries = sorted((move for log in logs.by_node.values() for move in log.recoveries), key=lambda move: move.at_us)
     for node, at_us in {node: at_us for at_us, node in fences}.items():
         # The manager logs each attempt, and repeats one that fails.
-        moved = {one.sid: one for one in recoveries if one.source == node and one.at_us >= at_us}.values()
+        moved = {move.sid: move for move in recoveries if move.source == node and move.at_us >= at_us}.values()
         age_s = (now_us - at_us) // SECOND_US
         when = _AGE_AND_TIME.format(age=format_age(age_s), at=format_timestamp(at_us))
         parts = [_FENCED_AGO.format(node=node, when=as_age(when, age_s))]
@@ -58,13 +58,13 @@ def check_fence_logs(logs: PerNode[FenceLog]) -> Iterator[Finding]:
         if len(times_us) > 1:
             parts.append(_describe_series(now_us - times_us[0]).format(node=node, times=len(times_us)))
         if moved:
-            parts.append(RECOVERED.format(moves=abbreviate([f"{one.sid} → {one.target}" for one in moved], 10)))
+            parts.append(RECOVERED.format(moves=abbreviate([f"{move.sid} → {move.target}" for move in moved], 10)))
         is_recent = now_us - at_us < WARN_US
         yield Finding(
             Severity.WARNING if is_recent else Severity.NOTE,
             join_texts(parts, ". ").format(is_recurring=is_recent and len(times_us) > 1).with_code(FENCED.code),
             FIND_CAUSE.format(node=node),
-            subject=Subject((node,), tuple(sorted({one.vmid for one in moved}))),
+            subject=Subject((node,), tuple(sorted({move.vmid for move in moved}))),
         )
 
 

@@ -92,21 +92,21 @@ def check_leftovers(facts: Facts) -> Iterator[Finding]:
 
 def _check_hostname(facts: Facts, node: NodeName) -> Iterator[Finding]:
     """Check that the hostname resolves to a local address. A running pmxcfs is unaffected until it restarts."""
-    own, here = facts.own_name.by_node.get(node), facts.addresses.by_node.get(node)
-    if own is None:
+    own_name, here = facts.own_name.by_node.get(node), facts.addresses.by_node.get(node)
+    if own_name is None:
         return
-    for text, address in _resolution_errors(own, here):
+    for text, address in _resolution_errors(own_name, here):
         fix = hosts_fix(facts, node)
-        level = Severity.BAD if own.address is None else Severity.WARNING
+        level = Severity.BAD if own_name.address is None else Severity.WARNING
         yield with_evidence(
             Finding(level, text.format(node=node, address=address), fix, subject=Subject((node,))), HOSTNAME_EVIDENCE
         )
 
 
-def _resolution_errors(own: OwnName, here: Addresses | None) -> Iterator[tuple[Text, str]]:
-    if not own.addresses:
+def _resolution_errors(own_name: OwnName, here: Addresses | None) -> Iterator[tuple[Text, str]]:
+    if not own_name.addresses:
         yield messages.NAME_UNKNOWN, ""
-    for address in own.addresses:
+    for address in own_name.addresses:
         if ip_address(address).is_loopback:
             yield messages.NAME_LOOPBACK, address
         elif here is not None and not here.has(address):
@@ -140,16 +140,16 @@ def _check_ha(facts: Facts) -> Iterator[Finding]:
         views, states, mounted(facts.causes.commands), facts.clocks, resources=resources, daemons=facts.daemons
     )
     strays = {copy.vmid: copy.node for copy in stray_copies(facts)}
-    for found in checks.check_ha(
+    for finding in checks.check_ha(
         views, states, facts.lrm, facts.clocks, resources=resources, rules=mounted(facts.rules), pmxcfs=facts.pmxcfs
     ):
-        lrms = facts.lrm.any if found.code == checks.LRM_STALE.code else None
-        if found.code in {checks.MASTER_STALE.code, checks.MASTER_MISSING.code}:
-            yield _with_master_cause(facts, found, ha)
-        elif found.code == checks.IN_ERROR.code and (copied := strays.keys() & found.subject.guests):
-            yield replace(found, fix=_END_COPY_FIRST.format(node=strays[min(copied)]), command="")
+        lrms = facts.lrm.any if finding.code == checks.LRM_STALE.code else None
+        if finding.code in {checks.MASTER_STALE.code, checks.MASTER_MISSING.code}:
+            yield _with_master_cause(facts, finding, ha)
+        elif finding.code == checks.IN_ERROR.code and (copied := strays.keys() & finding.subject.guests):
+            yield replace(finding, fix=_END_COPY_FIRST.format(node=strays[min(copied)]), command="")
         else:
-            yield _with_lrm_age(found, ha, lrms.with_clocks(facts.clocks)) if lrms else found
+            yield _with_lrm_age(finding, ha, lrms.with_clocks(facts.clocks)) if lrms else finding
     no_master = checks.master_problem(views, states, facts.lrm, facts.clocks, resources=resources)
     takes_commands = views.best is not None and views.best.quorate and no_master is None
     if ha.disarm:
@@ -204,7 +204,11 @@ def _has_dead_lrm(facts: Facts, node: NodeName) -> bool:
 def _check_stopped_resources(facts: Facts, configured: HaResources | None, strays: Container[int]) -> Iterator[Finding]:
     """Name the guests that HA would start if it were armed."""
     usage = facts.cluster_usage
-    wanted = [sid for sid, one in (configured or HaResources()).by_sid.items() if one.state in {"started", "enabled"}]
+    wanted = [
+        sid
+        for sid, resource in (configured or HaResources()).by_sid.items()
+        if resource.state in {"started", "enabled"}
+    ]
     vmids = {sid: int(vmid) for sid in wanted if (vmid := sid.partition(":")[2]).isdecimal()}
     stopped = {sid: id_ for sid, id_ in vmids.items() if usage.current_state(id_) == "stopped" and id_ not in strays}
     if stopped:
@@ -212,30 +216,31 @@ def _check_stopped_resources(facts: Facts, configured: HaResources | None, stray
         yield Finding(Severity.WARNING, text, subject=Subject(guests=tuple(sorted(stopped.values()))))
 
 
-def _with_master_cause(facts: Facts, found: Finding, ha: Ha) -> Finding:
+def _with_master_cause(facts: Facts, finding: Finding, ha: Ha) -> Finding:
     """Use the state of the daemons to replace the advice to check and start them."""
     units = {node: each.by_name for node, each in facts.daemons.by_node.items() if node in facts.views.ring}
-    if units and all(WATCHDOG_MUX in own and own[WATCHDOG_MUX].failed for own in units.values()):
-        return replace(found, text=found.text.format(unit=WATCHDOG_MUX), fix=None)  # `causes.fold` matches on the unit
-    running = [node for node, own in units.items() if CRM in own and own[CRM].is_running]
+    if units and all(WATCHDOG_MUX in by_name and by_name[WATCHDOG_MUX].failed for by_name in units.values()):
+        # `causes.fold` matches on the unit
+        return replace(finding, text=finding.text.format(unit=WATCHDOG_MUX), fix=None)
+    running = [node for node, by_name in units.items() if CRM in by_name and by_name[CRM].is_running]
     if ha.master in running or (running and len(running) == len(units)):
         nodes = ha.master if ha.master in running else ", ".join(running)
-        return replace(found, fix=checks.READ_CRM_LOG.format(node=nodes))
+        return replace(finding, fix=checks.READ_CRM_LOG.format(node=nodes))
     if disabled := [node for node in units if facts.causes.is_disabled(node, CRM)]:
-        return replace(found, fix=ENABLE.format(node=", ".join(disabled), unit=CRM))
-    return found
+        return replace(finding, fix=ENABLE.format(node=", ".join(disabled), unit=CRM))
+    return finding
 
 
-def _with_lrm_age(found: Finding, ha: Ha, lrms: Lrms) -> Finding:
-    (node,) = found.subject.nodes
+def _with_lrm_age(finding: Finding, ha: Ha, lrms: Lrms) -> Finding:
+    (node,) = finding.subject.nodes
     written = WRITTEN.format(ago=lrms.age_s(node)) if node in lrms.by_node else NO_LRM_STATUS
-    return with_evidence(found, LRM_EVIDENCE.format(node=node, written=written, sids=", ".join(ha.active_on(node))))
+    return with_evidence(finding, LRM_EVIDENCE.format(node=node, written=written, sids=", ".join(ha.active_on(node))))
 
 
 def _check_stale_node_dirs(facts: Facts) -> Iterator[Finding]:
     """Report the directories of removed nodes, which the web interface keeps showing."""
     conf, ring = facts.views.file, facts.views.ring
-    dirs = next((found for node, found in facts.folders.by_node.items() if node in ring), None)
+    dirs = next((folders for node, folders in facts.folders.by_node.items() if node in ring), None)
     in_use = {members.me for node, members in facts.members.by_node.items() if node in ring}
     for name in sorted(dirs.by_node.keys() - conf.nodes.keys() - in_use) if dirs and conf else ():
         yield Finding(Severity.WARNING, STALE_NODE_DIR.format(name=name), command=_cleanup_command(facts, name))
@@ -244,7 +249,7 @@ def _check_stale_node_dirs(facts: Facts) -> Iterator[Finding]:
 def _check_orphaned_jobs(facts: Facts) -> Iterator[Finding]:
     """Report replication jobs to removed nodes. They remain after the node's directory is deleted by hand."""
     conf, ring = facts.views.file, facts.views.ring
-    replication = next((found for node, found in facts.replication.by_node.items() if node in ring), None)
+    replication = next((config for node, config in facts.replication.by_node.items() if node in ring), None)
     jobs = [job for job in replication.jobs if job.target not in conf.nodes] if replication and conf else []
     for name in sorted({job.target for job in jobs}):
         ids = ", ".join(job.id for job in jobs if job.target == name)

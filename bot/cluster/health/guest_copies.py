@@ -100,16 +100,16 @@ def _is_confirmed(facts: Facts, node: NodeName, vmid: int, owner: str) -> bool:
     if entry is None or entry.node != owner:
         return False
     # The lock lasts from before the target's process starts until after the source's ends (QemuMigrate.pm).
-    ends = [own for name, own in again.items() if name in {node, owner}]
-    may_have_target = len(ends) < 2 or any(vmid in own.incoming for own in ends)
+    ends = [processes for name, processes in again.items() if name in {node, owner}]
+    may_have_target = len(ends) < 2 or any(vmid in processes.incoming for processes in ends)
     return not (entry.lock == "migrate" and entry.kind != LXC and may_have_target)
 
 
 def _runs_elsewhere(facts: Facts, node: NodeName, vmid: int, owner: str) -> bool:
     """Go by the processes, and by the status that the owner publishes only if its processes are unknown."""
     processes = {**facts.processes.by_node, **facts.processes_again.by_node}
-    members = {str(name): own for name, own in processes.items() if name != node and name in facts.views.ids}
-    if any(vmid in own.kinds for own in members.values()):
+    members = {str(name): running for name, running in processes.items() if name != node and name in facts.views.ids}
+    if any(vmid in running.kinds for running in members.values()):
         return True
     return owner not in members and facts.cluster_usage.current_state(vmid) == "running"
 

@@ -26,8 +26,8 @@ _Histories = Mapping[NodeName, TaskHistory]
 
 def last_attempts(histories: _Histories, resources: HaResources | None) -> dict[NodeName, list[TaskEntry]]:
     """Return the tasks whose logs `find_loops` needs, by node."""
-    found = {node: [loop[0] for loop in _loops(own, resources)] for node, own in histories.items()}
-    return {node: tasks[:_MAX_LOGS] for node, tasks in found.items() if tasks}
+    attempts = {node: [loop[0] for loop in _loops(history, resources)] for node, history in histories.items()}
+    return {node: tasks[:_MAX_LOGS] for node, tasks in attempts.items() if tasks}
 
 
 def find_loops(histories: _Histories, resources: HaResources | None, logs: PerNode[TaskLogs]) -> Iterator[Finding]:

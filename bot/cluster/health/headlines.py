@@ -41,5 +41,5 @@ def split_lead(report: Report, language: Language) -> tuple[Lead | None, tuple[F
 
 def states(headline: Text, text: Text) -> bool:
     """Return whether a headline is the first line of `text`, with at most a remark in parentheses."""
-    shown, first = (one.render("en").partition("\n")[0] for one in (headline, text))
+    shown, first = (message.render("en").partition("\n")[0] for message in (headline, text))
     return shown == first or shown.startswith(f"{first} (")

@@ -73,16 +73,18 @@ def _severity(facts: Facts, pairs: Collection[LinkPair]) -> Severity:
 
 
 def _missing_addresses(facts: Facts, conf: CorosyncConf) -> Iterator[Cause]:
-    for node, own in facts.addresses.by_node.items():
-        missing = {link: ip for link in conf.links if (ip := facts.address(node, link)) and not own.has(ip)}
+    for node, addresses in facts.addresses.by_node.items():
+        missing = {link: ip for link in conf.links if (ip := facts.address(node, link)) and not addresses.has(ip)}
         if missing:
             pairs = frozenset(pair for pair in facts.pairs if pair.link in missing and node in (pair.a, pair.b))
             text = ADDRESS_MISSING.format(
                 node=node, address=", ".join(missing.values()), links=", ".join(map(str, missing))
             )
             subject = Subject((node,), link=min(missing) if len(missing) == 1 else None)
-            found = Finding(_severity(facts, pairs), text, ADDRESS_FIX.format(**text.values), subject=subject)
-            yield Cause(with_evidence(found, verbatim(f"{node}, ip addr: {', '.join(own.reachable) or '–'}")), pairs)
+            finding = Finding(_severity(facts, pairs), text, ADDRESS_FIX.format(**text.values), subject=subject)
+            yield Cause(
+                with_evidence(finding, verbatim(f"{node}, ip addr: {', '.join(addresses.reachable) or '–'}")), pairs
+            )
 
 
 def _dead_interfaces(facts: Facts) -> Iterator[Cause]:
@@ -93,8 +95,8 @@ def _dead_interfaces(facts: Facts) -> Iterator[Cause]:
     connected = {(node, pair.link) for pair in facts.pairs if pair.connected for node in (pair.a, pair.b)}
     for node, link in sorted(failed - connected):
         pairs = frozenset(pair for pair in failed_pairs(facts) if pair.link == link and node in (pair.a, pair.b))
-        if found := link_ports.explain(facts, node, link, _severity(facts, pairs)):
-            yield Cause(found, pairs)
+        if finding := link_ports.explain(facts, node, link, _severity(facts, pairs)):
+            yield Cause(finding, pairs)
 
 
 def _refused_reload(facts: Facts, conf: CorosyncConf, drops: list[_Drop]) -> Iterator[Cause]:
@@ -124,15 +126,15 @@ def _refused_reload(facts: Facts, conf: CorosyncConf, drops: list[_Drop]) -> Ite
 
 def _wrong_sources(facts: Facts, conf: CorosyncConf, drops: list[_Drop]) -> Iterator[Cause]:
     for node in sorted({drop.sender for drop in drops}):
-        own = [drop for drop in drops if drop.sender == node]
-        listed = sorted({conf.nodes[node].addresses.get(drop.pair.link, "") for drop in own})
+        node_drops = [drop for drop in drops if drop.sender == node]
+        listed = sorted({conf.nodes[node].addresses.get(drop.pair.link, "") for drop in node_drops})
         text = SOURCE_REJECTED.format(
             node=node,
-            address=", ".join(sorted({drop.source for drop in own})),
-            others=", ".join(sorted({drop.receiver for drop in own})),
+            address=", ".join(sorted({drop.source for drop in node_drops})),
+            others=", ".join(sorted({drop.receiver for drop in node_drops})),
             listed=", ".join(listed),
         )
-        yield _cause(facts, own, text, SOURCE_FIX if all(map(is_ip, listed)) else HOSTS_FIX)
+        yield _cause(facts, node_drops, text, SOURCE_FIX if all(map(is_ip, listed)) else HOSTS_FIX)
 
 
 def _crypto_mismatch(facts: Facts, conf: CorosyncConf) -> Iterator[Cause]:
@@ -142,18 +144,18 @@ def _crypto_mismatch(facts: Facts, conf: CorosyncConf) -> Iterator[Cause]:
     while drops:
         names = [name for drop in drops for name in (drop.sender, drop.receiver)]
         node = max(sorted(set(names), reverse=True), key=names.count)
-        own = [drop for drop in drops if node in (drop.sender, drop.receiver)]
-        others = sorted({name for drop in own for name in (drop.sender, drop.receiver)} - {node})
-        cause = _cause(facts, own, CRYPTO_MISMATCH.format(node=node, others=", ".join(others)), CRYPTO_FIX)
+        node_drops = [drop for drop in drops if node in (drop.sender, drop.receiver)]
+        others = sorted({name for drop in node_drops for name in (drop.sender, drop.receiver)} - {node})
+        cause = _cause(facts, node_drops, CRYPTO_MISMATCH.format(node=node, others=", ".join(others)), CRYPTO_FIX)
         ends = {(pair.a, pair.b) for pair in cause.pairs}
         yield Cause(cause.finding, frozenset(pair for pair in facts.pairs if (pair.a, pair.b) in ends))
-        drops = [drop for drop in drops if drop not in own]
+        drops = [drop for drop in drops if drop not in node_drops]
 
 
 def _cause(facts: Facts, drops: list[_Drop], text: Text, fix: Text) -> Cause:
     pairs = frozenset(drop.pair for drop in drops)
-    found = Finding(_severity(facts, pairs), text, fix.format(**text.values), subject=common_subject(pairs))
-    return Cause(with_evidence(found, *_quotes({drop.receiver: drop.line for drop in drops})), pairs)
+    finding = Finding(_severity(facts, pairs), text, fix.format(**text.values), subject=common_subject(pairs))
+    return Cause(with_evidence(finding, *_quotes({drop.receiver: drop.line for drop in drops})), pairs)
 
 
 def _quotes(lines: dict[NodeName, LogLine]) -> list[Text]:
@@ -171,8 +173,8 @@ def _drops(facts: Facts, conf: CorosyncConf, pattern: re.Pattern[str]) -> Iterat
         latest = {(normalize_address(m[1]), int(m[2])): line for line in lines if (m := pattern.search(line.text))}
         for (source, port), line in latest.items():
             for pair, sender in failed:
-                own = facts.addresses.by_node.get(sender)
-                is_sender = source == facts.address(sender, pair.link) or (own and source in own.reachable)
+                addresses = facts.addresses.by_node.get(sender)
+                is_sender = source == facts.address(sender, pair.link) or (addresses and source in addresses.reachable)
                 if is_sender and port == link_port(conf.root, pair.link):
                     yield _Drop(pair, receiver, sender, source, line)
 

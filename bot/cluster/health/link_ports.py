@@ -18,20 +18,20 @@ _MAX_DEPTH = 5  # a VLAN on a bridge on a VLAN on a bond on a NIC
 
 def explain(facts: Facts, node: NodeName, link: int, level: Severity) -> Finding | None:
     """Return why no packet of `link` can leave `node`, if its interfaces show it."""
-    own, ip = facts.addresses.by_node.get(node), facts.address(node, link)
-    top = own.interface_of(ip) if own and ip else None
-    if own is None or top is None:
+    addresses, ip = facts.addresses.by_node.get(node), facts.address(node, link)
+    top = addresses.interface_of(ip) if addresses and ip else None
+    if addresses is None or top is None:
         return None
     configured = facts.causes.ports.by_node.get(node)
-    dead = _dead_ends(own, top, dict(configured.by_interface) if configured else {}, _MAX_DEPTH)
+    dead = _dead_ends(addresses, top, dict(configured.by_interface) if configured else {}, _MAX_DEPTH)
     if not dead:
         return None
     values, subject = {"node": node, "link": link, "names": ", ".join(dead)}, Subject((node,), link=link)
     if all(ports is None for ports in dead.values()):
         return Finding(level, NIC_DOWN.format(**values), CHECK_CABLE.format(**values), subject=subject)
-    present = {item.name for item in own.interfaces}
+    present = {item.name for item in addresses.interfaces}
     gone = [port for ports in dead.values() for port in ports or () if port not in present]
-    unused = _unused_nics(own)
+    unused = _unused_nics(addresses)
     details = [
         *([GONE.format(names=", ".join(gone))] if gone else []),
         *([UNUSED.format(names=", ".join(unused))] if unused else []),
@@ -42,7 +42,7 @@ def explain(facts: Facts, node: NodeName, link: int, level: Severity) -> Finding
 
 
 def _dead_ends(
-    own: Addresses, interface: Interface, configured: dict[str, tuple[str, ...]], depth: int
+    addresses: Addresses, interface: Interface, configured: dict[str, tuple[str, ...]], depth: int
 ) -> dict[str, tuple[str, ...] | None]:
     """Return where every path from `interface` to the wire ends, or {} if one of them may work.
 
@@ -50,24 +50,24 @@ def _dead_ends(
     """
     lower = [
         item
-        for item in own.interfaces
+        for item in addresses.interfaces
         if (item.master == interface.name and not _GUEST_PORT.match(item.name)) or item.name == interface.below
     ]
     if lower:
-        ends = [_dead_ends(own, item, configured, depth - 1) if depth else {} for item in lower]
+        ends = [_dead_ends(addresses, item, configured, depth - 1) if depth else {} for item in lower]
         return {name: ports for end in ends for name, ports in end.items()} if all(ends) else {}
     # The ports of an Open vSwitch bridge belong to ovs-system instead.
-    has_ovs = any(item.name == "ovs-system" for item in own.interfaces)
+    has_ovs = any(item.name == "ovs-system" for item in addresses.interfaces)
     if interface.name in configured or (_BRIDGE_OR_BOND.fullmatch(interface.name) and not has_ovs):
         return {interface.name: configured.get(interface.name, ())}
     return {interface.name: None} if interface.is_down else {}
 
 
-def _unused_nics(own: Addresses) -> list[str]:
-    parents = {item.below for item in own.interfaces}
+def _unused_nics(addresses: Addresses) -> list[str]:
+    parents = {item.below for item in addresses.interfaces}
     return [
         item.name
-        for item in own.interfaces
+        for item in addresses.interfaces
         if _NIC.fullmatch(item.name) and not (item.master or item.name in parents)
         if all(address.ip.is_link_local for address in item.addresses)
     ]

@@ -121,9 +121,9 @@ class ListingFacts(FactGroup):
     def unreadable_report(self, headline: Text, key: str, *reads: PerNode[Any]) -> Report:
         """Report that there is nothing to list from, with the reason for each node."""
         errors = {node: why for each in (self.members, *reads) for node, why in each.errors.items()}
-        found = [no_answer_finding(node, why) for node, why in errors.items()]
+        findings = [no_answer_finding(node, why) for node, why in errors.items()]
         report = Report(Severity.UNKNOWN, headline, data={key: None}, commands=("status",))
-        return replace(with_problems(report, found), level=Severity.UNKNOWN)
+        return replace(with_problems(report, findings), level=Severity.UNKNOWN)
 
 
 def with_problems(report: Report, findings: Iterable[Finding], *, show_all: bool = False) -> Report:

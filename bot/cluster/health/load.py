@@ -61,12 +61,12 @@ class Load:
     @property
     def saturated(self) -> tuple[str, ...]:
         """The saturated resources. Memory comes first, because a lack of it also causes I/O."""
-        found = {
+        by_resource = {
             "memory": self.is_stalled("memory") or (self.memory_percent or 0) >= _MEMORY_FULL_PERCENT,
             "io": self.waits_for_io,
             "cpu": self.is_stalled("cpu") or (self.cpu_percent or 0) >= _CPU_FULL_PERCENT,
         }
-        return tuple(resource for resource, is_saturated in found.items() if is_saturated)
+        return tuple(resource for resource, is_saturated in by_resource.items() if is_saturated)
 
     def stall(self, resource: str) -> float | None:
         stall = self.pressure.stalls.get(resource) if self.pressure else None
@@ -86,15 +86,15 @@ def with_load(report: Report, load: Load) -> Report:
     """Add the load to a report on that node. Apply `lead_with_cause` afterwards."""
     saturations = [_SATURATIONS[resource](load) for resource in load.saturated]
     gaps = [Finding(Severity.NOTE, text.format(node=load.node)) for text in _gaps(load)]
-    found = [replace(finding, subject=Subject((load.node,))) for finding in (*saturations, *gaps)]
+    findings = [replace(finding, subject=Subject((load.node,))) for finding in (*saturations, *gaps)]
     verdict = _OVERLOADED if saturations else _PARTLY_CHECKED if gaps else _NOT_OVERLOADED
     if load.published is None and load.pressure is None:
         verdict = _UNKNOWN_LOAD
     return replace(
         report,
-        level=min((report.level, *(finding.level for finding in found)), key=ORDER.index),
+        level=min((report.level, *(finding.level for finding in findings)), key=ORDER.index),
         headline=verdict.format(node=load.node),
-        findings=(*found[: len(saturations)], *report.findings, *found[len(saturations) :]),
+        findings=(*findings[: len(saturations)], *report.findings, *findings[len(saturations) :]),
         findings_first=True,
         pairs=tuple(_describe(load)),
         tables=(*report.tables, *_guest_table(load)),
@@ -127,7 +127,9 @@ def _memory_finding(load: Load) -> Finding:
     if (load.memory_percent or 0) < _MEMORY_IDLE_PERCENT:
         return Finding(Severity.WARNING, _MEMORY_WAITS.format(node=load.node), _CHECK_MEMORY_LIMITS)
     users = _users(load, "memory", _GUESTS_SHARE * load.pressure.memory if load.pressure else 0)
-    return _finding(load, _MEMORY_FULL, _MOVE if users else _SEE_PROCESSES, users, lambda one: format_bytes(one.memory))
+    return _finding(
+        load, _MEMORY_FULL, _MOVE if users else _SEE_PROCESSES, users, lambda guest: format_bytes(guest.memory)
+    )
 
 
 def _users(load: Load, resource: str, least: float) -> list[GuestLoad]:

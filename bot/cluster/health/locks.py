@@ -47,7 +47,7 @@ def find_stale_locks(
             now_s = histories[node].asked_at_s
             is_stale = times is not None and now_s - times.guests_s.get(guest.id, now_s) >= _WITHOUT_TASK_S
         elif guest.lock in _ACROSS_NODES:
-            is_stale = has_all_nodes and not any(_may_be_held(guest, own) for own in histories.values())
+            is_stale = has_all_nodes and not any(_may_be_held(guest, history) for history in histories.values())
         else:
             is_stale = not _may_be_held(guest, histories[node])
         if is_stale:
@@ -128,9 +128,11 @@ def _check(facts: Facts) -> Iterator[Finding]:
     histories = recent_tasks(facts)
     has_all_nodes = all(node in histories for node in facts.views.ids if facts.views.online(node))
     for source, index in facts.read(GuestIndex).by_node.items():
-        own = {source: histories[source]} if source in facts.standalone_hosts and source in histories else histories
+        relevant_histories = (
+            {source: histories[source]} if source in facts.standalone_hosts and source in histories else histories
+        )
         details = facts.read(UnfinishedSnapshots).by_node.get(source), facts.read(ChangeTimes).by_node.get(source)
-        yield from find_stale_locks(index, own, *details, has_all_nodes=has_all_nodes)
+        yield from find_stale_locks(index, relevant_histories, *details, has_all_nodes=has_all_nodes)
         yield from check_backup_locks(index, recent_tasks(facts, BackupTasks))
 
 

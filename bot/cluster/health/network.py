@@ -50,10 +50,10 @@ def check(facts: Facts) -> Iterator[Finding]:
         )
     explained.update(blocked)
     elsewhere = {text.code for text in REPORTED_ELSEWHERE}
-    for found in checks.check_links(facts.pairs, conf, facts.links):
-        own = [] if found.code in _WHILE_UP else [pair for pair in all_down if _concerns_pair(found, pair)]
-        if found.code not in elsewhere and not (own and set(own) <= explained):
-            yield _with_ping_evidence(facts, found, own)
+    for finding in checks.check_links(facts.pairs, conf, facts.links):
+        pairs = [] if finding.code in _WHILE_UP else [pair for pair in all_down if _concerns_pair(finding, pair)]
+        if finding.code not in elsewhere and not (pairs and set(pairs) <= explained):
+            yield _with_ping_evidence(facts, finding, pairs)
     yield from congestion.check(facts, conf)
     yield from bonds.check(facts)
 
@@ -63,9 +63,9 @@ def check_loaded_conf(facts: Facts) -> Iterator[Finding]:
     conf = facts.views.file
     stuck = link_causes.needing_restart(facts, conf) if conf else {}
     all_online = all(facts.views.online(node) for node in facts.views.ids)
-    for found in show.check_conf_loaded(facts.loaded, facts.local):
-        if stuck.keys().isdisjoint(found.subject.nodes):
-            yield found if all_online else replace(found, fix=RELOAD_LATER)
+    for finding in show.check_conf_loaded(facts.loaded, facts.local):
+        if stuck.keys().isdisjoint(finding.subject.nodes):
+            yield finding if all_online else replace(finding, fix=RELOAD_LATER)
 
 
 def check_log(facts: Facts) -> Iterator[Finding]:
@@ -78,13 +78,13 @@ def check_log(facts: Facts) -> Iterator[Finding]:
     quoted = {code for cause in causes for code in _QUOTED.get(cause.finding.code, ())}
     kinds: dict[str, list[Finding]] = {}
     for node, log in mark_link_tests(without_restart_losses(facts).log.by_node).items():
-        for found in corosync_log.check_logs({node: log}):
-            level = Severity.WARNING if facts.runs(node) and found.level is Severity.BAD else found.level
-            kinds.setdefault(found.code, []).append(replace(found, level=level))
+        for finding in corosync_log.check_logs({node: log}):
+            level = Severity.WARNING if facts.runs(node) and finding.level is Severity.BAD else finding.level
+            kinds.setdefault(finding.code, []).append(replace(finding, level=level))
     for code, several in kinds.items():
         if code not in quoted:
-            worst = min(several, key=lambda found: ORDER.index(found.level))
-            nodes = tuple(sorted(node for found in several for node in found.subject.nodes))
+            worst = min(several, key=lambda finding: ORDER.index(finding.level))
+            nodes = tuple(sorted(node for finding in several for node in finding.subject.nodes))
             text = LOGGED.format(meaning=worst.text.values["meaning"]).with_code(code)
             yield with_evidence(
                 replace(worst, text=text, subject=Subject(nodes)),
@@ -99,9 +99,9 @@ def _is_filtered(facts: Facts, pair: LinkPair) -> bool:
     )
 
 
-def _concerns_pair(found: Finding, pair: LinkPair) -> bool:
+def _concerns_pair(finding: Finding, pair: LinkPair) -> bool:
     """Return whether a finding covers the connection by naming its nodes, their partitions or the whole link."""
-    values = found.text.values
+    values = finding.text.values
     if values.get("link", pair.link) != pair.link:
         return False
     if "others" in values:
@@ -110,9 +110,9 @@ def _concerns_pair(found: Finding, pair: LinkPair) -> bool:
     return bool(named or "link" in values) and named <= {pair.a, pair.b}
 
 
-def _with_ping_evidence(facts: Facts, found: Finding, own: list[LinkPair]) -> Finding:
-    evidence = _evidence(facts, own)
-    return with_evidence(found, evidence) if evidence else found
+def _with_ping_evidence(facts: Facts, finding: Finding, pairs: list[LinkPair]) -> Finding:
+    evidence = _evidence(facts, pairs)
+    return with_evidence(finding, evidence) if evidence else finding
 
 
 def _firewall_findings(facts: Facts, pairs: list[LinkPair], port: int) -> Iterator[Finding]:
@@ -130,13 +130,13 @@ def _firewall_finding(facts: Facts, pairs: list[LinkPair], node: NodeName, port:
     link, ends = pairs[0].link, {(pair.a, pair.b) for pair in pairs}
     values = {"link": link, "node": node, "others": ", ".join(others), "port": port}
     alone = all(not other.connected for other in facts.pairs if (other.a, other.b) in ends)
-    found = Finding(
+    finding = Finding(
         Severity.BAD if alone else Severity.WARNING,
         UDP_BLOCKED.format(**values),
         UDP_FIX.format(**values),
         subject=common_subject(pairs),
     )
-    return _with_ping_evidence(facts, found, pairs)
+    return _with_ping_evidence(facts, finding, pairs)
 
 
 def _evidence(facts: Facts, pairs: list[LinkPair]) -> Text | None:
@@ -161,8 +161,8 @@ def _ends(facts: Facts, pair: LinkPair) -> Iterator[tuple[NodeName, str]]:
 
 
 def _echo(facts: Facts, source: NodeName, to: str) -> PingResult | None:
-    own = facts.paths.by_node.get(source)
-    return own.echoes.get(Ping(to)) if own else None
+    paths = facts.paths.by_node.get(source)
+    return paths.echoes.get(Ping(to)) if paths else None
 
 
 def _ping_succeeds(facts: Facts, source: NodeName, to: str) -> bool:

@@ -133,7 +133,7 @@ class NodeHealth:
 
     def offer_restart(self, node: NodeName, unit: str, fix: Text) -> Text:
         """Put `daemon restart` before the shell commands, unless the node cannot write and must be repaired first."""
-        if unit not in RESTARTABLE or any(found.level is Severity.BAD for found in self._check_storage(node)):
+        if unit not in RESTARTABLE or any(finding.level is Severity.BAD for finding in self._check_storage(node)):
             return fix
         # Findings that are merged over several nodes lose `only`.
         return fix.format(only=join_texts((BY_BOT.format(unit=unit, node=node), verbatim("")), ". "))

@@ -61,10 +61,10 @@ def find_down_osds(
         if state == "down/out" or (state == "down/in" and not is_reported):
             by_host.setdefault(host_of.get(name, "?"), []).append(name)
     for host, names in sorted(by_host.items()):
-        own = tuple(node for node in nodes if node == host)
-        if not any(map(is_excused, own)):
+        host_nodes = tuple(node for node in nodes if node == host)
+        if not any(map(is_excused, host_nodes)):
             fix = _REPAIR.format(host=host, id=names[0].removeprefix("osd.")) if host != "?" else _SHOW_TREE
-            yield Finding(Severity.WARNING, _describe(status, states, host, names), fix, subject=Subject(own))
+            yield Finding(Severity.WARNING, _describe(status, states, host, names), fix, subject=Subject(host_nodes))
 
 
 def _describe(status: CephStatus, states: OsdStates, host: str, names: list[str]) -> Text:

@@ -45,10 +45,10 @@ class OverviewFacts(Facts):
 
 def check_overview(facts: Facts) -> list[Finding]:
     """Return each symptom as its own finding, and the checks that could not run."""
-    found = [finding for finding in registry.run(_IN_FULL, facts) if finding.code not in _ADVICE]
+    findings = [finding for finding in registry.run(_IN_FULL, facts) if finding.code not in _ADVICE]
     # The membership check reports its own failed reads.
     reads = {topic: each for topic, each in registry.reads_of(_IN_FULL, facts).items() if topic != "quorum"}
-    return [*found, *_further_problems(facts, found), *not_checked(reads, facts.health.unavailable)]
+    return [*findings, *_further_problems(facts, findings), *not_checked(reads, facts.health.unavailable)]
 
 
 def is_fault_in_status(finding: Finding) -> bool:

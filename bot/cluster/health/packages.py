@@ -27,10 +27,10 @@ def check_installations(facts: Facts) -> Iterator[Finding]:
     for node, state in facts.dpkg.by_node.items():
         if state.needs_repair:
             # `check` lets the stopped daemons be folded into this finding, if their own packages are unfinished.
-            own = facts.read(EssentialPackages).by_node.get(node)
-            check = "proxmox" if own and own.is_unfinished else ""
-            for one in check_dpkg(facts.dpkg, node, facts.last_install):
-                yield replace(one, text=one.text.format(check=check), blocks=False, subject=Subject((node,)))
+            packages = facts.read(EssentialPackages).by_node.get(node)
+            check = "proxmox" if packages and packages.is_unfinished else ""
+            for finding in check_dpkg(facts.dpkg, node, facts.last_install):
+                yield replace(finding, text=finding.text.format(check=check), blocks=False, subject=Subject((node,)))
 
 
 def _check_essentials(facts: Facts, node: NodeName, packages: EssentialPackages) -> Iterator[Finding]:
@@ -39,7 +39,7 @@ def _check_essentials(facts: Facts, node: NodeName, packages: EssentialPackages)
 
 def _version_reads(facts: Facts) -> tuple[PerNode[PveVersion], PerNode[Clock]]:
     """Omit the errors of nodes without a configured pve-manager, which have no version to read."""
-    without = {node for node, own in facts.read(EssentialPackages).by_node.items() if not own.has_manager}
+    without = {node for node, packages in facts.read(EssentialPackages).by_node.items() if not packages.has_manager}
     errors = {node: why for node, why in facts.versions.errors.items() if node not in without}
     return PerNode(facts.versions.by_node, errors) if without else facts.versions, facts.clocks
 
@@ -66,7 +66,7 @@ def check_major_versions(versions: PerNode[PveVersion]) -> Iterator[Finding]:
     if len(set(majors.values())) > 1:
         older = tuple(node for node, major in majors.items() if major < max(majors.values()))
         text = MIXED_MAJORS.format(
-            versions=format_by_value({node: own.version for node, own in versions.by_node.items()})
+            versions=format_by_value({node: pve.version for node, pve in versions.by_node.items()})
         )
         yield Finding(Severity.WARNING, text, FINISH_UPGRADE.format(nodes=", ".join(older)), subject=Subject(older))
 

@@ -34,8 +34,15 @@ class PinnedHostKeys:
 def stale_keys(views: ClusterViews, pinned: PerNode[PinnedHostKeys], actual: PerNode[HostKeys]) -> Iterator[Finding]:
     """Check quorate members only: any other node may have an outdated /etc/pve, and cannot update it."""
     for node, view in views.ring.items():
-        pin, own = pinned.by_node.get(node), actual.by_node.get(node)
-        if view.quorate and pin and pin.exists and own and own.keys and pin.blobs.isdisjoint(k.blob for k in own.keys):
+        pin, host_keys = pinned.by_node.get(node), actual.by_node.get(node)
+        if (
+            view.quorate
+            and pin
+            and pin.exists
+            and host_keys
+            and host_keys.keys
+            and pin.blobs.isdisjoint(k.blob for k in host_keys.keys)
+        ):
             yield Finding(Severity.WARNING, STALE.format(node=node), UPDATE.format(node=node), subject=Subject((node,)))
 
 

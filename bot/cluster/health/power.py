@@ -97,7 +97,9 @@ class PowerReading:
             "age_s": state.age_s if state else None,
             "error": self.error.render("en") if self.error else None,
             "faults": None if faults is None else [*faults],
-            "events": None if events is None else [{"message": one.message, "age_s": one.age_s} for one in events],
+            "events": None
+            if events is None
+            else [{"message": event.message, "age_s": event.age_s} for event in events],
         }
 
 
@@ -167,28 +169,33 @@ def power_to_json(facts: Facts) -> dict[str, Json]:
 def can_power_on_all(data: Mapping[str, Json]) -> bool:
     """Return whether a report's `data` shows silent nodes, all with a BMC that responds."""
     nodes = data.get("power")
-    return isinstance(nodes, dict) and all(isinstance(one, dict) and not one["error"] for one in nodes.values())
+    return isinstance(nodes, dict) and all(
+        isinstance(reading, dict) and not reading["error"] for reading in nodes.values()
+    )
 
 
 def explain_power(facts: Facts, findings: Iterable[Finding]) -> tuple[Finding, ...]:
     """Restate the most specific finding about each silent node whose BMC was asked."""
-    found = [*findings]
+    restated = [*findings]
     is_quorate = bool(facts.views.best and facts.views.best.quorate)
     for node, reading in power_readings(facts).items():
-        own = [
-            at for code in _SILENCE for at, one in enumerate(found) if (one.code, one.subject.nodes) == (code, (node,))
+        positions = [
+            at
+            for code in _SILENCE
+            for at, finding in enumerate(restated)
+            if (finding.code, finding.subject.nodes) == (code, (node,))
         ]
-        if own:
-            found[own[0]] = with_power(
-                found[own[0]], reading, is_clustered=facts.views.best is not None, is_quorate=is_quorate
+        if positions:
+            restated[positions[0]] = with_power(
+                restated[positions[0]], reading, is_clustered=facts.views.best is not None, is_quorate=is_quorate
             )
             if reading.power is Power.OFF and reading.may_start and (repair := repair_hang_first(facts, node)):
-                found[own[0]] = repair.apply(found[own[0]])
-    found = [_with_manual_return(facts, finding) for finding in found]
+                restated[positions[0]] = repair.apply(restated[positions[0]])
+    restated = [_with_manual_return(facts, finding) for finding in restated]
     if facts.absences.logs.by_node:
         ages_s = facts.absences.find_long_gone(facts.views, _lrms(facts), _possible_owners(facts))
-        return tuple(_with_removal(facts, finding, ages_s) for finding in found)
-    return tuple(found)
+        return tuple(_with_removal(facts, finding, ages_s) for finding in restated)
+    return tuple(restated)
 
 
 def _with_removal(facts: Facts, finding: Finding, ages_s: Mapping[NodeName, int]) -> Finding:
@@ -295,7 +302,7 @@ def summarize_power(readings: Collection[PowerReading]) -> Text:
     for reading in readings:
         groups.setdefault(reading.label.render("en"), []).append(reading)
     parts = (
-        join_texts((verbatim(abbreviate([one.node for one in alike])), alike[0].label), " ")
+        join_texts((verbatim(abbreviate([reading.node for reading in alike])), alike[0].label), " ")
         for alike in groups.values()
     )
     return _BY_BMC.format(states=join_texts(parts, "; "))
@@ -303,7 +310,7 @@ def summarize_power(readings: Collection[PowerReading]) -> Text:
 
 def summarize_faults(readings: Collection[PowerReading]) -> list[Text]:
     """Name the first faults, for a report that leaves out the evidence."""
-    faulty = [(one.node, one.state.faults) for one in readings if one.state and one.state.faults]
+    faulty = [(reading.node, reading.state.faults) for reading in readings if reading.state and reading.state.faults]
     lines = [_FAULTS.format(node=node, faults=_quote(faults, 2)) for node, faults in faulty[:_MAX_FAULTY_NODES]]
     others = [node for node, _ in faulty[_MAX_FAULTY_NODES:]]
     return [*lines, *([_FURTHER_FAULTS.format(nodes=abbreviate(others))] if others else [])]

@@ -96,13 +96,13 @@ def _suggest_fix(facts: Facts, best: QuorumView) -> tuple[Text, str]:
 
 
 def _check_views(facts: Facts) -> Iterator[Finding]:
-    for found in views.check_views(facts.views):
-        if found.code in {views.OTHER_PARTITION.code, views.SPLIT_BRAIN.code}:
-            yield with_evidence(found, partition_evidence(facts.views))
-        elif found.code == views.READ_ONLY.code and _just_started(facts, found.subject.nodes[0]):
-            yield replace(found, level=Severity.NOTE)
-        elif found.code != views.NO_PMXCFS.code:  # pmxcfs.py reports it with its cause
-            yield found
+    for finding in views.check_views(facts.views):
+        if finding.code in {views.OTHER_PARTITION.code, views.SPLIT_BRAIN.code}:
+            yield with_evidence(finding, partition_evidence(facts.views))
+        elif finding.code == views.READ_ONLY.code and _just_started(facts, finding.subject.nodes[0]):
+            yield replace(finding, level=Severity.NOTE)
+        elif finding.code != views.NO_PMXCFS.code:  # pmxcfs.py reports it with its cause
+            yield finding
 
 
 def _just_started(facts: Facts, node: NodeName) -> bool:
@@ -116,8 +116,8 @@ def _just_started(facts: Facts, node: NodeName) -> bool:
 
 def _check_margin(facts: Facts, best: QuorumView) -> Iterator[Finding]:
     if best.quorate:
-        for found in check_margin(facts.views, best):
-            yield with_evidence(found, partition_evidence(facts.views))
+        for finding in check_margin(facts.views, best):
+            yield with_evidence(finding, partition_evidence(facts.views))
 
 
 def _check_qdevice(facts: Facts, best: QuorumView) -> Iterator[Finding]:

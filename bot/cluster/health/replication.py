@@ -143,8 +143,8 @@ def find_overwriting_jobs(facts: Facts, node: NodeName) -> Iterator[ReplicationJ
 
 
 def _remedies(source: NodeName, target: NodeName, lags: list[_Lag]) -> list[Text]:
-    found = (replication_remedy(lag.state.error, source, target) for lag in lags if lag.state.fail_count)
-    return [*{advice.render("en"): advice for advice in found if advice}.values()]
+    remedies = (replication_remedy(lag.state.error, source, target) for lag in lags if lag.state.fail_count)
+    return [*{advice.render("en"): advice for advice in remedies if advice}.values()]
 
 
 def _may_catch_up(lag: _Lag) -> bool:
@@ -212,8 +212,8 @@ def _distinct_errors(lags: list[_Lag]) -> list[Text]:
     """Quote each error once. Errors that differ only in the guest's own volumes, job ID and times are the same."""
     kinds: dict[str, list[_Lag]] = {}
     for lag in lags:
-        own = re.compile(rf"(?<![\d.]){lag.job.guest}(?!\d)|\d{{10}}|^0'?$")
-        words = (word for word in lag.state.error.split() if not own.search(word))
+        job_specific = re.compile(rf"(?<![\d.]){lag.job.guest}(?!\d)|\d{{10}}|^0'?$")
+        words = (word for word in lag.state.error.split() if not job_specific.search(word))
         kinds.setdefault(" ".join(words), []).append(lag)
     return [
         _JOB_ERROR.format(jobs=abbreviate([lag.job.id for lag in same]), error=same[0].state.short_error)

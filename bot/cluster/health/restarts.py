@@ -31,7 +31,7 @@ def loss_lines(facts: Facts, node: NodeName) -> dict[NodeName, list[LogLine]]:
     if boot is None or boot.last_entry_us is None or node_id is None:
         return {}
     start_us = boot.last_entry_us - (_DETECTION_US if boot.is_unclean else _SHUTDOWN_US)
-    found = {}
+    by_witness = {}
     for witness, log in facts.log.by_node.items():
         shift_us = _offset_us(facts, witness) - _offset_us(facts, node)
         since_us, until_us = start_us + shift_us, boot.booted_us + _DETECTION_US + shift_us
@@ -39,13 +39,13 @@ def loss_lines(facts: Facts, node: NodeName) -> dict[NodeName, list[LogLine]]:
         lost = [line for line in lines if line.at_us <= until_us and node_id in _lost_peers(line)]
         # A quiet node's journal can end long before the node does, so only the last loss counts.
         if witness != node and (downs := [line for line in lost if "is down" in line.text] or lost):
-            found[witness] = [
+            by_witness[witness] = [
                 line
                 for line in lines
                 if -_DETECTION_US <= line.at_us - downs[-1].at_us <= _MEMBERSHIP_US
                 and (node_id in _lost_peers(line) or _TOKEN_LOST.search(line.text))
             ]
-    return found
+    return by_witness
 
 
 def without_restart_losses(facts: _F) -> _F:
@@ -58,8 +58,8 @@ def without_restart_losses(facts: _F) -> _F:
 
 
 def _lost_peers(line: LogLine) -> list[int]:
-    found = _PEER_LOST.search(line.text)
-    return [*map(int, (found[1] or found[2]).split())] if found else []
+    match = _PEER_LOST.search(line.text)
+    return [*map(int, (match[1] or match[2]).split())] if match else []
 
 
 def _offset_us(facts: Facts, node: NodeName) -> int:

@@ -173,9 +173,12 @@ def _unnamed_errors(id_: str, inactive: dict[str, Storage]) -> str:
         patterns.append(rf" \[?{re.escape(storage.options.get('server', ''))}]?:{re.escape(export)}(?!\S)")
     if target := storage.options.get("target"):
         patterns.append(rf"--targetname {re.escape(target)} --login")
-    own = _UNNAMED_ERRORS.get(storage.type)
-    if own and sum(_UNNAMED_ERRORS.get(one.type) == own for one in inactive.values()) == 1:
-        patterns.append(own)
+    type_pattern = _UNNAMED_ERRORS.get(storage.type)
+    if (
+        type_pattern
+        and sum(_UNNAMED_ERRORS.get(candidate.type) == type_pattern for candidate in inactive.values()) == 1
+    ):
+        patterns.append(type_pattern)
     return "|".join(patterns)
 
 
@@ -196,7 +199,7 @@ def _check_space(facts: Facts) -> Iterator[Finding]:
                 is_common = storage.is_shared and node not in facts.standalone_hosts
                 pool = pools.setdefault(("" if is_common else node, name), _Pool())
                 pool.storages[id_] = storage
-                pool.nodes[node] = max(usage, pool.nodes.get(node, usage), key=lambda one: one.percent)
+                pool.nodes[node] = max(usage, pool.nodes.get(node, usage), key=lambda space: space.percent)
     yield from map(_space_finding, pools.values())
 
 
@@ -214,7 +217,7 @@ def _is_on_low_disk(facts: Facts, node: NodeName, storage: Storage, usage: Stora
 
 
 def _space_finding(pool: _Pool) -> Finding:
-    usage, (id_, first) = max(pool.nodes.values(), key=lambda one: one.percent), next(iter(pool.storages.items()))
+    usage, (id_, first) = max(pool.nodes.values(), key=lambda space: space.percent), next(iter(pool.storages.items()))
     values = {
         "storage": ", ".join(pool.storages),
         "node": ", ".join(pool.nodes),
@@ -227,7 +230,7 @@ def _space_finding(pool: _Pool) -> Finding:
     fix = FREE_THIN if first.type == "lvmthin" else FREE
     if usage.percent < FULL_PERCENT:
         return Finding(Severity.WARNING, NEARLY_FULL.format(**values), fix, subject=subject)
-    level = Severity.BAD if any(one.can_hold_guests for one in pool.storages.values()) else Severity.WARNING
+    level = Severity.BAD if any(storage.can_hold_guests for storage in pool.storages.values()) else Severity.WARNING
     return Finding(level, FULL.format(**values), fix, subject=subject)
 
 

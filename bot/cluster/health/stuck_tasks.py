@@ -41,11 +41,13 @@ _Histories = Mapping[NodeName, TaskHistory]
 
 
 def time_reads(histories: _Histories) -> dict[NodeName, tuple[str, ...]]:
-    return {node: TaskLogTimes.argv(tasks) for node, own in histories.items() if (tasks := _long_tasks(own))}
+    return {node: TaskLogTimes.argv(tasks) for node, history in histories.items() if (tasks := _long_tasks(history))}
 
 
 def backup_reads(histories: _Histories) -> dict[NodeName, tuple[str, ...]]:
-    backups = {node: [task for task in _long_tasks(own) if task.type == BACKUP] for node, own in histories.items()}
+    backups = {
+        node: [task for task in _long_tasks(history) if task.type == BACKUP] for node, history in histories.items()
+    }
     return {node: RunningBackups.argv(tasks) for node, tasks in backups.items() if tasks}
 
 

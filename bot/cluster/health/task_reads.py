@@ -15,8 +15,8 @@ from bot.core.units import SECOND_US
 def recent_tasks(facts: Facts, kind: type[TaskHistory] = RecentTasks) -> dict[NodeName, TaskHistory]:
     """Return the tasks of the nodes in the main partition, with `asked_at_s` by each node's own clock."""
     return {
-        node: replace(own, asked_at_s=facts.node_time_s(node, own.asked_at_s * SECOND_US))
-        for node, own in facts.read(kind).by_node.items()
+        node: replace(history, asked_at_s=facts.node_time_s(node, history.asked_at_s * SECOND_US))
+        for node, history in facts.read(kind).by_node.items()
         if node in facts.readers
     }
 

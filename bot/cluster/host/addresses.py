@@ -59,8 +59,8 @@ class Addresses:
     @property
     def reachable(self) -> tuple[str, ...]:
         """The addresses that are neither loopback nor link-local."""
-        own = (address.ip for item in self.interfaces for address in item.addresses)
-        return tuple(str(ip) for ip in own if not (ip.is_loopback or ip.is_link_local))
+        ips = (address.ip for item in self.interfaces for address in item.addresses)
+        return tuple(str(ip) for ip in ips if not (ip.is_loopback or ip.is_link_local))
 
     def interface_of(self, ip: str) -> Interface | None:
         return next((item for item in self.interfaces if self._network(item, ip) is not None), None)
@@ -70,25 +70,25 @@ class Addresses:
 
     def network_of(self, ip: str) -> Network | None:
         """Return the subnet of `ip`, or None if the node does not have that address."""
-        found = (self._network(item, ip) for item in self.interfaces)
-        return next((network for network in found if network is not None), None)
+        networks = (self._network(item, ip) for item in self.interfaces)
+        return next((network for network in networks if network is not None), None)
 
     def address_in(self, network: Network) -> str | None:
         """Return the node's first address in `network`."""
-        own = (address.ip for item in self.interfaces for address in item.addresses)
-        return next((str(ip) for ip in own if ip.version == network.version and ip in network), None)
+        ips = (address.ip for item in self.interfaces for address in item.addresses)
+        return next((str(ip) for ip in ips if ip.version == network.version and ip in network), None)
 
     def bridges_and_bonds(self, ip: str) -> tuple[str, ...]:
         """Return the bridges and bonds that carry the traffic of `ip`."""
-        own, known = self.interface_of(ip), {item.name: item for item in self.interfaces}
-        pending, found = [own.name] if own else [], dict[str, bool]()
+        interface, known = self.interface_of(ip), {item.name: item for item in self.interfaces}
+        pending, visited = [interface.name] if interface else [], dict[str, bool]()
         while pending:
             name = pending.pop()
-            if name in known and name not in found:
+            if name in known and name not in visited:
                 parts = [item.name for item in self.interfaces if item.master == name]
-                found[name] = bool(parts)
+                visited[name] = bool(parts)
                 pending += [*parts, known[name].below]
-        return tuple(sorted(name for name, has_ports in found.items() if has_ports))
+        return tuple(sorted(name for name, has_ports in visited.items() if has_ports))
 
     def narrowest_interfaces(self) -> dict[Network, Interface]:
         """Return for each subnet the interface that limits its MTU: the one with the address, or a port below it."""

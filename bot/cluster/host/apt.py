@@ -70,15 +70,15 @@ class AptTrial:
             raise ParseError(f"exit {output.exit}: {output.stderr.strip()[:200]!r}")
         lines = output.stdout.splitlines()
         half = [line.removeprefix(_HALF) for line in lines if line.startswith(_HALF)]
-        found = [
+        actions = [
             _parse_line(number, line) for number, line in enumerate(lines, 1) if line[:5] in {"Inst ", "Conf ", "Remv "}
         ]
         errors = [line.strip() for line in output.stderr.splitlines() if line.startswith(("E:", "dpkg: error"))]
         obstacle, message = _classify_errors(errors, half, output.exit)
         return cls(
-            tuple(f"{name} {new}" for operation, name, old, new in found if operation == "Inst" and not old),
-            tuple(name for operation, name, old, _ in found if operation == "Inst" and old),
-            tuple(name for operation, name, _, _ in found if operation == "Remv"),
+            tuple(f"{name} {new}" for operation, name, old, new in actions if operation == "Inst" and not old),
+            tuple(name for operation, name, old, _ in actions if operation == "Inst" and old),
+            tuple(name for operation, name, _, _ in actions if operation == "Remv"),
             obstacle,
             message,
         )

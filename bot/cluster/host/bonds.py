@@ -53,8 +53,8 @@ def _parse_options(output: CommandResult, file: str) -> dict[str, str]:
 
 def _parse_option(number: int, line: str, file: str) -> tuple[str, str]:
     """Parse a line like `/sys/class/net/bond0/bonding/mode:balance-rr 0` (drivers/net/bonding/bond_sysfs.c)."""
-    name, found, value = line.removeprefix(_FOLDER).partition(f"{file}:")
+    name, separator, value = line.removeprefix(_FOLDER).partition(f"{file}:")
     mode, _, code = value.partition(" ")
-    if not line.startswith(_FOLDER) or not found or not mode or not code.isdecimal():
+    if not line.startswith(_FOLDER) or not separator or not mode or not code.isdecimal():
         raise ParseError(f"line {number}: {line[:200]!r}")
     return name, mode

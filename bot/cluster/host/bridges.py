@@ -68,21 +68,21 @@ class Bridges:
     def parse(cls, output: CommandResult) -> Self:
         if output.exit != 0 or output.truncated:
             raise ParseError(f"exit {output.exit}: {output.stderr.strip()[:200]!r}")
-        found: dict[str, Bridge] = {}
+        bridges: dict[str, Bridge] = {}
         uplinks: dict[str, int] = {}
         port = ""
         for number, line in enumerate(output.stdout.splitlines(), 1):
             match line.split():
                 case ["bridge", name, "0" | "1" as aware]:
                     uplinks, port = {}, ""
-                    found[name] = Bridge(aware == "1", uplinks)
-                case ["port", port] if found:
+                    bridges[name] = Bridge(aware == "1", uplinks)
+                case ["port", port] if bridges:
                     uplinks[port] = ALL_VLANS
                 case _ if port in uplinks and (vlans := _parse_vlans(line, port)) is not None:
                     uplinks[port] = vlans
                 case _:
                     raise ParseError(f"line {number}: {line[:200]!r}")
-        return cls(found)
+        return cls(bridges)
 
     def carried(self, name: str) -> int:
         """Return the VLANs that leave the node through a bridge. One that is not listed is taken to carry all."""
@@ -108,7 +108,9 @@ class Bridges:
 
 def _parse_vlans(line: str, port: str) -> int | None:
     try:
-        entries = [vlan for one in json.loads(line) if one["ifname"] == port for vlan in one.get("vlans", ())]
-        return reduce(or_, (vlan_range(one["vlan"], one.get("vlanEnd", one["vlan"])) for one in entries), 0)
+        entries = [
+            vlan for interface in json.loads(line) if interface["ifname"] == port for vlan in interface.get("vlans", ())
+        ]
+        return reduce(or_, (vlan_range(entry["vlan"], entry.get("vlanEnd", entry["vlan"])) for entry in entries), 0)
     except (ValueError, LookupError, TypeError):
         return None

@@ -23,10 +23,10 @@ class Candidates:
 
     @classmethod
     def parse(cls, output: CommandResult) -> Self:
-        found = dict(_CANDIDATE.findall(output.stdout))
-        if output.exit != 0 or output.truncated or (output.stdout.strip() and not found):
+        versions = dict(_CANDIDATE.findall(output.stdout))
+        if output.exit != 0 or output.truncated or (output.stdout.strip() and not versions):
             raise ParseError(f"exit {output.exit}, line 1: {(output.stderr or output.stdout).strip()[:200]!r}")
-        return cls(found)
+        return cls(versions)
 
     def numbers(self, package: str) -> tuple[int, ...]:
         """Return the candidate's major, minor, patch and pve revision, or () if there is no candidate."""

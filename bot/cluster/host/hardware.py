@@ -22,12 +22,12 @@ class Processor:
     @classmethod
     def parse(cls, output: CommandResult) -> Self:
         pairs = (line.partition(":") for line in output.stdout.splitlines())
-        found = {key.strip(): value.strip() for key, _, value in pairs}
-        if output.exit != 0 or "model name" not in found:
+        cpuinfo = {key.strip(): value.strip() for key, _, value in pairs}
+        if output.exit != 0 or "model name" not in cpuinfo:
             raise ParseError(f"exit {output.exit}, line 1: {(output.stderr or output.stdout).strip()[:200]!r}")
-        generation = found.get("cpu family", ""), found.get("model", "")
+        generation = cpuinfo.get("cpu family", ""), cpuinfo.get("model", "")
         return cls(
-            found.get("vendor_id", ""), found["model name"], generation, frozenset(found.get("flags", "").split())
+            cpuinfo.get("vendor_id", ""), cpuinfo["model name"], generation, frozenset(cpuinfo.get("flags", "").split())
         )
 
     def matches(self, other: Processor) -> bool:

@@ -23,11 +23,11 @@ class ConfiguredPorts:
     def parse(cls, output: CommandResult) -> Self:
         if output.exit != 0 or output.truncated:
             raise ParseError(f"exit {output.exit}: {output.stderr.strip()[:200]!r}")
-        found: dict[str, tuple[str, ...]] = {}
+        by_interface: dict[str, tuple[str, ...]] = {}
         name = ""
         for key, *values in filter(None, map(str.split, output.stdout.splitlines())):
             if key == "iface" and values:
                 name = values[0]
             elif name and key.replace("_", "-") in _PORT_KEYS:
-                found[name] = tuple(port for port in values if port != "none")
-        return cls(found)
+                by_interface[name] = tuple(port for port in values if port != "none")
+        return cls(by_interface)

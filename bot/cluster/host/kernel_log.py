@@ -155,7 +155,7 @@ class KernelLog:
             is_complete = "partial" not in records
             booted_us = int((now_s - uptime_s) * SECOND_US)
             faults, volumes = _parse_faults(records, booted_us, is_complete=is_complete)
-            has_more = any(int(one.split()[2]) > scripts.MAX_KILLS for one in records.get("kills", ()))
+            has_more = any(int(record.split()[2]) > scripts.MAX_KILLS for record in records.get("kills", ()))
             return cls(faults, _parse_kills(records), is_complete, has_more, volumes, "tainted" in records)
         except (KeyError, IndexError, ValueError, OverflowError) as error:
             raise ParseError(f"line 1: {output.stdout[:200]!r}") from error
@@ -163,9 +163,9 @@ class KernelLog:
 
 def _parse_entry(raw: str) -> LogLine:
     """Parse a line of `journalctl --output=short-unix`. A process can put control characters in it, through its name."""
-    if not (found := _ENTRY.fullmatch(raw)):
+    if not (match := _ENTRY.fullmatch(raw)):
         raise ValueError(raw)
-    return LogLine(int(found[1] + found[2]), "".join(char if char.isprintable() else "?" for char in found[3].strip()))
+    return LogLine(int(match[1] + match[2]), "".join(char if char.isprintable() else "?" for char in match[3].strip()))
 
 
 def _parse_kills(records: Mapping[str, list[str]]) -> tuple[OomKill, ...]:
@@ -173,9 +173,9 @@ def _parse_kills(records: Mapping[str, list[str]]) -> tuple[OomKill, ...]:
     guests = {victim[2]: _GUEST_CGROUP.match(victim[1]) for victim in victims if victim}
     kills = []
     for line in map(_parse_entry, records.get("kill", ())):
-        if found := _KILL.match(line.text):
-            vmid = int(guest[1] or guest[2]) if (guest := guests.get(found[2])) else None
-            kills.append(OomKill(line.at_us, found[3], vmid, found[1] == "Out", line))
+        if match := _KILL.match(line.text):
+            vmid = int(guest[1] or guest[2]) if (guest := guests.get(match[2])) else None
+            kills.append(OomKill(line.at_us, match[3], vmid, match[1] == "Out", line))
     return tuple(sorted(kills, key=lambda kill: kill.at_us))
 
 
@@ -351,9 +351,9 @@ def _classify(count: int, line: LogLine, devices: _Devices) -> HardwareFault | N
     text = _stable_text(line)
     if disk := _disk_error(text, devices):
         return HardwareFault(FaultKind.DISK, disk[0], count, line, disk[1])
-    if found := re.match(messages.OLD_NIC, text) or re.match(messages.NIC, text):
-        name = found[1] if found.re.pattern == messages.OLD_NIC else found[3] or found[1]
-        return HardwareFault(FaultKind.NIC, name, count, line, count >= _REPEATED_HANGS or "lost" in found[0])
+    if match := re.match(messages.OLD_NIC, text) or re.match(messages.NIC, text):
+        name = match[1] if match.re.pattern == messages.OLD_NIC else match[3] or match[1]
+        return HardwareFault(FaultKind.NIC, name, count, line, count >= _REPEATED_HANGS or "lost" in match[0])
     if controller := _device_in(messages.CONTROLLER, line):
         return HardwareFault(FaultKind.CONTROLLER, controller, count, line, count >= _REPEATED_HANGS)
     if error := re.match(messages.PCIE, text):
@@ -364,31 +364,31 @@ def _classify(count: int, line: LogLine, devices: _Devices) -> HardwareFault | N
 
 
 def _memory_or_cpu_error(count: int, line: LogLine, text: str) -> HardwareFault | None:
-    if found := re.match(messages.EDAC, text):
-        label = f" {found[4]}".rpartition(" on ")[2].strip()
-        name = label if re.fullmatch(r"[\w#.-]{1,64}", label) else found[1]
-        return HardwareFault(FaultKind.MEMORY, name, count * int(found[2]), line, found[3] == "UE")
+    if match := re.match(messages.EDAC, text):
+        label = f" {match[4]}".rpartition(" on ")[2].strip()
+        name = label if re.fullmatch(r"[\w#.-]{1,64}", label) else match[1]
+        return HardwareFault(FaultKind.MEMORY, name, count * int(match[2]), line, match[3] == "UE")
     if re.match(messages.POISONED, text):
         return HardwareFault(FaultKind.MEMORY, "RAM", count, line, True)
-    if found := re.match(messages.MACHINE_CHECK, text):
+    if match := re.match(messages.MACHINE_CHECK, text):
         # The first digit of MCi_STATUS holds the UC bit.
-        is_severe = int(found[3] or "0", 16) & 2 or re.search("Deferred|Uncorrected|[Ff]atal|recoverable", found[2])
+        is_severe = int(match[3] or "0", 16) & 2 or re.search("Deferred|Uncorrected|[Ff]atal|recoverable", match[2])
         return HardwareFault(FaultKind.MACHINE_CHECK, "CPU", count, line, bool(is_severe))
     return None
 
 
 def _disk_error(text: str, devices: _Devices) -> tuple[str, bool] | None:
     """Return the disk, and whether a request failed for good. Multipath retries on another path unless the LUN failed."""
-    if found := re.match(messages.BLOCK, text):
-        disk = re.sub(r"^(nvme\d+)c\d+", r"\1", found[4])
-        is_path = disk in devices.paths or (disk != found[4] and found[2] == "recoverable transport")
-        return None if is_path and found[3] != "medium" else (disk, True)
-    if found := re.match(messages.RAID, text):
-        return re.sub(r"(?<=\d)p\d+$|^([sv]d[a-z]+)\d+$", r"\1", found[1]), True
-    if found := re.match(messages.ATA, text):
-        return devices.by_port.get(found[1], found[1]), False
-    if found := re.match(messages.NVME, text):
-        return found[1], found[3] in {None, "disable"}
+    if match := re.match(messages.BLOCK, text):
+        disk = re.sub(r"^(nvme\d+)c\d+", r"\1", match[4])
+        is_path = disk in devices.paths or (disk != match[4] and match[2] == "recoverable transport")
+        return None if is_path and match[3] != "medium" else (disk, True)
+    if match := re.match(messages.RAID, text):
+        return re.sub(r"(?<=\d)p\d+$|^([sv]d[a-z]+)\d+$", r"\1", match[1]), True
+    if match := re.match(messages.ATA, text):
+        return devices.by_port.get(match[1], match[1]), False
+    if match := re.match(messages.NVME, text):
+        return match[1], match[3] in {None, "disable"}
     return None
 
 

@@ -23,9 +23,9 @@ class Leftovers:
 
     @classmethod
     def parse(cls, output: CommandResult) -> Self:
-        found = tuple(output.stdout.split())
+        present = tuple(output.stdout.split())
         missing = [line for line in output.stderr.splitlines() if line.endswith(": No such file or directory")]
         # Exit 2: a file is missing (ls(1)).
-        if output.exit not in {0, 2} or not set(found) <= set(FILES) or len(found) + len(missing) != len(FILES):
+        if output.exit not in {0, 2} or not set(present) <= set(FILES) or len(present) + len(missing) != len(FILES):
             raise ParseError(f"exit {output.exit}, line 1: {(output.stderr or output.stdout).strip()[:200]!r}")
-        return cls(found)
+        return cls(present)

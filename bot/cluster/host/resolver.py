@@ -25,12 +25,12 @@ class KnownNames:
         # Exit 2: a name was not found (getent(1)).
         if output.exit not in {0, 2}:
             raise ParseError(f"exit {output.exit}: {output.stderr.strip()[:200]!r}")
-        found: dict[str, tuple[str, ...]] = {}
+        by_name: dict[str, tuple[str, ...]] = {}
         for number, line in enumerate(output.stdout.splitlines(), 1):
             address, *names = _split_hosts_line(number, line)
             for name in {each for full in names for each in (full.lower(), full.lower().partition(".")[0])}:
-                found[name] = (*found.get(name, ()), address)
-        return cls(found)
+                by_name[name] = (*by_name.get(name, ()), address)
+        return cls(by_name)
 
     def lookup(self, name: str) -> tuple[str, ...]:
         return self.by_name.get(name.lower(), ())

@@ -72,10 +72,10 @@ class Services:
         """Parse one paragraph per unit, with lines in any order. Raise `ParseError` unless both units are present."""
         if output.exit != 0 or output.truncated:
             raise ParseError(f"exit {output.exit}: {(output.stderr or output.stdout).strip()[:200]!r}")
-        found = dict(_parse_units(output.stdout))
-        if found.keys() != {COROSYNC, PMXCFS}:
-            raise ParseError(f"expected two units, found: {', '.join(found) or 'none'}")
-        return cls(found)
+        units = dict(_parse_units(output.stdout))
+        if units.keys() != {COROSYNC, PMXCFS}:
+            raise ParseError(f"expected two units, found: {', '.join(units) or 'none'}")
+        return cls(units)
 
 
 @dataclass(frozen=True)
@@ -95,12 +95,12 @@ class Daemons:
     def parse(cls, output: CommandResult) -> Self:
         if output.exit != 0 or output.truncated:
             raise ParseError(f"exit {output.exit}: {(output.stderr or output.stdout).strip()[:200]!r}")
-        found = {
+        units = {
             name: unit for name, unit in _parse_units(output.stdout) if name in DAEMONS and unit.load != "not-found"
         }
-        if not found:
+        if not units:
             raise ParseError("no Proxmox VE unit is listed")
-        return cls(found)
+        return cls(units)
 
     @property
     def first_failed(self) -> str:

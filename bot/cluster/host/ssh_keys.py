@@ -56,8 +56,8 @@ class LoginKeys:
         if output.exit != 0 or output.truncated:
             raise ParseError(f"exit {output.exit}: {output.stderr.strip()[:200]!r}")
         keys = tuple(_parse_authorized_key(number, line) for number, line in _key_lines(output.stdout))
-        own = output.key.split()[:2]
-        return cls(keys, any([key.type, key.blob] == own for key in keys), output.key)
+        bot_key = output.key.split()[:2]
+        return cls(keys, any([key.type, key.blob] == bot_key for key in keys), output.key)
 
     @property
     def count(self) -> int:
@@ -66,7 +66,7 @@ class LoginKeys:
 
     def lacks(self, key: LoginKey) -> bool:
         """Return whether `key` is missing, ignoring comments and options."""
-        return all((key.type, key.blob) != (own.type, own.blob) for own in self.keys)
+        return all((key.type, key.blob) != (listed.type, listed.blob) for listed in self.keys)
 
 
 def parse_key(line: str) -> LoginKey | None:

@@ -25,14 +25,14 @@ class UdpSockets:
     def parse(cls, output: CommandResult) -> Self:
         if output.exit != 0 or output.truncated:
             raise ParseError(f"exit {output.exit}, line 1: {(output.stderr or output.stdout).strip()[:200]!r}")
-        found: set[tuple[str, int]] = set()
+        sockets: set[tuple[str, int]] = set()
         for number, line in enumerate(output.stdout.splitlines(), start=1):
             match = _LINE.fullmatch(line)
             if match is None:
                 raise ParseError(f"line {number}: {line[:200]!r}")
             if is_ip(match[1]) and match[2] != "*":
-                found.add((str(ip_address(match[1])), int(match[2])))
-        return cls(frozenset(found))
+                sockets.add((str(ip_address(match[1])), int(match[2])))
+        return cls(frozenset(sockets))
 
     def has(self, address: str, port: int) -> bool:
         return (str(ip_address(address)), port) in self.local

@@ -136,10 +136,10 @@ class ImpactFacts(HaFacts, FactGroup):
 
     def addresses_of(self, node: NodeName) -> frozenset[str]:
         """Return the node's addresses. Of a dead node, only those in corosync.conf and .members are known."""
-        own, file = self.addresses.by_node.get(node), self.views.file
+        addresses, file = self.addresses.by_node.get(node), self.views.file
         links = file.nodes[node].addresses.values() if file and node in file.nodes else ()
         listed = (members.nodes[node].address for members in self.members.by_node.values() if node in members.nodes)
-        return frozenset((*(own.reachable if own else ()), *links, *listed)) - {""}
+        return frozenset((*(addresses.reachable if addresses else ()), *links, *listed)) - {""}
 
     def guests_on(self, node: NodeName) -> tuple[Guest, ...]:
         """Return the guests and templates whose configuration belongs to `node`, ordered by ID."""

@@ -45,5 +45,7 @@ def _was_taken(facts: ImpactFacts, job: ReplicationJob, home: NodeName) -> bool:
     if states is None and lost in facts.online:  # the jobs' state is read only while the node is away
         return any(disk.guest == job.guest for disk in facts.views.measures.disks_on(lost))
     return listing is None or any(
-        f"{one.guest}-{one.job}" == job.id for own in listing.by_dataset.values() for one in own
+        f"{snapshot.guest}-{snapshot.job}" == job.id
+        for snapshots in listing.by_dataset.values()
+        for snapshot in snapshots
     )

@@ -21,18 +21,22 @@ def find_serving_guests(facts: ImpactFacts, node: NodeName) -> dict[str, Guest]:
     """
     rooms = () if node in facts.online else facts.model.resources.rooms.items()
     active = {id_ for (user, id_), room in rooms if room.is_there and user in facts.online}
-    storages = {id_: one for id_, one in facts.model.storages.by_id.items() if not (one.is_disabled or id_ in active)}
-    remote = {id_: one for id_, one in storages.items() if _server(one)}
-    own = facts.guests_on(node) if remote else ()
-    found = {
+    storages = {
+        id_: storage
+        for id_, storage in facts.model.storages.by_id.items()
+        if not (storage.is_disabled or id_ in active)
+    }
+    remote = {id_: storage for id_, storage in storages.items() if _server(storage)}
+    guests = facts.guests_on(node) if remote else ()
+    servers = {
         id_: guest
         for id_, storage in remote.items()
-        for guest in own
+        for guest in guests
         if guest.resource and guest.resource.status != "stopped"
         if serves(guest.resource.name, guest.needs.addresses, storage)
     }
     bases = {id_: storage.options.get("base", "").partition(":")[0] for id_, storage in storages.items()}
-    return found | {id_: found[base] for id_, base in bases.items() if base in found}  # LVM on an iSCSI volume
+    return servers | {id_: servers[base] for id_, base in bases.items() if base in servers}  # LVM on an iSCSI volume
 
 
 def _server(storage: Storage) -> str:

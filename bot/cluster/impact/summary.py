@@ -32,15 +32,15 @@ def severity(outage: Outage) -> Severity:
         return Severity.WARNING
     is_unknown = bool(outage.unread or outage.votes is None or _is_ceph_unknown(outage))
     is_unknown = is_unknown or any(impact.verdict is Verdict.UNKNOWN for impact in outage.guests)
-    is_unknown = is_unknown or any(one.old_volumes for one in outage.guests)
-    is_unknown = is_unknown or any(one.old_volumes for one in outage.recovered)
+    is_unknown = is_unknown or any(impact.old_volumes for impact in outage.guests)
+    is_unknown = is_unknown or any(guest.old_volumes for guest in outage.recovered)
     return Severity.UNKNOWN if is_unknown else Severity.GOOD
 
 
 def rank(outage: Outage) -> tuple[int, ...]:
     """Return a sort key that puts the worst outage first."""
     is_open = not outage.is_member and bool(outage.counts or outage.unstarted or outage.on_old_volumes)
-    harms = (is_open, outage.loses_quorum, len(outage.stalled_guests), *(outage.counts[one] for one in Verdict))
+    harms = (is_open, outage.loses_quorum, len(outage.stalled_guests), *(outage.counts[verdict] for verdict in Verdict))
     return (_LEVELS.index(severity(outage)), *(-harm for harm in harms))
 
 
@@ -72,11 +72,11 @@ def _guest_effects(outage: Outage) -> list[Text]:
     if outage.unread:
         return [GUESTS_UNKNOWN]
     texts = [_count_text(impact) for impact in outage.guests if not impact.is_idle]
-    found = [text.format(n=texts.count(text)) for text in {text.en: text for text in texts}.values()]
+    effects = [text.format(n=texts.count(text)) for text in {text.en: text for text in texts}.values()]
     if idle := [impact for impact in outage.guests if impact.is_idle]:
         lost = sum(impact.verdict is Verdict.NO_COPY for impact in idle)
-        found.append((IDLE_WITHOUT_COPY if lost else IDLE).format(n=len(idle), lost=lost))
-    return [*found, *_recoveries(outage)]
+        effects.append((IDLE_WITHOUT_COPY if lost else IDLE).format(n=len(idle), lost=lost))
+    return [*effects, *_recoveries(outage)]
 
 
 def _count_text(impact: GuestImpact) -> Text:
@@ -88,7 +88,7 @@ def _count_text(impact: GuestImpact) -> Text:
 
 
 def _count_old_volume_risks(outage: Outage) -> int:
-    return sum(any(one.volumes for one in impact.old_volumes) for impact in outage.guests)
+    return sum(any(candidate.volumes for candidate in impact.old_volumes) for impact in outage.guests)
 
 
 def _recoveries(outage: Outage) -> Iterator[Text]:
@@ -100,7 +100,7 @@ def _recoveries(outage: Outage) -> Iterator[Text]:
     if running := sum(guest.is_recovered for guest in outage.recovered):
         yield RESTARTED.format(n=running)
     if unchecked := sum(
-        bool(one.is_running and one.old_volumes and one.old_volumes.unknown) for one in outage.recovered
+        bool(guest.is_running and guest.old_volumes and guest.old_volumes.unknown) for guest in outage.recovered
     ):
         yield _RESTARTED_UNCHECKED.format(n=unchecked)
     if unchecked := sum(bool(impact.old_volumes) for impact in outage.guests) - risks:
@@ -116,7 +116,7 @@ def summarize_failure(outage: Outage, *, offers_recover: bool, needs_fence: bool
     down = [impact for impact in outage.guests if not impact.is_idle]
     by_ha, doubtful = outage.counts[Verdict.RESTARTS], outage.counts[Verdict.MAY_FAIL]
     by_command = sum(impact.is_recoverable for impact in down) if offers_recover else 0
-    partial, waiting = sum(bool(impact.surviving) for impact in down), sum(one.waits_for_quorum for one in down)
+    partial, waiting = sum(bool(impact.surviving) for impact in down), sum(impact.waits_for_quorum for impact in down)
     no_disks = sum(not impact.has_data and not impact.is_unchecked for impact in down) - partial
     stranded = [impact for impact in down if impact.offline_targets]
     command = outage.recover_command(fence=needs_fence)

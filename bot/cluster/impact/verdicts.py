@@ -210,20 +210,22 @@ class GuestAssessor:
         """HA checks nothing on the node that it chooses, so every candidate must be able to start the guest."""
         targets = {target.node: target for target in options.targets}
         usable = [targets[node] for node in recovery.candidates if node in targets]
-        found = (
+        all_reasons = (
             *options.blockers,
             *(options.obstacles[node] for node in recovery.candidates if node in options.obstacles),
             *(risk for target in usable for risk in target.risks),
             *(self._start_risks(impact.guest, recovery) if recovery.outcome in _STARTING else ()),
         )
-        reasons = tuple({id(reason): reason for reason in found}.values())
+        reasons = tuple({id(reason): reason for reason in all_reasons}.values())
         impact = replace(
             impact,
             verdict=Verdict.MAY_FAIL if reasons else Verdict.RESTARTS,
             reasons=reasons,
             nodes=recovery.candidates,
             caveats=tuple(caveat for target in usable for caveat in target.caveats),
-            replica_s=min((one.replica_s for one in usable if one.replica_s is not None), default=options.replica_s),
+            replica_s=min(
+                (target.replica_s for target in usable if target.replica_s is not None), default=options.replica_s
+            ),
         )
         if self.keeps_quorum is None:
             return replace(impact, verdict=Verdict.UNKNOWN, reasons=(QUORUM_UNKNOWN, *reasons), is_unchecked=True)

@@ -66,12 +66,12 @@ def host_to_enroll(args: NodeLinkArgs) -> str:
 
 def _parse_ip(word: str) -> IpAddress:
     try:
-        found = ip_address(word)
+        address = ip_address(word)
     except ValueError:
         raise UserError(NO_ADDRESS.format(word=truncate(word))) from None
-    if isinstance(found, IPv6Address) and found.scope_id:
+    if isinstance(address, IPv6Address) and address.scope_id:
         raise UserError(NO_ADDRESS.format(word=truncate(word)))
-    return found
+    return address
 
 
 def _parse_priority(more: list[str]) -> int | None:

@@ -199,8 +199,8 @@ def problem_pairs(found: tuple[LinkPair, ...], facts: LinkFacts) -> tuple[LinkPa
     return tuple(sorted((pair for pair in reached if not pair.connected or pair in degraded), key=outages.__contains__))
 
 
-def _exclude_nodes(found: tuple[LinkPair, ...], lost: tuple[NodeName, ...]) -> tuple[LinkPair, ...]:
-    return tuple(pair for pair in found if pair.a not in lost and pair.b not in lost)
+def _exclude_nodes(pairs: tuple[LinkPair, ...], lost: tuple[NodeName, ...]) -> tuple[LinkPair, ...]:
+    return tuple(pair for pair in pairs if pair.a not in lost and pair.b not in lost)
 
 
 def _outage_pairs(of: Iterable[Outage]) -> frozenset[LinkPair]:
@@ -227,11 +227,11 @@ def _check_lost_nodes(lost: tuple[NodeName, ...], facts: LinkFacts) -> Iterator[
             yield Finding(Severity.BAD, ISOLATED.format(node=node), fix.format(node=node), subject=Subject((node,)))
 
 
-def _check_down_links(found: tuple[LinkPair, ...], outages: tuple[Outage, ...]) -> Iterator[Finding]:
-    carried = {(pair.a, pair.b) for pair in found if pair.connected}
+def _check_down_links(pairs: tuple[LinkPair, ...], outages: tuple[Outage, ...]) -> Iterator[Finding]:
+    carried = {(pair.a, pair.b) for pair in pairs if pair.connected}
     yield from (outage_finding(outage, carried) for outage in outages)
     reported = _outage_pairs(outages)
-    for pair in found:
+    for pair in pairs:
         if pair.one_sided:
             yield Finding(Severity.BAD, _format_pair(pair, ONE_SIDED), ONE_SIDED_FIX, subject=pair.subject)
         elif pair.connected is False and pair not in reported:

@@ -169,8 +169,8 @@ class NftTables:
         if output.exit != 0 or output.truncated:
             raise ParseError(f"exit {output.exit}: {output.stderr.strip()[:200]!r}")
         try:
-            found = [item["table"] for item in read_json(output.stdout)["nftables"] if "table" in item]
-            return cls(tuple(sorted(f"{table['family']} {table['name']}" for table in found)))
+            tables = [item["table"] for item in read_json(output.stdout)["nftables"] if "table" in item]
+            return cls(tuple(sorted(f"{table['family']} {table['name']}" for table in tables)))
         except (KeyError, TypeError) as error:
             raise ParseError(f"line 1: not a list of tables: {error}") from error
 

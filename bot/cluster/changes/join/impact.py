@@ -51,8 +51,8 @@ def _warn_lost_keys(joining: JoinState) -> Iterator[Finding]:
     mine, theirs = logins.by_node.get(joining.new_node), logins.by_node.get(member) if member else None
     if mine is None or theirs is None:
         return
-    own = joining.facts.own_key.by_node.get(joining.new_node)
-    kept = own.key.blob if own and own.key else ""
+    root_key = joining.facts.own_key.by_node.get(joining.new_node)
+    kept = root_key.key.blob if root_key and root_key.key else ""
     gone = [key for key in mine.keys if theirs.lacks(key) and key.blob not in {kept, *mine.bot.split()}]
     if gone:
         names = ", ".join(key.name for key in gone)
@@ -88,21 +88,21 @@ def _version_findings(joining: JoinState) -> Iterator[Finding]:
         (facts.versions, Severity.NOTE, OTHER_MINOR),
         (facts.corosync, Severity.WARNING, OTHER_COROSYNC),
     ):
-        own = queried.by_node.get(new)
+        ours = queried.by_node.get(new)
         for node in joining.members:
             theirs = queried.by_node.get(node)
-            if own and theirs and theirs.version != own.version:
-                values = {"node": new, "version": own.version, "other": node, "theirs": theirs.version}
+            if ours and theirs and theirs.version != ours.version:
+                values = {"node": new, "version": ours.version, "other": node, "theirs": theirs.version}
                 yield Finding(level, text.format(**values))
 
 
 def _warn_ignored_priorities(joining: JoinState) -> Iterator[Finding]:
     """Warn that `pvecm add` ignores priorities, which belong to the link and not to the node (Corosync.pm)."""
-    own = joining.conf.priorities if joining.conf else {}
+    priorities = joining.conf.priorities if joining.conf else {}
     for number, link in links_from_args(joining.args).items():
-        if link.priority is not None and number in own and link.priority != own[number]:
+        if link.priority is not None and number in priorities and link.priority != priorities[number]:
             fix = SET_PRIORITY.format(link=number, priority=link.priority)
-            yield Finding(Severity.WARNING, PRIORITY.format(link=number, priority=own[number]), fix)
+            yield Finding(Severity.WARNING, PRIORITY.format(link=number, priority=priorities[number]), fix)
 
 
 def _warn_token_timeout(joining: JoinState) -> Iterator[Finding]:

@@ -18,9 +18,9 @@ def bot_key_line(logins: PerNode[LoginKeys]) -> str:
     """Return the bot's line in root's authorized_keys on any node, with its restrictions; "" if there is none."""
     lines = (
         " ".join(filter(None, (key.options, key.type, key.blob, key.comment)))
-        for own in logins.by_node.values()
-        for key in own.keys
-        if [key.type, key.blob] == own.bot.split()[:2]
+        for login_keys in logins.by_node.values()
+        for key in login_keys.keys
+        if [key.type, key.blob] == login_keys.bot.split()[:2]
     )
     return next(lines, "")
 

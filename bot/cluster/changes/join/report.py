@@ -53,8 +53,8 @@ def describe_failure(now: JoinState, number: int, anew: Text) -> Report:
     level = (
         Severity.WARNING if state in {JoinProgress.NOTHING, JoinProgress.JOINED, JoinProgress.BARE} else Severity.BAD
     )
-    own = now.facts.identity.by_node.get(now.new_node)
-    values = {"node": now.new_node, "cluster": now.views.name, "other": own.cluster if own else ""}
+    identity = now.facts.identity.by_node.get(now.new_node)
+    values = {"node": now.new_node, "cluster": now.views.name, "other": identity.cluster if identity else ""}
     return Report(
         Severity.UNKNOWN if state is JoinProgress.UNSEEN else level,
         HEADLINES[state].format(**values),
@@ -85,19 +85,19 @@ def _listed_node_progress(now: JoinState) -> JoinProgress:
     view = _new_node_view(now)
     if view is None or not view.quorate:
         return JoinProgress.WAITING
-    own = now.facts.certificates.by_node.get(now.new_node)
-    return JoinProgress.JOINED if own and NODE in own.by_file else JoinProgress.BARE
+    certificates = now.facts.certificates.by_node.get(now.new_node)
+    return JoinProgress.JOINED if certificates and NODE in certificates.by_file else JoinProgress.BARE
 
 
 def _new_node_view(now: JoinState) -> QuorumView | None:
-    own = now.facts.quorum.by_node.get(now.new_node)
-    return own.view if own else None
+    quorum = now.facts.quorum.by_node.get(now.new_node)
+    return quorum.view if quorum else None
 
 
 def _quorum_findings(now: JoinState) -> Iterator[Finding]:
     """Report the votes as seen by the cluster and by the new node."""
-    rest, own = now.views.best, _new_node_view(now)
-    for who, view in ((now.views.name, rest), (now.new_node, own)):
+    rest, new_view = now.views.best, _new_node_view(now)
+    for who, view in ((now.views.name, rest), (now.new_node, new_view)):
         if view is not None:
             text = QUORATE if view.quorate else INQUORATE
             level = Severity.NOTE if view.quorate else Severity.BAD
@@ -154,8 +154,8 @@ def _leftover_trust(now: JoinState, number: int) -> Iterator[Finding]:
 
 def _has_temporary_login(now: JoinState, number: int) -> bool:
     """Check the member's authorized_keys or, if that is unreadable, infer the answer from the failed step."""
-    own = now.facts.logins.by_node.get(now.member) if now.member else None
-    return any(key.comment == key_comment(now.new_node) for key in own.keys) if own else number in {1, 2, 3}
+    logins = now.facts.logins.by_node.get(now.member) if now.member else None
+    return any(key.comment == key_comment(now.new_node) for key in logins.keys) if logins else number in {1, 2, 3}
 
 
 def _manual_commands(now: JoinState, state: JoinProgress) -> Iterator[CodeBlock]:
@@ -214,13 +214,13 @@ def report(args: Args, _before: Facts, after: Facts) -> Report:
         text.format(node=now.new_node, cluster=now.views.name, **votes),
         findings=missing,
         next=(suggest("status"), suggest("links status")),
-        data={"joined": level is not Severity.BAD, "missing": [found.text.render("en") for found in missing]},
+        data={"joined": level is not Severity.BAD, "missing": [finding.text.render("en") for finding in missing]},
     )
 
 
 def _level(missing: tuple[Finding, ...]) -> Severity:
     """Rate the join. It has failed if any node, including the new one, does not see the new member."""
-    if any(found.level is Severity.BAD for found in missing):
+    if any(finding.level is Severity.BAD for finding in missing):
         return Severity.BAD
     return Severity.WARNING if missing else Severity.GOOD
 
@@ -251,8 +251,8 @@ def _verify_membership(now: JoinState) -> Iterator[Finding]:
         view = quorum.view if node in now.views.ids else None
         if view and (id_ not in view.member_ids or not view.quorate):
             yield Finding(Severity.BAD, NOT_IN_MEMBERSHIP.format(node=node, new=now.new_node))
-    own = now.facts.quorum.by_node.get(now.new_node)
-    if own is None or own.view is None:
+    new_quorum = now.facts.quorum.by_node.get(now.new_node)
+    if new_quorum is None or new_quorum.view is None:
         yield Finding(Severity.BAD, NOT_RUNNING.format(node=now.new_node))
 
 
@@ -261,15 +261,21 @@ def _verify_links(now: JoinState) -> Iterator[Finding]:
     if now.conf is None or now.new_node not in now.conf.nodes:
         return
     ends = state.LinkFacts(now.facts.conf, now.facts.stats, PerNode({}, {}))
-    own = [one for one in state.link_pairs(ends, now.conf) if now.new_node in {one.a, one.b} and one.connected is False]
-    for link in sorted({pair.link for pair in own}):
-        others = sorted({name for pair in own if pair.link == link for name in (pair.a, pair.b)} - {now.new_node})
+    down_pairs = [
+        pair
+        for pair in state.link_pairs(ends, now.conf)
+        if now.new_node in {pair.a, pair.b} and pair.connected is False
+    ]
+    for link in sorted({pair.link for pair in down_pairs}):
+        others = sorted(
+            {name for pair in down_pairs if pair.link == link for name in (pair.a, pair.b)} - {now.new_node}
+        )
         yield Finding(Severity.WARNING, LINK_DOWN.format(link=link, node=now.new_node, others=", ".join(others)))
 
 
 def _verify_usable(now: JoinState) -> Iterator[Finding]:
     facts, new = now.facts, now.new_node
-    members, logins, own = (
+    members, logins, certificates = (
         facts.members.by_node.get(new),
         facts.logins.by_node.get(new),
         facts.certificates.by_node.get(new),
@@ -278,7 +284,7 @@ def _verify_usable(now: JoinState) -> Iterator[Finding]:
         yield Finding(Severity.WARNING, READ_ONLY.format(node=new))
     if logins is None or not logins.has_bot:
         yield Finding(Severity.WARNING, NO_LOGIN.format(node=new))
-    if own is None or NODE not in own.by_file:
+    if certificates is None or NODE not in certificates.by_file:
         yield Finding(
             Severity.WARNING, NO_CERTIFICATE.format(node=new), UPDATECERTS.format(node=new, command=_FINISH_JOIN)
         )

@@ -92,8 +92,12 @@ class JoinState:
         if self.args.member.is_address or self.member is None:
             return str(self.args.member)
         listed = self.facts.members.by_node.get(self.member)
-        own = listed.nodes.get(self.member) if listed else None
-        return own.address if own and own.address else next(filter(is_ip, self._corosync_addresses(self.member)), "")
+        listed_node = listed.nodes.get(self.member) if listed else None
+        return (
+            listed_node.address
+            if listed_node and listed_node.address
+            else next(filter(is_ip, self._corosync_addresses(self.member)), "")
+        )
 
     @property
     def view(self) -> QuorumView | None:
@@ -122,21 +126,21 @@ class JoinState:
     @property
     def fingerprint(self) -> str:
         """The fingerprint of the member's certificate, read from its own files, or "" if it has none."""
-        own = self.facts.certificates.by_node.get(self.member) if self.member else None
-        return own.served.fingerprint if own and own.served else ""
+        certificates = self.facts.certificates.by_node.get(self.member) if self.member else None
+        return certificates.served.fingerprint if certificates and certificates.served else ""
 
     def _derive_link(self, number: int, given: str) -> DerivedLink:
         network = self._network(number)
-        own = self.facts.addresses.by_node.get(self.new_node)
-        candidates = addresses_in_network(own, network) if own and network else ()
+        addresses = self.facts.addresses.by_node.get(self.new_node)
+        candidates = addresses_in_network(addresses, network) if addresses and network else ()
         return DerivedLink(network, given, candidates)
 
     def _network(self, number: int) -> Network | None:
         """Return a link's network, from the first member that reports it."""
         for node in (*([self.member] if self.member else []), *self.members):
-            own = self.facts.addresses.by_node.get(node)
+            addresses = self.facts.addresses.by_node.get(node)
             address = self.conf.nodes[node].addresses.get(number, "") if self.conf else ""
-            network = own.network_of(address) if own and is_ip(address) else None
+            network = addresses.network_of(address) if addresses and is_ip(address) else None
             if network is not None:
                 return network
         return None
@@ -160,8 +164,8 @@ class JoinState:
     def _addresses_of(self, node: NodeName) -> tuple[str, ...]:
         """Return the node's listed addresses, plus the one from the command line if the node has it."""
         listed = (each.nodes[node].address for each in self.views.members.by_node.values() if node in each.nodes)
-        own = self.facts.addresses.by_node.get(node)
-        mine = (self.args.member,) if own and own.has(self.args.member) else ()
+        addresses = self.facts.addresses.by_node.get(node)
+        mine = (self.args.member,) if addresses and addresses.has(self.args.member) else ()
         return (*self._corosync_addresses(node), *listed, *mine)
 
 

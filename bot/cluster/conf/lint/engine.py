@@ -30,8 +30,8 @@ def lint(text: str, local: NodeName | None = None) -> tuple[LintIssue, ...]:
         root, names, issues = _run_rules(text)
     except ConfSyntaxError as bad:
         return (LintIssue("syntax", bad.line, Severity.BAD, bad.why.with_code("conf.syntax-error"), SYNTAX_FIX),)
-    found = [*issues, *(_check_local_node(root, names, local) if local else ())]
-    return tuple(sorted(found, key=lambda issue: (_ORDER.index(issue.level), issue.line)))
+    all_issues = [*issues, *(_check_local_node(root, names, local) if local else ())]
+    return tuple(sorted(all_issues, key=lambda issue: (_ORDER.index(issue.level), issue.line)))
 
 
 @lru_cache(maxsize=8)

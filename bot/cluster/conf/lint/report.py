@@ -23,12 +23,12 @@ def report(_args: NoArgs, facts: LintFacts, _after: LintFacts) -> Report:
     copies = ConfCopies(facts.shared, facts.local)
     by_digest = {name: _lint_copy(copies, name, text) for name, text in copies.texts.items()}
     unread = exclude_nodes(facts.shared, *copies.absent_hosts).errors
-    found = (*check_copies(copies), *(no_answer_finding(node, reason) for node, reason in unread.items()))
+    findings = (*check_copies(copies), *(no_answer_finding(node, reason) for node, reason in unread.items()))
     issues = tuple(issue for each in by_digest.values() for issue in each)
     return Report(
-        level=_level(copies, issues, found),
+        level=_level(copies, issues, findings),
         headline=_headline(copies, issues),
-        findings=found,
+        findings=findings,
         tables=tuple(issue_table(each, _title(copies, name)) for name, each in by_digest.items() if each),
         next=(suggest("corosync show"),) if copies.texts else (),
         data={
@@ -80,8 +80,8 @@ def _warnings(n: int) -> Text:
 
 def _lint_copy(copies: ConfCopies, name: str, text: str) -> tuple[LintIssue, ...]:
     """Lint one distinct file for each node that has it, since any of them may be missing from its node list."""
-    found = [issue for node in copies.nodes_with(name) for issue in lint(text, node)]
-    unique = {(issue.rule, issue.line, issue.what.render("en")): issue for issue in found}
+    issues = [issue for node in copies.nodes_with(name) for issue in lint(text, node)]
+    unique = {(issue.rule, issue.line, issue.what.render("en")): issue for issue in issues}
     return tuple(unique.values())
 
 
@@ -91,10 +91,10 @@ def _headline(copies: ConfCopies, issues: tuple[LintIssue, ...]) -> Text:
     return summarize_issues(issues) if copies.texts else NO_FILE
 
 
-def _level(copies: ConfCopies, issues: tuple[LintIssue, ...], found: tuple[Finding, ...]) -> Severity:
+def _level(copies: ConfCopies, issues: tuple[LintIssue, ...], findings: tuple[Finding, ...]) -> Severity:
     if copies.answering and not copies.texts:
         return Severity.NOTE
-    levels = [*(issue.level for issue in issues), *(finding.level for finding in found)]
+    levels = [*(issue.level for issue in issues), *(finding.level for finding in findings)]
     return worst_severity(levels, answered=bool(copies.answering))
 
 

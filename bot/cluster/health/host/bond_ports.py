@@ -109,15 +109,15 @@ def _add_driver_line(bond: _Bond, key: str, value: str) -> None:
         port.is_up = value == "up"
 
 
-def _check(facts: Facts, node: NodeName, own: BondPorts) -> Iterator[Finding]:
-    for name, bond in sorted(own.bonds.items()):
+def _check(facts: Facts, node: NodeName, bond_ports: BondPorts) -> Iterator[Finding]:
+    for name, bond in sorted(bond_ports.bonds.items()):
         total = max(len(bond.configured), len(bond.ports))
-        if not bond.is_ovs and (not bond.exists or own.links.get(name) == "disabled"):
+        if not bond.is_ovs and (not bond.exists or bond_ports.links.get(name) == "disabled"):
             if not bond.is_auto:
                 continue
             working, faults = 0, [(name, _DISABLED if bond.exists else _MISSING)]
         else:
-            working, faults = _count_ports(bond, own.links)
+            working, faults = _count_ports(bond, bond_ports.links)
         if working == total:
             continue
         why = join_texts((fault.format(port=port) for port, fault in faults), ", ")
@@ -151,17 +151,17 @@ def _rank_outage(facts: Facts, node: NodeName, name: str) -> tuple[Severity, Tex
     """Rank a bond without a port as a Problem, unless nothing uses it or the link checks rank its only use."""
     addresses = facts.addresses.by_node.get(node)
     interfaces = addresses.interfaces if addresses else ()
-    bond = next((one for one in interfaces if one.name == name), None)
+    bond = next((interface for interface in interfaces if interface.name == name), None)
     if addresses is None or bond is None:
         return Severity.BAD, _DOWN
-    layers = [bond, *(one for one in interfaces if one.below == name)]
-    is_bridged = any(one.master for one in layers)
-    names = {name for one in layers for name in (one.name, one.master)}
+    layers = [bond, *(interface for interface in interfaces if interface.below == name)]
+    is_bridged = any(layer.master for layer in layers)
+    names = {name for layer in layers for name in (layer.name, layer.master)}
     for link in {pair.link for pair in failed_pairs(facts) if node in (pair.a, pair.b)}:
         ip = facts.address(node, link)
         if (ip and addresses.interface_of(ip) in layers) or names & {*link_interfaces(facts, node, link)}:
             return Severity.BAD if is_bridged else Severity.WARNING, _DOWN_WITH_LINK
-    is_used = is_bridged or any(not address.ip.is_link_local for one in layers for address in one.addresses)
+    is_used = is_bridged or any(not address.ip.is_link_local for layer in layers for address in layer.addresses)
     return Severity.BAD if is_used else Severity.WARNING, _DOWN
 
 

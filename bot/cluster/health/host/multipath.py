@@ -93,37 +93,37 @@ def _device_name(number: str) -> str:
     return (match and scsi_disk_name(int(match[1]), int(match[2]))) or number
 
 
-def _check(facts: Facts, node: NodeName, own: MultipathMaps) -> Iterator[Finding]:
+def _check(facts: Facts, node: NodeName, multipath: MultipathMaps) -> Iterator[Finding]:
     """Yield one finding for the node, because one cable usually carries a path of every map."""
     counts: dict[str, list[int]] = {}
-    for each in facts.read(MultipathMaps).by_node.values() if own.maps else ():
-        for one in each.maps:
-            counts.setdefault(one.wwid, []).append(one.paths)
+    for each in facts.read(MultipathMaps).by_node.values() if multipath.maps else ():
+        for map_ in each.maps:
+            counts.setdefault(map_.wwid, []).append(map_.paths)
     faulty = [
-        (one, total)
-        for one in sorted(own.maps, key=lambda one: (one.working, one.name))
-        if one.working < (total := _expected_paths(one, counts[one.wwid])) or not one.working
+        (map_, total)
+        for map_ in sorted(multipath.maps, key=lambda map_: (map_.working, map_.name))
+        if map_.working < (total := _expected_paths(map_, counts[map_.wwid])) or not map_.working
     ]
     if faulty:
-        first, *others = (_describe(node, one, total) for one, total in faulty)
+        first, *others = (_describe(node, map_, total) for map_, total in faulty)
         if len(others) > _MAX_LISTED:
             others[_MAX_LISTED:] = [_MORE.format(n=len(others) - _MAX_LISTED)]
         level, fix = (Severity.WARNING, _CHECK_PATH) if faulty[0][0].working else (Severity.BAD, _CHECK_LUN)
         yield with_evidence(Finding(level, first, fix.format(node=node)), *others)
 
 
-def _expected_paths(own: _Map, counts: list[int]) -> int:
+def _expected_paths(map_: _Map, counts: list[int]) -> int:
     """Compare with other nodes, because a deleted device, as after dev_loss_tmo, leaves no trace in the map."""
-    return max(own.paths, median_low(counts) if own.paths > 1 else max(counts))
+    return max(map_.paths, median_low(counts) if map_.paths > 1 else max(counts))
 
 
-def _describe(node: NodeName, one: _Map, total: int) -> Text:
-    reasons = [_FAILED.format(n=len(one.failed), paths=abbreviate(one.failed))] if one.failed else []
-    if total > one.paths:
-        reasons.append(_ABSENT.format(n=total - one.paths))
+def _describe(node: NodeName, map_: _Map, total: int) -> Text:
+    reasons = [_FAILED.format(n=len(map_.failed), paths=abbreviate(map_.failed))] if map_.failed else []
+    if total > map_.paths:
+        reasons.append(_ABSENT.format(n=total - map_.paths))
     why = join_texts(reasons, ", ") if reasons else _NO_DEVICE
-    text = _DEGRADED if one.working else _DOWN
-    return text.format(node=node, map=one.name, working=one.working, total=total, why=why)
+    text = _DEGRADED if map_.working else _DOWN
+    return text.format(node=node, map=map_.name, working=map_.working, total=total, why=why)
 
 
 _DEGRADED = Text(
