@@ -345,13 +345,13 @@ def is_authorized(who: User, command: Command, cluster: ClusterName | None, rule
 
 def forbidden_clusters(who: User, command: Command, rules: Sequence[Rule]) -> dict[ClusterName, Text]:
     """Return the clusters named in the rules on which the user may not issue the command, with the reasons."""
-    found: dict[ClusterName, Text] = {}
+    refusals: dict[ClusterName, Text] = {}
     for name in sorted({ClusterName(name) for rule in rules for name in rule.clusters}):
         try:
             authorize(who, command, name, rules)
         except UserError as refused:
-            found[name] = refused.text
-    return found
+            refusals[name] = refused.text
+    return refusals
 
 
 def requester_groups(action: str, verb: str, cluster: ClusterName | None, rules: Sequence[Rule]) -> set[str]:

@@ -115,7 +115,10 @@ def resolve(line: str, actions: Mapping[str, Action], known: KnownNames) -> str:
     if tokens[0].lower() in DELETE_WORDS:
         _require_one_node(tokens[0], arguments, known)
     command = parser.Command(action, subcommand, {}, cluster)
-    words = [*head, *(word for one in arguments for word in one.tokens(_resolve_value(one, command, known)))]
+    words = [
+        *head,
+        *(word for argument in arguments for word in argument.tokens(_resolve_value(argument, command, known))),
+    ]
     if (words, cluster) == (typed, typed_cluster):
         return prepared
     words += ["--cluster", cluster] if cluster else []
@@ -167,9 +170,11 @@ def _quote_reason(line: str, actions: Mapping[str, Action], known: KnownNames) -
     except UserError:
         return line
     last, parameters = more[-1], positionals(command.verb)
-    values = [getattr(command.args, one.name) for one in parameters]
-    has_room = any(one.takes_rest or value is None for one, value in zip(parameters, values, strict=True))
-    flags = {one.option for one in (*options(command.verb), *common_options(command.verb)) if one.is_flag}
+    values = [getattr(command.args, parameter.name) for parameter in parameters]
+    has_room = any(parameter.takes_rest or value is None for parameter, value in zip(parameters, values, strict=True))
+    flags = {
+        parameter.option for parameter in (*options(command.verb), *common_options(command.verb)) if parameter.is_flag
+    }
     if known.cluster(last) or known.is_node(last) or f"--{'-'.join(more[-2:]).lower()}" in flags:  # as in `no reboot`
         return line
     if has_room and not getattr(command.args, "all", False):
@@ -200,7 +205,7 @@ def _join_lists(tokens: list[str], known: KnownNames) -> list[str]:
     """Close the gaps in `pve01, pve02`. A word that could be prose joins only the value of an option."""
     joined: list[str] = []
     for word in tokens:
-        option = next((one for one in joined[-2:] if one.startswith("-")), "")
+        option = next((earlier for earlier in joined[-2:] if earlier.startswith("-")), "")
         is_free_text = bool(option) and parser.normalize_option(option) in {"--reason", "--ticket"}
         item = word.partition(",")[0]
         is_item = not re.search(r"^-|[=:]", item) and (option or known.is_node(item) or re.search(r"\d", item))
@@ -278,8 +283,14 @@ def _command_words(action: Action, subcommand: AnySubcommand, tokens: list[str],
 
 def _read_arguments(tokens: list[str], subcommand: AnySubcommand, known: KnownNames) -> Iterator[_Argument]:
     """Pair options with their values. `node=pve01` is an option too, and a sole positional may be typed as one."""
-    sole = [one for one in positionals(subcommand) if len(positionals(subcommand)) == 1 and not one.takes_rest]
-    by_option = {one.option: one for one in (*sole, *options(subcommand), *common_options(subcommand))}
+    sole = [
+        parameter
+        for parameter in positionals(subcommand)
+        if len(positionals(subcommand)) == 1 and not parameter.takes_rest
+    ]
+    by_option = {
+        parameter.option: parameter for parameter in (*sole, *options(subcommand), *common_options(subcommand))
+    }
     remaining = iter(tokens)
     for word in remaining:
         key, equals, value = word.partition("=")
@@ -298,10 +309,10 @@ def _read_arguments(tokens: list[str], subcommand: AnySubcommand, known: KnownNa
 
 def _take_cluster_words(arguments: list[_Argument], subcommand: AnySubcommand, known: KnownNames) -> list[str]:
     """Remove and return the words that name a cluster and that the subcommand has no other use for."""
-    parameters, plain = positionals(subcommand), [one for one in arguments if not one.option]
-    spare = len(plain) - sum(not one.optional for one in parameters)
-    takes_node = any(one.kind is NodeName for one in (*parameters, *options(subcommand)))
-    takes_node |= any(one.kind is NodeNames for one in parameters)
+    parameters, plain = positionals(subcommand), [argument for argument in arguments if not argument.option]
+    spare = len(plain) - sum(not parameter.optional for parameter in parameters)
+    takes_node = any(parameter.kind is NodeName for parameter in (*parameters, *options(subcommand)))
+    takes_node |= any(parameter.kind is NodeNames for parameter in parameters)
     clusters = []
     for at, argument in enumerate(plain):
         word = argument.value or ""
@@ -341,7 +352,7 @@ def _take_snooze_target(arguments: list[_Argument], known: KnownNames, *, has_cl
 
 def _follows_reason(word: _Argument, arguments: list[_Argument]) -> bool:
     """Return whether a word may be part of an unquoted reason, as in `--reason replacing pve02`."""
-    before = [one.option for one in arguments[: arguments.index(word)] if one.option]
+    before = [argument.option for argument in arguments[: arguments.index(word)] if argument.option]
     return bool(before) and parser.normalize_option(before[-1]) == "--reason"
 
 
@@ -359,27 +370,29 @@ def _one_cluster(words: list[str], known: KnownNames) -> ClusterName | None:
 
 def _bind_positionals(arguments: list[_Argument], subcommand: AnySubcommand, known: KnownNames) -> list[_Argument]:
     """Give each plain word its parameter. A single surplus word goes to the only option that it can be meant for."""
-    parameters, plain = positionals(subcommand), [one for one in arguments if not one.option]
-    if [one.kind for one in parameters] == [KeyValue] and not _has_unknown_option(arguments, subcommand):
-        settings = qualify_settings([one.value or "" for one in plain])
-        if settings != [one.value for one in plain]:
+    parameters, plain = positionals(subcommand), [argument for argument in arguments if not argument.option]
+    if [parameter.kind for parameter in parameters] == [KeyValue] and not _has_unknown_option(arguments, subcommand):
+        settings = qualify_settings([argument.value or "" for argument in plain])
+        if settings != [argument.value for argument in plain]:
             plain = [_Argument(setting) for setting in settings]
-            arguments = [*plain, *(one for one in arguments if one.option)]
+            arguments = [*plain, *(argument for argument in arguments if argument.option)]
     if parameters and parameters[-1].takes_rest:
         parameters += parameters[-1:] * len(plain)
     for argument, parameter in zip(plain, parameters, strict=False):
         argument.parameter = parameter
     if len(plain) == len(parameters) + 1 and not _has_unknown_option(arguments, subcommand):
-        unused = [one for one in options(subcommand) if all(argument.parameter != one for argument in arguments)]
-        fitting = [one for one in unused if _is_meant_for(one, plain[-1].value or "", known)]
+        unused = [
+            option for option in options(subcommand) if all(argument.parameter != option for argument in arguments)
+        ]
+        fitting = [option for option in unused if _is_meant_for(option, plain[-1].value or "", known)]
         if len(fitting) == 1 and not _follows_reason(plain[-1], arguments):
             plain[-1].option, plain[-1].parameter = fitting[0].option, fitting[0]
     return arguments
 
 
 def _has_unknown_option(arguments: list[_Argument], subcommand: AnySubcommand) -> bool:
-    valid = {*OLD_OPTIONS, *(one.option for one in (*options(subcommand), *common_options(subcommand)))}
-    return any(one.option and parser.normalize_option(one.option) not in valid for one in arguments)
+    valid = {*OLD_OPTIONS, *(parameter.option for parameter in (*options(subcommand), *common_options(subcommand)))}
+    return any(argument.option and parser.normalize_option(argument.option) not in valid for argument in arguments)
 
 
 def _is_meant_for(option: Parameter, word: str, known: KnownNames) -> bool:
@@ -390,8 +403,8 @@ def _is_meant_for(option: Parameter, word: str, known: KnownNames) -> bool:
 
 def _require_one_node(word: str, arguments: list[_Argument], known: KnownNames) -> None:
     """Keep `delete NODE` as an alias of `remove`, but do not lead `delete 100` or `delete vm 100` there."""
-    plain = [one.value or "" for one in arguments if not one.option]
-    is_cleanup = any(one.option == "--cleanup" for one in arguments)  # the node may have left the config
+    plain = [argument.value or "" for argument in arguments if not argument.option]
+    is_cleanup = any(argument.option == "--cleanup" for argument in arguments)  # the node may have left the config
     if len(plain) != 1 or not (is_cleanup or known.is_node(plain[0])):
         raise UserError(NOTHING_TO_DELETE.format(word=word))
 
@@ -412,7 +425,7 @@ def _resolve_value(argument: _Argument, command: parser.Command, known: KnownNam
         name, _, addresses = value.partition("=")
         return f"{node(name)}={addresses}"
     if kind is KeyValue:
-        return _NODE_SETTING.sub(lambda found: node(found[0]), value)
+        return _NODE_SETTING.sub(lambda match: node(match[0]), value)
     if argument.parameter and _is_meant_for(argument.parameter, value, known):
         return value.lower()
     has_filters = command.action.name == "history" or (command.action.name == "audit" and ":" in value)
@@ -442,8 +455,8 @@ def _match(word: str, names: Iterable[str]) -> str | None:
 
 
 def _only(names: Iterable[str]) -> str | None:
-    found = list(names)
-    return found[0] if len(found) == 1 else None
+    candidates = list(names)
+    return candidates[0] if len(candidates) == 1 else None
 
 
 def _is_host(word: str) -> bool:

@@ -52,33 +52,33 @@ class ChildPlanner:
         try:
             collector = self._collector_for(parent)
             facts = collector.gather(ChildFacts, partial(child.child_followups, remaining))
-            found = (
+            attempt = (
                 window.check_clocks(scope, requirements.start_hours, facts)
                 or child.check_remaining(scope, remaining, facts)
                 or window.check_clock_read(remaining[0].node, facts)
                 or self._attempt(parent, link, collector, facts, requirements)
             )
         except UserError as error:
-            found = [_as_obstacle(remaining[0], error)]
-        if isinstance(found, Plan):
-            return Ready(found) if found.steps else Skip(found)
-        return _judge(found)
+            attempt = [_as_obstacle(remaining[0], error)]
+        if isinstance(attempt, Plan):
+            return Ready(attempt) if attempt.steps else Skip(attempt)
+        return _judge(attempt)
 
     def recheck(self, parent: Plan, requirements: ApprovalRequirements) -> Wait | Halt | None:
-        scope, found = _scope_of(parent), list[Finding]()
+        scope, findings = _scope_of(parent), list[Finding]()
         work = scope.nodes[0]
         try:
             collector = self._collector_for(parent)
             facts = collector.gather(ChildFacts, partial(child.recheck_followups, scope))
             for position, work in enumerate(scope.nodes):
-                link, own = ChildLink("", "", position, Effects(work)), child.ahead_of_turn(work.node, facts)
-                attempt = child.check_remaining(scope, (work,), own) or self._attempt(
-                    parent, link, collector, own, requirements
+                link, node_facts = ChildLink("", "", position, Effects(work)), child.ahead_of_turn(work.node, facts)
+                attempt = child.check_remaining(scope, (work,), node_facts) or self._attempt(
+                    parent, link, collector, node_facts, requirements
                 )
-                found += () if isinstance(attempt, Plan) else obstacles.lasting(attempt)
+                findings += () if isinstance(attempt, Plan) else obstacles.lasting(attempt)
         except UserError as error:
-            found.append(_as_obstacle(work, error))
-        return _judge(found) if found else None
+            findings.append(_as_obstacle(work, error))
+        return _judge(findings) if findings else None
 
     def is_window_open(self, parent: Plan) -> bool:
         return window.is_open(_scope_of(parent), self._collector_for(parent).gather(window.ClockFacts))
@@ -93,8 +93,8 @@ class ChildPlanner:
             facts = collector.gather(ChildFacts, partial(soak.soak_followups, effects.node))
         except UserError as error:
             return _judge([_as_obstacle(effects.work, error)])
-        found = [one for one in soak.check_soak(effects.work, facts, boot_id) if one.code != AWAY.code]
-        return _judge(found) if found else None
+        findings = [finding for finding in soak.check_soak(effects.work, facts, boot_id) if finding.code != AWAY.code]
+        return _judge(findings) if findings else None
 
     def replan(self, approved: Plan, requirements: ApprovalRequirements) -> ReplanResult:
         """Plan a child's command line again, for the same versions."""
@@ -122,8 +122,8 @@ class ChildPlanner:
         if child.is_done(work, facts):
             return _skipped(parent, line, link, facts)
         plan = self._plan_node(line, collector, facts, link, requirements, parent).plan
-        found = [one for one in plan.findings if one.blocks] or _violations(scope, plan)
-        return [*child.check_backups(work, facts), *child.explain_by_refresh(work.node, facts, found)] or plan
+        blockers = [finding for finding in plan.findings if finding.blocks] or _violations(scope, plan)
+        return [*child.check_backups(work, facts), *child.explain_by_refresh(work.node, facts, blockers)] or plan
 
     def _plan_node(
         self,
@@ -196,9 +196,9 @@ def _violations(scope: Scope, plan: Plan) -> list[Finding]:
         return others
     node, accepted = _link_of(plan).effects.node, {*scope.warnings}
     new = [
-        replace(one, text=scope_check.NEW_WARNING.format(warning=one.text).with_code(one.code))
-        for one in plan.findings
-        if one.code not in scope.tolerated and not accepted.issuperset(caveats_of([one], node))
+        replace(finding, text=scope_check.NEW_WARNING.format(warning=finding.text).with_code(finding.code))
+        for finding in plan.findings
+        if finding.code not in scope.tolerated and not accepted.issuperset(caveats_of([finding], node))
     ]
     return new or [*map(blocker, violations)]
 
@@ -208,11 +208,11 @@ def _as_obstacle(work: NodeScope, error: UserError) -> Finding:
     return blocker(obstacles.UNREAD.format(node=work.node, why=error.text) if may_pass else error.text)
 
 
-def _judge(found: Sequence[Finding]) -> Wait | Halt:
+def _judge(findings: Sequence[Finding]) -> Wait | Halt:
     """Give the reasons for the verdict first. The text has the code of the first."""
-    waits = obstacles.may_clear(found)
-    ordered = sorted(found, key=lambda one: obstacles.is_transient(one) != waits)
-    texts = [*{one.text.render("en"): one.text for one in ordered}.values()]
+    waits = obstacles.may_clear(findings)
+    ordered = sorted(findings, key=lambda finding: obstacles.is_transient(finding) != waits)
+    texts = [*{finding.text.render("en"): finding.text for finding in ordered}.values()]
     why = join_texts(texts[:_MAX_REASONS], ". ").with_code(texts[0].code)
     return Wait(why) if waits else Halt(why)
 

@@ -53,10 +53,10 @@ def describe_downtime(scope: Scope, labels: Mapping[str, str]) -> tuple[Finding,
         (Severity.WARNING, RESTARTED_OFTEN if len(scope.nodes) > 1 else RESTARTED, guests.restarted),
         (Severity.NOTE, COPIED, guests.copied),
     )
-    found = [
+    findings = [
         Finding(level, text.format(n=len(ids), guests=list_guests(ids, labels))) for level, text, ids in kinds if ids
     ]
-    return (*([] if guests.shutdown or guests.restarted else [Finding(Severity.GOOD, NO_DOWNTIME)]), *found)
+    return (*([] if guests.shutdown or guests.restarted else [Finding(Severity.GOOD, NO_DOWNTIME)]), *findings)
 
 
 def format_scope(scope: Scope, labels: Mapping[str, str]) -> tuple[CodeBlock, ...]:

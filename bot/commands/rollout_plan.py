@@ -21,7 +21,7 @@ def with_scope(plan: Plan, rollout: Rollout, host: Callable[[NodeName], Host], n
     hosts = {node: host(node) for node in rollout.hosts}
     scope = replace(
         rollout.scope,
-        hosts=tuple(HostIdentity(node, one.login, one.fingerprint) for node, one in hosts.items()),
+        hosts=tuple(HostIdentity(node, target.login, target.fingerprint) for node, target in hosts.items()),
         start_us=rollout.scope.start_us or now_us - now_us % SECOND_US,
     )
     return replace(plan, scope=scope, hosts=hosts, confirm=plan.cluster)

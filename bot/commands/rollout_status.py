@@ -58,8 +58,8 @@ def _describe_pause(parent: Request, scope: Scope, children: Sequence[Request], 
         starts = STARTS.format(moment=format_timestamp(start_us))
         return join_texts((starts, parent.why), ". ") if parent.why else starts
     earlier = (
-        EarlierChild(one.node_position, succeeded=True, ended_us=one.ended_us or 0, skipped=not one.steps)
-        for one in children
+        EarlierChild(child.node_position, succeeded=True, ended_us=child.ended_us or 0, skipped=not child.steps)
+        for child in children
     )
     if (until_us := soak_ends_us(scope, earlier)) > now_us:
         soaked = next(child for child in reversed(children) if child.steps)

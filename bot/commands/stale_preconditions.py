@@ -16,9 +16,9 @@ _MAX_VALUE_CHARS = 60
 def describe_changes(keys: Sequence[str], approved: Mapping[str, Json], now: Mapping[str, Json]) -> Text:
     """Describe the changes to `keys`. A key of an action kept outside this repository is shown by its name."""
     texts = (_describe(key, approved.get(key), now.get(key)) for key in keys)
-    found = [*{text.render("en"): text for text in texts}.values()]
-    more = [MORE.format(n=len(found) - _MAX_LISTED)] if len(found) > _MAX_LISTED else []
-    return join_texts([*found[:_MAX_LISTED], *more], "; ")
+    changes = [*{text.render("en"): text for text in texts}.values()]
+    more = [MORE.format(n=len(changes) - _MAX_LISTED)] if len(changes) > _MAX_LISTED else []
+    return join_texts([*changes[:_MAX_LISTED], *more], "; ")
 
 
 def _describe(key: str, before: Json, now: Json) -> Text:

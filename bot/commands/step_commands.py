@@ -68,8 +68,8 @@ def _arguments(step: Step) -> dict[str, str]:
 
 def _expand(command: str, values: dict[str, str]) -> str:
     def value(match: re.Match[str]) -> str:
-        found = values.get(match[1] or match[2] or "", match[0])
-        return match[0] if "\n" in found else found
+        expansion = values.get(match[1] or match[2] or "", match[0])
+        return match[0] if "\n" in expansion else expansion
 
     if command.endswith(_ALL_ARGUMENTS) and "@" in values:  # these are quoted already
         return f"{_expand(command.removesuffix(_ALL_ARGUMENTS), values)} {values['@']}"

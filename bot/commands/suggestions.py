@@ -115,7 +115,7 @@ def carry_reason_and_ticket(report: Report, action: str, reason: str, ticket: st
         fits = len(line + options) <= _CARRIED_MAX
         return line + options if name in related and risk is not Risk.READ and fits else line
 
-    findings = tuple(replace(found, command=carried(found.command)) for found in report.findings)
+    findings = tuple(replace(finding, command=carried(finding.command)) for finding in report.findings)
     return replace(report, findings=findings, commands=tuple(map(carried, report.commands)))
 
 

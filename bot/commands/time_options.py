@@ -48,9 +48,9 @@ def _value(line: str, start: int, accepts: Callable[[str], object]) -> tuple[str
     """Return the longest valid value and its end. It includes any later word about time, so that an error names it."""
     words: list[str] = []
     ends = [start]
-    while len(words) < _MAX_WORDS and (found := _WORD.match(line, ends[-1])):
-        words.append(_unquote(found["quoted"]) if found["quoted"] else found[0].strip())
-        ends.append(found.end())
+    while len(words) < _MAX_WORDS and (match := _WORD.match(line, ends[-1])):
+        words.append(_unquote(match["quoted"]) if match["quoted"] else match[0].strip())
+        ends.append(match.end())
     belongs = mentions_time if accepts is is_schedule else _is_unit  # a node or guest may be called mars
     counts = (n for n in range(len(words), 1, -1) if accepts(" ".join(words[:n])) or belongs(words[n - 1]))
     count = next(counts, min(len(words), 1))

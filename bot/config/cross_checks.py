@@ -150,7 +150,7 @@ def _check_watch_mention(key: str, cluster: Mapping[str, Any], document: Mapping
     elif group is None:
         yield from _unknown_groups(key, [name], document)
     elif not _strings(group, "usergroups") and not any(
-        ACCOUNT.fullmatch(one) or _strings(people.get(one), "accounts") for one in _strings(group, "people")
+        ACCOUNT.fullmatch(person) or _strings(people.get(person), "accounts") for person in _strings(group, "people")
     ):
         yield NOBODY_TO_MENTION.format(key=key, name=name)
 
@@ -171,7 +171,9 @@ def _check_bmcs(document: Mapping[str, Any]) -> Iterator[Text]:
         (f"clusters.{name}.bmc.{node}", node, bmc)
         for name, cluster in _tables(document, "clusters")
         for node, bmc in _tables(cluster, "bmc")
-        if any(isinstance(one, Mapping) and one.get("name") == node for one in _list(cluster, "nodes"))
+        if any(
+            isinstance(node_table, Mapping) and node_table.get("name") == node for node_table in _list(cluster, "nodes")
+        )
     ]
     for key, node, bmc in listed:
         if bmc.get("protocol", "redfish") == "redfish" and "fingerprint" not in bmc:

@@ -15,5 +15,5 @@ def login_of(uid: int) -> str:
 
 def resolve_login(login: str) -> str:
     """Return the name under which a configured login acts on this machine."""
-    found = re.fullmatch(r"uid:([0-9]{1,10})", login)
-    return login_of(int(found[1])) if found else login
+    match = re.fullmatch(r"uid:([0-9]{1,10})", login)
+    return login_of(int(match[1])) if match else login

@@ -46,15 +46,15 @@ def parse_amounts(text: str) -> dict[str, Fraction] | None:
     """Return the count of each unit, or None if the text is no duration. `1h30` is one hour and 30 minutes."""
     amounts: dict[str, Fraction] = {}
     at = 0
-    while found := _AMOUNT.match(text, at):
-        unit = UNITS[found["unit"]]
+    while match := _AMOUNT.match(text, at):
+        unit = UNITS[match["unit"]]
         if unit in amounts:
             return None
-        count = found["digits"].replace(",", ".") if found["digits"] else _COUNTS[found["word"]]
-        amounts[unit] = Fraction(count) + (_HALF if found["half"] else 0)
-        if found.end() == len(text):
+        count = match["digits"].replace(",", ".") if match["digits"] else _COUNTS[match["word"]]
+        amounts[unit] = Fraction(count) + (_HALF if match["half"] else 0)
+        if match.end() == len(text):
             return amounts
-        at = separator.end() if (separator := _SEPARATOR.match(text, found.end())) else found.end()
+        at = separator.end() if (separator := _SEPARATOR.match(text, match.end())) else match.end()
         smaller = {"hours": "minutes", "minutes": "seconds"}.get(unit)
         if smaller and smaller not in amounts and re.fullmatch(r"[0-5][0-9]", text[at:]):
             return {**amounts, smaller: Fraction(text[at:])}

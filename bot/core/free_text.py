@@ -64,11 +64,11 @@ def find_reasons(line: str) -> Iterator[FreeTextSpan]:
 
 def find_unquoted_reason(line: str) -> FreeTextSpan | None:
     """Return a `--reason` of several words without quotes. It ends at the next option, and `words` are its words."""
-    found = _UNQUOTED_REASON.search(line)
-    if found is None or any(span.start < found.start() < span.end for span in find_reasons(line)):
+    match = _UNQUOTED_REASON.search(line)
+    if match is None or any(span.start < match.start() < span.end for span in find_reasons(line)):
         return None
-    words = tuple(_unquote(word) if re.fullmatch(_SHELL, word) else word for word in found["words"].split())
-    return FreeTextSpan(words, " ".join(words), *found.span())
+    words = tuple(_unquote(word) if re.fullmatch(_SHELL, word) else word for word in match["words"].split())
+    return FreeTextSpan(words, " ".join(words), *match.span())
 
 
 def _split_option(match: re.Match[str]) -> tuple[str, str, str]:

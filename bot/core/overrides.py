@@ -72,13 +72,13 @@ def with_offer(findings: Iterable[Finding], action: str, args: Any) -> list[Find
 
     The command is not a button: accepting a risk should take more than one tap.
     """
-    found = [*apply(findings, args.accept)]
-    risks = [finding.override for finding in found if finding.blocks]
+    all_findings = [*apply(findings, args.accept)]
+    risks = [finding.override for finding in all_findings if finding.blocks]
     if risks and all(risks):
         words = dict.fromkeys((*(args.accept.risks if args.accept else ()), *risks))
         command = format_command(action, replace(args, accept=AcceptedRisks(",".join(words))))
-        found.append(Finding(Severity.NOTE, CAN_ACCEPT, ACCEPT_WITH.format(command=command)))
-    return found
+        all_findings.append(Finding(Severity.NOTE, CAN_ACCEPT, ACCEPT_WITH.format(command=command)))
+    return all_findings
 
 
 def end_with_safe_way(findings: Sequence[Finding]) -> list[Finding]:

@@ -49,9 +49,9 @@ def _values(secret: str) -> tuple[str, ...]:
     return (secret, *(line.partition("=")[2] for line in secret.splitlines())) if "\n" in secret else (secret,)
 
 
-def _mask(found: re.Match[str]) -> str:
+def _mask(match: re.Match[str]) -> str:
     """Mask a match, keeping the `before` group that shows what kind of secret it was."""
-    return f"{found['before']}{MASK}"
+    return f"{match['before']}{MASK}"
 
 
 _BASE64 = r"[A-Za-z0-9+/=\s\\]"  # line breaks may be escaped

@@ -204,8 +204,13 @@ def is_caveat(finding: Finding) -> bool:
 
 def caveats_of(findings: Iterable[Finding], node: NodeName) -> tuple[Caveat, ...]:
     """Return the warnings of one node's plan, one per subject. A finding without a subject is about `node`."""
-    found = {Caveat(one.code, name) for one in findings if is_caveat(one) for name in _subjects(one.subject, node)}
-    return tuple(sorted(found))
+    caveats = {
+        Caveat(finding.code, name)
+        for finding in findings
+        if is_caveat(finding)
+        for name in _subjects(finding.subject, node)
+    }
+    return tuple(sorted(caveats))
 
 
 def _subjects(subject: Subject, node: NodeName) -> Iterator[str]:

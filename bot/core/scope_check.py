@@ -37,19 +37,19 @@ def plan_violations(scope: Scope, child_plan: Plan) -> list[Text]:
     approved, effects = scope.nodes[link.position], link.effects
     if effects.node != approved.node or child_plan.action != scope.action:
         return [WRONG_WORK.format(action=scope.action, node=approved.node)]
-    found = [*_check_hosts(scope, child_plan)]
+    violations = [*_check_hosts(scope, child_plan)]
     if not scope.planner_version == effects.planner_version == PLANNER_VERSION:
-        found.append(PLANNER_CHANGED)
+        violations.append(PLANNER_CHANGED)
     if effects.unknown:
-        found.append(UNKNOWN_EFFECTS.format(names=_list(effects.unknown)))
+        violations.append(UNKNOWN_EFFECTS.format(names=_list(effects.unknown)))
     if not _describes(effects, child_plan):
-        found.append(MISDESCRIBED.format(node=approved.node))
+        violations.append(MISDESCRIBED.format(node=approved.node))
     if effects.skipped:
-        return found
+        return violations
     if effects.shape != scope.shape:
-        found.append(CLUSTER_CHANGED)
+        violations.append(CLUSTER_CHANGED)
     return [
-        *found,
+        *violations,
         *_check_work(approved, effects.work),
         *_check_guests(scope, effects),
         *_check_warnings(scope, effects, child_plan),

@@ -204,23 +204,23 @@ def _readings(text: str, at: int, parts: dict[str, Any]) -> Iterator[dict[str, A
         yield parts
         return
     for name, pattern in _rules():
-        found = None if name in parts else pattern.match(text, at)
-        if found is None or (name == "zone" and "clock" not in parts) or (not name and found.end() == len(text)):
+        match = None if name in parts else pattern.match(text, at)
+        if match is None or (name == "zone" and "clock" not in parts) or (not name and match.end() == len(text)):
             continue
-        new = _parts(name, found)
+        new = _parts(name, match)
         if new is not None and parts.keys().isdisjoint(new):
-            yield from _readings(text, found.end(), parts | new)
+            yield from _readings(text, match.end(), parts | new)
 
 
-def _parts(name: str, found: re.Match[str]) -> dict[str, Any] | None:
-    groups = {key: value for key, value in found.groupdict().items() if value is not None}
+def _parts(name: str, rule_match: re.Match[str]) -> dict[str, Any] | None:
+    groups = {key: value for key, value in rule_match.groupdict().items() if value is not None}
     word = groups.get("word", "")
     value: Any = groups.get("zone")
     match name:
         case "":
             return {}
         case "clock":
-            return {name: _clock(groups, found[0].strip(" ,"))} | ({"zone": value.strip()} if value else {})
+            return {name: _clock(groups, rule_match[0].strip(" ,"))} | ({"zone": value.strip()} if value else {})
         case "date":
             month = calendar_names("months").get(groups["name"]) if "name" in groups else groups.get("month")
             is_date = month is not None or "name" not in groups

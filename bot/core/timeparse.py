@@ -156,9 +156,9 @@ def parse_time_range(words: str, calendar: Calendar) -> TimeRange:
     """Parse a past time, day or period, or raise `UserError` with the closest known phrase."""
     normalized = fold(words)
     for parser in (_parse_period, _parse_month, _parse_ago, _parse_past):
-        found = parser(normalized, calendar)
-        if found is not None:
-            return found
+        time_range = parser(normalized, calendar)
+        if time_range is not None:
+            return time_range
     raise UserError(_unknown_time_message(words, normalized))
 
 
@@ -287,15 +287,15 @@ def _future_wall(moment: Moment, since_midnight: timedelta, now: datetime, after
 
 def _unambiguous(wall: datetime, abbreviation: str) -> datetime:
     """Refuse a time that daylight saving skips, or repeats unless an abbreviation such as CEST tells which."""
-    one, other = wall, wall.replace(fold=1)
-    first, second = one.utcoffset(), other.utcoffset()
+    moment, other = wall, wall.replace(fold=1)
+    first, second = moment.utcoffset(), other.utcoffset()
     if first is None or second is None or first == second:
         return wall
-    for each in (one, other):
+    for each in (moment, other):
         if first > second and each.tzname() == abbreviation.upper():
             return each
     text = (TIME_SKIPPED if first < second else TIME_REPEATED).format(time=f"{wall:%Y-%m-%d %H:%M}")
-    iso = {"one": one.isoformat(timespec="minutes"), "other": other.isoformat(timespec="minutes")}
+    iso = {"one": moment.isoformat(timespec="minutes"), "other": other.isoformat(timespec="minutes")}
     raise UserError(text.format(zone=str(wall.tzinfo), **iso))
 
 
@@ -337,10 +337,10 @@ def _find_month(normalized: str, today: date) -> tuple[int, int] | None:
 
 def _parse_ago(normalized: str, calendar: Calendar) -> TimeRange | None:
     """In a filter, `2h` is two hours ago. `14h30` is a time of day, unless it comes with `ago` or the like."""
-    found = _AGO.fullmatch(normalized)
-    if found is None or re.fullmatch(r"\d\d? ?h ?\d\d", normalized):
+    match = _AGO.fullmatch(normalized)
+    if match is None or re.fullmatch(r"\d\d? ?h ?\d\d", normalized):
         return None
-    text = re.sub(r" ?derni\w+ ", " ", found[1]).strip()
+    text = re.sub(r" ?derni\w+ ", " ", match[1]).strip()
     amounts = parse_amounts(f"1 {text}" if text in UNITS and text != normalized else text) or {}
     if len(amounts) == 1 and (count := sum(amounts.values())) == int(count):
         ago = RelativeTime(int(count), next(iter(amounts)), normalized)

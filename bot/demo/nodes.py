@@ -95,21 +95,21 @@ class SimulatedNodes:
 
         "slow" means on, with SSH lag. "freeze" looks like off, except to the host's BMC.
         """
-        meant = Power({SLOW: Power.ON, _FREEZE: Power.OFF}.get(power, power))
+        power_state = Power({SLOW: Power.ON, _FREEZE: Power.OFF}.get(power, power))
         with self._power_lock:
             owner = self._cluster_of(host)
             for cluster in self.clusters if host == QNETD else (owner,):
                 if power == _FREEZE:
                     cluster.freeze(host)
                 else:
-                    cluster.power(host, meant)
+                    cluster.power(host, power_state)
                 endpoint = self.qnetd_endpoint(cluster) if host == QNETD else self.endpoints[host]
-                endpoint.power(meant)
+                endpoint.power(power_state)
                 endpoint.lag_s = LAG_S if power == SLOW else 0.0
 
     def add_guests(self, name: str) -> None:
         """Rebuild the spare hosts as a running cluster with sample guests. Raise `ValueError` for other hosts."""
-        cluster = next((one for one in self.clusters if one.situation.layout.cluster == name), None)
+        cluster = next((cluster for cluster in self.clusters if cluster.situation.layout.cluster == name), None)
         if cluster is None or not cluster.situation.layout.standalone:
             raise ValueError(f"{name!r} has no spare hosts")
         for host in cluster.situation.layout.nodes:
@@ -145,10 +145,10 @@ class SimulatedNodes:
         return self.endpoints.get(host) or self.outside[host]
 
     def _cluster_of(self, host: str) -> SimulatedCluster:
-        found = next((cluster for cluster in self.clusters if host in cluster.hosts), None)
-        if found is None:
+        owner = next((cluster for cluster in self.clusters if host in cluster.hosts), None)
+        if owner is None:
             raise ValueError(f"no host {host!r}")
-        return found
+        return owner
 
 
 def _node_details(state: ClusterState, node: str) -> dict[str, object]:

@@ -26,7 +26,7 @@ def resources(state: ClusterState, node: str, power_state: str, clock: float) ->
     status = {"State": "Enabled", "Health": health}
     entries = [_OLD_ENTRY, *((at_s, *_MEMORY_ERROR) for name, at_s in state.freezes if name == node)]
     log = [_entry(number, *entry) for number, entry in enumerate(entries, start=1)]
-    found = (
+    tree = (
         _resource(
             ROOT,
             "ServiceRoot.v1_5_0",
@@ -61,7 +61,7 @@ def resources(state: ClusterState, node: str, power_state: str, clock: float) ->
         _collection(f"{_LOG}/Entries", "LogEntry", *log),
         *log,
     )
-    return {str(resource["@odata.id"]): resource for resource in found}
+    return {str(resource["@odata.id"]): resource for resource in tree}
 
 
 def error(message: str) -> Resource:

@@ -65,9 +65,12 @@ class SignedCheckpoint:
     @property
     def compact(self) -> str:
         """The same data as one word, without characters that Slack reads as markup."""
-        own = self.checkpoint
-        packed = b64encode(bytes.fromhex(own.root + own.head_hash + self.signature)).decode()
-        return f"pvecp1/{own.deployment}/{own.number}/{own.size}/{own.at_us}/{own.key_id}/{packed}"
+        checkpoint = self.checkpoint
+        packed = b64encode(bytes.fromhex(checkpoint.root + checkpoint.head_hash + self.signature)).decode()
+        return (
+            f"pvecp1/{checkpoint.deployment}/{checkpoint.number}/{checkpoint.size}/"
+            f"{checkpoint.at_us}/{checkpoint.key_id}/{packed}"
+        )
 
 
 @dataclass(frozen=True)
@@ -94,8 +97,8 @@ class Receipt:
 
 def parse_checkpoint(line: str) -> SignedCheckpoint:
     """Parse `SignedCheckpoint.line` or `compact`, or raise `ValueError`."""
-    if found := _COMPACT.fullmatch(line.strip()):
-        deployment, number, size, at_us, key, packed = found.groups()
+    if match := _COMPACT.fullmatch(line.strip()):
+        deployment, number, size, at_us, key, packed = match.groups()
         hexed = b64decode(packed).hex()
         checkpoint = Checkpoint(deployment, int(number), int(size), hexed[:64], hexed[64:128], int(at_us), key)
         return SignedCheckpoint(checkpoint, hexed[128:])
@@ -189,12 +192,12 @@ def parse_public_key(words: str) -> bytes:
 
 def _decode_key(words: str, refusal: Text) -> bytes:
     try:
-        found = bytes.fromhex(words) if len(words) == 2 * KEY_BYTES else b64decode(words, validate=True)
+        key = bytes.fromhex(words) if len(words) == 2 * KEY_BYTES else b64decode(words, validate=True)
     except (ValueError, binascii.Error):
         raise UserError(refusal) from None
-    if len(found) != KEY_BYTES:
+    if len(key) != KEY_BYTES:
         raise UserError(refusal)
-    return found
+    return key
 
 
 NOT_A_KEY = Text(

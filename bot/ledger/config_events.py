@@ -18,14 +18,14 @@ EXCLUDED_KEYS = frozenset({"database.url"})  # may contain a user name and host
 
 def flatten(tables: Mapping[str, Json], prefix: str = "") -> dict[str, str]:
     """Flatten nested tables to dotted keys such as `clusters.prod.nodes`. A list becomes one value."""
-    found: dict[str, str] = {}
+    flat: dict[str, str] = {}
     for key, value in tables.items():
         name = f"{prefix}{key}"
         if isinstance(value, dict):
-            found |= flatten(value, f"{name}.")
+            flat |= flatten(value, f"{name}.")
         elif name not in EXCLUDED_KEYS and value is not None:
-            found[name] = _format_value(value)
-    return found
+            flat[name] = _format_value(value)
+    return flat
 
 
 def change_events(before: FlatConfig | None, now: FlatConfig, actor: str) -> Iterator[Event]:
@@ -57,8 +57,8 @@ def reassigned_clusters(before: FlatConfig, now: FlatConfig) -> dict[str, str]:
 
 def _cluster_by_endpoint(stated: FlatConfig) -> dict[tuple[str, str], str]:
     """Map each node's host and port to its cluster."""
-    found = (re.fullmatch(r"clusters\.([^.]+)\.nodes", key) for key in stated)
-    return {endpoint: match[1] for match in found if match for endpoint in _ENDPOINT.findall(stated[match[0]])}
+    matches = (re.fullmatch(r"clusters\.([^.]+)\.nodes", key) for key in stated)
+    return {endpoint: match[1] for match in matches if match for endpoint in _ENDPOINT.findall(stated[match[0]])}
 
 
 _ENDPOINT = re.compile(r"host = ([^,}]*), name = [^,}]*, port = (\d+)")

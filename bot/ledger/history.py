@@ -162,7 +162,7 @@ class HistoryPage:
 
 
 def _searchable(row: HistoryRow) -> str:
-    names = [one.name for one in (row.requester, *row.approval.approvers) if one]
+    names = [person.name for person in (row.requester, *row.approval.approvers) if person]
     texts = [text for text in (row.summary, row.resolution) if text]
     summaries = [words for text in texts for words in (text.render("en"), text.render("fr"))]
     return " ".join([row.request, row.cluster, row.line, row.reason, row.ticket, *summaries, *names])

@@ -16,9 +16,9 @@ class LedgerIntegrityError(UserError):
 
 def require_trusted_anchor(anchor: SignedCheckpoint, keyring: Keyring) -> None:
     """Raise `UserError` unless a trusted key signed the anchor. Anyone with write access could have added it."""
-    one = anchor.checkpoint
+    checkpoint = anchor.checkpoint
     if problem := keyring.checkpoint_error(anchor):
-        raise UserError(ANCHOR_UNTRUSTED.format(number=one.number, problem=problem, key=one.key_id))
+        raise UserError(ANCHOR_UNTRUSTED.format(number=checkpoint.number, problem=problem, key=checkpoint.key_id))
 
 
 BROKEN = Text(

@@ -208,15 +208,15 @@ class ExportVerifier:
 
     def _check_inclusion(self, seq: int, hash_: str, record: JsonObject, checkpoint: JsonObject) -> None:
         """Append the event to the tree, or check its inclusion proof if the export is a selection."""
-        found = leaf(bytes.fromhex(hash_))
+        leaf_hash = leaf(bytes.fromhex(hash_))
         if not self.is_range:
-            if root_from_path(found, seq - 1, checkpoint["size"], _hashes(record, "path")) != checkpoint["root"]:
+            if root_from_path(leaf_hash, seq - 1, checkpoint["size"], _hashes(record, "path")) != checkpoint["root"]:
                 raise TamperedError(f"not in the signed checkpoint at {seq}")
             return
         if "path" in record:
             raise TamperedError(f"'path' is unexpected, at {seq}")
         self._compare_anchors()
-        self.tree.push(found)
+        self.tree.push(leaf_hash)
 
     def _compare_anchors(self) -> None:
         """Compare the tree with the anchors of its current size."""
@@ -545,21 +545,21 @@ def _output_matches(output: Any, event: JsonObject) -> bool:
     try:
         salt, text, record = bytes.fromhex(output["salt"]), output["text"].encode(), event["detail"]["output"]
         # Check the lengths too, or bytes could be moved between the output and the salt.
-        found = (SALT_BYTES, len(text), sha256(salt + text).hexdigest())
-        return output.keys() == {"salt", "text"} and (len(salt), record["bytes"], record["digest"]) == found
+        computed = (SALT_BYTES, len(text), sha256(salt + text).hexdigest())
+        return output.keys() == {"salt", "text"} and (len(salt), record["bytes"], record["digest"]) == computed
     except (LookupError, TypeError, ValueError, AttributeError):
         return False
 
 
 def format_ranges(numbers: Iterable[int]) -> str:
     """Format numbers as ranges: “2-5, 9”."""
-    found: list[list[int]] = []
+    ranges: list[list[int]] = []
     for number in sorted({*numbers}):
-        if found and number == found[-1][-1] + 1:
-            found[-1][1:] = [number]
+        if ranges and number == ranges[-1][-1] + 1:
+            ranges[-1][1:] = [number]
         else:
-            found.append([number])
-    return ", ".join("-".join(map(str, item)) for item in found)
+            ranges.append([number])
+    return ", ".join("-".join(map(str, item)) for item in ranges)
 
 
 def _verify_receipt(record: JsonObject, keys: Keys, anchors: list[JsonObject]) -> str:
@@ -611,12 +611,12 @@ def _embedded_key(head: JsonObject) -> Keys:
 
 def _parse_key(words: str) -> bytes:
     try:
-        found = bytes.fromhex(words) if len(words) == 64 else base64.b64decode(words, validate=True)
+        key = bytes.fromhex(words) if len(words) == 64 else base64.b64decode(words, validate=True)
     except (ValueError, binascii.Error):
-        found = b""
-    if len(found) != 32:
+        key = b""
+    if len(key) != 32:
         raise InconclusiveError(f"{words[:70]} is not a public key: expected 32 bytes in hex or base64")
-    return found
+    return key
 
 
 def key_id(key: bytes) -> str:
@@ -635,10 +635,10 @@ def _read_anchors(path: str) -> Iterator[JsonObject]:
 
 
 def _parse_compact(line: bytes) -> JsonObject | None:
-    found = _COMPACT.fullmatch(line.strip())
-    if found is None:
+    match = _COMPACT.fullmatch(line.strip())
+    if match is None:
         return None
-    deployment, number, size, at_us, key, packed = (part.decode() for part in found.groups())
+    deployment, number, size, at_us, key, packed = (part.decode() for part in match.groups())
     hexed = base64.b64decode(packed).hex()
     values = (deployment, int(number), int(size), hexed[:64], hexed[64:128], int(at_us), key)
     return {"v": 1, **{name: values[index] for index, name in enumerate(FIELDS)}, "signature": hexed[128:]}
@@ -729,10 +729,10 @@ class Tree:
         self.size += 1
 
     def root(self) -> str:
-        found = self.hashes[-1] if self.hashes else sha256(b"").digest()
+        digest = self.hashes[-1] if self.hashes else sha256(b"").digest()
         for left in reversed(self.hashes[:-1]):
-            found = node(left, found)
-        return found.hex()
+            digest = node(left, digest)
+        return digest.hex()
 
 
 def root_from_path(found: bytes, index: int, size: int, path: list[bytes]) -> str | None:
@@ -784,12 +784,12 @@ def _add(item: Point, other: Point) -> Point:
 
 
 def _multiply(factor: int, point: Point) -> Point:
-    found: Point = (0, 1, 1, 0)
+    product: Point = (0, 1, 1, 0)
     while factor:
         if factor & 1:
-            found = _add(found, point)
+            product = _add(product, point)
         point, factor = _add(point, point), factor >> 1
-    return found
+    return product
 
 
 def _recover_x(y: int, sign: int) -> int | None:

@@ -243,7 +243,7 @@ class ApprovalService:
             except UnknownVotersError as newcomers:
                 if not {*newcomers.accounts} <= {*involved}:  # they voted after the groups were read
                     look_up_user = self._start_lookups(request, interaction, newcomers.accounts)
-                voters |= {str(one): look_up_user(one) for one in newcomers.accounts}
+                voters |= {str(voter): look_up_user(voter) for voter in newcomers.accounts}
         return replies[-1]
 
     def _start_lookups(self, request: Request, interaction: Interaction, accounts: Sequence[Account]) -> UserLookup:
@@ -323,7 +323,7 @@ def _under_current_policy(
     slots = (
         (instead,)
         if current.is_break_glass
-        else tuple(instead if one.group == REQUESTER else one for one in requirements.slots)
+        else tuple(instead if quota.group == REQUESTER else quota for quota in requirements.slots)
     )
     person = current.person if who and who.person == current.person else requester.person
     return replace(current, person=person, requirements=current.requirements.with_quotas(slots))
@@ -355,16 +355,18 @@ def _require_known(current: Request, verdict: Verdict, voters: dict[str, User]) 
 
 
 def _transition_for(current: Request, vote: Vote, voters: dict[str, User], at_us: int) -> Transition | None:
-    votes = [(one, voters[str(one.account)]) for one in (*current.votes_on_question(vote.verdict), vote)]
+    votes = [
+        (cast_vote, voters[str(cast_vote.account)]) for cast_vote in (*current.votes_on_question(vote.verdict), vote)
+    ]
     if vote.verdict is not Verdict.APPROVE:
         return reconcile_transition(current, vote.verdict, _agreeing(vote.verdict, votes))
-    return approval_transition(current, tuple(replace(who, person=one.person) for one, who in votes), at_us)
+    return approval_transition(current, tuple(replace(who, person=cast_vote.person) for cast_vote, who in votes), at_us)
 
 
 def _agreeing(verdict: Verdict, votes: list[tuple[Vote, User]]) -> tuple[User, ...]:
     """Return the users whose latest vote is `verdict`, treating accounts linked since then as one person."""
-    last = {who.person: one.verdict for one, who in votes}
-    return tuple({who.account: who for one, who in votes if one.verdict is verdict is last[who.person]}.values())
+    last = {who.person: vote.verdict for vote, who in votes}
+    return tuple({who.account: who for vote, who in votes if vote.verdict is verdict is last[who.person]}.values())
 
 
 def _extra_events(current: Request, interaction: Interaction, who: User, glass: BreakGlassPolicy) -> tuple[Event, ...]:

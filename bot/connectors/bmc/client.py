@@ -89,8 +89,8 @@ class ClusterBmcs:
     def __init__(self, bindings: Sequence[Binding], clock: Callable[[], float] = time.monotonic) -> None:
         self._awaits_next_read = False
         self._clock = clock
-        self._bmcs = {one.endpoint.node: _NodeBmc(one, bindings, clock) for one in bindings}
-        self.configured = {node: one.binding.bmc for node, one in self._bmcs.items()}
+        self._bmcs = {binding.endpoint.node: _NodeBmc(binding, bindings, clock) for binding in bindings}
+        self.configured = {node: node_bmc.binding.bmc for node, node_bmc in self._bmcs.items()}
 
     def await_next_read(self) -> None:
         """Wait longer for the next read, because a shell command cannot catch up in the background.
@@ -115,13 +115,13 @@ class ClusterBmcs:
         def collect() -> PerNode[BmcState]:
             for thread in threads:
                 thread.join(max(until - time.monotonic(), 0))
-            found = {
+            readings = {
                 node: self._bmcs[node].known(since, with_details=what == BmcState.DETAILS)
                 for node, what in reads.items()
             }
             return PerNode(
-                {node: state for node, state in found.items() if isinstance(state, BmcState)},
-                {node: error for node, error in found.items() if isinstance(error, Text)},
+                {node: state for node, state in readings.items() if isinstance(state, BmcState)},
+                {node: error for node, error in readings.items() if isinstance(error, Text)},
             )
 
         return collect
@@ -143,8 +143,10 @@ class _NodeBmc:
 
     def __init__(self, binding: Binding, cluster: Sequence[Binding], clock: Callable[[], float]) -> None:
         self.binding, self._endpoint, self._clock = binding, binding.endpoint, clock
-        own = HardwareId.of(binding.identity)
-        self._twins = [one.endpoint.node for one in cluster if one is not binding and own.matches(one.identity)]
+        identity = HardwareId.of(binding.identity)
+        self._twins = [
+            other.endpoint.node for other in cluster if other is not binding and identity.matches(other.identity)
+        ]
         self._lock = threading.Lock()
         self._thread: threading.Thread | None = None
         self._wants_details = False

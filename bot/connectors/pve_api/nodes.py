@@ -64,7 +64,7 @@ class ApiNodes:
     def _get(self, node: NodeName, path: str) -> CommandResult | NodeUnreachableError:
         login = self.logins[node]
         try:
-            found = _resource(login)(path.lstrip("/")).get()
+            payload = _resource(login)(path.lstrip("/")).get()
         except NodeUnreachableError as error:
             return error
         except ResourceException as error:
@@ -75,7 +75,7 @@ class ApiNodes:
             return NodeUnreachableError(
                 NO_RESPONSE.format(host=login.host, port=login.port, error=type(error).__name__)
             )
-        return CommandResult(node, 0, json.dumps(found, default=repr))
+        return CommandResult(node, 0, json.dumps(payload, default=repr))
 
 
 def _resource(login: ApiLogin) -> Any:

@@ -101,16 +101,20 @@ def load_trusted_keys(login: Login) -> TrustedHostKeys:
 def read_known_hosts(text: str, host: str, port: int, pinned: frozenset[str] = frozenset()) -> TrustedHostKeys:
     """Return a host's keys, skipping malformed lines as ssh does (sshd(8), SSH_KNOWN_HOSTS FILE FORMAT)."""
     name = host_pattern(host.lower(), port)
-    found: dict[str, set[HostKey]] = {"": set(), "@revoked": set(), "@cert-authority": set()}
+    keys_by_marker: dict[str, set[HostKey]] = {"": set(), "@revoked": set(), "@cert-authority": set()}
     for line in text.splitlines():
         marker, patterns, key = _parse_line(line)
-        if key is None or marker not in found:
+        if key is None or marker not in keys_by_marker:
             continue
         # An authority or revocation without a port applies to every port.
         if _matches(patterns, name) or (marker and _matches(patterns, host.lower())):
-            found[marker].add(_host_key(plain_key(key.blob)) if marker == "@revoked" else key)
+            keys_by_marker[marker].add(_host_key(plain_key(key.blob)) if marker == "@revoked" else key)
     return TrustedHostKeys(
-        frozenset(found[""]), pinned, frozenset(found["@revoked"]), frozenset(found["@cert-authority"]), host
+        frozenset(keys_by_marker[""]),
+        pinned,
+        frozenset(keys_by_marker["@revoked"]),
+        frozenset(keys_by_marker["@cert-authority"]),
+        host,
     )
 
 

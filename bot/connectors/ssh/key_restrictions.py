@@ -28,10 +28,10 @@ def allows(lines: Iterable[str], source: str) -> bool:
 
 
 def _admits(options: str, source: str) -> bool:
-    found = re.search(r'(?:^|,)from="([^"]*)"', options, re.IGNORECASE)
-    if found is None:
+    from_option = re.search(r'(?:^|,)from="([^"]*)"', options, re.IGNORECASE)
+    if from_option is None:
         return True
-    matching = [pattern for pattern in found[1].split(",") if _matches(pattern.removeprefix("!"), source)]
+    matching = [pattern for pattern in from_option[1].split(",") if _matches(pattern.removeprefix("!"), source)]
     return bool(matching) and not any(pattern.startswith("!") for pattern in matching)
 
 

@@ -88,7 +88,7 @@ class Reader:
             "SLOT_S": _supervisor.SLOT_S,
             "MAX_READS": _supervisor.MAX_READS,
         }
-        return re.sub(f"@({'|'.join(values)})@", lambda found: str(values[found[1]]), _TEMPLATE)
+        return re.sub(f"@({'|'.join(values)})@", lambda match: str(values[match[1]]), _TEMPLATE)
 
 
 def _with_replacements(reads: Iterable[AllowedRead]) -> Iterator[AllowedRead]:

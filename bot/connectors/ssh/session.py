@@ -74,9 +74,9 @@ def _between_marks(received: OutputBuffer, stream: str, max_bytes: int) -> Outpu
     """Return the command's own output. The outermost marks count, so the command cannot forge one."""
     begin, end = output_marks(stream)
     before, is_begun, rest = bytes(received.kept).partition(begin)
-    own, is_ended, _ = rest.rpartition(end)
+    own_output, is_ended, _ = rest.rpartition(end)
     output = OutputBuffer(truncated=received.truncated, max_bytes=max_bytes)
-    output.add(own if is_ended else rest if is_begun else before)
+    output.add(own_output if is_ended else rest if is_begun else before)
     return output
 
 

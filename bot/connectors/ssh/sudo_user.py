@@ -22,14 +22,14 @@ class SudoUser:
     def process_options(self) -> dict[str, Any]:
         """Return the arguments that make `subprocess.run` start a program as this user."""
         account = self.account
-        own = {"HOME": account.pw_dir, "USER": account.pw_name, "LOGNAME": account.pw_name}
+        user_env = {"HOME": account.pw_dir, "USER": account.pw_name, "LOGNAME": account.pw_name}
         if not os.environ.get(AGENT_VARIABLE) and (agent := _agent_before_sudo(account.pw_uid)):
-            own[AGENT_VARIABLE] = agent
+            user_env[AGENT_VARIABLE] = agent
         return {
             "user": account.pw_uid,
             "group": account.pw_gid,
             "extra_groups": os.getgrouplist(account.pw_name, account.pw_gid),
-            "env": {**os.environ, **own},
+            "env": {**os.environ, **user_env},
         }
 
     def can_read(self, path: Path) -> bool:

@@ -15,7 +15,7 @@ from bot.demo.cluster.model.pmxcfs import make_standalone
 from bot.demo.cluster.model.state import ClusterState
 from bot.demo.cluster.units import TicketFiles
 
-SAVED_FIELDS = tuple(one.name for one in fields(ClusterState) if one.name != "layout")
+SAVED_FIELDS = tuple(state_field.name for state_field in fields(ClusterState) if state_field.name != "layout")
 
 
 @dataclass(frozen=True)
@@ -30,7 +30,7 @@ class SavedState:
 def write(path: Path, kept: SavedState) -> None:
     """Write the state atomically."""
     situation = STATE_ADAPTER.dump_python(kept.situation, mode="json", include=set(SAVED_FIELDS))
-    tickets = {node: {id_: vars(left) for id_, left in own.items()} for node, own in kept.tickets.items()}
+    tickets = {node: {id_: vars(left) for id_, left in by_id.items()} for node, by_id in kept.tickets.items()}
     new = path.with_suffix(".new")
     new.write_text(json.dumps({"situation": situation, "boots": dict(kept.boots), "tickets": tickets}))
     new.replace(path)
@@ -41,7 +41,9 @@ def read(path: Path, begin: ClusterState) -> SavedState:
     if not path.exists():
         return SavedState(begin)
     kept: dict[str, Any] = json.loads(path.read_text())
-    tickets = {node: {id_: TicketFiles(**left) for id_, left in own.items()} for node, own in kept["tickets"].items()}
+    tickets = {
+        node: {id_: TicketFiles(**left) for id_, left in by_id.items()} for node, by_id in kept["tickets"].items()
+    }
     return SavedState(_restore_state(begin, kept["situation"]), kept["boots"], tickets)
 
 

@@ -38,9 +38,9 @@ def answer(units: UnitManager, boot_id: str, argv: tuple[str, ...], stdin: Stdin
 def _start(units: UnitManager, words: tuple[str, ...], sizes: tuple[int, ...], stdin: Stdin) -> ProcessOutput:
     """Start the unit, unless its input arrived truncated."""
     came = [stdin(size) for size in sizes]
-    if any(len(one) != size for one, size in zip(came, sizes, strict=True)):
+    if any(len(chunk) != size for chunk, size in zip(came, sizes, strict=True)):
         return ProcessOutput(exit=1)
-    guard, command, secret = (one.decode() for one in came)
+    guard, command, secret = (chunk.decode() for chunk in came)
     unit = replace(parse_unit(words), argv=parse_command(command), secret=secret.removesuffix("\n"))
     return units.start(unit, guard)
 

@@ -122,11 +122,11 @@ class UnitManager:
         with self._lock:
             ended = list(self._running.values())
             self._running.clear()
-            for one in ended:
-                one.cut.set()
-        for one in ended:
-            if one.thread is not None:
-                one.thread.join()
+            for running in ended:
+                running.cut.set()
+        for running in ended:
+            if running.thread is not None:
+                running.thread.join()
 
     def _run(self, unit: TransientUnit, running: RunningUnit) -> None:
         failed = next(filter(None, (self._pre_start_failure(unit, words) for words in unit.before)), "")

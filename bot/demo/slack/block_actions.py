@@ -60,7 +60,7 @@ def state_value(element: Object, value: Any) -> Any:
     """Convert a value to Slack's state format, expanding option values to option objects."""
     key, _ = modals.STATE_KEYS.get(element["type"], ("", ""))
     if key == "selected_options":
-        return [option(element, one) for one in value or []]
+        return [option(element, selected) for selected in value or []]
     if key == "selected_option":
         return option(element, value) if value not in (None, "") else None
     return value
@@ -71,7 +71,7 @@ def option(element: Object, value: Any) -> Object:
     wanted = value.get("value") if isinstance(value, dict) else value
     groups = element.get("option_groups") or [{"options": element.get("options", [])}]
     for group in groups:
-        for one in group["options"]:
-            if one["value"] == wanted:
-                return dict(one)
+        for candidate in group["options"]:
+            if candidate["value"] == wanted:
+                return dict(candidate)
     raise NoSuchElementError(f"no such option: {wanted!r}")

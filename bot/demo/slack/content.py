@@ -39,9 +39,9 @@ def check_blocks(blocks: Any, surface: Surface) -> None:
     violations = lint_blocks(blocks, surface)
     if violations == [TOO_LONG]:
         raise MethodError(TOO_LONG)
-    found = [f"[ERROR] {one}" for one in violations]
-    if found:
-        raise MethodError("invalid_blocks", errors=found, response_metadata={"messages": found})
+    errors = [f"[ERROR] {violation}" for violation in violations]
+    if errors:
+        raise MethodError("invalid_blocks", errors=errors, response_metadata={"messages": errors})
 
 
 def _metadata(metadata: Any) -> Object | None:
@@ -62,34 +62,36 @@ def validate_view(view: Any, kind: str) -> Object:
         raise invalid_arguments(f"a view of type {kind} is needed [json-pointer:/view/type]")
     if size(view) > VIEW_MAX_BYTES:
         raise MethodError("view_too_large")
-    found = [
+    errors = [
         *_view_field_errors(view, kind),
         *lint_blocks(view.get("blocks"), "modal" if kind == "modal" else "home", at="/view/blocks"),
     ]
-    if found:
-        raise invalid_arguments(*found)
+    if errors:
+        raise invalid_arguments(*errors)
     return view
 
 
 def _view_field_errors(view: Object, kind: str) -> list[str]:
     """Return the errors in a view's fields other than its blocks."""
-    found = [
+    errors = [
         f"must be at most {most} characters [json-pointer:/view/{name}]"
         for name, most in _MAX_LENGTHS
         if _length(view, name) > most
     ]
-    found += [f"unknown field [json-pointer:/view/{name}]" for name in sorted(set(view) - _FIELDS[kind])]
+    errors += [f"unknown field [json-pointer:/view/{name}]" for name in sorted(set(view) - _FIELDS[kind])]
     if kind == "modal":
-        found += [] if _is_plain(view.get("title")) else ["plain_text is needed [json-pointer:/view/title]"]
-        found += [
+        errors += [] if _is_plain(view.get("title")) else ["plain_text is needed [json-pointer:/view/title]"]
+        errors += [
             f"plain_text is needed [json-pointer:/view/{name}]"
             for name in ("submit", "close")
             if view.get(name) is not None and not _is_plain(view[name])
         ]
         blocks = view.get("blocks") if isinstance(view.get("blocks"), list) else []
-        if not view.get("submit") and any(isinstance(one, dict) and one.get("type") == "input" for one in blocks or []):
-            found.append("submit is needed with an input block [json-pointer:/view/submit]")
-    return found
+        if not view.get("submit") and any(
+            isinstance(block, dict) and block.get("type") == "input" for block in blocks or []
+        ):
+            errors.append("submit is needed with an input block [json-pointer:/view/submit]")
+    return errors
 
 
 def _is_plain(text: Any) -> bool:

@@ -80,18 +80,21 @@ class ControlApi:
     def state(self) -> Object:
         workspace = self.workspace
         return {
-            "users": [one.to_json(locale=True) | {"about": one.about} for one in workspace.people.values()],
+            "users": [person.to_json(locale=True) | {"about": person.about} for person in workspace.people.values()],
             "channels": [
-                one.to_json() | {"name": one.name, "members": sorted(one.members)}
-                for one in workspace.channels.values()
+                channel.to_json() | {"name": channel.name, "members": sorted(channel.members)}
+                for channel in workspace.channels.values()
             ],
             "usergroups": [
-                {"id": one.id, "handle": one.handle, "users": list(one.users)} for one in workspace.groups.values()
+                {"id": group.id, "handle": group.handle, "users": list(group.users)}
+                for group in workspace.groups.values()
             ],
-            "messages": [message_json(one) for one in workspace.messages],
-            "views": [view_json(one) for one in workspace.views.values()],
+            "messages": [message_json(message) for message in workspace.messages],
+            "views": [view_json(view) for view in workspace.views.values()],
             "files": [
-                file_json(one) | {"channel": one.channel} for one in workspace.files.values() if one.content is not None
+                file_json(file) | {"channel": file.channel}
+                for file in workspace.files.values()
+                if file.content is not None
             ],
             "faults": self.faults.to_json(),
             "cluster": self.nodes.state(),
@@ -126,11 +129,11 @@ class ControlApi:
 
     async def _file(self, request: Request) -> Response:
         """Serve an uploaded file as an image or as plain text."""
-        found = self.workspace.files.get(request.path_params["id"])
-        if found is None or found.content is None:
+        file = self.workspace.files.get(request.path_params["id"])
+        if file is None or file.content is None:
             return JSONResponse({"error": "no such file"}, 404)
         kind = {"X-Content-Type-Options": "nosniff", "Cache-Control": "no-store"}
-        return Response(found.content, media_type=_media_type(found.content), headers=kind)
+        return Response(file.content, media_type=_media_type(file.content), headers=kind)
 
     async def _events(self, _request: Request) -> Response:
         return StreamingResponse(self._changes(), media_type="text/event-stream", headers={"Cache-Control": "no-store"})

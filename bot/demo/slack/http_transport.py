@@ -77,7 +77,7 @@ def _body(text: str) -> Object | None:
     if not text:
         return None
     try:
-        found = json.loads(text)
+        body = json.loads(text)
     except ValueError:
         return {"text": text}
-    return found if isinstance(found, dict) else {"text": text}
+    return body if isinstance(body, dict) else {"text": text}

@@ -10,7 +10,7 @@ MAX_DEPTH = 3
 
 def stack(workspace: Workspace, user: str) -> list[View]:
     """Return the user's modals, topmost last."""
-    return [one for one in workspace.views.values() if one.user == user and one.type == "modal"]
+    return [view for view in workspace.views.values() if view.user == user and view.type == "modal"]
 
 
 def top(workspace: Workspace, user: str) -> View | None:
@@ -18,7 +18,7 @@ def top(workspace: Workspace, user: str) -> View | None:
 
 
 def home(workspace: Workspace, user: str) -> View | None:
-    return next((one for one in workspace.views.values() if one.user == user and one.type == "home"), None)
+    return next((view for view in workspace.views.values() if view.user == user and view.type == "home"), None)
 
 
 def open_(workspace: Workspace, user: str, body: Object) -> View:

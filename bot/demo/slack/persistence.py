@@ -15,8 +15,9 @@ from bot.demo.slack.workspace import Message, Upload, Workspace
 def write(path: Path, workspace: Workspace) -> None:
     """Save the workspace atomically."""
     state = {
-        "messages": [vars(one) for one in workspace.messages],  # on every change; `asdict` would copy every block
-        "files": [_file(one) for one in workspace.files.values() if one.content is not None],
+        # This runs on every change; `asdict` would copy every block.
+        "messages": [vars(message) for message in workspace.messages],
+        "files": [_file(file) for file in workspace.files.values() if file.content is not None],
         "counted": workspace.counted,
     }
     new = path.with_suffix(".new")
@@ -30,11 +31,11 @@ def read(path: Path, workspace: Workspace) -> None:
     if not path.exists():
         return
     state: dict[str, Any] = json.loads(path.read_text())
-    workspace.messages += [Message(**one) for one in state["messages"]]
-    workspace.files |= {one["id"]: _upload(one) for one in state["files"]}
+    workspace.messages += [Message(**message) for message in state["messages"]]
+    workspace.files |= {file["id"]: _upload(file) for file in state["files"]}
     workspace.counted = Counter(state["counted"])
     for person in workspace.people:
-        if f"D0{person[2:]}" in {one.channel for one in workspace.messages}:
+        if f"D0{person[2:]}" in {message.channel for message in workspace.messages}:
             workspace.direct(person)
 
 

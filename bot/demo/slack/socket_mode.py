@@ -130,7 +130,7 @@ class SocketMode:
             for socket in self.sockets:
                 socket.state.transport.abort()
         elif name.startswith("disconnect_") and on:
-            self._later |= {asyncio.ensure_future(_disconnect(one, name[11:])) for one in self.sockets}
+            self._later |= {asyncio.ensure_future(_disconnect(socket, name[11:])) for socket in self.sockets}
 
 
 def envelope(envelope_id: str, delivery: Delivery) -> str:

@@ -27,4 +27,4 @@ class TrafficLog:
         self.said.append(entry | {"body": words[0], "answer": words[1]})
 
     def since(self, number: int) -> list[Object]:
-        return [one for one in self.said if one["number"] > number]
+        return [entry for entry in self.said if entry["number"] > number]

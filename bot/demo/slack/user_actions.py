@@ -162,8 +162,14 @@ class UserActions:
         """Wait for the final reply to the action with `url`, a new modal, or a card that answers it."""
 
         def has_come() -> bool:
-            own = (one for one in self.workspace.views.values() if (one.user, one.type) == (person.id, "modal"))
-            return bool(self._final_replies(url)) or any(one.id not in before for one in own) or cards.has_answer()
+            own_modals = (
+                view for view in self.workspace.views.values() if (view.user, view.type) == (person.id, "modal")
+            )
+            return (
+                bool(self._final_replies(url))
+                or any(view.id not in before for view in own_modals)
+                or cards.has_answer()
+            )
 
         await self.workspace.changes.until(has_come, wait_s)
 
@@ -175,7 +181,7 @@ class UserActions:
 
     def _is_partial(self, url: str) -> bool:
         """Return whether more messages follow. The bot ends its reply with a footer that repeats the command."""
-        blocks = [block for one in self._final_replies(url) for block in one.blocks]
+        blocks = [block for reply in self._final_replies(url) for block in reply.blocks]
         return bool(blocks) and not (blocks[-1]["type"] == "context" and self.app.command in str(blocks[-1]))
 
     async def _wait_for_reply(self, person: Person, channel: Channel, before: Object, wait_s: float) -> None:
@@ -188,33 +194,35 @@ class UserActions:
         def differs() -> bool:
             changed = {key for key, _ in self._screen(person, channel).items() ^ from_.items()}
             changed -= {view.id for view in self.workspace.views.values() if _awaits_answer(view)}
-            return bool(changed - {one.ts for one in self.workspace.messages if is_interim(one.blocks)})
+            return bool(changed - {message.ts for message in self.workspace.messages if is_interim(message.blocks)})
 
         return await self.workspace.changes.until(differs, wait_s)
 
     def _screen(self, person: Person, channel: Channel) -> Object:
         """Map each message and view that the user sees, outside threads, to its current version."""
         seen = [
-            one
-            for one in self.workspace.messages
-            if one.channel == channel.id and one.ephemeral_to in (None, person.id) and not one.thread_ts
+            message
+            for message in self.workspace.messages
+            if message.channel == channel.id and message.ephemeral_to in (None, person.id) and not message.thread_ts
         ]
-        messages = {one.ts: one.edited for one in seen}
-        return messages | {one.id: one.hash for one in self.workspace.views.values() if one.user == person.id}
+        messages = {message.ts: message.edited for message in seen}
+        return messages | {view.id: view.hash for view in self.workspace.views.values() if view.user == person.id}
 
     def _screen_changes(self, person: Person, channel: Channel, before: Object, url: str) -> Object:
         """Describe what changed on the user's screen. The action's own replies come first, then request cards."""
-        now, own = self._screen(person, channel), {one.ts for one in self._final_replies(url)}
-        fresh = {key for key, version in now.items() if before.get(key, "") != version} | own
+        now, own_replies = self._screen(person, channel), {reply.ts for reply in self._final_replies(url)}
+        fresh = {key for key, version in now.items() if before.get(key, "") != version} | own_replies
         messages = [
-            message_json(one) for one in self.workspace.messages if one.channel == channel.id and one.ts in fresh
+            message_json(message)
+            for message in self.workspace.messages
+            if message.channel == channel.id and message.ts in fresh
         ]
-        messages.sort(key=lambda one: (one["ts"] not in own, not request_of(one["blocks"])))
-        final = [one for one in messages if not is_interim(one["blocks"])]
+        messages.sort(key=lambda message: (message["ts"] not in own_replies, not request_of(message["blocks"])))
+        final = [message for message in messages if not is_interim(message["blocks"])]
         return {"messages": final or messages, "removed": sorted(set(before) - set(now)), "views": self._views(person)}
 
     def _views(self, person: Person) -> list[Object]:
-        return [view_json(one) for one in self.workspace.views.values() if one.user == person.id]
+        return [view_json(view) for view in self.workspace.views.values() if view.user == person.id]
 
     def _person(self, user: str) -> Person:
         if user not in self.workspace.people:

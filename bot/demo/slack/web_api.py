@@ -70,9 +70,9 @@ class WebApi:
             self.calls.append((name, args))
             if name in self.errors:
                 return {"ok": False, "error": self.errors[name]}
-            missing = [one for one in method.required if args.get(one) in (None, "")]
+            missing = [argument for argument in method.required if args.get(argument) in (None, "")]
             if missing:
-                raise invalid_arguments(*(f"missing required field: {one}" for one in missing))
+                raise invalid_arguments(*(f"missing required field: {argument}" for argument in missing))
             call = MethodCall(args, self.workspace, self.app, self.base_url, self.new_ticket)
             return {"ok": True} | method.run(call)
         except MethodError as failed:
@@ -105,7 +105,7 @@ class WebApi:
 
     def _windowed(self, key: tuple[str, str], most: int, window_s: int) -> int:
         now = self.workspace.clock.now()
-        recent = [one for one in self._times.get(key, []) if one > now - window_s]
+        recent = [called_at for called_at in self._times.get(key, []) if called_at > now - window_s]
         if len(recent) >= most:
             return max(1, math.ceil(recent[0] + window_s - now))
         self._times[key] = [*recent, now]
@@ -117,10 +117,10 @@ def parse_arguments(content_type: str, body: bytes) -> Object:
     if not body:
         return {}
     if content_type.startswith("application/json"):
-        found = json.loads(body)
-        if not isinstance(found, dict):
+        arguments = json.loads(body)
+        if not isinstance(arguments, dict):
             raise ValueError("not an object")
-        return found
+        return arguments
     if content_type.startswith("multipart/form-data"):
         return {name: value.decode() for name, value in parse_multipart(content_type, body).items()}
     return dict(parse_qsl(body.decode(), keep_blank_values=True))
@@ -130,11 +130,11 @@ def parse_multipart(content_type: str, body: bytes) -> dict[str, bytes]:
     """Return the parts of a multipart body by name."""
     head = f"Content-Type: {content_type}\r\n\r\n".encode()
     message = email.parser.BytesParser(policy=email.policy.HTTP).parsebytes(head + body)
-    found: dict[str, bytes] = {}
+    parts: dict[str, bytes] = {}
     for part in message.iter_parts():
         name: Any = part.get_param("name", header="content-disposition")
-        found[str(name)] = _content(part)
-    return found
+        parts[str(name)] = _content(part)
+    return parts
 
 
 def _content(part: Any) -> bytes:

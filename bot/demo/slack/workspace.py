@@ -90,9 +90,9 @@ class Workspace:
 
     clock: Clock
     changes: ChangeNotifier
-    people: dict[str, Person] = field(default_factory=lambda: {one.id: one for one in PEOPLE})
-    groups: dict[str, Group] = field(default_factory=lambda: {one.id: one for one in GROUPS})
-    channels: dict[str, Channel] = field(default_factory=lambda: {one.id: one for one in CHANNELS})
+    people: dict[str, Person] = field(default_factory=lambda: {person.id: person for person in PEOPLE})
+    groups: dict[str, Group] = field(default_factory=lambda: {group.id: group for group in GROUPS})
+    channels: dict[str, Channel] = field(default_factory=lambda: {channel.id: channel for channel in CHANNELS})
     messages: list[Message] = field(default_factory=list)
     views: dict[str, View] = field(default_factory=dict)
     files: dict[str, Upload] = field(default_factory=dict)
@@ -142,7 +142,7 @@ class Workspace:
         self.changes.notify()
 
     def find(self, channel: str, ts: str) -> Message | None:
-        return next((one for one in self.messages if (one.channel, one.ts) == (channel, ts)), None)
+        return next((message for message in self.messages if (message.channel, message.ts) == (channel, ts)), None)
 
     def new_trigger(self, user: str, view: str | None = None) -> str:
         self.counted["trigger"] += 1

@@ -48,9 +48,9 @@ def build_report(chart: Chart | None, activity: Activity, reader: DisplayContext
 def _findings(activity: Activity, reader: DisplayContext) -> Iterator[Finding]:
     if activity.looked_back_us is not None:
         yield Finding(Severity.NOTE, SEARCH_LIMITED.format(time=reader.time(activity.looked_back_us)))
-    own = sum(count for key, count in activity.deeds.items() if key.actor == BOT)
-    if own and _user_activity(activity):
-        yield Finding(Severity.NOTE, WITHOUT_BOT.format(count=own))
+    bot_events = sum(count for key, count in activity.deeds.items() if key.actor == BOT)
+    if bot_events and _user_activity(activity):
+        yield Finding(Severity.NOTE, WITHOUT_BOT.format(count=bot_events))
 
 
 def with_picture(told: Report, chart: Chart, line: str, channel: str) -> Report:

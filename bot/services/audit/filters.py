@@ -44,7 +44,7 @@ class Caller:
 def resolve_filters(which: ListArgs, cluster: str | None, asker: Caller, memory: FilterValues) -> AuditQuery:
     """Build the query. Raise `UserError`, suggesting a close match, for unknown or contradictory values."""
     _require_once(which.filters)
-    given = {one.name: one.value for one in which.filters}
+    given = {filter_.name: filter_.value for filter_ in which.filters}
     if cluster is not None:
         _require_same(given.get("cluster"), cluster)
         given["cluster"] = cluster
@@ -65,7 +65,7 @@ def resolve_filters(which: ListArgs, cluster: str | None, asker: Caller, memory:
 
 
 def _require_once(filters: Sequence[Filter]) -> None:
-    twice = [name for name, count in Counter(one.name for one in filters).items() if count > 1]
+    twice = [name for name, count in Counter(filter_.name for filter_ in filters).items() if count > 1]
     if twice:
         raise UserError(DUPLICATE_FILTER.format(name=twice[0]))
 
@@ -87,18 +87,20 @@ def _actors(word: str | None, caller: Caller, values: FilterValues) -> frozenset
     name = fold(word).removeprefix("@")
     if name in OWN:
         return caller.accounts
-    people = {fold(one): accounts for one, accounts in values.people().items()}
-    found = people.get(name) or _by_user(name, people)
-    if caller.scope is Scope.OWN and not (found and found <= caller.accounts):
+    people = {fold(person): accounts for person, accounts in values.people().items()}
+    accounts = people.get(name) or _by_user(name, people)
+    if caller.scope is Scope.OWN and not (accounts and accounts <= caller.accounts):
         raise UserError(ONLY_YOURS)
-    if not found:
-        raise UserError(_unknown(NO_PERSON, word, name, (one for one in people if "/" not in one)))
-    return found
+    if not accounts:
+        raise UserError(_unknown(NO_PERSON, word, name, (person for person in people if "/" not in person)))
+    return accounts
 
 
 def _by_user(name: str, people: Mapping[str, frozenset[str]]) -> frozenset[str]:
     """Find accounts by a Slack user ID without its workspace, such as `U0BOB`."""
-    return frozenset(account for one in people.values() for account in one if fold(account).endswith(f"/{name}"))
+    return frozenset(
+        account for accounts in people.values() for account in accounts if fold(account).endswith(f"/{name}")
+    )
 
 
 def _outcomes(word: str | None, values: FilterValues) -> frozenset[str]:

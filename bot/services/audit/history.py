@@ -92,15 +92,15 @@ def _summary_fields(history: Sequence[Entry], plan: Plan | None, reader: Display
 
 def _timeline(history: Sequence[Entry], reader: DisplayContext) -> list[tuple[Text, Cell]]:
     """Return a line per event, showing the date only when it changes."""
-    found: list[tuple[Text, Cell]] = []
+    lines: list[tuple[Text, Cell]] = []
     day = ""
     for entry in history:
         date, _, time = reader.time(entry.at_us).partition(" ")
-        found.append(
+        lines.append(
             (verbatim(time if date == day and time else f"{date} {time}".strip()), describe_event(entry, reader))
         )
         day = date
-    return found
+    return lines
 
 
 def _recorded_names(history: Sequence[Entry]) -> dict[str, str]:
@@ -127,7 +127,9 @@ def describe_event(entry: Entry, reader: DisplayContext) -> Text:
 
 def _with_actor(text: Text, who: Text) -> Text:
     """Fill in `{who}`, including in nested texts."""
-    values = {name: _with_actor(one, who) if isinstance(one, Text) else one for name, one in text.values.items()}
+    values = {
+        name: _with_actor(value, who) if isinstance(value, Text) else value for name, value in text.values.items()
+    }
     return replace(text, values={**values, "who": who})
 
 

@@ -112,12 +112,12 @@ def _resolve(
     filters = [*bare.period, *(Filter(word) for word in words if word.is_filter)]
     is_cluster = bool(names) and names[0] in values.clusters()
     filters = [*(Filter(f"{'cluster' if is_cluster else 'node'}:{name}") for name in names), *filters]
-    if [one.name for one in filters].count("what") > 1:
+    if [filter_.name for filter_ in filters].count("what") > 1:
         resolve_filters(ListArgs(tuple(filters)), cluster, caller, values)  # raises the usual error
-    what = next((_what(one.value, caller, values) for one in filters if one.name == "what"), "")
-    shared = tuple(_with_state(one) for one in filters if one.name != "what")
+    what = next((_what(filter_.value, caller, values) for filter_ in filters if filter_.name == "what"), "")
+    shared = tuple(_with_state(filter_) for filter_ in filters if filter_.name != "what")
     audit = resolve_filters(ListArgs(shared, mine=mine), cluster, caller, values)
-    named = cluster if all(one.name != "cluster" for one in filters) else None
+    named = cluster if all(filter_.name != "cluster" for filter_ in filters) else None
     arguments = format_command(ListArgs(tuple(filters), mine=mine), named, audit, " ".join(["", *guests]))
     return HistorySearch(HistoryQuery(audit, what, "".join(guests)), arguments, "" if is_cluster else "".join(names))
 
@@ -133,9 +133,11 @@ def _what(word: str, caller: Caller, values: FilterValues) -> str:
     raise UserError(EVENTS_ONLY.format(word=truncate(word)))
 
 
-def _with_state(one: Filter) -> Filter:
-    same = _SAME_OUTCOME.get(OUTCOMES.get(fold(one.value), fold(one.value))) if one.name == "outcome" else None
-    return Filter(f"outcome:{same}") if same else one
+def _with_state(filter_: Filter) -> Filter:
+    same = (
+        _SAME_OUTCOME.get(OUTCOMES.get(fold(filter_.value), fold(filter_.value))) if filter_.name == "outcome" else None
+    )
+    return Filter(f"outcome:{same}") if same else filter_
 
 
 @dataclass(frozen=True)
@@ -145,11 +147,11 @@ class _HistoryValues:
     nodes: Collection[str]
 
     def people(self) -> Mapping[str, frozenset[str]]:
-        found = dict(self.audit.people())
-        for one in self.records.participants():
-            found.setdefault(one.account, frozenset({one.account}))
-            found[one.name] = found.get(one.name, frozenset()) | {one.account}
-        return found
+        accounts = dict(self.audit.people())
+        for participant in self.records.participants():
+            accounts.setdefault(participant.account, frozenset({participant.account}))
+            accounts[participant.name] = accounts.get(participant.name, frozenset()) | {participant.account}
+        return accounts
 
     def actions(self) -> Collection[str]:
         return self.audit.actions()

@@ -208,18 +208,18 @@ def _approvers(row: HistoryRow) -> Text | None:
         return None
     if approval.is_routine:
         return _CONFIRMED_ALONE
-    names = join_texts((_approver(one, row) for one in approval.approvers), ", ")
+    names = join_texts((_approver(approver, row) for approver in approval.approvers), ", ")
     return names if approval.request == row.request else INHERITED.format(names=names, request=approval.request)
 
 
-def _approver(one: Participant, row: HistoryRow) -> Text:
+def _approver(approver: Participant, row: HistoryRow) -> Text:
     """Mark break-glass, which is always the last vote."""
-    is_override = row.approval.is_break_glass and one == row.approval.approvers[-1]
-    return BY_BREAK_GLASS.format(name=one.name) if is_override else verbatim(one.name)
+    is_override = row.approval.is_break_glass and approver == row.approval.approvers[-1]
+    return BY_BREAK_GLASS.format(name=approver.name) if is_override else verbatim(approver.name)
 
 
-def _person(one: Participant) -> Json:
-    return {"account": one.account, "name": one.name}
+def _person(participant: Participant) -> Json:
+    return {"account": participant.account, "name": participant.name}
 
 
 def _row_data(row: HistoryRow) -> dict[str, Json]:
@@ -233,7 +233,7 @@ def _row_data(row: HistoryRow) -> dict[str, Json]:
         "line": row.line,
         "summary": row.summary.render("en"),
         "requester": _person(row.requester) if row.requester else None,
-        "approvers": [_person(one) for one in row.approval.approvers],
+        "approvers": [_person(approver) for approver in row.approval.approvers],
         "break_glass": row.approval.is_break_glass,
         "approved_in": row.approval.request if row.approval.approvers else None,
         "reason": row.reason,
@@ -259,9 +259,9 @@ def csv_lines(rows: Iterable[HistoryRow]) -> Iterator[str]:
             "ended_at": format_time(row.ended_us) if row.ended_us else "",
             "requester": row.requester.name if row.requester else "",
             "requester_account": row.requester.account if row.requester else "",
-            "approvers": [one.name for one in row.approval.approvers],
+            "approvers": [approver.name for approver in row.approval.approvers],
             "denial": row.denial.render("en") if row.denial else "",
-            "approver_accounts": [one.account for one in row.approval.approvers],
+            "approver_accounts": [approver.account for approver in row.approval.approvers],
         }
         command = f"history request:{row.request} --json" if row.request else f"audit show {row.seq}"
         yield text_line((_csv_cell(cells[column]) for column in CSV_COLUMNS), full_text_at=f"pve-cluster-bot {command}")

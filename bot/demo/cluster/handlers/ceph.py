@@ -44,19 +44,19 @@ def _has_quorum(state: ClusterState, without: str = "") -> bool:
 
 
 def _warnings(state: ClusterState) -> dict[str, str]:
-    found, up, total = {}, _running(state), len(_having(state, "mon"))
+    warnings, up, total = {}, _running(state), len(_having(state, "mon"))
     if down := total - len(up):
-        found["MON_DOWN"] = f"{down}/{total} mons down, quorum {','.join(up)}"
-        found["OSD_DOWN"] = f"{2 * down} osds down"
+        warnings["MON_DOWN"] = f"{down}/{total} mons down, quorum {','.join(up)}"
+        warnings["OSD_DOWN"] = f"{2 * down} osds down"
     if len(up) < len(state.layout.ceph):
-        found["PG_DEGRADED"] = f"Degraded data redundancy: {PGS} pgs undersized"
+        warnings["PG_DEGRADED"] = f"Degraded data redundancy: {PGS} pgs undersized"
     if state.has_noout:
-        found["OSDMAP_FLAGS"] = "noout flag(s) set"
+        warnings["OSDMAP_FLAGS"] = "noout flag(s) set"
     if state.noout:
-        found["OSD_FLAGS"] = (
+        warnings["OSD_FLAGS"] = (
             f"{len(state.noout)} OSDs or CRUSH {{nodes, device-classes}} have {{NOUP,NODOWN,NOIN,NOOUT}} flags set"
         )
-    return found
+    return warnings
 
 
 def _health_lines(state: ClusterState) -> Iterator[str]:
@@ -142,7 +142,7 @@ def _mon_map(state: ClusterState) -> dict[str, Any]:
         {"rank": rank, "name": node, "public_addrs": {"addrvec": [{"addr": f"{state.layout.management(node)}:3300"}]}}
         for rank, node in enumerate(_having(state, "mon"))
     ]
-    quorum = [one["rank"] for one in monitors if one["name"] in _running(state)]
+    quorum = [monitor["rank"] for monitor in monitors if monitor["name"] in _running(state)]
     return {"fsid": _FSID, "mons": monitors, "quorum": quorum}
 
 

@@ -33,7 +33,7 @@ def _archive(invocation: Invocation) -> Program:
         output = ProcessOutput(
             f"{OUTPUT_PREFIX}archive {ARCHIVES}{node}-{made}.tar\n{OUTPUT_PREFIX}removed {NODES_DIR}/{node}\n"
         )
-        return output, pmxcfs.write(state, here, nodes=tuple(one for one in state.pve_of(here).nodes if one != node))
+        return output, pmxcfs.write(state, here, nodes=tuple(name for name in state.pve_of(here).nodes if name != node))
 
     return single_stage(_if_writable(effect))
 
@@ -107,8 +107,8 @@ def _folders(host: HostContext) -> Iterator[str]:
 
 def _files(host: HostContext) -> Files:
     known = host.now.pve_of(host.node).hosts
-    found: Files = {LOGINS: lambda: keys.authorized_keys(host)}
-    return {**found, HOSTS: lambda: "".join(_known_hosts_lines(host, node) for node in known)} if known else found
+    files: Files = {LOGINS: lambda: keys.authorized_keys(host)}
+    return {**files, HOSTS: lambda: "".join(_known_hosts_lines(host, node) for node in known)} if known else files
 
 
 def _known_hosts_lines(host: HostContext, node: str) -> str:

@@ -97,8 +97,10 @@ def with_text(conf: SimulatedConf, text: str, version: int) -> SimulatedConf:
         text=text,
         version=version,
         token_ms=token.int_value if token else None,
-        members=tuple(replace(one, addresses=listed.get(one.name, one.addresses)) for one in conf.members),
-        priorities=tuple((link, one) for link, one in written.priorities.items() if one != DEFAULT_PRIORITY),
+        members=tuple(replace(member, addresses=listed.get(member.name, member.addresses)) for member in conf.members),
+        priorities=tuple(
+            (link, priority) for link, priority in written.priorities.items() if priority != DEFAULT_PRIORITY
+        ),
     )
 
 

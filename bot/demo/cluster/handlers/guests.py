@@ -57,7 +57,7 @@ class _Guest:
 
 
 def _guests(state: ClusterState, node: str) -> list[_Guest]:
-    return [_Guest(*one, state.layout.guest(one[0])) for one in guests(state, node)]
+    return [_Guest(*row, state.layout.guest(row[0])) for row in guests(state, node)]
 
 
 def _answer(host: HostContext, argv: Argv) -> ProcessOutput | None:
@@ -65,11 +65,11 @@ def _answer(host: HostContext, argv: Argv) -> ProcessOutput | None:
         case Resources.ARGV:
             return ProcessOutput(json.dumps([*_rows(host)]) + "\n")
         case ("sh", "-c", script, "move-conditions", node, *bounds):
-            own = sorted((g for g in _guests(host.now, host.node) if g.node == node), key=lambda g: g.id)
-            own = [guest for guest in own if not bounds or guest.id in range(*map(int, bounds))]
+            node_guests = sorted((g for g in _guests(host.now, host.node) if g.node == node), key=lambda g: g.id)
+            node_guests = [guest for guest in node_guests if not bounds or guest.id in range(*map(int, bounds))]
             asks = script == SCRIPT or bounds  # the quick variant asks only about VMs with devices
-            outputs = (_conditions(host, g) if asks else f"guest {g.kind} {g.id} {NOT_ASKED}\n" for g in own)
-            return ProcessOutput("".join(outputs) + f"all {len(own)}\n")
+            outputs = (_conditions(host, g) if asks else f"guest {g.kind} {g.id} {NOT_ASKED}\n" for g in node_guests)
+            return ProcessOutput("".join(outputs) + f"all {len(node_guests)}\n")
         case ("sh", "-c", _, migration_settings.NAME, _):
             state = listings.HANDLER.files(host).get(ReplicationStates.ARGV[-1])
             return ProcessOutput(f"replication {state()}" if state else "")  # no bandwidth limits or unused volumes

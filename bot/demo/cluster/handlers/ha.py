@@ -45,7 +45,7 @@ def _configured(state: ClusterState, node: str) -> dict[str, Mapping[str, str]]:
 
 @lru_cache(maxsize=64)
 def _parse_resources(text: str) -> dict[str, Mapping[str, str]]:
-    return {f"{one.type}:{one.id}": one.keys for one in parse_sections(text)}
+    return {f"{section.type}:{section.id}": section.keys for section in parse_sections(text)}
 
 
 def services(now: ClusterState, node: str) -> dict[str, tuple[str, str]]:
@@ -94,7 +94,7 @@ def _movers(state: ClusterState, node: str, sid: str, target: str) -> list[str]:
 def _manager(host: HostContext) -> str:
     now, node = host.now, host.node
     kept, homes = now.pve_of(node).ha, dict(now.pve_of(node).ha.homes)
-    own = {
+    service_status = {
         sid: {
             "node": place,
             "state": state,
@@ -108,7 +108,7 @@ def _manager(host: HostContext) -> str:
         "master_node": _master(now, node) or now.last_seen(node)[0],
         **({"node_request": {name: {"maintenance": 1} for name in kept.asked}} if kept.asked else {}),
         "node_status": _states(now, node),
-        "service_status": own,
+        "service_status": service_status,
         "timestamp": int(host.clock) - (0 if _master(now, node) else OFFLINE_AGE_S),
     }
     return json.dumps(output | ({"disarm": {"mode": kept.disarm, "state": "disarmed"}} if kept.disarm else {}))
@@ -284,12 +284,12 @@ def _plan_moves_away(
     placed = services(now, node)
     placement = _placement(now, node)
     load = Counter([*placement.started.values(), *placement.failed.values()])
-    found: dict[str, str] = {}
+    targets: dict[str, str] = {}
     for sid in sorted(sid for sid, (place, state) in placed.items() if place == name and state in states):
-        if free := replace(placement, moving=found).preferred_nodes(sid):
-            found[sid] = min(free, key=lambda other: (load[other], other))
-            load[found[sid]] += 1
-    return found
+        if free := replace(placement, moving=targets).preferred_nodes(sid):
+            targets[sid] = min(free, key=lambda other: (load[other], other))
+            load[targets[sid]] += 1
+    return targets
 
 
 def _plan_moves_back(state: ClusterState, node: str, name: str) -> Mapping[str, str]:

@@ -43,7 +43,9 @@ def _edit_resources(
     if not state.can_write(node, clock):
         return NO_QUORUM, state
     files = dict(state.pve_of(node).files)
-    known = {f"{one.type}:{one.id}": dict(one.keys) for one in parse_sections(files.get(ha.RESOURCES, ""))}
+    known = {
+        f"{section.type}:{section.id}": dict(section.keys) for section in parse_sections(files.get(ha.RESOURCES, ""))
+    }
     if problem := change(known, state, node):
         return ProcessOutput("", f"{problem}\n", 255), state
     files[ha.RESOURCES] = "".join(_section(sid, keys) for sid, keys in sorted(known.items()))

@@ -89,9 +89,9 @@ def _precheck_errors(words: PvecmArgs, state: ClusterState, node: str) -> Iterat
         yield "this host already contains virtual guests"
     if state.has_corosync(node):
         yield "corosync is already running, is this node already in a cluster?!"
-    own = {one.address for one in networks.interfaces(state, node)}
+    own_addresses = {interface.address for interface in networks.interfaces(state, node)}
     for link, (address, _) in sorted(words.links.items()):
-        if address not in own:
+        if address not in own_addresses:
             yield f"link{link}: cannot use IP '{address}', not found on local node!\n"
 
 
@@ -130,14 +130,14 @@ def _is_reachable(state: ClusterState, node: str, member: str) -> bool:
 def _add_node(joining: JoinArgs, state: ClusterState, node: str, clock: float) -> tuple[ProcessOutput, ClusterState]:
     """Run `addnode` on the member. From here on, the cluster expects the new node's vote."""
     words, host = joining.words, networks.host_of(state, joining.words.name) or ""
-    own = state.layout.management(node)
-    given = words if words.links else replace(words, links={0: (own, None)})
-    output = "" if words.links else f"{FALLBACK.format(address=own)}\n"
+    own_address = state.layout.management(node)
+    given = words if words.links else replace(words, links={0: (own_address, None)})
+    output = "" if words.links else f"{FALLBACK.format(address=own_address)}\n"
     output += "" if joining.uses_ssh else "Request addition of this node\n"
     conf = state.conf_of(host)
     wrong = _addnode_error(joining, state, given, host, node, clock)
     if wrong or conf is None or not _is_reachable(state, node, words.name):
-        raise ProgramExitError(_format_addnode_error(joining, output, wrong, node, own))
+        raise ProgramExitError(_format_addnode_error(joining, output, wrong, node, own_address))
     if node in conf.names:
         output += f"forcing overwrite of configured node '{node}'\n"
     return ProcessOutput(output), _with_node(state, host, node, conf, given)
@@ -176,13 +176,15 @@ def _link_errors(typed: PvecmArgs, given: PvecmArgs, others: list[ConfMember]) -
             yield f"corosync: address '{address}' already used on link ring{link}_addr by node '{owner}'\n"
 
 
-def _format_addnode_error(joining: JoinArgs, output: str, wrong: str, node: str, own: str) -> ProcessOutput:
-    """Format a failed `addnode`. `own` is the hostname's address, used when no links were given."""
+def _format_addnode_error(joining: JoinArgs, output: str, wrong: str, node: str, own_address: str) -> ProcessOutput:
+    """Format a failed `addnode`. `own_address` is the hostname's address, used when no links were given."""
     words = joining.words
     if not joining.uses_ssh:
         return ProcessOutput(output, f"An error occurred on the cluster node: {wrong}Cluster join aborted!\n")
     given = "".join(f" --link{link} {address}" for link, (address, _) in sorted(words.links.items()))
-    command = f"ssh {words.name} -o BatchMode=yes pvecm addnode {node} --force 1{given or f' --new_node_ip {own}'}"
+    command = (
+        f"ssh {words.name} -o BatchMode=yes pvecm addnode {node} --force 1{given or f' --new_node_ip {own_address}'}"
+    )
     return ProcessOutput(f"{output}{wrong}", f"unable to add node: command failed ({command})\n")
 
 

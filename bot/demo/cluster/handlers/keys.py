@@ -30,7 +30,7 @@ def _login(host: HostContext, key: str) -> str:
 def _temporary_login(host: HostContext, comment: str) -> str:
     """Render the restricted entry that `join` adds for another host's root."""
     node = comment.rpartition(" ")[2]
-    addresses = ",".join(one.address for one in networks.interfaces(host.now, node))
+    addresses = ",".join(interface.address for interface in networks.interfaces(host.now, node))
     key = " ".join(root_public_key(node).split()[:2])
     return f'restrict,from="{addresses}" {key} {comment}\n'
 

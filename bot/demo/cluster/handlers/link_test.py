@@ -18,8 +18,8 @@ BACK_MS = 1200
 def _answer(host: HostContext, argv: Argv) -> ProcessOutput | None:
     trial = last_link_test(host.now, host.node)
     if argv == NftTables.ARGV:
-        own = [{"table": {"family": "inet", "name": TABLE, "handle": 1}}] if trial and trial.cuts else []
-        return ProcessOutput(json.dumps({"nftables": [METAINFO, *own]}) + "\n")
+        tables = [{"table": {"family": "inet", "name": TABLE, "handle": 1}}] if trial and trial.cuts else []
+        return ProcessOutput(json.dumps({"nftables": [METAINFO, *tables]}) + "\n")
     if argv == RevertTimer.ARGV:
         return ProcessOutput(json.dumps([_timer(trial)] if trial and trial.cuts else []) + "\n")
     return None
@@ -40,7 +40,7 @@ def last_link_test(now: ClusterState, node: str) -> LinkTestState | None:
 
 
 def _store(state: ClusterState, trial: LinkTestState) -> ClusterState:
-    return replace(state, trials=(*(one for one in state.trials if one.node != trial.node), trial))
+    return replace(state, trials=(*(other for other in state.trials if other.node != trial.node), trial))
 
 
 def _test_link(invocation: Invocation) -> Program:

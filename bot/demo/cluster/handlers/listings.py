@@ -49,10 +49,10 @@ def _tracked_state(host: HostContext) -> str:
 
 def _replication_state(host: HostContext, jobs: list[tuple[str, str]]) -> str:
     """Every job ran at the last quarter of an hour at which its target was there."""
-    own = {str(id_) for id_, node, _, _ in guests(host.now, host.node) if node == host.node}
+    own_guest_ids = {str(id_) for id_, node, _, _ in guests(host.now, host.node) if node == host.node}
     states: dict[str, dict[str, Any]] = {}
     for id_, target in jobs:
-        if id_ in own and target != host.node:
+        if id_ in own_guest_ids and target != host.node:
             until_s = int(dict(host.now.lost).get(target, host.clock))
             state = {"last_sync": until_s - until_s % _INTERVAL_S, "duration": 3.2, "fail_count": 0}
             states.setdefault(id_, {})[f"local/{target}"] = state

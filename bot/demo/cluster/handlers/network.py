@@ -30,9 +30,21 @@ def _answer(host: HostContext, argv: Argv) -> ProcessOutput | None:
 
 
 def _interfaces(state: ClusterState, node: str) -> Iterator[dict[str, object]]:
-    for one in networks.interfaces(state, node):
-        info = {"family": "inet", "local": one.address, "prefixlen": one.length, "scope": "global", "label": one.name}
-        yield {"ifname": one.name, "mtu": one.mtu, "operstate": "UP", "link_type": "ether", "addr_info": [info]}
+    for interface in networks.interfaces(state, node):
+        info = {
+            "family": "inet",
+            "local": interface.address,
+            "prefixlen": interface.length,
+            "scope": "global",
+            "label": interface.name,
+        }
+        yield {
+            "ifname": interface.name,
+            "mtu": interface.mtu,
+            "operstate": "UP",
+            "link_type": "ether",
+            "addr_info": [info],
+        }
 
 
 def _list_leftovers(host: HostContext) -> ProcessOutput:

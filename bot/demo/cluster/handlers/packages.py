@@ -45,10 +45,10 @@ def boot(state: ClusterState, node: str) -> ClusterState:
 
 
 def installed_versions(host: HostContext) -> dict[str, str]:
-    own = host.now.packages_of(host.node)
-    versions = {change.name: change.old for change in (*own.newer, *_updates(host))}
-    versions |= {change.name: change.new for change in _updates(host) if change.name in own.updated}
-    versions |= {change.name: change.new for change in own.newer if change.name in own.installed_newer}
+    packages = host.now.packages_of(host.node)
+    versions = {change.name: change.old for change in (*packages.newer, *_updates(host))}
+    versions |= {change.name: change.new for change in _updates(host) if change.name in packages.updated}
+    versions |= {change.name: change.new for change in packages.newer if change.name in packages.installed_newer}
     return {name: version for name, version in versions.items() if version}
 
 
@@ -68,8 +68,8 @@ def _pending(host: HostContext) -> list[PackageChange]:
 
 
 def _simulate_pinned(host: HostContext, words: Argv) -> ProcessOutput:
-    own, versions = host.now.packages_of(host.node), dict(word.partition("=")[::2] for word in words)
-    offered = {change.argument for change in (*_updates(host), *own.newer)} - own.withdrawn
+    packages, versions = host.now.packages_of(host.node), dict(word.partition("=")[::2] for word in words)
+    offered = {change.argument for change in (*_updates(host), *packages.newer)} - packages.withdrawn
     for change in _changes_to(host, versions):
         if change.argument not in offered:
             return ProcessOutput("", f"E: Version '{change.new}' for '{change.name}' was not found\n", APT_ERROR)
@@ -77,7 +77,7 @@ def _simulate_pinned(host: HostContext, words: Argv) -> ProcessOutput:
 
 
 def _answer(host: HostContext, argv: Argv) -> ProcessOutput | None:
-    own, text = host.now.packages_of(host.node), None
+    packages, text = host.now.packages_of(host.node), None
     if argv[: len(PinnedUpgrade.PREFIX)] == PinnedUpgrade.PREFIX:
         return _simulate_pinned(host, argv[len(PinnedUpgrade.PREFIX) :])
     match argv:
@@ -88,8 +88,8 @@ def _answer(host: HostContext, argv: Argv) -> ProcessOutput | None:
         case PendingRepair.ARGV:
             text = _simulation([])
         case Kernels.ARGV:
-            images = "\n".join(f"vmlinuz-{kernel}" for kernel in own.kernels)
-            text = _sections(running=own.running, boot=images, pins="", grub="GRUB_DEFAULT=0", flag="")
+            images = "\n".join(f"vmlinuz-{kernel}" for kernel in packages.kernels)
+            text = _sections(running=packages.running, boot=images, pins="", grub="GRUB_DEFAULT=0", flag="")
         case dpkg.DpkgState.ARGV:
             text = _sections(packages=_package_list(host), journal="", check="", running="", configs="")
         case dpkg.LIST_ARGV:
@@ -97,31 +97,35 @@ def _answer(host: HostContext, argv: Argv) -> ProcessOutput | None:
         case Repositories.ARGV:
             text = _repositories(host)
         case _:
-            text = (_FIXED | _boot_answers(own)).get(argv)
+            text = (_FIXED | _boot_answers(packages)).get(argv)
     return None if text is None else ProcessOutput(text)
 
 
-def _boot_answers(own: NodePackages) -> dict[Argv, str]:
-    files = "".join(f"/boot/{image}-{kernel}\n" for kernel in own.kernels for image in ("initrd.img", "vmlinuz"))
+def _boot_answers(packages: NodePackages) -> dict[Argv, str]:
+    files = "".join(f"/boot/{image}-{kernel}\n" for kernel in packages.kernels for image in ("initrd.img", "vmlinuz"))
     parts = ("", f"/{DKMS_VERSION}/{{}}", "/kernel-{}-x86_64")
-    tree = "".join(f"{DKMS_TREE}/{DKMS_MODULE}{part.format(kernel)}\n" for kernel in own.dkms_kernels for part in parts)
-    headers = "\n".join(f"/lib/modules/{kernel}/build/include" for kernel in own.dkms_kernels)
-    esps = "\n".join(f"present {uuid}" for uuid in own.esps)
+    tree = "".join(
+        f"{DKMS_TREE}/{DKMS_MODULE}{part.format(kernel)}\n" for kernel in packages.dkms_kernels for part in parts
+    )
+    headers = "\n".join(f"/lib/modules/{kernel}/build/include" for kernel in packages.dkms_kernels)
+    esps = "\n".join(f"present {uuid}" for uuid in packages.esps)
     return {
         LIST_BOOT: files,
         LIST_DKMS: tree,
-        EfiBoot.ARGV: own.efi_boot,
+        EfiBoot.ARGV: packages.efi_boot,
         BootPath.ARGV: _sections(
             dkms=tree, headers=headers, files=files, menu="", esps=esps, core="", devices="", empty=""
         ),
-        LastInstall.ARGV: _sections(errors="", hook="", configs="", marker=REBOOT_MARKER if own.needs_reboot else ""),
+        LastInstall.ARGV: _sections(
+            errors="", hook="", configs="", marker=REBOOT_MARKER if packages.needs_reboot else ""
+        ),
     }
 
 
 def _sizes(changes: list[PackageChange]) -> str:
     totals = _simulation(changes).partition("\n")[0]
     download, added = (
-        ("161 MB", "582 MB") if KERNEL_PACKAGE in (one.name for one in changes) else ("38.2 MB", "41.0 kB")
+        ("161 MB", "582 MB") if KERNEL_PACKAGE in (change.name for change in changes) else ("38.2 MB", "41.0 kB")
     )
     sizes = (
         f"\nNeed to get {download} of archives.\nAfter this operation, {added} of additional disk space will be used."
@@ -149,9 +153,9 @@ def _package_list(host: HostContext) -> str:
 
 
 def _repositories(host: HostContext) -> str:
-    own = host.now.packages_of(host.node)
-    refreshed_s = max(own.refreshed_s, host.clock - (host.clock - DAILY_REFRESH_S) % DAY_S)
-    sources, times = [], {REFRESH_FAILED: own.refresh_failed_s} if own.refresh_failed_s else {}
+    packages = host.now.packages_of(host.node)
+    refreshed_s = max(packages.refreshed_s, host.clock - (host.clock - DAILY_REFRESH_S) % DAY_S)
+    sources, times = [], {REFRESH_FAILED: packages.refresh_failed_s} if packages.refresh_failed_s else {}
     for site, component in SOURCES:
         prefix = f"{LISTS}/{site.replace('/', '_')}_dists_trixie"
         sources.append(f"{prefix}_{component}_binary-amd64_Packages|http://{site}|trixie|{component}")
@@ -161,7 +165,7 @@ def _repositories(host: HostContext) -> str:
         release="VERSION_CODENAME=trixie",
         sources="\n".join(sources),
         times="\n".join(f"{time:.3f} {int(time)} {path}" for path, time in times.items()),
-        failure=MIRROR_DOWN if own.refresh_failed_s else "",
+        failure=MIRROR_DOWN if packages.refresh_failed_s else "",
         task="",
     )
 
@@ -186,13 +190,15 @@ def _install(invocation: Invocation) -> Program:
         return "".join(f"{operation} {name} ({version}) ...\n" for name, version in versions.items())
 
     def configure(state: ClusterState, node: str, _clock: float) -> tuple[ProcessOutput, ClusterState]:
-        own = state.packages_of(node)
-        needs_reboot = own.needs_reboot or any(map(NEEDS_REBOOT.fullmatch, versions))
-        updated = own.updated.union(versions)
-        newer = own.installed_newer.union(one.name for one in own.newer if versions.get(one.name) == one.new)
+        packages = state.packages_of(node)
+        needs_reboot = packages.needs_reboot or any(map(NEEDS_REBOOT.fullmatch, versions))
+        updated = packages.updated.union(versions)
+        newer = packages.installed_newer.union(
+            change.name for change in packages.newer if versions.get(change.name) == change.new
+        )
         state = set_packages(state, node, installed_newer=newer)
         state = set_packages(state, node, updated=updated, needs_reboot=needs_reboot, install_fails=False)
-        if own.install_fails:
+        if packages.install_fails:
             error = ProcessOutput("", "E: Sub-process /usr/bin/dpkg returned an error code (1)\n", APT_ERROR)
             return error, set_packages(state, node, unfinished=frozenset({max(versions)}))
         return ProcessOutput(log("Setting up")), state
@@ -207,11 +213,11 @@ def _repair(state: ClusterState, node: str, _clock: float) -> tuple[ProcessOutpu
 
 def _check_esps(invocation: Invocation) -> Program:
     def check(state: ClusterState, node: str, _clock: float) -> tuple[ProcessOutput, ClusterState]:
-        own = state.packages_of(node)
-        if own.is_esp_full and invocation.words[1] != "0":
-            error = f"ERROR: ESP {own.esps[0]} has 31 MiB free, and the update needs about 84 MiB\n"
+        packages = state.packages_of(node)
+        if packages.is_esp_full and invocation.words[1] != "0":
+            error = f"ERROR: ESP {packages.esps[0]} has 31 MiB free, and the update needs about 84 MiB\n"
             return ProcessOutput("", error, 1), state
-        return ProcessOutput("".join(f"ESP {uuid} is usable, with 790 MiB free\n" for uuid in own.esps)), state
+        return ProcessOutput("".join(f"ESP {uuid} is usable, with 790 MiB free\n" for uuid in packages.esps)), state
 
     return single_stage(check)
 

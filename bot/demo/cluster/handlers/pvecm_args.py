@@ -31,8 +31,8 @@ class PvecmArgs:
 
     @property
     def priorities(self) -> tuple[tuple[int, int], ...]:
-        found = ((link, priority) for link, (_, priority) in sorted(self.links.items()))
-        return tuple((link, priority) for link, priority in found if priority is not None)
+        pairs = ((link, priority) for link, (_, priority) in sorted(self.links.items()))
+        return tuple((link, priority) for link, priority in pairs if priority is not None)
 
 
 def parse(words: tuple[str, ...], usage: str) -> PvecmArgs:
@@ -48,8 +48,8 @@ def parse(words: tuple[str, ...], usage: str) -> PvecmArgs:
         if not value and option in FLAGS and not (left and left[0] in {"0", "1"}):
             value = "1"
         value = value or (left.pop(0) if left else "")
-        if found := LINK.fullmatch(f"--{option}"):
-            links[int(found[1])] = _link(value)
+        if match := LINK.fullmatch(f"--{option}"):
+            links[int(match[1])] = _link(value)
         else:
             options[option] = value
     if len(names) != 1:

@@ -121,9 +121,11 @@ def _answer(host: HostContext, argv: Argv) -> ProcessOutput | None:
 
 def _list_store(host: HostContext, paths: list[str]) -> ProcessOutput:
     """List the certificate store. A simulated setup never stops halfway, so it leaves nothing in /etc/pve."""
-    found = [path for path in paths if path == NSS_DB and _has_store(host.now, host.node)]
-    missing = "".join(f"ls: cannot access '{path}': No such file or directory\n" for path in paths if path not in found)
-    return ProcessOutput("".join(f"{path}\n" for path in found), missing, 2 if missing else 0)
+    existing = [path for path in paths if path == NSS_DB and _has_store(host.now, host.node)]
+    missing = "".join(
+        f"ls: cannot access '{path}': No such file or directory\n" for path in paths if path not in existing
+    )
+    return ProcessOutput("".join(f"{path}\n" for path in existing), missing, 2 if missing else 0)
 
 
 def _has_store(state: ClusterState, node: str) -> bool:

@@ -112,8 +112,8 @@ def _set_installed(state: ClusterState, node: str, package: str, *, there: bool)
 
 
 def _addresses(address: str) -> str:
-    own = {"family": "inet", "local": address, "prefixlen": 24}
-    return json.dumps([{"ifname": "eth0", "mtu": 1500, "operstate": "UP", "addr_info": [own]}])
+    address_info = {"family": "inet", "local": address, "prefixlen": 24}
+    return json.dumps([{"ifname": "eth0", "mtu": 1500, "operstate": "UP", "addr_info": [address_info]}])
 
 
 def _host_keys(host: HostContext) -> ProcessOutput:
@@ -123,8 +123,8 @@ def _host_keys(host: HostContext) -> ProcessOutput:
 
 def _find_other_certs_argv(host: HostContext) -> Argv:
     """Return the guard's search for other clusters' certificates, which never exist here."""
-    own = f"cluster-{host.now.layout.cluster}.crt"
-    return ("find", STORE, "-maxdepth", "1", "-name", "cluster-*.crt", "!", "-name", own)
+    own_cert = f"cluster-{host.now.layout.cluster}.crt"
+    return ("find", STORE, "-maxdepth", "1", "-name", "cluster-*.crt", "!", "-name", own_cert)
 
 
 HEAD = "Reading package lists...\nBuilding dependency tree...\nReading state information...\n"

@@ -75,8 +75,8 @@ def _policy(host: HostContext) -> ProcessOutput:
     text = dict(host.now.pve_of(host.node).files).get(PurePosixPath(DATACENTER_CFG).name)
     if text is None:
         return ProcessOutput("", f"grep: {DATACENTER_CFG}: No such file or directory\n", 2)
-    found = "".join(line for line in text.splitlines(keepends=True) if line.lstrip().startswith("ha:"))
-    return ProcessOutput(found, "", int(not found))
+    ha_lines = "".join(line for line in text.splitlines(keepends=True) if line.lstrip().startswith("ha:"))
+    return ProcessOutput(ha_lines, "", int(not ha_lines))
 
 
 def _tasks(host: HostContext) -> Iterator[dict[str, object]]:

@@ -39,8 +39,8 @@ def _datasets(host: HostContext) -> str:
 def _local_volumes(host: HostContext) -> str:
     """List the replicas and the disks of the node's own guests. The demo leaves no old volumes behind."""
     guests, homes = host.now.layout.all_guests.values(), dict(host.now.pve_of(host.node).homes)
-    own = (guest.volume for guest in guests if homes.get(guest.id, guest.node) == host.node)
-    volumes = {*own, *(line.partition("@")[0].replace("/", ":") for line in _snapshots(host))}
+    own_volumes = (guest.volume for guest in guests if homes.get(guest.id, guest.node) == host.node)
+    volumes = {*own_volumes, *(line.partition("@")[0].replace("/", ":") for line in _snapshots(host))}
     lines = []
     for type_, id_ in _LOCAL_STORAGE.findall(dict(host.now.pve_of(host.node).files).get("storage.cfg", "")):
         names = sorted(volume.partition(":")[2] for volume in volumes if volume.startswith(f"{id_}:"))

@@ -105,9 +105,9 @@ def _answer(host: HostContext, argv: Argv) -> ProcessOutput | None:
 def _getent_hosts(host: HostContext, names: list[str]) -> ProcessOutput:
     """Resolve hostnames. All simulated hosts know each other."""
     layout = host.now.layout
-    found = [name for name in names if name in layout.nodes]
-    lines = (f"{layout.management(name):<15} {name}.{layout.domain} {name}\n" for name in found)
-    return ProcessOutput("".join(lines), exit=0 if len(found) == len(names) else 2)
+    resolved = [name for name in names if name in layout.nodes]
+    lines = (f"{layout.management(name):<15} {name}.{layout.domain} {name}\n" for name in resolved)
+    return ProcessOutput("".join(lines), exit=0 if len(resolved) == len(names) else 2)
 
 
 def _openssl_s_client(host: HostContext, address: str) -> ProcessOutput:
@@ -125,8 +125,8 @@ def _openssl_s_client(host: HostContext, address: str) -> ProcessOutput:
 
 def _ip_addr_lines(host: HostContext) -> Iterator[str]:
     yield "1: lo    inet 127.0.0.1/8 scope host lo\n"
-    for number, one in enumerate(networks.interfaces(host.now, host.node), 2):
-        yield f"{number}: {one.name}    inet {one.address}/{one.length} scope global {one.name}\n"
+    for number, interface in enumerate(networks.interfaces(host.now, host.node), 2):
+        yield f"{number}: {interface.name}    inet {interface.address}/{interface.length} scope global {interface.name}\n"
 
 
 SCRIPTS: Scripts = {

@@ -81,12 +81,12 @@ class SimulatedConf:
 
     def with_member(self, member: ConfMember) -> SimulatedConf:
         """Return the next version with this member, replacing one of the same name."""
-        others = [one for one in self.members if one.name != member.name]
-        return self._next(sorted([*others, member], key=lambda one: one.id))
+        others = [other for other in self.members if other.name != member.name]
+        return self._next(sorted([*others, member], key=lambda node: node.id))
 
     def without(self, name: str) -> SimulatedConf:
         """Return the next version without the named member."""
-        return self._next([one for one in self.members if one.name != name])
+        return self._next([member for member in self.members if member.name != name])
 
     def with_qdevice(self, qnetd: str) -> SimulatedConf:
         """Return the next version as `pvecm qdevice setup` writes it."""

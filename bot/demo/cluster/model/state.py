@@ -224,7 +224,7 @@ class ClusterState:
     def _clear_runtime_state(self, host: str) -> ClusterState:
         stopped = self.stopped - {(host, Service.COROSYNC)} if host in self.killed else self.stopped
         stopped -= {(host, service) for service in _STARTED_BY_BOOT}
-        trials = tuple(replace(one, cuts=False) if one.node == host else one for one in self.trials)
+        trials = tuple(replace(trial, cuts=False) if trial.node == host else trial for trial in self.trials)
         state = replace(self, reboots=tuple(entry for entry in self.reboots if entry[0] != host))
         state = replace(state, cold=self.cold | {host}, hung_pmxcfs=self.hung_pmxcfs - {host})
         return replace(state, masked=self.masked - {host}, killed=self.killed - {host}, stopped=stopped, trials=trials)
@@ -300,17 +300,17 @@ class ClusterState:
         theirs = self.member_conf(sender)
         return theirs.key != self.member_conf(node).key and node in theirs.names and self._is_wired(node, sender, link)
 
-    def _know_each_other(self, one: str, other: str) -> bool:
-        mine, theirs = self.member_conf(one), self.member_conf(other)
-        return mine.key == theirs.key and other in mine.names and one in theirs.names
+    def _know_each_other(self, node: str, other: str) -> bool:
+        mine, theirs = self.member_conf(node), self.member_conf(other)
+        return mine.key == theirs.key and other in mine.names and node in theirs.names
 
-    def _is_wired(self, one: str, other: str, link: int) -> bool:
-        conf = self.member_conf(one)
-        mine, theirs = (self.layout.end_of(conf.member(node).address(link) or "") for node in (one, other))
-        if mine is None or theirs is None or self.is_split_between(one, other, mine[1]):
+    def _is_wired(self, host: str, other: str, link: int) -> bool:
+        conf = self.member_conf(host)
+        mine, theirs = (self.layout.end_of(conf.member(node).address(link) or "") for node in (host, other))
+        if mine is None or theirs is None or self.is_split_between(host, other, mine[1]):
             return False
         apart = self.cut | {(trial.node, trial.cable) for trial in self.trials if trial.cuts}
-        return (mine[0], theirs[0], mine[1]) == (one, other, theirs[1]) and not {mine, theirs} & apart
+        return (mine[0], theirs[0], mine[1]) == (host, other, theirs[1]) and not {mine, theirs} & apart
 
     def members(self, node: str) -> tuple[str, ...]:
         """Return the node's partition, including itself, sorted by ID."""
@@ -326,13 +326,13 @@ class ClusterState:
         if self.conf_of(node) is None:
             return (node,)
         listed = self.member_conf(node).names
-        found, todo = {node}, [node]
+        reached, todo = {node}, [node]
         while todo:
             here = todo.pop()
-            near = {n for n in listed if n not in found and self._reaches(here, n)}
-            found |= near
+            near = {n for n in listed if n not in reached and self._reaches(here, n)}
+            reached |= near
             todo += near
-        return tuple(n for n in listed if n in found) or (node,)
+        return tuple(n for n in listed if n in reached) or (node,)
 
     def last_seen(self, node: str) -> tuple[str, ...]:
         """Return the nodes that pmxcfs lists as online. It keeps the old list when corosync stops (observed)."""
@@ -418,5 +418,5 @@ class ClusterState:
             self.power_of(node) is Power.ON and has_quorum and self.has_pmxcfs(node) and not self.is_busy(node, clock)
         )
 
-    def _reaches(self, one: str, other: str) -> bool:
-        return any(self.connected(one, other, link) for link in self.member_conf(one).member(one).links)
+    def _reaches(self, node: str, other: str) -> bool:
+        return any(self.connected(node, other, link) for link in self.member_conf(node).member(node).links)

@@ -16,8 +16,8 @@ def accepts(now: ClusterState, node: str, n: int) -> bool:
 
 def force(now: ClusterState, node: str, n: int) -> ClusterState:
     """Set the expected votes throughout the node's partition."""
-    own = {**dict(now.forced), **dict.fromkeys(now.members(node), n)}
-    return converge(replace(now, forced=tuple(sorted(own.items()))))
+    forced = {**dict(now.forced), **dict.fromkeys(now.members(node), n)}
+    return converge(replace(now, forced=tuple(sorted(forced.items()))))
 
 
 def minimum_expected(now: ClusterState, node: str) -> int:
@@ -33,13 +33,13 @@ def converge(now: ClusterState) -> ClusterState:
     (observed). The value is held in memory, so it is lost when corosync stops.
     """
     now = _expire_suspensions(synchronize(now))
-    found: dict[str, int] = {}
+    forced: dict[str, int] = {}
     for ring in {now.members(node) for node in now.layout.nodes if now.has_corosync(node)}:
         set_ = [n for node, n in now.forced if node in ring]
         listed = now.member_conf(ring[0]).expected
         expected = max(min(set_), minimum_expected(now, ring[0])) if set_ else listed
-        found |= dict.fromkeys(ring, expected) if expected != listed else {}
-    now = replace(now, forced=tuple(sorted(found.items())), qnetd_clients=_list_qnetd_clients(now))
+        forced |= dict.fromkeys(ring, expected) if expected != listed else {}
+    now = replace(now, forced=tuple(sorted(forced.items())), qnetd_clients=_list_qnetd_clients(now))
     return replace(now, cold=frozenset(filter(now.is_cold, now.cold))) if now.cold else now
 
 

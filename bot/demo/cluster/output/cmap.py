@@ -36,18 +36,18 @@ def configuration(conf: SimulatedConf) -> Iterator[Entry]:
 def _settings(conf: SimulatedConf) -> dict[str, str]:
     """Return the settings directly under `totem` in the file."""
     sections = parse(conf.text).sections("totem") if conf.text else ()
-    written = {one.key: one.value for section in sections for one in section.settings} or PVECM_DEFAULTS
+    written = {setting.key: setting.value for section in sections for setting in section.settings} or PVECM_DEFAULTS
     return {**written, "cluster_name": conf.name, "config_version": str(conf.version)}
 
 
 def statistics(now: ClusterState, node: str) -> Iterator[Entry]:
     """Yield the `-m stats` entries for each peer and link."""
     conf = now.member_conf(node)
-    own = conf.member(node)
+    local = conf.member(node)
     for peer in conf.members:
-        for link in own.links[:1] if peer == own else own.links:  # a node has only the loopback link to itself
+        for link in local.links[:1] if peer == local else local.links:  # a node has only the loopback link to itself
             yield from _link(
-                peer.id, link, now.layout.mtu, is_own=peer == own, connected=now.connected(node, peer.name, link)
+                peer.id, link, now.layout.mtu, is_own=peer == local, connected=now.connected(node, peer.name, link)
             )
 
 

@@ -12,14 +12,14 @@ def quorumtool(now: ClusterState, node: str, clock: float, *, ips: bool, hexadec
     """Render `corosync-quorumtool -s`, optionally with -i and -H."""
     members, id_ = now.members(node), now.member_conf(node).member(node).id
     quorate = now.is_quorate(node)
-    own = f"0x{id_:08x}" if hexadecimal else str(id_)
+    node_id = f"0x{id_:08x}" if hexadecimal else str(id_)
     flags = ("Quorate " if quorate else "") + ("Qdevice " if now.has_daemon(node) or node in now.failed_daemons else "")
     return (
         "Quorum information\n------------------\n"
         f"Date:             {datetime.fromtimestamp(clock, UTC).strftime('%a %b %e %H:%M:%S %Y')}\n"
         "Quorum provider:  corosync_votequorum\n"
         f"Nodes:            {len(members)}\n"
-        f"Node ID:          {own}\n"
+        f"Node ID:          {node_id}\n"
         f"Ring ID:          {ring_id(now, node)}\n"
         f"Quorate:          {'Yes' if quorate else 'No'}\n\n"
         "Votequorum information\n----------------------\n"
@@ -64,28 +64,28 @@ def ring_id(now: ClusterState, node: str) -> str:
 def cfgtool_status(now: ClusterState, node: str) -> str:
     """Render `corosync-cfgtool -s`. A single-node cluster brings up only one link (observed)."""
     conf = now.member_conf(node)
-    own = conf.member(node)
-    text = f"Local node ID {own.id}, transport knet\n"
-    for link in own.links if len(conf.members) > 1 else own.links[:1]:
-        text += f"LINK ID {link} udp\n\taddr\t= {own.address(link)}\n\tstatus:\n"
+    local = conf.member(node)
+    text = f"Local node ID {local.id}, transport knet\n"
+    for link in local.links if len(conf.members) > 1 else local.links[:1]:
+        text += f"LINK ID {link} udp\n\taddr\t= {local.address(link)}\n\tstatus:\n"
         for peer in conf.members:
             up = "connected" if now.connected(node, peer.name, link) else "disconnected"
-            text += f"\t\tnodeid: {peer.id:>10}:\t{'localhost' if peer == own else up}\n"
+            text += f"\t\tnodeid: {peer.id:>10}:\t{'localhost' if peer == local else up}\n"
     return text
 
 
 def cfgtool_nodes(now: ClusterState, node: str) -> str:
     """Render `corosync-cfgtool -n`, which lists only reachable peers."""
     conf = now.member_conf(node)
-    own = conf.member(node)
-    text = f"Local node ID {own.id}, transport knet\n"
+    local = conf.member(node)
+    text = f"Local node ID {local.id}, transport knet\n"
     for peer in conf.members:
-        up = {link: now.connected(node, peer.name, link) for link in own.links}
-        if peer == own or not any(up.values()):
+        up = {link: now.connected(node, peer.name, link) for link in local.links}
+        if peer == local or not any(up.values()):
             continue
         text += f"nodeid: {peer.id} reachable\n"
         for link, connected in up.items():
-            between = f"{own.address(link)}->{peer.address(link)}"
+            between = f"{local.address(link)}->{peer.address(link)}"
             text += f"   LINK: {link} udp ({between}) enabled{' connected' if connected else ''} mtu: 1397\n"
         text += "\n"
     return text

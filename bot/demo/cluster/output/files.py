@@ -66,8 +66,8 @@ def members(now: ClusterState, node: str, clock: float) -> str:
 
 
 def _ip(state: ClusterState, conf: SimulatedConf, name: str) -> str:
-    own = state.conf_of(name)
-    return f', "ip": "{state.layout.management(name)}"' if own is not None and own.key == conf.key else ""
+    node_conf = state.conf_of(name)
+    return f', "ip": "{state.layout.management(name)}"' if node_conf is not None and node_conf.key == conf.key else ""
 
 
 def package(name: str, version: str) -> str:
@@ -189,7 +189,7 @@ def _link_test_entries(state: ClusterState, node: str) -> Iterator[tuple[int, st
     """Yield the timestamps and messages that link tests left in this node's log."""
     for trial in state.trials if state.has_corosync(node) else ():
         conf = state.member_conf(node)
-        peers = [one.id for one in conf.members if (one.name == trial.node) != (node == trial.node)]
+        peers = [member.id for member in conf.members if (member.name == trial.node) != (node == trial.node)]
         if node == trial.node:
             yield trial.cut_us, MARKER.format(link=trial.link, seconds=trial.seconds, peers=" ".join(map(str, peers)))
         for peer in peers:

@@ -20,13 +20,13 @@ TOO_LONG = "msg_blocks_too_long"
 
 def lint_blocks(blocks: Any, surface: Surface, at: str = "/blocks") -> list[str]:
     """Return all violations, in Slack's error format."""
-    found = list(list_of(by_type(BLOCKS[surface]), MAX_BLOCKS[surface], least=0)(blocks, at))
+    violations = list(list_of(by_type(BLOCKS[surface]), MAX_BLOCKS[surface], least=0)(blocks, at))
     if isinstance(blocks, list):
         named = [(f"{at}/{index}", block) for index, block in enumerate(blocks) if isinstance(block, dict)]
-        found += [*_check_unique_ids(named), *_check_single_table(named), *_check_markdown_size(named, at)]
+        violations += [*_check_unique_ids(named), *_check_single_table(named), *_check_markdown_size(named, at)]
         if surface == "message" and sum(_size(block) for _, block in named) > MESSAGE_MAX_CHARACTERS:
-            found.append(TOO_LONG)
-    return found
+            violations.append(TOO_LONG)
+    return violations
 
 
 def _size(block: Object) -> int:
@@ -44,14 +44,14 @@ def _check_unique_ids(named: list[tuple[str, Object]]) -> Iterator[str]:
         if name and name in seen:
             yield format_error(f"block_id already exists: {name}", f"{at}/block_id")
         seen.add(name)
-        actions = [str(one["action_id"]) for one in _elements(block) if one.get("action_id")]
-        for action in sorted({one for one in actions if actions.count(one) > 1}):
+        actions = [str(element["action_id"]) for element in _elements(block) if element.get("action_id")]
+        for action in sorted({action_id for action_id in actions if actions.count(action_id) > 1}):
             yield format_error(f"action_id already exists: {action}", f"{at}/elements")
 
 
 def _elements(block: Object) -> list[Object]:
     elements = block.get("elements")
-    return [one for one in elements if isinstance(one, dict)] if isinstance(elements, list) else []
+    return [element for element in elements if isinstance(element, dict)] if isinstance(elements, list) else []
 
 
 def _check_single_table(named: list[tuple[str, Object]]) -> Iterator[str]:

@@ -65,5 +65,5 @@ def iter_text(value: Any) -> Iterator[str]:
             yield value["text"]
         yield from iter_text(value.get("elements"))
     elif isinstance(value, list):
-        for one in value:
-            yield from iter_text(one)
+        for element in value:
+            yield from iter_text(element)

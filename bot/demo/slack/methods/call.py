@@ -78,10 +78,10 @@ class MethodCall:
             raise MethodError("missing_scope", needed=",".join(any_of), provided=",".join(sorted(self.app.scopes)))
 
     def channel(self) -> Channel:
-        found = self.workspace.channels.get(self.text("channel"))
-        if found is None or (found.is_private and self.app_is_not_in(found)):
+        channel = self.workspace.channels.get(self.text("channel"))
+        if channel is None or (channel.is_private and self.app_is_not_in(channel)):
             raise MethodError("channel_not_found")
-        return found
+        return channel
 
     def app_is_not_in(self, channel: Channel) -> bool:
         return "U0PVEBOT" not in channel.members
@@ -124,4 +124,4 @@ class Method:
 
 
 def invalid_arguments(*messages: str) -> MethodError:
-    return MethodError("invalid_arguments", response_metadata={"messages": [f"[ERROR] {one}" for one in messages]})
+    return MethodError("invalid_arguments", response_metadata={"messages": [f"[ERROR] {text}" for text in messages]})

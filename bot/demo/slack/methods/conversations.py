@@ -28,16 +28,18 @@ def list_(call: MethodCall) -> Object:
         raise MethodError("invalid_types")
     for kind in sorted(kinds):
         call.require_scope(_SCOPE_OF_KIND[kind])
-    chosen = [one for one in call.workspace.channels.values() if _kind(one) in kinds and _is_visible(one)]
+    chosen = [
+        channel for channel in call.workspace.channels.values() if _kind(channel) in kinds and _is_visible(channel)
+    ]
     if call.flag("exclude_archived"):
-        chosen = [one for one in chosen if not one.is_archived]
+        chosen = [channel for channel in chosen if not channel.is_archived]
     part, more = call.page(chosen)
-    return {"channels": [one.to_json() for one in part]} | more
+    return {"channels": [channel.to_json() for channel in part]} | more
 
 
 def open_(call: MethodCall) -> Object:
     """Open a direct message with one user. Group messages fail, because the bot lacks mpim:write."""
-    users = [one for one in call.text("users").replace(" ", "").split(",") if one]
+    users = [user for user in call.text("users").replace(" ", "").split(",") if user]
     if call.text("channel"):
         return {"channel": {"id": call.channel().id}}
     if not users:

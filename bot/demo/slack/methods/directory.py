@@ -12,13 +12,13 @@ def user(call: MethodCall) -> Object:
 
 def users(call: MethodCall) -> Object:
     part, more = call.page(list(call.workspace.people.values()))
-    return {"members": [one.to_json(locale=call.flag("include_locale")) for one in part]} | more
+    return {"members": [person.to_json(locale=call.flag("include_locale")) for person in part]} | more
 
 
 def groups(call: MethodCall) -> Object:
     _require_paid_plan(call)
-    found = list(call.workspace.groups.values())
-    return {"usergroups": [_group_json(one, users=call.flag("include_users")) for one in found]}
+    usergroups = list(call.workspace.groups.values())
+    return {"usergroups": [_group_json(group, users=call.flag("include_users")) for group in usergroups]}
 
 
 def group_users(call: MethodCall) -> Object:

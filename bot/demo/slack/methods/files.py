@@ -24,7 +24,7 @@ def upload_url(call: MethodCall) -> Object:
 
 def complete(call: MethodCall) -> Object:
     """Share the uploaded files, with one message if a channel is named."""
-    files = [_uploaded(call, one) for one in call.json("files", "invalid_arguments") or []]
+    files = [_uploaded(call, entry) for entry in call.json("files", "invalid_arguments") or []]
     if not files:
         raise invalid_arguments("must have at least one file [json-pointer:/files]")
     channel = _channel(call)

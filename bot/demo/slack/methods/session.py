@@ -28,9 +28,11 @@ def validate_blocks(call: MethodCall) -> Object:
     blocks = call.json("blocks", "invalid_blocks_format")
     if blocks is None:
         raise invalid_arguments("missing required field: blocks")
-    found = lint_blocks(blocks, "message")
-    if found:
-        raise MethodError("invalid_blocks", response_metadata={"messages": [f"[ERROR] {one}" for one in found]})
+    violations = lint_blocks(blocks, "message")
+    if violations:
+        raise MethodError(
+            "invalid_blocks", response_metadata={"messages": [f"[ERROR] {violation}" for violation in violations]}
+        )
     return {}
 
 

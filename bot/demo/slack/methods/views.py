@@ -83,7 +83,9 @@ def _check_hash(call: MethodCall, old: View) -> None:
 
 def _check_external_id(call: MethodCall, body: Object, old: View | None) -> None:
     wanted = body.get("external_id")
-    if wanted and any(one.body.get("external_id") == wanted for one in call.workspace.views.values() if one is not old):
+    if wanted and any(
+        view.body.get("external_id") == wanted for view in call.workspace.views.values() if view is not old
+    ):
         raise MethodError("duplicate_external_id")
 
 
