@@ -95,7 +95,7 @@ def _wait_for_end(bot: ChangeDriver, request: Request) -> None:
 @contextmanager
 def _dispatching(bot: ChangeDriver, watch: Stopwatch) -> Iterator[Callable[[], None]]:
     pause = InterruptibleSleep()
-    executors = {name: watch.over(one) for name, one in bot.step_monitor.executors.items()}
+    executors = {name: watch.over(executor) for name, executor in bot.step_monitor.executors.items()}
     step_monitor = replace(bot.step_monitor, executors=executors)
     requests, workflow = watch.over(bot.requests), watch.over(bot.workflow)
     runner = Runner(

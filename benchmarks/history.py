@@ -123,12 +123,12 @@ def _add_changes(connection: Connection) -> None:
         rows, votes = [], []
         for number in range(first, first + 500):
             model, id_ = models[number % 2], f"c{number}"
-            own = {"id": id_, "cluster": f"pve-{number % 8}", "requester": _account(number), "timer_us": None}
+            overrides = {"id": id_, "cluster": f"pve-{number % 8}", "requester": _account(number), "timer_us": None}
             plan = model["plan_text"].replace("pve03", f"pve{number // 2 % 40:02}")
             plan = plan.replace('"words":{"en":"', f'"words":{{"en":"{id_}: ')  # no two plans are equal
             state = "succeeded" if number % 3000 else "failed"
             at_us = START_US + number * (EVENTS // CHANGES) * MEAN_US
-            rows.append({**model, **own, "plan_text": plan, "state": state, "created_us": at_us})
+            rows.append({**model, **overrides, "plan_text": plan, "state": state, "created_us": at_us})
             votes.append({**vote, "request_id": id_, "account": _account(number + 1)})
         connection.execute(insert(request), rows)
         connection.execute(insert(request_vote), votes)

@@ -37,4 +37,6 @@ def _measure(name: str, line: str, power: str, expected: str, limit_s: float) ->
 
 
 def _messages(demo: Demo) -> str:
-    return json.dumps([one for one in demo.sim("state")["messages"] if one.get("ephemeral_to") == "U0ALICE"])
+    return json.dumps(
+        [message for message in demo.sim("state")["messages"] if message.get("ephemeral_to") == "U0ALICE"]
+    )

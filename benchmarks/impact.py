@@ -43,7 +43,9 @@ def run() -> Iterator[Figure]:
 def with_ha(state: ClusterState) -> ClusterState:
     """Put every other guest under HA."""
     guests = [*state.layout.all_guests.values()][::2]
-    resources = "".join(f"{'vm' if one.kind == 'qemu' else 'ct'}: {one.id}\n\tstate started\n\n" for one in guests)
+    resources = "".join(
+        f"{'vm' if guest.kind == 'qemu' else 'ct'}: {guest.id}\n\tstate started\n\n" for guest in guests
+    )
     return ClusterState(replace(state.layout, files=(*state.layout.files, ("ha/resources.cfg", resources))))
 
 

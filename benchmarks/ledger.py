@@ -41,13 +41,13 @@ def _appends_per_s(url: str) -> float:
     """Return events per second, from the first confirmed append to the last."""
     argv = [sys.executable, "-m", "tests.store.appender", url, str(APPENDS_PER_WRITER)]
     writers = [subprocess.Popen(argv, stdout=subprocess.PIPE, text=True) for _ in range(WRITERS)]
-    for one in writers:
-        assert one.stdout is not None
-        one.stdout.readline()
+    for writer in writers:
+        assert writer.stdout is not None
+        writer.stdout.readline()
     began, left = time.perf_counter(), WRITERS * APPENDS_PER_WRITER
     left -= WRITERS
-    for one in writers:
-        one.communicate()
+    for writer in writers:
+        writer.communicate()
     return left / (time.perf_counter() - began)
 
 

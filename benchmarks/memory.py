@@ -86,9 +86,9 @@ def _cpu_s(pid: int) -> float:
 
 
 def _resident_kb(pid: int) -> int:
-    found = re.search(r"VmRSS:\s+(\d+) kB", Path(f"/proc/{pid}/status").read_text(encoding="ascii"))
-    assert found is not None
-    return int(found[1])
+    match = re.search(r"VmRSS:\s+(\d+) kB", Path(f"/proc/{pid}/status").read_text(encoding="ascii"))
+    assert match is not None
+    return int(match[1])
 
 
 def _config(cluster: Cluster, slack: LocalSlack) -> Path:

@@ -114,9 +114,9 @@ def _rows(seq: int, previous: str) -> Iterator[Values]:
         event_id, at_us = f"{number:036}", START_US + number * MEAN_US
         body = canonical({"v": 1, "seq": seq, "event_id": event_id, "at_us": at_us, **event})
         columns = (event[name] for name in ("kind", "actor", "cluster", "action", "request_id", "outcome"))
-        own = chain_hash(previous, body)
-        yield (1, seq, event_id, at_us, *columns, body, previous, own)
-        previous = own
+        row_hash = chain_hash(previous, body)
+        yield (1, seq, event_id, at_us, *columns, body, previous, row_hash)
+        previous = row_hash
 
 
 def _event(chance: random.Random, number: int) -> dict[str, Json]:

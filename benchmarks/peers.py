@@ -48,7 +48,7 @@ def _compare(login: Login, count: int, reads: Sequence[tuple[str, ...]]) -> Iter
     ):
 
         def ask() -> None:
-            assert [(one.stdout, one.exit) for one in nodes.ask(calls)] == [(CONTENT, 0)] * len(calls)
+            assert [(result.stdout, result.exit) for result in nodes.ask(calls)] == [(CONTENT, 0)] * len(calls)
 
         def send(peer: Peer, script: str) -> None:
             assert peer(script) == [f"{CONTENT}exit 0\n" * READS] * count
@@ -94,7 +94,9 @@ def _asyncssh(login: Login, count: int) -> Iterator[Peer]:
         return await asyncssh.connect(login.host, login.port, username=login.user, agent_path=None, config=None, **keys)
 
     async def send(script: str) -> list[str]:
-        return [result.stdout for result in await asyncio.gather(*(one.run(script) for one in connections))]
+        return [
+            result.stdout for result in await asyncio.gather(*(connection.run(script) for connection in connections))
+        ]
 
     with asyncio.Runner() as runner:
         connections = [runner.run(connect()) for _ in range(count)]

@@ -51,9 +51,11 @@ def _filled(count: int) -> Iterator[store.SqlRequestRepository]:
         engine = store.open_checked_engine(url)
         made = [_request(number) for number in range(count)]
         with write_tx(engine) as connection:
-            rows = [{**encode_request(one), "timer_us": timers.next_timer_us(one)} for one in made]
+            rows = [{**encode_request(sample), "timer_us": timers.next_timer_us(sample)} for sample in made]
             connection.execute(insert(request), rows)
-            connection.execute(insert(request_step), [encode_step(one.id, step) for one in made for step in one.steps])
+            connection.execute(
+                insert(request_step), [encode_step(sample.id, step) for sample in made for step in sample.steps]
+            )
         yield store.SqlRequestRepository(engine, now_us)
         engine.dispose()
 

@@ -60,7 +60,7 @@ def _populate(slack: LocalSlack) -> None:
 def _config(slack: LocalSlack, nodes: SimulatedNodes, folder: Path) -> Config:
     (folder / "bot_token").write_text(slack.bot_token)
     (folder / "app_token").write_text(slack.app_token)
-    listed = [{"name": node, "host": "127.0.0.1", "port": one.port} for node, one in nodes.endpoints.items()]
+    listed = [{"name": node, "host": "127.0.0.1", "port": endpoint.port} for node, endpoint in nodes.endpoints.items()]
     document = {
         "slack": {"bot_token": "file:bot_token", "app_token": "file:app_token", "base_url": f"{slack.url}/api/"},
         "http": {"port": 0},
@@ -118,13 +118,21 @@ def _vote(slack: LocalSlack, user: str) -> float:
 
 
 def _cards(slack: LocalSlack, channel: str = "") -> list[Message]:
-    posted = (one for one in list(slack.workspace.messages) if channel in {"", one.channel} and not one.ephemeral_to)
-    return [one for one in posted if not one.thread_ts and any(block["type"] == "actions" for block in one.blocks)]
+    posted = (
+        message
+        for message in list(slack.workspace.messages)
+        if channel in {"", message.channel} and not message.ephemeral_to
+    )
+    return [
+        message
+        for message in posted
+        if not message.thread_ts and any(block["type"] == "actions" for block in message.blocks)
+    ]
 
 
 def _wait(slack: LocalSlack, condition: Callable[[], bool]) -> None:
     deadline = time.monotonic() + TIMEOUT_S
     while not condition():
         if time.monotonic() > deadline:
-            raise TimeoutError(f"last message: {[one.text for one in slack.workspace.messages[-1:]]}")
+            raise TimeoutError(f"last message: {[message.text for message in slack.workspace.messages[-1:]]}")
         time.sleep(0.02)

@@ -23,8 +23,8 @@ def measure(*contenders: Callable[[], object], rounds: int) -> list[Timing]:
     """Warm each up once, then run them in turn, so that a busy moment affects all of them."""
     samples = [[_once(work) for work in contenders] for _ in range(rounds + 1)][1:]
     return [
-        Timing(median(one.wall_s for one in own), median(one.cpu_s for one in own))
-        for own in zip(*samples, strict=True)
+        Timing(median(timing.wall_s for timing in timings), median(timing.cpu_s for timing in timings))
+        for timings in zip(*samples, strict=True)
     ]
 
 

@@ -24,7 +24,7 @@ MERMAID = re.compile(r"```mermaid\n(.*?)```", re.DOTALL)
 
 
 def on_config(config: MkDocsConfig) -> None:
-    decisions = [f"adr/{one.name}" for one in sorted((ROOT / "docs" / "adr").glob("*.md"))]
+    decisions = [f"adr/{path.name}" for path in sorted((ROOT / "docs" / "adr").glob("*.md"))]
     config.nav = [*(config.nav or ()), {"Decisions": decisions}]
 
 
@@ -51,5 +51,5 @@ def rewrite_links(markdown: str) -> str:
     return SOURCE_LINK.sub(r"\1", markdown).replace("](docs/", "](")
 
 
-def _render_diagram(found: re.Match[str]) -> str:
-    return f'<div class="drawing">{mmdr.render(found[1]).svg()}</div>'
+def _render_diagram(match: re.Match[str]) -> str:
+    return f'<div class="drawing">{mmdr.render(match[1]).svg()}</div>'

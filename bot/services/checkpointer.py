@@ -188,7 +188,7 @@ class Checkpointer:
         """
         if self.webhook is None or (number := self.anchoring.cursor_if_due(WEBHOOK)) is None:
             return False
-        waiting = self.checkpoints.since(min([number, *(one - 1 for one in self._unposted)]), 1)
+        waiting = self.checkpoints.since(min([number, *(unposted - 1 for unposted in self._unposted)]), 1)
         for signed in waiting:
             self._post(signed, self.webhook)
         self.why.pop(WEBHOOK, None)
@@ -204,7 +204,7 @@ class Checkpointer:
         number = signed.checkpoint.number
         self.anchoring.mark_delivered(WEBHOOK, number)
         # Drop earlier ones too: any still listed were lost when a backup was restored.
-        self._unposted.difference_update([one for one in self._unposted if one <= number])
+        self._unposted.difference_update([unposted for unposted in self._unposted if unposted <= number])
 
     def post_receipts(self) -> None:
         """Post a proof in the thread of each finished destructive run, where it outlives the database."""
@@ -224,8 +224,8 @@ class Checkpointer:
         self.anchoring.mark_delivered(RECEIPTS, head)
 
     def _receipt(self, seq: int) -> Receipt | None:
-        if found := self.checkpoints.receipt(seq):
-            return found
+        if receipt := self.checkpoints.receipt(seq):
+            return receipt
         return self.checkpoints.receipt(seq) if self.sign() else None
 
     def _destructive(self, id_: str) -> Request | None:

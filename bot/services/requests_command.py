@@ -88,8 +88,8 @@ class RequestsHandler:
         """Fetch one more request than is shown, to detect truncation."""
         if which == MINE:
             return find_own(self.requests, who, self.people, but=closed, limit=MAX_LISTED + 1)
-        found = self.requests.find({State.PENDING} if which == PENDING else OPEN, but=closed, limit=MAX_LISTED + 1)
-        return [request for request in found if is_listed(request)]
+        requests = self.requests.find({State.PENDING} if which == PENDING else OPEN, but=closed, limit=MAX_LISTED + 1)
+        return [request for request in requests if is_listed(request)]
 
     def _show(self, command: Command, who: User, channel: str | None) -> Report:
         """Repost the card in the request's channel if the command came from there, otherwise as a direct message."""
@@ -118,12 +118,12 @@ def find_own(
     names = {who.person, str(who.account), *people.get(who.person, ())}
     if who.account.enterprise:
         names.add(f"{who.account.enterprise}/{who.account.user}")
-    found = [
-        one
+    own_requests = [
+        request
         for name in names
-        for one in requests.find(frozenset(State), person=name, but=but, limit=limit, with_children=False)
+        for request in requests.find(frozenset(State), person=name, but=but, limit=limit, with_children=False)
     ]
-    return sorted(found, key=lambda request: (-request.created_us, request.id))[:limit]
+    return sorted(own_requests, key=lambda request: (-request.created_us, request.id))[:limit]
 
 
 def list_report(

@@ -134,7 +134,11 @@ class RolloutService:
 
     def jobs_by_cluster(self) -> dict[str, Callable[[], None]]:
         """Return the parts of `advance_all`, which may run in parallel."""
-        parents = [one for one in self.requests.find((State.APPROVED, State.ACTIVE), limit=_MAX_OPEN) if one.is_rollout]
+        parents = [
+            request
+            for request in self.requests.find((State.APPROVED, State.ACTIVE), limit=_MAX_OPEN)
+            if request.is_rollout
+        ]
         for cache in (self._retry_us, self._children, self._leads_us):
             for id_ in cache.keys() - {parent.id for parent in parents}:
                 cache.pop(id_, None)
@@ -142,7 +146,7 @@ class RolloutService:
         by_cluster: dict[str, list[Request]] = {}
         for parent in sorted(parents, key=_approval_order):
             by_cluster.setdefault(parent.cluster, []).append(parent)
-        return {cluster: partial(self._advance_each, own) for cluster, own in by_cluster.items()}
+        return {cluster: partial(self._advance_each, rollouts) for cluster, rollouts in by_cluster.items()}
 
     def _advance_each(self, parents: Sequence[Request]) -> None:
         for parent in parents:
@@ -189,7 +193,10 @@ class RolloutService:
             self._leads_us[parent.id] = self.requests.clock_lead_us()
             return None
         stored = self._load_children(parent)
-        children, postponed = rollout_outcomes.node_runs(stored), takewhile(lambda one: one.is_postponed, stored[::-1])
+        children, postponed = (
+            rollout_outcomes.node_runs(stored),
+            takewhile(lambda child: child.is_postponed, stored[::-1]),
+        )
         rollout = _Rollout(parent, parent.plan.scope, children, self.requests.clock_us(), [*postponed])
         if any(child.state is State.RUNNING for child in rollout.children):  # claimed a moment ago
             return None
@@ -359,7 +366,7 @@ class RolloutService:
 
         def build(parent: Request, children: Sequence[Request], at_us: int) -> NewChild | None:
             seen = [*rollout.children[-1:], *rollout.postponed[:1]]
-            if len(children) != max((one.position + 1 for one in seen), default=0) or at_us >= rollout.until_us:
+            if len(children) != max((child.position + 1 for child in seen), default=0) or at_us >= rollout.until_us:
                 return None
             if why := scope_error(parent, plan, rollout.children, at_us):
                 errors.append(why)

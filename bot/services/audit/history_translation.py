@@ -48,7 +48,11 @@ def translate_stored(english: str) -> Text:
 
 def _translate(english: str, *, is_nested: bool) -> Text:
     """Split the text into the messages that account for most of it."""
-    candidates = [one for one in _templates() if one.longest in english and (is_nested or one.fixed >= _MIN_FIXED)]
+    candidates = [
+        template
+        for template in _templates()
+        if template.longest in english and (is_nested or template.fixed >= _MIN_FIXED)
+    ]
     pieces = _SEPARATOR.split(english)  # clauses at even indexes
     best = {len(pieces) + 1: _Translation(0, ())}
     for start in reversed(range(0, len(pieces), 2)):
@@ -65,16 +69,16 @@ def _translate(english: str, *, is_nested: bool) -> Text:
 
 def _matches(clause: str, candidates: Sequence[_Template]) -> Iterator[tuple[int, Text]]:
     for template in candidates:
-        found = _pattern(template.en).fullmatch(clause) if template.longest in clause else None
-        if found is None:
+        match = _pattern(template.en).fullmatch(clause) if template.longest in clause else None
+        if match is None:
             continue
-        text = replace(verbatim(""), en=template.en, fr=template.fr, values=_values(found))
+        text = replace(verbatim(""), en=template.en, fr=template.fr, values=_values(match))
         if text.render("en") == clause:
             yield template.fixed, text
 
 
-def _values(found: re.Match[str]) -> dict[str, object]:
-    groups = found.groupdict()
+def _values(match: re.Match[str]) -> dict[str, object]:
+    groups = match.groupdict()
     values: dict[str, object] = {}
     for group, value in groups.items():
         name, _, plural = group.partition("__")
@@ -115,7 +119,7 @@ def _templates() -> list[_Template]:
         fixed = [words for words, *_ in parts]
         if any(map(str.isalpha, "".join(fixed))) or any(forms for _, _, forms, _ in parts):
             templates.append(_Template(english, french, max(fixed, key=len), sum(map(len, fixed))))
-    return sorted(templates, key=lambda one: -one.fixed)
+    return sorted(templates, key=lambda template: -template.fixed)
 
 
 # When an alert is reworded, list its released text here, which keeps it in the catalog.

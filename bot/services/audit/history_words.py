@@ -33,8 +33,8 @@ class BareWords:
 def sort_words(words: Sequence[str], known: Collection[str], calendar: Calendar) -> BareWords:
     """Sort the words. A `known` name is never a time. Raise `UserError` for a word that is none of the three."""
     rest, period = list(words), list[Filter]()
-    while found := _find_time(rest, known, calendar):
-        start, end, span = found
+    while time_run := _find_time(rest, known, calendar):
+        start, end, span = time_run
         typed, bound = " ".join(rest[start:end]), FILTER_ALIASES.get(fold(rest[start - 1])) if start else None
         if bound in {"since", "until"}:
             start, bounds = start - 1, [bound]

@@ -89,14 +89,14 @@ def event_report(entry: Entry, problem: str | None, reader: DisplayContext, prin
     pairs += [(label, value) for label, value in more if value]
     pairs += [(CHAIN, INTACT)] if problem is None else []
     detail = json.dumps(entry.detail, indent=2, ensure_ascii=False) if entry.detail else entry.body
-    found = [Finding(Severity.BAD, ALTERED.format(seq=entry.seq, problem=problem))] if problem else []
-    found += [Finding(Severity.NOTE, ERASED)] if printed == "" and has_output(entry) else []
+    findings = [Finding(Severity.BAD, ALTERED.format(seq=entry.seq, problem=problem))] if problem else []
+    findings += [Finding(Severity.NOTE, ERASED)] if printed == "" and has_output(entry) else []
     history = (SEE_HISTORY.format(id=entry.request_id),) if entry.request_id else ()
     return Report(
         Severity.BAD if problem else Severity.NOTE,
         EVENT.format(seq=entry.seq, kind=entry.kind),
         tuple(pairs),
-        findings=tuple(found),
+        findings=tuple(findings),
         code=(CodeBlock(DETAIL, detail), *_output_tail(printed or "", entry.seq)),
         next=history,
         data={**event_data(entry), "hash": entry.hash, "prev_hash": entry.prev_hash, "problem": problem},

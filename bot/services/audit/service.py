@@ -63,10 +63,10 @@ class KnownFilterValues:
 
     def people(self) -> Mapping[str, frozenset[str]]:
         actors = self.records.known("actor")
-        found: dict[str, frozenset[str]] = {actor: frozenset({actor}) for actor in actors}
+        actors_by_name: dict[str, frozenset[str]] = {actor: frozenset({actor}) for actor in actors}
         for actor, name in self.records.names(actors).items():
-            found[name] = found.get(name, frozenset()) | {actor}
-        return {**found, **{name: accounts for name, accounts in self.setting.people.items() if accounts}}
+            actors_by_name[name] = actors_by_name.get(name, frozenset()) | {actor}
+        return {**actors_by_name, **{name: accounts for name, accounts in self.setting.people.items() if accounts}}
 
     def actions(self) -> Collection[str]:
         return self.setting.actions | frozenset(self.records.known("action"))
@@ -290,7 +290,11 @@ class AuditService:
 
 def format_command(which: ListArgs, cluster: str | None, inquiry: AuditQuery, verb: str = "audit") -> str:
     """Format the query as a command line with absolute times, so that it can be repeated later."""
-    words = [_format_filter(one.name, one.value) for one in which.filters if one.name not in {"since", "until"}]
+    words = [
+        _format_filter(filter_.name, filter_.value)
+        for filter_ in which.filters
+        if filter_.name not in {"since", "until"}
+    ]
     words += [f"cluster:{cluster}"] if cluster else []
     times = (("since", inquiry.since_us), ("until", inquiry.until_us))
     words += [f"{name}:{format_iso_utc(us)}" for name, us in times if us is not None and 0 < us < MAX_TIME_US]

@@ -34,10 +34,10 @@ def follow_shutdowns(known: Sequence[Shutdown], current: HealthSnapshot) -> tupl
     nodes = {shutdown.node for shutdown in expected} if has_quorum else set()
     effects = [issue for issue in issues if nodes and _is_effect(issue, nodes, current)]
     described = [_describe(shutdown, current.at_us) for shutdown in expected]
-    troubles = sorted(
+    shown_issues = sorted(
         (*described, *(issue for issue in issues if issue not in effects)), key=lambda issue: issue.impact
     )
-    return replace(current, troubles=tuple(troubles), planned=(*current.planned, *effects)), shutdowns
+    return replace(current, troubles=tuple(shown_issues), planned=(*current.planned, *effects)), shutdowns
 
 
 def _update(known: Sequence[Shutdown], current: HealthSnapshot) -> tuple[Shutdown, ...]:

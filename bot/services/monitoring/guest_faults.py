@@ -45,12 +45,14 @@ class Faults:
 
     def like(self, fault: Fault) -> list[Fault]:
         """Return those with its owner and storage."""
-        own = self._by_owner.get(fault.owner, ())
-        return [one for one in own if one.storage == fault.storage or not (one.storage and fault.storage)]
+        same_owner = self._by_owner.get(fault.owner, ())
+        return [
+            other for other in same_owner if other.storage == fault.storage or not (other.storage and fault.storage)
+        ]
 
     def cover(self, fault: Fault) -> bool:
         """Return whether one of them is the same fault, or a worse state of it."""
-        return any(one.has_failed >= fault.has_failed for one in self.like(fault))
+        return any(other.has_failed >= fault.has_failed for other in self.like(fault))
 
 
 def faults_of(about: str, code: str, subject: Subject, task_nodes: tuple[str, ...] = ()) -> Iterator[Fault]:

@@ -295,8 +295,8 @@ class HealthMonitor:
         ahead_us = _early_polls.time_ahead_us(before, now.at_us, watched.every_us)
         if contact.open_silence or before.contact.open_silence:  # keep the early polls for real failures
             ahead_us = min(ahead_us, before.ahead_us)
-        meant = (*(key for key in memory.meant if key.split()[0] != RETURNED), *returned)
-        memory = replace(memory, meant=meant, suspected=suspected, missed=missed, ahead_us=ahead_us, contact=contact)
+        intended = (*(key for key in memory.meant if key.split()[0] != RETURNED), *returned)
+        memory = replace(memory, meant=intended, suspected=suspected, missed=missed, ahead_us=ahead_us, contact=contact)
         memory = replace(memory, shutdowns=shutdowns)
         lease = replace(lease, memory=memory)
         if not self.snapshots.keep(lease, now, [*transition_events(name, before, memory)]):

@@ -262,14 +262,14 @@ def update_incidents(
     worse opens again, in a new incident. A guest that takes a reported fault to another node changes nothing.
     """
     opened: dict[str, list[HealthIssue]] = {}
-    known = tuple(_complete(one, sight) for one in memory.incidents)
-    for line in (line for one in known for line in one.lines if line.over_us is None):
+    known = tuple(_complete(incident, sight) for incident in memory.incidents)
+    for line in (line for incident in known for line in incident.lines if line.over_us is None):
         opened.setdefault(line.trouble.about, []).append(line.trouble)
     reported = _reported_faults([issue for each in opened.values() for issue in each])
     new = [
-        one
-        for one in sight.troubles
-        if one.about not in memory.meant and _is_news(one, opened.get(one.about, []), reported)
+        issue
+        for issue in sight.troubles
+        if issue.about not in memory.meant and _is_news(issue, opened.get(issue.about, []), reported)
     ]
     # A value that has dipped just below its limit is no news while the alert for that limit is open.
     new = [issue for issue in new if _worse_key(issue) not in opened or _worse_key(issue) not in sight.near_limit]
@@ -280,17 +280,17 @@ def update_incidents(
     resolved = (set(missed) & set(memory.missed)) - continued
     incidents = tuple(_resolve(_forget_parts(incident, resolved, sight), resolved, sight) for incident in known)
     confirmed = [
-        IncidentEntry(one, memory.suspected[one.about], is_worse=one.about in opened)
-        for one in unexpected
-        if one.about in memory.suspected
+        IncidentEntry(issue, memory.suspected[issue.about], is_worse=issue.about in opened)
+        for issue in unexpected
+        if issue.about in memory.suspected
     ]
     return MonitorState(
         sight.at_us,
-        {one.about: sight.at_us for one in unexpected if one.about not in memory.suspected},
+        {issue.about: sight.at_us for issue in unexpected if issue.about not in memory.suspected},
         tuple(about for about in missed if about not in resolved),
         (
-            *(one for one in memory.meant if sight.may_still_have(one)),
-            *(one.about for one in new if one.about in meant),
+            *(about for about in memory.meant if sight.may_still_have(about)),
+            *(issue.about for issue in new if issue.about in meant),
         ),
         _add_entries(*_join_failed_night(incidents, confirmed, reported, sight.at_us), sight),
         failures=memory.failures,
@@ -369,7 +369,9 @@ def _complete(incident: Incident, snapshot: HealthSnapshot) -> Incident:
 
 def _reported_faults(issues: Collection[HealthIssue]) -> dict[str, Faults]:
     kinds = {issue.kind for issue in issues if issue.follows_guests}
-    return {kind: Faults(fault for one in issues if one.kind == kind for fault in one.all_faults) for kind in kinds}
+    return {
+        kind: Faults(fault for issue in issues if issue.kind == kind for fault in issue.all_faults) for kind in kinds
+    }
 
 
 def _new_faults(issue: HealthIssue, reported: Mapping[str, Faults]) -> list[Fault]:
@@ -380,14 +382,14 @@ def _new_faults(issue: HealthIssue, reported: Mapping[str, Faults]) -> list[Faul
 def _is_news(issue: HealthIssue, reported: list[HealthIssue], faults: Mapping[str, Faults]) -> bool:
     """Return whether an issue is more severe, or concerns more guests or parts, than all the open ones with its key."""
     if issue.follows_guests:
-        is_more_severe = bool(reported) and all(rank(issue.level) < rank(one.level) for one in reported)
+        is_more_severe = bool(reported) and all(rank(issue.level) < rank(earlier.level) for earlier in reported)
         return is_more_severe or bool(_new_faults(issue, faults))
     if reported and issue.kind == "ha-fence":
         return False  # fencing is the normal sequel of the wait that was reported
-    guests = {vmid for one in reported if one.subject for vmid in one.subject.guests}
+    guests = {vmid for earlier in reported if earlier.subject for vmid in earlier.subject.guests}
     is_wider = issue.subject is not None and not guests.issuperset(issue.subject.guests)
     has_spread = bool(set(issue.faults).difference(*(earlier.faults for earlier in reported)))
-    return is_wider or has_spread or all(issue.impact < one.impact for one in reported)
+    return is_wider or has_spread or all(issue.impact < earlier.impact for earlier in reported)
 
 
 def _absent(
@@ -396,8 +398,8 @@ def _absent(
     """Yield the key that these open issues share, or the names of their faults, if the snapshot shows them gone."""
     last = issues[-1]
     if last.follows_guests:
-        faults = ((one, fault) for one in issues if not is_excused(one) for fault in one.all_faults)
-        yield from (_name(one, fault) for one, fault in faults if not snapshot.may_still_have_fault(one, fault))
+        faults = ((issue, fault) for issue in issues if not is_excused(issue) for fault in issue.all_faults)
+        yield from (_name(issue, fault) for issue, fault in faults if not snapshot.may_still_have_fault(issue, fault))
     elif not (snapshot.may_still_have(last.about, last.subject.nodes if last.subject else ()) or is_excused(last)):
         yield last.about
     elif latest := _latest(last, snapshot):
@@ -473,14 +475,14 @@ def _join_failed_night(
     incidents: tuple[Incident, ...], lines: list[IncidentEntry], reported: Mapping[str, Faults], at_us: int
 ) -> tuple[tuple[Incident, ...], tuple[IncidentEntry, ...]]:
     """Add further guests to a recent alert on their storage, as each node's task ends. Also return the other lines."""
-    found, rest = [*incidents], []
+    updated, rest = [*incidents], []
     for line in lines:
-        at = _night_of(found, line, _new_faults(line.trouble, reported), at_us) if line.trouble.faults else None
+        at = _night_of(updated, line, _new_faults(line.trouble, reported), at_us) if line.trouble.faults else None
         if at is None:
             rest.append(line)
         else:
-            found[at] = replace(found[at], lines=_with_entry(found[at].lines, line), is_told=False)
-    return tuple(found), tuple(rest)
+            updated[at] = replace(updated[at], lines=_with_entry(updated[at].lines, line), is_told=False)
+    return tuple(updated), tuple(rest)
 
 
 def _night_of(incidents: list[Incident], line: IncidentEntry, faults: list[Fault], at_us: int) -> int | None:
@@ -490,16 +492,16 @@ def _night_of(incidents: list[Incident], line: IncidentEntry, faults: list[Fault
         (at, fault.owner)
         for at, incident in enumerate(incidents)
         if 0 <= at_us - incident.began_us < _NIGHT_US
-        for one in incident.lines
-        if one.over_us is None and not one.is_snoozed
-        for fault in one.trouble.faults
+        for earlier in incident.lines
+        if earlier.over_us is None and not earlier.is_snoozed
+        for fault in earlier.trouble.faults
         if fault.storage and causes == {(fault.storage, fault.has_failed)}
     ]
     if len({owner for _, owner in alike}) < 2:
         return None
     at = alike[-1][0]
-    same_key = (one for one in incidents[at].lines if one.trouble.about == line.trouble.about)
-    return None if any(one.over_us is not None or one.is_snoozed for one in same_key) else at
+    same_key = (earlier for earlier in incidents[at].lines if earlier.trouble.about == line.trouble.about)
+    return None if any(earlier.over_us is not None or earlier.is_snoozed for earlier in same_key) else at
 
 
 def _with_entry(lines: tuple[IncidentEntry, ...], new: IncidentEntry) -> tuple[IncidentEntry, ...]:
@@ -517,18 +519,24 @@ def _add_entries(
     """Open a new incident for unrelated issues, because editing an existing message notifies nobody."""
     verdict = snapshot.verdicts[STATUS].state
     causes = [(line, _related_incident(incidents, line)) for line in lines]
-    found = tuple(_extend(one, [line for line, cause in causes if cause is one], snapshot) for one in incidents)
+    extended = tuple(
+        _extend(incident, [line for line, cause in causes if cause is incident], snapshot) for incident in incidents
+    )
     new = tuple(line for line, cause in causes if cause is None)
-    return (*found, Incident(snapshot.at_us, new, verdict)) if new else found
+    return (*extended, Incident(snapshot.at_us, new, verdict)) if new else extended
 
 
 def _related_incident(incidents: tuple[Incident, ...], line: IncidentEntry) -> Incident | None:
     """Return the open incident that began when this issue was first seen, unless this issue is more severe."""
-    last = next((one for one in incidents if one.began_us == line.since_us and one.over_us is None), None)
+    last = next(
+        (incident for incident in incidents if incident.began_us == line.since_us and incident.over_us is None), None
+    )
     if last is None or line.is_worse or rank(line.trouble.level) < rank(last.level):
         return None
-    alerted = [one.trouble for one in last.lines if not (one.is_snoozed or one.is_held or one.began_us)]
-    return last if any(one.is_severe >= line.trouble.is_severe for one in alerted) else None
+    alerted = [
+        earlier.trouble for earlier in last.lines if not (earlier.is_snoozed or earlier.is_held or earlier.began_us)
+    ]
+    return last if any(issue.is_severe >= line.trouble.is_severe for issue in alerted) else None
 
 
 def _extend(incident: Incident, lines: list[IncidentEntry], snapshot: HealthSnapshot) -> Incident:
@@ -573,6 +581,7 @@ def _decode_incident(document: dict[str, Any]) -> Incident:
     lines = tuple(map(_decode_entry, document["lines"]))
     ids = {name: tuple(document.get(name, ())) for name in ("mentions", "earlier", "retired", "newer_disks")}
     impacts = tuple(
-        NodeImpact(**{**one, "text": one["text"] and Text(**one["text"])}) for one in document.get("impacts", ())
+        NodeImpact(**{**impact, "text": impact["text"] and Text(**impact["text"])})
+        for impact in document.get("impacts", ())
     )
     return Incident(**{**document, **ids, "lines": lines, "verdict": Text(**document["verdict"]), "impacts": impacts})

@@ -39,7 +39,7 @@ def _update_entry(line: IncidentEntry, current: HealthSnapshot) -> IncidentEntry
     if line.over_us is not None or line.trouble.kind not in SILENT_KINDS:
         return line
     node, shown = line.trouble.subjects[0], line.power
-    issue = next((one for one in current.troubles if one.kind in SILENT_KINDS and one.subjects == [node]), None)
+    issue = next((issue for issue in current.troubles if issue.kind in SILENT_KINDS and issue.subjects == [node]), None)
     reading = current.power.get(node)
     if issue is None or (reading is None and shown is None):
         return line

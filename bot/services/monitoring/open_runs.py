@@ -210,7 +210,7 @@ def _without_record(finding: Finding, runs: Sequence[Request]) -> Finding:
 
 
 def _started_steps(run: Request) -> list[Step]:
-    return [run.plan.steps[one.number] for one in run.steps if one.progress not in NEVER_RAN]
+    return [run.plan.steps[step.number] for step in run.steps if step.progress not in NEVER_RAN]
 
 
 def _has_powered_off(run: Request) -> bool:

@@ -25,17 +25,17 @@ def describe_resolution(
     """
     alert = registry.ALERTS[issue.kind][1] if issue.kind in registry.ALERTS else Alert(issue.kind, {})
     parts, guests = _key_parts(alert, issue), issue.subject.guests if issue.subject else ()
-    found = Resolution(_declared_text(alert, issue, {**parts, "node": ", ".join(nodes)} if nodes else parts))
+    resolution = Resolution(_declared_text(alert, issue, {**parts, "node": ", ".join(nodes)} if nodes else parts))
     if snapshot and snapshot.observed:
         members = snapshot.observed.online
         removed = [parts[name] for name in _NODE_PARTS if name in parts and members and parts[name] not in members]
         if outcome := alert.outcome(parts, guests, snapshot.observed):
-            found = outcome
+            resolution = outcome
         elif removed and not issue.follows_guests:
-            found = Resolution(_NOT_A_MEMBER.format(node=removed[0]), is_healthy=False)
+            resolution = Resolution(_NOT_A_MEMBER.format(node=removed[0]), is_healthy=False)
     if snapshot and (successor := _find_successor(issue, since_us, snapshot)):
-        found = Resolution(join_texts((found.text, successor.text), ". "), is_healthy=False)
-    return replace(found, text=freeze_text(found.text))
+        resolution = Resolution(join_texts((resolution.text, successor.text), ". "), is_healthy=False)
+    return replace(resolution, text=freeze_text(resolution.text))
 
 
 def cleared_guests(issue: HealthIssue, snapshot: HealthSnapshot) -> tuple[int, ...]:
@@ -93,7 +93,7 @@ def _succeeds(current: HealthIssue, ended: HealthIssue) -> bool:
     if current.kind == UNCLEAN_RESTART:
         return ended.kind == OFF and current.subjects == ended.subjects
     if ended.follows_guests:
-        before, now = ({*one.subject.guests} if one.subject else set() for one in (ended, current))
+        before, now = ({*issue.subject.guests} if issue.subject else set() for issue in (ended, current))
         return current.follows_guests and bool(before & now)
     is_same_part = len(ended.subjects) > 1 or (bool(ended.subjects) and WORSE.get(current.kind) == ended.kind)
     return is_same_part and current.subjects == ended.subjects

@@ -259,7 +259,10 @@ class HealthSnapshot:
             (issue.kind, fault) for issue in self.troubles if issue.follows_guests for fault in issue.all_faults
         ]
         possible += [(kind, Fault(names[0], "".join(names[1:]))) for kind, names in map(_split, self.unchecked_guests)]
-        return {kind: Faults(fault for own, fault in possible if own == kind) for kind in backups.FOLLOW_GUESTS}
+        return {
+            kind: Faults(fault for fault_kind, fault in possible if fault_kind == kind)
+            for kind in backups.FOLLOW_GUESTS
+        }
 
     def _is_unverified(self, kind: str, names: list[str]) -> bool:
         """Return whether a node involved did not answer. An issue with a whole link involves every node."""
@@ -289,11 +292,13 @@ def decode_snapshot(text: str) -> HealthSnapshot:
     document = json.loads(text)
     verdicts = {
         line: Verdict(
-            Severity(one["level"]), Text(**one["text"]), summary=one.get("summary") and Text(**one["summary"])
+            Severity(verdict["level"]),
+            Text(**verdict["text"]),
+            summary=verdict.get("summary") and Text(**verdict["summary"]),
         )
-        for line, one in document["verdicts"].items()
+        for line, verdict in document["verdicts"].items()
     }
-    issues = tuple(decode_issue(one) for one in document["troubles"])
+    issues = tuple(decode_issue(issue) for issue in document["troubles"])
     return HealthSnapshot(
         document["at_us"],
         verdicts,
@@ -314,7 +319,7 @@ def decode_issue(document: dict[str, Any]) -> HealthIssue:
     stored = document.get("subject")
     subject = stored and Subject(**{**stored, "nodes": tuple(stored["nodes"]), "guests": tuple(stored["guests"])})
     level, text = Severity(document["level"]), Text(**document["text"])
-    faults = tuple(Fault(**{**one, "task_nodes": tuple(one["task_nodes"])}) for one in document.get("faults", ()))
+    faults = tuple(Fault(**{**fault, "task_nodes": tuple(fault["task_nodes"])}) for fault in document.get("faults", ()))
     return HealthIssue(**{**document, "level": level, "text": text, "fix": fix, "subject": subject, "faults": faults})
 
 
@@ -338,8 +343,8 @@ def build_snapshot(facts: Facts, at_us: int, runs: Sequence[Request] = ()) -> He
     }
     findings = {line: report.findings for line, report in reports.items()}
     for check in _BEYOND_STATUS:
-        own = {code for alert in check.alerts for code in alert.codes}
-        findings[STATUS] += tuple(finding for finding in check.run(facts) if finding.code in own)
+        alert_codes = {code for alert in check.alerts for code in alert.codes}
+        findings[STATUS] += tuple(finding for finding in check.run(facts) if finding.code in alert_codes)
     planned: set[str] = set()
     if absence.absent_nodes(facts):
         absences = [finding for finding in findings[STATUS] if finding.code == absence.POWERED_OFF.code]
@@ -412,14 +417,16 @@ def _with_power(issue: HealthIssue, findings: Sequence[Finding]) -> HealthIssue:
     """Word the issue of a silent node as `status` does. Without quorum, the issue comes from the links' report."""
     if issue.kind not in SILENT_KINDS:
         return issue
-    found = next((one for one in findings if one.subject.nodes == (*issue.subjects,) and reading_of(one)), None)
-    if found is None:
+    finding = next(
+        (finding for finding in findings if finding.subject.nodes == (*issue.subjects,) and reading_of(finding)), None
+    )
+    if finding is None:
         return issue
-    text = freeze_text(without_evidence(found.text)).with_code(issue.code)
+    text = freeze_text(without_evidence(finding.text)).with_code(issue.code)
     fix = issue.fix
-    if found.fix:
-        fix = freeze_text(found.fix.with_code(USUAL_ADVICE) if points_to_impact(found.fix) else found.fix)
-    return replace(issue, text=text, fix=fix, command=found.command)
+    if finding.fix:
+        fix = freeze_text(finding.fix.with_code(USUAL_ADVICE) if points_to_impact(finding.fix) else finding.fix)
+    return replace(issue, text=text, fix=fix, command=finding.command)
 
 
 def with_reader_errors(snapshot: HealthSnapshot, errors: Mapping[NodeName, Text]) -> HealthSnapshot:
@@ -503,7 +510,7 @@ def _unchecked(facts: Facts, findings: tuple[Finding, ...]) -> Iterator[str]:
         topic = registry.TOPICS[key]
         gaps[key] = {*topic.unknown_on(facts), *(EVERYWHERE for text in topic.unknown_during if text.code in codes)}
     gaps["drained"] |= {
-        node for one in findings if one.code == open_runs.IN_PROGRESS.code for node in one.subject.nodes
+        node for finding in findings if finding.code == open_runs.IN_PROGRESS.code for node in finding.subject.nodes
     }
     for key, nodes in gaps.items():
         nodes.update(shutdown.find_stopping(facts))  # their faults are not reported, but not over either
@@ -535,7 +542,7 @@ def _distinct_issues(findings: Mapping[str, tuple[Finding, ...]], cluster: Clust
                 by_key[issue.about] = _combine(known, issue)
             elif known is None or _replaces(issue, known):
                 by_key[issue.about] = replace(issue, by=line)
-    distinct = (one for one in by_key.values() if by_key.keys().isdisjoint(_explanations(one.about)))
+    distinct = (issue for issue in by_key.values() if by_key.keys().isdisjoint(_explanations(issue.about)))
     return tuple(sorted(distinct, key=lambda issue: issue.impact))
 
 
@@ -549,7 +556,7 @@ def _replaces(issue: HealthIssue, known: HealthIssue) -> bool:
 
 def _combine(first: HealthIssue, second: HealthIssue) -> HealthIssue:
     """Join two findings on a node's backups, so that a failed one does not hide an overdue one."""
-    guests = {vmid for one in (first, second) if one.subject for vmid in one.subject.guests}
+    guests = {vmid for issue in (first, second) if issue.subject for vmid in issue.subject.guests}
     text = freeze_text(join_texts((first.text, second.text), "\n").with_code(first.code))
     subject = replace(first.subject or Subject(), guests=tuple(sorted(guests)))
     return replace(first, text=text, subject=subject, faults=(*first.faults, *second.faults))

@@ -100,7 +100,7 @@ class SnoozeHandler:
             return report  # the cluster's health matters more than the marks
         if not active:
             return report
-        marks = [[one for one in active if _applies(one, finding, followed)] for finding in report.findings]
+        marks = [[snooze for snooze in active if _applies(snooze, finding, followed)] for finding in report.findings]
         applied = [snooze for snooze in active if any(snooze in each for each in marks)]
         in_advance = [snooze for snooze in active if snooze.is_wide and snooze not in applied]
         shown: list[Json] = [snooze.to_json() for snooze in (*applied, *in_advance)]
@@ -132,20 +132,20 @@ class SnoozeHandler:
         until_us = now_us + (args.duration or Duration(DEFAULT_DURATIONS[kind])).us
         reason = str(args.reason or "")
         made = [
-            Snooze(cluster.name, kind, one.about, _code(one), one.level, who.name, reason, now_us, until_us)
-            for one in chosen
+            Snooze(cluster.name, kind, issue.about, _code(issue), issue.level, who.name, reason, now_us, until_us)
+            for issue in chosen
         ]
-        seen = "; ".join(one.text.render("en") for one in chosen)
+        seen = "; ".join(issue.text.render("en") for issue in chosen)
         event_type = EventType.INCIDENT_SNOOZED if kind == SNOOZE else EventType.INCIDENT_ACKNOWLEDGED
         reply = Report(
             Severity.NOTE,
             made[0].note,
             findings=(
                 *(Finding(Severity.NOTE, SKIPPED.format(words=truncate(name))) for name in unknown[:MAX_SHOWN]),
-                *(_as_note(one.text) for one in chosen[:MAX_SHOWN]),
+                *(_as_note(issue.text) for issue in chosen[:MAX_SHOWN]),
             ),
             next=_describe_limits(made) if kind == SNOOZE else (),
-            data={"snoozes": [one.to_json() for one in made], "skipped": [*unknown]},
+            data={"snoozes": [snooze.to_json() for snooze in made], "skipped": [*unknown]},
             buttons=(NavButton(END, f"{command_for(f'{kind} end', chosen)} --cluster {cluster.name}"),),
         )
         event = _event(event_type, who, made, seen=seen, reason=reason, until_us=until_us)
@@ -163,7 +163,7 @@ class SnoozeHandler:
 
     def _end(self, command: Command, who: User, cluster: Cluster) -> Report:
         kind = command.action.name
-        active = [one for one in self.snoozes.active(cluster.name) if one.kind == kind]
+        active = [snooze for snooze in self.snoozes.active(cluster.name) if snooze.kind == kind]
         chosen, unknown = _select_to_end(command.args.problem, active, cluster.nodes.names)
         if unknown:
             text = NOT_SNOOZED if kind == SNOOZE else NOT_ACKNOWLEDGED
@@ -171,7 +171,7 @@ class SnoozeHandler:
         event_type = EventType.INCIDENT_UNSNOOZED if kind == SNOOZE else EventType.INCIDENT_UNACKNOWLEDGED
         self.snoozes.end(chosen, _event(event_type, who, chosen, seen=_names(chosen)))
         headline = (SNOOZE_ENDED if kind == SNOOZE else ACK_ENDED).format(problems=_names(chosen))
-        return Report(Severity.NOTE, headline, data={"ended": [one.to_json() for one in chosen]})
+        return Report(Severity.NOTE, headline, data={"ended": [snooze.to_json() for snooze in chosen]})
 
     def _current_issues(self, who: User, cluster: Cluster, max_age_us: int = FRESH_US) -> list[HealthIssue]:
         """Return the problems that the user may see, worst first. Poll unless the last snapshot is recent."""
@@ -179,10 +179,12 @@ class SnoozeHandler:
         if current is None or now_us - current.at_us >= max_age_us:
             facts = cluster.background_collector().gather(snapshot.Facts, snapshot.followup_reads)
             current = snapshot.build_snapshot(facts, now_us)
-        issues = {one.about: one for one in (*self.open_issues(cluster.name), *current.troubles)}.values()
+        issues = {issue.about: issue for issue in (*self.open_issues(cluster.name), *current.troubles)}.values()
         actions, rules = self.processor.actions, self.processor.rules
-        visible = [one for one in issues if policy.is_authorized(who, parse(one.by, actions), cluster.name, rules)]
-        return sorted(visible, key=lambda one: one.level is not Severity.BAD)
+        visible = [
+            issue for issue in issues if policy.is_authorized(who, parse(issue.by, actions), cluster.name, rules)
+        ]
+        return sorted(visible, key=lambda issue: issue.level is not Severity.BAD)
 
 
 def _select_to_snooze(
@@ -281,9 +283,9 @@ def _select(words: Sequence[str], problems: Sequence[_Problem]) -> tuple[list[_P
     chosen: dict[str, _Problem] = {}
     unknown: list[str] = []
     for name in names:
-        found = _matching([word.lower() for word in name], problems)
-        chosen |= {one.about: one for one in found}
-        if not found:
+        matches = _matching([word.lower() for word in name], problems)
+        chosen |= {problem.about: problem for problem in matches}
+        if not matches:
             unknown.append(" ".join(name))
     return list(chosen.values()), unknown
 
@@ -292,8 +294,12 @@ def _matching(name: list[str], problems: Sequence[_Problem]) -> list[_Problem]:
     """Match a code by its kind: several codes describe the same problem, such as a node that is off."""
     kind = WATCHED[name[0]][0] if name[0] in WATCHED else ""
     subjects: list[str] = name[1:] if kind else name
-    found = [one for one in problems if kind in {"", one.about.split()[0]} and {*subjects} <= {*_lower_subjects(one)}]
-    return [one for one in found if kind and _lower_subjects(one) == subjects] or found
+    matches = [
+        problem
+        for problem in problems
+        if kind in {"", problem.about.split()[0]} and {*subjects} <= {*_lower_subjects(problem)}
+    ]
+    return [problem for problem in matches if kind and _lower_subjects(problem) == subjects] or matches
 
 
 def _lower_subjects(problem: HealthIssue | Snooze) -> list[str]:
@@ -314,9 +320,9 @@ def _names(problems: Sequence[HealthIssue | Snooze]) -> str:
 
 def _event(kind: EventType, who: User, snoozes: Sequence[Snooze], **detail: Json) -> Event:
     problems: dict[str, Json] = {
-        "about": [one.about for one in snoozes],
-        "codes": [one.code for one in snoozes],
-        "levels": [one.level.value for one in snoozes],
+        "about": [snooze.about for snooze in snoozes],
+        "codes": [snooze.code for snooze in snoozes],
+        "levels": [snooze.level.value for snooze in snoozes],
         "name": who.name,
     }
     first, outcome = snoozes[0], kind.partition(".")[2]
@@ -330,7 +336,9 @@ def _applies(snooze: Snooze, finding: Finding, followed: Sequence[HealthIssue]) 
     """
     level = snooze.level if symptom_codes(finding) else finding.level
     kind, guests = WATCHED.get(finding.code, ("",))[0], {*map(str, finding.subject.guests)}
-    earlier = (one.about for one in followed if one.kind == kind and guests & {each.owner for each in one.all_faults})
+    earlier = (
+        issue.about for issue in followed if issue.kind == kind and guests & {each.owner for each in issue.all_faults}
+    )
     return any(snooze.covers(about, level) for about in (*snapshot.issue_keys(finding), *earlier))
 
 
@@ -338,9 +346,10 @@ def _with_marks(finding: Finding, marks: Sequence[Snooze]) -> Finding:
     """Name the subjects of a mark if the finding also concerns others."""
     if not marks:
         return finding
-    is_partial = {one.about for one in marks} != {*snapshot.issue_keys(finding)}
+    is_partial = {mark.about for mark in marks} != {*snapshot.issue_keys(finding)}
     every = [
-        FOR_SUBJECT.format(subject=" ".join(one.subjects), note=one.note) if is_partial else one.note for one in marks
+        FOR_SUBJECT.format(subject=" ".join(mark.subjects), note=mark.note) if is_partial else mark.note
+        for mark in marks
     ]
     notes = {note.render("en"): note for note in every}.values()
     text = join_texts((finding.text, *notes), "\n").with_code(finding.code)
@@ -361,33 +370,38 @@ def _list_report(
     kind: str, cluster: str, issues: Sequence[HealthIssue], active: Sequence[Snooze], duration: Duration | None
 ) -> Report:
     """List the current problems, then the snoozes whose problem is absent or has worsened."""
-    idle = [one for one in active if not any(one.covers(issue.about, issue.level) for issue in issues)]
+    idle = [snooze for snooze in active if not any(snooze.covers(issue.about, issue.level) for issue in issues)]
     findings = [
         *(_finding(issue, note_for(issue, active)) for issue in issues),
-        *(Finding(Severity.NOTE, _describe_idle(one)) for one in idle),
+        *(Finding(Severity.NOTE, _describe_idle(snooze)) for snooze in idle),
     ]
-    own = [one for one in active if one.kind == kind]
-    unmarked = [issue for issue in issues if note_for(issue, own) is None]
+    same_kind = [snooze for snooze in active if snooze.kind == kind]
+    unmarked = [issue for issue in issues if note_for(issue, same_kind) is None]
     label, has_form = (SNOOZE_ONE, True) if kind == SNOOZE else (ACK_ONE, False)  # a snooze needs a reason
     buttons = tuple(
         NavButton(
-            label.format(name=_name(one)),
-            f"{command_for(kind, [one], duration)} --cluster {cluster}",
+            label.format(name=_name(issue)),
+            f"{command_for(kind, [issue], duration)} --cluster {cluster}",
             has_form=has_form,
         )
-        for one in unmarked[:MAX_BUTTONS]
+        for issue in unmarked[:MAX_BUTTONS]
     )
-    counts = {name: sum(one.kind == name for one in active) for name in (SNOOZE, ACK)}
+    counts = {name: sum(snooze.kind == name for snooze in active) for name in (SNOOZE, ACK)}
     problems: list[Json] = [
-        {"code": _code(one), "subject": [*one.subjects], "level": one.level.value, "text": one.text.render("en")}
-        for one in issues
+        {
+            "code": _code(issue),
+            "subject": [*issue.subjects],
+            "level": issue.level.value,
+            "text": issue.text.render("en"),
+        }
+        for issue in issues
     ]
     return Report(
         Severity.NOTE,
         LISTED.format(cluster=cluster, n=len(issues), snoozed=counts[SNOOZE], acknowledged=counts[ACK]),
         findings=tuple(findings),
-        next=(TO_END.format(command=verbatim(kind)),) if own else (),
-        data={"problems": problems, "snoozes": [one.to_json() for one in active]},
+        next=(TO_END.format(command=verbatim(kind)),) if same_kind else (),
+        data={"problems": problems, "snoozes": [snooze.to_json() for snooze in active]},
         buttons=buttons,
     )
 

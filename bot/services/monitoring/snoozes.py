@@ -102,12 +102,12 @@ class SnoozeRepository(Protocol):
 
 def is_snoozed(issue: HealthIssue, snoozes: Iterable[Snooze]) -> bool:
     """Return whether the issue's alerts are silenced."""
-    return any(one.kind == SNOOZE and one.covers(issue.about, issue.level) for one in snoozes)
+    return any(snooze.kind == SNOOZE and snooze.covers(issue.about, issue.level) for snooze in snoozes)
 
 
 def note_for(issue: HealthIssue, snoozes: Iterable[Snooze]) -> Text | None:
     """Return who snoozed or acknowledged the issue, why and until when, or None if nobody did."""
-    notes = [one.note for one in snoozes if one.covers(issue.about, issue.level)]
+    notes = [snooze.note for snooze in snoozes if snooze.covers(issue.about, issue.level)]
     return join_texts(notes, ". ") if notes else None
 
 

@@ -23,8 +23,8 @@ def check(client: WebClient, settings: SlackSettings) -> list[Finding]:
 
 def check_tokens(client: WebClient, settings: SlackSettings) -> list[Finding]:
     """Check only the tokens, and return only the failures."""
-    found = [next(_check_bot(client, settings)), *_check_socket_mode(client, settings)]
-    return [finding for finding in found if finding.level is Severity.BAD]
+    findings = [next(_check_bot(client, settings)), *_check_socket_mode(client, settings)]
+    return [finding for finding in findings if finding.level is Severity.BAD]
 
 
 def channel_name(client: WebClient, id_: str) -> str:

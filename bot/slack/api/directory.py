@@ -109,13 +109,13 @@ class SlackDirectory:
                 is_complete = False
         if len(names) > SINGLE_LOOKUPS:
             snapshot.list_users()
-        found: list[User] = []
+        members: list[User] = []
         for name in dict.fromkeys(names):
             try:
-                found.append(snapshot.who(_account(name, snapshot.own_team())))
+                members.append(snapshot.who(_account(name, snapshot.own_team())))
             except SlackLookupError:
                 is_complete = False
-        return GroupMembers(tuple({who.account: who for who in found}.values()), is_complete)
+        return GroupMembers(tuple({who.account: who for who in members}.values()), is_complete)
 
     def require_internal(self, channel: str) -> None:
         """Raise `UserError` unless an uncached lookup shows that the channel is internal. Used for votes."""
@@ -180,7 +180,7 @@ class DirectorySnapshot:
         # Where Slack lists a user's workspaces, belonging to the organisation alone is not enough.
         standing = membership_status(user, account, workspaces if joined else own_teams)
         aliases = _account_aliases(user, account, own_teams)
-        person = next((settings.people[one] for one in aliases if one in settings.people), aliases[0])
+        person = next((settings.people[alias] for alias in aliases if alias in settings.people), aliases[0])
         groups, unknown = self._groups_of(aliases) if standing is MembershipStatus.MEMBER else (frozenset[str](), {})
         if standing is MembershipStatus.MEMBER and account.team not in workspaces and joined & workspaces:
             account = replace(account, team=self.own_team() if self.own_team() in joined else min(joined & workspaces))
@@ -238,12 +238,12 @@ class DirectorySnapshot:
         Every quota can then be met, whoever the requester is and however the groups overlap.
         """
         seats = sum(slot.count for slot in requirements.slots)
-        found: list[User] = []
+        approvers: list[User] = []
         checked: set[Account] = set()
 
         def has_enough(slot: ApproverQuota) -> bool:
-            eligible = {who.person for who in found if matches_quota(who, slot, "")}
-            return len(eligible) > seats and len({who.person for who in found}) >= ENOUGH_APPROVERS
+            eligible = {who.person for who in approvers if matches_quota(who, slot, "")}
+            return len(eligible) > seats and len({who.person for who in approvers}) >= ENOUGH_APPROVERS
 
         for slot in requirements.slots:
             candidates = iter(self._candidates(slot, requirements, channel))
@@ -254,8 +254,8 @@ class DirectorySnapshot:
                     self.list_users()
                 self.prefetch(batch)
                 people = [who for who in map(self.who, batch) if who.is_member and can_view(who, requirements)]
-                found += [who for who in people if slot.group == REQUESTER or matches_quota(who, slot, "")]
-        return list({who.account: who for who in found}.values())
+                approvers += [who for who in people if slot.group == REQUESTER or matches_quota(who, slot, "")]
+        return list({who.account: who for who in approvers}.values())
 
     def _candidates(self, slot: ApproverQuota, requirements: ApprovalRequirements, channel: str) -> Iterable[Account]:
         """Return the accounts that might fill `slot`, without looking any of them up."""
@@ -281,16 +281,16 @@ class DirectorySnapshot:
     def _groups_of(self, aliases: tuple[str, ...]) -> tuple[frozenset[str], dict[str, str]]:
         """Return the account's groups, and the error of each group whose membership could not be read."""
         ids = {name.rpartition("/")[2] for name in aliases}
-        found = {name for name, group in self.directory.settings.groups.items() if group.accounts & {*aliases}}
+        memberships = {name for name, group in self.directory.settings.groups.items() if group.accounts & {*aliases}}
         unknown: dict[str, str] = {}
-        for name in self.groups - found:
+        for name in self.groups - memberships:
             for usergroup in self._group(name).usergroups:
                 try:
                     if ids.intersection(self.members(usergroup)):
-                        found.add(name)
+                        memberships.add(name)
                 except SlackLookupError as error:
                     unknown[name] = error.reason
-        return frozenset(found), {name: reason for name, reason in unknown.items() if name not in found}
+        return frozenset(memberships), {name: reason for name, reason in unknown.items() if name not in memberships}
 
     def _group(self, name: str) -> Group:
         return self.directory.settings.groups.get(name, Group())
@@ -348,12 +348,12 @@ def _account(name: str, own_team: str) -> Account:
 def _account_aliases(user: Object, account: Account, own_teams: frozenset[str]) -> tuple[str, ...]:
     """Return every `TEAM/USER` name of a user. On Enterprise Grid, one user appears under several teams."""
     grid_user = user.get("enterprise_user") or {}
-    own = f"{user.get('team_id') or account.team}/{user.get('id') or account.user}"
-    first = f"{grid_user['enterprise_id']}/{grid_user['id']}" if grid_user.get("id") else own
+    workspace_alias = f"{user.get('team_id') or account.team}/{user.get('id') or account.user}"
+    first = f"{grid_user['enterprise_id']}/{grid_user['id']}" if grid_user.get("id") else workspace_alias
     # The order must not depend on the payload's workspace, or one user could map to two people.
     teams = (*sorted(own_teams), *sorted(_grid_teams(user)))
     ids = sorted({account.user, *filter(None, (user.get("id"), grid_user.get("id")))})
-    return (first, own, *(f"{team}/{id_}" for team in teams for id_ in ids))
+    return (first, workspace_alias, *(f"{team}/{id_}" for team in teams for id_ in ids))
 
 
 def membership_status(user: Object, account: Account, own_teams: frozenset[str]) -> MembershipStatus:

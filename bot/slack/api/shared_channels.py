@@ -43,8 +43,8 @@ class SharedChannelGuard:
 
     async def _look_up(self, channel: str) -> bool:
         with self._limits.calling("conversations.info"):
-            found = await self.client.api_call("conversations.info", data={"channel": channel})
-        if any(found["channel"].get(flag) for flag in SHARED_FLAGS):
+            response = await self.client.api_call("conversations.info", data={"channel": channel})
+        if any(response["channel"].get(flag) for flag in SHARED_FLAGS):
             self._ours_us.pop(channel, None)
             return True
         self._ours_us[channel] = self.now_us()

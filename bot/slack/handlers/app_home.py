@@ -104,14 +104,16 @@ class HomePublisher:
     async def catch_up(self) -> None:
         """Republish as many stale tabs as the rate limit allows. The rest wait for the next call."""
         await self._mark_stale()
-        for visitor in sorted(self._visitors.values(), key=lambda one: one.drawn_us):  # oldest view first
+        for visitor in sorted(self._visitors.values(), key=lambda visitor: visitor.drawn_us):  # oldest view first
             has_room = self._budget.has_room_for_progress and not self._budget.is_paused
             if has_room and visitor.is_behind and self.now_us() - visitor.drawn_us >= REFRESH_INTERVAL_US:
                 await self._refresh(visitor)
 
     async def _mark_stale(self) -> None:
         now_us = self.now_us()
-        self._visitors = {user: one for user, one in self._visitors.items() if now_us - one.came_us < VISIT_TTL_US}
+        self._visitors = {
+            user: visitor for user, visitor in self._visitors.items() if now_us - visitor.came_us < VISIT_TTL_US
+        }
         try:
             now = await asyncio.to_thread(self.changed) if self._visitors else self._seen
         except UserError as error:

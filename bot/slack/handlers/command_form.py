@@ -180,12 +180,12 @@ def _problem_choices(snoozes: SnoozeHandler, begun: Command, who: User, channel:
 
 def _with_link_owner(begun: Command, choices: FormChoices) -> Command:
     """Preselect the node whose link addresses were typed."""
-    found = link_owner.owners(link_owner.typed_links(begun), choices.addresses)
-    return replace(begun, args={**begun.args, "node": found[0]}) if len(found) == 1 else begun
+    owners = link_owner.owners(link_owner.typed_links(begun), choices.addresses)
+    return replace(begun, args={**begun.args, "node": owners[0]}) if len(owners) == 1 else begun
 
 
 def _reachable_addresses(addresses: PerNode[Addresses]) -> dict[str, tuple[str, ...]]:
-    return {node: own.reachable for node, own in addresses.by_node.items()}
+    return {node: node_addresses.reachable for node, node_addresses in addresses.by_node.items()}
 
 
 def register_form_handlers(filler: CommandFormHandler) -> None:

@@ -132,7 +132,7 @@ class OutboxSender:
         """Send every message that is due now."""
         async with _session() as web:
             while messages := await self._lease_due(MAX_CONCURRENT):
-                await asyncio.gather(*(self._deliver(one, web) for one in messages))
+                await asyncio.gather(*(self._deliver(message, web) for message in messages))
 
     async def _start(self, web: aiohttp.ClientSession, group: asyncio.TaskGroup) -> None:
         """Start a task per message, so that a slow call does not delay other recipients."""
@@ -219,9 +219,9 @@ class OutboxSender:
     async def _amend(self, message: OutboundMessage) -> OutboundMessage | None:
         """Append an amendment to the last message of its thread. Return None if it must be posted on its own."""
         added = message.payload.get(AMENDMENT_KEY)
-        if not isinstance(added, list) or not (found := await asyncio.to_thread(self.outbox.previous, message)):
+        if not isinstance(added, list) or not (predecessor := await asyncio.to_thread(self.outbox.previous, message)):
             return None
-        previous, is_done = found
+        previous, is_done = predecessor
         if not is_done and message.attempts < AMENDMENT_ATTEMPTS:
             raise RetryableError("the result is not posted yet")
         where, blocks = previous.payload.get(POSTED_KEY), previous.payload.get("blocks")
@@ -427,9 +427,9 @@ class OutboxSender:
             raise RetryableError(type(error).__name__) from error
 
     def _is_slack_url(self, url: str) -> bool:
-        parts, own = urlsplit(url), urlsplit(self.client.base_url)
+        parts, base = urlsplit(url), urlsplit(self.client.base_url)
         return (parts.scheme == "https" and parts.hostname in SLACK_HOSTS) or (
-            own.hostname != "slack.com" and parts.scheme == own.scheme and parts.netloc == own.netloc
+            base.hostname != "slack.com" and parts.scheme == base.scheme and parts.netloc == base.netloc
         )
 
     async def _post_ephemeral(self, channel: str, user: str, message: OutboundMessage, thread: dict[str, str]) -> None:

@@ -105,7 +105,7 @@ class RequestNotices:
     ) -> tuple[OutboundMessage, ...]:
         report = carry_reason_and_ticket(without_repeats(report), request.plan.action, request.reason, request.ticket)
         blocks = mark_main_button(render_report(report, language, request.cluster))
-        first, *rest = (block_kit.build_message(to, one, self.now_us()) for one in split_messages(blocks, language))
+        first, *rest = (block_kit.build_message(to, part, self.now_us()) for part in split_messages(blocks, language))
         return (_notify_of_worst(first, report, language), *rest)
 
     def still(self, request: Request, told: Report) -> tuple[OutboundMessage, ...]:
@@ -228,7 +228,7 @@ def _is_reported_by_rollout(request: Request) -> bool:
 def _is_routine(request: Request, report: Report) -> bool:
     """Return whether this is a child's success that leaves nothing to do, or its progress before the first step."""
     is_progress = report.level is Severity.NOTE and not request.may_have_begun
-    is_done = report.level is Severity.GOOD and all(one.code != NEW_CONFIGS.code for one in report.findings)
+    is_done = report.level is Severity.GOOD and all(finding.code != NEW_CONFIGS.code for finding in report.findings)
     return _is_reported_by_rollout(request) and (is_done or is_progress)
 
 

@@ -77,18 +77,18 @@ def build_replies(answer: Response, asked: InboundCommand, who: User) -> list[Ou
         notice = _TASKS_FOLLOW_IN_DM if asked.view_id else _TASKS_FOLLOW
         blocks[-1] = block_kit.context(notice.render(who.language))  # the deferred report has the footer
     packed = split_messages(blocks, who.language)
-    found = _route_messages(packed, asked, who.language, is_public=is_public)
+    messages = _route_messages(packed, asked, who.language, is_public=is_public)
     if can_share:
         copy = _copy_for_sharing(answer, asked, split_messages([*body, *understood, footer], who.language))
-        found[0] = replace(found[0], payload={**found[0].payload, SHARE_KEY: copy})
+        messages[0] = replace(messages[0], payload={**messages[0].payload, SHARE_KEY: copy})
     if details:
         subject = {"id": _share_id(asked), "user": asked.account.user, "line": answer.line, "cluster": answer.cluster}
-        found[0] = replace(found[0], payload={**found[0].payload, DRY_RUN_KEY: {**subject, "modal": details}})
+        messages[0] = replace(messages[0], payload={**messages[0].payload, DRY_RUN_KEY: {**subject, "modal": details}})
     if deferred:
-        found.append(_build_deferred(deferred, _footer_text(answer, asked), asked, who.language))
-        found = [_in_own_queue(message, asked) for message in found]
+        messages.append(_build_deferred(deferred, _footer_text(answer, asked), asked, who.language))
+        messages = [_in_own_queue(message, asked) for message in messages]
     return [
-        *found,
+        *messages,
         *([build_file_message(attachment, asked.account.user, who.language, asked.at_us)] if attachment else []),
     ]
 
@@ -151,7 +151,7 @@ def _copy_for_sharing(answer: Response, command: InboundCommand, packed: list[li
         "cluster": answer.cluster,
         "includes": [*answer.includes],
         "moment": format_timestamp(command.at_us),
-        "messages": [dict(block_kit.build_message("", one, command.at_us).payload) for one in packed],
+        "messages": [dict(block_kit.build_message("", blocks, command.at_us).payload) for blocks in packed],
     }
 
 
@@ -217,34 +217,34 @@ def render_report(told: Report, language: Language, cluster: str) -> list[Block]
     return clarify_buttons(blocks, language)
 
 
-def _render_full(told: Report, language: Language, cluster: str) -> list[Block]:
-    blocks = block_kit.headline(told.level, told.headline, language)
-    lead, others = split_lead(told, language)
-    code = [block for lines in told.code for block in block_kit.code(lines, language)]
+def _render_full(report: Report, language: Language, cluster: str) -> list[Block]:
+    blocks = block_kit.headline(report.level, report.headline, language)
+    lead, others = split_lead(report, language)
+    code = [block for lines in report.code for block in block_kit.code(lines, language)]
     if lead:
         blocks += block_kit.lead_details(replace(lead, details=""), language)
-    if told.code_first:
+    if report.code_first:
         blocks += code
     if lead:
         blocks += block_kit.suggestion_button(lead.finding, cluster, language) + block_kit.paragraph(lead.details)
-    if told.summary:
-        blocks += block_kit.paragraph(told.summary.render(language))
-    pairs = render_pairs(told, language)
+    if report.summary:
+        blocks += block_kit.paragraph(report.summary.render(language))
+    pairs = render_pairs(report, language)
     findings: list[Block] = []
     ordered = end_with_safe_way(others)
     for finding, following in zip_longest(ordered, ordered[1:]):
         findings += _render_finding(finding, following, cluster, language)
-    blocks += findings + pairs if told.findings_first else pairs + findings
-    blocks += render_sections(told.sections, language)
-    for number, one in enumerate(told.tables):
-        blocks += (block_kit.plain_table if number else block_kit.table)(one, language)
-    if not told.code_first:
+    blocks += findings + pairs if report.findings_first else pairs + findings
+    blocks += render_sections(report.sections, language)
+    for number, table in enumerate(report.tables):
+        blocks += (block_kit.plain_table if number else block_kit.table)(table, language)
+    if not report.code_first:
         blocks += code
-    buttons = {ask: block_kit.command_button(ask, cluster, language) for ask in told.commands}
+    buttons = {ask: block_kit.command_button(ask, cluster, language) for ask in report.commands}
     in_full = {f"{SLASH} {ask}" for ask, button in buttons.items() if button and label_shows(ask, language)}
-    blocks += block_kit.next_steps(tuple(step for step in told.next if step.render("en") not in in_full), language)
+    blocks += block_kit.next_steps(tuple(step for step in report.next if step.render("en") not in in_full), language)
     blocks += [block for button in buttons.values() for block in button]
-    return blocks + block_kit.navigation_buttons(told.buttons, language)
+    return blocks + block_kit.navigation_buttons(report.buttons, language)
 
 
 def _render_finding(finding: Finding, following: Finding | None, cluster: str, language: Language) -> list[Block]:
@@ -275,7 +275,7 @@ def split_messages(drawn: list[Block], language: Language) -> list[list[Block]]:
     if len(packed) <= MESSAGES_MAX:
         return packed
     first, middle, last = packed[: MESSAGES_MAX - 2], packed[MESSAGES_MAX - 2 : -2], packed[-2:]
-    lines = sum(one.text.count("\n") + 1 for message in middle for one in message)
+    lines = sum(block.text.count("\n") + 1 for message in middle for block in message)
     notice = block_kit.context(LEFT_OUT.format(lines=lines).render(language))
     return [*first, [notice, *last[0]], last[1]]
 
@@ -283,8 +283,8 @@ def split_messages(drawn: list[Block], language: Language) -> list[list[Block]]:
 def _fits(message: list[Block], part: Block) -> bool:
     return (
         len(message) < BLOCKS_MAX
-        and sum(one.size for one in [*message, part]) <= CHARACTERS_MAX
-        and sum(one.json_size for one in [*message, part]) <= block_kit.MESSAGE_JSON_MAX
+        and sum(block.size for block in [*message, part]) <= CHARACTERS_MAX
+        and sum(block.json_size for block in [*message, part]) <= block_kit.MESSAGE_JSON_MAX
         and not (part.is_table and any(p.is_table for p in message))
     )
 

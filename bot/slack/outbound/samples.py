@@ -61,11 +61,11 @@ def build_samples(now_us: int, language: Language) -> list[Sample]:
     ]
     return [
         replace(
-            one,
-            posted=_mark(one.posted, _POSTED.format(name=one.name).render(language)),
-            edited=_mark(one.edited or one.posted, _EDITED.format(name=one.name).render(language)),
+            sample,
+            posted=_mark(sample.posted, _POSTED.format(name=sample.name).render(language)),
+            edited=_mark(sample.edited or sample.posted, _EDITED.format(name=sample.name).render(language)),
         )
-        for one in samples
+        for sample in samples
     ]
 
 
@@ -155,8 +155,8 @@ def _requests(now_us: int, language: Language) -> list[Sample]:
 def _alert(now_us: int, language: Language) -> Sample:
     entry = IncidentEntry(HealthIssue(_NAME, Severity.WARNING, _FINDING, _ADVICE), now_us)
     ongoing, over = (
-        render_incident(_NAME, Incident(now_us, (one,), verbatim(_NAME)), language)
-        for one in (entry, replace(entry, over_us=now_us))
+        render_incident(_NAME, Incident(now_us, (line,), verbatim(_NAME)), language)
+        for line in (entry, replace(entry, over_us=now_us))
     )
     return Sample(Text("health alert"), ongoing, over)
 

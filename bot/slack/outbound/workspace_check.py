@@ -201,23 +201,23 @@ class WorkspaceCheck:
         with suppress(TimeoutError):
             async with asyncio.timeout(_CLEANUP_S):
                 await self._delete_all()
-        for one in self._leftovers:
-            id_ = one.arguments.get("ts") or one.arguments["file"]
-            text = _REMAINS.format(name=one.name, id=id_, method=one.method, error=one.error)
+        for leftover in self._leftovers:
+            id_ = leftover.arguments.get("ts") or leftover.arguments["file"]
+            text = _REMAINS.format(name=leftover.name, id=id_, method=leftover.method, error=leftover.error)
             self._findings.append(Finding(Severity.BAD, text, _DELETE_BY_HAND))
-        if not any(one.code in {_REMAINS.code, _MAY_REMAIN.code} for one in self._findings):
+        if not any(finding.code in {_REMAINS.code, _MAY_REMAIN.code} for finding in self._findings):
             self._findings.append(Finding(Severity.GOOD, _DELETED))
 
     async def _delete_all(self) -> None:
         """Delete the newest first: a message that is deleted before its replies leaves a placeholder."""
-        for one in self._leftovers[::-1]:
+        for leftover in self._leftovers[::-1]:
             try:
-                await self._call(one.method, **one.arguments)
+                await self._call(leftover.method, **leftover.arguments)
             except _CallError as error:
                 if error.failure.reason not in _GONE:
-                    one.error = str(error)
+                    leftover.error = str(error)
                     continue
-            self._leftovers.remove(one)
+            self._leftovers.remove(leftover)
 
     async def _call(self, method: str, **arguments: str) -> AsyncSlackResponse:
         return await _retry(method, lambda: self.client.api_call(method, data=arguments))

@@ -29,15 +29,15 @@ SINCE_PREFIX = re.compile(r"\b(?:since|depuis) $")
 def localize_dates(words: str) -> Iterator[dict[str, Json]]:
     """Yield rich-text elements, turning UTC timestamps into dates that Slack shows in the reader's time zone."""
     end = 0
-    for found in re.finditer(TIMESTAMP_PATTERN, words):
-        at_us = parse_timestamp(found[0])
+    for match in re.finditer(TIMESTAMP_PATTERN, words):
+        at_us = parse_timestamp(match[0])
         if at_us is not None:
-            before = words[end : found.start()]
+            before = words[end : match.start()]
             # Slack computes the elapsed time when it displays the message.
             shown = f"{DATE_FORMAT} ({{ago}})" if SINCE_PREFIX.search(before) else DATE_FORMAT
             yield from _text_element(before)
-            yield {"type": "date", "timestamp": at_us // SECOND_US, "format": shown, "fallback": found[0]}
-            end = found.end()
+            yield {"type": "date", "timestamp": at_us // SECOND_US, "format": shown, "fallback": match[0]}
+            end = match.end()
     yield from _text_element(words[end:])
 
 
@@ -271,20 +271,20 @@ def preformatted(text: str) -> list[Block]:
 
 def merge_rich_text(drawn: list[Block]) -> list[Block]:
     """Merge adjacent rich-text blocks, up to the text limit of a block."""
-    found: list[Block] = []
+    merged: list[Block] = []
     for part in drawn:
-        found.append(_merge(found.pop(), part) if found and _can_merge(found[-1], part) else part)
-    return found
+        merged.append(_merge(merged.pop(), part) if merged and _can_merge(merged[-1], part) else part)
+    return merged
 
 
-def _can_merge(one: Block, other: Block) -> bool:
-    is_rich = one.block["type"] == other.block["type"] == "rich_text"
-    return is_rich and len(one.text) + len(other.text) < TEXT_MAX
+def _can_merge(first: Block, other: Block) -> bool:
+    is_rich = first.block["type"] == other.block["type"] == "rich_text"
+    return is_rich and len(first.text) + len(other.text) < TEXT_MAX
 
 
-def _merge(one: Block, other: Block) -> Block:
-    elements = [*_end_line(_elements(one)), *_elements(other)]
-    return Block({"type": "rich_text", "elements": elements}, f"{one.text}\n{other.text}")
+def _merge(first: Block, other: Block) -> Block:
+    elements = [*_end_line(_elements(first)), *_elements(other)]
+    return Block({"type": "rich_text", "elements": elements}, f"{first.text}\n{other.text}")
 
 
 def _end_line(elements: list[Json]) -> list[Json]:
@@ -366,16 +366,20 @@ def _spans(content: str) -> list[Object]:
     pieces = content.split("`")
     if len(pieces) % 2 == 0:
         return [*localize_dates(content)]
-    spans = ([_span(one, code=True)] if number % 2 else localize_dates(one) for number, one in enumerate(pieces) if one)
+    spans = (
+        [_span(piece, code=True)] if number % 2 else localize_dates(piece)
+        for number, piece in enumerate(pieces)
+        if piece
+    )
     return [*chain.from_iterable(spans)] or [_span(content)]
 
 
 def _split_text(text: str) -> list[str]:
     """Split text into pieces that fit an element, at line ends where possible."""
-    found: list[str] = []
+    pieces: list[str] = []
     rest = text
     while len(rest) > TEXT_MAX:
         at = rest.rfind("\n", 1, TEXT_MAX) + 1 or TEXT_MAX
-        found.append(rest[:at].rstrip("\n") or EMPTY)
+        pieces.append(rest[:at].rstrip("\n") or EMPTY)
         rest = rest[at:]
-    return [*found, rest] if rest.strip() else found
+    return [*pieces, rest] if rest.strip() else pieces

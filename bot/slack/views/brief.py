@@ -79,8 +79,8 @@ def _kind(finding: Finding) -> str:
 def _evidence_lines(finding: Finding, language: Language) -> list[str]:
     """Return the lines from the "Seen:" label to the last piece of evidence."""
     start = without_evidence(finding.text).render(language).count("\n") + 1
-    evidence = [one.render(language) for one in evidence_of(finding.text)]
-    count = sum(one.count("\n") + 1 for one in evidence) + (len(evidence) > 1)  # a list has its label on a line
+    evidence = [line.render(language) for line in evidence_of(finding.text)]
+    count = sum(line.count("\n") + 1 for line in evidence) + (len(evidence) > 1)  # a list has its label on a line
     return finding.text.render(language).split("\n")[start : start + count]
 
 

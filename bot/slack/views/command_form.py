@@ -70,7 +70,7 @@ class FormChoices:
 def render_fields(word: Parameter, given: Any, where: FormChoices, language: Language) -> Iterator[Object]:
     """Yield an argument's field, or a field per node or filter. `given` is the value already typed."""
     if word.kind is Filter:
-        filters = {**dict.fromkeys(FILTERS, ""), **{one.name: one.value for one in given or ()}}
+        filters = {**dict.fromkeys(FILTERS, ""), **{filter_.name: filter_.value for filter_ in given or ()}}
         yield from (_filter_field(f"{word.name}/{name}", value, where, language) for name, value in filters.items())
     elif word.kind in PER_NODE_TYPES and given is None and 0 < len(where.nodes) <= FIELDS_MAX:
         yield from (_node_field(word, node, where.addresses.get(node, ()), language) for node in where.nodes)
@@ -116,11 +116,13 @@ def _choices(word: Parameter, where: FormChoices) -> Mapping[str, str]:
         return {node: node for node in where.nodes}
     if word.kind in ADDRESS_TYPES:
         known = where.outside if word.kind is DeviceAddress else where.addresses
-        return {ip: f"{ip} · {host}" for host, own in known.items() for ip in own}
+        return {ip: f"{ip} · {host}" for host, ips in known.items() for ip in ips}
     if choices := getattr(word.kind, "CHOICES", ()):
         return {choice: choice for choice in choices}
     # Enumerations list their values in the placeholder, as in `started|stopped`.
-    return {one: one for one in word.metavar.split("|")} if word.metavar.islower() and "|" in word.metavar else {}
+    return (
+        {choice: choice for choice in word.metavar.split("|")} if word.metavar.islower() and "|" in word.metavar else {}
+    )
 
 
 def _node_field(word: Parameter, node: str, known: Sequence[str], language: Language) -> Object:
@@ -160,7 +162,7 @@ def _filter_field(block_id: str, given: str, where: FormChoices, language: Langu
         day: Object = {"initial_date": _day(name, given, where.calendar)} if given else {}
         element: Object = {"type": "datepicker", **day}
     elif name == "cluster" and 0 < len(where.told) <= CHOICES_MAX and given in {"", *where.told}:
-        element = _menu({one: one for one in where.told}, [given] if given else [])
+        element = _menu({cluster: cluster for cluster in where.told}, [given] if given else [])
     else:
         element = _text_input(EXAMPLES.get(name, name), given)
     return _field(block_id, field_label(name).render(language), element) | {"optional": True}
@@ -174,7 +176,7 @@ def _day(name: str, given: str, calendar: Calendar) -> str:
 
 def _menu(choices: Mapping[str, str], chosen: Sequence[str], *, are_many: bool = False) -> Object:
     options = {value: option(value, shown) for value, shown in choices.items()}
-    initial = [options[one] for one in chosen]
+    initial = [options[value] for value in chosen]
     if are_many:
         more: Object = {"initial_options": [*initial]} if initial else {}
         return {"type": "multi_static_select", "options": [*options.values()], **more}
@@ -233,9 +235,9 @@ def render_command_form(begun: Command, where: FormChoices, channel: str, langua
     for word in form_arguments(begun):
         fields = render_fields(word, begun.args.get(word.name), where, language)
         if word.kind is NodeName and takes_node_from_links(begun):
-            fields = (one | {"optional": True, "hint": plain(NODE_HINT.render(language))} for one in fields)
+            fields = (block | {"optional": True, "hint": plain(NODE_HINT.render(language))} for block in fields)
         if _is_rollout(begun) and (label := _ROLLOUT_LABELS.get(word.name)):
-            fields = (one | {"label": plain(label.render(language))} for one in fields)
+            fields = (block | {"label": plain(label.render(language))} for block in fields)
         blocks += fields
     sent: Object = {
         "callback_id": CALLBACK_ID,
@@ -295,17 +297,17 @@ def build_command_line(about: CommandMetadata, begun: Command, values: Mapping[s
 
 def validate_inputs(begun: Command, values: Mapping[str, str], language: Language) -> dict[str, str]:
     """Return the errors of individual fields, by block ID."""
-    found: dict[str, str] = {}
+    errors: dict[str, str] = {}
     for word in (word for word in form_arguments(begun) if not word.is_flag):
         for name, words in field_tokens(word, values):
             try:
-                for one in words:
-                    word.kind(one)
+                for token in words:
+                    word.kind(token)
             except UserError as error:
-                found[name] = error.text.render(language)
+                errors[name] = error.text.render(language)
             except ValueError:
-                found[name] = NOT_VALID.format(name=word.metavar).render(language)
-    return found
+                errors[name] = NOT_VALID.format(name=word.metavar).render(language)
+    return errors
 
 
 def _positional_tokens(command: Command, values: Mapping[str, str]) -> Iterator[str]:
@@ -321,7 +323,11 @@ def _option_tokens(command: Command, values: Mapping[str, str]) -> Iterator[str]
 
 
 def _cluster_field(clusters: Sequence[str], language: Language) -> Object:
-    chosen: Object = {"type": "static_select", "action_id": CLUSTER, "options": [option(one, one) for one in clusters]}
+    chosen: Object = {
+        "type": "static_select",
+        "action_id": CLUSTER,
+        "options": [option(name, name) for name in clusters],
+    }
     return {
         "type": "input",
         "block_id": CLUSTER,
@@ -338,7 +344,7 @@ def _value(state: Mapping[str, Any], *, separator: str) -> str:
     """Return any input element's value. Multiple selections are joined with the separator."""
     chosen = state.get("selected_options") or [state.get("selected_option") or {}]
     typed_in = state.get("value") or state.get("selected_date")
-    return str(typed_in or separator.join(str(one.get("value") or "") for one in chosen))
+    return str(typed_in or separator.join(str(selection.get("value") or "") for selection in chosen))
 
 
 NODE_HINT = Text("Leave empty to use the node that has the link addresses")

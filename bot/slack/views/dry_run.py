@@ -78,7 +78,7 @@ def _render_plan(report: DryRunReport, plan: Plan, cluster: str, language: Langu
     room = _TARGET_LENGTH - length([*answer, *risks, *effects])
     steps = _render_steps(plan, language, room)
     notes = render_notes(plan, language, room - length(steps))
-    fixes = dict.fromkeys(found.command for found in plan.findings if found.command and found.level in RISKS)
+    fixes = dict.fromkeys(finding.command for finding in plan.findings if finding.command and finding.level in RISKS)
     buttons = [block for line in [*fixes][:_BUTTONS_MAX] for block in block_kit.command_button(line, cluster, language)]
     body = [*block_kit.merge_rich_text([*risks, *notes]), *buttons, *block_kit.merge_rich_text(effects), *steps]
     return [*answer, block_kit.context(_NOTHING_REQUESTED.render(language)), *body], details
@@ -86,7 +86,7 @@ def _render_plan(report: DryRunReport, plan: Plan, cluster: str, language: Langu
 
 def _has_risks(plan: Plan) -> bool:
     downtime = describe_downtime(plan.scope, guest_labels(plan)) if plan.scope else ()
-    return any(found.level in RISKS for found in (*plan.findings, *downtime))
+    return any(finding.level in RISKS for finding in (*plan.findings, *downtime))
 
 
 def _render_steps(plan: Plan, language: Language, room: int) -> list[Block]:
@@ -106,25 +106,25 @@ def _render_refusal(report: DryRunReport, cluster: str, language: Language) -> t
     blocks = [*answer, block_kit.context(_NOTHING_REQUESTED.render(language))]
     shown = _select_findings(report.findings, language, _TARGET_LENGTH - length(blocks))
     ordered = end_with_safe_way(shown)
-    for found, following in zip_longest(ordered, ordered[1:]):
-        if following and found.blocks and (found.fix, found.command) == (following.fix, following.command):
-            blocks += block_kit.finding(replace(found, fix=None), language)  # the advice follows once
+    for finding, following in zip_longest(ordered, ordered[1:]):
+        if following and finding.blocks and (finding.fix, finding.command) == (following.fix, following.command):
+            blocks += block_kit.finding(replace(finding, fix=None), language)  # the advice follows once
         else:
-            blocks += [*block_kit.finding(found, language), *block_kit.suggestion_button(found, cluster, language)]
+            blocks += [*block_kit.finding(finding, language), *block_kit.suggestion_button(finding, cluster, language)]
     blocks = block_kit.merge_rich_text(blocks)
     if not (omitted := len(report.findings) - len(shown)):
         return blocks, []
-    details = [*answer, *(block for found in report.findings for block in block_kit.finding(found, language))]
+    details = [*answer, *(block for finding in report.findings for block in block_kit.finding(finding, language))]
     return [*blocks, block_kit.context(_MORE.format(n=omitted).render(language))], block_kit.merge_rich_text(details)
 
 
 def _select_findings(findings: Sequence[Finding], language: Language, room: int) -> list[Finding]:
     """Choose the first risk of each kind, then the other findings while they fit."""
     first: dict[object, int] = {}
-    for number, found in enumerate(findings):
-        if found.level in RISKS or found.code in CAUTIONS or found.code.startswith("remedy."):
-            first.setdefault((found.code or number, found.level), number)
-    sizes = [length(block_kit.finding(found, language)) for found in findings]
+    for number, finding in enumerate(findings):
+        if finding.level in RISKS or finding.code in CAUTIONS or finding.code.startswith("remedy."):
+            first.setdefault((finding.code or number, finding.level), number)
+    sizes = [length(block_kit.finding(finding, language)) for finding in findings]
     chosen = set(first.values())
     room -= sum(sizes[number] for number in chosen)
     for number, size in enumerate(sizes):

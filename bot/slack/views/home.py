@@ -91,7 +91,9 @@ def _render_request(offer: ActionableRequest, language: Language) -> list[Block]
     summary = with_result(request, ABOUT.format(state=state, where=where, id=request.id))
     offered = render_buttons(request, language, is_short=False, has_glass=InteractionType.BREAK_GLASS in offer.deeds)
     buttons: list[Json] = [
-        one for one in offered if str(one["action_id"]).removeprefix("form/") in UNRESTRICTED_BUTTONS | offer.deeds
+        button
+        for button in offered
+        if str(button["action_id"]).removeprefix("form/") in UNRESTRICTED_BUTTONS | offer.deeds
     ]
     text = block_kit.clean(title.render(language))
     if offer.activity:

@@ -134,8 +134,8 @@ class HomeLoader:
             return ClusterOverview(name, frozenset(), snapshot, None)
         commands = frozenset(line for line in COMMANDS if self._may_run(who, line, name))
         if snapshot is not None:
-            verdicts = {line: one for line, one in snapshot.verdicts.items() if line in commands}
-            issues = tuple(one for one in snapshot.troubles if one.by in commands)
+            verdicts = {line: verdict for line, verdict in snapshot.verdicts.items() if line in commands}
+            issues = tuple(issue for issue in snapshot.troubles if issue.by in commands)
             returns = {issue.command for issue in issues if issue.command.startswith("return ")}
             commands |= {line for line in returns if self._may_run(who, line, name)}
             snapshot = replace(snapshot, verdicts=verdicts, troubles=issues)
@@ -148,16 +148,19 @@ class HomeLoader:
         glass, at_us = self.glass(), self.requests.clock_us()
         unreviewed = self.requests.get(glass.unreviewed) if glass.unreviewed else None
         others = [unreviewed] if unreviewed and unreviewed.cluster not in closed else []
-        found = self._with_interactions(
+        offers = self._with_interactions(
             [*filter(is_listed, self.requests.find(OPEN, but=closed)), *others], who, at_us, glass
         )
-        waiting = [one for one in found if one.deeds & AWAITED_INTERACTIONS][:WAITING_MAX]
-        approved = [entry for entry in found if entry.activity]
+        waiting = [offer for offer in offers if offer.deeds & AWAITED_INTERACTIONS][:WAITING_MAX]
+        approved = [entry for entry in offers if entry.activity]
         rollouts = sorted(approved, key=lambda entry: entry.request.not_before_us or 0)[:ROLLOUTS_MAX]
-        known = {one.request.id for one in (*waiting, *rollouts)}
-        own = find_own(self.requests, who, self.audit.setting.people, but=closed, limit=WAITING_MAX + len(known))
+        known = {offer.request.id for offer in (*waiting, *rollouts)}
+        own_requests = find_own(
+            self.requests, who, self.audit.setting.people, but=closed, limit=WAITING_MAX + len(known)
+        )
         remaining = sorted(
-            (request for request in own if request.id not in known), key=lambda request: request.state not in OPEN
+            (request for request in own_requests if request.id not in known),
+            key=lambda request: request.state not in OPEN,
         )
         mine = remaining[:OWN_REQUESTS_MAX]
         return tuple(waiting), tuple(rollouts), tuple(self._with_interactions(mine, who, at_us, glass))
@@ -167,9 +170,9 @@ class HomeLoader:
     ) -> list[ActionableRequest]:
         return [
             ActionableRequest(
-                one, self._allowed_interactions(one, who, at_us, glass), at_us, self._activity(one, at_us)
+                request, self._allowed_interactions(request, who, at_us, glass), at_us, self._activity(request, at_us)
             )
-            for one in requests
+            for request in requests
         ]
 
     def _activity(self, request: Request, at_us: int) -> Text | None:

@@ -50,10 +50,10 @@ class ModalMetadata:
     @classmethod
     def read(cls, text: str) -> Self:
         """Parse private_metadata. Raise `ValueError` or `TypeError` if it does not match this class."""
-        found = cls(**json.loads(text))
-        if not all(isinstance(value, str) for value in asdict(found).values()):
+        metadata = cls(**json.loads(text))
+        if not all(isinstance(value, str) for value in asdict(metadata).values()):
             raise TypeError("modal metadata must contain only strings")
-        return found
+        return metadata
 
 
 BLOCKS_MAX = 95  # Slack allows 100, including the inputs
@@ -86,8 +86,10 @@ class RequestMetadata(ModalMetadata):
 
     @classmethod
     def read(cls, text: str) -> Self:
-        found = super().read(text)
-        return replace(found, request_id=block_kit.clean(found.request_id), plan_hash=block_kit.clean(found.plan_hash))
+        metadata = super().read(text)
+        return replace(
+            metadata, request_id=block_kit.clean(metadata.request_id), plan_hash=block_kit.clean(metadata.plan_hash)
+        )
 
 
 def render_request_modal(kind: str, request: Request, channel: str, language: Language) -> Object:
@@ -134,17 +136,17 @@ def _fits(shown: list[Json]) -> bool:
 
 def validate_inputs(meant: RequestMetadata, values: Mapping[str, str], language: Language) -> dict[str, str]:
     """Return errors by block ID, for immediate feedback. The approval service validates the inputs again."""
-    found = {
+    errors = {
         name: EMPTY.render(language) for name in (STATEMENT, REASON) if name in values and not values[name].strip()
     }
     for name, value in values.items():
         try:
             require_short(value)
         except UserError as error:
-            found[name] = error.text.render(language)
+            errors[name] = error.text.render(language)
     if TYPED in values and meant.confirm and not matches_confirmation(values[TYPED], meant.confirm):
-        found[TYPED] = MISTYPED.format(word=meant.confirm).render(language)
-    return found
+        errors[TYPED] = MISTYPED.format(word=meant.confirm).render(language)
+    return errors
 
 
 def trial_interaction(kind: str, request: Request) -> Interaction:

@@ -54,8 +54,8 @@ def render_preconditions(plan: Plan, language: Language) -> list[Block]:
 
 def _overview(plan: Plan, language: Language) -> list[Block]:
     blocks = render_scope(plan, language)
-    for found in plan.findings:
-        blocks += block_kit.finding(found, language)
+    for finding in plan.findings:
+        blocks += block_kit.finding(finding, language)
     if plan.before and plan.after:
         blocks += block_kit.plain_table(_votes_table(plan.before, plan.after), language)
     return [*blocks, *block_kit.pairs(((UNDO, plan.undo),), language)]
@@ -91,12 +91,12 @@ def _render_step(step: Step, codes: tuple[CodeBlock, ...], language: Language) -
         blocks += block_kit.pairs(((SECRET, step.secret),), language)
     if step.marker:
         blocks += block_kit.pairs(((MARKER, step.marker),), language)
-    return blocks + [part for one in guard for part in block_kit.code(one, language)]
+    return blocks + [part for code in guard for part in block_kit.code(code, language)]
 
 
 def _votes_table(before: Votes, after: Votes) -> Table:
-    def row(name: Text, one: object, other: object) -> tuple[Cell, Cell, Cell]:
-        return (name, _cell(one), _cell(other))
+    def row(name: Text, old: object, other: object) -> tuple[Cell, Cell, Cell]:
+        return (name, _cell(old), _cell(other))
 
     rows = (
         row(PRESENT, before.present, after.present),

@@ -32,7 +32,7 @@ def render_scope(plan: Plan, language: Language) -> list[Block]:
 
 def render_downtime(plan: Plan, language: Language) -> list[Block]:
     findings = describe_downtime(plan.scope, guest_labels(plan)) if plan.scope else ()
-    return [block for found in findings for block in block_kit.finding(found, language)]
+    return [block for finding in findings for block in block_kit.finding(finding, language)]
 
 
 def render_whole_scope(plan: Plan, language: Language) -> list[Block]:

@@ -61,7 +61,7 @@ def build_report(parent: Request, scope: Scope, children: Sequence[Request]) -> 
     if parent.state is State.SUCCEEDED:
         findings = (*of_nodes, *_newer_packages(children))
         return Report(level, headline, tuple(rows), findings, findings_first=bool(of_nodes))
-    left = [found for last in children[-1:] for found in (*_outage(parent, last), *_leftovers(last))]
+    left = [finding for last in children[-1:] for finding in (*_outage(parent, last), *_leftovers(last))]
     causes = (*_causes(parent, children, level), *map(_postponement, postponed))
     findings = (*left, *causes, *of_nodes, *_mixed_versions(scope, children), *_newer_packages(children))
     report = Report(level, headline, tuple(rows), findings, findings_first=True)
@@ -253,7 +253,7 @@ def _mixed_versions(scope: Scope, children: Sequence[Request]) -> Iterator[Findi
 
 
 def _newer_packages(children: Sequence[Request]) -> Iterator[Finding]:
-    notes = [(child, one) for child in children for one in child.plan.findings if one.code == NEWER_CODE]
+    notes = [(child, note) for child in children for note in child.plan.findings if note.code == NEWER_CODE]
     yield from (Finding(Severity.NOTE, note.text) for _, note in notes[:NEWER_MAX])
     if others := [_node(child) for child, _ in notes[NEWER_MAX:]]:
         yield Finding(Severity.NOTE, ALSO_NEWER.format(nodes=list_nodes(others)), command="updates")

@@ -52,7 +52,9 @@ def reset_clock(requests: SqlRequestRepository, actor: str) -> ClockReset:
     for running in requests.find((State.RUNNING,), limit=1):
         raise UserError(_RUNNING.format(id=running.parent_id or running.id))
     waiting = requests.find((State.PENDING, State.APPROVED, State.ACTIVE), limit=MAX_ROWS)
-    closed = tuple(one.id for one in waiting if not one.parent_id and not _has_only_fixed_times(requests, one))
+    closed = tuple(
+        request.id for request in waiting if not request.parent_id and not _has_only_fixed_times(requests, request)
+    )
     for id_ in closed:  # an unclaimed child ends with its rollout
         requests.change(id_, lambda current, _at_us: _close(current, actor))
     with write_tx(requests.engine) as connection:

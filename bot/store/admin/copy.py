@@ -119,13 +119,13 @@ def _find_earlier_copy(old: Connection, target: Engine) -> CopyResult | None:
 
 
 def _copy_to_target(old: Connection, target: Engine, context: _CopyContext) -> CopyResult:
-    found = inspect_schema(target.url.render_as_string(hide_password=False))
-    if isinstance(found, UnknownSchema):
+    schema = inspect_schema(target.url.render_as_string(hide_password=False))
+    if isinstance(schema, UnknownSchema):
         raise UserError(NOT_EMPTY.format(database=display_url(target.url)))
     try:
         with write_tx(target) as new:
             allow_long_write(new)
-            if not isinstance(found, EmptySchema):
+            if not isinstance(schema, EmptySchema):
                 _require_fresh(new, target)
             bring_to_head(new)
             return _fill_and_verify(old, new, target, context)

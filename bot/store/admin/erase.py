@@ -71,8 +71,8 @@ def _resolve_target(connection: Connection, what: str) -> _Target:
 def _require_erasable(connection: Connection, id_: str) -> str | None:
     """Check that the request is neither running nor held, lock out both, and return its cluster."""
     query = select(request.c.cluster, request.c.state).where(request.c.id == id_).with_for_update()
-    found = connection.execute(query).one_or_none()
-    if found is not None and found.state == State.RUNNING:
+    row = connection.execute(query).one_or_none()
+    if row is not None and row.state == State.RUNNING:
         raise UserError(STILL_RUNNING.format(id=id_))
     connection.execute(select(audit_head).where(audit_head.c.chain == CHAIN).with_for_update())
     column = audit_event.c
@@ -81,7 +81,7 @@ def _require_erasable(connection: Connection, id_: str) -> str | None:
     for what, first in active_holds(connection).items():
         if first <= last:
             raise UserError(NOT_ERASED.format(why=HELD.format(what=what)))
-    return found.cluster if found else None
+    return row.cluster if row else None
 
 
 def _overwrite(connection: Connection, target: _Target) -> None:

@@ -72,8 +72,8 @@ def find_logs(directories: Iterable[Path], but: Path | None) -> dict[Path, LogSu
     for directory in directories:
         with suppress(OSError):
             paths.update(Path(os.path.realpath(path)) for path in directory.iterdir())
-    found = {path: read_summary(path) for path in sorted(paths) if _is_other_database(path, but)}
-    return {path: log for path, log in found.items() if log}
+    summaries = {path: read_summary(path) for path in sorted(paths) if _is_other_database(path, but)}
+    return {path: log for path, log in summaries.items() if log}
 
 
 def _is_other_database(path: Path, but: Path | None) -> bool:

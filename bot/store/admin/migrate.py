@@ -25,7 +25,9 @@ from bot.store.ledger.chain import append_event
 from migrations import versions
 
 # Every command checks the schema, so the check does without Alembic. Revision 0001 is in the file r0001_*.py.
-_REVISIONS = sorted(found[1] for one in iter_modules(versions.__path__) if (found := re.match(r"r(\d+)_", one.name)))
+_REVISIONS = sorted(
+    found[1] for module in iter_modules(versions.__path__) if (found := re.match(r"r(\d+)_", module.name))
+)
 _VERSION_TABLE = table("alembic_version", column("version_num"))
 
 
@@ -122,13 +124,13 @@ def inspect_schema(url: str) -> SchemaState:
 
 def require_current_schema(url: str) -> None:
     """Raise `StorageError` unless the tables and triggers match this version."""
-    found = inspect_schema(url)
-    require_known_schema(found, url)
-    if not isinstance(found, CurrentSchema):
+    schema = inspect_schema(url)
+    require_known_schema(schema, url)
+    if not isinstance(schema, CurrentSchema):
         raise StorageError(NOT_MIGRATED.format(database=display_url(parse_url(url))))
-    if found.guards_missing:
+    if schema.guards_missing:
         raise StorageError(
-            TRIGGERS_INVALID.format(database=display_url(parse_url(url)), guards=", ".join(found.guards_missing))
+            TRIGGERS_INVALID.format(database=display_url(parse_url(url)), guards=", ".join(schema.guards_missing))
         )
 
 

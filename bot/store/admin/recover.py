@@ -72,8 +72,9 @@ class Recovery:
 
 def close_open_requests(requests: SqlRequestRepository, actor: str) -> tuple[str, ...]:
     """Close the requests that may have been decided or run after a backup, and return their IDs."""
-    found = [one for one in requests.find(tuple(OPEN), limit=MAX_ROWS) if one.state in CLOSING_TRIGGERS]
-    ids = tuple(one.id for one in sorted(found, key=lambda one: not one.parent_id))  # a rollout ends after its child
+    closable = [request for request in requests.find(tuple(OPEN), limit=MAX_ROWS) if request.state in CLOSING_TRIGGERS]
+    # A rollout ends after its child.
+    ids = tuple(request.id for request in sorted(closable, key=lambda request: not request.parent_id))
     for id_ in ids:
         requests.change(id_, lambda now, _at_us: _close_request(now, actor))
     return ids

@@ -39,10 +39,10 @@ def _read_sqlite(connection: Connection) -> list[CatalogEntry]:
 
 def _read_postgres(connection: Connection) -> list[CatalogEntry]:
     parameters = {"at_home": PINNED_MARKER, "tables": [*metadata.tables]}
-    found = [
+    entries = [
         CatalogEntry(*row) for query in (_FUNCTIONS, _TRIGGERS, _RULES) for row in connection.execute(query, parameters)
     ]
-    return found + [
+    return entries + [
         CatalogEntry(name, _CASTS_AND_PARENTHESES.sub(r"\1", definition))
         for name, definition in connection.execute(_INDEXES)
     ]

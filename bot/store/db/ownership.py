@@ -14,8 +14,8 @@ def expected_owner(*paths: Path) -> Owner | None:
     """Return the owner of the first path that exists and does not belong to root."""
     for path in paths:
         with suppress(OSError):
-            if (found := path.stat()).st_uid:
-                return found.st_uid, found.st_gid
+            if (status := path.stat()).st_uid:
+                return status.st_uid, status.st_gid
     return None
 
 

@@ -39,11 +39,11 @@ def find_trigger_mismatches(connection: Connection) -> list[str]:
 
     Foreign triggers and rules on the bot's tables follow as TABLE.NAME, because they could silently discard writes.
     """
-    dialect, found = connection.dialect.name, read_catalog(connection)
+    dialect, catalog = connection.dialect.name, read_catalog(connection)
     expected = {trigger.name: trigger.body for trigger in expected_triggers(dialect)} | {**lock_indexes(dialect)}
-    actual = {(entry.name, entry.made) for entry in found}
+    actual = {(entry.name, entry.made) for entry in catalog}
     missing = [name for name, body in expected.items() if (name, body) not in actual]
-    unexpected = [entry for entry in found if entry.table and expected.get(entry.name) != entry.made]
+    unexpected = [entry for entry in catalog if entry.table and expected.get(entry.name) != entry.made]
     return missing + [f"{entry.table}.{entry.name}" for entry in unexpected if entry.name not in missing]
 
 

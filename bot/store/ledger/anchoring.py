@@ -104,8 +104,8 @@ class SqlAnchoring:
         )
         with read_tx(self.engine) as connection:
             head = connection.execute(select(audit_head.c.seq).where(audit_head.c.chain == CHAIN)).scalar_one()
-            found = connection.execute(query.where(column.seq <= head).order_by(column.seq)).all()
-        return [RunEnd(row.seq, row.request_id) for row in found], int(head)
+            rows = connection.execute(query.where(column.seq <= head).order_by(column.seq)).all()
+        return [RunEnd(row.seq, row.request_id) for row in rows], int(head)
 
     def has_unsigned_outcome(self) -> bool:
         """Return whether any request ended after the last checkpoint."""

@@ -103,11 +103,11 @@ def frontier_at(connection: Connection, size: int) -> Frontier:
 
 
 def hash_file(path: Path) -> str:
-    found = sha256()
+    digest = sha256()
     with path.open("rb") as file:
         while chunk := file.read(CHUNK_BYTES):
-            found.update(chunk)
-    return found.hexdigest()
+            digest.update(chunk)
+    return digest.hexdigest()
 
 
 @dataclass(frozen=True)

@@ -67,15 +67,15 @@ class SqlCheckpoints:
 
     def last(self) -> SignedCheckpoint | None:
         with read_tx(self.engine) as connection:
-            found = _latest_row(connection)
-        return decode_checkpoint(found) if found else None
+            row = _latest_row(connection)
+        return decode_checkpoint(row) if row else None
 
     def since(self, number: int, limit: int = 100) -> list[SignedCheckpoint]:
         """Return the checkpoints after `number`, in order."""
         query = select(audit_checkpoint).where(audit_checkpoint.c.number > number)
         with read_tx(self.engine) as connection:
-            found = connection.execute(query.order_by(audit_checkpoint.c.number).limit(limit)).all()
-        return [decode_checkpoint(row) for row in found]
+            rows = connection.execute(query.order_by(audit_checkpoint.c.number).limit(limit)).all()
+        return [decode_checkpoint(row) for row in rows]
 
     def by_number(self, number: int) -> SignedCheckpoint:
         """Return the first checkpoint from `number` on. Raise `LookupError` if there is none."""
@@ -115,18 +115,18 @@ class SqlCheckpoints:
             earlier = select(audit_checkpoint).where(column.size < seq).order_by(column.number.desc())
             before = connection.execute(earlier.limit(1)).one_or_none()
             later = select(audit_checkpoint).where(column.number > (before.number if before else 0))
-            found = connection.execute(later.order_by(column.number).limit(1)).one_or_none()
-            if found is None:
+            covering = connection.execute(later.order_by(column.number).limit(1)).one_or_none()
+            if covering is None:
                 return None
             frontier = decode_frontier(before) if before else Frontier()
             event_row = connection.execute(select_rows().where(audit_event.c.seq == seq)).one_or_none()
             if event_row is None:  # it is in an archive
                 return None
-            leaves = leaves_between(connection, frontier.size, found.size)
-            path = AuditPaths.of(frontier, leaves, found.size, [seq - 1]).path(seq - 1)
+            leaves = leaves_between(connection, frontier.size, covering.size)
+            path = AuditPaths.of(frontier, leaves, covering.size, [seq - 1]).path(seq - 1)
         row = decode_row(event_row)
         body = sha256(row.body.encode()).hexdigest()
-        return Receipt(seq, row.prev_hash, body, tuple(item.hex() for item in path), decode_checkpoint(found))
+        return Receipt(seq, row.prev_hash, body, tuple(item.hex() for item in path), decode_checkpoint(covering))
 
     def _is_recent(self, connection: Connection, last: SqlRow[Any] | None, every_us: int) -> bool:
         if not (last and every_us):

@@ -48,8 +48,8 @@ def _configs_since_claim(connection: Connection, request_id: str) -> list[FlatCo
         select(func.max(column.seq)).where(configured, column.seq < claimed.scalar_subquery())
     ).scalar()
     bodies = connection.execute(select(column.body).where(configured, column.seq >= (first or 0))).scalars()
-    found = [parse_config_summary(body) for body in bodies]
-    return [summary for summary in (*found, None if first else _archived_config(connection)) if summary]
+    configs = [parse_config_summary(body) for body in bodies]
+    return [summary for summary in (*configs, None if first else _archived_config(connection)) if summary]
 
 
 def _latest_config(connection: Connection) -> FlatConfig | None:

@@ -22,9 +22,9 @@ class SqlFeedCursors:
 
     def place(self, name: str) -> FeedCursor:
         with read_tx(self.engine) as connection:
-            found = connection.execute(select(feed).where(feed.c.name == name)).one_or_none()
-            if found:
-                return FeedCursor(found.seq, found.hash, found.kept_seq, found.kept_hash)
+            row = connection.execute(select(feed).where(feed.c.name == name)).one_or_none()
+            if row:
+                return FeedCursor(row.seq, row.hash, row.kept_seq, row.kept_hash)
             first = load_chain_start(connection)
         return FeedCursor(first.frontier.size, first.hash, first.frontier.size, first.hash)
 

@@ -80,16 +80,16 @@ def search_history(
     def page(older: Position | None, *, is_cut_short: bool = False) -> HistoryPage:
         return HistoryPage(tuple(rows), older, is_cut_short, _pruned_until(connection, query, older), possible)
 
-    for one in merge(*sources, key=lambda one: one.position, reverse=True):
+    for examined in merge(*sources, key=lambda examined: examined.position, reverse=True):
         if pages is not None and last is not None and spent > pages * PAGE_BUDGET:
             return page(last, is_cut_short=len(rows) < limit)
-        if one.row is not None and query.matches(one.row):
+        if examined.row is not None and query.matches(examined.row):
             if len(rows) == limit:
                 return page(last)
-            rows.append(one.row)
-        elif one.row is not None and one.row.omits_guests and one.row.outcome == BEGAN:
-            possible += any_guest.matches(one.row)
-        spent, last = spent + one.cost, one.position
+            rows.append(examined.row)
+        elif examined.row is not None and examined.row.omits_guests and examined.row.outcome == BEGAN:
+            possible += any_guest.matches(examined.row)
+        spent, last = spent + examined.cost, examined.position
     return page(None)
 
 
@@ -111,7 +111,7 @@ def _changes(connection: Connection, query: HistoryQuery, before: Position | Non
     size = _FIRST_BATCH
     for positions in _request_positions(connection, query.audit, before):
         while positions:
-            yield from _load_changes(connection, query, [one.key for one in positions[:size]])
+            yield from _load_changes(connection, query, [position.key for position in positions[:size]])
             del positions[:size]
             size = _BATCH
 
@@ -129,10 +129,14 @@ def _request_positions(connection: Connection, query: AuditQuery, before: Positi
     size = _IDS_AT_ONCE
     while True:
         older = newest.where(_r.created_us <= before.at_us) if before else newest
-        found = sorted((Position(*row) for row in connection.execute(older.limit(size)).all()), reverse=True)
-        is_last = len(found) < size
+        batch = sorted((Position(*row) for row in connection.execute(older.limit(size)).all()), reverse=True)
+        is_last = len(batch) < size
         # Ties are ordered here, whatever the database's collation, and the limit may have split the oldest one.
-        complete = [one for one in found if (not before or one < before) and (is_last or one.at_us > found[-1].at_us)]
+        complete = [
+            position
+            for position in batch
+            if (not before or position < before) and (is_last or position.at_us > batch[-1].at_us)
+        ]
         before, size = (complete[-1], size) if complete else (before, size * 2)
         yield complete
         if is_last:
@@ -237,10 +241,10 @@ def _with_text(connection: Connection, rows: Collection[_StoredRow], text: str) 
 def _approvers(connection: Connection, ids: list[str]) -> Mapping[str, list[Participant]]:
     if not ids:
         return {}
-    found = defaultdict(list)
+    approvers = defaultdict(list)
     for id_, account, name in connection.execute(_APPROVALS, {"ids": ids}).all():
-        found[id_].append(_participant(account, name))
-    return found
+        approvers[id_].append(_participant(account, name))
+    return approvers
 
 
 def _sent_steps(connection: Connection, plans: Mapping[str, PlanOutline]) -> set[tuple[str, int]]:
@@ -253,7 +257,7 @@ def _sent_steps(connection: Connection, plans: Mapping[str, PlanOutline]) -> set
     sent = select(step.request_id, step.number, step.said).where(
         step.request_id.in_({id_ for id_, _ in wanted}),
         step.number.in_({number for _, number in wanted}),
-        step.progress.in_([one.value for one in _SENT]),
+        step.progress.in_([progress.value for progress in _SENT]),
     )
     return {(id_, number) for id_, number, output in connection.execute(sent) if not was_not_needed(output)} & wanted
 

@@ -36,7 +36,7 @@ def _describe(row: HistoryRow, detail: Mapping[str, Any]) -> HistoryRow:
     lists = GUEST_LIST.findall(unquoted) if _DIGITS.search(unquoted) else []
     listed = (item.split()[0] for items, _ in lists for item in items.split(", "))
     numbers = (_NUMBERED.fullmatch(str(word)) for word in (*subjects, *detail.get("guests", ()), *listed))
-    guests = tuple(dict.fromkeys(int(found[1]) for found in numbers if found))
+    guests = tuple(dict.fromkeys(int(match[1]) for match in numbers if match))
     has_unkeyed_node = any(about.partition(" ")[0] in _WITHOUT_NODE for about in detail["about"])
     names = [*subjects, *(NODE_IN_TEXT.findall(unquoted) if has_unkeyed_node else ())]
     return replace(

@@ -186,7 +186,7 @@ def _guests(plan: _Plan, arguments: list[tuple[str, str]]) -> tuple[int, ...]:
         recovered = (plan["rests_on"].get(key) for key in ("targets", "guests_to_abandon"))
         return tuple(sorted({int(vmid) for stored in recovered for vmid in _vmids(stored)}))
     resources = (_HA_RESOURCE.fullmatch(word) for option, word in arguments if not option and plan["action"] == "ha")
-    return tuple(int(found[1]) for found in resources if found)
+    return tuple(int(match[1]) for match in resources if match)
 
 
 def _affected_guests(plan: _Plan) -> Iterator[str]:
@@ -209,8 +209,8 @@ def _affected_guests(plan: _Plan) -> Iterator[str]:
 
 def _vmids(stored: object) -> Iterator[str]:
     for item in stored if isinstance(stored, list | dict) else [stored]:
-        if found := _STORED_GUEST.fullmatch(str(item)):
-            yield found[1]
+        if match := _STORED_GUEST.fullmatch(str(item)):
+            yield match[1]
 
 
 UNREADABLE = Text("The stored plan is unreadable. Check the audit log with `audit verify`.")

@@ -43,14 +43,14 @@ def _replay_holds(connection: Connection) -> dict[str, int]:
     """Map each active hold to the number of the event that placed it."""
     kinds = (EventType.AUDIT_HELD, EventType.AUDIT_RELEASED)
     query = select(audit_event.c.kind, audit_event.c.seq, audit_event.c.body).where(audit_event.c.kind.in_(kinds))
-    found: dict[str, int] = {}
+    holds: dict[str, int] = {}
     for kind, seq, body in connection.execute(query.order_by(audit_event.c.seq)):
         what = str(json.loads(body)["detail"]["what"])
         if kind == EventType.AUDIT_HELD:
-            found[what] = seq
+            holds[what] = seq
         else:
-            found.pop(what, None)
-    return found
+            holds.pop(what, None)
+    return holds
 
 
 def _first_event(connection: Connection, what: str) -> int:

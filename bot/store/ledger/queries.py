@@ -206,8 +206,8 @@ class SqlRecords:
 
     def names(self, actors: Collection[str]) -> dict[str, str]:
         with read_tx(self.engine) as connection:
-            found = ((actor, _display_name(connection, actor)) for actor in sorted(actors))
-            return {actor: name for actor, name in found if name}
+            pairs = ((actor, _display_name(connection, actor)) for actor in sorted(actors))
+            return {actor: name for actor, name in pairs if name}
 
 
 def _no_clock() -> int:
@@ -216,15 +216,15 @@ def _no_clock() -> int:
 
 def _merge_scans(connection: Connection, scans: Sequence[IndexScan], limit: int) -> tuple[list[LedgerRow], int | None]:
     """Merge the matches up to where the shortest scan stopped, and return them with that event number."""
-    found: dict[int, LedgerRow] = {}
+    rows_by_seq: dict[int, LedgerRow] = {}
     ends: list[int] = []
     is_up = any(scan.is_up for scan in scans)
     for scan in scans:
         rows, end = scan.fetch_rows(connection, limit)
-        found |= {row.seq: row for row in rows}
+        rows_by_seq |= {row.seq: row for row in rows}
         ends += [end] if end is not None and len(rows) < limit else []
     stop = (min(ends) if is_up else max(ends)) if ends else None
-    rows = sorted(found.values(), key=lambda row: row.seq, reverse=not is_up)
+    rows = sorted(rows_by_seq.values(), key=lambda row: row.seq, reverse=not is_up)
     if stop is not None:
         rows = [row for row in rows if (row.seq <= stop if is_up else row.seq >= stop)]
     return rows[:limit], stop

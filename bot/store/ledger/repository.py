@@ -63,13 +63,13 @@ class SqlLedger:
         is_by_time = request is None and any(value is not None for value in (*filters.values(), since_us, until_us))
         order = (column.at_us.desc(), column.seq.desc()) if is_by_time else (column.seq.desc(),)
         with read_tx(self.engine) as connection:
-            found = connection.execute(query.order_by(*order).limit(limit)).all()
-        return [decode_row(row) for row in reversed(found)]
+            rows = connection.execute(query.order_by(*order).limit(limit)).all()
+        return [decode_row(row) for row in reversed(rows)]
 
     def row(self, seq: int) -> LedgerRow | None:
         with read_tx(self.engine) as connection:
-            found = connection.execute(select_rows().where(audit_event.c.seq == seq)).one_or_none()
-        return decode_row(found) if found else None
+            row = connection.execute(select_rows().where(audit_event.c.seq == seq)).one_or_none()
+        return decode_row(row) if row else None
 
     def problem(self, row: LedgerRow) -> str | None:
         """Check a row's content, its link to the previous row and its step output. Return the problem, or None."""

@@ -73,9 +73,11 @@ class RestoreGate:
 
     def _compare_anchor(self, anchor: SignedCheckpoint) -> Text | None:
         checkpoint = anchor.checkpoint
-        [*found] = SqlCheckpoints(self.engine, lambda: 0).since(checkpoint.number - 1, 1)
+        [*stored] = SqlCheckpoints(self.engine, lambda: 0).since(checkpoint.number - 1, 1)
         return (
-            None if found == [anchor] else DATABASE_BEHIND_ANCHOR.format(number=checkpoint.number, size=checkpoint.size)
+            None
+            if stored == [anchor]
+            else DATABASE_BEHIND_ANCHOR.format(number=checkpoint.number, size=checkpoint.size)
         )
 
 

@@ -104,13 +104,13 @@ class SqlPruning:
 
     def _retention_limits(self, connection: Connection) -> list[tuple[int, Text]]:
         """Return the last event that each constraint allows to be pruned, with its explanation."""
-        found = [(_last_signed_size(connection, self.signer) - 1, UNSIGNED)]
-        found += [(first - 1, HELD.format(what=what)) for what, first in active_holds(connection).items()]
-        found += [(_first_open_seq(connection) - 1, STILL_OPEN)]
+        limits = [(_last_signed_size(connection, self.signer) - 1, UNSIGNED)]
+        limits += [(first - 1, HELD.format(what=what)) for what, first in active_holds(connection).items()]
+        limits += [(_first_open_seq(connection) - 1, STILL_OPEN)]
         sent = {row.name: row.kept_seq for row in connection.execute(select(feed.c.name, feed.c.kept_seq))}
-        found += [(sent.get(name, 0), NOT_SENT.format(feed=name)) for name in self.feeds]
+        limits += [(sent.get(name, 0), NOT_SENT.format(feed=name)) for name in self.feeds]
         receipts = select(audit_anchor.c.number).where(audit_anchor.c.target == RECEIPTS)
-        return found + [(number, NO_RECEIPT) for number in connection.execute(receipts).scalars()]
+        return limits + [(number, NO_RECEIPT) for number in connection.execute(receipts).scalars()]
 
 
 def _within(segment: Segment) -> Any:
@@ -160,8 +160,8 @@ def _start_of_split_rollout(spans: Collection[tuple[int, int]], last_seq: int) -
 def _last_checkpoint(connection: Connection, until: int, first: int) -> SignedCheckpoint | None:
     column = audit_checkpoint.c
     query = select(audit_checkpoint).where(column.size <= until, column.size >= first)
-    found = connection.execute(query.order_by(column.number.desc()).limit(1)).one_or_none()
-    return decode_checkpoint(found) if found else None
+    row = connection.execute(query.order_by(column.number.desc()).limit(1)).one_or_none()
+    return decode_checkpoint(row) if row else None
 
 
 def _build_archive(connection: Connection, segment: Segment, path: Path, file_sha256: str) -> Archive:

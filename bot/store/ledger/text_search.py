@@ -10,7 +10,7 @@ from itertools import islice
 from sqlalchemy import ColumnElement, String, and_, func
 
 MAX_FOLDED_LETTERS = 30  # each adds a replace() to the query; further letters are case-sensitive
-LIKE_ESCAPES = str.maketrans({one: f"/{one}" for one in "/%_"})
+LIKE_ESCAPES = str.maketrans({char: f"/{char}" for char in "/%_"})
 
 
 def contains_text(body: ColumnElement[str], words: str) -> ColumnElement[bool]:

@@ -91,8 +91,8 @@ def verify_in_transaction(
                 return VerificationResult(*failure, unread)
             _check_frontiers(checkpoints.rows())
             _check_request_tables(connection, scan.fold)
-    except VerificationError as found:
-        return VerificationResult(scan.tree.size, str(found), unread)
+    except VerificationError as error:
+        return VerificationResult(scan.tree.size, str(error), unread)
     keys = () if trust.keyring else sorted(key_ids)
     return VerificationResult(scan.tree.size, unread=unread, excused=tuple(scan.excused), keys=tuple(keys))
 
@@ -265,12 +265,12 @@ def _scan_in_parallel(scan: LedgerScan, others: ParallelReader, count: int) -> N
 
 
 def _check_head(connection: Connection, scan: LedgerScan) -> None:
-    found = connection.execute(select(audit_head)).all()
-    if len(found) != 1 or found[0].chain != CHAIN:
+    heads = connection.execute(select(audit_head)).all()
+    if len(heads) != 1 or heads[0].chain != CHAIN:
         raise VerificationError(
-            f"the head is {'missing' if not found else 'duplicated'}, the rows end at {scan.tree.size}"
+            f"the head is {'missing' if not heads else 'duplicated'}, the rows end at {scan.tree.size}"
         )
-    head = found[0]
+    head = heads[0]
     if (head.seq, head.hash) != (scan.tree.size, scan.hash):
         raise VerificationError(f"the head is at {head.seq}, the rows end at {scan.tree.size}")
     if head.at_us != scan.at_us:

@@ -84,7 +84,7 @@ def _spawn_worker(python: str, task: Shard) -> Iterator[Connection]:
 
 def _receive_batch(reader: Connection) -> VerifiedBatch | None:
     try:
-        found: VerifiedBatch | None = reader.recv()
+        batch: VerifiedBatch | None = reader.recv()
     except (EOFError, OSError):
         return None
-    return found
+    return batch

@@ -269,7 +269,7 @@ class LedgerScan:
 
 def _require_ints(detail: dict[str, Any], *names: str) -> dict[str, int]:
     """Return the named integers. Raise `LookupError` or `TypeError` if one is missing or of another type."""
-    found = {name: detail[name] for name in names}
-    if any(type(value) is not int for value in found.values()):
-        raise TypeError(f"expected integers: {found}")
-    return found
+    numbers = {name: detail[name] for name in names}
+    if any(type(value) is not int for value in numbers.values()):
+        raise TypeError(f"expected integers: {numbers}")
+    return numbers

@@ -28,8 +28,8 @@ def select_unfinished_since(rollout: Request) -> Select[Any]:
 
     The order of the events decides, because times can be equal or be reset.
     """
-    own = audit_event.alias("own")
-    created_seq = select(func.min(own.c.seq)).where(own.c.request_id == rollout.id).scalar_subquery()
+    own_event = audit_event.alias("own")
+    created_seq = select(func.min(own_event.c.seq)).where(own_event.c.request_id == rollout.id).scalar_subquery()
     activation = audit_event.alias("activation")
     event = audit_event.c
     is_rollout = exists().where(

@@ -121,12 +121,12 @@ class SqlInbox:
         stamp = self.stamp.of(f"{key}{text}")
         return {"dedupe_key": key, "asked": f"{text}\n{stamp}" if stamp else text, "at_us": asked.at_us}
 
-    def _filter_authentic(self, connection: Connection, found: Sequence[Row[Any]], now_us: int) -> list[Row[Any]]:
+    def _filter_authentic(self, connection: Connection, rows: Sequence[Row[Any]], now_us: int) -> list[Row[Any]]:
         """Return the rows written by a bot with this key, and reject the others."""
-        forged = [row for row in found if not self._is_authentic(connection, row)]
+        forged = [row for row in rows if not self._is_authentic(connection, row)]
         for row in forged:
             _reject_forged(connection, row, now_us)
-        return [row for row in found if row not in forged]
+        return [row for row in rows if row not in forged]
 
     def _is_authentic(self, connection: Connection, row: Row[Any]) -> bool:
         """Return whether the row has a valid MAC and does not replay an answered command."""

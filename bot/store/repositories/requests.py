@@ -332,9 +332,9 @@ class SqlRequestRepository:
             if written:  # its children have raised its version
                 request = self._lock(connection, id_)
             changed = self._write(connection, request, change, at_us)
-        for one, its_change in (*written, (changed, change)):
+        for updated, its_change in (*written, (changed, change)):
             if its_change.moved is not None:
-                self.moved(one)
+                self.moved(updated)
         return changed
 
     def _lock(self, connection: Connection, id_: str) -> Request:
@@ -373,13 +373,13 @@ class SqlRequestRepository:
 
     def _load_readable(self, connection: Connection, ids: Callable[[int], Select[Any]], limit: int) -> list[Request]:
         """Load up to `limit` requests, not counting corrupt ones. `ids(n)` selects at least the first n ids."""
-        found: list[Request] = []
+        requests: list[Request] = []
         for start in count(0, limit):
             page = connection.execute(ids(start + limit).limit(limit).offset(start)).scalars().all()
-            found += filter(None, (self._load_or_skip(connection, id_) for id_ in page))
-            if len(found) >= limit or len(page) < limit:
+            requests += filter(None, (self._load_or_skip(connection, id_) for id_ in page))
+            if len(requests) >= limit or len(page) < limit:
                 break
-        return found[:limit]
+        return requests[:limit]
 
     def _load_or_skip(self, connection: Connection, id_: str) -> Request | None:
         try:
@@ -507,16 +507,16 @@ def _select_newest(groups: Sequence[Sequence[State]], condition: ColumnElement[b
     """Select the newest `most` ids of each group of states, merged newest first."""
     newest = table.c.created_us.desc(), table.c.id
     per_group = select(table.c.id, table.c.created_us).where(condition).order_by(*newest).limit(most)
-    found = union_all(*(select(per_group.where(table.c.state.in_(group)).subquery()) for group in groups)).subquery()
-    return select(found.c.id).order_by(found.c.created_us.desc(), found.c.id)
+    merged = union_all(*(select(per_group.where(table.c.state.in_(group)).subquery()) for group in groups)).subquery()
+    return select(merged.c.id).order_by(merged.c.created_us.desc(), merged.c.id)
 
 
 def load_queue(connection: Connection) -> list[QueueEntry]:
     """Return the approved, running and indeterminate requests other than rollouts, in the caller's transaction."""
     names = ("id", "cluster", "state", "approved_us", "not_before_us", "is_background")
     query = select(*(table.c[name] for name in names)).where(table.c.state.in_(sorted({State.APPROVED, *BUSY})))
-    found = [QueueEntry(**{**row._mapping, "state": State(row.state)}) for row in connection.execute(query)]
-    return [entry for entry in found if entry.state in BUSY or _is_runnable(connection, entry.id)]
+    entries = [QueueEntry(**{**row._mapping, "state": State(row.state)}) for row in connection.execute(query)]
+    return [entry for entry in entries if entry.state in BUSY or _is_runnable(connection, entry.id)]
 
 
 def _is_runnable(connection: Connection, id_: str) -> bool:
@@ -531,8 +531,8 @@ def find_corrupt_requests(engine: Engine) -> list[tuple[CorruptRequestError, str
     """Return the error and stored state of each request that cannot be decoded, newest first."""
     query = select(table.c.id, table.c.state).order_by(table.c.created_us.desc())
     with read_tx(engine) as connection:
-        found = [(_load_error(connection, id_), state) for id_, state in connection.execute(query).all()]
-    return [(entry, state) for entry, state in found if entry is not None]
+        errors = [(_load_error(connection, id_), state) for id_, state in connection.execute(query).all()]
+    return [(entry, state) for entry, state in errors if entry is not None]
 
 
 def _load_error(connection: Connection, id_: str) -> CorruptRequestError | None:

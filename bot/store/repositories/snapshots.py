@@ -51,7 +51,7 @@ class SqlSnapshotRepository:
         """Return the unresolved issues of the cluster's incidents, which the last snapshot may not have checked."""
         with read_tx(self.engine) as connection:
             memory = connection.execute(select(table.c.memory).where(table.c.cluster == cluster)).scalar()
-        lines = (line for one in incidents.decode_state(memory or "").incidents for line in one.lines)
+        lines = (line for incident in incidents.decode_state(memory or "").incidents for line in incident.lines)
         return tuple(line.trouble for line in lines if line.over_us is None)
 
     def changed(self) -> tuple[int, ...]:

@@ -35,17 +35,17 @@ class SqlSnoozeRepository:
         with write_tx(self.engine) as connection:
             append_event(connection, event, self.now_us())
             connection.execute(delete(table).where(table.c.until_us <= self.now_us()))
-            for one in snoozes:
-                _delete(connection, one.cluster, one.kind, one.about)
-                connection.execute(insert(table).values({**asdict(one), "level": one.level.value}))
+            for snooze in snoozes:
+                _delete(connection, snooze.cluster, snooze.kind, snooze.about)
+                connection.execute(insert(table).values({**asdict(snooze), "level": snooze.level.value}))
             for message in messages:
                 connection.execute(insert(outbox), encode_message(message))
 
     def end(self, snoozes: Sequence[Snooze], event: Event) -> None:
         with write_tx(self.engine) as connection:
             append_event(connection, event, self.now_us())
-            for one in snoozes:
-                _delete(connection, one.cluster, one.kind, one.about)
+            for snooze in snoozes:
+                _delete(connection, snooze.cluster, snooze.kind, snooze.about)
 
 
 def end_acknowledgements(connection: Connection, resolved: Event) -> None:

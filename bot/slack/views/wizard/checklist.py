@@ -48,8 +48,8 @@ def build_checklist(found: Sequence[Finding]) -> tuple[ChecklistItem, ...]:
     )
 
 
-def _build_item(topic: ChecklistTopic, found: Iterable[Finding]) -> ChecklistItem:
-    here = tuple(each for each in found if topic.covers(each.text.code) and each.level in _WORST_FIRST)
+def _build_item(topic: ChecklistTopic, findings: Iterable[Finding]) -> ChecklistItem:
+    here = tuple(each for each in findings if topic.covers(each.text.code) and each.level in _WORST_FIRST)
     return ChecklistItem(
         topic.text, min((each.level for each in here), key=_WORST_FIRST.index, default=Severity.GOOD), here
     )

@@ -89,11 +89,11 @@ class Draft:
     @classmethod
     def read(cls, text: str) -> Self:
         """Parse a stored draft. Raise `ValueError`, `TypeError` or `KeyError` if its format is incompatible."""
-        found = json.loads(text)
-        networks = tuple(Network(**each) for each in found["offer"]["networks"])
-        offer = Inventory(found["offer"]["hosts"], networks, tuple(found["offer"]["silent"]))
-        chosen = {"hosts": tuple(found["hosts"]), "links": tuple(found["links"]), "page": Page(found["page"])}
-        return cls(**{**found, **chosen, "offer": offer})
+        document = json.loads(text)
+        networks = tuple(Network(**each) for each in document["offer"]["networks"])
+        offer = Inventory(document["offer"]["hosts"], networks, tuple(document["offer"]["silent"]))
+        chosen = {"hosts": tuple(document["hosts"]), "links": tuple(document["links"]), "page": Page(document["page"])}
+        return cls(**{**document, **chosen, "offer": offer})
 
     def with_inventory(self, offer: Inventory) -> Draft:
         """Apply a fresh inventory. If a choice is no longer valid, go back to the page where it was made."""

@@ -26,14 +26,14 @@ def text_input(name: str, label: str, initial: str, most: int) -> Object:
 
 def multi_select(name: str, label: str, options: Sequence[Object], chosen: Sequence[str]) -> Object:
     kind = "checkboxes" if len(options) <= CHECKBOXES_MAX else "multi_static_select"
-    initial: list[Json] = [one for one in options if one["value"] in chosen]
+    initial: list[Json] = [choice for choice in options if choice["value"] in chosen]
     return _input(
         name, label, {"type": kind, "options": [*options], **({"initial_options": initial} if initial else {})}
     )
 
 
 def menu(name: str, label: str, options: Sequence[Object], chosen: str) -> Object:
-    initial = next((one for one in options if one["value"] == chosen), None)
+    initial = next((choice for choice in options if choice["value"] == chosen), None)
     more: Object = {"initial_option": initial} if initial else {}
     return _input(name, label, {"type": "static_select", "options": [*options], **more})
 
@@ -62,5 +62,5 @@ def read_inputs(view: Mapping[str, Any]) -> dict[str, tuple[str, ...]]:
 
 def _values(state: Mapping[str, Any]) -> tuple[str, ...]:
     chosen = state.get("selected_options") or [state.get("selected_option")]
-    found = [state.get("value"), *(each.get("value") for each in chosen if each)]
-    return tuple(clean(str(each)).strip() for each in found if each)
+    values = [state.get("value"), *(each.get("value") for each in chosen if each)]
+    return tuple(clean(str(each)).strip() for each in values if each)

@@ -70,11 +70,11 @@ def render_networks(draft: Draft, language: Language) -> Object:
 
 def render_checklist(draft: Draft, answer: Response, language: Language) -> Object:
     """Render the checklist page from the response to `build --dry-run`."""
-    found = answer.report.findings if answer.report else ()
-    if any(each.text.code == ALREADY_COMPLETE for each in found):
-        return _render_complete(found, language)
+    findings = answer.report.findings if answer.report else ()
+    if any(each.text.code == ALREADY_COMPLETE for each in findings):
+        return _render_complete(findings, language)
     may_ask = answer.report is not None and not answer.blocked
-    lines = build_checklist(found) if answer.report else ()
+    lines = build_checklist(findings) if answer.report else ()
     blocks: list[Json] = [
         *_blocks(block_kit.title(CHECKLIST_STEP, language)),
         *_limit_blocks([part for line in lines for part in _render_item(line, language)], language),
@@ -111,14 +111,14 @@ def _summary(answer: Response, draft: Draft, language: Language) -> list[Block]:
     return [*rendered, *block_kit.code(CodeBlock(TYPED, f"{SLASH} {draft.line}"), language)]
 
 
-def _render_complete(found: tuple[Finding, ...], language: Language) -> Object:
+def _render_complete(findings: tuple[Finding, ...], language: Language) -> Object:
     """Render the page for a finished cluster, offering a QDevice if the vote count is even."""
     rendered = block_kit.title(COMPLETE_STEP, language)
-    for each in found:
+    for each in findings:
         is_good = each.text.code == ALREADY_COMPLETE
         rendered += block_kit.finding(Finding(Severity.GOOD if is_good else each.level, each.text), language)
     blocks = _blocks(rendered)
-    if not any(each.text.code == EVEN_VOTES for each in found):
+    if not any(each.text.code == EVEN_VOTES for each in findings):
         return _modal([*blocks, _back(language, Page.HOSTS)], language)
     blocks.append(_back(language, Page.HOSTS))
     blocks.append(text_input(ADDRESS, DEVICE_AT.render(language), "", ADDRESS_MAX))
