@@ -222,10 +222,10 @@ def expand_alias(words: Sequence[str]) -> list[str]:
     if command := _translate_guest_command(words):
         return command
     for length in range(min(_MAX_ALIAS_WORDS, len(words)), 0, -1):
-        found = ALIASES.get(tuple(word.lower() for word in words[:length]))
-        if found:
+        expansion = ALIASES.get(tuple(word.lower() for word in words[:length]))
+        if expansion:
             rest = words[length:]
-            return [*found, *(_translate_options("migrate", rest) if found == ("guest", "migrate") else rest)]
+            return [*expansion, *(_translate_options("migrate", rest) if expansion == ("guest", "migrate") else rest)]
     return list(words)
 
 

@@ -50,7 +50,7 @@ def with_filter_colons(line: str) -> str:
     """Rewrite `who=alice` as `who:alice` in an `audit` command."""
     if not _AUDIT_COMMAND.match(line):
         return line
-    return _EQUALS.sub(lambda found: f"{found['key']}:{found['rest']}" if found["key"] else found[0], line)
+    return _EQUALS.sub(lambda match: f"{match['key']}:{match['rest']}" if match["key"] else match[0], line)
 
 
 def find_filters(line: str) -> Iterator[FreeTextSpan]:

@@ -54,5 +54,8 @@ def examples_of(action: Action) -> tuple[str, ...]:
 
 def _shortest(action: Action, subcommand: AnySubcommand) -> str:
     words = [action.name] if subcommand.is_bare or subcommand.name == action.name else [action.name, subcommand.name]
-    words += [one.metavar for one in positionals(subcommand) if not one.optional]
-    return " ".join(words + [f"{one.option} {one.metavar}" for one in options(subcommand) if not one.optional])
+    words += [parameter.metavar for parameter in positionals(subcommand) if not parameter.optional]
+    return " ".join(
+        words
+        + [f"{parameter.option} {parameter.metavar}" for parameter in options(subcommand) if not parameter.optional]
+    )

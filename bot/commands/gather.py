@@ -314,14 +314,14 @@ class FactCollector:
         if per_node and self.is_for_change:
             per_node |= facts_for_change(per_node)
         record, measures = self._load_record() if PerNode[Quorum] in per_node else (None, NO_MEASURES)
-        found: dict[Any, Any] = self._read_per_node(per_node, getattr(facts, "_SHARED_FACTS", None))
-        self._confirm_missing_ha_status(found)
+        reads: dict[Any, Any] = self._read_per_node(per_node, getattr(facts, "_SHARED_FACTS", None))
+        self._confirm_missing_ha_status(reads)
         if per_node:
-            self.fitness = self._assess(NodeEvidence.from_reads(found))
-            self.clocks = found.get(PerNode[Clock], NOT_QUERIED)
-        order = self._responsive_first(found)
-        found |= {kind: self._read_single(kind, order) for kind in dict.fromkeys(initial) if kind not in per_node}
-        gathered = _build(facts, {kind: PerNode({}, {}) for _, kind in declared} | found)
+            self.fitness = self._assess(NodeEvidence.from_reads(reads))
+            self.clocks = reads.get(PerNode[Clock], NOT_QUERIED)
+        order = self._responsive_first(reads)
+        reads |= {kind: self._read_single(kind, order) for kind in dict.fromkeys(initial) if kind not in per_node}
+        gathered = _build(facts, {kind: PerNode({}, {}) for _, kind in declared} | reads)
         if measures != NO_MEASURES or measures.back_from_power_off or self.fitness.faults or self.fitness.hang:
             gathered = _with_measures(gathered, measures, self.fitness)
         gathered = self.gather_followups(gathered, followup_reads)
@@ -352,8 +352,8 @@ class FactCollector:
             unasked = sorted(answered.difference(read.by_node, read.errors))
             missing += [(fact, node) for node in unasked if is_wanted(fact, node)]
         self._read_missing(reads, missing)
-        found = {PerNode[fact]: read for fact, read in reads.items()}  # type: ignore[valid-type]
-        return self.gather_followups(_build(facts, found), followup_reads)
+        reads_by_kind = {PerNode[fact]: read for fact, read in reads.items()}  # type: ignore[valid-type]
+        return self.gather_followups(_build(facts, reads_by_kind), followup_reads)
 
     def _confirm_missing_ha_status(self, reads: dict[Any, Any]) -> None:
         """Read manager_status again if HA is in use: it is missing for a moment whenever the CRM replaces it."""
@@ -510,7 +510,7 @@ class FactCollector:
         for (name, call), output in zip(named, outputs, strict=True):
             part = _parse_results(kind, [(call.node, output)])
             parts.setdefault(call.node, {})[name] = part.errors.get(call.node) or part.any
-        return PerNode({node: kind.join(own) for node, own in parts.items()}, {})
+        return PerNode({node: kind.join(node_parts) for node, node_parts in parts.items()}, {})
 
     def _read_in_batches(self, kind: BatchedFact, facts: Any, nodes: Sequence[NodeName]) -> PerNode[Any]:
         """Read a batched fact, the nodes in parallel. One failed batch fails its node: a partial result is not used."""
@@ -518,16 +518,22 @@ class FactCollector:
         parts: dict[NodeName, list[Any]] = {node: [] for node in nodes}
         errors: dict[NodeName, Text] = {}
         for number in range(max(map(len, batches.values()), default=0)):
-            due = {node: own[number] for node, own in batches.items() if number < len(own) and node not in errors}
+            due = {
+                node: node_batches[number]
+                for node, node_batches in batches.items()
+                if number < len(node_batches) and node not in errors
+            }
             for node, (_, notice) in due.items():
                 if len(batches[node]) > 1:
                     progress.report(notice)
             outputs = self._run([call for call, _ in due.values()]) if due else []
-            found = _parse_results(kind, [*zip(due, outputs, strict=True)])
-            errors.update(found.errors)
-            for node, part in found.by_node.items():
+            read = _parse_results(kind, [*zip(due, outputs, strict=True)])
+            errors.update(read.errors)
+            for node, part in read.by_node.items():
                 parts[node].append(part)
-        return PerNode({node: kind.merge(own) for node, own in parts.items() if node not in errors}, errors)
+        return PerNode(
+            {node: kind.merge(node_parts) for node, node_parts in parts.items() if node not in errors}, errors
+        )
 
     def _target_nodes(self) -> tuple[NodeName, ...]:
         unknown = [node for node in self.on or () if node not in self.nodes.names]
@@ -579,8 +585,8 @@ class FactCollector:
         answers = zip(asked, self.api.get_all(asked, kind.PATH), strict=True)
         return _merged([_parse_results(kind, list(answers)), PerNode({}, hung)])
 
-    def _responsive_first(self, found: Mapping[Any, PerNode[Any]]) -> list[NodeName]:
-        unresponsive = {node for each in found.values() for node in each.errors}
+    def _responsive_first(self, reads: Mapping[Any, PerNode[Any]]) -> list[NodeName]:
+        unresponsive = {node for each in reads.values() for node in each.errors}
         return sorted(self._target_nodes(), key=lambda node: node in unresponsive)
 
     def _read_single(self, kind: Any, order: Sequence[NodeName]) -> Any:
@@ -645,10 +651,10 @@ def _is_group(kind: Any) -> bool:
     return isinstance(kind, type) and issubclass(kind, FactGroup)
 
 
-def _build(facts: type[Any], found: Mapping[Any, Any]) -> Any:
+def _build(facts: type[Any], reads: Mapping[Any, Any]) -> Any:
     """Construct the facts from the results of the first round, which are keyed by field type."""
     kinds = {each.name: field_types(facts)[each.name] for each in fields(facts) if each.default is not NOT_QUERIED}
-    values = {name: _build(kind, found) if _is_group(kind) else found.get(kind) for name, kind in kinds.items()}
+    values = {name: _build(kind, reads) if _is_group(kind) else reads.get(kind) for name, kind in kinds.items()}
     return facts(**values | {each.name: NOT_QUERIED for each in fields(facts) if each.metadata == UNUSED})
 
 
@@ -690,9 +696,11 @@ def _needs_fallback(brief: Read, answers: Mapping[Read, Answer]) -> bool:
     (kind, node, brief_argv), (output, parsed) = brief, answers[brief]
     if isinstance(output, CommandResult) and output.exit == 0 and not parsed.errors:
         return False
-    own = {argv: answer for (_, asked, argv), (answer, _) in answers.items() if asked == node}
-    hangs = any(has_timed_out(own[argv]) for argv in own if argv == brief_argv or argv[0] == kind.ARGV[0])
-    return not hangs and any(map(is_answer, own.values()))
+    node_answers = {argv: answer for (_, asked, argv), (answer, _) in answers.items() if asked == node}
+    hangs = any(
+        has_timed_out(node_answers[argv]) for argv in node_answers if argv == brief_argv or argv[0] == kind.ARGV[0]
+    )
+    return not hangs and any(map(is_answer, node_answers.values()))
 
 
 def _pmxcfs_timeouts(by_kind: Mapping[Any, PerNode[Any]]) -> dict[NodeName, Text]:

@@ -40,17 +40,17 @@ def lacks_only_node(begun: Command) -> bool:
 def owners(links: Iterable[str], addresses: Mapping[str, Iterable[str]]) -> list[str]:
     """Return the nodes that have any of the link addresses."""
     wanted = set(links)
-    return sorted(node for node, own in addresses.items() if wanted.intersection(own))
+    return sorted(node for node, ips in addresses.items() if wanted.intersection(ips))
 
 
 def find_owner(begun: Command, collector: FactCollector) -> NodeName:
     """Ask the nodes for their addresses. Raise `UserError` unless exactly one has any of the command's links."""
     links, addresses = typed_links(begun), collector.gather(_Facts).addresses
-    found = owners(links, {node: own.reachable for node, own in addresses.by_node.items()})
-    if len(found) == 1:
-        return NodeName(found[0])
-    if found:
-        raise UserError(SEVERAL.format(addresses=", ".join(links), nodes=", ".join(found)))
+    nodes = owners(links, {node: node_addresses.reachable for node, node_addresses in addresses.by_node.items()})
+    if len(nodes) == 1:
+        return NodeName(nodes[0])
+    if nodes:
+        raise UserError(SEVERAL.format(addresses=", ".join(links), nodes=", ".join(nodes)))
     text = NO_RESPONDING_OWNER.format(nodes=", ".join(addresses.errors)) if addresses.errors else NO_OWNER
     raise UserError(text.format(address=links[0], fix=enroll_new_host(links[0])))
 

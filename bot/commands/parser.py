@@ -124,7 +124,9 @@ def find_subcommand(tokens: list[str], actions: Mapping[str, Action]) -> tuple[A
 
 def _asks_for_rollout(subcommand: AnySubcommand, tokens: list[str]) -> bool:
     """Look for a rollout's option or a list. It takes commas, so that a node in an unquoted reason never joins it."""
-    with_value = {one.option for one in (*options(subcommand), *common_options(subcommand)) if not one.is_flag}
+    with_value = {
+        parameter.option for parameter in (*options(subcommand), *common_options(subcommand)) if not parameter.is_flag
+    }
     plain: list[str] = []
     remaining = iter(tokens)
     for word in remaining:
@@ -148,9 +150,9 @@ def _find_by_name(tokens: list[str], actions: Mapping[str, Action]) -> tuple[Act
     subcommands = {subcommand.name: subcommand for subcommand in action.subcommands}
     if action.name == RUN_ACTION and rest and not rest[0].startswith("-"):
         return action, _find_declared(rest[0], subcommands), rest[1:]
-    found = longest_match(rest, subcommands)
-    if found:
-        return action, subcommands[found], rest[len(found.split()) :]
+    subcommand_name = longest_match(rest, subcommands)
+    if subcommand_name:
+        return action, subcommands[subcommand_name], rest[len(subcommand_name.split()) :]
     first = action.subcommands[0]
     bare = next((subcommand for subcommand in action.subcommands if subcommand.is_bare), None)
     if bare is not None and any(not word.startswith("-") for word in rest):
@@ -213,7 +215,7 @@ def _parse_arguments(action: Action, subcommand: AnySubcommand, tokens: list[str
     for word in remaining:
         if not word.startswith("-"):
             plain.append(word)
-            is_surplus = len(plain) == len(parameters) + 1 and not any(one.takes_rest for one in parameters)
+            is_surplus = len(plain) == len(parameters) + 1 and not any(parameter.takes_rest for parameter in parameters)
             if is_surplus and list(values)[-1:] == ["reason"]:
                 raise UserError(_AFTER_REASON.format(word=truncate(word), usage=_usage(action, subcommand)))
             continue
@@ -252,13 +254,13 @@ def _parse_positionals(
     if rest and last is None:
         text = TOO_MANY_NODES if subcommand.rollout else TOO_MANY
         raise UserError(text.format(word=truncate(rest[0]), usage=_usage(action, subcommand)))
-    found = {
+    values = {
         parameter.name: _convert(parameter, word, subcommand, action)
         for parameter, word in zip(single, plain, strict=False)
     }
     if last and rest:
-        found[last.name] = tuple(_convert(last, word, subcommand, action) for word in rest)
-    return found
+        values[last.name] = tuple(_convert(last, word, subcommand, action) for word in rest)
+    return values
 
 
 def _find_option(

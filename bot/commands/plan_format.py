@@ -89,15 +89,15 @@ def describe_timeout(where: Text, step: Step) -> Text:
 def find_repeats(scripts: Sequence[str]) -> list[ScriptDiff | None]:
     """Return each script's diff from an earlier, fully shown script, or None if it must be shown in full."""
     whole: dict[int, list[str]] = {}
-    found: list[ScriptDiff | None] = []
+    diffs: list[ScriptDiff | None] = []
     for number, script in enumerate(scripts, 1):
         lines = script.split("\n")
         candidates = [_diff_lines(lines, step, other) for step, other in whole.items() if len(other) == len(lines)]
         nearest = min(candidates, key=lambda item: item.size, default=None)
-        found.append(nearest if nearest and nearest.size * MIN_SCRIPT_TO_DIFF_RATIO <= len(script) else None)
-        if found[-1] is None and len(script) >= MIN_ABBREVIATED_LENGTH:
+        diffs.append(nearest if nearest and nearest.size * MIN_SCRIPT_TO_DIFF_RATIO <= len(script) else None)
+        if diffs[-1] is None and len(script) >= MIN_ABBREVIATED_LENGTH:
             whole[number] = lines
-    return found
+    return diffs
 
 
 def _diff_lines(lines: list[str], step: int, other: list[str]) -> ScriptDiff:

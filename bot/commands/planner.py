@@ -42,11 +42,11 @@ class DryRunReport(Report):
 
 def run_checks(command: Command, facts: Any) -> tuple[Finding, ...]:
     """Return the check's findings, blockers first, followed by notes about renamed options."""
-    found = sorted(change_of(command).check(command.args, facts), key=lambda finding: not finding.blocks)
+    findings = sorted(change_of(command).check(command.args, facts), key=lambda finding: not finding.blocks)
     taken = (
         Finding(Severity.NOTE, OPTION_RENAMED.format(typed=typed, meant=current)) for typed, current in command.taken_as
     )
-    return (*found, *taken)
+    return (*findings, *taken)
 
 
 def build_plan(
@@ -100,7 +100,7 @@ def change_of(command: Command) -> Change[Any, Any]:
 
 def stale_reason(approved: Plan, now: Plan) -> Text | None:
     """Compare the approved plan with a fresh one; return why it must not run, or None if it is still valid."""
-    blocking = next((found for found in now.findings if found.blocks), None)
+    blocking = next((finding for finding in now.findings if finding.blocks), None)
     if blocking is not None:
         return FORBIDDEN.format(finding=blocking.text)
     differing = _changed_keys(approved.preconditions, now.preconditions)

@@ -65,12 +65,12 @@ def peers_in_subnets(
     links: Mapping[int, str], node: NodeName, addresses: PerNode[Addresses]
 ) -> Mapping[NodeName, Mapping[int, str]]:
     """Find the other nodes' addresses in the subnets of `links`, for a cluster that does not exist yet."""
-    own = addresses.by_node.get(node)
-    networks = {link: own.network_of(ip) for link, ip in links.items()} if own else {}
+    own_addresses = addresses.by_node.get(node)
+    networks = {link: own_addresses.network_of(ip) for link, ip in links.items()} if own_addresses else {}
     return {
         peer: _addresses_in(theirs, networks)
         for peer, theirs in sorted(addresses.by_node.items())
-        if own and peer != node
+        if own_addresses and peer != node
     }
 
 
@@ -101,12 +101,12 @@ def combined_probe_commands(
 
 def tcp_targets(wanted: PlannedLinks) -> Iterator[tuple[NodeName, str]]:
     """Yield each source node and an address that it must reach over TCP, in both directions."""
-    own = wanted.contacts.get(wanted.node)
+    own_ip = wanted.contacts.get(wanted.node)
     for peer in sorted(wanted.peers):
         if peer in wanted.contacts:
             yield wanted.node, wanted.contacts[peer]
-        if own:
-            yield peer, own
+        if own_ip:
+            yield peer, own_ip
 
 
 def max_payload(way: LinkRoute, addresses: PerNode[Addresses]) -> int:
@@ -117,10 +117,10 @@ def max_payload(way: LinkRoute, addresses: PerNode[Addresses]) -> int:
 
 
 def find_interface(addresses: PerNode[Addresses], node: NodeName, ip: str) -> Interface | None:
-    own = addresses.by_node.get(node)
-    return own.interface_of(ip) if own else None
+    node_addresses = addresses.by_node.get(node)
+    return node_addresses.interface_of(ip) if node_addresses else None
 
 
 def _addresses_in(theirs: Addresses, networks: Mapping[int, Network | None]) -> Mapping[int, str]:
-    found = {link: theirs.address_in(network) for link, network in networks.items() if network is not None}
-    return {link: ip for link, ip in found.items() if ip is not None}
+    ip_by_link = {link: theirs.address_in(network) for link, network in networks.items() if network is not None}
+    return {link: ip for link, ip in ip_by_link.items() if ip is not None}

@@ -36,16 +36,18 @@ def check_link_addresses(wanted: PlannedLinks, addresses: PerNode[Addresses]) ->
 
     `pvecm create` accepts them all, but no other node could then join.
     """
-    own = addresses.by_node.get(wanted.node)
-    found = [
-        finding for link, ip in sorted(wanted.links.items()) for finding in _check_address(wanted.node, link, ip, own)
+    own_addresses = addresses.by_node.get(wanted.node)
+    findings = [
+        finding
+        for link, ip in sorted(wanted.links.items())
+        for finding in _check_address(wanted.node, link, ip, own_addresses)
     ]
     seen: dict[object, int] = {}
     for link, ip in sorted(wanted.links.items()):
         first = seen.setdefault(ip_address(ip), link)
         if first != link:
-            found.append(blocker(DUPLICATE_ADDRESS.format(ip=ip, one=first, other=link), USE_ANOTHER))
-    return found
+            findings.append(blocker(DUPLICATE_ADDRESS.format(ip=ip, one=first, other=link), USE_ANOTHER))
+    return findings
 
 
 def check_planned_links(wanted: PlannedLinks, addresses: PerNode[Addresses], paths: PerNode[Paths]) -> list[Finding]:
@@ -87,20 +89,24 @@ def suggest_link_priority(wanted: PlannedLinks, addresses: PerNode[Addresses]) -
 
 def _idle_dedicated_links(wanted: PlannedLinks, addresses: PerNode[Addresses]) -> list[int]:
     """Return the links on dedicated networks if the traffic would use the management network."""
-    own, contact = addresses.by_node.get(wanted.node), wanted.contacts.get(wanted.node)
-    management = own.network_of(contact) if own and contact else None
-    if own is None or management is None or own.network_of(wanted.links[wanted.active_link]) != management:
+    own_addresses, contact = addresses.by_node.get(wanted.node), wanted.contacts.get(wanted.node)
+    management = own_addresses.network_of(contact) if own_addresses and contact else None
+    if (
+        own_addresses is None
+        or management is None
+        or own_addresses.network_of(wanted.links[wanted.active_link]) != management
+    ):
         return []
-    return [link for link, ip in sorted(wanted.links.items()) if own.network_of(ip) not in {None, management}]
+    return [link for link, ip in sorted(wanted.links.items()) if own_addresses.network_of(ip) not in {None, management}]
 
 
-def _check_address(node: NodeName, link: int, ip: str, own: Addresses | None) -> Iterator[Finding]:
+def _check_address(node: NodeName, link: int, ip: str, addresses: Addresses | None) -> Iterator[Finding]:
     address = ip_address(ip)
     if address.is_loopback or address.is_link_local:
         yield blocker(LOOPBACK.format(link=link, ip=ip), LOOPBACK_FIX)
-    elif own is not None and not own.has(ip):
+    elif addresses is not None and not addresses.has(ip):
         known = ", ".join(
-            str(item.ip) for each in own.interfaces for item in each.addresses if _is_routable(str(item.ip))
+            str(item.ip) for each in addresses.interfaces for item in each.addresses if _is_routable(str(item.ip))
         )
         yield blocker(
             NOT_LOCAL.format(link=link, ip=ip, node=node), NOT_LOCAL_FIX.format(node=node, known=known or "—")
@@ -115,15 +121,15 @@ def check_interfaces(wanted: PlannedLinks, addresses: PerNode[Addresses]) -> Ite
     for link, ip in sorted(wanted.links.items()):
         end = find_interface(addresses, wanted.node, ip)
         if end is not None and end.is_down:
-            found = DOWN.format(link=link, interface=end.name, node=wanted.node)
-            yield Finding(Severity.WARNING, found, DOWN_FIX.format(name=end.name))
+            text = DOWN.format(link=link, interface=end.name, node=wanted.node)
+            yield Finding(Severity.WARNING, text, DOWN_FIX.format(name=end.name))
 
 
 def check_subnets(wanted: PlannedLinks, addresses: PerNode[Addresses]) -> Iterator[Finding]:
     """Warn about links that share a subnet and so add no redundancy."""
-    own, networks = addresses.by_node.get(wanted.node), dict[object, int]()
+    own_addresses, networks = addresses.by_node.get(wanted.node), dict[object, int]()
     for link, ip in sorted(wanted.links.items()):
-        network = own.network_of(ip) if own else None
+        network = own_addresses.network_of(ip) if own_addresses else None
         first = networks.setdefault(network, link)
         if network is not None and first != link:
             yield Finding(Severity.WARNING, SHARED_SUBNET.format(one=first, other=link), USE_ANOTHER)
@@ -143,8 +149,8 @@ def check_mtus(wanted: PlannedLinks, addresses: PerNode[Addresses]) -> Iterator[
             elif peer in addresses.by_node:
                 yield Finding(Severity.WARNING, NOT_IN_SUBNET.format(node=peer, link=link), NOT_IN_SUBNET_FIX)
     for link, by_node in ends.items():
-        found = {node: find_interface(addresses, node, ip) for node, ip in by_node.items()}
-        mtus = {node: end.mtu for node, end in found.items() if end}
+        interfaces = {node: find_interface(addresses, node, ip) for node, ip in by_node.items()}
+        mtus = {node: end.mtu for node, end in interfaces.items() if end}
         if len(set(mtus.values())) > 1:
             listed = " · ".join(f"{node}: {mtu}" for node, mtu in mtus.items())
             yield Finding(Severity.WARNING, MTU.format(link=link, mtus=listed), MTU_FIX)
@@ -152,7 +158,9 @@ def check_mtus(wanted: PlannedLinks, addresses: PerNode[Addresses]) -> Iterator[
 
 def check_routes(ways: Sequence[LinkRoute], addresses: PerNode[Addresses], paths: PerNode[Paths]) -> Iterator[Finding]:
     sources = {route.source for route in ways}
-    without_ping = sorted(node for node, own in paths.by_node.items() if not own.echoes and node in sources)
+    without_ping = sorted(
+        node for node, node_paths in paths.by_node.items() if not node_paths.echoes and node in sources
+    )
     for node in without_ping:
         yield Finding(Severity.UNKNOWN, NO_PING.format(node=node), NO_PING_FIX.format(node=node))
     for node, reason in sorted(paths.errors.items()):
@@ -162,8 +170,8 @@ def check_routes(ways: Sequence[LinkRoute], addresses: PerNode[Addresses], paths
             yield from _check_route(route, paths.by_node[route.source], max_payload(route, addresses))
 
 
-def _check_route(route: LinkRoute, own: Paths, size: int) -> Iterator[Finding]:
-    small, large = own.echoes.get(Ping(route.to)), own.echoes.get(Ping(route.to, size))
+def _check_route(route: LinkRoute, paths: Paths, size: int) -> Iterator[Finding]:
+    small, large = paths.echoes.get(Ping(route.to)), paths.echoes.get(Ping(route.to, size))
     if _is_lost(small) and _is_lost(large):
         yield Finding(
             Severity.WARNING,
@@ -172,7 +180,7 @@ def _check_route(route: LinkRoute, own: Paths, size: int) -> Iterator[Finding]:
         )
     elif _is_lost(large):
         yield Finding(Severity.WARNING, _format_route(route, FRAGMENTS).format(size=size), FRAGMENTS_FIX)
-    latency = own.latency_ms(route.to)
+    latency = paths.latency_ms(route.to)
     if latency is not None and latency > TOO_SLOW_MS:
         yield Finding(Severity.BAD, _format_route(route, TOO_SLOW).format(ms=latency), SLOW_FIX)
     elif latency is not None and latency >= SLOW_MS:
@@ -186,9 +194,9 @@ def _is_lost(echo: PingResult | None) -> bool:
 def _check_ports(wanted: PlannedLinks, paths: PerNode[Paths]) -> Iterator[Finding]:
     names = {ip: node for node, ip in wanted.contacts.items()}
     for source, to in tcp_targets(wanted):
-        own = paths.by_node.get(source)
+        source_paths = paths.by_node.get(source)
         for port in TCP_PORTS:
-            state = own.port_state(to, port) if own else None
+            state = source_paths.port_state(to, port) if source_paths else None
             if state is not None and state is not PortState.OPEN:
                 text = PORT.format(node=source, port=port, target=names[to], ip=to, door=PORT_STATE_LABELS[state])
                 yield Finding(Severity.WARNING, text, PORT_FIX)

@@ -284,9 +284,9 @@ def _interface_mtu(facts: LinkFacts, conf: CorosyncConf, node: NodeName, ip: str
     manual = conf.root.last("totem", "knet_mtu")
     if manual and manual.int_value:
         return manual.int_value
-    own = facts.addresses.by_node.get(node)
-    interface = own.interface_of(ip) if own and ip else None
-    network = own.network_of(ip) if own and ip else None
+    addresses = facts.addresses.by_node.get(node)
+    interface = addresses.interface_of(ip) if addresses and ip else None
+    network = addresses.network_of(ip) if addresses and ip else None
     return interface.mtu if interface and network and is_on_link(network) else 0
 
 
@@ -322,9 +322,9 @@ def _run_start_us(facts: LinkFacts, node: NodeName) -> int:
 
 def _last_event_times(facts: LinkFacts) -> Mapping[tuple[NodeName, int, int], int]:
     """Index the last up or down event by node, peer ID and link, in one pass because logs can be long."""
-    found: dict[tuple[NodeName, int, int], int] = {}
+    times_us: dict[tuple[NodeName, int, int], int] = {}
     for node, log in facts.log.by_node.items():
         for event in log.link_events:
             at = node, event.peer_id, event.link
-            found[at] = max(event.at_us, found.get(at, 0))
-    return found
+            times_us[at] = max(event.at_us, times_us.get(at, 0))
+    return times_us

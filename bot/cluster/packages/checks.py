@@ -45,14 +45,14 @@ def check_packages(facts: PackageFacts, node: NodeName) -> list[Finding]:
             return [blocker(UNREADABLE.format(node=node), fact.errors.get(node))]
     upgrade, repositories = facts.upgrade.by_node[node], facts.repositories.by_node[node]
     origins = facts.origins.by_node.get(node)
-    found = [
+    findings = [
         *(check_dpkg(facts.dpkg, node, facts.last_install) or check_transaction(upgrade, node)),
         *check_repositories(repositories, facts.subscription.by_node.get(node), node, origins),
         *(_check_vendors(repositories, origins, node) if origins else ()),
         *_check_held(upgrade, facts.dpkg.by_node[node], node),
         *_check_next_kernel(facts.kernels.by_node[node].after(upgrade.changes), node),
     ]
-    return [finding for index, finding in enumerate(found) if finding not in found[:index]]
+    return [finding for index, finding in enumerate(findings) if finding not in findings[:index]]
 
 
 def check_repositories(
@@ -81,9 +81,9 @@ def check_repositories(
 
 def without_vendors(state: Repositories, origins: SourceOrigins | None) -> Repositories:
     """Keep the sources of Debian and Proxmox, and a failed refresh unless only vendors caused it."""
-    own = tuple(source for source in state.sources if not (origins and origins.is_vendor(source)))
-    is_spared = bool(state.failed) and not any(source.label in state.failed for source in own)
-    return replace(state, sources=own, refresh_error="" if is_spared else state.refresh_error)
+    sources = tuple(source for source in state.sources if not (origins and origins.is_vendor(source)))
+    is_spared = bool(state.failed) and not any(source.label in state.failed for source in sources)
+    return replace(state, sources=sources, refresh_error="" if is_spared else state.refresh_error)
 
 
 def _check_vendors(state: Repositories, origins: SourceOrigins, node: NodeName) -> Iterator[Finding]:

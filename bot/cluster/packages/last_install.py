@@ -94,10 +94,10 @@ def _find_error(lines: list[str]) -> tuple[Cause, str]:
     if end is None:
         return Cause.OTHER, ""
     start = max((number for number in range(end) if _BOUNDARY.match(lines[number])), default=-1) + 1
-    own = " ".join(lines[end : end + 2])
+    dpkg_error = " ".join(lines[end : end + 2])
     for cause, signs in ((Cause.SPACE, (_NO_SPACE,)), (Cause.DKMS, ("Error! ",)), (Cause.GRUB, _GRUB_DEVICES)):
         for line in lines[start : end + 2]:
             if any(sign in line for sign in signs):
                 return cause, line
     before = lines[max(start, end - _CONTEXT) : end]
-    return Cause.OTHER, next((line for line in before if _ERROR.search(line) and not _NOISE.match(line)), own)
+    return Cause.OTHER, next((line for line in before if _ERROR.search(line) and not _NOISE.match(line)), dpkg_error)

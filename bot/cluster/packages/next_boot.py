@@ -69,10 +69,10 @@ class NextBoot:
             why = self.facts.boot_path.errors.get(node) or self.facts.kernels.errors.get(node)
             unchecked = Finding(Severity.UNKNOWN, NOT_CHECKED.format(node=node), why)
             return [unchecked] if node in self.facts.efi_boot.errors else [unchecked, *loader]
-        found = [*self._check_boot(path)]
+        findings = [*self._check_boot(path)]
         if not self.reboots:
-            found = [replace(finding, level=Severity.WARNING, blocks=False) for finding in found]
-        return [*found, *loader, *self._check_grub_devices(path), *self._describe_later_checks(path, found)]
+            findings = [replace(finding, level=Severity.WARNING, blocks=False) for finding in findings]
+        return [*findings, *loader, *self._check_grub_devices(path), *self._describe_later_checks(path, findings)]
 
     def outcome(self) -> list[Finding]:
         """Return what stands in the way of a reboot that is still to come."""
@@ -124,9 +124,9 @@ class NextBoot:
         if path.grub_pc_fails and any(change.name == "grub-pc" and change.new for change in self.changes):
             yield blocker(describe_grub_devices(path, self.node), SELECT_DEVICES.format(node=self.node), override=BOOT)
 
-    def _describe_later_checks(self, path: BootPath, found: list[Finding]) -> Iterator[Finding]:
+    def _describe_later_checks(self, path: BootPath, findings: list[Finding]) -> Iterator[Finding]:
         """Tell approvers what is checked only during the run, and what `accept` turns off."""
-        risks = {finding.override for finding in found}
+        risks = {finding.override for finding in findings}
         if self.reboots and path.modules and accepts(self.accept, DKMS) and DKMS not in risks:
             yield Finding(Severity.WARNING, DKMS_UNGUARDED.format(node=self.node))
         if accepts(self.accept, BOOT) and (self.reboots or path.esps):

@@ -107,7 +107,7 @@ class Repositories:
             culprits = _blame(sources, failure) if failure else _not_since(sources, ended_s - REFRESH_S - 10)
             failures.append((ended_s, first_error(failure) or "apt-get update did not finish", culprits))
             if failure and culprits:  # apt reached the others, even if they left no trace
-                sources = tuple(one if one in culprits else _refreshed_at(one, ended_s) for one in sources)
+                sources = tuple(source if source in culprits else _refreshed_at(source, ended_s) for source in sources)
         if task := _TASK.search(task_line):
             attempts.append(int(task[1], 16))
             if not task[3].startswith(("OK", "WARNINGS")):

@@ -43,8 +43,8 @@ def worst_severity(levels: Iterable[Severity], *, answered: bool = True) -> Seve
     """Return the worst of `levels`: GOOD if there is none, UNKNOWN if no node answered."""
     if not answered:
         return Severity.UNKNOWN
-    found = set(levels)
-    return next((level for level in _WORST_FIRST if level in found), Severity.GOOD)
+    severities = set(levels)
+    return next((level for level in _WORST_FIRST if level in severities), Severity.GOOD)
 
 
 NO_ANSWER = Text("{node}: no response. {why}", code="node.no-answer")

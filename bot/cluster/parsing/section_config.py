@@ -48,18 +48,18 @@ def parse_node_name(word: str, line: int) -> NodeName:
 
 def parse_sections(text: str) -> tuple[ConfigSection, ...]:
     """Parse a file. Raise `ParseError` for a line that is neither a header nor a key."""
-    found: list[ConfigSection] = []
+    sections: list[ConfigSection] = []
     for number, line in enumerate(text.splitlines(), 1):
         if not line.strip() or line.lstrip().startswith("#"):  # pve-common, SectionConfig.pm: parse_config
             continue
         if head := _HEAD.fullmatch(line):
-            found.append(ConfigSection(head[1], head[2], number))
-        elif found and (key := _KEY.fullmatch(line)):
-            last = found[-1]
-            found[-1] = ConfigSection(last.type, last.id, last.line, {**last.keys, key[1]: key[2] or "1"})
+            sections.append(ConfigSection(head[1], head[2], number))
+        elif sections and (key := _KEY.fullmatch(line)):
+            last = sections[-1]
+            sections[-1] = ConfigSection(last.type, last.id, last.line, {**last.keys, key[1]: key[2] or "1"})
         else:
             raise ParseError(f"line {number}: {line[:200]!r}")
-    return tuple(found)
+    return tuple(sections)
 
 
 def parse_config_output(output: CommandResult) -> tuple[ConfigSection, ...]:
@@ -74,12 +74,12 @@ def parse_config_output(output: CommandResult) -> tuple[ConfigSection, ...]:
 def split_head_output(output: CommandResult, paths: tuple[str, ...], max_bytes: int = MAX_FILE_BYTES) -> dict[str, str]:
     """Split `head -v` output by path, with "" for missing files. Raise `ParseError` if one is truncated."""
     before, *parts = _FILE.split(output.stdout)
-    found = dict(zip(parts[::2], parts[1::2], strict=True))
-    if before or not found.keys() <= set(paths):
+    text_by_path = dict(zip(parts[::2], parts[1::2], strict=True))
+    if before or not text_by_path.keys() <= set(paths):
         raise ParseError(f"line 1: {output.stdout[:80]!r}")
-    if output.truncated or any(len(text) >= max_bytes for text in found.values()):
+    if output.truncated or any(len(text) >= max_bytes for text in text_by_path.values()):
         raise ParseError("truncated output")
-    if output.stderr.count(_ABSENT) + len(found) != len(paths):
+    if output.stderr.count(_ABSENT) + len(text_by_path) != len(paths):
         raise ParseError(f"exit {output.exit}: {output.stderr.strip()[:200]!r}")
     # head puts an empty line between two files.
-    return {path: found.get(path, "") for path in paths}
+    return {path: text_by_path.get(path, "") for path in paths}

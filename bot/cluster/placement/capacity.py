@@ -57,8 +57,10 @@ class Intake:
         for guest in self.guests:
             for disk in self._growing_disks(guest, worst_case=worst_case):
                 arriving.setdefault(disk.storage, []).append((guest, disk))
-        found = (self._shortage(storage, disks, worst_case=worst_case) for storage, disks in sorted(arriving.items()))
-        return tuple(shortage for shortage in found if shortage)
+        shortages = (
+            self._shortage(storage, disks, worst_case=worst_case) for storage, disks in sorted(arriving.items())
+        )
+        return tuple(shortage for shortage in shortages if shortage)
 
     def _growing_disks(self, guest: Guest, *, worst_case: bool) -> Iterator[Disk]:
         model = self.model

@@ -38,7 +38,7 @@ def check_moves(
     take a volume from another guest, or end on a node without KVM or a host path that the guest needs, is always refused.
     `ha_chooses`: whether the moves of HA guests are only those that HA may choose from.
     """
-    found: dict[str, dict[int, list[Text]]] = {}
+    details_by_code: dict[str, dict[int, list[Text]]] = {}
     texts: dict[str, Text] = {}
     sources: dict[str, set[NodeName]] = {}
     losses: dict[str, list[NewerDisk]] = {}
@@ -49,15 +49,15 @@ def check_moves(
             if text not in skip and text is not risks.FAULTY_TARGET:
                 texts[text.code] = text
                 sources.setdefault(text.code, set()).add(source)
-                details = found.setdefault(text.code, {}).setdefault(guest.id, [])
+                details = details_by_code.setdefault(text.code, {}).setdefault(guest.id, [])
                 if (
                     len(details) <= _MAX_DETAILS
-                    and (one := _detail(detail, target, ha_chooses=ha_chooses and guest.is_ha)) not in details
+                    and (reason := _detail(detail, target, ha_chooses=ha_chooses and guest.is_ha)) not in details
                 ):
-                    details.append(one)
+                    details.append(reason)
     guests = [*{guest.id: guest for guest, _, _ in moves}.values()]
     labels = {guest.id: guest.label for guest in guests}
-    for code, by_guest in found.items():
+    for code, by_guest in details_by_code.items():
         named = join_texts((DETAIL.format(guest=labels[id_], why=_some(why)) for id_, why in by_guest.items()), ", ")
         text = texts[code].format(node=", ".join(sorted(sources[code])), guests=named)
         finding = Finding(Severity.WARNING, text, risks.FIXES[code], subject=Subject(guests=tuple(by_guest)))
@@ -198,10 +198,10 @@ def _unchecked(model: ClusterModel, moves: Sequence[Move]) -> Iterator[Finding]:
 
 def unfit_candidates(model: ClusterModel, guest: Guest, candidates: Iterable[NodeName]) -> list[Text]:
     """Return the obstacle on each node that HA may choose although the guest cannot migrate there."""
-    found = (
+    obstacles = (
         migration_obstacle(model, guest, node) or lack_of_space(Intake(model, node), [guest]) for node in candidates
     )
-    return [*filter(None, found)]
+    return [*filter(None, obstacles)]
 
 
 def lack_of_space(intake: Intake, guests: Sequence[Guest], *, worst_case: bool = False) -> Text | None:
@@ -291,14 +291,14 @@ def check_return(
     if node not in model.resources.nodes:  # it reports neither storages nor memory
         return []
     intake, away = Intake(model, node, guests), [guest for guest in guests if guest.node != node]
-    found = [
+    findings = [
         replace(
             blocker(describe_shortage(NO_SPACE_BACK, intake, shortage), FREE_SPACE, override=SPACE),
             subject=Subject((node,), tuple(guest.id for guest in shortage.guests), shortage.storage),
         )
         for shortage in intake.shortages(worst_case=False)
     ]
-    found += (Finding(Severity.WARNING, finding.text) for finding in check_memory(intake))
+    findings += (Finding(Severity.WARNING, finding.text) for finding in check_memory(intake))
     unfit = []
     for guest in guests:
         sources = (via or {}).get(guest.id, (guest.node,)) if versions else ()
@@ -308,15 +308,15 @@ def check_return(
         ):
             unfit.append((guest, [why]))
     if unfit:
-        found.append(Finding(Severity.WARNING, CANNOT_RETURN.format(guests=describe_obstacles(unfit))))
+        findings.append(Finding(Severity.WARNING, CANNOT_RETURN.format(guests=describe_obstacles(unfit))))
     for guest in away:
         for text, detail in _volumes.volume_obstacles(model, guest):
             warning = text.format(guests=DETAIL.format(guest=guest.label, why=detail))
-            found.append(Finding(Severity.WARNING, warning, _volumes.FIXES[text.code]))
+            findings.append(Finding(Severity.WARNING, warning, _volumes.FIXES[text.code]))
     # A round trip has the same risks both ways, and the way out has named them.
     moves = [(guest, source, node) for guest in away for source in (via or {}).get(guest.id, (NodeName(guest.node),))]
     return [
-        *found,
+        *findings,
         *check_memory_limits(intake),
         *check_thin_space(intake),
         *check_moves(

@@ -77,7 +77,7 @@ def _used_vlans(model: ClusterModel, nic: Nic, here: Bridges | None, there: Brid
     wanted = (nic.tag or (0 if nic.trunks else _UNTAGGED)) | nic.trunks
     if here is not None:
         return wanted & _carried(nic, here)
-    others = (one for one in model.facts.all_bridges.values() if nic.bridge in one.by_name)
+    others = (bridges for bridges in model.facts.all_bridges.values() if nic.bridge in bridges.by_name)
     elsewhere = reduce(or_, (_carried(nic, bridges) for bridges in others), 0)
     if not there.by_name[nic.bridge].uplinks:
         return wanted & elsewhere

@@ -163,10 +163,10 @@ class ClusterModel:
     def _disks(self, guest: Guest) -> tuple[Disk, ...]:
         """Prefer the configuration: the API lists only local disks, and without their options."""
         unused = (Disk(volume, is_attached=False) for volume in self.settings_of(guest).unused.get(guest.id, ()))
-        found: dict[str, Disk] = {}
+        disk_by_volume: dict[str, Disk] = {}
         for disk in (*guest.needs.disks, *guest.conditions.disks, *unused):
-            found.setdefault(disk.volume, disk)
-        return tuple(found.values())
+            disk_by_volume.setdefault(disk.volume, disk)
+        return tuple(disk_by_volume.values())
 
     def _devices(self, guest: Guest) -> tuple[str, ...]:
         """Return the local devices, and for a running VM the mapped ones that cannot migrate live."""

@@ -91,8 +91,8 @@ def _has_storage(model: ClusterModel, guest: Guest, disk: Disk, node: NodeName) 
         return False
     if room.is_there:
         return True
-    own = NodeName(guest.node) if guest.node in model.resources.nodes else None
-    here = model.resources.rooms.get((own, disk.storage)) if own else None
+    source = NodeName(guest.node) if guest.node in model.resources.nodes else None
+    here = model.resources.rooms.get((source, disk.storage)) if source else None
     is_idle = not disk.is_attached or (not guest.runs and here is not None and not here.is_there)
     return model.is_shared(disk) and is_idle
 

@@ -84,8 +84,8 @@ def missing_bridges(model: ClusterModel, guest: Guest, target: NodeName) -> list
     missing = [bridge for bridge in guest.needs.bridges if bridge not in known[target].names]
     if not missing:
         return []
-    own = known.get(NodeName(guest.node)) if guest.node else None
-    return [bridge for bridge in missing if own is None or bridge in own.names]
+    source_interfaces = known.get(NodeName(guest.node)) if guest.node else None
+    return [bridge for bridge in missing if source_interfaces is None or bridge in source_interfaces.names]
 
 
 def missing_snippets(model: ClusterModel, guest: Guest, target: NodeName) -> list[str]:
@@ -109,7 +109,7 @@ def hardware_faults(model: ClusterModel, node: NodeName) -> Text | None:
     log = model.facts.kernel_logs.by_node.get(node)
     if log is None or not log.hardware_faults:
         return None
-    faults = join_texts((one.text for one in log.hardware_faults[:_MAX_FAULTS]), "; ")
+    faults = join_texts((fault.text for fault in log.hardware_faults[:_MAX_FAULTS]), "; ")
     return FAULTS_LOGGED.format(target=node, faults=faults)
 
 

@@ -50,10 +50,10 @@ def is_ceph_absent(output: CommandResult) -> bool:
 
 
 def _by_node(document: Any) -> dict[str, tuple[str, ...]]:
-    found: dict[str, tuple[str, ...]] = {}
+    by_node: dict[str, tuple[str, ...]] = {}
     for kind in KINDS:
         # Without CephFS there is no "mds" key (Ceph 16.2.15, src/mon/MDSMonitor.cc, print_nodes).
         listed = document[kind] if kind in _REQUIRED else document.get(kind, {})
         for node, daemons in listed.items():
-            found[str(node)] = (*found.get(str(node), ()), *(f"{kind}.{daemon}" for daemon in daemons))
-    return found
+            by_node[str(node)] = (*by_node.get(str(node), ()), *(f"{kind}.{daemon}" for daemon in daemons))
+    return by_node

@@ -35,9 +35,9 @@ class ConfigDigest:
 
     @classmethod
     def parse(cls, output: CommandResult) -> Self:
-        found = {path: digest for digest, path in _LINE.findall(output.stdout)}
-        is_complete = all(path in found or f"{path}: No such file or directory" in output.stderr for path in FILES)
+        digests = {path: digest for digest, path in _LINE.findall(output.stdout)}
+        is_complete = all(path in digests or f"{path}: No such file or directory" in output.stderr for path in FILES)
         if output.exit > 1 or output.truncated or not is_complete:
             raise ParseError(f"exit {output.exit}, line 1: {(output.stderr or output.stdout).strip()[:200]!r}")
         metrics = NodeMetrics(parse_node_times(output.stdout), output.sent_at_us)
-        return cls(tuple(found.get(path, "") for path in FILES), metrics)
+        return cls(tuple(digests.get(path, "") for path in FILES), metrics)

@@ -44,17 +44,17 @@ class LocalGuests:
             return cls(mounted=False)
         if output.exit != 0 or output.truncated:
             raise ParseError(f"exit {output.exit}: {output.stderr.strip()[:200]!r}")
-        found: dict[str, tuple[int, ...]] = {}
+        ids_by_node: dict[str, tuple[int, ...]] = {}
         containers: set[int] = set()
         for number, line in enumerate(output.stdout.splitlines(), 1):
             if not line.startswith(f"{NODES_DIR}/"):
                 raise ParseError(f"line {number}: {line[:200]!r}")
             if match := _FILE.fullmatch(line):
                 node, folder, id_ = match.groups()
-                found[node] = tuple(sorted((*found.get(node, ()), int(id_))))
+                ids_by_node[node] = tuple(sorted((*ids_by_node.get(node, ()), int(id_))))
                 if folder == "lxc":
                     containers.add(int(id_))
-        return cls(mounted=True, by_node=found, containers=frozenset(containers))
+        return cls(mounted=True, by_node=ids_by_node, containers=frozenset(containers))
 
     def on(self, node: str) -> tuple[int, ...]:
         return self.by_node.get(node, ())

@@ -204,7 +204,9 @@ def parse_needs(kind: str, lines: Sequence[str]) -> GuestNeeds:
         boot_disk=_boot_disk(now, disks),
         has_identity="uid" in meta,
         nics=_nics(kind, nics),
-        created_with=tuple(int(part) for one in _RELEASE.findall(meta.get("creation-qemu", "")) for part in one),
+        created_with=tuple(
+            int(part) for release in _RELEASE.findall(meta.get("creation-qemu", "")) for part in release
+        ),
         host_paths=tuple(_host_paths(now)),
     )
     if kind == LXC:
@@ -215,9 +217,14 @@ def parse_needs(kind: str, lines: Sequence[str]) -> GuestNeeds:
 def _nics(kind: str, devices: Iterable[Mapping[str, str]]) -> tuple[Nic, ...]:
     """Leave out a container's disconnected NICs, which are not plugged in (pve-container 6.1.10, LXC.pm: net_tap_plug)."""
     nics = (
-        Nic(one["bridge"], _vlans(one.get("tag")), _vlans(one.get("trunks")), one.get("link_down") not in _TRUE)
-        for one in devices
-        if one.get("bridge")
+        Nic(
+            device["bridge"],
+            _vlans(device.get("tag")),
+            _vlans(device.get("trunks")),
+            device.get("link_down") not in _TRUE,
+        )
+        for device in devices
+        if device.get("bridge")
     )
     return tuple(nic for nic in nics if nic.is_connected or kind == QEMU)
 

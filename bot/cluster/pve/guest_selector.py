@@ -89,11 +89,11 @@ def resolve_guest(selector: GuestSelector, guests: Iterable[G]) -> G:
             raise UserError(WRONG_TYPE.format(word=str(selector), guests=_list([guest])))
         return guest
     word = truncate(selector)
-    found = [guest for guest in known if guest.name.lower() == selector.lower()]
-    if len(found) == 1:
-        return found[0]
-    if found:
-        raise UserError(AMBIGUOUS.format(n=len(found), word=word, guests=_list(found)))
+    matches = [guest for guest in known if guest.name.lower() == selector.lower()]
+    if len(matches) == 1:
+        return matches[0]
+    if matches:
+        raise UserError(AMBIGUOUS.format(n=len(matches), word=word, guests=_list(matches)))
     if similar := _find_similar(selector.lower(), known):
         raise UserError(SIMILAR.format(word=word, guests=_list(similar)))
     raise UserError(UNKNOWN_NAME.format(word=word))
@@ -112,7 +112,10 @@ def _find_similar(word: str, guests: Sequence[G]) -> list[G]:
 
 
 def _list(guests: Sequence[NamedGuest]) -> str:
-    lines = [f"• {one.id} {truncate(one.name)} ({guest_type(one.kind)}, {one.node})" for one in guests[:_MAX_LISTED]]
+    lines = [
+        f"• {guest.id} {truncate(guest.name)} ({guest_type(guest.kind)}, {guest.node})"
+        for guest in guests[:_MAX_LISTED]
+    ]
     return "\n".join(lines if len(guests) <= _MAX_LISTED else [*lines, f"(+{len(guests) - _MAX_LISTED})"])
 
 

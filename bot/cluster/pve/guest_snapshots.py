@@ -38,17 +38,17 @@ class UnfinishedSnapshots:
     def parse(cls, output: CommandResult) -> Self:
         require_grep_output(output)
         sections: dict[str, str] = {}
-        found: dict[int, str] = {}
+        unfinished: dict[int, str] = {}
         for number, line in enumerate(output.stdout.split("\n"), 1):
             if match := _LINE.fullmatch(line):
                 vmid, section, state = match.groups()
                 if section:
                     sections[vmid] = section
                 elif state and vmid in sections:
-                    found[int(vmid)] = sections[vmid]
+                    unfinished[int(vmid)] = sections[vmid]
             elif line and not line.startswith(f"{NODES_DIR}/"):
                 raise ParseError(f"line {number}: {line[:80]!r}")
-        return cls(found)
+        return cls(unfinished)
 
 
 class SnapshotName(str):

@@ -30,10 +30,10 @@ class KeyLists:
 
     @classmethod
     def parse(cls, output: CommandResult) -> Self:
-        found = split_head_output(output, (LOGINS, HOSTS))
-        logins, own = _lines(found[LOGINS]), output.key.split()[:2]
-        bot = next((line for line in logins if (key := parse_key(line)) and [key.type, key.blob] == own), "")
-        return cls(logins, _lines(found[HOSTS]), bot)
+        files = split_head_output(output, (LOGINS, HOSTS))
+        logins, bot_key = _lines(files[LOGINS]), output.key.split()[:2]
+        bot = next((line for line in logins if (key := parse_key(line)) and [key.type, key.blob] == bot_key), "")
+        return cls(logins, _lines(files[HOSTS]), bot)
 
     def logins_of(self, node: str) -> tuple[str, ...]:
         """Return the lines with the key of `node`, identified by ssh-keygen's `root@HOST` comment."""

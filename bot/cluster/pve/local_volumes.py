@@ -51,17 +51,17 @@ class LocalVolumes:
     def parse(cls, output: CommandResult) -> Self:
         if output.exit != 0 or output.truncated:
             raise ParseError(f"exit {output.exit}: {output.stderr.strip()[:200]!r}")
-        found: dict[str, dict[str, int]] = {}
+        sizes_by_storage: dict[str, dict[str, int]] = {}
         id_, depth = "", 0
         for number, line in enumerate(map(str.strip, output.stdout.splitlines()), 1):
             if storage := _STORAGE.fullmatch(line):
                 id_, depth = storage[1], 2 if storage[2] == "dir" else 1
-                found[id_] = {}
+                sizes_by_storage[id_] = {}
             elif id_ and (volume := _VOLUME.fullmatch(line)):
-                found[id_][_tail(volume[2], depth)] = int(volume[1])
+                sizes_by_storage[id_][_tail(volume[2], depth)] = int(volume[1])
             elif line:
                 raise ParseError(f"line {number}: {line[:200]!r}")
-        return cls(found)
+        return cls(sizes_by_storage)
 
     def created_s(self, volume: str) -> int | None:
         """Return when the volume with this ID was created, or None if it was not found."""

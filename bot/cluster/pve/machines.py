@@ -63,22 +63,24 @@ class QemuPackages:
 
     @classmethod
     def parse(cls, output: CommandResult) -> Self:
-        found = _parse_packages(output.stdout)
-        if "pve-qemu-kvm" not in found:
+        versions = _parse_packages(output.stdout)
+        if "pve-qemu-kvm" not in versions:
             raise ParseError(f"exit {output.exit}, line 1: {(output.stderr or output.stdout).strip()[:200]!r}")
-        return cls(found["pve-qemu-kvm"], found.get("qemu-server", ()))
+        return cls(versions["pve-qemu-kvm"], versions.get("qemu-server", ()))
 
     def upgraded(self, versions: Mapping[str, str]) -> Self:
         """Return the result of installing these versions of packages."""
-        found = _parse_packages("\n".join(f"{name}\t{version}" for name, version in versions.items()))
-        return type(self)(found.get("pve-qemu-kvm", self.qemu), found.get("qemu-server", self.server))
+        new_versions = _parse_packages("\n".join(f"{name}\t{version}" for name, version in versions.items()))
+        return type(self)(new_versions.get("pve-qemu-kvm", self.qemu), new_versions.get("qemu-server", self.server))
 
     @cached_property
     def newest(self) -> Machine:
         """The highest machine version that the node can run."""
         major, minor = self.qemu[:2]
-        own = (key for key, since in _REVISION_SINCE.items() if key[:2] == (major, minor) and self.server >= since)
-        return Machine(*max(own, default=(major, minor, 0)))
+        revisions = (
+            key for key, since in _REVISION_SINCE.items() if key[:2] == (major, minor) and self.server >= since
+        )
+        return Machine(*max(revisions, default=(major, minor, 0)))
 
     def lacks_revision(self, machine: Machine) -> bool:
         """Return whether qemu-server is known to be too old for the machine version's `+pve` revision."""

@@ -29,8 +29,10 @@ class Mappings:
     @classmethod
     def parse(cls, output: CommandResult) -> Self:
         files = split_head_output(output, tuple(_PATHS.values()))
-        found = {(type_, name): body for type_, path in _PATHS.items() for name, body in _SECTION.findall(files[path])}
+        sections = {
+            (type_, name): body for type_, path in _PATHS.items() for name, body in _SECTION.findall(files[path])
+        }
         return cls(
-            {key: frozenset(_NODE.findall(body)) for key, body in found.items()},
-            frozenset(key for key, body in found.items() if _LIVE.search(body)),
+            {key: frozenset(_NODE.findall(body)) for key, body in sections.items()},
+            frozenset(key for key, body in sections.items() if _LIVE.search(body)),
         )

@@ -156,12 +156,12 @@ class MoveConditions:
         lines = output.stdout.splitlines()
         if output.exit != 0 or output.truncated:
             raise ParseError(f"exit {output.exit}: {(output.stderr or output.stdout).strip()[-200:]!r}")
-        found = {item.id: item for item in map(_parse_guest, _split_guests(lines[:-1]))}
-        if lines[-1:] != [f"all {len(found)}"]:
+        guests = {item.id: item for item in map(_parse_guest, _split_guests(lines[:-1]))}
+        if lines[-1:] != [f"all {len(guests)}"]:
             raise ParseError(
-                f"line {len(lines)}: {lines[-1][:80] if lines else ''!r} does not confirm {len(found)} results"
+                f"line {len(lines)}: {lines[-1][:80] if lines else ''!r} does not confirm {len(guests)} results"
             )
-        return cls(found)
+        return cls(guests)
 
 
 def _split_guests(lines: Sequence[str]) -> Iterator[list[str]]:
@@ -181,8 +181,8 @@ def _parse_guest(lines: list[str]) -> GuestConditions:
         raise ParseError(f"line 1: {lines[0][:80]!r}")
     kind, id_, code = head.groups()
     response = "\n".join(line[1:] for line in lines[1:] if line.startswith("+")).strip()
-    own = [line[1:] for line in lines[1:] if line.startswith("|")]
-    guest = _with_config(GuestConditions(int(id_), kind), own)
+    config_lines = [line[1:] for line in lines[1:] if line.startswith("|")]
+    guest = _with_config(GuestConditions(int(id_), kind), config_lines)
     if code in {NOT_ASKED, RUNS}:
         return replace(guest, runs=code == RUNS, is_asked=False)
     if code == "0":
@@ -245,14 +245,14 @@ def _devices(known: Mapping[str, Any]) -> tuple[str, ...]:
     mapped = known.get("mapped_resource_info") or dict.fromkeys(known.get("mapped_resources") or ())
     live = {name for name, item in mapped.items() if int((item or {}).get("live-migration") or 0)}
     stuck = set(mapped) - live if int(known.get("running") or 0) else set()
-    own = [name for name in known.get("local_resources") or () if name not in mapped]
-    return tuple(sorted({*own, *stuck}))
+    unmapped = [name for name in known.get("local_resources") or () if name not in mapped]
+    return tuple(sorted({*unmapped, *stuck}))
 
 
 def _forbidden(by_node: Mapping[str, Any]) -> dict[NodeName, str]:
     """Return the excluded targets. An empty entry is no objection (qemu-server 9.2.6, API2/Qemu.pm)."""
-    found = {name: [*_objections(reasons)] for name, reasons in by_node.items() if reasons}
-    return {NodeName(name): ", ".join(items)[:200] for name, items in found.items() if items}
+    objections = {name: [*_objections(reasons)] for name, reasons in by_node.items() if reasons}
+    return {NodeName(name): ", ".join(items)[:200] for name, items in objections.items() if items}
 
 
 def _is_only_too_old(reasons: Any) -> bool:
@@ -268,7 +268,11 @@ def _objections(reasons: Any) -> Iterator[str]:
         return
     for key, value in reasons.items():
         if key == _HA_OBJECTIONS and isinstance(value, list):
-            unknown = (one for one in value if not isinstance(one, dict) or one.get("cause") not in _HA_CAUSES)
+            unknown = (
+                objection
+                for objection in value
+                if not isinstance(objection, dict) or objection.get("cause") not in _HA_CAUSES
+            )
             yield from map(_describe, unknown)
         elif key in _NAME_LISTS and isinstance(value, list | None):
             yield from map(_describe, value or ())

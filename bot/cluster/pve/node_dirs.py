@@ -47,10 +47,10 @@ class NodeFolders:
     def parse(cls, output: CommandResult) -> Self:
         if output.exit != 0 or output.truncated:
             raise ParseError(f"exit {output.exit}: {output.stderr.strip()[:200]!r}")
-        found: dict[str, tuple[str, ...]] = {}
+        names_by_node: dict[str, tuple[str, ...]] = {}
         for number, line in enumerate(output.stdout.splitlines(), 1):
             node, _, name = line.removeprefix(f"{NODES_DIR}/").partition("/")
             if not line.startswith(f"{NODES_DIR}/") or "/" in name:
                 raise ParseError(f"line {number}: {line[:200]!r}")
-            found[node] = (*found.get(node, ()), *([name] if name else []))
-        return cls({node: tuple(sorted(names)) for node, names in found.items()})
+            names_by_node[node] = (*names_by_node.get(node, ()), *([name] if name else []))
+        return cls({node: tuple(sorted(names)) for node, names in names_by_node.items()})

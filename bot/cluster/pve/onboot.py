@@ -67,8 +67,8 @@ class Startup:
 def _parse_startup(value: str) -> StartupOption:
     """Parse `[order=]N,up=N,down=N` (pve-common, JSONSchema.pm: pve_parse_startup_order)."""
     parts = filter(None, map(_STARTUP_PART.fullmatch, value.split(",")))
-    found = {part[1] or "order": int(part[2]) for part in parts}
-    return StartupOption(found.get("order"), found.get("up", 0), found.get("down", 0))
+    options = {part[1] or "order": int(part[2]) for part in parts}
+    return StartupOption(options.get("order"), options.get("up", 0), options.get("down", 0))
 
 
 def _options(output: CommandResult) -> Iterator[tuple[int, str, str]]:

@@ -47,11 +47,11 @@ class PmxcfsArchives:
             return cls()
         if output.exit != 0 or output.truncated:
             raise ParseError(f"exit {output.exit}, line 1: {(output.stderr or output.stdout).strip()[:200]!r}")
-        found = []
+        archives = []
         for entry in filter(None, output.stdout.split("/")):
             row = _ENTRY.fullmatch(entry)
             if row is None:
                 raise ParseError(f"line 1: {entry[:200]!r}")
             if _NAME.fullmatch(row[2]):
-                found.append(Archive(row[2], int(row[1])))
-        return cls(tuple(sorted(found, key=lambda archive: archive.name)))
+                archives.append(Archive(row[2], int(row[1])))
+        return cls(tuple(sorted(archives, key=lambda archive: archive.name)))

@@ -19,7 +19,9 @@ _MAX_LOGS = 40  # per node
 
 def last_failures(histories: PerNode[TaskHistory]) -> dict[int, tuple[NodeName, TaskEntry]]:
     """Return, by VMID, the latest finished start or stop on any node, if it failed."""
-    tasks = [(node, task) for node, own in histories.by_node.items() for task in own.tasks if task.type in _TYPES]
+    tasks = [
+        (node, task) for node, history in histories.by_node.items() for task in history.tasks if task.type in _TYPES
+    ]
     tasks = [(node, task) for node, task in tasks if not had_nothing_to_do(task.status)]
     tasks.sort(key=lambda each: (each[1].started_s, each[1].upid))
     latest = {task.vmid: (node, task) for node, task in tasks if task.vmid and not task.is_running}
@@ -28,11 +30,11 @@ def last_failures(histories: PerNode[TaskHistory]) -> dict[int, tuple[NodeName, 
 
 def failed_tasks(histories: PerNode[TaskHistory], vmids: Collection[int]) -> dict[NodeName, list[TaskEntry]]:
     """Return the tasks whose logs `explain_failures` needs, by node."""
-    found: dict[NodeName, list[TaskEntry]] = {}
+    tasks_by_node: dict[NodeName, list[TaskEntry]] = {}
     for vmid, (node, task) in last_failures(histories).items():
-        if vmid in vmids and len(found.setdefault(node, [])) < _MAX_LOGS:
-            found[node].append(task)
-    return found
+        if vmid in vmids and len(tasks_by_node.setdefault(node, [])) < _MAX_LOGS:
+            tasks_by_node[node].append(task)
+    return tasks_by_node
 
 
 def explain_failures(

@@ -9,14 +9,14 @@ from bot.core.i18n import Text
 
 
 def check_shutdown(protected: frozenset[int], ids: Iterable[int]) -> Iterator[Finding]:
-    if found := sorted(protected.intersection(ids)):
-        yield blocker(SHUTDOWN.format(guests=", ".join(map(str, found))), UNPROTECT)
+    if vmids := sorted(protected.intersection(ids)):
+        yield blocker(SHUTDOWN.format(guests=", ".join(map(str, vmids))), UNPROTECT)
 
 
 def check_migration(protected: frozenset[int], sids: Iterable[str]) -> Iterator[Finding]:
     """Refuse to migrate protected containers among the running guests `sids`. VMs migrate live."""
-    if found := sorted({f"ct:{id_}" for id_ in protected}.intersection(sids)):
-        yield blocker(RESTART.format(guests=", ".join(found)), UNPROTECT)
+    if containers := sorted({f"ct:{id_}" for id_ in protected}.intersection(sids)):
+        yield blocker(RESTART.format(guests=", ".join(containers)), UNPROTECT)
 
 
 SHUTDOWN = Text("Protected guests cannot be shut down: {guests}", code="guests.protected-shutdown")

@@ -61,11 +61,11 @@ def published_load(metrics: NodeMetrics, node: str, offset_us: int) -> Published
         # After an upgrade, the old and the new key exist side by side.
         if entry.get("time", 0) >= entries.get(key, {}).get("time", 0):
             entries[key] = entry
-    own = nodes.get(node, {})
-    if not own.keys() >= {"cpus", "cpu", "iowait"}:
+    status = nodes.get(node, {})
+    if not status.keys() >= {"cpus", "cpu", "iowait"}:
         return None
     running = _running_guests(metrics, node, guests)
-    return PublishedLoad(int(own["cpus"]), 100 * own["cpu"], 100 * own["iowait"], running)
+    return PublishedLoad(int(status["cpus"]), 100 * status["cpu"], 100 * status["iowait"], running)
 
 
 def _running_guests(
@@ -73,9 +73,9 @@ def _running_guests(
 ) -> tuple[GuestLoad, ...] | None:
     if metrics.usage is None:
         return None
-    own = {vmid: guest for vmid, guest in metrics.usage.guests.items() if guest.node == node}
-    current = {vmid: guest for vmid, guest in own.items() if metrics.updated_s[node] - guest.at_s <= STALE_S}
-    if own and not current:
+    guests = {vmid: guest for vmid, guest in metrics.usage.guests.items() if guest.node == node}
+    current = {vmid: guest for vmid, guest in guests.items() if metrics.updated_s[node] - guest.at_s <= STALE_S}
+    if guests and not current:
         return None
     return tuple(
         GuestLoad(

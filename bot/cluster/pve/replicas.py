@@ -75,7 +75,7 @@ class ReplicaSnapshots:
             raise ParseError("zfs list timed out")
         if output.exit != 0 or output.truncated:
             raise ParseError(f"exit {output.exit}: {output.stderr.strip()[:200]!r}")
-        found: dict[str, set[ReplicaSnapshot]] = {}
+        by_dataset: dict[str, set[ReplicaSnapshot]] = {}
         receiving: set[str] = set()
         receivers: dict[str, int] = {}
         for number, line in enumerate(output.stdout.splitlines(), 1):
@@ -87,8 +87,8 @@ class ReplicaSnapshots:
                 raise ParseError(f"line {number}: {line[:200]!r}")
             elif name := _JOB_AND_TIME.fullmatch(snapshot[2]):
                 guest, job, at_s = map(int, name.groups())
-                found.setdefault(snapshot[1], set()).add(ReplicaSnapshot(at_s, guest, job))
-        return cls(found, frozenset(receiving), output.sent_at_us // 1_000_000, receivers)
+                by_dataset.setdefault(snapshot[1], set()).add(ReplicaSnapshot(at_s, guest, job))
+        return cls(by_dataset, frozenset(receiving), output.sent_at_us // 1_000_000, receivers)
 
 
 @dataclass(frozen=True)
@@ -159,14 +159,14 @@ def find_replicas(
 
     Snapshots on a node without a job do not count: they may belong to an earlier guest with the same ID.
     """
-    found: dict[int, dict[NodeName, Replica]] = {}
+    replicas: dict[int, dict[NodeName, Replica]] = {}
     for job in replication.jobs:
         disks = [*_local_disks(guests[job.guest], storages)] if job.guest in guests else []
         if any(disk.is_attached for disk in disks):
             search = _Search(job.guest, guests[job.guest], job.target, snapshots, evidence or ReplicaEvidence())
             datasets = {disk: dataset_of(disk, storages, job.target) for disk in disks}
-            found.setdefault(job.guest, {})[job.target] = search.find(datasets)
-    return found
+            replicas.setdefault(job.guest, {})[job.target] = search.find(datasets)
+    return replicas
 
 
 def _local_disks(needs: GuestNeeds, storages: Storages) -> Iterator[Disk]:
@@ -230,15 +230,19 @@ class _Search:
 
     def _listed(self, node: NodeName, dataset: str) -> set[ReplicaSnapshot]:
         # Every job's snapshots count, because a stream carries those of the guest's other jobs too.
-        return {one for one in self.snapshots.by_node[node].by_dataset.get(dataset, ()) if one.guest == self.guest}
+        return {
+            snapshot
+            for snapshot in self.snapshots.by_node[node].by_dataset.get(dataset, ())
+            if snapshot.guest == self.guest
+        }
 
     def _own_snapshots(self, dataset: str) -> set[ReplicaSnapshot]:
         """Leave out the snapshots of an earlier guest with this ID. `qm destroy --purge` leaves its replicas behind."""
-        found, home = self._listed(self.target, dataset), self.evidence.homes.get(self.guest)
+        snapshots, home = self._listed(self.target, dataset), self.evidence.homes.get(self.guest)
         if home and self._can_compare(home, dataset):
-            return found if found & self._listed(home, dataset) else set()
+            return snapshots if snapshots & self._listed(home, dataset) else set()
         since_s = max(self.needs.created_s, self.evidence.replaced_s.get(self.guest, 0))
-        return {snapshot for snapshot in found if snapshot.at_s >= since_s}
+        return {snapshot for snapshot in snapshots if snapshot.at_s >= since_s}
 
     def _can_compare(self, home: NodeName, dataset: str) -> bool:
         """Return whether the guest's own node has the disk, with snapshots that no running job is replacing."""

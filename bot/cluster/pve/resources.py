@@ -116,8 +116,8 @@ class Resources:
 
 
 def _parse_guests(rows: Sequence[Mapping[str, Any]]) -> dict[int, Resource]:
-    found = (_parse_guest(row) for row in rows if row["type"] in {QEMU, LXC})
-    return {guest.id: guest for guest in found}
+    guests = (_parse_guest(row) for row in rows if row["type"] in {QEMU, LXC})
+    return {guest.id: guest for guest in guests}
 
 
 def _parse_guest(row: Mapping[str, Any]) -> Resource:

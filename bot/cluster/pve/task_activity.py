@@ -63,13 +63,13 @@ class RunningBackups:
 
     @classmethod
     def parse(cls, output: CommandResult) -> Self:
-        found: dict[str, RunningBackup] = {}
+        backups: dict[str, RunningBackup] = {}
         for upid, message in (match.groups() for match in _match_lines(_BACKUP_LINE, output)):
             if guest := re.match(r"Starting Backup of VM (\d{1,9}) \((\w+)\)", message):
-                found[upid] = replace(found.get(upid, RunningBackup()), vmid=int(guest[1]), kind=guest[2])
+                backups[upid] = replace(backups.get(upid, RunningBackup()), vmid=int(guest[1]), kind=guest[2])
             elif storage := re.search(r" --storage ([\w.-]+)", re.sub(r"'[^']*'", "", message)):
-                found[upid] = RunningBackup(storage[1])
-        return cls(found)
+                backups[upid] = RunningBackup(storage[1])
+        return cls(backups)
 
 
 def _match_lines(pattern: re.Pattern[str], output: CommandResult) -> list[re.Match[str]]:

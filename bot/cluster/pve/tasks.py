@@ -100,13 +100,13 @@ def _parse_task(row: dict[str, Any], now_s: int) -> Task:
 
 
 def _replacement_times(rows: list[dict[str, Any]]) -> dict[int, int]:
-    found: dict[int, int] = {}
+    times_s: dict[int, int] = {}
     for row in rows:
         id_, started_s = str(row.get("id", "")), row.get("starttime")
         is_done = str(row.get("status", "")).startswith(("OK", "WARNINGS"))
         if is_done and str(row.get("type")) in _REPLACING_TYPES and id_.isdecimal() and isinstance(started_s, int):
-            found[int(id_)] = max(started_s, found.get(int(id_), 0))
-    return found
+            times_s[int(id_)] = max(started_s, times_s.get(int(id_), 0))
+    return times_s
 
 
 def _read_rows(output: CommandResult) -> list[dict[str, Any]]:

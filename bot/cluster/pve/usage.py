@@ -117,14 +117,14 @@ class ClusterUsage:
 
     def active_storages(self, node: str) -> dict[str, StorageUsage] | None:
         """Return the storages in the node's latest round, which share one timestamp; None if that is unknown."""
-        own = {id_: usage for (name, id_), usage in self.storages.items() if name == node}
-        if not own or not self.is_current(node):
+        storages = {id_: usage for (name, id_), usage in self.storages.items() if name == node}
+        if not storages or not self.is_current(node):
             return None
-        latest_s = max(usage.at_s for usage in own.values())
+        latest_s = max(usage.at_s for usage in storages.values())
         # The node's entry opens a round and the storages close it, so this is a slow round or the first after a pause.
         if self.updated_s[node] - latest_s > STALE_S:
             return None
-        return {id_: usage for id_, usage in own.items() if latest_s - usage.at_s <= _ROUNDS_S}
+        return {id_: usage for id_, usage in storages.items() if latest_s - usage.at_s <= _ROUNDS_S}
 
 
 def parse_node_times(rrd: str) -> dict[str, int]:

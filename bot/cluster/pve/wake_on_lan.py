@@ -28,8 +28,8 @@ class WakeOnLan:
             raise ParseError(f"exit {output.exit}, line 1: {(output.stderr or output.stdout).strip()[:200]!r}")
         macs: dict[str, str] = {}
         for number, line in enumerate(output.stdout.splitlines(), 1):
-            if not (found := _LINE.fullmatch(line)):
+            if not (match := _LINE.fullmatch(line)):
                 raise ParseError(f"line {number}: {line[:80]!r}")
-            if mac := _MAC.search(found[2]):
-                macs[found[1]] = mac[0]
+            if mac := _MAC.search(match[2]):
+                macs[match[1]] = mac[0]
         return cls(macs)

@@ -62,16 +62,27 @@ class CephConf:
 
     @property
     def fsid(self) -> str:
-        return next((one.get("fsid").lower() for one in self.sections if one.name == "global" and one.get("fsid")), "")
+        return next(
+            (
+                section.get("fsid").lower()
+                for section in self.sections
+                if section.name == "global" and section.get("fsid")
+            ),
+            "",
+        )
 
     @property
     def mon_hosts(self) -> tuple[Option, ...]:
         """The mon_host of [global]. That of another section may be meant for another cluster."""
-        return tuple(one.options["mon_host"] for one in self.sections if one.name == "global" and one.get("mon_host"))
+        return tuple(
+            section.options["mon_host"]
+            for section in self.sections
+            if section.name == "global" and section.get("mon_host")
+        )
 
     def build_sed_script(self, sections: Collection[str], entries: Collection[str]) -> str:
         """Return a script that deletes these sections and these entries of mon_host, and keeps all other lines."""
-        commands = [f"{one.lines[0]},{one.lines[-1]}d" for one in self.sections if one.name in sections]
+        commands = [f"{section.lines[0]},{section.lines[-1]}d" for section in self.sections if section.name in sections]
         for option in self.mon_hosts:
             listed = split_addresses(option.value)
             if (kept := [entry for entry in listed if entry not in entries]) != listed:

@@ -19,10 +19,10 @@ def estimate_copies(osd_map: CephOsdMap, crush: CephCrushMap, lost: Collection[i
 
     Each failure domain with a `lost` OSD costs one copy. Only a manager knows whether Ceph has rebuilt it since.
     """
-    found = {}
+    copies = {}
     for id_, pool in osd_map.pools.items():
         domains = crush.failure_domains(pool.rule)
         failed = sum(not osds.isdisjoint(lost) for osds in domains)
         intact = sum(osds.isdisjoint(lost) and not osds <= osd_map.out for osds in domains)
-        found[id_] = max(0, min(pool.size - failed, intact))
-    return found
+        copies[id_] = max(0, min(pool.size - failed, intact))
+    return copies

@@ -43,17 +43,19 @@ class CephCrushMap:
         document = read_json(output.stdout)
         try:
             buckets = {
-                int(one["id"]): Bucket(
-                    str(one["name"]), str(one["type_name"]), {int(i["id"]): int(i["weight"]) for i in one["items"]}
+                int(bucket["id"]): Bucket(
+                    str(bucket["name"]),
+                    str(bucket["type_name"]),
+                    {int(i["id"]): int(i["weight"]) for i in bucket["items"]},
                 )
-                for one in document["buckets"]
+                for bucket in document["buckets"]
             }
             return cls(buckets, {int(rule["rule_id"]): _parse_rule(rule["steps"]) for rule in document["rules"]})
         except (KeyError, TypeError, AttributeError) as error:
             raise ParseError(f"line 1: not a CRUSH map: {error}") from error
 
     def host(self, name: str) -> Bucket | None:
-        return next((one for one in self.buckets.values() if (one.name, one.type) == (name, "host")), None)
+        return next((bucket for bucket in self.buckets.values() if (bucket.name, bucket.type) == (name, "host")), None)
 
     def is_rule_root(self, name: str) -> bool:
         roots = (self.buckets.get(root) for rule in self.rules.values() for root in rule.roots)

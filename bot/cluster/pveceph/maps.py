@@ -106,18 +106,18 @@ class CephPlacementGroups:
     def parse(cls, output: CommandResult) -> Self:
         require_success(output)
         document = read_json(output.stdout)
-        found: dict[int, set[frozenset[int]]] = {}
+        acting_sets: dict[int, set[frozenset[int]]] = {}
         states: dict[int, Counter[str]] = {}
         try:
             if not document["pg_ready"]:
                 raise ParseError("the Ceph manager has not heard from all OSDs yet")
             for group in document.get("pg_stats", ()):
                 pool = int(group["pgid"].partition(".")[0])
-                found.setdefault(pool, set()).add(frozenset(map(int, group["acting"])))
+                acting_sets.setdefault(pool, set()).add(frozenset(map(int, group["acting"])))
                 states.setdefault(pool, Counter())[str(group.get("state", ""))] += 1
         except (KeyError, TypeError, AttributeError) as error:
             raise ParseError(f"line 1: not a list of placement groups: {error}") from error
-        return cls({pool: frozenset(sets) for pool, sets in found.items()}, states)
+        return cls({pool: frozenset(sets) for pool, sets in acting_sets.items()}, states)
 
     def has_state(self, pool: int, *names: str) -> bool:
         return any(name in state.split("+") for state in self.states.get(pool, ()) for name in names)
@@ -138,11 +138,11 @@ class CephMonMap:
         require_success(output)
         document = read_json(output.stdout)
         try:
-            vectors = {str(one["name"]): one["public_addrs"]["addrvec"] for one in document["mons"]}
+            vectors = {str(mon["name"]): mon["public_addrs"]["addrvec"] for mon in document["mons"]}
             return cls(
                 str(document["fsid"]),
-                {name: hosts_of(" ".join(one["addr"] for one in vector)) for name, vector in vectors.items()},
-                frozenset(str(one["name"]) for one in document["mons"] if one["rank"] in document["quorum"]),
+                {name: hosts_of(" ".join(address["addr"] for address in vector)) for name, vector in vectors.items()},
+                frozenset(str(mon["name"]) for mon in document["mons"] if mon["rank"] in document["quorum"]),
             )
         except (KeyError, TypeError, AttributeError) as error:
             raise ParseError(f"line 1: not a monitor map: {error}") from error
@@ -162,8 +162,8 @@ class CephMdsMap:
         require_success(output)
         document = read_json(output.stdout)
         try:
-            ranked = (one for system in document["filesystems"] for one in system["mdsmap"]["info"].values())
-            is_laggy = {str(one["name"]): "laggy_since" in one for one in (*ranked, *document["standbys"])}
+            ranked = (mds for system in document["filesystems"] for mds in system["mdsmap"]["info"].values())
+            is_laggy = {str(mds["name"]): "laggy_since" in mds for mds in (*ranked, *document["standbys"])}
         except (KeyError, TypeError, AttributeError) as error:
             raise ParseError(f"line 1: not a file system map: {error}") from error
         laggy = frozenset(name for name, value in is_laggy.items() if value)

@@ -73,7 +73,7 @@ class CephRemains:
 
     @cached_property
     def sections(self) -> tuple[str, ...]:
-        return tuple(dict.fromkeys(one.name for one in self.conf.sections if self._owns_section(one)))
+        return tuple(dict.fromkeys(section.name for section in self.conf.sections if self._owns_section(section)))
 
     @cached_property
     def mon_host_entries(self) -> tuple[str, ...]:
@@ -82,10 +82,14 @@ class CephRemains:
         Once a monitor and its section are gone, nothing else shows whose address it was. If no entry would
         remain, clients reach the monitors through addresses that the map does not show, so all are kept.
         """
-        kept = (one for one in self.conf.sections if one.name.startswith("mon.") and not self._owns_section(one))
+        kept = (
+            section
+            for section in self.conf.sections
+            if section.name.startswith("mon.") and not self._owns_section(section)
+        )
         used = hosts_of(" ".join(self.other_addresses)).union(
             *(hosts for name, hosts in self.mon_map.addresses.items() if name not in self.monitors),
-            *(hosts_of(one.get(key)) for one in kept for key in ("public_addr", "mon_addr")),
+            *(hosts_of(section.get(key)) for section in kept for key in ("public_addr", "mon_addr")),
         )
 
         def is_obsolete(host: str) -> bool:
@@ -108,11 +112,11 @@ class CephRemains:
     @property
     def running(self) -> tuple[str, ...]:
         """The node's daemons that Ceph takes to be alive. It drops a manager from its list once that is silent."""
-        own = self.daemons.on(self.node)
+        daemons = self.daemons.on(self.node)
         return (
             *(f"mon.{name}" for name in self.monitors if name in self.mon_map.quorum),
-            *(name for name in own if name.startswith("mgr.")),
-            *(f"mds.{name}" for name in sorted(self.mds_map.responsive) if f"mds.{name}" in own),
+            *(name for name in daemons if name.startswith("mgr.")),
+            *(f"mds.{name}" for name in sorted(self.mds_map.responsive) if f"mds.{name}" in daemons),
             *(f"osd.{id_}" for id_ in self.osds if id_ in self.osd_map.up),
         )
 
@@ -136,7 +140,7 @@ class CephRemains:
         return self._hosts[daemon] == self.node if daemon in self._hosts else presumed
 
     def _owns_by_name(self, daemon: str) -> bool:
-        hosts = (one.get("host").partition(".")[0] for one in self.conf.sections if one.name == daemon)
+        hosts = (section.get("host").partition(".")[0] for section in self.conf.sections if section.name == daemon)
         return self._owns(daemon, presumed=(next(hosts, "") or daemon.partition(".")[2]) == self.node)
 
     def _owns_section(self, section: Section) -> bool:

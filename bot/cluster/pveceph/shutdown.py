@@ -61,18 +61,23 @@ class CephNode:
     @classmethod
     def parse(cls, output: CommandResult) -> Self:
         kinds = ("daemon", "noout", "inspected", "tolerated", "offline", *_OBSTACLES)
-        found: dict[str, list[str]] = {kind: [] for kind in kinds}
+        details: dict[str, list[str]] = {kind: [] for kind in kinds}
         for number, line in enumerate(output.stdout.splitlines(), 1):
             kind, _, detail = line.partition(": ")
-            if kind not in found or (kind == "noout" and not detail.isdecimal()):
+            if kind not in details or (kind == "noout" and not detail.isdecimal()):
                 raise ParseError(f"line {number}: {line[:200]!r}")
-            found[kind].append(detail)
-        obstacles = tuple((kind, "; ".join(found[kind])) for kind in _OBSTACLES if found[kind])
-        if output.truncated or output.exit != (NOT_YET if obstacles else 0) or not (obstacles or found["inspected"]):
+            details[kind].append(detail)
+        obstacles = tuple((kind, "; ".join(details[kind])) for kind in _OBSTACLES if details[kind])
+        if output.truncated or output.exit != (NOT_YET if obstacles else 0) or not (obstacles or details["inspected"]):
             raise ParseError(f"exit {output.exit}: {output.stderr.strip()[:200]!r}")
-        daemons, flagged = tuple(found["daemon"]), tuple(map(int, found["noout"]))
+        daemons, flagged = tuple(details["daemon"]), tuple(map(int, details["noout"]))
         return cls(
-            daemons, flagged, obstacles, bool(found["inspected"]), tuple(found["tolerated"]), tuple(found["offline"])
+            daemons,
+            flagged,
+            obstacles,
+            bool(details["inspected"]),
+            tuple(details["tolerated"]),
+            tuple(details["offline"]),
         )
 
 
@@ -135,18 +140,18 @@ def followup_facts(node: NodeName, facts: Facts) -> FollowupReads:
 
 def check(node: NodeName, facts: Facts) -> list[Finding]:
     """Return the blockers of a shutdown of `node`, or else the checks that it disregards. An unknown state blocks."""
-    found, own = [blocker(text, fix) for text, fix in find_obstacles(node, facts)], facts.node.any
-    if found or own is None:
-        return found
+    findings, ceph = [blocker(text, fix) for text, fix in find_obstacles(node, facts)], facts.node.any
+    if findings or ceph is None:
+        return findings
     if failed := facts.failed_osds:
         names = _format_osds(failed)
-        found.append(Finding(Severity.WARNING, _OWN_OSDS_DOWN.format(node=node, n=len(failed), osds=names)))
-    if own.excused:
-        text = DEGRADED.format(node=node, offline=", ".join(facts.offline), checks=", ".join(own.excused))
-        found.append(Finding(Severity.WARNING, text))
-    if own.tolerated:
-        found.append(Finding(Severity.WARNING, TOLERATED.format(checks=", ".join(own.tolerated))))
-    return found
+        findings.append(Finding(Severity.WARNING, _OWN_OSDS_DOWN.format(node=node, n=len(failed), osds=names)))
+    if ceph.excused:
+        text = DEGRADED.format(node=node, offline=", ".join(facts.offline), checks=", ".join(ceph.excused))
+        findings.append(Finding(Severity.WARNING, text))
+    if ceph.tolerated:
+        findings.append(Finding(Severity.WARNING, TOLERATED.format(checks=", ".join(ceph.tolerated))))
+    return findings
 
 
 def describe_pause(facts: Facts) -> list[Finding]:
@@ -159,7 +164,7 @@ def find_obstacles(node: NodeName, facts: Facts) -> list[tuple[Text, Text | None
     if facts.node.any is None:
         reason = next(iter(facts.node.errors.values()), None) or facts.status.errors.get(node)
         return [(NOT_CHECKED.format(node=node, why=reason), None)] if reason else []
-    found: list[tuple[Text, Text | None]] = []
+    obstacles: list[tuple[Text, Text | None]] = []
     for kind, detail in _without_failed_osds(dict(facts.node.any.obstacles), facts).items():
         text, fix = _OBSTACLES[kind]
         if kind == "warning":
@@ -168,8 +173,8 @@ def find_obstacles(node: NodeName, facts: Facts) -> list[tuple[Text, Text | None
             fix = _REPAIR_OSDS.format(osds=_format_osds(facts.down.osds))
         elif kind == _NOT_CLEAN and not _PG_PROGRESS.search(detail):
             fix = SEE_DETAIL
-        found.append((text.format(node=node, detail=truncate(detail, _MAX_DETAIL_CHARS)), fix))
-    return found
+        obstacles.append((text.format(node=node, detail=truncate(detail, _MAX_DETAIL_CHARS)), fix))
+    return obstacles
 
 
 def _without_failed_osds(obstacles: dict[str, str], facts: Facts) -> dict[str, str]:

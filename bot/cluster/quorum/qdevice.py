@@ -149,14 +149,14 @@ class QdeviceStore:
 
     @classmethod
     def parse(cls, output: CommandResult) -> Self:
-        found = tuple(output.stdout.splitlines())
+        paths = tuple(output.stdout.splitlines())
         unexpected = [line for line in output.stderr.splitlines() if _ABSENT not in line] + [
-            item for item in found if item not in SETUP_PATHS
+            item for item in paths if item not in SETUP_PATHS
         ]
         # Exit 2: a file is missing (ls(1)).
         if output.exit not in {0, 2} or unexpected:
             raise ParseError(f"exit {output.exit}, line 1: {(unexpected or [''])[0][:200]!r}")
-        return cls(found)
+        return cls(paths)
 
 
 REGISTERED = {

@@ -21,10 +21,10 @@ class DeviceAddress(str):
             raise UserError(INVALID_ADDRESS.format(word=truncate(word)))
         address = ip_address(word)
         mapped = address.ipv4_mapped if isinstance(address, IPv6Address) else None
-        own = mapped or address
-        if own.is_loopback or own.is_unspecified or own.is_multicast or own.is_link_local:
+        ip = mapped or address
+        if ip.is_loopback or ip.is_unspecified or ip.is_multicast or ip.is_link_local:
             raise UserError(UNROUTABLE_ADDRESS.format(word=truncate(word)))
-        return super().__new__(cls, str(own))
+        return super().__new__(cls, str(ip))
 
 
 class Cidr(str):

@@ -16,9 +16,9 @@ from bot.core.names import NodeName
 def check_qdevice(
     views: ClusterViews, daemons: PerNode[QdeviceDaemon], device: Device, logs: PerNode[QdeviceLog] = NOT_QUERIED
 ) -> list[Finding]:
-    found = daemon_findings(views, daemons, logs)
+    findings = daemon_findings(views, daemons, logs)
     known = errors_by_node(views.quorum, views.members)
-    found += [
+    findings += [
         Finding(Severity.WARNING, DAEMON_UNKNOWN.format(node=node, why=reason), subject=Subject((node,)))
         for node, reasons in errors_by_node(daemons).items()
         if node not in known
@@ -29,19 +29,19 @@ def check_qdevice(
         if views.file
         else []
     )
-    found += [
+    findings += [
         Finding(Severity.BAD, HOST_IN_CLUSTER.format(host=device.host, node=node), MOVE_OUT, subject=Subject((node,)))
         for node in inside
     ]
     if len(views.ids) % 2:
         is_complete = not views.missing() and not qdevice_votes.unreachable_members(views)
         fix = REMOVE_IT if views.best and views.best.quorate and is_complete else None
-        found.append(
+        findings.append(
             Finding(
                 Severity.WARNING, ODD_NODE_COUNT.format(nodes=len(views.ids), votes=format_device_votes(device)), fix
             )
         )
-    return found
+    return findings
 
 
 def daemon_findings(
@@ -50,20 +50,20 @@ def daemon_findings(
     """Report each daemon's state. Starting a stopped daemon is not enough while its votes are suspended."""
     summary, pending = qdevice_votes.restore_findings(views), qdevice_votes.nodes_to_restore(views)
     can_restore = not qdevice_votes.restore_refusals(views) and all(item.installed for item in daemons.by_node.values())
-    found = list(summary)
+    findings = list(summary)
     for node in views.ids:
         for finding in _check_daemon(views, node, daemons.by_node.get(node), logs.by_node.get(node)):
             if finding.code != DAEMON_OFF.code or node not in pending:
-                found.append(finding)
+                findings.append(finding)
             elif not summary:
-                found.append(replace(finding, command=qdevice_votes.RESTORE_COMMAND) if can_restore else finding)
-    return _group_nodes(found)
+                findings.append(replace(finding, command=qdevice_votes.RESTORE_COMMAND) if can_restore else finding)
+    return _group_nodes(findings)
 
 
-def _group_nodes(found: list[Finding]) -> list[Finding]:
+def _group_nodes(findings: list[Finding]) -> list[Finding]:
     """Merge the findings about a stopped, missing or rejected daemon that differ only in their node."""
     groups: dict[object, list[Finding]] = {}
-    for index, finding in enumerate(found):
+    for index, finding in enumerate(findings):
         key = (
             (finding.code, finding.command)
             if finding.code in {DAEMON_OFF.code, NO_PACKAGE.code, DROPPED.code}

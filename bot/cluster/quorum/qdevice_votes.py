@@ -123,7 +123,9 @@ def blocking_findings(views: ClusterViews, daemons: PerNode[QdeviceDaemon]) -> l
     if view is None or not blocks_quorum(view):
         return []
     text = BLOCKS_QUORUM.format(needed=votes_needed(min_expected_votes(view)), votes=view.total)
-    obstacles = [replace(found, blocks=False) for found in (*vote_denied(views, daemons), *unreachable_members(views))]
+    obstacles = [
+        replace(finding, blocks=False) for finding in (*vote_denied(views, daemons), *unreachable_members(views))
+    ]
     verdicts = map(views.verdict, views.missing())
     if obstacles or any(verdict.is_running or verdict.is_on_but_silent for verdict in verdicts):
         return [Finding(Severity.BAD, text, BRING_BACK), *obstacles]

@@ -196,15 +196,15 @@ class ClusterViews:
         file, lists = self.file, self.members.by_node
         unlisted = tuple(
             node
-            for node, own in self.conf.by_node.items()
-            if file and node not in file.nodes and own.name == file.name and own.nodes.keys() & file.nodes.keys()
+            for node, conf in self.conf.by_node.items()
+            if file and node not in file.nodes and conf.name == file.name and conf.nodes.keys() & file.nodes.keys()
             if node in lists and lists[node].me == node  # else config.toml has a member under a wrong name
         )
         if not (file and unlisted and (best := self.best)):
             return ()
         # A node that was cut off may have removed the others from its own copy. Only the main partition's file counts.
         main = {node for node, view in self.by_node.items() if view.member_ids == best.member_ids}
-        is_current = any(own.version == file.version for node, own in self.conf.by_node.items() if node in main)
+        is_current = any(conf.version == file.version for node, conf in self.conf.by_node.items() if node in main)
         return tuple(node for node in unlisted if node not in main) if is_current else ()
 
     @property
@@ -319,24 +319,24 @@ class ClusterViews:
 
 def check_views(views: ClusterViews) -> tuple[Finding, ...]:
     """Return the reachability, membership and consistency findings, worst first."""
-    found = [
+    findings = [
         *_check_unreachable(views),
         *_check_stopped(views),
         *_check_partitions(views),
         *_check_pmxcfs(views),
         *_check_agreement(views),
     ]
-    found += _check_inventory(views)
-    return tuple(sorted(found, key=lambda finding: _ORDER.index(finding.level)))
+    findings += _check_inventory(views)
+    return tuple(sorted(findings, key=lambda finding: _ORDER.index(finding.level)))
 
 
 def errors_by_node(*asked: PerNode[Any]) -> dict[NodeName, tuple[Text, ...]]:
     """Return the distinct read errors of each node."""
-    found: dict[NodeName, dict[str, Text]] = {}
+    errors: dict[NodeName, dict[str, Text]] = {}
     for each in asked:
         for node, reason in each.errors.items():
-            found.setdefault(node, {})[reason.render("en")] = reason
-    return {node: tuple(reasons.values()) for node, reasons in found.items()}
+            errors.setdefault(node, {})[reason.render("en")] = reason
+    return {node: tuple(reasons.values()) for node, reasons in errors.items()}
 
 
 def _check_unreachable(views: ClusterViews) -> list[Finding]:
@@ -355,7 +355,7 @@ def _check_unreachable(views: ClusterViews) -> list[Finding]:
 def pmxcfs_outages(views: ClusterViews) -> dict[NodeName, Finding]:
     """Find the nodes where pmxcfs is stopped or hangs, including those that reject the bot's login as a result."""
     lists = views.members.by_node
-    found = {
+    outages = {
         node: Finding(
             Severity.BAD, NO_PMXCFS.format(node=node), START_PMXCFS.format(node=node), subject=Subject((node,))
         )
@@ -367,18 +367,18 @@ def pmxcfs_outages(views: ClusterViews) -> dict[NodeName, Finding]:
         # `online` follows the process group of pmxcfs, not corosync's membership (pve-cluster 9.1.6, status.c).
         online = [peer.nodes[node].online for peer in peers if node in peer.nodes]
         if why.code == "ssh.command-timeout" and node in views.quorum.by_node:
-            found[node] = Finding(
+            outages[node] = Finding(
                 Severity.BAD, PMXCFS_HANGS.format(node=node), RESTART_PMXCFS.format(node=node), subject=Subject((node,))
             )
         elif views.online(node) and online and not any(online):
             reason = KEYS_GONE if why.code == "ssh.login-refused" and why.values.get("user") == "root" else why
-            found[node] = Finding(
+            outages[node] = Finding(
                 Severity.BAD,
                 PMXCFS_OFFLINE.format(node=node, why=reason),
                 (_CONSOLE_THEN_COPY if reason is KEYS_GONE else USE_CONSOLE).format(node=node),
                 subject=Subject((node,)),
             )
-    return found
+    return outages
 
 
 def _is_connected(node: NodeName, members: Members) -> bool:

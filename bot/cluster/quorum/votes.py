@@ -184,12 +184,14 @@ def votes_with(views: ClusterViews, node: NodeName) -> Votes | None:
         return None
     if views.online(node):
         return as_votes(best)
-    own = node_votes(views, node)
+    own_votes = node_votes(views, node)
     expected = max(best.expected, predict_reload(best, file).expected)
     if rivals_with(views, node):
         best = _without_qdevice(best)
-    present, needed = best.total + own, best.needed if expected == best.expected else votes_needed(expected)
-    return Votes(present, expected, needed, present >= needed, count_tolerated_failures((*voters(best), own), needed))
+    present, needed = best.total + own_votes, best.needed if expected == best.expected else votes_needed(expected)
+    return Votes(
+        present, expected, needed, present >= needed, count_tolerated_failures((*voters(best), own_votes), needed)
+    )
 
 
 def votes_with_qdevice(views: ClusterViews, node: NodeName) -> Votes | None:

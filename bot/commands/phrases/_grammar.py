@@ -101,8 +101,8 @@ def is_prohibition(reading: Reading) -> bool:
     start = (
         rf"(?:(?:{_COURTESY}|surtout) )*(?:dont|do not|never|no need to|ne|n|pas besoin d|pas besoin de|inutile de) "
     )
-    found = re.match(rf"{start}(?:pas |jamais )?(.*)", " ".join(reading.words).replace("-", " "))
-    return found is not None and not reading.has("QUESTION") and found[1].split()[0] in _IMPERATIVES | _SPLIT_VERBS
+    match = re.match(rf"{start}(?:pas |jamais )?(.*)", " ".join(reading.words).replace("-", " "))
+    return match is not None and not reading.has("QUESTION") and match[1].split()[0] in _IMPERATIVES | _SPLIT_VERBS
 
 
 @dataclass(frozen=True)
@@ -176,18 +176,20 @@ class Sentence:
 
     def _opening(self, start: int, at: int) -> re.Match[str] | None:
         """Match the words from `start` to the verb at `at`."""
-        words = "".join(f"{self._word(one)} " for one in range(start, at))
+        words = "".join(f"{self._word(index)} " for index in range(start, at))
         is_command = re.match(_COMMAND, f"{words}{self._word(at)} {self._word(at + 1)} ") and at == start + 1
         is_addressed = words in {"NODE ", "GUEST "} and self._means(at + 1, {"polite"})  # `pve02 reboot please`
         return _OPENING.fullmatch("" if is_command or is_addressed else words)
 
     def _verbs(self, start: int) -> dict[int, re.Match[str]]:
-        found = {at: self._opening(start, at) for at in range(start, len(self._terms))}
-        return {at: opening for at, opening in found.items() if opening}
+        openings = {at: self._opening(start, at) for at in range(start, len(self._terms))}
+        return {at: opening for at, opening in openings.items() if opening}
 
     def _is_imperative(self, at: int) -> bool:
         word = self._word(at)
-        if word.partition(" ")[0] in {fold(one) for one in re.findall(r"\w+ée?s?\b", self.reading.text.lower())}:
+        if word.partition(" ")[0] in {
+            fold(participle) for participle in re.findall(r"\w+ée?s?\b", self.reading.text.lower())
+        }:
             return False
         if word in _IMPERATIVES or word in self.keywords:
             return True
@@ -274,5 +276,5 @@ class Sentence:
             or (self._word(end - 1), self._word(end)) in {("on", "NODE"), ("sur", "NODE")}
         ):
             end += 1
-        if any(self._means(one, states) for one in range(at, end)):
+        if any(self._means(index, states) for index in range(at, end)):
             yield end

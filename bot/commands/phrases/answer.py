@@ -60,7 +60,7 @@ def answer_script_line(
     if meaning is None:
         return response
     lines = asker.allowed(meaning.reads[:1] or meaning.offers)[0]
-    hints = [*filter(None, [meaning.note]), *meaning.limits, *(CLOSEST.format(line=one) for one in lines)]
+    hints = [*filter(None, [meaning.note]), *meaning.limits, *(CLOSEST.format(line=command) for command in lines)]
     hints += [describe_unused(meaning.unused)] if lines and meaning.unused else []
     return replace(response, refusal=join_texts((response.refusal, *hints), "\n")) if hints else response
 

@@ -127,7 +127,7 @@ def rule_concepts(rule: PhraseRule, line: str) -> set[str]:
 
 
 def _terms(rule: PhraseRule) -> set[str]:
-    return {one for term in rule.when.split() if not term.startswith("!") for one in term.split("|")}
+    return {alternative for term in rule.when.split() if not term.startswith("!") for alternative in term.split("|")}
 
 
 def _is_used(term: Term, covered: set[str], arguments: set[str], reading: Reading) -> bool:

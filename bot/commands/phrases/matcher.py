@@ -215,10 +215,12 @@ def _may_be_reason(remark: str) -> bool:
 def _has_own_option(tokens: Sequence[str], words: list[str], actions: Mapping[str, Action]) -> bool:
     """Return whether a command was given an option that only the exact syntax has, with one dash or two."""
     action = actions[expand_alias(translate_action(words))[0]]
-    forms = [one for subcommand in action.subcommands for one in subcommand.forms]
-    own = {one.option for subcommand in forms for one in (*options(subcommand), *common_options(subcommand))}
-    given = {parser.normalize_option(found[1]) for token in tokens if (found := _OPTION.match(token))}
-    return not own.isdisjoint(given - _COMMON_OPTIONS)
+    forms = [form for subcommand in action.subcommands for form in subcommand.forms]
+    own_options = {
+        parameter.option for subcommand in forms for parameter in (*options(subcommand), *common_options(subcommand))
+    }
+    given = {parser.normalize_option(match[1]) for token in tokens if (match := _OPTION.match(token))}
+    return not own_options.isdisjoint(given - _COMMON_OPTIONS)
 
 
 def _has_only_bad_arguments(action: Action | None, words: list[str], reading: Reading) -> bool:
@@ -283,9 +285,9 @@ class _Matcher:
         if is_prohibition(self.reading):
             return Interpretation(offers=self._lines(("requests",)), note=_PROHIBITED)
         for rule in (*self._keyword_rules(), *rules.ALWAYS, *(rules.CHANGES if may_change else ()), *rules.READS):
-            if self._fits(rule.when) and (found := self._apply(rule)):
-                found = replace(found, answers_order=rule not in rules.READS)
-                return (self._unknown_name() if rule.note is None else None) or self._guard(rule, found)
+            if self._fits(rule.when) and (meaning := self._apply(rule)):
+                meaning = replace(meaning, answers_order=rule not in rules.READS)
+                return (self._unknown_name() if rule.note is None else None) or self._guard(rule, meaning)
         return self._unknown_name() or (self._fallback() if has_fallback else None)
 
     def match_without_remark(self, text: str, guest_names: GuestNames) -> Interpretation | None:
@@ -318,7 +320,7 @@ class _Matcher:
     def _fallback(self) -> Interpretation:
         return Interpretation(offers=self._lines(("status", "diagnose", "help")), note=rules.NO_MATCH)
 
-    def _guard(self, rule: PhraseRule, found: Interpretation) -> Interpretation:
+    def _guard(self, rule: PhraseRule, meaning: Interpretation) -> Interpretation:
         """Withhold a change that the phrase may not have asked for. Every match passes here."""
         lines = [line for template in rule.offers for line in self._fill(template) if line.split()[0] in self.actions]
         if rule.note in (rules.NO_SERVICE, rules.NO_POWER) and not (
@@ -326,29 +328,29 @@ class _Matcher:
         ):
             return self._describe()
         opposite = find_contradiction(self.reading, lines[0], rule_concepts(rule, lines[0])) if lines else ""
-        if opposite and not found.note:
-            return self._refuse_opposite(rule, ", ".join(found.unused) or opposite)
+        if opposite and not meaning.note:
+            return self._refuse_opposite(rule, ", ".join(meaning.unused) or opposite)
         if not any(is_disruptive(line, self.actions) for line in lines):
-            return self._as_read(found)
-        return self._guard_disruption(rule, found, lines)
+            return self._as_read(meaning)
+        return self._guard_disruption(rule, meaning, lines)
 
-    def _guard_disruption(self, rule: PhraseRule, found: Interpretation, lines: Sequence[str]) -> Interpretation:
+    def _guard_disruption(self, rule: PhraseRule, meaning: Interpretation, lines: Sequence[str]) -> Interpretation:
         """Let a disruptive change through only for a request that is fully understood."""
         action = self.actions[lines[0].split()[0]]
-        declared = (*action.keywords, *(word for one in action.subcommands for word in one.keywords))
-        keywords = {word + plural for one in declared for word in split_words(one) for plural in ("", "s")}
+        declared = (*action.keywords, *(word for subcommand in action.subcommands for word in subcommand.keywords))
+        keywords = {word + plural for keyword in declared for word in split_words(keyword) for plural in ("", "s")}
         concepts = rule_concepts(rule, lines[0]) | ({"all"} if "--node" in rule.offers[0] else set())
         sentence = Sentence(self.reading, lines, concepts, keywords)
-        if sentence.is_request or (found.reads and self._asks_whether):
-            return found
+        if sentence.is_request or (meaning.reads and self._asks_whether):
+            return meaning
         if not sentence.has_order:
             return self._describe()
-        if found.note:
-            return Interpretation(note=found.note)
+        if meaning.note:
+            return Interpretation(note=meaning.note)
         read = self._lines(("" if "--all" in lines[0] else rule.read,))[:1]
-        unused = found.unused or (truncate(self.reading.text, 60),)
+        unused = meaning.unused or (truncate(self.reading.text, 60),)
         note = _NOT_UNDERSTOOD.format(words=", ".join(unused))
-        return Interpretation(read, note=note, unused=found.unused, is_description=True)
+        return Interpretation(read, note=note, unused=meaning.unused, is_description=True)
 
     def _refuse_opposite(self, rule: PhraseRule, opposite: str) -> Interpretation:
         if not Sentence(self.reading).has_order:
@@ -375,7 +377,7 @@ class _Matcher:
         reads = (self._apply(rule) for rule in rules.READS if rule.read and self._fits(rule.when))
         return replace(self._as_read(next(filter(None, reads), self._fallback())), is_description=True)
 
-    def _as_read(self, found: Interpretation) -> Interpretation:
+    def _as_read(self, meaning: Interpretation) -> Interpretation:
         """Note what the phrase claims, for the report."""
         is_question = self._fits("QUESTION|whatif|howto !past !why")
         is_description = not is_question and self._fits(
@@ -383,14 +385,14 @@ class _Matcher:
         )
         opens_as_question = any("ask" in term.concepts for term in self.reading.sequence[:1])
         is_complaint = not opens_as_question and self._fits("down|problem|slow|not|lock !QUESTION")
-        found = replace(found, is_description=is_description, is_complaint=is_complaint or self._fits("why"))
-        if self._fits("memory spare !NODE !least") and "".join(found.reads).startswith("nodes"):
-            return replace(found, claim="memory")
-        if not (self.reading.has("NODE") and "".join(found.reads).startswith("nodes ")):
-            return found
+        meaning = replace(meaning, is_description=is_description, is_complaint=is_complaint or self._fits("why"))
+        if self._fits("memory spare !NODE !least") and "".join(meaning.reads).startswith("nodes"):
+            return replace(meaning, claim="memory")
+        if not (self.reading.has("NODE") and "".join(meaning.reads).startswith("nodes ")):
+            return meaning
         if self._fits("restart|stop|start"):
-            return replace(found, claim="restart")
-        return replace(found, claim="state") if self._fits("down|back|not|status|ask !slow !compute") else found
+            return replace(meaning, claim="restart")
+        return replace(meaning, claim="state") if self._fits("down|back|not|status|ask !slow !compute") else meaning
 
     def _fits(self, condition: str) -> bool:
         return all(
@@ -462,15 +464,15 @@ class _Matcher:
     def _keeps_time(self, line: str) -> bool:
         return any(self.reading.has(name) and option in line for name, option in _TIMES.items())
 
-    def _with_unused(self, found: Interpretation, rule: PhraseRule, lines: Sequence[str]) -> Interpretation:
-        reading, is_change = self.reading, self._takes_dry_run(lines[0]) or (bool(rule.offers) and not found.reads)
+    def _with_unused(self, meaning: Interpretation, rule: PhraseRule, lines: Sequence[str]) -> Interpretation:
+        reading, is_change = self.reading, self._takes_dry_run(lines[0]) or (bool(rule.offers) and not meaning.reads)
         time = "" if self._keeps_time(lines[0]) else reading.time
         options = "" if is_change else " ".join(self.tail)
         exception = "" if is_change else reading.exception
-        words = [one for one in find_unused(reading, rule, lines) if one not in reading.exception]
+        words = [word for word in find_unused(reading, rule, lines) if word not in reading.exception]
         unused = tuple(filter(None, (*words, exception, time, options)))
         is_later = bool(time or (unused and any(map(is_verb, reading.words))))
-        return replace(found, unused=unused, is_later=is_later, limits=find_limits(reading, rule, lines))
+        return replace(meaning, unused=unused, is_later=is_later, limits=find_limits(reading, rule, lines))
 
     def _with_exception(self, line: str) -> str:
         """Apply `except pve03` or `without rebooting`. Raise `UserError` rather than include what was left out."""
@@ -625,9 +627,11 @@ def _singular(words: Iterable[str]) -> str:
 
 def _template(action: Action, subcommand: AnySubcommand) -> str:
     words = [action.name, *([] if subcommand.name == action.name or subcommand.is_bare else [subcommand.name])]
-    words += [f"[{_NAME_KINDS[one.kind]}]" for one in positionals(subcommand)[:1] if one.kind in _NAME_KINDS]
+    words += [
+        f"[{_NAME_KINDS[parameter.kind]}]" for parameter in positionals(subcommand)[:1] if parameter.kind in _NAME_KINDS
+    ]
     if "[NODE]" not in words:
-        words += ["[--node NODE]" for one in options(subcommand) if one.option == "--node"]
+        words += ["[--node NODE]" for parameter in options(subcommand) if parameter.option == "--node"]
     return " ".join(words)
 
 

@@ -85,22 +85,22 @@ def split_qualifiers(text: str, is_name: Callable[[str], bool]) -> Qualifiers:
 def time_values(time: str) -> dict[str, str]:
     """Return the placeholders that the words can fill as a whole: AT, DURATION, SINCE and UNTIL."""
     time = re.sub(r"['’]s$", "", time)  # `this month's`
-    starts = [one for one in _shortened(time, _BEFORE_START) if one == time or parse_duration_s(one) is None]
+    starts = [words for words in _shortened(time, _BEFORE_START) if words == time or parse_duration_s(words) is None]
     fitting = {
-        "AT": [one for one in starts if is_schedule(one)],  # `à 2h` is a time, but `2h` may be a delay
-        "DURATION": [one for one in _shortened(time, _BEFORE_DURATION) if parse_duration_s(one) is not None],
-        "SINCE": [one for one in _shortened(time, _BEFORE_PERIOD) if _is_period(one)],
+        "AT": [words for words in starts if is_schedule(words)],  # `à 2h` is a time, but `2h` may be a delay
+        "DURATION": [words for words in _shortened(time, _BEFORE_DURATION) if parse_duration_s(words) is not None],
+        "SINCE": [words for words in _shortened(time, _BEFORE_PERIOD) if _is_period(words)],
     }
     if not {"since", "depuis", "from"}.intersection(split_words(time)[:1]):
-        fitting["UNTIL"] = [one for one in fitting["SINCE"][-1:] if _has_end(one)]
-    return {placeholder: found[-1] for placeholder, found in fitting.items() if found}
+        fitting["UNTIL"] = [words for words in fitting["SINCE"][-1:] if _has_end(words)]
+    return {placeholder: candidates[-1] for placeholder, candidates in fitting.items() if candidates}
 
 
 def _shortened(words: str, prepositions: frozenset[str]) -> Iterator[str]:
     """Yield the words, and then what is left after each leading preposition."""
     yield words
-    if (found := re.fullmatch(r"(\w+)[ '’]+(.+)", words)) and prepositions.issuperset(split_words(found[1])):
-        yield from _shortened(found[2], prepositions)
+    if (match := re.fullmatch(r"(\w+)[ '’]+(.+)", words)) and prepositions.issuperset(split_words(match[1])):
+        yield from _shortened(match[2], prepositions)
 
 
 def _resembles_time(word: str) -> bool:
@@ -123,7 +123,9 @@ def _is_period(words: str) -> bool:
 def _has_end(period: str) -> bool:
     """Tell `yesterday` and `monday` from `today` and `2h`, which reach to the present on any day."""
     try:
-        spans = {one.to_us(one.now): parse_time_range(period, one) for one in (_ANY_DAY, _OTHER_DAY)}
+        spans = {
+            calendar.to_us(calendar.now): parse_time_range(period, calendar) for calendar in (_ANY_DAY, _OTHER_DAY)
+        }
     except UserError:
         return False
     return any(span.start_us < span.end_us and not span.start_us <= now < span.end_us for now, span in spans.items())
@@ -236,9 +238,9 @@ class _Phrase:
         while start < len(self.words):
             stop = next(at for at in range(start, len(self.words) + 1) if at not in free)
             spans = (range(start, end) for end in range(min(stop, start + _MAX_TIME_WORDS), start, -1))
-            found = next(filter(self._is_parsed, spans), range(start, start))
-            yield found
-            start = max(found.stop, start + 1)
+            run = next(filter(self._is_parsed, spans), range(start, start))
+            yield run
+            start = max(run.stop, start + 1)
 
     def _is_parsed(self, span: range) -> bool:
         if all(self.words[at] in _AMBIGUOUS for at in span) or self.typed(span).isdecimal():
@@ -274,7 +276,7 @@ class _Phrase:
 
     def find_exception(self, time: set[int]) -> tuple[set[int], set[int]]:
         """Return the exception's tokens, and those of them that would mislead the rules: all but `without backup`."""
-        found: set[int] = set()
+        exception: set[int] = set()
         removed: set[int] = set()
         for span in self.find(f"{EXCEPTIONS} not pas no but"):
             if not time.isdisjoint(span) or concepts_of(f"{self.words[span.start]}_{self.word(span.stop)}"):
@@ -289,9 +291,9 @@ class _Phrase:
             while has_name and (self._is_target(end) or self._continues_list(end)):
                 end += 1
             clause = set(range(span.start, min(end, len(self.words)))) - time
-            found |= clause
+            exception |= clause
             removed |= clause if has_name or has_verb or word not in {"without", "sans"} else set()
-        return found, removed
+        return exception, removed
 
     def _is_exception(self, at: int, *, has_name: bool, has_verb: bool) -> bool:
         """Tell `all but pve03` and `pve01, not pve02` from other uses of those words."""

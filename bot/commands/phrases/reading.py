@@ -171,23 +171,23 @@ def _read_qualified(text: str, cluster: ClusterName | None, known: KnownNames, g
             and word in map(str.lower, guest_names(cluster) or ())
         )
 
-    found = split_qualifiers(text, is_name)
-    reading = _read_order(found.rest, known, guest_names)
-    if _is_precaution(reading, found.time.replace("à jour", "").replace("a jour", "")):
-        found = replace(found, time="", dates_event=False)
-    reading.time, reading.exception, reading.dates_event = found.time, found.exception, found.dates_event
+    qualifiers = split_qualifiers(text, is_name)
+    reading = _read_order(qualifiers.rest, known, guest_names)
+    if _is_precaution(reading, qualifiers.time.replace("à jour", "").replace("a jour", "")):
+        qualifiers = replace(qualifiers, time="", dates_event=False)
+    reading.time, reading.exception, reading.dates_event = qualifiers.time, qualifiers.exception, qualifiers.dates_event
     if _DROPS_NODE.match(fold(text)) and "," not in text:
         reading.concepts.add("postpone")
-    if found.exception:
-        reading.excluded = _read(f"{found.exception} {cluster or ''}", known, guest_names)
-    if found.time:
-        words = split_words(found.time)
+    if qualifiers.exception:
+        reading.excluded = _read(f"{qualifiers.exception} {cluster or ''}", known, guest_names)
+    if qualifiers.time:
+        words = split_words(qualifiers.time)
         period = next((since for name, since in _PERIODS.items() if " ".join(words).endswith(name)), None)
-        values = time_values(found.time)
+        values = time_values(qualifiers.time)
         if period:
             values["SINCE"] = period
             values.pop("UNTIL", None)
-        if found.dates_event:
+        if qualifiers.dates_event:
             values.pop("AT", None)
         reading.values |= {placeholder: [value] for placeholder, value in values.items()}
         if "SINCE" in values and any("past" in (concepts_of(word) or ()) for word in words):
@@ -202,7 +202,7 @@ def _read_order(text: str, known: KnownNames, guest_names: GuestNames) -> Readin
     orders = [_read(clause, known, guest_names) for clause in clauses if _starts_with_verb(clause)]
     if len(clauses) < 2 or not orders:
         return whole
-    order = next((one for one in orders if one.has("NODE") or one.has("GUEST") or one.has("all")), None)
+    order = next((clause for clause in orders if clause.has("NODE") or clause.has("GUEST") or clause.has("all")), None)
     if order and _PRONOUNS.isdisjoint(order.words) and (len(orders) > 1 or not whole.has("whatif")):
         order.concepts |= whole.concepts & {"QUESTION", "whatif", "mains"}
         order.values |= {name: whole.values[name] for name in whole.values.keys() & {"CLUSTER"}}
@@ -293,7 +293,7 @@ def _mark_values(reading: Reading, known: KnownNames, cluster: ClusterName | Non
     for before, word, after in zip(padded, reading.words, padded[2:], strict=False):
         vmid = _VMID.fullmatch(word)
         if node := _find_node(word, before, known, cluster):
-            found = ("NODE", node)
+            mark = ("NODE", node)
             if before in _TO:
                 reading.values["TARGET"] = [node]
             elif reading.has("TARGET") and (
@@ -301,23 +301,23 @@ def _mark_values(reading: Reading, known: KnownNames, cluster: ClusterName | Non
             ):
                 reading.add("TARGET", node)
         elif not word.isdecimal() and (name := known.cluster(word)):
-            found = ("CLUSTER", name)
+            mark = ("CLUSTER", name)
         elif vmid and concepts_of(word) is None and before not in _QUANTITIES and after not in _UNITS:
-            found = ("GUEST", vmid[2])
+            mark = ("GUEST", vmid[2])
             reading.add("VMID", vmid[2])
             is_container = {vmid[1], before} & {"ct", "lxc", "container", "conteneur"}
             reading.add("SID", f"ct:{vmid[2]}" if is_container else f"vm:{vmid[2]}" if vmid[1] else vmid[2])
         elif daemon := _find_daemon(word, marked):
-            found = ("DAEMON", daemon)
+            mark = ("DAEMON", daemon)
         elif word.isdecimal() or _IP.fullmatch(word) or _REQUEST_ID.fullmatch(word):
-            found = ("NUMBER" if word.isdecimal() else "IP" if "." in word else "ID", word)
+            mark = ("NUMBER" if word.isdecimal() else "IP" if "." in word else "ID", word)
         else:
             marked.append(word)
             continue
-        reading.add(*found)
-        if found[0] != "CLUSTER":
-            reading.terms.append(Term(tuple(split_parts(word)), value=found[1]))
-        marked.append(found[0])
+        reading.add(*mark)
+        if mark[0] != "CLUSTER":
+            reading.terms.append(Term(tuple(split_parts(word)), value=mark[1]))
+        marked.append(mark[0])
     _assign_directions(reading)
     return marked
 
@@ -465,9 +465,9 @@ def _add_split_verbs(words: list[str], reading: Reading) -> None:
     ):
         if re.search(pattern, text):
             reading.concepts.add(concept)
-            own = set(re.findall(r"[a-z]{2,}", pattern.replace(r"\b", "")))
+            pattern_words = set(re.findall(r"[a-z]{2,}", pattern.replace(r"\b", "")))
             reading.terms = [
-                replace(term, concepts=term.concepts | {concept}) if own.intersection(term.words) else term
+                replace(term, concepts=term.concepts | {concept}) if pattern_words.intersection(term.words) else term
                 for term in reading.terms
             ]
             reading.concepts -= _OVERRIDDEN.get(concept, set())

@@ -43,8 +43,8 @@ def check_host(node: NodeName, facts: Facts) -> Iterator[Finding]:
         yield blocker(UNREACHABLE.format(node=node, why=facts.identity.errors[node]), messages.FIX_CONNECTION)
     elif node not in facts.identity.by_node:
         yield blocker(NOT_CONFIGURED.format(node=node), facts.views.enrollment_fix(node))
-    elif (own := facts.identity.by_node[node]).host != node:
-        yield blocker(OTHER_HOST.format(node=node, host=own.host), messages.CHECK_CONFIG)
+    elif (identity := facts.identity.by_node[node]).host != node:
+        yield blocker(OTHER_HOST.format(node=node, host=identity.host), messages.CHECK_CONFIG)
 
 
 def _find_damage(node: NodeName, facts: Facts) -> str:
@@ -146,8 +146,10 @@ def check_loaded_conf(nodes: Iterable[NodeName], facts: Facts) -> Iterator[Findi
 def pending_setting_notes(nodes: Iterable[NodeName], facts: Facts) -> Iterator[Finding]:
     """List the compatible settings that take effect when corosync starts on these nodes."""
     file = facts.views.file
-    found = {difference for node in nodes for difference in (_pending_settings(node, file, facts) if file else ())}
-    for difference in sorted(found, key=lambda difference: difference.key):
+    differences = {
+        difference for node in nodes for difference in (_pending_settings(node, file, facts) if file else ())
+    }
+    for difference in sorted(differences, key=lambda difference: difference.key):
         yield Finding(Severity.WARNING, TAKES_EFFECT.format(**difference_values(difference)))
 
 

@@ -102,12 +102,12 @@ class Facts:
     @cached_property
     def ids(self) -> Mapping[NodeName, int]:
         """The node ID of each member, in ascending order."""
-        return dict(sorted(self.views.ids.items(), key=lambda one: one[1]))
+        return dict(sorted(self.views.ids.items(), key=lambda member: member[1]))
 
     def view(self, node: NodeName) -> QuorumView | None:
         """Return the node's own quorum view, or None if it is unreachable or corosync is stopped."""
-        own = self.quorum.by_node.get(node)
-        return own.view if own else None
+        quorum = self.quorum.by_node.get(node)
+        return quorum.view if quorum else None
 
     def in_ring(self, node: NodeName) -> bool:
         """Return whether the main partition lists the node as a member."""
@@ -129,10 +129,10 @@ class Facts:
 
     def is_writable(self, node: NodeName) -> bool:
         """Return whether /etc/pve is writable, which proves that pmxcfs is connected and quorate."""
-        own = self.writable.by_node.get(node)
-        return own is not None and own.writable
+        probe = self.writable.by_node.get(node)
+        return probe is not None and probe.writable
 
     def runs(self, node: NodeName) -> bool | None:
         """Return whether corosync is running on the node, or None if unknown."""
-        own = self.unit.by_node.get(node)
-        return own.is_running if own else None
+        unit = self.unit.by_node.get(node)
+        return unit.is_running if unit else None

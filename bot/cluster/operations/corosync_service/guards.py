@@ -66,8 +66,11 @@ def _loaded_version_guard(facts: Facts) -> tuple[str, ...]:
 
 def _identity_guards(node: NodeName, facts: Facts) -> tuple[str, ...]:
     """Require the approved host and local config_version."""
-    own = facts.identity.by_node[node]
-    return (guards.require_hostname(node), *guards.require_conf(own.cluster, own.conf.version if own.conf else 0, CONF))
+    identity = facts.identity.by_node[node]
+    return (
+        guards.require_hostname(node),
+        *guards.require_conf(identity.cluster, identity.conf.version if identity.conf else 0, CONF),
+    )
 
 
 _WRITABLE = f'[ -n "$({join(Writable.ARGV)})" ] || {{ echo "/etc/pve is read-only" >&2; exit 1; }}'

@@ -75,8 +75,8 @@ def describe_impact(plan: Placement) -> Iterator[Finding]:
     if restarting := [guest.label for guest in moving if guest.kind == LXC and guest.runs]:
         yield Finding(Severity.WARNING, DOWNTIME.format(guests=format_list(restarting)))
     if wanting := [guest for guest in moving if guest.conditions.wants]:
-        found = [f"{guest.label} ({', '.join(guest.conditions.wants)})" for guest in wanting]
-        yield Finding(Severity.WARNING, NEEDS_DEVICE.format(guests=", ".join(found)), subject=_about(wanting))
+        labels = [f"{guest.label} ({', '.join(guest.conditions.wants)})" for guest in wanting]
+        yield Finding(Severity.WARNING, NEEDS_DEVICE.format(guests=", ".join(labels)), subject=_about(wanting))
     if stopped := [guest for guest in moving if not guest.runs]:
         yield Finding(Severity.NOTE, STOPPED.format(guests=format_guests(stopped)))
     yield from _disk_copy_warnings(plan)
@@ -135,18 +135,18 @@ def suggest_maintenance(evac: Evacuation) -> Iterator[Finding]:
 
 def check(args: Args, facts: Facts) -> list[Finding]:
     evac = facts.of(args)
-    if found := check_source(evac):
-        return found
+    if findings := check_source(evac):
+        return findings
     plan = place_guests(evac)
-    found = [
+    findings = [
         *check_args(evac),
         *check_targets(evac),
         *(_check_guests(plan) if evac.leaving else [_nothing_to_move(evac)]),
     ]
     leaving = tuple(guest.id for guest in evac.leaving)
     needs = Dependencies(evac.node, guests=leaving, storages=plan.storages, targets=args.to.names if args.to else ())
-    found += check_dependencies(facts.health, needs, said=found)
-    return overrides.with_offer(found, "evacuate", args)
+    findings += check_dependencies(facts.health, needs, said=findings)
+    return overrides.with_offer(findings, "evacuate", args)
 
 
 def check_source(evac: Evacuation) -> list[Finding]:
@@ -169,10 +169,10 @@ def check_source(evac: Evacuation) -> list[Finding]:
 
 
 def _check_writable(evac: Evacuation) -> Iterator[Finding]:
-    own = evac.facts.members.by_node.get(evac.node)
+    members = evac.facts.members.by_node.get(evac.node)
     if not evac.view.quorate:
         yield blocker(refusals.NO_QUORUM.format(votes=evac.view.total, needed=evac.view.needed), STATUS)
-    elif own is None or not own.quorate:
+    elif members is None or not members.quorate:
         yield blocker(refusals.READ_ONLY.format(node=evac.node), WAIT)
 
 
@@ -199,8 +199,8 @@ def check_args(evac: Evacuation) -> Iterator[Finding]:
     for target in evac.args.to.names if evac.args.to else ():
         if not _is_other_member(evac, target):
             yield blocker(refusals.NO_SUCH_TARGET.format(target=target, cluster=evac.views.name))
-    own = {guest.id for guest in evac.guests}
-    unknown = [str(id_) for id_ in (evac.args.keep.ids if evac.args.keep else ()) if id_ not in own]
+    own_ids = {guest.id for guest in evac.guests}
+    unknown = [str(id_) for id_ in (evac.args.keep.ids if evac.args.keep else ()) if id_ not in own_ids]
     if unknown and evac.node in evac.facts.conditions.by_node:
         yield blocker(refusals.NO_SUCH_GUEST.format(node=evac.node, guests=", ".join(unknown)))
 
@@ -260,12 +260,12 @@ def blocked_findings(evac: Evacuation, stuck: list[_BlockedGuest]) -> list[Findi
     unplaced = [entry for entry in stuck if entry[0].code == refusals.NO_ELIGIBLE_TARGET.code]
     cramped = place_guests(evac).cramped if unplaced else {}
     lacks_only_space = all(guest.id in cramped for _, guest, _ in unplaced)
-    found = (_blocked_finding(evac, text, entries) for text, entries in _group_by_reason(stuck))
+    findings = (_blocked_finding(evac, text, entries) for text, entries in _group_by_reason(stuck))
     return [
         replace(finding, override=overrides.SPACE)
         if lacks_only_space and finding.code == refusals.NO_ELIGIBLE_TARGET.code
         else finding
-        for finding in found
+        for finding in findings
     ]
 
 
@@ -289,16 +289,16 @@ def _unplaced_guests(plan: Placement) -> Iterator[_BlockedGuest]:
 def _group_by_reason(stuck: list[_BlockedGuest]) -> Iterator[tuple[Text, list[_BlockedGuest]]]:
     """Group blocked guests by refusal, so that a hundred guests produce only a few findings."""
     for code in dict.fromkeys(entry[0].code for entry in stuck):
-        found = [entry for entry in stuck if entry[0].code == code]
-        yield found[0][0], found
+        group = [entry for entry in stuck if entry[0].code == code]
+        yield group[0][0], group
 
 
-def _blocked_finding(evac: Evacuation, text: Text, found: list[_BlockedGuest]) -> Finding:
+def _blocked_finding(evac: Evacuation, text: Text, blocked: list[_BlockedGuest]) -> Finding:
     named = [
         DETAIL.format(guest=verbatim(guest.label), why=reason) if reason else verbatim(guest.label)
-        for _, guest, reason in found
+        for _, guest, reason in blocked
     ]
-    guests = [guest for _, guest, _ in found]
+    guests = [guest for _, guest, _ in blocked]
     fix = FIXES[text.code].format(
         node=evac.node,
         id=str(guests[0].id) if len(guests) == 1 else "ID",

@@ -106,10 +106,10 @@ class Placement:
 
     @cached_property
     def _by_target(self) -> dict[NodeName, list[Guest]]:
-        found: dict[NodeName, list[Guest]] = {}
+        guests_by_target: dict[NodeName, list[Guest]] = {}
         for guest, target in (*self.evac.earlier, *self.moves):
-            found.setdefault(target, []).append(guest)
-        return found
+            guests_by_target.setdefault(target, []).append(guest)
+        return guests_by_target
 
     def intake(self, target: NodeName) -> Intake:
         return Intake(self.evac.model, target, self.arriving(target))
@@ -263,15 +263,15 @@ def place_guests(evac: Evacuation) -> Placement:
     up_to = accumulate(map(len, eligible))
     first = [group for group, count in zip(eligible, up_to, strict=True) if count <= MAX_GUESTS]
     in_order = sorted(
-        first, key=lambda group: (not _any_running(group), -sum(one.memory for one in group), group[0].id)
+        first, key=lambda group: (not _any_running(group), -sum(guest.memory for guest in group), group[0].id)
     )
     return reduce(Placement.place, in_order, Placement(evac))
 
 
 def _groups(evac: Evacuation) -> Iterable[GuestGroup]:
     """Group the leaving guests by HA affinity, in VMID order."""
-    found = (affinity_group(evac, guest) for guest in evac.leaving)
-    return {group[0].id: group for group in found}.values()
+    groups = (affinity_group(evac, guest) for guest in evac.leaving)
+    return {group[0].id: group for group in groups}.values()
 
 
 def _any_running(group: GuestGroup) -> bool:

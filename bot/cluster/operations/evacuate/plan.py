@@ -134,8 +134,8 @@ def _no_maintenance_guard(target: NodeName) -> str:
 
     manager_status does not exist if HA was never used.
     """
-    found = f"""cat /etc/pve/ha/manager_status 2>/dev/null | grep -q '"{target}" *: *"maintenance"'"""
-    return f"if {found}; then echo 'not so: {target} out of maintenance' >&2; exit 1; fi"
+    maintenance_test = f"""cat /etc/pve/ha/manager_status 2>/dev/null | grep -q '"{target}" *: *"maintenance"'"""
+    return f"if {maintenance_test}; then echo 'not so: {target} out of maintenance' >&2; exit 1; fi"
 
 
 def ha_unchanged_guard(sid: str, *, is_in_ha: bool) -> str:

@@ -100,8 +100,8 @@ class Facts(HaFacts):
 
     def guest(self, sid: str) -> Resource | None:
         """Return the guest behind a service ID."""
-        found = self.resources.any.guests.get(_vmid(sid)) if self.resources.any else None
-        return found if found and service_id(found) == sid else None
+        guest = self.resources.any.guests.get(_vmid(sid)) if self.resources.any else None
+        return guest if guest and service_id(guest) == sid else None
 
     def condition(self, sid: str) -> GuestConditions | None:
         """Return the guest's migration preconditions, unless neither its node nor its configuration gave them."""
@@ -141,11 +141,11 @@ class Facts(HaFacts):
     @cached_property
     def service_nodes(self) -> Mapping[str, str]:
         status = self.state.services if self.state else {}
-        found = {sid: where for sid, (where, _) in status.items()}
+        node_by_sid = {sid: where for sid, (where, _) in status.items()}
         for sid in self.resource_config.by_sid if self.resource_config else ():
-            if sid not in found and (guest := self.guest(sid)):
-                found[sid] = guest.node
-        return found
+            if sid not in node_by_sid and (guest := self.guest(sid)):
+                node_by_sid[sid] = guest.node
+        return node_by_sid
 
     def movable_services(self, node: NodeName) -> tuple[str, ...]:
         """Return the node's services that HA will try to move: those running or about to start."""

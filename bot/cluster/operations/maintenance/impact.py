@@ -82,22 +82,22 @@ class MigrationForecast:
 
     def local_resources(self) -> Mapping[str, tuple[str, ...]]:
         """Return the node-local devices and mounts of each leaving service that has any."""
-        found = {
+        resources_by_sid = {
             sid: (*conditions.devices, *conditions.mounts, *conditions.wants)
             for sid, conditions in self._conditions.items()
         }
-        return {sid: what for sid, what in found.items() if what}
+        return {sid: what for sid, what in resources_by_sid.items() if what}
 
     def local_disks(self) -> Mapping[str, tuple[str, ...]]:
         """Return the local storages of each leaving VM that has disks on them."""
         vms = {guest.sid: self.facts.model.local_disks(guest) for guest in self.guests if guest.kind == QEMU}
-        found = {sid: sorted({disk.storage for disk in disks}) for sid, disks in vms.items()}
-        return {sid: tuple(storages) for sid, storages in found.items() if storages}
+        storages_by_sid = {sid: sorted({disk.storage for disk in disks}) for sid, disks in vms.items()}
+        return {sid: tuple(storages) for sid, storages in storages_by_sid.items() if storages}
 
     @property
     def _conditions(self) -> Mapping[str, GuestConditions]:
-        found = {sid: self.facts.condition(sid) for sid in self.leaving}
-        return {sid: conditions for sid, conditions in found.items() if conditions is not None}
+        conditions_by_sid = {sid: self.facts.condition(sid) for sid in self.leaving}
+        return {sid: conditions for sid, conditions in conditions_by_sid.items() if conditions is not None}
 
     def unchecked_services(self) -> Mapping[str, str]:
         """Return the services whose migration preconditions are unknown, each with the reason."""
@@ -118,9 +118,9 @@ class MigrationForecast:
         """Return (memory limits, free memory, nodes) for the nodes with the least to spare for the guests bound to them."""
         bound = [(set(self.allowed_targets(guest.sid)), guest.memory) for guest in self.guests]
         anywhere = {node for sid in self.leaving for node in self.allowed_targets(sid)}
-        pools = {tuple(sorted(nodes)) for nodes in (anywhere, *(own for own, _ in bound))}
+        pools = {tuple(sorted(nodes)) for nodes in (anywhere, *(targets for targets, _ in bound))}
         loads = (
-            (sum(size for own, size in bound if own.issubset(pool)), sum(map(self._free, pool)), pool)
+            (sum(size for targets, size in bound if targets.issubset(pool)), sum(map(self._free, pool)), pool)
             for pool in sorted(pools)
         )
         return min(loads, key=lambda load: load[1] - load[0])
@@ -283,8 +283,8 @@ def format_reasons(reasons: Mapping[str, str]) -> str:
     return format_list([f"{sid} ({reason})" for sid, reason in reasons.items()])
 
 
-def _format_details(found: Mapping[str, tuple[str, ...]]) -> str:
-    return format_list([f"{sid} ({', '.join(what)})" for sid, what in found.items()])
+def _format_details(details_by_sid: Mapping[str, tuple[str, ...]]) -> str:
+    return format_list([f"{sid} ({', '.join(what)})" for sid, what in details_by_sid.items()])
 
 
 def _check_memory(room: MigrationForecast) -> Iterator[Finding]:

@@ -42,10 +42,10 @@ def require_executor(args: Args, facts: Facts) -> NodeName:
     Raises:
         ValueError: No node is eligible. `check` refuses in that case.
     """
-    found = facts.executor(args.node)
-    if found is None:
+    executor = facts.executor(args.node)
+    if executor is None:
         raise ValueError("no node can run HA commands")
-    return found
+    return executor
 
 
 def request_command(node: NodeName, way: Direction) -> tuple[str, ...]:

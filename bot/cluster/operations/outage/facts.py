@@ -86,8 +86,8 @@ class Facts(gates.Facts):
 
     @property
     def ceph_nodes(self) -> list[NodeName]:
-        found = self.ceph_status.by_node
-        return [node for node in self.responding if node in found and found[node].is_set_up]
+        statuses = self.ceph_status.by_node
+        return [node for node in self.responding if node in statuses and statuses[node].is_set_up]
 
     @property
     def has_noout(self) -> bool:

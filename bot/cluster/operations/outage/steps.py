@@ -144,7 +144,7 @@ def _await_cluster(outage: Outage, nodes: Sequence[NodeName], minutes: int) -> I
     also = (scripts.NO_SHUTDOWN,) if outage.stops_in_background else ()
     yield from (boot.cold_start_step(node, minutes, *also) for node in nodes)
     if outage.ceph_node:
-        node = next((NodeName(one) for one in (outage.ceph_node, *outage.ceph_nodes) if one in nodes), nodes[0])
+        node = next((NodeName(name) for name in (outage.ceph_node, *outage.ceph_nodes) if name in nodes), nodes[0])
         yield ceph_active_step(node, minutes)
         if outage.noout:
             yield Step(node, _UNSET_NOOUT, ("ceph", "osd", "unset", "noout"), _host_guard(node))
@@ -170,8 +170,8 @@ def _start_guests(
             yield boot.storage_step(node, sorted(needed), minutes)
         yield _start(node, batch, scripts.TRY_TO_START, START_STOPPED, minutes)
     for node in nodes:
-        if own := [guest for home, batch in batches if home == node for guest in batch]:
-            yield _start(node, own, guest_scripts.START_ALL, _RETRY, minutes)
+        if node_guests := [guest for home, batch in batches if home == node for guest in batch]:
+            yield _start(node, node_guests, guest_scripts.START_ALL, _RETRY, minutes)
     yield from (boot.storage_step(node, sorted(ids), minutes) for node, ids in pending.items() if ids)
 
 
@@ -187,7 +187,13 @@ def _start(node: NodeName, guests: Sequence[StoppedGuest], script: str, title: T
     return Step(
         node,
         title.format(guests=format_list([guest.label for guest in guests])),
-        ("sh", "-c", script, guest_scripts.START_ALL_NAME, *(f"{one.tool}:{one.id}:{one.up_s}" for one in guests)),
+        (
+            "sh",
+            "-c",
+            script,
+            guest_scripts.START_ALL_NAME,
+            *(f"{guest.tool}:{guest.id}:{guest.up_s}" for guest in guests),
+        ),
         _host_guard(node),
         timeout_s=minutes * 60 + sum(guest.up_s for guest in guests),
         key_commands=tuple(dict.fromkeys(f"{guest.tool} start" for guest in guests)),

@@ -180,8 +180,8 @@ def storage_step(node: NodeName, storages: Sequence[str], minutes: int | None = 
 
 def awaited_storages(step: Step) -> list[str]:
     """Return the storages that a `storage_step` waits for, or none for another step."""
-    found = re.search(r"^for id in (.*); do$", step.argv[2], re.MULTILINE) if "wait-storages" in step.argv else None
-    return split(found[1]) if found else []
+    match = re.search(r"^for id in (.*); do$", step.argv[2], re.MULTILINE) if "wait-storages" in step.argv else None
+    return split(match[1]) if match else []
 
 
 def active_storages(node: NodeName, facts: Facts) -> list[str]:

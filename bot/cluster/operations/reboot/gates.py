@@ -109,15 +109,15 @@ class Facts(CorosyncFacts):
 
     def working_links(self, node: NodeName) -> list[int]:
         """Return the links on which the node reaches all online peers."""
-        own = [pair for pair in self.link_pairs if node in (pair.a, pair.b)]
-        return sorted({pair.link for pair in own} - {pair.link for pair in own if not pair.connected})
+        pairs = [pair for pair in self.link_pairs if node in (pair.a, pair.b)]
+        return sorted({pair.link for pair in pairs} - {pair.link for pair in pairs if not pair.connected})
 
 
 def followup_facts(node: NodeName, facts: Facts) -> FollowupReads:
     if node not in facts.identity.by_node:
         return {}
-    own = {"resources": {node: Resources.ARGV}, "tasks": {node: Tasks.ARGV}, "backups": {node: BackupJobs.ARGV}}
-    return {**own, **followup_logins(facts)}
+    own_reads = {"resources": {node: Resources.ARGV}, "tasks": {node: Tasks.ARGV}, "backups": {node: BackupJobs.ARGV}}
+    return {**own_reads, **followup_logins(facts)}
 
 
 def followup_logins(facts: Facts) -> FollowupReads:
@@ -347,10 +347,10 @@ def _reboot_warnings(node: NodeName, facts: Facts) -> Iterator[Finding]:
 
 def is_jump_host(node: NodeName, facts: Facts) -> bool:
     """Return whether the bot connects to other nodes from or through this one."""
-    own = facts.addresses.by_node.get(node)
+    addresses = facts.addresses.by_node.get(node)
     clients = {**facts.clients.by_node, **facts.logins.by_node}
     sources = (client.address for name, client in clients.items() if name != node and client.address)
-    return own is not None and any(map(own.has, sources))
+    return addresses is not None and any(map(addresses.has, sources))
 
 
 def guard_lines(node: NodeName, facts: Facts, *before_votes: str) -> tuple[str, ...]:

@@ -76,8 +76,8 @@ class Leftovers:
 
     def preconditions(self) -> dict[str, Json]:
         """Return the preconditions of a resumed run. Members and votes may come back: only quorum is needed."""
-        found = gates.preconditions(self.node, self.facts)
-        return {key: value for key, value in found.items() if key not in {"ring", "votes"}}
+        conditions = gates.preconditions(self.node, self.facts)
+        return {key: value for key, value in conditions.items() if key not in {"ring", "votes"}}
 
     @cached_property
     def displaced(self) -> guests.Restore:

@@ -170,11 +170,11 @@ class NodeRun:
         return NextBoot(self.facts, self.node, self.package_changes, self.args.accept, self.reboots)
 
     def check(self) -> list[Finding]:
-        found = self._check()
-        found += check_ha_effects(self.restore.facts.ha_facts, found, self._guest_steps)
+        findings = self._check()
+        findings += check_ha_effects(self.restore.facts.ha_facts, findings, self._guest_steps)
         if self.node in self.facts.nodes and (self.installation or self.reboots or self.only_finishes):
-            found += check_dependencies(self.facts.health, self._dependencies, said=found)
-        return overrides.with_offer(found, self.action, self.args)
+            findings += check_dependencies(self.facts.health, self._dependencies, said=findings)
+        return overrides.with_offer(findings, self.action, self.args)
 
     def _guest_steps(self) -> Iterator[Step]:
         if self.drain:
@@ -190,7 +190,12 @@ class NodeRun:
         if self.reboots and (onboot := self.facts.onboot.any):  # these start with the node
             ids |= {guest.id for guest in here if guest.id in onboot.ids}
         configs = self.facts.placement.configs.by_node.values()
-        disks = (disk for own in configs for vmid in ids.intersection(own.by_id) for disk in own.by_id[vmid].disks)
+        disks = (
+            disk
+            for listing in configs
+            for vmid in ids.intersection(listing.by_id)
+            for disk in listing.by_id[vmid].disks
+        )
         targets = (self.args.to.names if self.args.to else ()) if self.drains else (self.node,)
         storages = tuple(sorted({disk.storage for disk in disks}))
         return Dependencies(self.node, self.goes_down, tuple(sorted(ids)), storages, targets)
@@ -212,11 +217,11 @@ class NodeRun:
             return refused
         if self.follows_reboot or not self.earlier.is_online:
             return [*self.earlier.check_return()]
-        found = self.packages.findings() if self.packages else check_dpkg(facts.dpkg, node, facts.last_install)
+        findings = self.packages.findings() if self.packages else check_dpkg(facts.dpkg, node, facts.last_install)
         if self.drain:
             refused = [*check_other_nodes(node, facts), *self.earlier.check_moves_ended()]
-            return refused or self._check_outage(self.drain, found)
-        return self._check_in_place(found) if self.installation else self._check_idle(found)
+            return refused or self._check_outage(self.drain, findings)
+        return self._check_in_place(findings) if self.installation else self._check_idle(findings)
 
     def _check_idle(self, packages: list[Finding]) -> list[Finding]:
         if _is_refused(packages):  # whether anything is left to install is unknown
@@ -226,26 +231,26 @@ class NodeRun:
 
     def _check_outage(self, drain: guests.Drain, packages: list[Finding]) -> list[Finding]:
         node, facts = self.node, self.facts
-        found = [*gates.check(node, facts, reboots=self.reboots, goes_down=self.goes_down), *packages]
-        found += self._next_boot.findings()
+        findings = [*gates.check(node, facts, reboots=self.reboots, goes_down=self.goes_down), *packages]
+        findings += self._next_boot.findings()
         if self.reboots:
-            found += check_pending_sdn(facts.sdn, node)
+            findings += check_pending_sdn(facts.sdn, node)
         if self._interrupts_ceph:
-            found += ceph_checks.check(node, facts.for_ceph)
-        if not _is_refused(found):  # on an unhealthy cluster, the guests' obstacles would only repeat the cause
-            found += [*drain.check(), *self.restore.check()]
-        if self.reboots and not _is_refused(found):
-            found += check_released(node, facts.ha.by_node.get(node))
-            found += ceph_checks.describe_pause(facts.for_ceph)
-        if facts.record_of(node) and not _is_refused(found):
-            found.append(Finding(Severity.NOTE, CONTINUES.format(node=node)))
-        return found
+            findings += ceph_checks.check(node, facts.for_ceph)
+        if not _is_refused(findings):  # on an unhealthy cluster, the guests' obstacles would only repeat the cause
+            findings += [*drain.check(), *self.restore.check()]
+        if self.reboots and not _is_refused(findings):
+            findings += check_released(node, facts.ha.by_node.get(node))
+            findings += ceph_checks.describe_pause(facts.for_ceph)
+        if facts.record_of(node) and not _is_refused(findings):
+            findings.append(Finding(Severity.NOTE, CONTINUES.format(node=node)))
+        return findings
 
     def _check_in_place(self, packages: list[Finding]) -> list[Finding]:
-        found = [*gates.check_in_place(self.node, self.facts), *packages]
-        if not _is_refused(found):
-            found += [*self.restore.check(), Finding(Severity.NOTE, IN_PLACE.format(node=self.node), FORCE_DRAIN)]
-        return found
+        findings = [*gates.check_in_place(self.node, self.facts), *packages]
+        if not _is_refused(findings):
+            findings += [*self.restore.check(), Finding(Severity.NOTE, IN_PLACE.format(node=self.node), FORCE_DRAIN)]
+        return findings
 
     def steps(self) -> Iterator[Step]:
         steps = tuple(self._steps())
@@ -381,8 +386,8 @@ class NodeRun:
         if self.facts.peers(self.node) or changes.osds or changes.maintenance or any(map(facts.is_ha, stopped)):
             return {}
         order: list[Json] = [
-            {"id": one.id, "name": one.name, "tool": TOOLS[one.kind], "up_s": startup_of(facts).of(one.id).up_s}
-            for one in in_start_order(stopped, facts)
+            {"id": guest.id, "name": guest.name, "tool": TOOLS[guest.kind], "up_s": startup_of(facts).of(guest.id).up_s}
+            for guest in in_start_order(stopped, facts)
         ]
         return {START_ORDER_KEY: order}
 

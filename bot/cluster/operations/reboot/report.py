@@ -109,16 +109,16 @@ def failure(left: Leftovers, repeat: str, packages: Sequence[Finding] = (), *, c
     remaining = [*left.findings()]
     held = [*stalled.check(node, facts)] if left.record.reboots else []
     state = held or [*_check_online(left), *_describe_reboot(left)]
-    found = (*state, *packages, *left.explain_moves(), *remaining, *_warn_locked(left))
+    findings = (*state, *packages, *left.explain_moves(), *remaining, *_warn_locked(left))
     is_undone = all(finding.code == NOT_RUNNING.code for finding in remaining)  # as when no step changed anything
     is_known = facts.records_for(node) is not None and not facts.may_miss_record(node)
     if is_undone and is_known and facts.record_of(node) is None:
         retry = () if left.has_rebooted or (remaining and not can_undo) else (RETRY.format(command=command),)
-        return Report(Severity.WARNING, NOTHING_LEFT.format(node=node), findings=found, next=retry, data=_data(left))
+        return Report(Severity.WARNING, NOTHING_LEFT.format(node=node), findings=findings, next=retry, data=_data(left))
     return Report(
         Severity.WARNING if left.is_online and not held else Severity.BAD,
         UNFINISHED.format(node=node),
-        findings=found,
+        findings=findings,
         next=(*(_finish_or_undo(left, command) if can_undo else (RETRY.format(command=command),)), *_offer_skip(left)),
         data=_data(left),
     )
@@ -140,8 +140,8 @@ def remind(action: str, node: NodeName, facts: Facts) -> Report | None:
     if record.powers_off:
         osds = " ".join(f"osd.{osd}" for osd in record.osds)
         rebuild = (UNSET_NOOUT.format(node=node, osds=osds),) if osds and not left.is_online else ()
-        found, advice = tuple(_describe_reboot(left)), (_advise_return(left), *rebuild)
-        return Report(Severity.WARNING, _STILL_OUT.format(node=node), findings=found, next=advice)
+        findings, advice = tuple(_describe_reboot(left)), (_advise_return(left), *rebuild)
+        return Report(Severity.WARNING, _STILL_OUT.format(node=node), findings=findings, next=advice)
     return Report(
         Severity.WARNING,
         REMINDER.format(node=node),
@@ -183,8 +183,8 @@ def _offer_skip(left: Leftovers) -> Iterator[Text]:
 def _warn_locked(left: Leftovers) -> Iterator[Finding]:
     known = left.displaced.facts.inventory.guests
     locked = (known[vmid] for vmid in left.record.moved if vmid in known and known[vmid].lock)
-    if found := [f"{label(guest)} ({guest.lock})" for guest in locked]:
-        yield Finding(Severity.WARNING, LOCKED.format(guests=format_list(found)), UNLOCK)
+    if labels := [f"{label(guest)} ({guest.lock})" for guest in locked]:
+        yield Finding(Severity.WARNING, LOCKED.format(guests=format_list(labels)), UNLOCK)
 
 
 def _check_online(left: Leftovers) -> Iterator[Finding]:

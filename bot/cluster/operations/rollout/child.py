@@ -118,7 +118,7 @@ def check_remaining(scope: Scope, remaining: Sequence[NodeScope], facts: ChildFa
     shape = shape_of(remaining[0].node, facts)
     if shape.config_version is not None and shape != scope.shape:
         return [blocker(scope_check.CLUSTER_CHANGED)]
-    return [found for work in remaining if not is_done(work, facts) for found in _check_node(work, facts)]
+    return [finding for work in remaining if not is_done(work, facts) for finding in _check_node(work, facts)]
 
 
 def check_backups(work: NodeScope, facts: Facts) -> Iterator[Finding]:
@@ -141,7 +141,7 @@ def note_newer(work: NodeScope, facts: Facts) -> Iterator[Finding]:
     """Name the pending updates that were not approved. `facts` must not be pinned."""
     approved = {change.argument for change in _changes(work)}
     pending = facts.upgrade.by_node.get(work.node, PendingUpgrade()).changes
-    if names := [f"{one.name} {one.new}" for one in pending if one.new and one.argument not in approved]:
+    if names := [f"{change.name} {change.new}" for change in pending if change.new and change.argument not in approved]:
         yield Finding(Severity.NOTE, NEWER.format(node=work.node, n=len(names), names=abbreviate(names)))
 
 

@@ -48,7 +48,9 @@ _SETTLING = registry.codes_with(InRollout.WAIT) | {
 
 def may_clear(obstacles: Sequence[Finding]) -> bool:
     """Return whether waiting may remove all the obstacles. Other work or a failed read can cause any of them."""
-    return any(_is_unread(one) or one.code in _BUSY for one in obstacles) or all(map(is_transient, obstacles))
+    return any(_is_unread(obstacle) or obstacle.code in _BUSY for obstacle in obstacles) or all(
+        map(is_transient, obstacles)
+    )
 
 
 def is_transient(obstacle: Finding) -> bool:
@@ -57,10 +59,10 @@ def is_transient(obstacle: Finding) -> bool:
 
 def lasting(obstacles: Sequence[Finding]) -> list[Finding]:
     """Leave out other work and its side effects, which say nothing about the state an hour later."""
-    codes = {one.code for one in obstacles}
+    codes = {obstacle.code for obstacle in obstacles}
     if REFRESHING.code in codes or "packages.dpkg-running" in codes:
         return []
-    return [one for one in obstacles if one.code not in _BUSY | (_SETTLING if codes & _BUSY else set())]
+    return [obstacle for obstacle in obstacles if obstacle.code not in _BUSY | (_SETTLING if codes & _BUSY else set())]
 
 
 def _is_backup_storage(obstacle: Finding) -> bool:

@@ -19,7 +19,9 @@ def rank(run: NodeRun, findings: Sequence[Finding]) -> tuple[tuple[int, ...], bo
     """
     facts = run.facts
     upgrade, ha = facts.upgrade.by_node.get(run.node), facts.ha.by_node.get(run.node)
-    updates_ceph = bool(run.installation and upgrade and any(one.name.startswith("ceph") for one in upgrade.changes))
+    updates_ceph = bool(
+        run.installation and upgrade and any(change.name.startswith("ceph") for change in upgrade.changes)
+    )
     has_monitor = any(daemon.startswith("mon.") for daemon in facts.for_ceph.daemons)
     return (
         age_of(run.node, facts) if run.action == "update" else (),

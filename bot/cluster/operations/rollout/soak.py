@@ -68,7 +68,7 @@ def _new_warnings(work: NodeScope, facts: Facts) -> Iterator[Finding]:
 
 def _check_health(facts: Facts) -> Iterator[Finding]:
     """Count a failed read, because a check that could not run has not passed."""
-    for finding in (one for one in check_overview(facts.health) if one.code not in _IGNORED):
+    for finding in (finding for finding in check_overview(facts.health) if finding.code not in _IGNORED):
         yield replace(finding, level=Severity.UNKNOWN) if finding.code == coverage.FAILED.code else finding
     # The overview leaves a redundant link to `links`. Its other findings, such as a recent outage, follow any reboot.
     yield from (

@@ -106,21 +106,21 @@ def _without_daemons(other: CephNode) -> CephNode:
 def at_rest(facts: Facts) -> Facts:
     """Return the facts as they will be when running backups and Ceph's recovery have finished."""
 
-    def resources(found: Resources) -> Resources:
-        return replace(found, guests={vmid: _after_backup(guest) for vmid, guest in found.guests.items()})
+    def resources(listing: Resources) -> Resources:
+        return replace(listing, guests={vmid: _after_backup(guest) for vmid, guest in listing.guests.items()})
 
-    def conditions(found: MoveConditions) -> MoveConditions:
-        return replace(found, by_id={vmid: unlocked(guest) for vmid, guest in found.by_id.items()})
+    def conditions(listing: MoveConditions) -> MoveConditions:
+        return replace(listing, by_id={vmid: unlocked(guest) for vmid, guest in listing.by_id.items()})
 
     def unlocked(guest: GuestConditions) -> GuestConditions:
         is_idle = guest.id in started_by_backup
         return replace(guest, lock="", runs=guest.runs and not is_idle) if is_idle or _is_backed_up(guest) else guest
 
-    def configs(found: GuestConfigs) -> GuestConfigs:
-        freed = {vmid: replace(needs, lock="") for vmid, needs in found.by_id.items() if _is_backed_up(needs)}
-        return replace(found, by_id={**found.by_id, **freed})
+    def configs(listing: GuestConfigs) -> GuestConfigs:
+        freed = {vmid: replace(needs, lock="") for vmid, needs in listing.by_id.items() if _is_backed_up(needs)}
+        return replace(listing, by_id={**listing.by_id, **freed})
 
-    listed = (guest for found in facts.resources.by_node.values() for guest in found.guests.values())
+    listed = (guest for listing in facts.resources.by_node.values() for guest in listing.guests.values())
     started_by_backup = {guest.id for guest in listed if _after_backup(guest).status != guest.status}
     return replace(
         facts,
@@ -135,17 +135,17 @@ def at_rest(facts: Facts) -> Facts:
 def after_older_nodes(node: NodeName, facts: Facts, nodes: Collection[NodeName]) -> Facts:
     """Return the facts once the older ones of `nodes` have caught up with `node`, whose guests they can take only then."""
     facts = _with_newer_qemu(node, facts, nodes)
-    own, versions = facts.for_guests.version_of(node), {}
+    own_version, versions = facts.for_guests.version_of(node), {}
     for other in nodes:
         changes = facts.upgrade.by_node[other].changes if other in facts.upgrade.by_node else ()
-        new = next((PveVersion(one.new) for one in changes if one.name == "pve-manager" and one.new), None)
-        if new and facts.for_guests.version_of(other) < own and new.is_at_least(*own[:3]):
+        new = next((PveVersion(change.new) for change in changes if change.name == "pve-manager" and change.new), None)
+        if new and facts.for_guests.version_of(other) < own_version and new.is_at_least(*own_version[:3]):
             versions[other] = new
     if not versions:
         return facts
 
-    def conditions(found: MoveConditions) -> MoveConditions:
-        return replace(found, by_id={vmid: guest.after_update_of(versions) for vmid, guest in found.by_id.items()})
+    def conditions(listing: MoveConditions) -> MoveConditions:
+        return replace(listing, by_id={vmid: guest.after_update_of(versions) for vmid, guest in listing.by_id.items()})
 
     updated = PerNode({**facts.versions.by_node, **versions}, facts.versions.errors)
     return _with_corosync_of(facts, replace(facts, versions=updated, conditions=_map(conditions, facts.conditions)))
@@ -153,11 +153,11 @@ def after_older_nodes(node: NodeName, facts: Facts, nodes: Collection[NodeName])
 
 def _with_newer_qemu(node: NodeName, facts: Facts, nodes: Collection[NodeName]) -> Facts:
     """Give the nodes that are updated before `node` the QEMU that they will have by then."""
-    known, own = facts.placement.qemu, age_of(node, facts)
+    known, own_age = facts.placement.qemu, age_of(node, facts)
     upgraded = {
-        other: known.by_node[other].upgraded({one.name: one.new for one in upgrade.changes if one.new})
+        other: known.by_node[other].upgraded({change.name: change.new for change in upgrade.changes if change.new})
         for other, upgrade in facts.upgrade.by_node.items()
-        if other in nodes and other in known.by_node and age_of(other, facts) < own
+        if other in nodes and other in known.by_node and age_of(other, facts) < own_age
     }
     if not upgraded:
         return facts

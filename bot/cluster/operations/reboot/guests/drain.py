@@ -107,7 +107,7 @@ class Drain:
     def copied(self) -> tuple[int, ...]:
         """The guests whose local disks may be copied in full: a later plan can choose a target without a replica."""
         evac = self._placement.evac
-        found = {
+        vmids = {
             guest.id
             for guest, _ in self._placement.moves
             if evac.model.local_disks(guest)
@@ -115,7 +115,7 @@ class Drain:
             if copied_disks(evac.model, guest, target)
             if target in self.destinations[guest.id] or not migration_obstacle(evac.model, guest, target)
         }
-        return tuple(sorted(found))
+        return tuple(sorted(vmids))
 
     @cached_property
     def enters_maintenance(self) -> bool:
@@ -130,7 +130,10 @@ class Drain:
     def _whole(self) -> Evacuation:
         facts = self.facts
         if self._is_standalone:  # nothing migrates, so the guest list says enough
-            listed = {one.id: GuestConditions(one.id, one.kind, lock=one.lock) for one in facts.inventory.on(self.node)}
+            listed = {
+                guest.id: GuestConditions(guest.id, guest.kind, lock=guest.lock)
+                for guest in facts.inventory.on(self.node)
+            }
             facts = replace(facts, conditions=PerNode({self.node: MoveConditions(listed)}, {}))
         return facts.of(evacuate.Args(self.node, to=self.args.to))
 
@@ -167,12 +170,12 @@ class Drain:
 
     def check(self) -> list[Finding]:
         if self._is_standalone:
-            found = [*self._check_standalone()]
-        elif found := checks.check_source(self._whole):
-            return found
+            findings = [*self._check_standalone()]
+        elif findings := checks.check_source(self._whole):
+            return findings
         else:
-            found = [*self._check_cluster(), *self._check_shutdown(), *self._check_migrations()]
-        return found if self._blocks(found) else [*found, *self._describe_impact()]
+            findings = [*self._check_cluster(), *self._check_shutdown(), *self._check_migrations()]
+        return findings if self._blocks(findings) else [*findings, *self._describe_impact()]
 
     def _blocks(self, findings: Iterable[Finding]) -> bool:
         return any(finding.blocks for finding in overrides.apply(findings, self.args.accept))
@@ -268,8 +271,8 @@ class Drain:
         model, staying = self.facts.model, [*staying]
         while True:
             leaving = {guest.id: guest for guest, _ in self._placement.moves if guest not in staying}
-            refused = (found for found in self.check_way_back(leaving) if self._blocks([found]))
-            ids = {vmid for found in refused for vmid in found.subject.guests} & leaving.keys()
+            refused = (finding for finding in self.check_way_back(leaving) if self._blocks([finding]))
+            ids = {vmid for finding in refused for vmid in finding.subject.guests} & leaving.keys()
             if not ids:
                 return staying
             guests = (leaving[vmid] for vmid in sorted(ids - self.facts.protected or ids))
@@ -306,16 +309,16 @@ class Drain:
     def _warn_ha_choice(self) -> Iterator[Finding]:
         """HA follows its own rules only: it knows nothing of --to, storages or replicas."""
         evac = self._placement.evac
-        found = [
+        bad_moves = [
             (guest.id, f"{guest.sid} ({target})")
             for guest, _ in self._placement.moves
             for target in (self.destinations[guest.id] if guest.is_ha else ())
             if target not in evac.targets or migration_obstacle(evac.model, guest, target)
             if not arrival_obstacle(evac.model, guest, target)  # which refuses the drain
         ]
-        if found:
-            text = HA_CHOOSES.format(guests=impact.format_list([label for _, label in found]))
-            yield Finding(Severity.WARNING, text, ADD_RULE, subject=Subject(guests=tuple(dict(found))))
+        if bad_moves:
+            text = HA_CHOOSES.format(guests=impact.format_list([label for _, label in bad_moves]))
+            yield Finding(Severity.WARNING, text, ADD_RULE, subject=Subject(guests=tuple(dict(bad_moves))))
 
     def _warn_onboot(self) -> Iterator[Finding]:
         active, onboot = {guest.id for guest in self._active}, self.facts.onboot.any

@@ -54,16 +54,20 @@ class Facts(evacuate.Facts):
 
     def version_of(self, node: NodeName) -> tuple[int, ...]:
         """Return the node's full pve-manager version, or () if it is unknown."""
-        found = self.versions.by_node.get(node)
-        return found.numbers if found else ()
+        version = self.versions.by_node.get(node)
+        return version.numbers if version else ()
 
 
 def followup_facts(node: NodeName, facts: Facts, *, drains: bool = True) -> FollowupReads:
     """Request the guest list from `node` and a peer, what the way back needs, and for a drain the guests' details."""
     views = facts.ha_facts.views
     if views.is_unjoined(node):
-        own = {"resources": {node: Resources.ARGV}, "startup": {node: Startup.ARGV}, "onboot": {node: OnBoot.ARGV}}
-        return {**own, **followups_in(placement.FIELD, {"configs": {node: GuestConfigs.argv(node)}})}
+        own_reads = {
+            "resources": {node: Resources.ARGV},
+            "startup": {node: Startup.ARGV},
+            "onboot": {node: OnBoot.ARGV},
+        }
+        return {**own_reads, **followups_in(placement.FIELD, {"configs": {node: GuestConfigs.argv(node)}})}
     working = [member for member in views.ring if not views.fitness.step_fault(member)] or [*views.ring]
     readers = [*([node] if node in views.ring else ()), *[peer for peer in working if peer != node][:1]]
     lists = {"resources": dict.fromkeys(readers, Resources.ARGV)}

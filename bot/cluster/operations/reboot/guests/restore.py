@@ -212,7 +212,7 @@ class Restore:
             what = ha_labels.SERVICES_LABEL if self.is_known else ha_labels.GUESTS_LABEL
             return [blocker(ha_checks.NOT_KNOWN.format(what=what), ha_labels.RETRY_LATER)]
         away = self._find(self.away.keys() - self._stranded)
-        found = [
+        findings = [
             *self._check_ha(away, awaits_quorum=awaits_quorum),
             *self._check_protected(away),
             *self.warn_stranded(without=[guest.id for guest in self._in_error]),
@@ -225,14 +225,14 @@ class Restore:
             online = [*filter(ha.views.online, ha.nodes)]
             is_compared = self.node in self.facts.inventory.nodes
             checked = [*map(service_id, away)] if is_compared else []
-            found += check_arrivals(self.facts.model, self.node, online, checked)
+            findings += check_arrivals(self.facts.model, self.node, online, checked)
         if containers := steps.labels(guest for guest in away if guest.kind == LXC and may_run(guest)):
-            found.append(Finding(Severity.WARNING, checks.DOWNTIME.format(guests=format_list(containers))))
+            findings.append(Finding(Severity.WARNING, checks.DOWNTIME.format(guests=format_list(containers))))
         if vms := steps.labels(guest for guest in away if guest.kind == QEMU and self.facts.is_ha(guest)):
-            found.append(Finding(Severity.NOTE, _HA_MIGRATES_BACK.format(guests=format_list(vms))))
+            findings.append(Finding(Severity.NOTE, _HA_MIGRATES_BACK.format(guests=format_list(vms))))
         if stopped := [guest.id for guest in self._restarting if guest.id in self.down and not may_run(guest)]:
-            found.append(Finding(Severity.WARNING, RESTARTS.format(guests=self.describe(stopped))))
-        return found
+            findings.append(Finding(Severity.WARNING, RESTARTS.format(guests=self.describe(stopped))))
+        return findings
 
     def _check_ha(self, away: Sequence[Resource], *, awaits_quorum: bool) -> Iterator[Finding]:
         ha = self.facts.ha_facts
@@ -260,10 +260,10 @@ class Restore:
         guests = self._find(set(self.stranded).difference(without))
         if not guests:
             return
-        found = [checks.DETAIL.format(guest=steps.label(guest), why=self._stranded[guest.id]) for guest in guests]
+        details = [checks.DETAIL.format(guest=steps.label(guest), why=self._stranded[guest.id]) for guest in guests]
         away = [guest.id for guest in guests if guest.id in self.away]
         fix = LATER.format(line=plan.return_command(self.node, away)) if away else SEE_HA
-        yield Finding(Severity.WARNING, STRANDED.format(guests=join_texts(found, ", ")), fix)
+        yield Finding(Severity.WARNING, STRANDED.format(guests=join_texts(details, ", ")), fix)
 
     def _warn_in_error(self) -> Iterator[Finding]:
         if guests := self._in_error:
@@ -275,9 +275,9 @@ class Restore:
         ids = [guest.id for guest in away]
         if self.drain is None or not ids:
             fit = check_return(self.facts.model, self.node, ids, versions=True) if ids else []
-            return [found for found in fit if found.code != OLDER_TARGET.code]  # `_warn_older` names those guests
+            return [finding for finding in fit if finding.code != OLDER_TARGET.code]  # `_warn_older` names those guests
         reported = self.drain.check_way_back()
-        return [found for found in self.drain.check_way_back({*ids, *self.drain.moved}) if found not in reported]
+        return [finding for finding in self.drain.check_way_back({*ids, *self.drain.moved}) if finding not in reported]
 
     def _check_protected(self, away: Sequence[Resource]) -> Iterator[Finding]:
         """Include the guests that HA takes along or fails back by itself."""
@@ -289,17 +289,17 @@ class Restore:
         yield from protected.check_migration(self.facts.protected, moving)
 
     def _warn_older(self) -> Iterator[Finding]:
-        own = self.drain.updated_version if self.drain and self.drain.updates else self.facts.version_of(self.node)
-        if not own:
+        version = self.drain.updated_version if self.drain and self.drain.updates else self.facts.version_of(self.node)
+        if not version:
             return
-        newer = {node for node in self.facts.versions.by_node if self.facts.version_of(node) > own}
+        newer = {node for node in self.facts.versions.by_node if self.facts.version_of(node) > version}
         sources = {
             **{vmid: (node,) for vmid, node in self.away.items()},
             **(self.drain.destinations if self.drain else {}),
         }
         live = (guest for guest in self._returning if guest.kind == QEMU and guest.is_running)
-        if found := steps.labels(guest for guest in live if newer.intersection(sources.get(guest.id, ()))):
-            text = OLDER.format(node=self.node, others=", ".join(sorted(newer)), guests=format_list(found))
+        if labels := steps.labels(guest for guest in live if newer.intersection(sources.get(guest.id, ()))):
+            text = OLDER.format(node=self.node, others=", ".join(sorted(newer)), guests=format_list(labels))
             yield Finding(Severity.WARNING, text)
 
     def preconditions(self) -> dict[str, Json]:
@@ -349,7 +349,9 @@ class Restore:
             return self._wait_s
         if self.is_recorded and self.drain is None:  # a node reports no sizes just after its boot
             return _RESUMED_MOVES_S
-        return plan.timeout_s(self._evacuation, tuple(filter(None, (self.facts.model.guest(one.id) for one in guests))))
+        return plan.timeout_s(
+            self._evacuation, tuple(filter(None, (self.facts.model.guest(guest.id) for guest in guests)))
+        )
 
     def _storage_wait(self) -> Iterator[Step]:
         """Await the storages that the guests need. Which ones were active before an earlier run is not known."""
@@ -429,7 +431,11 @@ class Restore:
 
     def _replication_waits(self, guests: Sequence[Resource]) -> Iterator[Step]:
         replicated = {job.guest for job in self._evacuation.replication.jobs}
-        return (steps.replication_wait(one, self.node, self._limit_s([one])) for one in guests if one.id in replicated)
+        return (
+            steps.replication_wait(guest, self.node, self._limit_s([guest]))
+            for guest in guests
+            if guest.id in replicated
+        )
 
 
 STRANDED = Text("These guests cannot be restored now and are skipped: {guests}", code="guests.return-skipped")
